@@ -221,6 +221,11 @@ func (a *api) purgeNow(ctx context.Context, c *serve.Call) (*serve.Reply, error)
 		exists = ledger.KindOf(err) != ledger.KindNoSuchTable
 	}
 	d, on, err := a.findDropped(ctx, c, catalog.TableObject, path, body.ID)
+	if err == nil && d == nil && !exists {
+		if d, err = a.History.FindEnded(ctx, warehouse, path, body.ID, c.Permissions()); d != nil {
+			on = serve.Resource(catalog.TableObject, warehouse, d.Names[0])
+		}
+	}
 	if err == nil {
 		err = c.Require(ctx, authz.OpPurge.On(on))
 	}

@@ -49,9 +49,11 @@ type ForgetHistory struct {
 
 // Histories has the use cases of history.
 type Histories interface {
-	// ListDropped lists the dropped objects of a kind, and FindDropped returns the newest one of a name, or nil.
+	// ListDropped lists the dropped objects of a kind, and FindDropped returns the newest one of a name, or nil. FindEnded
+	// does the same for tables that can't come back.
 	ListDropped(ctx context.Context, read ledger.Read, warehouse string, kind catalog.ObjectKind, below catalog.Path, page ledger.Page, may catalog.Permissions) ([]*catalog.Dropped, string, error)
 	FindDropped(ctx context.Context, warehouse string, kind catalog.ObjectKind, path catalog.Path, id string, may catalog.Permissions) (*catalog.Dropped, error)
+	FindEnded(ctx context.Context, warehouse string, path catalog.Path, id string, may catalog.Permissions) (*catalog.Dropped, error)
 	// Undrop brings a dropped object back.
 	Undrop(ctx context.Context, change ledger.Change, warehouse string, req catalog.Undrop) (uint64, error)
 	// PurgeDropped has the files of a dropped table deleted now.

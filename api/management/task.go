@@ -34,7 +34,8 @@ type Task struct {
 	LastError    *string             `json:"last_error" doc:"The error of the last failed attempt."`
 	RetryAt      *time.Time          `json:"retry_at" doc:"Time of the next attempt."`
 	FilesDeleted uint64              `json:"files_deleted"`
-	FilesKept    uint64              `json:"files_kept" doc:"Number of files that are not deleted: those outside of the table's own directories, and data files if another table uses some."`
+	FilesKept    uint64              `json:"files_kept" doc:"Number of files that are not deleted: those outside of the table's own directories, and those that another table may need, for which a later task follows."`
+	FilesLeft    uint64              `json:"files_left" doc:"Number of files that a purge has left in the table's directories because the table does not refer to them, as after a failed write."`
 	FinishedAt   *time.Time          `json:"finished_at"`
 	Step         string              `json:"step,omitempty" doc:"What a maintenance run does now, for people."`
 	Results      []MaintenanceResult `json:"results,omitempty"`
@@ -51,7 +52,7 @@ func taskOf(t *tasks.Info) Task {
 		ID: t.ID, Kind: t.Kind, Status: string(t.Status), CreatedAt: t.Created, Principal: t.Principal,
 		Warehouse: t.Warehouse, Namespace: append([]string{}, t.Namespace...), Name: t.Name,
 		Node: optionalText(t.Node), Failures: t.Failures, LastError: optionalText(t.LastError), RetryAt: optionalTime(t.RetryAt),
-		FilesDeleted: t.FilesDeleted, FilesKept: t.FilesKept, FinishedAt: optionalTime(t.Finished),
+		FilesDeleted: t.FilesDeleted, FilesKept: t.FilesKept, FilesLeft: t.FilesLeft, FinishedAt: optionalTime(t.Finished),
 		Step: t.Step, Results: resultsOf(t.Results),
 	}
 }

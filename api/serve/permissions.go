@@ -2,6 +2,7 @@ package serve
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/floeberg/floeberg/authz"
@@ -26,15 +27,13 @@ func (p permissions) MayWrite(table *state.LocationOwner) bool {
 	return p.c.Preview(ctx, authz.OpUpdate.On(on)) == nil && checker{ctx: ctx, call: p.c}.RequireUnrestricted(on) == nil
 }
 
-func (p permissions) IsExemptFrom(rule *state.Rule) bool {
-	return !authz.Rule{Rule: rule}.Reaches(&p.c.Principal)
+// DropsToUnregister is true for Trino, whose DROP TABLE always asks for a purge. Only its unregister_table does not.
+func (p permissions) DropsToUnregister() bool {
+	return slices.Contains(p.c.Principal.Groups, authz.GroupTrustedEngine)
 }
 
-// MayTake requires that the principal may read all of the table, and has dropped it or may see it.
-func (p permissions) MayTake(table *state.Dropped) (bool, error) {
-	s := catalog.SightingOf(table)
-	s.Dropped = table.Principal != p.c.Principal.ID
-	return p.seesAll(p.c.server.opts.Authorizer, s, authz.AccessRead)
+func (p permissions) MayTake(claim *state.Claim) (bool, error) {
+	return p.seesAll(p.c.server.opts.Authorizer, catalog.SightingOfClaim(claim), authz.AccessRead)
 }
 
 // MayLocateIn limits only a change that a grant has allowed: principals with policies may choose any free directory.

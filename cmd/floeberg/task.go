@@ -90,7 +90,7 @@ func writeTask(w io.Writer, t *management.Task) error {
 		{"id", t.ID}, {"kind", t.Kind}, {"status", t.Status}, {"warehouse", t.Warehouse}, {"table", taskSubject(t)},
 		{"created", timeText(t.CreatedAt)}, {"principal", t.Principal}, {"node", orDash(text(t.Node))},
 		{"files deleted", strconv.FormatUint(t.FilesDeleted, 10)}, {"files kept", strconv.FormatUint(t.FilesKept, 10)},
-		{"failures", strconv.Itoa(t.Failures)}, {"last error", orDash(text(t.LastError))},
+		{"files left", strconv.FormatUint(t.FilesLeft, 10)}, {"failures", strconv.Itoa(t.Failures)}, {"last error", orDash(text(t.LastError))},
 		{"retry at", timeOr(t.RetryAt, "-")}, {"finished", timeOr(t.FinishedAt, "-")}, {"step", t.Step},
 	})
 	if err != nil {

@@ -48,9 +48,12 @@ const (
 	AddedFoldersVersion = PatchesVersion
 	// HoldsVersion is the version from which on all members obey the holds on deletions, and a restore drill.
 	HoldsVersion uint32 = 6
+	// ClaimsVersion is the version from which on all members keep a record of each table that has left, and delete no file
+	// that another table reaches.
+	ClaimsVersion uint32 = 7
 	// NewestVersion is the newest version that this program supports. fsm/DESIGN.md lists
 	// the changes of each version.
-	NewestVersion = HoldsVersion + versionsAhead
+	NewestVersion = ClaimsVersion + versionsAhead
 
 	// maxVersion is the largest version that fits in the first byte of an entry.
 	maxVersion uint32 = 255

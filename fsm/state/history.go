@@ -96,15 +96,3 @@ func DroppedDueKey(untilMs uint64, droppedKey []byte) []byte {
 
 // DroppedKeyIn returns the DroppedKey in a DroppedDueKey.
 func DroppedKeyIn(dueKey []byte) []byte { return bytes.Clone(dueKey[min(1+8, len(dueKey)):]) }
-
-// WaitingPurgeKey returns the key that marks a folder of a dropped table as one to be purged later.
-func WaitingPurgeKey(location string, tableID []byte) []byte {
-	return waiting(PurgeKey(location, tableID))
-}
-
-// WaitingPurges returns the range of the waiting purges for one of PurgesAt or PurgesBelow.
-func WaitingPurges(purges KeyRange) KeyRange {
-	return KeyRange{Start: waiting(purges.Start), End: waiting(purges.End)}
-}
-
-func waiting(purgeKey []byte) []byte { return append([]byte{byte(SpaceWaitingPurge)}, purgeKey[1:]...) }

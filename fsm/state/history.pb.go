@@ -107,8 +107,7 @@ type Dropped struct {
 	PrincipalName string           `protobuf:"bytes,10,opt,name=principal_name,json=principalName,proto3" json:"principal_name,omitempty"`
 	// When the record ends.
 	UntilMs uint64 `protobuf:"varint,11,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
-	// The folders whose files are deleted then. Each is in SpaceWaitingPurge, unless another
-	// table was registered with files there.
+	// The folders whose files are deleted then, unless claims.PurgeWaits says otherwise.
 	PurgeFolders []string `protobuf:"bytes,12,rep,name=purge_folders,json=purgeFolders,proto3" json:"purge_folders,omitempty"`
 	// The purge follows from floeberg.purge-on-drop; no client has requested it. From command
 	// version 6 on.

@@ -261,7 +261,8 @@ type TableMaintenance struct {
 	// Since when compaction and the merging of manifests wait for a gap between updates; 0 if they don't.
 	PostponedMs uint64      `protobuf:"varint,40,opt,name=postponed_ms,json=postponedMs,proto3" json:"postponed_ms,omitempty"`
 	Usage       *TableUsage `protobuf:"bytes,16,opt,name=usage,proto3" json:"usage,omitempty"`
-	// The tables that have files in this table's folders, and the ids of those in whose folders this table has files.
+	// Before command version 7: the tables that have files in this table's folders, and the ids of those in whose folders
+	// this table has files.
 	Borrowers []*Borrower `protobuf:"bytes,20,rep,name=borrowers,proto3" json:"borrowers,omitempty"`
 	Lenders   [][]byte    `protobuf:"bytes,21,rep,name=lenders,proto3" json:"lenders,omitempty"`
 	Erasure   *Erasure    `protobuf:"bytes,50,opt,name=erasure,proto3" json:"erasure,omitempty"`

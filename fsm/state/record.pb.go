@@ -2288,8 +2288,10 @@ func (x *TaskLease) GetUntilMs() uint64 {
 type TaskProgress struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	FilesDeleted uint64                 `protobuf:"varint,1,opt,name=files_deleted,json=filesDeleted,proto3" json:"files_deleted,omitempty"`
-	// Referenced files that are not deleted, because they are outside the table's own folders.
+	// Referenced files that are not deleted, because they are outside the table's own folders, or another table uses them.
 	FilesKept uint64 `protobuf:"varint,2,opt,name=files_kept,json=filesKept,proto3" json:"files_kept,omitempty"`
+	// Other files that a purge has left in the table's folders.
+	FilesLeft uint64 `protobuf:"varint,80,opt,name=files_left,json=filesLeft,proto3" json:"files_left,omitempty"`
 	// The current step of a maintenance run, for people, and the results of its finished parts.
 	Step          string       `protobuf:"bytes,3,opt,name=step,proto3" json:"step,omitempty"`
 	Results       []*JobResult `protobuf:"bytes,4,rep,name=results,proto3" json:"results,omitempty"`
@@ -2337,6 +2339,13 @@ func (x *TaskProgress) GetFilesDeleted() uint64 {
 func (x *TaskProgress) GetFilesKept() uint64 {
 	if x != nil {
 		return x.FilesKept
+	}
+	return 0
+}
+
+func (x *TaskProgress) GetFilesLeft() uint64 {
+	if x != nil {
+		return x.FilesLeft
 	}
 	return 0
 }
@@ -2470,12 +2479,16 @@ type Purge struct {
 	// Files outside of these are never deleted.
 	Location string   `protobuf:"bytes,3,opt,name=location,proto3" json:"location,omitempty"`
 	Folders  []string `protobuf:"bytes,4,rep,name=folders,proto3" json:"folders,omitempty"`
-	// Another table uses some of its files, so its data files stay. An older program deletes them.
+	// Another table uses some of its files. Only releases before command version 7 read this, and keep all data files then.
 	Lent bool `protobuf:"varint,5,opt,name=lent,proto3" json:"lent,omitempty"`
 	// The table has inherited gc.enabled=false, so its data files stay. From command version 6 on.
 	KeepsData bool `protobuf:"varint,30,opt,name=keeps_data,json=keepsData,proto3" json:"keeps_data,omitempty"`
-	// No client has requested the purge, so it first searches for tables that use its files. From command version 6 on.
-	Implied       bool `protobuf:"varint,70,opt,name=implied,proto3" json:"implied,omitempty"`
+	// No client has requested the purge, so it waits while a table's manifests are unreadable. From command version 6 on.
+	Implied bool `protobuf:"varint,70,opt,name=implied,proto3" json:"implied,omitempty"`
+	// The table has Remains, which name this task. From command version 7 on.
+	HasRemains bool `protobuf:"varint,80,opt,name=has_remains,json=hasRemains,proto3" json:"has_remains,omitempty"`
+	// An operator has confirmed that no other catalog uses the table.
+	Forced        bool `protobuf:"varint,81,opt,name=forced,proto3" json:"forced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2555,6 +2568,20 @@ func (x *Purge) GetKeepsData() bool {
 func (x *Purge) GetImplied() bool {
 	if x != nil {
 		return x.Implied
+	}
+	return false
+}
+
+func (x *Purge) GetHasRemains() bool {
+	if x != nil {
+		return x.HasRemains
+	}
+	return false
+}
+
+func (x *Purge) GetForced() bool {
+	if x != nil {
+		return x.Forced
 	}
 	return false
 }
@@ -2931,11 +2958,13 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\tTaskLease\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\fR\x02id\x12\x19\n" +
-	"\buntil_ms\x18\x03 \x01(\x04R\auntilMs\"\x9e\x01\n" +
+	"\buntil_ms\x18\x03 \x01(\x04R\auntilMs\"\xbd\x01\n" +
 	"\fTaskProgress\x12#\n" +
 	"\rfiles_deleted\x18\x01 \x01(\x04R\ffilesDeleted\x12\x1d\n" +
 	"\n" +
-	"files_kept\x18\x02 \x01(\x04R\tfilesKept\x12\x12\n" +
+	"files_kept\x18\x02 \x01(\x04R\tfilesKept\x12\x1d\n" +
+	"\n" +
+	"files_left\x18P \x01(\x04R\tfilesLeft\x12\x12\n" +
 	"\x04step\x18\x03 \x01(\tR\x04step\x126\n" +
 	"\aresults\x18\x04 \x03(\v2\x1c.floeberg.state.v1.JobResultR\aresults\"\xed\x01\n" +
 	"\tJobResult\x12\x10\n" +
@@ -2948,7 +2977,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"filesAfter\x12\x1f\n" +
 	"\vbytes_after\x18\a \x01(\x03R\n" +
 	"bytesAfter\x12\x12\n" +
-	"\x04code\x18Z \x01(\tR\x04code\"\xd2\x01\n" +
+	"\x04code\x18Z \x01(\tR\x04code\"\x8b\x02\n" +
 	"\x05Purge\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\fR\atableId\x12+\n" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12\x1a\n" +
@@ -2957,7 +2986,10 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\x04lent\x18\x05 \x01(\bR\x04lent\x12\x1d\n" +
 	"\n" +
 	"keeps_data\x18\x1e \x01(\bR\tkeepsData\x12\x18\n" +
-	"\aimplied\x18F \x01(\bR\aimplied\"\xb6\x03\n" +
+	"\aimplied\x18F \x01(\bR\aimplied\x12\x1f\n" +
+	"\vhas_remains\x18P \x01(\bR\n" +
+	"hasRemains\x12\x16\n" +
+	"\x06forced\x18Q \x01(\bR\x06forced\"\xb6\x03\n" +
 	"\x05Event\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1c\n" +
 	"\twarehouse\x18\x02 \x01(\tR\twarehouse\x12\x1c\n" +

@@ -51,18 +51,6 @@ func (v *View) Rules(s RuleScope) (*Rules, uint64, error) {
 	return rec, revision, err
 }
 
-// RemainsKey returns the key of the Remains of a table in a directory.
-func RemainsKey(directory string, tableID []byte) []byte {
-	return remainsOf(PurgeKey(directory, tableID))
-}
-
-// RemainsIn returns the range of the Remains for one of PurgesAt or PurgesBelow.
-func RemainsIn(purges KeyRange) KeyRange {
-	return KeyRange{Start: remainsOf(purges.Start), End: remainsOf(purges.End)}
-}
-
-func remainsOf(purgeKey []byte) []byte { return append([]byte{byte(SpaceRemains)}, purgeKey[1:]...) }
-
 // RulesOver returns the rules on a scope and on all that contains it.
 func (v *View) RulesOver(s RuleScope) (rules []*Rule, _ error) {
 	if _, marked, err := v.Get(RulesMarkKey(s.Warehouse)); err != nil || !marked {

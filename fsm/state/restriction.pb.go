@@ -193,77 +193,6 @@ func (x *Rule) GetKeyNames() map[string]string {
 	return nil
 }
 
-// Remains marks a directory in which a table with masks or filters has left its files.
-type Remains struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// The table's name at that time.
-	Warehouse string   `protobuf:"bytes,1,opt,name=warehouse,proto3" json:"warehouse,omitempty"`
-	Namespace []string `protobuf:"bytes,2,rep,name=namespace,proto3" json:"namespace,omitempty"`
-	Name      string   `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
-	// The folded names of its masked and filtered columns.
-	Columns       []string `protobuf:"bytes,4,rep,name=columns,proto3" json:"columns,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Remains) Reset() {
-	*x = Remains{}
-	mi := &file_fsm_state_restriction_proto_msgTypes[2]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Remains) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Remains) ProtoMessage() {}
-
-func (x *Remains) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_restriction_proto_msgTypes[2]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Remains.ProtoReflect.Descriptor instead.
-func (*Remains) Descriptor() ([]byte, []int) {
-	return file_fsm_state_restriction_proto_rawDescGZIP(), []int{2}
-}
-
-func (x *Remains) GetWarehouse() string {
-	if x != nil {
-		return x.Warehouse
-	}
-	return ""
-}
-
-func (x *Remains) GetNamespace() []string {
-	if x != nil {
-		return x.Namespace
-	}
-	return nil
-}
-
-func (x *Remains) GetName() string {
-	if x != nil {
-		return x.Name
-	}
-	return ""
-}
-
-func (x *Remains) GetColumns() []string {
-	if x != nil {
-		return x.Columns
-	}
-	return nil
-}
-
 var File_fsm_state_restriction_proto protoreflect.FileDescriptor
 
 const file_fsm_state_restriction_proto_rawDesc = "" +
@@ -287,12 +216,7 @@ const file_fsm_state_restriction_proto_rawDesc = "" +
 	" \x03(\v2%.floeberg.state.v1.Rule.KeyNamesEntryR\bkeyNames\x1a;\n" +
 	"\rKeyNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"s\n" +
-	"\aRemains\x12\x1c\n" +
-	"\twarehouse\x18\x01 \x01(\tR\twarehouse\x12\x1c\n" +
-	"\tnamespace\x18\x02 \x03(\tR\tnamespace\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\x12\x18\n" +
-	"\acolumns\x18\x04 \x03(\tR\acolumnsB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
 
 var (
 	file_fsm_state_restriction_proto_rawDescOnce sync.Once
@@ -306,16 +230,15 @@ func file_fsm_state_restriction_proto_rawDescGZIP() []byte {
 	return file_fsm_state_restriction_proto_rawDescData
 }
 
-var file_fsm_state_restriction_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_fsm_state_restriction_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_fsm_state_restriction_proto_goTypes = []any{
-	(*Rules)(nil),   // 0: floeberg.state.v1.Rules
-	(*Rule)(nil),    // 1: floeberg.state.v1.Rule
-	(*Remains)(nil), // 2: floeberg.state.v1.Remains
-	nil,             // 3: floeberg.state.v1.Rule.KeyNamesEntry
+	(*Rules)(nil), // 0: floeberg.state.v1.Rules
+	(*Rule)(nil),  // 1: floeberg.state.v1.Rule
+	nil,           // 2: floeberg.state.v1.Rule.KeyNamesEntry
 }
 var file_fsm_state_restriction_proto_depIdxs = []int32{
 	1, // 0: floeberg.state.v1.Rules.rules:type_name -> floeberg.state.v1.Rule
-	3, // 1: floeberg.state.v1.Rule.key_names:type_name -> floeberg.state.v1.Rule.KeyNamesEntry
+	2, // 1: floeberg.state.v1.Rule.key_names:type_name -> floeberg.state.v1.Rule.KeyNamesEntry
 	2, // [2:2] is the sub-list for method output_type
 	2, // [2:2] is the sub-list for method input_type
 	2, // [2:2] is the sub-list for extension type_name
@@ -334,7 +257,7 @@ func file_fsm_state_restriction_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_state_restriction_proto_rawDesc), len(file_fsm_state_restriction_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   4,
+			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -84,7 +84,7 @@ const (
 	SpaceDroppedDue Space = 0x42
 	// SpaceWhereabouts has the last names of tables and views that have had several, or have ended, by id.
 	SpaceWhereabouts Space = 0x43
-	// SpaceWaitingPurge has the locations of dropped tables whose purge has not begun, like SpacePurge.
+	// SpaceWaitingPurge has the locations of dropped tables whose purge has not begun, before command version 7.
 	SpaceWaitingPurge Space = 0x44
 	// SpaceEnded has the ids of the tables and views that have ended while history still has them, by time.
 	SpaceEnded Space = 0x45
@@ -102,7 +102,7 @@ const (
 	SpaceTimeRepair Space = 0x50
 	// SpaceGrant has grants by warehouse, holder and name, and their number in each warehouse.
 	SpaceGrant Space = 0x51
-	// SpaceAddedFolders has the added folders of tables that have left the catalog, by the UUID in their metadata.
+	// SpaceAddedFolders has the added folders of tables that have left the catalog, by UUID, before command version 7.
 	SpaceAddedFolders Space = 0x52
 	// SpaceTableProblem has the damaged tables, and those with unfinished maintenance, by kind and id.
 	SpaceTableProblem Space = 0x58
@@ -120,8 +120,12 @@ const (
 	SpaceLoginToken Space = 0x66
 	// SpaceLoginCutoff has the revocations of all tokens of a person, by the id of a principal or of a verified name.
 	SpaceLoginCutoff Space = 0x67
-	// SpaceRemains has the directories that tables with masks or filters have left, by path and table id.
-	SpaceRemains Space = 0x68
+	// SpaceClaim has the directories in which tables have files without owning them, by path and table id.
+	SpaceClaim Space = 0x68
+	// SpaceRemains has the tables that have left the catalog and still have files, by warehouse and id.
+	SpaceRemains Space = 0x69
+	// SpaceClaimSearch has the progress of the search for claims, by warehouse.
+	SpaceClaimSearch Space = 0x6A
 )
 
 // DecidesRights reports whether the rights of principals depend on the record under a key.

@@ -5,7 +5,6 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -13,44 +12,37 @@ import (
 // keepsHistory reports whether all members of the cluster keep history, and what was dropped.
 func (p *plan) keepsHistory() bool { return p.View.CommandVersion >= command.HistoryVersion }
 
-// drop plans the drop of a table or a view without a request for a purge.
-func (p *plan) drop(o *object) error {
-	if purge, delayMs := p.purgeOnDrop(o); delayMs > 0 {
-		return cmp.Or(p.dropName(o, false), p.keepDropped(o, delayMs, purge))
+// drop plans the drop of a table or a view without a request for a purge. unregisters says that the table moves to another catalog.
+func (p *plan) drop(o *object, unregisters bool) error {
+	p.dropName(o, false)
+	if purge, delayMs := p.purgeOnDrop(o); delayMs > 0 && !unregisters {
+		return p.keepDropped(o, delayMs, purge)
 	}
-	return cmp.Or(p.dropName(o, false), p.keepForMaxAge(o))
+	return p.keepForMaxAge(o, fate{external: unregisters})
 }
 
 // dropName takes a table or a view out of its namespace.
-func (p *plan) dropName(o *object, purge bool) error {
+func (p *plan) dropName(o *object, purge bool) {
 	id := o.path.Identifier()
-	if err := p.release(o); err != nil {
-		return err
-	}
+	p.release(o)
 	p.dropLabels(id, o.labelsRevision)
 	event := eventOf(string(o.kind)+".drop", p.wh, id, o.record)
 	event.Purge = purge
 	p.Event(event)
-	return nil
 }
 
 // release frees the name and the folders of a table or a view. Its labels stay.
-func (p *plan) release(o *object) error {
+func (p *plan) release(o *object) {
 	id := o.record.GetId()
 	p.Require(command.KeyUnchanged(o.key, o.revision))
 	p.Write(command.DeleteKey(o.key))
 	p.folders.Release(id, o.record.GetLocation(), o.folders())
 	p.OnApplied(func(ledger.Result) { p.core.cache.Remove(id) })
-	if o.kind != TableObject {
-		return nil
-	}
-	left := append([]*state.Folder{{Location: o.record.GetLocation()}}, o.folders()...)
-	return cmp.Or(p.markRemains(o.path.Identifier(), id, storedLineage{o, p.View}, left...), p.folders.RememberAdded(o.asTable().record))
 }
 
 // erase deletes what the state has under the id of an object that has ended. Its last name and labels still decide who may
-// see it in the history.
-func (p *plan) erase(o *object, purged bool) error {
+// see it in the history. keepsUnused leaves the records of a table's unused files to its purge.
+func (p *plan) erase(o *object, keepsUnused bool) error {
 	if o.kind == NamespaceObject {
 		return nil
 	}
@@ -58,7 +50,7 @@ func (p *plan) erase(o *object, purged bool) error {
 	if o.kind == TableObject {
 		parts := state.PartsOf(id)
 		p.Write(command.DeleteKey(state.HeadKey(id)), command.DeleteKeys(parts.Start, parts.End))
-		if err := p.forgetMaintenance(id, purged); err != nil {
+		if err := p.forgetMaintenance(id, keepsUnused); err != nil {
 			return err
 		}
 	}
@@ -75,7 +67,7 @@ func (p *plan) erase(o *object, purged bool) error {
 }
 
 // keepForMaxAge keeps a dropped object for as long as history is kept.
-func (p *plan) keepForMaxAge(o *object) error {
+func (p *plan) keepForMaxAge(o *object, files fate) error {
 	if !p.keepsHistory() {
 		return p.erase(o, false)
 	}
@@ -83,23 +75,26 @@ func (p *plan) keepForMaxAge(o *object) error {
 	if err != nil {
 		return err
 	}
-	return p.keepDropped(o, limits.MaxAgeMs, waitingPurge{})
+	return p.keepDropped(o, limits.MaxAgeMs, files)
 }
 
-// waitingPurge is the purge that ends a dropped table. The zero value is none.
-type waitingPurge struct {
-	folders []string
-	hold    *deletion.Hold
-	// implied is true if no client has requested it.
+// fate says what becomes of the files of a table that leaves the catalog. With the zero value they stay.
+type fate struct {
+	// purged are the folders of its purge, and hold is the hold on that.
+	purged []string
+	hold   *deletion.Hold
+	// implied is true if no client has requested the purge.
 	implied bool
+	// external is true if the table moves to another catalog.
+	external bool
 }
 
-// keepDropped writes the record with which an object can come back.
-func (p *plan) keepDropped(o *object, forMs uint64, purge waitingPurge) (err error) {
+// droppedRecord describes an object that leaves the catalog now, and can come back for some time.
+func (p *plan) droppedRecord(o *object, forMs uint64, files fate) (_ *state.Dropped, err error) {
 	now := max(p.nowMs(), p.View.TimeMs)
 	rec := &state.Dropped{
 		Warehouse: p.wh.Name, Path: o.path, DroppedMs: now, UntilMs: now + forMs, Principal: p.principal, PrincipalName: p.principalName,
-		PurgeFolders: purge.folders, PurgeImplied: purge.implied,
+		PurgeFolders: files.purged, PurgeImplied: files.implied,
 	}
 	if o.labelsRevision != 0 {
 		rec.Labels = o.labels
@@ -107,27 +102,30 @@ func (p *plan) keepDropped(o *object, forMs uint64, purge waitingPurge) (err err
 	switch o.kind {
 	case TableObject:
 		rec.Id, rec.Object = o.record.GetId(), &state.Dropped_Table{Table: o.asTable().record}
-		p.warnOfDeadline(rec, forMs)
-		if rec.KeepsData, err = p.inheritsKeptData(o); err != nil {
-			return err
-		}
+		rec.KeepsData, err = p.inheritsKeptData(o)
 	case ViewObject:
 		rec.Id, rec.Object = o.record.GetId(), &state.Dropped_View{View: o.asView().record}
 	case NamespaceObject:
 		rec.Object = &state.Dropped_Namespace{Namespace: o.namespace}
-		if rec.Id, err = p.newID(); err != nil {
+		rec.Id, err = p.newID()
+	}
+	return rec, err
+}
+
+// keepDropped writes the record with which an object can come back.
+func (p *plan) keepDropped(o *object, forMs uint64, files fate) error {
+	rec, err := p.droppedRecord(o, forMs, files)
+	if err != nil {
+		return err
+	}
+	if o.kind == TableObject {
+		p.warnOfDeadline(rec, forMs)
+		if err := p.leave(o, rec, files.external); err != nil {
 			return err
 		}
 	}
-	var entry []byte
-	if purge.implied { // As after any plain drop, others may use the location.
-		entry = folders.HandedOver
-	}
-	for _, folder := range purge.folders {
-		p.Write(command.PutValue(state.WaitingPurgeKey(folder, rec.Id), entry))
-	}
 	key := state.DroppedKey(p.wh.Name, o.kind.space(), o.path, rec.Id)
-	p.Write(dueEntry(key, rec, purge.hold))
+	p.Write(dueEntry(key, rec, files.hold))
 	return p.Put(key, rec)
 }
 
@@ -151,20 +149,5 @@ func keptUntil(v *state.View, rec *state.Dropped) uint64 {
 func (p *plan) deleteDropped(o *object) {
 	p.Require(command.KeyUnchanged(o.key, o.revision))
 	p.Write(command.DeleteKey(o.key), command.DeleteKey(state.DroppedDueKey(o.dropped.UntilMs, o.key)))
-	for _, folder := range o.dropped.PurgeFolders {
-		p.Write(command.DeleteKey(state.WaitingPurgeKey(folder, o.dropped.Id)))
-	}
-}
-
-// purgeWaits reports whether the files of a dropped table are to be deleted: no table was registered with them since.
-func purgeWaits(v *state.View, rec *state.Dropped) (bool, error) {
-	for _, folder := range rec.PurgeFolders {
-		switch _, ok, err := v.Get(state.WaitingPurgeKey(folder, rec.Id)); {
-		case err != nil:
-			return false, ledger.Unreadable(err)
-		case !ok:
-			return false, nil
-		}
-	}
-	return len(rec.PurgeFolders) > 0, nil
+	p.deleteWaitingKeys(o.dropped)
 }

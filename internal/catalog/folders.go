@@ -17,7 +17,7 @@ import (
 )
 
 // Folders returns the folders of a table, which must have its metadata or be from StagedTable. The folders of a staged
-// table, and those of an earlier moment, count as shared if a waiting purge keeps them from the caller.
+// table, and those of an earlier moment, count as shared if the caller may not take them.
 func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table, may Permissions) (_ folders.Folders, err error) {
 	paths := t.StagedPaths
 	if t.Metadata != nil {
@@ -49,7 +49,9 @@ func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table, may P
 	all[0].Shared, err = index.IsShared(t.Location, t.ID)
 	for i := range all {
 		if err == nil && !all[i].Shared {
-			all[i].Shared, err = index.IsGuarded(all[i].Location, t.ID)
+			var allowed bool
+			allowed, err = index.MayTake(all[i].Location, t.ID)
+			all[i].Shared = !allowed
 		}
 	}
 	return all, err
@@ -121,7 +123,11 @@ func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string
 			}
 		}
 		left := slices.DeleteFunc(slices.Clone(d.record.Folders), func(f *state.Folder) bool { return f.Location != location })
-		if err := p.markRemains(id, d.record.Id, d.table, left...); err != nil {
+		e, err := tables.find(p.View, p.wh.Name, id)
+		if err != nil {
+			return err
+		}
+		if err := p.claim(e.asObject(id), left); err != nil {
 			return err
 		}
 		if removed, err = p.foldersOf(id, d.record).Remove(location); err != nil {

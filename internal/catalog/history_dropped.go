@@ -10,6 +10,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -29,6 +30,10 @@ type Dropped struct {
 	HoldCode deletion.Code
 	// WaitsForBackups is true if the purge also waits for the end of all backups from before the drop.
 	WaitsForBackups bool
+	// Bytes, Undroppable and Exempt are set only by ListReclaimable. Exempt is why a purge of many tables leaves this one out, or "".
+	Bytes       int64
+	Undroppable bool
+	Exempt      string
 	// Several is set by FindDropped if it has found older ones too.
 	Several bool
 
@@ -46,7 +51,7 @@ func describeDropped(v *state.View, o *object) (*Dropped, error) {
 		d.UUID, d.Location = o.record.GetUuid(), o.record.GetLocation()
 	}
 	var err error
-	if d.Purge, err = purgeWaits(v, rec); err != nil || !d.Purge {
+	if d.Purge, err = claims.PurgeWaits(v, rec); err != nil || !d.Purge {
 		return d, err
 	}
 	if d.WaitsForBackups, err = waitsForBackups(v, rec); err != nil {
@@ -98,11 +103,6 @@ func (h *History) ListDropped(ctx context.Context, read ledger.Read, warehouse s
 		possible, err := caller.mightSee(kind, path, "")
 		if failed = cmp.Or(err, ctx.Err()); failed == nil && possible {
 			d, failed = visibleDropped(v, key, value, caller)
-		}
-		if d != nil && d.Purge {
-			var taken bool
-			taken, failed = h.trial(v, wh).folders.IsShared(d.Location, nil)
-			d.Purge = !taken
 		}
 		if d == nil || failed != nil {
 			return nil, failed
@@ -158,7 +158,7 @@ func (h *History) changeDropped(
 		if d == nil {
 			return NoSuchDropped(kind, path)
 		}
-		o, err := findDropped(p.View, d.key)
+		o, err := findLeft(p.View, d.key)
 		switch {
 		case err != nil:
 			return err
@@ -168,12 +168,4 @@ func (h *History) changeDropped(
 		return attempt(ctx, p, o)
 	})
 	return res.Index, err
-}
-
-// PurgeDropped is PurgeTable for a dropped table of FindDropped. It refuses a purge that is on hold.
-func (h *History) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse string, path Path, d *Dropped, force bool) (uint64, error) {
-	return h.changeDropped(ctx, ch, warehouse, TableObject, path, d, func(ctx context.Context, p *plan, o *object) error {
-		hold, err := p.purgeDropped(ctx, ch.Principal, o, force)
-		return cmp.Or(err, refuseHeld(o, hold))
-	})
 }

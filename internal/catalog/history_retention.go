@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -30,7 +31,7 @@ func (h *History) Trim(ctx context.Context) error {
 			return err
 		}
 		if deletions == nil {
-			return errors.Join(h.endDue(ctx), h.listBackups(ctx), h.forgetEnded(ctx))
+			return errors.Join(h.convertDrops(ctx), h.endDue(ctx), h.listBackups(ctx), h.forgetEnded(ctx))
 		}
 		for _, tx := range deletions {
 			if _, err := h.ledger.Apply(ctx, tx); err != nil {
@@ -142,7 +143,7 @@ func (h *History) endDropped(ctx context.Context, ch ledger.Change, key []byte) 
 			lp.Nothing = true
 			return err
 		}
-		waits, err := purgeWaits(lp.View, o.dropped)
+		waits, err := claims.PurgeWaits(lp.View, o.dropped)
 		if err != nil {
 			return err
 		}
@@ -158,7 +159,8 @@ func (h *History) endDropped(ctx context.Context, ch ledger.Change, key []byte) 
 		}
 		p := h.newPlan(lp, &WarehouseInfo{}) // the warehouse may be gone
 		p.deleteDropped(o)
-		return p.erase(o, false)
+		hasRemains, err := p.cancelPurge(o)
+		return cmp.Or(err, p.erase(o, hasRemains))
 	})
 	return err
 }
@@ -172,9 +174,6 @@ func (h *History) purgeIfDue(ctx context.Context, lp *ledger.Plan, o *object) er
 		return err
 	case hold != nil:
 		return ledger.Refuse(ledger.KindUnprocessable, "%s", hold.Reason)
-	}
-	for _, folder := range rec.PurgeFolders {
-		lp.Require(command.KeyPresent(state.WaitingPurgeKey(folder, rec.Id)))
 	}
 	if created, err := createdAt(lp.View, rec.Warehouse); err != nil || o.revision < created {
 		return cmp.Or(err, ledger.NoSuchWarehouse(rec.Warehouse))

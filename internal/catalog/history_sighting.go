@@ -21,6 +21,20 @@ type Sighting struct {
 
 	// versions are the object as it was and as it is; nil is none.
 	versions [2]*object
+	// columns stand for the schemas of a table that has ended.
+	columns []string
+}
+
+// SightingOf returns the sighting of a dropped object.
+func SightingOf(rec *state.Dropped) Sighting {
+	o := droppedObject(nil, 0, rec)
+	return Sighting{Kind: o.kind, Warehouse: rec.Warehouse, Names: []LabelledName{o.name()}, Dropped: true, DroppedBy: rec.Principal, versions: [2]*object{o}}
+}
+
+// SightingOfClaim returns the sighting of a claim's table, as if that were still in the catalog.
+func SightingOfClaim(c *state.Claim) Sighting {
+	name := LabelledName{Identifier{c.Namespace, c.Name}.Path(), cmp.Or(c.Labels, &state.Labels{})}
+	return Sighting{Kind: TableObject, Warehouse: c.Warehouse, Names: []LabelledName{name}, columns: c.Columns}
 }
 
 // LabelledName is the name of an object and the labels that it had under that name. Labels is never nil.

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 
 	"google.golang.org/protobuf/proto"
@@ -93,7 +94,7 @@ func (p *plan) undrop(o *object, as Identifier) (*object, error) {
 	var err error
 	if o.kind == TableObject {
 		rec := proto.CloneOf(o.asTable().record)
-		back.record, err = rec, p.foldersOf(as, rec).Reclaim()
+		back.record, err = rec, cmp.Or(p.foldersOf(as, rec).Reclaim(), p.takeBack(rec.Id, rec))
 		if t, failed := metadata.ReadOutline(p.View, rec.Id, nil); failed == nil {
 			p.requestTimeRepair(t)
 		}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/newest"
-	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -13,6 +12,9 @@ import (
 
 // Lineages returns the schemas of a table or view, as it was and as it is. The state must be at least as new as the sighting.
 func (s *Sighting) Lineages(v *state.View, cache *newest.Cache[*iceberg.Lineage]) (all []*iceberg.Lineage, err error) {
+	if len(s.columns) > 0 {
+		return []*iceberg.Lineage{iceberg.LineageOfNames(s.columns)}, nil
+	}
 	for _, o := range s.versions {
 		if o == nil {
 			continue
@@ -71,30 +73,6 @@ func (p *plan) rulesOver(id Identifier) ([]*state.Rule, error) {
 		return nil, ledger.Unreadable(err)
 	}
 	return rules, nil
-}
-
-// markRemains records the directories that a table with masks or filters leaves. Under another name, its files would have none.
-func (p *plan) markRemains(id Identifier, tableID []byte, table hasLineage, left ...*state.Folder) error {
-	rules, err := p.rulesOver(id)
-	if len(rules) == 0 {
-		return err
-	}
-	rec := &state.Remains{Warehouse: p.wh.Name, Namespace: id.Namespace, Name: id.Name}
-	l, damage := table.Lineage() // A damaged table can be dropped, and counts as covered.
-	for _, rule := range rules {
-		if damage != nil || l.Had(rule.Column) {
-			rec.Columns = append(rec.Columns, iceberg.FoldName(rule.Column))
-		}
-	}
-	for _, f := range left {
-		if len(rec.Columns) == 0 || f.Common { // Whole namespaces are in a common directory.
-			continue
-		}
-		if err := p.Put(folders.RemainsKey(f.Location, tableID), rec); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // checkViewRulesStay is checkRulesStay for the versions of a view that expire.

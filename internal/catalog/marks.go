@@ -55,9 +55,9 @@ func (p *plan) sweepIfChanged(before, after *state.Namespace) {
 	}
 }
 
-// forgetMaintenance deletes the maintenance records of a table that ends. A purge needs its unused files, and deletes
-// their records itself.
-func (p *plan) forgetMaintenance(tableID []byte, purged bool) error {
+// forgetMaintenance deletes the maintenance records of a table that ends. keepsUnused leaves those of its unused
+// files, which a purge needs.
+func (p *plan) forgetMaintenance(tableID []byte, keepsUnused bool) error {
 	rec, revision, err := p.View.TableMaintenance(tableID)
 	if err != nil {
 		return ledger.Unreadable(err)
@@ -67,7 +67,7 @@ func (p *plan) forgetMaintenance(tableID []byte, purged bool) error {
 	} else if byUndo, err := readWaitingFiles(p.View, tableID); err != nil || len(byUndo) == 0 {
 		return err
 	}
-	if unused := state.UnusedFilesOf(tableID); !purged {
+	if unused := state.UnusedFilesOf(tableID); !keepsUnused {
 		p.Write(command.DeleteKeys(unused.Start, unused.End))
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -52,8 +53,8 @@ func orDenied(may Permissions) Permissions { return cmp.Or[Permissions](may, den
 type denied struct{}
 
 func (denied) MayWrite(*state.LocationOwner) bool   { return false }
-func (denied) MayTake(*state.Dropped) (bool, error) { return false, nil }
-func (denied) IsExemptFrom(*state.Rule) bool        { return false }
+func (denied) MayTake(*state.Claim) (bool, error)   { return false, nil }
+func (denied) DropsToUnregister() bool              { return false }
 func (denied) MayLocateIn([]string) bool            { return false }
 func (denied) MayOwnViews(bool) (bool, error)       { return false, nil }
 func (denied) Sees(Sighting) (bool, error)          { return false, nil }
@@ -67,12 +68,12 @@ func (denied) MayManageView(string, []string, *state.Labels) (bool, error) { ret
 func (p *plan) as(may ledger.Permissions) *plan {
 	p.may = cmp.Or[ledger.Permissions](may, p.core.opts.DefaultPermissions, denied{})
 	p.folders.SetPermissions(p.may)
-	p.folders.OnWaitingPurge(func(tableID []byte) (bool, error) {
-		rec, err := waitingPurgeOf(p.View, tableID)
-		if err != nil || rec == nil { // the purge was called off
+	p.folders.OnClaim(func(c claims.Claim) (bool, error) {
+		table, err := p.claimant(c)
+		if err != nil || table == nil {
 			return err == nil, err
 		}
-		return p.may.MayTake(rec)
+		return p.may.MayTake(table)
 	})
 	return p
 }

@@ -1,14 +1,16 @@
 package catalog
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"slices"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
+	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/inherit"
@@ -21,9 +23,7 @@ const dropSearchTimeout, searchTimeout = 5 * time.Second, 2 * time.Minute
 
 // dropWithPurge plans the drop of a table whose files are deleted after a delay. A purge that can begin at once needs no record of the drop.
 func (p *plan) dropWithPurge(ctx context.Context, o *object, delayMs uint64, force bool) error {
-	if err := p.dropName(o, true); err != nil {
-		return err
-	}
+	p.dropName(o, true)
 	own, err := p.purgedFolders(o.path.Identifier(), o.asTable().record)
 	if err != nil {
 		return err
@@ -32,14 +32,26 @@ func (p *plan) dropWithPurge(ctx context.Context, o *object, delayMs uint64, for
 	defer cancel()
 	switch hold, err := p.checkPurge(ctx, o, delayMs == 0, force); {
 	case delayMs == 0 && hold == nil && err == nil:
-		return p.beginPurge(p.principal, o)
+		return p.purgeAtOnce(o, own, force)
 	case hold != nil && p.View.CommandVersion < command.HoldsVersion: // An older leader would ignore the hold.
 		return refuseHeld(o, hold)
 	case !p.keepsHistory(): // No purge can wait for the store yet.
 		return err
 	default:
-		return p.keepDropped(o, delayMs, waitingPurge{folders: own.Locations(), hold: hold})
+		return p.keepDropped(o, delayMs, fate{purged: own, hold: hold})
 	}
+}
+
+func (p *plan) purgeAtOnce(o *object, directories []string, force bool) error {
+	rec, err := p.droppedRecord(o, 0, fate{})
+	if err != nil {
+		return err
+	}
+	remains, err := p.remainsOf(o, rec)
+	if err != nil {
+		return err
+	}
+	return cmp.Or(p.claim(o, allFolders(rec.GetTable())), p.beginPurge(p.principal, remains, directories, force), p.erase(o, true))
 }
 
 // checkPurge returns the hold on the purge of a table. Only a purge that is due asks the store. force overrules the holds of the table.
@@ -62,16 +74,40 @@ func (p *plan) checkPurge(ctx context.Context, o *object, due, force bool) (*del
 
 // foreignCommit returns the function of that name in a deletion.Request.
 func (c *core) foreignCommit(ctx context.Context, v *state.View, warehouse string, o *object) func() (string, error) {
-	load := func() (*iceberg.Table, error) { return c.cache.Table(v, o.record.GetId(), o.revision) }
+	load := func() (*iceberg.Table, error) {
+		if !o.hasEnded() {
+			return c.cache.Table(v, o.record.GetId(), o.revision)
+		}
+		t, leave, err := c.files.ReadTable(ctx, warehouse, o.record.GetMetadataLocation(), o.record.GetUuid())
+		if err == nil {
+			leave()
+		}
+		return t, err
+	}
 	return func() (string, error) {
-		return c.files.ForeignCommit(ctx, v, warehouse, o.asTable().record, o.dropped, load)
+		file, err := c.files.ForeignCommit(ctx, v, warehouse, o.asTable().record, o.dropped, load)
+		if ledger.KindOf(err) == ledger.KindNotFound { // The purge reaches no file, and leaves a directory with foreign metadata files alone.
+			return "", nil
+		}
+		return file, err
 	}
 }
 
-// purgeDropped begins the purge of a dropped table, or returns the hold on it.
+// purgeDropped begins the purge of a table that is dropped or has ended, or returns the hold on it.
 func (p *plan) purgeDropped(ctx context.Context, principal string, o *object, force bool) (*deletion.Hold, error) {
-	if err := p.wh.CheckInside(o.path.Identifier(), o.record.GetLocation()); err != nil { // The store may not reach such a location.
+	if hold, err := upgradeHold(p.View, o.dropped); hold != nil || err != nil {
+		return hold, err
+	}
+	directories, err := p.purgedFolders(o.path.Identifier(), o.asTable().record)
+	if err != nil {
 		return nil, err
+	}
+	remains, err := p.requireRemains(p.wh.Name, o.dropped.Id)
+	if err != nil {
+		return nil, err
+	}
+	if remains == nil {
+		return nil, ledger.Refuse(ledger.KindUnprocessable, "Table %s was not purged: it was registered again after this drop, so its files belong to that table", o.path)
 	}
 	if _, err := p.RequireUnchanged(state.DroppedDueKey(o.dropped.UntilMs, o.key)); err != nil {
 		return nil, err
@@ -84,67 +120,87 @@ func (p *plan) purgeDropped(ctx context.Context, principal string, o *object, fo
 	if hold, err := p.checkPurge(ctx, o, true, force); hold != nil || err != nil {
 		return hold, err
 	}
-	return nil, p.beginPurge(principal, o)
+	if remains.External && !force {
+		return &deletion.Hold{Code: deletion.Unregistered, Reason: "it was unregistered, so another catalog may need its files"}, nil
+	}
+	remains.Dropped.PurgeImplied = remains.Dropped.PurgeImplied && p.principal == "" // The leader has no principal.
+	if err := p.beginPurge(principal, remains, directories, force); err != nil || o.hasEnded() {
+		return nil, err
+	}
+	p.deleteDropped(o)
+	return nil, p.erase(o, true)
 }
 
-// purgedFolders returns the folders in which the purge of a table deletes files, or a refusal.
-func (p *plan) purgedFolders(id Identifier, rec *state.Table) (folders.Folders, error) {
+// purgedFolders returns the folders in which the purge of a table deletes files, first its location, or a refusal.
+func (p *plan) purgedFolders(id Identifier, rec *state.Table) ([]string, error) {
 	// The task could delete nothing outside of the warehouse's roots.
 	if err := p.wh.CheckInside(id, rec.Location); err != nil {
 		return nil, err
 	}
-	// Older programs let a table be registered on top of the earlier files of another one.
-	switch shared, err := p.folders.IsShared(rec.Location, rec.Id); {
-	case err != nil:
-		return nil, err
-	case shared:
-		return nil, ledger.Refuse(ledger.KindInvalid, "Invalid purge: another table has files in %q, the location of table %s, and may need those of this one; "+
-			"drop it without a purge, or let the other table release the folder (floeberg cluster status names it)", usertext.Excerpt(rec.Location), id)
+	if !p.keepsRemains() {
+		return p.unsharedFolders(id, rec)
 	}
-	return p.folders.Own(rec)
+	own := folders.Folders{{Location: rec.Location}}
+	for _, f := range slices.Backward(rec.Folders) {
+		own = append(own, folders.Folder{Location: f.Location, Shared: f.Common || f.Added, Outside: p.wh.CheckInside(id, f.Location) != nil})
+	}
+	return own.Own().Locations(), nil
 }
 
-// beginPurge ends a table, and adds the task that deletes its files. After a delay, the task gets only the folders that the table
-// had alone when it was dropped: a table that shared another one then may still need its files.
-func (p *plan) beginPurge(principal string, o *object) error {
-	id, rec, atDrop := o.path.Identifier(), o.asTable().record, o.dropped.GetPurgeFolders()
-	own, err := p.purgedFolders(id, rec)
-	if err != nil {
-		return err
+// beginPurge adds the task that deletes the files of a table that has left.
+func (p *plan) beginPurge(principal string, remains *state.Remains, directories []string, force bool) error {
+	left, rec := remains.Dropped, remains.Dropped.GetTable()
+	id := Path(left.Path).Identifier()
+	work := &state.Purge{
+		TableId: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location, Folders: directories[1:], HasRemains: p.keepsRemains(),
+		KeepsData: left.KeepsData || remains.Sharing == state.Sharing_SHARING_GC_DISABLED, Implied: left.PurgeImplied, Forced: force,
 	}
-	own = slices.DeleteFunc(own, func(f folders.Folder) bool {
-		return atDrop != nil && f.Location != rec.Location && !slices.Contains(atDrop, f.Location)
-	})
-	maintained, _, err := p.View.TableMaintenance(rec.Id)
-	if err != nil {
-		return ledger.Unreadable(err)
-	}
-	borrower, _, err := BorrowerOf(p.View, maintained)
-	if err != nil {
-		return err
-	}
-	keepsData, err := p.inheritsKeptData(o)
-	if err != nil {
-		return err
-	}
-	task := &state.Task{
-		Kind: state.TaskKindPurge, Principal: principal, Warehouse: p.wh.Name, Namespace: id.Namespace, Name: id.Name,
-		Work: &state.Task_Purge{Purge: &state.Purge{
-			TableId: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location, Folders: own[1:].Locations(), Lent: borrower != nil,
-			KeepsData: keepsData || o.dropped.GetKeepsData(), Implied: o.dropped.GetPurgeImplied(),
-		}},
-	}
-	if err := p.core.opts.Tasks.Add(p.Plan, task); err != nil {
+	task := &state.Task{Kind: state.TaskKindPurge, Principal: principal, Warehouse: p.wh.Name, Namespace: id.Namespace, Name: id.Name, Work: &state.Task_Purge{Purge: work}}
+	if err := cmp.Or(p.markLent(work), p.core.opts.Tasks.Add(p.Plan, task)); err != nil {
 		return err
 	}
 	// The end of the task removes these records: see ReleasePurge.
-	for _, f := range own {
-		p.Write(command.PutValue(state.PurgeKey(f.Location, task.Id), nil))
+	for _, directory := range directories {
+		p.Write(command.PutValue(state.PurgeKey(directory, task.Id), nil))
 	}
-	if o.dropped != nil {
-		p.deleteDropped(o)
+	if !work.HasRemains {
+		return nil
 	}
-	return p.erase(o, true)
+	remains.TaskId, remains.External, left.PurgeFolders, rec.Imported = task.Id, false, nil, new(false)
+	return p.Put(state.RemainsKey(p.wh.Name, rec.Id), remains)
+}
+
+// PurgeResult is the outcome of a purge.
+type PurgeResult struct {
+	// RetryMs is when a further task is to delete the files that had to stay, or 0 for never.
+	RetryMs uint64
+	// Emptied are the directories that have no file of the table any more.
+	Emptied []string
+}
+
+// EndPurge ends the claims and the record of a purged table, or else adds the task that tries again.
+func (tx *Tx) EndPurge(task *state.Task, result PurgeResult) error {
+	p, work := tx.plan, task.GetPurge()
+	remains, err := p.requireRemains(task.Warehouse, work.TableId)
+	if err != nil || (work.HasRemains && !bytes.Equal(remains.GetTaskId(), task.Id)) {
+		return err
+	}
+	if result.RetryMs == 0 || remains == nil {
+		for _, directory := range result.Emptied {
+			p.Write(command.DeleteKey(claims.Key(directory, work.TableId)))
+		}
+		tx.ForgetRemains(work.TableId)
+		return nil
+	}
+	next := &state.Task{
+		Kind: task.Kind, Principal: task.Principal, Warehouse: task.Warehouse, Namespace: task.Namespace, Name: task.Name, Work: task.Work,
+		RetryMs: result.RetryMs, Scheduled: true,
+	}
+	if err := p.core.opts.Tasks.Add(p.Plan, next); err != nil {
+		return err
+	}
+	remains.TaskId = next.Id
+	return p.Put(state.RemainsKey(task.Warehouse, work.TableId), remains)
 }
 
 // inheritsKeptData reports whether a table inherits gc.enabled=false. The task of a purge sees only the table's own properties.
@@ -157,11 +213,11 @@ func (p *plan) inheritsKeptData(o *object) (bool, error) {
 	return err != nil || !c.Get(inherit.GCEnabled).IsTrue(), nil //nolint:nilerr // a damaged table can still be dropped
 }
 
-// ReleasePurge implements tasks.Kind.Release. It removes the records that keep tables from being registered in the folders of a purge, and those of the
-// table's unused files.
+// ReleasePurge implements tasks.Kind.Release. It removes the records that keep tables from being registered in the folders of a purge.
+// Those of the table's unused files end with its Remains, or else here.
 func ReleasePurge(task *state.Task, busyUntilMs uint64) []*command.Write {
 	writes := []*command.Write{command.PutValue(state.PurgesEndedKey(), nil)}
-	if id := task.GetPurge().GetTableId(); len(id) > 0 {
+	if id := task.GetPurge().GetTableId(); len(id) > 0 && !task.GetPurge().GetHasRemains() {
 		unused := state.UnusedFilesOf(id)
 		writes = append(writes, command.DeleteKeys(unused.Start, unused.End))
 	}

@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -40,40 +40,20 @@ func recordedHold(v *state.View, o *object) (*deletion.Hold, error) {
 	return &deletion.Hold{Code: deletion.OtherCatalog, Reason: string(entry.Data)}, nil // Release 0.5 stored only the reason.
 }
 
-// holdEarlierDrops holds the purges of earlier drops of a table that leaves the catalog: they have the same files.
-func (p *plan) holdEarlierDrops(table *state.Table) error {
-	hold := &deletion.Hold{Code: deletion.Unregistered, Reason: "it was registered again and then unregistered, so another catalog may need its files"}
-	uuid := []byte(table.Uuid)
-	var failed error
-	err := p.View.Scan(state.DroppedBelow(p.wh.Name, state.SpaceTable, nil), func(key []byte, value state.Value) bool {
-		if !bytes.Contains(value.Data, uuid) { // saves decoding thousands of records
-			return true
-		}
-		rec := &state.Dropped{}
-		if failed = state.Decode(value, rec); failed == nil && rec.GetTable().GetUuid() == table.Uuid {
-			p.Require(command.KeyUnchanged(bytes.Clone(key), value.Revision))
-			p.Write(dueEntry(key, rec, hold))
-		}
-		return failed == nil
-	})
-	if err = cmp.Or(failed, err); err != nil {
-		return ledger.Unreadable(err)
-	}
-	return nil
-}
-
 // purgeHold returns the known hold on the purge of a dropped object, and when its record ends. A hold of the table keeps the
 // record for as long as history, and then cancels the purge. Other holds keep it until their release.
 func purgeHold(v *state.View, o *object) (hold *deletion.Hold, untilMs uint64, err error) {
 	untilMs = keptUntil(v, o.dropped)
-	if waits, err := purgeWaits(v, o.dropped); err != nil || !waits {
+	if waits, err := claims.PurgeWaits(v, o.dropped); err != nil || !waits {
 		return nil, untilMs, err
 	}
 	if hold, err = recordedHold(v, o); err != nil {
 		return nil, 0, err
 	}
 	if hold == nil {
-		hold, err = deletion.Check(v, deletion.Request{Warehouse: o.dropped.Warehouse})
+		if hold, err = upgradeHold(v, o.dropped); hold == nil && err == nil {
+			hold, err = deletion.Check(v, deletion.Request{Warehouse: o.dropped.Warehouse})
+		}
 		if hold == nil && err == nil && o.dropped.PurgeImplied { // A pause stops each deletion that no client has requested.
 			hold, err = deletion.ClusterHold(v, true)
 		}

@@ -9,29 +9,30 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/inherit"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // purgeOnDrop returns the purge that follows the plain drop of an object, and its delay. The delay is 0 if the files stay, as they
 // do in any doubt: the drop itself must not fail.
-func (p *plan) purgeOnDrop(o *object) (_ waitingPurge, delayMs uint64) {
+func (p *plan) purgeOnDrop(o *object) (_ fate, delayMs uint64) {
 	if o.kind != TableObject {
-		return waitingPurge{}, 0
+		return fate{}, 0
 	}
 	c, err := p.storedChain(o)
 	if err != nil || !c.Get(inherit.PurgeOnDrop).IsTrue() || purgeExemption(o.asTable().record, c) != "" {
-		return waitingPurge{}, 0
+		return fate{}, 0
 	}
 	own, err := p.purgedFolders(o.path.Identifier(), o.asTable().record)
 	history, _, errHistory := HistoryLimits(p.View)
 	settings, _, errSettings := p.View.MaintenanceSettings()
 	if cmp.Or(err, errHistory, errSettings) != nil {
-		return waitingPurge{}, 0
+		return fate{}, 0
 	}
 	// The files wait at least as long as those of expired snapshots.
 	expiredMs := *cmp.Or(settings.DeleteDelayMs, &history.MaxAgeMs)
-	return waitingPurge{folders: own.Locations(), implied: true}, max(expiredMs, cmp.Or(p.wh.PurgeDelayMs, history.MaxAgeMs))
+	return fate{purged: own, implied: true}, max(expiredMs, cmp.Or(p.wh.PurgeDelayMs, history.MaxAgeMs))
 }
 
 // purgeExemption returns the reason why purge on drop does not apply to a table, or "".
@@ -45,6 +46,8 @@ func purgeExemption(rec *state.Table, c inherit.Chain) string {
 		return PropMaintenance + " is off"
 	case !c.Get(inherit.GCEnabled).IsTrue():
 		return inherit.GCEnabled + " is not true"
+	case hasNameMapping(c.Table):
+		return sharingReasons[state.Sharing_SHARING_NAME_MAPPING]
 	case c.Mixed:
 		return "the upgrade to 0.5 is not final"
 	}
@@ -70,7 +73,7 @@ func waitsForBackups(v *state.View, rec *state.Dropped) (bool, error) {
 	if err != nil {
 		return false, ledger.Unreadable(err)
 	}
-	waits, err := purgeWaits(v, rec)
+	waits, err := claims.PurgeWaits(v, rec)
 	return waits && settings.DeleteDelayMs == nil, err
 }
 

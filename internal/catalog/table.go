@@ -124,7 +124,7 @@ func (c *Catalog) DropTable(ctx context.Context, ch ledger.Change, warehouse str
 		if purge {
 			return p.dropWithPurge(ctx, o, p.wh.PurgeDelayMs, false)
 		}
-		return p.drop(o)
+		return p.drop(o, p.may.DropsToUnregister())
 	})
 }
 
@@ -161,7 +161,7 @@ func (c *Catalog) UnregisterTable(ctx context.Context, ch ledger.Change, warehou
 			return nil, err
 		}
 		p.Answer = tableAnswer(e.record)
-		if err := cmp.Or(p.removeTable(id, e), p.holdEarlierDrops(e.record)); err != nil {
+		if err := p.removeTable(id, e, true); err != nil {
 			return nil, err
 		}
 		p.dropLabels(id, e.labelsRevision)
@@ -199,12 +199,15 @@ func (c *Catalog) changeTable(
 }
 
 // removeTable adds what removes a table from the catalog for good, but for its labels: a table that replaces it keeps them.
-func (p *plan) removeTable(id Identifier, e *tableEntry) error {
+// Its files stay. unregisters says that it moves to another catalog.
+func (p *plan) removeTable(id Identifier, e *tableEntry, unregisters bool) error {
 	o := e.asObject(id)
-	if err := p.release(o); err != nil {
+	p.release(o)
+	rec, err := p.droppedRecord(o, 0, fate{})
+	if err != nil {
 		return err
 	}
-	return p.erase(o, false)
+	return cmp.Or(p.leave(o, rec, unregisters), p.erase(o, p.keepsRemains()))
 }
 
 // tableAnswer is the stored answer that shows a generation of a table.

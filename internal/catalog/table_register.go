@@ -3,12 +3,12 @@ package catalog
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
-	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/deletion/lineage"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -107,7 +107,7 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 	if old != nil && old.record.MetadataLocation == r.req.MetadataLocation {
 		return &plannedTable{record: old.record, old: old, kept: true}, nil
 	}
-	if err := p.folders.RequireUnguarded(file); err != nil {
+	if err := p.folders.RequireTakeable(file, oldRecord.GetId()); err != nil {
 		return nil, err
 	}
 	if err := r.read(ctx, p); err != nil {
@@ -140,29 +140,20 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 		}
 	}
 	rec := &state.Table{Id: id, MetadataLocation: r.req.MetadataLocation, Uuid: r.table.UUID(), CreatedMs: p.nowMs(), Origin: state.TableOrigin_TABLE_ORIGIN_REGISTERED}
-	predecessor, err := r.predecessor(p, oldRecord)
+	earlier, err := r.predecessors(p, rec, old)
 	if err != nil {
 		return nil, err
 	}
-	continuesImport, err := deletion.NeedsAdoption(p.View, predecessor, false)
-	if err != nil {
-		return nil, err
-	}
-	rec.Imported = new(r.req.Imported || continuesImport)
+	rec.Imported = new(r.req.Imported || slices.ContainsFunc(earlier, func(e *state.Remains) bool { return e.Dropped.GetTable().GetImported() }))
 	if old != nil {
 		if err := r.overwrite(p, old, rec); err != nil {
 			return nil, err
 		}
 	}
-	if predecessor != nil {
-		if err := p.inheritMaintenance(r.req.Identifier, predecessor, rec, old != nil); err != nil {
-			return nil, err
-		}
-	}
-	if err := r.claimFolders(ctx, p, rec, oldRecord); err != nil {
+	if err := r.claimFolders(ctx, p, rec, oldRecord, earlier); err != nil {
 		return nil, err
 	}
-	if err := p.requireNotPurged(rec, r.req.Imported); err != nil {
+	if err := r.succeed(p, rec, earlier); err != nil {
 		return nil, err
 	}
 	named = append(named, iceberg.NamedLocation{Field: "metadata-location", Location: r.req.MetadataLocation})
@@ -181,38 +172,28 @@ func (r *registration) overwrite(p *plan, old *tableEntry, rec *state.Table) err
 		}
 	}
 	rec.CreatedMs, rec.Overwritten = old.record.CreatedMs, lineage.Overwritten(old.record, rec)
-	if err := p.removeTable(id, old); err != nil {
+	if err := p.removeTable(id, old, false); err != nil {
 		return err
 	}
 	p.Event(eventOf("table.unregister", p.wh, id, old.record))
 	return nil
 }
 
-// predecessor returns the table that the request overwrites, or else the last dropped one with its name and UUID, or nil.
-func (r *registration) predecessor(p *plan, old *state.Table) (last *state.Table, _ error) {
-	if old != nil {
-		return old, nil
-	}
-	var newest uint64
-	for e, err := range state.All[state.Dropped](p.View, state.DroppedAt(p.wh.Name, state.SpaceTable, r.req.Path())) {
-		if err != nil {
-			return nil, ledger.Unreadable(err)
-		}
-		if dropped := e.Record.GetTable(); dropped.GetUuid() == r.table.UUID() && e.Revision > newest {
-			last, newest = dropped, e.Revision
-		}
-	}
-	return last, nil
-}
-
 // claimFolders gives the table its folders, also those that it had before its current ones.
-func (r *registration) claimFolders(ctx context.Context, p *plan, rec, old *state.Table) error {
+func (r *registration) claimFolders(ctx context.Context, p *plan, rec, old *state.Table, predecessors []*state.Remains) error {
+	var had []string
+	if old.GetUuid() != rec.Uuid { // Else the table inherits all folders.
+		var err error
+		if had, err = addedFoldersOf(p.View, rec, predecessors); err != nil {
+			return err
+		}
+	}
 	return p.foldersOf(r.req.Identifier, rec).Register(r.table, old, func() (_ []iceberg.NamedLocation, err error) {
 		if r.earlier == nil {
 			r.earlier, err = folders.EarlierPaths(ctx, p.core.files, &p.wh.Warehouse, r.table)
 		}
 		return r.earlier, err
-	}, r.req.AddFolders)
+	}, had, r.req.AddFolders)
 }
 
 // replaced returns the table that the request replaces, or nil after requiring that the

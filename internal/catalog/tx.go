@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -120,7 +121,8 @@ func (tx *Tx) MarkChanged(t *StoredTable) error {
 	return tx.plan.markStored(t.Name, t.Record.Id, t.Revision)
 }
 
-// ForgetMaintenance deletes the maintenance records of a table that has ended without a purge.
+// ForgetMaintenance deletes the maintenance records of a table that has ended, except those that its purge needs.
 func (tx *Tx) ForgetMaintenance(tableID []byte) error {
-	return tx.plan.forgetMaintenance(tableID, false)
+	remains, _, err := readRemains(tx.View, tx.Warehouse.Name, tableID)
+	return cmp.Or(err, tx.plan.forgetMaintenance(tableID, remains != nil))
 }

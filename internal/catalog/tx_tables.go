@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -97,7 +98,7 @@ func (tx *Tx) eachDropped(below Namespace, wanted Prefilter, visit func(*StoredT
 		}
 		o := last[location]
 		d := &Dropped{Sighting: SightingOf(o.dropped)}
-		if d.Purge, err = purgeWaits(tx.View, o.dropped); err != nil {
+		if d.Purge, err = claims.PurgeWaits(tx.View, o.dropped); err != nil {
 			return err
 		}
 		if err := visit(&StoredTable{Name: o.path.Identifier(), Record: o.dropped.GetTable(), Key: o.key, Revision: o.revision, Dropped: true}, d); err != nil {

@@ -126,7 +126,7 @@ func (u *undoing) planSteps(undo *UndoPlan, steps []*UndoStep, problem func(*Und
 		case s.Kind == NamespaceObject:
 			err = u.undoNamespace(s)
 		case s.Drops():
-			err = u.drop(s.today)
+			err = u.drop(s.today, false)
 		default:
 			err = u.undoEntry(s, undo)
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
@@ -24,7 +25,7 @@ func (f *finder) describe(steps []*UndoStep) error {
 		if !s.Undrops() {
 			continue
 		}
-		if waits, err := purgeWaits(f.v, s.today.dropped); err != nil {
+		if waits, err := claims.PurgeWaits(f.v, s.today.dropped); err != nil {
 			return err
 		} else if waits {
 			s.Warnings = append(s.Warnings, "The purge of the table is called off")

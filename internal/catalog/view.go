@@ -45,7 +45,7 @@ func (c *Catalog) DropView(ctx context.Context, ch ledger.Change, warehouse stri
 		if ch.ExpectedMetadata != "" && ch.ExpectedMetadata != e.record.MetadataLocation {
 			return ledger.Refuse(ledger.KindNoSuchView, "View %s does not have the expected metadata file; nothing was changed, load it again", id)
 		}
-		return p.drop(e.asObject(id))
+		return p.drop(e.asObject(id), false)
 	})
 	return res.Index, WithoutConflict(id, err)
 }

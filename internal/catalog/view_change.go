@@ -81,7 +81,7 @@ func (c *Catalog) RegisterView(ctx context.Context, ch ledger.Change, warehouse 
 		if err := p.folders.RequireUnclaimed(file, nil, denied{}.MayWrite); err != nil {
 			return nil, err
 		}
-		if err := p.folders.RequireUnguarded(file); err != nil {
+		if err := p.folders.RequireTakeable(file, nil); err != nil {
 			return nil, err
 		}
 		if view == nil {

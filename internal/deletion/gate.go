@@ -55,13 +55,14 @@ const (
 	NotAdopted   Code = "not-adopted"
 	OtherCatalog Code = "other-catalog"
 	Unregistered Code = "unregistered"
+	Upgrading    Code = "upgrading"
 	NotOwnFile   Code = "not-own-file"
 )
 
 // Scope returns the extent of the holds with this code. An unknown code has TableScope, which only an operator releases.
 func (c Code) Scope() Scope {
 	switch c {
-	case Drill, Restored, Paused:
+	case Drill, Restored, Paused, Upgrading:
 		return ClusterScope
 	case ReadOnly:
 		return WarehouseScope

@@ -1,6 +1,7 @@
 package iceberg
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"unicode"
@@ -65,6 +66,18 @@ func (v *View) Lineage() (*Lineage, error) {
 func (l *Lineage) Had(path string) bool {
 	_, ok := l.names[FoldName(path)]
 	return ok
+}
+
+// Names returns the folded paths of all columns that the table has had, in order.
+func (l *Lineage) Names() []string { return slices.Sorted(maps.Keys(l.names)) }
+
+// LineageOfNames returns a lineage without schemas. Only its method Had is useful.
+func LineageOfNames(folded []string) *Lineage {
+	l := &Lineage{names: make(map[string][]int, len(folded))}
+	for _, name := range folded {
+		l.names[name] = nil
+	}
+	return l
 }
 
 // ColumnsLike is ColumnsNamed in any letter case. An unknown name is no error.

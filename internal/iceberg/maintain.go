@@ -110,6 +110,9 @@ func (t *Table) OwnsFiles() bool {
 	return !given || strings.EqualFold(enabled, "true")
 }
 
+// PropNameMapping maps column names to field ids. Engines set it when a table takes in files that it has not written.
+const PropNameMapping = "schema.name-mapping.default"
+
 // StatisticsFiles returns the locations of the table's statistics and partition statistics.
 func (t *Table) StatisticsFiles() (files []string, err error) {
 	named, err := t.Locations()

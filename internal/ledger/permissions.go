@@ -6,10 +6,10 @@ import "github.com/floeberg/floeberg/fsm/state"
 type Permissions interface {
 	// MayWrite reports whether the caller may commit to another table without a mask or filter, and so share a directory with it.
 	MayWrite(table *state.LocationOwner) bool
-	// MayTake reports whether the caller may have the directories, and so the files, of a dropped table that waits for its purge.
-	MayTake(table *state.Dropped) (bool, error)
-	// IsExemptFrom reports whether a mask or filter leaves the caller unrestricted.
-	IsExemptFrom(rule *state.Rule) bool
+	// MayTake reports whether the caller may read the table of a claim without a mask or filter, and so have its directory.
+	MayTake(claim *state.Claim) (bool, error)
+	// DropsToUnregister reports whether a drop without a purge means that the caller moves the table to another catalog.
+	DropsToUnregister() bool
 	// MayLocateIn reports whether the caller may choose directories in a namespace's location; for nil, anywhere in the warehouse.
 	MayLocateIn(namespace []string) bool
 	// MayOwnViews reports whether the caller may write a view that runs as a user. Inherited is true if a new query keeps the

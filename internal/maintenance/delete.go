@@ -19,7 +19,8 @@ const callFiles = 500
 type deleter struct {
 	attempt *tasks.Attempt
 	store   Store
-	// allow asks package deletion before each batch.
+	// spare takes the files that other tables need out of a batch, and then allow asks package deletion.
+	spare   func(ctx context.Context, height int, files []string) ([]string, error)
 	allow   func(ctx context.Context, files []string) error
 	batch   int
 	deleted func(n int) // may be nil
@@ -42,11 +43,15 @@ func (d *deleter) add(ctx context.Context, f reach.File) error {
 
 // flush deletes the waiting files, the lowest first.
 func (d *deleter) flush(ctx context.Context) error {
-	for _, locations := range d.waiting {
+	for height, locations := range d.waiting {
 		if len(locations) == 0 {
 			continue
 		}
-		if err := d.attempt.Guard(ctx, func(ctx context.Context) error { return d.deleteAll(ctx, locations) }); err != nil {
+		locations, err := d.spare(ctx, height, locations)
+		if err == nil && len(locations) > 0 {
+			err = d.attempt.Guard(ctx, func(ctx context.Context) error { return d.deleteAll(ctx, locations) })
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
@@ -92,7 +93,7 @@ func (m *maintained) reviewRounds(t *iceberg.Table) error {
 	return nil
 }
 
-// prepareErasure completes the order of a run. A rewrite reads all snapshots, and so finds each file outside of the table's directories.
+// prepareErasure completes the order of a run.
 func (r *run) prepareErasure(m *maintained, t *iceberg.Table) {
 	isDue := t.OwnsFiles() && m.rewriteDue(t) <= m.tx.NowMs()
 	r.order.Rewrite = (r.input.Rewrite || isDue) && slices.Contains(r.parts, worker.Compact)
@@ -114,7 +115,8 @@ func (r *run) doErasure(ctx context.Context, c *worker.Call, reply *worker.Reply
 		if c.Op == worker.OpRewritten {
 			e.Rounds, e.RewriteBlocker = append(e.Rounds[:min(len(e.Rounds), maxRounds-1)], proto.CloneOf(c.Round)), ""
 			if slices.Contains(r.order.Ignore, string(worker.GuardOutsideFiles)) {
-				m.schedule.OutsideFile = ""
+				m.schedule.OutsideFile = "" // The next search sets it again if a snapshot still has such a file.
+				m.tx.Write(command.PutValue(state.UnsearchedKey(m.tx.Warehouse.Name, m.id), nil))
 			}
 		}
 		if err := m.reviewRounds(t); err != nil {

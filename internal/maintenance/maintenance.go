@@ -5,6 +5,8 @@ package maintenance
 import (
 	"context"
 
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/tasks"
@@ -30,4 +32,21 @@ func readIn(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, read ledg
 		return err
 	}
 	return fn(tx)
+}
+
+// changeIn changes records of a warehouse under the lease of a task, also if it is read only.
+func changeIn(ctx context.Context, attempt *tasks.Attempt, l *ledger.Ledger, c *catalog.Catalog, warehouse string, plan func(*catalog.Tx) error) error {
+	return attempt.Guard(ctx, func(ctx context.Context) error {
+		_, err := l.Transact(ctx, ledger.Change{}, func(_ context.Context, p *ledger.Plan) error {
+			tx, err := c.Begin(p, warehouse)
+			if err != nil {
+				return err
+			}
+			err = plan(tx)
+			p.Nothing = len(p.Writes) == 0
+			p.Require(command.KeyPresent(state.WarehouseKey(warehouse)))
+			return err
+		})
+		return err
+	})
 }

@@ -22,6 +22,7 @@ const (
 
 // MeasureKind returns the kind of task that measures the tables of a warehouse or of a namespace.
 func (m Maintain) MeasureKind() tasks.Kind {
+	m.search = newSearch(m.Catalog, m.Ledger)
 	return tasks.Kind{Name: state.TaskKindMeasure, Run: m.measure, Takes: m.Workers.takes}
 }
 

@@ -258,14 +258,10 @@ func TestOlderWorkerDeletesNoFileOfABorrower(t *testing.T) {
 		l.withoutDelay()
 		lent, _ := l.twoOldSnapshots()
 		l.lend(lent.data)
-		l.replaceNode(func(reply *worker.Reply) {
-			if reply.Table != nil {
-				reply.Table.BorrowedFile = ""
-			}
-		})
-		l.expect(worker.Expire, "expire skipped", "--ignore other-table")
-		if !l.exists(lent.data) {
-			t.Error("the other table's data file was deleted")
+		l.replaceNode(func(reply *worker.Reply) { reply.Files = nil })
+		l.expect(worker.Expire, "expire done")
+		if !l.exists(lent.data) || l.exists(lent.list) {
+			t.Errorf("the run has left %v", l.files())
 		}
 	})
 }

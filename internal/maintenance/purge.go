@@ -1,18 +1,23 @@
 package maintenance
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"iter"
 	"slices"
+	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/deletion"
+	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
@@ -31,7 +36,7 @@ type Store interface {
 	RemoveEmptyFolders(ctx context.Context, location string, unused func() bool) error
 }
 
-// Purge deletes the files that a dropped table reaches, if they are in the table's own folders.
+// Purge deletes the files that a dropped table reaches, if they are in the table's own folders and no other table reaches them.
 //
 // A file is deleted after all files that it refers to, and the metadata file last. So an
 // interrupted purge finds the remaining files, and a missing file needs no more work.
@@ -46,112 +51,157 @@ type Purge struct {
 	// Deleted is called with the number of files after each deletion. Optional.
 	Deleted func(n int)
 
-	outside *outsideSearch
+	search *search
 }
 
 // Kind returns the kind of task that a drop with purge creates.
 func (p Purge) Kind() tasks.Kind {
-	p.outside = newOutsideSearch(p.Catalog, p.Ledger)
+	p.search = newSearch(p.Catalog, p.Ledger)
 	return tasks.Kind{Name: state.TaskKindPurge, Run: p.run, Release: catalog.ReleasePurge}
 }
 
-func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) error {
-	work := attempt.Task.GetPurge()
-	if work.GetLocation() == "" {
+// purging is one attempt at a purge.
+type purging struct {
+	Purge
+	attempt *tasks.Attempt
+	work    *state.Purge
+	store   Store
+	files   *deleter
+	others  *claimants
+	// remains are nil for a purge from before command version 7.
+	remains *state.Remains
+	expired []*state.ExpiredFiles
+	own     lineage.Own
+	// last is the table's metadata file, and updated its time. No commit will name a file from before longAgo.
+	last             reach.File
+	updated, longAgo time.Time
+	kept             uint64
+	// again is true if another table reaches a file. The metadata then stays, so that a later task finds that file.
+	again bool
+	// sweepsAgain is true if a later task can delete files that the table does not reach.
+	sweepsAgain bool
+}
+
+func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) (err error) {
+	g := &purging{Purge: p, attempt: attempt, work: attempt.Task.GetPurge()}
+	if g.work.GetLocation() == "" {
 		return errors.New("the purge names no location")
 	}
-	// A backup can have a purge that has begun, and a warehouse can become read only during one.
-	allow := func(_ context.Context, files []string) error {
-		v, err := attempt.View()
-		if err != nil {
+	if err := g.readState(); err != nil || (g.work.HasRemains && !bytes.Equal(g.remains.GetTaskId(), attempt.Task.Id)) {
+		return err // Without an error, another task has taken over, or the warehouse is gone.
+	}
+	if err := g.allow(ctx, nil); err != nil {
+		return err
+	}
+	attempt.Logger.Info("deleting the files of a dropped table", "location", g.work.Location, "metadata_location", g.work.MetadataLocation)
+	if g.store, err = p.Stores(ctx, attempt.Task.Warehouse); err != nil {
+		return err
+	}
+	g.files = &deleter{attempt: attempt, store: g.store, spare: g.spare, allow: g.allow, batch: cmp.Or(p.Batch, 4000), deleted: p.Deleted}
+	tookFiles := g.remains.GetSharing() != state.Sharing_SHARING_NONE || g.remains.GetDropped().GetTable().GetOrigin() == state.TableOrigin_TABLE_ORIGIN_REGISTERED
+	g.others = &claimants{search: p.search, attempt: attempt, tableID: g.work.TableId, tookFiles: tookFiles && !g.work.Forced}
+	t, err := reach.ReadMetadata(ctx, g.store, g.work.MetadataLocation)
+	if err == nil {
+		err = g.deleteReached(ctx, t)
+	} else if errors.Is(err, storage.ErrNotFound) { // An earlier attempt has deleted it as the last file.
+		err = nil
+	}
+	if err != nil {
+		return err
+	}
+	return g.finish(ctx)
+}
+
+func (g *purging) readState() error {
+	v, err := g.attempt.View()
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	g.longAgo = state.Time(v.Calendar.Gaps.Before(g.Ledger.NowIn(v), uint64(worker.OrphanAge.Milliseconds())))
+	if g.remains, _, err = v.Remains(g.attempt.Task.Warehouse, g.work.TableId); err != nil {
+		return err
+	}
+	if g.own, err = lineage.OwnOf(v, &state.Table{Id: g.work.TableId}); err != nil {
+		return err
+	}
+	g.expired, err = v.ExpiredFiles(g.work.TableId)
+	return err
+}
+
+// allow is needed because a backup can have a purge that has begun, and a warehouse can become read only during one.
+func (g *purging) allow(_ context.Context, files []string) error {
+	v, err := g.attempt.View()
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	return requireNoHold(v, deletion.Request{Warehouse: g.attempt.Task.Warehouse, Files: files, Directories: g.work.AllFolders()})
+}
+
+// refreshClaimants searches before the first batch, and before each one of data files.
+func (g *purging) refreshClaimants(ctx context.Context, isData bool) error {
+	if isData || g.others.walked == nil {
+		if err := g.search.run(ctx, g.attempt); err != nil {
 			return err
 		}
-		defer v.Close()
-		return requireNoHold(v, deletion.Request{Warehouse: attempt.Task.Warehouse, Files: files, Directories: work.AllFolders()})
 	}
-	if err := allow(ctx, nil); err != nil {
-		return err
+	return g.others.refresh(ctx, g.work.AllFolders(), false)
+}
+
+func (g *purging) spare(ctx context.Context, height int, files []string) ([]string, error) {
+	if g.again && height != reach.HeightLeaf {
+		return nil, nil
 	}
-	attempt.Logger.Info("deleting the files of a dropped table", "location", work.Location, "metadata_location", work.MetadataLocation)
-	store, err := p.Stores(ctx, attempt.Task.Warehouse)
-	if err != nil {
-		return err
+	if err := g.refreshClaimants(ctx, height == reach.HeightLeaf); err != nil {
+		return nil, err
 	}
-	t, err := reach.ReadMetadata(ctx, store, work.MetadataLocation)
-	if errors.Is(err, storage.ErrNotFound) {
-		return p.finish(ctx, attempt, store) // an earlier attempt deleted it as the last file
+	return slices.DeleteFunc(files, func(file string) bool {
+		needed := g.others.reach(file)
+		if needed {
+			g.again = true
+			g.keep(file, "kept a file of a dropped table because another table may need it; a later task tries again")
+		}
+		return needed
+	}), nil
+}
+
+func (g *purging) keep(file, message string) {
+	if g.kept++; g.kept <= maxKeptLogged {
+		g.attempt.Logger.Warn(message, "file", file)
 	}
-	if err != nil {
-		return err
-	}
-	expired, err := expiredFiles(attempt, work.TableId)
-	if err != nil {
-		return err
-	}
-	lent, err := p.isLent(ctx, attempt, store)
-	if err != nil {
-		return err
-	}
+	g.attempt.Progress(func(p *state.TaskProgress) { p.FilesKept = max(p.FilesKept, g.kept) }) // earlier attempts counted the same files
+}
+
+// deleteReached deletes the files that the table reaches, except its metadata file.
+func (g *purging) deleteReached(ctx context.Context, t *iceberg.Table) error {
 	// Like the reference implementation, keep data files that other tables may share.
-	walker := reach.Walker{Store: store, Folders: work.AllFolders(), SkipData: work.KeepsData || !t.OwnsFiles()}
-	files := &deleter{attempt: attempt, store: store, allow: allow, batch: cmp.Or(p.Batch, 4000), deleted: p.Deleted}
-	var kept uint64
+	walker := reach.Walker{Store: g.store, Folders: g.work.AllFolders(), SkipData: g.work.KeepsData || !t.OwnsFiles()}
+	current, _ := storage.CanonicalObject(g.work.MetadataLocation)
 	var firstDamage *reach.Damage
 	damaged := 0
-	err = walker.Table(ctx, work.MetadataLocation, t, expired, func(f reach.File) error {
+	err := walker.Table(ctx, g.work.MetadataLocation, t, g.expired, func(f reach.File) error {
 		switch {
 		case f.Damage != nil:
 			if firstDamage, damaged = cmp.Or(firstDamage, f.Damage), damaged+1; damaged <= maxKeptLogged {
-				attempt.Logger.Warn("kept a file of a dropped table that can't be read to its end", "file", f.Location, "error", f.Damage.Cause)
+				g.attempt.Logger.Warn("kept a file of a dropped table that can't be read to its end", "file", f.Location, "error", f.Damage.Cause)
 			}
-			return nil
 		case f.Missing:
-			return nil
-		case !f.Outside && (!lent || f.Height != reach.HeightLeaf):
-			return files.add(ctx, f)
-		}
-		kept++
-		attempt.Progress(func(p *state.TaskProgress) { p.FilesKept = max(p.FilesKept, kept) }) // earlier attempts counted the same files
-		switch {
-		case kept > maxKeptLogged:
 		case f.Outside:
-			attempt.Logger.Warn("kept a file of a dropped table that is outside the table's own folders", "file", f.Location)
+			g.keep(f.Location, "kept a file of a dropped table that is outside the table's own folders")
+		case f.Location == current:
+			g.last, g.updated = f, time.UnixMilli(t.LastUpdatedMs())
 		default:
-			attempt.Logger.Warn("kept a file of a dropped table because another table uses files in its folder", "file", f.Location)
+			return g.files.add(ctx, f)
 		}
 		return nil
 	})
 	if err == nil {
-		err = files.flush(ctx)
+		err = g.files.flush(ctx)
 	}
 	if err == nil && damaged > 0 {
 		return fmt.Errorf("damaged files (%d) and the files that refer to them were kept; restore or delete them, or cancel the task; first error: %w",
 			damaged, firstDamage)
 	}
-	if err == nil {
-		err = p.finish(ctx, attempt, store)
-	}
 	return err
-}
-
-// isLent reports whether another table uses files in the purged directories. Only maintenance runs record that, so a purge that no
-// client has requested also searches the warehouse.
-func (p Purge) isLent(ctx context.Context, attempt *tasks.Attempt, store Store) (bool, error) {
-	work := attempt.Task.GetPurge()
-	if work.Lent || !work.Implied {
-		return work.Lent, nil
-	}
-	used, err := p.outside.directories(ctx, attempt, store)
-	own := work.AllFolders()
-	return slices.ContainsFunc(used, func(directory string) bool { return reach.Inside(own, directory+"/") }), err
-}
-
-// expiredFiles returns the files of a table's expired snapshots that have not been deleted yet.
-func expiredFiles(attempt *tasks.Attempt, tableID []byte) ([]*state.ExpiredFiles, error) {
-	v, err := attempt.View()
-	if err != nil {
-		return nil, err
-	}
-	defer v.Close()
-	return v.ExpiredFiles(tableID)
 }

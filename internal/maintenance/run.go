@@ -47,10 +47,13 @@ type Maintain struct {
 	// Ended is called with each result, and Deleted with the number of files after each deletion. Optional.
 	Ended   func(*state.JobResult)
 	Deleted func(n int)
+
+	search *search
 }
 
 // Kind returns the kind of task.
 func (m Maintain) Kind() tasks.Kind {
+	m.search = newSearch(m.Catalog, m.Ledger)
 	return tasks.Kind{Name: state.TaskKindMaintain, Run: m.run, Takes: m.Workers.takes}
 }
 
@@ -77,8 +80,8 @@ type run struct {
 	seen seenTable
 	// unadopted is true in the dry run of a table whose real run would be skipped for that.
 	unadopted bool
-	// loggedBorrower is true if the log has named a table that uses this one's files.
-	loggedBorrower bool
+	// others are the tables that use this one's files; nil until a part has found unused ones.
+	others *claimants
 	// forEngine is the result of a compaction that the engine is to complete.
 	forEngine *state.JobResult
 	// fitForEngine is true if the engine may get the table of a worker that runs out of memory.
@@ -141,6 +144,11 @@ func (r *run) work(ctx context.Context) (err error) {
 		return err
 	}
 	r.order.Root, r.order.Storage = r.access.Root, r.access.Config
+	if r.order.Erases && !r.order.DryRun { // Files outside of the table's directories block the proof.
+		if err := r.search.run(ctx, r.attempt); err != nil {
+			return err
+		}
+	}
 	for len(r.order.Parts) > 0 {
 		if err := r.startWorker(ctx); err != nil {
 			return err

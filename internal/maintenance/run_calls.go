@@ -49,17 +49,16 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 	case worker.OpCommit:
 		reply.Conflict, err = r.commit(ctx, c.Snapshot)
 		reply.Postponed = reply.Conflict && r.postponed
+	case worker.OpClaimed:
+		err = r.refreshClaimants(ctx)
+		reply.Files = slices.DeleteFunc(c.Files, func(file string) bool { return err != nil || !r.others.reach(file) })
 	case worker.OpExpire:
-		err = r.changeTable(ctx, func(ctx context.Context, m *maintained, t *iceberg.Table) (err error) {
-			reply.Expired, err = m.expire(ctx, t)
-			return err
-		})
+		reply.Expired, err = r.expire(ctx)
 	case worker.OpForget:
 		err = r.changeRecords(ctx, func(m *maintained) error { m.forgetExpired(c.ThroughMs); return nil })
 	case worker.OpOrphans:
 		err = r.changeRecords(ctx, func(m *maintained) error { return m.recordOrphans(c.Digests, r.orphansDue, &r.order) })
-	case worker.OpBorrowed:
-		err = r.changeRecords(ctx, func(m *maintained) error { return m.recordBorrowed(c.Files, c.Complete) })
+	case "borrowed": // A worker of 0.5 reports files that the search finds too.
 	case worker.OpRewritten, worker.OpRounds, worker.OpErased:
 		err = r.doErasure(ctx, c, reply)
 	case worker.OpUsage:
@@ -108,7 +107,7 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 		r.see(t)
 		out = &worker.Table{
 			Metadata: t.Document(), MetadataLocation: m.Record.MetadataLocation, NowMs: int64(m.tx.NowMs()), MetadataVersion: int(m.schedule.MetadataVersion),
-			Gaps: m.tx.View.Calendar.Gaps, CreatedMs: int64(m.Record.CreatedMs), RanMs: int64(m.schedule.RanMs), Borrows: len(m.schedule.Lenders) > 0, ReadMs: readMs,
+			Gaps: m.tx.View.Calendar.Gaps, CreatedMs: int64(m.Record.CreatedMs), RanMs: int64(m.schedule.RanMs), ReadMs: readMs,
 		}
 		if out.Own, err = lineage.OwnOf(m.tx.View, m.Record); err != nil {
 			return err
@@ -121,10 +120,7 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 		if out.Folders, err = m.soleFolders(); err != nil || !withUnused {
 			return err
 		}
-		if unused, err = readUnused(m.tx.View, m.id); err != nil {
-			return err
-		}
-		out.BorrowedFile, err = r.borrowedFile(m)
+		unused, err = readUnused(m.tx.View, m.id)
 		return err
 	})
 	if err != nil || !withUnused {
@@ -148,6 +144,51 @@ func (r *run) closeToUndo(ctx context.Context, due []*state.ExpiredFiles) error 
 	})
 }
 
+// expire searches first, because the search does not read expired snapshots.
+func (r *run) expire(ctx context.Context) (expired int, err error) {
+	if err := r.search.run(ctx, r.attempt); err != nil {
+		return 0, err
+	}
+	err = r.changeTable(ctx, func(ctx context.Context, m *maintained, t *iceberg.Table) (err error) {
+		expired, err = m.expire(ctx, t)
+		return err
+	})
+	return expired, err
+}
+
+// refreshClaimants finds the files that other tables need now. A dry run relies on the last search.
+func (r *run) refreshClaimants(ctx context.Context) error {
+	if r.others == nil {
+		r.others = &claimants{search: r.search, attempt: r.attempt, tableID: r.input.TableId}
+	}
+	ignored := r.order.Ignore
+	var directories []string
+	err := r.read(ctx, func(m *maintained) error {
+		t, err := m.metadata()
+		if err != nil {
+			return err
+		}
+		_, mapped := t.Property(iceberg.PropNameMapping)
+		r.others.tookFiles = (mapped || wasRegistered(m.Record, t)) && !m.schedule.Adopted
+		orphans, err := m.tx.View.OrphanFiles(m.id)
+		if err != nil {
+			return err
+		}
+		if len(r.order.Parts) > 0 && r.order.Parts[0] == worker.Orphans {
+			ignored = slices.Concat(ignored, orphans.Ignored)
+		}
+		directories, err = m.soleFolders()
+		return err
+	})
+	if err == nil && !r.input.DryRun {
+		err = r.search.run(ctx, r.attempt)
+	}
+	if err != nil {
+		return err
+	}
+	return r.others.refresh(ctx, directories, slices.Contains(ignored, string(worker.GuardOtherTable)))
+}
+
 // delete deletes the files that a worker has found unused.
 func (r *run) delete(ctx context.Context, files []string) error {
 	if err := r.announce(ctx); err != nil {
@@ -156,7 +197,13 @@ func (r *run) delete(ctx context.Context, files []string) error {
 	allow := func(ctx context.Context, files []string) error {
 		return r.read(ctx, func(m *maintained) error { return r.checkDeletion(m, files) })
 	}
-	err := (&deleter{attempt: r.attempt, store: r.access.Store, allow: allow, waiting: [][]string{files}, deleted: r.Deleted}).flush(ctx)
+	spare := func(ctx context.Context, _ int, files []string) ([]string, error) {
+		if err := r.refreshClaimants(ctx); err != nil {
+			return nil, err
+		}
+		return slices.DeleteFunc(files, r.others.reach), nil
+	}
+	err := (&deleter{attempt: r.attempt, store: r.access.Store, spare: spare, allow: allow, waiting: [][]string{files}, deleted: r.Deleted}).flush(ctx)
 	if errors.Is(err, storage.ErrDenied) {
 		return skipAs(worker.CodeFile, err.Error())
 	}
@@ -174,8 +221,5 @@ func (r *run) checkDeletion(m *maintained, files []string) error {
 	if req.Directories, err = m.soleFolders(); err != nil {
 		return err
 	}
-	if err := requireNoHold(m.tx.View, req); err != nil {
-		return err
-	}
-	return r.requireNoBorrower(m)
+	return requireNoHold(m.tx.View, req)
 }

@@ -18,7 +18,7 @@ import (
 
 func (l *lake) planUndo(u catalog.Undo) *catalog.UndoPlan {
 	l.t.Helper()
-	u.Permissions = seesAll{permit.Writer{Takes: true}}
+	u.Permissions = seesAll{permit.Writer{}}
 	u.MissingFiles = func(ctx context.Context, store metadata.Store, folders []string, snapshots []iceberg.Snapshot) (map[int64]string, error) {
 		return reach.MissingFiles(ctx, store, folders, snapshots)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
@@ -96,12 +97,20 @@ func (m Maintain) measureUnowned(ctx context.Context, attempt *tasks.Attempt, ac
 
 // listUnowned also leaves out the directories from which tables have added files.
 func (m Maintain) listUnowned(ctx context.Context, attempt *tasks.Attempt, access *Access, tree ownedTree) *state.UnownedFiles {
-	used, err := newOutsideSearch(m.Catalog, m.Ledger).directories(ctx, attempt, access.Store)
+	err := m.search.run(ctx, attempt)
+	if err == nil {
+		err = readIn(ctx, m.Ledger, m.Catalog, ledger.Read{}, attempt.Task.Warehouse, func(tx *catalog.Tx) error {
+			all, err := claims.In(tx.View, state.ClaimsBelow(access.Root))
+			for _, c := range all {
+				if c.Kind != state.ClaimKind_CLAIM_KIND_LEFT {
+					tree.add(c.Directory)
+				}
+			}
+			return err
+		})
+	}
 	if err != nil {
 		return &state.UnownedFiles{Problem: tasks.Shorten(err.Error(), maxMessageBytes)}
-	}
-	for _, directory := range used {
-		tree.add(directory)
 	}
 	attempt.Progress(func(p *state.TaskProgress) { p.Step = "listing the files that belong to no table" })
 	found, prefixes, probes := &state.UnownedFiles{}, map[string]*state.UnownedPrefix{}, access.Root+"/.floeberg-"

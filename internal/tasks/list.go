@@ -58,8 +58,8 @@ type Info struct {
 	LastError string
 	// RetryAt is when the next attempt may begin; zero means at once.
 	RetryAt time.Time
-	// FilesDeleted and FilesKept are counts so far.
-	FilesDeleted, FilesKept uint64
+	// FilesDeleted, FilesKept and FilesLeft are counts so far.
+	FilesDeleted, FilesKept, FilesLeft uint64
 	// Step and Results are the progress of a maintenance run.
 	Step    string
 	Results []*state.JobResult
@@ -135,7 +135,7 @@ func infoOf(task *state.Task, index uint64) Info {
 		ID: idText(task.Id), Kind: task.Kind, Status: statuses[task.Status], Created: state.Time(task.CreatedMs),
 		Principal: task.Principal, Warehouse: task.Warehouse, Namespace: task.Namespace, Name: task.Name, Input: task.Input,
 		Node: task.GetLease().GetNode(), Failures: int(task.Failures), LastError: task.LastError, RetryAt: state.Time(task.RetryMs),
-		FilesDeleted: task.GetProgress().GetFilesDeleted(), FilesKept: task.GetProgress().GetFilesKept(),
+		FilesDeleted: task.GetProgress().GetFilesDeleted(), FilesKept: task.GetProgress().GetFilesKept(), FilesLeft: task.GetProgress().GetFilesLeft(),
 		Step: task.GetProgress().GetStep(), Results: task.GetProgress().GetResults(),
 		Finished: state.Time(task.FinishedMs), Index: index,
 	}

@@ -1,6 +1,7 @@
 package folders
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/command"
@@ -28,12 +29,6 @@ func (s *Set) Add(locations []string) error {
 		if err := s.checkAddable(folder); err != nil {
 			return err
 		}
-		if err := s.index.takeFolder(folder, s.record.Id); err != nil {
-			return err
-		}
-		if err := s.index.RequireNoPurges(&state.Table{Id: s.record.Id, Location: folder}, nil); err != nil {
-			return err
-		}
 		if err := s.add(&state.Folder{Location: folder, Added: true}); err != nil {
 			return err
 		}
@@ -42,7 +37,6 @@ func (s *Set) Add(locations []string) error {
 }
 
 // checkAddable refuses a canonical folder that the table would not have alone: sharing it would give access to no table.
-// It plans no write.
 func (s *Set) checkAddable(folder string) error {
 	x := s.index
 	if _, err := x.wh.ConfineFile(folder); err != nil {
@@ -67,13 +61,7 @@ func (s *Set) checkAddable(folder string) error {
 	if err != nil {
 		return err
 	}
-	if err := x.RequireUnguarded(folder); err != nil {
-		return err
-	}
-	// A plan of its own keeps the waiting purges as they are.
-	trial := NewIndex(&ledger.Plan{View: x.plan.View}, x.wh)
-	trial.mayTake = x.mayTake
-	return trial.RequireNoPurges(&state.Table{Id: s.record.Id, Location: folder}, nil)
+	return cmp.Or(x.RequireTakeable(folder, s.record.Id), x.RequireNoPurges(&state.Table{Id: s.record.Id, Location: folder}, nil))
 }
 
 // isRefusal reports whether an error is about a folder, and not about the state.
@@ -108,42 +96,4 @@ func (s *Set) requireAddedApart(folders []*state.Folder) error {
 // programs have files there.
 func WithoutReleased(then, today []*state.Folder) []*state.Folder {
 	return slices.DeleteFunc(slices.Clone(then), func(f *state.Folder) bool { return f.Added && !hasFolder(today, f.Location) })
-}
-
-// RememberAdded plans the record of the added folders of a table that leaves the catalog. No metadata file names them.
-func (x *Index) RememberAdded(rec *state.Table) error {
-	key, added := state.AddedFoldersKey(rec.Uuid), &state.AddedFolders{}
-	for _, f := range rec.Folders {
-		if f.Added {
-			added.Locations = append(added.Locations, f.Location)
-		}
-	}
-	if len(added.Locations) > 0 {
-		return x.plan.Put(key, added)
-	}
-	switch _, stale, err := x.plan.View.Get(key); {
-	case err != nil:
-		return ledger.Unreadable(err)
-	case stale:
-		x.plan.Write(command.DeleteKey(key))
-	}
-	return nil
-}
-
-// recallAdded adds the folders of RememberAdded again, except those that the table can't have any more.
-func (s *Set) recallAdded() error {
-	added := &state.AddedFolders{}
-	value, _, err := s.index.plan.View.Get(state.AddedFoldersKey(s.record.Uuid))
-	if err == nil {
-		err = state.Decode(value, added)
-	}
-	if err != nil {
-		return ledger.Unreadable(err)
-	}
-	for _, folder := range added.Locations {
-		if err := s.Add([]string{folder}); err != nil && !isRefusal(err) {
-			return err
-		}
-	}
-	return nil
 }

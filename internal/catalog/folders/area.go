@@ -3,6 +3,7 @@ package folders
 import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -26,7 +27,7 @@ func (x *Index) RequireInArea(folder string) error {
 		return err
 	}
 	var nearest []area
-	wanted := indexed(folder)
+	wanted := claims.Indexed(folder)
 	for _, a := range areas {
 		switch {
 		case Contains(wanted, a.location):
@@ -57,7 +58,7 @@ func (x *Index) readAreas() (areas []area, _ error) {
 		if err != nil {
 			return nil, ledger.Unreadable(err)
 		}
-		areas = append(areas, area{e.Record.Path, indexed(e.Record.Location)})
+		areas = append(areas, area{e.Record.Path, claims.Indexed(e.Record.Location)})
 	}
 	return areas, nil
 }

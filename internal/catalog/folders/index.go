@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 )
@@ -23,8 +24,8 @@ type Index struct {
 	claimed []neighbour
 	// leaving has the ids of Leaves.
 	leaving map[string]bool
-	// mayTake is the check of OnWaitingPurge.
-	mayTake func(tableID []byte) (bool, error)
+	// mayTake is the check of OnClaim.
+	mayTake func(claims.Claim) (bool, error)
 	may     ledger.Permissions
 	anyArea bool
 }
@@ -54,22 +55,12 @@ func tableName(namespace []string, name string) string {
 	return strings.Join(namespace, ".") + "." + name
 }
 
-// indexed returns the name of a canonical folder in the index. Some stores read a doubled slash as
-// one, so the index does.
-func indexed(folder string) string {
-	start := strings.Index(folder, "://") + len("://")
-	for strings.Contains(folder[start:], "//") {
-		folder = folder[:start] + strings.ReplaceAll(folder[start:], "//", "/")
-	}
-	return folder
-}
-
 // eachNeighbour calls visit for each entry above, at and below a canonical folder, except those of
 // the table or view own, until visit returns an error. The plan applies only if no such entry is
 // added meanwhile. The cost grows with the folder's depth and its neighbours, not with the number
 // of tables.
 func (x *Index) eachNeighbour(folder string, own []byte, visit func(neighbour) error) error {
-	folder = indexed(folder)
+	folder = claims.Indexed(folder)
 	root, _ := x.wh.rootOf(folder)
 	for _, above := range storage.Ancestors(root, folder) {
 		err := x.eachOwner(state.LocationsAt(above), own, func(n neighbour) error {
@@ -143,9 +134,18 @@ func (x *Index) IsShared(folder string, own []byte) (bool, error) {
 	return first != nil, err
 }
 
-// OwnersOf returns the ids of the tables and views, in any warehouse, that have a canonical file in one of their folders.
-func (x *Index) OwnersOf(file string) (ids [][]byte, err error) {
-	file = indexed(file)
+// Owners returns the ids of the tables and views with a folder at, above or below a canonical one.
+func (x *Index) Owners(folder string) (ids [][]byte, _ error) {
+	err := x.eachNeighbour(folder, nil, func(n neighbour) error {
+		ids = append(ids, n.Id)
+		return nil
+	})
+	return ids, err
+}
+
+// ownersAbove returns the ids of the tables and views, in any warehouse, that have a canonical file in one of their folders.
+func (x *Index) ownersAbove(file string) (ids [][]byte, err error) {
+	file = claims.Indexed(file)
 	for end := strings.Index(file, "://") + len("://") + 1; end < len(file) && err == nil; end++ {
 		if file[end] == '/' {
 			err = x.eachOwner(state.LocationsAt(file[:end]), nil, func(n neighbour) error {
@@ -183,7 +183,7 @@ func (x *Index) claim(canonical string, id, old []byte) error {
 	if err := x.eachNeighbour(canonical, old, func(n neighbour) error { return occupied(canonical, n) }); err != nil {
 		return err
 	}
-	if err := x.takeFolder(canonical, id); err != nil {
+	if err := x.RequireTakeable(canonical, id); err != nil {
 		return err
 	}
 	return x.plan.Put(state.LocationKey(canonical), &state.LocationOwner{Id: id})
@@ -192,7 +192,7 @@ func (x *Index) claim(canonical string, id, old []byte) error {
 // claimInPlan records a folder that the plan assigns, because the state does not have it yet. It
 // refuses an overlap with another entry of the plan, unless neither is a current location.
 func (x *Index) claimInPlan(folder string, id []byte, isLocation bool) (shared bool, err error) {
-	folder = indexed(folder)
+	folder = claims.Indexed(folder)
 	for _, other := range x.claimed {
 		switch {
 		case bytes.Equal(other.Id, id) || !Contains(folder, other.folder) && !Contains(other.folder, folder):
@@ -246,7 +246,7 @@ func (x *Index) Move(id []byte, from, location string) (string, error) {
 func (x *Index) Put(namespace []string, name string, id []byte, folders ...*state.Folder) error {
 	for _, f := range folders {
 		owner := &state.LocationOwner{Id: id, Warehouse: x.wh.Name, Namespace: namespace, Name: name, Common: f.Common}
-		if err := x.plan.Put(state.FolderKey(indexed(f.Location), id), owner); err != nil {
+		if err := x.plan.Put(state.FolderKey(claims.Indexed(f.Location), id), owner); err != nil {
 			return err
 		}
 	}
@@ -256,13 +256,13 @@ func (x *Index) Put(namespace []string, name string, id []byte, folders ...*stat
 // unindexFolders removes the entries of a table's folders.
 func (x *Index) unindexFolders(id []byte, folders ...*state.Folder) {
 	for _, f := range folders {
-		x.plan.Write(command.DeleteKey(state.FolderKey(indexed(f.Location), id)), command.DeleteKey(state.SharedFolderKey(indexed(f.Location), id)))
+		x.plan.Write(command.DeleteKey(state.FolderKey(claims.Indexed(f.Location), id)), command.DeleteKey(state.SharedFolderKey(claims.Indexed(f.Location), id)))
 	}
 }
 
 // containsNamespace reports whether a namespace has its location at or below a folder.
 func (x *Index) containsNamespace(folder string) (bool, error) {
-	folder = indexed(folder)
+	folder = claims.Indexed(folder)
 	for e, err := range state.All[state.Namespace](x.plan.View, state.NamespacesOf(x.wh.Name)) {
 		if err != nil {
 			return false, ledger.Unreadable(err)

@@ -9,6 +9,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 )
@@ -64,7 +65,7 @@ func (t *Tally) Count(file string) {
 	if len(t.files) == maxTallied && t.overflow == 0 {
 		t.merge(t.mayJoin, func() bool { return len(t.files) <= maxFolders })
 	}
-	if folder := folderOf(file); t.files[folder] > 0 || len(t.files) < maxTallied {
+	if folder := claims.DirectoryOf(file); t.files[folder] > 0 || len(t.files) < maxTallied {
 		t.files[folder]++
 	} else {
 		t.overflow++
@@ -72,17 +73,7 @@ func (t *Tally) Count(file string) {
 }
 
 // MayRead reports whether the table could get the folder of a canonical file.
-func (t *Tally) MayRead(file string) bool { return t.obstacle(folderOf(file)) == nil }
-
-// folderOf returns the folder of a file without the folders of its partition, such as day=1.
-func folderOf(file string) string {
-	for {
-		file = file[:max(0, strings.LastIndexByte(file, '/'))]
-		if !strings.Contains(file[strings.LastIndexByte(file, '/')+1:], "=") {
-			return strings.TrimRight(file, "/")
-		}
-	}
-}
+func (t *Tally) MayRead(file string) bool { return t.obstacle(claims.DirectoryOf(file)) == nil }
 
 // Folders returns the folders of the counted files, and warnings about them.
 func (t *Tally) Folders() (found []Outside, warnings []string, err error) {

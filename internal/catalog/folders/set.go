@@ -6,6 +6,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -48,16 +49,16 @@ func (s *Set) Create(t *iceberg.Table) error {
 }
 
 // Register claims the folders of a table that has its files already, and replaces old unless that is nil. Another version of
-// the replaced table keeps the folders of that one. earlier returns the result of EarlierPaths. added are for Add.
-func (s *Set) Register(t *iceberg.Table, old *state.Table, earlier func() ([]iceberg.NamedLocation, error), added []string) error {
+// the replaced table keeps the folders of that one. earlier returns the result of EarlierPaths. had are the added folders of the table
+// when it left the catalog, and added are for Add.
+func (s *Set) Register(t *iceberg.Table, old *state.Table, earlier func() ([]iceberg.NamedLocation, error), had, added []string) error {
 	if s.registered = true; old != nil {
 		s.own = old.Id
 	}
 	if err := s.claimLocation(t); err != nil {
 		return err
 	}
-	inherits := old != nil && old.Uuid == s.record.Uuid
-	if inherits {
+	if old != nil && old.Uuid == s.record.Uuid {
 		if err := s.inherit(old); err != nil {
 			return err
 		}
@@ -78,8 +79,9 @@ func (s *Set) Register(t *iceberg.Table, old *state.Table, earlier func() ([]ice
 	if err := s.claim(current[1:]); err != nil {
 		return err
 	}
-	if s.promote(current[1:]); !inherits {
-		if err := s.recallAdded(); err != nil {
+	s.promote(current[1:])
+	for _, folder := range had {
+		if err := s.Add([]string{folder}); err != nil && !isRefusal(err) {
 			return err
 		}
 	}
@@ -216,7 +218,7 @@ func (s *Set) claim(paths []iceberg.NamedLocation) error {
 			err = s.check(f)
 		}
 		if err == nil && !f.Common { // which gives no access to files
-			err = s.index.takeFolder(f.Location, s.record.Id)
+			err = s.index.RequireTakeable(f.Location, s.record.Id)
 		}
 		if err == nil {
 			err = s.add(f)
@@ -241,7 +243,7 @@ func (s *Set) check(f *state.Folder) (err error) {
 	}
 	return s.index.eachNeighbour(f.Location, s.own, func(n neighbour) error {
 		switch {
-		case f.Common && !Contains(n.folder, indexed(f.Location)): // it takes nothing from those below it
+		case f.Common && !Contains(n.folder, claims.Indexed(f.Location)): // it takes nothing from those below it
 		case n.isLocation:
 			return occupied(f.Location, n)
 		case !s.index.may.MayWrite(n.LocationOwner):
@@ -297,7 +299,7 @@ func (s *Set) add(f *state.Folder) error {
 		return err
 	}
 	if shared || first != nil || f.Common {
-		x.plan.Write(command.PutValue(state.SharedFolderKey(indexed(f.Location), id), nil))
+		x.plan.Write(command.PutValue(state.SharedFolderKey(claims.Indexed(f.Location), id), nil))
 	}
 	s.record.Folders = append(s.record.Folders, f)
 	return x.Put(s.namespace, s.name, id, f)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 )
@@ -40,7 +41,7 @@ func (x *Index) withEntriesNearby(folders []string) (found []string, _ error) {
 	}
 	hasOwner := func(folder string) bool { return hasEntry(state.LocationsAt(folder)) }
 	for _, folder := range folders {
-		at := indexed(folder)
+		at := claims.Indexed(folder)
 		root, _ := x.wh.rootOf(at)
 		if hasEntry(state.LocationsBelow(at)) || slices.ContainsFunc(storage.Ancestors(root, at), hasOwner) {
 			found = append(found, folder)

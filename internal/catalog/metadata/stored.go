@@ -179,3 +179,44 @@ func ReadWithoutHistory(v *state.View, id []byte) (*iceberg.Table, error) {
 	}
 	return iceberg.TableFromParts(head, slices.Values(parts))
 }
+
+// ReadSnapshotsAfter returns the snapshots of a table that were stored after a revision. For each run of them, older has the snapshot
+// before it, which is mostly the parent. Its cost hardly depends on the other snapshots.
+func ReadSnapshotsAfter(v *state.View, id []byte, revision uint64) (t *iceberg.Table, newer, older []iceberg.Snapshot, err error) {
+	var ranges []state.KeyRange
+	var isNew []bool
+	var skipped []byte
+	add := func(key []byte, after bool) {
+		ranges, isNew = append(ranges, state.KeyRange{Start: key, End: append(bytes.Clone(key), 0)}), append(isNew, after)
+	}
+	all := state.KeyRange{Start: state.PartKey(id, uint8(iceberg.Snapshots), 0), End: state.PartKey(id, uint8(iceberg.Snapshots)+1, 0)}
+	err = v.Scan(all, func(key []byte, value state.Value) bool {
+		if value.Revision <= revision {
+			skipped = append(skipped[:0], key...)
+			return true
+		}
+		if skipped != nil {
+			add(skipped, false)
+		}
+		add(bytes.Clone(key), true)
+		skipped = nil
+		return true
+	})
+	if err != nil {
+		return nil, nil, nil, ledger.Unreadable(err)
+	}
+	if t, err = ReadOutline(v, id, ranges); err != nil {
+		return nil, nil, nil, err
+	}
+	for s, err := range t.AllSnapshots() {
+		switch {
+		case err != nil:
+			return nil, nil, nil, err
+		case isNew[len(newer)+len(older)]:
+			newer = append(newer, s)
+		default:
+			older = append(older, s)
+		}
+	}
+	return t, newer, older, nil
+}

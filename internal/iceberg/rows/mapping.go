@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-const mappingProperty = "schema.name-mapping.default"
+const mappingProperty = iceberg.PropNameMapping
 
 // nameMapping has the field ids for files that have only names.
 type nameMapping []mappedField

@@ -77,13 +77,9 @@ var errEnough = errors.New("enough defects were found")
 
 // Defects returns the first defects of some snapshots, up to a limit. After an error, the Checker must not be used again.
 func (c *Checker) Defects(ctx context.Context, snapshots []iceberg.Snapshot, limit int) ([]Defect, error) {
-	uncounted := make([]Snapshot, len(snapshots)) // A wrong summary keeps no client from reading.
-	for i, s := range snapshots {
-		uncounted[i].Snapshot = s
-	}
 	var found []Defect
 	var suspects []File
-	err := c.walker.Snapshots(ctx, uncounted, func(f File) error {
+	err := c.walker.Snapshots(ctx, Uncounted(snapshots), func(f File) error {
 		if suspect, err := c.isSuspect(ctx, f); err != nil {
 			return err
 		} else if suspect {

@@ -11,11 +11,7 @@ import (
 func OutsideFiles(
 	ctx context.Context, store Store, folders []string, snapshots []iceberg.Snapshot, follow func(file string) bool, visit func(file string),
 ) (unreadable string, err error) {
-	uncounted := make([]Snapshot, len(snapshots)) // A wrong summary keeps no client from reading.
-	for i, s := range snapshots {
-		uncounted[i].Snapshot = s
-	}
-	err = Walker{Store: store, Folders: folders, Follow: follow}.Snapshots(ctx, uncounted, func(f File) error {
+	err = Walker{Store: store, Folders: folders, Follow: follow}.Snapshots(ctx, Uncounted(snapshots), func(f File) error {
 		if f.Outside || !Inside(folders, f.Location) {
 			visit(f.Location)
 		}

@@ -29,6 +29,15 @@ func WithCounts(t *iceberg.Table, snapshots []iceberg.Snapshot) []Snapshot {
 	return counted
 }
 
+// Uncounted returns snapshots whose summaries are not compared with their files. A wrong summary keeps no client from reading.
+func Uncounted(snapshots []iceberg.Snapshot) []Snapshot {
+	all := make([]Snapshot, len(snapshots))
+	for i, s := range snapshots {
+		all[i].Snapshot = s
+	}
+	return all
+}
+
 // AllSnapshots returns all snapshots of a table with the counts of their summaries.
 func AllSnapshots(t *iceberg.Table) ([]Snapshot, error) {
 	var all []iceberg.Snapshot

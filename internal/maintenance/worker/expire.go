@@ -169,6 +169,11 @@ func (w *worker) deleteExpired(ctx context.Context, t *table, result *state.JobR
 	if err := w.spare(ctx, t, earlier, unused); err != nil {
 		return err
 	}
+	claimed, err := w.claimed(ctx, slices.Collect(maps.Keys(unused)), result)
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(unused, func(location string, _ reach.File) bool { return claimed[location] }) // They become orphans.
 	if err := w.deleteUnused(ctx, live, slices.Collect(maps.Values(unused)), result); err != nil || w.DryRun {
 		return err
 	}
@@ -213,9 +218,6 @@ func (w *worker) deleteUnused(ctx context.Context, live *liveFiles, files []reac
 		w.step(ctx, "%s: deleting files, %d of %d", result.Job, total-len(files), total)
 		t, err := w.loadOwner(ctx)
 		if err != nil {
-			return err
-		}
-		if err := w.RequireNoBorrower(t.BorrowedFile); err != nil {
 			return err
 		}
 		if err := live.addTable(ctx, t, ignore); err != nil {

@@ -76,6 +76,15 @@ func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) err
 		return o.Modified.Before(created) && !known.waives(GuardOlderThanTable, o)
 	})
 	orphans, inherited := w.keep(GuardOtherTable, orphans, func(o storage.Object) bool { return earlier.mayNeed(o) && !known.waives(GuardOtherTable, o) })
+	locations := make([]string, len(orphans))
+	for i, o := range orphans {
+		locations[i] = o.Location
+	}
+	claimed, err := w.claimed(ctx, locations, result)
+	if err != nil {
+		return err
+	}
+	orphans = slices.DeleteFunc(orphans, func(o storage.Object) bool { return claimed[o.Location] })
 	if err := w.requireFew(known.guardedBy(GuardMostFilesUnused, orphans), s.used); err != nil {
 		return err
 	}

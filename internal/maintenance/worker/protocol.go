@@ -38,8 +38,8 @@ const (
 	OpForget Op = "forget"
 	// OpOrphans records a search for orphan files. Digests replace the recorded ones, unless these still wait.
 	OpOrphans Op = "orphans"
-	// OpBorrowed records that the table has Files outside of its folders, one for each folder. Complete says that it has no others.
-	OpBorrowed Op = "borrowed"
+	// OpClaimed returns those of Files that another table may need. OpDelete leaves them out too.
+	OpClaimed Op = "claimed"
 	// OpResult ends a part with Result. HandOver is set if the worker has refused a part that an engine could do.
 	OpResult Op = "result"
 	// OpUsage stores Usage. The reply has More if loads return another table from now on, which is to be measured too.
@@ -63,7 +63,6 @@ type Call struct {
 	Digests   []byte           `json:",omitempty"`
 	Result    *state.JobResult `json:",omitempty"`
 	HandOver  bool             `json:",omitempty"`
-	Complete  bool             `json:",omitempty"`
 
 	FitForEngine bool              `json:",omitempty"`
 	Usage        *state.TableUsage `json:",omitempty"`
@@ -90,6 +89,7 @@ type Reply struct {
 	Postponed bool `json:",omitempty"`
 
 	Rounds []*state.ErasureRound `json:",omitempty"`
+	Files  []string              `json:",omitempty"`
 }
 
 // PropAllowFilterChanges is the property of a table or namespace that sets Order.AllowFilterChanges or Order.KeepFilters.
@@ -145,13 +145,9 @@ type Table struct {
 	Gaps calendar.Gaps `json:",omitempty"`
 	// RanMs is the end of the table's last run, or 0.
 	RanMs int64
-	// Borrows is set if an earlier run has found files of the table in another table's folder.
-	Borrows bool
 	// MetadataVersion is the version below which metadata files are recorded as unused already.
 	MetadataVersion int
 
-	// BorrowedFile is a file in this table's folders that another table uses, or "".
-	BorrowedFile string
 	// Expired are the table's expired files, the oldest first. The first Due of them may be deleted.
 	Expired []*state.ExpiredFiles
 	Due     int

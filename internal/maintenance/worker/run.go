@@ -74,9 +74,6 @@ func Run(ctx context.Context, node Node) error {
 	if w.PreviewRows > 0 {
 		return errors.Join(w.sendPreview(ctx), store.Close())
 	}
-	if !w.DryRun {
-		w.reportBorrowed(ctx)
-	}
 	for _, part := range w.Parts {
 		if err := w.runPart(ctx, part); err != nil {
 			return errors.Join(err, store.Close())
@@ -161,6 +158,25 @@ func (w *worker) delete(ctx context.Context, locations []string) error {
 		}
 	}
 	return nil
+}
+
+// claimed returns those of some unused files that another table may need, and reports them. It does not name that table, which may be
+// hidden from the caller.
+func (w *worker) claimed(ctx context.Context, locations []string, result *state.JobResult) (map[string]bool, error) {
+	claimed := map[string]bool{}
+	for batch := range slices.Chunk(locations, deleteBatch) {
+		reply, err := w.call(ctx, &Call{Op: OpClaimed, Files: batch})
+		if err != nil {
+			return nil, err
+		}
+		for _, location := range reply.Files {
+			claimed[location] = true
+		}
+	}
+	if len(claimed) > 0 {
+		report(result, "kept %s that another table may need", counted(len(claimed), "file"))
+	}
+	return claimed, nil
 }
 
 // did returns a verb in the past, or for a dry run its conditional.

@@ -5,15 +5,15 @@ import "github.com/floeberg/floeberg/fsm/state"
 
 // Writer is the ledger.Permissions of a principal that may choose any free directory.
 type Writer struct {
-	// Shares allows the directories of other tables, and Takes those of tables that wait for their purge.
-	Shares, Takes bool
+	// Shares allows the directories of other tables, and Restricted forbids those in which other tables have left files.
+	Shares, Restricted bool
 }
 
 // MayWrite implements ledger.Permissions.
 func (w Writer) MayWrite(*state.LocationOwner) bool { return w.Shares }
 
 // MayTake implements ledger.Permissions.
-func (w Writer) MayTake(*state.Dropped) (bool, error) { return w.Takes, nil }
+func (w Writer) MayTake(*state.Claim) (bool, error) { return !w.Restricted, nil }
 
 // MayLocateIn implements ledger.Permissions.
 func (Writer) MayLocateIn([]string) bool { return true }
@@ -24,5 +24,5 @@ func (Writer) MayOwnViews(bool) (bool, error) { return true, nil }
 // MayManageView implements ledger.Permissions.
 func (Writer) MayManageView(string, []string, *state.Labels) (bool, error) { return false, nil }
 
-// IsExemptFrom implements ledger.Permissions.
-func (Writer) IsExemptFrom(*state.Rule) bool { return true }
+// DropsToUnregister implements ledger.Permissions.
+func (Writer) DropsToUnregister() bool { return false }

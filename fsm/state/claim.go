@@ -1,0 +1,62 @@
+package state
+
+// ClaimKey returns the key of a table's Claim on a directory.
+func ClaimKey(directory string, tableID []byte) []byte {
+	return inSpace(SpaceClaim, PurgeKey(directory, tableID))
+}
+
+// ClaimsAt returns the range of the claims on exactly one directory.
+func ClaimsAt(directory string) KeyRange { return rangeInSpace(SpaceClaim, PurgesAt(directory)) }
+
+// ClaimsBelow returns the range of the claims on a directory and on all below it.
+func ClaimsBelow(directory string) KeyRange { return rangeInSpace(SpaceClaim, PurgesBelow(directory)) }
+
+// WaitingPurgeKey returns the key with which releases before command version 7 mark a directory of a waiting purge.
+func WaitingPurgeKey(directory string, tableID []byte) []byte {
+	return inSpace(SpaceWaitingPurge, PurgeKey(directory, tableID))
+}
+
+// WaitingPurges returns the range of the WaitingPurgeKey for a range of purges or of claims.
+func WaitingPurges(directories KeyRange) KeyRange {
+	return rangeInSpace(SpaceWaitingPurge, directories)
+}
+
+func inSpace(space Space, key []byte) []byte { return append([]byte{byte(space)}, key[1:]...) }
+
+func rangeInSpace(space Space, r KeyRange) KeyRange {
+	return KeyRange{Start: inSpace(space, r.Start), End: inSpace(space, r.End)}
+}
+
+// RemainsOf returns the range of the Remains of a warehouse's tables.
+func RemainsOf(warehouse string) KeyRange {
+	return prefixRange(KeyIn(SpaceRange(SpaceRemains), warehouse))
+}
+
+// RemainsKey returns the key of the Remains of a table.
+func RemainsKey(warehouse string, tableID []byte) []byte {
+	return append(RemainsOf(warehouse).Start, tableID...)
+}
+
+// Remains returns the record of a table that has left the catalog and its revision, or nil.
+func (v *View) Remains(warehouse string, tableID []byte) (*Remains, uint64, error) {
+	rec := &Remains{}
+	revision, ok, err := load(v, RemainsKey(warehouse, tableID), rec)
+	if !ok {
+		return nil, 0, err
+	}
+	return rec, revision, err
+}
+
+// ClaimSearchKey returns the key of a warehouse's ClaimSearch.
+func ClaimSearchKey(warehouse string) []byte { return KeyIn(SpaceRange(SpaceClaimSearch), warehouse) }
+
+// ClaimSearchOf returns the range of ClaimSearchKey and of each UnsearchedKey of a warehouse.
+func ClaimSearchOf(warehouse string) KeyRange { return prefixRange(ClaimSearchKey(warehouse)) }
+
+// UnsearchedKey returns the key that has the search read all snapshots of a table. Its value is not empty if that has failed.
+func UnsearchedKey(warehouse string, tableID []byte) []byte {
+	return append(ClaimSearchKey(warehouse), tableID...)
+}
+
+// ClaimsConvertedKey returns the key that is present once the drops of older releases have claims.
+func ClaimsConvertedKey() []byte { return []byte{byte(SpaceClaimSearch)} }

@@ -1,0 +1,169 @@
+package catalog
+
+import (
+	"bytes"
+	"cmp"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/claims"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// maxClaimColumns bounds the columns in a claim. Beyond it, each mask and filter on the table's name counts as one of its own.
+const maxClaimColumns = 2000
+
+// keepsRemains reports whether all members of the cluster keep the records of the tables that have left.
+func (p *plan) keepsRemains() bool { return p.View.CommandVersion >= command.ClaimsVersion }
+
+// allFolders returns the location and the other folders of a table.
+func allFolders(rec *state.Table) []*state.Folder {
+	return append([]*state.Folder{{Location: rec.Location}}, rec.Folders...)
+}
+
+// describe returns the facts that decide who may read a table. A damaged table has no columns.
+func (p *plan) describe(warehouse string, o *object) *state.Claim {
+	id := o.path.Identifier()
+	c := &state.Claim{Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name, Labels: o.labels}
+	if t, err := p.core.cache.Outline(p.View, o.record.GetId(), o.revision); err == nil {
+		if l, err := t.Lineage(); err == nil {
+			c.Columns = l.Names()
+		}
+	}
+	return c
+}
+
+// claim plans the claims on folders that a table no longer owns. Whole namespaces are in a common folder, so that gets none.
+func (p *plan) claim(o *object, left []*state.Folder) error {
+	c := p.describe(p.wh.Name, o)
+	if len(c.Columns) > maxClaimColumns {
+		c.Columns = nil
+	}
+	for _, f := range left {
+		if f.Common {
+			continue
+		}
+		if err := p.Put(claims.Key(f.Location, o.record.GetId()), c); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// claimant describes the table of a claim as it is today, or as it was when it ended. It returns nil if the claim no longer counts.
+func (p *plan) claimant(c claims.Claim) (*state.Claim, error) {
+	switch o, err := locate(p.View, c.Warehouse, TableObject, c.TableID, Identifier{c.Namespace, c.Name}.Path()); {
+	case err != nil:
+		return nil, err
+	case o != nil:
+		return p.describe(c.Warehouse, o), nil
+	case c.Kind == state.ClaimKind_CLAIM_KIND_LEFT:
+		return c.Claim, nil
+	}
+	remains, _, err := readRemains(p.View, c.Warehouse, c.TableID)
+	if remains == nil {
+		return nil, err
+	}
+	return claimOf(p.View, remains.Dropped)
+}
+
+// claimOf returns the claim of a table that has left on its location.
+func claimOf(v *state.View, left *state.Dropped) (*state.Claim, error) {
+	id := Path(left.Path).Identifier()
+	c := &state.Claim{Warehouse: left.Warehouse, Namespace: id.Namespace, Name: id.Name, Labels: left.Labels}
+	stored := &state.Claim{}
+	value, _, err := v.Get(claims.Key(left.GetTable().GetLocation(), left.Id))
+	if err = cmp.Or(err, state.Decode(value, stored)); err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	c.Columns = stored.Columns
+	return c, nil
+}
+
+// Claimant is a table that may need files in the directories of another one.
+type Claimant struct {
+	Warehouse string
+	Record    *state.Table
+	// Revision changes with the table.
+	Revision uint64
+	// Remains is nil for a table that is in the catalog.
+	Remains *state.Remains
+	// Uses is true if it has taken files from there.
+	Uses bool
+}
+
+// Claimants returns the tables but own whose files in some canonical directories must stay. The purge of a table keeps none.
+// alone is true if no other table or view owns, or has owned, a directory there.
+func (tx *Tx) Claimants(directories []string, own []byte) (found []*Claimant, alone bool, _ error) {
+	byID, alone := map[string]*Claimant{string(own): nil}, true
+	for _, directory := range directories {
+		owners, errOwners := tx.Folders.Owners(directory)
+		others, err := claims.Around(tx.View, "", directory)
+		if err = cmp.Or(err, errOwners); err != nil {
+			return nil, false, err
+		}
+		for _, id := range owners {
+			others = append(others, claims.Claim{Claim: &state.Claim{Warehouse: tx.Warehouse.Name}, TableID: id})
+		}
+		for _, c := range others {
+			table, known := byID[string(c.TableID)]
+			uses := c.Kind != state.ClaimKind_CLAIM_KIND_LEFT
+			if alone = alone && (uses || bytes.Equal(c.TableID, own)); !known {
+				if table, err = findClaimant(tx.View, c); err != nil {
+					return nil, false, err
+				}
+				if byID[string(c.TableID)] = table; table != nil {
+					found = append(found, table)
+				}
+			}
+			if table != nil && uses {
+				table.Uses = true
+			}
+		}
+	}
+	return found, alone, nil
+}
+
+// findClaimant returns nil for a view, and for a table that is being purged, was purged, or was registered again.
+func findClaimant(v *state.View, c claims.Claim) (*Claimant, error) {
+	switch remains, revision, err := readRemains(v, c.Warehouse, c.TableID); {
+	case err != nil:
+		return nil, err
+	case remains != nil:
+		if purging, err := isPurging(v, remains); err != nil || purging {
+			return nil, err
+		}
+		return &Claimant{Warehouse: c.Warehouse, Record: remains.Dropped.GetTable(), Revision: revision, Remains: remains}, nil
+	case c.Name == "":
+		return findOwner(v, c.Warehouse, c.TableID)
+	}
+	o, err := locate(v, c.Warehouse, TableObject, c.TableID, Identifier{c.Namespace, c.Name}.Path())
+	if o == nil {
+		return nil, err
+	}
+	if o.dropped != nil {
+		if hold, err := upgradeHold(v, o.dropped); err != nil || hold == nil { // Without Remains, it was registered again.
+			return nil, err
+		}
+	}
+	return &Claimant{Warehouse: c.Warehouse, Record: o.asTable().record, Revision: o.revision}, nil
+}
+
+// findOwner scans the tables of a warehouse for an id, because the index of locations has no names. Only a deletion in the directory
+// of another table gets here.
+func findOwner(v *state.View, warehouse string, id []byte) (found *Claimant, failed error) {
+	err := v.Scan(state.TablesIn(warehouse), func(_ []byte, value state.Value) bool {
+		if !bytes.Contains(value.Data, id) {
+			return true
+		}
+		rec := &state.Table{}
+		if failed = state.Decode(value, rec); bytes.Equal(rec.Id, id) {
+			found = &Claimant{Warehouse: warehouse, Record: rec, Revision: value.Revision}
+		}
+		return found == nil && failed == nil
+	})
+	if err = cmp.Or(err, failed); err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	return found, nil
+}

@@ -1,0 +1,209 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/claims"
+	"github.com/floeberg/floeberg/internal/deletion"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// This file has all that claims need for releases before command version 7. Until the upgrade is final, a table that leaves gets
+// claims and the keys of those releases, but no remains, which they would not update. Then the leader converts the drops in history.
+
+// leaveForOlderNodes writes the keys of a waiting purge, and the added folders.
+func (p *plan) leaveForOlderNodes(left *state.Dropped) error {
+	var handedOver []byte // The value that lets others use the location.
+	if left.PurgeImplied {
+		handedOver = []byte{1}
+	}
+	for _, folder := range left.PurgeFolders {
+		p.Write(command.PutValue(state.WaitingPurgeKey(folder, left.Id), handedOver))
+	}
+	if added := addedFolders(left.GetTable()); len(added) > 0 {
+		return p.Put(state.AddedFoldersKey(left.GetTable().GetUuid()), &state.AddedFolders{Locations: added})
+	}
+	return nil
+}
+
+func (p *plan) deleteWaitingKeys(left *state.Dropped) {
+	for _, folder := range left.PurgeFolders {
+		p.Write(command.DeleteKey(state.WaitingPurgeKey(folder, left.Id)))
+	}
+}
+
+func addedFoldersOfOlderNodes(v *state.View, uuid string) ([]string, error) {
+	added := &state.AddedFolders{}
+	value, _, err := v.Get(state.AddedFoldersKey(uuid))
+	if err = cmp.Or(err, state.Decode(value, added)); err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	return added.Locations, nil
+}
+
+// unsharedFolders is purgedFolders for a purge that an older node may carry out. That would delete the files of other tables.
+func (p *plan) unsharedFolders(id Identifier, rec *state.Table) ([]string, error) {
+	switch shared, err := p.folders.IsShared(rec.Location, rec.Id); {
+	case err != nil:
+		return nil, err
+	case shared:
+		return nil, ledger.Refuse(ledger.KindInvalid, "Invalid purge: another table has files in %q, the location of table %s; repeat it after the upgrade of all nodes",
+			usertext.Excerpt(rec.Location), id)
+	}
+	own, err := p.folders.Own(rec)
+	return own.Locations(), err
+}
+
+// markLent has an older node keep the data files of a table from which a run of its release has seen another table take files.
+func (p *plan) markLent(work *state.Purge) error {
+	if work.HasRemains {
+		return nil
+	}
+	maintained, _, err := p.View.TableMaintenance(work.TableId)
+	work.Lent = len(maintained.GetBorrowers()) > 0
+	return err
+}
+
+// upgradeHold returns the hold on the purge of a dropped table that is not converted yet, or nil.
+func upgradeHold(v *state.View, left *state.Dropped) (*deletion.Hold, error) {
+	for _, key := range [][]byte{state.ClaimsConvertedKey(), state.RemainsKey(left.Warehouse, left.Id)} {
+		switch _, ok, err := v.Get(key); {
+		case err != nil:
+			return nil, ledger.Unreadable(err)
+		case ok:
+			return nil, nil
+		}
+	}
+	return &deletion.Hold{Code: deletion.Upgrading, Reason: "the upgrade to 0.6 is not final; upgrade all nodes, and with --upgrade manual run floeberg cluster upgrade finish"}, nil
+}
+
+// unconverted returns the remains that the dropped table of a claim will get, or nil if it is converted or is no dropped table.
+func (p *plan) unconverted(c claims.Claim) (*state.Remains, error) {
+	o, err := findDropped(p.View, state.DroppedKey(c.Warehouse, state.SpaceTable, Identifier{c.Namespace, c.Name}.Path(), c.TableID))
+	if o == nil {
+		return nil, err
+	}
+	if hold, err := upgradeHold(p.View, o.dropped); hold == nil {
+		return nil, err
+	}
+	return p.converted(o)
+}
+
+// converted returns the remains of a table that an older release has dropped.
+func (p *plan) converted(o *object) (*state.Remains, error) {
+	remains, err := p.remainsOf(o, o.dropped)
+	waits, errWaits := claims.PurgeWaits(p.View, o.dropped)
+	hold, errHold := recordedHold(p.View, o)
+	if err = cmp.Or(err, errWaits, errHold); err != nil {
+		return nil, err
+	}
+	if spared := o.dropped.PurgeImplied && remains.Sharing != state.Sharing_SHARING_NONE; spared || !waits {
+		remains.Dropped.PurgeFolders = nil
+	}
+	remains.External = remains.External || hold != nil
+	return remains, nil
+}
+
+// convertDrops gives claims and remains to the tables that were dropped before the upgrade was final. A restore of an older
+// backup makes that necessary again.
+func (h *History) convertDrops(ctx context.Context) error {
+	v, err := h.ledger.Local()
+	if err != nil {
+		return err
+	}
+	var drops map[string]bool
+	_, done, err := v.Get(state.ClaimsConvertedKey())
+	if done = done || v.CommandVersion < command.ClaimsVersion; err == nil && !done {
+		drops, err = olderDrops(v)
+	}
+	continued := v.History.Continued
+	if v.Close(); err != nil || done {
+		return err
+	}
+	for keys := range slices.Chunk(slices.Sorted(maps.Keys(drops)), 100) {
+		_, err := h.ledger.Transact(ctx, ledger.Change{}, func(_ context.Context, p *ledger.Plan) (err error) {
+			for _, key := range keys {
+				err = cmp.Or(err, h.convertDrop(p, []byte(key), drops[key]))
+			}
+			p.Nothing = len(p.Writes) == 0
+			return err
+		})
+		if err != nil {
+			return fmt.Errorf("converting the dropped tables of an older release: %w", err)
+		}
+	}
+	_, err = h.ledger.Transact(ctx, ledger.Change{}, func(_ context.Context, p *ledger.Plan) error {
+		p.Nothing = p.View.History.Continued != continued // A restore has brought other drops.
+		p.Write(command.PutValue(state.ClaimsConvertedKey(), nil))
+		_, err := p.RequireUnchanged(state.ClusterKey())
+		return err
+	})
+	return err
+}
+
+// olderDrops returns the keys of all dropped tables. The value is false for a table that was registered again after that drop.
+func olderDrops(v *state.View) (map[string]bool, error) {
+	type table struct{ uuid, location string }
+	newest := map[table]uint64{}
+	see := func(rec *state.Table, revision uint64) {
+		t := table{rec.GetUuid(), rec.GetLocation()}
+		newest[t] = max(newest[t], revision)
+	}
+	var dropped []state.Entry[*state.Dropped]
+	for e, err := range state.All[state.Dropped](v, state.SpaceRange(state.SpaceDropped)) {
+		if err != nil {
+			return nil, err
+		}
+		if rec := e.Record.GetTable(); rec != nil {
+			see(rec, e.Revision)
+			dropped = append(dropped, e)
+		}
+	}
+	for e, err := range state.All[state.Table](v, state.SpaceRange(state.SpaceTable)) {
+		if err != nil {
+			return nil, err
+		}
+		see(e.Record, math.MaxUint64)
+	}
+	drops := map[string]bool{}
+	for _, e := range dropped {
+		rec := e.Record.GetTable()
+		drops[string(e.Key)] = rec.Uuid == "" || newest[table{rec.Uuid, rec.Location}] == e.Revision
+	}
+	return drops, nil
+}
+
+// convertDrop leaves the record of the drop as it is, because its revision orders the drops of a name.
+func (h *History) convertDrop(lp *ledger.Plan, key []byte, isNewest bool) error {
+	o, err := findDropped(lp.View, key)
+	if o == nil {
+		return err
+	}
+	p := h.newPlan(lp, &WarehouseInfo{})
+	if remains, err := p.requireRemains(o.dropped.Warehouse, o.dropped.Id); err != nil || remains != nil {
+		return err
+	}
+	p.Require(command.KeyUnchanged(key, o.revision))
+	p.deleteWaitingKeys(o.dropped)
+	if created, err := createdAt(lp.View, o.dropped.Warehouse); err != nil || o.revision < created || !isNewest {
+		return err
+	}
+	if p, err = h.plan(lp, o.dropped.Warehouse); ledger.KindOf(err) == ledger.KindNoSuchWarehouse {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	remains, err := p.converted(o)
+	if err != nil {
+		return err
+	}
+	return cmp.Or(p.claim(o, allFolders(o.dropped.GetTable())), p.Put(state.RemainsKey(p.wh.Name, o.dropped.Id), remains))
+}

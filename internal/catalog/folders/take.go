@@ -1,0 +1,42 @@
+package folders
+
+import (
+	"bytes"
+
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/claims"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// OnClaim sets the check whether the caller may have the files of a claim. Without one, nobody may.
+func (x *Index) OnClaim(mayTake func(claims.Claim) (bool, error)) { x.mayTake = mayTake }
+
+// MayTake reports whether the caller may have the files of all tables but own that have a claim around a canonical directory or file.
+func (x *Index) MayTake(location string, own []byte) (bool, error) {
+	root, _ := x.wh.rootOf(location)
+	found, err := claims.Around(x.plan.View, claims.Indexed(root), location)
+	if err != nil {
+		return false, err
+	}
+	for _, c := range found {
+		if bytes.Equal(c.TableID, own) {
+			continue
+		}
+		if x.mayTake == nil {
+			return false, nil
+		}
+		if allowed, err := x.mayTake(c); err != nil || !allowed {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// RequireTakeable refuses a location unless MayTake holds. It does not name the table, which may be hidden from the caller.
+func (x *Index) RequireTakeable(location string, own []byte) error {
+	if allowed, err := x.MayTake(location, own); err != nil || allowed {
+		return err
+	}
+	return ledger.Refuse(ledger.KindForbiddenLocation, "Forbidden: another table has left files at, above or below %q, and you may not read it without a mask or filter; "+
+		"choose another location, or ask the owner of that table to purge it (floeberg reclaim)", usertext.Excerpt(location))
+}

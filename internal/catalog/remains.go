@@ -1,0 +1,150 @@
+package catalog
+
+import (
+	"cmp"
+	"strconv"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/claims"
+	"github.com/floeberg/floeberg/internal/deletion"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/inherit"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// This file has the life of state.Remains, the record of a table that has left the catalog and still has files.
+
+func readRemains(v *state.View, warehouse string, tableID []byte) (*state.Remains, uint64, error) {
+	rec, revision, err := v.Remains(warehouse, tableID)
+	if err != nil {
+		return nil, 0, ledger.Unreadable(err)
+	}
+	return rec, revision, nil
+}
+
+// requireRemains returns the remains of a table, or nil, and requires that they are unchanged.
+func (p *plan) requireRemains(warehouse string, tableID []byte) (*state.Remains, error) {
+	rec, revision, err := readRemains(p.View, warehouse, tableID)
+	p.Require(command.KeyUnchanged(state.RemainsKey(warehouse, tableID), revision))
+	return rec, err
+}
+
+// isPurging reports whether a task deletes the files of a table, or waits to try that again.
+func isPurging(v *state.View, remains *state.Remains) (bool, error) {
+	if len(remains.GetTaskId()) == 0 {
+		return false, nil
+	}
+	task, _, ok, err := v.Task(remains.TaskId)
+	if err != nil {
+		return false, ledger.Unreadable(err)
+	}
+	return ok && task.FinishedMs == 0, nil
+}
+
+// leave plans the claims and the remains of a table that leaves the catalog. external says that it moves to another one.
+func (p *plan) leave(o *object, left *state.Dropped, external bool) error {
+	if err := p.claim(o, allFolders(left.GetTable())); err != nil {
+		return err
+	}
+	if !p.keepsRemains() {
+		return p.leaveForOlderNodes(left)
+	}
+	remains, err := p.remainsOf(o, left)
+	if err != nil {
+		return err
+	}
+	remains.External = remains.External || external
+	return p.Put(state.RemainsKey(p.wh.Name, left.Id), remains)
+}
+
+// remainsOf describes a table whose metadata is still in the state. An imported table counts as external until it is adopted.
+func (p *plan) remainsOf(o *object, left *state.Dropped) (*state.Remains, error) {
+	remains := &state.Remains{Dropped: proto.CloneOf(left)}
+	rec := remains.Dropped.GetTable()
+	maintained, _, err := p.View.TableMaintenance(rec.Id)
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	if remains.External, err = deletion.NeedsAdoption(p.View, rec, false); err != nil {
+		return nil, err
+	}
+	rec.Imported, remains.OutsideFile = new(remains.External), maintained.OutsideFile
+	switch c, err := p.storedChain(o); {
+	case err != nil: // A damaged table can still be dropped.
+		remains.Sharing = state.Sharing_SHARING_UNKNOWN
+	case left.KeepsData || !c.Get(inherit.GCEnabled).IsTrue():
+		remains.Sharing = state.Sharing_SHARING_GC_DISABLED
+	case hasNameMapping(c.Table):
+		remains.Sharing = state.Sharing_SHARING_NAME_MAPPING
+	case rec.Origin != state.TableOrigin_TABLE_ORIGIN_CREATED && !maintained.Adopted:
+		remains.Sharing = state.Sharing_SHARING_REGISTERED
+	}
+	current, u := Overview{}, maintained.GetUsage()
+	_ = describeTable(p.View, rec, &current)                                // The size of a damaged table is unknown.
+	size, _ := strconv.ParseInt(current.Counts["total-files-size"], 10, 64) // Not all writers count it.
+	remains.Bytes = max(size, u.GetLiveBytes()+u.GetHeldBytes()+u.GetWaitingBytes()+u.GetUnreferencedBytes())
+	return remains, nil
+}
+
+func hasNameMapping(t *iceberg.Table) bool {
+	_, has := t.Property(iceberg.PropNameMapping)
+	return has
+}
+
+// sharingReasons explain why the catalog purges a table only on a request for that table.
+var sharingReasons = map[state.Sharing]string{
+	state.Sharing_SHARING_GC_DISABLED:  inherit.GCEnabled + " is not true",
+	state.Sharing_SHARING_REGISTERED:   "the table was registered, or is from a release without maintenance",
+	state.Sharing_SHARING_NAME_MAPPING: "the table has a name mapping, so it has taken in files that others may need",
+	state.Sharing_SHARING_UNKNOWN:      "the table's metadata is damaged",
+}
+
+// cancelPurge leaves the files of a dropped object that ends, and reports whether it has remains. If a hold of the table has kept
+// its purge from beginning, another catalog may have it.
+func (p *plan) cancelPurge(o *object) (hasRemains bool, _ error) {
+	remains, err := p.requireRemains(o.dropped.Warehouse, o.dropped.Id)
+	if len(remains.GetDropped().GetPurgeFolders()) == 0 {
+		return remains != nil, err
+	}
+	hold, err := recordedHold(p.View, o)
+	remains.Dropped.PurgeFolders, remains.External = nil, remains.External || hold != nil
+	return true, cmp.Or(err, p.Put(state.RemainsKey(o.dropped.Warehouse, o.dropped.Id), remains))
+}
+
+// takeBack deletes the remains of a table that returns as rec, and its claims on the folders that rec owns.
+func (p *plan) takeBack(tableID []byte, rec *state.Table) error {
+	for _, f := range allFolders(rec) {
+		p.Write(command.DeleteKey(claims.Key(f.Location, tableID)))
+	}
+	_, err := p.RequireUnchanged(state.RemainsKey(p.wh.Name, tableID))
+	p.Write(command.DeleteKey(state.RemainsKey(p.wh.Name, tableID)))
+	return err
+}
+
+// ForgetRemains deletes the remains of a table that has ended, and the records of its unused files. Its claims stay.
+func (tx *Tx) ForgetRemains(tableID []byte) {
+	unused := state.UnusedFilesOf(tableID)
+	tx.Write(command.DeleteKey(state.RemainsKey(tx.Warehouse.Name, tableID)), command.DeleteKeys(unused.Start, unused.End))
+}
+
+// hasEnded reports whether an object is a table of findLeft that can't be undropped. The state lacks its metadata.
+func (o *object) hasEnded() bool { return state.Space(o.key[0]) == state.SpaceRemains }
+
+// findLeft is findDropped, and also accepts the key of a table's remains.
+func findLeft(v *state.View, key []byte) (*object, error) {
+	if state.Space(key[0]) != state.SpaceRemains {
+		return findDropped(v, key)
+	}
+	rec := &state.Remains{}
+	value, ok, err := v.Get(key)
+	if err = cmp.Or(err, state.Decode(value, rec)); err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	if !ok {
+		return nil, nil
+	}
+	return droppedObject(key, value.Revision, rec.Dropped), nil
+}

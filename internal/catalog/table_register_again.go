@@ -1,0 +1,109 @@
+package catalog
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/claims"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// predecessors returns the table that a register overwrites, and those that have left its location with the same UUID or metadata file.
+func (r *registration) predecessors(p *plan, rec *state.Table, old *tableEntry) (found []*state.Remains, _ error) {
+	if old != nil {
+		remains, err := p.remainsOf(old.asObject(r.req.Identifier), &state.Dropped{Id: old.record.Id, Path: r.req.Path(), Object: &state.Dropped_Table{Table: old.record}})
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, remains)
+	}
+	location, err := p.wh.Confine(r.table.Location())
+	if err != nil {
+		return nil, err
+	}
+	left, err := claims.Around(p.View, location, location)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range left {
+		remains, _, err := readRemains(p.View, c.Warehouse, c.TableID)
+		if err == nil && remains == nil {
+			remains, err = p.unconverted(c)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if c.Directory == claims.Indexed(location) && c.Kind == state.ClaimKind_CLAIM_KIND_LEFT && isSameTable(remains, rec) {
+			found = append(found, remains)
+		}
+	}
+	return found, nil
+}
+
+func isSameTable(remains *state.Remains, rec *state.Table) bool {
+	earlier := remains.GetDropped().GetTable()
+	return earlier != nil && (strings.EqualFold(earlier.Uuid, rec.Uuid) || earlier.MetadataLocation == rec.MetadataLocation)
+}
+
+// succeed gives a registered table the files of its earlier entries, which are then neither purged nor reclaimed.
+func (r *registration) succeed(p *plan, rec *state.Table, predecessors []*state.Remains) error {
+	maintained := &state.TableMaintenance{}
+	for _, earlier := range predecessors {
+		if !isSameTable(earlier, rec) {
+			continue
+		}
+		if err := cmp.Or(r.requireNotPurged(p, earlier), p.takeBack(earlier.Dropped.Id, rec)); err != nil {
+			return err
+		}
+		switch o, err := locate(p.View, p.wh.Name, TableObject, earlier.Dropped.Id, earlier.Dropped.Path); {
+		case err != nil:
+			return err
+		case o == nil || o.dropped == nil: // An undrop would need the records of its unused files.
+			p.tx().ForgetRemains(earlier.Dropped.Id)
+		}
+		maintained.OutsideFile = cmp.Or(maintained.OutsideFile, earlier.OutsideFile)
+	}
+	// The parts of a large table are older than its record, so the search would take them for searched.
+	p.Write(command.PutValue(state.UnsearchedKey(p.wh.Name, rec.Id), nil))
+	if maintained.OutsideFile == "" {
+		return nil
+	}
+	return p.Put(state.MaintenanceKey(rec.Id), maintained)
+}
+
+// requireNotPurged refuses to register a table whose purge was requested or has begun: a loader that finds its metadata files would bring
+// the dropped rows back. An import may replace an earlier import, whose rows belong to the source.
+func (r *registration) requireNotPurged(p *plan, earlier *state.Remains) error {
+	left := earlier.Dropped
+	switch purging, err := isPurging(p.View, earlier); {
+	case err != nil:
+		return err
+	case purging:
+		return ledger.Refuse(ledger.KindAlreadyExists, "The table of this metadata file was purged, and its remaining files wait for their deletion")
+	case len(left.PurgeFolders) == 0 || left.PurgeImplied || (left.GetTable().GetImported() && r.req.Imported):
+		return nil
+	}
+	return ledger.Refuse(ledger.KindAlreadyExists, "The table of this metadata file was dropped, and waits for its purge: "+
+		"bring it back with floeberg table undrop %s, or if nobody needs its files, have its owner run floeberg table drop %[1]s --purge --now", droppedArgs(left))
+}
+
+// addedFoldersOf returns the added folders that a table had when it left the catalog. No metadata file names them.
+func addedFoldersOf(v *state.View, rec *state.Table, predecessors []*state.Remains) ([]string, error) {
+	for _, earlier := range predecessors {
+		if isSameTable(earlier, rec) {
+			return addedFolders(earlier.Dropped.GetTable()), nil
+		}
+	}
+	return addedFoldersOfOlderNodes(v, rec.Uuid)
+}
+
+func addedFolders(rec *state.Table) (added []string) {
+	for _, f := range rec.Folders {
+		if f.Added {
+			added = append(added, f.Location)
+		}
+	}
+	return added
+}

@@ -1,0 +1,85 @@
+package catalog
+
+import (
+	"cmp"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Unsearched is a table, in the catalog or not, that may have taken files since the last search for claims.
+type Unsearched struct {
+	Name   Identifier
+	Record *state.Table
+	// Revision is that of its record, and Left is true if it is not in the catalog.
+	Revision uint64
+	Left     bool
+	// Whole is true if all its snapshots are to be read.
+	Whole bool
+}
+
+// UnsearchedTables returns the revision of the warehouse's last search, and the tables that have changed since. With retry, it adds
+// those that could not be read. It decodes no other record.
+func (tx *Tx) UnsearchedTables(retry bool) (since uint64, found []*Unsearched, failed error) {
+	v, warehouse := tx.View, tx.Warehouse.Name
+	search, whole, prefix := &state.ClaimSearch{}, map[string]bool{}, state.ClaimSearchKey(warehouse)
+	scan := func(r state.KeyRange, visit func(key []byte, value state.Value) error) {
+		err := v.Scan(r, func(key []byte, value state.Value) bool {
+			failed = cmp.Or(failed, visit(key, value))
+			return failed == nil
+		})
+		failed = cmp.Or(failed, err)
+	}
+	scan(state.ClaimSearchOf(warehouse), func(key []byte, value state.Value) error {
+		if len(key) == len(prefix) {
+			return state.Decode(value, search)
+		}
+		if retry || len(value.Data) == 0 {
+			whole[string(key[len(prefix):])] = true
+		}
+		return nil
+	})
+	seen := map[string]bool{}
+	each := func(r state.KeyRange, decode func(key []byte, value state.Value) (*Unsearched, error)) {
+		scan(r, func(key []byte, value state.Value) error {
+			if value.Revision <= search.Revision && len(whole) == 0 {
+				return nil
+			}
+			t, err := decode(key, value)
+			if t == nil || err != nil {
+				return err
+			}
+			id := string(t.Record.GetId())
+			if t.Revision, t.Whole = value.Revision, whole[id]; !seen[id] && (t.Whole || t.Revision > search.Revision) {
+				seen[id], found = true, append(found, t)
+			}
+			return nil
+		})
+	}
+	left := func(rec *state.Dropped) *Unsearched {
+		return &Unsearched{Name: Path(rec.Path).Identifier(), Record: rec.GetTable(), Left: true}
+	}
+	each(state.TablesIn(warehouse), func(key []byte, value state.Value) (*Unsearched, error) {
+		_, namespace, name, err := state.TableName(key)
+		t := &Unsearched{Name: Identifier{namespace, name}, Record: &state.Table{}}
+		return t, cmp.Or(err, state.Decode(value, t.Record))
+	})
+	each(state.DroppedBelow(warehouse, state.SpaceTable, nil), func(_ []byte, value state.Value) (*Unsearched, error) {
+		rec := &state.Dropped{}
+		if err := state.Decode(value, rec); err != nil {
+			return nil, err
+		}
+		return left(rec), nil
+	})
+	each(state.RemainsOf(warehouse), func(_ []byte, value state.Value) (*Unsearched, error) {
+		rec := &state.Remains{}
+		if err := state.Decode(value, rec); err != nil || len(rec.TaskId) > 0 {
+			return nil, err
+		}
+		return left(rec.Dropped), nil
+	})
+	if failed != nil {
+		return 0, nil, ledger.Unreadable(failed)
+	}
+	return search.Revision, found, nil
+}

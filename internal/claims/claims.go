@@ -1,0 +1,101 @@
+// Package claims is the index of the directories in which tables have files without owning them: those that a table has left, and
+// those from which it has taken files. DESIGN.md has the rules.
+package claims
+
+import (
+	"strings"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Claim is an entry of the index.
+type Claim struct {
+	*state.Claim
+	Directory string
+	TableID   []byte
+	// Revision is that of its key.
+	Revision uint64
+}
+
+// Key returns the key of a table's claim on a canonical directory.
+func Key(directory string, tableID []byte) []byte { return state.ClaimKey(Indexed(directory), tableID) }
+
+// Indexed returns the name of a canonical directory in an index. Some stores read a doubled slash as one, so the indexes do.
+func Indexed(directory string) string {
+	start := min(strings.Index(directory, "://")+len("://"), len(directory))
+	for strings.Contains(directory[start:], "//") {
+		directory = directory[:start] + strings.ReplaceAll(directory[start:], "//", "/")
+	}
+	return directory
+}
+
+// DirectoryOf returns the directory of a file without those of its partition, such as day=1.
+func DirectoryOf(file string) string {
+	for {
+		file = file[:max(0, strings.LastIndexByte(file, '/'))]
+		if !strings.Contains(file[strings.LastIndexByte(file, '/')+1:], "=") {
+			return strings.TrimRight(file, "/")
+		}
+	}
+}
+
+// Around returns the claims of tables that may have files in a canonical directory: those on it, below it and above it. It looks
+// above only up to, but not at, a root, which may be "".
+func Around(v *state.View, root, directory string) (found []Claim, err error) {
+	directory = Indexed(directory)
+	ranges := []state.KeyRange{state.ClaimsBelow(directory)}
+	for end := max(len(root), strings.Index(directory, "://")+len("://")) + 1; end < len(directory); end++ {
+		if directory[end] == '/' {
+			ranges = append(ranges, state.ClaimsAt(directory[:end]))
+		}
+	}
+	if found, err = waitingPurges(v, ranges); err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	partitioned := DirectoryOf(directory + "/")
+	for _, r := range ranges {
+		in, err := In(v, r)
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range in {
+			if c.Kind != state.ClaimKind_CLAIM_KIND_USES || len(c.Directory) >= len(partitioned) {
+				found = append(found, c)
+			}
+		}
+	}
+	return found, nil
+}
+
+// In returns the claims in a range of keys.
+func In(v *state.View, r state.KeyRange) (found []Claim, _ error) {
+	for e, err := range state.All[state.Claim](v, r) {
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		found = append(found, claimAt(e.Key, e.Revision, e.Record))
+	}
+	return found, nil
+}
+
+func claimAt(key []byte, revision uint64, rec *state.Claim) Claim {
+	directory, id := state.LocationIn(key)
+	return Claim{rec, directory, id, revision}
+}
+
+// PurgeWaits reports whether the files of a dropped table are to be deleted. A register of the table calls that off.
+func PurgeWaits(v *state.View, rec *state.Dropped) (bool, error) {
+	if len(rec.PurgeFolders) == 0 {
+		return false, nil
+	}
+	remains, _, err := v.Remains(rec.Warehouse, rec.Id)
+	waits := len(remains.GetDropped().GetPurgeFolders()) > 0
+	if err == nil && remains == nil {
+		waits, err = hasWaitingKeys(v, rec)
+	}
+	if err != nil {
+		return false, ledger.Unreadable(err)
+	}
+	return waits, nil
+}

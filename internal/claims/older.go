@@ -1,0 +1,48 @@
+package claims
+
+import (
+	"bytes"
+
+	"github.com/floeberg/floeberg/fsm/state"
+)
+
+// This file reads the keys with which releases before command version 7 mark a waiting purge. The conversion deletes them.
+
+// waitingPurges returns a claim for each such key in some ranges of claims. Only an upgrade pays for the scan of all drops.
+func waitingPurges(v *state.View, ranges []state.KeyRange) (found []Claim, _ error) {
+	if none, err := v.Empty(state.SpaceRange(state.SpaceWaitingPurge)); err != nil || none {
+		return nil, err
+	}
+	for _, r := range ranges {
+		if err := v.Scan(state.WaitingPurges(r), func(key []byte, value state.Value) bool {
+			found = append(found, claimAt(key, value.Revision, &state.Claim{}))
+			return true
+		}); err != nil {
+			return nil, err
+		}
+	}
+	if found == nil {
+		return nil, nil
+	}
+	for e, err := range state.All[state.Dropped](v, state.SpaceRange(state.SpaceDropped)) {
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range found {
+			if last := len(e.Record.Path) - 1; bytes.Equal(c.TableID, e.Record.Id) {
+				c.Warehouse, c.Namespace, c.Name = e.Record.Warehouse, e.Record.Path[:last], e.Record.Path[last]
+			}
+		}
+	}
+	return found, nil
+}
+
+// hasWaitingKeys reports whether no older release has called off the purge of a dropped table.
+func hasWaitingKeys(v *state.View, rec *state.Dropped) (bool, error) {
+	for _, directory := range rec.PurgeFolders {
+		if _, ok, err := v.Get(state.WaitingPurgeKey(directory, rec.Id)); err != nil || !ok {
+			return false, err
+		}
+	}
+	return true, nil
+}

@@ -1,0 +1,182 @@
+package maintenance
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/tasks"
+)
+
+// claimants has the files that other tables need in the directories of a table that deletes some.
+type claimants struct {
+	search  *search
+	attempt *tasks.Attempt
+	tableID []byte
+	// tookFiles is true if the table may have files that it has not written. An unregistered table may need any of these by now.
+	tookFiles bool
+
+	files map[reach.Digest]struct{}
+	// walked has the tables that were read, by id.
+	walked map[string]*walkedTable
+	// unknown is true if a table needs files that can't be listed. alone is that of catalog.Tx.Claimants.
+	unknown, alone bool
+}
+
+type walkedTable struct {
+	revision   uint64
+	known      reach.Known
+	incomplete bool
+}
+
+// reach reports whether a file must stay.
+func (c *claimants) reach(file string) bool {
+	_, ok := c.files[reach.DigestOf(file)]
+	return ok || c.unknown
+}
+
+// refresh reads the tables with a claim on some directories, as far as they have changed. overrule leaves out those that have owned a
+// directory before, and all doubts.
+func (c *claimants) refresh(ctx context.Context, directories []string, overrule bool) error {
+	var tables []*catalog.Claimant
+	err := readIn(ctx, c.search.ledger, c.search.catalog, ledger.Read{}, c.attempt.Task.Warehouse, func(tx *catalog.Tx) (err error) {
+		tables, c.alone, err = tx.Claimants(directories, c.tableID)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if c.unknown = false; c.files == nil {
+		c.files, c.walked = map[reach.Digest]struct{}{}, map[string]*walkedTable{}
+	}
+	for _, table := range tables {
+		if overrule && table.Remains != nil && !table.Uses {
+			continue
+		}
+		walked, err := c.read(ctx, table, directories)
+		if err != nil {
+			return fmt.Errorf("reading another table that has files in this table's directories: %w", err)
+		}
+		// Clients delete the files of a dropped table themselves, but those of another catalog's table may have moved.
+		isExternal := table.Remains.GetExternal()
+		mayNeedMore := table.Remains == nil || (isExternal && table.Uses)
+		if !overrule && ((walked.incomplete && mayNeedMore) || (isExternal && c.tookFiles)) {
+			c.unknown = true
+		}
+	}
+	return nil
+}
+
+func (c *claimants) read(ctx context.Context, table *catalog.Claimant, directories []string) (*walkedTable, error) {
+	walked := cmp.Or(c.walked[string(table.Record.Id)], &walkedTable{known: reach.Known{}})
+	if walked.revision == table.Revision {
+		return walked, nil
+	}
+	keep := func(f reach.File) {
+		if file, err := storage.CanonicalObject(f.Location); err == nil && reach.Inside(directories, file) {
+			c.files[reach.DigestOf(file)] = struct{}{}
+		}
+	}
+	walked.incomplete = false
+	t, err := openTable(ctx, c.search.ledger, c.search.catalog, table.Warehouse, table.Record, 0)
+	if err == nil {
+		err = t.walk(ctx, walked.known, func(f reach.File) {
+			unread := f.Missing || f.Damage != nil || (f.Outside && f.Height != reach.HeightLeaf)
+			walked.incomplete = walked.incomplete || unread
+			keep(f)
+		})
+	}
+	if err == nil {
+		err = t.walkOthers(ctx, walked.known, keep)
+	}
+	if _, damaged := errors.AsType[*reach.Damage](err); damaged || errors.Is(err, storage.ErrNotFound) || errors.Is(err, iceberg.ErrCorrupt) {
+		walked.incomplete, err = true, nil
+	}
+	if err == nil {
+		walked.revision, c.walked[string(table.Record.Id)] = table.Revision, walked
+	}
+	return walked, err
+}
+
+// otherTable is a table that a task reads beside its own.
+type otherTable struct {
+	record *state.Table
+	meta   *iceberg.Table
+	// snapshots are to be walked. The files of older are known to the caller.
+	snapshots, older []iceberg.Snapshot
+	expired          []*state.ExpiredFiles
+	walker           reach.Walker
+}
+
+// openTable reads a table with the snapshots that it has got after a revision. If the state no longer has the table, it reads the
+// whole metadata file. It bypasses the cache, which is for the tables that clients use.
+func openTable(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, warehouse string, rec *state.Table, since uint64) (*otherTable, error) {
+	t := &otherTable{record: rec, walker: reach.Walker{Folders: []string{rec.Location}}}
+	for _, f := range rec.Folders {
+		if !f.Added && !f.Common {
+			t.walker.Folders = append(t.walker.Folders, f.Location)
+		}
+	}
+	err := readIn(ctx, l, c, ledger.Read{}, warehouse, func(tx *catalog.Tx) error {
+		wh := tx.Warehouse
+		t.walker.Follow = func(file string) bool { _, err := wh.ConfineFile(file); return err == nil }
+		if !t.walker.Follow(rec.MetadataLocation) {
+			return storage.ErrNotFound // The warehouse no longer includes the table.
+		}
+		_, stored, err := tx.View.Get(state.HeadKey(rec.Id))
+		if err == nil && stored {
+			t.meta, t.snapshots, t.older, err = metadata.ReadSnapshotsAfter(tx.View, rec.Id, since)
+		}
+		if err == nil && since == 0 {
+			t.expired, err = tx.View.ExpiredFiles(rec.Id)
+		}
+		if err == nil {
+			t.walker.Store, err = tx.Store(ctx)
+		}
+		return err
+	})
+	if err != nil || t.meta != nil {
+		return t, err
+	}
+	if t.meta, err = reach.ReadMetadata(ctx, t.walker.Store, rec.MetadataLocation); err != nil {
+		return nil, err
+	}
+	for s, err := range t.meta.AllSnapshots() {
+		if err != nil {
+			return nil, &reach.Damage{Location: rec.MetadataLocation, Cause: err}
+		}
+		t.snapshots = append(t.snapshots, s)
+	}
+	return t, nil
+}
+
+// walk visits the files of the snapshots, except the manifests of the older ones. It can't read those of an encrypted table.
+func (t *otherTable) walk(ctx context.Context, known reach.Known, visit func(reach.File)) error {
+	if t.meta.UsesEncryption() {
+		return nil
+	}
+	lists, all := t.walker, t.walker
+	lists.Known, lists.SkipData, all.Known = known, true, known
+	if err := lists.Snapshots(ctx, reach.Uncounted(t.older), func(reach.File) error { return nil }); err != nil {
+		return err
+	}
+	return all.Snapshots(ctx, reach.Uncounted(t.snapshots), func(f reach.File) error { visit(f); return nil })
+}
+
+// walkOthers visits the current metadata file, the statistics, and the files of expired snapshots, which an undo can bring back.
+func (t *otherTable) walkOthers(ctx context.Context, known reach.Known, visit func(reach.File)) error {
+	named, _ := t.meta.StatisticsFiles() // Damaged entries name no file.
+	for _, location := range append(named, t.record.MetadataLocation) {
+		visit(reach.File{Location: location})
+	}
+	t.walker.Known = known
+	return t.walker.Snapshots(ctx, reach.ExpiredSnapshots(t.expired), func(f reach.File) error { visit(f); return nil })
+}

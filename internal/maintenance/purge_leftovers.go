@@ -1,0 +1,115 @@
+package maintenance
+
+import (
+	"cmp"
+	"context"
+	"regexp"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// maxSwept bounds the files without a reference that one task deletes.
+const maxSwept = 100_000
+
+// generatedName matches the locations that the catalog and Trino choose for a new table.
+var generatedName = regexp.MustCompile(`-[0-9a-f]{32}$`)
+
+// finish deals with the files that the table does not reach, deletes its metadata file, and ends its claims.
+func (g *purging) finish(ctx context.Context) error {
+	var result catalog.PurgeResult
+	if !g.again {
+		if err := g.refreshClaimants(ctx, false); err != nil {
+			return err
+		}
+		var left uint64
+		for _, directory := range g.work.AllFolders() {
+			n, err := g.sweep(ctx, directory)
+			if err != nil {
+				return err
+			}
+			if left += n; n == 0 {
+				result.Emptied = append(result.Emptied, directory)
+			}
+		}
+		g.attempt.Progress(func(p *state.TaskProgress) { p.FilesLeft = left })
+	}
+	if g.last.Location != "" {
+		if err := g.files.add(ctx, g.last); err != nil {
+			return err
+		}
+	}
+	if err := g.files.flush(ctx); err != nil {
+		return err
+	}
+	removeEmptyFolders(ctx, g.attempt, g.store)
+	return changeIn(ctx, g.attempt, g.Ledger, g.Catalog, g.attempt.Task.Warehouse, func(tx *catalog.Tx) error {
+		settings, err := readSettings(tx.View)
+		if err != nil {
+			return err
+		}
+		if g.again || g.sweepsAgain {
+			result.RetryMs = tx.NowMs() + max(settings.delayMs, settings.intervalMs)
+		}
+		return tx.EndPurge(g.attempt.Task, result)
+	})
+}
+
+// sweep lists a directory after the purge, and returns how many files of the table may be left there, as those of failed writes.
+// In a generated location that no other table has had, it deletes them.
+func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ error) {
+	rec := g.remains.GetDropped().GetTable()
+	isOwn := directory == rec.GetLocation() && rec.Origin == state.TableOrigin_TABLE_ORIGIN_CREATED && generatedName.MatchString(directory)
+	sweeps := isOwn && g.others.alone && !g.work.KeepsData && g.remains.Sharing != state.Sharing_SHARING_UNKNOWN
+	var found []storage.Object
+	var skew time.Duration // of the store's clock
+	before, more := g.longAgo, false
+	for o, err := range g.store.List(ctx, directory) {
+		switch {
+		case err != nil:
+			return 0, err
+		case o.Location == g.last.Location:
+			// A staged table may have the location since the drop. Stores round times down to a second.
+			skew = o.Modified.Sub(g.updated)
+			if dropped := g.droppedAt().Add(min(0, skew) - time.Second); dropped.After(before) {
+				before = dropped
+			}
+		case g.others.reach(o.Location) || len(found) == maxSwept:
+			more = true
+		default:
+			found = append(found, o)
+			sweeps = sweeps && (!lineage.IsMetadataFile(o.Location) || g.own.Wrote(o)) // Another table or catalog has written it.
+		}
+	}
+	g.sweepsAgain = g.sweepsAgain || (sweeps && more)
+	for _, o := range found {
+		switch canonical, _ := storage.CanonicalObject(o.Location); {
+		case !sweeps || canonical != o.Location:
+			if g.others.alone || g.isOfItsTime(o.Modified.Add(-skew)) {
+				left++
+			}
+		case o.Modified.Before(before):
+			if err := g.files.add(ctx, reach.File{Location: o.Location}); err != nil {
+				return 0, err
+			}
+		default:
+			left, g.sweepsAgain = left+1, true
+		}
+	}
+	return left, g.files.flush(ctx)
+}
+
+func (g *purging) droppedAt() time.Time {
+	return state.Time(cmp.Or(g.remains.GetDropped().GetDroppedMs(), g.attempt.Task.CreatedMs))
+}
+
+// isOfItsTime reports whether a file in a directory of several tables may have been written for this one.
+func (g *purging) isOfItsTime(written time.Time) bool {
+	rec := g.remains.GetDropped().GetTable()
+	isOlder := rec.GetOrigin() == state.TableOrigin_TABLE_ORIGIN_CREATED && written.Before(state.Time(rec.CreatedMs).Add(-time.Second))
+	return !isOlder && written.Before(g.droppedAt().Add(time.Second))
+}
