@@ -19,8 +19,10 @@ type Request struct {
 	Warehouse string
 	// Table is nil for a purge that has begun, and if an operator overrules the holds of the table.
 	Table *state.Table
-	// Maintenance is true for expiry and orphan removal, and false if a client has asked for the deletion.
+	// Maintenance is true for all parts of maintenance, and false if a client has asked for the deletion.
 	Maintenance bool
+	// Cleanup is true for expiry and orphan removal, which take away the older files that a repair needs.
+	Cleanup bool
 	// Registered makes the table count as imported. Maintenance sets it for each table that was not created here.
 	Registered bool
 	// ForeignCommit returns the metadata file of another catalog's commit to the table, or "". It lists the store, so it is called last.
@@ -37,7 +39,7 @@ const (
 	// ClusterScope and WarehouseScope end with the command that the reason names.
 	ClusterScope Scope = iota
 	WarehouseScope
-	// TableScope means that another catalog may need the table's files. Only an operator can know.
+	// TableScope means that another catalog or a repair may need the table's files. It takes a person to end it.
 	TableScope
 	// FileScope never ends.
 	FileScope
@@ -56,6 +58,7 @@ const (
 	OtherCatalog Code = "other-catalog"
 	Unregistered Code = "unregistered"
 	Upgrading    Code = "upgrading"
+	Damaged      Code = "damaged"
 	NotOwnFile   Code = "not-own-file"
 )
 
@@ -103,6 +106,14 @@ func Check(v *state.View, req Request) (*Hold, error) {
 		return nil, err
 	case foreign:
 		return holdf(NotAdopted, "the table was registered or imported, so another catalog may still use its files")
+	}
+	if req.Cleanup {
+		switch problem, revision, err := v.TableProblem(state.ProblemDamaged, req.Table.GetId()); {
+		case err != nil:
+			return nil, ledger.Unreadable(err)
+		case revision != 0:
+			return holdf(Damaged, "the table is damaged, so its older snapshots and files stay until it is repaired: %s; floeberg table verify shows the repair", problem.Damage)
+		}
 	}
 	if hold, err := ClusterHold(v, req.Maintenance); hold != nil || err != nil || req.ForeignCommit == nil {
 		return hold, err

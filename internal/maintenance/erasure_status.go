@@ -140,7 +140,7 @@ func (m *maintained) erasureBlocker(t *iceberg.Table, status *Erasure) (string, 
 		off = "the property " + catalog.PropMaintenance + " switches compact or expire off"
 	}
 	e := m.schedule.Erasure
-	exemption, _ := refusalOf(m.exemption(t))
+	exemption, _ := refusalOf(m.refusal(t, true))
 	reason := cmp.Or(unused.paused, exemption, m.beyondReach(t), off, e.GetRewriteBlocker(), e.GetStoreBlocker())
 	if reason != "" || len(m.rounds()) == 0 {
 		return reason, nil

@@ -347,8 +347,8 @@ func TestDoubtsKeepSnapshotsAndFiles(t *testing.T) {
 		"damaged list":     {func(l *lake, s snapshot) { l.write(s.list, []byte("Obj")) }, "can't be read"},
 		"cut manifest":     {func(l *lake, s snapshot) { l.write(s.manifest, manifesttest.Manifest(s.id, nil)) }, "has 0 files, but its manifest list counts 1"},
 		"cut list":         {func(l *lake, s snapshot) { l.write(s.list, manifesttest.List(s.id, nil)) }, "has 0 data files, but its snapshot counts 1"},
-		"other scheme":     {func(l *lake, _ snapshot) { l.overwrite("", "hdfs:/p/f.parquet") }, "can't be compared"},
-		"no scheme":        {func(l *lake, s snapshot) { l.overwrite("", path(s.data)) }, "can't be compared"},
+		"other scheme":     {func(l *lake, _ snapshot) { l.intact("hdfs:/p/f.parquet") }, "can't be compared"},
+		"no scheme":        {func(l *lake, s snapshot) { l.intact(path(s.data)) }, "can't be compared"},
 		"other table":      {func(l *lake, _ snapshot) { continued(l, "11111111-1111-1111-1111-111111111111") }, "another table has files"},
 		"other catalog":    {func(l *lake, _ snapshot) { continued(l, "") }, "another catalog may have changed"},
 		"registered": {func(l *lake, _ snapshot) {
@@ -363,7 +363,7 @@ func TestDoubtsKeepSnapshotsAndFiles(t *testing.T) {
 			inLake(t, func(t *testing.T, l *lake) {
 				l.withoutDelay()
 				l.overwrite("")
-				tc.harm(l, l.overwrite(""))
+				tc.harm(l, l.intact())
 				l.write(l.location+"/data/orphan.parquet", nil)
 				l.pass(6 * day)
 				all := l.files()
@@ -401,6 +401,7 @@ func TestDamagedExpiredFileNamesItsMend(t *testing.T) {
 		l.withoutDelay()
 		old, current := l.twoOldSnapshots()
 		l.write(old.manifest, []byte("Obj"))
+		l.check(os.Truncate(path(current.data), 1000)) // the size in its manifest
 		l.contains(l.maintain(maintenance.Request{Parts: []worker.Part{worker.Expire}, DryRun: true}), "would delete the files that only they need at once")
 		l.expect(worker.Expire, "expire skipped", old.manifest+" can't be read", "only expired snapshots need it, so you can delete it")
 		l.check(os.Remove(path(old.manifest)))

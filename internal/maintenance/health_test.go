@@ -150,6 +150,30 @@ func TestMaintenanceReportsDamageUntilTheRepair(t *testing.T) {
 	})
 }
 
+func TestDamageHoldsExpiryUntilTheRepair(t *testing.T) {
+	t.Parallel()
+	inReviewedLake(t, func(_ *testing.T, l *lake) {
+		l.withoutDelay()
+		old, current := l.twoOldSnapshots()
+		l.check(os.Remove(path(current.data)))
+		l.verify()
+		for range 4 {
+			l.expect(worker.Expire, "skipped", "until it is repaired", current.data)
+			l.wantProblems(1, 0)
+		}
+		l.keepScheduling()
+		settle()
+		l.wantSnapshots(old.id, current.id)
+		l.write(current.data, make([]byte, 1000)) // no commit makes the table due
+		for range 3 {
+			l.pass(2 * day)
+			settle()
+		}
+		l.wantProblems(0, 0)
+		l.wantData(current.files())
+	})
+}
+
 func TestMaintenanceThatKeepsFailingIsReported(t *testing.T) {
 	t.Parallel()
 	inReviewedLake(t, func(_ *testing.T, l *lake) {

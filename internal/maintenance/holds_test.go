@@ -30,6 +30,8 @@ type heldLake struct {
 	doomed  []string
 	foreign string
 	ignore  []string
+	// short is a data file that is shorter than its manifest says.
+	short string
 }
 
 func (l *lake) changeWarehouse(change func(*state.Warehouse)) {
@@ -179,6 +181,11 @@ var reasonsToHold = map[string]struct {
 		func(l *heldLake) { l.log.Put(l.t, state.ClusterKey(), &state.Cluster{Drill: true}) },
 		func(l *heldLake) { l.log.Put(l.t, state.ClusterKey(), &state.Cluster{}) },
 	},
+	"damage": {
+		"",
+		func(l *heldLake) { l.short = l.verify().Defects[0].Location },
+		func(l *heldLake) { l.write(l.short, make([]byte, 1000)) },
+	},
 	"read-only warehouse": {
 		"--read-only=false",
 		func(l *heldLake) { l.changeWarehouse(func(w *state.Warehouse) { w.ReadOnly = true }) },
@@ -200,6 +207,9 @@ func TestEachHoldStopsEachDeletion(t *testing.T) {
 	t.Parallel()
 	for how, way := range waysToDelete {
 		for why, hold := range reasonsToHold {
+			if why == "damage" && how != "expiry" && how != "orphan removal" { // A client has asked for the other deletions.
+				continue
+			}
 			t.Run(how+"/"+why, func(t *testing.T) {
 				t.Parallel()
 				inLake(t, func(t *testing.T, plain *lake) {

@@ -197,10 +197,10 @@ func (m *maintained) completeForecast(f *state.Forecast) error {
 	if t.NextSnapshotOrdinal() == 0 { // The schedule leaves out a table that has never had a snapshot.
 		setting = "off"
 	}
-	exemption, _ := refusalOf(m.exemption(t))
-	if exemption != "" {
+	if m.exemption(t) != nil {
 		f.WrittenBytes = 0
 	}
+	exemption, _ := refusalOf(m.refusal(t, true))
 	f.Setting = tasks.Shorten(setting, maxMessageBytes)
 	f.ExpireSkipped = tasks.Shorten(cmp.Or(exemption, f.ExpireSkipped), maxMessageBytes)
 	f.OrphansSkipped = tasks.Shorten(cmp.Or(exemption, f.OrphansSkipped), maxMessageBytes)

@@ -139,9 +139,8 @@ func TestDoubtsAboutOrphans(t *testing.T) {
 				tc.harm(l, s)
 				l.pass(4 * day)
 				all := l.files()
-				for range 2 {
-					l.expect(worker.Orphans, "orphans skipped", tc.reason)
-				}
+				l.expect(worker.Orphans, "orphans skipped", tc.reason)
+				l.expect(worker.Orphans, "orphans skipped")
 				for range 2 {
 					l.wantFiles(all)
 					l.maintain(maintenance.Request{Parts: []worker.Part{worker.Orphans}, Force: true})

@@ -29,9 +29,10 @@ func (r *run) recordHealth(ctx context.Context, results []*state.JobResult) {
 			return nil
 		}
 		mayLackFile := func(result *state.JobResult) bool {
-			return result.Outcome != worker.Done && codeOf(result) == worker.CodeFile
+			return result.Outcome != worker.Done && (codeOf(result) == worker.CodeFile || result.Code == string(deletion.Damaged))
 		}
 		// A lost file has its own alert, which must end with the repair. The broken snapshot stays until it expires.
+		// The check also notices a file that is back without a commit.
 		lacksFile := slices.ContainsFunc(results, mayLackFile) && r.findsDefect(ctx, m)
 		err := m.changeUnfinished(func(parts []*state.UnfinishedPart) []*state.UnfinishedPart {
 			for _, result := range results {
@@ -82,7 +83,7 @@ func isUnfinished(result *state.JobResult) bool {
 	if result.Outcome == worker.Done {
 		return false
 	}
-	code, deletes := codeOf(result), result.Job == string(worker.Expire) || result.Job == string(worker.Orphans)
+	code, deletes := codeOf(result), isCleanup(worker.Part(result.Job))
 	stoppedByFile := code == worker.CodeFile || code == string(deletion.NotOwnFile)
 	return result.Outcome == worker.Failed || code == worker.CodeSummaryKeys || needsOperator(result) || (deletes && stoppedByFile)
 }

@@ -88,8 +88,8 @@ func (r *run) change(ctx context.Context, queue string, plan func(context.Contex
 		if err != nil {
 			return err
 		}
-		// A pause, a restore and the end of the table each make the plan fail.
-		for _, key := range [][]byte{state.MaintenanceSettingsKey(), state.ClusterKey(), state.MaintenanceKey(m.id)} {
+		// A pause, a restore, damage and the end of the table each make the plan fail.
+		for _, key := range [][]byte{state.MaintenanceSettingsKey(), state.ClusterKey(), state.TableProblemKey(state.ProblemDamaged, m.id), state.MaintenanceKey(m.id)} {
 			if _, err := m.tx.RequireUnchanged(key); err != nil {
 				return err
 			}
@@ -110,7 +110,9 @@ func (r *run) admit(m *maintained, changes bool) (*iceberg.Table, error) {
 		return nil, err
 	case r.input.DryRun && changes:
 		return nil, skip("a dry run changes nothing")
-	case r.input.DryRun && !t.UsesEncryption():
+	}
+	refusal := m.refusal(t, len(r.order.Parts) > 0 && isCleanup(r.order.Parts[0]))
+	if r.input.DryRun && !t.UsesEncryption() && refusalCode(refusal) != string(deletion.Damaged) {
 		return t, nil
 	}
 	interruption, err := r.interruption(m)
@@ -121,8 +123,10 @@ func (r *run) admit(m *maintained, changes bool) (*iceberg.Table, error) {
 		r.interrupted = true
 		return nil, skip("%s", interruption)
 	}
-	return t, m.exemption(t)
+	return t, refusal
 }
+
+func isCleanup(part worker.Part) bool { return part == worker.Expire || part == worker.Orphans }
 
 // interruption returns a reason if maintenance is paused, or if a part of a scheduled run has been switched off.
 func (r *run) interruption(m *maintained) (string, error) {

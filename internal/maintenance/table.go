@@ -95,8 +95,13 @@ func (m *maintained) deletion(t *iceberg.Table) deletion.Request {
 }
 
 // exemption returns a refusal if no part may change a table. A pause is no exemption, because the table stays in the schedule.
-func (m *maintained) exemption(t *iceberg.Table) error {
-	switch hold, err := deletion.Check(m.tx.View, m.deletion(t)); {
+func (m *maintained) exemption(t *iceberg.Table) error { return m.refusal(t, false) }
+
+// refusal is exemption, but cleanup adds the holds on expiry and orphan removal alone.
+func (m *maintained) refusal(t *iceberg.Table, cleanup bool) error {
+	req := m.deletion(t)
+	req.Cleanup = cleanup
+	switch hold, err := deletion.Check(m.tx.View, req); {
 	case err != nil:
 		return skip("%s", ledger.MessageOf(err))
 	case t.UsesEncryption():
