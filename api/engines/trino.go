@@ -15,6 +15,7 @@ func trino(d *draft) {
 	if d.NeedsKey {
 		d.property(catalog+"security", "OAUTH2")
 		d.property(catalog+"oauth2.token", d.key("${ENV:"+keyVariable+"}"))
+		d.note("Give Trino a key whose name contains trino. Otherwise purge on drop and floeberg reclaim delete the files of tables that Trino has unregistered.")
 		if d.LoginToken {
 			d.property(catalog+"oauth2.token-refresh-enabled", "false")
 		}

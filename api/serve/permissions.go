@@ -28,8 +28,10 @@ func (p permissions) MayWrite(table *state.LocationOwner) bool {
 }
 
 // DropsToUnregister is true for Trino, whose DROP TABLE always asks for a purge. Only its unregister_table does not.
+// Trino's requests have the same headers as Spark's. A Trino without access control must not be a trusted engine, so its name counts too.
 func (p permissions) DropsToUnregister() bool {
-	return slices.Contains(p.c.Principal.Groups, authz.GroupTrustedEngine)
+	caller := &p.c.Principal
+	return slices.Contains(caller.Groups, authz.GroupTrustedEngine) || strings.Contains(strings.ToLower(caller.Name), "trino")
 }
 
 func (p permissions) MayTake(claim *state.Claim) (bool, error) {

@@ -54,3 +54,24 @@ func TestConnectPrintsTheManualsStatementForFlink(t *testing.T) {
 		t.Errorf("the command prints:\n%s\nthe manual has:\n%s", got, want)
 	}
 }
+
+// Trino sends unregister_table as a drop without a purge.
+func TestPurgeOnDropSparesTrinosKeys(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	n.says(t, exitDone, "connect trino", "whose name contains trino")
+	n.says(t, exitDone, "namespace create a --property floeberg.purge-on-drop=true")
+	for key, want := range map[string]string{"spark --group writer": "waiting", "bi-Trino --group writer": "none", "engine --group writer,trusted-engine": "none"} {
+		var created struct{ Name, Key string }
+		n.asJSON(t, &created, strings.Fields("key create "+key)...)
+		n.newTable(t, "a", created.Name)
+		if code, _, stderr := command(t, "table", "drop", "a."+created.Name, "--yes", "--addr", n.url, "--key", created.Key); code != exitDone {
+			t.Fatal(stderr)
+		}
+		var dropped []management.Dropped
+		n.asJSON(t, &dropped, "table", "list", "a", "--dropped")
+		if got := management.NewestDropped(dropped, []string{"a", created.Name}); got == nil || got.Purge != want {
+			t.Errorf("the key %s has left %+v, want the purge %q", key, got, want)
+		}
+	}
+}
