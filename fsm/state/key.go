@@ -358,7 +358,8 @@ func PurgeTaskID(key []byte) (id []byte, ok bool) {
 	return key[len(key)-taskIDBytes:], true
 }
 
-// PurgesEndedKey returns a key whose revision changes when any purge ends. It is not in the range of any location.
+// PurgesEndedKey returns a key whose revision changes when any purge ends, and while one waits for backups.
+// It is not in the range of any location.
 func PurgesEndedKey() []byte { return []byte{byte(SpacePurge)} }
 
 // purgesAt ends in a byte that no location has. It separates the purges at a location from those below it.

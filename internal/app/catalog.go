@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"encoding/json"
 	"time"
 
 	"github.com/google/uuid"
@@ -20,6 +21,17 @@ import (
 // versions up to 2 call oldAppendService.
 const appendService, oldAppendService = "append/2", "append"
 
+// purgesService returns the leader's warnings about purges.
+const purgesService = "purges"
+
+// purgeProblems asks the leader, which knows why a purge is overdue. The leader itself, and a node without a response, use their own state.
+func (a *App) purgeProblems(ctx context.Context) (warnings []string) {
+	if answer, err := a.node.AskLeader(ctx, purgesService, nil); err == nil && json.Unmarshal(answer, &warnings) == nil {
+		return warnings
+	}
+	return a.catalog.History.HeldPurges(ctx)
+}
+
 // openCatalog opens the catalog, and the queue of its tasks.
 func (a *App) openCatalog(context.Context) error {
 	a.tasks = tasks.NewQueue(a.ledger, a.config.NodeID)
@@ -33,6 +45,7 @@ func (a *App) openCatalog(context.Context) error {
 		VerifyMetadata:   a.config.VerifyMetadata,
 		Leads:            a.node.Leads,
 		OldestBackup:     a.oldestBackup,
+		BackupSpan:       a.backupSpan(),
 		AskLeader: func(ctx context.Context, question []byte) ([]byte, error) {
 			return a.node.AskLeader(ctx, appendService, question)
 		},
@@ -46,6 +59,7 @@ func (a *App) openCatalog(context.Context) error {
 	a.cleanup.add("closing the catalog", func(context.Context) error { cat.Close(); return nil })
 	a.cleanup.background("recording the folders of older tables", a.logger, cat.FolderUpgrade().KeepRunning)
 	a.cleanup.background("limiting history", a.logger, a.afterComparison(cat.History.KeepTrimming))
+	a.node.HandleService(purgesService, func(ctx context.Context, _ []byte) ([]byte, error) { return json.Marshal(cat.History.HeldPurges(ctx)) })
 	a.node.HandleService(appendService, cat.Appends.Answer)
 	a.node.HandleService(oldAppendService, cat.Appends.AnswerOld)
 	return nil

@@ -123,6 +123,20 @@ func (a *App) oldestBackup(ctx context.Context) (time.Time, error) {
 	return slices.MinFunc(listing.Snapshots, func(a, b *backup.Manifest) int { return a.Time.Compare(b.Time) }).Time, nil
 }
 
+// backupSpan implements catalog.Options.BackupSpan.
+func (a *App) backupSpan() time.Duration {
+	const century = 100 * 365 * 24 * time.Hour // keeps the multiplication from overflowing
+	c := a.config
+	if c.SnapshotStore == "" {
+		return 0
+	}
+	span := min(time.Duration(c.SnapshotKeep), century/c.SnapshotUploadInterval) * c.SnapshotUploadInterval
+	if c.SnapshotMaxAge > 0 && (span == 0 || c.SnapshotMaxAge < span) {
+		return c.SnapshotMaxAge + c.SnapshotUploadInterval
+	}
+	return span
+}
+
 // maintenanceFigures returns a source of the backlog for metrics.
 func (a *App) maintenanceFigures() func() ops.Figures {
 	var backlog disk.Figure[int]

@@ -50,6 +50,8 @@ type Options struct {
 	Leads func() bool
 	// OldestBackup returns the time of the oldest backup, or zero if there is none. Optional.
 	OldestBackup func(context.Context) (time.Time, error)
+	// BackupSpan is how long a backup lasts while new ones are written on schedule, or 0 if it lasts forever.
+	BackupSpan time.Duration
 	// AskLeader sends a question to Appends.Answer on the leader. After cluster.ErrUnavailable it has not arrived.
 	AskLeader func(ctx context.Context, question []byte) (answer []byte, err error)
 	Observer  Observer

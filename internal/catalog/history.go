@@ -3,6 +3,7 @@ package catalog
 import (
 	"cmp"
 	"context"
+	"sync/atomic"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -13,6 +14,8 @@ import (
 type History struct {
 	*core
 	backups backupHorizon
+	// endFailure is the error of this node's last attempt at the due purges.
+	endFailure atomic.Pointer[error]
 }
 
 // viewOf is view for a request that needs history. The view has the oldest moment of the warehouse.

@@ -31,7 +31,9 @@ func (h *History) Trim(ctx context.Context) error {
 			return err
 		}
 		if deletions == nil {
-			return errors.Join(h.convertDrops(ctx), h.endDue(ctx), h.listBackups(ctx), h.forgetEnded(ctx))
+			failed := errors.Join(h.convertDrops(ctx), h.endDue(ctx))
+			h.endFailure.Store(&failed)
+			return errors.Join(failed, h.listBackups(ctx), h.forgetEnded(ctx))
 		}
 		for _, tx := range deletions {
 			if _, err := h.ledger.Apply(ctx, tx); err != nil {

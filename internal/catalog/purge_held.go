@@ -89,10 +89,14 @@ func explainHold(rec *state.Dropped, hold *deletion.Hold, untilMs uint64) string
 		hold.Reason, state.Time(untilMs).UTC().Format(time.RFC3339), droppedArgs(rec))
 }
 
-// maxHeldShown bounds the tables that HeldPurges names.
-const maxHeldShown = 5
+const (
+	// maxHeldShown bounds the tables that HeldPurges names for each kind of warning, and maxTasksRead the tasks that it reads.
+	maxHeldShown, maxTasksRead = 5, 1000
+	// failingAfter is the number of failed attempts, about a minute's worth, from which the task of a purge is reported.
+	failingAfter = 5
+)
 
-// HeldPurges returns warnings about the purges that are on hold or overdue, by this node's state.
+// HeldPurges returns warnings about the purges that are on hold, overdue or failing. Only the leader knows why one is overdue.
 func (h *History) HeldPurges(context.Context) (warnings []string) {
 	v, err := h.ledger.Local()
 	if err != nil {
@@ -114,13 +118,47 @@ func (h *History) HeldPurges(context.Context) (warnings []string) {
 		case err != nil || !d.Purge:
 		case d.Hold != "":
 			warnings = append(warnings, subject+" is on hold: "+d.Hold)
-		case now.Sub(d.Until) > searchTimeout && !d.WaitsForBackups:
-			warnings = append(warnings, subject+" is overdue; if that lasts, see the leader's log for errors of the object store")
+		case now.Sub(d.Until) > searchTimeout:
+			if reason := h.whyOverdue(v, o.dropped, now.Sub(d.Until)); reason != "" {
+				warnings = append(warnings, subject+" is overdue: "+ledger.Brief(strings.ReplaceAll(reason, "\n", "; ")))
+			}
 		}
 		return len(warnings) <= maxHeldShown
 	})
 	if len(warnings) > maxHeldShown {
 		warnings[maxHeldShown] = "more purges are on hold or overdue; floeberg table list --dropped shows them"
+	}
+	return append(warnings, failingPurges(v)...)
+}
+
+// whyOverdue returns why a late purge has not begun, or "" if it waits for backups as usual.
+func (h *History) whyOverdue(v *state.View, rec *state.Dropped, late time.Duration) string {
+	if needed, _ := h.backupsNeed(v, rec); needed {
+		return h.whyBackupsRemain(late)
+	}
+	if failed := h.endFailure.Load(); failed != nil && *failed != nil {
+		return "the leader's last attempt at the due purges failed: " + (*failed).Error()
+	}
+	if waited, _ := waitsForBackups(v, rec); waited { // The last such backup has just been deleted.
+		return ""
+	}
+	return "the leader has not begun it; if that lasts, see the leader's log"
+}
+
+// failingPurges returns warnings about the tasks of purges that keep failing.
+func failingPurges(v *state.View) (warnings []string) {
+	read := 0
+	_ = v.Scan(state.TasksDue(state.TaskKindPurge), func(key []byte, _ state.Value) bool {
+		_, _, id, _ := state.TaskDue(key)
+		if task, _, _, _ := v.Task(id); task.GetFailures() >= failingAfter {
+			warnings = append(warnings, fmt.Sprintf("the purge of table %q in warehouse %s keeps failing (task %s): %s",
+				Identifier{Namespace: task.Namespace, Name: task.Name}.Path(), task.Warehouse, idText(id), task.LastError))
+		}
+		read++
+		return len(warnings) <= maxHeldShown && read < maxTasksRead
+	})
+	if len(warnings) > maxHeldShown {
+		warnings[maxHeldShown] = "more purges keep failing; floeberg task list --status waiting shows them"
 	}
 	return warnings
 }

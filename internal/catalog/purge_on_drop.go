@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/inherit"
@@ -62,6 +63,8 @@ type backupHorizon struct {
 	mu               sync.Mutex
 	wanted           bool
 	oldest, listedAt time.Time
+	// failure is the error of the last listing.
+	failure error
 }
 
 // waitsForBackups reports whether backups delay a purge. As for expired files, a fixed delay overrules them.
@@ -90,6 +93,20 @@ func (h *History) backupsNeed(v *state.View, rec *state.Dropped) (bool, error) {
 	return needed, nil
 }
 
+// whyBackupsRemain returns why a due purge has waited for backups longer than these should last, or "".
+func (h *History) whyBackupsRemain(late time.Duration) string {
+	b, span := &h.backups, h.opts.BackupSpan
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch {
+	case b.failure != nil:
+		return b.failure.Error()
+	case late > searchTimeout+span+span/4:
+		return "a backup from before the drop still exists; check that new backups are written, and that --backup-keep or --backup-max-age deletes old ones"
+	}
+	return ""
+}
+
 // listBackups advances the horizon if a purge waits for that.
 func (h *History) listBackups(ctx context.Context) error {
 	b, now := &h.backups, state.Time(h.ledger.NowMs())
@@ -105,13 +122,19 @@ func (h *History) listBackups(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, backupListingLasts/2)
 	defer cancel()
 	oldest, err := h.opts.OldestBackup(ctx)
-	if err != nil {
-		return fmt.Errorf("listing the backups, which may need the files of dropped tables: %w", err)
+	var unchanged error
+	if err == nil && !oldest.IsZero() && h.opts.BackupSpan > 0 {
+		// Only a change causes a new backup, and only a new backup deletes an old one. Without this one, a quiet catalog would never purge.
+		_, unchanged = h.ledger.Apply(ctx, &command.Transaction{Writes: []*command.Write{command.PutValue(state.PurgesEndedKey(), nil)}})
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if b.failure = nil; err != nil {
+		b.failure = fmt.Errorf("listing the backups, which may need the files of dropped tables: %w", err)
+		return b.failure
+	}
 	if b.oldest = oldest; oldest.IsZero() { // Nothing is cached, so that later purges don't wait.
 		b.oldest, b.listedAt = now, time.Time{}
 	}
-	return nil
+	return unchanged
 }

@@ -133,7 +133,7 @@ func newSite(t *testing.T) *site {
 	s.queue = tasks.NewQueue(l, "")
 	s.queue.Register(maintenance.Purge{}.Kind(), maintenance.Maintain{}.Kind(), maintenance.Maintain{}.MeasureKind())
 	s.cat, err = catalog.New(catalog.Options{
-		DefaultPermissions: permit.Writer{Shares: true}, OldestBackup: s.listBackups,
+		DefaultPermissions: permit.Writer{Shares: true}, OldestBackup: s.listBackups, BackupSpan: 10 * day,
 		Ledger: l, Tasks: s.queue, Stores: func(context.Context, string) (metadata.Store, error) { return s.store, nil }, NewUUID: uuid.NewString, DefaultWarehouse: func() string { return "default" },
 	})
 	if err != nil {

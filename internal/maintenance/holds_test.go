@@ -21,6 +21,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/tasks"
 )
 
 // heldLake is a lake whose table t is to lose some files.
@@ -335,11 +336,35 @@ func TestPurgeWaitsUntilTheStoreCanBeListed(t *testing.T) {
 			t.Error("the leader reports no error")
 		}
 		l.wantFiles(all)
-		l.contains(strings.Join(l.cat.History.HeldPurges(t.Context()), ""), "overdue")
+		l.contains(l.purgeWarnings(), "overdue", storage.ErrUnavailable.Error())
 		l.store = store
 		l.check(l.cat.History.Trim(t.Context()))
 		l.awaitDone()
 		l.wantFiles(nil)
+	})
+}
+
+func (l *lake) purgeWarnings() string {
+	return strings.Join(l.cat.History.HeldPurges(l.t.Context()), "\n")
+}
+
+func TestPurgeThatKeepsFailingIsAWarning(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		manifest := l.overwrite("").manifest
+		l.write(manifest, []byte("Obj"))
+		l.drop("t")
+		l.await("to fail", func(i tasks.Info) bool { return i.Failures > 0 })
+		if got := l.purgeWarnings(); got != "" {
+			t.Errorf("after one failure: %q", got)
+		}
+		<-time.After(10 * time.Minute)
+		l.contains(l.purgeWarnings(), `"ns.t"`, manifest, l.task().ID)
+		l.check(os.Remove(path(manifest)))
+		l.pass(time.Hour)
+		if l.awaitDone(); l.purgeWarnings() != "" {
+			t.Errorf("after the purge: %q", l.purgeWarnings())
+		}
 	})
 }
 

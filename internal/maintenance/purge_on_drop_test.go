@@ -93,7 +93,16 @@ func TestPurgeOnDropWaitsForBackups(t *testing.T) {
 		files := l.files()
 		l.oldestBackup.Store(l.log.NowMs())
 		l.dropPlainly()
-		l.trimAfter(20 * day)
+		l.trimAfter(14 * day)
+		before := l.currentRevision()
+		if l.trimAfter(0); l.currentRevision() == before {
+			t.Error("the state does not change, so no new backup replaces an old one")
+		}
+		if got := l.purgeWarnings(); got != "" {
+			t.Errorf("while the backups age: %q", got)
+		}
+		l.trimAfter(6 * day)
+		l.contains(l.purgeWarnings(), `"ns.t"`, "overdue", "--backup-keep")
 		if d, err := l.cat.History.FindDropped(t.Context(), "", catalog.TableObject, ident("t").Path(), "", seesAll{}); d == nil || !d.WaitsForBackups {
 			t.Errorf("the reason is missing: %+v, %v", d, err)
 		}
@@ -106,6 +115,7 @@ func TestPurgeOnDropWaitsForBackups(t *testing.T) {
 			settle()
 		}
 		l.wantFiles(files)
+		l.contains(l.purgeWarnings(), "listing the backups")
 		l.backupsFail.Store(false)
 		l.trimAfter(0)
 		l.wantFiles(nil)
