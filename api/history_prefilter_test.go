@@ -98,7 +98,7 @@ func TestShortcutsShowWhatTheFullDecisionShows(t *testing.T) {
 			all = append(all, l.changesAt("ann", "/changes?page_size=20&path="+path))
 		}
 		for _, path := range []string{
-			ownPath + "/dropped", ownPath + "/dropped?kind=view", ownPath + "/dropped?kind=namespace", ownPath + "/maintenance", usagePath, "/management/v1/search?q=n",
+			ownPath + "/dropped", ownPath + "/reclaimable", ownPath + "/dropped?kind=view", ownPath + "/dropped?kind=namespace", ownPath + "/maintenance", usagePath, "/management/v1/search?q=n",
 		} {
 			all = append(all, l.doAs("ann", 200, "GET", path, nil).Body.String())
 		}
@@ -188,7 +188,7 @@ func TestQuietTeamFindsItsChanges(t *testing.T) {
 	for i := range tables {
 		l.do(204, "DELETE", tableAt(fmt.Sprint("m.t", i)), nil)
 	}
-	wantFewDecisions("ann", ownPath+"/changes", ownPath+"/dropped", usagePath)
+	wantFewDecisions("ann", ownPath+"/changes", ownPath+"/dropped", ownPath+"/reclaimable", usagePath)
 	wantFewDecisions("admin", usagePath)
 
 	// With labels, each change needs a decision of its own.

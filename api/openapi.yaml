@@ -211,6 +211,14 @@ operations:
       kind: { description: Default table., allowEmptyValue: true, schema: { enum: [namespace, table, view] } }
       path: { description: Only at and below this name. Its levels are separated by `%1F`. }
     answer: { schema: DroppedList, description: One page. }
+  GET /management/v1/warehouses/{warehouse}/reclaimable:
+    id: listReclaimable
+    tag: history
+    summary: List the tables that were dropped without a purge and still have files
+    description: Those that the caller may see, in no useful order, also if they can no longer come back. Unregistered tables are never listed.
+    query:
+      namespace: { description: "Only below this namespace, which may be dropped. Its levels are separated by `%1F`." }
+    answer: { schema: ReclaimableList, description: One page. }
   POST /management/v1/warehouses/{warehouse}/undrop:
     id: undrop
     tag: history

@@ -80,6 +80,7 @@ type PurgeNow struct {
 func (a *api) droppedRoutes() []serve.Route {
 	return []serve.Route{
 		{Method: http.MethodGet, Path: pathWarehouse + "/dropped", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"kind", "path"}, pageQuery...), Checks: serve.ChecksHistory, Handle: a.listDropped},
+		{Method: http.MethodGet, Path: pathWarehouse + "/reclaimable", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"namespace"}, pageQuery...), Checks: serve.ChecksHistory, Handle: a.listReclaimable},
 		{Method: http.MethodPost, Path: pathWarehouse + "/undrop", Action: authz.ActionLoadDropped, Resource: onWarehouse, ByBody: true, Body: true, Change: true, Operation: "Undrop", Targets: undropped, Checks: serve.Check(authz.OpRestore), Handle: a.undrop},
 		{Method: http.MethodPost, Path: pathWarehouse + "/purge", Action: authz.ActionDropTable, Resource: onWarehouse, ByBody: true, Body: true, Change: true, Operation: "DropTable", Targets: purged, Checks: serve.Check(authz.OpPurge), Handle: a.purgeNow},
 	}

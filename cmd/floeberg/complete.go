@@ -38,7 +38,7 @@ type source func(cmd *cobra.Command, typed string) []choice
 func argumentSources(path string) []source {
 	tables, views, namespaces := names(client.KindTable), names(client.KindView), names(client.KindNamespace)
 	switch path {
-	case "namespace list", "namespace show", "namespace create", "namespace update", "namespace drop", "table list", "view list", "view reassign", "maintenance status", "usage", "export":
+	case "namespace list", "namespace show", "namespace create", "namespace update", "namespace drop", "table list", "view list", "view reassign", "maintenance status", "usage", "reclaim", "export":
 		return []source{namespaces}
 	case "table show", "table head", "table snapshots", "table history", "table update", "table register", "table unregister", "table label", "table drop", "table verify", "table rebuild", "table reports", "table folders", "table maintain":
 		return []source{tables}

@@ -90,7 +90,7 @@ func rootCommand() *cobra.Command {
 	root.SetFlagErrorFunc(flagError)
 	addGroup(root, "Run nodes", devCommand(), initCommand(), joinCommand(), serveCommand(), workerCommand(), configCommand(), certCommand(), proxyCommand())
 	addGroup(root, "Log in", loginCommand(), logoutCommand(), tokenCommand(), contextCommand())
-	addGroup(root, "Work with the catalog", connectCommand(), searchCommand(), namespaceCommand(), tableCommand(), viewCommand(), undoCommand(), eventsCommand(), warehouseCommand(), usageCommand(), importCommand(), exportCommand())
+	addGroup(root, "Work with the catalog", connectCommand(), searchCommand(), namespaceCommand(), tableCommand(), viewCommand(), undoCommand(), eventsCommand(), warehouseCommand(), usageCommand(), reclaimCommand(), importCommand(), exportCommand())
 	addGroup(root, "Control access", whoamiCommand(), keyCommand(), grantCommand(), revokeCommand(), grantsCommand(), maskCommand(), filterCommand(), policyCommand(), trinoCommand(), auditCommand(), secretCommand())
 	addGroup(root, "Operate a cluster", clusterCommand(), backupCommand(), historyCommand(), maintenanceCommand(), taskCommand(), logLevelCommand(), debugCommand(), benchCommand())
 	root.SetHelpCommandGroupID(addGroup(root, "Other commands", openapiCommand(), completionCommand(), versionCommand()))

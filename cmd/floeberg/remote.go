@@ -62,7 +62,7 @@ func connected[C interface{ Close() }](open func(*cobra.Command) (C, error), run
 }
 
 // ofWarehouse has the groups that use --warehouse. The others accept it, but don't show it.
-var ofWarehouse = []string{"connect", "namespace", "table", "view", "undo", "events", "search", "usage", "import", "export", "grant", "revoke", "grants", "mask", "filter", "policy", "audit", "bench"}
+var ofWarehouse = []string{"connect", "namespace", "table", "view", "undo", "events", "search", "usage", "reclaim", "import", "export", "grant", "revoke", "grants", "mask", "filter", "policy", "audit", "bench"}
 
 // remoteCommand returns a group of commands that call a node. They print tables, JSON and the
 // other formats.

@@ -30,8 +30,9 @@ type Dropped struct {
 	HoldCode deletion.Code
 	// WaitsForBackups is true if the purge also waits for the end of all backups from before the drop.
 	WaitsForBackups bool
-	// Bytes, Undroppable and Exempt are set only by ListReclaimable. Exempt is why a purge of many tables leaves this one out, or "".
+	// Bytes, Age, Undroppable and Exempt are set only by ListReclaimable. Exempt is why a purge of many tables leaves this one out, or "".
 	Bytes       int64
+	Age         time.Duration
 	Undroppable bool
 	Exempt      string
 	// Several is set by FindDropped if it has found older ones too.
@@ -123,7 +124,15 @@ func (h *History) FindDropped(ctx context.Context, warehouse string, kind Object
 		return nil, err
 	}
 	defer v.Close()
-	return newestDropped(v, state.DroppedAt(wh.Name, kind.space(), path), id, may)
+	keys := state.DroppedAt(wh.Name, kind.space(), path)
+	if parsed, err := uuid.Parse(id); err == nil { // A job may have dropped the name thousands of times.
+		key := state.DroppedKey(wh.Name, kind.space(), path, parsed[:])
+		_, dropped, _ := v.Get(key) // Else the scan finds it by its UUID, or meets the error.
+		if remains, _, _ := v.Remains(wh.Name, parsed[:]); dropped || remains != nil {
+			keys = state.KeyRange{Start: key, End: append(bytes.Clone(key), 0)}
+		}
+	}
+	return newestDropped(v, keys, id, may)
 }
 
 func newestDropped(v *state.View, keys state.KeyRange, id string, may Permissions) (newest *Dropped, failed error) {

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// ListReclaimable returns one page of the tables below a path that were dropped without a purge and still have files, in no useful
+// ListReclaimable returns one page of the tables below a namespace that were dropped without a purge and still have files, in no useful
 // order. It has those that history has forgotten too, but none that another catalog may have.
 func (h *History) ListReclaimable(ctx context.Context, read ledger.Read, warehouse string, below Path, page ledger.Page, may Permissions) (list []*Dropped, next string, err error) {
 	v, wh, err := h.viewOf(ctx, read, warehouse)
@@ -22,7 +22,7 @@ func (h *History) ListReclaimable(ctx context.Context, read ledger.Read, warehou
 		return nil, "", err
 	}
 	defer v.Close()
-	caller := newViewer(may, wh.Name)
+	caller, now := newViewer(may, wh.Name), state.Time(h.ledger.NowIn(v))
 	var failed error // ScanPage would blame the state
 	next, err = ledger.ScanPage(v, state.RemainsOf(wh.Name), page, func(key []byte, value state.Value) (func(), error) {
 		remains := &state.Remains{}
@@ -31,12 +31,13 @@ func (h *History) ListReclaimable(ctx context.Context, read ledger.Read, warehou
 		}
 		var d *Dropped
 		reclaimable, err := IsReclaimable(v, remains)
-		if failed = cmp.Or(err, ctx.Err()); failed == nil && reclaimable && Path(remains.Dropped.Path).Within(below) {
+		if failed = cmp.Or(err, ctx.Err()); failed == nil && reclaimable && Path(Path(remains.Dropped.Path).Identifier().Namespace).Within(below) {
 			d, failed = visibleRemains(v, key, remains, caller)
 		}
 		if d == nil || failed != nil {
 			return nil, failed
 		}
+		d.Age = max(0, now.Sub(d.At))
 		return func() { list = append(list, d) }, nil
 	})
 	return list, next, cmp.Or(failed, err)

@@ -1,0 +1,55 @@
+package management
+
+import (
+	"context"
+	"time"
+
+	"github.com/floeberg/floeberg/api/serve"
+)
+
+// ReclaimableList is one page of the tables that were dropped without a purge, and still have files.
+type ReclaimableList struct {
+	Tables        []Reclaimable `json:"tables"`
+	NextPageToken string        `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
+}
+
+// Reclaimable is a table whose files stay until somebody purges it.
+type Reclaimable struct {
+	Path        []string  `json:"path"`
+	ID          string    `json:"id" doc:"Selects it for a purge."`
+	Location    string    `json:"location"`
+	DroppedAt   time.Time `json:"dropped_at"`
+	AgeSeconds  int64     `json:"age_seconds" doc:"The time since the drop, by the cluster's clock."`
+	By          Author    `json:"by"`
+	Bytes       int64     `json:"bytes" doc:"The size of its files as far as it is known, or 0. A measurement of the warehouse updates it."`
+	Undroppable bool      `json:"undroppable" doc:"True while an undrop can bring it back."`
+	Exempt      string    `json:"exempt,omitempty" doc:"Why others may need its files, so that floeberg reclaim leaves it out."`
+}
+
+func (a *api) listReclaimable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	p, err := page(c)
+	if err != nil {
+		return nil, err
+	}
+	list, next, err := a.History.ListReclaimable(ctx, c.Read, c.Param("warehouse"), serve.SplitNamespace(c.Query.Get("namespace")), p, c.Permissions())
+	if err != nil {
+		return nil, err
+	}
+	out := ReclaimableList{Tables: []Reclaimable{}, NextPageToken: next}
+	for _, d := range list {
+		out.Tables = append(out.Tables, Reclaimable{
+			Path: d.Names[0].Path, ID: d.ID, Location: d.Location, DroppedAt: d.At, AgeSeconds: int64(d.Age / time.Second),
+			By: Author{d.Principal, d.PrincipalName}, Bytes: d.Bytes, Undroppable: d.Undroppable, Exempt: d.Exempt,
+		})
+	}
+	return serve.JSON(0, out)
+}
+
+// TableSizes is a number of tables, and the sum of their sizes.
+type TableSizes struct {
+	Tables int   `json:"tables"`
+	Bytes  int64 `json:"bytes"`
+}
+
+// Add counts a table.
+func (s *TableSizes) Add(bytes int64) { s.Tables, s.Bytes = s.Tables+1, s.Bytes+bytes }
