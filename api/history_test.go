@@ -106,22 +106,22 @@ func TestDelayedPurges(t *testing.T) {
 	want("before the time", 2, 2)
 	l.do(200, "PATCH", ownPath, client.Object{"read_only": true})
 	l.pass(2 * time.Minute)
-	want("in a read-only warehouse", 2, 1)
+	want("in a read-only warehouse", 2, 2)
 	l.do(200, "PATCH", ownPath, client.Object{"read_only": false})
 	l.pass(0)
-	want("after the time", 3, 0)
+	want("after the time", 4, 0)
 
 	purge("n.held")
 	if err := l.Log.Machine().SkipRevisions([]byte("recovery"), l.history().NewestRevision); err != nil {
 		t.Fatal(err)
 	}
 	l.pass(day)
-	if want("after a recovery", 3, 1); l.dropped("admin")[0].Purge != "held" || !l.history().PurgesOnHold {
+	if want("after a recovery", 4, 1); l.dropped("admin")[0].Purge != "held" || !l.history().PurgesOnHold {
 		t.Errorf("%+v, %+v", l.dropped("admin"), l.history())
 	}
 	l.do(204, "PATCH", "/management/v1/history", management.SetHistory{ReleasePurges: true})
 	l.pass(0)
-	want("after the release", 4, 0)
+	want("after the release", 5, 0)
 }
 
 func TestHistoryEndsWithItsLimits(t *testing.T) {
@@ -280,19 +280,7 @@ func TestPurgeOfADroppedTableSparesItsSuccessor(t *testing.T) {
 	l.do(200, "POST", "/v1/default/namespaces/n/register", client.Object{"name": "second", "metadata-location": first.MetadataLocation})
 	l.append("n.second", "main")
 	l.do(204, "DELETE", tableAt("n.second"), nil)
-	l.refused(422, "newer metadata file", "POST", ownPath+"/purge", management.PurgeNow{Path: levels("n.first")})
-}
-
-func TestListShowsAPurgeThatAnotherTableStops(t *testing.T) {
-	t.Parallel()
-	l := newLake(t)
-	l.do(200, "PATCH", ownPath, client.Object{"purge_delay_seconds": 60})
-	l.create("n.first", "here")
-	l.do(204, "DELETE", tableAt("n.first")+"?purgeRequested=true", nil)
-	l.create("n.second", "here")
-	if got := l.dropped("admin")[0].Purge; got != "none" {
-		t.Errorf("the purge is shown as %q", got)
-	}
+	l.refused(422, "registered again", "POST", ownPath+"/purge", management.PurgeNow{Path: levels("n.first"), Force: true})
 }
 
 func TestEventCountLeavesOutHiddenTables(t *testing.T) {
@@ -471,27 +459,6 @@ func TestPurgeNowRefusesAnAmbiguousName(t *testing.T) {
 	l.refused(400, "--id", "POST", ownPath+"/purge", req)
 	l.do(204, "POST", ownPath+"/purge", management.PurgeNow{Path: req.Path, ID: first.Metadata.UUID})
 	l.do(204, "POST", ownPath+"/purge", req)
-}
-
-func TestWaitingPurgeSparesAFolderThatWasShared(t *testing.T) {
-	t.Parallel()
-	l := newLake(t)
-	l.do(200, "PATCH", ownPath, client.Object{"purge_delay_seconds": 60})
-	for _, name := range []string{"n.purged", "n.other"} {
-		l.create(name, "")
-		l.do(200, "POST", tableAt(name), commitOf(client.SetProperty("write.data.path", l.Root+"/default/shared")))
-	}
-	l.do(204, "DELETE", tableAt("n.purged")+"?purgeRequested=true", nil)
-	l.do(204, "DELETE", tableAt("n.other"), nil)
-	l.pass(2 * time.Minute)
-	v, err := l.Log.State()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer v.Close()
-	if spared, err := v.Empty(state.PurgesAt(l.Root + "/default/shared")); err != nil || !spared || l.purges() != 1 {
-		t.Errorf("%d purges; the shared folder is spared: %t, %v", l.purges(), spared, err)
-	}
 }
 
 func TestForgetEndsWhatIsOlderThanTheHistory(t *testing.T) {

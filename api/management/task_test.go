@@ -122,12 +122,12 @@ func TestListTasks(t *testing.T) {
 	first := map[string]any{
 		"id": id, "kind": "purge", "status": "running", "created_at": "2025-01-02T03:04:05.678Z", "principal": "p", "warehouse": "w",
 		"namespace": []any{"a", "b"}, "name": "t", "node": "n1", "failures": 2.0, "last_error": "e", "retry_at": "2025-01-02T03:04:06.678Z",
-		"files_deleted": 3.0, "files_kept": 4.0, "finished_at": "2025-01-02T03:05:05.678Z",
+		"files_deleted": 3.0, "files_kept": 4.0, "files_left": 0.0, "finished_at": "2025-01-02T03:05:05.678Z",
 	}
 	second := map[string]any{
 		"id": "x", "kind": "purge", "status": "waiting", "created_at": "2025-01-02T03:04:05.678Z", "principal": "", "warehouse": "",
 		"namespace": []any{}, "name": "", "node": nil, "failures": 0.0, "last_error": nil, "retry_at": nil,
-		"files_deleted": 0.0, "files_kept": 0.0, "finished_at": nil,
+		"files_deleted": 0.0, "files_kept": 0.0, "files_left": 0.0, "finished_at": nil,
 	}
 	want := map[string]any{"tasks": []any{first, second}, "next_page_token": "more"}
 	if diff := cmp.Diff(want, body); code != http.StatusOK || diff != "" {

@@ -93,10 +93,12 @@ func TestNoSignatureReachesAHiddenTableThatWaitsForItsPurge(t *testing.T) {
 	s.put(state.WarehouseKey("lake"), encode(t, &state.Warehouse{Name: "lake", Root: l.store.Root, PurgeDelayMs: 3_600_000}))
 	h := s.node("n1", signs)
 	ask{method: "DELETE", path: "/v1/lake/namespaces/a/tables/t?purgeRequested=true"}.want(t, h, 204)
-	for properties, status := range map[string]int{`"location":"s3://lake/wh/a/t"`: 409, `"location":"s3://lake/wh/a/new","folders":"s3://lake/wh/a/t/data"`: 403} {
+	s.PutPolicies("", `permit (principal, action, resource);
+		forbid (principal in Floeberg::Group::"writer", action == Floeberg::Action::"LoadTable", resource == Floeberg::Table::"lake/a/t");`)
+	for _, properties := range []string{`"location":"s3://lake/wh/a/t"`, `"location":"s3://lake/wh/a/new","folders":"s3://lake/wh/a/t/data"`} {
 		staged := ask{method: "POST", path: "/v1/lake/namespaces/a/tables/new/sign", body: signBody("GET", signFiles+"data/a", `,"properties":{`+properties+`}`)}
 		staged.want(t, h, 200)
 		staged.as = "writer"
-		staged.want(t, h, status)
+		staged.want(t, h, 403)
 	}
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
@@ -127,7 +129,7 @@ func TestANodeThatHandsOutNone(t *testing.T) {
 // Whatever shows a table is restricted as a load is, and what is refused has changed nothing.
 func TestAllAnswersThatShowATable(t *testing.T) {
 	t.Parallel()
-	_, h := restrictedSite(t)
+	s, h := restrictedSite(t)
 	want := `{"required-row-filter":` + onlyEU + `}`
 	location := ""
 	for _, a := range []struct {
@@ -148,6 +150,10 @@ func TestAllAnswersThatShowATable(t *testing.T) {
 		}
 		if a.name == "create" {
 			ask{method: "POST", path: tables + "/u/unregister", as: "writer"}.want(t, h, 200)
+			claimed := state.SpaceRange(state.SpaceClaim) // Without its claims, it is a table of another catalog.
+			if _, err := s.Log.Propose(t.Context(), &command.Transaction{Writes: []*command.Write{command.DeleteKeys(claimed.Start, claimed.End)}}); err != nil {
+				t.Fatal(err)
+			}
 			location = *decode[loaded](t, w).MetadataLocation
 		}
 	}

@@ -57,6 +57,3 @@ func ClaimSearchOf(warehouse string) KeyRange { return prefixRange(ClaimSearchKe
 func UnsearchedKey(warehouse string, tableID []byte) []byte {
 	return append(ClaimSearchKey(warehouse), tableID...)
 }
-
-// ClaimsConvertedKey returns the key that is present once the drops of older releases have claims.
-func ClaimsConvertedKey() []byte { return []byte{byte(SpaceClaimSearch)} }

@@ -138,13 +138,8 @@ func findClaimant(v *state.View, c claims.Claim) (*Claimant, error) {
 		return findOwner(v, c.Warehouse, c.TableID)
 	}
 	o, err := locate(v, c.Warehouse, TableObject, c.TableID, Identifier{c.Namespace, c.Name}.Path())
-	if o == nil {
+	if o == nil || o.dropped.GetHasRemains() {
 		return nil, err
-	}
-	if o.dropped != nil {
-		if hold, err := upgradeHold(v, o.dropped); err != nil || hold == nil { // Without Remains, it was registered again.
-			return nil, err
-		}
 	}
 	return &Claimant{Warehouse: c.Warehouse, Record: o.asTable().record, Revision: o.revision}, nil
 }

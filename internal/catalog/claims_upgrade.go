@@ -7,6 +7,8 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"sync"
+	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
@@ -72,26 +74,18 @@ func (p *plan) markLent(work *state.Purge) error {
 	return err
 }
 
-// upgradeHold returns the hold on the purge of a dropped table that is not converted yet, or nil.
+// upgradeHold returns the hold on the waiting purge of a table that is not converted yet, or nil.
 func upgradeHold(v *state.View, left *state.Dropped) (*deletion.Hold, error) {
-	for _, key := range [][]byte{state.ClaimsConvertedKey(), state.RemainsKey(left.Warehouse, left.Id)} {
-		switch _, ok, err := v.Get(key); {
-		case err != nil:
-			return nil, ledger.Unreadable(err)
-		case ok:
-			return nil, nil
-		}
+	if remains, _, err := readRemains(v, left.Warehouse, left.Id); err != nil || remains != nil {
+		return nil, err
 	}
 	return &deletion.Hold{Code: deletion.Upgrading, Reason: "the upgrade to 0.6 is not final; upgrade all nodes, and with --upgrade manual run floeberg cluster upgrade finish"}, nil
 }
 
-// unconverted returns the remains that the dropped table of a claim will get, or nil if it is converted or is no dropped table.
+// unconverted returns the remains that the dropped table of a claim will get, or nil if an older release has not dropped it.
 func (p *plan) unconverted(c claims.Claim) (*state.Remains, error) {
 	o, err := findDropped(p.View, state.DroppedKey(c.Warehouse, state.SpaceTable, Identifier{c.Namespace, c.Name}.Path(), c.TableID))
-	if o == nil {
-		return nil, err
-	}
-	if hold, err := upgradeHold(p.View, o.dropped); hold == nil {
+	if o == nil || o.dropped.HasRemains {
 		return nil, err
 	}
 	return p.converted(o)
@@ -112,59 +106,81 @@ func (p *plan) converted(o *object) (*state.Remains, error) {
 	return remains, nil
 }
 
-// convertDrops gives claims and remains to the tables that were dropped before the upgrade was final. A restore of an older
-// backup makes that necessary again.
+// convertEvery is how often the leader looks for drops to convert. One may have been on its way when the upgrade became final.
+const convertEvery = time.Minute
+
+// conversion is the leader's last search for drops to convert.
+type conversion struct {
+	mu              sync.Mutex
+	timeMs, restore uint64
+}
+
+// convertDrops gives claims and remains to the tables that were dropped before the upgrade was final, also after a restore.
 func (h *History) convertDrops(ctx context.Context) error {
+	last := &h.converted
+	last.mu.Lock()
+	defer last.mu.Unlock()
 	v, err := h.ledger.Local()
 	if err != nil {
 		return err
 	}
-	var drops map[string]bool
-	_, done, err := v.Get(state.ClaimsConvertedKey())
-	if done = done || v.CommandVersion < command.ClaimsVersion; err == nil && !done {
-		drops, err = olderDrops(v)
+	now, restore := h.ledger.NowMs(), v.History.Continued
+	if isRecent := now-last.timeMs < uint64(convertEvery.Milliseconds()) && restore == last.restore; isRecent || v.CommandVersion < command.ClaimsVersion {
+		v.Close()
+		return nil
 	}
-	continued := v.History.Continued
-	if v.Close(); err != nil || done {
-		return err
-	}
+	drops, err := olderDrops(v)
+	v.Close()
 	for keys := range slices.Chunk(slices.Sorted(maps.Keys(drops)), 100) {
-		_, err := h.ledger.Transact(ctx, ledger.Change{}, func(_ context.Context, p *ledger.Plan) (err error) {
+		if err != nil {
+			break
+		}
+		_, err = h.ledger.Transact(ctx, ledger.Change{}, func(_ context.Context, p *ledger.Plan) (err error) {
 			for _, key := range keys {
 				err = cmp.Or(err, h.convertDrop(p, []byte(key), drops[key]))
 			}
 			p.Nothing = len(p.Writes) == 0
 			return err
 		})
-		if err != nil {
-			return fmt.Errorf("converting the dropped tables of an older release: %w", err)
-		}
 	}
-	_, err = h.ledger.Transact(ctx, ledger.Change{}, func(_ context.Context, p *ledger.Plan) error {
-		p.Nothing = p.View.History.Continued != continued // A restore has brought other drops.
-		p.Write(command.PutValue(state.ClaimsConvertedKey(), nil))
-		_, err := p.RequireUnchanged(state.ClusterKey())
-		return err
-	})
-	return err
+	if err != nil {
+		return fmt.Errorf("converting the dropped tables of an older release: %w", err)
+	}
+	last.timeMs, last.restore = now, restore
+	return nil
 }
 
-// olderDrops returns the keys of all dropped tables. The value is false for a table that was registered again after that drop.
+// olderDrops returns the keys of the tables that an older release has dropped. The value is false if one was registered again.
 func olderDrops(v *state.View) (map[string]bool, error) {
-	type table struct{ uuid, location string }
-	newest := map[table]uint64{}
+	type place struct{ uuid, folder string }
+	newest := map[place]uint64{}
 	see := func(rec *state.Table, revision uint64) {
-		t := table{rec.GetUuid(), rec.GetLocation()}
-		newest[t] = max(newest[t], revision)
+		for _, f := range allFolders(rec) {
+			at := place{rec.Uuid, f.Location}
+			newest[at] = max(newest[at], revision)
+		}
 	}
-	var dropped []state.Entry[*state.Dropped]
+	older := map[string]state.Entry[*state.Dropped]{} // by id
 	for e, err := range state.All[state.Dropped](v, state.SpaceRange(state.SpaceDropped)) {
 		if err != nil {
 			return nil, err
 		}
-		if rec := e.Record.GetTable(); rec != nil {
+		if rec := e.Record.GetTable(); rec != nil && !e.Record.HasRemains {
 			see(rec, e.Revision)
-			dropped = append(dropped, e)
+			older[string(rec.Id)] = e
+		}
+	}
+	if len(older) == 0 {
+		return nil, nil
+	}
+	for e, err := range state.All[state.Remains](v, state.SpaceRange(state.SpaceRemains)) {
+		if err != nil {
+			return nil, err
+		}
+		if left := e.Record.Dropped; left.HasRemains {
+			see(left.GetTable(), e.Revision)
+		} else {
+			delete(older, string(left.Id))
 		}
 	}
 	for e, err := range state.All[state.Table](v, state.SpaceRange(state.SpaceTable)) {
@@ -174,9 +190,9 @@ func olderDrops(v *state.View) (map[string]bool, error) {
 		see(e.Record, math.MaxUint64)
 	}
 	drops := map[string]bool{}
-	for _, e := range dropped {
+	for _, e := range older {
 		rec := e.Record.GetTable()
-		drops[string(e.Key)] = rec.Uuid == "" || newest[table{rec.Uuid, rec.Location}] == e.Revision
+		drops[string(e.Key)] = rec.Uuid == "" || newest[place{rec.Uuid, rec.Location}] == e.Revision
 	}
 	return drops, nil
 }
@@ -192,7 +208,12 @@ func (h *History) convertDrop(lp *ledger.Plan, key []byte, isNewest bool) error 
 		return err
 	}
 	p.Require(command.KeyUnchanged(key, o.revision))
-	p.deleteWaitingKeys(o.dropped)
+	switch waits, err := claims.PurgeWaits(lp.View, o.dropped); {
+	case err != nil:
+		return err
+	case waits:
+		p.deleteWaitingKeys(o.dropped)
+	}
 	if created, err := createdAt(lp.View, o.dropped.Warehouse); err != nil || o.revision < created || !isNewest {
 		return err
 	}

@@ -50,6 +50,7 @@ func (p *plan) erase(o *object, keepsUnused bool) error {
 	if o.kind == TableObject {
 		parts := state.PartsOf(id)
 		p.Write(command.DeleteKey(state.HeadKey(id)), command.DeleteKeys(parts.Start, parts.End))
+		p.Write(command.DeleteKey(state.UnsearchedKey(cmp.Or(o.dropped.GetWarehouse(), p.wh.Name), id)))
 		if err := p.forgetMaintenance(id, keepsUnused); err != nil {
 			return err
 		}
@@ -102,6 +103,7 @@ func (p *plan) droppedRecord(o *object, forMs uint64, files fate) (_ *state.Drop
 	switch o.kind {
 	case TableObject:
 		rec.Id, rec.Object = o.record.GetId(), &state.Dropped_Table{Table: o.asTable().record}
+		rec.HasRemains = p.keepsRemains()
 		rec.KeepsData, err = p.inheritsKeptData(o)
 	case ViewObject:
 		rec.Id, rec.Object = o.record.GetId(), &state.Dropped_View{View: o.asView().record}

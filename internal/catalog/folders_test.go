@@ -428,8 +428,6 @@ func TestUpgradeFolders(t *testing.T) {
 	f.wantWarnings([]string{`"ns.wide"`, "namespace"}, []string{`"ns.under"`, f.root + `/old"`}, []string{`"ns.a"`, `"ns.b"`})
 	wantKind(t, f.create("c", "one", ""), ledger.KindAlreadyExists)
 	mustTable(t, f.c, "later", "t")
-	_, err := f.c.DropTable(t.Context(), ledger.Change{}, "", ident("ns", "over"), true)
-	wantKind(t, err, ledger.KindInvalid) // it may be a copy of the table under it
 
 	// A node that is behind must not add a table that the upgrade has missed.
 	f.log.upgrading.Store(true)

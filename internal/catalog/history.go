@@ -16,6 +16,7 @@ type History struct {
 	backups backupHorizon
 	// endFailure is the error of this node's last attempt at the due purges.
 	endFailure atomic.Pointer[error]
+	converted  conversion
 }
 
 // viewOf is view for a request that needs history. The view has the oldest moment of the warehouse.

@@ -95,8 +95,8 @@ func (c *core) foreignCommit(ctx context.Context, v *state.View, warehouse strin
 
 // purgeDropped begins the purge of a table that is dropped or has ended, or returns the hold on it.
 func (p *plan) purgeDropped(ctx context.Context, principal string, o *object, force bool) (*deletion.Hold, error) {
-	if hold, err := upgradeHold(p.View, o.dropped); hold != nil || err != nil {
-		return hold, err
+	if err := ledger.RequireRelease(p.View, command.ClaimsVersion, "The purge of a dropped table"); err != nil {
+		return nil, err
 	}
 	directories, err := p.purgedFolders(o.path.Identifier(), o.asTable().record)
 	if err != nil {

@@ -16,6 +16,10 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
+// manyClaimants are the builds of a job that has used one location for months. To purge them must not take quadratic time, so beyond
+// this number, only a name mapping or a register shows that one may have the files of another.
+const manyClaimants = 50
+
 // claimants has the files that other tables need in the directories of a table that deletes some.
 type claimants struct {
 	search  *search
@@ -58,7 +62,9 @@ func (c *claimants) refresh(ctx context.Context, directories []string, overrule 
 		c.files, c.walked = map[reach.Digest]struct{}{}, map[string]*walkedTable{}
 	}
 	for _, table := range tables {
-		if overrule && table.Remains != nil && !table.Uses {
+		wasOwner := table.Remains != nil && !table.Uses
+		isUnrelated := len(tables) > manyClaimants && !c.tookFiles && table.Remains.GetSharing() == state.Sharing_SHARING_NONE
+		if wasOwner && (overrule || isUnrelated) {
 			continue
 		}
 		walked, err := c.read(ctx, table, directories)
@@ -85,9 +91,9 @@ func (c *claimants) read(ctx context.Context, table *catalog.Claimant, directori
 			c.files[reach.DigestOf(file)] = struct{}{}
 		}
 	}
-	walked.incomplete = false
 	t, err := openTable(ctx, c.search.ledger, c.search.catalog, table.Warehouse, table.Record, 0)
 	if err == nil {
+		walked.incomplete = t.meta.UsesEncryption()
 		err = t.walk(ctx, walked.known, func(f reach.File) {
 			unread := f.Missing || f.Damage != nil || (f.Outside && f.Height != reach.HeightLeaf)
 			walked.incomplete = walked.incomplete || unread

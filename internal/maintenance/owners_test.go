@@ -9,12 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
-	"github.com/floeberg/floeberg/internal/tasks"
 )
 
 func ignoring(part worker.Part, guards ...string) maintenance.Request {
@@ -126,53 +124,49 @@ func TestLiveFileBehindALinkStays(t *testing.T) {
 	})
 }
 
-func TestFilesOfABorrowerStay(t *testing.T) {
+func TestExpiryKeepsFilesWhileAnotherTableUsesThem(t *testing.T) {
 	t.Parallel()
-	for name, release := range map[string]func(l *lake, asBorrower func(func())){
-		"its snapshot expires": func(l *lake, asBorrower func(func())) {
-			asBorrower(func() { l.expect(worker.Expire, "expired 1 snapshot") })
-			l.expect(worker.Expire, "expire skipped")
-			asBorrower(func() { l.maintain(only(worker.Expire)) })
-		},
-		"it ends": func(l *lake, _ func(func())) {
-			_, err := l.cat.UnregisterTable(l.t.Context(), ledger.Change{}, "", ident("copy"))
-			l.check(err)
-		},
-		"the operator decides": func(l *lake, _ func(func())) { l.maintain(ignoring(worker.Expire, "other-table")) },
+	for name, c := range map[string]struct {
+		change func(l *lake, asOther func(func()))
+		stays  bool
+	}{
+		"its snapshot expires": {func(l *lake, asOther func(func())) { asOther(func() { l.expect(worker.Expire, "expired 1 snapshot") }) }, false},
+		"it is purged":         {func(l *lake, _ func(func())) { l.drop("other") }, false},
+		"it is dropped": {func(l *lake, _ func(func())) {
+			l.try(l.cat.DropTable(l.t.Context(), ledger.Change{}, "", ident("other"), false))
+			l.trimAfter(8 * day)
+		}, true},
+		"it is unregistered": {func(l *lake, _ func(func())) {
+			l.try(l.cat.UnregisterTable(l.t.Context(), ledger.Change{}, "", ident("other")))
+		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			inLake(t, func(t *testing.T, l *lake) {
 				l.withoutDelay()
-				source, copied := l.location, l.create("copy", nil)
-				asBorrower := func(do func()) {
-					l.rename("t", "source")
-					l.rename("copy", "t")
-					l.location = copied
-					do()
-					l.rename("t", "copy")
-					l.rename("source", "t")
-					l.location = source
-				}
-				lent := l.overwrite("")
+				l.pass(time.Hour)
+				lent, unused, asOther := l.overwrite(""), l.overwrite(""), l.withOther()
 				l.overwrite("")
-				asBorrower(func() { l.overwrite("", lent.data); l.overwrite(""); l.maintain(only(worker.Manifests)) })
+				asOther(func() { l.overwrite("", lent.data); l.overwrite("") })
 				l.pass(6 * day)
-				l.contains(l.maintain(maintenance.Request{Parts: []worker.Part{worker.Expire}, Force: true}), "expire skipped", "another table uses files", "--ignore other-table")
-				if !l.exists(lent.data) {
-					t.Fatal("the other table's data file was deleted")
+				l.contains(l.maintain(ignoring(worker.Expire, "other-table")), "expire done", "kept 1 file that another table may need")
+				if !l.exists(lent.data) || l.exists(unused.data) {
+					t.Fatalf("the expiry has left %v", l.files())
 				}
-				release(l, asBorrower)
-				l.expect(worker.Expire, "expire done")
-				if l.exists(lent.data) {
-					t.Error("the file stays although no table needs it")
+				c.change(l, asOther)
+				l.trimAfter(time.Hour)
+				for range 2 {
+					l.expect(worker.Orphans, "orphans done")
+				}
+				if l.exists(lent.data) != c.stays {
+					t.Errorf("the file exists: %t", !c.stays)
 				}
 			})
 		})
 	}
 }
 
-// lend has the table copy take a data file of t, and gives it a run.
+// lend has the table copy take a data file of t.
 func (l *lake) lend(file string) {
 	l.t.Helper()
 	source := l.location
@@ -180,13 +174,12 @@ func (l *lake) lend(file string) {
 	l.rename("t", "source")
 	l.rename("copy", "t")
 	l.overwrite("", file)
-	l.maintain(only(worker.Manifests))
 	l.rename("t", "copy")
 	l.rename("source", "t")
 	l.location = source
 }
 
-func TestLoanOutlastsARegisterWithOverwrite(t *testing.T) {
+func TestUseOutlastsARegisterWithOverwrite(t *testing.T) {
 	t.Parallel()
 	for _, replaced := range [][]string{{"t"}, {"copy"}, {"t", "copy"}} {
 		inLake(t, func(t *testing.T, l *lake) {
@@ -199,56 +192,18 @@ func TestLoanOutlastsARegisterWithOverwrite(t *testing.T) {
 				_, err = l.cat.RegisterTable(t.Context(), ledger.Change{}, "", catalog.RegisterTable{Identifier: ident(name), MetadataLocation: file, Overwrite: true})
 				l.check(err)
 			}
-			l.drop("t")
-			l.await("to be purged", func(i tasks.Info) bool { return i.Kind == state.TaskKindPurge && i.Status == tasks.Done })
-			if !l.exists(lent.data) || l.exists(lent.list) {
-				t.Errorf("after registers of %v, the purge has left %v", replaced, l.files())
-			}
+			l.purgeLender(lent)
 		})
 	}
 }
 
-func TestPurgeKeepsTheFilesOfABorrower(t *testing.T) {
-	t.Parallel()
-	inLake(t, func(t *testing.T, l *lake) {
-		lent := l.overwrite("")
-		l.lend(lent.data)
-		l.drop("t")
-		task := l.await("to be purged", func(i tasks.Info) bool { return i.Kind == state.TaskKindPurge && i.Status == tasks.Done })
-		if !l.exists(lent.data) || l.exists(lent.list) || task.FilesKept != 1 {
-			t.Errorf("the purge has kept %d files, and the store has %v", task.FilesKept, l.files())
-		}
-	})
-}
-
-func TestPurgeOnDropKeepsTheFilesOfABorrower(t *testing.T) {
-	t.Parallel()
-	for _, runsBeforeDrop := range []bool{false, true} {
-		inLake(t, func(t *testing.T, l *lake) {
-			l.setOnWarehouse("floeberg.purge-on-drop", "true")
-			lent := l.overwrite("")
-			l.rename("t", "staging")
-			l.location = l.create("copy", nil)
-			l.rename("copy", "t")
-			if l.overwrite("", lent.data); runsBeforeDrop {
-				l.maintain(only(worker.Manifests))
-			}
-			l.configure(maintenance.SettingsChange{Paused: new(true)})
-			l.try(l.cat.DropTable(t.Context(), ledger.Change{}, "", ident("staging"), false))
-			trim := func() {
-				for range 2 {
-					l.check(l.cat.History.Trim(t.Context()))
-					settle()
-				}
-			}
-			l.pass(8 * day)
-			trim()
-			l.configure(maintenance.SettingsChange{Paused: new(false)})
-			l.maintain(only(worker.Manifests))
-			if trim(); !l.exists(lent.data) || l.exists(lent.list) {
-				t.Errorf("the purge has left %v", l.files())
-			}
-		})
+// purgeLender purges t, of whose snapshot another table uses the data file.
+func (l *lake) purgeLender(lent snapshot) {
+	l.t.Helper()
+	unused := l.overwrite("")
+	l.drop("t")
+	if l.trimAfter(0); !l.exists(lent.data) || l.exists(unused.data) {
+		l.t.Fatalf("the purge has left %v", l.files())
 	}
 }
 

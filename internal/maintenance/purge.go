@@ -98,7 +98,7 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) (err error) {
 		return err
 	}
 	g.files = &deleter{attempt: attempt, store: g.store, spare: g.spare, allow: g.allow, batch: cmp.Or(p.Batch, 4000), deleted: p.Deleted}
-	tookFiles := g.remains.GetSharing() != state.Sharing_SHARING_NONE || g.remains.GetDropped().GetTable().GetOrigin() == state.TableOrigin_TABLE_ORIGIN_REGISTERED
+	tookFiles := g.remains.GetSharing() != state.Sharing_SHARING_NONE
 	g.others = &claimants{search: p.search, attempt: attempt, tableID: g.work.TableId, tookFiles: tookFiles && !g.work.Forced}
 	t, err := reach.ReadMetadata(ctx, g.store, g.work.MetadataLocation)
 	if err == nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/inherit"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -49,6 +50,7 @@ func TestPurgeOnDrop(t *testing.T) {
 		"shared files":    {func(l *lake) { l.setOnNamespace(inherit.GCEnabled, "false"); l.dropPlainly() }, never},
 		"maintenance off": {func(l *lake) { l.setNamespace("off"); l.dropPlainly() }, never},
 		"registered":      {func(l *lake) { l.reregister(false); l.dropPlainly() }, never},
+		"name mapping":    {func(l *lake) { l.set(iceberg.PropNameMapping, "[]"); l.dropPlainly() }, never},
 		"unregister":      {func(l *lake) { l.try(l.cat.UnregisterTable(l.t.Context(), ledger.Change{}, "", ident("t"))) }, never},
 		"outside of the warehouse": {func(l *lake) {
 			l.changeWarehouse(func(w *state.Warehouse) { w.Root += "/other" })

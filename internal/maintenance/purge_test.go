@@ -95,8 +95,8 @@ func TestPurgeInAllOwnFolders(t *testing.T) {
 		s.create("other", map[string]string{"write.data.path": s.root + "/shared"})
 		stays := s.files()
 		old := s.create("t", map[string]string{"write.data.path": s.root + "/data", "write.object-storage.path": s.root + "/shared"})
-		stays = append(stays, s.write(s.root+"/shared/1.parquet", nil), s.write(s.root+"/data/unknown.parquet", nil))
-		entries := []manifesttest.Entry{{Path: s.root + "/shared/1.parquet"}, {Path: s.root + `/data/p=..\..\x/1.parquet`}}
+		stays = append(stays, s.write(s.root+"/shared/unknown.parquet", nil), s.write(s.root+"/data/unknown.parquet", nil))
+		entries := []manifesttest.Entry{{Path: s.write(s.root+"/shared/1.parquet", nil)}, {Path: s.root + `/data/p=..\..\x/1.parquet`}}
 		// Writers put the names and values of partitions into paths as they are.
 		for _, name := range []string{"1", "order#=1/1", "paid?=true/1", `p=dom\user/1`, `p=end\/1`, "p=a%2Fb/1", "/2"} {
 			entries = append(entries, manifesttest.Entry{Path: s.write(s.root+"/data/"+name, nil)})
@@ -106,7 +106,7 @@ func TestPurgeInAllOwnFolders(t *testing.T) {
 		s.addSnapshot("t", 1, s.write(s.root+"/new/metadata/list.avro", manifesttest.List(1, []manifesttest.File{{Path: m}})))
 		s.drop("t")
 		s.start(&node{name: "a"})
-		if done := s.awaitDone(); done.FilesKept != 2 {
+		if done := s.awaitDone(); done.FilesKept != 1 {
 			t.Errorf("the task ended as %+v", done)
 		}
 		s.wantFiles(stays)

@@ -228,6 +228,7 @@ func (u *usedFiles) store(tx *catalog.Tx) error {
 	case err != nil:
 		return err
 	case u.incomplete && table != nil && !table.Dropped: // Its files may be restored without a commit.
+		tx.Require(command.KeyPresent(table.Key))
 		tx.Write(command.PutValue(key, []byte{1}))
 	case u.Whole:
 		tx.Write(command.DeleteKey(key))

@@ -57,7 +57,7 @@ func TestBorrowedFileStaysWhileItsSnapshotCanReturn(t *testing.T) {
 		l.maintain(only(worker.Expire))
 		swap("copy", "source", source)
 		l.pass(2 * day)
-		l.expect(worker.Expire, "expire skipped", "another table uses files")
+		l.expect(worker.Expire, "expire done", "kept 1 file that another table may need")
 
 		swap("source", "copy", copied)
 		l.check(l.undo(catalog.Undo{Path: catalog.Path{"ns", "t"}, To: then.To}))

@@ -44,10 +44,11 @@ func (x *Index) RequireNoPurges(rec *state.Table, named []iceberg.NamedLocation)
 		if Contains(rec.Location, location) {
 			continue
 		}
-		if !checked[location[:strings.LastIndexByte(location, '/')]] { // The files of one directory have the same claims above them.
+		isNew := !checked[location[:strings.LastIndexByte(location, '/')]] // The files of one directory have the same claims above them.
+		if err = checkAbove(location); err == nil && isNew {
 			err = x.RequireTakeable(location, rec.Id)
 		}
-		if err = cmp.Or(err, checkAbove(location)); err != nil {
+		if err != nil {
 			return err
 		}
 	}

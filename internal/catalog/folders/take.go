@@ -1,8 +1,11 @@
 package folders
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"bytes"
 
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -18,13 +21,15 @@ func (x *Index) MayTake(location string, own []byte) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+	var last *state.Claim // A job that rebuilds a table at one location leaves many equal claims.
 	for _, c := range found {
-		if bytes.Equal(c.TableID, own) {
+		if bytes.Equal(c.TableID, own) || (c.Kind == state.ClaimKind_CLAIM_KIND_LEFT && proto.Equal(c.Claim, last)) {
 			continue
 		}
 		if x.mayTake == nil {
 			return false, nil
 		}
+		last = c.Claim
 		if allowed, err := x.mayTake(c); err != nil || !allowed {
 			return false, err
 		}
@@ -38,5 +43,5 @@ func (x *Index) RequireTakeable(location string, own []byte) error {
 		return err
 	}
 	return ledger.Refuse(ledger.KindForbiddenLocation, "Forbidden: another table has left files at, above or below %q, and you may not read it without a mask or filter; "+
-		"choose another location, or ask the owner of that table to purge it (floeberg reclaim)", usertext.Excerpt(location))
+		"choose another location, or ask a writer who may read that table", usertext.Excerpt(location))
 }

@@ -14,8 +14,35 @@ func creationAt(name, location string, properties client.Object) client.Object {
 	return client.Object{"name": name, "location": location, "schema": json.RawMessage(column), "properties": properties}
 }
 
-func TestWaitingPurgeKeepsItsFoldersFromOthers(t *testing.T) {
+// hideFromWriter forbids the principal writer to read the tables with the label secret.
+const hideFromWriter = allWrite + `forbid (principal in Floeberg::Group::"writer", action == Floeberg::Action::"LoadTable", resource is Floeberg::Table)
+	when { resource.labels.contains("secret") };`
+
+func (l *lake) hide(name string) {
+	l.t.Helper()
+	l.PutPolicies("", hideFromWriter)
+	l.do(204, "PATCH", "/management/v1/labels?warehouse=default&namespace=n&table="+strings.TrimPrefix(name, "n."), `{"labels":{"secret":"yes"}}`)
+}
+
+func TestDirectoriesOfAHiddenTableAreRefused(t *testing.T) {
 	t.Parallel()
+	for name, leave := range map[string]func(*lake){
+		"waiting purge": func(l *lake) { l.do(204, "DELETE", tableAt("n.pay")+"?purgeRequested=true", nil) },
+		"unregistered":  func(l *lake) { l.do(200, "POST", tableAt("n.pay")+"/unregister", nil) },
+		"forgotten drop": func(l *lake) {
+			l.do(204, "DELETE", tableAt("n.pay"), nil)
+			l.pass(8 * day)
+			l.pass(8 * day)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			refuseDirectories(t, leave)
+		})
+	}
+}
+
+func refuseDirectories(t *testing.T, leave func(*lake)) {
 	l := newSharedLake(t)
 	const tables = "/v1/default/namespaces/n/tables"
 	root := l.Root + "/default/"
@@ -33,11 +60,12 @@ func TestWaitingPurgeKeepsItsFoldersFromOthers(t *testing.T) {
 		}
 	}
 	l.create("n.mine", "")
-	l.do(204, "DELETE", tableAt("n.pay")+"?purgeRequested=true", nil)
+	l.hide("n.pay")
+	leave(l)
 
 	refused := func(path string, body client.Object) {
 		t.Helper()
-		if w := l.doAs("writer", 409, "POST", path, body); !strings.Contains(w.Body.String(), "waits for its purge") {
+		if w := l.doAs("writer", 403, "POST", path, body); !strings.Contains(w.Body.String(), "has left files") {
 			t.Errorf("%v: %s", body, w.Body)
 		}
 	}
@@ -61,9 +89,7 @@ func TestWaitingPurgeKeepsItsFoldersFromOthers(t *testing.T) {
 
 	l.doAs("writer", 200, "POST", tables, client.Object{"name": "pay", "schema": json.RawMessage(column)})
 	l.doAs("writer", 200, "POST", tables, creationAt("beside", root+"hr/payroll", client.Object{}))
-	if l.pass(time.Hour); l.purges() != 1 {
-		t.Errorf("%d purges", l.purges())
-	}
+	l.doAs("reader", 200, "POST", tables, creationAt("successor", root+"hr/pay", client.Object{}))
 }
 
 func TestPrincipalsTakeTurnsAtReplacingATableAtOneLocation(t *testing.T) {
@@ -74,11 +100,10 @@ func TestPrincipalsTakeTurnsAtReplacingATableAtOneLocation(t *testing.T) {
 	l.do(200, "POST", "/v1/default/namespaces/n/tables", create)
 	for _, turn := range [][2]string{{"writer", "reader"}, {"reader", "writer"}, {"writer", "reader"}} {
 		l.doAs(turn[0], 204, "DELETE", tableAt("n.t")+"?purgeRequested=true", nil)
-		l.doAs(turn[1], 409, "POST", "/v1/default/namespaces/n/tables", create)
-		l.doAs(turn[0], 200, "POST", "/v1/default/namespaces/n/tables", create)
+		l.doAs(turn[1], 200, "POST", "/v1/default/namespaces/n/tables", create)
 	}
-	if l.pass(time.Hour); l.purges() != 0 {
-		t.Errorf("%d purges in the folder of a table", l.purges())
+	if l.pass(time.Hour); l.purges() != 3 {
+		t.Errorf("%d of 3 purges have begun", l.purges())
 	}
 }
 
@@ -89,9 +114,10 @@ func TestUndoTakesNoFolderOfAHiddenPurge(t *testing.T) {
 	moment := l.now()
 	l.doAs("writer", 204, "DELETE", tableAt("n.mine"), nil)
 	l.create("n.hidden", "here")
+	l.hide("n.hidden")
 	l.do(204, "DELETE", tableAt("n.hidden")+"?purgeRequested=true", nil)
-	l.doAs("writer", 409, "POST", ownPath+"/undrop", undropOf("n.mine"))
-	if problem := l.preview("writer", "n.mine", moment, "").Steps[0].Problem; problem == nil || !strings.Contains(*problem, "waits for its purge") {
+	l.doAs("writer", 403, "POST", ownPath+"/undrop", undropOf("n.mine"))
+	if problem := l.preview("writer", "n.mine", moment, "").Steps[0].Problem; problem == nil || !strings.Contains(*problem, "has left files") {
 		t.Errorf("the problem is %v", problem)
 	}
 	l.do(200, "POST", ownPath+"/undo", l.undoOf("n.mine", moment))

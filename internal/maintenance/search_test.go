@@ -50,13 +50,13 @@ func TestPurgeOnDropFindsBorrowersWithoutRuns(t *testing.T) {
 				asOther := l.withOther()
 				asOther(func() { l.overwrite("") })
 				l.dropPlainly()
-				l.trimAfter(8 * day) // This purge fills the cache.
+				l.trimAfter(8 * day) // The next search reads only later snapshots.
 				l.location = l.create("t", nil)
 				staged := l.overwrite("")
 				asOther(func() { c.commit(l, staged.data) })
 				l.dropPlainly()
 				l.trimAfter(8 * day)
-				if l.exists(staged.data) != c.stays || l.exists(staged.list) {
+				if l.exists(staged.data) != c.stays || l.exists(staged.list) != c.stays {
 					t.Errorf("the data file exists: %t, the manifest list: %t", l.exists(staged.data), l.exists(staged.list))
 				}
 			})
@@ -98,7 +98,7 @@ func TestAddedFilesAreNotUnowned(t *testing.T) {
 	})
 }
 
-func TestLoanSurvivesDropAndRegister(t *testing.T) {
+func TestUseSurvivesDropAndRegister(t *testing.T) {
 	t.Parallel()
 	for _, who := range []string{"lender", "borrower"} {
 		t.Run(who, func(t *testing.T) {
@@ -118,10 +118,7 @@ func TestLoanSurvivesDropAndRegister(t *testing.T) {
 					asOther(func() { dropAndRegister(func() {}) })
 				}
 				l.trimAfter(8 * day)
-				l.try(l.cat.DropTable(t.Context(), ledger.Change{}, "", ident("t"), true))
-				if l.trimAfter(0); !l.exists(lent.data) || l.exists(lent.list) {
-					t.Errorf("the data file exists: %t, the manifest list: %t", l.exists(lent.data), l.exists(lent.list))
-				}
+				l.purgeLender(lent)
 			})
 		})
 	}
