@@ -85,7 +85,7 @@ func (p *plan) remainsOf(o *object, left *state.Dropped) (*state.Remains, error)
 	current, u := Overview{}, maintained.GetUsage()
 	_ = describeTable(p.View, rec, &current)                                // The size of a damaged table is unknown.
 	size, _ := strconv.ParseInt(current.Counts["total-files-size"], 10, 64) // Not all writers count it.
-	remains.Bytes = max(size, u.GetLiveBytes()+u.GetHeldBytes()+u.GetWaitingBytes()+u.GetUnreferencedBytes())
+	remains.Bytes = max(size, u.GetLiveBytes()+u.GetHeldBytes()+u.GetWaitingBytes())
 	return remains, nil
 }
 
