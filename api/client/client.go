@@ -229,6 +229,10 @@ func (c *Client) call(ctx context.Context, r *request, into any) error {
 	if err != nil || into == nil {
 		return err
 	}
+	if data, ok := into.(*[]byte); ok {
+		*data = raw
+		return nil
+	}
 	if r.trim != nil {
 		raw = r.trim(raw)
 	}

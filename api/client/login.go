@@ -3,27 +3,19 @@ package client
 import (
 	"context"
 	"time"
+
+	"github.com/floeberg/floeberg/api/management"
 )
 
 // The paths of "floeberg login".
 const (
-	LoginCodesPath = "/management/v1/login/codes"
-	LoginPollPath  = "/management/v1/login/poll"
+	LoginCodesPath = management.PathLoginCodes
+	LoginPollPath  = management.PathLoginPoll
 	LoginTokenPath = "/management/v1/login/token"
 )
 
 // Login is a started login, which a person must confirm in the console.
-type Login struct {
-	// DeviceCode is the secret for PollLogin.
-	DeviceCode string `json:"device_code"`
-	// UserCode is the code that the person confirms.
-	UserCode string `json:"user_code"`
-	// VerificationPath is the console's page, to be appended to the cluster's address.
-	VerificationPath string `json:"verification_path"`
-	// ExpiresIn is the lifetime of the codes, and Interval the pause between polls, in seconds.
-	ExpiresIn int `json:"expires_in"`
-	Interval  int `json:"interval"`
-}
+type Login = management.StartedLogin
 
 // LoginToken is a person's bearer token.
 type LoginToken struct {
@@ -49,4 +41,7 @@ func (c *Client) PollLogin(ctx context.Context, deviceCode string) (*LoginToken,
 }
 
 // Logout revokes the client's login token.
-func (c *Client) Logout(ctx context.Context) error { return c.Delete(ctx, LoginTokenPath) }
+func (c *Client) Logout(ctx context.Context) error {
+	_, err := Call(ctx, c, management.OpLogout)
+	return err
+}

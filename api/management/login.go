@@ -20,6 +20,25 @@ const (
 	loginReason = "login"
 )
 
+// The paths with which a terminal starts and polls a login. They need no credentials.
+const (
+	PathLoginCodes = pathRoot + "/login/codes"
+	PathLoginPoll  = pathRoot + "/login/poll"
+)
+
+// StartedLogin is a login that a person must confirm in the console.
+type StartedLogin struct {
+	// DeviceCode is the secret with which the terminal polls.
+	DeviceCode string `json:"device_code"`
+	// UserCode is the code that the person confirms.
+	UserCode string `json:"user_code"`
+	// VerificationPath is the console's page, to be appended to the cluster's address.
+	VerificationPath string `json:"verification_path"`
+	// ExpiresIn is the lifetime of the codes, and Interval the pause between polls, in seconds.
+	ExpiresIn int `json:"expires_in"`
+	Interval  int `json:"interval"`
+}
+
 // PendingLogin is a login that waits for its confirmation.
 type PendingLogin struct {
 	UserCode        string    `json:"user_code"`

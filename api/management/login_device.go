@@ -9,7 +9,6 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz/authn"
@@ -49,13 +48,13 @@ func (d DeviceLogin) Routes() []serve.OpenRoute {
 			}
 		}}
 	}
-	return []serve.OpenRoute{route(client.LoginCodesPath, d.start), route(client.LoginPollPath, d.poll)}
+	return []serve.OpenRoute{route(PathLoginCodes, d.start), route(PathLoginPoll, d.poll)}
 }
 
 func (d DeviceLogin) start(ctx context.Context, _ *gin.Context) (any, error) {
 	from := middleware.Client(ctx)
 	deviceCode, userCode, err := d.Logins.Start(ctx, from.String(), middleware.Block(from).String())
-	return client.Login{
+	return StartedLogin{
 		DeviceCode: deviceCode, UserCode: userCode, VerificationPath: LoginPage + "?code=" + userCode,
 		ExpiresIn: int(login.CodeLifetime.Seconds()), Interval: 1,
 	}, err

@@ -112,15 +112,15 @@ func Routes(opts Options) ([]serve.Route, error) {
 	if opts.Catalog == nil || opts.History == nil || opts.Maintenance == nil || opts.Cluster == nil || opts.Keys == nil || opts.Policies == nil || opts.Grants == nil || opts.Warehouses == nil || opts.Tasks == nil || opts.Search == nil {
 		return nil, errors.New("management: Catalog, History, Maintenance, Cluster, Keys, Policies, Grants, Warehouses, Tasks and Search are required")
 	}
-	return declare(opts), nil
+	return allRoutes(opts), nil
 }
 
 // Declared returns the routes for the OpenAPI description. Their handlers must not be called.
 func Declared() []serve.Route {
-	return declare(Options{Cluster: struct{ Cluster }{}}) // some routes take its method values
+	return allRoutes(Options{Cluster: struct{ Cluster }{}}) // some routes take its method values
 }
 
-func declare(opts Options) []serve.Route {
+func allRoutes(opts Options) []serve.Route {
 	a := &api{opts}
 	routes := slices.Concat(a.clusterRoutes(), a.keyringRoutes(), a.joinTokenRoutes(), a.logLevelRoutes(), profileRoutes(), a.keyRoutes(), a.policyRoutes(), a.grantRoutes(), a.auditRoutes(), a.secretRoutes(), a.warehouseRoutes(), a.labelRoutes(), a.overviewRoutes(),
 		a.droppedRoutes(), a.undoRoutes(), a.historyRoutes(), a.maintenanceRoutes(), a.usageRoutes(), a.registerRoutes(), a.loginRoutes(), a.restrictionRoutes(), []serve.Route{

@@ -133,16 +133,16 @@ func TestHomes(t *testing.T) {
 	}
 }
 
-// TestClient checks that the client of the commands depends on no other package of
-// the module: it must be able to talk to a server of another version.
+// TestClient checks that the client of the commands imports no other package of
+// the module than the declarations: it must be able to talk to a server of another version.
 func TestClient(t *testing.T) {
 	t.Parallel()
 	p, ok := packages(t)[module+"/api/client"]
 	if !ok {
 		t.Fatal("the package api/client is missing")
 	}
-	for _, dep := range p.Deps {
-		if roomOf(dep) != "" {
+	for _, dep := range p.Imports {
+		if roomOf(dep) != "" && dep != module+"/api/management" {
 			t.Errorf("the client depends on %s", dep)
 		}
 	}

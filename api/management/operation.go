@@ -1,0 +1,101 @@
+package management
+
+import (
+	"net/url"
+	"reflect"
+
+	"github.com/floeberg/floeberg/authz"
+)
+
+// Declaration describes an operation. Its route, its OpenAPI description and the client's request follow from it.
+type Declaration struct {
+	// ID is the operationId in the OpenAPI description, and Tag its group.
+	ID, Tag string
+	// Path has its parameters in braces.
+	Method, Path string
+	// Permission is the action that policies must allow. Many operations check more, depending on the request.
+	Permission authz.Action
+	// Change is the verb of a change in the audit log. It is empty for a read.
+	Change string
+
+	Summary, Description string
+	// Query lists the query parameters. A node ignores others.
+	Query []Parameter
+	// Headers names further request headers, as components of the OpenAPI description.
+	Headers []string
+	// Request and Response are the types of the bodies, or nil for None.
+	Request, Response reflect.Type
+	OptionalBody      bool
+	// Returns describes the response. Its Status is 200 by default, or 204 without a body.
+	Returns string
+	Status  int
+	// Index is true if the response has a log index although the operation works without a leader.
+	Index bool
+	// Errors adds or replaces the description of a status, by the name of a component.
+	Errors map[int]string
+}
+
+// Parameter is a query parameter. One without a Description is a component of the OpenAPI description.
+type Parameter struct {
+	Name, Description, Example string
+	Required, AllowEmpty       bool
+	// Schema has keywords of JSON Schema, in YAML. The default type is string.
+	Schema string
+}
+
+// The parameters of each listing.
+var pageToken, pageSize = Parameter{Name: "page_token"}, Parameter{Name: "page_size"}
+
+// None is the request or the response of an operation without that body.
+type None struct{}
+
+// Operation is a declaration with the types of its bodies, and the arguments of one call. Its methods return copies.
+type Operation[Request, Response any] struct {
+	Declaration Declaration
+	Arguments   Arguments
+}
+
+// Arguments are the values for the parameters of an operation's path and query.
+type Arguments struct {
+	// Warehouse is nil for the client's warehouse.
+	Warehouse *string
+	Name      []string
+	ID        string
+	Query     url.Values
+}
+
+func declare[Request, Response any](d Declaration) Operation[Request, Response] {
+	d.Request, d.Response = bodyType[Request](), bodyType[Response]()
+	return Operation[Request, Response]{Declaration: d}
+}
+
+func bodyType[T any]() reflect.Type {
+	if t := reflect.TypeFor[T](); t != reflect.TypeFor[None]() {
+		return t
+	}
+	return nil
+}
+
+// In sets the {warehouse} of the path. The default is the client's warehouse.
+func (op Operation[Request, Response]) In(warehouse string) Operation[Request, Response] {
+	op.Arguments.Warehouse = &warehouse
+	return op
+}
+
+// Of sets the {namespace} of the path, and its {table} or {view}, to the levels of a full name.
+func (op Operation[Request, Response]) Of(name []string) Operation[Request, Response] {
+	op.Arguments.Name = name
+	return op
+}
+
+// At sets the remaining parameter of the path, such as {key}, {task} or {node}.
+func (op Operation[Request, Response]) At(id string) Operation[Request, Response] {
+	op.Arguments.ID = id
+	return op
+}
+
+// With sets the query. The declaration must have each of its parameters.
+func (op Operation[Request, Response]) With(query url.Values) Operation[Request, Response] {
+	op.Arguments.Query = query
+	return op
+}
