@@ -1,0 +1,58 @@
+# Runs the same targets as .ci/run, side by side.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - run: make test
+
+  targets:
+    name: ${{ matrix.target }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [lint, integration, upgrades, race, faults, engines]
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # The released binaries are built from the history.
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - uses: mamba-org/setup-micromamba@v2
+      - if: matrix.target == 'engines'
+        uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 17
+      - if: matrix.target == 'engines'
+        uses: actions/setup-python@v5
+        with:
+          python-version: "3.11"
+      - name: make ${{ matrix.target }}
+        env:
+          TARGET: ${{ matrix.target }}
+        # The fault and engine tests need root.
+        run: |
+          sudo git config --global --add safe.directory "$PWD"
+          sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" INSTALL_PACKAGES=yes make "$TARGET"
