@@ -23,19 +23,24 @@ BIN     := bin/floeberg
 export CGO_ENABLED := 0
 
 # The target that runs a test (test/README.md). A test file with the build tag "faults" or "engines" belongs to that target, like
-# these folders. `make test` runs all others.
+# these directories.
 FAULTS  := ./test/suites/faults
 ENGINES := ./test/conformance ./test/suites/console
-# Tests of the built program. They run after the unit tests.
+# Tests of the built binary. Those that need a released one have a name that matches UPGRADES.
 PROCESSES := ./test/suites/cluster ./test/suites/failover ./test/suites/icebergo ./test/suites/scale ./test/suites/release
-UNIT       = $$(go list ./... | grep -vxFf <(go list $(FAULTS) $(ENGINES) $(PROCESSES)))
+UPGRADES  := Release|Upgrade|OlderNodes|MixedCluster
+KILLED    := ^TestLeaderKilled$$
+OTHERS     = go list ./... | grep -vxFf <(go list $(FAULTS) $(ENGINES) $(PROCESSES))
+# `make test` has the product's packages and the rules for its source. `make integration` has the other suites, the tests of the
+# helpers, and the packages with a test that needs a server.
+UNIT        = $$(go list ./... | grep -v /floeberg/test/) ./test/suites/rules
+INTEGRATION = $$({ $(OTHERS) | grep /floeberg/test/ | grep -v /rules$$; test/tools/servers.sh; } | sort -u)
 # Packages in which goroutines share data. The packages that take longest come first.
 RACE := ./internal/app/... ./cluster/... ./internal/catalog/... ./internal/maintenance/... ./api/... ./internal/storage/... ./fsm/... ./internal/tasks/... \
 	./authz/identity/... ./internal/secret/... ./ops/...
 
 # Most tests wait more than they compute, so more of them run at a time than two processors would allow.
 # Tests that need all processors don't call t.Parallel.
-# The linter runs go vet.
 UNIT_TEST    := go test -v -vet=off -p 3 -parallel 4 -timeout 15m
 PROCESS_TEST := FLOEBERG_BIN=$(CURDIR)/$(BIN) go test -v -vet=off -count=1 -p 1 -parallel 3 -timeout 30m
 
@@ -52,12 +57,30 @@ build: ## Build the static, stripped program in bin/
 	go build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/floeberg
 
 .PHONY: check
-check: format lint test-tools ## Run the fast checks: format, linters (with go vet), short unit tests
-	$(UNIT_TEST) -short $(UNIT) | test/tools/quiet.sh
+check: format ## Vet and test the packages that differ from BASE (HEAD); for the edit loop
+	@changed=$$(test/tools/changed.sh $(or $(BASE),HEAD)); [ -n "$$changed" ] || { echo 'no package has changed'; exit; }; \
+	go vet -tags faults,engines $$changed; FLOEBERG_TEST_SERVERS=no $(UNIT_TEST) -short $$changed | test/tools/quiet.sh
 
 .PHONY: test
-test: format lint generated assigned unit processes ## Run the checks and tests that need only Go, make and git
-	@echo 'make test passed. It did not run: make race, make faults, make engines, make long (see test/README.md).'
+test: format build ## Run go vet, the unit tests, and three real nodes with a killed leader; needs only Go and make
+	go vet $(UNIT)
+	FLOEBERG_TEST_SERVERS=no $(UNIT_TEST) $(UNIT) | test/tools/quiet.sh
+	$(PROCESS_TEST) ./test/suites/failover -run '$(KILLED)'
+	@echo 'make test passed. make test-all runs all that CI runs (see test/README.md).'
+
+.PHONY: lint
+lint: generated assigned ## Run the linters, and check the generated code and the workflows; needs git and micromamba
+	@linter=$$(test/tools/golangci-lint.sh); "$$linter" run --allow-parallel-runners ./...
+	@linter=$$(test/tools/actionlint.sh); "$$linter" .github/workflows/*.yml
+
+.PHONY: integration
+integration: test-tools build ## Test whole clusters, and with an S3 server and an identity provider
+	$(UNIT_TEST) $(INTEGRATION) | test/tools/quiet.sh
+	$(PROCESS_TEST) -p 2 $(PROCESSES) -skip '$(UPGRADES)|$(KILLED)'
+
+.PHONY: upgrades
+upgrades: test-tools build ## Test with the data and the nodes of each release; needs a clone with its whole history
+	$(PROCESS_TEST) -p 2 $(PROCESSES) -run '$(UPGRADES)'
 
 # Without the threshold, the race detector maps its memory anew for each large allocation. The page
 # faults then take as long as the tests, and leaders lose their leases.
@@ -80,8 +103,11 @@ engines: scripts engines-tools build ## Test with query engines, cloud emulators
 
 # One after the other, also with make -j: they would compete for the processors.
 .PHONY: test-all
-test-all: ## Run test, race, faults and engines, as CI does
+test-all: ## Run test, lint, integration, upgrades, race, faults and engines, as CI does
 	$(MAKE) test
+	$(MAKE) lint
+	$(MAKE) integration
+	$(MAKE) upgrades
 	$(MAKE) race
 	$(MAKE) faults
 	$(MAKE) engines
@@ -98,10 +124,6 @@ format:
 	@unformatted=$$(gofmt -l .); \
 	if [ -n "$$unformatted" ]; then echo "not formatted, run gofmt -w on:" $$unformatted; exit 1; fi
 
-.PHONY: lint
-lint:
-	@linter=$$(test/tools/golangci-lint.sh); "$$linter" run --allow-parallel-runners ./...
-
 .PHONY: scripts
 scripts: ## Check the Python and shell files; a part of engines
 	test/tools/scripts.sh
@@ -110,17 +132,10 @@ scripts: ## Check the Python and shell files; a part of engines
 assigned:
 	test/tools/assigned.sh $(RACE)
 
-.PHONY: unit
-unit: test-tools
-	$(UNIT_TEST) $(UNIT) | test/tools/quiet.sh
-
-.PHONY: processes
-processes: test-tools build
-	$(PROCESS_TEST) -p 2 $(PROCESSES)
-
 .PHONY: tools
 tools: test-tools engines-tools ## Install the tools of all tests, and the released programs
 	@test/tools/golangci-lint.sh
+	@test/tools/actionlint.sh
 	@test/tools/templ.sh
 	@go run ./test/tools/releases
 

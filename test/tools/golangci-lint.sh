@@ -1,3 +1,8 @@
 #!/usr/bin/env bash
-# Installs the linter and prints its path.
-exec "$(dirname "$0")/gotool.sh" golangci-lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint v2.15.0
+# Installs conda-forge's golangci-lint and prints its path.
+set -euo pipefail
+
+version=2.12.2
+folder=${FLOEBERG_TOOLS:-$HOME/.cache/floeberg-tools}/golangci-lint-$version
+[ -x "$folder/bin/golangci-lint" ] || "$(dirname "$0")/conda.sh" "$folder" "golangci-lint=$version"
+echo "$folder/bin/golangci-lint"

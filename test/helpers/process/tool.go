@@ -21,8 +21,12 @@ func ToolsDir() (string, error) {
 
 // Tool returns the path of a program that a script in test/tools has installed. The test fails if the program is missing.
 // Tool does not run the script: on a new machine, a test then fails if it needs a tool that its target does not install.
+// With FLOEBERG_TEST_SERVERS=no, as in make test, it skips the test, which make integration then runs.
 func Tool(t testing.TB, script string, path ...string) string {
 	t.Helper()
+	if os.Getenv("FLOEBERG_TEST_SERVERS") == "no" {
+		t.Skip("needs a server; runs in make integration")
+	}
 	tools, err := ToolsDir()
 	if err != nil {
 		t.Fatal(err)
