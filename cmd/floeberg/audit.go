@@ -85,7 +85,7 @@ The column RIGHT names the permission that the policies checked, if it differs f
 			query.Set("changes", "true")
 		}
 		if *limit < 0 {
-			return &usageError{fmt.Errorf("--limit: expected a number from 0 on, not %d", *limit)}
+			return usagef("--limit: expected a number from 0 on, not %d", *limit)
 		}
 		if warehouse, err := cmd.Flags().GetString("warehouse"); err == nil && warehouse != "" {
 			query.Set("warehouse", warehouse)

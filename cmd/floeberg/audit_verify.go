@@ -38,7 +38,7 @@ The exit code is 1 if the audit log was changed.`,
 		}
 		if len(files) == 0 {
 			if *offline {
-				return &usageError{errors.New("--offline requires files: without files the nodes verify their own")}
+				return usagef("--offline requires files: without files the nodes verify their own")
 			}
 			return auditVerifyNodes(cmd, connect)
 		}

@@ -13,10 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/app/backups"
 )
 
-const (
-	backupsPath    = "/management/v1/backups"
-	backupWorkPath = backupsPath + "/operations"
-)
+const backupWorkPath = backupsPath + "/operations"
 
 // backupHelp explains the two sources of backups.
 const backupHelp = `These commands use the backup store of a running cluster (--backup-store of "serve").

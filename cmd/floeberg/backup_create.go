@@ -15,7 +15,7 @@ and checks it. The command waits for that; if it is interrupted, the leader cont
 		Args: noArgs,
 		RunE: connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
 			bar := newProgress(r.err)
-			op, err := r.backupWork(cmd.Context(), backupsPath, bar.bytes)
+			op, err := runBackupWork(cmd.Context(), r, backupsPath, bar.bytes)
 			bar.end()
 			if err != nil {
 				return err

@@ -20,7 +20,6 @@ import (
 )
 
 const (
-	restoresPath = "/management/v1/restores"
 	// latest selects everything that is archived.
 	latest = "latest"
 	// restoreTimeout is how long the cluster may be unreachable. It is long because each
@@ -60,20 +59,20 @@ read-only permanently: it changes no warehouse, gives clients no write access an
 		}
 		body.From = usertext.LocalLocation(body.From)
 		if body.From != "" && !strings.Contains(body.From, ":") {
-			return &usageError{fmt.Errorf("--from: write ./%s for a folder, or a location such as s3://BUCKET/PATH", body.From)}
+			return usagef("--from: write ./%s for a folder, or a location such as s3://BUCKET/PATH", body.From)
 		}
 		if err := restorePoint(&body, *toTime, *toIndex); err != nil {
-			return &usageError{err}
+			return asUsage(err)
 		}
 		if err := confirm("Restore " + restoreText(&body) + " into this cluster?"); err != nil {
 			return err
 		}
 		body.ID = uuid.NewString()
 		bar := newProgress(r.err)
-		done, err := r.restore(cmd.Context(), &body, bar)
+		done, err := runRestore(cmd.Context(), r, &body, bar)
 		bar.end()
 		if err != nil {
-			r.printChoices(cmd, args, err)
+			printChoices(cmd, r, args, err)
 			return err
 		}
 		return r.print(done, func(w io.Writer) error { return errors.Join(writeRestore(w, done), writeLeftToDo(w, done.LeftToDo)) })
@@ -82,7 +81,7 @@ read-only permanently: it changes no warehouse, gives clients no write access an
 }
 
 // printChoices repeats the command line with each cluster that an error offers.
-func (r *remote) printChoices(cmd *cobra.Command, args []string, err error) {
+func printChoices(cmd *cobra.Command, r *remote, args []string, err error) {
 	line := strings.Join(append([]string{cmd.CommandPath()}, args...), " ")
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		if f.Name != "key" && f.Name != "cluster-id" { // the key is a secret
@@ -141,11 +140,11 @@ func restoreText(body *management.RestoreRequest) string {
 	return text
 }
 
-// restore starts a restore and waits for its end. It survives broken connections and the
+// runRestore starts a restore and waits for its end. It survives broken connections and the
 // loss of the node that works on it.
-func (r *remote) restore(ctx context.Context, body *management.RestoreRequest, bar *progress) (*management.Restore, error) {
+func runRestore(ctx context.Context, r *remote, body *management.RestoreRequest, bar *progress) (*management.Restore, error) {
 	var now management.Restore
-	if err := r.startRestore(ctx, body, &now); err != nil {
+	if err := startRestore(ctx, r, body, &now); err != nil {
 		return nil, err
 	}
 	heard := time.Now()
@@ -180,7 +179,7 @@ func (r *remote) restore(ctx context.Context, body *management.RestoreRequest, b
 
 // startRestore retries once if the outcome is unknown. This is safe, because a restore
 // with the same id starts only once.
-func (r *remote) startRestore(ctx context.Context, body *management.RestoreRequest, into *management.Restore) error {
+func startRestore(ctx context.Context, r *remote, body *management.RestoreRequest, into *management.Restore) error {
 	err := r.Post(ctx, restoresPath, body, into)
 	var refused *client.Error
 	if err == nil || errors.As(err, &refused) || ctx.Err() != nil {

@@ -18,9 +18,9 @@ const (
 	pollTimeout = time.Minute
 )
 
-// backupWork starts an operation on the backup store and waits for its end. It survives
+// runBackupWork starts an operation on the backup store and waits for its end. It survives
 // broken connections, and returns the operation's own error.
-func (r *remote) backupWork(ctx context.Context, path string, progress func(phase string, done, total int64)) (*management.BackupOperation, error) {
+func runBackupWork(ctx context.Context, r *remote, path string, progress func(phase string, done, total int64)) (*management.BackupOperation, error) {
 	var op management.BackupOperation
 	if err := r.Post(ctx, path, nil, &op); err != nil {
 		return nil, err
@@ -78,5 +78,5 @@ func (r *remoteBackups) Show(ctx context.Context, id string) (*management.Backup
 
 // Verify implements backupReader.
 func (r *remoteBackups) Verify(ctx context.Context, id string, progress func(phase string, done, total int64)) (*management.BackupOperation, error) {
-	return r.backupWork(ctx, backupsPath+"/"+client.Segment(id)+"/verify", progress)
+	return runBackupWork(ctx, r.remote, backupsPath+"/"+client.Segment(id)+"/verify", progress)
 }

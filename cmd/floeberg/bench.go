@@ -6,7 +6,6 @@ import (
 	"encoding/csv"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"os/signal"
@@ -62,15 +61,15 @@ removes them at the end, also after Ctrl-C. The exit code is 1 if a request fail
 	}
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) (err error) {
 		if *compare {
-			return r.compareBench(args)
+			return compareBench(r, args)
 		}
 		opts.Duration, opts.Timeout = *duration, timeoutOf(cmd)
 		if opts.Duration <= 0 || opts.Rate < 0 || slices.ContainsFunc(opts.Connections, func(n int) bool { return n < 1 }) {
-			return &usageError{errors.New("--duration, --rate and --connections: expected positive values")}
+			return usagef("--duration, --rate and --connections: expected positive values")
 		}
 		for _, name := range opts.Operations {
 			if known := bench.Operations(); !slices.Contains(known, name) {
-				return &usageError{fmt.Errorf("--operations: expected some of %s, not %q", strings.Join(known, ", "), name)}
+				return usagef("--operations: expected some of %s, not %q", strings.Join(known, ", "), name)
 			}
 		}
 		if secret := secretFile(cmp.Or(*credential, os.Getenv(credentialEnv))); secret != "" {
@@ -78,7 +77,7 @@ removes them at the end, also after Ctrl-C. The exit code is 1 if a request fail
 				err = r.UseOAuth(cmd.Context(), secret, *tokenURL, *scope)
 			}
 			if err != nil {
-				return &usageError{err}
+				return asUsage(err)
 			}
 		}
 		ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
@@ -93,7 +92,7 @@ removes them at the end, also after Ctrl-C. The exit code is 1 if a request fail
 			return err
 		}
 		// If only the removal of the tables failed, the results are still good.
-		if err = cmp.Or(r.printBench(report, report.Table(), report.Results), err); err != nil || !*slo {
+		if err = cmp.Or(printBench(r, report, report.Table(), report.Results), err); err != nil || !*slo {
 			return cmp.Or(err, report.Err())
 		}
 		if missed := report.Missed(); len(missed) > 0 {
@@ -104,7 +103,7 @@ removes them at the end, also after Ctrl-C. The exit code is 1 if a request fail
 	return cmd
 }
 
-func (r *remote) compareBench(files []string) error {
+func compareBench(r *remote, files []string) error {
 	var reports [2]bench.Report
 	for i, file := range files {
 		raw, err := usertext.ReadFile(file)
@@ -112,18 +111,18 @@ func (r *remote) compareBench(files []string) error {
 			err = json.Unmarshal(raw, &reports[i])
 		}
 		if err != nil {
-			return &usageError{fmt.Errorf("reading %s: %w", file, err)}
+			return usagef("reading %s: %w", file, err)
 		}
 	}
 	t := bench.Compare(&reports[0], &reports[1])
 	if len(t.Rows) == 0 {
 		return errors.New("the files have no operation with the same number of connections in common")
 	}
-	return r.printBench(t, t, nil)
+	return printBench(r, t, t, nil)
 }
 
 // printBench prints a table, or the value that it shows as JSON. Results are plotted in HTML.
-func (r *remote) printBench(value any, t *bench.Table, results []bench.Result) error {
+func printBench(r *remote, value any, t *bench.Table, results []bench.Result) error {
 	return r.print(value, func(w io.Writer) error {
 		switch r.format {
 		case outputCSV:

@@ -50,7 +50,7 @@ func printCreated(p *printer, made *certs.Files) error {
 // certError turns errors about the input into usage errors.
 func certError(err error) error {
 	if errors.Is(err, certs.ErrInput) {
-		return &usageError{err}
+		return asUsage(err)
 	}
 	return err
 }
@@ -59,7 +59,7 @@ func certError(err error) error {
 func requireFlags(cmd *cobra.Command, names ...string) error {
 	for _, name := range names {
 		if cmd.Flags().Lookup(name).Value.String() == "" {
-			return &usageError{fmt.Errorf("--%s is required (see %s --help)", name, cmd.CommandPath())}
+			return usagef("--%s is required (see %s --help)", name, cmd.CommandPath())
 		}
 	}
 	return nil
@@ -81,7 +81,7 @@ func certAuthorityCommand() *cobra.Command {
 			return err
 		}
 		if opts.Days < 1 {
-			return &usageError{fmt.Errorf("--days: expected 1 to %d, not %d", certs.MaxDays, opts.Days)}
+			return usagef("--days: expected 1 to %d, not %d", certs.MaxDays, opts.Days)
 		}
 		opts.Dir, opts.Now = usertext.Path(opts.Dir), time.Now()
 		made, err := certs.MakeAuthority(opts)
@@ -114,7 +114,7 @@ when they change.`,
 			return err
 		}
 		if cmd.Flags().Changed("days") && opts.Days < 1 {
-			return &usageError{fmt.Errorf("--days: expected 1 to %d, not %d", certs.MaxDays, opts.Days)}
+			return usagef("--days: expected 1 to %d, not %d", certs.MaxDays, opts.Days)
 		}
 		opts.Dir, opts.Hosts, opts.Now = usertext.Path(opts.Dir), strings.Split(*hosts, ","), time.Now()
 		signer, err := certs.OpenAuthority(usertext.Path(*authority), opts.Now)

@@ -15,11 +15,6 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-const (
-	clusterPath = "/management/v1/cluster"
-	membersPath = "/management/v1/members"
-)
-
 func clusterCommand() *cobra.Command {
 	cmd, connect := remoteCommand("cluster", "Show the cluster, and add or remove nodes",
 		`Any node accepts these commands, and the leader carries them out. join and leave affect
@@ -107,7 +102,7 @@ The node must not belong to a cluster yet: start it with an empty data directory
 --bootstrap-expect 0. A node that is started with --join does not need this command.`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return &usageError{fmt.Errorf("expected gossip addresses, such as 10.0.0.1:8183 (see %s --help)", cmd.CommandPath())}
+				return usagef("expected gossip addresses, such as 10.0.0.1:8183 (see %s --help)", cmd.CommandPath())
 			}
 			return nil
 		},
@@ -118,7 +113,7 @@ The node must not belong to a cluster yet: start it with an empty data directory
 			}
 			for _, address := range addresses {
 				if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" {
-					return &usageError{fmt.Errorf("expected gossip addresses, such as 10.0.0.1:8183, not %q (see %s --help)", address, cmd.CommandPath())}
+					return usagef("expected gossip addresses, such as 10.0.0.1:8183, not %q (see %s --help)", address, cmd.CommandPath())
 				}
 			}
 			return changeCluster(cmd, r, "/join", management.JoinRequest{Addresses: addresses})

@@ -23,7 +23,7 @@ can't be activated.`,
 	dryRun := cmd.Flags().Bool("dry-run", false, "list the purges that are on hold, and change nothing")
 	confirm := askAtTerminal(cmd)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
-		if err := r.listHeldPurges(cmd.Context()); err != nil || *dryRun {
+		if err := listHeldPurges(cmd.Context(), r); err != nil || *dryRun {
 			return err
 		}
 		if err := confirm("Let this cluster delete files in its warehouses, and stop any cluster that it was restored or recovered from?"); err != nil {

@@ -72,13 +72,13 @@ JSON list:
 		}
 		switch {
 		case len(*dirs) == 0:
-			return &usageError{fmt.Errorf("--data-dir is required (see %s --help)", cmd.CommandPath())}
+			return usagef("--data-dir is required (see %s --help)", cmd.CommandPath())
 		case *survey:
-			return surveyFolders(p, *dirs, logger)
+			return surveyFolders(p, *dirs, cmd.Root().Version, logger)
 		case len(*dirs) > 1:
-			return &usageError{errors.New("expected one --data-dir: find the folder with the most entries with --survey, recover that node, and let the others join it")}
+			return usagef("expected one --data-dir: find the folder with the most entries with --survey, recover that node, and let the others join it")
 		}
-		opts := recovery.Options{DataDir: (*dirs)[0], NodeID: *nodeID, Version: programVersion(), Logger: logger}
+		opts := recovery.Options{DataDir: (*dirs)[0], NodeID: *nodeID, Version: cmd.Root().Version, Logger: logger}
 		if *peers != "" {
 			var err error
 			if opts.Peers, err = recovery.ReadPeers(*peers); err != nil {
@@ -94,14 +94,14 @@ JSON list:
 func recoveryError(err error) error {
 	for _, asked := range []error{recovery.ErrPeers, recovery.ErrRefused, datadir.ErrOtherNode, recovery.ErrOtherCluster, datadir.ErrNoDataFolder} {
 		if errors.Is(err, asked) {
-			return &usageError{err}
+			return asUsage(err)
 		}
 	}
 	return err
 }
 
-func surveyFolders(p *printer, dirs []string, logger *slog.Logger) error {
-	all, best, err := recovery.Survey(dirs, programVersion(), logger)
+func surveyFolders(p *printer, dirs []string, version string, logger *slog.Logger) error {
+	all, best, err := recovery.Survey(dirs, version, logger)
 	if err != nil {
 		return recoveryError(err)
 	}

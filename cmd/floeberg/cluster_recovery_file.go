@@ -33,7 +33,7 @@ and keys, and the admin key of this call: --key, FLOEBERG_KEY, or the one in
 	out := cmd.Flags().String("out", "", "file to write, with mode 0600; only this cluster's recovery file is overwritten")
 	runLocally(cmd, func(cmd *cobra.Command, p *printer, _ []string) error {
 		if *out == "" {
-			return &usageError{errors.New("--out is required: the recovery file to write")}
+			return usagef("--out is required: the recovery file to write")
 		}
 		b, err := new(install.Machine).Bundle()
 		if err != nil {

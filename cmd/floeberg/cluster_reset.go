@@ -48,26 +48,26 @@ as for "backup restore", reset each of its nodes with --allow-bootstrap.`,
 	confirm := yesFlag(cmd)
 	runLocally(cmd, func(cmd *cobra.Command, p *printer, _ []string) error {
 		if len(*dirs) != 1 || (*dirs)[0] == "" {
-			return &usageError{fmt.Errorf("one --data-dir is required (see %s --help)", cmd.CommandPath())}
+			return usagef("one --data-dir is required (see %s --help)", cmd.CommandPath())
 		}
 		dir, err := filepath.Abs(usertext.Path((*dirs)[0]))
 		if err != nil {
 			return fmt.Errorf("data-dir: %w", err)
 		}
-		info, err := resetFolder(dir, *mayBootstrap, confirm)
+		info, err := resetFolder(dir, cmd.Root().Version, *mayBootstrap, confirm)
 		if err != nil {
 			return recoveryError(err)
 		}
-		return printReset(p, info)
+		return printReset(p, info, cmd.Root().Version)
 	})
 	return cmd
 }
 
-func resetFolder(dir string, mayBootstrap bool, confirm func(string) error) (_ *resetInfo, err error) {
+func resetFolder(dir, version string, mayBootstrap bool, confirm func(string) error) (_ *resetInfo, err error) {
 	if err := datadir.SwitchToOwner(dir); err != nil {
 		return nil, err
 	}
-	r, err := datadir.OpenReset(dir, programVersion())
+	r, err := datadir.OpenReset(dir, version)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +84,7 @@ func resetFolder(dir string, mayBootstrap bool, confirm func(string) error) (_ *
 }
 
 // printReset reads the last change of the old data, which may be damaged, and prints the result.
-func printReset(p *printer, info *resetInfo) error {
+func printReset(p *printer, info *resetInfo, version string) error {
 	moved, next := "nothing: the folder has no data", "start the node with --join; it joins a running cluster and does not bootstrap one"
 	if info.MayBootstrap {
 		next = "start the node; it bootstraps a new cluster, unless it finds a running one"
@@ -93,7 +93,7 @@ func printReset(p *printer, info *resetInfo) error {
 	var last, then, undo string
 	if info.KeptIn != "" {
 		data := "the node's data"
-		if _, old, err := recovery.Survey([]string{info.KeptIn}, programVersion(), slog.New(slog.DiscardHandler)); err != nil {
+		if _, old, err := recovery.Survey([]string{info.KeptIn}, version, slog.New(slog.DiscardHandler)); err != nil {
 			last = "unknown: floeberg cluster recover --survey --data-dir " + info.KeptIn + " shows why"
 		} else {
 			info.LastChange = old.LastChange

@@ -25,7 +25,7 @@ machines until it expires. It gives access to all secrets of the cluster, so onl
 	ttl := durationFlag(cmd.Flags(), "ttl", management.DefaultJoinTTL, "lifetime of the token, at most 7d")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
 		if *ttl < time.Second || *ttl > management.MaxJoinTTL {
-			return &usageError{errors.New("--ttl: expected a duration from 1s to 7d")}
+			return usagef("--ttl: expected a duration from 1s to 7d")
 		}
 		made, err := r.CreateJoinToken(cmd.Context(), *ttl)
 		if err != nil {
@@ -65,7 +65,7 @@ func revokeJoinToken(cmd *cobra.Command, r *remote, args []string) error {
 		id = token.ID()
 	}
 	if !management.JoinTokenID.MatchString(id) {
-		return &usageError{errors.New(`expected a whole token, or an id from "floeberg cluster token list"`)}
+		return asUsage(errors.New(`expected a whole token, or an id from "floeberg cluster token list"`))
 	}
 	if err := r.Delete(cmd.Context(), client.JoinTokensPath+"/"+id); err != nil {
 		return err

@@ -112,7 +112,7 @@ func TestCompletionOfNames(t *testing.T) {
 	} {
 		began := time.Now()
 		got, _ := completions(t, "table show s", "--addr", tc.addr, "--key", tc.key)
-		if took := time.Since(began); !cmp.Equal(got, tc.want) || took > 10*completionTimeout {
+		if took := time.Since(began); !cmp.Equal(got, tc.want) || took > 10*time.Second {
 			t.Errorf("with %s: got %q after %s, want %q", tc.addr, got, took, tc.want)
 		}
 	}

@@ -98,7 +98,7 @@ func listProblems(w io.Writer, files []string, err error) error {
 		for _, problem := range problems {
 			fmt.Fprintln(w, printable(problem.Error()))
 		}
-		err = &usageError{fmt.Errorf("the settings have %d problems", len(problems))}
+		err = usagef("the settings have %d problems", len(problems))
 	}
 	if len(files) == 0 || strings.Contains(err.Error(), files[0]) {
 		return err

@@ -24,7 +24,7 @@ func yesFlag(cmd *cobra.Command) func(question string) error {
 			return nil
 		}
 		if !isTerminal(cmd.InOrStdin()) {
-			return &usageError{errNoTerminal}
+			return asUsage(errNoTerminal)
 		}
 		fmt.Fprint(cmd.ErrOrStderr(), question+" [y/N] ")
 		answer, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')

@@ -37,7 +37,7 @@ error says what else to do. Every key that may connect to the warehouse can run 
 	cmd.RunE = connected(open, func(cmd *cobra.Command, r *remote, args []string) error {
 		engine, err := engines.Find(args[0])
 		if err != nil {
-			return &usageError{err}
+			return asUsage(err)
 		}
 		addresses := r.Addresses()
 		// admin.env names this machine's node, but an engine must survive its loss.

@@ -45,7 +45,7 @@ func activeContext(cmd *cobra.Command) (contexts.Context, error) {
 		return c, err
 	}
 	if err := usertext.Lookalike(key); err != nil {
-		return c, &usageError{fmt.Errorf("%s %w", source, err)}
+		return c, usagef("%s %w", source, err)
 	}
 	return contexts.Context{Addresses: c.Addresses, CAFile: c.CAFile, Token: key}, nil
 }
@@ -55,12 +55,12 @@ func parseAddresses(source, list string) (addresses []string, err error) {
 		return nil, nil
 	}
 	if err := usertext.Lookalike(strings.TrimSpace(list)); err != nil {
-		return nil, &usageError{fmt.Errorf("%s %w", source, err)}
+		return nil, usagef("%s %w", source, err)
 	}
 	for text := range strings.SplitSeq(list, ",") {
 		address, err := client.ParseAddress(text)
 		if err != nil {
-			return nil, &usageError{fmt.Errorf("%s: %w", source, err)}
+			return nil, usagef("%s: %w", source, err)
 		}
 		addresses = append(addresses, address)
 	}

@@ -36,10 +36,10 @@ The command also takes the flags of serve, except --config, --node-id, --data-di
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if opts.Nodes < 1 || opts.Nodes > dev.MaxNodes {
-				return &usageError{fmt.Errorf("--nodes: expected a number from 1 to %d, not %d", dev.MaxNodes, opts.Nodes)}
+				return usagef("--nodes: expected a number from 1 to %d, not %d", dev.MaxNodes, opts.Nodes)
 			}
 			if opts.Port < 1024 || opts.Port > maxDevPort {
-				return &usageError{fmt.Errorf("--port: expected a number from 1024 to %d, not %d", maxDevPort, opts.Port)}
+				return usagef("--port: expected a number from 1024 to %d, not %d", maxDevPort, opts.Port)
 			}
 			program, err := os.Executable()
 			if err != nil {

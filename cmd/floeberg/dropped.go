@@ -42,7 +42,7 @@ func droppedFlag(cmd *cobra.Command) *bool {
 	return cmd.Flags().Bool("dropped", false, "list the dropped ones that can be undropped, at any depth")
 }
 
-func (r *remote) listDropped(ctx context.Context, kind client.Kind, below client.Name) error {
+func listDropped(ctx context.Context, r *remote, kind client.Kind, below client.Name) error {
 	list, err := r.dropped(ctx, kind, below)
 	if err != nil {
 		return err
@@ -101,7 +101,7 @@ together with the namespace, or with --since.`
 			}
 		}
 		if !recursive && (!since.IsZero() || below.dryRun) {
-			return &usageError{errors.New("--since and --dry-run need --recursive")}
+			return usagef("--since and --dry-run need --recursive")
 		}
 		below.since = *since
 		u := undropping{remote: r, back: []undropped{}}
@@ -137,7 +137,7 @@ func (u *undropping) one(ctx context.Context, req management.Undrop) error {
 		err = u.Post(ctx, path, req, nil)
 	}
 	if err == nil && req.As != nil && req.Kind != string(client.KindNamespace) {
-		u.warn(u.renameWarnings(ctx, req.Path, req.As, true))
+		u.warn(renameWarnings(ctx, u.remote, req.Path, req.As, true))
 	}
 	if req.As == nil {
 		req.As = req.Path
@@ -149,7 +149,7 @@ func (u *undropping) one(ctx context.Context, req management.Undrop) error {
 }
 
 // newlyDropped returns the dropped object of a name that an earlier list lacks, or an empty one.
-func (r *remote) newlyDropped(ctx context.Context, kind client.Kind, name client.Name, before []management.Dropped) management.Dropped {
+func newlyDropped(ctx context.Context, r *remote, kind client.Kind, name client.Name, before []management.Dropped) management.Dropped {
 	after, _ := r.dropped(ctx, kind, name) // the drop was made in any case
 	for _, d := range after {
 		if slices.Equal(d.Path, name) && !slices.ContainsFunc(before, func(old management.Dropped) bool { return old.ID == d.ID }) {

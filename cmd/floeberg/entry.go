@@ -41,19 +41,19 @@ files, only limits of the rows are known. They are "-" if you may not read the w
 			}
 		}
 		if *dropped {
-			return r.listDropped(cmd.Context(), kind, namespace)
+			return listDropped(cmd.Context(), r, kind, namespace)
 		}
 		var names []client.Name
 		if len(args) > 0 && !*recursive {
 			names, err = allNames(r.Entries(cmd.Context(), kind, namespace))
 		} else {
-			names, err = r.entriesBelow(cmd.Context(), kind, namespace)
+			names, err = entriesBelow(cmd.Context(), r, kind, namespace)
 		}
 		if err != nil {
 			return err
 		}
 		if kind == client.KindTable {
-			return r.printTables(cmd.Context(), names)
+			return printTables(cmd.Context(), r, names)
 		}
 		list := make([]entryInfo, len(names))
 		for i, name := range names {
@@ -79,8 +79,8 @@ func allNames(listing iter.Seq2[client.Name, error]) ([]client.Name, error) {
 
 // entriesBelow returns the tables or views in a namespace and in all below it. If top is nil, it
 // lists the whole warehouse. It skips a listing that the caller has no right to, and prints a warning.
-func (r *remote) entriesBelow(ctx context.Context, kind client.Kind, top client.Name) ([]client.Name, error) {
-	all, refused, err := r.listBelow(ctx, kind, top)
+func entriesBelow(ctx context.Context, r *remote, kind client.Kind, top client.Name) ([]client.Name, error) {
+	all, refused, err := listBelow(ctx, r, kind, top)
 	if len(refused) > 0 {
 		fmt.Fprintf(r.err, "the list may be incomplete: you may not list everything in %s\n", printable(strings.Join(refused, ", ")))
 	}
@@ -88,7 +88,7 @@ func (r *remote) entriesBelow(ctx context.Context, kind client.Kind, top client.
 }
 
 // listBelow is entriesBelow without the warning. refused has the namespaces with a skipped listing.
-func (r *remote) listBelow(ctx context.Context, kind client.Kind, top client.Name) (all []client.Name, refused []string, _ error) {
+func listBelow(ctx context.Context, r *remote, kind client.Kind, top client.Name) (all []client.Name, refused []string, _ error) {
 	for todo := []client.Name{top}; len(todo) > 0; {
 		namespace := todo[0]
 		children, err := allNames(r.Namespaces(ctx, namespace))

@@ -38,7 +38,7 @@ func eventsCommand() *cobra.Command {
 		}
 		ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt)
 		defer stop()
-		if err := r.readFeed(ctx, q, func(e *client.Event) (bool, error) { return true, r.printEvent(e) }); ctx.Err() == nil {
+		if err := readFeed(ctx, r, q, func(e *client.Event) (bool, error) { return true, printEvent(r, e) }); ctx.Err() == nil {
 			return err
 		}
 		return nil
@@ -59,7 +59,7 @@ func feedFrom(since string, now bool) client.EventQuery {
 
 // readFeed calls fn for each event until it returns false. Without a wait, it ends with the last event. With one, it outlasts
 // failures of the cluster once it has a position.
-func (r *remote) readFeed(ctx context.Context, q client.EventQuery, fn func(*client.Event) (bool, error)) error {
+func readFeed(ctx context.Context, r *remote, q client.EventQuery, fn func(*client.Event) (bool, error)) error {
 	wait := q.Wait
 	for q.Wait = 0; ; {
 		events, token, err := r.Events(ctx, q)
@@ -84,7 +84,7 @@ func (r *remote) readFeed(ctx context.Context, q client.EventQuery, fn func(*cli
 	}
 }
 
-func (r *remote) printEvent(e *client.Event) error {
+func printEvent(r *remote, e *client.Event) error {
 	if r.format == outputJSON {
 		_, err := fmt.Fprintf(r.out, "%s\n", e.JSON)
 		return err
@@ -121,9 +121,9 @@ revision that the last call has printed as --since, and so misses no change.`,
 		}
 		q := feedFrom(since, true)
 		q.Names, q.Wait = []client.Name{name}, timeoutOf(cmd)/2
-		err = r.readFeed(ctx, q, func(e *client.Event) (bool, error) {
+		err = readFeed(ctx, r, q, func(e *client.Event) (bool, error) {
 			if e.ChangesRows(*branch) && slices.Equal(e.Object(), name) {
-				return false, r.printEvent(e)
+				return false, printEvent(r, e)
 			}
 			return true, nil
 		})

@@ -60,10 +60,10 @@ func changeGrantCommand(cmd *cobra.Command, connect connect, holderFlag, route, 
 			return err
 		}
 		if authz.Level(args[0]).Rank() < 0 {
-			return &usageError{fmt.Errorf("the level must be read, write or own, not %q (see %s --help)", args[0], cmd.CommandPath())}
+			return usagef("the level must be read, write or own, not %q (see %s --help)", args[0], cmd.CommandPath())
 		}
 		if len(holders) == 0 {
-			return &usageError{fmt.Errorf("--%s is missing: write %s", holderFlag, holderUsage)}
+			return usagef("--%s is missing: write %s", holderFlag, holderUsage)
 		}
 		return nil
 	}
@@ -150,7 +150,7 @@ including through built-in groups and policies. --output json has only the grant
 		if r.warn(last.Warnings); last.OnlyOwn {
 			fmt.Fprintln(r.err, "these are only your own grants; an owner sees all of them")
 		} else if err == nil && *holder == "" && r.format != outputJSON {
-			return r.printAccess(cmd, args, *kind)
+			return printAccess(cmd, r, args, *kind)
 		}
 		return err
 	})
@@ -173,7 +173,7 @@ func grantRow(g *management.Grant) []string {
 }
 
 // renameWarnings describes the effect of a rename on grants, masks and filters. Older nodes and other catalogs have no grants.
-func (r *remote) renameWarnings(ctx context.Context, from, to client.Name, dropped bool) []string {
+func renameWarnings(ctx context.Context, r *remote, from, to client.Name, dropped bool) []string {
 	var preview management.RenamePreview
 	query := url.Values{"path": {pathParam(from)}, "to": {pathParam(to)}}
 	if dropped {

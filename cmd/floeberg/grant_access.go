@@ -15,7 +15,7 @@ import (
 )
 
 // printAccess prints who has access to the name in args, or to the warehouse.
-func (r *remote) printAccess(cmd *cobra.Command, args []string, kind string) (err error) {
+func printAccess(cmd *cobra.Command, r *remote, args []string, kind string) (err error) {
 	var name client.Name
 	if len(args) > 0 {
 		if name, err = nameArg(args[0]); err != nil {
@@ -23,7 +23,7 @@ func (r *remote) printAccess(cmd *cobra.Command, args []string, kind string) (er
 		}
 	}
 	if kind == "" {
-		if kind, err = r.kindForAccess(cmd.Context(), name); err != nil {
+		if kind, err = kindForAccess(cmd.Context(), r, name); err != nil {
 			return err
 		}
 	}
@@ -52,7 +52,7 @@ func (r *remote) printAccess(cmd *cobra.Command, args []string, kind string) (er
 }
 
 // kindForAccess returns the kind of the object with a name. A missing one counts as a table.
-func (r *remote) kindForAccess(ctx context.Context, name client.Name) (string, error) {
+func kindForAccess(ctx context.Context, r *remote, name client.Name) (string, error) {
 	if len(name) < 2 {
 		return string(client.KindNamespace), nil
 	}

@@ -35,7 +35,7 @@ completed.`,
 			case "fish":
 				return root.GenFishCompletion(out, true)
 			}
-			return &usageError{fmt.Errorf("expected bash, zsh or fish, not %q", args[0])}
+			return usagef("expected bash, zsh or fish, not %q", args[0])
 		},
 	}
 }
@@ -56,7 +56,7 @@ func flagError(cmd *cobra.Command, err error) error {
 	if errors.As(err, &invalid) {
 		switch f := invalid.GetFlag(); f.Value.(type) {
 		case *durationValue, *lifetimeValue, *momentValue, *pastValue, *revisionValue: // their errors already quote the value
-			return &usageError{fmt.Errorf("--%s: %w", f.Name, invalid.Unwrap())}
+			return usagef("--%s: %w", f.Name, invalid.Unwrap())
 		}
 	}
 	hint := ""
@@ -69,7 +69,7 @@ func flagError(cmd *cobra.Command, err error) error {
 		})
 		hint = didYouMean(flags, unknown.GetSpecifiedName(), "--")
 	}
-	return &usageError{fmt.Errorf("%w%s (see %s --help)", err, hint, cmd.CommandPath())}
+	return usagef("%w%s (see %s --help)", err, hint, cmd.CommandPath())
 }
 
 // hideFlags hides flags that a command shares with its group but does not use. They are accepted.

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"net/url"
@@ -153,13 +152,13 @@ once, the oldest first. A drop can be undone for --max-age, even if --max-mb is 
 			MaxBytes:      changed(cmd.Flags(), "max-mb", new(jsonbody.Integer(*size)<<20)), ReleasePurges: *release,
 		}
 		if body == (management.SetHistory{}) {
-			return &usageError{errors.New("expected --max-age, --max-mb or --release-purges")}
+			return usagef("expected --max-age, --max-mb or --release-purges")
 		}
 		if *dryRun && !*release {
-			return &usageError{errors.New("--dry-run needs --release-purges")}
+			return usagef("--dry-run needs --release-purges")
 		}
 		if *release {
-			if err := r.listHeldPurges(cmd.Context()); err != nil || *dryRun {
+			if err := listHeldPurges(cmd.Context(), r); err != nil || *dryRun {
 				return err
 			}
 			if err := confirm("Release all purges that are on hold?"); err != nil {

@@ -14,8 +14,8 @@ import (
 
 // listHeldPurges shows the purges that a release lets begin. The right to release them includes none to see them, so a refusal
 // is only reported.
-func (r *remote) listHeldPurges(ctx context.Context) error {
-	rows, err := r.heldPurges(ctx)
+func listHeldPurges(ctx context.Context, r *remote) error {
+	rows, err := heldPurges(ctx, r)
 	if refusal := (*client.Error)(nil); errors.As(err, &refusal) && refusal.Status < 500 {
 		fmt.Fprintln(r.err, "not all purges can be listed: "+printable(refusal.Message))
 	} else if err != nil {
@@ -29,7 +29,7 @@ func (r *remote) listHeldPurges(ctx context.Context) error {
 	return writeTable(r.err, []string{"WAREHOUSE", "TABLE", "DROPPED", "BY", "DUE"}, rows)
 }
 
-func (r *remote) heldPurges(ctx context.Context) (rows [][]string, _ error) {
+func heldPurges(ctx context.Context, r *remote) (rows [][]string, _ error) {
 	warehouses, err := allItems(ctx, r.Client, warehousesPath, url.Values{}, func(page *management.WarehouseList) ([]management.Warehouse, string) {
 		return page.Warehouses, page.NextPageToken
 	})

@@ -50,14 +50,14 @@ clients can't read it.`)
 			return err
 		}
 		if job.Source, err = from.open(cmd, args, &job); err != nil {
-			return &usageError{err}
+			return asUsage(err)
 		}
 		defer job.Source.Close()
 		// The first signal lets the begun moves end, so that no table stays locked or in neither catalog.
 		ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 		defer stop()
 		context.AfterFunc(ctx, stop)
-		return r.runImport(ctx, &job)
+		return runImport(ctx, r, &job)
 	})
 	return cmd
 }
@@ -72,7 +72,7 @@ func parseEach(texts []string, parse func(string) (client.Name, error)) (names [
 	return names, nil
 }
 
-func (r *remote) runImport(ctx context.Context, job *importer.Import) error {
+func runImport(ctx context.Context, r *remote, job *importer.Import) error {
 	name, err := r.Warehouse(ctx)
 	if err != nil {
 		return err
@@ -94,5 +94,5 @@ func (r *remote) runImport(ctx context.Context, job *importer.Import) error {
 	if err != nil {
 		return err
 	}
-	return r.printImport(job, items)
+	return printImport(r, job, items)
 }

@@ -31,7 +31,7 @@ type importedInfo struct {
 }
 
 // printImport lists all items of a dry run, and otherwise those with a remark.
-func (r *remote) printImport(job *importer.Import, items []*importer.Item) error {
+func printImport(r *remote, job *importer.Import, items []*importer.Item) error {
 	info := importInfo{Counts: map[importer.Status]int{}, Items: make([]importedInfo, len(items)), AllowLocations: job.NeededLocations()}
 	var rows [][]string
 	fenced := 0

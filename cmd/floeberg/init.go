@@ -63,7 +63,7 @@ backups, and --restore with --drill starts a read-only copy on a spare machine.`
 			request.Cluster, err = describeCluster(cmd)
 		}
 		if err != nil {
-			return &usageError{err}
+			return asUsage(err)
 		}
 		if request.Kind == install.Restore && !request.DryRun {
 			if err := confirm("Rebuild " + request.Recovery.Settings["proxy-name"] + " on this machine? The old machines must stay off."); err != nil {

@@ -20,7 +20,7 @@ import (
 // localNode connects to this machine's node as admin.
 func localNode(cmd *cobra.Command, b *bundle.Bundle) (*remote, error) {
 	c, err := client.New(client.Options{Addresses: []string{install.LocalURL}, Key: b.AdminKey, Transport: install.Transport(b)})
-	return &remote{c, &printer{out: cmd.OutOrStdout(), err: cmd.ErrOrStderr()}}, err
+	return &remote{Client: c, printer: &printer{out: cmd.OutOrStdout(), err: cmd.ErrOrStderr()}}, err
 }
 
 // completeInit sets up or restores the catalog of a node that is ready, lets clients in, and reports.
@@ -36,7 +36,7 @@ func completeInit(ctx context.Context, cmd *cobra.Command, in *install.Installat
 	}
 	if in.Finished() {
 		recoveryFile = "" // the operator may have moved it off the machine
-	} else if err := r.fillCatalog(ctx, in, text(status.ClusterID)); err != nil {
+	} else if err := fillCatalog(ctx, r, in, text(status.ClusterID)); err != nil {
 		return err
 	}
 	if err := in.Finish(ctx); err != nil {
@@ -47,26 +47,26 @@ func completeInit(ctx context.Context, cmd *cobra.Command, in *install.Installat
 			in.NodeURL(), install.AdminFile, install.RemoveDrill)
 		return nil
 	}
-	return r.reportInit(ctx, in, status.FailureTolerance, recoveryFile)
+	return reportInit(ctx, r, in, status.FailureTolerance, recoveryFile)
 }
 
-func (r *remote) fillCatalog(ctx context.Context, in *install.Installation, clusterID string) (err error) {
+func fillCatalog(ctx context.Context, r *remote, in *install.Installation, clusterID string) (err error) {
 	if in.Kind != install.Init {
-		err = r.restoreLatest(ctx, in)
+		err = restoreLatest(ctx, r, in)
 	} else if !in.Configured() {
-		err = r.setUpWarehouse(ctx, in.Config.WarehouseName)
+		err = setUpWarehouse(ctx, r, in.Config.WarehouseName)
 	}
 	if err != nil || in.Kind == install.Drill {
 		return err
 	}
 	// After a restore, this backup also records that the old cluster has a successor.
-	if _, err := r.backupWork(ctx, backupsPath, func(string, int64, int64) {}); err != nil {
+	if _, err := runBackupWork(ctx, r, backupsPath, func(string, int64, int64) {}); err != nil {
 		return fmt.Errorf("writing the first backup: %w", err)
 	}
 	return in.SaveRecoveryFile(clusterID)
 }
 
-func (r *remote) setUpWarehouse(ctx context.Context, name string) error {
+func setUpWarehouse(ctx context.Context, r *remote, name string) error {
 	var now management.Warehouse
 	if err := r.Get(ctx, warehousePath(name), nil, &now); err != nil {
 		return err
@@ -81,7 +81,7 @@ func (r *remote) setUpWarehouse(ctx context.Context, name string) error {
 }
 
 // restoreLatest continues the restore of an earlier run, or starts one.
-func (r *remote) restoreLatest(ctx context.Context, in *install.Installation) error {
+func restoreLatest(ctx context.Context, r *remote, in *install.Installation) error {
 	var earlier management.Restore
 	if in.RestoreID != "" {
 		if err := r.Get(ctx, restoresPath+"/"+in.RestoreID, nil, &earlier); err != nil && !client.IsNotFound(err) {
@@ -94,7 +94,7 @@ func (r *remote) restoreLatest(ctx context.Context, in *install.Installation) er
 		}
 	}
 	bar := newProgress(r.err)
-	done, err := r.restore(ctx, &management.RestoreRequest{
+	done, err := runRestore(ctx, r, &management.RestoreRequest{
 		ID: in.RestoreID, From: in.Config.SnapshotStore, ClusterID: in.Source, ToEnd: true, Drill: in.Kind == install.Drill,
 	}, bar)
 	bar.end()
@@ -108,7 +108,7 @@ func (r *remote) restoreLatest(ctx context.Context, in *install.Installation) er
 	return errors.Join(writeRestore(r.out, done), writeLeftToDo(r.out, left))
 }
 
-func (r *remote) reportInit(ctx context.Context, in *install.Installation, tolerance int, recoveryFile string) error {
+func reportInit(ctx context.Context, r *remote, in *install.Installation, tolerance int, recoveryFile string) error {
 	var wh management.Warehouse
 	if err := r.Get(ctx, warehousePath(in.Config.WarehouseName), nil, &wh); err != nil {
 		return err

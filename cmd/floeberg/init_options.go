@@ -126,7 +126,7 @@ func promptAccessKey(cmd *cobra.Command, c install.Cluster) error {
 }
 
 func addCredentials(cmd *cobra.Command, c install.Cluster) error {
-	given, err := (&warehouseFlags{credentials: new(cmd.Flag("credentials").Value.String())}).read(cmd)
+	given, err := readCredentials(cmd, cmd.Flag("credentials").Value.String())
 	if given == nil {
 		return err
 	}

@@ -32,7 +32,7 @@ services, and waits until the node is a voter. It is safe to run again.`,
 			}
 		}
 		if request.Token, err = join.Parse(strings.TrimSpace(string(token))); err != nil {
-			return &usageError{err}
+			return asUsage(err)
 		}
 		return runInstallation(cmd, request, func(ctx context.Context, in *install.Installation) error {
 			if err := in.Finish(ctx); err != nil {

@@ -18,10 +18,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
-const (
-	keysPath = "/management/v1/keys"
-	keyArg   = "a key's name or id"
-)
+const keyArg = "a key's name or id"
 
 func keyCommand() *cobra.Command {
 	cmd, connect := remoteCommand("key", "Create, list, update, rotate and revoke API keys", `A key is shown only once, when it is created: the cluster stores its hash. Commands refer
@@ -98,7 +95,7 @@ func secondsFlag(cmd *cobra.Command, name string, d, least time.Duration) (*int6
 		return nil, nil
 	}
 	if d < least || d%time.Second != 0 {
-		return nil, &usageError{fmt.Errorf("--%s: expected whole seconds from %s on, such as 90d, not %s", name, least, timetext.FormatDuration(d))}
+		return nil, usagef("--%s: expected whole seconds from %s on, such as 90d, not %s", name, least, timetext.FormatDuration(d))
 	}
 	n := int64(d / time.Second)
 	return &n, nil
@@ -149,11 +146,11 @@ func oldKeyText(k *management.Key) string {
 // refuseSecret refuses a key in place of its id, so that it does not get into addresses and logs.
 func refuseSecret(args ...string) error {
 	if slices.ContainsFunc(args, authn.IsLoginToken) {
-		return &usageError{errors.New("this is a login token, not a key: to revoke it, run floeberg login URL --key - with it, and then floeberg logout")}
+		return usagef("this is a login token, not a key: to revoke it, run floeberg login URL --key - with it, and then floeberg logout")
 	}
 	const keyLength = 46 // a name may begin like a key
 	if slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "fb_") && len(arg) >= keyLength }) {
-		return &usageError{errors.New("expected a key's name, or its id such as key-0123456789abcdef, not the key itself")}
+		return usagef("expected a key's name, or its id such as key-0123456789abcdef, not the key itself")
 	}
 	return nil
 }

@@ -2,8 +2,6 @@ package main
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"io"
 	"strings"
 
@@ -35,7 +33,7 @@ also applies to its tokens, and to the other key in the overlap of a rotation.`,
 			return err
 		}
 		if (groups == nil) == (add == nil && remove == nil) {
-			return &usageError{errors.New("expected either --group, or --add-group and --remove-group")}
+			return usagef("expected either --group, or --add-group and --remove-group")
 		}
 		var k management.UpdatedKey
 		body := management.UpdateKey{Groups: groups, AddGroups: add, RemoveGroups: remove, Force: *force}
@@ -56,7 +54,7 @@ func groupsFlag(cmd *cobra.Command, name string) (groups []string, _ error) {
 		return nil, err
 	}
 	if len(given) == 0 && cmd.Flags().Changed(name) {
-		return nil, &usageError{fmt.Errorf("--%s: expected the name of a group (see %s --help)", name, cmd.CommandPath())}
+		return nil, usagef("--%s: expected the name of a group (see %s --help)", name, cmd.CommandPath())
 	}
 	for _, group := range given {
 		groups = append(groups, strings.TrimSpace(group))

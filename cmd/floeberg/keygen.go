@@ -28,7 +28,7 @@ func keygenCommand(k keygen) *cobra.Command {
 	out := cmd.Flags().String("out", "", "file to create, with mode 0600; an existing file is not overwritten")
 	runLocally(cmd, func(_ *cobra.Command, p *printer, _ []string) error {
 		if *out == "" {
-			return &usageError{errors.New("--out is required: the file for the key")}
+			return usagef("--out is required: the file for the key")
 		}
 		*out = usertext.Path(*out)
 		key, id, err := k.create()

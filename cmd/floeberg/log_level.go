@@ -24,7 +24,7 @@ gets SIGHUP. Without LEVEL, the command shows the level of each node.`)
 		case len(args) == 1:
 			err = r.Post(cmd.Context(), logLevelPath, management.LogLevelChange{Level: args[0], Nodes: *nodes}, &state)
 		case len(*nodes) > 0:
-			err = &usageError{errors.New("--node needs a level: add debug, info, warn or error")}
+			err = usagef("--node needs a level: add debug, info, warn or error")
 		default:
 			err = r.Get(cmd.Context(), logLevelPath, nil, &state)
 		}

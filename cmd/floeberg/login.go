@@ -73,7 +73,7 @@ func loginTarget(cmd *cobra.Command, args []string) (contexts.Context, error) {
 		return old, err
 	}
 	if _, given := flagOrEnv(cmd, "addr", addrEnv); given == "" && old.Name == "" {
-		return old, &usageError{errors.New("expected the cluster's URL, such as floeberg login https://catalog.example.com")}
+		return old, usagef("expected the cluster's URL, such as floeberg login https://catalog.example.com")
 	}
 	scheme, host, _ := strings.Cut(old.Addresses[0], "://")
 	c := contexts.Context{Name: cmp.Or(cmd.Flag("name").Value.String(), old.Name, notInNames.ReplaceAllString(host, "_")), Addresses: old.Addresses}
@@ -81,7 +81,7 @@ func loginTarget(cmd *cobra.Command, args []string) (contexts.Context, error) {
 		c.CAFile = cmp.Or(cmd.Flag("ca").Value.String(), old.CAFile, os.Getenv(authorityEnv))
 	}
 	if err := contexts.CheckName(c.Name); err != nil {
-		return c, &usageError{err}
+		return c, asUsage(err)
 	}
 	return c, nil
 }

@@ -18,8 +18,6 @@ import (
 	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
-const maintenancePath = "/management/v1/maintenance"
-
 func maintenanceCommand() *cobra.Command {
 	cmd, connect := remoteCommand("maintenance", "Show, pause and tune the maintenance of tables", `It is off until "warehouse update --maintenance" or the property floeberg.maintenance of a
 namespace or table switches it on.`)
@@ -87,14 +85,14 @@ a restore of an older backup then gives tables whose files are gone.`,
 	byDefault := flags.Bool("default-delay", false, "undo --delete-delay: keep unused files while history or backups need them")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
 		if *interval%time.Second != 0 || *delay%time.Second != 0 {
-			return &usageError{errors.New("--interval and --delete-delay take whole seconds")}
+			return usagef("--interval and --delete-delay take whole seconds")
 		}
 		body := management.SetMaintenance{
 			IntervalSeconds:    changed(flags, "interval", new(jsonbody.Integer(*interval/time.Second))),
 			DeleteDelaySeconds: changed(flags, "delete-delay", new(jsonbody.Integer(*delay/time.Second))), DefaultDelay: *byDefault,
 		}
 		if body == (management.SetMaintenance{}) {
-			return &usageError{errors.New("expected --interval, --delete-delay or --default-delay")}
+			return usagef("expected --interval, --delete-delay or --default-delay")
 		}
 		return setMaintenance(cmd, r, body)
 	})

@@ -43,7 +43,7 @@ func namespaceListCommand(connect connect) *cobra.Command {
 			}
 		}
 		if *dropped {
-			return r.listDropped(cmd.Context(), client.KindNamespace, parent)
+			return listDropped(cmd.Context(), r, client.KindNamespace, parent)
 		}
 		below := r.Namespaces
 		if *recursive {
@@ -73,12 +73,12 @@ func namespaceShowCommand(connect connect) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return r.showNamespace(cmd.Context(), name)
+			return showNamespace(cmd.Context(), r, name)
 		}),
 	}
 }
 
-func (r *remote) showNamespace(ctx context.Context, name client.Name) error {
+func showNamespace(ctx context.Context, r *remote, name client.Name) error {
 	properties, err := r.Namespace(ctx, name)
 	if err != nil {
 		return err
@@ -111,7 +111,7 @@ func namespaceCreateCommand(connect connect) *cobra.Command {
 		if err := r.PostCatalog(cmd.Context(), namespaceInfo{name, properties}, nil); err != nil {
 			return err
 		}
-		return r.showNamespace(cmd.Context(), name)
+		return showNamespace(cmd.Context(), r, name)
 	})
 	return cmd
 }

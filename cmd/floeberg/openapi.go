@@ -2,12 +2,13 @@ package main
 
 import (
 	"encoding/json"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api"
 )
+
+const outputYAML = "yaml"
 
 func openapiCommand() *cobra.Command {
 	cmd := &cobra.Command{
@@ -33,7 +34,7 @@ func openapiCommand() *cobra.Command {
 			}
 			return writeJSON(cmd.OutOrStdout(), json.RawMessage(doc))
 		}
-		return &usageError{fmt.Errorf("--output: expected yaml or json, not %q", *format)}
+		return usagef("--output: expected yaml or json, not %q", *format)
 	}
 	return cmd
 }

@@ -20,7 +20,6 @@ import (
 const (
 	outputTable = "table"
 	outputJSON  = "json"
-	outputYAML  = "yaml"
 )
 
 // formatsAnnotation is the key below which --output has its formats, for completion.
@@ -57,7 +56,7 @@ func outputFlag(flags *pflag.FlagSet, more ...string) func(cmd *cobra.Command) (
 	flags.Lookup("output").Annotations = map[string][]string{formatsAnnotation: formats}
 	return func(cmd *cobra.Command) (*printer, error) {
 		if !slices.Contains(formats, *format) {
-			return nil, &usageError{fmt.Errorf("--output: expected %s, not %q", expected, *format)}
+			return nil, usagef("--output: expected %s, not %q", expected, *format)
 		}
 		return &printer{out: cmd.OutOrStdout(), err: cmd.ErrOrStderr(), format: *format}, nil
 	}
@@ -125,14 +124,14 @@ func writeRows(w io.Writer, rows [][]string) error {
 }
 
 // field is a name and a value, printed as one line.
-type field struct{ name, value string }
+type field [2]string
 
 // writeFields prints the fields that have a value.
 func writeFields(w io.Writer, fields []field) error {
 	var rows [][]string
 	for _, f := range fields {
-		if f.value != "" {
-			rows = append(rows, []string{f.name, f.value})
+		if f[1] != "" {
+			rows = append(rows, f[:])
 		}
 	}
 	return writeRows(w, rows)

@@ -79,7 +79,7 @@ func policyQuery(cmd *cobra.Command) (url.Values, error) {
 	}
 	if warehouse == "" {
 		// Most often this is an unset shell variable, and not a request for the cluster's policies.
-		return nil, &usageError{errors.New("--warehouse is empty: omit it for the policies of the cluster")}
+		return nil, usagef("--warehouse is empty: omit it for the policies of the cluster")
 	}
 	query.Set("warehouse", warehouse)
 	return query, nil
@@ -154,7 +154,7 @@ func termsFlags(cmd *cobra.Command) func() management.PolicyTerms {
 func readPolicies(cmd *cobra.Command, path string) (string, error) {
 	raw, err := readText(cmd, path)
 	if err != nil {
-		return "", &usageError{fmt.Errorf("reading the policies: %w", err)}
+		return "", usagef("reading the policies: %w", err)
 	}
 	return string(raw), nil
 }
@@ -240,7 +240,7 @@ does.`,
 func versionArg(text string) (uint64, error) {
 	version, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		return 0, &usageError{fmt.Errorf("expected the number of a version, not %q", text)}
+		return 0, usagef("expected the number of a version, not %q", text)
 	}
 	return version, nil
 }
@@ -357,7 +357,7 @@ func policyListCommand(connect connect) *cobra.Command {
 		Args:  noArgs,
 		RunE: connected(connect, func(cmd *cobra.Command, r *remote, _ []string) error {
 			if cmd.Flags().Changed("warehouse") {
-				return &usageError{errors.New("--warehouse: this command lists all sets; omit the flag, or use policy show")}
+				return usagef("--warehouse: this command lists all sets; omit the flag, or use policy show")
 			}
 			items := func(page *management.PolicySets) ([]management.PolicyVersion, string) {
 				return page.Sets, page.NextPageToken
@@ -375,7 +375,7 @@ func policyDiffCommand(open openPolicies) *cobra.Command {
 		Short: "Compare two versions; the second defaults to the current one",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 1 || len(args) > 2 {
-				return &usageError{fmt.Errorf("expected the numbers of one or two versions, not %d arguments (see %s --help)", len(args), cmd.CommandPath())}
+				return usagef("expected the numbers of one or two versions, not %d arguments (see %s --help)", len(args), cmd.CommandPath())
 			}
 			return nil
 		},

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -97,11 +96,11 @@ func policyResource(written, warehouse string) (management.PolicyResource, error
 	out := management.PolicyResource{Type: kind.schema, Warehouse: warehouse}
 	switch {
 	case !ok:
-		return out, &usageError{fmt.Errorf("--resource: expected cluster, policies, warehouse, namespace:NAME, table:NAME or view:NAME, not %q", written)}
+		return out, usagef("--resource: expected cluster, policies, warehouse, namespace:NAME, table:NAME or view:NAME, not %q", written)
 	case word == "cluster" && warehouse != "":
-		return out, &usageError{errors.New("--warehouse: the cluster is in no warehouse; omit the flag")}
+		return out, usagef("--warehouse: the cluster is in no warehouse; omit the flag")
 	case kind.levels == 0 && named:
-		return out, &usageError{fmt.Errorf("--resource: %s takes no name here; name a warehouse with --warehouse", word)}
+		return out, usagef("--resource: %s takes no name here; name a warehouse with --warehouse", word)
 	case kind.levels == 0:
 		return out, nil
 	}
@@ -110,7 +109,7 @@ func policyResource(written, warehouse string) (management.PolicyResource, error
 		return out, err
 	}
 	if len(levels) < kind.levels {
-		return out, &usageError{fmt.Errorf("--resource: expected a namespace and a name with a dot between them, not %q", name)}
+		return out, usagef("--resource: expected a namespace and a name with a dot between them, not %q", name)
 	}
 	if kind.levels == 2 {
 		out.Name, levels = levels[len(levels)-1], levels[:len(levels)-1]

@@ -24,7 +24,7 @@ changes, but no allowed reads: the result does not show which reads would be den
 	last := cmd.Flags().Int("last", 1000, "number of recent decisions to test")
 	cmd.RunE = connected(open, func(cmd *cobra.Command, p *policySet, args []string) error {
 		if *last < 1 {
-			return &usageError{fmt.Errorf("--last: expected a positive number, not %d", *last)}
+			return usagef("--last: expected a positive number, not %d", *last)
 		}
 		policies, err := readPolicies(cmd, args[0])
 		if err != nil {

@@ -30,7 +30,7 @@ func propertiesCommand(connect connect, kind client.Kind, argument, example stri
 			return err
 		}
 		if len(change) == 0 {
-			return &usageError{fmt.Errorf("expected --property KEY=VALUE; to see the properties, use: %s", commandOn(cmd, string(kind)+" show", name))}
+			return usagef("expected --property KEY=VALUE; to see the properties, use: %s", commandOn(cmd, string(kind)+" show", name))
 		}
 		if err := r.ChangeProperties(cmd.Context(), kind, name, "", change); err != nil {
 			return err
@@ -58,7 +58,7 @@ func keyChanges(what string, words []string) (map[string]*string, error) {
 		case removes && name != "":
 			change[name] = nil
 		default:
-			return nil, &usageError{fmt.Errorf("expected KEY=VALUE, or KEY- to remove a %s, not %q", what, word)}
+			return nil, usagef("expected KEY=VALUE, or KEY- to remove a %s, not %q", what, word)
 		}
 	}
 	return change, nil

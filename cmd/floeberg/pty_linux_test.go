@@ -13,34 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/output"
 )
-
-// openTerminal makes a terminal: what is written to one end is read at the other.
-func openTerminal(t *testing.T) (person, program *os.File) {
-	t.Helper()
-	person, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { person.Close() })
-	if err := unix.IoctlSetPointerInt(int(person.Fd()), unix.TIOCSPTLCK, 0); err != nil {
-		t.Fatal(err)
-	}
-	number, err := unix.IoctlGetInt(int(person.Fd()), unix.TIOCGPTN)
-	if err != nil {
-		t.Fatal(err)
-	}
-	program, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { program.Close() })
-	return person, program
-}
 
 // atTerminal runs a command with a person before it, who types an answer once
 // there is a question, and gives all that the person sees.
@@ -50,7 +25,7 @@ func atTerminal(t *testing.T, answer string, args ...string) (code int, seen str
 	if err != nil {
 		t.Fatal(err)
 	}
-	person, program := openTerminal(t)
+	person, program := output.OpenTerminal(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, self, args...)
@@ -132,7 +107,7 @@ func TestShowsAPersonABar(t *testing.T) {
 // The test calls only the dialog, because init would install this machine.
 func TestInitAsksAgain(t *testing.T) {
 	t.Parallel()
-	person, program := openTerminal(t)
+	person, program := output.OpenTerminal(t)
 	fmt.Fprint(person, "\nhttps://catalog\ncatalog\n", "10.0.0.10/24\n\n", "/srv/lake\ns3://lake/tables\n", "s3://lake\ns3://backups\n",
 		"minio:9000\nhttps://minio\n", t.TempDir()+"/missing\n\n", "\n", "\x04")
 	cmd, screen := initCommand(), &output.Buffer{}

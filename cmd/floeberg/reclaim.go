@@ -39,7 +39,7 @@ A table that was moved to another catalog by a plain drop would lose its files, 
 	confirm := yesFlag(cmd)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) (err error) {
 		if *olderThan < 0 {
-			return &usageError{fmt.Errorf("--older-than: expected 0s or more, not %s", *olderThan)}
+			return usagef("--older-than: expected 0s or more, not %s", *olderThan)
 		}
 		var below client.Name
 		if len(args) > 0 {
@@ -209,7 +209,7 @@ func (c *reclaim) purge(ctx context.Context, r *remote) error {
 				return ctx.Err()
 			}
 			t := &c.Tables[i]
-			err := r.purgeNow(ctx, management.PurgeNow{Path: t.Path, ID: t.ID})
+			err := purgeNow(ctx, r, management.PurgeNow{Path: t.Path, ID: t.ID})
 			mu.Lock()
 			defer mu.Unlock()
 			if done++; len(c.Tables) > reclaimRows {

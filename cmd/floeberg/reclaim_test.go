@@ -24,7 +24,12 @@ func TestReclaimPurgesDroppedTables(t *testing.T) {
 	n.says(t, exitDone, "reclaim a --older-than 0s --yes", "purged 3 tables")
 	n.says(t, exitDone, "table show a.t")
 
-	var left reclaim
+	var left struct {
+		Tables []struct {
+			Path        []string `json:"path"`
+			Undroppable bool     `json:"undroppable"`
+		} `json:"tables"`
+	}
 	n.asJSON(t, &left, "reclaim", "--older-than", "0s", "--dry-run")
 	if len(left.Tables) != 1 || fmt.Sprint(left.Tables[0].Path) != "[c t]" || !left.Tables[0].Undroppable {
 		t.Errorf("left are %+v, want c.t", left)

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/url"
 	"os"
@@ -54,7 +53,9 @@ func connected[C interface{ Close() }](open func(*cobra.Command) (C, error), run
 		switch r := any(c).(type) {
 		case *remote:
 			return r.withWayBack(cmd, args, r.withLoginHint(cmd, err))
-		case *policySet:
+		case interface {
+			withLoginHint(*cobra.Command, error) error
+		}: // it embeds a connection
 			return r.withLoginHint(cmd, err)
 		}
 		return err
@@ -108,7 +109,7 @@ func newClient(cmd *cobra.Command) (*client.Client, error) {
 func clientFor(cmd *cobra.Command, c contexts.Context) (*client.Client, error) {
 	timeout := timeoutOf(cmd)
 	if timeout <= 0 {
-		return nil, &usageError{fmt.Errorf("--timeout: expected a duration such as 45s, not %s", timeout)}
+		return nil, usagef("--timeout: expected a duration such as 45s, not %s", timeout)
 	}
 	roots, err := trustedCAs(c.CAFile)
 	if err != nil {
@@ -218,7 +219,7 @@ func exactArgs(n int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
 		case len(args) != n:
-			return &usageError{fmt.Errorf("expected %s, not %d arguments (see %s --help)", what, len(args), cmd.CommandPath())}
+			return usagef("expected %s, not %d arguments (see %s --help)", what, len(args), cmd.CommandPath())
 		case slices.Contains(args, ""):
 			return emptyArg(cmd)
 		}
@@ -237,7 +238,7 @@ func atMostOneArg(cmd *cobra.Command, args []string) error {
 }
 
 func emptyArg(cmd *cobra.Command) error {
-	return &usageError{fmt.Errorf("an argument is empty (see %s --help)", cmd.CommandPath())}
+	return usagef("an argument is empty (see %s --help)", cmd.CommandPath())
 }
 
 // keyValues parses the values KEY=VALUE of a flag that may be repeated.
@@ -246,7 +247,7 @@ func keyValues(flag string, given []string) (map[string]string, error) {
 	for _, text := range given {
 		key, value, ok := strings.Cut(text, "=")
 		if !ok || key == "" {
-			return nil, &usageError{fmt.Errorf("--%s: expected KEY=VALUE, not %q", flag, text)}
+			return nil, usagef("--%s: expected KEY=VALUE, not %q", flag, text)
 		}
 		out[key] = value
 	}
@@ -257,7 +258,7 @@ func keyValues(flag string, given []string) (map[string]string, error) {
 func nameArg(text string) (client.Name, error) {
 	name, err := client.ParseName(text)
 	if err != nil {
-		return nil, &usageError{err}
+		return nil, asUsage(err)
 	}
 	return name, nil
 }
@@ -266,7 +267,7 @@ func nameArg(text string) (client.Name, error) {
 func entryArg(text string) (client.Name, error) {
 	name, err := nameArg(text)
 	if err == nil && len(name) < 2 {
-		err = &usageError{errors.New("expected a namespace and a name with a dot between them, not " + text)}
+		err = asUsage(errors.New("expected a namespace and a name with a dot between them, not " + text))
 	}
 	return name, err
 }

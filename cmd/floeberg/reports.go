@@ -37,7 +37,7 @@ nodes in --addr.`,
 			if err != nil {
 				return err
 			}
-			list, err := r.reports(cmd.Context(), name)
+			list, err := getReports(cmd.Context(), r, name)
 			if err != nil {
 				return err
 			}
@@ -46,9 +46,9 @@ nodes in --addr.`,
 	}
 }
 
-// reports calls all nodes. It prints a warning for a node that does not answer, and
+// getReports calls all nodes. It prints a warning for a node that does not answer, and
 // returns an error if none does.
-func (r *remote) reports(ctx context.Context, name client.Name) ([]report, error) {
+func getReports(ctx context.Context, r *remote, name client.Name) ([]report, error) {
 	path, err := r.TablePath(ctx, name)
 	if err != nil {
 		return nil, err

@@ -82,10 +82,10 @@ func restrictionCreateCommand(connect connect, noun, long string) *cobra.Command
 	req := restrictionFlags(cmd, noun)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		if req.Column == "" {
-			return &usageError{errors.New("--column is missing")}
+			return usagef("--column is missing")
 		}
 		if noun == management.TypeFilter && len(req.In) == 0 {
-			return &usageError{errors.New("--in is missing: list the values of the visible rows")}
+			return usagef("--in is missing: list the values of the visible rows")
 		}
 		return changeRestriction(cmd, r, "/restrictions", args[0], req, "created ")
 	})
@@ -101,7 +101,7 @@ func restrictionDropCommand(connect connect, noun string) *cobra.Command {
 	cmd.Flags().StringVar(&req.ID, "id", "", "id of the "+noun+", from list")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		if req.Column == "" && req.ID == "" {
-			return &usageError{errors.New("--column or --id is missing")}
+			return usagef("--column or --id is missing")
 		}
 		return changeRestriction(cmd, r, "/restrictions/drop", args[0], req, "dropped ")
 	})

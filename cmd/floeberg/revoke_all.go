@@ -19,9 +19,9 @@ func withRevokeAll(cmd *cobra.Command, connect connect) *cobra.Command {
 		case !*all:
 			return checkOne(cmd, args)
 		case len(args) > 0 || cmd.Flags().Changed("kind") || cmd.Flags().Changed("warehouse"):
-			return &usageError{errors.New("--all covers all levels, names and warehouses: write only floeberg revoke --all --from HOLDER")}
+			return usagef("--all covers all levels, names and warehouses: write only floeberg revoke --all --from HOLDER")
 		case !cmd.Flags().Changed("from"):
-			return &usageError{errors.New("--from is missing: write " + holderUsage)}
+			return asUsage(errors.New("--from is missing: write " + holderUsage))
 		}
 		return nil
 	}
@@ -37,7 +37,7 @@ func withRevokeAll(cmd *cobra.Command, connect connect) *cobra.Command {
 func revokeAll(cmd *cobra.Command, r *remote, _ []string) error {
 	holders, failed := cmd.Flags().GetStringArray("from")
 	if len(holders) == 0 { // the flag library drops a single empty value
-		return &usageError{errors.New("--from is empty: write " + holderUsage)}
+		return asUsage(errors.New("--from is empty: write " + holderUsage))
 	}
 	var done []management.Revocation
 	for _, holder := range holders {

@@ -39,7 +39,7 @@ accents are ignored. The path of a file finds the table that it belongs to.
 	limit := cmd.Flags().Int("limit", 50, "maximum number of hits; 0 is all")
 	cmd.RunE = connected(connect.withTimeout(searchTimeout), func(cmd *cobra.Command, r *remote, args []string) error {
 		if *limit < 0 {
-			return &usageError{fmt.Errorf("--limit: expected 0 or more, not %d", *limit)}
+			return usagef("--limit: expected 0 or more, not %d", *limit)
 		}
 		query := url.Values{"q": {strings.Join(args, " ")}}
 		if warehouse := cmd.Flag("warehouse").Value.String(); warehouse != "" {
@@ -49,7 +49,7 @@ accents are ignored. The path of a file finds the table that it belongs to.
 			}
 			query.Set("warehouse", warehouse)
 		}
-		hits, err := r.search(cmd.Context(), query, *limit)
+		hits, err := runSearch(cmd.Context(), r, query, *limit)
 		if err != nil {
 			return err
 		}
@@ -58,8 +58,8 @@ accents are ignored. The path of a file finds the table that it belongs to.
 	return cmd
 }
 
-// search returns up to limit hits, or all for 0. It prints a warning if the result is incomplete.
-func (r *remote) search(ctx context.Context, query url.Values, limit int) ([]management.SearchHit, error) {
+// runSearch returns up to limit hits, or all for 0. It prints a warning if the result is incomplete.
+func runSearch(ctx context.Context, r *remote, query url.Values, limit int) ([]management.SearchHit, error) {
 	size := searchPageSize
 	if limit > 0 {
 		size = min(limit, size)

@@ -29,7 +29,7 @@ func serveCommand() *cobra.Command {
 		defer signal.Stop(signals)
 		return app.Run(cmd.Context(), app.Options{
 			Config:     cfg,
-			Version:    programVersion(),
+			Version:    cmd.Root().Version,
 			Log:        cmd.ErrOrStderr(),
 			Out:        cmd.OutOrStdout(),
 			Terminal:   isTerminal(cmd.OutOrStdout()),

@@ -24,7 +24,7 @@ func TestAdminKeyIsPrintedOnlyOnATerminal(t *testing.T) {
 			"--http-listen", "127.0.0.1:0", "--cluster-listen", "127.0.0.1:0", "--gossip-listen", "127.0.0.1:0")
 		cmd.Env, cmd.Stdout = append(os.Environ(), asProgram+"=yes"), screen
 		if terminal {
-			person, program := openTerminal(t)
+			person, program := output.OpenTerminal(t)
 			cmd.Stdout = program
 			go func() { _, _ = io.Copy(screen, person) }() // ends with an error when the terminal is closed
 		}

@@ -32,7 +32,7 @@ type adoption struct {
 }
 
 // adoptionScope reports whether the arguments mean many tables: a warehouse, or a namespace whose name no table has.
-func (r *remote) adoptionScope(ctx context.Context, args []string) (top client.Name, many bool, err error) {
+func adoptionScope(ctx context.Context, r *remote, args []string) (top client.Name, many bool, err error) {
 	if len(args) == 0 {
 		return nil, true, nil
 	}
@@ -50,13 +50,13 @@ func (r *remote) adoptionScope(ctx context.Context, args []string) (top client.N
 
 // adoptBelow adopts the tables in a namespace and in all below it, or with nil those of the warehouse. Each table has a request
 // of its own, with its own right and audit record.
-func (r *remote) adoptBelow(ctx context.Context, top client.Name, dryRun bool) error {
-	names, unlisted, err := r.listBelow(ctx, client.KindTable, top)
+func adoptBelow(ctx context.Context, r *remote, top client.Name, dryRun bool) error {
+	names, unlisted, err := listBelow(ctx, r, client.KindTable, top)
 	if err != nil {
 		return err
 	}
 	all, err := parallel.Map(ctx, parallel.AtOnce(adoptionsAtOnce), names, func(ctx context.Context, name client.Name) (adoption, error) {
-		return r.adopt(ctx, name, dryRun), nil
+		return adopt(ctx, r, name, dryRun), nil
 	})
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func (r *remote) adoptBelow(ctx context.Context, top client.Name, dryRun bool) e
 	return nil
 }
 
-func (r *remote) adopt(ctx context.Context, name client.Name, dryRun bool) (a adoption) {
+func adopt(ctx context.Context, r *remote, name client.Name, dryRun bool) (a adoption) {
 	a.Namespace, a.Name = name.Split()
 	var answer management.Adoption
 	path, err := r.TablePath(ctx, name)

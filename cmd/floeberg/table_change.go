@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -56,7 +55,7 @@ func renameCommand(connect connect, kind client.Kind) *cobra.Command {
 				}
 				ids[i].Namespace, ids[i].Name = names[i].Split()
 			}
-			warnings := r.renameWarnings(cmd.Context(), names[0], names[1], false)
+			warnings := renameWarnings(cmd.Context(), r, names[0], names[1], false)
 			if err := r.Rename(cmd.Context(), kind, names[0], names[1]); err != nil {
 				return err
 			}
@@ -87,9 +86,9 @@ func dropCommand(connect connect, kind client.Kind, use, short string) *cobra.Co
 		case err != nil:
 			return err
 		case force && !now:
-			return &usageError{errors.New("--force needs --purge and --now")}
+			return usagef("--force needs --purge and --now")
 		case now && !purge, cmd.Flags().Changed("id") && (!now || id == ""):
-			return &usageError{errors.New("--now needs --purge, and --id needs both and a value")}
+			return usagef("--now needs --purge, and --id needs both and a value")
 		}
 		question := fmt.Sprintf("Drop the %s %s", kind, name)
 		if purge {
@@ -103,9 +102,9 @@ func dropCommand(connect connect, kind client.Kind, use, short string) *cobra.Co
 		}
 		ctx := cmd.Context()
 		before, errBefore := r.dropped(ctx, kind, name)
-		endsDeadline := kind == client.KindTable && !now && errBefore == nil && r.hasErasureDeadline(ctx, name)
+		endsDeadline := kind == client.KindTable && !now && errBefore == nil && hasErasureDeadline(ctx, r, name)
 		if now {
-			err = r.purgeNow(ctx, management.PurgeNow{Path: name, ID: id, Force: force})
+			err = purgeNow(ctx, r, management.PurgeNow{Path: name, ID: id, Force: force})
 		} else {
 			err = r.Drop(ctx, kind, name, purge)
 		}
@@ -114,7 +113,7 @@ func dropCommand(connect connect, kind client.Kind, use, short string) *cobra.Co
 		}
 		var kept management.Dropped
 		if errBefore == nil { // other catalogs have no such list
-			kept = r.newlyDropped(ctx, kind, name, before)
+			kept = newlyDropped(ctx, r, kind, name, before)
 		}
 		if endsDeadline && kept.ID != "" {
 			fmt.Fprintf(r.err, "the erasure deadline no longer applies; to delete the files now: floeberg table drop %s --purge --now --id %s\n", shellWord(name.String()), kept.ID)
@@ -140,12 +139,12 @@ func dropCommand(connect connect, kind client.Kind, use, short string) *cobra.Co
 	return cmd
 }
 
-func (r *remote) hasErasureDeadline(ctx context.Context, name client.Name) bool {
+func hasErasureDeadline(ctx context.Context, r *remote, name client.Name) bool {
 	found, _ := effectiveProperties(ctx, r.Client, name) // A damaged table can still be dropped.
 	return found.Erasure != nil && found.Erasure.WithinSeconds > 0
 }
 
-func (r *remote) purgeNow(ctx context.Context, req management.PurgeNow) error {
+func purgeNow(ctx context.Context, r *remote, req management.PurgeNow) error {
 	path, err := r.WarehousePath(ctx, "/purge")
 	if err != nil {
 		return err

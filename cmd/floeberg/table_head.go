@@ -32,7 +32,7 @@ Long values end with "…". --output json has all values in full, as strings or 
 			return err
 		}
 		if *limit < 1 || *limit > management.MaxPreviewRows {
-			return &usageError{fmt.Errorf("--limit: expected a number from 1 to %d", management.MaxPreviewRows)}
+			return usagef("--limit: expected a number from 1 to %d", management.MaxPreviewRows)
 		}
 		var head management.TableRows
 		if err := r.PreviewRows(cmd.Context(), name, *limit, &head); err != nil {

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -55,17 +54,17 @@ warehouse. It starts no run then, and the exit code is 1 if a table could not be
 	}
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		if body.Adopt {
-			switch top, many, err := r.adoptionScope(cmd.Context(), args); {
+			switch top, many, err := adoptionScope(cmd.Context(), r, args); {
 			case err != nil:
 				return err
 			case many && (flags.Changed("only") || flags.Changed("ignore") || body.Force || body.Rewrite):
-				return &usageError{errors.New("--adopt starts no run for a namespace or a warehouse: remove --only, --ignore, --rewrite and --force")}
+				return usagef("--adopt starts no run for a namespace or a warehouse: remove --only, --ignore, --rewrite and --force")
 			case many:
-				return r.adoptBelow(cmd.Context(), top, body.DryRun)
+				return adoptBelow(cmd.Context(), r, top, body.DryRun)
 			}
 		}
 		if flags.Changed("only") && len(body.Only) == 0 {
-			return &usageError{errors.New("--only: expected some of compact, manifests, expire and orphans")}
+			return usagef("--only: expected some of compact, manifests, expire and orphans")
 		}
 		name, err := entryArg(args[0])
 		if err != nil {
@@ -79,14 +78,14 @@ warehouse. It starts no run then, and the exit code is 1 if a table could not be
 		if err := r.Post(cmd.Context(), path+"/maintain", body, task); err != nil {
 			return err
 		}
-		if task, err = r.awaitRun(cmd.Context(), path+"/maintain/"+client.Segment(task.ID), task); err != nil {
+		if task, err = awaitRun(cmd.Context(), r, path+"/maintain/"+client.Segment(task.ID), task); err != nil {
 			return err
 		}
 		if err := r.print(task, func(w io.Writer) error {
 			if err := writeTable(w, resultHeader, resultRows(task.Results)); err != nil || !body.Rewrite {
 				return err
 			}
-			return r.writeErasure(cmd.Context(), w, name)
+			return writeErasure(cmd.Context(), r, w, name)
 		}); err != nil {
 			return err
 		}
@@ -102,7 +101,7 @@ warehouse. It starts no run then, and the exit code is 1 if a table could not be
 }
 
 // writeErasure writes a table's status of erasure, if it has one.
-func (r *remote) writeErasure(ctx context.Context, w io.Writer, name client.Name) error {
+func writeErasure(ctx context.Context, r *remote, w io.Writer, name client.Name) error {
 	found, err := effectiveProperties(ctx, r.Client, name)
 	if err == nil && found.Erasure != nil {
 		_, err = fmt.Fprintln(w, "\nerasure: "+printable(found.Erasure.Summary()))
@@ -111,7 +110,7 @@ func (r *remote) writeErasure(ctx context.Context, w io.Writer, name client.Name
 }
 
 // awaitRun shows the steps of a task until it has ended. It survives broken connections.
-func (r *remote) awaitRun(ctx context.Context, path string, task *management.Task) (*management.Task, error) {
+func awaitRun(ctx context.Context, r *remote, path string, task *management.Task) (*management.Task, error) {
 	shown := newProgress(r.err)
 	defer shown.end()
 	for begun, heard := time.Now(), time.Now(); task.FinishedAt == nil; {

@@ -41,7 +41,7 @@ func tableSnapshotsCommand(connect connect) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		all, total, err := r.newestSnapshots(cmd.Context(), name, *limit)
+		all, total, err := newestSnapshots(cmd.Context(), r, name, *limit)
 		if err != nil {
 			return err
 		}
@@ -67,9 +67,9 @@ func tableSnapshotsCommand(connect connect) *cobra.Command {
 }
 
 // newestSnapshots returns at most limit snapshots, or all for 0, and the number of all.
-func (r *remote) newestSnapshots(ctx context.Context, name client.Name, limit uint) (newest []client.HistoryEntry, total int, err error) {
+func newestSnapshots(ctx context.Context, r *remote, name client.Name, limit uint) (newest []client.HistoryEntry, total int, err error) {
 	if limit > 0 && limit <= management.MaxSnapshots {
-		if newest, total, err = r.listSnapshots(ctx, name, limit); err == nil {
+		if newest, total, err = listSnapshots(ctx, r, name, limit); err == nil {
 			return newest, total, nil
 		}
 	}
@@ -81,7 +81,7 @@ func (r *remote) newestSnapshots(ctx context.Context, name client.Name, limit ui
 	return newest, total, err
 }
 
-func (r *remote) listSnapshots(ctx context.Context, name client.Name, limit uint) (newest []client.HistoryEntry, total int, _ error) {
+func listSnapshots(ctx context.Context, r *remote, name client.Name, limit uint) (newest []client.HistoryEntry, total int, _ error) {
 	var list struct {
 		Total     int
 		Snapshots []struct {

@@ -76,7 +76,7 @@ type listedTable struct {
 }
 
 // printTables prints tables with their totals. The node has none for a table that the caller may not read in full.
-func (r *remote) printTables(ctx context.Context, names []client.Name) error {
+func printTables(ctx context.Context, r *remote, names []client.Name) error {
 	list := make([]listedTable, len(names))
 	byNamespace := map[string]map[string]*listedTable{}
 	for i, name := range names {
@@ -91,7 +91,7 @@ func (r *remote) printTables(ctx context.Context, names []client.Name) error {
 	var requests errgroup.Group
 	requests.SetLimit(overviewsAtOnce)
 	for segment, tables := range byNamespace {
-		requests.Go(func() error { return r.addTotals(ctx, segment, tables) })
+		requests.Go(func() error { return addTotals(ctx, r, segment, tables) })
 	}
 	if err := requests.Wait(); err != nil {
 		fmt.Fprintln(r.err, "some rows and sizes are missing: "+printable(err.Error()))
@@ -104,7 +104,7 @@ func (r *remote) printTables(ctx context.Context, names []client.Name) error {
 }
 
 // addTotals sets the totals of the tables in a namespace.
-func (r *remote) addTotals(ctx context.Context, namespaceSegment string, tables map[string]*listedTable) error {
+func addTotals(ctx context.Context, r *remote, namespaceSegment string, tables map[string]*listedTable) error {
 	path, err := r.WarehousePath(ctx, "/namespaces/"+namespaceSegment+"/tables")
 	if err != nil {
 		return err

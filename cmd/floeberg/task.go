@@ -13,8 +13,6 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-const tasksPath = "/management/v1/tasks"
-
 func taskCommand() *cobra.Command {
 	cmd, connect := remoteCommand("task", "List, show and cancel tasks, the background work of the catalog", "")
 	cmd.AddCommand(taskListCommand(connect), taskShowCommand(connect), taskCancelCommand(connect))
@@ -36,7 +34,7 @@ func taskListCommand(connect connect) *cobra.Command {
 		case "waiting", "running", "done", "cancelled":
 			query.Set("status", *status)
 		default:
-			return &usageError{fmt.Errorf("--status: expected waiting, running, done or cancelled, not %q", *status)}
+			return usagef("--status: expected waiting, running, done or cancelled, not %q", *status)
 		}
 		items := func(page *management.TaskList) ([]management.Task, string) { return page.Tasks, page.NextPageToken }
 		return printPages(cmd, r, tasksPath, query, items, []string{"ID", "KIND", "STATUS", "TABLE", "CREATED", "NODE", "DELETED", "LAST ERROR"}, func(t *management.Task) []string {

@@ -48,11 +48,11 @@ Trino's client certificate.
 			source, address = "--addr", strings.Join(saved.Addresses, ",")
 		}
 		if u, err := url.Parse(address); err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil || strings.ContainsAny(address, ",?#") {
-			return &usageError{fmt.Errorf("%s: Trino's certificate needs one address with https, such as --addr https://catalog.example.com", source)}
+			return usagef("%s: Trino's certificate needs one address with https, such as --addr https://catalog.example.com", source)
 		}
 		mapping, err := trino.ParseMapping(*catalogs, *others)
 		if err != nil {
-			return &usageError{err}
+			return asUsage(err)
 		}
 		steps := trino.Setup(address, mapping)
 		return p.print(steps, func(w io.Writer) error {

@@ -50,11 +50,11 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 		}
 		switch {
 		case before != 0 && req.To != "":
-			return &usageError{errors.New("--to and --before exclude each other: use one")}
+			return usagef("--to and --before exclude each other: use one")
 		case before != 0:
 			req.To = fmt.Sprint("r", uint64(before)-1)
 		case req.To == "":
-			return r.listUndoOffers(cmd, req.Path)
+			return listUndoOffers(cmd, r, req.Path)
 		}
 		path, err := r.WarehousePath(cmd.Context(), "/undo")
 		if err != nil {
@@ -93,7 +93,7 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 			if err := confirm("Bring " + counted(possible, "object") + " back?"); err != nil {
 				return err
 			}
-			if err = r.undo(cmd.Context(), path, &req, &out); err != nil {
+			if err = runUndo(cmd.Context(), r, path, &req, &out); err != nil {
 				return err
 			}
 			if r.format != outputJSON && slices.ContainsFunc(out.Steps, func(s management.UndoStep) bool { return s.Kind == "table" && s.Possible() }) {
@@ -132,8 +132,8 @@ func (o *undoOutput) lastLine(outcome string, advice ...string) string {
 	return printable(strings.Join(slices.Concat([]string{outcome}, remarks, advice), "; "))
 }
 
-// undo repeats the request until no steps are left, and adds its transactions to out.
-func (r *remote) undo(ctx context.Context, path string, req *management.UndoRequest, out *undoOutput) error {
+// runUndo repeats the request until no steps are left, and adds its transactions to out.
+func runUndo(ctx context.Context, r *remote, path string, req *management.UndoRequest, out *undoOutput) error {
 	for done := 0; ; {
 		var result management.UndoResult
 		if err := r.Post(ctx, path, req, &result); err != nil {

@@ -28,17 +28,17 @@ type undoOffer struct {
 }
 
 // listUndoOffers prints the last changes at and below a name.
-func (r *remote) listUndoOffers(cmd *cobra.Command, name client.Name) (err error) {
+func listUndoOffers(cmd *cobra.Command, r *remote, name client.Name) (err error) {
 	// A script that has lost its moment must not succeed.
 	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 		if f.Changed && f.Name != "dry-run" {
-			err = &usageError{fmt.Errorf("--%s needs --to or --before; to list the last changes, run: %s", f.Name, commandOn(cmd, "undo", name))}
+			err = usagef("--%s needs --to or --before; to list the last changes, run: %s", f.Name, commandOn(cmd, "undo", name))
 		}
 	})
 	if err != nil {
 		return err
 	}
-	found, err := r.undoOffers(cmd.Context(), name)
+	found, err := undoOffers(cmd.Context(), r, name)
 	if err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func (r *remote) listUndoOffers(cmd *cobra.Command, name client.Name) (err error
 	return r.print(offers, func(w io.Writer) error { return writeOffers(w, name, offers) })
 }
 
-func (r *remote) undoOffers(ctx context.Context, name client.Name) (offers []management.UndoOffer, err error) {
+func undoOffers(ctx context.Context, r *remote, name client.Name) (offers []management.UndoOffer, err error) {
 	path, err := r.WarehousePath(ctx, "")
 	if err != nil {
 		return nil, err

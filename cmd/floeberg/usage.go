@@ -44,10 +44,10 @@ NAMESPACE finds them, and deletes nothing.`)
 	refresh := cmd.Flags().Bool("refresh", false, "measure the tables first, which lists all their files; Ctrl-C ends only the wait")
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) (err error) {
 		if !slices.Contains(management.UsageOrders, *order) {
-			return &usageError{fmt.Errorf("--sort: expected one of %s, not %q", strings.Join(management.UsageOrders, ", "), *order)}
+			return usagef("--sort: expected one of %s, not %q", strings.Join(management.UsageOrders, ", "), *order)
 		}
 		if *limit < 0 {
-			return &usageError{fmt.Errorf("--limit: expected 0 or more, not %d", *limit)}
+			return usagef("--limit: expected 0 or more, not %d", *limit)
 		}
 		at := usageScope{warehouse: cmd.Flag("warehouse").Value.String()}
 		if len(args) > 0 {
@@ -59,11 +59,11 @@ NAMESPACE finds them, and deletes nothing.`)
 			}
 		}
 		if *refresh {
-			if err := r.refreshUsage(cmd.Context(), at); err != nil {
+			if err := refreshUsage(cmd.Context(), r, at); err != nil {
 				return err
 			}
 		}
-		usage, err := r.usage(cmd.Context(), at, *order, *limit)
+		usage, err := getUsage(cmd.Context(), r, at, *order, *limit)
 		if err != nil {
 			return err
 		}
@@ -78,8 +78,8 @@ type usageScope struct {
 	namespace client.Name
 }
 
-// usage returns up to limit entries of each kind, or all for 0.
-func (r *remote) usage(ctx context.Context, at usageScope, order string, limit int) (all *management.Usage, _ error) {
+// getUsage returns up to limit entries of each kind, or all for 0.
+func getUsage(ctx context.Context, r *remote, at usageScope, order string, limit int) (all *management.Usage, _ error) {
 	size := usagePageSize
 	if limit > 0 {
 		size = min(limit, size)
@@ -115,17 +115,17 @@ func (r *remote) usage(ctx context.Context, at usageScope, order string, limit i
 }
 
 // refreshUsage measures each warehouse of a scope. Among all warehouses, it passes over those that the caller may not manage.
-func (r *remote) refreshUsage(ctx context.Context, at usageScope) error {
+func refreshUsage(ctx context.Context, r *remote, at usageScope) error {
 	if at.warehouse != "" {
-		return r.measure(ctx, at)
+		return measure(ctx, r, at)
 	}
-	before, err := r.usage(ctx, at, "name", 0)
+	before, err := getUsage(ctx, r, at, "name", 0)
 	if err != nil {
 		return err
 	}
 	measured := false
 	for _, wh := range before.Warehouses {
-		switch err = r.measure(ctx, usageScope{warehouse: wh.Warehouse}); {
+		switch err = measure(ctx, r, usageScope{warehouse: wh.Warehouse}); {
 		case err == nil:
 			measured = true
 		case client.IsForbidden(err):
@@ -141,12 +141,12 @@ func (r *remote) refreshUsage(ctx context.Context, at usageScope) error {
 }
 
 // measure starts a measurement and waits for its end.
-func (r *remote) measure(ctx context.Context, at usageScope) error {
+func measure(ctx context.Context, r *remote, at usageScope) error {
 	path, task := warehousePath(at.warehouse)+"/measure", &management.Task{}
 	if err := r.Post(ctx, path, management.MeasureUsage{Namespace: at.namespace}, task); err != nil {
 		return err
 	}
-	task, err := r.awaitRun(ctx, path+"/"+client.Segment(task.ID), task)
+	task, err := awaitRun(ctx, r, path+"/"+client.Segment(task.ID), task)
 	if err == nil && task.Status != "done" {
 		return fmt.Errorf("task %s was %s", task.ID, task.Status)
 	}

@@ -98,8 +98,8 @@ func TestUsageCountsEachFileOfTheWarehouseOnce(t *testing.T) {
 		var u management.Usage
 		n.asJSON(t, &u, args...)
 		var got []string
-		for _, row := range unownedRows(&u) {
-			got = append(got, strings.TrimPrefix(row[0], "file://"+n.root))
+		for _, prefix := range u.Warehouses[0].Unowned.Prefixes {
+			got = append(got, strings.TrimPrefix(prefix.Location, "file://"+n.root))
 		}
 		if u.Total.TotalBytes != total || u.Warehouses[0].UnreferencedBytes != total || strings.Join(got, " ") != prefixes {
 			t.Errorf("got %+v and %v, want %d bytes and %s", u.Total, got, total, prefixes)

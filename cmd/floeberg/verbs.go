@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -63,7 +62,7 @@ func withRightCommand(cmd *cobra.Command, err error) error {
 	if right == "" {
 		return err
 	}
-	return &usageError{fmt.Errorf("there is no such command; use: %s", right)}
+	return usagef("there is no such command; use: %s", right)
 }
 
 // rightCommand returns the command for words of which the first ones were tried as a command, or "".

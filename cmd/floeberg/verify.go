@@ -86,7 +86,7 @@ older snapshots is only a warning. "cluster status" reports a damaged table unti
 			given++
 		}
 		if given != 1 {
-			return &usageError{errors.New("expected exactly one of: a table, --namespace, --all")}
+			return usagef("expected exactly one of: a table, --namespace, --all")
 		}
 		switch {
 		case *all:

@@ -35,7 +35,7 @@ the whole warehouse. Their queries get the new user's permissions, so check them
 		}
 		for _, flag := range []string{"to", "from"} {
 			if kind, _, hasKind := strings.Cut(cmd.Flag(flag).Value.String(), ":"); hasKind && slices.Contains([]string{"user", "group", "key", "trino"}, kind) {
-				return &usageError{fmt.Errorf("--%s takes the name of a user in Trino, without %q", flag, kind+":")}
+				return usagef("--%s takes the name of a user in Trino, without %q", flag, kind+":")
 			}
 		}
 		var namespace client.Name
@@ -44,21 +44,21 @@ the whole warehouse. Their queries get the new user's permissions, so check them
 				return err
 			}
 		}
-		views, err := r.viewsRunningAs(cmd.Context(), namespace, *from)
+		views, err := viewsRunningAs(cmd.Context(), r, namespace, *from)
 		if err != nil {
 			return err
 		}
 		if len(views) == 0 {
 			fmt.Fprintf(r.err, "no view runs as %q; floeberg view show prints the user as %s\n", *from, viewOwnerProperty)
 		}
-		return r.reassignViews(cmd.Context(), views, *to, *dryRun)
+		return reassignViews(cmd.Context(), r, views, *to, *dryRun)
 	})
 	return cmd
 }
 
 // viewsRunningAs returns the views in and below a namespace that Trino runs as a user.
-func (r *remote) viewsRunningAs(ctx context.Context, namespace client.Name, user string) (views []*client.View, _ error) {
-	names, err := r.entriesBelow(ctx, client.KindView, namespace)
+func viewsRunningAs(ctx context.Context, r *remote, namespace client.Name, user string) (views []*client.View, _ error) {
+	names, err := entriesBelow(ctx, r, client.KindView, namespace)
 	if err != nil {
 		return nil, err
 	}
@@ -75,13 +75,13 @@ func (r *remote) viewsRunningAs(ctx context.Context, namespace client.Name, user
 }
 
 // reassignViews continues after a failure, and prints the views that it has changed.
-func (r *remote) reassignViews(ctx context.Context, views []*client.View, user string, dryRun bool) (failed error) {
+func reassignViews(ctx context.Context, r *remote, views []*client.View, user string, dryRun bool) (failed error) {
 	header, done, rows := "REASSIGNED VIEW", []entryInfo{}, [][]string{}
 	for _, view := range views {
 		name := client.Name(append(slices.Clone(view.Namespace), view.Name))
 		if dryRun {
 			header = "VIEW TO REASSIGN"
-		} else if err := r.reassignView(ctx, name, view, user); err != nil {
+		} else if err := reassignView(ctx, r, name, view, user); err != nil {
 			failed = errors.Join(failed, fmt.Errorf("view %s: %w", name, err))
 			continue
 		}
@@ -92,7 +92,7 @@ func (r *remote) reassignViews(ctx context.Context, views []*client.View, user s
 
 // reassignView also sets the loaded version, because the protocol can't require it. Otherwise a query that another user
 // has written since would run as the new user.
-func (r *remote) reassignView(ctx context.Context, name client.Name, view *client.View, user string) error {
+func reassignView(ctx context.Context, r *remote, name client.Name, view *client.View, user string) error {
 	type object = map[string]any
 	err := r.PostCatalog(ctx, object{
 		"requirements": []object{{"type": "assert-view-uuid", "uuid": view.UUID}},

@@ -13,8 +13,6 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-const warehousesPath = "/management/v1/warehouses"
-
 func warehousePath(name string) string { return warehousesPath + "/" + client.Segment(name) }
 
 func warehouseCommand() *cobra.Command {

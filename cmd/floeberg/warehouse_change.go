@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"reflect"
@@ -90,7 +89,7 @@ func warehouseCreateCommand(connect connect) *cobra.Command {
 	given := addWarehouseFlags(cmd)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
 		if *root == "" {
-			return &usageError{fmt.Errorf("--root is required: the storage location of the tables, such as s3://lake/%s (see %s --help)", args[0], cmd.CommandPath())}
+			return usagef("--root is required: the storage location of the tables, such as s3://lake/%s (see %s --help)", args[0], cmd.CommandPath())
 		}
 		var upkeep management.UpdateWarehouse
 		err := given.setUpkeep(cmd.Flags(), &upkeep)
@@ -114,7 +113,7 @@ func warehouseCreateCommand(connect connect) *cobra.Command {
 		if body.ClientOverrides, err = keyValues("client-override", *given.overrides); err != nil {
 			return err
 		}
-		if body.Credentials, err = given.read(cmd); err != nil {
+		if body.Credentials, err = readCredentials(cmd, *given.credentials); err != nil {
 			return err
 		}
 		return postAndPrint(cmd, r, warehousesPath, body, writeWarehouse)
@@ -159,7 +158,7 @@ be dropped afterwards.
 		body.STSExternalID = changed(flags, "sts-external-id", given.stsExternalID)
 		body.Delegation = changed(flags, "delegation", (*warehouse.Delegation)(given.delegation))
 		body.ShareCredentials = changed(flags, "share-credentials", given.share)
-		warnings, err := r.changeClientSettings(cmd, args[0], &given, &body)
+		warnings, err := changeClientSettings(cmd, r, args[0], &given, &body)
 		if err != nil {
 			return err
 		}
@@ -170,31 +169,31 @@ be dropped afterwards.
 			return err
 		}
 		body.MaintenanceEngine = changed(flags, "maintenance-engine", engine)
-		if body.Credentials, err = given.read(cmd); err != nil {
+		if body.Credentials, err = readCredentials(cmd, *given.credentials); err != nil {
 			return err
 		}
 		if *dryRun && flags.Changed("property") {
-			return &usageError{errors.New("--dry-run can't show the effect of --property: set the property first, while maintenance is off or paused")}
+			return usagef("--dry-run can't show the effect of --property: set the property first, while maintenance is off or paused")
 		}
 		if *given.recommended {
-			if err := r.recommendUpdate(cmd.Context(), args[0], &body, *dryRun, confirm); err != nil {
+			if err := recommendUpdate(cmd.Context(), r, args[0], &body, *dryRun, confirm); err != nil {
 				return err
 			}
 		}
 		if *dryRun && text(body.Maintenance) == "" {
-			return &usageError{errors.New("--dry-run shows the effect of --maintenance: add that flag, as in --maintenance all")}
+			return usagef("--dry-run shows the effect of --maintenance: add that flag, as in --maintenance all")
 		}
 		if reflect.ValueOf(body).IsZero() {
-			return &usageError{fmt.Errorf("expected a flag with a change (see %s --help)", cmd.CommandPath())}
+			return usagef("expected a flag with a change (see %s --help)", cmd.CommandPath())
 		}
 		if *nodes && body.Credentials != nil {
-			return &usageError{errors.New("--node-credentials and --credentials exclude each other: remove one")}
+			return usagef("--node-credentials and --credentials exclude each other: remove one")
 		}
 		if flags.Changed("expect") {
 			body.ExpectedGeneration = expect
 		}
 		if *dryRun {
-			return r.previewMaintenance(cmd.Context(), args[0], *body.Maintenance)
+			return previewMaintenance(cmd.Context(), r, args[0], *body.Maintenance)
 		}
 		var wh management.Warehouse
 		if err := r.Patch(cmd.Context(), warehousePath(args[0]), body, &wh); err != nil {
@@ -202,7 +201,7 @@ be dropped afterwards.
 		}
 		r.warn(warnings)
 		if err = r.print(wh, func(w io.Writer) error { return writeWarehouse(w, &wh) }); err == nil && body.Maintenance != nil {
-			r.announceMaintenance(cmd.Context(), &wh)
+			announceMaintenance(cmd.Context(), r, &wh)
 		}
 		return err
 	})
@@ -247,17 +246,17 @@ func changed[T any](flags *pflag.FlagSet, name string, value *T) *T {
 	return value
 }
 
-// read returns the credentials, or nil if the flag is not set.
-func (f *warehouseFlags) read(cmd *cobra.Command) (*management.WarehouseCredentials, error) {
+// readCredentials returns the credentials in the file of --credentials, or nil if the flag is not set.
+func readCredentials(cmd *cobra.Command, file string) (*management.WarehouseCredentials, error) {
 	if !cmd.Flags().Changed("credentials") {
 		return nil, nil
 	}
-	if *f.credentials == "" {
-		return nil, &usageError{errors.New("--credentials: expected a file, or - for standard input")}
+	if file == "" {
+		return nil, usagef("--credentials: expected a file, or - for standard input")
 	}
-	raw, err := readText(cmd, *f.credentials)
+	raw, err := readText(cmd, file)
 	if err != nil {
-		return nil, &usageError{fmt.Errorf("--credentials: %w", err)}
+		return nil, usagef("--credentials: %w", err)
 	}
 	return parseCredentials(raw)
 }

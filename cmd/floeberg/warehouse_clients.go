@@ -11,7 +11,7 @@ import (
 )
 
 // changeClientSettings adds --client-default and --client-override to the update of a warehouse.
-func (r *remote) changeClientSettings(cmd *cobra.Command, name string, given *warehouseFlags, body *management.UpdateWarehouse) (warnings []string, _ error) {
+func changeClientSettings(cmd *cobra.Command, r *remote, name string, given *warehouseFlags, body *management.UpdateWarehouse) (warnings []string, _ error) {
 	var current management.Warehouse
 	for _, flag := range []struct {
 		name    string

@@ -23,7 +23,7 @@ func parseCredentials(raw []byte) (*management.WarehouseCredentials, error) {
 	}
 	given, err := parse(raw)
 	if err != nil {
-		return nil, &usageError{fmt.Errorf("--credentials: %w", err)}
+		return nil, usagef("--credentials: %w", err)
 	}
 	return given, nil
 }

@@ -21,20 +21,20 @@ const (
 	forecastRows = 20
 )
 
-func (r *remote) forecast(ctx context.Context, warehouse, setting string) (*management.Forecast, error) {
+func getForecast(ctx context.Context, r *remote, warehouse, setting string) (*management.Forecast, error) {
 	f := &management.Forecast{}
 	return f, r.Get(ctx, warehousePath(warehouse)+"/forecast", url.Values{"maintenance": {setting}}, f)
 }
 
 // previewMaintenance measures a warehouse, and prints the forecast of the first runs with a setting.
-func (r *remote) previewMaintenance(ctx context.Context, warehouse, setting string) error {
-	if _, err := r.forecast(ctx, warehouse, setting); err != nil { // An invalid setting must not cost a measurement.
+func previewMaintenance(ctx context.Context, r *remote, warehouse, setting string) error {
+	if _, err := getForecast(ctx, r, warehouse, setting); err != nil { // An invalid setting must not cost a measurement.
 		return err
 	}
-	if err := r.measure(ctx, usageScope{warehouse: warehouse}); err != nil {
+	if err := measure(ctx, r, usageScope{warehouse: warehouse}); err != nil {
 		return err
 	}
-	f, err := r.forecast(ctx, warehouse, setting)
+	f, err := getForecast(ctx, r, warehouse, setting)
 	if err != nil {
 		return err
 	}
@@ -42,15 +42,15 @@ func (r *remote) previewMaintenance(ctx context.Context, warehouse, setting stri
 }
 
 // announceMaintenance prints one line about the first runs of a warehouse. The setting is changed by then, so it returns no error.
-func (r *remote) announceMaintenance(ctx context.Context, wh *management.Warehouse) {
+func announceMaintenance(ctx context.Context, r *remote, wh *management.Warehouse) {
 	if !strings.Contains(wh.Maintenance, "expire") && !strings.Contains(wh.Maintenance, "orphans") && wh.Maintenance != "all" {
 		return
 	}
 	patient, cancel := context.WithTimeout(ctx, forecastPatience)
 	defer cancel()
 	quiet := &remote{r.Client, &printer{err: io.Discard}}
-	unfinished := quiet.measure(patient, usageScope{warehouse: wh.Name})
-	f, err := r.forecast(ctx, wh.Name, wh.Maintenance)
+	unfinished := measure(patient, quiet, usageScope{warehouse: wh.Name})
+	f, err := getForecast(ctx, r, wh.Name, wh.Maintenance)
 	w := r.out
 	if r.format == outputJSON {
 		w = r.err

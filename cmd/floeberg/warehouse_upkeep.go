@@ -49,7 +49,7 @@ func recommend(body *management.UpdateWarehouse, now *management.Warehouse) {
 }
 
 // recommendUpdate adds the recommended settings to a request, and lists the changes. Except in a dry run, it asks for confirmation.
-func (r *remote) recommendUpdate(ctx context.Context, name string, body *management.UpdateWarehouse, dryRun bool, confirm func(string) error) error {
+func recommendUpdate(ctx context.Context, r *remote, name string, body *management.UpdateWarehouse, dryRun bool, confirm func(string) error) error {
 	var now management.Warehouse
 	if err := r.Get(ctx, warehousePath(name), nil, &now); err != nil {
 		return err

@@ -11,8 +11,6 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-const whoamiPath = "/management/v1/whoami"
-
 // authentications describes the methods of authentication.
 var authentications = map[string]string{
 	"none": "none: authentication is off", "key": "API key", "token": "token for an API key",

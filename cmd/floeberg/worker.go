@@ -37,7 +37,7 @@ AWS_ACCESS_KEY_ID, and gets none from the node.`)
 		case *child > 0:
 			return app.RunWorkerProcess(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout(), *child)
 		case *memory < config.LeastWorkerMB:
-			return &usageError{errors.New("--worker-memory-mb: expected at least " + strconv.Itoa(config.LeastWorkerMB))}
+			return asUsage(errors.New("--worker-memory-mb: expected at least " + strconv.Itoa(config.LeastWorkerMB)))
 		}
 		return serve(cmd, args)
 	}
@@ -47,14 +47,14 @@ AWS_ACCESS_KEY_ID, and gets none from the node.`)
 // serveWorker works until a signal comes, or until the node refuses the key.
 func serveWorker(cmd *cobra.Command, r *remote, memoryMB int) error {
 	if len(r.Addresses()) != 1 {
-		return &usageError{errors.New("--addr: expected one node; start a worker for each")}
+		return usagef("--addr: expected one node; start a worker for each")
 	}
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	ctx, refuse := context.WithCancelCause(ctx)
 	defer refuse(nil)
 	logger := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
-	logger.Info("the worker has started", "node", r.Addresses()[0], "version", programVersion())
+	logger.Info("the worker has started", "node", r.Addresses()[0], "version", cmd.Root().Version)
 	app.RunRemoteWorker(ctx, func(ctx context.Context, body, answer any) error {
 		err := r.Post(ctx, maintenancePath+"/work", body, answer)
 		if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Status > 400 && refusal.Status < 405 {
