@@ -99,14 +99,3 @@ func backupFields(m *management.Backup) []field {
 	}
 	return fields
 }
-
-func sizeText(bytes int64) string {
-	value, unit := float64(bytes), 0
-	for ; value >= 1000 && unit < 4; unit++ {
-		value /= 1000
-	}
-	if unit == 0 {
-		return fmt.Sprintf("%d B", bytes)
-	}
-	return fmt.Sprintf("%.1f %cB", value, " kMGT"[unit])
-}

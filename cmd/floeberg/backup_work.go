@@ -10,14 +10,6 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-const (
-	// pollInterval is how often the state of a long operation is requested.
-	pollInterval = 250 * time.Millisecond
-	// pollTimeout is how long a cluster may be unreachable: longer than an election and a
-	// restart take.
-	pollTimeout = time.Minute
-)
-
 // runBackupWork starts an operation on the backup store and waits for its end. It survives
 // broken connections, and returns the operation's own error.
 func runBackupWork(ctx context.Context, r *remote, path string, progress func(phase string, done, total int64)) (*management.BackupOperation, error) {

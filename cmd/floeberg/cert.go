@@ -55,16 +55,6 @@ func certError(err error) error {
 	return err
 }
 
-// requireFlags refuses a command line without these flags.
-func requireFlags(cmd *cobra.Command, names ...string) error {
-	for _, name := range names {
-		if cmd.Flags().Lookup(name).Value.String() == "" {
-			return usagef("--%s is required (see %s --help)", name, cmd.CommandPath())
-		}
-	}
-	return nil
-}
-
 func certAuthorityCommand() *cobra.Command {
 	opts := certs.AuthorityOptions{}
 	cmd := &cobra.Command{

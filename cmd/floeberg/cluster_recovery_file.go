@@ -9,13 +9,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/install"
+	"github.com/floeberg/floeberg/internal/install/bundle"
 )
-
-const renewRecoveryFile = "if a recovery file has the old key, renew it after the change, as root on a node: floeberg cluster recovery-file --out FILE"
 
 var errNoAdminKey = errors.New("the recovery file needs a key of the group admin: set FLOEBERG_KEY or --key")
 
@@ -73,4 +73,10 @@ and keys, and the admin key of this call: --key, FLOEBERG_KEY, or the one in
 		})
 	})
 	return cmd
+}
+
+// localNode connects to this machine's node as admin.
+func localNode(cmd *cobra.Command, b *bundle.Bundle) (*remote, error) {
+	c, err := client.New(client.Options{Addresses: []string{install.LocalURL}, Key: b.AdminKey, Transport: install.Transport(b)})
+	return &remote{Client: c, printer: &printer{out: cmd.OutOrStdout(), err: cmd.ErrOrStderr()}}, err
 }

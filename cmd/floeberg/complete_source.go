@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/cmd/floeberg/contexts"
 	"github.com/floeberg/floeberg/ops/backup"
 )
 
@@ -189,4 +190,12 @@ func holderNames(cmd *cobra.Command, typed string) []choice {
 		}
 		return choices, err
 	})
+}
+
+func contextNames(*cobra.Command, string) (names []choice) {
+	all, _ := contexts.List() // the command reports errors
+	for _, c := range all {
+		names = append(names, choice{word: c.Name})
+	}
+	return names
 }

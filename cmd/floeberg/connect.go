@@ -112,8 +112,6 @@ func ownCommand() string {
 	return path
 }
 
-const authorityEnv = "SSL_CERT_FILE"
-
 // systemBundles are the file names under which distributions, conda and certifi ship the public CAs.
 var systemBundles = []string{"ca-certificates.crt", "ca-bundle.crt", "ca-bundle.pem", "tls-ca-bundle.pem", "cacert.pem", "cert.pem"}
 

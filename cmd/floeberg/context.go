@@ -1,8 +1,6 @@
 package main
 
 import (
-	"cmp"
-	"crypto/x509"
 	"fmt"
 	"io"
 	"os"
@@ -12,77 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/cmd/floeberg/contexts"
-	"github.com/floeberg/floeberg/internal/base/usertext"
 )
-
-// savedContext returns the context for the addresses of --addr or its variable, and otherwise the current one. If none is saved, the
-// result has only addresses.
-func savedContext(cmd *cobra.Command) (c contexts.Context, err error) {
-	source, text := flagOrEnv(cmd, "addr", addrEnv)
-	addresses, err := parseAddresses(source, text)
-	if err != nil {
-		return c, err
-	}
-	if cmd.Name() != "worker" { // A service must not follow its user's logins.
-		c, err = contexts.Find(addresses)
-	}
-	switch {
-	case addresses != nil:
-		c.Addresses = addresses
-	case c.Name == "":
-		c.Addresses = []string{defaultAddr}
-	}
-	return c, err
-}
-
-// activeContext is savedContext with the key of --key or its variable. Then the result has no name.
-func activeContext(cmd *cobra.Command) (contexts.Context, error) {
-	c, err := savedContext(cmd)
-	source, key := flagOrEnv(cmd, "key", keyEnv)
-	if key = strings.TrimSpace(key); err != nil || (key == "" && !cmd.Flags().Changed("key")) {
-		return c, err
-	}
-	if err := usertext.Lookalike(key); err != nil {
-		return c, usagef("%s %w", source, err)
-	}
-	return contexts.Context{Addresses: c.Addresses, CAFile: c.CAFile, Token: key}, nil
-}
-
-func parseAddresses(source, list string) (addresses []string, err error) {
-	if list == "" {
-		return nil, nil
-	}
-	if err := usertext.Lookalike(strings.TrimSpace(list)); err != nil {
-		return nil, usagef("%s %w", source, err)
-	}
-	for text := range strings.SplitSeq(list, ",") {
-		address, err := client.ParseAddress(text)
-		if err != nil {
-			return nil, usagef("%s: %w", source, err)
-		}
-		addresses = append(addresses, address)
-	}
-	return addresses, nil
-}
-
-// trustedCAs returns the system's CAs with those of a file, or nil without a file.
-func trustedCAs(file string) (*x509.CertPool, error) {
-	if file == "" {
-		return nil, nil
-	}
-	text, err := usertext.ReadFile(file)
-	if err != nil {
-		return nil, fmt.Errorf("reading the CA certificate: %w", err)
-	}
-	system, _ := x509.SystemCertPool() // a container may have none
-	pool := cmp.Or(system, x509.NewCertPool())
-	if !pool.AppendCertsFromPEM(text) {
-		return nil, fmt.Errorf("%s has no certificate in PEM format: download the CA from the console's Connect page", file)
-	}
-	return pool, nil
-}
 
 // listedContext is a context without its secret.
 type listedContext struct {
@@ -153,12 +82,4 @@ func makeCurrent(p *printer, c contexts.Context) error {
 	return p.print(withoutToken(c), func(w io.Writer) error {
 		return writeFields(w, []field{{"context", c.Name}, {"address", strings.Join(c.Addresses, ",")}, {"user", orDash(c.User)}, {"expires", timeOr(c.Expires, "-")}})
 	})
-}
-
-func contextNames(*cobra.Command, string) (names []choice) {
-	all, _ := contexts.List() // the command reports errors
-	for _, c := range all {
-		names = append(names, choice{word: c.Name})
-	}
-	return names
 }

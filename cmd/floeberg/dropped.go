@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -16,26 +15,6 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 )
-
-// pathParam joins the levels of a name for a parameter of the management API.
-func pathParam(name client.Name) string { return strings.Join(name, "\x1f") }
-
-// dropped returns the dropped objects of a kind whose names begin with a name.
-func (r *remote) dropped(ctx context.Context, kind client.Kind, below client.Name) ([]management.Dropped, error) {
-	warehouse, err := r.WarehousePath(ctx, "")
-	if err != nil {
-		return nil, err
-	}
-	return r.droppedIn(ctx, warehouse, kind, below)
-}
-
-// droppedIn is dropped for the warehouse with a path in the management API.
-func (r *remote) droppedIn(ctx context.Context, warehouse string, kind client.Kind, below client.Name) ([]management.Dropped, error) {
-	return allItems(ctx, r.Client, warehouse+"/dropped", url.Values{"kind": {string(kind)}, "path": {pathParam(below)}},
-		func(page *management.DroppedList) ([]management.Dropped, string) {
-			return page.Dropped, page.NextPageToken
-		})
-}
 
 // droppedFlag adds --dropped to a command that lists objects.
 func droppedFlag(cmd *cobra.Command) *bool {
@@ -157,12 +136,4 @@ func newlyDropped(ctx context.Context, r *remote, kind client.Kind, name client.
 		}
 	}
 	return management.Dropped{}
-}
-
-// shellWord quotes a text for a shell, if it needs that.
-func shellWord(text string) string {
-	if strings.Trim(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._") == "" {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

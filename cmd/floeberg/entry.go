@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"iter"
 	"slices"
 	"strings"
 
@@ -63,18 +62,6 @@ files, only limits of the rows are known. They are "-" if you may not read the w
 		return r.print(list, func(w io.Writer) error { return writeTable(w, []string{strings.ToUpper(string(kind))}, rows) })
 	})
 	return cmd
-}
-
-// allNames returns all names of a listing.
-func allNames(listing iter.Seq2[client.Name, error]) ([]client.Name, error) {
-	var names []client.Name
-	for name, err := range listing {
-		if err != nil {
-			return nil, err
-		}
-		names = append(names, name)
-	}
-	return names, nil
 }
 
 // entriesBelow returns the tables or views in a namespace and in all below it. If top is nil, it
@@ -137,4 +124,11 @@ func entryShowCommand[T any](
 			return r.print(entry, func(w io.Writer) error { return write(w, name, entry) })
 		}),
 	}
+}
+
+// exportedEntry is a table or a view in --output json.
+type exportedEntry struct {
+	entryInfo
+	Kind             client.Kind `json:"kind"`
+	MetadataLocation string      `json:"metadata_location"`
 }

@@ -13,13 +13,6 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 )
 
-// exportedEntry is a table or a view in --output json.
-type exportedEntry struct {
-	entryInfo
-	Kind             client.Kind `json:"kind"`
-	MetadataLocation string      `json:"metadata_location"`
-}
-
 func exportCommand() *cobra.Command {
 	cmd, connect := remoteCommand("export [NAMESPACE]", "Print all tables and views with their metadata files, for another catalog",
 		`The output is CSV with the columns of a JDBC catalog. Any Iceberg catalog can register the

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -170,21 +169,4 @@ func grantRow(g *management.Grant) []string {
 		holder += " of tenant " + g.Tenant
 	}
 	return []string{holder, g.Level, on, g.By.String(), timeText(g.CreatedAt), id}
-}
-
-// renameWarnings describes the effect of a rename on grants, masks and filters. Older nodes and other catalogs have no grants.
-func renameWarnings(ctx context.Context, r *remote, from, to client.Name, dropped bool) []string {
-	var preview management.RenamePreview
-	query := url.Values{"path": {pathParam(from)}, "to": {pathParam(to)}}
-	if dropped {
-		query.Set("dropped", "true")
-	}
-	path, err := r.WarehousePath(ctx, "/grants/rename")
-	if err == nil {
-		err = r.Get(ctx, path, query, &preview)
-	}
-	if err != nil {
-		return nil
-	}
-	return preview.Warnings
 }

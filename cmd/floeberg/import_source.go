@@ -119,28 +119,3 @@ func readSecrets(s *importer.REST) error {
 	s.Token, s.Credential = secretFile(s.Token), secretFile(s.Credential)
 	return errors.Join(readSecret(&s.Token), readSecret(&s.Credential))
 }
-
-// secretFile returns a file:// URL for the path of a file that exists. Other texts stay, because a token may begin
-// with a slash.
-func secretFile(text string) string {
-	if info, err := os.Stat(text); err == nil && !info.IsDir() {
-		return usertext.LocalLocation(text)
-	}
-	return text
-}
-
-// readSecret replaces file:///PATH by the text of the file.
-func readSecret(secret *string) error {
-	if path, ok := strings.CutPrefix(*secret, "file://"); ok {
-		raw, err := usertext.ReadFile(path)
-		if err != nil {
-			return err
-		}
-		*secret = string(raw)
-	}
-	*secret = strings.TrimSpace(*secret)
-	if err := usertext.LookalikeAtEnds(*secret); err != nil {
-		return fmt.Errorf("a token, credential or header %w", err)
-	}
-	return nil
-}

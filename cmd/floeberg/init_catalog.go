@@ -13,15 +13,8 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/internal/install"
-	"github.com/floeberg/floeberg/internal/install/bundle"
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
-
-// localNode connects to this machine's node as admin.
-func localNode(cmd *cobra.Command, b *bundle.Bundle) (*remote, error) {
-	c, err := client.New(client.Options{Addresses: []string{install.LocalURL}, Key: b.AdminKey, Transport: install.Transport(b)})
-	return &remote{Client: c, printer: &printer{out: cmd.OutOrStdout(), err: cmd.ErrOrStderr()}}, err
-}
 
 // completeInit sets up or restores the catalog of a node that is ready, lets clients in, and reports.
 func completeInit(ctx context.Context, cmd *cobra.Command, in *install.Installation, recoveryFile string) error {

@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -226,32 +225,4 @@ func tokenCommand() *cobra.Command {
 				return err
 			})
 		})
-}
-
-// withLoginHint replaces the refusal of a context's token by an error that names the fix.
-func withLoginHint(c contexts.Context, err error) error {
-	switch {
-	case !client.IsUnauthenticated(err):
-	case c.Name != "" && c.Token != "" && !authn.IsLoginToken(c.Token):
-		return fmt.Errorf("the key of context %s has expired or was revoked: run floeberg login %s --key -", c.Name, strings.Join(c.Addresses, ","))
-	case c.Name != "":
-		return fmt.Errorf("your login to %s has ended: run floeberg login %s", c.Name, strings.Join(c.Addresses, ","))
-	case authn.IsLoginToken(c.Token):
-		return fmt.Errorf("the token in --key or %s has expired or was revoked: remove it, and run floeberg login", keyEnv)
-	}
-	return err
-}
-
-// withLoginHint is the function of that name for the errors of the nodes. An import's source has other credentials.
-func (r *remote) withLoginHint(cmd *cobra.Command, err error) error {
-	var refusal *client.Error
-	if !errors.As(err, &refusal) || !slices.Contains(r.Addresses(), refusal.Address) {
-		return err
-	}
-	// A new user has no grants, so the default warehouse is hidden.
-	if flag := cmd.Flag("warehouse"); refusal.Type == "NoSuchWarehouseException" && flag != nil && !flag.Hidden && !flag.Changed {
-		return fmt.Errorf("%w, or you have no access to it: ask an owner for a grant, or add --warehouse with one that floeberg whoami lists", err)
-	}
-	c, _ := activeContext(cmd) // it was read before the command ran
-	return withLoginHint(c, err)
 }

@@ -107,24 +107,3 @@ func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) str
 	root.AddCommand(commands...)
 	return title
 }
-
-// usageError is an invalid command line.
-type usageError struct{ error }
-
-// Unwrap returns the cause.
-func (e *usageError) Unwrap() error { return e.error }
-
-// asUsage marks an error as caused by an invalid command line.
-func asUsage(err error) error { return &usageError{err} }
-
-// usagef is fmt.Errorf for an invalid command line.
-func usagef(format string, args ...any) error { return &usageError{fmt.Errorf(format, args...)} }
-
-// noArgs refuses arguments. Most often they are a misspelled command, or the value of a
-// switch, which needs an equals sign.
-func noArgs(cmd *cobra.Command, args []string) error {
-	if len(args) == 0 {
-		return nil
-	}
-	return usagef("unexpected argument %q%s (see %s --help)", args[0], didYouMean(cmd, args[0], ""), cmd.CommandPath())
-}

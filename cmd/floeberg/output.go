@@ -6,10 +6,8 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"text/tabwriter"
-	"time"
 	"unicode"
 
 	"github.com/spf13/cobra"
@@ -177,51 +175,3 @@ func propertyRows(properties map[string]string) [][]string {
 }
 
 var propertyHeader = []string{"PROPERTY", "VALUE"}
-
-func yesNo(yes bool) string {
-	if yes {
-		return "yes"
-	}
-	return "no"
-}
-
-func timeText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
-
-// timeOr formats a time; without one it returns the other text.
-func timeOr(t *time.Time, other string) string {
-	if t == nil {
-		return other
-	}
-	return timeText(*t)
-}
-
-// numberText formats a number; nil is "-".
-func numberText(n *uint64) string {
-	if n == nil {
-		return "-"
-	}
-	return strconv.FormatUint(*n, 10)
-}
-
-// text returns the string, or "" for nil.
-func text(s *string) string {
-	if s == nil {
-		return ""
-	}
-	return *s
-}
-
-func orDash(text string) string {
-	if text == "" {
-		return "-"
-	}
-	return text
-}
-
-// scopeText returns the warehouse that a policy belongs to, or a word for the cluster.
-func scopeText(warehouse *string) string {
-	if warehouse == nil {
-		return "(the cluster)"
-	}
-	return *warehouse
-}

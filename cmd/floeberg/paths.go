@@ -1,5 +1,11 @@
 package main
 
+import (
+	"strings"
+
+	"github.com/floeberg/floeberg/api/client"
+)
+
 // Paths of the management API that several commands use.
 const (
 	backupsPath     = "/management/v1/backups"
@@ -12,3 +18,8 @@ const (
 	maintenancePath = "/management/v1/maintenance"
 	restoresPath    = "/management/v1/restores"
 )
+
+func warehousePath(name string) string { return warehousesPath + "/" + client.Segment(name) }
+
+// pathParam joins the levels of a name for a parameter of the management API.
+func pathParam(name client.Name) string { return strings.Join(name, "\x1f") }

@@ -9,12 +9,10 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 const policiesPath = "/management/v1/policies"
@@ -157,19 +155,6 @@ func readPolicies(cmd *cobra.Command, path string) (string, error) {
 		return "", usagef("reading the policies: %w", err)
 	}
 	return string(raw), nil
-}
-
-// readText reads a text from a file, or from standard input if the path is "-".
-func readText(cmd *cobra.Command, path string) (text []byte, err error) {
-	if path != "-" {
-		text, err = usertext.ReadFile(path)
-	} else if text, err = io.ReadAll(cmd.InOrStdin()); err == nil {
-		text, err = usertext.Decode(text)
-	}
-	if err == nil && !utf8.Valid(text) {
-		err = errors.New("the text is not UTF-8: save it as UTF-8") // JSON would replace the invalid characters
-	}
-	return text, err
 }
 
 func policyUpdateCommand(open openPolicies) *cobra.Command {

@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -45,21 +44,4 @@ func propertiesCommand(connect connect, kind client.Kind, argument, example stri
 		})
 	})
 	return cmd
-}
-
-// keyChanges parses the words KEY=VALUE and KEY-. The value of a key to remove is nil.
-func keyChanges(what string, words []string) (map[string]*string, error) {
-	change := map[string]*string{}
-	for _, word := range words {
-		key, value, set := strings.Cut(word, "=")
-		switch name, removes := strings.CutSuffix(key, "-"); {
-		case set && key != "":
-			change[key] = &value
-		case removes && name != "":
-			change[name] = nil
-		default:
-			return nil, usagef("expected KEY=VALUE, or KEY- to remove a %s, not %q", what, word)
-		}
-	}
-	return change, nil
 }

@@ -1,13 +1,8 @@
 package main
 
 import (
-	"context"
-	"errors"
 	"io"
-	"net/url"
-	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -23,13 +18,6 @@ const (
 	keyEnv      = "FLOEBERG_KEY"
 	defaultAddr = "http://127.0.0.1:8181"
 )
-
-// nameHelp explains the syntax of names.
-const nameHelp = `The levels of a name are separated by dots, as in sales.eu.orders. Put a level that
-contains a dot or a quote in double quotes, and double a quote inside them, as in SQL.
-Single quotes around the whole name protect it from the shell:
-
-  floeberg table show 'sales."a.b".orders'`
 
 // remote is a connection to the nodes, and the output of the command.
 type remote struct {
@@ -125,14 +113,6 @@ func clientFor(cmd *cobra.Command, c contexts.Context) (*client.Client, error) {
 	return client.New(opts)
 }
 
-// flagOrEnv returns the value of a flag, or of a variable if the flag is empty, and the name of that source.
-func flagOrEnv(cmd *cobra.Command, flag, variable string) (source, value string) {
-	if value := cmd.Flag(flag).Value.String(); value != "" {
-		return "--" + flag, value
-	}
-	return variable, os.Getenv(variable)
-}
-
 // timeoutOf returns the value of --timeout, or 0 if the command only accepts the flag.
 func timeoutOf(cmd *cobra.Command) time.Duration {
 	if timeout, ok := cmd.Flag("timeout").Value.(*durationValue); ok {
@@ -177,97 +157,10 @@ func postAndPrint[T any](cmd *cobra.Command, r *remote, path string, body any, a
 	return r.print(answer, func(w io.Writer) error { return asText(w, &answer) })
 }
 
-// getPages requests all pages of a listing. The function items returns the items of a page
-// and the token of the next one.
-func getPages[P, T any](cmd *cobra.Command, r *remote, path string, query url.Values, items func(*P) ([]T, string)) ([]T, error) {
-	return allItems(cmd.Context(), r.Client, path, query, items)
-}
-
-func allItems[P, T any](ctx context.Context, c *client.Client, path string, query url.Values, items func(*P) ([]T, string)) ([]T, error) {
-	all := []T{}
-	next := func(page *P) string {
-		_, token := items(page)
-		return token
-	}
-	for page, err := range client.Pages(ctx, c, path, query, next) {
-		if err != nil {
-			return nil, err
-		}
-		found, _ := items(page)
-		all = append(all, found...)
-	}
-	return all, nil
-}
-
-// printPages requests all pages of a listing and prints the items as a table; see getPages.
-func printPages[P, T any](
-	cmd *cobra.Command, r *remote, path string, query url.Values, items func(*P) ([]T, string), header []string, row func(*T) []string,
-) error {
-	list, err := getPages(cmd, r, path, query, items)
-	if err != nil {
-		return err
-	}
-	return r.print(list, func(w io.Writer) error { return writeTable(w, header, rowsOf(list, row)) })
-}
-
-// oneArg requires one argument, described by what.
-func oneArg(what string) cobra.PositionalArgs { return exactArgs(1, what) }
-
-// exactArgs requires n arguments, described by what. An empty one is an error: most often
-// it is an unset shell variable.
-func exactArgs(n int, what string) cobra.PositionalArgs {
-	return func(cmd *cobra.Command, args []string) error {
-		switch {
-		case len(args) != n:
-			return usagef("expected %s, not %d arguments (see %s --help)", what, len(args), cmd.CommandPath())
-		case slices.Contains(args, ""):
-			return emptyArg(cmd)
-		}
-		return nil
-	}
-}
-
-func atMostOneArg(cmd *cobra.Command, args []string) error {
-	switch {
-	case len(args) > 1:
-		return noArgs(cmd, args[1:])
-	case len(args) == 1 && args[0] == "":
-		return emptyArg(cmd)
-	}
-	return nil
-}
-
-func emptyArg(cmd *cobra.Command) error {
-	return usagef("an argument is empty (see %s --help)", cmd.CommandPath())
-}
-
-// keyValues parses the values KEY=VALUE of a flag that may be repeated.
-func keyValues(flag string, given []string) (map[string]string, error) {
-	out := make(map[string]string, len(given))
-	for _, text := range given {
-		key, value, ok := strings.Cut(text, "=")
-		if !ok || key == "" {
-			return nil, usagef("--%s: expected KEY=VALUE, not %q", flag, text)
-		}
-		out[key] = value
-	}
-	return out, nil
-}
-
-// nameArg parses the name of a namespace.
-func nameArg(text string) (client.Name, error) {
-	name, err := client.ParseName(text)
-	if err != nil {
-		return nil, asUsage(err)
-	}
-	return name, nil
-}
-
-// entryArg parses the name of a table or a view.
-func entryArg(text string) (client.Name, error) {
-	name, err := nameArg(text)
-	if err == nil && len(name) < 2 {
-		err = asUsage(errors.New("expected a namespace and a name with a dot between them, not " + text))
-	}
-	return name, err
-}
+const (
+	// pollInterval is how often the state of a long operation is requested.
+	pollInterval = 250 * time.Millisecond
+	// pollTimeout is how long a cluster may be unreachable: longer than an election and a
+	// restart take.
+	pollTimeout = time.Minute
+)

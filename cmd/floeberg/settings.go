@@ -2,7 +2,9 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -89,4 +91,26 @@ func storeFlags(cmd *cobra.Command, from *string) func() (*config.Config, error)
 		}
 		return cfg, err
 	}
+}
+
+// settingsUsage prints the usage of a command that takes all settings, by topic.
+func settingsUsage(cmd *cobra.Command) error {
+	shown, others := pflag.NewFlagSet("", pflag.ContinueOnError), pflag.NewFlagSet("", pflag.ContinueOnError)
+	var topics strings.Builder
+	for _, g := range config.Groups() {
+		flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+		flags.SortFlags = false
+		for _, s := range g.Settings {
+			flags.AddFlag(cmd.Flag(s.Name))
+		}
+		shown.AddFlagSet(flags)
+		fmt.Fprintf(&topics, "\n%s:\n%s", g.Title, flags.FlagUsages())
+	}
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if shown.Lookup(f.Name) == nil {
+			others.AddFlag(f)
+		}
+	})
+	fmt.Fprintf(cmd.OutOrStderr(), "Usage:\n  %s\n\nFlags:\n%s%s", cmd.UseLine(), others.FlagUsages(), &topics)
+	return nil
 }

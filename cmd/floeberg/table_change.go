@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -150,4 +151,21 @@ func purgeNow(ctx context.Context, r *remote, req management.PurgeNow) error {
 		return err
 	}
 	return r.Post(ctx, path, req, nil)
+}
+
+// renameWarnings describes the effect of a rename on grants, masks and filters. Older nodes and other catalogs have no grants.
+func renameWarnings(ctx context.Context, r *remote, from, to client.Name, dropped bool) []string {
+	var preview management.RenamePreview
+	query := url.Values{"path": {pathParam(from)}, "to": {pathParam(to)}}
+	if dropped {
+		query.Set("dropped", "true")
+	}
+	path, err := r.WarehousePath(ctx, "/grants/rename")
+	if err == nil {
+		err = r.Get(ctx, path, query, &preview)
+	}
+	if err != nil {
+		return nil
+	}
+	return preview.Warnings
 }

@@ -5,7 +5,6 @@ import (
 	"io"
 	"net/url"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -73,14 +72,6 @@ and no later task deletes them.`,
 		return postAndPrint(cmd, r, tasksPath+"/"+client.Segment(args[0])+"/cancel", nil, writeTask)
 	})
 	return cmd
-}
-
-// taskSubject returns the name of the task's table.
-func taskSubject(t *management.Task) string {
-	if t.Name == "" {
-		return strings.TrimPrefix(client.Name(t.Namespace).String()+".*", ".")
-	}
-	return client.Name(append(append([]string{}, t.Namespace...), t.Name)).String()
 }
 
 func writeTask(w io.Writer, t *management.Task) error {

@@ -248,11 +248,3 @@ func usageNotes(u *management.Usage) (notes []string) {
 	}
 	return notes
 }
-
-// counted returns a number with a noun that has a regular plural.
-func counted[N int | int64](n N, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprint(n, " ", noun)
-}

@@ -9,11 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 )
-
-func warehousePath(name string) string { return warehousesPath + "/" + client.Segment(name) }
 
 func warehouseCommand() *cobra.Command {
 	cmd, connect := remoteCommand("warehouse", "Create, list, update and drop warehouses", `A warehouse is a storage location for namespaces and their tables. The default warehouse
@@ -77,11 +74,4 @@ func maxFormatText(version uint32) string {
 		return ""
 	}
 	return strconv.FormatUint(uint64(version), 10)
-}
-
-func yes(is bool) string {
-	if is {
-		return "yes"
-	}
-	return ""
 }

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/management"
@@ -236,14 +235,6 @@ func warehouseDropCommand(connect connect) *cobra.Command {
 		})
 	})
 	return cmd
-}
-
-// changed returns the value of a flag, or nil if it is not set.
-func changed[T any](flags *pflag.FlagSet, name string, value *T) *T {
-	if !flags.Changed(name) {
-		return nil
-	}
-	return value
 }
 
 // readCredentials returns the credentials in the file of --credentials, or nil if the flag is not set.

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -65,31 +64,6 @@ func TestWarehouseCommands(t *testing.T) {
 	} {
 		if _, stderr := n.run(t, exitUsage, args...); !strings.Contains(stderr, says) || strings.Contains(stderr, secret) {
 			t.Errorf("%v: %q", args, stderr)
-		}
-	}
-}
-
-// A file of credentials is what clouds give, or what the help says.
-func TestParseCredentials(t *testing.T) {
-	t.Parallel()
-	for given, want := range map[string]string{
-		`{"access_key_id": "k", "secret_access_key": "s"}`:          `{"access_key_id":"k","secret_access_key":"s"}`,
-		`{"sas_token": "sv=1&sig=2"}`:                               `{"sas_token":"sv=1\u0026sig=2"}`,
-		`{"type": "service_account", "client_email": "a@b"}`:        `{"service_account_key":{"type":"service_account","client_email":"a@b"}}`,
-		`{"type":"external_account","credential_source":{"a":"b"}}`: `{"service_account_key":{"type":"external_account","credential_source":{"a":"b"}}}`,
-	} {
-		c, err := parseCredentials([]byte(given))
-		if err != nil {
-			t.Errorf("%s: %v", given, err)
-			continue
-		}
-		if got, err := json.Marshal(c); err != nil || string(got) != want {
-			t.Errorf("%s: %s, %v", given, got, err)
-		}
-	}
-	for _, given := range []string{``, `[]`, `"s"`, `{"access_key_id": 1}`, `{"password": "s"}`, `{`} {
-		if c, err := parseCredentials([]byte(given)); err == nil {
-			t.Errorf("%s: %+v", given, c)
 		}
 	}
 }

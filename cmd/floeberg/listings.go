@@ -1,0 +1,75 @@
+package main
+
+import (
+	"context"
+	"io"
+	"iter"
+	"net/url"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+)
+
+// getPages requests all pages of a listing. The function items returns the items of a page
+// and the token of the next one.
+func getPages[P, T any](cmd *cobra.Command, r *remote, path string, query url.Values, items func(*P) ([]T, string)) ([]T, error) {
+	return allItems(cmd.Context(), r.Client, path, query, items)
+}
+
+func allItems[P, T any](ctx context.Context, c *client.Client, path string, query url.Values, items func(*P) ([]T, string)) ([]T, error) {
+	all := []T{}
+	next := func(page *P) string {
+		_, token := items(page)
+		return token
+	}
+	for page, err := range client.Pages(ctx, c, path, query, next) {
+		if err != nil {
+			return nil, err
+		}
+		found, _ := items(page)
+		all = append(all, found...)
+	}
+	return all, nil
+}
+
+// printPages requests all pages of a listing and prints the items as a table; see getPages.
+func printPages[P, T any](
+	cmd *cobra.Command, r *remote, path string, query url.Values, items func(*P) ([]T, string), header []string, row func(*T) []string,
+) error {
+	list, err := getPages(cmd, r, path, query, items)
+	if err != nil {
+		return err
+	}
+	return r.print(list, func(w io.Writer) error { return writeTable(w, header, rowsOf(list, row)) })
+}
+
+// allNames returns all names of a listing.
+func allNames(listing iter.Seq2[client.Name, error]) ([]client.Name, error) {
+	var names []client.Name
+	for name, err := range listing {
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, name)
+	}
+	return names, nil
+}
+
+// dropped returns the dropped objects of a kind whose names begin with a name.
+func (r *remote) dropped(ctx context.Context, kind client.Kind, below client.Name) ([]management.Dropped, error) {
+	warehouse, err := r.WarehousePath(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	return r.droppedIn(ctx, warehouse, kind, below)
+}
+
+// droppedIn is dropped for the warehouse with a path in the management API.
+func (r *remote) droppedIn(ctx context.Context, warehouse string, kind client.Kind, below client.Name) ([]management.Dropped, error) {
+	return allItems(ctx, r.Client, warehouse+"/dropped", url.Values{"kind": {string(kind)}, "path": {pathParam(below)}},
+		func(page *management.DroppedList) ([]management.Dropped, string) {
+			return page.Dropped, page.NextPageToken
+		})
+}
