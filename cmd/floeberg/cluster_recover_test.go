@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/floeberg/floeberg/cmd/floeberg/operate"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
@@ -57,7 +58,7 @@ func TestClusterRecover(t *testing.T) {
 	refused(exitUsage, "--yes", "--data-dir", dir)
 
 	code, stdout, stderr := command(t, "cluster", "recover", "--survey", "--data-dir", dir, "--output", "json")
-	var survey surveyInfo
+	var survey operate.SurveyInfo
 	if err := json.Unmarshal([]byte(stdout), &survey); err != nil || code != exitDone || survey.Best != dir || len(survey.Folders) != 1 || survey.Folders[0].NodeID != "n1" {
 		t.Fatalf("%d %v %s %s", code, err, stdout, stderr)
 	}
@@ -66,7 +67,7 @@ func TestClusterRecover(t *testing.T) {
 	}
 
 	code, stdout, stderr = command(t, "cluster", "recover", "--data-dir", dir, "--yes", "--output", "json")
-	var done recoveryInfo
+	var done operate.RecoveryInfo
 	if err := json.Unmarshal([]byte(stdout), &done); err != nil || code != exitDone || done.NodeID != "n1" || done.LastIndex != survey.Folders[0].LastIndex || len(done.Members) != 1 {
 		t.Fatalf("%d %v %s %s", code, err, stdout, stderr)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/floeberg/floeberg/cmd/floeberg/operate"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
@@ -98,7 +99,7 @@ func TestSurveyOnlyReads(t *testing.T) {
 		p.end(t, signal)
 		before := describeFiles(t, n.dir)
 		code, stdout, stderr := command(t, "cluster", "recover", "--survey", "--data-dir", n.dir, "-o", "json")
-		var survey surveyInfo
+		var survey operate.SurveyInfo
 		if err := json.Unmarshal([]byte(stdout), &survey); err != nil || code != exitDone || stderr != "" || survey.Folders[0].LastIndex <= last {
 			t.Fatalf("%v: %d %s %s", signal, code, stdout, stderr)
 		}
@@ -121,7 +122,7 @@ func TestSurveyOnlyReads(t *testing.T) {
 func TestClusterReset(t *testing.T) {
 	t.Parallel()
 	n := newLoneNode(t, filepath.Join(t.TempDir(), "data"))
-	reset := func(flags ...string) (info resetInfo) {
+	reset := func(flags ...string) (info operate.ResetInfo) {
 		t.Helper()
 		code, stdout, stderr := command(t, append([]string{"cluster", "reset", "--data-dir", n.dir, "--yes", "-o", "json"}, flags...)...)
 		if err := json.Unmarshal([]byte(stdout), &info); err != nil || code != exitDone {

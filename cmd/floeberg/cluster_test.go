@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
@@ -31,8 +32,8 @@ func TestClusterExitCodes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			url := answering(t, map[string]any{
-				clusterPath: management.ClusterStatus{Warnings: []string{}, Members: tc.members},
-				membersPath: management.MemberList{Members: tc.members},
+				cli.ClusterPath: management.ClusterStatus{Warnings: []string{}, Members: tc.members},
+				cli.MembersPath: management.MemberList{Members: tc.members},
 			})
 			want := exitDone
 			if tc.says != "" {

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/floeberg/floeberg/cmd/floeberg/operate"
 )
 
 func TestDebugBundle(t *testing.T) {
@@ -17,7 +19,7 @@ func TestDebugBundle(t *testing.T) {
 	n := serveInProcess(t)
 	file := filepath.Join(t.TempDir(), "b.tar.gz")
 	code, stdout, stderr := n.command(t, "debug", "bundle", "--out", file, "--output", "json")
-	var info bundleInfo
+	var info operate.BundleInfo
 	if err := json.Unmarshal([]byte(stdout), &info); err != nil || code != exitDone || stderr != "" || info.File != file || len(info.Missing) != 0 {
 		t.Fatalf("exit code %d, %v, %q %q", code, err, stdout, stderr)
 	}

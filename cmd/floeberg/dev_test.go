@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/cmd/floeberg/node"
 	"github.com/floeberg/floeberg/internal/config"
 )
 
@@ -38,7 +39,7 @@ func tryDevCluster(t *testing.T, shown string) {
 
 	// The refusal asks for a flag that dev has.
 	_, refusal := call("warehouse", "create", "third", "--root", "s3://lake/third")
-	if named := regexp.MustCompile(`--([a-z-]+)`).FindStringSubmatch(refusal); named == nil || devCommand().Flag(named[1]) == nil {
+	if named := regexp.MustCompile(`--([a-z-]+)`).FindStringSubmatch(refusal); named == nil || node.DevCommand().Flag(named[1]) == nil {
 		t.Errorf("the refusal is %s", refusal)
 	}
 }
@@ -53,7 +54,7 @@ func TestDevChecksSettings(t *testing.T) {
 
 func TestDevNamesTheFlagsThatItLacks(t *testing.T) {
 	t.Parallel()
-	dev := devCommand()
+	dev := node.DevCommand()
 	named := regexp.MustCompile(`--[a-z*-]+`).FindAllString(regexp.MustCompile(`(?s)except.*?\.`).FindString(dev.Long), -1)
 	for _, s := range config.Settings() {
 		excepted := slices.ContainsFunc(named, func(pattern string) bool {

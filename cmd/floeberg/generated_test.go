@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/internal/config"
 )
 
@@ -190,7 +191,7 @@ func writeCommand(b *strings.Builder, cmd *cobra.Command) {
 	own.SortFlags = false
 	shared := 0
 	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
-		_, isSetting := f.Value.(*settingFlag)
+		_, isSetting := f.Value.(*cli.SettingFlag)
 		switch {
 		case isSetting && settings[f.Name] && !f.Hidden:
 			shared++

@@ -2,6 +2,8 @@ package main
 
 import (
 	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
 func completionCommand() *cobra.Command {
@@ -17,7 +19,7 @@ func completionCommand() *cobra.Command {
 Bash needs the package bash-completion. Names of tables, nodes and keys come from the cluster
 in $FLOEBERG_ADDR or --addr, if a node responds within a second. A name that needs quotes is not
 completed.`,
-		Args:      oneArg("a shell"),
+		Args:      cli.OneArg("a shell"),
 		ValidArgs: []string{"bash", "zsh", "fish"},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch root, out := cmd.Root(), cmd.OutOrStdout(); args[0] {
@@ -28,7 +30,7 @@ completed.`,
 			case "fish":
 				return root.GenFishCompletion(out, true)
 			}
-			return usagef("expected bash, zsh or fish, not %q", args[0])
+			return cli.Usagef("expected bash, zsh or fish, not %q", args[0])
 		},
 	}
 }

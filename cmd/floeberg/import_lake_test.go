@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/cmd/floeberg/importer"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 	"github.com/floeberg/floeberg/test/servers/hivetest"
@@ -135,7 +136,7 @@ func (s *lakeTable) wantAdopted(adopted bool) {
 type importResults map[string]string
 
 // want runs an import, and checks its results and its exit code.
-func (l *lake) want(want importResults, args ...string) (importInfo, string) {
+func (l *lake) want(want importResults, args ...string) (importer.ImportInfo, string) {
 	l.t.Helper()
 	args = append(args, l.from...)
 	code, stdout, stderr := command(l.t, append([]string{"import", "--output", "json", "--addr", l.url, "--key", testKey}, args...)...)

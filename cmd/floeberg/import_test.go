@@ -17,9 +17,11 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/floeberg/floeberg/cmd/floeberg/importer"
 )
 
-func parseImport(t *testing.T, stdout string) (info importInfo) {
+func parseImport(t *testing.T, stdout string) (info importer.ImportInfo) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(stdout), &info); err != nil {
 		t.Fatalf("%v: %q", err, stdout)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
 // The test is not parallel, because it sets the directory of the contexts.
@@ -82,10 +83,10 @@ func TestSavedContexts(t *testing.T) {
 	says(exitDone, "whoami --addr "+n.url, "admin")
 	says(exitFailed, "table list --addr "+other.URL, "no key")
 	says(exitFailed, "table list --addr "+other.URL+","+secure.URL, "no key")
-	t.Setenv(keyEnv, testKey)
+	t.Setenv(cli.KeyEnv, testKey)
 	says(exitDone, "whoami", "admin")
-	says(exitDone, "context use work", "unset "+keyEnv)
-	t.Setenv(keyEnv, "")
+	says(exitDone, "context use work", "unset "+cli.KeyEnv)
+	t.Setenv(cli.KeyEnv, "")
 
 	says(exitDone, "logout", "stays valid")
 	says(exitFailed, "whoami", "floeberg login")

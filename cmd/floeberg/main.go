@@ -12,6 +12,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/cmd/floeberg/access"
+	"github.com/floeberg/floeberg/cmd/floeberg/bench"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/cmd/floeberg/importer"
+	"github.com/floeberg/floeberg/cmd/floeberg/node"
+	"github.com/floeberg/floeberg/cmd/floeberg/operate"
+	"github.com/floeberg/floeberg/cmd/floeberg/tables"
+	"github.com/floeberg/floeberg/cmd/floeberg/warehouses"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/config"
 )
@@ -42,12 +50,12 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	err = withRightCommand(cmd, err)
 	fmt.Fprintln(stderr, "floeberg: "+strings.ReplaceAll(withLookalike(err.Error(), args), "\n", "; "))
-	var usage *usageError
+	var usage *cli.UsageError
 	var problem *config.Problem
 	switch {
 	case !errors.As(err, &usage) && !errors.As(err, &problem):
 		return exitFailed
-	case cmd.Name() == serveName:
+	case cmd.Name() == node.ServeName:
 		return exitConfig
 	}
 	return exitUsage
@@ -69,7 +77,7 @@ To try it, start a temporary cluster on this machine. It prints its addresses an
 
   floeberg dev
 
-To work with a running cluster, log in, or set ` + addrEnv + ` and ` + keyEnv + `:
+To work with a running cluster, log in, or set ` + cli.AddrEnv + ` and ` + cli.KeyEnv + `:
 
   floeberg login https://catalog.example.com
   floeberg cluster status
@@ -84,17 +92,17 @@ func rootCommand() *cobra.Command {
 		SilenceErrors:     true,
 		SilenceUsage:      true,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
-		Args:              noArgs,
+		Args:              cli.NoArgs,
 		RunE:              func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	root.SetFlagErrorFunc(flagError)
-	addGroup(root, "Run nodes", devCommand(), initCommand(), joinCommand(), serveCommand(), workerCommand(), configCommand(), certCommand(), proxyCommand())
-	addGroup(root, "Log in", loginCommand(), logoutCommand(), tokenCommand(), contextCommand())
-	addGroup(root, "Work with the catalog", connectCommand(), searchCommand(), namespaceCommand(), tableCommand(), viewCommand(), undoCommand(), eventsCommand(), warehouseCommand(), usageCommand(), reclaimCommand(), importCommand(), exportCommand())
-	addGroup(root, "Control access", whoamiCommand(), keyCommand(), grantCommand(), revokeCommand(), grantsCommand(), maskCommand(), filterCommand(), policyCommand(), trinoCommand(), auditCommand(), secretCommand())
-	addGroup(root, "Operate a cluster", clusterCommand(), backupCommand(), historyCommand(), maintenanceCommand(), taskCommand(), logLevelCommand(), debugCommand(), benchCommand())
+	root.SetFlagErrorFunc(cli.FlagError)
+	addGroup(root, "Run nodes", node.DevCommand(), node.InitCommand(), node.JoinCommand(), node.ServeCommand(), warehouses.WorkerCommand(), node.ConfigCommand(), node.CertCommand(), node.ProxyCommand())
+	addGroup(root, "Log in", access.LoginCommand(), access.LogoutCommand(), access.TokenCommand(), access.ContextCommand())
+	addGroup(root, "Work with the catalog", tables.ConnectCommand(), tables.SearchCommand(), tables.NamespaceCommand(), tables.TableCommand(), tables.ViewCommand(), tables.UndoCommand(), tables.EventsCommand(), warehouses.WarehouseCommand(), warehouses.UsageCommand(), warehouses.ReclaimCommand(), importer.ImportCommand(), importer.ExportCommand())
+	addGroup(root, "Control access", access.WhoamiCommand(), access.KeyCommand(), access.GrantCommand(), access.RevokeCommand(), access.GrantsCommand(), access.MaskCommand(), access.FilterCommand(), access.PolicyCommand(), access.TrinoCommand(), access.AuditCommand(), operate.SecretCommand())
+	addGroup(root, "Operate a cluster", operate.ClusterCommand(), operate.BackupCommand(), tables.HistoryCommand(), warehouses.MaintenanceCommand(), operate.TaskCommand(), operate.LogLevelCommand(), operate.DebugCommand(), bench.Command())
 	root.SetHelpCommandGroupID(addGroup(root, "Other commands", openapiCommand(), completionCommand(), versionCommand()))
-	addCompletions(root)
+	cli.AddCompletions(root)
 	return root
 }
 

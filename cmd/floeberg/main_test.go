@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/floeberg/floeberg/cmd/floeberg/node"
 	"github.com/floeberg/floeberg/internal/config"
 )
 
@@ -144,7 +145,7 @@ func TestConfigCommands(t *testing.T) {
 
 func TestServeHasAFlagForEverySetting(t *testing.T) {
 	t.Parallel()
-	flags := serveCommand().Flags()
+	flags := node.ServeCommand().Flags()
 	for _, s := range config.Settings() {
 		if flags.Lookup(s.Name) == nil {
 			t.Errorf("--%s is missing", s.Name)

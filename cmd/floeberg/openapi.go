@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
 const outputYAML = "yaml"
@@ -14,10 +15,10 @@ func openapiCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "openapi",
 		Short: "Print the OpenAPI description of all endpoints outside the Iceberg protocol",
-		Args:  noArgs,
+		Args:  cli.NoArgs,
 	}
 	format := cmd.Flags().StringP("output", "o", outputYAML, "yaml or json")
-	completeFlag(cmd, "output", fixed(outputYAML, outputJSON))
+	cli.CompleteFlag(cmd, "output", cli.FixedChoices(outputYAML, cli.OutputJSON))
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch *format {
 		case outputYAML:
@@ -27,14 +28,14 @@ func openapiCommand() *cobra.Command {
 			}
 			_, err = cmd.OutOrStdout().Write(doc)
 			return err
-		case outputJSON:
+		case cli.OutputJSON:
 			doc, err := api.DescriptionJSON()
 			if err != nil {
 				return err
 			}
-			return writeJSON(cmd.OutOrStdout(), json.RawMessage(doc))
+			return cli.WriteJSON(cmd.OutOrStdout(), json.RawMessage(doc))
 		}
-		return usagef("--output: expected yaml or json, not %q", *format)
+		return cli.Usagef("--output: expected yaml or json, not %q", *format)
 	}
 	return cmd
 }

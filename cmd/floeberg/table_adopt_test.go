@@ -9,6 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/tables"
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
@@ -47,7 +48,7 @@ func TestAdoptManyTables(t *testing.T) {
 		stdout, _ := n.run(t, exitDone, "audit", "list", "--resource", "c.t", "--changes")
 		return strings.Contains(stdout, "MaintainTable")
 	})
-	var result adoptions
+	var result tables.Adoptions
 	if n.asJSON(t, &result, "table", "maintain", "--adopt", "--warehouse", "default"); len(result.Adopted) != 1 || result.Adopted[0].Namespace.String() != "a" || result.NotNeeded != 3 {
 		t.Errorf("the last adoption has %+v", result)
 	}

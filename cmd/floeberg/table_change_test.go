@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/cmd/floeberg/tables"
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
@@ -16,7 +17,7 @@ import (
 func TestChangesAtATerminal(t *testing.T) {
 	t.Parallel()
 	n := serveInProcess(t)
-	var namespace namespaceInfo
+	var namespace tables.NamespaceInfo
 	n.asJSON(t, &namespace, "namespace", "create", "sales", "--property", "owner=nansen", "--property", "note=a,b=c")
 	if got := namespace.Properties; namespace.Namespace.String() != "sales" || got["owner"] != "nansen" || got["note"] != "a,b=c" {
 		t.Errorf("created %v", namespace)
@@ -66,9 +67,9 @@ func TestChangesAtATerminal(t *testing.T) {
 	if diff := cmp.Diff(made.UUID, registered.UUID); diff != "" {
 		t.Error(diff)
 	}
-	var moved entryInfo
+	var moved tables.EntryInfo
 	n.asJSON(t, &moved, "table", "rename", "sales.orders", "sales.new")
-	if diff := cmp.Diff(entryInfo{client.Name{"sales"}, "new"}, moved); diff != "" {
+	if diff := cmp.Diff(tables.EntryInfo{Namespace: client.Name{"sales"}, Name: "new"}, moved); diff != "" {
 		t.Error(diff)
 	}
 	var dropped struct{ Dropped client.Name }

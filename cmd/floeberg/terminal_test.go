@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/internal/app"
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/test/helpers/await"
@@ -372,8 +373,8 @@ func TestRemoteFailuresAreOneLine(t *testing.T) {
 	}{
 		"nobody there":        {[]string{"namespace", "list", "--addr", dead}, exitFailed, []string{dead, "refused"}},
 		"nobody at two":       {[]string{"namespace", "list", "--addr", dead + "," + dead + "/x"}, exitFailed, []string{dead + ":", dead + "/x:"}},
-		"wrong key":           {[]string{"namespace", "list", "--addr", n.url, "--key", "fb_wrong"}, exitFailed, []string{"the key is wrong", "--key", keyEnv}},
-		"no key":              {[]string{"namespace", "list", "--addr", n.url}, exitFailed, []string{"no key is given", "--key", keyEnv}},
+		"wrong key":           {[]string{"namespace", "list", "--addr", n.url, "--key", "fb_wrong"}, exitFailed, []string{"the key is wrong", "--key", cli.KeyEnv}},
+		"no key":              {[]string{"namespace", "list", "--addr", n.url}, exitFailed, []string{"no key is given", "--key", cli.KeyEnv}},
 		"no floeberg":         {[]string{"namespace", "list", "--addr", n.url + "/ui", "--key", testKey}, exitFailed, []string{n.url + "/ui does not know", "--addr"}},
 		"an empty node":       {[]string{"cluster", "remove", "", "--yes"}, exitUsage, []string{"empty", "--help"}},
 		"an empty backup":     {[]string{"backup", "show", ""}, exitUsage, []string{"empty", "--help"}},
@@ -421,16 +422,16 @@ func TestRemoteFailuresAreOneLine(t *testing.T) {
 // Address and key come from the environment too; a flag goes before it.
 func TestRemoteEnvironment(t *testing.T) {
 	n := serveInProcess(t)
-	t.Setenv(addrEnv, n.url)
-	t.Setenv(keyEnv, testKey)
+	t.Setenv(cli.AddrEnv, n.url)
+	t.Setenv(cli.KeyEnv, testKey)
 	if code, _, stderr := command(t, "namespace", "list"); code != exitDone {
 		t.Errorf("exit code %d: %s", code, stderr)
 	}
 	if code, _, stderr := command(t, "namespace", "list", "--key", "fb_wrong"); code != exitFailed {
 		t.Errorf("the flag does not count: exit code %d, %s", code, stderr)
 	}
-	t.Setenv(addrEnv, "ftp://x")
-	if code, _, stderr := command(t, "namespace", "list"); code != exitUsage || !strings.Contains(stderr, addrEnv) {
+	t.Setenv(cli.AddrEnv, "ftp://x")
+	if code, _, stderr := command(t, "namespace", "list"); code != exitUsage || !strings.Contains(stderr, cli.AddrEnv) {
 		t.Errorf("exit code %d: %s", code, stderr)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/internal/config"
 )
 
@@ -21,7 +22,7 @@ func TestAllFlagsTakeDaysAndDates(t *testing.T) {
 	durations, times := 0, 0
 	eachFlag(rootCommand(), func(cmd *cobra.Command, f *pflag.Flag) {
 		var forms []string
-		switch _, isSetting := f.Value.(*settingFlag); {
+		switch _, isSetting := f.Value.(*cli.SettingFlag); {
 		case isSetting || f.Hidden || f.Value.Type() == "bool":
 		case f.Value.Type() == "duration":
 			forms = []string{"90d", "1d12h", "30s"}

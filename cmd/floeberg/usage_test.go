@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
 func bytesBelow(t *testing.T, folder string) (size int64) {
@@ -67,12 +68,12 @@ func TestDryRunOfAWarehouse(t *testing.T) {
 	}
 	n.says(t, exitUsage, "warehouse update default --read-only --dry-run", "--maintenance")
 	n.says(t, exitFailed, "warehouse update default --maintenance vacuum --dry-run", "expected all, off or a list")
-	n.says(t, exitDone, "warehouse update default --maintenance all --dry-run", "nothing was changed", "1 snapshot", sizeText(info.Size()), "deletes from", "a.t")
+	n.says(t, exitDone, "warehouse update default --maintenance all --dry-run", "nothing was changed", "1 snapshot", cli.SizeText(info.Size()), "deletes from", "a.t")
 	var wh management.Warehouse
 	if n.asJSON(t, &wh, "warehouse", "show", "default"); wh.Maintenance != "off" {
 		t.Errorf("after a dry run, maintenance is %s", wh.Maintenance)
 	}
-	n.says(t, exitDone, "warehouse update default --maintenance all", "maintenance expires 1 snapshot; it deletes "+sizeText(info.Size())+", not before")
+	n.says(t, exitDone, "warehouse update default --maintenance all", "maintenance expires 1 snapshot; it deletes "+cli.SizeText(info.Size())+", not before")
 	n.says(t, exitDone, "table maintain a.t --only expire", "expired 1 snapshot")
 }
 

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
 // synonyms has the words that people try for each verb of the commands. Only status, remove,
@@ -46,7 +48,7 @@ var misplacedCommands = map[string]string{
 
 // withRightCommand replaces the usage error of a near miss by one that names the right command. It never runs that command.
 func withRightCommand(cmd *cobra.Command, err error) error {
-	var usage *usageError
+	var usage *cli.UsageError
 	if !errors.As(err, &usage) || cmd.Flags().NArg() == 0 {
 		return err
 	}
@@ -62,7 +64,7 @@ func withRightCommand(cmd *cobra.Command, err error) error {
 	if right == "" {
 		return err
 	}
-	return usagef("there is no such command; use: %s", right)
+	return cli.Usagef("there is no such command; use: %s", right)
 }
 
 // rightCommand returns the command for words of which the first ones were tried as a command, or "".
@@ -72,13 +74,13 @@ func rightCommand(group *cobra.Command, words []string, tried int) string {
 		if right = meantCommand(group.Root(), words); right != "" || words[0] != "history" {
 			return right
 		}
-		if !strings.Contains(words[1], ".") && didYouMean(group, words[1], "") != "" {
+		if !strings.Contains(words[1], ".") && cli.DidYouMean(group, words[1], "") != "" {
 			return ""
 		}
 		right, tried = "floeberg table history NAME, or floeberg undo NAME", 1
 	}
 	if len(words) > tried {
-		right = strings.ReplaceAll(right, "NAME", printable(shellWord(words[len(words)-1])))
+		right = strings.ReplaceAll(right, "NAME", cli.Printable(cli.ShellWord(words[len(words)-1])))
 	}
 	return right
 }

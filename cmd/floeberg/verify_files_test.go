@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/cmd/floeberg/tables"
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
@@ -38,7 +39,7 @@ func TestVerifyPrintsARepairThatWorks(t *testing.T) {
 		n.says(t, exitDone, "table verify a.t", "matches", "older snapshot")
 	}
 	repair(strings.Replace(first, "snap-1", "snap-2", 1), "--yes", "removes the commits after")
-	var v verification
+	var v tables.Verification
 	n.asJSON(t, &v, "table", "verify", "a.t", "--files=false")
 	repair(strings.TrimPrefix(v.MetadataLocation, "file://"), "", "no row is lost")
 	n.asJSON(t, &v, "table", "verify", "a.t", "--files=false")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/internal/app"
 )
 
@@ -68,14 +69,14 @@ type versionInfo struct {
 }
 
 func versionCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "version", Short: "Print the version of the binary and of the formats that it supports", Args: noArgs}
-	runLocally(cmd, func(_ *cobra.Command, p *printer, _ []string) error {
+	cmd := &cobra.Command{Use: "version", Short: "Print the version of the binary and of the formats that it supports", Args: cli.NoArgs}
+	cli.RunLocally(cmd, func(_ *cobra.Command, p *cli.Printer, _ []string) error {
 		_, revision := sourceVersion()
 		info := versionInfo{
 			Version: programVersion(), Commit: revision, Go: runtime.Version(), OS: runtime.GOOS, Arch: runtime.GOARCH, Formats: app.KnownFormats(),
 		}
-		return p.print(info, func(w io.Writer) error {
-			return writeFields(w, []field{
+		return p.Print(info, func(w io.Writer) error {
+			return cli.WriteFields(w, []cli.Field{
 				{"floeberg", info.Version},
 				{"commit", info.Commit},
 				{"go", info.Go},

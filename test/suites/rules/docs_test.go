@@ -61,7 +61,7 @@ func TestMessagesNameHeadings(t *testing.T) {
 	}
 	reference := regexp.MustCompile(`"([^"\\]+)\\?" in the manual`)
 	named := 0
-	for _, file := range userTexts(t, []string{"cluster/*.go", "cluster/*/*.go", "ops/*/*.go", "internal/*/*.go", "cmd/floeberg/*.go"}) {
+	for _, file := range userTexts(t, []string{"cluster/*.go", "cluster/*/*.go", "ops/*/*.go", "internal/*/*.go", "cmd/floeberg/*.go", "cmd/floeberg/*/*.go"}) {
 		for _, m := range reference.FindAllStringSubmatch(read(t, file), -1) {
 			named++
 			if !strings.Contains(manual, "\n## "+m[1]+"\n") {

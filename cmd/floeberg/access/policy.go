@@ -1,0 +1,383 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+)
+
+const policiesPath = "/management/v1/policies"
+
+// PolicyCommand returns "floeberg policy".
+func PolicyCommand() *cobra.Command {
+	cmd, connect := cli.RemoteCommand("policy", "Show, change and test the access policies",
+		`There is one set of policies for the cluster and, with --warehouse, one for each warehouse,
+written in Cedar. Each change creates a new version; earlier ones can be shown, compared
+and restored. Version 0 is the initial one: for the cluster the default policies, for a
+warehouse none.
+
+  floeberg policy show > policies.cedar
+  $EDITOR policies.cedar
+  floeberg policy validate policies.cedar
+  floeberg policy update policies.cedar --expect 3 --comment "the new team"`)
+	cmd.PersistentFlags().Lookup("warehouse").Usage = "use the policies of this warehouse (default the cluster's)"
+	open := func(cmd *cobra.Command) (*policySet, error) {
+		query, err := policyQuery(cmd)
+		if err != nil {
+			return nil, err
+		}
+		r, err := connect(cmd)
+		if err != nil {
+			return nil, err
+		}
+		return &policySet{Remote: r, query: query}, nil
+	}
+	cmd.AddCommand(
+		policyShowCommand(open), policyUpdateCommand(open), policyValidateCommand(open), policyHistoryCommand(open),
+		policyDiffCommand(open), policyRollbackCommand(open), policyExplainCommand(open), policyTryCommand(open), policyListCommand(connect),
+	)
+	return cmd
+}
+
+// policySet is a connection and the selected set of policies.
+type policySet struct {
+	*cli.Remote
+	query url.Values
+}
+
+// openPolicies reads the flags of a command on policies. The caller must close the result.
+type openPolicies func(cmd *cobra.Command) (*policySet, error)
+
+// at returns the URL path below the set's.
+func (p *policySet) at(path string) string {
+	path = policiesPath + path
+	if len(p.query) == 0 {
+		return path
+	}
+	return path + "?" + p.query.Encode()
+}
+
+// policyQuery returns the query parameters that select the set.
+func policyQuery(cmd *cobra.Command) (url.Values, error) {
+	query := url.Values{}
+	if !cmd.Flags().Changed("warehouse") {
+		return query, nil
+	}
+	warehouse, err := cmd.Flags().GetString("warehouse")
+	if err != nil {
+		return nil, err
+	}
+	if warehouse == "" {
+		// Most often this is an unset shell variable, and not a request for the cluster's policies.
+		return nil, cli.Usagef("--warehouse is empty: omit it for the policies of the cluster")
+	}
+	query.Set("warehouse", warehouse)
+	return query, nil
+}
+
+func policyShowCommand(open openPolicies) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "show",
+		Aliases: []string{"get"},
+		Short:   "Print the policies, in the form that update accepts",
+		Args:    cli.NoArgs,
+	}
+	version := cmd.Flags().Uint64("version", 0, "version to print (default the current one)")
+	cmd.RunE = cli.Connected(open, func(cmd *cobra.Command, p *policySet, _ []string) error {
+		if !cmd.Flags().Changed("version") {
+			version = nil
+		}
+		v, err := p.version(cmd.Context(), version)
+		if err != nil {
+			return err
+		}
+		return p.Print(v, func(w io.Writer) error {
+			fmt.Fprintln(p.Err, policyTitle(&v))
+			_, err := io.WriteString(w, cli.OrEmpty(v.Text))
+			return err
+		})
+	})
+	return cmd
+}
+
+// version returns a version of the policies, the current one if number is nil.
+func (p *policySet) version(ctx context.Context, number *uint64) (v management.PolicyVersion, err error) {
+	query := maps.Clone(p.query)
+	if number != nil {
+		query.Set("version", strconv.FormatUint(*number, 10))
+	}
+	err = p.Get(ctx, policiesPath, query, &v)
+	return v, err
+}
+
+// policyTitle summarizes a version in one line.
+func policyTitle(v *management.PolicyVersion) string {
+	title := "version " + strconv.FormatUint(v.Version, 10)
+	if v.CreatedAt == nil {
+		title += ", the initial one"
+	} else {
+		title += fmt.Sprintf(", created by %s (%s) at %s", cli.OrEmpty(v.Author), cli.OrEmpty(v.AuthorName), cli.TimeText(*v.CreatedAt))
+	}
+	if !v.InForce {
+		title += ", not in force"
+	}
+	return title
+}
+
+// termsFlags adds the flags that put and rollback share.
+func termsFlags(cmd *cobra.Command) func() management.PolicyTerms {
+	flags := cmd.Flags()
+	flags.SortFlags = false
+	expect := flags.Uint64("expect", 0, "only if this version is current (default any)")
+	comment := flags.String("comment", "", "comment for the history")
+	force := flags.Bool("force", false, "apply the policies even if they lock you out")
+	return func() management.PolicyTerms {
+		terms := management.PolicyTerms{Comment: *comment, Force: *force}
+		if flags.Changed("expect") {
+			terms.ExpectedVersion = expect
+		}
+		return terms
+	}
+}
+
+// readPolicies reads a file, or standard input if the path is "-".
+func readPolicies(cmd *cobra.Command, path string) (string, error) {
+	raw, err := cli.ReadText(cmd, path)
+	if err != nil {
+		return "", cli.Usagef("reading the policies: %w", err)
+	}
+	return string(raw), nil
+}
+
+func policyUpdateCommand(open openPolicies) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "update FILE",
+		Aliases: []string{"put"},
+		Short:   "Replace the policies; - reads standard input",
+		Long: `Replace the policies; - reads standard input. The new ones apply on all nodes at once.
+Invalid policies are refused. Likely mistakes get a warning. Policies that would take
+away your permission to change them require --force.
+
+The command first tests the policies on recent requests, as "policy try" does. It asks for
+confirmation if they would deny some that are allowed now, or if FILE has no policy.`,
+		Args: cli.OneArg("a file of policies"),
+	}
+	terms := termsFlags(cmd)
+	confirm := cli.YesFlag(cmd)
+	cmd.RunE = cli.Connected(open, func(cmd *cobra.Command, p *policySet, args []string) error {
+		policies, err := readPolicies(cmd, args[0])
+		if err != nil {
+			return err
+		}
+		if err := confirmPolicies(cmd, p, confirm, func() (string, error) { return policies, nil }); err != nil {
+			return err
+		}
+		var v management.PolicyChange
+		body := management.PutPolicies{Text: policies, PolicyTerms: terms()}
+		if err := p.Put(cmd.Context(), p.at(""), body, &v); err != nil {
+			return err
+		}
+		return printPolicyChange(p.Remote, args[0], &v)
+	})
+	return cmd
+}
+
+func policyRollbackCommand(open openPolicies) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "rollback VERSION",
+		Short: "Restore an earlier version, as a new one",
+		Long: `Restore an earlier version, as a new one. The command asks for confirmation as "policy update"
+does.`,
+		Args: cli.OneArg("the number of a version"),
+	}
+	terms := termsFlags(cmd)
+	confirm := cli.YesFlag(cmd)
+	cmd.RunE = cli.Connected(open, func(cmd *cobra.Command, p *policySet, args []string) error {
+		version, err := versionArg(args[0])
+		if err != nil {
+			return err
+		}
+		err = confirmPolicies(cmd, p, confirm, func() (string, error) {
+			old, err := p.version(cmd.Context(), &version)
+			return cli.OrEmpty(old.Text), err
+		})
+		if err != nil {
+			return err
+		}
+		var v management.PolicyChange
+		body := management.RollbackPolicies{Version: &version, PolicyTerms: terms()}
+		if err := p.Post(cmd.Context(), p.at("/rollback"), body, &v); err != nil {
+			return err
+		}
+		return printPolicyChange(p.Remote, "version "+args[0], &v)
+	})
+	return cmd
+}
+
+func versionArg(text string) (uint64, error) {
+	version, err := strconv.ParseUint(text, 10, 64)
+	if err != nil {
+		return 0, cli.Usagef("expected the number of a version, not %q", text)
+	}
+	return version, nil
+}
+
+// printPolicyChange prints the new version without its text, which the caller knows.
+func printPolicyChange(r *cli.Remote, file string, v *management.PolicyChange) error {
+	v.Text = nil
+	fmt.Fprint(r.Err, warningLines(file, &v.PolicyWarnings))
+	return r.Print(v, func(w io.Writer) error {
+		_, err := fmt.Fprintln(w, policyTitle(&v.PolicyVersion))
+		return err
+	})
+}
+
+// errNotValid is returned after the problems of invalid policies were printed.
+var errNotValid = errors.New("the policies are not valid")
+
+func policyValidateCommand(open openPolicies) *cobra.Command {
+	return &cobra.Command{
+		Use:   "validate FILE",
+		Short: "Check policies without changing anything; - reads standard input",
+		Long: `Check policies without changing anything; - reads standard input. Likely mistakes, such as a
+misspelled name, get a warning. Warnings don't make the policies invalid.`,
+		Args: cli.OneArg("a file of policies"),
+		RunE: cli.Connected(open, func(cmd *cobra.Command, p *policySet, args []string) error {
+			policies, err := readPolicies(cmd, args[0])
+			if err != nil {
+				return err
+			}
+			var verdict management.PolicyVerdict
+			if err := p.Post(cmd.Context(), p.at("/validate"), management.ValidatePolicies{Text: policies}, &verdict); err != nil {
+				return err
+			}
+			if err := p.Print(verdict, func(w io.Writer) error { return writeVerdict(w, args[0], &verdict) }); err != nil {
+				return err
+			}
+			if !verdict.Valid {
+				return errNotValid
+			}
+			return nil
+		}),
+	}
+}
+
+func writeVerdict(w io.Writer, file string, verdict *management.PolicyVerdict) error {
+	lines := problemLines(file, "", verdict.Problems) + warningLines(file, &verdict.PolicyWarnings)
+	switch {
+	case len(verdict.Warnings) > 0:
+		lines += fmt.Sprintf("%d policies, all valid, but with warnings\n", verdict.Policies)
+	case verdict.Valid:
+		lines += fmt.Sprintf("%d policies, all valid\n", verdict.Policies)
+	case verdict.More > 0:
+		lines += fmt.Sprintf("and %d more\n", verdict.More)
+	}
+	_, err := io.WriteString(w, lines)
+	return err
+}
+
+func warningLines(file string, w *management.PolicyWarnings) string {
+	lines := problemLines(file, "warning: ", w.Warnings)
+	if w.Unchecked > 0 {
+		lines += fmt.Sprintf("ids not checked, because you may not look them up or they are too many: %d\n", w.Unchecked)
+	}
+	return lines
+}
+
+// problemLines has problems in the format of compilers, so that editors find the line.
+func problemLines(file, level string, problems []management.PolicyProblem) string {
+	var lines strings.Builder
+	for _, p := range problems {
+		place, policy := file, ""
+		for _, n := range []*int{p.Line, p.Column} {
+			if n != nil {
+				place += ":" + strconv.Itoa(*n)
+			}
+		}
+		if p.Policy != nil {
+			policy = "policy " + strconv.Quote(*p.Policy) + ": "
+		}
+		fmt.Fprintf(&lines, "%s: %s%s%s\n", place, level, policy, cli.Printable(p.Message))
+	}
+	return lines.String()
+}
+
+func policyHistoryCommand(open openPolicies) *cobra.Command {
+	return &cobra.Command{
+		Use:   "history",
+		Short: "List the versions, the newest first, with author, time and comment",
+		Args:  cli.NoArgs,
+		RunE: cli.Connected(open, func(cmd *cobra.Command, p *policySet, _ []string) error {
+			items := func(page *management.PolicyHistory) ([]management.PolicyVersion, string) {
+				return page.Versions, page.NextPageToken
+			}
+			return cli.PrintPages(cmd, p.Remote, policiesPath+"/history", p.query, items, []string{"VERSION", "IN FORCE", "CREATED", "AUTHOR", "NAME", "COMMENT"}, policyVersionRow)
+		}),
+	}
+}
+
+func policyVersionRow(v *management.PolicyVersion) []string {
+	notes := v.Comment
+	if v.RolledBackTo != nil {
+		notes = fmt.Sprintf("(version %d again) %s", *v.RolledBackTo, notes)
+	}
+	if v.Forced {
+		notes = "(forced) " + notes
+	}
+	return []string{strconv.FormatUint(v.Version, 10), cli.YesNo(v.InForce), cli.TimeOr(v.CreatedAt, "-"), cli.OrDash(cli.OrEmpty(v.Author)), cli.OrDash(cli.OrEmpty(v.AuthorName)), cli.OrDash(notes)}
+}
+
+func policyListCommand(connect cli.Connect) *cobra.Command {
+	return &cobra.Command{
+		Use:   "list",
+		Short: "List the sets of policies: the cluster's and those of warehouses",
+		Args:  cli.NoArgs,
+		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
+			if cmd.Flags().Changed("warehouse") {
+				return cli.Usagef("--warehouse: this command lists all sets; omit the flag, or use policy show")
+			}
+			items := func(page *management.PolicySets) ([]management.PolicyVersion, string) {
+				return page.Sets, page.NextPageToken
+			}
+			return cli.PrintPages(cmd, r, policiesPath+"/sets", nil, items, []string{"WAREHOUSE", "VERSION", "CREATED", "AUTHOR"}, func(v *management.PolicyVersion) []string {
+				return []string{cli.ScopeText(v.Warehouse), strconv.FormatUint(v.Version, 10), cli.TimeOr(v.CreatedAt, "-"), cli.OrDash(cli.OrEmpty(v.AuthorName))}
+			})
+		}),
+	}
+}
+
+func policyDiffCommand(open openPolicies) *cobra.Command {
+	return &cobra.Command{
+		Use:   "diff FROM [TO]",
+		Short: "Compare two versions; the second defaults to the current one",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) < 1 || len(args) > 2 {
+				return cli.Usagef("expected the numbers of one or two versions, not %d arguments (see %s --help)", len(args), cmd.CommandPath())
+			}
+			return nil
+		},
+		RunE: cli.Connected(open, func(cmd *cobra.Command, p *policySet, args []string) error {
+			for i, name := range []string{"from", "to"}[:len(args)] {
+				version, err := versionArg(args[i])
+				if err != nil {
+					return err
+				}
+				p.query.Set(name, strconv.FormatUint(version, 10))
+			}
+			return cli.GetAndPrint(cmd, p.Remote, p.at("/diff"), func(w io.Writer, diff *management.PolicyDiff) error {
+				_, err := io.WriteString(w, diff.Diff)
+				return err
+			})
+		}),
+	}
+}

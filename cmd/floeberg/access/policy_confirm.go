@@ -1,0 +1,70 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+)
+
+// confirmPolicies asks for confirmation if new policies would deny recent requests that the
+// current ones allow, or if the text has no policy. --yes skips the test. load returns the text.
+func confirmPolicies(cmd *cobra.Command, p *policySet, confirm func(question string) error, load func() (string, error)) error {
+	if yes, err := cmd.Flags().GetBool("yes"); err != nil || yes {
+		return err
+	}
+	policies, trial, err := p.test(cmd.Context(), load)
+	var refused *client.Error
+	switch {
+	case err == nil:
+	case errors.As(err, &refused) && refused.Status == http.StatusForbidden:
+		fmt.Fprintln(p.Err, "not tested on recent requests: this key may not read the audit log and the policies")
+	case errors.As(err, &refused) && refused.Status < http.StatusInternalServerError:
+		return err // the server would refuse the change for the same reason
+	default:
+		return fmt.Errorf("testing the policies on recent requests: %w (--yes skips the test)", err)
+	}
+	denied := 0
+	for _, c := range trial.Changed {
+		if !c.Allowed {
+			denied++
+		}
+	}
+	ask := denied > 0
+	if ask {
+		fmt.Fprintf(p.Err, "%d of the last %d requests would be denied, which the current policies allow (policy try lists them)\n", denied, trial.Decisions)
+	}
+	// The cluster denies everything without policies. A warehouse needs none of its own.
+	if policies == 0 && (!p.query.Has("warehouse") || cli.IsTerminal(cmd.InOrStdin())) {
+		fmt.Fprintln(p.Err, "the text has no policy")
+		ask = true
+	}
+	if !ask {
+		return nil
+	}
+	return confirm("Replace the policies?")
+}
+
+// test returns the number of policies in a text, -1 if it is unknown, and their effect on
+// recent requests.
+func (p *policySet) test(ctx context.Context, load func() (string, error)) (policies int, trial management.PolicyTrial, err error) {
+	text, err := load()
+	if err != nil {
+		return -1, trial, err
+	}
+	var verdict management.PolicyVerdict
+	if err := p.Post(ctx, p.at("/validate"), management.ValidatePolicies{Text: text}, &verdict); err != nil {
+		return -1, trial, err
+	}
+	if !verdict.Valid {
+		return -1, trial, nil // the server refuses the change and names the problems
+	}
+	trial, err = p.try(ctx, management.TryPolicies{Text: text})
+	return verdict.Policies, trial, err
+}

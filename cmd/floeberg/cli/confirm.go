@@ -1,0 +1,51 @@
+package cli
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+var (
+	// errNotConfirmed is returned if the user does not confirm.
+	errNotConfirmed = errors.New("not confirmed; nothing was changed")
+	// errNoTerminal is returned if there is no terminal to ask for confirmation.
+	errNoTerminal = errors.New("there is no terminal to ask for confirmation: confirm with --yes")
+)
+
+// YesFlag adds --yes. The returned function asks for confirmation if --yes is not set.
+func YesFlag(cmd *cobra.Command) func(question string) error {
+	yes := cmd.Flags().BoolP("yes", "y", false, "don't ask for confirmation")
+	return func(question string) error {
+		if *yes {
+			return nil
+		}
+		if !IsTerminal(cmd.InOrStdin()) {
+			return AsUsage(errNoTerminal)
+		}
+		fmt.Fprint(cmd.ErrOrStderr(), question+" [y/N] ")
+		answer, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
+		if err != nil {
+			return fmt.Errorf("%w: %w", errNotConfirmed, err)
+		}
+		switch strings.ToLower(strings.TrimSpace(answer)) {
+		case "y", "yes":
+			return nil
+		}
+		return errNotConfirmed
+	}
+}
+
+// AskAtTerminal is YesFlag for a command that scripts may call without --yes.
+func AskAtTerminal(cmd *cobra.Command) func(question string) error {
+	confirm := YesFlag(cmd)
+	return func(question string) error {
+		if !IsTerminal(cmd.InOrStdin()) {
+			return nil
+		}
+		return confirm(question)
+	}
+}

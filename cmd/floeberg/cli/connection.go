@@ -1,0 +1,85 @@
+package cli
+
+import (
+	"cmp"
+	"crypto/x509"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/cmd/floeberg/contexts"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+)
+
+// SavedContext returns the context for the addresses of --addr or its variable, and otherwise the current one. If none is saved, the
+// result has only addresses.
+func SavedContext(cmd *cobra.Command) (c contexts.Context, err error) {
+	source, text := FlagOrEnv(cmd, "addr", AddrEnv)
+	addresses, err := ParseAddresses(source, text)
+	if err != nil {
+		return c, err
+	}
+	if cmd.Name() != "worker" { // A service must not follow its user's logins.
+		c, err = contexts.Find(addresses)
+	}
+	switch {
+	case addresses != nil:
+		c.Addresses = addresses
+	case c.Name == "":
+		c.Addresses = []string{DefaultAddr}
+	}
+	return c, err
+}
+
+// ActiveContext is SavedContext with the key of --key or its variable. Then the result has no name.
+func ActiveContext(cmd *cobra.Command) (contexts.Context, error) {
+	c, err := SavedContext(cmd)
+	source, key := FlagOrEnv(cmd, "key", KeyEnv)
+	if key = strings.TrimSpace(key); err != nil || (key == "" && !cmd.Flags().Changed("key")) {
+		return c, err
+	}
+	if err := usertext.Lookalike(key); err != nil {
+		return c, Usagef("%s %w", source, err)
+	}
+	return contexts.Context{Addresses: c.Addresses, CAFile: c.CAFile, Token: key}, nil
+}
+
+// ParseAddresses parses a comma-separated list. Errors begin with source.
+func ParseAddresses(source, list string) (addresses []string, err error) {
+	if list == "" {
+		return nil, nil
+	}
+	if err := usertext.Lookalike(strings.TrimSpace(list)); err != nil {
+		return nil, Usagef("%s %w", source, err)
+	}
+	for text := range strings.SplitSeq(list, ",") {
+		address, err := client.ParseAddress(text)
+		if err != nil {
+			return nil, Usagef("%s: %w", source, err)
+		}
+		addresses = append(addresses, address)
+	}
+	return addresses, nil
+}
+
+// trustedCAs returns the system's CAs with those of a file, or nil without a file.
+func trustedCAs(file string) (*x509.CertPool, error) {
+	if file == "" {
+		return nil, nil
+	}
+	text, err := usertext.ReadFile(file)
+	if err != nil {
+		return nil, fmt.Errorf("reading the CA certificate: %w", err)
+	}
+	system, _ := x509.SystemCertPool() // a container may have none
+	pool := cmp.Or(system, x509.NewCertPool())
+	if !pool.AppendCertsFromPEM(text) {
+		return nil, fmt.Errorf("%s has no certificate in PEM format: download the CA from the console's Connect page", file)
+	}
+	return pool, nil
+}
+
+// AuthorityEnv is the variable that names a file with CA certificates.
+const AuthorityEnv = "SSL_CERT_FILE"

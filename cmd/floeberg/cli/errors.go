@@ -1,0 +1,54 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// UsageError is an invalid command line.
+type UsageError struct{ error }
+
+// Unwrap returns the cause.
+func (e *UsageError) Unwrap() error { return e.error }
+
+// AsUsage marks an error as caused by an invalid command line.
+func AsUsage(err error) error { return &UsageError{err} }
+
+// Usagef is fmt.Errorf for an invalid command line.
+func Usagef(format string, args ...any) error { return &UsageError{fmt.Errorf(format, args...)} }
+
+// DidYouMean returns a question with the commands whose names resemble a misspelled one, or "".
+func DidYouMean(group *cobra.Command, name, prefix string) string {
+	group.SuggestionsMinimumDistance = 2
+	similar := group.SuggestionsFor(name)
+	if len(similar) == 0 || len(similar) > 3 {
+		return ""
+	}
+	return "; did you mean " + prefix + strings.Join(similar, " or "+prefix) + "?"
+}
+
+// FlagError adds similar flags to the error about an unknown one.
+func FlagError(cmd *cobra.Command, err error) error {
+	var invalid *pflag.InvalidValueError
+	if errors.As(err, &invalid) {
+		switch f := invalid.GetFlag(); f.Value.(type) {
+		case *durationValue, *lifetimeValue, *momentValue, *pastValue, *RevisionValue: // their errors already quote the value
+			return Usagef("--%s: %w", f.Name, invalid.Unwrap())
+		}
+	}
+	hint := ""
+	var unknown *pflag.NotExistError
+	if errors.As(err, &unknown) {
+		// Cobra compares only names of commands.
+		flags := &cobra.Command{}
+		cmd.Flags().VisitAll(func(f *pflag.Flag) {
+			flags.AddCommand(&cobra.Command{Use: f.Name, Hidden: f.Hidden, Run: func(*cobra.Command, []string) {}})
+		})
+		hint = DidYouMean(flags, unknown.GetSpecifiedName(), "--")
+	}
+	return Usagef("%w%s (see %s --help)", err, hint, cmd.CommandPath())
+}

@@ -1,0 +1,106 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/cmd/floeberg/contexts"
+)
+
+// hintTimeout bounds the requests that only improve an error.
+const hintTimeout = 3 * time.Second
+
+// CommandOn returns a command for a name that can be pasted, in the warehouse of the running command.
+func CommandOn(cmd *cobra.Command, words string, name client.Name) string {
+	line := "floeberg " + words + " " + ShellWord(name.String())
+	if warehouse := cmd.Flag("warehouse"); warehouse != nil && warehouse.Changed {
+		line += " --warehouse " + ShellWord(warehouse.Value.String())
+	}
+	return line
+}
+
+// withWayBack adds the object's rename or drop to an error about a missing name, if the caller may see the object.
+func (r *Remote) withWayBack(cmd *cobra.Command, args []string, err error) error {
+	kind := client.MissingKind(err)
+	if kind == "" || len(args) == 0 {
+		return err
+	}
+	name, unparsed := client.ParseName(args[0])
+	if unparsed != nil || cmd.Name() == "undrop" {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(cmd.Context(), hintTimeout)
+	defer cancel()
+	if hint := r.wayBack(ctx, cmd, kind, name); hint != "" {
+		return fmt.Errorf("%w; %s", err, Printable(hint))
+	}
+	return err
+}
+
+// wayBack describes the rename or drop of a missing object, with the command that brings it back. It returns "" if there was none.
+func (r *Remote) wayBack(ctx context.Context, cmd *cobra.Command, kind client.Kind, name client.Name) string {
+	var last management.ChangeList
+	if path, err := r.WarehousePath(ctx, "/changes"); err == nil && kind != client.KindNamespace {
+		_ = r.Get(ctx, path, url.Values{"path": {PathParam(name)}, "page_size": {"1"}}, &last) // the error stays as it is
+	}
+	for _, c := range last.Changes {
+		if c.Kind == string(kind) && slices.Equal(c.From, name) {
+			return fmt.Sprintf("%s renamed it to %s at %s; see: %s", c.By, client.Name(c.Path), TimeText(c.Time), CommandOn(cmd, "undo", name))
+		}
+	}
+	dropped, _ := r.Dropped(ctx, kind, name)
+	d := management.NewestDropped(dropped, name)
+	if d == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s dropped it at %s, and until %s it comes back with: %s", d.By, TimeText(d.DroppedAt), TimeText(d.Until), CommandOn(cmd, string(kind)+" undrop", name))
+}
+
+// WithLoginHint is the function of that name for the errors of the nodes. An import's source has other credentials.
+func (r *Remote) withLoginHint(cmd *cobra.Command, err error) error {
+	var refusal *client.Error
+	if !errors.As(err, &refusal) || !slices.Contains(r.Addresses(), refusal.Address) {
+		return err
+	}
+	// A new user has no grants, so the default warehouse is hidden.
+	if flag := cmd.Flag("warehouse"); refusal.Type == "NoSuchWarehouseException" && flag != nil && !flag.Hidden && !flag.Changed {
+		return fmt.Errorf("%w, or you have no access to it: ask an owner for a grant, or add --warehouse with one that floeberg whoami lists", err)
+	}
+	c, _ := ActiveContext(cmd) // it was read before the command ran
+	return WithLoginHint(c, err)
+}
+
+// WithLoginHint replaces the refusal of a context's token by an error that names the fix.
+func WithLoginHint(c contexts.Context, err error) error {
+	switch {
+	case !client.IsUnauthenticated(err):
+	case c.Name != "" && c.Token != "" && !authn.IsLoginToken(c.Token):
+		return fmt.Errorf("the key of context %s has expired or was revoked: run floeberg login %s --key -", c.Name, strings.Join(c.Addresses, ","))
+	case c.Name != "":
+		return fmt.Errorf("your login to %s has ended: run floeberg login %s", c.Name, strings.Join(c.Addresses, ","))
+	case authn.IsLoginToken(c.Token):
+		return fmt.Errorf("the token in --key or %s has expired or was revoked: remove it, and run floeberg login", KeyEnv)
+	}
+	return err
+}
+
+// ShellWord quotes a text for a shell, if it needs that.
+func ShellWord(text string) string {
+	if strings.Trim(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._") == "" {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
+
+// RenewRecoveryFile is the warning for a change of the admin key.
+const RenewRecoveryFile = "if a recovery file has the old key, renew it after the change, as root on a node: floeberg cluster recovery-file --out FILE"

@@ -1,0 +1,52 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/internal/base/usertext"
+)
+
+// ReadText reads a text from a file, or from standard input if the path is "-".
+func ReadText(cmd *cobra.Command, path string) (text []byte, err error) {
+	if path != "-" {
+		text, err = usertext.ReadFile(path)
+	} else if text, err = io.ReadAll(cmd.InOrStdin()); err == nil {
+		text, err = usertext.Decode(text)
+	}
+	if err == nil && !utf8.Valid(text) {
+		err = errors.New("the text is not UTF-8: save it as UTF-8") // JSON would replace the invalid characters
+	}
+	return text, err
+}
+
+// SecretFile returns a file:// URL for the path of a file that exists. Other texts stay, because a token may begin
+// with a slash.
+func SecretFile(text string) string {
+	if info, err := os.Stat(text); err == nil && !info.IsDir() {
+		return usertext.LocalLocation(text)
+	}
+	return text
+}
+
+// ReadSecret replaces file:///PATH by the text of the file.
+func ReadSecret(secret *string) error {
+	if path, ok := strings.CutPrefix(*secret, "file://"); ok {
+		raw, err := usertext.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		*secret = string(raw)
+	}
+	*secret = strings.TrimSpace(*secret)
+	if err := usertext.LookalikeAtEnds(*secret); err != nil {
+		return fmt.Errorf("a token, credential or header %w", err)
+	}
+	return nil
+}

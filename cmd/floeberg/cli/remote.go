@@ -1,0 +1,168 @@
+// Package cli has what the commands share: the connection to the nodes, flags and arguments, output, prompts and
+// completion.
+package cli
+
+import (
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api"
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/cmd/floeberg/contexts"
+)
+
+// The defaults of --addr and --key.
+const (
+	AddrEnv     = "FLOEBERG_ADDR"
+	KeyEnv      = "FLOEBERG_KEY"
+	DefaultAddr = "http://127.0.0.1:8181"
+)
+
+// Remote is a connection to the nodes, and the output of the command.
+type Remote struct {
+	*client.Client
+	*Printer
+}
+
+// Connect reads the connection flags of a command. The caller must close the result.
+type Connect func(cmd *cobra.Command) (*Remote, error)
+
+// Connected returns the function of a command that needs a connection, such as one to the
+// nodes. It opens the connection before run and closes it afterwards.
+func Connected[C interface{ Close() }](open func(*cobra.Command) (C, error), run func(cmd *cobra.Command, c C, args []string) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		c, err := open(cmd)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		err = run(cmd, c, args)
+		switch r := any(c).(type) {
+		case *Remote:
+			return r.withWayBack(cmd, args, r.withLoginHint(cmd, err))
+		case interface {
+			withLoginHint(*cobra.Command, error) error
+		}: // it embeds a connection
+			return r.withLoginHint(cmd, err)
+		}
+		return err
+	}
+}
+
+// ofWarehouse has the groups that use --warehouse. The others accept it, but don't show it.
+var ofWarehouse = []string{"connect", "namespace", "table", "view", "undo", "events", "search", "usage", "reclaim", "import", "export", "grant", "revoke", "grants", "mask", "filter", "policy", "audit", "bench"}
+
+// RemoteCommand returns a group of commands that call a node. They print tables, JSON and the
+// other formats.
+func RemoteCommand(use, short, long string, formats ...string) (*cobra.Command, Connect) {
+	cmd := &cobra.Command{
+		Use: use, Short: short, Args: NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	if long != "" {
+		cmd.Long = short + ".\n\n" + long
+	}
+	flags := cmd.PersistentFlags()
+	flags.SortFlags = false
+	flags.String("addr", "", "nodes to call, comma-separated; if one fails, the next is tried (default $"+AddrEnv+", else the current context, else "+DefaultAddr+")")
+	flags.String("key", "", "API key or token (default $"+KeyEnv+", else the one that floeberg login saved for the address)")
+	flags.String("warehouse", "", "name of the warehouse (default the cluster's default warehouse)")
+	flags.Lookup("warehouse").Hidden = !slices.Contains(ofWarehouse, cmd.Name())
+	DurationFlag(flags, "timeout", 45*time.Second, "time limit for a request, with all its attempts")
+	output := outputFlag(flags, formats...)
+	return cmd, func(cmd *cobra.Command) (*Remote, error) {
+		out, err := output(cmd)
+		if err != nil {
+			return nil, err
+		}
+		c, err := newClient(cmd)
+		if err != nil {
+			return nil, err
+		}
+		return &Remote{c, out}, nil
+	}
+}
+
+// newClient returns a client for the connection flags of a command below a RemoteCommand.
+func newClient(cmd *cobra.Command) (*client.Client, error) {
+	c, err := ActiveContext(cmd)
+	if err != nil {
+		return nil, err
+	}
+	return ClientFor(cmd, c)
+}
+
+// ClientFor returns a client for a context, with the command's timeout and warehouse.
+func ClientFor(cmd *cobra.Command, c contexts.Context) (*client.Client, error) {
+	timeout := TimeoutOf(cmd)
+	if timeout <= 0 {
+		return nil, Usagef("--timeout: expected a duration such as 45s, not %s", timeout)
+	}
+	roots, err := trustedCAs(c.CAFile)
+	if err != nil {
+		return nil, err
+	}
+	opts := client.Options{Addresses: c.Addresses, Key: c.Token, RootCAs: roots, Timeout: timeout, Description: api.DescriptionJSON}
+	if warehouse := cmd.Flag("warehouse"); warehouse != nil {
+		opts.Warehouse = warehouse.Value.String()
+	}
+	if cmd.Name() == "worker" { // It runs through upgrades of the nodes, and its protocol allows for their versions.
+		opts.Description = nil
+	}
+	return client.New(opts)
+}
+
+// TimeoutOf returns the value of --timeout, or 0 if the command only accepts the flag.
+func TimeoutOf(cmd *cobra.Command) time.Duration {
+	if timeout, ok := cmd.Flag("timeout").Value.(*durationValue); ok {
+		return time.Duration(*timeout)
+	}
+	return 0
+}
+
+// DefaultTimeout sets --timeout, unless the user did. Call it before connecting.
+func DefaultTimeout(cmd *cobra.Command, timeout string) error {
+	if cmd.Flags().Changed("timeout") {
+		return nil
+	}
+	return cmd.Flags().Set("timeout", timeout)
+}
+
+// WithTimeout returns a connect with another default of --timeout.
+func (c Connect) WithTimeout(timeout string) Connect {
+	return func(cmd *cobra.Command) (*Remote, error) {
+		if err := DefaultTimeout(cmd, timeout); err != nil {
+			return nil, err
+		}
+		return c(cmd)
+	}
+}
+
+// GetAndPrint requests a path and prints the answer.
+func GetAndPrint[T any](cmd *cobra.Command, r *Remote, path string, asText func(io.Writer, *T) error) error {
+	var answer T
+	if err := r.Get(cmd.Context(), path, nil, &answer); err != nil {
+		return err
+	}
+	return r.Print(answer, func(w io.Writer) error { return asText(w, &answer) })
+}
+
+// PostAndPrint requests a change and prints the answer.
+func PostAndPrint[T any](cmd *cobra.Command, r *Remote, path string, body any, asText func(io.Writer, *T) error) error {
+	var answer T
+	if err := r.Post(cmd.Context(), path, body, &answer); err != nil {
+		return err
+	}
+	return r.Print(answer, func(w io.Writer) error { return asText(w, &answer) })
+}
+
+const (
+	// PollInterval is how often the state of a long operation is requested.
+	PollInterval = 250 * time.Millisecond
+	// PollTimeout is how long a cluster may be unreachable: longer than an election and a
+	// restart take.
+	PollTimeout = time.Minute
+)

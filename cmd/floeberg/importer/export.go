@@ -1,0 +1,91 @@
+package importer
+
+import (
+	"context"
+	"encoding/csv"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/cmd/floeberg/tables"
+)
+
+// ExportCommand returns "floeberg export".
+func ExportCommand() *cobra.Command {
+	cmd, connect := cli.RemoteCommand("export [NAMESPACE]", "Print all tables and views with their metadata files, for another catalog",
+		`The output is CSV with the columns of a JDBC catalog. Any Iceberg catalog can register the
+metadata files, and import --list reads the list. NAMESPACE includes its nested namespaces.
+
+The command changes nothing. Stop writers and maintenance first, because the list lacks later
+commits. The exit code is 1 if a listed table or view could not be exported.`)
+	cmd.Args = cli.AtMostOneArg
+	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
+		namespaces, err := parseEach(args, cli.NameArg)
+		if err != nil {
+			return err
+		}
+		for name, err := range r.AllNamespaces(cmd.Context(), slices.Concat(namespaces...)) {
+			if err != nil {
+				return err
+			}
+			namespaces = append(namespaces, name)
+		}
+		e := export{Entries: []tables.ExportedEntry{}}
+		for _, namespace := range namespaces {
+			if err := e.add(cmd.Context(), r.Client, namespace); err != nil {
+				return err
+			}
+		}
+		if err := r.Print(e, e.writeCSV); err != nil {
+			return err
+		}
+		fmt.Fprintln(r.Err, "not in the list: namespace properties, labels, grants, policies, masks, filters, dropped tables, and objects that you may not list")
+		if r.Warn(e.Failures); len(e.Failures) > 0 {
+			return fmt.Errorf("the list is incomplete: it lacks %d of the tables and views", len(e.Failures))
+		}
+		return nil
+	})
+	return cmd
+}
+
+type export struct {
+	Entries  []tables.ExportedEntry `json:"items"`
+	Failures []string               `json:"failures,omitempty"`
+}
+
+func (e *export) add(ctx context.Context, c *client.Client, namespace client.Name) error {
+	for _, kind := range []client.Kind{client.KindTable, client.KindView} {
+		for name, err := range c.Entries(ctx, kind, namespace) {
+			if err != nil {
+				return err
+			}
+			switch doc, err := client.Load[struct{}](ctx, c, kind, name); {
+			case client.IsForbidden(err), client.IsNotFound(err):
+				e.Failures = append(e.Failures, fmt.Sprintf("%s is left out: %v", name, err))
+			case err != nil:
+				return fmt.Errorf("%s: %w", name, err)
+			default:
+				_, last := name.Split()
+				e.Entries = append(e.Entries, tables.ExportedEntry{EntryInfo: tables.EntryInfo{Namespace: namespace, Name: last}, Kind: kind, MetadataLocation: doc.MetadataLocation})
+			}
+		}
+	}
+	return nil
+}
+
+func (e *export) writeCSV(w io.Writer) error {
+	rows := [][]string{{"table_namespace", "table_name", "metadata_location", "iceberg_type"}}
+	for _, entry := range e.Entries {
+		namespace := strings.Join(entry.Namespace, ".")
+		if strings.Count(namespace, ".") >= len(entry.Namespace) {
+			namespace = entry.Namespace.String() // A level with a dot needs quotes.
+		}
+		rows = append(rows, []string{namespace, entry.Name, entry.MetadataLocation, strings.ToUpper(string(entry.Kind))})
+	}
+	return csv.NewWriter(w).WriteAll(rows)
+}

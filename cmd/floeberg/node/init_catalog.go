@@ -1,0 +1,147 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/cmd/floeberg/operate"
+	"github.com/floeberg/floeberg/cmd/floeberg/warehouses"
+	"github.com/floeberg/floeberg/internal/install"
+	"github.com/floeberg/floeberg/internal/warehouse"
+)
+
+// completeInit sets up or restores the catalog of a node that is ready, lets clients in, and reports.
+func completeInit(ctx context.Context, cmd *cobra.Command, in *install.Installation, recoveryFile string) error {
+	r, err := operate.LocalNode(cmd, in.Bundle)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	var status management.ClusterStatus
+	if err := r.Get(ctx, cli.ClusterPath, nil, &status); err != nil {
+		return fmt.Errorf("calling the node with the key in %s: %w", install.AdminFile, err)
+	}
+	if in.Finished() {
+		recoveryFile = "" // the operator may have moved it off the machine
+	} else if err := fillCatalog(ctx, r, in, cli.OrEmpty(status.ClusterID)); err != nil {
+		return err
+	}
+	if err := in.Finish(ctx); err != nil {
+		return err
+	}
+	if in.Kind == install.Drill {
+		fmt.Fprintf(r.Out, "\nThe drill is a read-only copy at %s. To check it, run:\n\n  . %s && floeberg table verify --all\n\nTo remove it, run:\n\n  %s\n",
+			in.NodeURL(), install.AdminFile, install.RemoveDrill)
+		return nil
+	}
+	return reportInit(ctx, r, in, status.FailureTolerance, recoveryFile)
+}
+
+func fillCatalog(ctx context.Context, r *cli.Remote, in *install.Installation, clusterID string) (err error) {
+	if in.Kind != install.Init {
+		err = restoreLatest(ctx, r, in)
+	} else if !in.Configured() {
+		err = setUpWarehouse(ctx, r, in.Config.WarehouseName)
+	}
+	if err != nil || in.Kind == install.Drill {
+		return err
+	}
+	// After a restore, this backup also records that the old cluster has a successor.
+	if _, err := operate.RunBackupWork(ctx, r, cli.BackupsPath, func(string, int64, int64) {}); err != nil {
+		return fmt.Errorf("writing the first backup: %w", err)
+	}
+	return in.SaveRecoveryFile(clusterID)
+}
+
+func setUpWarehouse(ctx context.Context, r *cli.Remote, name string) error {
+	var now management.Warehouse
+	if err := r.Get(ctx, cli.WarehousePath(name), nil, &now); err != nil {
+		return err
+	}
+	var body management.UpdateWarehouse
+	warehouses.Recommend(&body, &now)
+	if now.ClientAccess != warehouse.AccessTemporary && strings.HasPrefix(now.Root, "s3") {
+		body.Delegation = new(warehouse.DelegateSigning)
+		body.ClientDefaults = &map[string]string{"py-io-impl": "pyiceberg.io.fsspec.FsspecFileIO"}
+	}
+	return r.Patch(ctx, cli.WarehousePath(name), body, &now)
+}
+
+// restoreLatest continues the restore of an earlier run, or starts one.
+func restoreLatest(ctx context.Context, r *cli.Remote, in *install.Installation) error {
+	var earlier management.Restore
+	if in.RestoreID != "" {
+		if err := r.Get(ctx, cli.RestoresPath+"/"+in.RestoreID, nil, &earlier); err != nil && !client.IsNotFound(err) {
+			return err
+		}
+	}
+	if in.RestoreID == "" || earlier.Error != nil {
+		if err := in.NewRestoreID(); err != nil {
+			return err
+		}
+	}
+	bar := cli.NewProgress(r.Err)
+	done, err := operate.RunRestore(ctx, r, &management.RestoreRequest{
+		ID: in.RestoreID, From: in.Config.SnapshotStore, ClusterID: in.Source, ToEnd: true, Drill: in.Kind == install.Drill,
+	}, bar)
+	bar.End()
+	if err != nil {
+		return err
+	}
+	// init writes the backup itself, and its admin key is new.
+	left := slices.DeleteFunc(done.LeftToDo, func(step string) bool {
+		return strings.Contains(step, "floeberg backup create") || strings.Contains(step, "first admin key")
+	})
+	return errors.Join(operate.WriteRestore(r.Out, done), operate.WriteLeftToDo(r.Out, left))
+}
+
+func reportInit(ctx context.Context, r *cli.Remote, in *install.Installation, tolerance int, recoveryFile string) error {
+	var wh management.Warehouse
+	if err := r.Get(ctx, cli.WarehousePath(in.Config.WarehouseName), nil, &wh); err != nil {
+		return err
+	}
+	var maintenance management.Maintenance
+	if err := r.Get(ctx, cli.MaintenancePath, nil, &maintenance); err != nil {
+		return err
+	}
+	token, err := r.CreateJoinToken(ctx, management.DefaultJoinTTL)
+	if err != nil {
+		return err
+	}
+	access := wh.ClientAccessNote
+	if wh.ClientAccess == warehouse.AccessTemporary {
+		access = "vended credentials"
+	} else if wh.ClientAccess == warehouse.AccessSigned {
+		access = "remote signing, for lack of STS: Spark and PyIceberg work, but Trino, DuckDB and ClickHouse need their own keys of the store (docs/storage.md)"
+	}
+	if recoveryFile != "" {
+		recoveryFile += " has all keys: move it to a safe place off the machines"
+	} else if in.Kind == install.Restore {
+		recoveryFile = "keep it: it also restores this cluster"
+	}
+	err = writeInstalled(r.Out, in, tolerance, slices.Concat(
+		[]cli.Field{{"warehouse", wh.Root}, {"clients get", access}},
+		deletionFields(&wh, maintenance.DeleteDelaySeconds),
+		[]cli.Field{{"backups", in.Config.SnapshotStore}, {"admin key", "to use it here, run: . " + install.AdminFile}, {"recovery file", recoveryFile}},
+	)...)
+	fmt.Fprintf(r.Out, "\nThree machines tolerate the loss of one. On each further machine, run as root before %s:\n\n  floeberg join %s\n", cli.TimeText(token.Expires), token.Token)
+	return err
+}
+
+func writeInstalled(w io.Writer, in *install.Installation, tolerance int, more ...cli.Field) error {
+	ca := install.CAFile
+	if in.Config.Proxy.Cert != "" {
+		ca = ""
+	}
+	fmt.Fprintln(w)
+	return cli.WriteFields(w, append([]cli.Field{{"catalog", "https://" + in.Config.Proxy.Name}, {"CA for clients", ca}, {"failure tolerance", fmt.Sprint(tolerance)}}, more...))
+}

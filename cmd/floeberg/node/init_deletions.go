@@ -1,0 +1,34 @@
+package node
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/internal/base/timetext"
+	"github.com/floeberg/floeberg/internal/inherit"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+)
+
+// deletionFields says in three lines what a warehouse deletes, and when. A restored warehouse can have any settings.
+func deletionFields(wh *management.Warehouse, deleteDelaySeconds int64) []cli.Field {
+	after := func(n int64, unit time.Duration) string {
+		return " after " + timetext.FormatDuration(time.Duration(n)*unit)
+	}
+	snapshots, purged, dropped := "are kept", "are deleted at once", "keep their files until you run floeberg reclaim"
+	if parts, _ := worker.ParseParts(wh.Maintenance); slices.Contains(parts, worker.Expire) {
+		age, _ := strconv.ParseInt(cmp.Or(wh.Properties[inherit.MaxSnapshotAge], inherit.DefaultMaxSnapshotAge), 10, 64)
+		snapshots = "expire" + after(age, time.Millisecond) + "; unused files are deleted" + after(deleteDelaySeconds, time.Second) + " or more"
+	}
+	if wh.PurgeDelaySeconds > 0 {
+		purged = "are deleted" + after(wh.PurgeDelaySeconds, time.Second)
+	}
+	if strings.EqualFold(wh.Properties[inherit.PurgeOnDrop], "true") {
+		dropped = "are deleted" + after(max(wh.PurgeDelaySeconds, deleteDelaySeconds), time.Second) + ", because of " + inherit.PurgeOnDrop
+	}
+	return []cli.Field{{"old snapshots", snapshots}, {"purged tables", purged + " (Trino's DROP TABLE is a purge)"}, {"other dropped tables", dropped}}
+}

@@ -1,0 +1,47 @@
+// Package node has the commands that install, configure and run nodes: serve, dev, init, join, config, cert and
+// proxy.
+package node
+
+import (
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/cmd/floeberg/warehouses"
+	"github.com/floeberg/floeberg/internal/app"
+	"github.com/floeberg/floeberg/internal/config"
+)
+
+// ServeName is the name of the command that runs a node.
+const ServeName = "serve"
+
+// ServeCommand returns "floeberg serve".
+func ServeCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: ServeName, Short: "Run a node", Args: cli.NoArgs}
+	load := cli.SettingFlags(cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		cfg, err := load()
+		if err != nil {
+			return err
+		}
+		// Subscribe before the node starts, so that no signal is missed. The second place
+		// is for a signal that arrives while the first one is handled.
+		signals := make(chan os.Signal, 2)
+		signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+		defer signal.Stop(signals)
+		return app.Run(cmd.Context(), app.Options{
+			Config:     cfg,
+			Version:    cmd.Root().Version,
+			Log:        cmd.ErrOrStderr(),
+			Out:        cmd.OutOrStdout(),
+			Terminal:   cli.IsTerminal(cmd.OutOrStdout()),
+			WorkerArgs: warehouses.WorkerArgs,
+			// Reads the same sources again; a running node applies only some settings.
+			Reload: func() (*config.Config, error) { return load() },
+		}, signals)
+	}
+	return cmd
+}

@@ -1,0 +1,247 @@
+package operate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/ops/backup"
+)
+
+const (
+	// latest selects everything that is archived.
+	latest = "latest"
+	// restoreTimeout is how long the cluster may be unreachable. It is long because each
+	// node first builds its new state.
+	restoreTimeout = 15 * time.Minute
+)
+
+func backupRestoreCommand(connect cli.Connect) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "restore [ID|newest]",
+		Short: "Restore a backup or a point in time into this empty cluster",
+		Long: `Restore a backup into this cluster, by default the newest one. The cluster must have no
+namespaces, tables, views and tasks. It keeps its API keys, and gets the restored ones too.
+--to-time restores a point in time, and "--to-index latest" everything that is archived.
+If all machines were reverted to an earlier state, an earlier backup is used only by its id.
+
+To restore a lost cluster, name it with --cluster-id. The nodes read the backup store
+themselves, so a local directory must exist on all of them. They decrypt the backup with their
+backup key (--backup-key). The result lists the tables whose metadata file is missing in
+the warehouse. The restore continues if this command is interrupted.
+
+To rehearse, or to read an earlier state beside production, use --drill. The cluster then stays
+read-only permanently: it changes no warehouse, gives clients no write access and writes no backups.`,
+		Example: `  floeberg backup restore --from s3://vault/floeberg --cluster-id 8b1c… --to-time 2026-05-04T11:59:00Z`,
+		Args:    cli.AtMostOneArg,
+	}
+	body := management.RestoreRequest{}
+	cmd.Flags().StringVar(&body.From, "from", "", "the backup store, such as s3://BUCKET/PATH (default the cluster's own)")
+	cmd.Flags().StringVar(&body.ClusterID, "cluster-id", "", "the cluster whose backups to use (default this one, or one from which it was recovered)")
+	toTime := cli.MomentFlag(cmd.Flags(), "to-time", "restore the state at this time: "+cli.MomentForms)
+	toIndex := cmd.Flags().String("to-index", "", "restore the state after this log entry, or latest for everything that is archived")
+	cmd.Flags().BoolVar(&body.Drill, "drill", false, "restore a read-only copy that can't affect production")
+	confirm := cli.YesFlag(cmd)
+	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
+		if len(args) == 1 && args[0] != backup.NewestID {
+			body.Snapshot = args[0]
+		}
+		body.From = usertext.LocalLocation(body.From)
+		if body.From != "" && !strings.Contains(body.From, ":") {
+			return cli.Usagef("--from: write ./%s for a folder, or a location such as s3://BUCKET/PATH", body.From)
+		}
+		if err := restorePoint(&body, *toTime, *toIndex); err != nil {
+			return cli.AsUsage(err)
+		}
+		if err := confirm("Restore " + restoreText(&body) + " into this cluster?"); err != nil {
+			return err
+		}
+		body.ID = uuid.NewString()
+		bar := cli.NewProgress(r.Err)
+		done, err := RunRestore(cmd.Context(), r, &body, bar)
+		bar.End()
+		if err != nil {
+			printChoices(cmd, r, args, err)
+			return err
+		}
+		return r.Print(done, func(w io.Writer) error { return errors.Join(WriteRestore(w, done), WriteLeftToDo(w, done.LeftToDo)) })
+	})
+	return cmd
+}
+
+// printChoices repeats the command line with each cluster that an error offers.
+func printChoices(cmd *cobra.Command, r *cli.Remote, args []string, err error) {
+	line := strings.Join(append([]string{cmd.CommandPath()}, args...), " ")
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		if f.Name != "key" && f.Name != "cluster-id" { // the key is a secret
+			line += fmt.Sprintf(" --%s=%q", f.Name, f.Value)
+		}
+	})
+	for _, word := range strings.Fields(err.Error()) {
+		if strings.HasPrefix(word, "--cluster-id=") {
+			fmt.Fprintln(r.Err, line, word)
+		}
+	}
+}
+
+// restorePoint sets the point to restore from --to-time or --to-index.
+func restorePoint(body *management.RestoreRequest, toTime time.Time, toIndex string) error {
+	switch {
+	case !toTime.IsZero() && toIndex != "":
+		return errors.New("--to-time and --to-index exclude each other: use one")
+	case !toTime.IsZero():
+		body.ToTime = &toTime
+	case toIndex == latest:
+		body.ToEnd = true
+	case toIndex != "":
+		index, err := strconv.ParseUint(toIndex, 10, 64)
+		if err != nil || index == 0 {
+			return fmt.Errorf("--to-index: expected the number of a log entry, or latest, not %q", toIndex)
+		}
+		body.ToIndex = index
+	}
+	return nil
+}
+
+// restoreText describes the requested restore.
+func restoreText(body *management.RestoreRequest) string {
+	text := "the newest backup"
+	if body.Snapshot != "" {
+		text = "backup " + body.Snapshot
+	}
+	switch {
+	case body.ToTime != nil:
+		text = "the state at " + cli.TimeText(*body.ToTime)
+	case body.ToIndex > 0:
+		text = fmt.Sprintf("the state after log entry %d", body.ToIndex)
+	case body.ToEnd:
+		text = "everything that is archived"
+	}
+	if body.ClusterID != "" {
+		text += " of cluster " + body.ClusterID
+	}
+	if body.From != "" {
+		text += " from " + body.From
+	}
+	if body.Drill {
+		text += " as a read-only drill"
+	}
+	return text
+}
+
+// RunRestore starts a restore and waits for its end. It survives broken connections and the
+// loss of the node that works on it.
+func RunRestore(ctx context.Context, r *cli.Remote, body *management.RestoreRequest, bar *cli.Progress) (*management.Restore, error) {
+	var now management.Restore
+	if err := startRestore(ctx, r, body, &now); err != nil {
+		return nil, err
+	}
+	heard := time.Now()
+	for now.FinishedAt == nil {
+		reportRestore(bar, &now)
+		select {
+		case <-time.After(cli.PollInterval):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+		var next management.Restore
+		err := r.Get(ctx, cli.RestoresPath+"/"+client.Segment(body.ID), nil, &next)
+		if err == nil && next.Status == "interrupted" {
+			// The node that worked on it is gone; the called node continues.
+			err = r.Post(ctx, cli.RestoresPath, body, &next)
+		}
+		switch {
+		case err == nil:
+			now, heard = next, time.Now()
+		case client.IsNotFound(err), time.Since(heard) > restoreTimeout:
+			return nil, fmt.Errorf("the state of the restore is unknown: %w", err)
+		}
+	}
+	if now.Error != nil {
+		return nil, errors.New(*now.Error)
+	}
+	if body.Drill && !now.Drill {
+		return nil, errors.New("a node of an older release has ignored --drill, so this copy can change production's files: stop it, and repeat the drill with this release")
+	}
+	return &now, nil
+}
+
+// startRestore retries once if the outcome is unknown. This is safe, because a restore
+// with the same id starts only once.
+func startRestore(ctx context.Context, r *cli.Remote, body *management.RestoreRequest, into *management.Restore) error {
+	err := r.Post(ctx, cli.RestoresPath, body, into)
+	var refused *client.Error
+	if err == nil || errors.As(err, &refused) || ctx.Err() != nil {
+		return err
+	}
+	select {
+	case <-time.After(cli.PollInterval):
+	case <-ctx.Done():
+		return err
+	}
+	return r.Post(ctx, cli.RestoresPath, body, into)
+}
+
+// reportRestore updates the progress bar.
+func reportRestore(bar *cli.Progress, r *management.Restore) {
+	switch {
+	case r.Status == "checking":
+		bar.Bytes(fmt.Sprintf("checking metadata files: %d of %d", r.Checked+r.Unchecked, r.Tables), 0, 0)
+	case r.Entries > 0 && r.BytesWritten == 0:
+		bar.Bytes(fmt.Sprintf("applying the log: entry %d", r.Index), 0, 0)
+	case r.BytesDone >= r.BytesTotal && r.BytesTotal > 0:
+		bar.Bytes("copying into the log", int64(r.BytesWritten), 0)
+	default:
+		bar.Bytes("reading the backup", int64(r.BytesDone), int64(r.BytesTotal))
+	}
+}
+
+// WriteRestore prints the outcome of a restore.
+func WriteRestore(w io.Writer, r *management.Restore) error {
+	checksum, at := "-", "-"
+	if r.StateChecksum != nil {
+		checksum = *r.StateChecksum
+	}
+	if r.Time != nil {
+		at = cli.TimeText(*r.Time)
+	}
+	files := fmt.Sprintf("%d checked, %d missing", r.Checked, r.MissingCount)
+	if r.Unchecked > 0 {
+		files += fmt.Sprintf(", %d not checked", r.Unchecked)
+		if r.UncheckedReason != nil {
+			files += ": " + *r.UncheckedReason
+		}
+	}
+	err := cli.WriteFields(w, []cli.Field{
+		{"restored", r.Backup}, {"of cluster", r.ClusterID}, {"index", strconv.FormatUint(r.Index, 10)}, {"time", at},
+		{"state checksum", checksum}, {"tables and views", strconv.FormatUint(r.Tables, 10)}, {"metadata files", files},
+		{"took", r.FinishedAt.Sub(r.StartedAt).Round(time.Millisecond).String()},
+	})
+	if err != nil || len(r.Missing) == 0 {
+		return err
+	}
+	var rows [][]string
+	for _, f := range r.Missing {
+		kind := "table"
+		if f.View {
+			kind = "view"
+		}
+		rows = append(rows, []string{kind, f.Warehouse, strings.Join(f.Namespace, "."), f.Name, f.MetadataLocation})
+	}
+	if _, err := fmt.Fprintln(w, "\nThe metadata files of these tables and views are missing:"); err != nil {
+		return err
+	}
+	return cli.WriteTable(w, []string{"KIND", "WAREHOUSE", "NAMESPACE", "NAME", "FILE"}, rows)
+}

@@ -1,0 +1,204 @@
+package tables
+
+import (
+	"fmt"
+	"io"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/jsonbody"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/internal/base/timetext"
+)
+
+const historyPath = "/management/v1/history"
+
+func tableHistoryCommand(connect cli.Connect) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "history NAMESPACE.TABLE",
+		Short: "List the changes of a table with time, revision and principal, the newest first",
+		Long: `List the changes of a table with time, revision and principal, the newest first. If other tables
+have had the name, their changes are listed too, and the column TABLE tells them apart. ROWS is
+the number of rows after a change, as the engine has written it into the snapshot.`,
+		Args: cli.OneArg("a table"),
+	}
+	limit := cmd.Flags().Uint("limit", 100, "list at most this many; 0 is all")
+	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
+		name, err := cli.EntryArg(args[0])
+		if err != nil {
+			return err
+		}
+		path, err := r.TablePath(cmd.Context(), name)
+		if err != nil {
+			return err
+		}
+		changes := []management.Change{}
+		query := url.Values{"page_size": {"1000"}}
+		if *limit > 0 && *limit < 1000 {
+			query.Set("page_size", fmt.Sprint(*limit))
+		}
+		for page, err := range client.Pages(cmd.Context(), r.Client, path+"/history", query, func(p *management.ChangeList) string { return p.NextPageToken }) {
+			if err != nil {
+				return err
+			}
+			changes = append(changes, page.Changes...)
+			if n := uint(len(changes)); *limit > 0 && (n > *limit || n == *limit && page.NextPageToken != "") {
+				changes = changes[:*limit]
+				fmt.Fprintln(r.Err, "there are older changes: raise --limit")
+				break
+			}
+		}
+		return r.Print(changes, func(w io.Writer) error { return writeTableHistory(w, name, changes) })
+	})
+	return cmd
+}
+
+func writeChanges(w io.Writer, changes []management.Change) error {
+	return cli.WriteTable(w, []string{"TIME", "REVISION", "BY", "NAME", "CHANGE", "DETAILS"}, cli.RowsOf(changes, func(c *management.Change) []string {
+		return []string{cli.TimeText(c.Time), fmt.Sprint("r", c.Revision), c.By.String(), client.Name(c.Path).String(), c.Label(), c.Summary}
+	}))
+}
+
+func writeTableHistory(w io.Writer, name client.Name, changes []management.Change) error {
+	header := []string{"TIME", "REVISION", "BY", "NAME", "CHANGE", "ROWS", "DETAILS"}
+	several := slices.ContainsFunc(changes, func(c management.Change) bool { return !slices.Equal(c.Today, name) })
+	if several {
+		header = slices.Insert(header, 3, "TABLE")
+	}
+	return cli.WriteTable(w, header, cli.RowsOf(changes, func(c *management.Change) []string {
+		row := []string{cli.TimeText(c.Time), fmt.Sprint("r", c.Revision), c.By.String(), client.Name(c.Path).String(), c.Label(), c.RowsText(), c.Summary}
+		if several {
+			row = slices.Insert(row, 3, c.Holder(name))
+		}
+		return row
+	}))
+}
+
+// HistoryCommand returns "floeberg history".
+func HistoryCommand() *cobra.Command {
+	cmd, connect := cli.RemoteCommand("history", "Show, limit and erase the history that undo and the change feed use", "")
+	cmd.AddCommand(&cobra.Command{
+		Use:   "show",
+		Short: "Show how far back the history goes, its size and its limits",
+		Args:  cli.NoArgs,
+		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
+			return cli.GetAndPrint(cmd, r, historyPath, writeHistory)
+		}),
+	}, historyUpdateCommand(connect), historyForgetCommand(connect))
+	return cmd
+}
+
+// OldestMoment formats the oldest point in time of the history, or returns "" for nil.
+func OldestMoment(h *management.History) string {
+	if h == nil {
+		return ""
+	}
+	return momentText(h.OldestAt, h.OldestRevision)
+}
+
+// momentText rounds the time up, so that it can be used as a moment.
+func momentText(at time.Time, revision uint64) string {
+	return fmt.Sprintf("%s (r%d)", cli.TimeText(at.Add(time.Second-1)), revision)
+}
+
+// HistoryCut returns "" unless the size limit deletes history before the age limit does.
+func HistoryCut(h *management.History) string {
+	if h == nil || !h.CutBySize {
+		return ""
+	}
+	reach := time.Duration(h.ReachSeconds) * time.Second
+	if reach > time.Hour {
+		reach = reach.Truncate(time.Hour)
+	}
+	return fmt.Sprintf("to %s of %s by the size limit; raise it with floeberg history update --max-mb",
+		timetext.FormatDuration(reach), timetext.FormatDuration(time.Duration(h.MaxAgeSeconds)*time.Second))
+}
+
+func writeHistory(w io.Writer, h *management.History) error {
+	err := cli.WriteFields(w, []cli.Field{
+		{"oldest moment", OldestMoment(h)}, {"newest revision", fmt.Sprint("r", h.NewestRevision)},
+		{"size", strconv.FormatFloat(float64(h.Bytes)/(1<<20), 'f', 1, 64) + " MB"}, {"max size", fmt.Sprint(h.MaxBytes>>20, " MB")},
+		{"max age", timetext.FormatDuration(time.Duration(h.MaxAgeSeconds) * time.Second)}, {"history cut", HistoryCut(h)},
+		{"purges on hold", cli.YesOrEmpty(h.PurgesOnHold)},
+	})
+	if err != nil {
+		return err
+	}
+	return cli.WriteSection(w, []string{"SHORTENED WAREHOUSE", "OLDEST MOMENT"}, cli.RowsOf(h.Shortened, func(s *management.ShortenedHistory) []string {
+		return []string{s.Warehouse, momentText(s.OldestAt, s.OldestRevision)}
+	}))
+}
+
+func historyUpdateCommand(connect cli.Connect) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "update",
+		Aliases: []string{"set"},
+		Short:   "Change the limits of history",
+		Long: `Change the limits of history for the whole cluster. History beyond a new limit is deleted at
+once, the oldest first. A drop can be undone for --max-age, even if --max-mb is reached.`,
+		Args: cli.NoArgs,
+	}
+	age := cli.DurationFlag(cmd.Flags(), "max-age", 0, "keep history for this long, such as 30d")
+	size := cmd.Flags().Uint32("max-mb", 0, "keep at most this many megabytes")
+	release := cmd.Flags().Bool("release-purges", false, "list and start the purges that a restore or a recovery has put on hold")
+	dryRun := cmd.Flags().Bool("dry-run", false, "with --release-purges: list the purges, and change nothing")
+	confirm := cli.AskAtTerminal(cmd)
+	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
+		body := management.SetHistory{
+			MaxAgeSeconds: cli.Changed(cmd.Flags(), "max-age", new(jsonbody.Integer(*age/time.Second))),
+			MaxBytes:      cli.Changed(cmd.Flags(), "max-mb", new(jsonbody.Integer(*size)<<20)), ReleasePurges: *release,
+		}
+		if body == (management.SetHistory{}) {
+			return cli.Usagef("expected --max-age, --max-mb or --release-purges")
+		}
+		if *dryRun && !*release {
+			return cli.Usagef("--dry-run needs --release-purges")
+		}
+		if *release {
+			if err := ListHeldPurges(cmd.Context(), r); err != nil || *dryRun {
+				return err
+			}
+			if err := confirm("Release all purges that are on hold?"); err != nil {
+				return err
+			}
+		}
+		if err := r.Patch(cmd.Context(), historyPath, body, nil); err != nil {
+			return err
+		}
+		if *release {
+			fmt.Fprintln(r.Err, "the purges are released")
+		}
+		return cli.GetAndPrint(cmd, r, historyPath, writeHistory)
+	})
+	return cmd
+}
+
+func historyForgetCommand(connect cli.Connect) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "forget",
+		Short: "Erase the history of all warehouses",
+		Long: `Erase the history of all warehouses. Earlier changes and drops can't be undone afterwards, and
+consumers of the change feed that are behind get an error. Files and backups stay. So do tables
+that wait for their purge: end them with "table drop --purge --now".`,
+		Args: cli.NoArgs,
+	}
+	var body management.ForgetHistory
+	cli.PastFlag(cmd.Flags(), &body.Before, "before", "only before this point in time")
+	confirm := cli.YesFlag(cmd)
+	cmd.RunE = cli.Connected(connect.WithTimeout(RegisterTimeout), func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
+		if err := confirm("Erase the history permanently? Its changes and drops can't be undone afterwards."); err != nil {
+			return err
+		}
+		if err := r.Post(cmd.Context(), historyPath+"/forget", body, nil); err != nil {
+			return err
+		}
+		return cli.GetAndPrint(cmd, r, historyPath, writeHistory)
+	})
+	return cmd
+}

@@ -1,0 +1,54 @@
+package tables
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"time"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/internal/deletion"
+)
+
+// ListHeldPurges shows the purges that a release lets begin. The right to release them includes none to see them, so a refusal
+// is only reported.
+func ListHeldPurges(ctx context.Context, r *cli.Remote) error {
+	rows, err := heldPurges(ctx, r)
+	if refusal := (*client.Error)(nil); errors.As(err, &refusal) && refusal.Status < 500 {
+		fmt.Fprintln(r.Err, "not all purges can be listed: "+cli.Printable(refusal.Message))
+	} else if err != nil {
+		return err
+	}
+	if len(rows) == 0 {
+		fmt.Fprintln(r.Err, "this releases no purge that you may see; floeberg cluster status shows other holds")
+		return nil
+	}
+	fmt.Fprintln(r.Err, "A release deletes the files of these tables. First undrop those that are in use again, also in the cluster of the backup.")
+	return cli.WriteTable(r.Err, []string{"WAREHOUSE", "TABLE", "DROPPED", "BY", "DUE"}, rows)
+}
+
+func heldPurges(ctx context.Context, r *cli.Remote) (rows [][]string, _ error) {
+	warehouses, err := cli.AllItems(ctx, r.Client, cli.WarehousesPath, url.Values{}, func(page *management.WarehouseList) ([]management.Warehouse, string) {
+		return page.Warehouses, page.NextPageToken
+	})
+	for _, w := range warehouses {
+		list, failed := r.DroppedIn(ctx, cli.WarehousePath(w.Name), client.KindTable, nil)
+		err = errors.Join(err, failed)
+		for _, d := range list {
+			when := cli.TimeText(d.Until)
+			switch {
+			case d.Purge != "held", d.HoldCode != "" && deletion.Code(d.HoldCode).Scope() == deletion.TableScope: // only --force releases it
+				continue
+			case w.ReadOnly:
+				when = "when the warehouse is writable, from " + when
+			case d.Until.Before(time.Now()):
+				when = "at once"
+			}
+			rows = append(rows, []string{w.Name, client.Name(d.Path).String(), cli.TimeText(d.DroppedAt), d.By.String(), when})
+		}
+	}
+	return rows, err
+}

@@ -1,0 +1,108 @@
+package tables
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+)
+
+// report is a client's report in --output json.
+type report struct {
+	// Address is the node that received it.
+	Address string `json:"address"`
+	management.Report
+}
+
+func tableReportsCommand(connect cli.Connect) *cobra.Command {
+	return &cobra.Command{
+		Use:   "reports NAMESPACE.TABLE",
+		Short: "Show the clients' latest reports about scans and commits of a table",
+		Long: `Show the clients' latest reports about scans and commits of a table, the newest first.
+Each node keeps the reports that it received until it stops, so this command calls all
+nodes in --addr.`,
+		Args: cli.OneArg("a table"),
+		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
+			name, err := cli.EntryArg(args[0])
+			if err != nil {
+				return err
+			}
+			list, err := getReports(cmd.Context(), r, name)
+			if err != nil {
+				return err
+			}
+			return r.Print(list, func(w io.Writer) error { return writeReports(w, list) })
+		}),
+	}
+}
+
+// getReports calls all nodes. It prints a warning for a node that does not answer, and
+// returns an error if none does.
+func getReports(ctx context.Context, r *cli.Remote, name client.Name) ([]report, error) {
+	path, err := r.TablePath(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	list := []report{}
+	var silent []error
+	each := r.Each()
+	for _, address := range slices.Sorted(maps.Keys(each)) {
+		node := each[address]
+		var page management.Reports
+		err := node.Get(ctx, path+"/reports", nil, &page)
+		node.Close()
+		var refusal *client.Error
+		switch {
+		case errors.As(err, &refusal):
+			return nil, err
+		case err != nil:
+			silent = append(silent, err)
+		}
+		for _, found := range page.Reports {
+			list = append(list, report{address, found})
+		}
+	}
+	if len(silent) == len(each) {
+		return nil, errors.Join(silent...)
+	}
+	for _, err := range silent {
+		fmt.Fprintf(r.Err, "no answer: %v\n", err)
+	}
+	slices.SortStableFunc(list, func(a, b report) int { return b.ReceivedAt.Compare(a.ReceivedAt) })
+	return list, nil
+}
+
+func writeReports(w io.Writer, list []report) error {
+	return cli.WriteTable(w, []string{"RECEIVED", "NODE", "KIND", "SNAPSHOT", "OPERATION", "METRICS"}, cli.RowsOf(list, func(r *report) []string {
+		return []string{
+			cli.TimeText(r.ReceivedAt), r.Address, strings.TrimSuffix(r.Kind, "-report"), strconv.FormatInt(r.SnapshotID, 10), r.Operation, metricsText(&r.Report),
+		}
+	}))
+}
+
+// metricsText formats the metrics that are not zero.
+func metricsText(r *management.Report) string {
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(r.Timers)) {
+		if took := time.Duration(r.Timers[name].Seconds * float64(time.Second)); took > 0 {
+			parts = append(parts, name+"="+took.Round(time.Microsecond).String())
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Counters)) {
+		if n := r.Counters[name]; n != 0 {
+			parts = append(parts, name+"="+strconv.FormatInt(n, 10))
+		}
+	}
+	return strings.Join(parts, " ")
+}

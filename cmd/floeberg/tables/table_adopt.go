@@ -1,0 +1,116 @@
+package tables
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/internal/base/parallel"
+)
+
+// adoptionsAtOnce lets several adoptions share a log entry.
+const adoptionsAtOnce = 8
+
+// Adoptions is the result of --adopt for many tables, in the form of --output json.
+type Adoptions struct {
+	DryRun    bool       `json:"dry_run"`
+	Adopted   []Adoption `json:"adopted"`
+	Failed    []Adoption `json:"failed"`
+	NotNeeded int        `json:"not_needed"`
+	// Unlisted are the namespaces that the caller may not list.
+	Unlisted []string `json:"unlisted"`
+}
+
+// Adoption is the outcome for one table.
+type Adoption struct {
+	EntryInfo
+	Error  string `json:"error,omitempty"`
+	needed bool
+}
+
+// adoptionScope reports whether the arguments mean many tables: a warehouse, or a namespace whose name no table has.
+func adoptionScope(ctx context.Context, r *cli.Remote, args []string) (top client.Name, many bool, err error) {
+	if len(args) == 0 {
+		return nil, true, nil
+	}
+	if top, err = cli.NameArg(args[0]); err != nil || len(top) == 1 {
+		return top, true, err
+	}
+	if _, err := r.Namespace(ctx, top); client.IsNotFound(err) || client.IsForbidden(err) {
+		return nil, false, nil
+	} else if err != nil {
+		return nil, false, err
+	}
+	_, err = r.Table(ctx, top)
+	return top, client.IsNotFound(err), nil
+}
+
+// adoptBelow adopts the tables in a namespace and in all below it, or with nil those of the warehouse. Each table has a request
+// of its own, with its own right and audit record.
+func adoptBelow(ctx context.Context, r *cli.Remote, top client.Name, dryRun bool) error {
+	names, unlisted, err := listBelow(ctx, r, client.KindTable, top)
+	if err != nil {
+		return err
+	}
+	all, err := parallel.Map(ctx, parallel.AtOnce(adoptionsAtOnce), names, func(ctx context.Context, name client.Name) (Adoption, error) {
+		return adopt(ctx, r, name, dryRun), nil
+	})
+	if err != nil {
+		return err
+	}
+	out := Adoptions{DryRun: dryRun, Adopted: []Adoption{}, Failed: []Adoption{}, Unlisted: append([]string{}, unlisted...)}
+	for _, a := range all {
+		switch {
+		case a.Error != "":
+			out.Failed = append(out.Failed, a)
+		case a.needed:
+			out.Adopted = append(out.Adopted, a)
+		default:
+			out.NotNeeded++
+		}
+	}
+	switch err := r.Print(out, out.write); {
+	case err != nil:
+		return err
+	case len(out.Failed) > 0:
+		return fmt.Errorf("%d of %s could not be adopted", len(out.Failed), cli.Counted(len(all), "table"))
+	case len(unlisted) > 0:
+		return fmt.Errorf("some tables may not be adopted: you may not list everything in %s", strings.Join(unlisted, ", "))
+	}
+	return nil
+}
+
+func adopt(ctx context.Context, r *cli.Remote, name client.Name, dryRun bool) (a Adoption) {
+	a.Namespace, a.Name = name.Split()
+	var answer management.Adoption
+	path, err := r.TablePath(ctx, name)
+	if err == nil {
+		err = r.Post(ctx, path+"/adopt", management.AdoptTable{DryRun: dryRun}, &answer)
+	}
+	if a.needed = answer.Needed; err != nil {
+		a.Error = err.Error()
+	}
+	return a
+}
+
+func (all Adoptions) write(w io.Writer) error {
+	did := "adopted"
+	if all.DryRun {
+		did = "would adopt"
+	}
+	row := func(outcome string) func(*Adoption) []string {
+		return func(a *Adoption) []string {
+			return []string{outcome, append(slices.Clip(a.Namespace), a.Name).String(), a.Error}
+		}
+	}
+	if err := cli.WriteRows(w, append(cli.RowsOf(all.Adopted, row(did)), cli.RowsOf(all.Failed, row("failed"))...)); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(w, "%s %s; %d needed no adoption; no run was started\n", did, cli.Counted(len(all.Adopted), "table"), all.NotNeeded)
+	return err
+}

@@ -1,0 +1,173 @@
+package tables
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+)
+
+// RegisterTimeout allows the node to read a large metadata file.
+const RegisterTimeout = "5m30s"
+
+func tableRegisterCommand(connect cli.Connect) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "register NAMESPACE.TABLE METADATA-LOCATION",
+		Short: "Create a table from its metadata file, which is not copied",
+		Args:  cli.ExactArgs(2, "a table and the location of its metadata file"),
+	}
+	overwrite := cmd.Flags().Bool("overwrite", false, "replace a table with this name; its files stay")
+	cmd.RunE = cli.Connected(connect.WithTimeout(RegisterTimeout), func(cmd *cobra.Command, r *cli.Remote, args []string) error {
+		name, err := cli.EntryArg(args[0])
+		if err != nil {
+			return err
+		}
+		if err := r.Register(cmd.Context(), client.KindTable, name, usertext.LocalLocation(args[1]), *overwrite); err != nil {
+			return err
+		}
+		table, err := loadShownTable(r.Client, cmd.Context(), name)
+		if err != nil {
+			return err
+		}
+		return r.Print(table, func(w io.Writer) error { return writeTableInfo(w, name, table) })
+	})
+	return cmd
+}
+
+func renameCommand(connect cli.Connect, kind client.Kind) *cobra.Command {
+	return &cobra.Command{
+		Use:   "rename NAMESPACE." + strings.ToUpper(string(kind)) + " NAMESPACE.NEW",
+		Short: "Rename a " + string(kind) + " or move it to another namespace; its files stay in place",
+		Args:  cli.ExactArgs(2, "a "+string(kind)+" and its new name"),
+		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
+			var names [2]client.Name
+			var ids [2]EntryInfo
+			for i, arg := range args {
+				var err error
+				if names[i], err = cli.EntryArg(arg); err != nil {
+					return err
+				}
+				ids[i].Namespace, ids[i].Name = names[i].Split()
+			}
+			warnings := renameWarnings(cmd.Context(), r, names[0], names[1], false)
+			if err := r.Rename(cmd.Context(), kind, names[0], names[1]); err != nil {
+				return err
+			}
+			r.Warn(warnings)
+			return r.Print(ids[1], func(w io.Writer) error {
+				_, err := fmt.Fprintf(w, "renamed %s %s to %s\n", kind, names[0], names[1])
+				return err
+			})
+		}),
+	}
+}
+
+// dropCommand returns the command that drops a namespace, a table or a view.
+func dropCommand(connect cli.Connect, kind client.Kind, use, short string) *cobra.Command {
+	cmd := &cobra.Command{Use: use, Short: short, Args: cli.OneArg("a " + string(kind))}
+	var purge, now, force bool
+	var id string
+	if kind == client.KindTable {
+		cmd.Flags().BoolVar(&purge, "purge", false, "also delete its files, in the background (see task list), after the warehouse's --purge-delay")
+		cmd.Flags().BoolVar(&now, "now", false, "with --purge: without the delay; the table may be dropped already")
+		cmd.Flags().BoolVar(&force, "force", false, "with --now: also if the table was imported, or another catalog has committed to it")
+		cmd.Flags().StringVar(&id, "id", "", "with --now: purge the dropped table with this id, from list --dropped")
+	}
+	confirm := cli.YesFlag(cmd)
+	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
+		name, err := objectArg(kind, args[0])
+		switch {
+		case err != nil:
+			return err
+		case force && !now:
+			return cli.Usagef("--force needs --purge and --now")
+		case now && !purge, cmd.Flags().Changed("id") && (!now || id == ""):
+			return cli.Usagef("--now needs --purge, and --id needs both and a value")
+		}
+		question := fmt.Sprintf("Drop the %s %s", kind, name)
+		if purge {
+			question += " and delete its files permanently (data files stay if gc.enabled is false)"
+		}
+		if force {
+			question += ", even if another catalog still uses them"
+		}
+		if err := confirm(question + "?"); err != nil {
+			return err
+		}
+		ctx := cmd.Context()
+		before, errBefore := r.Dropped(ctx, kind, name)
+		endsDeadline := kind == client.KindTable && !now && errBefore == nil && hasErasureDeadline(ctx, r, name)
+		if now {
+			err = PurgeNow(ctx, r, management.PurgeNow{Path: name, ID: id, Force: force})
+		} else {
+			err = r.Drop(ctx, kind, name, purge)
+		}
+		if err != nil {
+			return err
+		}
+		var kept management.Dropped
+		if errBefore == nil { // other catalogs have no such list
+			kept = newlyDropped(ctx, r, kind, name, before)
+		}
+		if endsDeadline && kept.ID != "" {
+			fmt.Fprintf(r.Err, "the erasure deadline no longer applies; to delete the files now: floeberg table drop %s --purge --now --id %s\n", cli.ShellWord(name.String()), kept.ID)
+		}
+		return r.Print(struct {
+			Dropped client.Name `json:"dropped"`
+			Hold    string      `json:"hold,omitempty"`
+		}{name, kept.Hold}, func(w io.Writer) error {
+			_, err := fmt.Fprintf(w, "dropped %s %s\n", kind, name)
+			if kept.Hold != "" {
+				fmt.Fprintln(r.Err, "its purge is on hold: "+cli.Printable(kept.Hold))
+			} else if kept.Purge == "waiting" && kept.Until.Equal(kept.DroppedAt) {
+				fmt.Fprintln(r.Err, "its purge waits until the object store can be listed")
+			} else if kept.ID != "" {
+				fmt.Fprintf(r.Err, "until %s it comes back with: floeberg %s undrop %s\n", cli.TimeText(kept.Until), kind, cli.ShellWord(name.String()))
+			}
+			if !purge && kept.Purge == "waiting" {
+				fmt.Fprintln(r.Err, "then its files are deleted, because of the property floeberg.purge-on-drop")
+			}
+			return err
+		})
+	})
+	return cmd
+}
+
+func hasErasureDeadline(ctx context.Context, r *cli.Remote, name client.Name) bool {
+	found, _ := effectiveProperties(ctx, r.Client, name) // A damaged table can still be dropped.
+	return found.Erasure != nil && found.Erasure.WithinSeconds > 0
+}
+
+// PurgeNow purges dropped tables without waiting for the purge delay.
+func PurgeNow(ctx context.Context, r *cli.Remote, req management.PurgeNow) error {
+	path, err := r.WarehousePath(ctx, "/purge")
+	if err != nil {
+		return err
+	}
+	return r.Post(ctx, path, req, nil)
+}
+
+// renameWarnings describes the effect of a rename on grants, masks and filters. Older nodes and other catalogs have no grants.
+func renameWarnings(ctx context.Context, r *cli.Remote, from, to client.Name, dropped bool) []string {
+	var preview management.RenamePreview
+	query := url.Values{"path": {cli.PathParam(from)}, "to": {cli.PathParam(to)}}
+	if dropped {
+		query.Set("dropped", "true")
+	}
+	path, err := r.WarehousePath(ctx, "/grants/rename")
+	if err == nil {
+		err = r.Get(ctx, path, query, &preview)
+	}
+	if err != nil {
+		return nil
+	}
+	return preview.Warnings
+}

@@ -1,0 +1,40 @@
+package tables
+
+import (
+	"context"
+	"io"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+)
+
+// effectiveProperties returns nothing for other catalogs, older nodes and past points in time.
+func effectiveProperties(ctx context.Context, c *client.Client, name client.Name) (management.EffectiveProperties, error) {
+	namespace, table := name.Split()
+	var found management.EffectiveProperties
+	path, err := c.WarehousePath(ctx, "/namespaces/"+client.NamespaceSegment(namespace)+"/tables/"+client.Segment(table)+"/properties")
+	if err == nil {
+		err = c.Get(ctx, path, nil, &found)
+	}
+	if client.IsUnsupported(err) || client.IsForbidden(err) {
+		return found, nil
+	}
+	return found, err
+}
+
+func writeEffectiveProperties(w io.Writer, properties []management.EffectiveProperty) error {
+	return cli.WriteSection(w, []string{"EFFECTIVE PROPERTY", "VALUE", "FROM"}, cli.RowsOf(properties, func(p *management.EffectiveProperty) []string {
+		from := p.Origin
+		if p.Namespace != nil {
+			from += " " + client.Name(p.Namespace).String()
+		}
+		if p.Exemption != "" {
+			from += " sets true, but " + p.Exemption
+		}
+		if p.Ignored != nil {
+			from += " (namespace " + client.Name(p.Ignored).String() + " has a value from before 0.5; set it again to apply it)"
+		}
+		return []string{p.Name, p.Value, from}
+	}))
+}

@@ -1,0 +1,103 @@
+package tables
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+)
+
+// snapshotInfo is a snapshot in the form of --output json.
+type snapshotInfo struct {
+	ID        int64     `json:"id"`
+	ParentID  int64     `json:"parent_id,omitempty"`
+	CreatedAt time.Time `json:"created_at"`
+	Operation string    `json:"operation"`
+	Refs      []string  `json:"refs"`
+	totals
+}
+
+func tableSnapshotsCommand(connect cli.Connect) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "snapshots NAMESPACE.TABLE",
+		Short: "List the snapshots of a table with their rows, branches and tags, the newest first",
+		Args:  cli.OneArg("a table"),
+	}
+	limit := cmd.Flags().Uint("limit", 100, "list at most this many; 0 is all")
+	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
+		name, err := cli.EntryArg(args[0])
+		if err != nil {
+			return err
+		}
+		table, err := r.TableWithoutHistory(cmd.Context(), name)
+		if err != nil {
+			return err
+		}
+		all, total, err := newestSnapshots(cmd.Context(), r, name, *limit)
+		if err != nil {
+			return err
+		}
+		if len(all) < total {
+			fmt.Fprintf(r.Err, "these are the newest %d of %d snapshots; --limit 0 lists all\n", len(all), total)
+		}
+		refs := map[int64][]string{}
+		for _, ref := range table.Refs {
+			refs[ref.SnapshotID] = append(refs[ref.SnapshotID], ref.Name)
+		}
+		list := make([]snapshotInfo, len(all))
+		for i := range all {
+			s := &all[i]
+			list[i] = snapshotInfo{s.ID, s.ParentID, s.CreatedAt(), s.Summary.Operation, append([]string{}, refs[s.ID]...), totalsOf(&s.Summary)}
+		}
+		return r.Print(list, func(w io.Writer) error {
+			return cli.WriteTable(w, []string{"SNAPSHOT", "TIME", "OPERATION", "ROWS", "SIZE", "REFS"}, cli.RowsOf(list, func(s *snapshotInfo) []string {
+				return []string{strconv.FormatInt(s.ID, 10), cli.TimeText(s.CreatedAt), cli.OrDash(s.Operation), s.rowsText, s.sizeText, strings.Join(s.Refs, ", ")}
+			}))
+		})
+	})
+	return cmd
+}
+
+// newestSnapshots returns at most limit snapshots, or all for 0, and the number of all.
+func newestSnapshots(ctx context.Context, r *cli.Remote, name client.Name, limit uint) (newest []client.HistoryEntry, total int, err error) {
+	if limit > 0 && limit <= management.MaxSnapshots {
+		if newest, total, err = listSnapshots(ctx, r, name, limit); err == nil {
+			return newest, total, nil
+		}
+	}
+	// A load also works with an older node, at an earlier moment, and with read restrictions.
+	newest, err = r.History(ctx, name, 0)
+	if total = len(newest); limit > 0 {
+		newest = newest[:min(limit, uint(total))]
+	}
+	return newest, total, err
+}
+
+func listSnapshots(ctx context.Context, r *cli.Remote, name client.Name, limit uint) (newest []client.HistoryEntry, total int, _ error) {
+	var list struct {
+		Total     int
+		Snapshots []struct {
+			ID          int64
+			ParentID    int64 `json:"parent_id"`
+			TimestampMs int64 `json:"timestamp_ms"`
+			Summary     client.Summary
+		}
+	}
+	path, err := r.TablePath(ctx, name)
+	if err == nil {
+		err = r.Get(ctx, path+"/snapshots", url.Values{"limit": {fmt.Sprint(limit)}}, &list)
+	}
+	for _, s := range list.Snapshots {
+		newest = append(newest, client.HistoryEntry{ID: s.ID, ParentID: s.ParentID, TimestampMs: s.TimestampMs, Summary: s.Summary})
+	}
+	return newest, list.Total, err
+}

@@ -1,0 +1,127 @@
+package tables
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strconv"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+)
+
+// overviewsAtOnce is the number of namespaces whose totals are requested at the same time.
+const overviewsAtOnce = 4
+
+// totals are the rows and the size of a snapshot, as its writer has counted them. Unknown ones are null.
+type totals struct {
+	// Rows is also null if delete files hide some of the MaxRows rows.
+	Rows      *uint64 `json:"rows"`
+	MaxRows   *uint64 `json:"max_rows"`
+	SizeBytes *uint64 `json:"size_bytes"`
+
+	rowsText, sizeText string
+}
+
+func totalsOf(s *client.Summary) totals {
+	t := totals{rowsText: s.RowsText(func(n uint64) string { return strconv.FormatUint(n, 10) }), sizeText: "unknown"}
+	if s.TotalRecords.Known {
+		t.MaxRows = &s.TotalRecords.N
+	}
+	if s.RowsAreExact() {
+		t.Rows = t.MaxRows
+	}
+	if s.TotalSize.Known {
+		t.SizeBytes, t.sizeText = &s.TotalSize.N, cli.SizeText(int64(s.TotalSize.N))
+	}
+	return t
+}
+
+// currentTotals returns the totals in the summary of a table's current snapshot, which is nil if there is none.
+func currentTotals(summary map[string]string) totals {
+	if summary == nil {
+		return totalsOf(&client.Summary{TotalRecords: client.Count{Known: true}, TotalSize: client.Count{Known: true}})
+	}
+	return totalsOf(client.SummaryOf(summary))
+}
+
+// shownTable is a table in the form of --output json.
+type shownTable struct {
+	*client.Table
+	totals
+	Effective []management.EffectiveProperty `json:"effective_properties,omitempty"`
+	Erasure   *management.Erasure            `json:"erasure,omitempty"`
+}
+
+func loadShownTable(c *client.Client, ctx context.Context, name client.Name) (*shownTable, error) {
+	t, err := c.Table(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	shown := &shownTable{Table: t, totals: currentTotals(nil)}
+	if t.CurrentSnapshot != nil {
+		shown.totals = currentTotals(t.CurrentSnapshot.Summary)
+	}
+	effective, err := effectiveProperties(ctx, c, name)
+	shown.Effective, shown.Erasure = effective.Properties, effective.Erasure
+	return shown, err
+}
+
+// listedTable is a table in a listing, in the form of --output json.
+type listedTable struct {
+	EntryInfo
+	totals
+}
+
+// printTables prints tables with their totals. The node has none for a table that the caller may not read in full.
+func printTables(ctx context.Context, r *cli.Remote, names []client.Name) error {
+	list := make([]listedTable, len(names))
+	byNamespace := map[string]map[string]*listedTable{}
+	for i, name := range names {
+		t := &list[i]
+		t.Namespace, t.Name = name.Split()
+		segment := client.NamespaceSegment(t.Namespace)
+		if byNamespace[segment] == nil {
+			byNamespace[segment] = map[string]*listedTable{}
+		}
+		byNamespace[segment][t.Name] = t
+	}
+	var requests errgroup.Group
+	requests.SetLimit(overviewsAtOnce)
+	for segment, tables := range byNamespace {
+		requests.Go(func() error { return addTotals(ctx, r, segment, tables) })
+	}
+	if err := requests.Wait(); err != nil {
+		fmt.Fprintln(r.Err, "some rows and sizes are missing: "+cli.Printable(err.Error()))
+	}
+	rows := make([][]string, len(list))
+	for i, t := range list {
+		rows[i] = []string{names[i].String(), cli.OrDash(t.rowsText), cli.OrDash(t.sizeText)}
+	}
+	return r.Print(list, func(w io.Writer) error { return cli.WriteTable(w, []string{"TABLE", "ROWS", "SIZE"}, rows) })
+}
+
+// addTotals sets the totals of the tables in a namespace.
+func addTotals(ctx context.Context, r *cli.Remote, namespaceSegment string, tables map[string]*listedTable) error {
+	path, err := r.WarehousePath(ctx, "/namespaces/"+namespaceSegment+"/tables")
+	if err != nil {
+		return err
+	}
+	for page, err := range client.Pages(ctx, r.Client, path, nil, func(page *management.OverviewList) string { return page.NextPageToken }) {
+		if client.IsUnsupported(err) || client.IsForbidden(err) { // other catalogs and past moments have no such list
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		for _, found := range page.Entries {
+			if t := tables[found.Name]; t != nil && !found.Restricted {
+				t.totals = currentTotals(found.Counts)
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,113 @@
+package tables
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+)
+
+const (
+	maxOffers = 10
+	// maxOfferedChanges bounds the changes that are read, and maxOfferLines those that are printed for one command.
+	maxOfferedChanges, maxOfferLines = 10_000, 6
+)
+
+// undoOffer is an offer with the command that goes back to before its changes.
+type undoOffer struct {
+	management.UndoOffer
+	Command string `json:"command"`
+}
+
+// listUndoOffers prints the last changes at and below a name.
+func listUndoOffers(cmd *cobra.Command, r *cli.Remote, name client.Name) (err error) {
+	// A script that has lost its moment must not succeed.
+	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
+		if f.Changed && f.Name != "dry-run" {
+			err = cli.Usagef("--%s needs --to or --before; to list the last changes, run: %s", f.Name, cli.CommandOn(cmd, "undo", name))
+		}
+	})
+	if err != nil {
+		return err
+	}
+	found, err := undoOffers(cmd.Context(), r, name)
+	if err != nil {
+		return err
+	}
+	offers := make([]undoOffer, len(found))
+	for i, offer := range found {
+		offers[i] = undoOffer{offer, fmt.Sprintf("%s --before r%d", cli.CommandOn(cmd, "undo", name), offer.Before)}
+	}
+	return r.Print(offers, func(w io.Writer) error { return writeOffers(w, name, offers) })
+}
+
+func undoOffers(ctx context.Context, r *cli.Remote, name client.Name) (offers []management.UndoOffer, err error) {
+	path, err := r.WarehousePath(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	var changes []management.Change
+	query := url.Values{"path": {cli.PathParam(name)}, "page_size": {"200"}}
+	for page, err := range client.Pages(ctx, r.Client, path+"/changes", query, func(p *management.ChangeList) string { return p.NextPageToken }) {
+		if err != nil {
+			return nil, err
+		}
+		changes = append(changes, page.Changes...)
+		if offers = management.UndoOffers(changes, name); len(offers) > maxOffers || len(changes) >= maxOfferedChanges {
+			break
+		}
+	}
+	if len(changes) == 0 {
+		// A preview refuses a name that nothing has.
+		err = r.Get(ctx, path+"/undo", url.Values{"path": {cli.PathParam(name)}, "to": {"0s"}}, &management.UndoPreview{})
+		if client.IsNotFound(err) {
+			err = errors.New("no table, view or namespace that you may see has the name " + name.String() + ", or had it within the history")
+		}
+	}
+	return offers[:min(len(offers), maxOffers)], err
+}
+
+func writeOffers(w io.Writer, name client.Name, offers []undoOffer) error {
+	if len(offers) == 0 {
+		_, err := fmt.Fprintf(w, "the history has no change of %s to undo\n", cli.Printable(name.String()))
+		return err
+	}
+	var out strings.Builder
+	fmt.Fprintf(&out, "The last changes of %s, the newest first. Each command shows a preview, and goes back to before the change above it.\n", cli.Printable(name.String()))
+	for _, offer := range offers {
+		out.WriteString("\n")
+		for i := range offer.Changes {
+			if last := len(offer.Changes) - 1; i < maxOfferLines-1 || i == last {
+				fmt.Fprintln(&out, cli.Printable(offerLine(&offer.Changes[i])))
+			} else if i == last-1 {
+				fmt.Fprintf(&out, "(%d more)\n", last-maxOfferLines+1)
+			}
+		}
+		fmt.Fprintf(&out, "  %s\n", cli.Printable(offer.Command))
+	}
+	if len(offers) == maxOffers {
+		out.WriteString("\nThere may be older changes: floeberg table history lists those of a table, with their revisions.\n")
+	}
+	_, err := io.WriteString(w, out.String())
+	return err
+}
+
+func offerLine(c *management.Change) string {
+	line := fmt.Sprintf("%s  r%d  %s  %s %s", cli.TimeText(c.Time), c.Revision, c.By, c.Operation, client.Name(c.Path))
+	if c.Summary != "" {
+		line += ": " + c.Summary
+	}
+	if c.Rows != nil {
+		line += " (rows: " + c.Rows.String() + ")"
+	}
+	return line
+}

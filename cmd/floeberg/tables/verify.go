@@ -1,0 +1,331 @@
+package tables
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/internal/base/parallel"
+)
+
+// Verification is the comparison of a table with its metadata file.
+type Verification struct {
+	EntryInfo
+	management.Verification
+}
+
+func (v *Verification) name() client.Name {
+	return append(append(client.Name{}, v.Namespace...), v.Name)
+}
+
+// result summarizes the comparison.
+func (v *Verification) result() string {
+	switch {
+	case len(v.damaged()) > 0:
+		return v.damage()
+	case v.Problem != nil:
+		return *v.Problem
+	case v.Matches:
+		return "matches"
+	case len(v.OutsideFolders) > 0:
+		return "has files outside of its folders, in " + strings.Join(outsideLocations(v.OutsideFolders), ", ")
+	case v.More:
+		return fmt.Sprintf("differs in more than %d places", len(v.Differences))
+	case len(v.Differences) == 1:
+		return "differs in 1 place"
+	}
+	return fmt.Sprintf("differs in %d places", len(v.Differences))
+}
+
+// note returns the warnings of the checks, or "".
+func (v *Verification) note() string {
+	files := v.Unreadable
+	if v.Files != nil {
+		files = strings.Join(v.Files.Warnings, "; ")
+	}
+	return strings.Trim(files+"; "+v.Warning, "; ")
+}
+
+// verifier verifies tables, with or without their files.
+type verifier struct {
+	*cli.Remote
+	files bool
+}
+
+func tableVerifyCommand(connect cli.Connect) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "verify [NAMESPACE.TABLE]",
+		Short: "Check the metadata and the files of tables",
+		Long: `Check one table, a namespace or the whole warehouse. The exit code is 1 if a table:
+
+- is damaged: a file of the head of a branch or tag is missing or has the wrong size.
+- differs from its metadata file, or that file can't be read. "table rebuild" repairs a difference.
+- has files outside of its directories, to which clients get no access.
+
+For a damaged table, the output has the undo command for the newest intact state. Damage in
+older snapshots is only a warning. "cluster status" reports a damaged table until it is repaired.`,
+		Args: cli.AtMostOneArg,
+	}
+	in := cmd.Flags().String("namespace", "", "verify all tables of this namespace")
+	all := cmd.Flags().Bool("all", false, "verify all tables of the warehouse")
+	files := cmd.Flags().Bool("files", true, "look for each file in the store; --files=false is faster, and works with nodes before 0.5")
+	cmd.RunE = cli.Connected(connect.WithTimeout(RegisterTimeout), func(cmd *cobra.Command, node *cli.Remote, args []string) error {
+		r, given := verifier{node, *files}, len(args)
+		if *in != "" {
+			given++
+		}
+		if *all {
+			given++
+		}
+		if given != 1 {
+			return cli.Usagef("expected exactly one of: a table, --namespace, --all")
+		}
+		switch {
+		case *all:
+			names, err := allTables(cmd.Context(), node)
+			if err != nil {
+				return err
+			}
+			return verifyMany(cmd, r, names)
+		case *in != "":
+			namespace, err := cli.NameArg(*in)
+			if err != nil {
+				return err
+			}
+			names, err := cli.AllNames(r.Entries(cmd.Context(), client.KindTable, namespace))
+			if err != nil {
+				return err
+			}
+			return verifyMany(cmd, r, names)
+		}
+		name, err := cli.EntryArg(args[0])
+		if err != nil {
+			return err
+		}
+		return verifyOne(cmd, r, name)
+	})
+	return cmd
+}
+
+func verifyOne(cmd *cobra.Command, r verifier, name client.Name) error {
+	v, err := r.verify(cmd.Context(), name)
+	if err != nil {
+		return err
+	}
+	if err := r.Print(v, func(w io.Writer) error {
+		defer writeRepairs(w, cmd, v)
+		return writeVerification(w, v)
+	}); err != nil {
+		return err
+	}
+	switch {
+	case len(v.damaged()) > 0:
+		return fmt.Errorf("%s is damaged", name)
+	case v.Problem != nil:
+		return fmt.Errorf("%s can't be compared with its metadata file", name)
+	case len(v.OutsideFolders) > 0:
+		return fmt.Errorf("clients get no access to some files of %s: %s", name, mendOutside(cmd, name, v.OutsideFolders))
+	case !v.Matches:
+		return fmt.Errorf("%s differs from its metadata file", name)
+	}
+	return nil
+}
+
+func writeVerification(w io.Writer, v *Verification) error {
+	fields := []cli.Field{{"table", v.name().String()}, {"metadata", v.MetadataLocation}, {"result", v.result()}}
+	if note := v.note(); note != "" {
+		fields = append(fields, cli.Field{"warning", note})
+	}
+	if err := cli.WriteFields(w, fields); err != nil {
+		return err
+	}
+	if files := v.damaged(); len(files) > 1 {
+		rows := cli.RowsOf(files, func(f *management.DamagedFile) []string { return []string{f.Location, f.Problem} })
+		if err := cli.WriteSection(w, []string{"FILE", "PROBLEM"}, rows); err != nil {
+			return err
+		}
+	}
+	if err := writeOutsideFolders(w, v.OutsideFolders); err != nil {
+		return err
+	}
+	return cli.WriteSection(w, []string{"AT", "CATALOG", "FILE"}, cli.RowsOf(v.Differences, func(d *management.Difference) []string {
+		return []string{d.Path, cli.OrDash(d.Catalog), cli.OrDash(d.File)}
+	}))
+}
+
+func verifyMany(cmd *cobra.Command, r verifier, names []client.Name) error {
+	found, stopped := r.verifyAll(cmd.Context(), names)
+	rows := make([][]string, len(found))
+	damaged, wrong, outside := 0, 0, 0
+	for i, v := range found {
+		rows[i] = []string{v.name().String(), v.result()}
+		if note := v.note(); note != "" {
+			fmt.Fprintf(r.Err, "warning: %s: %s\n", v.name(), cli.Printable(note))
+		}
+		switch {
+		case len(v.damaged()) > 0:
+			damaged++
+		case len(v.OutsideFolders) > 0:
+			outside++
+		case !v.Matches:
+			wrong++
+		}
+	}
+	if err := r.Print(found, func(w io.Writer) error {
+		defer writeRepairs(w, cmd, found...)
+		return cli.WriteTable(w, []string{"TABLE", "RESULT"}, rows)
+	}); err != nil {
+		return err
+	}
+	if stopped != nil {
+		return stopped
+	}
+	var problems []error
+	if damaged > 0 {
+		problems = append(problems, fmt.Errorf("%d of %d tables are damaged", damaged, len(found)))
+	}
+	if wrong > 0 {
+		problems = append(problems, fmt.Errorf("%d of %d tables differ from their metadata files or can't be compared with them", wrong, len(found)))
+	}
+	if outside > 0 {
+		problems = append(problems, fmt.Errorf("clients get no access to some files of %d of %d tables: add their folders with floeberg table folders NAME --add FOLDER", outside, len(found)))
+	}
+	return errors.Join(problems...)
+}
+
+const (
+	// verifiedAtOnce is how many tables are compared at the same time.
+	verifiedAtOnce = 16
+	// maxFailuresInARow ends a comparison whose store or node is down: each failure takes the time of all retries.
+	maxFailuresInARow = 3
+)
+
+// verifyAll skips tables that were dropped after their names were listed. If it stops early, it returns the results so far.
+func (r verifier) verifyAll(ctx context.Context, names []client.Name) ([]*Verification, error) {
+	bar := cli.NewProgress(r.Err)
+	defer bar.End()
+	bar.Items("tables compared", 0, len(names))
+	found := make([]*Verification, 0, len(names))
+	var together []*Verification
+	failures := 0
+	for i, name := range names {
+		if i%verifiedAtOnce == 0 {
+			together = r.verifyTogether(ctx, names[i:min(i+verifiedAtOnce, len(names))])
+		}
+		v, err := together[i%verifiedAtOnce], error(nil)
+		if v == nil {
+			v, err = r.verify(ctx, name)
+		}
+		var refusal *client.Error
+		refused := errors.As(err, &refusal)
+		if failures++; err == nil || refused && refusal.Status < http.StatusInternalServerError {
+			failures = 0
+		}
+		switch {
+		case err == nil:
+			found = append(found, v)
+		case client.IsNotFound(err):
+		case refused && refusal.Status != http.StatusUnauthorized && failures < maxFailuresInARow:
+			v = newVerification(name)
+			v.Problem = &refusal.Message
+			found = append(found, v)
+		default:
+			return found, fmt.Errorf("%d of %d tables were not compared: %s: %w", len(names)-i, len(names), name, err)
+		}
+		bar.Items("tables compared", i+1, len(names))
+	}
+	return found, nil
+}
+
+// verifyTogether returns nil for each table whose comparison has failed. The node may have the memory for it alone.
+func (r verifier) verifyTogether(ctx context.Context, names []client.Name) []*Verification {
+	found, _ := parallel.Map(ctx, parallel.AtOnce(len(names)), names, func(ctx context.Context, name client.Name) (*Verification, error) {
+		v, _ := r.verify(ctx, name)
+		return v, nil
+	})
+	return found
+}
+
+func allTables(ctx context.Context, r *cli.Remote) ([]client.Name, error) {
+	bar := cli.NewProgress(r.Err)
+	defer bar.End()
+	var names []client.Name
+	for namespace, err := range r.AllNamespaces(ctx, nil) {
+		if err != nil {
+			return nil, err
+		}
+		tables, err := cli.AllNames(r.Entries(ctx, client.KindTable, namespace))
+		if err != nil && !client.IsNotFound(err) {
+			return nil, err
+		}
+		names = append(names, tables...)
+		bar.Show("", cli.Counted(len(names), "table")+" found", 0, 0)
+	}
+	return names, nil
+}
+
+func (r verifier) verify(ctx context.Context, name client.Name) (*Verification, error) {
+	v := newVerification(name)
+	path, err := r.TablePath(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	query := url.Values{}
+	if r.files {
+		query.Set("files", "true")
+	}
+	if err := r.Get(ctx, path+"/verify", query, &v.Verification); err != nil {
+		return nil, err
+	}
+	if r.files && v.Matches && v.Files == nil {
+		return nil, errors.New("the node runs an older version that does not check files: upgrade it, or pass --files=false")
+	}
+	return v, nil
+}
+
+func newVerification(name client.Name) *Verification {
+	namespace, last := name.Split()
+	return &Verification{EntryInfo: EntryInfo{Namespace: namespace, Name: last}}
+}
+
+func tableRebuildCommand(connect cli.Connect) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "rebuild NAMESPACE.TABLE",
+		Short: "Reload a table's metadata from its metadata file",
+		Long: `Reload a table's metadata from its metadata file, and show how the two differed. This
+replaces the metadata in the catalog.`,
+		Args: cli.OneArg("a table"),
+	}
+	confirm := cli.YesFlag(cmd)
+	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
+		name, err := cli.EntryArg(args[0])
+		if err != nil {
+			return err
+		}
+		if err := confirm(fmt.Sprintf("Replace the catalog's metadata of %s by that of its metadata file?", name)); err != nil {
+			return err
+		}
+		path, err := r.TablePath(cmd.Context(), name)
+		if err != nil {
+			return err
+		}
+		v := newVerification(name)
+		if err := r.Post(cmd.Context(), path+"/rebuild", nil, &v.Verification); err != nil {
+			return err
+		}
+		return r.Print(v, func(w io.Writer) error {
+			fmt.Fprintf(w, "%s was rebuilt. Before:\n\n", name)
+			return writeVerification(w, v)
+		})
+	})
+	return cmd
+}
