@@ -219,7 +219,7 @@ func warehouseDropCommand(connect connect) *cobra.Command {
 	expect := cmd.Flags().Uint64("expect", 0, "only if the warehouse has this generation (default any)")
 	confirm := yesFlag(cmd)
 	cmd.RunE = connected(connect, func(cmd *cobra.Command, r *remote, args []string) error {
-		if err := confirm(fmt.Sprintf("Drop the warehouse %s permanently, with its policies and their history?", args[0])); err != nil {
+		if err := confirm(fmt.Sprintf("Drop the warehouse %s permanently, with its policies and their history, and leave the files of its dropped tables?", args[0])); err != nil {
 			return err
 		}
 		path := warehousePath(args[0])
@@ -233,6 +233,7 @@ func warehouseDropCommand(connect connect) *cobra.Command {
 			Deleted string `json:"deleted"`
 		}{args[0]}, func(w io.Writer) error {
 			_, err := fmt.Fprintln(w, "deleted warehouse "+printable(args[0]))
+			fmt.Fprintln(r.err, "the files of dropped tables that were not purged stay in the store, and the catalog no longer lists them")
 			return err
 		})
 	})

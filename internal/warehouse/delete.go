@@ -1,6 +1,7 @@
 package warehouse
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/floeberg/floeberg/fsm/command"
@@ -35,7 +36,10 @@ func (w *Warehouses) Delete(ctx context.Context, ch ledger.Change, name string, 
 		if err := checkPurges(v, p, rootsOf(rec)); err != nil {
 			return err
 		}
-		if err := requireNoChange(p); err != nil {
+		if err := checkWaitingPurges(v, name, rootsOf(rec), nil); err != nil {
+			return err
+		}
+		if err := cmp.Or(requireNoChange(p), forgetDropped(p, rec)); err != nil {
 			return err
 		}
 		deletePolicies(p, name)

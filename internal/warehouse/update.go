@@ -239,7 +239,7 @@ func set[T any](value, to *T) {
 }
 
 // checkUpdate refuses locations that the warehouse must not have, and the removal of
-// locations in which files are still being deleted.
+// locations in which files are still to be deleted.
 func (w *Warehouses) checkUpdate(v *state.View, p *ledger.Plan, rec, next *state.Warehouse) error {
 	before, after := rootsOf(rec), rootsOf(next)
 	added := slices.DeleteFunc(slices.Clone(after), func(root string) bool { return slices.Contains(before, root) })
@@ -257,6 +257,9 @@ func (w *Warehouses) checkUpdate(v *state.View, p *ledger.Plan, rec, next *state
 		}
 	}
 	if err := checkPurges(v, p, removed); err != nil {
+		return err
+	}
+	if err := checkWaitingPurges(v, rec.Name, removed, after); err != nil {
 		return err
 	}
 	if len(added) == 0 {

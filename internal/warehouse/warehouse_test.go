@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -334,6 +335,55 @@ func TestPurgesKeepTheWarehouse(t *testing.T) {
 	}
 	if _, err := y.Delete(t.Context(), by(""), "w", nil); err != nil {
 		t.Error(err)
+	}
+}
+
+// seesAll has the permissions that a search for a dropped table asks about.
+type seesAll struct{ catalog.Permissions }
+
+func (seesAll) Sees(catalog.Sighting) (bool, error) { return true, nil }
+func (seesAll) Prefilter(string) catalog.Prefilter  { return catalog.Unfiltered }
+
+func TestWaitingPurgesKeepTheWarehouseAndItsRoots(t *testing.T) {
+	t.Parallel()
+	y := newYard(t)
+	y.site.Log.RaiseVersion(t)
+	ctx, id := t.Context(), catalog.Identifier{Namespace: []string{"ns"}, Name: "t"}
+	must := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	y.create(y.folder("w"))
+	roots := []string{y.folder("used").Root, y.folder("unused").Root}
+	must(y.Update(ctx, by(""), warehouse.Update{Name: "w", PurgeDelay: new(time.Hour), AllowedRoots: &roots}))
+	must(y.cat.CreateNamespace(ctx, by(""), "w", id.Namespace, nil))
+	must(y.cat.CreateTable(ctx, by(""), "w", catalog.CreateTable{Identifier: id, Location: roots[0] + "/t", Schema: []byte(`{"type":"struct","fields":[]}`)}))
+	must(y.cat.DropTable(ctx, by(""), "w", id, true))
+	must(y.cat.DropNamespace(ctx, by(""), "w", id.Namespace))
+
+	_, err := y.Delete(ctx, by(""), "w", nil)
+	refused(t, err, ledger.KindWarehouseRefused, "--purge --now")
+	_, err = y.Update(ctx, by(""), warehouse.Update{Name: "w", AllowedRoots: new(roots[1:])})
+	refused(t, err, ledger.KindWarehouseRefused, "--purge --now")
+	must(y.Update(ctx, by(""), warehouse.Update{Name: "w", AllowedRoots: new(roots[:1])}))
+
+	dropped, err := y.cat.History.FindDropped(ctx, "w", catalog.TableObject, id.Path(), "", seesAll{})
+	must(nil, err)
+	must(y.cat.History.PurgeDropped(ctx, by(""), "w", id.Path(), dropped, false))
+	tasks, err := y.site.Tasks().List(ctx, ledger.Read{}, "", ledger.Page{Paged: true})
+	must(nil, err)
+	must(y.site.Tasks().Cancel(ctx, by(""), tasks.Tasks[0].ID))
+	must(y.Delete(ctx, by(""), "w", nil))
+
+	v, err := y.site.Log.State()
+	must(nil, err)
+	defer v.Close()
+	for _, keys := range []state.KeyRange{state.RemainsOf("w"), state.ClaimsBelow(roots[0])} {
+		if empty, err := v.Empty(keys); err != nil || !empty {
+			t.Errorf("records are left in %q: %v", keys.Start, err)
+		}
 	}
 }
 

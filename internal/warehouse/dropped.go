@@ -1,0 +1,80 @@
+package warehouse
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/claims"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/tasks"
+)
+
+// checkWaitingPurges refuses a change that would cancel the purges in some roots. It names no table, which may be hidden from the caller.
+func checkWaitingPurges(v *state.View, name string, removed, kept []string) error {
+	if len(removed) == 0 {
+		return nil
+	}
+	cancels := func(rec *state.Dropped) bool {
+		has := func(root string) bool { return storage.Within(root, rec.GetTable().GetLocation()) }
+		return slices.ContainsFunc(removed, has) && !slices.ContainsFunc(kept, has)
+	}
+	created, _, err := v.Get(state.WarehouseCreatedKey(name))
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	var waiting int
+	var lastMs uint64
+	for e, err := range state.All[state.Dropped](v, state.DroppedBelow(name, state.SpaceTable, nil)) {
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		switch waits, err := claims.PurgeWaits(v, e.Record); {
+		case err != nil:
+			return err
+		case waits && cancels(e.Record) && e.Revision >= created.Revision: // Older drops are of an earlier warehouse of this name.
+			waiting, lastMs = waiting+1, max(lastMs, e.Record.UntilMs)
+		}
+	}
+	if waiting > 0 {
+		return ledger.Refuse(ledger.KindWarehouseRefused, "Refused: this would cancel the waiting purges of dropped tables (%d; the last is due at %s). "+
+			"Wait for them, or find them with floeberg table list --dropped --warehouse %s, and run floeberg table drop NAME --purge --now --id ID --warehouse %[3]s for each. "+
+			"To keep a table's files, undrop and unregister it", waiting, state.Time(lastMs).UTC().Format(time.RFC3339), name)
+	}
+	for e, err := range state.All[state.Remains](v, state.RemainsOf(name)) {
+		task, _, ok, errTask := v.Task(e.Record.GetTaskId())
+		if err = cmp.Or(err, errTask); err != nil {
+			return ledger.Unreadable(err)
+		}
+		if ok && task.FinishedMs == 0 && cancels(e.Record.Dropped) {
+			return ledger.Refuse(ledger.KindWarehouseRefused, "Refused: the purge of a dropped table has not finished; wait for it, or leave its files with floeberg task cancel %s", tasks.IDOf(task))
+		}
+	}
+	return nil
+}
+
+// forgetDropped deletes the records of the files that a warehouse's tables have left.
+func forgetDropped(p *ledger.Plan, rec *state.Warehouse) error {
+	ranges := []state.KeyRange{state.RemainsOf(rec.Name), state.ClaimSearchOf(rec.Name)}
+	for _, root := range rootsOf(rec) {
+		ranges = append(ranges, state.ClaimsBelow(claims.Indexed(root)))
+	}
+	for e, err := range state.All[state.Remains](p.View, state.RemainsOf(rec.Name)) {
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		ranges = append(ranges, state.UnusedFilesOf(e.Record.Dropped.Id))
+	}
+	for _, keys := range ranges {
+		switch empty, err := p.View.Empty(keys); {
+		case err != nil:
+			return ledger.Unreadable(err)
+		case !empty: // Most are empty, and would only make the transaction too large.
+			p.Write(command.DeleteKeys(keys.Start, keys.End))
+		}
+	}
+	return nil
+}
