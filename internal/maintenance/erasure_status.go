@@ -51,7 +51,11 @@ func (s *Schedule) Erasure(ctx context.Context, read ledger.Read, warehouse stri
 		if within, err := tx.NearestProperty(id.Namespace, outline, inherit.EraseWithin, ""); err != nil || (!iceberg.IsDeadline(within) && m.schedule.Erasure == nil) {
 			return err
 		}
-		status, err = m.erasureStatus()
+		if status, err = m.erasureStatus(); err != nil {
+			return err
+		}
+		earlier, err := m.earlierBuildCaveats()
+		status.Caveats = append(earlier, status.Caveats...)
 		return err
 	})
 	return status, err
