@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/internal/deletion"
 )
 
 // listHeldPurges shows the purges that a release lets begin. The right to release them includes none to see them, so a refusal
@@ -39,7 +39,7 @@ func (r *remote) heldPurges(ctx context.Context) (rows [][]string, _ error) {
 		for _, d := range list {
 			when := timeText(d.Until)
 			switch {
-			case d.Purge != "held", d.HoldCode != "" && deletion.Code(d.HoldCode).Scope() == deletion.TableScope: // only --force releases it
+			case d.Purge != "held", slices.Contains([]string{"not-adopted", "other-catalog", "unregistered"}, d.HoldCode): // only --force releases these
 				continue
 			case w.ReadOnly:
 				when = "when the warehouse is writable, from " + when

@@ -5,12 +5,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
-	"github.com/floeberg/floeberg/internal/tasks"
 )
 
 // checkWaitingPurges refuses a change that would cancel the purges in some roots. It names no table, which may be hidden from the caller.
@@ -50,7 +51,7 @@ func checkWaitingPurges(v *state.View, name string, removed, kept []string) erro
 			return ledger.Unreadable(err)
 		}
 		if ok && task.FinishedMs == 0 && cancels(e.Record.Dropped) {
-			return ledger.Refuse(ledger.KindWarehouseRefused, "Refused: the purge of a dropped table has not finished; wait for it, or leave its files with floeberg task cancel %s", tasks.IDOf(task))
+			return ledger.Refuse(ledger.KindWarehouseRefused, "Refused: the purge of a dropped table has not finished; wait for it, or leave its files with floeberg task cancel %s", uuid.UUID(task.Id))
 		}
 	}
 	return nil

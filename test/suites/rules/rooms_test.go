@@ -29,7 +29,7 @@ var rooms = []room{
 	{"ops", "internal/ledger cluster fsm internal/storage internal/datadir"},
 	{"authz", "internal/ledger fsm internal/iceberg"},
 	{"internal/tasks", "internal/ledger cluster fsm"},
-	{"internal/warehouse", "internal/inherit internal/secret internal/ledger fsm internal/storage"},
+	{"internal/warehouse", "internal/claims internal/inherit internal/secret internal/ledger fsm internal/storage"},
 	{"internal/claims", "internal/ledger fsm"},
 	{"internal/inherit", "internal/ledger fsm internal/iceberg"},
 	{"internal/secret", "internal/ledger cluster fsm"},
