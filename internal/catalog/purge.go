@@ -185,7 +185,10 @@ func (tx *Tx) EndPurge(task *state.Task, result PurgeResult) error {
 	if err != nil || (work.HasRemains && !bytes.Equal(remains.GetTaskId(), task.Id)) {
 		return err
 	}
-	if result.RetryMs == 0 || remains == nil {
+	if result.RetryMs != 0 && remains == nil { // An older release has begun the purge, so no task follows, and the claims stay.
+		return nil
+	}
+	if result.RetryMs == 0 {
 		for _, directory := range result.Emptied {
 			p.Write(command.DeleteKey(claims.Key(directory, work.TableId)))
 		}

@@ -60,15 +60,17 @@ func (l *lake) reclaim(d *catalog.Dropped) error {
 func TestPurgeDeletesAFileOnceNoOtherTableUsesIt(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
-		lent := l.overwrite("")
+		l.createGenerated(nil)
+		lent, failed := l.overwrite(""), l.write(l.location+"/data/failed.parquet", nil)
 		last, _ := l.load()
 		l.lend(lent.data)
+		l.pass(time.Minute)
 		l.purgeLender(lent)
 		_, err := l.cat.RegisterTable(t.Context(), ledger.Change{}, "", catalog.RegisterTable{Identifier: ident("t"), MetadataLocation: last.MetadataLocation})
 		if ledger.KindOf(err) != ledger.KindAlreadyExists {
 			t.Errorf("the register of the purged table: %v", err)
 		}
-		if l.trimAfter(30 * day); !l.exists(lent.data) || len(l.reclaimable()) > 0 {
+		if l.trimAfter(30 * day); !l.exists(lent.data) || l.exists(failed) || len(l.reclaimable()) > 0 {
 			t.Fatalf("the store has %v, and %d tables are reclaimable", l.files(), len(l.reclaimable()))
 		}
 		l.drop("copy")

@@ -76,14 +76,15 @@ type purging struct {
 	last             reach.File
 	updated, longAgo time.Time
 	kept             uint64
-	// again is true if another table reaches a file. The metadata then stays, so that a later task finds that file.
+	// again is true if another table reaches a file. The files above it are then held, so that a later task finds that file.
 	again bool
+	held  map[string]bool
 	// sweepsAgain is true if a later task can delete files that the table does not reach.
 	sweepsAgain bool
 }
 
 func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) (err error) {
-	g := &purging{Purge: p, attempt: attempt, work: attempt.Task.GetPurge()}
+	g := &purging{Purge: p, attempt: attempt, work: attempt.Task.GetPurge(), held: map[string]bool{}}
 	if g.work.GetLocation() == "" {
 		return errors.New("the purge names no location")
 	}
@@ -151,6 +152,9 @@ func (g *purging) refreshClaimants(ctx context.Context, isData bool) error {
 
 func (g *purging) spare(ctx context.Context, height int, files []string) ([]string, error) {
 	if g.again && height != reach.HeightLeaf {
+		for _, file := range files {
+			g.held[file] = true
+		}
 		return nil, nil
 	}
 	if err := g.refreshClaimants(ctx, height == reach.HeightLeaf); err != nil {

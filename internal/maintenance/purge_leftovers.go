@@ -21,23 +21,21 @@ var generatedName = regexp.MustCompile(`-[0-9a-f]{32}$`)
 
 // finish deals with the files that the table does not reach, deletes its metadata file, and ends its claims.
 func (g *purging) finish(ctx context.Context) error {
+	if err := g.refreshClaimants(ctx, false); err != nil {
+		return err
+	}
 	var result catalog.PurgeResult
-	if !g.again {
-		if err := g.refreshClaimants(ctx, false); err != nil {
+	var left uint64
+	for _, directory := range g.work.AllFolders() {
+		n, err := g.sweep(ctx, directory)
+		if err != nil {
 			return err
 		}
-		var left uint64
-		for _, directory := range g.work.AllFolders() {
-			n, err := g.sweep(ctx, directory)
-			if err != nil {
-				return err
-			}
-			if left += n; n == 0 {
-				result.Emptied = append(result.Emptied, directory)
-			}
+		if left += n; n == 0 {
+			result.Emptied = append(result.Emptied, directory)
 		}
-		g.attempt.Progress(func(p *state.TaskProgress) { p.FilesLeft = left })
 	}
+	g.attempt.Progress(func(p *state.TaskProgress) { p.FilesLeft = left })
 	if g.last.Location != "" {
 		if err := g.files.add(ctx, g.last); err != nil {
 			return err
@@ -78,7 +76,7 @@ func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ e
 			if dropped := g.droppedAt().Add(min(0, skew) - time.Second); dropped.After(before) {
 				before = dropped
 			}
-		case g.others.reach(o.Location) || len(found) == maxSwept:
+		case g.held[o.Location] || g.others.reach(o.Location) || len(found) == maxSwept:
 			more = true
 		default:
 			found = append(found, o)
