@@ -37,7 +37,7 @@ func namedTypes() map[string]reflect.Type {
 		management.WarehouseStatus{},
 		management.ChangeRestriction{}, management.Restriction{}, management.RestrictionChange{}, management.RestrictionList{}, management.NameSample{},
 		management.AdoptTable{}, management.Adoption{}, management.Forecast{}, management.MeasureUsage{}, management.TableForecast{},
-		management.Usage{}, management.UsageEntry{}, management.UnownedFiles{}, management.UnownedPrefix{}, management.Reclaimable{}, management.ReclaimableList{},
+		management.Usage{}, management.UsageEntry{}, management.UnownedFiles{}, management.UnownedPrefix{}, management.Reclaimable{}, management.ReclaimableList{}, management.ReclaimableTotal{},
 		management.ChangeGrant{}, management.Grant{}, management.GrantChange{}, management.GrantHolder{}, management.GrantList{}, management.GrantPlace{},
 		management.RenamePreview{}, management.RevokeAll{}, management.Revocation{}, management.UserList{}, management.HolderAccess{}, management.AccessList{},
 		management.CreateJoinToken{}, management.JoinToken{}, management.JoinTokenList{}, management.NewJoinToken{}, management.PendingLogin{}, management.LoginToken{},

@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
@@ -20,12 +21,28 @@ import (
 
 // Usage is the storage of the tables that the caller may read in full. Each list has one page of its entries.
 type Usage struct {
-	Total         UsageFigures `json:"total"`
-	Warehouses    []UsageEntry `json:"warehouses"`
-	Namespaces    []UsageEntry `json:"namespaces" doc:"Those of the next level, each with all tables below it."`
-	Tables        []UsageEntry `json:"tables" doc:"Those of all levels, and the dropped ones that the catalog still knows."`
-	Measuring     bool         `json:"measuring" doc:"True while one of the warehouses has an unfinished measurement."`
-	NextPageToken string       `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
+	Total         UsageFigures       `json:"total"`
+	Warehouses    []UsageEntry       `json:"warehouses"`
+	Namespaces    []UsageEntry       `json:"namespaces" doc:"Those of the next level, each with all tables below it."`
+	Tables        []UsageEntry       `json:"tables" doc:"Those of all levels, and the dropped ones that the catalog still knows."`
+	Reclaimable   []ReclaimableTotal `json:"reclaimable,omitempty" doc:"The tables that were dropped without a purge, for the warehouses with the largest sums. Don't add it to the total, which has their files as of the last measurement."`
+	Measuring     bool               `json:"measuring" doc:"True while one of the warehouses has an unfinished measurement."`
+	NextPageToken string             `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
+}
+
+// ReclaimableTotal is the sum of the tables that floeberg reclaim lists in a warehouse, of any age.
+type ReclaimableTotal struct {
+	Warehouse string `json:"warehouse"`
+	TableSizes
+}
+
+// Command returns the command that lists those tables.
+func (r ReclaimableTotal) Command(below []string) string {
+	command := "floeberg reclaim"
+	if len(below) > 0 {
+		command += " " + usertext.ShellWord(usertext.Dotted(below))
+	}
+	return command + " --warehouse " + usertext.ShellWord(r.Warehouse) + " --older-than 0s --dry-run"
 }
 
 // UsageFigures is the storage of one table, or the sum of several.
@@ -47,9 +64,10 @@ type UsageEntry struct {
 	Warehouse string   `json:"warehouse"`
 	Path      []string `json:"path" doc:"Empty for a warehouse."`
 	UsageFigures
-	Dropped bool          `json:"dropped,omitempty"`
-	Problem string        `json:"problem,omitempty" doc:"Why the last measurement of the table has failed."`
-	Unowned *UnownedFiles `json:"unowned,omitempty" doc:"Only for a warehouse, and only if the caller may manage it and read all its tables in full."`
+	Dropped      bool          `json:"dropped,omitempty"`
+	Unregistered bool          `json:"unregistered,omitempty" doc:"Another catalog may have the dropped table, and need its files."`
+	Problem      string        `json:"problem,omitempty" doc:"Why the last measurement of the table has failed."`
+	Unowned      *UnownedFiles `json:"unowned,omitempty" doc:"Only for a warehouse, and only if the caller may manage it and read all its tables in full."`
 }
 
 // UnownedFiles are the files below a warehouse's root that are in no directory of a table or a view.
@@ -62,9 +80,25 @@ type UnownedFiles struct {
 
 // UnownedPrefix is a part of UnownedFiles.
 type UnownedPrefix struct {
-	Location string `json:"location" doc:"A directory, with a slash at its end, or a single file."`
-	Files    int64  `json:"files"`
-	Bytes    int64  `json:"bytes"`
+	Location string   `json:"location" doc:"A directory, with a slash at its end, or a single file."`
+	Files    int64    `json:"files"`
+	Bytes    int64    `json:"bytes"`
+	Origin   string   `json:"origin,omitempty" schema:"enum: [dropped, unregistered, purging, leftovers]" doc:"The state of the table that has left these files. Another catalog may need those of an unregistered one. Leftovers are from a purge or a move. Missing if no table is known."`
+	Table    []string `json:"table,omitempty" doc:"The last name of that table, if the caller may see it."`
+}
+
+// Describe returns the origin of the files in words.
+func (p *UnownedPrefix) Describe() string {
+	table := "table " + usertext.Dotted(p.Table)
+	if len(p.Table) == 0 {
+		table = "table (hidden)"
+	}
+	return cmp.Or(map[string]string{
+		maintenance.OriginDropped:      "dropped " + table + "; see floeberg reclaim",
+		maintenance.OriginUnregistered: "unregistered " + table + "; keep it, another catalog may use it",
+		maintenance.OriginPurging:      "dropped " + table + "; its purge is under way",
+		maintenance.OriginLeftovers:    "leftovers of " + table,
+	}[p.Origin], "no known table")
 }
 
 // MeasureUsage is a request for a measurement.
@@ -192,10 +226,17 @@ func (a *api) showUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error
 			return nil, err
 		}
 		out.add(warehouse, len(below), visible)
-		// The prefixes have the names and sizes of former tables, about which no policy can decide any more.
+		reclaimable, err := visibleTables(ctx, c, may, warehouse, usage.Reclaimable)
+		if err != nil {
+			return nil, err
+		}
+		out.addReclaimable(warehouse, reclaimable)
+		// The prefixes have the names and sizes of former tables, and no policy can decide about those without a claim.
 		hasUnowned := usage.Unowned.GetFiles() > 0 || usage.Unowned.GetProblem() != ""
 		if hasUnowned && manages && len(visible) == len(usage.Tables) {
-			out.addUnowned(usage.Unowned)
+			if err := out.addUnowned(usage, may); err != nil {
+				return nil, err
+			}
 		}
 		out.Measuring, index = out.Measuring || usage.Measuring, usage.Index
 	}
@@ -261,7 +302,7 @@ func (u *Usage) add(warehouse string, depth int, tables []maintenance.TableUsage
 	whole, namespaces := UsageEntry{Warehouse: warehouse, Path: []string{}}, map[string]int{}
 	u.Tables = slices.Grow(u.Tables, len(tables))
 	for _, t := range tables {
-		entry := UsageEntry{Warehouse: warehouse, Path: t.Name.Path(), Dropped: t.Dropped != nil, Problem: t.Figures.Problem}
+		entry := UsageEntry{Warehouse: warehouse, Path: t.Name.Path(), Dropped: t.Dropped != nil, Unregistered: t.Unregistered, Problem: t.Figures.Problem}
 		entry.add(t.Figures)
 		whole.add(t.Figures)
 		u.Total.add(t.Figures)
@@ -282,20 +323,44 @@ func (u *Usage) add(warehouse string, depth int, tables []maintenance.TableUsage
 	}
 }
 
+func (u *Usage) addReclaimable(warehouse string, tables []maintenance.TableUsage) {
+	sum := ReclaimableTotal{Warehouse: warehouse}
+	for _, t := range tables {
+		sum.Add(t.Dropped.Bytes)
+	}
+	if sum.Tables > 0 {
+		u.Reclaimable = append(u.Reclaimable, sum)
+	}
+}
+
 // addUnowned adds files to the last warehouse.
-func (u *Usage) addUnowned(rec *state.UnownedFiles) {
-	whole := &u.Warehouses[len(u.Warehouses)-1]
+func (u *Usage) addUnowned(usage *maintenance.Usage, may catalog.Permissions) error {
+	whole, rec := &u.Warehouses[len(u.Warehouses)-1], usage.Unowned
 	whole.Unowned = &UnownedFiles{Files: rec.Files, Bytes: rec.Bytes, Problem: rec.Problem, Prefixes: []UnownedPrefix{}}
 	for _, p := range rec.Prefixes {
-		whole.Unowned.Prefixes = append(whole.Unowned.Prefixes, UnownedPrefix{p.Location, p.Files, p.Bytes})
+		origin := usage.Origins[p.Location]
+		prefix := UnownedPrefix{Location: p.Location, Files: p.Files, Bytes: p.Bytes, Origin: origin.Kind}
+		if origin.Claim != nil {
+			table := catalog.SightingOfClaim(origin.Claim)
+			switch sees, err := may.Sees(table); {
+			case err != nil:
+				return err
+			case sees:
+				prefix.Table = table.Names[0].Path
+			}
+		}
+		whole.Unowned.Prefixes = append(whole.Unowned.Prefixes, prefix)
 	}
 	sizes := &state.TableUsage{MeasuredMs: rec.MeasuredMs, Files: rec.Files, UnreferencedBytes: rec.Bytes}
 	whole.addSizes(sizes)
 	u.Total.addSizes(sizes)
+	return nil
 }
 
 // cut sorts the lists, and keeps one page of each.
 func (u *Usage) cut(order string, from, size int) {
+	slices.SortStableFunc(u.Reclaimable, func(a, b ReclaimableTotal) int { return cmp.Compare(b.Bytes, a.Bytes) })
+	u.Reclaimable = u.Reclaimable[:min(len(u.Reclaimable), size)]
 	for _, list := range []*[]UsageEntry{&u.Warehouses, &u.Namespaces, &u.Tables} {
 		all := *list
 		rest := sortedIndexes(all, order)[min(from, len(all)):]

@@ -154,7 +154,7 @@ func (c *reclaim) write(w io.Writer) (err error) {
 // writeTables adds the sums of the namespaces to a list that it cuts, so that the reader still sees the extent of the purge.
 func (c *reclaim) writeTables(w io.Writer) error {
 	first, rest := c.shown(c.Tables)
-	err := writeTable(w, []string{"TABLE", "SIZE", "DROPPED", "BY", "UNDROPPABLE"}, rowsOf(first, func(t *reclaimed) []string {
+	err := writeTable(w, []string{"TABLE", "SIZE", "DROPPED", "BY", "CAN UNDROP"}, rowsOf(first, func(t *reclaimed) []string {
 		return []string{client.Name(t.Path).String(), t.size(), t.age(), t.By.String(), yesNo(t.Undroppable)}
 	}))
 	if fmt.Fprint(w, rest); rest != "" {
@@ -194,6 +194,9 @@ func sizesOf(tables []reclaimed) (sum management.TableSizes) {
 }
 
 func sizesText(s management.TableSizes) string {
+	if s.Bytes == 0 {
+		return counted(s.Tables, "table") + " of unknown size"
+	}
 	return fmt.Sprintf("%s with %s", counted(s.Tables, "table"), sizeText(s.Bytes))
 }
 

@@ -2,7 +2,11 @@ package main
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"testing"
+
+	"github.com/floeberg/floeberg/api/management"
 )
 
 func TestReclaimPurgesDroppedTables(t *testing.T) {
@@ -29,4 +33,37 @@ func TestReclaimPurgesDroppedTables(t *testing.T) {
 	if len(left.Tables) != 1 || fmt.Sprint(left.Tables[0].Path) != "[c t]" || !left.Tables[0].Undroppable {
 		t.Errorf("left are %+v, want c.t", left)
 	}
+}
+
+func TestUsageNamesTheTablesThatHaveLeft(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	n.says(t, exitDone, "namespace create a")
+	createAt := func(name, directory, properties string) {
+		n.post(t, "/v1/default/namespaces/a/tables",
+			`{"name":"`+name+`","location":"file://`+n.root+"/a/"+directory+`","properties":{`+properties+`},"schema":`+ordersSchema+`}`)
+	}
+	createAt("moved", "x/moved", "")
+	createAt("mapped", "mapped", `"schema.name-mapping.default":"[]"`)
+	for _, name := range []string{"gone", "removed", "live"} {
+		createAt(name, name, "")
+	}
+	for _, name := range []string{"gone", "removed", "mapped"} {
+		n.says(t, exitDone, "table drop a."+name+" --yes")
+	}
+	n.says(t, exitDone, "table unregister a.moved --yes")
+	n.says(t, exitDone, "usage", "a.gone (dropped)", "Reclaimable: 3 tables")
+	n.says(t, exitDone, "history forget --yes")
+	if err := os.RemoveAll(filepath.Join(n.root, "a", "removed")); err != nil {
+		t.Fatal(err)
+	}
+	n.says(t, exitDone, "usage --refresh", "dropped table a.gone", "/a/x/moved/", "unregistered table a.moved; keep it", "Reclaimable: 2 tables")
+
+	var u management.Usage
+	n.asJSON(t, &u, "usage")
+	dropped := bytesBelow(t, filepath.Join(n.root, "a", "gone")) + bytesBelow(t, filepath.Join(n.root, "a", "mapped"))
+	if whole := bytesBelow(t, n.root); u.Total.TotalBytes != whole || u.Reclaimable[0].Bytes != dropped {
+		t.Errorf("got %+v and %+v, want %d bytes of which %d are reclaimable", u.Total, u.Reclaimable, whole, dropped)
+	}
+	n.says(t, exitDone, "reclaim --older-than 0s --yes", "purged 1 table", "name mapping", "floeberg table drop a.mapped --purge --now --id ")
 }

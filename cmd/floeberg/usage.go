@@ -34,8 +34,8 @@ func usageCommand() *cobra.Command {
 
 A worker measures a table after its maintenance, and with --refresh, also if maintenance is off.
 You see only the tables that you may read in full. If you may read all of them and manage the
-warehouse, you also see the prefixes below its root that belong to no table. --refresh without
-NAMESPACE finds them, and deletes nothing.`)
+warehouse, you also see the prefixes below its root outside of its tables, with the dropped or
+unregistered table behind each. --refresh without NAMESPACE finds them, and deletes no file.`)
 	cmd.Args = atMostOneArg
 	cmd.PersistentFlags().Lookup("warehouse").Usage = "name of the warehouse (default all; with NAMESPACE the cluster's default warehouse)"
 	order := cmd.Flags().String("sort", management.UsageOrders[0], "order of the rows: "+strings.Join(management.UsageOrders, ", "))
@@ -158,7 +158,9 @@ func writeUsage(w io.Writer, at usageScope, u *management.Usage) error {
 	add := func(kind string, entries ...management.UsageEntry) {
 		for _, e := range entries {
 			name := orDash(client.Name(e.Path).String())
-			if e.Dropped {
+			if e.Unregistered {
+				name += " (unregistered)"
+			} else if e.Dropped {
 				name += " (dropped)"
 			}
 			rows = append(rows, append([]string{kind, e.Warehouse, name}, figureCells(&e.UsageFigures)...))
@@ -170,10 +172,10 @@ func writeUsage(w io.Writer, at usageScope, u *management.Usage) error {
 	add("warehouse", u.Warehouses...)
 	add("namespace", u.Namespaces...)
 	add("table", u.Tables...)
-	if err := errors.Join(writeRows(w, rows), writeSection(w, []string{"PREFIX WITHOUT A TABLE", "SIZE", "FILES"}, unownedRows(u))); err != nil {
+	if err := errors.Join(writeRows(w, rows), writeSection(w, []string{"OTHER PREFIX", "SIZE", "FILES", "ORIGIN"}, unownedRows(u))); err != nil {
 		return err
 	}
-	for _, note := range usageNotes(u) {
+	for _, note := range usageNotes(at, u) {
 		fmt.Fprintln(w, "\n"+printable(note))
 	}
 	return nil
@@ -185,7 +187,7 @@ func unownedRows(u *management.Usage) (rows [][]string) {
 			continue
 		}
 		for _, p := range wh.Unowned.Prefixes {
-			rows = append(rows, []string{p.Location, sizeText(p.Bytes), strconv.FormatInt(p.Files, 10)})
+			rows = append(rows, []string{p.Location, sizeText(p.Bytes), strconv.FormatInt(p.Files, 10), p.Describe()})
 		}
 	}
 	return rows
@@ -218,15 +220,18 @@ func ageText(age time.Duration) string {
 }
 
 // usageNotes explains missing figures, and files that stay until the user acts.
-func usageNotes(u *management.Usage) (notes []string) {
+func usageNotes(at usageScope, u *management.Usage) (notes []string) {
+	for _, sum := range u.Reclaimable {
+		notes = append(notes, fmt.Sprintf("Reclaimable: %s, dropped without a purge. To list them: %s", sizesText(sum.TableSizes), sum.Command(at.namespace)))
+	}
 	for _, wh := range u.Warehouses {
 		switch {
 		case wh.Unowned == nil:
 		case wh.Unowned.Problem != "":
 			notes = append(notes, fmt.Sprintf("The last listing of warehouse %s has failed, so only its tables are counted: %s", wh.Warehouse, wh.Unowned.Problem))
-		default:
+		case len(wh.Unowned.Prefixes) > 0:
 			notes = append(notes, fmt.Sprintf("Warehouse %s has %s outside of its tables' directories; the largest prefixes are above. Maintenance never deletes them. "+
-				"Before you do, check that no running job, other catalog or table with added files uses them.", wh.Warehouse, sizeText(wh.Unowned.Bytes)))
+				"Before you delete leftovers or files of no known table, check that no running job, other catalog or table with added files uses them.", wh.Warehouse, sizeText(wh.Unowned.Bytes)))
 		}
 	}
 	for _, t := range u.Tables {

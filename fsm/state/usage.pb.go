@@ -327,10 +327,12 @@ func (x *UnownedFiles) GetPrefixes() []*UnownedPrefix {
 
 // UnownedPrefix is a directory, whose location ends in a slash, or a single file.
 type UnownedPrefix struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Location      string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
-	Files         int64                  `protobuf:"varint,2,opt,name=files,proto3" json:"files,omitempty"`
-	Bytes         int64                  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Location string                 `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	Files    int64                  `protobuf:"varint,2,opt,name=files,proto3" json:"files,omitempty"`
+	Bytes    int64                  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	// A table had a claim on it. If none has one now, a purge has emptied it.
+	Claimed       bool `protobuf:"varint,4,opt,name=claimed,proto3" json:"claimed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -386,6 +388,13 @@ func (x *UnownedPrefix) GetBytes() int64 {
 	return 0
 }
 
+func (x *UnownedPrefix) GetClaimed() bool {
+	if x != nil {
+		return x.Claimed
+	}
+	return false
+}
+
 var File_fsm_state_usage_proto protoreflect.FileDescriptor
 
 const file_fsm_state_usage_proto_rawDesc = "" +
@@ -420,11 +429,12 @@ const file_fsm_state_usage_proto_rawDesc = "" +
 	"\aproblem\x18\x02 \x01(\tR\aproblem\x12\x14\n" +
 	"\x05files\x18\x03 \x01(\x03R\x05files\x12\x14\n" +
 	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12<\n" +
-	"\bprefixes\x18\x05 \x03(\v2 .floeberg.state.v1.UnownedPrefixR\bprefixes\"W\n" +
+	"\bprefixes\x18\x05 \x03(\v2 .floeberg.state.v1.UnownedPrefixR\bprefixes\"q\n" +
 	"\rUnownedPrefix\x12\x1a\n" +
 	"\blocation\x18\x01 \x01(\tR\blocation\x12\x14\n" +
 	"\x05files\x18\x02 \x01(\x03R\x05files\x12\x14\n" +
-	"\x05bytes\x18\x03 \x01(\x03R\x05bytesB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
+	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12\x18\n" +
+	"\aclaimed\x18\x04 \x01(\bR\aclaimedB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
 
 var (
 	file_fsm_state_usage_proto_rawDescOnce sync.Once

@@ -176,7 +176,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner, joi
 	a.cleanup.background("repairing times", a.logger, func(ctx context.Context) { repair.KeepRunning(ctx, a.node.Leads) })
 	operated := &operator.Cluster{
 		Support: support, Drill: a.drill.Load, TimeRepair: repair, LogLevel: a.level, Logger: a.logger,
-		Warnings: []func(context.Context) []string{audited.Problems, a.secrets.Problems, a.monitor.Problems, a.settings.Problems, a.watch.Problems, cat.SharedFolders, a.purgeProblems, a.schedule.Problems},
+		Warnings: []func(context.Context) []string{audited.Problems, a.secrets.Problems, a.monitor.Problems, a.settings.Problems, a.watch.Problems, cat.SharedFolders, a.purgeProblems, cat.History.ReclaimWarning(), a.schedule.Problems},
 	}
 	a.node.HandleService(operator.LogLevelService, operated.AnswerLogLevel)
 	opts := management.Options{

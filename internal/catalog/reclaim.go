@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -23,15 +24,15 @@ func (h *History) ListReclaimable(ctx context.Context, read ledger.Read, warehou
 	}
 	defer v.Close()
 	caller, now := newViewer(may, wh.Name), state.Time(h.ledger.NowIn(v))
-	var failed error // ScanPage would blame the state
+	created, failed := createdAt(v, wh.Name) // ScanPage would blame the state for failed.
 	next, err = ledger.ScanPage(v, state.RemainsOf(wh.Name), page, func(key []byte, value state.Value) (func(), error) {
 		remains := &state.Remains{}
-		if err := state.Decode(value, remains); err != nil {
+		if err := state.Decode(value, remains); err != nil || value.Revision < created {
 			return nil, err
 		}
 		var d *Dropped
-		reclaimable, err := IsReclaimable(v, remains)
-		if failed = cmp.Or(err, ctx.Err()); failed == nil && reclaimable && Path(Path(remains.Dropped.Path).Identifier().Namespace).Within(below) {
+		wanted, err := isReclaimableBelow(v, remains, below, caller.mightSee)
+		if failed = cmp.Or(failed, err, ctx.Err()); failed == nil && wanted {
 			d, failed = visibleRemains(v, key, remains, caller)
 		}
 		if d == nil || failed != nil {
@@ -43,24 +44,74 @@ func (h *History) ListReclaimable(ctx context.Context, read ledger.Read, warehou
 	return list, next, cmp.Or(failed, err)
 }
 
+// EachRemains visits the remains of the warehouse's tables, but not those from an earlier warehouse of its name.
+func (tx *Tx) EachRemains(visit func(state.Entry[*state.Remains]) error) error {
+	return eachRemains(tx.View, tx.Warehouse.Name, visit)
+}
+
+func eachRemains(v *state.View, warehouse string, visit func(state.Entry[*state.Remains]) error) error {
+	created, err := createdAt(v, warehouse)
+	if err != nil {
+		return err
+	}
+	for e, err := range state.All[state.Remains](v, state.RemainsOf(warehouse)) {
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		if e.Revision < created {
+			continue
+		}
+		if err := visit(e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// AsReclaimable returns a table of ListReclaimable before the check of permissions, or nil. It is for sums: it does not set Age and
+// Undroppable, and does not read the columns, so each mask or filter on the name hides the table.
+func (tx *Tx) AsReclaimable(remains *state.Remains, below Namespace, wanted Prefilter) (*Dropped, error) {
+	if ok, err := isReclaimableBelow(tx.View, remains, below, wanted); err != nil || !ok {
+		return nil, err
+	}
+	return describeRemains(remains), nil
+}
+
+func isReclaimableBelow(v *state.View, remains *state.Remains, below Path, wanted Prefilter) (bool, error) {
+	path := Path(remains.Dropped.Path)
+	if len(path) == len(below) || !path.Within(below) { // A table may have the name of the namespace.
+		return false, nil
+	}
+	if ok, err := wanted(TableObject, path, remains.Dropped.Principal); err != nil || !ok {
+		return false, err
+	}
+	return IsReclaimable(v, remains)
+}
+
 // IsReclaimable reports whether the files of a table that has left stay until somebody purges them, and no other catalog is known to have it.
 func IsReclaimable(v *state.View, remains *state.Remains) (bool, error) {
 	purging, err := isPurging(v, remains)
 	return !purging && !remains.External && len(remains.Dropped.PurgeFolders) == 0, err
 }
 
+func describeRemains(remains *state.Remains) *Dropped {
+	left := remains.Dropped
+	d := &Dropped{
+		Sighting: SightingOf(left), ID: idText(left.Id), UUID: left.GetTable().GetUuid(), Location: left.GetTable().GetLocation(),
+		At: state.Time(left.DroppedMs), Principal: left.Principal, PrincipalName: left.PrincipalName, Bytes: remains.Bytes, Exempt: sharingReasons[remains.Sharing],
+	}
+	d.versions = [2]*object{} // The state may lack its metadata.
+	return d
+}
+
 // visibleRemains returns nil if the caller may not see the table.
 func visibleRemains(v *state.View, key []byte, remains *state.Remains, caller viewer) (*Dropped, error) {
-	left := remains.Dropped
+	left, d := remains.Dropped, describeRemains(remains)
 	claim, err := claimOf(v, left)
 	if err != nil {
 		return nil, err
 	}
-	d := &Dropped{
-		Sighting: SightingOfClaim(claim), ID: idText(left.Id), UUID: left.GetTable().GetUuid(), Location: left.GetTable().GetLocation(), key: bytes.Clone(key),
-		At: state.Time(left.DroppedMs), Principal: left.Principal, PrincipalName: left.PrincipalName, Bytes: remains.Bytes, Exempt: sharingReasons[remains.Sharing],
-	}
-	d.Dropped, d.DroppedBy = true, left.Principal
+	d.key, d.columns = bytes.Clone(key), claim.Columns
 	if visible, err := caller.sees(d.Sighting); err != nil || !visible {
 		return nil, err
 	}
@@ -78,6 +129,10 @@ func (h *History) FindEnded(ctx context.Context, warehouse string, path Path, id
 		return nil, err
 	}
 	defer v.Close()
+	created, err := createdAt(v, wh.Name)
+	if err != nil {
+		return nil, err
+	}
 	keys := state.RemainsOf(wh.Name)
 	if parsed, err := uuid.Parse(id); err == nil {
 		if remains, _, _ := v.Remains(wh.Name, parsed[:]); remains != nil { // Else the scan finds it by its UUID, or meets the error.
@@ -91,7 +146,7 @@ func (h *History) FindEnded(ctx context.Context, warehouse string, path Path, id
 		}
 		left := e.Record.Dropped
 		chosen := strings.EqualFold(id, idText(left.Id)) || strings.EqualFold(id, left.GetTable().GetUuid())
-		if byName := id == "" && !e.Record.External; !slices.Equal(left.Path, path) || !(byName || id != "" && chosen) {
+		if byName := id == "" && !e.Record.External; e.Revision < created || !slices.Equal(left.Path, path) || !(byName || id != "" && chosen) {
 			continue
 		}
 		_, running, errRunning := v.Get(state.PurgeKey(left.GetTable().GetLocation(), e.Record.TaskId))
@@ -131,4 +186,25 @@ func (h *History) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse 
 		})
 	}
 	return index, err
+}
+
+// SettleRemains stores the size of a table's files after a listing, or forgets the table. It leaves a table that has changed since a
+// revision, can be undropped, or is being purged.
+func (tx *Tx) SettleRemains(tableID []byte, revision uint64, size int64, forget bool) error {
+	remains, current, err := readRemains(tx.View, tx.Warehouse.Name, tableID)
+	if err != nil || current != revision {
+		return err
+	}
+	purging, errPurging := isPurging(tx.View, remains)
+	o, err := findDropped(tx.View, state.DroppedKey(tx.Warehouse.Name, state.SpaceTable, remains.Dropped.Path, tableID))
+	if err = cmp.Or(err, errPurging); err != nil || purging || o != nil {
+		return err
+	}
+	key := state.RemainsKey(tx.Warehouse.Name, tableID)
+	if tx.Require(command.KeyUnchanged(key, revision)); forget {
+		tx.ForgetRemains(tableID)
+		return nil
+	}
+	remains.Bytes = size
+	return tx.Put(key, remains)
 }

@@ -41,6 +41,10 @@ func readOwnedTree(tx *catalog.Tx) (ownedTree, error) {
 
 func (tree ownedTree) add(directory string) {
 	tree[directory+"/"] = true
+	tree.addAbove(directory)
+}
+
+func (tree ownedTree) addAbove(directory string) {
 	for i, c := range directory {
 		if above := directory[:i+1]; c == '/' && !tree[above] {
 			tree[above] = false
@@ -66,94 +70,146 @@ func (tree ownedTree) unownedPrefix(root, location string) string {
 	return location
 }
 
-// measureUnowned lists the root of a warehouse, and stores the sizes of the prefixes that belong to no table.
+// measureUnowned lists the root of a warehouse, and stores the sizes of the prefixes that belong to no table of the catalog.
 func (m Maintain) measureUnowned(ctx context.Context, attempt *tasks.Attempt, access *Access) error {
-	warehouse := attempt.Task.Warehouse
-	var tree ownedTree
-	err := readIn(ctx, m.Ledger, m.Catalog, ledger.Read{}, warehouse, func(tx *catalog.Tx) (err error) {
-		if tx.View.CommandVersion >= command.HoldsVersion { // An older node would not delete the record with its warehouse.
-			tree, err = readOwnedTree(tx)
-		}
-		return err
-	})
-	if err != nil || tree == nil {
+	found, left, err := m.listUnowned(ctx, attempt, access)
+	if err != nil {
+		found = &state.UnownedFiles{Problem: tasks.Shorten(err.Error(), maxMessageBytes)}
+	} else if err := m.settle(ctx, attempt, left); err != nil {
 		return err
 	}
-	found := m.listUnowned(ctx, attempt, access, tree)
-	return attempt.Guard(ctx, func(ctx context.Context) error {
-		key := state.UnownedFilesKey(warehouse)
-		_, err := m.Ledger.Transact(ctx, ledger.Change{}.On(key), func(_ context.Context, p *ledger.Plan) error {
-			tx, err := m.Catalog.Begin(p, warehouse)
-			if err != nil {
-				return err
-			}
-			found.MeasuredMs = tx.NowMs()
-			p.Require(command.KeyPresent(state.WarehouseKey(warehouse)))
-			return p.Put(key, found)
-		})
-		return err
+	return changeIn(ctx, attempt, m.Ledger, m.Catalog, attempt.Task.Warehouse, func(tx *catalog.Tx) error {
+		if tx.View.CommandVersion < command.HoldsVersion { // An older node would not delete the record with its warehouse.
+			return nil
+		}
+		found.MeasuredMs = tx.NowMs()
+		return tx.Put(state.UnownedFilesKey(attempt.Task.Warehouse), found)
 	})
 }
 
 // listUnowned also leaves out the directories from which tables have added files.
-func (m Maintain) listUnowned(ctx context.Context, attempt *tasks.Attempt, access *Access, tree ownedTree) *state.UnownedFiles {
-	err := m.search.run(ctx, attempt)
-	if err == nil {
-		err = readIn(ctx, m.Ledger, m.Catalog, ledger.Read{}, attempt.Task.Warehouse, func(tx *catalog.Tx) error {
-			all, err := claims.In(tx.View, state.ClaimsBelow(access.Root))
-			for _, c := range all {
-				if c.Kind != state.ClaimKind_CLAIM_KIND_LEFT {
-					tree.add(c.Directory)
-				}
-			}
-			return err
-		})
+func (m Maintain) listUnowned(ctx context.Context, attempt *tasks.Attempt, access *Access) (_ *state.UnownedFiles, left *claimListing, err error) {
+	if err := m.search.run(ctx, attempt); err != nil {
+		return nil, nil, err
 	}
+	var tree ownedTree
+	var looksUnmounted bool
+	err = readIn(ctx, m.Ledger, m.Catalog, ledger.Read{}, attempt.Task.Warehouse, func(tx *catalog.Tx) (err error) {
+		if tree, err = readOwnedTree(tx); err == nil {
+			looksUnmounted = len(tree) > 0
+			left, err = readClaimListing(tx, access.Root, tree)
+		}
+		return err
+	})
 	if err != nil {
-		return &state.UnownedFiles{Problem: tasks.Shorten(err.Error(), maxMessageBytes)}
+		return nil, nil, err
 	}
 	attempt.Progress(func(p *state.TaskProgress) { p.Step = "listing the files that belong to no table" })
 	found, prefixes, probes := &state.UnownedFiles{}, map[string]*state.UnownedPrefix{}, access.Root+"/.floeberg-"
 	for o, err := range access.Store.List(ctx, access.Root) {
 		if err != nil {
-			return &state.UnownedFiles{Problem: tasks.Shorten(err.Error(), maxMessageBytes)}
+			return nil, nil, err
+		}
+		if strings.HasPrefix(o.Location, probes) {
+			continue
 		}
 		prefix := tree.unownedPrefix(access.Root, o.Location)
-		if prefix == "" || strings.HasPrefix(prefix, probes) {
+		claimed := left.count(o, prefix == "")
+		if looksUnmounted = false; prefix == "" {
 			continue
 		}
 		found.Files, found.Bytes = found.Files+1, found.Bytes+o.Size
 		if p := prefixes[prefix]; p != nil {
-			p.Files, p.Bytes = p.Files+1, p.Bytes+o.Size
+			p.Files, p.Bytes, p.Claimed = p.Files+1, p.Bytes+o.Size, p.Claimed && claimed
 		} else if len(prefixes) < maxListedPrefixes {
-			prefixes[prefix] = &state.UnownedPrefix{Location: strings.ToValidUTF8(prefix, "\uFFFD"), Files: 1, Bytes: o.Size}
+			prefixes[prefix] = &state.UnownedPrefix{Location: strings.ToValidUTF8(prefix, "\uFFFD"), Files: 1, Bytes: o.Size, Claimed: claimed}
 		}
+	}
+	if looksUnmounted { // A store without any file of its tables proves nothing about the claims.
+		left = &claimListing{}
 	}
 	found.Prefixes = slices.SortedFunc(maps.Values(prefixes), func(a, b *state.UnownedPrefix) int {
 		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Location, b.Location))
 	})[:min(len(prefixes), maxStoredPrefixes)]
-	return found
+	return found, left, nil
 }
 
-// readUnowned leaves out the prefixes in which a table has appeared since the listing began, because users delete the reported prefixes.
-func readUnowned(tx *catalog.Tx) (*state.UnownedFiles, error) {
+// Origin is the table that has left the files of an unowned prefix.
+type Origin struct {
+	Kind  string
+	Claim *state.Claim
+}
+
+// The kinds of Origin. Leftovers are the files of a purged table, or those in an earlier directory of a table.
+const (
+	OriginLeftovers    = "leftovers"
+	OriginPurging      = "purging"
+	OriginDropped      = "dropped"
+	OriginUnregistered = "unregistered"
+	// originUsed is never reported: a table has added files from the prefix since the listing.
+	originUsed = "used"
+)
+
+// originOf chooses among several tables the one whose files are least safe to delete. Claim is nil if there is none.
+func originOf(tx *catalog.Tx, prefix string) (origin Origin, _ error) {
+	order := []string{OriginLeftovers, OriginPurging, OriginDropped, OriginUnregistered, originUsed}
+	found, err := claims.Around(tx.View, claims.Indexed(tx.Warehouse.Root), strings.TrimSuffix(prefix, "/"))
+	for _, c := range found {
+		kind, err := originKind(tx.View, c)
+		if err != nil {
+			return origin, err
+		}
+		if slices.Index(order, kind) > slices.Index(order, origin.Kind) {
+			origin = Origin{kind, c.Claim}
+		}
+	}
+	return origin, err
+}
+
+// originKind returns "" for a claim that no longer counts.
+func originKind(v *state.View, c claims.Claim) (string, error) {
+	if c.Kind != state.ClaimKind_CLAIM_KIND_LEFT {
+		if stale, err := isStaleUse(v, c); err != nil || stale {
+			return "", err
+		}
+		return originUsed, nil
+	}
+	switch remains, _, err := v.Remains(c.Warehouse, c.TableID); {
+	case err != nil:
+		return "", ledger.Unreadable(err)
+	case remains == nil:
+		return OriginLeftovers, nil
+	case remains.External:
+		return OriginUnregistered, nil
+	default:
+		if reclaimable, err := catalog.IsReclaimable(v, remains); err != nil || reclaimable {
+			return OriginDropped, err
+		}
+		return OriginPurging, nil
+	}
+}
+
+// readUnowned leaves out the prefixes in which a table has appeared since the listing began, because users delete the reported
+// prefixes. It also leaves out those that a purge has emptied.
+func (u *Usage) readUnowned(tx *catalog.Tx) error {
 	rec, err := tx.View.UnownedFiles(tx.Warehouse.Name)
 	if err != nil {
-		return nil, ledger.Unreadable(err)
+		return ledger.Unreadable(err)
 	}
-	if rec.Files == 0 {
-		return rec, nil
+	if u.Unowned, u.Origins = rec, map[string]Origin{}; rec.Files == 0 {
+		return nil
 	}
 	tree, err := readOwnedTree(tx)
-	if err != nil {
-		return nil, err
-	}
 	rec.Prefixes = slices.DeleteFunc(rec.Prefixes, func(p *state.UnownedPrefix) bool {
 		if _, inTree := tree[p.Location]; !inTree && tree.unownedPrefix(tx.Warehouse.Root, p.Location) != "" {
-			return false
+			origin, failed := originOf(tx, p.Location)
+			u.Origins[p.Location], err = origin, cmp.Or(err, failed)
+			if emptied := p.Claimed && origin.Claim == nil; !emptied && origin.Kind != originUsed {
+				return false
+			}
 		}
 		rec.Files, rec.Bytes = rec.Files-p.Files, rec.Bytes-p.Bytes
 		return true
 	})
-	return rec, nil
+	return err
 }

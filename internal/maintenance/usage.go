@@ -18,8 +18,11 @@ import (
 // Usage has the stored figures of the tables in a warehouse or below a namespace.
 type Usage struct {
 	Tables []TableUsage
-	// Unowned is nil for a namespace.
+	// Reclaimable has the tables of History.ListReclaimable, without figures. Tables or Unowned have their files too.
+	Reclaimable []TableUsage
+	// Unowned is nil for a namespace. Origins has the origins of its prefixes, by location.
 	Unowned *state.UnownedFiles
+	Origins map[string]Origin
 	// Measuring is true while the warehouse has an unfinished measurement.
 	Measuring bool
 	// FirstRun is when runs would begin if maintenance were switched on now, and FirstDeletion when their delay would end.
@@ -35,6 +38,8 @@ type TableUsage struct {
 	Name catalog.Identifier
 	// Dropped is nil unless the table was dropped.
 	Dropped *catalog.Dropped
+	// Unregistered is true if another catalog may have the dropped table.
+	Unregistered bool
 	// Figures are empty if the table has never been measured.
 	Figures *state.TableUsage
 }
@@ -60,7 +65,7 @@ func (s *Schedule) Usage(ctx context.Context, read ledger.Read, warehouse string
 			Paused: settings.paused, FixedDelay: settings.fixedDelay, Index: tx.View.Index,
 		}
 		if len(below) == 0 {
-			if out.Unowned, err = readUnowned(tx); err != nil {
+			if err := out.readUnowned(tx); err != nil {
 				return err
 			}
 		}
@@ -75,8 +80,22 @@ func (s *Schedule) Usage(ctx context.Context, read ledger.Read, warehouse string
 func (u *Usage) readTables(ctx context.Context, tx *catalog.Tx, below catalog.Namespace, wanted catalog.Prefilter) error {
 	var ids [][]byte
 	unmeasured := &state.TableUsage{}
-	err := tx.EachTable(below, wanted, func(t *catalog.StoredTable, dropped *catalog.Dropped) error {
-		u.Tables, ids = append(u.Tables, TableUsage{t.Name, dropped, unmeasured}), append(ids, t.Record.Id)
+	external := map[string]bool{}
+	err := tx.EachRemains(func(e state.Entry[*state.Remains]) error {
+		if e.Record.External {
+			external[string(e.Record.Dropped.Id)] = true
+		}
+		d, err := tx.AsReclaimable(e.Record, below, wanted)
+		if d != nil {
+			u.Reclaimable = append(u.Reclaimable, TableUsage{Name: d.Names[0].Path.Identifier(), Dropped: d})
+		}
+		return cmp.Or(err, ctx.Err())
+	})
+	if err != nil {
+		return err
+	}
+	err = tx.EachTable(below, wanted, func(t *catalog.StoredTable, dropped *catalog.Dropped) error {
+		u.Tables, ids = append(u.Tables, TableUsage{t.Name, dropped, external[string(t.Record.Id)], unmeasured}), append(ids, t.Record.Id)
 		return ctx.Err()
 	})
 	if err != nil {

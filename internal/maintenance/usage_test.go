@@ -283,3 +283,40 @@ func TestScheduledRunsKeepTheFigureOfAQuietTableRight(t *testing.T) {
 		l.wantUsage(l.stored()["t"].Figures, l.sizeOf(last.files(), current), l.sizeOf(logged), 0, 0)
 	})
 }
+
+func TestListingEndsTheClaimsOfEmptyDirectories(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		locations := map[string]string{}
+		for _, name := range []string{"emptied", "kept"} {
+			locations[name] = l.create(name, nil)
+			_, err := l.cat.UnregisterTable(t.Context(), ledger.Change{}, "", ident(name))
+			l.check(err)
+		}
+		outside, stale := state.ClaimKey(l.root+"2/t", make([]byte, 16)), state.ClaimKey(l.location, make([]byte, 16))
+		l.log.Put(t, outside, &state.Claim{Warehouse: "default", Namespace: []string{"ns"}, Name: "old"})
+		l.log.Put(t, stale, &state.Claim{Warehouse: "default", Namespace: []string{"ns"}, Name: "old", Kind: state.ClaimKind_CLAIM_KIND_USES})
+		want := func(remains int, directories ...string) {
+			t.Helper()
+			l.measure()
+			v, err := l.log.State()
+			l.check(err)
+			defer v.Close()
+			var got []string
+			for e := range state.All[state.Claim](v, state.SpaceRange(state.SpaceClaim)) {
+				directory, _ := state.LocationIn(e.Key)
+				got = append(got, strings.TrimPrefix(directory, l.root))
+			}
+			for range state.All[state.Remains](v, state.RemainsOf("default")) {
+				remains--
+			}
+			if remains != 0 || !slices.Equal(got, directories) {
+				t.Errorf("%d remains are missing, and the claims are on %q, want %q", remains, got, directories)
+			}
+		}
+		l.check(os.Rename(path(l.root+"/ns"), path(l.root+"-unmounted")))
+		want(2, "/ns/emptied", "/ns/kept", "/ns/t", "2/t")
+		l.check(errors.Join(os.Rename(path(l.root+"-unmounted"), path(l.root+"/ns")), os.RemoveAll(path(locations["emptied"]))))
+		want(1, "/ns/kept", "2/t")
+	})
+}

@@ -1,0 +1,186 @@
+package maintenance
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/claims"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/tasks"
+)
+
+// settleBatch is the number of claims or remains in one transaction.
+const settleBatch = 100
+
+// claimListing compares the claims and remains from before a listing of a warehouse's root with its files.
+type claimListing struct {
+	root    string
+	claims  []claims.Claim
+	remains []state.Entry[*state.Remains]
+	// users has the ids of the tables that have taken files from other directories.
+	users map[string]bool
+	// directories has those below the root that tables have left.
+	directories map[string]*leftDirectory
+}
+
+type leftDirectory struct {
+	// tableID is "" if several tables have left it.
+	tableID string
+	// shared is true if one of its files may belong to another table.
+	hasFiles, shared bool
+	// bytes lacks the files of the left directories below it.
+	bytes int64
+}
+
+// readClaimListing also adds the claims to a tree: a directory that a table uses is owned, and one that a table has left is a prefix by itself.
+func readClaimListing(tx *catalog.Tx, root string, tree ownedTree) (*claimListing, error) {
+	l := &claimListing{root: claims.Indexed(root), users: map[string]bool{}, directories: map[string]*leftDirectory{}}
+	all, err := claims.In(tx.View, state.SpaceRange(state.SpaceClaim))
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range all {
+		if c.Kind == state.ClaimKind_CLAIM_KIND_LEFT {
+			if l.add(c.Directory, c.TableID) {
+				tree.addAbove(c.Directory)
+				l.claims = append(l.claims, c)
+			}
+			continue
+		}
+		switch stale, err := isStaleUse(tx.View, c); {
+		case err != nil:
+			return nil, err
+		case stale:
+			l.claims = append(l.claims, c)
+		default:
+			if l.users[string(c.TableID)] = true; strings.HasPrefix(c.Directory+"/", l.root+"/") {
+				tree.add(c.Directory)
+			}
+		}
+	}
+	return l, tx.EachRemains(func(e state.Entry[*state.Remains]) error {
+		for _, f := range foldersOf(e.Record) {
+			if !f.Common {
+				l.add(claims.Indexed(f.Location), e.Record.Dropped.Id)
+			}
+		}
+		l.remains = append(l.remains, e)
+		return nil
+	})
+}
+
+// isStaleUse reports whether the table of a claim has ended, and has no remains. Such a table never comes back.
+func isStaleUse(v *state.View, c claims.Claim) (bool, error) {
+	remains, _, err := v.Remains(c.Warehouse, c.TableID)
+	if err != nil {
+		return false, ledger.Unreadable(err)
+	}
+	table, err := catalog.LocateTable(v, c.Warehouse, c.TableID, catalog.Identifier{Namespace: c.Namespace, Name: c.Name}.Path())
+	return remains == nil && table == nil, err
+}
+
+func foldersOf(remains *state.Remains) []*state.Folder {
+	rec := remains.Dropped.GetTable()
+	return append([]*state.Folder{{Location: rec.GetLocation()}}, rec.GetFolders()...)
+}
+
+// add reports whether the listing covers the directory.
+func (l *claimListing) add(directory string, tableID []byte) bool {
+	switch d := l.directories[directory]; {
+	case !strings.HasPrefix(directory, l.root+"/"):
+		return false
+	case d == nil:
+		l.directories[directory] = &leftDirectory{tableID: string(tableID)}
+	case d.tableID != string(tableID):
+		d.tableID = ""
+	}
+	return true
+}
+
+// count reports whether a file is in a directory that a table has left. owned says that another table has it too.
+func (l *claimListing) count(o storage.Object, owned bool) bool {
+	var above []*leftDirectory
+	location, shared := claims.Indexed(o.Location), owned
+	for i := len(l.root) + 1; i < len(location); i++ {
+		if location[i] != '/' {
+			continue
+		}
+		if d := l.directories[location[:i]]; d != nil {
+			above = append(above, d)
+			shared = shared || d.tableID == "" || d.tableID != above[0].tableID
+		}
+	}
+	for i, d := range above {
+		if d.hasFiles, d.shared = true, d.shared || shared; i == len(above)-1 {
+			d.bytes += o.Size
+		}
+	}
+	return len(above) > 0
+}
+
+// settle ends the claims and remains that the complete listing has outdated, and updates the sizes of the other remains.
+func (m Maintain) settle(ctx context.Context, attempt *tasks.Attempt, l *claimListing) error {
+	var changes []func(*catalog.Tx) error
+	for _, c := range l.claims {
+		if c.Kind != state.ClaimKind_CLAIM_KIND_LEFT || !l.directories[c.Directory].hasFiles {
+			changes = append(changes, func(tx *catalog.Tx) error { return endClaim(tx, c) })
+		}
+	}
+	for _, e := range l.remains {
+		size, empty, known := l.sizeOf(e.Record)
+		// Another catalog may have moved the table, which then still needs the files that it took.
+		forget := empty && (!e.Record.External || !l.users[string(e.Record.Dropped.Id)])
+		if known && (forget || size != e.Record.Bytes) {
+			changes = append(changes, func(tx *catalog.Tx) error { return tx.SettleRemains(e.Record.Dropped.Id, e.Revision, size, forget) })
+		}
+	}
+	for batch := range slices.Chunk(changes, settleBatch) {
+		err := changeIn(ctx, attempt, m.Ledger, m.Catalog, attempt.Task.Warehouse, func(tx *catalog.Tx) (err error) {
+			for _, change := range batch {
+				err = cmp.Or(err, change(tx))
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sizeOf leaves out the added directories, which no purge touches. known is false if a directory was not listed, or is shared.
+func (l *claimListing) sizeOf(remains *state.Remains) (size int64, empty, known bool) {
+	counted := map[*leftDirectory]bool{}
+	empty = true
+	for _, f := range foldersOf(remains) {
+		d := l.directories[claims.Indexed(f.Location)]
+		if d == nil || d.shared || f.Common {
+			return 0, false, false
+		}
+		if !f.Added && !counted[d] {
+			size += d.bytes
+		}
+		counted[d], empty = true, empty && !d.hasFiles
+	}
+	return size, empty, true
+}
+
+// endClaim leaves a claim that was written again since it was read.
+func endClaim(tx *catalog.Tx, c claims.Claim) error {
+	key := claims.Key(c.Directory, c.TableID)
+	value, _, err := tx.View.Get(key)
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	if value.Revision == c.Revision {
+		tx.Require(command.KeyUnchanged(key, c.Revision))
+		tx.Write(command.DeleteKey(key))
+	}
+	return nil
+}
