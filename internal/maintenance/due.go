@@ -90,7 +90,7 @@ func (m *maintained) nextRun(results []*state.JobResult, interrupted, brief bool
 	}
 	due, err := m.dueTimes(t)
 	if ledger.KindOf(err) == ledger.KindUnprocessable || err == nil && (len(due) == 0 || m.exemption(t) != nil) {
-		return 0, nil
+		return 0, nil //nolint:nilerr // a refusal takes the table out of the schedule
 	}
 	if err != nil {
 		return 0, err
