@@ -86,6 +86,8 @@ const (
 	Sharing_SHARING_REGISTERED   Sharing = 2
 	Sharing_SHARING_NAME_MAPPING Sharing = 3
 	Sharing_SHARING_UNKNOWN      Sharing = 4
+	// An older release has dropped it, and has not recorded whether it was unregistered later, or by Trino.
+	Sharing_SHARING_OLDER_DROP Sharing = 5
 )
 
 // Enum value maps for Sharing.
@@ -96,6 +98,7 @@ var (
 		2: "SHARING_REGISTERED",
 		3: "SHARING_NAME_MAPPING",
 		4: "SHARING_UNKNOWN",
+		5: "SHARING_OLDER_DROP",
 	}
 	Sharing_value = map[string]int32{
 		"SHARING_NONE":         0,
@@ -103,6 +106,7 @@ var (
 		"SHARING_REGISTERED":   2,
 		"SHARING_NAME_MAPPING": 3,
 		"SHARING_UNKNOWN":      4,
+		"SHARING_OLDER_DROP":   5,
 	}
 )
 
@@ -383,13 +387,14 @@ const file_fsm_state_claim_proto_rawDesc = "" +
 	"\tClaimKind\x12\x13\n" +
 	"\x0fCLAIM_KIND_LEFT\x10\x00\x12\x13\n" +
 	"\x0fCLAIM_KIND_USES\x10\x01\x12\x19\n" +
-	"\x15CLAIM_KIND_USES_BELOW\x10\x02*{\n" +
+	"\x15CLAIM_KIND_USES_BELOW\x10\x02*\x93\x01\n" +
 	"\aSharing\x12\x10\n" +
 	"\fSHARING_NONE\x10\x00\x12\x17\n" +
 	"\x13SHARING_GC_DISABLED\x10\x01\x12\x16\n" +
 	"\x12SHARING_REGISTERED\x10\x02\x12\x18\n" +
 	"\x14SHARING_NAME_MAPPING\x10\x03\x12\x13\n" +
-	"\x0fSHARING_UNKNOWN\x10\x04B(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
+	"\x0fSHARING_UNKNOWN\x10\x04\x12\x16\n" +
+	"\x12SHARING_OLDER_DROP\x10\x05B(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
 
 var (
 	file_fsm_state_claim_proto_rawDescOnce sync.Once

@@ -61,10 +61,23 @@ func (p *plan) claimant(c claims.Claim) (*state.Claim, error) {
 		return c.Claim, nil
 	}
 	remains, _, err := readRemains(p.View, c.Warehouse, c.TableID)
-	if remains == nil {
+	if remains != nil {
+		return claimOf(p.View, remains.Dropped)
+	}
+	o, errSuccessor := successor(p.View, c)
+	if err = cmp.Or(err, errSuccessor); err != nil || o == nil {
 		return nil, err
 	}
-	return claimOf(p.View, remains.Dropped)
+	return p.describe(c.Warehouse, o), nil
+}
+
+// successor returns the registered table that has the name of a claim of use, or nil. Its own claims come with the next search.
+func successor(v *state.View, c claims.Claim) (*object, error) {
+	o, err := findObject(v, c.Warehouse, TableObject, Identifier{c.Namespace, c.Name}.Path())
+	if o == nil || c.Kind == state.ClaimKind_CLAIM_KIND_LEFT || o.asTable().record.Origin != state.TableOrigin_TABLE_ORIGIN_REGISTERED {
+		return nil, err
+	}
+	return o, nil
 }
 
 // claimOf returns the claim of a table that has left on its location.
@@ -102,8 +115,8 @@ func (tx *Tx) Claimants(directories []string, own []byte) (found []*Claimant, al
 		if err = cmp.Or(err, errOwners); err != nil {
 			return nil, false, err
 		}
-		for _, id := range owners {
-			others = append(others, claims.Claim{Claim: &state.Claim{Warehouse: tx.Warehouse.Name}, TableID: id})
+		for _, o := range owners {
+			others = append(others, claims.Claim{Claim: &state.Claim{Warehouse: tx.Warehouse.Name, Namespace: o.Namespace, Name: o.Name}, TableID: o.Id})
 		}
 		for _, c := range others {
 			table, known := byID[string(c.TableID)]
@@ -111,6 +124,9 @@ func (tx *Tx) Claimants(directories []string, own []byte) (found []*Claimant, al
 			if alone = alone && (uses || bytes.Equal(c.TableID, own)); !known {
 				if table, err = findClaimant(tx.View, c); err != nil {
 					return nil, false, err
+				}
+				if table != nil && bytes.Equal(table.Record.Id, own) {
+					table = nil
 				}
 				if byID[string(c.TableID)] = table; table != nil {
 					found = append(found, table)
@@ -138,13 +154,16 @@ func findClaimant(v *state.View, c claims.Claim) (*Claimant, error) {
 		return findOwner(v, c.Warehouse, c.TableID)
 	}
 	o, err := locate(v, c.Warehouse, TableObject, c.TableID, Identifier{c.Namespace, c.Name}.Path())
-	if o == nil || o.dropped.GetHasRemains() {
+	if err == nil && (o == nil || o.dropped.GetHasRemains()) {
+		o, err = successor(v, c)
+	}
+	if o == nil {
 		return nil, err
 	}
 	return &Claimant{Warehouse: c.Warehouse, Record: o.asTable().record, Revision: o.revision}, nil
 }
 
-// findOwner scans the tables of a warehouse for an id, because the index of locations has no names. Only a deletion in the directory
+// findOwner scans the tables of a warehouse for an id, because the index has no name for a location. Only a deletion in the directory
 // of another table gets here.
 func findOwner(v *state.View, warehouse string, id []byte) (found *Claimant, failed error) {
 	err := v.Scan(state.TablesIn(warehouse), func(_ []byte, value state.Value) bool {

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -99,10 +100,12 @@ func (p *plan) converted(o *object) (*state.Remains, error) {
 	if err = cmp.Or(err, errWaits, errHold); err != nil {
 		return nil, err
 	}
-	if spared := o.dropped.PurgeImplied && remains.Sharing != state.Sharing_SHARING_NONE; spared || !waits {
-		remains.Dropped.PurgeFolders = nil
+	left := remains.Dropped
+	byTrino := strings.Contains(strings.ToLower(left.PrincipalName), "trino") // Its plain drop is an unregister_table.
+	if spared := left.PurgeImplied && (byTrino || remains.Sharing != state.Sharing_SHARING_NONE); spared || !waits {
+		left.PurgeFolders, remains.Sharing = nil, cmp.Or(remains.Sharing, state.Sharing_SHARING_OLDER_DROP)
+		remains.External = remains.External || byTrino || hold != nil
 	}
-	remains.External = remains.External || hold != nil
 	return remains, nil
 }
 

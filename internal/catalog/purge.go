@@ -86,8 +86,8 @@ func (c *core) foreignCommit(ctx context.Context, v *state.View, warehouse strin
 	}
 	return func() (string, error) {
 		file, err := c.files.ForeignCommit(ctx, v, warehouse, o.asTable().record, o.dropped, load)
-		if ledger.KindOf(err) == ledger.KindNotFound { // The purge reaches no file, and leaves a directory with foreign metadata files alone.
-			return "", nil
+		if ledger.KindOf(err) == ledger.KindNotFound { // Another catalog's commit has deleted it, because foreign files remain.
+			return "one that has replaced " + o.record.GetMetadataLocation(), nil
 		}
 		return file, err
 	}
@@ -174,6 +174,8 @@ func (p *plan) beginPurge(principal string, remains *state.Remains, directories 
 type PurgeResult struct {
 	// RetryMs is when a further task is to delete the files that had to stay, or 0 for never.
 	RetryMs uint64
+	// Problem says why the purge can't go on without an operator, or is "".
+	Problem string
 	// Emptied are the directories that have no file of the table any more.
 	Emptied []string
 }
@@ -197,7 +199,7 @@ func (tx *Tx) EndPurge(task *state.Task, result PurgeResult) error {
 	}
 	next := &state.Task{
 		Kind: task.Kind, Principal: task.Principal, Warehouse: task.Warehouse, Namespace: task.Namespace, Name: task.Name, Work: task.Work,
-		RetryMs: result.RetryMs, Scheduled: true,
+		RetryMs: result.RetryMs, LastError: result.Problem, Scheduled: true,
 	}
 	if err := p.core.opts.Tasks.Add(p.Plan, next); err != nil {
 		return err

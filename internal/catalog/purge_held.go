@@ -145,12 +145,12 @@ func (h *History) whyOverdue(v *state.View, rec *state.Dropped, late time.Durati
 	return "the leader has not begun it; if that lasts, see the leader's log"
 }
 
-// failingPurges returns warnings about the tasks of purges that keep failing.
+// failingPurges returns warnings about the tasks of purges that keep failing, or that have taken over a problem.
 func failingPurges(v *state.View) (warnings []string) {
 	read := 0
 	_ = v.Scan(state.TasksDue(state.TaskKindPurge), func(key []byte, _ state.Value) bool {
 		_, _, id, _ := state.TaskDue(key)
-		if task, _, _, _ := v.Task(id); task.GetFailures() >= failingAfter {
+		if task, _, _, _ := v.Task(id); task.GetFailures() >= failingAfter || (task.GetFailures() == 0 && task.GetLastError() != "") {
 			warnings = append(warnings, fmt.Sprintf("the purge of table %q in warehouse %s keeps failing (task %s): %s",
 				Identifier{Namespace: task.Namespace, Name: task.Name}.Path(), task.Warehouse, idText(id), task.LastError))
 		}

@@ -100,6 +100,7 @@ var sharingReasons = map[state.Sharing]string{
 	state.Sharing_SHARING_REGISTERED:   "the table was registered, or is from a release without maintenance",
 	state.Sharing_SHARING_NAME_MAPPING: "the table has a name mapping, so it has taken in files that others may need",
 	state.Sharing_SHARING_UNKNOWN:      "the table's metadata is damaged",
+	state.Sharing_SHARING_OLDER_DROP:   "the table was dropped before the upgrade to 0.6, so it may have been unregistered",
 }
 
 // cancelPurge leaves the files of a dropped object that ends, and reports whether it has remains. If a hold of the table has kept

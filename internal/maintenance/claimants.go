@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
@@ -36,9 +37,9 @@ type claimants struct {
 }
 
 type walkedTable struct {
-	revision   uint64
-	known      reach.Known
-	incomplete bool
+	revision           uint64
+	known              reach.Known
+	incomplete, logged bool
 }
 
 // reach reports whether a file must stay.
@@ -73,9 +74,13 @@ func (c *claimants) refresh(ctx context.Context, directories []string, overrule 
 		}
 		// Clients delete the files of a dropped table themselves, but those of another catalog's table may have moved.
 		isExternal := table.Remains.GetExternal()
-		mayNeedMore := table.Remains == nil || (isExternal && table.Uses)
+		mayNeedMore := table.Remains == nil || (isExternal && (table.Uses || table.Remains.Sharing == state.Sharing_SHARING_NAME_MAPPING))
 		if !overrule && ((walked.incomplete && mayNeedMore) || (isExternal && c.tookFiles)) {
-			c.unknown = true
+			if c.unknown = true; !walked.logged {
+				walked.logged = true
+				c.attempt.Logger.Warn("all files stay, because another table may need them: it is unregistered, or its manifests can't be read",
+					"other_warehouse", table.Warehouse, "other_location", table.Record.Location)
+			}
 		}
 	}
 	return nil
@@ -87,7 +92,7 @@ func (c *claimants) read(ctx context.Context, table *catalog.Claimant, directori
 		return walked, nil
 	}
 	keep := func(f reach.File) {
-		if file, err := storage.CanonicalObject(f.Location); err == nil && reach.Inside(directories, file) {
+		if file, err := canonicalUse(f.Location); err == nil && reach.Inside(directories, file) {
 			c.files[reach.DigestOf(file)] = struct{}{}
 		}
 	}
@@ -110,6 +115,14 @@ func (c *claimants) read(ctx context.Context, table *catalog.Claimant, directori
 		walked.revision, c.walked[string(table.Record.Id)] = table.Revision, walked
 	}
 	return walked, err
+}
+
+// canonicalUse returns the file that a client reads for a path in a manifest. add_files accepts local paths without a scheme.
+func canonicalUse(location string) (string, error) {
+	if strings.HasPrefix(location, "/") {
+		location = "file://" + location
+	}
+	return storage.CanonicalObject(location)
 }
 
 // otherTable is a table that a task reads beside its own.

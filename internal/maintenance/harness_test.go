@@ -114,8 +114,13 @@ type site struct {
 
 func newSite(t *testing.T) *site {
 	t.Helper()
+	return newSiteOf(t, command.NewestVersion)
+}
+
+func newSiteOf(t *testing.T, version uint32) *site {
+	t.Helper()
 	s := &site{t: t, log: &sharedLog{Log: ledgertest.NewLog(t)}, dir: filepath.Join(t.TempDir(), "wh")}
-	s.log.RaiseVersion(t)
+	s.log.RaiseVersionTo(t, version)
 	s.log.Clock = s.log.now
 	var err error
 	s.root = "file://" + s.dir

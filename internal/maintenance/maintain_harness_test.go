@@ -46,12 +46,14 @@ func inLake(t *testing.T, test func(*testing.T, *lake)) {
 // inLakeWith creates t with some properties.
 func inLakeWith(t *testing.T, properties map[string]string, test func(*testing.T, *lake)) {
 	t.Helper()
-	inSite(t, func(t *testing.T, s *site) {
-		l := &lake{site: s, location: s.create("t", properties)}
-		l.node = &node{name: "a", work: l.work}
-		l.runner = s.start(l.node)
-		test(t, l)
-	})
+	inSite(t, func(t *testing.T, s *site) { test(t, newLake(s, properties)) })
+}
+
+func newLake(s *site, properties map[string]string) *lake {
+	l := &lake{site: s, location: s.create("t", properties)}
+	l.node = &node{name: "a", work: l.work}
+	l.runner = s.start(l.node)
+	return l
 }
 
 func (l *lake) work(ctx context.Context, node worker.Node) error {

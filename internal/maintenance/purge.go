@@ -76,6 +76,8 @@ type purging struct {
 	last             reach.File
 	updated, longAgo time.Time
 	kept             uint64
+	// paused is true for the further task of a purge that no client has requested, while maintenance is paused.
+	paused bool
 	// again is true if another table reaches a file. The files above it are then held, so that a later task finds that file.
 	again bool
 	held  map[string]bool
@@ -94,6 +96,9 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) (err error) {
 	if err := g.allow(ctx, nil); err != nil {
 		return err
 	}
+	if g.paused {
+		return g.end(ctx, catalog.PurgeResult{}, (*clusterSettings).soonMs)
+	}
 	attempt.Logger.Info("deleting the files of a dropped table", "location", g.work.Location, "metadata_location", g.work.MetadataLocation)
 	if g.store, err = p.Stores(ctx, attempt.Task.Warehouse); err != nil {
 		return err
@@ -107,10 +112,13 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) (err error) {
 	} else if errors.Is(err, storage.ErrNotFound) { // An earlier attempt has deleted it as the last file.
 		err = nil
 	}
-	if err != nil {
-		return err
+	if err == nil {
+		err = g.finish(ctx)
 	}
-	return g.finish(ctx)
+	if errors.Is(err, errUnsearched) && g.work.HasRemains { // A task that fails would keep other tables from returning to its directories.
+		return g.end(ctx, catalog.PurgeResult{Problem: errUnsearched.Error()}, (*clusterSettings).soonMs)
+	}
+	return err
 }
 
 func (g *purging) readState() error {
@@ -124,6 +132,10 @@ func (g *purging) readState() error {
 		return err
 	}
 	if g.own, err = lineage.OwnOf(v, &state.Table{Id: g.work.TableId}); err != nil {
+		return err
+	}
+	hold, err := deletion.ClusterHold(v, true)
+	if g.paused = hold != nil && g.work.Implied && g.attempt.Task.Scheduled; err != nil {
 		return err
 	}
 	g.expired, err = v.ExpiredFiles(g.work.TableId)

@@ -45,13 +45,29 @@ func (g *purging) finish(ctx context.Context) error {
 		return err
 	}
 	removeEmptyFolders(ctx, g.attempt, g.store)
+	if g.others.unknown && g.again {
+		result.Problem = "all files stay, because a table that is unregistered or damaged may need them; the node's log names it; " +
+			"repair or purge that table, or use floeberg table drop --purge --now --force"
+	}
+	if g.again || g.sweepsAgain {
+		return g.end(ctx, result, (*clusterSettings).laterMs)
+	}
+	return g.end(ctx, result, nil)
+}
+
+// soonMs and laterMs are the pauses before a further task.
+func (s *clusterSettings) soonMs() uint64  { return s.intervalMs }
+func (s *clusterSettings) laterMs() uint64 { return max(s.delayMs, s.intervalMs) }
+
+// end records the result. Unless pause is nil, a further task follows.
+func (g *purging) end(ctx context.Context, result catalog.PurgeResult, pause func(*clusterSettings) uint64) error {
 	return changeIn(ctx, g.attempt, g.Ledger, g.Catalog, g.attempt.Task.Warehouse, func(tx *catalog.Tx) error {
 		settings, err := readSettings(tx.View)
 		if err != nil {
 			return err
 		}
-		if g.again || g.sweepsAgain {
-			result.RetryMs = tx.NowMs() + max(settings.delayMs, settings.intervalMs)
+		if pause != nil {
+			result.RetryMs = tx.NowMs() + pause(settings)
 		}
 		return tx.EndPurge(g.attempt.Task, result)
 	})
@@ -67,9 +83,11 @@ func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ e
 	var skew time.Duration // of the store's clock
 	before, more := g.longAgo, false
 	for o, err := range g.store.List(ctx, directory) {
-		switch {
-		case err != nil:
+		if err != nil {
 			return 0, err
+		}
+		sweeps = sweeps && (!lineage.IsMetadataFile(o.Location) || g.own.Wrote(o)) // Another table or catalog has written it.
+		switch {
 		case o.Location == g.last.Location:
 			// A staged table may have the location since the drop. Stores round times down to a second.
 			skew = o.Modified.Sub(g.updated)
@@ -80,7 +98,6 @@ func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ e
 			more = true
 		default:
 			found = append(found, o)
-			sweeps = sweeps && (!lineage.IsMetadataFile(o.Location) || g.own.Wrote(o)) // Another table or catalog has written it.
 		}
 	}
 	g.sweepsAgain = g.sweepsAgain || (sweeps && more)

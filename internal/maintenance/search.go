@@ -22,7 +22,7 @@ import (
 const (
 	// maxUsedDirectories bounds the claims that one search adds for a table.
 	maxUsedDirectories = 100
-	// retryUnreadable is how often maintenance reads the unreadable tables again, and tries another warehouse after a failure.
+	// retryUnreadable is how often a node reads the unreadable tables again, and tries a warehouse with its own store after a failure.
 	retryUnreadable = time.Hour
 )
 
@@ -47,8 +47,7 @@ func newSearch(c *catalog.Catalog, l *ledger.Ledger) *search {
 	return &search{catalog: c, ledger: l, busy: make(chan struct{}, 1), done: map[string]uint64{}, retried: map[string]time.Time{}, failed: map[string]time.Time{}}
 }
 
-// run covers all commits so far. A failure in another warehouse than the task's is only logged. A table that can't be read keeps its
-// claims, and stops only a purge that no client has requested.
+// run covers all commits so far, in all warehouses. A table that can't be read keeps its claims, and stops only a purge that no client has requested.
 func (s *search) run(ctx context.Context, attempt *tasks.Attempt) error {
 	select {
 	case s.busy <- struct{}{}:
@@ -56,24 +55,34 @@ func (s *search) run(ctx context.Context, attempt *tasks.Attempt) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	damaged, err := s.warehouse(ctx, attempt, attempt.Task.Warehouse)
+	all, err := warehousesOf(attempt)
 	if err != nil {
-		return fmt.Errorf("searching for tables that use these files: %w", err)
+		return err
 	}
-	if damaged && attempt.Task.GetPurge().GetImplied() {
-		return errUnsearched
-	}
-	others, err := s.otherWarehouses(attempt)
-	for _, name := range others {
-		if _, err := s.warehouse(ctx, attempt, name); err != nil && ctx.Err() == nil {
-			attempt.Logger.Warn("failed to search another warehouse for tables that use these files", "other_warehouse", name, "error", err)
-			s.failed[name] = time.Now()
+	for _, wh := range all {
+		isOwn := wh.Name == attempt.Task.Warehouse
+		// The owner of such a warehouse has chosen its store, and must not be able to stop the deletions of others.
+		isOptional := !isOwn && len(wh.GetStore().GetCredentials()) > 0
+		if isOptional && time.Since(s.failed[wh.Name]) < retryUnreadable {
+			continue
+		}
+		switch damaged, err := s.warehouse(ctx, attempt, wh.Name); {
+		case damaged && isOwn && attempt.Task.GetPurge().GetImplied():
+			return errUnsearched
+		case err == nil:
+		case isOwn || ctx.Err() != nil:
+			return fmt.Errorf("searching for tables that use these files: %w", err)
+		default:
+			attempt.Logger.Warn("failed to search another warehouse for tables that use these files", "other_warehouse", wh.Name, "error", err)
+			if s.failed[wh.Name] = time.Now(); !isOptional {
+				return errors.New("another warehouse can't be searched for tables that use these files; the node's log has the cause")
+			}
 		}
 	}
-	return cmp.Or(err, ctx.Err())
+	return nil
 }
 
-func (s *search) otherWarehouses(attempt *tasks.Attempt) (names []string, _ error) {
+func warehousesOf(attempt *tasks.Attempt) (all []*state.Warehouse, _ error) {
 	v, err := attempt.View()
 	if err != nil {
 		return nil, err
@@ -83,16 +92,14 @@ func (s *search) otherWarehouses(attempt *tasks.Attempt) (names []string, _ erro
 		if err != nil {
 			return nil, err
 		}
-		if name := e.Record.Name; name != attempt.Task.Warehouse && time.Since(s.failed[name]) > retryUnreadable {
-			names = append(names, name)
-		}
+		all = append(all, e.Record)
 	}
-	return names, nil
+	return all, nil
 }
 
 // warehouse searches the tables of a warehouse that have changed, and reports whether one in the catalog is damaged.
 func (s *search) warehouse(ctx context.Context, attempt *tasks.Attempt, warehouse string) (damaged bool, _ error) {
-	retry := attempt.Task.GetPurge() != nil || time.Since(s.retried[warehouse]) > retryUnreadable
+	retry := attempt.Task.GetPurge().GetImplied() || time.Since(s.retried[warehouse]) > retryUnreadable
 	var since, now uint64
 	var changed []*catalog.Unsearched
 	err := readIn(ctx, s.ledger, s.catalog, ledger.Read{}, warehouse, func(tx *catalog.Tx) (err error) {
@@ -102,6 +109,9 @@ func (s *search) warehouse(ctx context.Context, attempt *tasks.Attempt, warehous
 	})
 	if err != nil || len(changed) == 0 {
 		return false, err
+	}
+	if retry {
+		s.retried[warehouse] = time.Now()
 	}
 	for _, t := range changed {
 		if id := string(t.Record.Id); s.done[id] == t.Revision && !t.Whole {
@@ -122,9 +132,6 @@ func (s *search) warehouse(ctx context.Context, attempt *tasks.Attempt, warehous
 	}
 	for _, t := range changed {
 		delete(s.done, string(t.Record.Id))
-	}
-	if retry {
-		s.retried[warehouse] = time.Now()
 	}
 	return damaged, s.change(ctx, attempt, warehouse, true, func(tx *catalog.Tx) error {
 		// Another node's search may have ended meanwhile. An older revision only has some snapshots read again.
@@ -175,7 +182,7 @@ func (u *usedFiles) visitor(own []string) func(reach.File) {
 		if u.incomplete = u.incomplete || f.Missing || f.Damage != nil; f.Damage != nil {
 			u.damage = f.Damage
 		}
-		if file, err := storage.CanonicalObject(f.Location); err == nil && !reach.Inside(own, file) {
+		if file, err := canonicalUse(f.Location); err == nil && !reach.Inside(own, file) {
 			u.example = cmp.Or(u.example, file)
 			u.add(claims.DirectoryOf(file))
 		}

@@ -60,8 +60,14 @@ func checkWaitingPurges(v *state.View, name string, removed, kept []string) erro
 // forgetDropped deletes the records of the files that a warehouse's tables have left.
 func forgetDropped(p *ledger.Plan, rec *state.Warehouse) error {
 	ranges := []state.KeyRange{state.RemainsOf(rec.Name), state.ClaimSearchOf(rec.Name)}
+	var foreign []claims.Claim // Tables of other warehouses still use these files.
 	for _, root := range rootsOf(rec) {
-		ranges = append(ranges, state.ClaimsBelow(claims.Indexed(root)))
+		below := state.ClaimsBelow(claims.Indexed(root))
+		all, err := claims.In(p.View, below)
+		if err != nil {
+			return err
+		}
+		ranges, foreign = append(ranges, below), append(foreign, slices.DeleteFunc(all, func(c claims.Claim) bool { return c.Warehouse == rec.Name })...)
 	}
 	for e, err := range state.All[state.Remains](p.View, state.RemainsOf(rec.Name)) {
 		if err != nil {
@@ -75,6 +81,11 @@ func forgetDropped(p *ledger.Plan, rec *state.Warehouse) error {
 			return ledger.Unreadable(err)
 		case !empty: // Most are empty, and would only make the transaction too large.
 			p.Write(command.DeleteKeys(keys.Start, keys.End))
+		}
+	}
+	for _, c := range foreign {
+		if err := p.Put(claims.Key(c.Directory, c.TableID), c.Claim); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -134,13 +134,13 @@ func (x *Index) IsShared(folder string, own []byte) (bool, error) {
 	return first != nil, err
 }
 
-// Owners returns the ids of the tables and views with a folder at, above or below a canonical one.
-func (x *Index) Owners(folder string) (ids [][]byte, _ error) {
+// Owners returns the tables and views with a folder at, above or below a canonical one.
+func (x *Index) Owners(folder string) (owners []*state.LocationOwner, _ error) {
 	err := x.eachNeighbour(folder, nil, func(n neighbour) error {
-		ids = append(ids, n.Id)
+		owners = append(owners, n.LocationOwner)
 		return nil
 	})
-	return ids, err
+	return owners, err
 }
 
 // ownersAbove returns the ids of the tables and views, in any warehouse, that have a canonical file in one of their folders.

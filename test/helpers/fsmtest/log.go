@@ -80,7 +80,13 @@ func (l *Log) apply(c *command.Command) (command.Result, error) {
 // members support it. A new log uses the first version.
 func (l *Log) RaiseVersion(t testing.TB) {
 	t.Helper()
-	raise := &command.RaiseVersion{Version: command.NewestVersion}
+	l.RaiseVersionTo(t, command.NewestVersion)
+}
+
+// RaiseVersionTo is RaiseVersion for a cluster with older members.
+func (l *Log) RaiseVersionTo(t testing.TB, version uint32) {
+	t.Helper()
+	raise := &command.RaiseVersion{Version: version}
 	if _, err := l.apply(&command.Command{Kind: &command.Command_RaiseVersion{RaiseVersion: raise}}); err != nil {
 		t.Fatal(err)
 	}
