@@ -1,0 +1,240 @@
+package cluster_test
+
+import (
+	"errors"
+	"net/http"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	apiclient "github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/must"
+)
+
+// TestDropsFromBeforeClaims follows each kind of drop from release 0.5, which had no index of claims, into this version.
+func TestDropsFromBeforeClaims(t *testing.T) {
+	t.Parallel()
+	needProcesses(t)
+	release, err := cluster.FindRelease("0.5")
+	if err != nil {
+		t.Fatal(err)
+	}
+	released := release.Program(t)
+	options := func(t *testing.T, nodes int) cluster.Options {
+		return cluster.Options{Nodes: nodes, Program: released, Warehouse: "file://" + t.TempDir(), Args: []string{"--backup-store", "file://" + t.TempDir()}}
+	}
+	upgrade := func(t *testing.T, s *cluster.Cluster, n *cluster.Node, args ...string) {
+		t.Helper()
+		n.Program, n.Args = "", args
+		if err := errors.Join(n.Term(await.Patience), n.Start()); err != nil {
+			t.Fatal(err)
+		}
+		awaitCluster(t, s)
+	}
+
+	t.Run("data", func(t *testing.T) {
+		t.Parallel()
+		s := start(t, options(t, 1))
+		d := makeDrops(t, s, released)
+		upgrade(t, s, s.Nodes[0], "--upgrade", "manual")
+		d.wantKept()
+		d.run("cluster upgrade finish")
+		checkConverted(d)
+	})
+	t.Run("backup", func(t *testing.T) {
+		t.Parallel()
+		o := options(t, 1)
+		old := start(t, o)
+		d := makeDrops(t, old, released)
+		var backup listed
+		asJSON(t, &backup, old.Nodes[0].URL, "backup", "create")
+		if err := old.Nodes[0].Kill9(); err != nil {
+			t.Fatal(err)
+		}
+		o.Program = ""
+		d.cluster = start(t, o)
+		d.run("backup restore --yes --cluster-id " + backup.ClusterID + " " + backup.ID)
+		d.run("cluster activate --yes")
+		checkConverted(d)
+	})
+	t.Run("mixed cluster", func(t *testing.T) {
+		t.Parallel()
+		s := start(t, options(t, 3))
+		before := makeDrops(t, s, released)
+		upgrade(t, s, s.Nodes[0])
+		upgrade(t, s, s.Nodes[1])
+		before.run("cluster transfer n1")
+		during := makeDrops(t, s, released)
+		during.run("cluster transfer n3")
+		for _, d := range []*oldDrops{before, during} {
+			d.awaitPurge("due")
+			d.wantKept()
+		}
+		upgrade(t, s, s.Nodes[2])
+		checkConverted(before)
+		checkConverted(during)
+	})
+}
+
+// oldDrops is a namespace with the drops of makeDrops.
+type oldDrops struct {
+	t       *testing.T
+	cluster *cluster.Cluster
+	ns      string
+	// files has the files of each table that must not be deleted yet.
+	files map[string][]string
+	// writer is the key that a mask restricts, and masked the last metadata file of that mask's table.
+	writer, masked string
+}
+
+// makeDrops leaves one table in each state. It sends the drops to the first node, and runs commands with the released binary.
+func makeDrops(t *testing.T, s *cluster.Cluster, released string) *oldDrops {
+	c := s.At(0)
+	d := &oldDrops{t: t, cluster: s, ns: must.Namespace(t, c), files: map[string][]string{}}
+	run := func(line string) string {
+		t.Helper()
+		cmd := exec.CommandContext(patient(t), released, strings.Fields(line)...)
+		cmd.Env = append(os.Environ(), "FLOEBERG_ADDR="+s.Nodes[0].URL, "FLOEBERG_KEY="+cluster.Key)
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%s: %v: %s", line, err, out)
+		}
+		return string(out)
+	}
+	create := func(name, location string) *client.Table {
+		t.Helper()
+		body := client.Object{"name": name, "schema": client.Schema()}
+		if location != "" {
+			body["location"] = location
+		}
+		others := filesBelow(t, location)
+		must.Do(t, c, http.StatusOK, client.Request{Method: http.MethodPost, Path: c.NamespacePath(d.ns) + "/tables", Body: body})
+		fill(t, c, d.ns, name, 1, 2)
+		table := must.Load(t, c, d.ns, name)
+		d.files[name] = slices.DeleteFunc(filesBelow(t, table.Metadata.Location), func(file string) bool { return slices.Contains(others, file) })
+		return table
+	}
+	drop := func(name string) {
+		must.Do(t, c, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: c.TablePath(d.ns, name)})
+	}
+	purge := func(name string) { must.Do(t, c, http.StatusNoContent, purgeRequest(c, d.ns, name)) }
+	await.True(t, "the command version of the release", func() bool { return scrape(t, s.Nodes[0])["floeberg_command_version"] >= 6 })
+
+	run("warehouse update default --purge-delay 7d")
+	create("plain", "")
+	drop("plain")
+	create("unregistered", "")
+	run("table unregister --yes " + d.ns + ".unregistered")
+	create("waiting", "")
+	purge("waiting")
+	replaced := create("replaced", "")
+	purge("replaced")
+	create("successor", replaced.Metadata.Location)
+
+	create("cancelled", "")
+	run("table update " + d.ns + ".cancelled --property floeberg.purge-on-drop=true")
+	cancelled := must.Load(t, c, d.ns, "cancelled")
+	drop("cancelled")
+	must.Do(t, c, http.StatusOK, d.registration(c, "again", cancelled.MetadataLocation))
+
+	d.masked = create("masked", "").MetadataLocation
+	created := run("key create " + d.ns + " --group writer")
+	d.writer = strings.Fields(created[strings.Index(created, "fb_"):])[0]
+	run("mask create " + d.ns + ".masked --column data --for key:" + d.ns)
+	drop("masked")
+
+	imported := create("held", "")
+	run("table unregister --yes " + d.ns + ".held")
+	importer, err := apiclient.New(apiclient.Options{Addresses: s.URLs()[:1], Key: cluster.Key})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer importer.Close()
+	if err := importer.ImportTable(patient(t), apiclient.Name{d.ns, "held"}, imported.MetadataLocation, "", nil); err != nil {
+		t.Fatal(err)
+	}
+	create("due", "")
+	// On a calm machine, this delay ends after the caller has stopped the release.
+	run("warehouse update default --purge-delay 2s")
+	purge("held")
+	purge("due")
+	return d
+}
+
+func (d *oldDrops) registration(c *client.Client, name, metadataFile string) client.Request {
+	return client.Request{Method: http.MethodPost, Path: c.NamespacePath(d.ns) + "/register", Body: client.Object{"name": name, "metadata-location": metadataFile}}
+}
+
+func (d *oldDrops) run(line string) string {
+	d.t.Helper()
+	code, stdout, stderr := floeberg(d.t, d.cluster.Nodes[0].URL, strings.Fields(line)...)
+	if code != 0 {
+		d.t.Fatalf("%s: exit code %d, %s", line, code, stderr)
+	}
+	return stdout
+}
+
+// awaitPurge waits until all files of a table are gone.
+func (d *oldDrops) awaitPurge(name string) {
+	d.t.Helper()
+	await.True(d.t, "the purge of "+name, func() bool {
+		return !slices.ContainsFunc(d.files[name], func(file string) bool { _, err := os.Stat(file); return err == nil })
+	})
+	awaitTask(d.t, d.cluster.Client(), d.ns, name, "done", await.Patience)
+	delete(d.files, name)
+}
+
+// wantKept checks the files of all tables whose purge is not due, and that the mask guards its table's directory.
+func (d *oldDrops) wantKept() {
+	d.t.Helper()
+	for name, files := range d.files {
+		for _, file := range files {
+			if _, err := os.Stat(file); err != nil && name != "due" {
+				d.t.Errorf("a file of the table %s: %v", name, err)
+			}
+		}
+	}
+	if d.files["masked"] != nil {
+		writer := d.cluster.Client().With(func(o *client.Options) { o.Token = d.writer })
+		must.Do(d.t, writer, http.StatusForbidden, d.registration(writer, "unmasked", d.masked))
+	}
+}
+
+// checkConverted checks the drops once the upgrade is final, and purges those that may be purged.
+func checkConverted(d *oldDrops) {
+	t := d.t
+	t.Helper()
+	d.awaitPurge("due")
+	reclaim := "reclaim " + d.ns + " --older-than 0s"
+	var reclaimable string
+	await.True(t, "the plain drops in the list of reclaim", func() bool {
+		_, reclaimable, _ = floeberg(t, d.cluster.Nodes[0].URL, strings.Fields(reclaim+" --dry-run")...)
+		return strings.Contains(reclaimable, d.ns+".plain") && strings.Contains(reclaimable, d.ns+".masked")
+	})
+	for _, name := range []string{"unregistered", "waiting", "replaced", "cancelled", "held"} {
+		if strings.Contains(reclaimable, d.ns+"."+name) {
+			t.Errorf("reclaim lists the table %s:\n%s", name, reclaimable)
+		}
+	}
+	var dropped []management.Dropped
+	asJSON(t, &dropped, d.cluster.Nodes[0].URL, "table", "list", d.ns, "--dropped")
+	for name, want := range map[string]string{"plain": "none", "waiting": "waiting", "replaced": "waiting", "cancelled": "none", "held": "held"} {
+		if got := management.NewestDropped(dropped, []string{d.ns, name}); got == nil || got.Purge != want {
+			t.Errorf("the dropped table %s is %+v, want the purge %q", name, got, want)
+		}
+	}
+	d.wantKept()
+
+	d.run("table drop " + d.ns + ".replaced --purge --now --yes")
+	d.awaitPurge("replaced")
+	d.run(reclaim + " --yes")
+	d.awaitPurge("plain")
+	d.awaitPurge("masked")
+	d.wantKept()
+}
