@@ -10,7 +10,6 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/internal/base/timetext"
 	"github.com/floeberg/floeberg/internal/inherit"
-	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
 // deletionFields says in three lines what a warehouse deletes, and when. A restored warehouse can have any settings.
@@ -19,7 +18,7 @@ func deletionFields(wh *management.Warehouse, deleteDelaySeconds int64) []field 
 		return " after " + timetext.FormatDuration(time.Duration(n)*unit)
 	}
 	snapshots, purged, dropped := "are kept", "are deleted at once", "keep their files until you run floeberg reclaim"
-	if parts, _ := worker.ParseParts(wh.Maintenance); slices.Contains(parts, worker.Expire) {
+	if wh.Maintenance == "all" || slices.Contains(strings.Split(wh.Maintenance, ","), "expire") {
 		age, _ := strconv.ParseInt(cmp.Or(wh.Properties[inherit.MaxSnapshotAge], inherit.DefaultMaxSnapshotAge), 10, 64)
 		snapshots = "expire" + after(age, time.Millisecond) + "; unused files are deleted" + after(deleteDelaySeconds, time.Second) + " or more"
 	}

@@ -8,14 +8,16 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// wasEarlierBuild reports whether a dropped table had this table's location or name, or one of the names that dbt uses while it rebuilds it.
-func (m *maintained) wasEarlierBuild(left *state.Dropped) bool {
-	id, name := catalog.Path(left.Path).Identifier(), m.Name.Name
-	isNamesake := slices.Equal(id.Namespace, m.Name.Namespace) && slices.Contains([]string{name, name + "__dbt_backup", name + "__dbt_tmp"}, id.Name)
-	return isNamesake || left.GetTable().GetLocation() == m.Record.Location
+// wasEarlierBuild reports whether another table has left this table's location, or had its name or one of those that dbt uses while it rebuilds it.
+func (m *maintained) wasEarlierBuild(c claims.Claim) bool {
+	name := m.Name.Name
+	isNamesake := slices.Equal(c.Namespace, m.Name.Namespace) && slices.Contains([]string{name, name + "__dbt_backup", name + "__dbt_tmp"}, c.Name)
+	hasLeft := c.Kind == state.ClaimKind_CLAIM_KIND_LEFT && c.Warehouse == m.tx.Warehouse.Name && !bytes.Equal(c.TableID, m.id)
+	return hasLeft && (isNamesake || c.Directory == claims.Indexed(m.Record.Location))
 }
 
 // earlierBuildCaveats returns a caveat for each fate of the earlier builds that still have files. They name no table, which may be
@@ -25,13 +27,19 @@ func (m *maintained) earlierBuildCaveats() (caveats []string, failed error) {
 	add := func(fate string) {
 		caveats = append(caveats, "deleted rows may still be in the files of a dropped table that had this name or location, or was a dbt build of it; "+fate)
 	}
-	name, location := []byte(m.Name.Name), []byte(m.Record.Location)
-	err := m.tx.View.Scan(state.RemainsOf(m.tx.Warehouse.Name), func(_ []byte, value state.Value) bool {
-		if !bytes.Contains(value.Data, name) && !bytes.Contains(value.Data, location) { // saves decoding thousands of records
+	name, location := []byte(m.Name.Name), []byte(claims.Indexed(m.Record.Location))
+	err := m.tx.View.Scan(state.SpaceRange(state.SpaceClaim), func(key []byte, value state.Value) bool {
+		if !bytes.Contains(value.Data, name) && !bytes.Contains(key, location) { // saves decoding thousands of records
 			return true
 		}
-		remains := &state.Remains{}
-		if failed = state.Decode(value, remains); failed != nil || !m.wasEarlierBuild(remains.Dropped) {
+		c := claims.Claim{Claim: &state.Claim{}}
+		c.Directory, c.TableID = state.LocationIn(key)
+		if failed = state.Decode(value, c.Claim); failed != nil || !m.wasEarlierBuild(c) {
+			return failed == nil
+		}
+		var remains *state.Remains
+		if remains, _, failed = m.tx.View.Remains(c.Warehouse, c.TableID); remains == nil {
+			add("no purge deletes them; floeberg usage --refresh names their directory")
 			return failed == nil
 		}
 		var reclaimable bool

@@ -104,7 +104,7 @@ func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ e
 	for _, o := range found {
 		switch canonical, _ := storage.CanonicalObject(o.Location); {
 		case !sweeps || canonical != o.Location:
-			if g.others.alone || g.isOfItsTime(o.Modified.Add(-skew)) {
+			if g.others.alone || g.mayBeItsOwn(o, skew) {
 				left++
 			}
 		case o.Modified.Before(before):
@@ -122,9 +122,12 @@ func (g *purging) droppedAt() time.Time {
 	return state.Time(cmp.Or(g.remains.GetDropped().GetDroppedMs(), g.attempt.Task.CreatedMs))
 }
 
-// isOfItsTime reports whether a file in a directory of several tables may have been written for this one.
-func (g *purging) isOfItsTime(written time.Time) bool {
-	rec := g.remains.GetDropped().GetTable()
-	isOlder := rec.GetOrigin() == state.TableOrigin_TABLE_ORIGIN_CREATED && written.Before(state.Time(rec.CreatedMs).Add(-time.Second))
-	return !isOlder && written.Before(g.droppedAt().Add(time.Second))
+// mayBeItsOwn reports whether a file in a directory of several tables may have been written for this one.
+func (g *purging) mayBeItsOwn(o storage.Object, skew time.Duration) bool {
+	if lineage.IsMetadataFile(o.Location) {
+		return g.own.Wrote(o)
+	}
+	rec, written := g.remains.GetDropped().GetTable(), o.Modified.Add(-skew)
+	isOlder := rec.GetOrigin() == state.TableOrigin_TABLE_ORIGIN_CREATED && written.Before(state.Time(rec.CreatedMs))
+	return !isOlder && !written.After(g.droppedAt())
 }

@@ -114,7 +114,7 @@ func (s *search) warehouse(ctx context.Context, attempt *tasks.Attempt, warehous
 		s.retried[warehouse] = time.Now()
 	}
 	for _, t := range changed {
-		if id := string(t.Record.Id); s.done[id] == t.Revision && !t.Whole {
+		if s.done[string(t.Record.Id)] == t.Revision && !t.Whole {
 			continue
 		}
 		found := &usedFiles{Unsearched: t, warehouse: warehouse, directories: map[string]bool{}}
