@@ -21,23 +21,21 @@ var generatedName = regexp.MustCompile(`-[0-9a-f]{32}$`)
 
 // finish deals with the files that the table does not reach, deletes its metadata file, and ends its claims.
 func (g *purging) finish(ctx context.Context) error {
+	if err := g.refreshClaimants(ctx, false); err != nil {
+		return err
+	}
 	var result catalog.PurgeResult
-	if !g.again {
-		if err := g.refreshClaimants(ctx, false); err != nil {
+	var left uint64
+	for _, directory := range g.work.AllFolders() {
+		n, err := g.sweep(ctx, directory)
+		if err != nil {
 			return err
 		}
-		var left uint64
-		for _, directory := range g.work.AllFolders() {
-			n, err := g.sweep(ctx, directory)
-			if err != nil {
-				return err
-			}
-			if left += n; n == 0 {
-				result.Emptied = append(result.Emptied, directory)
-			}
+		if left += n; n == 0 {
+			result.Emptied = append(result.Emptied, directory)
 		}
-		g.attempt.Progress(func(p *state.TaskProgress) { p.FilesLeft = left })
 	}
+	g.attempt.Progress(func(p *state.TaskProgress) { p.FilesLeft = left })
 	if g.last.Location != "" {
 		if err := g.files.add(ctx, g.last); err != nil {
 			return err
@@ -47,13 +45,29 @@ func (g *purging) finish(ctx context.Context) error {
 		return err
 	}
 	removeEmptyFolders(ctx, g.attempt, g.store)
+	if g.others.unknown && g.again {
+		result.Problem = "all files stay, because a table that is unregistered or damaged may need them; the node's log names it; " +
+			"repair or purge that table, or use floeberg table drop --purge --now --force"
+	}
+	if g.again || g.sweepsAgain {
+		return g.end(ctx, result, (*clusterSettings).laterMs)
+	}
+	return g.end(ctx, result, nil)
+}
+
+// soonMs and laterMs are the pauses before a further task.
+func (s *clusterSettings) soonMs() uint64  { return s.intervalMs }
+func (s *clusterSettings) laterMs() uint64 { return max(s.delayMs, s.intervalMs) }
+
+// end records the result. Unless pause is nil, a further task follows.
+func (g *purging) end(ctx context.Context, result catalog.PurgeResult, pause func(*clusterSettings) uint64) error {
 	return changeIn(ctx, g.attempt, g.Ledger, g.Catalog, g.attempt.Task.Warehouse, func(tx *catalog.Tx) error {
 		settings, err := readSettings(tx.View)
 		if err != nil {
 			return err
 		}
-		if g.again || g.sweepsAgain {
-			result.RetryMs = tx.NowMs() + max(settings.delayMs, settings.intervalMs)
+		if pause != nil {
+			result.RetryMs = tx.NowMs() + pause(settings)
 		}
 		return tx.EndPurge(g.attempt.Task, result)
 	})
@@ -69,27 +83,28 @@ func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ e
 	var skew time.Duration // of the store's clock
 	before, more := g.longAgo, false
 	for o, err := range g.store.List(ctx, directory) {
-		switch {
-		case err != nil:
+		if err != nil {
 			return 0, err
+		}
+		sweeps = sweeps && (!lineage.IsMetadataFile(o.Location) || g.own.Wrote(o)) // Another table or catalog has written it.
+		switch {
 		case o.Location == g.last.Location:
 			// A staged table may have the location since the drop. Stores round times down to a second.
 			skew = o.Modified.Sub(g.updated)
 			if dropped := g.droppedAt().Add(min(0, skew) - time.Second); dropped.After(before) {
 				before = dropped
 			}
-		case g.others.reach(o.Location) || len(found) == maxSwept:
+		case g.held[o.Location] || g.others.reach(o.Location) || len(found) == maxSwept:
 			more = true
 		default:
 			found = append(found, o)
-			sweeps = sweeps && (!lineage.IsMetadataFile(o.Location) || g.own.Wrote(o)) // Another table or catalog has written it.
 		}
 	}
 	g.sweepsAgain = g.sweepsAgain || (sweeps && more)
 	for _, o := range found {
 		switch canonical, _ := storage.CanonicalObject(o.Location); {
 		case !sweeps || canonical != o.Location:
-			if g.others.alone || g.isOfItsTime(o.Modified.Add(-skew)) {
+			if g.others.alone || g.mayBeItsOwn(o, skew) {
 				left++
 			}
 		case o.Modified.Before(before):
@@ -107,9 +122,12 @@ func (g *purging) droppedAt() time.Time {
 	return state.Time(cmp.Or(g.remains.GetDropped().GetDroppedMs(), g.attempt.Task.CreatedMs))
 }
 
-// isOfItsTime reports whether a file in a directory of several tables may have been written for this one.
-func (g *purging) isOfItsTime(written time.Time) bool {
-	rec := g.remains.GetDropped().GetTable()
-	isOlder := rec.GetOrigin() == state.TableOrigin_TABLE_ORIGIN_CREATED && written.Before(state.Time(rec.CreatedMs).Add(-time.Second))
-	return !isOlder && written.Before(g.droppedAt().Add(time.Second))
+// mayBeItsOwn reports whether a file in a directory of several tables may have been written for this one.
+func (g *purging) mayBeItsOwn(o storage.Object, skew time.Duration) bool {
+	if lineage.IsMetadataFile(o.Location) {
+		return g.own.Wrote(o)
+	}
+	rec, written := g.remains.GetDropped().GetTable(), o.Modified.Add(-skew)
+	isOlder := rec.GetOrigin() == state.TableOrigin_TABLE_ORIGIN_CREATED && written.Before(state.Time(rec.CreatedMs))
+	return !isOlder && !written.After(g.droppedAt())
 }

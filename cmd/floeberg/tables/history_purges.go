@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
-	"github.com/floeberg/floeberg/internal/deletion"
 )
 
 // ListHeldPurges shows the purges that a release lets begin. The right to release them includes none to see them, so a refusal
@@ -40,7 +40,7 @@ func heldPurges(ctx context.Context, r *cli.Remote) (rows [][]string, _ error) {
 		for _, d := range list {
 			when := cli.TimeText(d.Until)
 			switch {
-			case d.Purge != "held", d.HoldCode != "" && deletion.Code(d.HoldCode).Scope() == deletion.TableScope: // only --force releases it
+			case d.Purge != "held", slices.Contains([]string{"not-adopted", "other-catalog", "unregistered"}, d.HoldCode): // only --force releases these
 				continue
 			case w.ReadOnly:
 				when = "when the warehouse is writable, from " + when

@@ -157,7 +157,7 @@ func (c *reclaim) write(w io.Writer) (err error) {
 // writeTables adds the sums of the namespaces to a list that it cuts, so that the reader still sees the extent of the purge.
 func (c *reclaim) writeTables(w io.Writer) error {
 	first, rest := c.shown(c.Tables)
-	err := cli.WriteTable(w, []string{"TABLE", "SIZE", "DROPPED", "BY", "UNDROPPABLE"}, cli.RowsOf(first, func(t *reclaimed) []string {
+	err := cli.WriteTable(w, []string{"TABLE", "SIZE", "DROPPED", "BY", "CAN UNDROP"}, cli.RowsOf(first, func(t *reclaimed) []string {
 		return []string{client.Name(t.Path).String(), t.size(), t.age(), t.By.String(), cli.YesNo(t.Undroppable)}
 	}))
 	if fmt.Fprint(w, rest); rest != "" {
@@ -197,6 +197,9 @@ func sizesOf(tables []reclaimed) (sum management.TableSizes) {
 }
 
 func sizesText(s management.TableSizes) string {
+	if s.Bytes == 0 {
+		return cli.Counted(s.Tables, "table") + " of unknown size"
+	}
 	return fmt.Sprintf("%s with %s", cli.Counted(s.Tables, "table"), cli.SizeText(s.Bytes))
 }
 

@@ -218,7 +218,7 @@ func warehouseDropCommand(connect cli.Connect) *cobra.Command {
 	expect := cmd.Flags().Uint64("expect", 0, "only if the warehouse has this generation (default any)")
 	confirm := cli.YesFlag(cmd)
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
-		if err := confirm(fmt.Sprintf("Drop the warehouse %s permanently, with its policies and their history?", args[0])); err != nil {
+		if err := confirm(fmt.Sprintf("Drop the warehouse %s permanently, with its policies and their history, and leave the files of its dropped tables?", args[0])); err != nil {
 			return err
 		}
 		path := cli.WarehousePath(args[0])
@@ -232,6 +232,7 @@ func warehouseDropCommand(connect cli.Connect) *cobra.Command {
 			Deleted string `json:"deleted"`
 		}{args[0]}, func(w io.Writer) error {
 			_, err := fmt.Fprintln(w, "deleted warehouse "+cli.Printable(args[0]))
+			fmt.Fprintln(r.Err, "the files of dropped tables that were not purged stay in the store, and the catalog no longer lists them")
 			return err
 		})
 	})
