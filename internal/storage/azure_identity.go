@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
@@ -88,10 +89,32 @@ func classifyAzureToken(err error) error {
 	case failed.RawResponse == nil:
 		// The further lines may quote an answer with a token.
 		message, _, _ := strings.Cut(err.Error(), "\n")
-		return classifyToken(errors.New(message))
+		return unfetchedToken(errors.New(message))
 	}
 	// If the body can't be read, the status remains.
 	body, _ := runtime.Payload(failed.RawResponse)
 	// The machine's service answers 404 and 410 while it is being updated.
 	return refusedToken(failed.RawResponse.StatusCode, body, http.StatusNotFound, http.StatusGone)
 }
+
+// azureTokens keeps this node's tokens for services other than storage accounts.
+type azureTokens struct {
+	identity azureIdentity
+	bearers  sync.Map // by audience
+}
+
+// newAzureTokens returns an empty set of tokens. It makes no requests.
+func newAzureTokens(cfg Config) *azureTokens {
+	return &azureTokens{identity: newAzureIdentity(cfg, newHTTPClient(cfg, cfg.Azure.Transport).Transport, "")}
+}
+
+// get returns a token of Entra ID for the audience.
+func (t *azureTokens) get(ctx context.Context, audience string) (string, error) {
+	source := t.identity
+	source.audience = audience
+	tokens, _ := t.bearers.LoadOrStore(audience, &bearer{fetch: source.fetch})
+	return tokens.(*bearer).get(ctx)
+}
+
+// close closes idle connections.
+func (t *azureTokens) close() { t.identity.client.CloseIdleConnections() }

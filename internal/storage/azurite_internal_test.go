@@ -19,14 +19,17 @@ func TestSignaturesAtAzurite(t *testing.T) {
 	t.Parallel()
 	server := azurite.Start(t, "lake")
 	root := server.Location("lake") + "/wh"
-	cfg := Config{Azure: AzureConfig{Endpoint: server.Endpoint, AccountKey: server.AccountKey}}
-	own, err := Open(root, cfg)
+	cfg, err := Config{Azure: AzureConfig{Endpoint: server.Endpoint, AccountKey: server.AccountKey}}.withDefaults()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer own.Close()
+	own, err := openAzureStore(cfg, []string{root})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer own.close()
 	for _, name := range []string{"/a b+c", "/other"} {
-		if err := own.Put(t.Context(), root+name, []byte("x")); err != nil {
+		if err := own.put(t.Context(), root+name, []byte("x")); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -45,7 +48,7 @@ func TestSignaturesAtAzurite(t *testing.T) {
 		t.Errorf("another blob: %v", err)
 	}
 
-	issuer, err := OpenIssuer(root, cfg, false)
+	issuer, err := newAzureIssuer(cfg, root)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,7 +1,12 @@
 package storage
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
 	"sync"
 	"time"
 )
@@ -56,4 +61,26 @@ func (b *bearer) invalidate() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.token = ""
+}
+
+// unfetchedToken returns the error for a request for a token that got no response.
+func unfetchedToken(err error) error {
+	return &failure{kind: ErrUnavailable, cause: fmt.Errorf("no credentials: %w could be fetched: %w", errNoToken, err), retry: true}
+}
+
+// refusedToken returns the error for an issuer's answer without a token. A retry may help after the statuses in
+// transient, besides the usual ones.
+func refusedToken(status int, body []byte, transient ...int) error {
+	kind, retry := ErrDenied, false
+	if status >= 500 || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout || slices.Contains(transient, status) {
+		kind, retry = ErrUnavailable, true
+	}
+	var said struct {
+		Code        string `json:"error"`
+		Description string `json:"error_description"`
+		Message     string `json:"message"` // of Azure's application platforms
+	}
+	// If the body can't be read, the status remains.
+	_ = json.Unmarshal(body, &said)
+	return &failure{kind: kind, retry: retry, cause: fmt.Errorf("%w: the issuer answered %s", errNoToken, describeAnswer(status, said.Code, cmp.Or(said.Description, said.Message)))}
 }

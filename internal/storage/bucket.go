@@ -1,17 +1,12 @@
 package storage
 
 import (
-	"bytes"
 	"context"
-	"crypto/md5"
-	"encoding/base64"
 	"errors"
 	"fmt"
-	"io"
 	"iter"
 	"net"
 	"net/http"
-	"net/url"
 	"slices"
 )
 
@@ -73,14 +68,14 @@ func newBucketStore(cfg Config, d dialect, client *http.Client) *bucketStore {
 	return &bucketStore{
 		dialect: d,
 		client:  client,
-		runner:  &runner{limiter: newLimiter(cfg.MaxConcurrent, cfg.MaxQueued), timeouts: cfg.Timeouts, logger: cfg.Logger},
+		runner:  newRunner(cfg),
 	}
 }
 
 // retryAttempts makes attempts until one succeeds or a retry is pointless.
 func retryAttempts[T any](ctx context.Context, s *bucketStore, size int64, attempt func(context.Context, *budget) (T, error)) (T, error) {
 	var value T
-	err := s.runner.timeouts.retry(ctx, func(int) (err error) {
+	err := s.runner.retry(ctx, func(int) (err error) {
 		value, err = runAttempt(ctx, s, size, attempt)
 		return err
 	})
@@ -106,7 +101,7 @@ func (s *bucketStore) put(ctx context.Context, location string, pieces ...[]byte
 	}
 	size := int64(len(body))
 	reached := false // whether a request may have reached the store
-	err := s.runner.timeouts.retry(ctx, func(n int) error {
+	err := s.runner.retry(ctx, func(n int) error {
 		_, err := runAttempt(ctx, s, size, func(ctx context.Context, _ *budget) (nothing, error) {
 			return nothing{}, s.dialect.create(ctx, location, body)
 		})
@@ -254,106 +249,4 @@ func folderPrefix(key string) string {
 		return ""
 	}
 	return key + "/"
-}
-
-// newHTTPClient returns the HTTP client of a store. It does not follow redirects, which could carry credentials to
-// another host.
-func newHTTPClient(cfg Config, transport http.RoundTripper) *http.Client {
-	if transport == nil {
-		transport = newTransport(cfg)
-	}
-	return &http.Client{
-		Transport:     overloadObserver{transport},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}
-}
-
-// sendRequest sends a request. It removes the URL from the client's errors, because that may contain a signature that
-// works like a password.
-func sendRequest(client *http.Client, r *http.Request) (*http.Response, error) {
-	response, err := client.Do(r)
-	var inner *url.Error
-	if errors.As(err, &inner) {
-		err = fmt.Errorf("%s %s: %w", r.Method, r.URL.Host, inner.Err)
-	}
-	return response, err
-}
-
-// maxAnswer limits the size of an answer other than an object. A page of a thousand keys of maximum length fits.
-const maxAnswer = 16 << 20
-
-// readAnswer reads and closes an answer other than an object, unless the request failed with err.
-func readAnswer(response *http.Response, err error) ([]byte, error) {
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close()
-	body, err := readAtMost(response.Body, -1, maxAnswer)
-	if err != nil {
-		return nil, classifyTransport(err)
-	}
-	return body, nil
-}
-
-// errorAnswer is an unsuccessful answer.
-type errorAnswer struct {
-	status        int
-	code, message string
-}
-
-// classify returns the error for the HTTP status. The dialects check the stores' own error codes first.
-func (r errorAnswer) classify() error {
-	switch {
-	case r.status == http.StatusNotFound:
-		return ErrNotFound
-	case r.status == http.StatusPreconditionFailed:
-		return &failure{kind: ErrExists, cause: errTaken}
-	case r.status == http.StatusUnauthorized:
-		return &failure{kind: ErrDenied, cause: fmt.Errorf("%w: %w", errExpired, r.cause()), retry: true}
-	case r.status == http.StatusRequestedRangeNotSatisfiable:
-		return &failure{kind: ErrUnavailable, cause: fmt.Errorf("%w: %w", errRange, r.cause())}
-	case r.status == http.StatusRequestEntityTooLarge:
-		return &failure{kind: ErrTooLarge, cause: r.cause()}
-	case r.status == http.StatusNotImplemented, r.status == http.StatusMethodNotAllowed:
-		return &failure{kind: ErrDenied, cause: fmt.Errorf("%w: %w", errUnsupported, r.cause())}
-	case r.status == http.StatusRequestTimeout, r.status == http.StatusConflict, r.status == http.StatusTooManyRequests,
-		r.status == http.StatusTemporaryRedirect, r.status == 499, r.status >= 500:
-		return &failure{kind: ErrUnavailable, cause: r.cause(), retry: true}
-	default:
-		return &failure{kind: ErrDenied, cause: r.cause()}
-	}
-}
-
-func (r errorAnswer) cause() error {
-	return fmt.Errorf("the store answered %s", describeAnswer(r.status, r.code, r.message))
-}
-
-// md5Of returns the checksum with which a store verifies the transfer of a body.
-func md5Of(body []byte) string {
-	sum := md5.Sum(body)
-	return base64.StdEncoding.EncodeToString(sum[:])
-}
-
-// newRequest returns a request whose body is the concatenation of parts, without copying them. The transport can send
-// it again, as it does if an idle connection turns out to be dead.
-func newRequest(ctx context.Context, method, target string, parts ...[]byte) (*http.Request, error) {
-	r, err := http.NewRequestWithContext(ctx, method, target, http.NoBody)
-	if err != nil {
-		return nil, &failure{kind: ErrInvalidLocation, cause: err}
-	}
-	for _, part := range parts {
-		r.ContentLength += int64(len(part))
-	}
-	if r.ContentLength == 0 {
-		return r, nil
-	}
-	r.GetBody = func() (io.ReadCloser, error) {
-		readers := make([]io.Reader, len(parts))
-		for i, part := range parts {
-			readers[i] = bytes.NewReader(part)
-		}
-		return io.NopCloser(io.MultiReader(readers...)), nil
-	}
-	r.Body, err = r.GetBody()
-	return r, err
 }

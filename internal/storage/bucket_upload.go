@@ -47,6 +47,22 @@ func (s *bucketStore) begin(_ context.Context, location string) (upload, error) 
 	return &bucketUpload{store: s, location: location}, nil
 }
 
+// putMultipart writes a small object as a transfer of one part. If the transfer starts but fails, putMultipart
+// returns it, and the caller must abort it.
+func (s *bucketStore) putMultipart(ctx context.Context, location string, body []byte) (transfer, error) {
+	u := &bucketUpload{store: s, location: location, held: &uploadPart{body: body}}
+	if err := u.start(ctx); err != nil {
+		return nil, err
+	}
+	if err := u.finish(ctx); err != nil {
+		return u.transfer, err
+	}
+	return nil, nil
+}
+
+// unfinished returns the upload of a transfer that was started elsewhere. It can only be aborted.
+func (s *bucketStore) unfinished(t transfer) upload { return &bucketUpload{store: s, transfer: t} }
+
 func (u *bucketUpload) partBytes() int { return u.store.dialect.partBytes() }
 
 func (u *bucketUpload) part(ctx context.Context, body []byte) error {
@@ -88,7 +104,7 @@ func (u *bucketUpload) finish(ctx context.Context) error {
 	}
 	// Stores assemble the parts before they answer.
 	const perPart = 1 << 20
-	return uploadFailure(u.store.runner.timeouts.retry(ctx, func(n int) error {
+	return uploadFailure(u.store.runner.retry(ctx, func(n int) error {
 		_, err := runAttempt(ctx, u.store, int64(len(u.tags))*perPart, func(ctx context.Context, _ *budget) (nothing, error) {
 			return nothing{}, u.transfer.complete(ctx, u.tags, n > 1)
 		})
@@ -99,7 +115,7 @@ func (u *bucketUpload) finish(ctx context.Context) error {
 // send sends the held part.
 func (u *bucketUpload) send(ctx context.Context) error {
 	part := *u.held
-	return uploadFailure(u.store.runner.timeouts.retry(ctx, func(n int) error {
+	return uploadFailure(u.store.runner.retry(ctx, func(n int) error {
 		tag, err := runAttempt(ctx, u.store, int64(len(part.body)), func(ctx context.Context, _ *budget) (string, error) {
 			return u.transfer.send(ctx, part, n > 1)
 		})

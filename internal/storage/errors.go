@@ -9,9 +9,6 @@ import (
 // Errors of this package, to be tested with errors.Is. Their texts name the operation and the location, but never a
 // credential.
 var (
-	// ErrInvalidLocation is returned when Canonical does not accept a location.
-	ErrInvalidLocation = errors.New("invalid location")
-
 	// ErrOutside is returned when a location, or the target of a symbolic link in it, lies outside the store's roots.
 	ErrOutside = errors.New("location is outside the warehouse")
 
@@ -114,3 +111,7 @@ func retryable(err error) bool {
 	var f *failure
 	return errors.As(err, &f) && f.retry
 }
+
+// errNoCredentials is the cause if no source of the chain has credentials.
+var errNoCredentials = errors.New("no credentials: none were configured, and there are none in the environment, " +
+	"in AWS's credentials file or from the machine's role")

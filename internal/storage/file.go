@@ -56,7 +56,7 @@ func openFileStore(root string, cfg Config) (*fileStore, error) {
 		mask:    fs.ModePerm,
 		inPlace: cfg.InPlace,
 		noLinks: cfg.NoLinks,
-		runner:  &runner{limiter: newLimiter(cfg.MaxConcurrent, cfg.MaxQueued), timeouts: cfg.Timeouts, logger: cfg.Logger},
+		runner:  newRunner(cfg),
 		durable: make(map[string]struct{}),
 		syncs:   folderSyncs{folders: make(map[inode]*folderSync)},
 	}

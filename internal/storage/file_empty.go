@@ -3,7 +3,6 @@ package storage
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path"
@@ -11,25 +10,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// KeepMarker is the name of an empty folder. RemoveEmptyFolders removes nothing in a location that has one.
-const KeepMarker = ".floeberg-keep"
-
-// RemoveEmptyFolders implements Store.
-func (f *router) RemoveEmptyFolders(ctx context.Context, location string, unused func() bool) error {
-	if err := f.checkAllowed("remove_folders"); err != nil {
+// removeEmptyFolders implements Store.RemoveEmptyFolders for this backend.
+func (s *fileStore) removeEmptyFolders(ctx context.Context, location string, unused func() bool) error {
+	removal := &folderRemoval{store: s, marker: path.Join(s.relativePath(location), KeepMarker), unused: unused}
+	if err := removal.remove(ctx, location); !errors.Is(err, errKept) {
 		return err
-	}
-	canonical, m, err := f.resolveObject(location)
-	if err != nil {
-		return describe("remove_folders", location, err)
-	}
-	files, ok := m.backend.(*fileStore)
-	if !ok {
-		return nil
-	}
-	removal := &folderRemoval{store: files, marker: path.Join(files.relativePath(canonical), KeepMarker), unused: unused}
-	if err := removal.remove(ctx, canonical); err != nil && !errors.Is(err, errKept) {
-		return fmt.Errorf("remove_folders %q: %w", canonical, err)
 	}
 	return nil
 }

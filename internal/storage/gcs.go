@@ -1,10 +1,12 @@
 package storage
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -196,4 +198,28 @@ func classifyGCS(response *http.Response) error {
 		return &failure{kind: ErrUnavailable, cause: r.cause(), retry: true}
 	}
 	return r.classify()
+}
+
+// newRequest returns a request whose body is the concatenation of parts, without copying them. The transport can send
+// it again, as it does if an idle connection turns out to be dead.
+func newRequest(ctx context.Context, method, target string, parts ...[]byte) (*http.Request, error) {
+	r, err := http.NewRequestWithContext(ctx, method, target, http.NoBody)
+	if err != nil {
+		return nil, &failure{kind: ErrInvalidLocation, cause: err}
+	}
+	for _, part := range parts {
+		r.ContentLength += int64(len(part))
+	}
+	if r.ContentLength == 0 {
+		return r, nil
+	}
+	r.GetBody = func() (io.ReadCloser, error) {
+		readers := make([]io.Reader, len(parts))
+		for i, part := range parts {
+			readers[i] = bytes.NewReader(part)
+		}
+		return io.NopCloser(io.MultiReader(readers...)), nil
+	}
+	r.Body, err = r.GetBody()
+	return r, err
 }

@@ -1,16 +1,13 @@
 package storage
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -25,9 +22,6 @@ const (
 
 	// gcsScope is the scope of tokens: reading and writing objects.
 	gcsScope = "https://www.googleapis.com/auth/devstorage.read_write"
-
-	// userAgent identifies this program in the stores' logs.
-	userAgent = "floeberg"
 )
 
 // openGCSStore opens all buckets.
@@ -140,40 +134,13 @@ func classifyToken(err error) error {
 	if errors.As(err, &refused) && refused.Response != nil {
 		return refusedToken(refused.Response.StatusCode, refused.Body)
 	}
-	return &failure{kind: ErrUnavailable, cause: fmt.Errorf("no credentials: %w could be fetched: %w", errNoToken, err), retry: true}
+	return unfetchedToken(err)
 }
 
-// refusedToken returns the error for an issuer's answer without a token. A retry may help after the statuses in
-// transient, besides the usual ones.
-func refusedToken(status int, body []byte, transient ...int) error {
-	kind, retry := ErrDenied, false
-	if status >= 500 || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout || slices.Contains(transient, status) {
-		kind, retry = ErrUnavailable, true
-	}
-	var said struct {
-		Code        string `json:"error"`
-		Description string `json:"error_description"`
-		Message     string `json:"message"` // of Azure's application platforms
-	}
-	// If the body can't be read, the status remains.
-	_ = json.Unmarshal(body, &said)
-	return &failure{kind: kind, retry: retry, cause: fmt.Errorf("%w: the issuer answered %s", errNoToken, describeAnswer(status, said.Code, cmp.Or(said.Description, said.Message)))}
-}
+// googleKMSScope is the scope of tokens for Google's Cloud KMS.
+const googleKMSScope = "https://www.googleapis.com/auth/cloudkms"
 
-// checkEndpoint checks the URL of a store and returns it without a trailing slash. "" is valid.
-func checkEndpoint(name, endpoint string) (string, error) {
-	if endpoint == "" {
-		return "", nil
-	}
-	u, err := url.Parse(endpoint)
-	switch {
-	case err != nil:
-		// Don't quote the endpoint: an invalid one may contain a password.
-		return "", fmt.Errorf("%w: the %s endpoint is not a URL such as https://host:port", ErrConfig, name)
-	case u.User != nil:
-		return "", fmt.Errorf("%w: the %s endpoint must not hold credentials", ErrConfig, name)
-	case u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "", u.RawQuery != "", u.Fragment != "":
-		return "", fmt.Errorf("%w: the %s endpoint is not of the form https://host:port", ErrConfig, name)
-	}
-	return strings.TrimSuffix(endpoint, "/"), nil
+// kmsTokens returns the source of tokens for Google's Cloud KMS. It ignores a service account key in cfg.
+func kmsTokens(cfg Config, client *http.Client) *bearer {
+	return &bearer{fetch: googleCredentials{file: cfg.GCS.CredentialsFile, client: client, scope: googleKMSScope}.fetch}
 }

@@ -51,36 +51,10 @@ func (c Config) As(i Issued) Config {
 	return c
 }
 
-// OpenIssuer returns what makes credentials for the clients of the store at root, or nil if nothing can. If share is
-// set and the store can't make temporary credentials, clients get the static ones of cfg.
-func OpenIssuer(root string, cfg Config, share bool) (Issuer, error) {
-	cfg, err := cfg.withDefaults()
-	if err != nil {
-		return nil, err
-	}
-	switch s3 := cfg.S3; {
-	case schemeOf(root) == schemeGCS && !cfg.GCS.NoAuth:
-		return newGCSIssuer(cfg)
-	case schemeOf(root) == schemeAzure && cfg.Azure.SASToken == "":
-		return newAzureIssuer(cfg, root)
-	case schemeOf(root) != schemeS3:
-		return nil, nil
-	case s3.STS.Endpoint != "" || s3.STS.Role != "":
-		return newSTSIssuer(cfg)
-	case share && s3.AccessKeyID != "":
-		return sharedCredentials{s3Issued(s3.AccessKeyID, s3.SecretAccessKey, s3.SessionToken)}, nil
-	}
-	return nil, nil
-}
+const (
+	// usualLifetime is how long temporary credentials are valid in AWS and in most other stores.
+	usualLifetime = time.Hour
 
-// sharedCredentials gives all clients the store's own credentials.
-type sharedCredentials struct{ own Issued }
-
-// Issue implements Issuer.
-func (s sharedCredentials) Issue(context.Context, Grant) (Issued, error) { return s.own, nil }
-
-// Lifetime implements Issuer.
-func (sharedCredentials) Lifetime() time.Duration { return 0 }
-
-// Close implements Issuer.
-func (sharedCredentials) Close() error { return nil }
+	// issueTime limits the time in which new attempts are started: a client waits for its table.
+	issueTime = 5 * time.Second
+)

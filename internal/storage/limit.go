@@ -103,6 +103,11 @@ type runner struct {
 	logger   *slog.Logger
 }
 
+// newRunner returns a runner with the limits of cfg.
+func newRunner(cfg Config) *runner {
+	return &runner{limiter: newLimiter(cfg.MaxConcurrent, cfg.MaxQueued), timeouts: cfg.Timeouts, logger: cfg.Logger}
+}
+
 // run makes one attempt. When its time is over, run returns even if the attempt hangs in a system call that can't be
 // interrupted. A panic becomes an error. The slot stays occupied until that call returns, so that a dead store blocks only itself. Therefore
 // attempt must not write to variables of its caller.

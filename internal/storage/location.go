@@ -1,11 +1,15 @@
 package storage
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 )
+
+// ErrInvalidLocation is returned when Canonical or a store does not accept a location.
+var ErrInvalidLocation = errors.New("invalid location")
 
 // Limits of a location. S3 accepts keys of up to 1,024 bytes; common file systems accept names of up to 255 bytes and
 // paths of up to 4,095.

@@ -14,8 +14,8 @@ import (
 // limits. It returns the last error. The pause between two attempts is random, up to a limit that doubles each time,
 // so that the callers of a store that recovers do not all return at the same moment. An overloaded store gets the pause
 // that it asks for, and retries until Total.
-func (t Timeouts) retry(ctx context.Context, attempt func(n int) error) error {
-	begun := time.Now()
+func (l *runner) retry(ctx context.Context, attempt func(n int) error) error {
+	t, begun := l.timeouts, time.Now()
 	bounds := backoff.Pauses{First: t.BackoffBase, Longest: t.BackoffMax}
 	for n := 1; ; n++ {
 		err := attempt(n)

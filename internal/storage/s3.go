@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"net/http"
-	"path"
 	"strings"
 	"sync/atomic"
 
@@ -198,11 +197,4 @@ func (d *s3Dialect) page(ctx context.Context, b *budget, location, from string) 
 func sha256Of(body []byte) string {
 	sum := sha256.Sum256(body)
 	return hex.EncodeToString(sum[:])
-}
-
-func contentType(key string) string {
-	if path.Ext(key) == ".json" && !strings.HasSuffix(key, ".gz.metadata.json") {
-		return "application/json"
-	}
-	return "application/octet-stream"
 }

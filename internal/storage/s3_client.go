@@ -3,9 +3,7 @@ package storage
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -24,10 +22,6 @@ import (
 
 // fallbackRegion is the region that stores other than AWS expect in a signature by default.
 const fallbackRegion = "us-east-1"
-
-// errNoCredentials is the cause if no source of the chain has credentials.
-var errNoCredentials = errors.New("no credentials: none were configured, and there are none in the environment, " +
-	"in AWS's credentials file or from the machine's role")
 
 // openS3Store opens the buckets of one endpoint.
 func openS3Store(cfg Config) (*s3Store, error) {
@@ -181,15 +175,6 @@ func newCredentials(cfg S3Config, t Timeouts) (*credentials.Credentials, error) 
 	return credentials.New(&required{Chain: chain}), nil
 }
 
-// proxyUnlessLocal returns the environment's proxy, except for the machine's own metadata service: a proxy would
-// answer with the credentials of its own machine.
-func proxyUnlessLocal(r *http.Request) (*url.URL, error) {
-	if ip := net.ParseIP(r.URL.Hostname()); ip != nil && (ip.IsLinkLocalUnicast() || ip.IsLoopback()) {
-		return nil, nil
-	}
-	return http.ProxyFromEnvironment(r)
-}
-
 // required is a chain that fails if it finds no credentials. The library's own chain would continue without signing,
 // and the store would answer "access denied". If a renewal fails, required keeps credentials that are still valid.
 type required struct {
@@ -224,23 +209,22 @@ func (r *required) RetrieveWithCredContext(cc *credentials.CredContext) (credent
 	return value, err
 }
 
-// newTransport is like Go's default transport, with our limits. It trusts the system's certificates and
-// SSL_CERT_FILE. HTTP/2 is off, because a stalled transfer would stall all others on the same connection.
-func newTransport(cfg Config) *http.Transport {
-	protocols := new(http.Protocols)
-	protocols.SetHTTP1(true)
-	dialer := &net.Dialer{Timeout: cfg.Timeouts.Attempt, KeepAlive: 30 * time.Second}
-	return &http.Transport{
-		Proxy:                 http.ProxyFromEnvironment,
-		DialContext:           dialer.DialContext,
-		Protocols:             protocols,
-		MaxIdleConns:          cfg.MaxConcurrent,
-		MaxIdleConnsPerHost:   cfg.MaxConcurrent,
-		IdleConnTimeout:       time.Minute,
-		TLSHandshakeTimeout:   cfg.Timeouts.Attempt,
-		ExpectContinueTimeout: cfg.Timeouts.Attempt,
-		TLSClientConfig:       &tls.Config{MinVersion: tls.VersionTLS12},
-		// Return an object that is gzip as it is stored.
-		DisableCompression: true,
+// S3Time returns the time of the S3 endpoint's clock, to the second, if the endpoint reports it.
+func S3Time(ctx context.Context, cfg Config) (now time.Time, known bool) {
+	cfg, invalid := cfg.withDefaults()
+	host, secure, err := parseEndpoint(cfg.S3.Endpoint)
+	if invalid != nil || err != nil {
+		return now, false
 	}
+	ctx, cancel := context.WithTimeout(ctx, cfg.Timeouts.Attempt)
+	defer cancel()
+	endpoint := endpointURL(host, secure)
+	request := &http.Request{Method: http.MethodHead, URL: &endpoint, Close: true}
+	response, err := newS3Client(cfg).Do(request.WithContext(ctx))
+	if err != nil {
+		return now, false
+	}
+	defer response.Body.Close()
+	now, err = http.ParseTime(response.Header.Get("Date"))
+	return now, err == nil
 }

@@ -2,11 +2,10 @@ package storage
 
 import (
 	"cmp"
-	"context"
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"strings"
+	"net/http"
 
 	"github.com/minio/minio-go/v7"
 )
@@ -27,13 +26,13 @@ func classifyS3(err error) error {
 	case "NoSuchKey", "NoSuchVersion":
 		return ErrNotFound
 	case "NoSuchBucket":
-		return &failure{kind: ErrDenied, cause: &mistake{errors.New("the bucket does not exist"), "create it, or correct its name"}}
+		return &failure{kind: ErrDenied, cause: &mistake{cause: errors.New("the bucket does not exist"), fix: "create it, or correct its name"}}
 	case "SignatureDoesNotMatch":
-		return &failure{kind: ErrDenied, cause: &mistake{cause, "correct the secret access key (s3-secret-access-key, or the warehouse's credentials)"}}
+		return &failure{kind: ErrDenied, cause: &mistake{cause: cause, fix: "correct the secret access key (s3-secret-access-key, or the warehouse's credentials)"}}
 	case "InvalidAccessKeyId":
-		return &failure{kind: ErrDenied, cause: &mistake{cause, "correct the access key id (s3-access-key-id, or the warehouse's credentials)"}}
+		return &failure{kind: ErrDenied, cause: &mistake{cause: cause, fix: "correct the access key id (s3-access-key-id, or the warehouse's credentials)"}}
 	case "RequestTimeTooSkewed":
-		return &failure{kind: ErrDenied, cause: &mistake{cause, "synchronize the clocks of this machine and the store"}}
+		return &failure{kind: ErrDenied, cause: &mistake{cause: cause, fix: "synchronize the clocks of this machine and the store"}}
 	case "PreconditionFailed":
 		return &failure{kind: ErrExists, cause: errTaken}
 	case "KeyTooLongError", "KeyTooLong", "InvalidURI", "XMinioInvalidObjectName":
@@ -50,7 +49,7 @@ func classifyS3(err error) error {
 		return &failure{kind: ErrUnavailable, cause: fmt.Errorf("%w: %w", ErrConflict, cause), retry: true}
 	case "AuthorizationHeaderMalformed", "InvalidRegion":
 		// With the bucket's region in the answer, the library corrects the next request.
-		return &failure{kind: ErrDenied, cause: &mistake{cause, "set the bucket's region (s3-region)"}, retry: response.Region != ""}
+		return &failure{kind: ErrDenied, cause: &mistake{cause: cause, fix: "set the bucket's region (s3-region)"}, retry: response.Region != ""}
 	case "MethodNotAllowed":
 		return &failure{kind: ErrDenied, cause: cause}
 	case "NotImplemented":
@@ -63,42 +62,19 @@ func classifyS3(err error) error {
 	return answer.classify()
 }
 
-// classifyTransport gives a call without an answer its class: there was no connection, a broken one, a truncated body
-// or no credentials.
-func classifyTransport(err error) error {
-	var (
-		authority   x509.UnknownAuthorityError
-		hostname    x509.HostnameError
-		certificate x509.CertificateInvalidError
-	)
-	hopeless := errors.As(err, &authority) || errors.As(err, &hostname) || errors.As(err, &certificate) ||
-		errors.Is(err, errNoCredentials) || errors.Is(err, context.Canceled) ||
-		strings.Contains(err.Error(), "server gave HTTP response to HTTPS client")
-	return &failure{kind: ErrUnavailable, cause: err, retry: !hopeless}
-}
-
-// describeAnswer puts a store's answer on one short line.
-func describeAnswer(status int, code, message string) string {
-	said := strings.TrimSpace(code)
-	if status != 0 {
-		said = strings.TrimSpace(fmt.Sprintf("%d %s", status, strings.TrimPrefix(said, fmt.Sprint(status))))
+// explainTLS shortens the error of a failed handshake with S3 or its STS, and adds the fix. It returns nil for others.
+func explainTLS(err error) error {
+	if cause, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
+		return &mistake{cause: cause, fix: "set s3-ca to the file of the CA that signed the store's certificate (floeberg init: --store-ca)"}
 	}
-	const shown = 300
-	message, _, _ = strings.Cut(strings.TrimSpace(strings.ToValidUTF8(message, "")), "\n")
-	if message = strings.TrimSpace(message); message != "" && message != code {
-		if len(message) > shown {
-			message = strings.ToValidUTF8(message[:shown], "") + "…"
-		}
-		said += ": " + message
+	if cause, ok := errors.AsType[x509.HostnameError](err); ok {
+		return &mistake{cause: cause, fix: "use a name from the store's certificate in the endpoint (s3-endpoint, s3-sts-endpoint)"}
 	}
-	return said
-}
-
-// missingBucket replaces ErrNotFound in a call that creates or lists something: there a 404 means that the bucket, or
-// Azure's container, is missing.
-func missingBucket(err error) error {
-	if errors.Is(err, ErrNotFound) {
-		return &failure{kind: ErrDenied, cause: errors.New("the bucket or container does not exist")}
+	if cause, ok := errors.AsType[x509.CertificateInvalidError](err); ok {
+		return &mistake{cause: cause, fix: "check this machine's clock, and renew the store's certificate or the one in s3-ca"}
 	}
-	return err
+	if errors.Is(err, http.ErrSchemeMismatch) {
+		return &mistake{cause: http.ErrSchemeMismatch, fix: "enable TLS in the store, or start the endpoint with http://"}
+	}
+	return nil
 }

@@ -4,29 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/minio/minio-go/v7"
 )
 
-// ErrVersionsUnknown means that a store may keep deleted objects.
-var ErrVersionsUnknown = errors.New("old object versions and soft delete are not checked")
-
-// OldestNoncurrent implements Store. Its errors are not observed, because nodes need no permission for these requests.
-func (f *router) OldestNoncurrent(ctx context.Context, location string) (*Object, error) {
-	canonical, m, err := f.resolve(location)
-	if err != nil {
-		return nil, err
-	}
-	if strings.HasPrefix(canonical, schemeFile+":") {
-		return nil, nil
-	}
-	s, ok := m.backend.(*s3Store)
-	if !ok {
-		return nil, fmt.Errorf("%w in this kind of store", ErrVersionsUnknown)
-	}
+// oldestNoncurrent implements Store.OldestNoncurrent for this backend.
+func (s *s3Store) oldestNoncurrent(ctx context.Context, location string) (*Object, error) {
 	oldest, err := runAttempt(ctx, s.bucketStore, 0, func(ctx context.Context, b *budget) (*Object, error) {
-		return s.dialect.oldestNoncurrent(ctx, b, canonical)
+		return s.dialect.oldestNoncurrent(ctx, b, location)
 	})
 	if errors.Is(err, ErrVersionsUnknown) {
 		return nil, fmt.Errorf("%w without the permission s3:GetBucketVersioning", ErrVersionsUnknown)

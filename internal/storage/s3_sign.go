@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 	"github.com/minio/minio-go/v7/pkg/signer"
 )
@@ -25,12 +26,32 @@ func SignS3(s Store, r *http.Request, region string) (*http.Request, error) {
 
 // s3Behind returns the S3 store of what Open returned.
 func s3Behind(s Store) (*s3Store, error) {
-	if f, ok := s.(*router); ok {
-		for _, m := range f.mounts {
-			if b, ok := m.backend.(*s3Store); ok {
-				return b, nil
-			}
-		}
+	if b, ok := backendOf[*s3Store](s); ok {
+		return b, nil
 	}
 	return nil, fmt.Errorf("%w: not an S3 store", ErrConfig)
+}
+
+// awsSigner signs requests to other services of AWS with the machine's credentials. It ignores the configured access
+// keys, which may belong to a store that is not AWS's.
+type awsSigner struct {
+	creds  *credentials.Credentials
+	client *http.Client
+}
+
+// newAWSSigner returns a signer that fetches credentials with client.
+func newAWSSigner(t Timeouts, client *http.Client) (*awsSigner, error) {
+	creds, err := newCredentials(S3Config{}, t)
+	return &awsSigner{creds: creds, client: client}, err
+}
+
+// sign adds the headers of a signature to r.
+func (s *awsSigner) sign(r *http.Request, body []byte, region, service string) error {
+	v, err := s.creds.GetWithContext(&credentials.CredContext{Client: s.client})
+	if err != nil {
+		return err
+	}
+	r.Header.Set("X-Amz-Content-Sha256", sha256Of(body))
+	signer.SignV4WithServiceType(*r, v.AccessKeyID, v.SecretAccessKey, v.SessionToken, region, service)
+	return nil
 }

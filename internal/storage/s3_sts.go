@@ -19,14 +19,6 @@ import (
 	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
-const (
-	// usualLifetime is how long temporary credentials are valid in AWS and in most other stores.
-	usualLifetime = time.Hour
-
-	// issueTime limits the time in which new attempts are started: a client waits for its table.
-	issueTime = 5 * time.Second
-)
-
 // stsIssuer gets temporary credentials from a Security Token Service. They have a part of the permissions of a role,
 // or of the node itself in stores without roles.
 type stsIssuer struct {
@@ -70,7 +62,7 @@ func newSTSIssuer(cfg Config) (*stsIssuer, error) {
 	s := &stsIssuer{
 		endpoint: endpointURL(host, secure), region: region, partition: partition, ofAWS: ofAWS, cfg: cfg.S3.STS, own: own,
 		client: newS3Client(cfg), observe: cfg.Observe,
-		runner: &runner{limiter: newLimiter(cfg.MaxConcurrent, cfg.MaxQueued), timeouts: cfg.Timeouts, logger: cfg.Logger},
+		runner: newRunner(cfg),
 	}
 	s.lifetime.Store(int64(usualLifetime))
 	return s, nil
@@ -88,7 +80,7 @@ func (s *stsIssuer) Close() error {
 // Issue implements Issuer.
 func (s *stsIssuer) Issue(ctx context.Context, g Grant) (Issued, error) {
 	if i := slices.IndexFunc(g.Locations, hasWildcard); !s.ofAWS && i >= 0 {
-		return Issued{}, &failure{kind: ErrDenied, cause: &UnfitLocationError{g.Locations[i], "credentials can't be limited to a location with a *, ? or ${, " +
+		return Issued{}, &failure{kind: ErrDenied, cause: &UnfitLocationError{Location: g.Locations[i], Reason: "credentials can't be limited to a location with a *, ? or ${, " +
 			"which some stores take for wildcards: move the table, or let clients sign their requests (remote-signing)"}}
 	}
 	policy, err := sessionPolicy(s.partition, s.ofAWS, g, nil)
@@ -104,7 +96,7 @@ func (s *stsIssuer) Issue(ctx context.Context, g Grant) (Issued, error) {
 	}
 	var value credentials.Value
 	wait := trace.Begin(ctx, trace.ObjectStore, "issue")
-	err = s.runner.timeouts.retry(ctx, func(int) (err error) {
+	err = s.runner.retry(ctx, func(int) (err error) {
 		for _, policy := range policies {
 			value, err = run(ctx, s.runner, 0, func(ctx context.Context, _ *budget) (credentials.Value, error) {
 				return s.assumeRole(ctx, policy, g.Session)

@@ -69,16 +69,13 @@ func PutMultipart(ctx context.Context, client, owner Store, location string, bod
 	if err != nil {
 		return err
 	}
-	u := &bucketUpload{store: writer.bucketStore, location: location, held: &uploadPart{body: body}}
-	if err := u.start(ctx); err != nil {
+	failed, err := writer.putMultipart(ctx, location, body)
+	if failed == nil {
 		return err
 	}
-	if err = u.finish(ctx); err == nil {
-		return nil
-	}
-	unfinished := *u.transfer.(*s3Transfer)
+	unfinished := *failed.(*s3Transfer)
 	unfinished.dialect = cleaner.dialect
-	return abortAfter(ctx, &bucketUpload{store: cleaner.bucketStore, transfer: &unfinished}, err)
+	return abortAfter(ctx, cleaner.unfinished(&unfinished), err)
 }
 
 // s3Store adds AbortUploads to bucketStore: only S3 keeps unfinished uploads forever.
@@ -106,7 +103,7 @@ func (s *s3Store) abortUploads(ctx context.Context, location string, before time
 			if !strings.HasPrefix(u.Key, prefix) || u.Initiated.IsZero() || !u.Initiated.Before(before) {
 				continue
 			}
-			unfinished := bucketUpload{store: s.bucketStore, transfer: &s3Transfer{dialect: s.dialect, id: u.UploadID, bucket: bucket, key: u.Key}}
+			unfinished := s.unfinished(&s3Transfer{dialect: s.dialect, id: u.UploadID, bucket: bucket, key: u.Key})
 			if err := unfinished.abort(ctx); err != nil {
 				return ended, fmt.Errorf("%q: %w", u.Key, err)
 			}

@@ -9,18 +9,10 @@ import (
 	"github.com/minio/minio-go/v7/pkg/lifecycle"
 )
 
-// KeepsOldVersions implements Store. Its errors are not observed, because nodes need no permission for these requests.
-func (f *router) KeepsOldVersions(ctx context.Context, location string) bool {
-	canonical, m, err := f.resolve(location)
-	if err != nil {
-		return false
-	}
-	s, ok := m.backend.(*s3Store)
-	if !ok {
-		return false
-	}
+// keepsOldVersions implements Store.KeepsOldVersions for this backend.
+func (s *s3Store) keepsOldVersions(ctx context.Context, location string) bool {
 	keeps, err := runAttempt(ctx, s.bucketStore, 0, func(ctx context.Context, _ *budget) (bool, error) {
-		return s.dialect.keepsOldVersions(ctx, canonical)
+		return s.dialect.keepsOldVersions(ctx, location)
 	})
 	return err == nil && keeps
 }

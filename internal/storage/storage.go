@@ -130,9 +130,9 @@ type router struct {
 	readOnly func() bool
 }
 
-// Open opens the stores that hold root and the further roots of cfg. A local root is created if it does not exist.
-// Nothing is sent over the network yet, so that a dead object store does not keep a node from starting.
-func Open(root string, cfg Config) (Store, error) {
+// newRouter returns a Store for root and the further roots of cfg. It calls open for each local root, and once for all
+// roots of each other scheme, with canonical roots and with the defaults applied to cfg.
+func newRouter(root string, cfg Config, open func(cfg Config, roots []string) (backend, error)) (Store, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
 		return nil, err
@@ -152,7 +152,11 @@ func Open(root string, cfg Config) (Store, error) {
 		scheme := schemeOf(r)
 		b := shared[scheme]
 		if b == nil {
-			if b, err = openBackend(scheme, r, roots, cfg); err != nil {
+			own := []string{r}
+			if scheme != schemeFile {
+				own = slices.DeleteFunc(slices.Clone(roots), func(r string) bool { return schemeOf(r) != scheme })
+			}
+			if b, err = open(cfg, own); err != nil {
 				return nil, errors.Join(err, f.Close())
 			}
 			if scheme != schemeFile {
@@ -164,19 +168,16 @@ func Open(root string, cfg Config) (Store, error) {
 	return f, nil
 }
 
-// openBackend opens the store of a root. roots are all roots, of all kinds.
-func openBackend(scheme, root string, roots []string, cfg Config) (backend, error) {
-	switch scheme {
-	case schemeS3:
-		return openS3Store(cfg)
-	case schemeGCS:
-		return openGCSStore(cfg)
-	case schemeAzure:
-		own := slices.DeleteFunc(slices.Clone(roots), func(r string) bool { return schemeOf(r) != scheme })
-		return openAzureStore(cfg, own)
-	default:
-		return openFileStore(root, cfg)
+// backendOf returns the first backend of type B behind s, and reports whether there is one.
+func backendOf[B backend](s Store) (b B, found bool) {
+	if f, ok := s.(*router); ok {
+		for _, m := range f.mounts {
+			if b, found = m.backend.(B); found {
+				break
+			}
+		}
 	}
+	return b, found
 }
 
 // Put implements Store.
@@ -247,6 +248,33 @@ func (f *router) EnsureFolder(ctx context.Context, location string) error {
 		}
 		return nil
 	})
+}
+
+// KeepMarker is the name of an empty folder. RemoveEmptyFolders removes nothing in a location that has one.
+const KeepMarker = ".floeberg-keep"
+
+// folderRemover is a backend that has directories.
+type folderRemover interface {
+	removeEmptyFolders(ctx context.Context, location string, unused func() bool) error
+}
+
+// RemoveEmptyFolders implements Store.
+func (f *router) RemoveEmptyFolders(ctx context.Context, location string, unused func() bool) error {
+	if err := f.checkAllowed("remove_folders"); err != nil {
+		return err
+	}
+	canonical, m, err := f.resolveObject(location)
+	if err != nil {
+		return describe("remove_folders", location, err)
+	}
+	files, ok := m.backend.(folderRemover)
+	if !ok {
+		return nil
+	}
+	if err := files.removeEmptyFolders(ctx, canonical, unused); err != nil {
+		return fmt.Errorf("remove_folders %q: %w", canonical, err)
+	}
+	return nil
 }
 
 // uploadAborter is a backend whose store keeps unfinished uploads forever.
