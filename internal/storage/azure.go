@@ -29,7 +29,7 @@ type azureDialect struct {
 	// One of these authorizes requests.
 	accountKey string
 	sasToken   string
-	tokens     *bearer
+	tokens     *Bearer
 }
 
 func (a *azureDialect) container(ctx context.Context, bucket string) (*container.Client, error) {
@@ -42,7 +42,7 @@ func (a *azureDialect) container(ctx context.Context, bucket string) (*container
 }
 
 func (a *azureDialect) blob(ctx context.Context, location string) (*blockblob.Client, error) {
-	bucket, key := splitBucket(location)
+	bucket, key := SplitBucket(location)
 	c, err := a.container(ctx, bucket)
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func verified(body []byte) (io.ReadSeekCloser, blob.TransferValidationType) {
 	return streaming.NopCloser(bytes.NewReader(body)), blob.TransferValidationTypeMD5(sum[:])
 }
 
-func (a *azureDialect) create(ctx context.Context, location string, body []byte) error {
+func (a *azureDialect) Create(ctx context.Context, location string, body []byte) error {
 	b, err := a.blob(ctx, location)
 	if err != nil {
 		return err
@@ -69,19 +69,19 @@ func (a *azureDialect) create(ctx context.Context, location string, body []byte)
 	content, checksum := verified(body)
 	_, err = b.Upload(ctx, content, &blockblob.UploadOptions{
 		AccessConditions: onlyIfAbsent(), TransactionalValidation: checksum,
-		HTTPHeaders: &blob.HTTPHeaders{BlobContentType: new(contentType(location))},
+		HTTPHeaders: &blob.HTTPHeaders{BlobContentType: new(ContentType(location))},
 	})
 	return classifyAzblob(err)
 }
 
-func (a *azureDialect) get(ctx context.Context, location string, part byteRange) (*http.Response, error) {
+func (a *azureDialect) Get(ctx context.Context, location string, part ByteRange) (*http.Response, error) {
 	b, err := a.blob(ctx, location)
 	if err != nil {
 		return nil, err
 	}
 	var response *http.Response
 	_, err = b.DownloadStream(policy.WithCaptureResponse(ctx, &response), &blob.DownloadStreamOptions{
-		Range: blob.HTTPRange{Offset: part.offset, Count: part.length},
+		Range: blob.HTTPRange{Offset: part.Offset, Count: part.Length},
 	})
 	switch {
 	case err != nil:
@@ -101,7 +101,7 @@ func closeBody(response *http.Response) {
 	}
 }
 
-func (a *azureDialect) stat(ctx context.Context, location string) error {
+func (a *azureDialect) Stat(ctx context.Context, location string) error {
 	b, err := a.blob(ctx, location)
 	if err != nil {
 		return err
@@ -124,7 +124,7 @@ func withSnapshots() blob.DeleteOptions {
 	return blob.DeleteOptions{DeleteSnapshots: new(blob.DeleteSnapshotsOptionTypeInclude)}
 }
 
-func (a *azureDialect) remove(ctx context.Context, location string) error {
+func (a *azureDialect) Remove(ctx context.Context, location string) error {
 	b, err := a.blob(ctx, location)
 	if err != nil {
 		return err
@@ -133,9 +133,9 @@ func (a *azureDialect) remove(ctx context.Context, location string) error {
 	return classifyAzblob(err)
 }
 
-func (a *azureDialect) batchSize() int { return azureBatch }
+func (a *azureDialect) BatchSize() int { return azureBatch }
 
-func (a *azureDialect) removeBatch(ctx context.Context, bucket string, locations []string) (left []string, err error) {
+func (a *azureDialect) RemoveBatch(ctx context.Context, bucket string, locations []string) (left []string, err error) {
 	c, err := a.container(ctx, bucket)
 	if err != nil {
 		return nil, err
@@ -145,7 +145,7 @@ func (a *azureDialect) removeBatch(ctx context.Context, bucket string, locations
 		return nil, classifyAzblob(err)
 	}
 	for _, location := range locations {
-		_, key := splitBucket(location)
+		_, key := SplitBucket(location)
 		if err := batch.Delete(key, &container.BatchDeleteOptions{DeleteOptions: withSnapshots()}); err != nil {
 			return nil, classifyAzblob(err)
 		}
@@ -171,15 +171,15 @@ func (a *azureDialect) removeBatch(ctx context.Context, bucket string, locations
 	return left, nil
 }
 
-func (a *azureDialect) page(ctx context.Context, _ *budget, location, from string) (objects []Object, next string, err error) {
-	bucket, key := splitBucket(location)
+func (a *azureDialect) Page(ctx context.Context, _ *Budget, location, from string) (objects []Object, next string, err error) {
+	bucket, key := SplitBucket(location)
 	c, err := a.container(ctx, bucket)
 	if err != nil {
 		return nil, "", err
 	}
-	options := &container.ListBlobsFlatOptions{Include: container.ListBlobsInclude{Metadata: true}, MaxResults: new(int32(pageSize))}
+	options := &container.ListBlobsFlatOptions{Include: container.ListBlobsInclude{Metadata: true}, MaxResults: new(int32(PageSize))}
 	if key != "" {
-		options.Prefix = new(folderPrefix(key))
+		options.Prefix = new(FolderPrefix(key))
 	}
 	if from != "" {
 		options.Marker = &from
@@ -188,7 +188,7 @@ func (a *azureDialect) page(ctx context.Context, _ *budget, location, from strin
 	if err != nil {
 		return nil, "", classifyAzblob(err)
 	}
-	incomplete := &failure{kind: ErrUnavailable, cause: errors.New("the store's listing is incomplete"), retry: true}
+	incomplete := &Failure{Kind: ErrUnavailable, Cause: errors.New("the store's listing is incomplete"), Retry: true}
 	if listed.Segment == nil {
 		return nil, "", incomplete
 	}
@@ -200,7 +200,7 @@ func (a *azureDialect) page(ctx context.Context, _ *budget, location, from strin
 		if name == "" || about.LastModified == nil {
 			return nil, "", incomplete
 		}
-		objects = append(objects, Object{Location: schemeAzure + "://" + bucket + "/" + name, Size: valueOf(about.ContentLength), Modified: about.LastModified.UTC()})
+		objects = append(objects, Object{Location: SchemeAzure + "://" + bucket + "/" + name, Size: valueOf(about.ContentLength), Modified: about.LastModified.UTC()})
 	}
 	return objects, valueOf(listed.NextMarker), nil
 }
@@ -213,8 +213,8 @@ func valueOf[T any](field *T) (value T) {
 	return value
 }
 
-func (a *azureDialect) dropCredentials() {
+func (a *azureDialect) DropCredentials() {
 	if a.tokens != nil {
-		a.tokens.invalidate()
+		a.tokens.Invalidate()
 	}
 }

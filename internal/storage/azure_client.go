@@ -23,13 +23,13 @@ const (
 	azureVersion = "2021-12-02"
 )
 
-// openAzureStore opens the containers of roots.
-func openAzureStore(cfg Config, roots []string) (*bucketStore, error) {
-	endpoint, err := checkEndpoint("azure", cfg.Azure.Endpoint)
+// OpenAzureStore opens the containers of roots.
+func OpenAzureStore(cfg Config, roots []string) (*Bucket, error) {
+	endpoint, err := CheckEndpoint("azure", cfg.Azure.Endpoint)
 	if err != nil {
 		return nil, err
 	}
-	d := &azureDialect{client: newHTTPClient(cfg, cfg.Azure.Transport), endpoint: endpoint}
+	d := &azureDialect{client: NewHTTPClient(cfg, cfg.Azure.Transport), endpoint: endpoint}
 	if err := d.setCredentials(cfg); err != nil {
 		return nil, err
 	}
@@ -41,14 +41,14 @@ func openAzureStore(cfg Config, roots []string) (*bucketStore, error) {
 			return nil, err
 		}
 	}
-	return newBucketStore(cfg, d, d.client), nil
+	return NewBucket(cfg, d, d.client), nil
 }
 
 // oneAccount returns an error if the roots are in several accounts although the configuration is for one.
 func oneAccount(roots []string) error {
 	first := ""
 	for _, root := range roots {
-		bucket, _ := splitBucket(root)
+		bucket, _ := SplitBucket(root)
 		_, host, _ := strings.Cut(bucket, "@")
 		switch {
 		case first == "":
@@ -76,7 +76,7 @@ func (a *azureDialect) setCredentials(cfg Config) error {
 		}
 		a.sasToken = query.Encode()
 	default:
-		a.tokens = &bearer{fetch: newAzureIdentity(cfg, a.client.Transport, azureStorage).fetch}
+		a.tokens = &Bearer{Fetch: newAzureIdentity(cfg, a.client.Transport, azureStorage).fetch}
 	}
 	return nil
 }
@@ -104,7 +104,7 @@ func (a *azureDialect) service(ctx context.Context, host string) (*service.Clien
 		}
 		return service.NewClientWithSharedKeyCredential(a.serviceURL(host), key, a.options())
 	}
-	token, err := a.tokens.get(ctx)
+	token, err := a.tokens.Get(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -116,8 +116,8 @@ func (a *azureDialect) options(edits ...policy.Policy) *service.ClientOptions {
 	return &service.ClientOptions{
 		ClientOptions: azcore.ClientOptions{
 			Transport: azureTransport{a.client},
-			Retry:     policy.RetryOptions{MaxRetries: -1}, // bucketStore makes the retries.
-			Telemetry: policy.TelemetryOptions{ApplicationID: userAgent},
+			Retry:     policy.RetryOptions{MaxRetries: -1}, // Bucket makes the retries.
+			Telemetry: policy.TelemetryOptions{ApplicationID: UserAgent},
 			PerCallPolicies: append(edits, azureEdit(func(r *http.Request) {
 				r.Header["x-ms-version"] = []string{azureVersion} // in the library's spelling
 			})),

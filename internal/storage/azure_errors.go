@@ -18,14 +18,14 @@ type classifiedError struct{ error }
 
 // Do implements policy.Transporter.
 func (t azureTransport) Do(r *http.Request) (*http.Response, error) {
-	response, err := sendRequest(t.client, r)
+	response, err := SendRequest(t.client, r)
 	switch {
 	case err != nil:
-		return nil, classifiedError{classifyTransport(err)}
+		return nil, classifiedError{ClassifyTransport(err)}
 	case response.StatusCode/100 != 2:
 		return nil, classifiedError{classifyAzure(r.Method, response)}
 	case r.URL.Query().Has("comp"): // not the content of a blob
-		response.Body = http.MaxBytesReader(nil, response.Body, maxAnswer)
+		response.Body = http.MaxBytesReader(nil, response.Body, MaxResponse)
 	}
 	return response, nil
 }
@@ -42,45 +42,45 @@ func classifyAzblob(err error) error {
 	case errors.As(err, &unexpected):
 		err = fmt.Errorf("the store answered with the unexpected status %d", unexpected.StatusCode)
 	}
-	return classifyTransport(err)
+	return ClassifyTransport(err)
 }
 
 // classifyAzure gives an unsuccessful answer its class. The code is in a header; the body explains it, but an answer
 // to HEAD has none.
 func classifyAzure(method string, response *http.Response) error {
-	body, err := readAnswer(response, nil)
+	body, err := ReadResponse(response, nil)
 	if err != nil {
 		return err
 	}
 	var said struct{ Code, Message string }
-	r := errorAnswer{status: response.StatusCode, code: response.Header.Get("X-Ms-Error-Code")}
+	r := ErrorResponse{Status: response.StatusCode, Code: response.Header.Get("X-Ms-Error-Code")}
 	// An answer of a proxy has another format; its text would not help.
 	if xml.Unmarshal(body, &said) == nil {
-		r.message = said.Message
-		if r.code == "" {
-			r.code = said.Code
+		r.Message = said.Message
+		if r.Code == "" {
+			r.Code = said.Code
 		}
 	}
-	switch r.code {
+	switch r.Code {
 	case "LeaseIdMissing", "BlobImmutableDueToPolicy", "BlobImmutableDueToLegalHold":
 		if method == http.MethodPut {
-			return &failure{kind: ErrExists, cause: errTaken} // Only a blob that exists has a lease or is immutable.
+			return &Failure{Kind: ErrExists, Cause: ErrTaken} // Only a blob that exists has a lease or is immutable.
 		}
-		return &failure{kind: ErrDenied, cause: fmt.Errorf("a lease, a retention policy or a legal hold protects the blob: %w", r.cause())}
+		return &Failure{Kind: ErrDenied, Cause: fmt.Errorf("a lease, a retention policy or a legal hold protects the blob: %w", r.Cause())}
 	case "BlobAlreadyExists", "PathAlreadyExists", "ConditionNotMet", "TargetConditionNotMet",
 		// for signatures that may create but not overwrite
 		"UnauthorizedBlobOverwrite":
-		return &failure{kind: ErrExists, cause: errTaken}
+		return &Failure{Kind: ErrExists, Cause: ErrTaken}
 	case "ContainerNotFound", "ContainerBeingDeleted", "ContainerDisabled", "FilesystemNotFound":
-		return missingBucket(ErrNotFound)
+		return MissingBucket(ErrNotFound)
 	case "BlobNotFound", "PathNotFound", "ResourceNotFound", "DirectoryIsNotEmpty":
 		return ErrNotFound
 	case "InvalidResourceName", "InvalidUri", "OutOfRangeInput":
-		return &failure{kind: ErrInvalidLocation, cause: r.cause()}
+		return &Failure{Kind: ErrInvalidLocation, Cause: r.Cause()}
 	case "ResourceTypeMismatch", "PathConflict":
-		return &failure{kind: ErrDenied, cause: fmt.Errorf("there is a file in place of a folder, or a folder in place of a file: %w", r.cause())}
+		return &Failure{Kind: ErrDenied, Cause: fmt.Errorf("there is a file in place of a folder, or a folder in place of a file: %w", r.Cause())}
 	case "Md5Mismatch":
-		return &failure{kind: ErrUnavailable, cause: r.cause(), retry: true}
+		return &Failure{Kind: ErrUnavailable, Cause: r.Cause(), Retry: true}
 	}
-	return r.classify()
+	return r.Classify()
 }

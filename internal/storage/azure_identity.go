@@ -28,7 +28,7 @@ func newAzureIdentity(cfg Config, transport http.RoundTripper, audience string) 
 	// A client of its own with a short timeout, for machines without a metadata service.
 	machine := &http.Client{Timeout: cfg.Timeouts.Attempt, Transport: cfg.Azure.Transport}
 	if cfg.Azure.Transport == nil {
-		machine.Transport = &http.Transport{DisableKeepAlives: true, Proxy: proxyUnlessLocal}
+		machine.Transport = &http.Transport{DisableKeepAlives: true, Proxy: ProxyUnlessLocal}
 	}
 	return azureIdentity{client: &http.Client{Timeout: cfg.Timeouts.Attempt, Transport: transport}, machine: machine, audience: audience}
 }
@@ -36,7 +36,7 @@ func newAzureIdentity(cfg Config, transport http.RoundTripper, audience string) 
 func (i azureIdentity) fetch(ctx context.Context) (string, time.Time, error) {
 	credential, err := i.find()
 	if err != nil {
-		return "", time.Time{}, &failure{kind: ErrDenied, cause: fmt.Errorf("azure credentials: %w", err)}
+		return "", time.Time{}, &Failure{Kind: ErrDenied, Cause: fmt.Errorf("azure credentials: %w", err)}
 	}
 	request := policy.TokenRequestOptions{Scopes: []string{i.audience + "/.default"}}
 	if _, ok := credential.(*azidentity.ManagedIdentityCredential); ok {
@@ -51,7 +51,7 @@ func (i azureIdentity) fetch(ctx context.Context) (string, time.Time, error) {
 
 // find reads the environment and the token file each time, because Kubernetes replaces the file every hour.
 func (i azureIdentity) find() (azcore.TokenCredential, error) {
-	// bucketStore makes the retries.
+	// Bucket makes the retries.
 	options := azcore.ClientOptions{Transport: i.client, Retry: policy.RetryOptions{MaxRetries: -1}}
 	client, secret, file := os.Getenv("AZURE_CLIENT_ID"), os.Getenv("AZURE_CLIENT_SECRET"), os.Getenv("AZURE_FEDERATED_TOKEN_FILE")
 	if secret == "" && file == "" {
@@ -85,36 +85,36 @@ func classifyAzureToken(err error) error {
 	var failed *azidentity.AuthenticationFailedError
 	switch {
 	case !errors.As(err, &failed):
-		return &failure{kind: ErrDenied, cause: fmt.Errorf("%w: %w", errNoToken, err)}
+		return &Failure{Kind: ErrDenied, Cause: fmt.Errorf("%w: %w", ErrNoToken, err)}
 	case failed.RawResponse == nil:
 		// The further lines may quote an answer with a token.
 		message, _, _ := strings.Cut(err.Error(), "\n")
-		return unfetchedToken(errors.New(message))
+		return UnfetchedToken(errors.New(message))
 	}
 	// If the body can't be read, the status remains.
 	body, _ := runtime.Payload(failed.RawResponse)
 	// The machine's service answers 404 and 410 while it is being updated.
-	return refusedToken(failed.RawResponse.StatusCode, body, http.StatusNotFound, http.StatusGone)
+	return RefusedToken(failed.RawResponse.StatusCode, body, http.StatusNotFound, http.StatusGone)
 }
 
-// azureTokens keeps this node's tokens for services other than storage accounts.
-type azureTokens struct {
+// AzureTokens keeps this node's tokens for services other than storage accounts.
+type AzureTokens struct {
 	identity azureIdentity
 	bearers  sync.Map // by audience
 }
 
-// newAzureTokens returns an empty set of tokens. It makes no requests.
-func newAzureTokens(cfg Config) *azureTokens {
-	return &azureTokens{identity: newAzureIdentity(cfg, newHTTPClient(cfg, cfg.Azure.Transport).Transport, "")}
+// NewAzureTokens returns an empty set of tokens. It makes no requests.
+func NewAzureTokens(cfg Config) *AzureTokens {
+	return &AzureTokens{identity: newAzureIdentity(cfg, NewHTTPClient(cfg, cfg.Azure.Transport).Transport, "")}
 }
 
-// get returns a token of Entra ID for the audience.
-func (t *azureTokens) get(ctx context.Context, audience string) (string, error) {
+// Get returns a token of Entra ID for the audience.
+func (t *AzureTokens) Get(ctx context.Context, audience string) (string, error) {
 	source := t.identity
 	source.audience = audience
-	tokens, _ := t.bearers.LoadOrStore(audience, &bearer{fetch: source.fetch})
-	return tokens.(*bearer).get(ctx)
+	tokens, _ := t.bearers.LoadOrStore(audience, &Bearer{Fetch: source.fetch})
+	return tokens.(*Bearer).Get(ctx)
 }
 
-// close closes idle connections.
-func (t *azureTokens) close() { t.identity.client.CloseIdleConnections() }
+// Close closes idle connections.
+func (t *AzureTokens) Close() { t.identity.client.CloseIdleConnections() }

@@ -22,22 +22,22 @@ import (
 // or with one that the account gives to the node's identity.
 type azureIssuer struct{ *azureDialect }
 
-func newAzureIssuer(cfg Config, root string) (Issuer, error) {
-	store, err := openAzureStore(cfg, []string{root})
+func NewAzureIssuer(cfg Config, root string) (Issuer, error) {
+	store, err := OpenAzureStore(cfg, []string{root})
 	if err != nil {
 		return nil, err
 	}
-	return newCloudIssuer(cfg, store, azureIssuer{store.dialect.(*azureDialect)}, usualLifetime), nil
+	return NewCloudIssuer(cfg, store, azureIssuer{store.Dialect.(*azureDialect)}, UsualLifetime), nil
 }
 
-func (a azureIssuer) issue(ctx context.Context, g Grant) (Issued, error) {
+func (a azureIssuer) Issue(ctx context.Context, g Grant) (Issued, error) {
 	if len(g.Locations) > 1 {
-		return Issued{}, notIssued(tooManyLocations(g, "credentials for Azure can't be limited to several folders: move the table's files into one"))
+		return Issued{}, NotIssued(TooManyLocations(g, "credentials for Azure can't be limited to several folders: move the table's files into one"))
 	}
-	bucket, key := splitBucket(g.Locations[0])
+	bucket, key := SplitBucket(g.Locations[0])
 	container, host, _ := strings.Cut(bucket, "@")
 	account := azureAccount(host)
-	expires := time.Now().UTC().Add(usualLifetime).Truncate(time.Second)
+	expires := time.Now().UTC().Add(UsualLifetime).Truncate(time.Second)
 	values := sas.BlobSignatureValues{Protocol: sas.ProtocolHTTPS, ExpiryTime: expires, ContainerName: container, Directory: key, Permissions: "rl"}
 	if g.Write {
 		values.Permissions = "racwdl"
@@ -51,7 +51,7 @@ func (a azureIssuer) issue(ctx context.Context, g Grant) (Issued, error) {
 	}
 	token, id := signature.Encode(), values.CorrelationID
 	if id == "" {
-		id = fingerprint(token)
+		id = Fingerprint(token)
 	}
 	return Issued{ID: id, Expires: expires, Settings: map[string]string{
 		"adls.sas-token." + host:               token,
@@ -62,10 +62,10 @@ func (a azureIssuer) issue(ctx context.Context, g Grant) (Issued, error) {
 	}}, nil
 }
 
-// try asks for the folder itself, which need not exist.
-func (a azureIssuer) try(ctx context.Context, issued Issued, location string) error {
+// Try asks for the folder itself, which need not exist.
+func (a azureIssuer) Try(ctx context.Context, issued Issued, location string) error {
 	client := &azureDialect{client: a.client, endpoint: a.endpoint, sasToken: issued.Settings["adls.sas-token"]}
-	if err := client.stat(ctx, location); err != nil && !errors.Is(err, ErrNotFound) {
+	if err := client.Stat(ctx, location); err != nil && !errors.Is(err, ErrNotFound) {
 		return fmt.Errorf("the account refuses a signature for one folder, which needs hierarchical namespaces: %w", err)
 	}
 	return nil
@@ -91,7 +91,7 @@ func (a azureIssuer) sign(ctx context.Context, host string, values sas.BlobSigna
 
 // delegationKey returns a key with which the node signs in the name of its identity.
 func (a azureIssuer) delegationKey(ctx context.Context, host string, expires time.Time) (*service.UserDelegationCredential, error) {
-	token, err := a.tokens.get(ctx)
+	token, err := a.tokens.Get(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +117,7 @@ func (a azureIssuer) delegationKey(ctx context.Context, host string, expires tim
 	var k service.UserDelegationKey
 	if runtime.UnmarshalAsXML(response, &k) != nil || k.SignedStart == nil || k.SignedExpiry == nil ||
 		slices.Contains([]*string{k.SignedOID, k.SignedTID, k.SignedService, k.SignedVersion}, nil) || valueOf(k.Value) == "" {
-		return nil, &failure{kind: ErrUnavailable, cause: errors.New("the account's answer has no user delegation key"), retry: true}
+		return nil, &Failure{Kind: ErrUnavailable, Cause: errors.New("the account's answer has no user delegation key"), Retry: true}
 	}
 	return key, nil
 }

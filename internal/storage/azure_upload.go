@@ -12,8 +12,8 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blockblob"
 )
 
-// partBytes allows 390 GiB in the 50,000 blocks of a blob.
-func (*azureDialect) partBytes() int { return 8 << 20 }
+// PartBytes allows 390 GiB in the 50,000 blocks of a blob.
+func (*azureDialect) PartBytes() int { return 8 << 20 }
 
 // azureTransfer uploads blocks and turns them into a blob with a list of them. The store removes blocks that are in
 // no list after a week, or with the next blob of that name.
@@ -24,7 +24,7 @@ type azureTransfer struct {
 	own string
 }
 
-func (a *azureDialect) startUpload(_ context.Context, location string) (transfer, error) {
+func (a *azureDialect) StartUpload(_ context.Context, location string) (Transfer, error) {
 	return &azureTransfer{dialect: a, location: location, own: rand.Text()}, nil
 }
 
@@ -33,18 +33,18 @@ func (t *azureTransfer) blockID(number int) string {
 	return base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "%s-%06d", t.own, number))
 }
 
-func (t *azureTransfer) send(ctx context.Context, part uploadPart, _ bool) (string, error) {
+func (t *azureTransfer) Send(ctx context.Context, part UploadPart, _ bool) (string, error) {
 	b, err := t.dialect.blob(ctx, t.location)
 	if err != nil {
 		return "", err
 	}
-	name := t.blockID(part.number)
-	content, checksum := verified(part.body)
+	name := t.blockID(part.Number)
+	content, checksum := verified(part.Body)
 	_, err = b.StageBlock(ctx, name, content, &blockblob.StageBlockOptions{TransactionalValidation: checksum})
 	return name, classifyAzblob(err)
 }
 
-func (t *azureTransfer) complete(ctx context.Context, tags []string, again bool) error {
+func (t *azureTransfer) Complete(ctx context.Context, tags []string, again bool) error {
 	b, err := t.dialect.blob(ctx, t.location)
 	if err != nil {
 		return err
@@ -55,7 +55,7 @@ func (t *azureTransfer) complete(ctx context.Context, tags []string, again bool)
 		}
 	}
 	_, err = b.CommitBlockList(ctx, tags, &blockblob.CommitBlockListOptions{
-		AccessConditions: onlyIfAbsent(), HTTPHeaders: &blob.HTTPHeaders{BlobContentType: new(contentType(t.location))},
+		AccessConditions: onlyIfAbsent(), HTTPHeaders: &blob.HTTPHeaders{BlobContentType: new(ContentType(t.location))},
 	})
 	return classifyAzblob(err)
 }
@@ -69,5 +69,5 @@ func (t *azureTransfer) isComplete(ctx context.Context, b *blockblob.Client) (bo
 	return slices.ContainsFunc(list.CommittedBlocks, func(block *blockblob.Block) bool { return valueOf(block.Name) == t.blockID(0) }), nil
 }
 
-// abort does nothing, because uncommitted blocks can't be removed.
-func (t *azureTransfer) abort(context.Context) error { return nil }
+// Abort does nothing, because uncommitted blocks can't be removed.
+func (t *azureTransfer) Abort(context.Context) error { return nil }

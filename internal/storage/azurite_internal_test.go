@@ -19,17 +19,17 @@ func TestSignaturesAtAzurite(t *testing.T) {
 	t.Parallel()
 	server := azurite.Start(t, "lake")
 	root := server.Location("lake") + "/wh"
-	cfg, err := Config{Azure: AzureConfig{Endpoint: server.Endpoint, AccountKey: server.AccountKey}}.withDefaults()
+	cfg, err := Config{Azure: AzureConfig{Endpoint: server.Endpoint, AccountKey: server.AccountKey}}.WithDefaults()
 	if err != nil {
 		t.Fatal(err)
 	}
-	own, err := openAzureStore(cfg, []string{root})
+	own, err := OpenAzureStore(cfg, []string{root})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer own.close()
+	defer own.Close()
 	for _, name := range []string{"/a b+c", "/other"} {
-		if err := own.put(t.Context(), root+name, []byte("x")); err != nil {
+		if err := own.Put(t.Context(), root+name, []byte("x")); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -39,16 +39,16 @@ func TestSignaturesAtAzurite(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	client := &azureDialect{client: newHTTPClient(cfg, nil), endpoint: server.Endpoint, sasToken: signature.Encode()}
+	client := &azureDialect{client: NewHTTPClient(cfg, nil), endpoint: server.Endpoint, sasToken: signature.Encode()}
 	defer client.client.CloseIdleConnections()
-	if err := client.stat(t.Context(), root+"/a b+c"); err != nil {
+	if err := client.Stat(t.Context(), root+"/a b+c"); err != nil {
 		t.Errorf("the signed blob: %v", err)
 	}
-	if err := client.stat(t.Context(), root+"/other"); !errors.Is(err, ErrDenied) {
+	if err := client.Stat(t.Context(), root+"/other"); !errors.Is(err, ErrDenied) {
 		t.Errorf("another blob: %v", err)
 	}
 
-	issuer, err := newAzureIssuer(cfg, root)
+	issuer, err := NewAzureIssuer(cfg, root)
 	if err != nil {
 		t.Fatal(err)
 	}

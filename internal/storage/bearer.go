@@ -15,13 +15,13 @@ const (
 	// tokenMargin is how long before its expiry a token is renewed, since a request may be under way for a while.
 	tokenMargin = 5 * time.Minute
 
-	// renewTimeout limits the renewal of a token that is still valid, and renewPause is the time until the next attempt.
-	renewTimeout, renewPause = 2 * time.Second, 30 * time.Second
+	// RenewTimeout limits the renewal of a token that is still valid, and RenewPause is the time until the next attempt.
+	RenewTimeout, RenewPause = 2 * time.Second, 30 * time.Second
 )
 
-// bearer keeps the token that requests carry, and replaces it before it expires.
-type bearer struct {
-	fetch func(ctx context.Context) (token string, expires time.Time, err error)
+// Bearer keeps the token that requests carry, and replaces it before it expires.
+type Bearer struct {
+	Fetch func(ctx context.Context) (token string, expires time.Time, err error)
 
 	mu      sync.Mutex
 	token   string
@@ -29,8 +29,8 @@ type bearer struct {
 	expires time.Time
 }
 
-// get returns a token that is valid for a while. It blocks while another caller fetches one.
-func (b *bearer) get(ctx context.Context) (string, error) {
+// Get returns a token that is valid for a while. It blocks while another caller fetches one.
+func (b *Bearer) Get(ctx context.Context) (string, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	valid := b.token != "" && time.Until(b.expires) > 0
@@ -38,13 +38,13 @@ func (b *bearer) get(ctx context.Context) (string, error) {
 		return b.token, nil
 	}
 	if valid { // Leave time for the request itself.
-		limited, cancel := context.WithTimeout(ctx, renewTimeout)
+		limited, cancel := context.WithTimeout(ctx, RenewTimeout)
 		defer cancel()
 		ctx = limited
 	}
-	token, expires, err := b.fetch(ctx)
+	token, expires, err := b.Fetch(ctx)
 	if err != nil && valid {
-		b.renew = time.Now().Add(renewPause)
+		b.renew = time.Now().Add(RenewPause)
 		return b.token, nil
 	}
 	if err != nil {
@@ -56,21 +56,21 @@ func (b *bearer) get(ctx context.Context) (string, error) {
 	return token, nil
 }
 
-// invalidate forgets the token after the store has rejected it.
-func (b *bearer) invalidate() {
+// Invalidate forgets the token after the store has rejected it.
+func (b *Bearer) Invalidate() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.token = ""
 }
 
-// unfetchedToken returns the error for a request for a token that got no response.
-func unfetchedToken(err error) error {
-	return &failure{kind: ErrUnavailable, cause: fmt.Errorf("no credentials: %w could be fetched: %w", errNoToken, err), retry: true}
+// UnfetchedToken returns the error for a request for a token that got no response.
+func UnfetchedToken(err error) error {
+	return &Failure{Kind: ErrUnavailable, Cause: fmt.Errorf("no credentials: %w could be fetched: %w", ErrNoToken, err), Retry: true}
 }
 
-// refusedToken returns the error for an issuer's answer without a token. A retry may help after the statuses in
+// RefusedToken returns the error for an issuer's answer without a token. A retry may help after the statuses in
 // transient, besides the usual ones.
-func refusedToken(status int, body []byte, transient ...int) error {
+func RefusedToken(status int, body []byte, transient ...int) error {
 	kind, retry := ErrDenied, false
 	if status >= 500 || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout || slices.Contains(transient, status) {
 		kind, retry = ErrUnavailable, true
@@ -82,5 +82,5 @@ func refusedToken(status int, body []byte, transient ...int) error {
 	}
 	// If the body can't be read, the status remains.
 	_ = json.Unmarshal(body, &said)
-	return &failure{kind: kind, retry: retry, cause: fmt.Errorf("%w: the issuer answered %s", errNoToken, describeAnswer(status, said.Code, cmp.Or(said.Description, said.Message)))}
+	return &Failure{Kind: kind, Retry: retry, Cause: fmt.Errorf("%w: the issuer answered %s", ErrNoToken, DescribeResponse(status, said.Code, cmp.Or(said.Description, said.Message)))}
 }

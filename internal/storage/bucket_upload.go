@@ -11,63 +11,63 @@ import (
 	"strings"
 )
 
-// transfer is an upload of more than one part. Each method makes one attempt; again means that an earlier attempt may
+// Transfer is an upload of more than one part. Each method makes one attempt; again means that an earlier attempt may
 // have succeeded without an answer. An abandoned attempt may still run beside its successor.
-type transfer interface {
-	// send sends a part and returns the store's tag for it. If the last part completes the object, send returns
-	// errTaken if there is another one.
-	send(ctx context.Context, part uploadPart, again bool) (tag string, err error)
+type Transfer interface {
+	// Send sends a part and returns the store's tag for it. If the last part completes the object, send returns
+	// ErrTaken if there is another one.
+	Send(ctx context.Context, part UploadPart, again bool) (tag string, err error)
 
-	// complete makes the object visible, after the last part; errTaken if there is another one.
-	complete(ctx context.Context, tags []string, again bool) error
+	// Complete makes the object visible, after the last part; ErrTaken if there is another one.
+	Complete(ctx context.Context, tags []string, again bool) error
 
-	// abort removes the parts sent so far.
-	abort(ctx context.Context) error
+	// Abort removes the parts sent so far.
+	Abort(ctx context.Context) error
 }
 
-// uploadPart is a part of an object.
-type uploadPart struct {
-	number int   // from 0
-	offset int64 // of its first byte
-	body   []byte
-	last   bool
+// UploadPart is a part of an object.
+type UploadPart struct {
+	Number int   // from 0
+	Offset int64 // of its first byte
+	Body   []byte
+	Last   bool
 }
 
 // bucketUpload holds each part back until the next one comes, because some stores must know which is the last. An
 // object of one part is a Put.
 type bucketUpload struct {
-	store    *bucketStore
+	store    *Bucket
 	location string
-	transfer transfer // nil until there is a second part
+	transfer Transfer // nil until there is a second part
 	tags     []string // of the parts sent
-	held     *uploadPart
+	held     *UploadPart
 }
 
-func (s *bucketStore) begin(_ context.Context, location string) (upload, error) {
+func (s *Bucket) Begin(_ context.Context, location string) (Upload, error) {
 	return &bucketUpload{store: s, location: location}, nil
 }
 
-// putMultipart writes a small object as a transfer of one part. If the transfer starts but fails, putMultipart
+// PutMultipart writes a small object as a transfer of one part. If the transfer starts but fails, putMultipart
 // returns it, and the caller must abort it.
-func (s *bucketStore) putMultipart(ctx context.Context, location string, body []byte) (transfer, error) {
-	u := &bucketUpload{store: s, location: location, held: &uploadPart{body: body}}
+func (s *Bucket) PutMultipart(ctx context.Context, location string, body []byte) (Transfer, error) {
+	u := &bucketUpload{store: s, location: location, held: &UploadPart{Body: body}}
 	if err := u.start(ctx); err != nil {
 		return nil, err
 	}
-	if err := u.finish(ctx); err != nil {
+	if err := u.Finish(ctx); err != nil {
 		return u.transfer, err
 	}
 	return nil, nil
 }
 
-// unfinished returns the upload of a transfer that was started elsewhere. It can only be aborted.
-func (s *bucketStore) unfinished(t transfer) upload { return &bucketUpload{store: s, transfer: t} }
+// Unfinished returns the upload of a transfer that was started elsewhere. It can only be aborted.
+func (s *Bucket) Unfinished(t Transfer) Upload { return &bucketUpload{store: s, transfer: t} }
 
-func (u *bucketUpload) partBytes() int { return u.store.dialect.partBytes() }
+func (u *bucketUpload) PartBytes() int { return u.store.Dialect.PartBytes() }
 
-func (u *bucketUpload) part(ctx context.Context, body []byte) error {
+func (u *bucketUpload) Part(ctx context.Context, body []byte) error {
 	if u.held == nil {
-		u.held = &uploadPart{body: body}
+		u.held = &UploadPart{Body: body}
 		return nil
 	}
 	if u.transfer == nil {
@@ -78,35 +78,35 @@ func (u *bucketUpload) part(ctx context.Context, body []byte) error {
 	if err := u.send(ctx); err != nil {
 		return err
 	}
-	u.held = &uploadPart{number: u.held.number + 1, offset: u.held.offset + int64(len(u.held.body)), body: body}
+	u.held = &UploadPart{Number: u.held.Number + 1, Offset: u.held.Offset + int64(len(u.held.Body)), Body: body}
 	return nil
 }
 
 // start starts the transfer.
 func (u *bucketUpload) start(ctx context.Context) error {
-	t, err := retryAttempts(ctx, u.store, 0, func(ctx context.Context, _ *budget) (transfer, error) {
-		return u.store.dialect.startUpload(ctx, u.location)
+	t, err := RetryAttempts(ctx, u.store, 0, func(ctx context.Context, _ *Budget) (Transfer, error) {
+		return u.store.Dialect.StartUpload(ctx, u.location)
 	})
 	if err != nil {
-		return uploadFailure(missingBucket(err))
+		return uploadFailure(MissingBucket(err))
 	}
 	u.transfer = t
 	return nil
 }
 
-func (u *bucketUpload) finish(ctx context.Context) error {
+func (u *bucketUpload) Finish(ctx context.Context) error {
 	if u.transfer == nil {
-		return u.store.put(ctx, u.location, u.held.body)
+		return u.store.Put(ctx, u.location, u.held.Body)
 	}
-	u.held.last = true
+	u.held.Last = true
 	if err := u.send(ctx); err != nil {
 		return err
 	}
 	// Stores assemble the parts before they answer.
 	const perPart = 1 << 20
-	return uploadFailure(u.store.runner.retry(ctx, func(n int) error {
-		_, err := runAttempt(ctx, u.store, int64(len(u.tags))*perPart, func(ctx context.Context, _ *budget) (nothing, error) {
-			return nothing{}, u.transfer.complete(ctx, u.tags, n > 1)
+	return uploadFailure(u.store.runner.Retry(ctx, func(n int) error {
+		_, err := RunAttempt(ctx, u.store, int64(len(u.tags))*perPart, func(ctx context.Context, _ *Budget) (nothing, error) {
+			return nothing{}, u.transfer.Complete(ctx, u.tags, n > 1)
 		})
 		return err
 	}))
@@ -115,9 +115,9 @@ func (u *bucketUpload) finish(ctx context.Context) error {
 // send sends the held part.
 func (u *bucketUpload) send(ctx context.Context) error {
 	part := *u.held
-	return uploadFailure(u.store.runner.retry(ctx, func(n int) error {
-		tag, err := runAttempt(ctx, u.store, int64(len(part.body)), func(ctx context.Context, _ *budget) (string, error) {
-			return u.transfer.send(ctx, part, n > 1)
+	return uploadFailure(u.store.runner.Retry(ctx, func(n int) error {
+		tag, err := RunAttempt(ctx, u.store, int64(len(part.Body)), func(ctx context.Context, _ *Budget) (string, error) {
+			return u.transfer.Send(ctx, part, n > 1)
 		})
 		if err == nil {
 			u.tags = append(u.tags, tag)
@@ -130,20 +130,20 @@ func (u *bucketUpload) send(ctx context.Context) error {
 // is gone: somebody else aborted it, or an attempt that seemed to fail has completed it.
 func uploadFailure(err error) error {
 	switch {
-	case errors.Is(err, errTaken):
+	case errors.Is(err, ErrTaken):
 		return ErrExists
 	case errors.Is(err, ErrNotFound):
-		return &failure{kind: ErrUnavailable, cause: errors.New("the store no longer knows the upload")}
+		return &Failure{Kind: ErrUnavailable, Cause: errors.New("the store no longer knows the upload")}
 	}
 	return err
 }
 
-func (u *bucketUpload) abort(ctx context.Context) error {
+func (u *bucketUpload) Abort(ctx context.Context) error {
 	if u.transfer == nil {
 		return nil
 	}
-	_, err := retryAttempts(ctx, u.store, 0, func(ctx context.Context, _ *budget) (nothing, error) {
-		return nothing{}, u.transfer.abort(ctx)
+	_, err := RetryAttempts(ctx, u.store, 0, func(ctx context.Context, _ *Budget) (nothing, error) {
+		return nothing{}, u.transfer.Abort(ctx)
 	})
 	if errors.Is(err, ErrNotFound) {
 		return nil
@@ -151,25 +151,25 @@ func (u *bucketUpload) abort(ctx context.Context) error {
 	return err
 }
 
-func (s *bucketStore) readBlock(ctx context.Context, location string, offset int64, length int) (block, error) {
-	return retryAttempts(ctx, s, int64(length), func(ctx context.Context, b *budget) (block, error) {
-		response, err := s.dialect.get(ctx, location, byteRange{offset, int64(length)})
+func (s *Bucket) ReadBlock(ctx context.Context, location string, offset int64, length int) (Block, error) {
+	return RetryAttempts(ctx, s, int64(length), func(ctx context.Context, b *Budget) (Block, error) {
+		response, err := s.Dialect.Get(ctx, location, ByteRange{offset, int64(length)})
 		if errors.Is(err, errRange) && offset == 0 {
 			// It is an empty object or a folder.
-			return block{}, s.dialect.stat(ctx, location)
+			return Block{}, s.Dialect.Stat(ctx, location)
 		}
 		if err != nil {
-			return block{}, err
+			return Block{}, err
 		}
 		defer response.Body.Close()
 		size, err := wholeSize(response.Header, offset, response.ContentLength)
 		if err != nil {
-			return block{}, classifyTransport(err)
+			return Block{}, ClassifyTransport(err)
 		}
-		b.extend(int64(length))
+		b.Extend(int64(length))
 		var body []byte
 		if size < 0 {
-			body, err = readAtMost(response.Body, -1, int64(length))
+			body, err = ReadAtMost(response.Body, -1, int64(length))
 			size = int64(len(body))
 		} else {
 			body = make([]byte, min(int64(length), size-offset))
@@ -177,11 +177,11 @@ func (s *bucketStore) readBlock(ctx context.Context, location string, offset int
 		}
 		switch {
 		case errors.Is(err, ErrTooLarge):
-			return block{}, &failure{kind: ErrUnavailable, cause: errors.New("the store supports no ranges and does not report the object's size")}
+			return Block{}, &Failure{Kind: ErrUnavailable, Cause: errors.New("the store supports no ranges and does not report the object's size")}
 		case err != nil:
-			return block{}, classifyTransport(err)
+			return Block{}, ClassifyTransport(err)
 		}
-		return block{body: body, size: size, tag: cmp.Or(response.Header.Get("X-Goog-Generation"), response.Header.Get("Etag"))}, nil
+		return Block{Body: body, Size: size, Tag: cmp.Or(response.Header.Get("X-Goog-Generation"), response.Header.Get("Etag"))}, nil
 	})
 }
 

@@ -20,7 +20,7 @@ const issuePause = time.Minute
 // to be unable to make any: until it has made some that work, a failure is ErrNotIssued.
 type cloudIssuer struct {
 	// store is the catalog's own access.
-	store    *bucketStore
+	store    *Bucket
 	dialect  issuingDialect
 	lifetime time.Duration
 	observe  func(string, time.Duration, error)
@@ -31,10 +31,10 @@ type cloudIssuer struct {
 }
 
 type issuingDialect interface {
-	// issue makes credentials.
-	issue(ctx context.Context, g Grant) (Issued, error)
-	// try returns an error if the store refuses credentials for a location.
-	try(ctx context.Context, issued Issued, location string) error
+	// Issue makes credentials.
+	Issue(ctx context.Context, g Grant) (Issued, error)
+	// Try returns an error if the store refuses credentials for a location.
+	Try(ctx context.Context, issued Issued, location string) error
 }
 
 type issueFailure struct {
@@ -42,8 +42,8 @@ type issueFailure struct {
 	err error
 }
 
-func newCloudIssuer(cfg Config, store *bucketStore, dialect issuingDialect, lifetime time.Duration) *cloudIssuer {
-	store.runner.timeouts.Total = min(cfg.Timeouts.Total, issueTime)
+func NewCloudIssuer(cfg Config, store *Bucket, dialect issuingDialect, lifetime time.Duration) *cloudIssuer {
+	store.runner.timeouts.Total = min(cfg.Timeouts.Total, IssueTime)
 	c := &cloudIssuer{store: store, dialect: dialect, lifetime: lifetime, observe: cfg.Observe, logger: cfg.Logger}
 	if c.logger == nil {
 		c.logger = slog.Default()
@@ -55,7 +55,7 @@ func newCloudIssuer(cfg Config, store *bucketStore, dialect issuingDialect, life
 func (c *cloudIssuer) Lifetime() time.Duration { return c.lifetime }
 
 // Close implements Issuer.
-func (c *cloudIssuer) Close() error { return c.store.close() }
+func (c *cloudIssuer) Close() error { return c.store.Close() }
 
 // Issue implements Issuer.
 func (c *cloudIssuer) Issue(ctx context.Context, g Grant) (Issued, error) {
@@ -63,8 +63,8 @@ func (c *cloudIssuer) Issue(ctx context.Context, g Grant) (Issued, error) {
 		return Issued{}, errors.New("credentials for no location")
 	}
 	for _, location := range g.Locations {
-		if _, key := splitBucket(location); key == "" || schemeOf(location) != schemeOf(g.Locations[0]) {
-			return Issued{}, notIssued(fmt.Errorf("%q is not a folder of a bucket in this store", location))
+		if _, key := SplitBucket(location); key == "" || Scheme(location) != Scheme(g.Locations[0]) {
+			return Issued{}, NotIssued(fmt.Errorf("%q is not a folder of a bucket in this store", location))
 		}
 	}
 	works, before := c.works.Load(), c.failed.Load()
@@ -72,10 +72,10 @@ func (c *cloudIssuer) Issue(ctx context.Context, g Grant) (Issued, error) {
 		return Issued{}, before.err
 	}
 	wait := trace.Begin(ctx, trace.ObjectStore, "issue")
-	issued, err := retryAttempts(ctx, c.store, 0, func(ctx context.Context, _ *budget) (Issued, error) {
-		issued, err := c.dialect.issue(ctx, g)
+	issued, err := RetryAttempts(ctx, c.store, 0, func(ctx context.Context, _ *Budget) (Issued, error) {
+		issued, err := c.dialect.Issue(ctx, g)
 		if err == nil && !works {
-			err = c.dialect.try(ctx, issued, g.Locations[0])
+			err = c.dialect.Try(ctx, issued, g.Locations[0])
 		}
 		return issued, err
 	})
@@ -97,7 +97,7 @@ func (c *cloudIssuer) Issue(ctx context.Context, g Grant) (Issued, error) {
 // giveUp remembers why the store makes no credentials, and logs each new cause. It is not observed as a failure of the
 // store, which works without.
 func (c *cloudIssuer) giveUp(cause error, g Grant) error {
-	err := notIssued(cause)
+	err := NotIssued(cause)
 	if before := c.failed.Swap(&issueFailure{time.Now(), err}); before == nil || before.err.Error() != err.Error() {
 		c.logger.Warn("the store makes no temporary credentials; clients need their own", "location", g.Locations[0], "error", err)
 	}
@@ -126,10 +126,10 @@ func IssuingOf(i Issuer) Issuing {
 	return IssuingUntried
 }
 
-func notIssued(cause error) error { return &failure{kind: ErrNotIssued, cause: cause} }
+func NotIssued(cause error) error { return &Failure{Kind: ErrNotIssued, Cause: cause} }
 
-// fingerprint identifies a secret without revealing it.
-func fingerprint(secret string) string {
+// Fingerprint identifies a secret without revealing it.
+func Fingerprint(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
 	return hex.EncodeToString(sum[:16])
 }

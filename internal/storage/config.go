@@ -173,8 +173,8 @@ func (c Config) WithoutCredentials() Config {
 	}
 }
 
-// withDefaults replaces zero values by defaults and checks the others.
-func (c Config) withDefaults() (Config, error) {
+// WithDefaults replaces zero values by defaults and checks the others.
+func (c Config) WithDefaults() (Config, error) {
 	t := &c.Timeouts
 	if min(t.Attempt, t.Total, t.BackoffBase, t.BackoffMax) < 0 || min(t.Attempts, c.MaxConcurrent, c.MaxQueued) < 0 || t.Throughput < 0 {
 		return c, fmt.Errorf("%w: a timeout or limit is negative", ErrConfig)

@@ -12,6 +12,6 @@
 //
 // Locations are compared, confined and stored in one canonical spelling: see Canonical.
 //
-// All object stores share bucketStore, with its retries and limits. A dialect for each cloud makes the requests: for S3
+// All object stores share Bucket, with its retries and limits. A dialect for each cloud makes the requests: for S3
 // with minio-go, for Google and Azure over plain HTTP, because their client libraries are far larger than this code.
 package storage

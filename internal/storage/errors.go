@@ -65,53 +65,53 @@ type UnfitLocationError struct {
 // Error returns the reason.
 func (e *UnfitLocationError) Error() string { return e.Reason }
 
-// tooManyLocations returns the error for a grant whose last location does not fit.
-func tooManyLocations(g Grant, format string, args ...any) error {
+// TooManyLocations returns the error for a grant whose last location does not fit.
+func TooManyLocations(g Grant, format string, args ...any) error {
 	return &UnfitLocationError{Location: g.Locations[len(g.Locations)-1], Reason: fmt.Sprintf(format, args...)}
 }
 
 // Causes that only the backends act on.
 var (
-	errTaken       = errors.New("precondition failed")
-	errUnsupported = errors.New("not implemented by the store")
-	errExpired     = errors.New("expired credentials")
+	ErrTaken       = errors.New("precondition failed")
+	ErrUnsupported = errors.New("not implemented by the store")
+	ErrExpired     = errors.New("expired credentials")
 	errRange       = errors.New("it has no such range")
-	errRepeats     = errors.New("the store's listing repeats itself")
-	errNoToken     = errors.New("no token")
+	ErrRepeats     = errors.New("the store's listing repeats itself")
+	ErrNoToken     = errors.New("no token")
 	errNotStarted  = errors.New("the call was not started")
 	errPanic       = errors.New("the store's client panicked; the log has the stack")
 )
 
-// failure is the error of one attempt: its class, its cause, and whether a retry may succeed.
-type failure struct {
-	kind  error
-	cause error
-	retry bool
+// Failure is the error of one attempt: its class, its cause, and whether a retry may succeed.
+type Failure struct {
+	Kind  error
+	Cause error
+	Retry bool
 	pause time.Duration // what an overloaded store asks for; 0 if it is not overloaded
 }
 
 // Error returns the class and the cause on one line.
-func (f *failure) Error() string {
-	if f.cause == nil {
-		return f.kind.Error()
+func (f *Failure) Error() string {
+	if f.Cause == nil {
+		return f.Kind.Error()
 	}
-	return f.kind.Error() + ": " + f.cause.Error()
+	return f.Kind.Error() + ": " + f.Cause.Error()
 }
 
 // Unwrap lets errors.Is find the class as well as the cause.
-func (f *failure) Unwrap() []error {
-	if f.cause == nil {
-		return []error{f.kind}
+func (f *Failure) Unwrap() []error {
+	if f.Cause == nil {
+		return []error{f.Kind}
 	}
-	return []error{f.kind, f.cause}
+	return []error{f.Kind, f.Cause}
 }
 
-// retryable reports whether a retry may succeed after err.
-func retryable(err error) bool {
-	var f *failure
-	return errors.As(err, &f) && f.retry
+// Retryable reports whether a retry may succeed after err.
+func Retryable(err error) bool {
+	var f *Failure
+	return errors.As(err, &f) && f.Retry
 }
 
-// errNoCredentials is the cause if no source of the chain has credentials.
-var errNoCredentials = errors.New("no credentials: none were configured, and there are none in the environment, " +
+// ErrNoCredentials is the cause if no source of the chain has credentials.
+var ErrNoCredentials = errors.New("no credentials: none were configured, and there are none in the environment, " +
 	"in AWS's credentials file or from the machine's role")

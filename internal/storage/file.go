@@ -38,7 +38,7 @@ type fileStore struct {
 	mask    fs.FileMode
 	inPlace bool // see Config
 	noLinks bool // see Config
-	runner  *runner
+	runner  *Runner
 
 	// durable holds the folders whose own entries are known to be on disk.
 	durableMu sync.Mutex
@@ -49,14 +49,14 @@ type fileStore struct {
 // maxDurable limits the memory for durable folders. Forgetting them costs some syncs.
 const maxDurable = 4096
 
-func openFileStore(root string, cfg Config) (*fileStore, error) {
+func OpenFileStore(root string, cfg Config) (*fileStore, error) {
 	s := &fileStore{
 		root:    root,
-		path:    filePath(root),
+		path:    FilePath(root),
 		mask:    fs.ModePerm,
 		inPlace: cfg.InPlace,
 		noLinks: cfg.NoLinks,
-		runner:  newRunner(cfg),
+		runner:  NewRunner(cfg),
 		durable: make(map[string]struct{}),
 		syncs:   folderSyncs{folders: make(map[inode]*folderSync)},
 	}
@@ -93,7 +93,7 @@ func (s *fileStore) makeRoot(at string) error {
 }
 
 // inRoot runs an attempt with the opened root and the location's path beneath it.
-func inRoot[T any](ctx context.Context, s *fileStore, location string, size int64, attempt func(*os.Root, string, *budget) (T, error)) (T, error) {
+func inRoot[T any](ctx context.Context, s *fileStore, location string, size int64, attempt func(*os.Root, string, *Budget) (T, error)) (T, error) {
 	open := func() (*os.Root, error) {
 		root, err := os.OpenRoot(s.path)
 		if err != nil {
@@ -105,15 +105,15 @@ func inRoot[T any](ctx context.Context, s *fileStore, location string, size int6
 }
 
 // inFolder is inRoot with fewer system calls, for what each commit does.
-func inFolder[T any](ctx context.Context, s *fileStore, location string, size int64, attempt func(rootFolder, string, *budget) (T, error)) (T, error) {
+func inFolder[T any](ctx context.Context, s *fileStore, location string, size int64, attempt func(rootFolder, string, *Budget) (T, error)) (T, error) {
 	return inOpened(ctx, s, location, size, s.openRoot, attempt)
 }
 
 func inOpened[R io.Closer, T any](
-	ctx context.Context, s *fileStore, location string, size int64, open func() (R, error), attempt func(R, string, *budget) (T, error),
+	ctx context.Context, s *fileStore, location string, size int64, open func() (R, error), attempt func(R, string, *Budget) (T, error),
 ) (T, error) {
 	name := s.relativePath(location)
-	return run(ctx, s.runner, size, func(_ context.Context, b *budget) (T, error) {
+	return Run(ctx, s.runner, size, func(_ context.Context, b *Budget) (T, error) {
 		root, err := open()
 		if err != nil {
 			var zero T
@@ -133,26 +133,26 @@ func (s *fileStore) relativePath(location string) string {
 	return strings.TrimPrefix(location, strings.TrimSuffix(s.root, "/")+"/")
 }
 
-func (s *fileStore) put(ctx context.Context, location string, body ...[]byte) error {
+func (s *fileStore) Put(ctx context.Context, location string, body ...[]byte) error {
 	size := int64(0)
 	for _, piece := range body {
 		size += int64(len(piece))
 	}
-	_, err := inFolder(ctx, s, location, size, func(root rootFolder, name string, _ *budget) (struct{}, error) {
+	_, err := inFolder(ctx, s, location, size, func(root rootFolder, name string, _ *Budget) (struct{}, error) {
 		return struct{}{}, despiteRemoval(func() error { return s.write(root, name, body) })
 	})
 	return folderRemoved(err)
 }
 
-func (s *fileStore) get(ctx context.Context, location string, maxBytes int64) ([]byte, error) {
-	return inFolder(ctx, s, location, 0, func(root rootFolder, name string, b *budget) ([]byte, error) {
+func (s *fileStore) Get(ctx context.Context, location string, maxBytes int64) ([]byte, error) {
+	return inFolder(ctx, s, location, 0, func(root rootFolder, name string, b *Budget) ([]byte, error) {
 		f, info, err := s.openFile(root, name)
 		if err != nil {
 			return nil, err
 		}
 		defer f.Close()
-		b.extend(info.Size())
-		return readAtMost(f, info.Size(), maxBytes)
+		b.Extend(info.Size())
+		return ReadAtMost(f, info.Size(), maxBytes)
 	})
 }
 
@@ -177,8 +177,8 @@ func (s *fileStore) openFile(root rootFolder, name string) (*os.File, fs.FileInf
 	return f, info, nil
 }
 
-func (s *fileStore) exists(ctx context.Context, location string) (bool, error) {
-	found, err := inRoot(ctx, s, location, 0, func(root *os.Root, name string, _ *budget) (bool, error) {
+func (s *fileStore) Exists(ctx context.Context, location string) (bool, error) {
+	found, err := inRoot(ctx, s, location, 0, func(root *os.Root, name string, _ *Budget) (bool, error) {
 		info, err := root.Stat(name)
 		return err == nil && info.Mode().IsRegular(), notFoundBelowFile(err)
 	})
@@ -188,8 +188,8 @@ func (s *fileStore) exists(ctx context.Context, location string) (bool, error) {
 	return found, err
 }
 
-func (s *fileStore) remove(ctx context.Context, location string) error {
-	_, err := inFolder(ctx, s, location, 0, func(root rootFolder, name string, _ *budget) (struct{}, error) {
+func (s *fileStore) Remove(ctx context.Context, location string) error {
+	_, err := inFolder(ctx, s, location, 0, func(root rootFolder, name string, _ *Budget) (struct{}, error) {
 		return struct{}{}, removeFile(root, name)
 	})
 	if errors.Is(err, ErrNotFound) {
@@ -217,18 +217,18 @@ func removeFile(root rootFolder, name string) error {
 // filesAtOnce is how many files one attempt removes.
 const filesAtOnce = 128
 
-func (s *fileStore) removeMany(ctx context.Context, locations []string) error {
+func (s *fileStore) RemoveMany(ctx context.Context, locations []string) error {
 	for chunk := range slices.Chunk(locations, filesAtOnce) {
 		names := make([]string, len(chunk))
 		for i, location := range chunk {
 			names[i] = s.relativePath(location)
 		}
-		_, err := inFolder(ctx, s, s.root, 0, func(root rootFolder, _ string, b *budget) (struct{}, error) {
+		_, err := inFolder(ctx, s, s.root, 0, func(root rootFolder, _ string, b *Budget) (struct{}, error) {
 			for _, name := range names {
 				if err := classifyFile(removeFile(root, name)); err != nil && !errors.Is(err, ErrNotFound) {
 					return struct{}{}, fmt.Errorf("%q: %w", name, err)
 				}
-				b.extend(0) // Each file gets the time of a single removal.
+				b.Extend(0) // Each file gets the time of a single removal.
 			}
 			return struct{}{}, nil
 		})
@@ -239,8 +239,8 @@ func (s *fileStore) removeMany(ctx context.Context, locations []string) error {
 	return nil
 }
 
-func (s *fileStore) ensureFolder(ctx context.Context, location string) error {
-	_, err := inFolder(ctx, s, location, 0, func(root rootFolder, name string, _ *budget) (struct{}, error) {
+func (s *fileStore) EnsureFolder(ctx context.Context, location string) error {
+	_, err := inFolder(ctx, s, location, 0, func(root rootFolder, name string, _ *Budget) (struct{}, error) {
 		return struct{}{}, despiteRemoval(func() error {
 			f, err := s.openFolder(root, name)
 			if err != nil {
@@ -253,8 +253,8 @@ func (s *fileStore) ensureFolder(ctx context.Context, location string) error {
 	return folderRemoved(err)
 }
 
-// list reads one folder at a time, each within a budget of its own, so that the consumer may be slow.
-func (s *fileStore) list(ctx context.Context, location string) iter.Seq2[Object, error] {
+// List reads one folder at a time, each within a budget of its own, so that the consumer may be slow.
+func (s *fileStore) List(ctx context.Context, location string) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
 		base := strings.TrimSuffix(s.root, "/") + "/"
 		open := []string{location}
@@ -289,7 +289,7 @@ func (s *fileStore) list(ctx context.Context, location string) iter.Seq2[Object,
 
 // readFolder returns the entries of a folder in the order of their names, without following links. It returns nil if
 // name is a file.
-func readFolder(root *os.Root, name string, _ *budget) ([]fs.FileInfo, error) {
+func readFolder(root *os.Root, name string, _ *Budget) ([]fs.FileInfo, error) {
 	info, err := root.Lstat(name)
 	if err != nil {
 		return nil, notFoundBelowFile(err)
@@ -321,15 +321,15 @@ func readFolder(root *os.Root, name string, _ *budget) ([]fs.FileInfo, error) {
 	return infos, nil
 }
 
-func (s *fileStore) close() error { return nil }
+func (s *fileStore) Close() error { return nil }
 
 // rootFailure returns the error for a root that can't be opened. The root is not created again, because another disk
 // may have been mounted in its place.
 func rootFailure(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
-		return &failure{kind: ErrDenied, cause: err}
+		return &Failure{Kind: ErrDenied, Cause: err}
 	}
-	return &failure{kind: ErrUnavailable, cause: fmt.Errorf("the warehouse's folder can't be opened: %w", err)}
+	return &Failure{Kind: ErrUnavailable, Cause: fmt.Errorf("the warehouse's folder can't be opened: %w", err)}
 }
 
 // notFoundBelowFile turns the error for a path that leads through a file into ErrNotFound.
@@ -344,7 +344,7 @@ func notFoundBelowFile(err error) error {
 // removed between two steps.
 func folderRemoved(err error) error {
 	if errors.Is(err, ErrNotFound) {
-		return &failure{kind: ErrUnavailable, cause: errors.New("its folder was removed meanwhile")}
+		return &Failure{Kind: ErrUnavailable, Cause: errors.New("its folder was removed meanwhile")}
 	}
 	return err
 }
@@ -354,7 +354,7 @@ func classifyFile(err error) error {
 	if err == nil || errors.Is(err, ErrNotFound) || errors.Is(err, ErrExists) || errors.Is(err, ErrTooLarge) {
 		return err
 	}
-	var classified *failure
+	var classified *Failure
 	var errno syscall.Errno
 	switch {
 	case errors.As(err, &classified):
@@ -365,16 +365,16 @@ func classifyFile(err error) error {
 		return ErrExists
 	case !errors.As(err, &errno):
 		// os.Root has no sentinel error for a link that leads outside. All its other errors come from the system.
-		return &failure{kind: ErrOutside, cause: err}
+		return &Failure{Kind: ErrOutside, Cause: err}
 	case errors.Is(err, fs.ErrPermission), errno == syscall.EROFS, errno == syscall.ELOOP:
-		return &failure{kind: ErrDenied, cause: err}
+		return &Failure{Kind: ErrDenied, Cause: err}
 	case errno == syscall.ENOTDIR, errno == syscall.EISDIR:
-		return &failure{kind: ErrDenied, cause: fmt.Errorf("there is a file in place of a folder, or a folder in place of a file: %w", err)}
+		return &Failure{Kind: ErrDenied, Cause: fmt.Errorf("there is a file in place of a folder, or a folder in place of a file: %w", err)}
 	case errno == syscall.ENAMETOOLONG:
-		return &failure{kind: ErrInvalidLocation, cause: err}
+		return &Failure{Kind: ErrInvalidLocation, Cause: err}
 	case errno == syscall.EFBIG:
-		return &failure{kind: ErrTooLarge, cause: err}
+		return &Failure{Kind: ErrTooLarge, Cause: err}
 	default:
-		return &failure{kind: ErrUnavailable, cause: err}
+		return &Failure{Kind: ErrUnavailable, Cause: err}
 	}
 }

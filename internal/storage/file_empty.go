@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// removeEmptyFolders implements Store.RemoveEmptyFolders for this backend.
-func (s *fileStore) removeEmptyFolders(ctx context.Context, location string, unused func() bool) error {
+// RemoveEmptyFolders implements Store.RemoveEmptyFolders for this backend.
+func (s *fileStore) RemoveEmptyFolders(ctx context.Context, location string, unused func() bool) error {
 	removal := &folderRemoval{store: s, marker: path.Join(s.relativePath(location), KeepMarker), unused: unused}
 	if err := removal.remove(ctx, location); !errors.Is(err, errKept) {
 		return err
@@ -54,7 +54,7 @@ func (r *folderRemoval) remove(ctx context.Context, location string) error {
 }
 
 // removeOne removes a folder if it is empty, and reports whether the location has the marker.
-func (r *folderRemoval) removeOne(root rootFolder, name string, _ *budget) (marked bool, _ error) {
+func (r *folderRemoval) removeOne(root rootFolder, name string, _ *Budget) (marked bool, _ error) {
 	if r.isMarked(root) {
 		return true, nil
 	}

@@ -23,10 +23,10 @@ type fileUpload struct {
 	size                int64
 }
 
-func (s *fileStore) begin(ctx context.Context, location string) (upload, error) {
+func (s *fileStore) Begin(ctx context.Context, location string) (Upload, error) {
 	u := &fileUpload{store: s, location: location}
 	u.temporary = strings.TrimSuffix(location, path.Base(location)) + temporaryName()
-	_, err := inFolder(ctx, s, u.temporary, 0, func(root rootFolder, name string, _ *budget) (struct{}, error) {
+	_, err := inFolder(ctx, s, u.temporary, 0, func(root rootFolder, name string, _ *Budget) (struct{}, error) {
 		return struct{}{}, despiteRemoval(func() error {
 			in, err := s.openFolder(root, path.Dir(name))
 			if err != nil {
@@ -39,11 +39,11 @@ func (s *fileStore) begin(ctx context.Context, location string) (upload, error) 
 	return u, folderRemoved(err)
 }
 
-func (u *fileUpload) partBytes() int { return filePartBytes }
+func (u *fileUpload) PartBytes() int { return filePartBytes }
 
-func (u *fileUpload) part(ctx context.Context, body []byte) error {
+func (u *fileUpload) Part(ctx context.Context, body []byte) error {
 	offset := u.size
-	_, err := inRoot(ctx, u.store, u.temporary, int64(len(body)), func(root *os.Root, name string, _ *budget) (_ struct{}, err error) {
+	_, err := inRoot(ctx, u.store, u.temporary, int64(len(body)), func(root *os.Root, name string, _ *Budget) (_ struct{}, err error) {
 		f, err := root.OpenFile(name, os.O_WRONLY, 0)
 		if err != nil {
 			return struct{}{}, err
@@ -60,8 +60,8 @@ func (u *fileUpload) part(ctx context.Context, body []byte) error {
 	return folderRemoved(err)
 }
 
-func (u *fileUpload) finish(ctx context.Context) error {
-	_, err := inFolder(ctx, u.store, u.location, 0, func(root rootFolder, name string, _ *budget) (struct{}, error) {
+func (u *fileUpload) Finish(ctx context.Context) error {
+	_, err := inFolder(ctx, u.store, u.location, 0, func(root rootFolder, name string, _ *Budget) (struct{}, error) {
 		in, err := root.folder(path.Dir(name))
 		if err != nil {
 			return struct{}{}, err
@@ -74,17 +74,17 @@ func (u *fileUpload) finish(ctx context.Context) error {
 	return folderRemoved(err)
 }
 
-func (u *fileUpload) abort(ctx context.Context) error { return u.store.remove(ctx, u.temporary) }
+func (u *fileUpload) Abort(ctx context.Context) error { return u.store.Remove(ctx, u.temporary) }
 
-func (s *fileStore) readBlock(ctx context.Context, location string, offset int64, length int) (block, error) {
-	return inFolder(ctx, s, location, int64(length), func(root rootFolder, name string, _ *budget) (block, error) {
+func (s *fileStore) ReadBlock(ctx context.Context, location string, offset int64, length int) (Block, error) {
+	return inFolder(ctx, s, location, int64(length), func(root rootFolder, name string, _ *Budget) (Block, error) {
 		f, info, err := s.openFile(root, name)
 		if err != nil {
-			return block{}, err
+			return Block{}, err
 		}
 		defer f.Close()
-		b := block{size: info.Size(), tag: fmt.Sprint(info.ModTime().UnixNano())}
-		if left := b.size - offset; left < int64(length) {
+		b := Block{Size: info.Size(), Tag: fmt.Sprint(info.ModTime().UnixNano())}
+		if left := b.Size - offset; left < int64(length) {
 			length = int(max(left, 0))
 		}
 		body := make([]byte, length)
@@ -92,7 +92,7 @@ func (s *fileStore) readBlock(ctx context.Context, location string, offset int64
 		if errors.Is(err, io.EOF) {
 			err = nil // The file was truncated meanwhile; blockReader notices that.
 		}
-		b.body = body[:n]
+		b.Body = body[:n]
 		return b, err
 	})
 }

@@ -54,7 +54,7 @@ func (f folder) openWithoutLinks(name string, flags int) (*os.File, error) {
 	first, rest, deeper := strings.Cut(strings.TrimLeft(name, "/"), "/")
 	opened, err := openAt(int(f.Fd()), first, flags|unix.O_NOFOLLOW, 0)
 	if errors.Is(err, unix.ELOOP) {
-		return nil, &failure{kind: ErrDenied, cause: fmt.Errorf("%q is a %w; put the file or directory itself there", first, ErrLink)}
+		return nil, &Failure{Kind: ErrDenied, Cause: fmt.Errorf("%q is a %w; put the file or directory itself there", first, ErrLink)}
 	}
 	if err != nil || !deeper {
 		return opened, err

@@ -19,7 +19,7 @@ import (
 type gcsDialect struct {
 	client   *http.Client
 	endpoint string
-	tokens   *bearer // nil if no credentials are sent
+	tokens   *Bearer // nil if no credentials are sent
 }
 
 // gcsBatch is how many objects one request may name: Google's own limit.
@@ -46,26 +46,26 @@ func (g *gcsDialect) request(ctx context.Context, method, path string, header ht
 	for name, values := range header {
 		r.Header[name] = values
 	}
-	r.Header.Set("User-Agent", userAgent)
+	r.Header.Set("User-Agent", UserAgent)
 	// Return objects as they are stored, even with a content encoding.
 	r.Header.Set("Accept-Encoding", "gzip")
 	if g.tokens != nil {
-		token, err := g.tokens.get(ctx)
+		token, err := g.tokens.Get(ctx)
 		if err != nil {
 			return nil, err
 		}
 		r.Header.Set("Authorization", "Bearer "+token)
 	}
-	response, err := sendRequest(g.client, r)
+	response, err := SendRequest(g.client, r)
 	if err != nil {
-		return nil, classifyTransport(err)
+		return nil, ClassifyTransport(err)
 	}
 	return response, nil
 }
 
 // gcsObject returns the path of an object.
 func gcsObject(location string) string {
-	bucket, key := splitBucket(location)
+	bucket, key := SplitBucket(location)
 	return gcsBucket(bucket) + "/" + url.PathEscape(key)
 }
 
@@ -83,38 +83,38 @@ type gcsResource struct {
 	MD5         string `json:"md5Hash,omitempty"`
 }
 
-func (g *gcsDialect) create(ctx context.Context, location string, body []byte) error {
-	bucket, key := splitBucket(location)
-	about, err := json.Marshal(gcsResource{Name: key, ContentType: contentType(key), MD5: md5Of(body)})
+func (g *gcsDialect) Create(ctx context.Context, location string, body []byte) error {
+	bucket, key := SplitBucket(location)
+	about, err := json.Marshal(gcsResource{Name: key, ContentType: ContentType(key), MD5: MD5(body)})
 	if err != nil {
 		return err
 	}
 	boundary := rand.Text()
 	head := fmt.Appendf(nil, "--%s\r\nContent-Type: application/json; charset=UTF-8\r\n\r\n%s\r\n--%s\r\nContent-Type: %s\r\n\r\n",
-		boundary, about, boundary, contentType(key))
+		boundary, about, boundary, ContentType(key))
 	header := http.Header{"Content-Type": {"multipart/related; boundary=" + boundary}}
-	_, err = readAnswer(g.send(ctx, http.MethodPost, "/upload"+gcsBucket(bucket), onlyIfAbsentGCS("multipart"), header,
+	_, err = ReadResponse(g.send(ctx, http.MethodPost, "/upload"+gcsBucket(bucket), onlyIfAbsentGCS("multipart"), header,
 		head, body, fmt.Appendf(nil, "\r\n--%s--\r\n", boundary)))
 	return err
 }
 
-func (g *gcsDialect) get(ctx context.Context, location string, part byteRange) (*http.Response, error) {
-	return g.send(ctx, http.MethodGet, gcsObject(location), url.Values{"alt": {"media"}}, part.header())
+func (g *gcsDialect) Get(ctx context.Context, location string, part ByteRange) (*http.Response, error) {
+	return g.send(ctx, http.MethodGet, gcsObject(location), url.Values{"alt": {"media"}}, part.Header())
 }
 
-func (g *gcsDialect) stat(ctx context.Context, location string) error {
-	_, err := readAnswer(g.send(ctx, http.MethodGet, gcsObject(location), url.Values{"fields": {"name"}}, nil))
+func (g *gcsDialect) Stat(ctx context.Context, location string) error {
+	_, err := ReadResponse(g.send(ctx, http.MethodGet, gcsObject(location), url.Values{"fields": {"name"}}, nil))
 	return err
 }
 
-func (g *gcsDialect) remove(ctx context.Context, location string) error {
-	_, err := readAnswer(g.send(ctx, http.MethodDelete, gcsObject(location), nil, nil))
+func (g *gcsDialect) Remove(ctx context.Context, location string) error {
+	_, err := ReadResponse(g.send(ctx, http.MethodDelete, gcsObject(location), nil, nil))
 	return err
 }
 
-func (g *gcsDialect) batchSize() int { return gcsBatch }
+func (g *gcsDialect) BatchSize() int { return gcsBatch }
 
-func (g *gcsDialect) removeBatch(ctx context.Context, _ string, locations []string) ([]string, error) {
+func (g *gcsDialect) RemoveBatch(ctx context.Context, _ string, locations []string) ([]string, error) {
 	requests := make([]*http.Request, len(locations))
 	for i, location := range locations {
 		r, err := newRequest(ctx, http.MethodDelete, g.endpoint+gcsObject(location))
@@ -131,16 +131,16 @@ func (g *gcsDialect) removeBatch(ctx context.Context, _ string, locations []stri
 	return unconfirmed(locations, response)
 }
 
-func (g *gcsDialect) page(ctx context.Context, _ *budget, location, from string) ([]Object, string, error) {
-	bucket, key := splitBucket(location)
-	query := url.Values{"maxResults": {strconv.Itoa(pageSize)}, "fields": {"items(name,size,updated),nextPageToken"}}
+func (g *gcsDialect) Page(ctx context.Context, _ *Budget, location, from string) ([]Object, string, error) {
+	bucket, key := SplitBucket(location)
+	query := url.Values{"maxResults": {strconv.Itoa(PageSize)}, "fields": {"items(name,size,updated),nextPageToken"}}
 	if key != "" {
-		query.Set("prefix", folderPrefix(key))
+		query.Set("prefix", FolderPrefix(key))
 	}
 	if from != "" {
 		query.Set("pageToken", from)
 	}
-	body, err := readAnswer(g.send(ctx, http.MethodGet, gcsBucket(bucket), query, nil))
+	body, err := ReadResponse(g.send(ctx, http.MethodGet, gcsBucket(bucket), query, nil))
 	if err != nil {
 		return nil, "", err
 	}
@@ -153,27 +153,27 @@ func (g *gcsDialect) page(ctx context.Context, _ *budget, location, from string)
 		NextPageToken string
 	}
 	if err := json.Unmarshal(body, &listed); err != nil {
-		return nil, "", &failure{kind: ErrUnavailable, cause: fmt.Errorf("the store's listing can't be read: %w", err), retry: true}
+		return nil, "", &Failure{Kind: ErrUnavailable, Cause: fmt.Errorf("the store's listing can't be read: %w", err), Retry: true}
 	}
 	objects := make([]Object, 0, len(listed.Items))
 	for _, item := range listed.Items {
 		if strings.HasSuffix(item.Name, "/") {
 			continue // a folder's marker
 		}
-		objects = append(objects, Object{Location: schemeGCS + "://" + bucket + "/" + item.Name, Size: item.Size, Modified: item.Updated})
+		objects = append(objects, Object{Location: SchemeGCS + "://" + bucket + "/" + item.Name, Size: item.Size, Modified: item.Updated})
 	}
 	return objects, listed.NextPageToken, nil
 }
 
-func (g *gcsDialect) dropCredentials() {
+func (g *gcsDialect) DropCredentials() {
 	if g.tokens != nil {
-		g.tokens.invalidate()
+		g.tokens.Invalidate()
 	}
 }
 
 // classifyGCS gives an unsuccessful answer its class.
 func classifyGCS(response *http.Response) error {
-	body, err := readAnswer(response, nil)
+	body, err := ReadResponse(response, nil)
 	if err != nil {
 		return err
 	}
@@ -183,21 +183,21 @@ func classifyGCS(response *http.Response) error {
 			Errors  []struct{ Reason string }
 		}
 	}
-	r := errorAnswer{status: response.StatusCode}
+	r := ErrorResponse{Status: response.StatusCode}
 	// An answer of a proxy has another format; its text would not help.
 	if json.Unmarshal(body, &said) == nil {
-		r.message = said.Error.Message
+		r.Message = said.Error.Message
 		if len(said.Error.Errors) > 0 {
-			r.code = said.Error.Errors[0].Reason
+			r.Code = said.Error.Errors[0].Reason
 		}
 	}
 	switch {
-	case r.status == http.StatusNotFound && strings.Contains(r.message, "bucket does not exist"):
-		return missingBucket(ErrNotFound)
-	case r.code == "rateLimitExceeded", r.code == "userRateLimitExceeded":
-		return &failure{kind: ErrUnavailable, cause: r.cause(), retry: true}
+	case r.Status == http.StatusNotFound && strings.Contains(r.Message, "bucket does not exist"):
+		return MissingBucket(ErrNotFound)
+	case r.Code == "rateLimitExceeded", r.Code == "userRateLimitExceeded":
+		return &Failure{Kind: ErrUnavailable, Cause: r.Cause(), Retry: true}
 	}
-	return r.classify()
+	return r.Classify()
 }
 
 // newRequest returns a request whose body is the concatenation of parts, without copying them. The transport can send
@@ -205,7 +205,7 @@ func classifyGCS(response *http.Response) error {
 func newRequest(ctx context.Context, method, target string, parts ...[]byte) (*http.Request, error) {
 	r, err := http.NewRequestWithContext(ctx, method, target, http.NoBody)
 	if err != nil {
-		return nil, &failure{kind: ErrInvalidLocation, cause: err}
+		return nil, &Failure{Kind: ErrInvalidLocation, Cause: err}
 	}
 	for _, part := range parts {
 		r.ContentLength += int64(len(part))

@@ -34,10 +34,10 @@ func batchBody(requests []*http.Request) (contentType string, body []byte) {
 func batchStatuses(response *http.Response) (map[int]int, error) {
 	kind, params, err := mime.ParseMediaType(response.Header.Get("Content-Type"))
 	if err != nil || !strings.HasPrefix(kind, "multipart/") {
-		return nil, &failure{kind: ErrUnavailable, cause: fmt.Errorf("the store answered a batch with %q", kind), retry: true}
+		return nil, &Failure{Kind: ErrUnavailable, Cause: fmt.Errorf("the store answered a batch with %q", kind), Retry: true}
 	}
 	statuses := make(map[int]int)
-	for parts := multipart.NewReader(io.LimitReader(response.Body, maxAnswer), params["boundary"]); ; {
+	for parts := multipart.NewReader(io.LimitReader(response.Body, MaxResponse), params["boundary"]); ; {
 		part, err := parts.NextRawPart()
 		if err != nil {
 			return statuses, nil //nolint:nilerr // if the answer is damaged, the caller retries the other objects one by one

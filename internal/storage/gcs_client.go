@@ -24,13 +24,13 @@ const (
 	gcsScope = "https://www.googleapis.com/auth/devstorage.read_write"
 )
 
-// openGCSStore opens all buckets.
-func openGCSStore(cfg Config) (*bucketStore, error) {
-	endpoint, err := checkEndpoint("gcs", cfg.GCS.Endpoint)
+// OpenGCSStore opens all buckets.
+func OpenGCSStore(cfg Config) (*Bucket, error) {
+	endpoint, err := CheckEndpoint("gcs", cfg.GCS.Endpoint)
 	if err != nil {
 		return nil, err
 	}
-	g := &gcsDialect{client: newHTTPClient(cfg, cfg.GCS.Transport), endpoint: gcsEndpoint}
+	g := &gcsDialect{client: NewHTTPClient(cfg, cfg.GCS.Transport), endpoint: gcsEndpoint}
 	if endpoint != "" {
 		g.endpoint = endpoint
 	}
@@ -47,9 +47,9 @@ func openGCSStore(cfg Config) (*bucketStore, error) {
 				return nil, fmt.Errorf("%w: gcs credentials: %w", ErrConfig, err)
 			}
 		}
-		g.tokens = &bearer{fetch: source.fetch}
+		g.tokens = &Bearer{Fetch: source.fetch}
 	}
-	return newBucketStore(cfg, g, g.client), nil
+	return NewBucket(cfg, g, g.client), nil
 }
 
 // googleCredentials finds credentials where Google's own programs do: in the given file, in the one named by
@@ -73,7 +73,7 @@ func (c googleCredentials) fetch(ctx context.Context) (string, time.Time, error)
 	ctx = context.WithValue(ctx, oauth2.HTTPClient, c.client)
 	source, err := c.find(ctx)
 	if err != nil {
-		return "", time.Time{}, &failure{kind: ErrDenied, cause: fmt.Errorf("google credentials: %w", err)}
+		return "", time.Time{}, &Failure{Kind: ErrDenied, Cause: fmt.Errorf("google credentials: %w", err)}
 	}
 	token, err := source.Token()
 	if err != nil {
@@ -132,15 +132,15 @@ func (c googleCredentials) fromFile(ctx context.Context, path string) (oauth2.To
 func classifyToken(err error) error {
 	var refused *oauth2.RetrieveError
 	if errors.As(err, &refused) && refused.Response != nil {
-		return refusedToken(refused.Response.StatusCode, refused.Body)
+		return RefusedToken(refused.Response.StatusCode, refused.Body)
 	}
-	return unfetchedToken(err)
+	return UnfetchedToken(err)
 }
 
 // googleKMSScope is the scope of tokens for Google's Cloud KMS.
 const googleKMSScope = "https://www.googleapis.com/auth/cloudkms"
 
-// kmsTokens returns the source of tokens for Google's Cloud KMS. It ignores a service account key in cfg.
-func kmsTokens(cfg Config, client *http.Client) *bearer {
-	return &bearer{fetch: googleCredentials{file: cfg.GCS.CredentialsFile, client: client, scope: googleKMSScope}.fetch}
+// KmsTokens returns the source of tokens for Google's Cloud KMS. It ignores a service account key in cfg.
+func KmsTokens(cfg Config, client *http.Client) *Bearer {
+	return &Bearer{Fetch: googleCredentials{file: cfg.GCS.CredentialsFile, client: client, scope: googleKMSScope}.fetch}
 }

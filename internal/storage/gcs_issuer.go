@@ -33,18 +33,18 @@ type gcsIssuer struct {
 	source googleCredentials
 }
 
-func newGCSIssuer(cfg Config) (Issuer, error) {
-	store, err := openGCSStore(cfg)
+func NewGCSIssuer(cfg Config) (Issuer, error) {
+	store, err := OpenGCSStore(cfg)
 	if err != nil {
 		return nil, err
 	}
-	g := store.dialect.(*gcsDialect)
+	g := store.Dialect.(*gcsDialect)
 	issuer := gcsIssuer{g, newGoogleCredentials(cfg, g.client.Transport, googleCloudScope)}
-	return newCloudIssuer(cfg, store, issuer, googleLifetime), nil
+	return NewCloudIssuer(cfg, store, issuer, googleLifetime), nil
 }
 
-// issue exchanges the token itself: errors of the downscope package don't say whether a retry may help.
-func (g gcsIssuer) issue(ctx context.Context, grant Grant) (Issued, error) {
+// Issue exchanges the token itself: errors of the downscope package don't say whether a retry may help.
+func (g gcsIssuer) Issue(ctx context.Context, grant Grant) (Issued, error) {
 	boundary, err := accessBoundary(grant)
 	if err != nil {
 		return Issued{}, err
@@ -65,39 +65,39 @@ func (g gcsIssuer) issue(ctx context.Context, grant Grant) (Issued, error) {
 		return Issued{}, err
 	}
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	response, err := sendRequest(g.client, r)
+	response, err := SendRequest(g.client, r)
 	if err != nil {
-		return Issued{}, classifyTransport(err)
+		return Issued{}, ClassifyTransport(err)
 	}
-	body, err := readAnswer(response, nil)
+	body, err := ReadResponse(response, nil)
 	switch {
 	case err != nil:
 		return Issued{}, err
 	case response.StatusCode != http.StatusOK:
-		return Issued{}, refusedToken(response.StatusCode, body)
+		return Issued{}, RefusedToken(response.StatusCode, body)
 	}
 	var answer struct {
 		Token   string `json:"access_token"`
 		Seconds int64  `json:"expires_in"` // missing for a user's token
 	}
 	if json.Unmarshal(body, &answer) != nil || answer.Token == "" {
-		return Issued{}, &failure{kind: ErrUnavailable, cause: errors.New("the answer of " + r.URL.Host + " has no token"), retry: true}
+		return Issued{}, &Failure{Kind: ErrUnavailable, Cause: errors.New("the answer of " + r.URL.Host + " has no token"), Retry: true}
 	}
 	if answer.Seconds > 0 {
 		expires = time.Now().Add(time.Duration(answer.Seconds) * time.Second)
 	}
-	return Issued{ID: fingerprint(answer.Token), Expires: expires, Settings: map[string]string{
+	return Issued{ID: Fingerprint(answer.Token), Expires: expires, Settings: map[string]string{
 		"gcs.oauth2.token":            answer.Token,
 		"gcs.oauth2.token-expires-at": strconv.FormatInt(expires.UnixMilli(), 10),
 	}}, nil
 }
 
-// try lists objects: Google refuses limited tokens for buckets without uniform access.
-func (g gcsIssuer) try(ctx context.Context, issued Issued, location string) error {
-	client := &gcsDialect{client: g.client, endpoint: g.endpoint, tokens: &bearer{fetch: func(context.Context) (string, time.Time, error) {
+// Try lists objects: Google refuses limited tokens for buckets without uniform access.
+func (g gcsIssuer) Try(ctx context.Context, issued Issued, location string) error {
+	client := &gcsDialect{client: g.client, endpoint: g.endpoint, tokens: &Bearer{Fetch: func(context.Context) (string, time.Time, error) {
 		return issued.Settings["gcs.oauth2.token"], issued.Expires, nil
 	}}}
-	if _, _, err := client.page(ctx, nil, location, ""); err != nil {
+	if _, _, err := client.Page(ctx, nil, location, ""); err != nil {
 		return fmt.Errorf("the bucket refuses a limited token, which needs uniform bucket-level access: %w", err)
 	}
 	return nil
@@ -107,7 +107,7 @@ func (g gcsIssuer) try(ctx context.Context, issued Issued, location string) erro
 func accessBoundary(g Grant) (string, error) {
 	const maxRules = 10
 	if len(g.Locations) > maxRules {
-		return "", notIssued(tooManyLocations(g, "credentials for Google can be limited to %d folders at most", maxRules))
+		return "", NotIssued(TooManyLocations(g, "credentials for Google can be limited to %d folders at most", maxRules))
 	}
 	role := "inRole:roles/storage.objectViewer"
 	if g.Write {
@@ -115,7 +115,7 @@ func accessBoundary(g Grant) (string, error) {
 	}
 	rules := make([]downscope.AccessBoundaryRule, 0, len(g.Locations))
 	for _, location := range g.Locations {
-		bucket, key := splitBucket(location)
+		bucket, key := SplitBucket(location)
 		name := "projects/_/buckets/" + bucket
 		// Go's quoted strings are valid in Google's expressions too.
 		rules = append(rules, downscope.AccessBoundaryRule{

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// partBytes is a multiple of 256 KiB, as Google requires.
-func (*gcsDialect) partBytes() int { return 8 << 20 }
+// PartBytes is a multiple of 256 KiB, as Google requires.
+func (*gcsDialect) PartBytes() int { return 8 << 20 }
 
 // gcsTransfer is a resumable upload: bytes are added to a session, which reports how many it has and remembers that
 // it became an object.
@@ -21,9 +21,9 @@ type gcsTransfer struct {
 	session string // path and query
 }
 
-func (g *gcsDialect) startUpload(ctx context.Context, location string) (transfer, error) {
-	bucket, key := splitBucket(location)
-	about, err := json.Marshal(gcsResource{Name: key, ContentType: contentType(key)})
+func (g *gcsDialect) StartUpload(ctx context.Context, location string) (Transfer, error) {
+	bucket, key := SplitBucket(location)
+	about, err := json.Marshal(gcsResource{Name: key, ContentType: ContentType(key)})
 	if err != nil {
 		return nil, err
 	}
@@ -32,33 +32,33 @@ func (g *gcsDialect) startUpload(ctx context.Context, location string) (transfer
 	if err != nil {
 		return nil, err
 	}
-	if _, err := readAnswer(response, nil); err != nil {
+	if _, err := ReadResponse(response, nil); err != nil {
 		return nil, err
 	}
 	// Use only the path and query of the session's address: so the token goes only to the configured host, and a
 	// proxy in between stays in use.
 	session, err := url.Parse(response.Header.Get("Location"))
 	if err != nil || session.Path == "" {
-		return nil, &failure{kind: ErrUnavailable, cause: errors.New("the store started an upload without returning its address"), retry: true}
+		return nil, &Failure{Kind: ErrUnavailable, Cause: errors.New("the store started an upload without returning its address"), Retry: true}
 	}
 	return &gcsTransfer{dialect: g, session: session.RequestURI()}, nil
 }
 
-func (t *gcsTransfer) send(ctx context.Context, part uploadPart, again bool) (string, error) {
+func (t *gcsTransfer) Send(ctx context.Context, part UploadPart, again bool) (string, error) {
 	total := "*"
-	if part.last {
-		total = strconv.FormatInt(part.offset+int64(len(part.body)), 10)
+	if part.Last {
+		total = strconv.FormatInt(part.Offset+int64(len(part.Body)), 10)
 	}
 	return "", t.sendPart(ctx, part, total, again)
 }
 
-// complete does nothing: the store creates the object when it has the last part.
-func (*gcsTransfer) complete(context.Context, []string, bool) error { return nil }
+// Complete does nothing: the store creates the object when it has the last part.
+func (*gcsTransfer) Complete(context.Context, []string, bool) error { return nil }
 
 // sendPart sends the bytes of a part that the session does not have yet. total is the object's size, or "*" before the
 // last part.
-func (t *gcsTransfer) sendPart(ctx context.Context, part uploadPart, total string, again bool) error {
-	from, end := part.offset, part.offset+int64(len(part.body))
+func (t *gcsTransfer) sendPart(ctx context.Context, part UploadPart, total string, again bool) error {
+	from, end := part.Offset, part.Offset+int64(len(part.Body))
 	if again {
 		has, done, err := t.sendBytes(ctx, "bytes */"+total, nil)
 		if err != nil || done || has >= end {
@@ -67,20 +67,20 @@ func (t *gcsTransfer) sendPart(ctx context.Context, part uploadPart, total strin
 		from = has
 	}
 	for from < end {
-		if from < part.offset {
-			return &failure{kind: ErrUnavailable, cause: errors.New("the store lost a part of the upload")}
+		if from < part.Offset {
+			return &Failure{Kind: ErrUnavailable, Cause: errors.New("the store lost a part of the upload")}
 		}
-		has, done, err := t.sendBytes(ctx, fmt.Sprintf("bytes %d-%d/%s", from, end-1, total), part.body[from-part.offset:])
+		has, done, err := t.sendBytes(ctx, fmt.Sprintf("bytes %d-%d/%s", from, end-1, total), part.Body[from-part.Offset:])
 		switch {
 		case err != nil || done:
 			return err
 		case has <= from || has > end:
-			return &failure{kind: ErrUnavailable, cause: fmt.Errorf("the store reports %d bytes of the upload after %d were sent", has, end), retry: true}
+			return &Failure{Kind: ErrUnavailable, Cause: fmt.Errorf("the store reports %d bytes of the upload after %d were sent", has, end), Retry: true}
 		}
 		from = has
 	}
 	if total != "*" {
-		return &failure{kind: ErrUnavailable, cause: errors.New("the store has the whole upload but created no object"), retry: true}
+		return &Failure{Kind: ErrUnavailable, Cause: errors.New("the store has the whole upload but created no object"), Retry: true}
 	}
 	return nil
 }
@@ -93,7 +93,7 @@ func (t *gcsTransfer) sendBytes(ctx context.Context, contentRange string, body [
 	case err != nil:
 		return 0, false, err
 	case response.StatusCode/100 == 2:
-		_, err := readAnswer(response, nil)
+		_, err := ReadResponse(response, nil)
 		return 0, true, err
 	case response.StatusCode != http.StatusPermanentRedirect: // In this protocol, 308 means "continue".
 		err := classifyGCS(response)
@@ -102,7 +102,7 @@ func (t *gcsTransfer) sendBytes(ctx context.Context, contentRange string, body [
 		}
 		return 0, false, err
 	}
-	if _, err := readAnswer(response, nil); err != nil {
+	if _, err := ReadResponse(response, nil); err != nil {
 		return 0, false, err
 	}
 	span := response.Header.Get("Range")
@@ -111,7 +111,7 @@ func (t *gcsTransfer) sendBytes(ctx context.Context, contentRange string, body [
 	}
 	last, err := strconv.ParseInt(strings.TrimPrefix(strings.TrimPrefix(span, "bytes="), "0-"), 10, 64)
 	if err != nil {
-		return 0, false, &failure{kind: ErrUnavailable, cause: fmt.Errorf("the store reported the invalid range %q of the upload", span), retry: true}
+		return 0, false, &Failure{Kind: ErrUnavailable, Cause: fmt.Errorf("the store reported the invalid range %q of the upload", span), Retry: true}
 	}
 	return last + 1, false, nil
 }
@@ -119,13 +119,13 @@ func (t *gcsTransfer) sendBytes(ctx context.Context, contentRange string, body [
 // statusCancelled is Google's confirmation that an upload was cancelled.
 const statusCancelled = 499
 
-func (t *gcsTransfer) abort(ctx context.Context) error {
+func (t *gcsTransfer) Abort(ctx context.Context) error {
 	response, err := t.dialect.request(ctx, http.MethodDelete, t.session, nil)
 	if err != nil {
 		return err
 	}
 	if response.StatusCode == statusCancelled || response.StatusCode/100 == 2 {
-		_, err := readAnswer(response, nil)
+		_, err := ReadResponse(response, nil)
 		return err
 	}
 	return classifyGCS(response)

@@ -26,7 +26,7 @@ func Decompress(body []byte, maxBytes int64) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
-	content, err := readAtMost(r, -1, maxBytes)
+	content, err := ReadAtMost(r, -1, maxBytes)
 	switch {
 	case errors.Is(err, ErrTooLarge):
 		return nil, err
@@ -42,9 +42,9 @@ func IsCompressed(body []byte) bool {
 	return len(body) > 2 && body[0] == 0x1f && body[1] == 0x8b && body[2] == 8
 }
 
-// readAtMost reads r to its end, and returns ErrTooLarge beyond maxBytes. size is the expected size, or -1 if it is
+// ReadAtMost reads r to its end, and returns ErrTooLarge beyond maxBytes. size is the expected size, or -1 if it is
 // unknown.
-func readAtMost(r io.Reader, size, maxBytes int64) ([]byte, error) {
+func ReadAtMost(r io.Reader, size, maxBytes int64) ([]byte, error) {
 	maxBytes = min(max(maxBytes, 0), math.MaxInt64-1)
 	if size > maxBytes {
 		return nil, fmt.Errorf("%w: %d bytes, at most %d are read", ErrTooLarge, size, maxBytes)

@@ -16,14 +16,14 @@ import (
 	"time"
 )
 
-// userAgent identifies this program in the stores' logs.
-const userAgent = "floeberg"
+// UserAgent identifies this program in the stores' logs.
+const UserAgent = "floeberg"
 
-// newHTTPClient returns the HTTP client of a store. It does not follow redirects, which could carry credentials to
+// NewHTTPClient returns the HTTP client of a store. It does not follow redirects, which could carry credentials to
 // another host.
-func newHTTPClient(cfg Config, transport http.RoundTripper) *http.Client {
+func NewHTTPClient(cfg Config, transport http.RoundTripper) *http.Client {
 	if transport == nil {
-		transport = newTransport(cfg)
+		transport = NewTransport(cfg)
 	}
 	return &http.Client{
 		Transport:     overloadObserver{transport},
@@ -31,9 +31,9 @@ func newHTTPClient(cfg Config, transport http.RoundTripper) *http.Client {
 	}
 }
 
-// sendRequest sends a request. It removes the URL from the client's errors, because that may contain a signature that
+// SendRequest sends a request. It removes the URL from the client's errors, because that may contain a signature that
 // works like a password.
-func sendRequest(client *http.Client, r *http.Request) (*http.Response, error) {
+func SendRequest(client *http.Client, r *http.Request) (*http.Response, error) {
 	response, err := client.Do(r)
 	var inner *url.Error
 	if errors.As(err, &inner) {
@@ -42,63 +42,63 @@ func sendRequest(client *http.Client, r *http.Request) (*http.Response, error) {
 	return response, err
 }
 
-// maxAnswer limits the size of an answer other than an object. A page of a thousand keys of maximum length fits.
-const maxAnswer = 16 << 20
+// MaxResponse limits the size of an answer other than an object. A page of a thousand keys of maximum length fits.
+const MaxResponse = 16 << 20
 
-// readAnswer reads and closes an answer other than an object, unless the request failed with err.
-func readAnswer(response *http.Response, err error) ([]byte, error) {
+// ReadResponse reads and closes an answer other than an object, unless the request failed with err.
+func ReadResponse(response *http.Response, err error) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
 	defer response.Body.Close()
-	body, err := readAtMost(response.Body, -1, maxAnswer)
+	body, err := ReadAtMost(response.Body, -1, MaxResponse)
 	if err != nil {
-		return nil, classifyTransport(err)
+		return nil, ClassifyTransport(err)
 	}
 	return body, nil
 }
 
-// errorAnswer is an unsuccessful answer.
-type errorAnswer struct {
-	status        int
-	code, message string
+// ErrorResponse is an unsuccessful answer.
+type ErrorResponse struct {
+	Status        int
+	Code, Message string
 }
 
-// classify returns the error for the HTTP status. The dialects check the stores' own error codes first.
-func (r errorAnswer) classify() error {
+// Classify returns the error for the HTTP status. The dialects check the stores' own error codes first.
+func (r ErrorResponse) Classify() error {
 	switch {
-	case r.status == http.StatusNotFound:
+	case r.Status == http.StatusNotFound:
 		return ErrNotFound
-	case r.status == http.StatusPreconditionFailed:
-		return &failure{kind: ErrExists, cause: errTaken}
-	case r.status == http.StatusUnauthorized:
-		return &failure{kind: ErrDenied, cause: fmt.Errorf("%w: %w", errExpired, r.cause()), retry: true}
-	case r.status == http.StatusRequestedRangeNotSatisfiable:
-		return &failure{kind: ErrUnavailable, cause: fmt.Errorf("%w: %w", errRange, r.cause())}
-	case r.status == http.StatusRequestEntityTooLarge:
-		return &failure{kind: ErrTooLarge, cause: r.cause()}
-	case r.status == http.StatusNotImplemented, r.status == http.StatusMethodNotAllowed:
-		return &failure{kind: ErrDenied, cause: fmt.Errorf("%w: %w", errUnsupported, r.cause())}
-	case r.status == http.StatusRequestTimeout, r.status == http.StatusConflict, r.status == http.StatusTooManyRequests,
-		r.status == http.StatusTemporaryRedirect, r.status == 499, r.status >= 500:
-		return &failure{kind: ErrUnavailable, cause: r.cause(), retry: true}
+	case r.Status == http.StatusPreconditionFailed:
+		return &Failure{Kind: ErrExists, Cause: ErrTaken}
+	case r.Status == http.StatusUnauthorized:
+		return &Failure{Kind: ErrDenied, Cause: fmt.Errorf("%w: %w", ErrExpired, r.Cause()), Retry: true}
+	case r.Status == http.StatusRequestedRangeNotSatisfiable:
+		return &Failure{Kind: ErrUnavailable, Cause: fmt.Errorf("%w: %w", errRange, r.Cause())}
+	case r.Status == http.StatusRequestEntityTooLarge:
+		return &Failure{Kind: ErrTooLarge, Cause: r.Cause()}
+	case r.Status == http.StatusNotImplemented, r.Status == http.StatusMethodNotAllowed:
+		return &Failure{Kind: ErrDenied, Cause: fmt.Errorf("%w: %w", ErrUnsupported, r.Cause())}
+	case r.Status == http.StatusRequestTimeout, r.Status == http.StatusConflict, r.Status == http.StatusTooManyRequests,
+		r.Status == http.StatusTemporaryRedirect, r.Status == 499, r.Status >= 500:
+		return &Failure{Kind: ErrUnavailable, Cause: r.Cause(), Retry: true}
 	default:
-		return &failure{kind: ErrDenied, cause: r.cause()}
+		return &Failure{Kind: ErrDenied, Cause: r.Cause()}
 	}
 }
 
-func (r errorAnswer) cause() error {
-	return fmt.Errorf("the store answered %s", describeAnswer(r.status, r.code, r.message))
+func (r ErrorResponse) Cause() error {
+	return fmt.Errorf("the store answered %s", DescribeResponse(r.Status, r.Code, r.Message))
 }
 
-// md5Of returns the checksum with which a store verifies the transfer of a body.
-func md5Of(body []byte) string {
+// MD5 returns the checksum with which a store verifies the transfer of a body.
+func MD5(body []byte) string {
 	sum := md5.Sum(body)
 	return base64.StdEncoding.EncodeToString(sum[:])
 }
 
-// checkEndpoint checks the URL of a store and returns it without a trailing slash. "" is valid.
-func checkEndpoint(name, endpoint string) (string, error) {
+// CheckEndpoint checks the URL of a store and returns it without a trailing slash. "" is valid.
+func CheckEndpoint(name, endpoint string) (string, error) {
 	if endpoint == "" {
 		return "", nil
 	}
@@ -115,25 +115,25 @@ func checkEndpoint(name, endpoint string) (string, error) {
 	return strings.TrimSuffix(endpoint, "/"), nil
 }
 
-func contentType(key string) string {
+func ContentType(key string) string {
 	if path.Ext(key) == ".json" && !strings.HasSuffix(key, ".gz.metadata.json") {
 		return "application/json"
 	}
 	return "application/octet-stream"
 }
 
-// proxyUnlessLocal returns the environment's proxy, except for the machine's own metadata service: a proxy would
+// ProxyUnlessLocal returns the environment's proxy, except for the machine's own metadata service: a proxy would
 // answer with the credentials of its own machine.
-func proxyUnlessLocal(r *http.Request) (*url.URL, error) {
+func ProxyUnlessLocal(r *http.Request) (*url.URL, error) {
 	if ip := net.ParseIP(r.URL.Hostname()); ip != nil && (ip.IsLinkLocalUnicast() || ip.IsLoopback()) {
 		return nil, nil
 	}
 	return http.ProxyFromEnvironment(r)
 }
 
-// newTransport is like Go's default transport, with our limits. It trusts the system's certificates and
+// NewTransport is like Go's default transport, with our limits. It trusts the system's certificates and
 // SSL_CERT_FILE. HTTP/2 is off, because a stalled transfer would stall all others on the same connection.
-func newTransport(cfg Config) *http.Transport {
+func NewTransport(cfg Config) *http.Transport {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
 	dialer := &net.Dialer{Timeout: cfg.Timeouts.Attempt, KeepAlive: 30 * time.Second}
@@ -152,22 +152,22 @@ func newTransport(cfg Config) *http.Transport {
 	}
 }
 
-// classifyTransport gives a call without an answer its class: there was no connection, a broken one, a truncated body
+// ClassifyTransport gives a call without an answer its class: there was no connection, a broken one, a truncated body
 // or no credentials.
-func classifyTransport(err error) error {
+func ClassifyTransport(err error) error {
 	var (
 		authority   x509.UnknownAuthorityError
 		hostname    x509.HostnameError
 		certificate x509.CertificateInvalidError
 	)
 	hopeless := errors.As(err, &authority) || errors.As(err, &hostname) || errors.As(err, &certificate) ||
-		errors.Is(err, errNoCredentials) || errors.Is(err, context.Canceled) ||
+		errors.Is(err, ErrNoCredentials) || errors.Is(err, context.Canceled) ||
 		strings.Contains(err.Error(), "server gave HTTP response to HTTPS client")
-	return &failure{kind: ErrUnavailable, cause: err, retry: !hopeless}
+	return &Failure{Kind: ErrUnavailable, Cause: err, Retry: !hopeless}
 }
 
-// describeAnswer puts a store's answer on one short line.
-func describeAnswer(status int, code, message string) string {
+// DescribeResponse puts a store's answer on one short line.
+func DescribeResponse(status int, code, message string) string {
 	said := strings.TrimSpace(code)
 	if status != 0 {
 		said = strings.TrimSpace(fmt.Sprintf("%d %s", status, strings.TrimPrefix(said, fmt.Sprint(status))))
@@ -183,11 +183,11 @@ func describeAnswer(status int, code, message string) string {
 	return said
 }
 
-// missingBucket replaces ErrNotFound in a call that creates or lists something: there a 404 means that the bucket, or
+// MissingBucket replaces ErrNotFound in a call that creates or lists something: there a 404 means that the bucket, or
 // Azure's container, is missing.
-func missingBucket(err error) error {
+func MissingBucket(err error) error {
 	if errors.Is(err, ErrNotFound) {
-		return &failure{kind: ErrDenied, cause: errors.New("the bucket or container does not exist")}
+		return &Failure{Kind: ErrDenied, Cause: errors.New("the bucket or container does not exist")}
 	}
 	return err
 }

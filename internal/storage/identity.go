@@ -8,41 +8,41 @@ import (
 // Identity is this node's identity at the clouds, for services other than object stores. It comes from the sources
 // that Open uses if no credentials for a store are configured.
 type Identity struct {
-	aws    *awsSigner
+	aws    *AwsSigner
 	client *http.Client // for AWS and Google
-	google *bearer
-	azure  *azureTokens
+	google *Bearer
+	azure  *AzureTokens
 }
 
 // NewIdentity returns the identity. It makes no requests yet.
 func NewIdentity(cfg Config) (*Identity, error) {
-	cfg, err := cfg.withDefaults()
+	cfg, err := cfg.WithDefaults()
 	if err != nil {
 		return nil, err
 	}
-	client := &http.Client{Timeout: cfg.Timeouts.Attempt, Transport: newHTTPClient(cfg, cfg.GCS.Transport).Transport}
-	aws, err := newAWSSigner(cfg.Timeouts, client)
+	client := &http.Client{Timeout: cfg.Timeouts.Attempt, Transport: NewHTTPClient(cfg, cfg.GCS.Transport).Transport}
+	aws, err := NewAWSSigner(cfg.Timeouts, client)
 	if err != nil {
 		return nil, err
 	}
-	return &Identity{aws: aws, client: client, google: kmsTokens(cfg, client), azure: newAzureTokens(cfg)}, nil
+	return &Identity{aws: aws, client: client, google: KmsTokens(cfg, client), azure: NewAzureTokens(cfg)}, nil
 }
 
 // SignAWS signs a request to a service of AWS.
 func (i *Identity) SignAWS(r *http.Request, body []byte, region, service string) error {
-	return i.aws.sign(r, body, region, service)
+	return i.aws.Sign(r, body, region, service)
 }
 
 // GoogleToken returns a token for Google's Cloud KMS.
-func (i *Identity) GoogleToken(ctx context.Context) (string, error) { return i.google.get(ctx) }
+func (i *Identity) GoogleToken(ctx context.Context) (string, error) { return i.google.Get(ctx) }
 
 // AzureToken returns a token of Entra ID for the audience, such as https://vault.azure.net.
 func (i *Identity) AzureToken(ctx context.Context, audience string) (string, error) {
-	return i.azure.get(ctx, audience)
+	return i.azure.Get(ctx, audience)
 }
 
 // Close closes idle connections.
 func (i *Identity) Close() {
 	i.client.CloseIdleConnections()
-	i.azure.close()
+	i.azure.Close()
 }

@@ -52,9 +52,9 @@ func (c Config) As(i Issued) Config {
 }
 
 const (
-	// usualLifetime is how long temporary credentials are valid in AWS and in most other stores.
-	usualLifetime = time.Hour
+	// UsualLifetime is how long temporary credentials are valid in AWS and in most other stores.
+	UsualLifetime = time.Hour
 
-	// issueTime limits the time in which new attempts are started: a client waits for its table.
-	issueTime = 5 * time.Second
+	// IssueTime limits the time in which new attempts are started: a client waits for its table.
+	IssueTime = 5 * time.Second
 )

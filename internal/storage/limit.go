@@ -27,7 +27,7 @@ func newLimiter(maxConcurrent, maxQueued int) *limiter {
 // acquire waits for a free slot, at most for timeout.
 func (g *limiter) acquire(ctx context.Context, timeout time.Duration) error {
 	if err := ctx.Err(); err != nil {
-		return &failure{kind: ErrUnavailable, cause: context.Cause(ctx)}
+		return &Failure{Kind: ErrUnavailable, Cause: context.Cause(ctx)}
 	}
 	select {
 	case g.slots <- struct{}{}:
@@ -36,7 +36,7 @@ func (g *limiter) acquire(ctx context.Context, timeout time.Duration) error {
 	}
 	if g.waiting.Add(1) > g.maxQueued {
 		g.waiting.Add(-1)
-		return &failure{kind: ErrUnavailable, cause: errors.New("too many calls are waiting")}
+		return &Failure{Kind: ErrUnavailable, Cause: errors.New("too many calls are waiting")}
 	}
 	defer g.waiting.Add(-1)
 	timer := time.NewTimer(timeout)
@@ -45,16 +45,16 @@ func (g *limiter) acquire(ctx context.Context, timeout time.Duration) error {
 	case g.slots <- struct{}{}:
 		return nil
 	case <-ctx.Done():
-		return &failure{kind: ErrUnavailable, cause: context.Cause(ctx)}
+		return &Failure{Kind: ErrUnavailable, Cause: context.Cause(ctx)}
 	case <-timer.C:
-		return &failure{kind: ErrUnavailable, cause: fmt.Errorf("all %d slots stayed busy for %s", cap(g.slots), timeout)}
+		return &Failure{Kind: ErrUnavailable, Cause: fmt.Errorf("all %d slots stayed busy for %s", cap(g.slots), timeout)}
 	}
 }
 
 func (g *limiter) release() { <-g.slots }
 
-// budget is the time left for one attempt.
-type budget struct {
+// Budget is the time left for one attempt.
+type Budget struct {
 	timer      *time.Timer
 	base       time.Duration
 	throughput int64
@@ -70,7 +70,7 @@ type overloadObserver struct{ http.RoundTripper }
 // RoundTrip implements http.RoundTripper.
 func (o overloadObserver) RoundTrip(r *http.Request) (*http.Response, error) {
 	response, err := o.RoundTripper.RoundTrip(r)
-	b, ok := r.Context().Value(budgetKey{}).(*budget)
+	b, ok := r.Context().Value(budgetKey{}).(*Budget)
 	if ok && err == nil && (response.StatusCode == http.StatusTooManyRequests || response.StatusCode == http.StatusServiceUnavailable) {
 		seconds, _ := strconv.Atoi(response.Header.Get("Retry-After")) // 0 if there is none
 		b.overload.Store(int64(max(time.Duration(seconds)*time.Second, 1)))
@@ -83,9 +83,9 @@ func (o overloadObserver) CloseIdleConnections() {
 	(&http.Client{Transport: o.RoundTripper}).CloseIdleConnections()
 }
 
-// extend restarts the time, with an allowance for the transfer of bytes. An attempt calls it when the store has
+// Extend restarts the time, with an allowance for the transfer of bytes. An attempt calls it when the store has
 // answered and the size is known.
-func (b *budget) extend(bytes int64) {
+func (b *Budget) Extend(bytes int64) {
 	b.timer.Reset(b.base + transferTime(bytes, b.throughput))
 }
 
@@ -96,30 +96,30 @@ func transferTime(bytes, throughput int64) time.Duration {
 	return time.Duration(float64(bytes) / float64(throughput) * float64(time.Second))
 }
 
-// runner runs attempts in one store, each in a goroutine of its own and within its budget.
-type runner struct {
+// Runner runs attempts in one store, each in a goroutine of its own and within its budget.
+type Runner struct {
 	limiter  *limiter
 	timeouts Timeouts
 	logger   *slog.Logger
 }
 
-// newRunner returns a runner with the limits of cfg.
-func newRunner(cfg Config) *runner {
-	return &runner{limiter: newLimiter(cfg.MaxConcurrent, cfg.MaxQueued), timeouts: cfg.Timeouts, logger: cfg.Logger}
+// NewRunner returns a runner with the limits of cfg.
+func NewRunner(cfg Config) *Runner {
+	return &Runner{limiter: newLimiter(cfg.MaxConcurrent, cfg.MaxQueued), timeouts: cfg.Timeouts, logger: cfg.Logger}
 }
 
-// run makes one attempt. When its time is over, run returns even if the attempt hangs in a system call that can't be
+// Run makes one attempt. When its time is over, run returns even if the attempt hangs in a system call that can't be
 // interrupted. A panic becomes an error. The slot stays occupied until that call returns, so that a dead store blocks only itself. Therefore
 // attempt must not write to variables of its caller.
-func run[T any](ctx context.Context, l *runner, size int64, attempt func(context.Context, *budget) (T, error)) (T, error) {
+func Run[T any](ctx context.Context, l *Runner, size int64, attempt func(context.Context, *Budget) (T, error)) (T, error) {
 	var zero T
 	if err := l.limiter.acquire(ctx, l.timeouts.Attempt); err != nil {
-		return zero, &failure{kind: err, cause: errNotStarted}
+		return zero, &Failure{Kind: err, Cause: errNotStarted}
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	limit := l.timeouts.Attempt + transferTime(size, l.timeouts.Throughput)
 	late := fmt.Errorf("no answer in time: %w", context.DeadlineExceeded)
-	b := &budget{base: l.timeouts.Attempt, throughput: l.timeouts.Throughput}
+	b := &Budget{base: l.timeouts.Attempt, throughput: l.timeouts.Throughput}
 	b.timer = time.AfterFunc(limit, func() { cancel(late) })
 	ctx = context.WithValue(ctx, budgetKey{}, b)
 
@@ -131,7 +131,7 @@ func run[T any](ctx context.Context, l *runner, size int64, attempt func(context
 	go func() {
 		defer l.limiter.release()
 		var value T
-		var err error = &failure{kind: ErrUnavailable, cause: errPanic}
+		var err error = &Failure{Kind: ErrUnavailable, Cause: errPanic}
 		func() {
 			defer background.Recover(l.logger, nil)
 			value, err = attempt(ctx, b)
@@ -141,8 +141,8 @@ func run[T any](ctx context.Context, l *runner, size int64, attempt func(context
 			// Replace the error that a library made of the ended context.
 			err = timeoutError(ctx, late)
 		}
-		if pause := b.overload.Load(); pause > 0 && retryable(err) {
-			err = &failure{kind: err, retry: true, pause: time.Duration(pause)}
+		if pause := b.overload.Load(); pause > 0 && Retryable(err) {
+			err = &Failure{Kind: err, Retry: true, pause: time.Duration(pause)}
 		}
 		done <- outcome{value, err}
 		cancel(nil)
@@ -165,5 +165,5 @@ func run[T any](ctx context.Context, l *runner, size int64, attempt func(context
 // time was up and not its caller's.
 func timeoutError(ctx context.Context, late error) error {
 	cause := context.Cause(ctx)
-	return &failure{kind: ErrUnavailable, cause: cause, retry: errors.Is(cause, late)}
+	return &Failure{Kind: ErrUnavailable, Cause: cause, Retry: errors.Is(cause, late)}
 }

@@ -24,10 +24,10 @@ const emptySegment = "it has an empty segment (a doubled slash)"
 
 // Schemes of canonical locations.
 const (
-	schemeFile  = "file"
-	schemeS3    = "s3"
-	schemeGCS   = "gs"
-	schemeAzure = "abfss"
+	SchemeFile  = "file"
+	SchemeS3    = "s3"
+	SchemeGCS   = "gs"
+	SchemeAzure = "abfss"
 )
 
 // Canonical returns the one spelling that this catalog uses for a place:
@@ -52,19 +52,19 @@ func Canonical(location string) (string, error) {
 	}
 	scheme, rest, ok := strings.Cut(location, ":")
 	if !ok || !isScheme(scheme) {
-		return "", invalid(location, "it has no scheme such as "+supported+"; a path must be absolute")
+		return "", Invalid(location, "it has no scheme such as "+supported+"; a path must be absolute")
 	}
 	switch strings.ToLower(scheme) {
-	case schemeFile:
+	case SchemeFile:
 		return canonicalFile(location, rest)
-	case schemeS3, "s3a", "s3n":
-		return canonicalBucket(location, schemeS3, rest, isBucket)
-	case schemeGCS:
-		return canonicalBucket(location, schemeGCS, rest, isGCSBucket)
-	case schemeAzure, "abfs":
+	case SchemeS3, "s3a", "s3n":
+		return canonicalBucket(location, SchemeS3, rest, isBucket)
+	case SchemeGCS:
+		return canonicalBucket(location, SchemeGCS, rest, isGCSBucket)
+	case SchemeAzure, "abfs":
 		return canonicalAzure(location, rest)
 	default:
-		return "", invalid(location, "its scheme is not supported; use "+supported)
+		return "", Invalid(location, "its scheme is not supported; use "+supported)
 	}
 }
 
@@ -82,7 +82,7 @@ func CanonicalFile(location string) (string, error) {
 		single = strings.ReplaceAll(single, "//", "/")
 	}
 	canonical, err := Canonical(head + single)
-	if err != nil || schemeOf(canonical) == schemeFile {
+	if err != nil || Scheme(canonical) == SchemeFile {
 		return canonical, err
 	}
 	return strings.TrimSuffix(canonical, single) + tail, nil
@@ -103,7 +103,7 @@ func CanonicalObject(location string) (string, error) {
 	tail := location[start:]
 	for name := range strings.SplitSeq(strings.ReplaceAll(tail, `\`, "/"), "/") {
 		if name == "." || name == ".." {
-			return "", invalid(location, `it has a "." or ".." segment`)
+			return "", Invalid(location, `it has a "." or ".." segment`)
 		}
 	}
 	folder, err := CanonicalFile(location[:start] + "_")
@@ -116,8 +116,8 @@ func CanonicalObject(location string) (string, error) {
 // supported lists the schemes for errors.
 const supported = "file://, s3://, gs:// or abfss://"
 
-// schemeOf returns the scheme of a canonical location.
-func schemeOf(location string) string {
+// Scheme returns the scheme of a canonical location.
+func Scheme(location string) string {
 	scheme, _, _ := strings.Cut(location, ":")
 	return scheme
 }
@@ -125,7 +125,7 @@ func schemeOf(location string) string {
 // Within reports whether location is root or lies below it, by whole segments: s3://b/wh2 is not within s3://b/wh. It
 // returns false if either is not canonical, so that an unchecked spelling can't pass.
 func Within(root, location string) bool {
-	return isCanonical(root) && isCanonical(location) && within(root, location)
+	return isCanonical(root) && isCanonical(location) && Below(root, location)
 }
 
 // Ancestors returns the places strictly between root and location, outermost first. With one read for each, a caller
@@ -145,8 +145,8 @@ func Ancestors(root, location string) []string {
 	return ancestors
 }
 
-// within is Within for locations that are known to be canonical.
-func within(root, location string) bool {
+// Below is Within for locations that are known to be canonical.
+func Below(root, location string) bool {
 	if root == location {
 		return true
 	}
@@ -160,33 +160,33 @@ func isCanonical(location string) bool {
 	return err == nil && canonical == location
 }
 
-// filePath returns the absolute path of a canonical file location.
-func filePath(location string) string { return strings.TrimPrefix(location, schemeFile+"://") }
+// FilePath returns the absolute path of a canonical file location.
+func FilePath(location string) string { return strings.TrimPrefix(location, SchemeFile+"://") }
 
 func canonicalFile(location, rest string) (string, error) {
 	path := rest
 	if after, ok := strings.CutPrefix(rest, "//"); ok {
 		host, tail, _ := strings.Cut(after, "/")
 		if host != "" && !strings.EqualFold(host, "localhost") {
-			return "", invalid(location, "a file location names no host; write file:///path")
+			return "", Invalid(location, "a file location names no host; write file:///path")
 		}
 		path = "/" + tail
 	}
 	if !strings.HasPrefix(path, "/") {
-		return "", invalid(location, "a file location is absolute; write file:///path")
+		return "", Invalid(location, "a file location is absolute; write file:///path")
 	}
 	path = path[1:]
 	if path == "/" {
-		return "", invalid(location, emptySegment)
+		return "", Invalid(location, emptySegment)
 	}
 	path = strings.TrimSuffix(path, "/")
 	if len(path) >= maxPathBytes {
-		return "", invalid(location, fmt.Sprintf("its path is longer than %d bytes", maxPathBytes))
+		return "", Invalid(location, fmt.Sprintf("its path is longer than %d bytes", maxPathBytes))
 	}
 	if err := checkSegments(location, path, maxSegmentBytes); err != nil {
 		return "", err
 	}
-	return joinReusing(location, schemeFile+":///", path), nil
+	return joinReusing(location, SchemeFile+":///", path), nil
 }
 
 // joinReusing returns prefix+tail, without a copy if location starts with that. Most locations are canonical already,
@@ -201,22 +201,22 @@ func joinReusing(location, prefix, tail string) string {
 
 func checkCharacters(location string) error {
 	if location == "" {
-		return invalid(location, "it is empty")
+		return Invalid(location, "it is empty")
 	}
 	if len(location) > maxPathBytes+len("file://localhost/") {
-		return invalid(location, "it is too long")
+		return Invalid(location, "it is too long")
 	}
 	if !utf8.ValidString(location) {
-		return invalid(location, "it is not valid UTF-8")
+		return Invalid(location, "it is not valid UTF-8")
 	}
 	for _, r := range location {
 		switch {
 		case r == '\\':
-			return invalid(location, "it has a backslash")
+			return Invalid(location, "it has a backslash")
 		case r == '?' || r == '#':
-			return invalid(location, `it has a "?" or "#", where clients cut a location short`)
+			return Invalid(location, `it has a "?" or "#", where clients cut a location short`)
 		case unicode.IsControl(r):
-			return invalid(location, "it has a control character")
+			return Invalid(location, "it has a control character")
 		}
 	}
 	return nil
@@ -230,11 +230,11 @@ func checkSegments(location, path string, maxBytes int) error {
 	for segment := range strings.SplitSeq(path, "/") {
 		switch {
 		case segment == "":
-			return invalid(location, emptySegment)
+			return Invalid(location, emptySegment)
 		case segment == "." || segment == "..":
-			return invalid(location, `it has a "." or ".." segment`)
+			return Invalid(location, `it has a "." or ".." segment`)
 		case len(segment) > maxBytes:
-			return invalid(location, fmt.Sprintf("one of its segments is longer than %d bytes", maxBytes))
+			return Invalid(location, fmt.Sprintf("one of its segments is longer than %d bytes", maxBytes))
 		}
 	}
 	return nil
@@ -251,7 +251,7 @@ func isScheme(s string) bool {
 	return s != ""
 }
 
-func invalid(location, reason string) error {
+func Invalid(location, reason string) error {
 	const shown = 200
 	if len(location) > shown {
 		location = strings.ToValidUTF8(location[:shown], "") + "…"

@@ -11,9 +11,9 @@ const (
 	maxHostBytes     = 253
 )
 
-// splitBucket returns the bucket and the key of a canonical location of an object store. The key is "" if the
+// SplitBucket returns the bucket and the key of a canonical location of an object store. The key is "" if the
 // location is a bucket. On Azure the bucket is container@host.
-func splitBucket(location string) (bucket, key string) {
+func SplitBucket(location string) (bucket, key string) {
 	_, rest, _ := strings.Cut(location, "://")
 	bucket, key, _ = strings.Cut(rest, "/")
 	return bucket, key
@@ -23,11 +23,11 @@ func splitBucket(location string) (bucket, key string) {
 func canonicalBucket(location, scheme, rest string, valid func(string) bool) (string, error) {
 	after, ok := strings.CutPrefix(rest, "//")
 	if !ok {
-		return "", invalid(location, fmt.Sprintf("it starts with %s:// and a bucket", scheme))
+		return "", Invalid(location, fmt.Sprintf("it starts with %s:// and a bucket", scheme))
 	}
 	bucket, key, _ := strings.Cut(after, "/")
 	if !valid(bucket) {
-		return "", invalid(location, "its bucket name is not valid")
+		return "", Invalid(location, "its bucket name is not valid")
 	}
 	key, err := checkKey(location, key)
 	if err != nil {
@@ -45,49 +45,49 @@ func canonicalAzure(location, rest string) (string, error) {
 	const form = "write abfss://CONTAINER@ACCOUNT.dfs.core.windows.net/PATH"
 	after, ok := strings.CutPrefix(rest, "//")
 	if !ok {
-		return "", invalid(location, form)
+		return "", Invalid(location, form)
 	}
 	authority, key, _ := strings.Cut(after, "/")
 	container, host, ok := strings.Cut(authority, "@")
 	if !ok {
-		return "", invalid(location, "it names no account; "+form)
+		return "", Invalid(location, "it names no account; "+form)
 	}
 	if !isBucket(container) {
-		return "", invalid(location, "its container name is not valid")
+		return "", Invalid(location, "its container name is not valid")
 	}
 	lower := strings.ToLower(host)
 	if !isDataLakeHost(lower) {
-		return "", invalid(location, "its host is not that of an account's data lake; "+form)
+		return "", Invalid(location, "its host is not that of an account's data lake; "+form)
 	}
 	key, err := checkKey(location, key)
 	if err != nil {
 		return "", err
 	}
 	if strings.Count(key, "/") >= maxAzureSegments {
-		return "", invalid(location, fmt.Sprintf("its path has more than %d segments", maxAzureSegments))
+		return "", Invalid(location, fmt.Sprintf("its path has more than %d segments", maxAzureSegments))
 	}
 	// Azure drops these dots, so two names would be one place.
 	if strings.HasSuffix(key, ".") || strings.Contains(key, "./") {
-		return "", invalid(location, `one of its segments ends in a ".", which Azure drops`)
+		return "", Invalid(location, `one of its segments ends in a ".", which Azure drops`)
 	}
 	if lower != host {
 		authority = container + "@" + lower
 		after = authority + after[len(authority):]
 	}
 	if key == "" {
-		return joinReusing(location, schemeAzure+"://", authority), nil
+		return joinReusing(location, SchemeAzure+"://", authority), nil
 	}
-	return joinReusing(location, schemeAzure+"://", after[:len(authority)+1+len(key)]), nil
+	return joinReusing(location, SchemeAzure+"://", after[:len(authority)+1+len(key)]), nil
 }
 
 // checkKey checks a key and returns it without its trailing slash.
 func checkKey(location, key string) (string, error) {
 	if key == "/" {
-		return "", invalid(location, emptySegment)
+		return "", Invalid(location, emptySegment)
 	}
 	key = strings.TrimSuffix(key, "/")
 	if len(key) > maxKeyBytes {
-		return "", invalid(location, fmt.Sprintf("its key is longer than %d bytes", maxKeyBytes))
+		return "", Invalid(location, fmt.Sprintf("its key is longer than %d bytes", maxKeyBytes))
 	}
 	return key, checkSegments(location, key, maxKeyBytes)
 }

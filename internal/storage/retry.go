@@ -10,19 +10,19 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
-// retry calls attempt, numbered from 1, until it succeeds, fails with an error that is not retryable, or reaches the
+// Retry calls attempt, numbered from 1, until it succeeds, fails with an error that is not retryable, or reaches the
 // limits. It returns the last error. The pause between two attempts is random, up to a limit that doubles each time,
 // so that the callers of a store that recovers do not all return at the same moment. An overloaded store gets the pause
 // that it asks for, and retries until Total.
-func (l *runner) retry(ctx context.Context, attempt func(n int) error) error {
+func (l *Runner) Retry(ctx context.Context, attempt func(n int) error) error {
 	t, begun := l.timeouts, time.Now()
 	bounds := backoff.Pauses{First: t.BackoffBase, Longest: t.BackoffMax}
 	for n := 1; ; n++ {
 		err := attempt(n)
-		var f *failure
+		var f *Failure
 		overloaded := errors.As(err, &f) && f.pause > 0
 		left := t.Total - time.Since(begun)
-		if err == nil || !retryable(err) || n >= t.Attempts && !overloaded || left <= 0 {
+		if err == nil || !Retryable(err) || n >= t.Attempts && !overloaded || left <= 0 {
 			return err
 		}
 		pause := rand.N(bounds.Next() + 1)
@@ -33,7 +33,7 @@ func (l *runner) retry(ctx context.Context, attempt func(n int) error) error {
 		}
 		if !backoff.Sleep(ctx, pause) {
 			// The store's error says more than "context canceled". errors.Is finds both.
-			return &failure{kind: err, cause: context.Cause(ctx)}
+			return &Failure{Kind: err, Cause: context.Cause(ctx)}
 		}
 	}
 }
@@ -50,7 +50,7 @@ func resolveConflict(n int, body []byte, download func() ([]byte, error)) error 
 	case errors.Is(err, ErrTooLarge):
 		return ErrExists
 	case errors.Is(err, ErrNotFound):
-		return &failure{kind: ErrUnavailable, cause: errors.New("another object of that name appeared and disappeared"), retry: true}
+		return &Failure{Kind: ErrUnavailable, Cause: errors.New("another object of that name appeared and disappeared"), Retry: true}
 	case err != nil:
 		return err
 	case !bytes.Equal(there, body):

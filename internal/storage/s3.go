@@ -26,7 +26,7 @@ type s3Dialect struct {
 	unconditional atomic.Bool
 }
 
-func (d *s3Dialect) dropCredentials() { d.creds.Expire() }
+func (d *s3Dialect) DropCredentials() { d.creds.Expire() }
 
 // encryption asks the store to encrypt a new object. The library's own types lack aws:kms:dsse.
 type encryption struct{ algorithm, key string }
@@ -44,35 +44,35 @@ func (e encryption) Marshal(h http.Header) {
 	}
 }
 
-// create signs the whole body in one request. This avoids chunked encoding and checksum headers, which older stores
+// Create signs the whole body in one request. This avoids chunked encoding and checksum headers, which older stores
 // refuse, and a multipart upload, which a crash could leave behind.
-func (d *s3Dialect) create(ctx context.Context, location string, body []byte) error {
-	bucket, key := splitBucket(location)
+func (d *s3Dialect) Create(ctx context.Context, location string, body []byte) error {
+	bucket, key := SplitBucket(location)
 	return d.writeIfAbsent(ctx, location, func(options minio.PutObjectOptions) error {
-		options.ContentType = contentType(key)
+		options.ContentType = ContentType(key)
 		options.ServerSideEncryption = d.encryption
 		options.DisableMultipart = true
 		options.DisableContentSha256 = true // No signature for each chunk: the hash of the whole is given below.
 		options.PartSize = uint64(max(len(body), 5<<20))
 		// The hash protects the transfer; the MD5 is for stores and buckets that require it.
-		_, err := d.core.PutObject(ctx, bucket, key, bytes.NewReader(body), int64(len(body)), md5Of(body), sha256Of(body), options)
+		_, err := d.core.PutObject(ctx, bucket, key, bytes.NewReader(body), int64(len(body)), MD5(body), sha256Of(body), options)
 		return err
 	})
 }
 
-// writeIfAbsent calls write with the condition that there is no object, and returns errTaken if there is one. If the
+// writeIfAbsent calls write with the condition that there is no object, and returns ErrTaken if there is one. If the
 // store does not support that condition, it looks for an object first.
 func (d *s3Dialect) writeIfAbsent(ctx context.Context, location string, write func(minio.PutObjectOptions) error) error {
 	if !d.unconditional.Load() {
 		var options minio.PutObjectOptions
 		options.SetMatchETagExcept("*")
-		if err := classifyS3(write(options)); !errors.Is(err, errUnsupported) {
+		if err := classifyS3(write(options)); !errors.Is(err, ErrUnsupported) {
 			return err
 		}
 	}
-	switch err := d.stat(ctx, location); {
+	switch err := d.Stat(ctx, location); {
 	case err == nil:
-		return &failure{kind: ErrExists, cause: errTaken}
+		return &Failure{Kind: ErrExists, Cause: ErrTaken}
 	case !errors.Is(err, ErrNotFound):
 		return err
 	}
@@ -83,10 +83,10 @@ func (d *s3Dialect) writeIfAbsent(ctx context.Context, location string, write fu
 	return err
 }
 
-func (d *s3Dialect) get(ctx context.Context, location string, part byteRange) (*http.Response, error) {
-	bucket, key := splitBucket(location)
+func (d *s3Dialect) Get(ctx context.Context, location string, part ByteRange) (*http.Response, error) {
+	bucket, key := SplitBucket(location)
 	var options minio.GetObjectOptions
-	for name, values := range part.header() {
+	for name, values := range part.Header() {
 		options.Set(name, values[0])
 	}
 	body, info, answered, err := d.core.GetObject(ctx, bucket, key, options)
@@ -96,14 +96,14 @@ func (d *s3Dialect) get(ctx context.Context, location string, part byteRange) (*
 	return &http.Response{Body: body, Header: answered, ContentLength: info.Size}, nil
 }
 
-func (d *s3Dialect) stat(ctx context.Context, location string) error {
-	bucket, key := splitBucket(location)
+func (d *s3Dialect) Stat(ctx context.Context, location string) error {
+	bucket, key := SplitBucket(location)
 	_, err := d.core.StatObject(ctx, bucket, key, minio.StatObjectOptions{})
 	return classifyS3(err)
 }
 
-func (d *s3Dialect) remove(ctx context.Context, location string) error {
-	bucket, key := splitBucket(location)
+func (d *s3Dialect) Remove(ctx context.Context, location string) error {
+	bucket, key := SplitBucket(location)
 	err := d.core.RemoveObject(ctx, bucket, key, minio.RemoveObjectOptions{})
 	var response minio.ErrorResponse
 	if errors.As(err, &response) && response.StatusCode == http.StatusOK {
@@ -112,13 +112,13 @@ func (d *s3Dialect) remove(ctx context.Context, location string) error {
 	return classifyS3(err)
 }
 
-// batchSize is the limit of S3.
-func (*s3Dialect) batchSize() int { return 1000 }
+// BatchSize is the limit of S3.
+func (*s3Dialect) BatchSize() int { return 1000 }
 
-func (d *s3Dialect) removeBatch(ctx context.Context, bucket string, locations []string) (left []string, err error) {
+func (d *s3Dialect) RemoveBatch(ctx context.Context, bucket string, locations []string) (left []string, err error) {
 	objects := make(chan minio.ObjectInfo, len(locations))
 	for _, location := range locations {
-		_, key := splitBucket(location)
+		_, key := SplitBucket(location)
 		objects <- minio.ObjectInfo{Key: key}
 	}
 	close(objects)
@@ -128,7 +128,7 @@ func (d *s3Dialect) removeBatch(ctx context.Context, bucket string, locations []
 		switch {
 		case failed == nil, errors.Is(failed, ErrNotFound):
 			confirmed[result.ObjectName] = true
-		case ctx.Err() != nil, retryable(failed) && !concernsOneKey(result.Err):
+		case ctx.Err() != nil, Retryable(failed) && !concernsOneKey(result.Err):
 			err = failed
 		}
 	}
@@ -136,7 +136,7 @@ func (d *s3Dialect) removeBatch(ctx context.Context, bucket string, locations []
 		return nil, err
 	}
 	for _, location := range locations {
-		if _, key := splitBucket(location); !confirmed[key] {
+		if _, key := SplitBucket(location); !confirmed[key] {
 			left = append(left, location)
 		}
 	}
@@ -149,25 +149,25 @@ func concernsOneKey(err error) bool {
 	return errors.As(err, &response) && response.StatusCode == 0
 }
 
-// page returns the objects after the key from. The library makes as many requests as the store needs for a page.
+// Page returns the objects after the key from. The library makes as many requests as the store needs for a page.
 // After an error it returns the objects read so far, and the next page starts there.
-func (d *s3Dialect) page(ctx context.Context, b *budget, location, from string) (objects []Object, next string, err error) {
-	bucket, key := splitBucket(location)
+func (d *s3Dialect) Page(ctx context.Context, b *Budget, location, from string) (objects []Object, next string, err error) {
+	bucket, key := SplitBucket(location)
 	last := from
 	seen := map[string]bool{}
 	for info := range d.core.ListObjectsIter(ctx, bucket, minio.ListObjectsOptions{
-		Prefix: folderPrefix(key), Recursive: true, StartAfter: from, MaxKeys: pageSize, FetchOwner: new(false),
+		Prefix: FolderPrefix(key), Recursive: true, StartAfter: from, MaxKeys: PageSize, FetchOwner: new(false),
 	}) {
 		if info.Err != nil {
 			err = info.Err
 			break
 		}
 		if seen[info.Key] {
-			err = errRepeats // The store ignores the continuation token, and the library would follow it forever.
+			err = ErrRepeats // The store ignores the continuation token, and the library would follow it forever.
 			break
 		}
 		seen[info.Key] = true
-		b.extend(0)
+		b.Extend(0)
 		if info.Key == from { // The store ignores StartAfter, so the keys up to here are known.
 			objects, last = nil, from
 			continue
@@ -177,8 +177,8 @@ func (d *s3Dialect) page(ctx context.Context, b *budget, location, from string) 
 		if strings.HasSuffix(info.Key, "/") {
 			continue // a folder's marker
 		}
-		objects = append(objects, Object{Location: schemeS3 + "://" + bucket + "/" + info.Key, Size: info.Size, Modified: info.LastModified})
-		if len(objects) >= pageSize && last > from {
+		objects = append(objects, Object{Location: SchemeS3 + "://" + bucket + "/" + info.Key, Size: info.Size, Modified: info.LastModified})
+		if len(objects) >= PageSize && last > from {
 			return objects, last, nil
 		}
 	}

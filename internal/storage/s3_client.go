@@ -23,8 +23,8 @@ import (
 // fallbackRegion is the region that stores other than AWS expect in a signature by default.
 const fallbackRegion = "us-east-1"
 
-// openS3Store opens the buckets of one endpoint.
-func openS3Store(cfg Config) (*s3Store, error) {
+// OpenS3Store opens the buckets of one endpoint.
+func OpenS3Store(cfg Config) (*s3Store, error) {
 	endpoint, secure, err := parseEndpoint(cfg.S3.Endpoint)
 	if err != nil {
 		return nil, err
@@ -40,7 +40,7 @@ func openS3Store(cfg Config) (*s3Store, error) {
 		Region:       s3Region(cfg.S3, endpoint),
 		BucketLookup: bucketLookup(cfg.S3, endpointURL(endpoint, secure)),
 		Transport:    anyRegion{client.Transport, creds},
-		// bucketStore makes the retries: classified, and limited in time. After a failure the library still adds a
+		// Bucket makes the retries: classified, and limited in time. After a failure the library still adds a
 		// short pause to its single attempt.
 		MaxRetries: 1,
 	})
@@ -51,22 +51,22 @@ func openS3Store(cfg Config) (*s3Store, error) {
 	// The library would replace a given endpoint of AWS, which may be the only one that a private network reaches.
 	core.SetS3EnableDualstack(cfg.S3.Endpoint == "" || strings.Contains(endpoint, ".dualstack."))
 	d := &s3Dialect{core: core, creds: creds, encryption: encryption{cfg.S3.Encryption, cfg.S3.KMSKeyID}}
-	return &s3Store{bucketStore: newBucketStore(cfg, d, client), dialect: d}, nil
+	return &s3Store{Bucket: NewBucket(cfg, d, client), dialect: d}, nil
 }
 
 // newS3Client returns the HTTP client for an S3 endpoint or its STS.
 func newS3Client(cfg Config) *http.Client {
 	if cfg.S3CA == "" || cfg.S3.Transport != nil {
-		return newHTTPClient(cfg, cfg.S3.Transport)
+		return NewHTTPClient(cfg, cfg.S3.Transport)
 	}
 	trusted, err := x509.SystemCertPool()
 	if err != nil {
 		trusted = x509.NewCertPool()
 	}
 	trusted.AppendCertsFromPEM([]byte(cfg.S3CA))
-	transport := newTransport(cfg)
+	transport := NewTransport(cfg)
 	transport.TLSClientConfig.RootCAs = trusted
-	return newHTTPClient(cfg, transport)
+	return NewHTTPClient(cfg, transport)
 }
 
 // bucketLookup returns where requests to an endpoint name their bucket.
@@ -169,7 +169,7 @@ func newCredentials(cfg S3Config, t Timeouts) (*credentials.Credentials, error) 
 		// A client of its own with a short timeout, for machines without a metadata service.
 		&credentials.IAM{Client: &http.Client{
 			Timeout:   t.Attempt,
-			Transport: &http.Transport{DisableKeepAlives: true, Proxy: proxyUnlessLocal},
+			Transport: &http.Transport{DisableKeepAlives: true, Proxy: ProxyUnlessLocal},
 		}},
 	}}
 	return credentials.New(&required{Chain: chain}), nil
@@ -193,16 +193,16 @@ func (r *required) Retrieve() (credentials.Value, error) { return r.RetrieveWith
 func (r *required) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
 	valid := time.Until(r.last.Expiration)
 	if valid > 0 { // Leave time for the request itself.
-		ctx, cancel := context.WithTimeout(context.Background(), renewTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), RenewTimeout)
 		defer cancel()
 		cc = &credentials.CredContext{Context: ctx}
 	}
 	value, err := r.Chain.RetrieveWithCredContext(cc)
 	if err == nil && value.AccessKeyID == "" {
-		err = errNoCredentials
+		err = ErrNoCredentials
 	}
 	if err != nil && valid > 0 {
-		r.renew = time.Now().Add(min(renewPause, valid))
+		r.renew = time.Now().Add(min(RenewPause, valid))
 		return r.last, nil
 	}
 	r.last = value
@@ -211,7 +211,7 @@ func (r *required) RetrieveWithCredContext(cc *credentials.CredContext) (credent
 
 // S3Time returns the time of the S3 endpoint's clock, to the second, if the endpoint reports it.
 func S3Time(ctx context.Context, cfg Config) (now time.Time, known bool) {
-	cfg, invalid := cfg.withDefaults()
+	cfg, invalid := cfg.WithDefaults()
 	host, secure, err := parseEndpoint(cfg.S3.Endpoint)
 	if invalid != nil || err != nil {
 		return now, false

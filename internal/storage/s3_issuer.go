@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// newS3Issuer returns the issuer for the STS of cfg. Without an STS, it returns one that shares the static credentials
+// NewS3Issuer returns the issuer for the STS of cfg. Without an STS, it returns one that shares the static credentials
 // if share is set, and otherwise nil.
-func newS3Issuer(cfg Config, share bool) (Issuer, error) {
+func NewS3Issuer(cfg Config, share bool) (Issuer, error) {
 	switch c := cfg.S3; {
 	case c.STS.Endpoint != "" || c.STS.Role != "":
 		return newSTSIssuer(cfg)

@@ -50,8 +50,8 @@ func sessionPolicy(partition string, ofAWS bool, g Grant, moreActions []string) 
 	var buckets []string
 	prefixes := make(map[string][]string)
 	for _, location := range g.Locations {
-		bucket, key := splitBucket(location)
-		if schemeOf(location) != schemeS3 || key == "" {
+		bucket, key := SplitBucket(location)
+		if Scheme(location) != SchemeS3 || key == "" {
 			return "", fmt.Errorf("%w: %q: credentials can only be limited to a folder of a bucket", ErrInvalidLocation, location)
 		}
 		below := literal.Replace(key) + "/*"
@@ -85,7 +85,7 @@ func sessionPolicy(partition string, ofAWS bool, g Grant, moreActions []string) 
 		text = escapeBeyondLatin1(text)
 	}
 	if n := utf8.RuneCount(text); n > maxPolicyCharacters {
-		return "", &failure{kind: ErrDenied, cause: tooManyLocations(g, "the policy that limits credentials to the table has %d characters, and stores accept %d: "+
+		return "", &Failure{Kind: ErrDenied, Cause: TooManyLocations(g, "the policy that limits credentials to the table has %d characters, and stores accept %d: "+
 			"shorten the locations of the table, or let clients sign their requests (remote-signing)", n, maxPolicyCharacters)}
 	}
 	return string(text), nil

@@ -26,27 +26,27 @@ func SignS3(s Store, r *http.Request, region string) (*http.Request, error) {
 
 // s3Behind returns the S3 store of what Open returned.
 func s3Behind(s Store) (*s3Store, error) {
-	if b, ok := backendOf[*s3Store](s); ok {
+	if b, ok := BackendOf[*s3Store](s); ok {
 		return b, nil
 	}
 	return nil, fmt.Errorf("%w: not an S3 store", ErrConfig)
 }
 
-// awsSigner signs requests to other services of AWS with the machine's credentials. It ignores the configured access
+// AwsSigner signs requests to other services of AWS with the machine's credentials. It ignores the configured access
 // keys, which may belong to a store that is not AWS's.
-type awsSigner struct {
+type AwsSigner struct {
 	creds  *credentials.Credentials
 	client *http.Client
 }
 
-// newAWSSigner returns a signer that fetches credentials with client.
-func newAWSSigner(t Timeouts, client *http.Client) (*awsSigner, error) {
+// NewAWSSigner returns a signer that fetches credentials with client.
+func NewAWSSigner(t Timeouts, client *http.Client) (*AwsSigner, error) {
 	creds, err := newCredentials(S3Config{}, t)
-	return &awsSigner{creds: creds, client: client}, err
+	return &AwsSigner{creds: creds, client: client}, err
 }
 
-// sign adds the headers of a signature to r.
-func (s *awsSigner) sign(r *http.Request, body []byte, region, service string) error {
+// Sign adds the headers of a signature to r.
+func (s *AwsSigner) Sign(r *http.Request, body []byte, region, service string) error {
 	v, err := s.creds.GetWithContext(&credentials.CredContext{Client: s.client})
 	if err != nil {
 		return err

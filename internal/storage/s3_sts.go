@@ -30,7 +30,7 @@ type stsIssuer struct {
 	cfg       STSConfig
 	own       *credentials.Credentials
 	client    *http.Client
-	runner    *runner
+	runner    *Runner
 	observe   func(string, time.Duration, error)
 	lifetime  atomic.Int64 // of the last credentials
 }
@@ -58,13 +58,13 @@ func newSTSIssuer(cfg Config) (*stsIssuer, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg.Timeouts.Total = min(cfg.Timeouts.Total, issueTime)
+	cfg.Timeouts.Total = min(cfg.Timeouts.Total, IssueTime)
 	s := &stsIssuer{
 		endpoint: endpointURL(host, secure), region: region, partition: partition, ofAWS: ofAWS, cfg: cfg.S3.STS, own: own,
 		client: newS3Client(cfg), observe: cfg.Observe,
-		runner: newRunner(cfg),
+		runner: NewRunner(cfg),
 	}
-	s.lifetime.Store(int64(usualLifetime))
+	s.lifetime.Store(int64(UsualLifetime))
 	return s, nil
 }
 
@@ -80,7 +80,7 @@ func (s *stsIssuer) Close() error {
 // Issue implements Issuer.
 func (s *stsIssuer) Issue(ctx context.Context, g Grant) (Issued, error) {
 	if i := slices.IndexFunc(g.Locations, hasWildcard); !s.ofAWS && i >= 0 {
-		return Issued{}, &failure{kind: ErrDenied, cause: &UnfitLocationError{Location: g.Locations[i], Reason: "credentials can't be limited to a location with a *, ? or ${, " +
+		return Issued{}, &Failure{Kind: ErrDenied, Cause: &UnfitLocationError{Location: g.Locations[i], Reason: "credentials can't be limited to a location with a *, ? or ${, " +
 			"which some stores take for wildcards: move the table, or let clients sign their requests (remote-signing)"}}
 	}
 	policy, err := sessionPolicy(s.partition, s.ofAWS, g, nil)
@@ -96,16 +96,16 @@ func (s *stsIssuer) Issue(ctx context.Context, g Grant) (Issued, error) {
 	}
 	var value credentials.Value
 	wait := trace.Begin(ctx, trace.ObjectStore, "issue")
-	err = s.runner.retry(ctx, func(int) (err error) {
+	err = s.runner.Retry(ctx, func(int) (err error) {
 		for _, policy := range policies {
-			value, err = run(ctx, s.runner, 0, func(ctx context.Context, _ *budget) (credentials.Value, error) {
+			value, err = Run(ctx, s.runner, 0, func(ctx context.Context, _ *Budget) (credentials.Value, error) {
 				return s.assumeRole(ctx, policy, g.Session)
 			})
-			if !errors.Is(err, ErrDenied) || retryable(err) {
+			if !errors.Is(err, ErrDenied) || Retryable(err) {
 				break
 			}
 		}
-		if errors.Is(err, errExpired) {
+		if errors.Is(err, ErrExpired) {
 			s.own.Expire() // The next attempt fetches new ones.
 		}
 		return err
@@ -124,7 +124,7 @@ func (s *stsIssuer) Issue(ctx context.Context, g Grant) (Issued, error) {
 func (s *stsIssuer) assumeRole(ctx context.Context, policy, session string) (credentials.Value, error) {
 	own, err := s.own.GetWithContext(&credentials.CredContext{Client: s.client, Context: ctx})
 	if err != nil {
-		return credentials.Value{}, classifyTransport(err)
+		return credentials.Value{}, ClassifyTransport(err)
 	}
 	role := credentials.STSAssumeRole{Client: s.client, STSEndpoint: s.endpoint.String(), Options: credentials.STSAssumeRoleOptions{
 		AccessKey: own.AccessKeyID, SecretKey: own.SecretAccessKey, SessionToken: own.SessionToken,
@@ -136,7 +136,7 @@ func (s *stsIssuer) assumeRole(ctx context.Context, policy, session string) (cre
 	case err != nil:
 		return value, classifySTS(err)
 	case value.AccessKeyID == "" || value.SessionToken == "" || value.Expiration.IsZero():
-		return value, &failure{kind: ErrDenied, cause: fmt.Errorf("%w; its answer has no temporary credentials: check the STS endpoint", ErrNoSTS)}
+		return value, &Failure{Kind: ErrDenied, Cause: fmt.Errorf("%w; its answer has no temporary credentials: check the STS endpoint", ErrNoSTS)}
 	}
 	return value, nil
 }
@@ -167,14 +167,14 @@ func classifySTS(err error) error {
 	var unanswered *url.Error
 	switch {
 	case errors.As(err, &unanswered):
-		return classifyTransport(cmp.Or(explainTLS(err), fmt.Errorf("%w; check the STS endpoint and the way to it", err)))
+		return ClassifyTransport(cmp.Or(explainTLS(err), fmt.Errorf("%w; check the STS endpoint and the way to it", err)))
 	case !errors.As(err, &answer):
-		return &failure{kind: ErrUnavailable, cause: fmt.Errorf("%w: check the STS endpoint", ErrNoSTS), retry: true}
+		return &Failure{Kind: ErrUnavailable, Cause: fmt.Errorf("%w: check the STS endpoint", ErrNoSTS), Retry: true}
 	}
 	code, message := answer.STSError.Code, answer.STSError.Message
-	said := strings.TrimSuffix(describeAnswer(0, code, message), ".")
+	said := strings.TrimSuffix(DescribeResponse(0, code, message), ".")
 	refused := func(remedy string) error {
-		return &failure{kind: ErrDenied, cause: fmt.Errorf("it answered %s; %s", said, remedy)}
+		return &Failure{Kind: ErrDenied, Cause: fmt.Errorf("it answered %s; %s", said, remedy)}
 	}
 	switch code {
 	case "AccessDenied", "AccessDeniedException":
@@ -190,12 +190,12 @@ func classifySTS(err error) error {
 	case "PackedPolicyTooLarge", "PackedPolicyTooLargeException":
 		return refused("shorten the location of the table, or let clients sign their requests (remote-signing)")
 	case "MethodNotAllowed", "NotImplemented", "InvalidAction", "InvalidRequest", "AuthorizationHeaderMalformed", "InvalidBucketName", "NoSuchBucket":
-		return &failure{kind: ErrDenied, cause: fmt.Errorf("it answered %s; %w: correct the STS endpoint, or let clients sign their requests (remote-signing)", said, ErrNoSTS)}
+		return &Failure{Kind: ErrDenied, Cause: fmt.Errorf("it answered %s; %w: correct the STS endpoint, or let clients sign their requests (remote-signing)", said, ErrNoSTS)}
 	case "ExpiredToken", "ExpiredTokenException":
-		return &failure{kind: ErrDenied, cause: fmt.Errorf("%w: %s", errExpired, describeAnswer(0, code, message)), retry: true}
+		return &Failure{Kind: ErrDenied, Cause: fmt.Errorf("%w: %s", ErrExpired, DescribeResponse(0, code, message)), Retry: true}
 	case "Throttling", "ThrottlingException", "RequestThrottled", "RequestLimitExceeded", "SlowDown",
 		"InternalFailure", "InternalError", "ServiceUnavailable", "STSNotInitialized", "XMinioServerNotInitialized":
-		return &failure{kind: ErrUnavailable, cause: fmt.Errorf("it answered %s", describeAnswer(0, code, message)), retry: true}
+		return &Failure{Kind: ErrUnavailable, Cause: fmt.Errorf("it answered %s", DescribeResponse(0, code, message)), Retry: true}
 	}
 	return refused("check the STS settings")
 }

@@ -18,23 +18,23 @@ type s3Transfer struct {
 	bucket, key  string
 }
 
-// partBytes is S3's minimum. With S3's maximum of 10,000 parts, an object can have 48 GiB.
-func (*s3Dialect) partBytes() int { return 5 << 20 }
+// PartBytes is S3's minimum. With S3's maximum of 10,000 parts, an object can have 48 GiB.
+func (*s3Dialect) PartBytes() int { return 5 << 20 }
 
-func (d *s3Dialect) startUpload(ctx context.Context, location string) (transfer, error) {
-	bucket, key := splitBucket(location)
-	id, err := d.core.NewMultipartUpload(ctx, bucket, key, minio.PutObjectOptions{ContentType: contentType(key), ServerSideEncryption: d.encryption})
+func (d *s3Dialect) StartUpload(ctx context.Context, location string) (Transfer, error) {
+	bucket, key := SplitBucket(location)
+	id, err := d.core.NewMultipartUpload(ctx, bucket, key, minio.PutObjectOptions{ContentType: ContentType(key), ServerSideEncryption: d.encryption})
 	return &s3Transfer{dialect: d, location: location, id: id, bucket: bucket, key: key}, classifyS3(err)
 }
 
-func (t *s3Transfer) send(ctx context.Context, part uploadPart, _ bool) (string, error) {
-	sent, err := t.dialect.core.PutObjectPart(ctx, t.bucket, t.key, t.id, part.number+1, bytes.NewReader(part.body), int64(len(part.body)),
+func (t *s3Transfer) Send(ctx context.Context, part UploadPart, _ bool) (string, error) {
+	sent, err := t.dialect.core.PutObjectPart(ctx, t.bucket, t.key, t.id, part.Number+1, bytes.NewReader(part.Body), int64(len(part.Body)),
 		// The option means: no signature for each chunk.
-		minio.PutObjectPartOptions{Sha256Hex: sha256Of(part.body), Md5Base64: md5Of(part.body), DisableContentSha256: true})
+		minio.PutObjectPartOptions{Sha256Hex: sha256Of(part.Body), Md5Base64: MD5(part.Body), DisableContentSha256: true})
 	return sent.ETag, classifyS3(err)
 }
 
-func (t *s3Transfer) complete(ctx context.Context, tags []string, again bool) error {
+func (t *s3Transfer) Complete(ctx context.Context, tags []string, again bool) error {
 	parts := make([]minio.CompletePart, len(tags))
 	for i, tag := range tags {
 		parts[i] = minio.CompletePart{PartNumber: i + 1, ETag: tag}
@@ -44,16 +44,16 @@ func (t *s3Transfer) complete(ctx context.Context, tags []string, again bool) er
 		return err
 	})
 	switch {
-	case again && errors.Is(err, errTaken):
+	case again && errors.Is(err, ErrTaken):
 		// The object may be ours or somebody else's.
-		return &failure{kind: ErrUnavailable, cause: errors.New("an attempt that seemed to fail may have completed the upload")}
+		return &Failure{Kind: ErrUnavailable, Cause: errors.New("an attempt that seemed to fail may have completed the upload")}
 	case errors.Is(err, ErrConflict):
-		return &failure{kind: err} // A retry would find no parts.
+		return &Failure{Kind: err} // A retry would find no parts.
 	}
 	return err
 }
 
-func (t *s3Transfer) abort(ctx context.Context) error {
+func (t *s3Transfer) Abort(ctx context.Context) error {
 	return classifyS3(t.dialect.core.AbortMultipartUpload(ctx, t.bucket, t.key, t.id))
 }
 
@@ -69,33 +69,33 @@ func PutMultipart(ctx context.Context, client, owner Store, location string, bod
 	if err != nil {
 		return err
 	}
-	failed, err := writer.putMultipart(ctx, location, body)
+	failed, err := writer.PutMultipart(ctx, location, body)
 	if failed == nil {
 		return err
 	}
 	unfinished := *failed.(*s3Transfer)
 	unfinished.dialect = cleaner.dialect
-	return abortAfter(ctx, cleaner.unfinished(&unfinished), err)
+	return AbortAfter(ctx, cleaner.Unfinished(&unfinished), err)
 }
 
-// s3Store adds AbortUploads to bucketStore: only S3 keeps unfinished uploads forever.
+// s3Store adds AbortUploads to Bucket: only S3 keeps unfinished uploads forever.
 type s3Store struct {
-	*bucketStore
+	*Bucket
 	dialect *s3Dialect
 }
 
-func (s *s3Store) abortUploads(ctx context.Context, location string, before time.Time) (int, error) {
-	bucket, key := splitBucket(location)
-	prefix := folderPrefix(key)
+func (s *s3Store) AbortUploads(ctx context.Context, location string, before time.Time) (int, error) {
+	bucket, key := SplitBucket(location)
+	prefix := FolderPrefix(key)
 	ended, keyMarker, idMarker := 0, "", ""
 	seen := make(map[[2]string]bool) // the markers of earlier pages
 	for {
-		found, err := retryAttempts(ctx, s.bucketStore, 0, func(ctx context.Context, _ *budget) (minio.ListMultipartUploadsResult, error) {
-			found, err := s.dialect.core.ListMultipartUploads(ctx, bucket, prefix, keyMarker, idMarker, "", pageSize)
+		found, err := RetryAttempts(ctx, s.Bucket, 0, func(ctx context.Context, _ *Budget) (minio.ListMultipartUploadsResult, error) {
+			found, err := s.dialect.core.ListMultipartUploads(ctx, bucket, prefix, keyMarker, idMarker, "", PageSize)
 			return found, classifyS3(err)
 		})
 		if err != nil {
-			return ended, missingBucket(err)
+			return ended, MissingBucket(err)
 		}
 		for _, u := range found.Uploads {
 			// A store may ignore the prefix or not report the start. Don't abort other programs' uploads or recent
@@ -103,8 +103,8 @@ func (s *s3Store) abortUploads(ctx context.Context, location string, before time
 			if !strings.HasPrefix(u.Key, prefix) || u.Initiated.IsZero() || !u.Initiated.Before(before) {
 				continue
 			}
-			unfinished := s.unfinished(&s3Transfer{dialect: s.dialect, id: u.UploadID, bucket: bucket, key: u.Key})
-			if err := unfinished.abort(ctx); err != nil {
+			unfinished := s.Unfinished(&s3Transfer{dialect: s.dialect, id: u.UploadID, bucket: bucket, key: u.Key})
+			if err := unfinished.Abort(ctx); err != nil {
 				return ended, fmt.Errorf("%q: %w", u.Key, err)
 			}
 			ended++

@@ -9,17 +9,17 @@ import (
 	"github.com/minio/minio-go/v7/pkg/lifecycle"
 )
 
-// keepsOldVersions implements Store.KeepsOldVersions for this backend.
-func (s *s3Store) keepsOldVersions(ctx context.Context, location string) bool {
-	keeps, err := runAttempt(ctx, s.bucketStore, 0, func(ctx context.Context, _ *budget) (bool, error) {
+// KeepsOldVersions implements Store.KeepsOldVersions for this backend.
+func (s *s3Store) KeepsOldVersions(ctx context.Context, location string) bool {
+	keeps, err := RunAttempt(ctx, s.Bucket, 0, func(ctx context.Context, _ *Budget) (bool, error) {
 		return s.dialect.keepsOldVersions(ctx, location)
 	})
 	return err == nil && keeps
 }
 
 func (d *s3Dialect) keepsOldVersions(ctx context.Context, location string) (bool, error) {
-	bucket, key := splitBucket(location)
-	covers := func(prefix string) bool { return strings.HasPrefix(folderPrefix(key), prefix) }
+	bucket, key := SplitBucket(location)
+	covers := func(prefix string) bool { return strings.HasPrefix(FolderPrefix(key), prefix) }
 	versioning, err := d.core.GetBucketVersioning(ctx, bucket)
 	excluded := slices.ContainsFunc(versioning.ExcludedPrefixes, func(e minio.ExcludedPrefix) bool { return covers(strings.TrimSuffix(e.Prefix, "*")) })
 	if err != nil || !versioning.Enabled() || excluded {

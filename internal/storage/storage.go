@@ -101,26 +101,26 @@ type Object struct {
 	Modified time.Time
 }
 
-// backend stores the objects of one kind of location. It gets canonical locations within its roots, other than the
+// Backend stores the objects of one kind of location. It gets canonical locations within its roots, other than the
 // root itself, and classifies its errors; router adds the operation and the location to them.
-type backend interface {
-	put(ctx context.Context, location string, body ...[]byte) error
-	get(ctx context.Context, location string, maxBytes int64) ([]byte, error)
-	begin(ctx context.Context, location string) (upload, error)
-	// readBlock reads up to length bytes from offset on.
-	readBlock(ctx context.Context, location string, offset int64, length int) (block, error)
-	exists(ctx context.Context, location string) (bool, error)
-	remove(ctx context.Context, location string) error
-	removeMany(ctx context.Context, locations []string) error
-	ensureFolder(ctx context.Context, location string) error
-	list(ctx context.Context, location string) iter.Seq2[Object, error]
-	close() error
+type Backend interface {
+	Put(ctx context.Context, location string, body ...[]byte) error
+	Get(ctx context.Context, location string, maxBytes int64) ([]byte, error)
+	Begin(ctx context.Context, location string) (Upload, error)
+	// ReadBlock reads up to length bytes from offset on.
+	ReadBlock(ctx context.Context, location string, offset int64, length int) (Block, error)
+	Exists(ctx context.Context, location string) (bool, error)
+	Remove(ctx context.Context, location string) error
+	RemoveMany(ctx context.Context, locations []string) error
+	EnsureFolder(ctx context.Context, location string) error
+	List(ctx context.Context, location string) iter.Seq2[Object, error]
+	Close() error
 }
 
 // mount is a root and the store that holds it.
 type mount struct {
 	root    string
-	backend backend
+	backend Backend
 }
 
 // router checks locations, picks the store of each, and reports the calls to observe.
@@ -130,10 +130,10 @@ type router struct {
 	readOnly func() bool
 }
 
-// newRouter returns a Store for root and the further roots of cfg. It calls open for each local root, and once for all
+// New returns a Store for root and the further roots of cfg. It calls open for each local root, and once for all
 // roots of each other scheme, with canonical roots and with the defaults applied to cfg.
-func newRouter(root string, cfg Config, open func(cfg Config, roots []string) (backend, error)) (Store, error) {
-	cfg, err := cfg.withDefaults()
+func New(root string, cfg Config, open func(cfg Config, roots []string) (Backend, error)) (Store, error) {
+	cfg, err := cfg.WithDefaults()
 	if err != nil {
 		return nil, err
 	}
@@ -147,19 +147,19 @@ func newRouter(root string, cfg Config, open func(cfg Config, roots []string) (b
 		roots = append(roots, canonical)
 	}
 	// All roots of a kind share one client, because they share the endpoint with its failures and limits.
-	shared := make(map[string]backend)
+	shared := make(map[string]Backend)
 	for _, r := range roots {
-		scheme := schemeOf(r)
+		scheme := Scheme(r)
 		b := shared[scheme]
 		if b == nil {
 			own := []string{r}
-			if scheme != schemeFile {
-				own = slices.DeleteFunc(slices.Clone(roots), func(r string) bool { return schemeOf(r) != scheme })
+			if scheme != SchemeFile {
+				own = slices.DeleteFunc(slices.Clone(roots), func(r string) bool { return Scheme(r) != scheme })
 			}
 			if b, err = open(cfg, own); err != nil {
 				return nil, errors.Join(err, f.Close())
 			}
-			if scheme != schemeFile {
+			if scheme != SchemeFile {
 				shared[scheme] = b
 			}
 		}
@@ -168,8 +168,8 @@ func newRouter(root string, cfg Config, open func(cfg Config, roots []string) (b
 	return f, nil
 }
 
-// backendOf returns the first backend of type B behind s, and reports whether there is one.
-func backendOf[B backend](s Store) (b B, found bool) {
+// BackendOf returns the first backend of type B behind s, and reports whether there is one.
+func BackendOf[B Backend](s Store) (b B, found bool) {
 	if f, ok := s.(*router); ok {
 		for _, m := range f.mounts {
 			if b, found = m.backend.(B); found {
@@ -182,16 +182,16 @@ func backendOf[B backend](s Store) (b B, found bool) {
 
 // Put implements Store.
 func (f *router) Put(ctx context.Context, location string, body ...[]byte) error {
-	return f.runOperation(ctx, "put", location, func(b backend, location string) error {
-		return b.put(ctx, location, body...)
+	return f.runOperation(ctx, "put", location, func(b Backend, location string) error {
+		return b.Put(ctx, location, body...)
 	})
 }
 
 // Get implements Store.
 func (f *router) Get(ctx context.Context, location string, maxBytes int64) ([]byte, error) {
 	var body []byte
-	err := f.runOperation(ctx, "get", location, func(b backend, location string) (err error) {
-		body, err = b.get(ctx, location, maxBytes)
+	err := f.runOperation(ctx, "get", location, func(b Backend, location string) (err error) {
+		body, err = b.Get(ctx, location, maxBytes)
 		return err
 	})
 	return body, err
@@ -200,8 +200,8 @@ func (f *router) Get(ctx context.Context, location string, maxBytes int64) ([]by
 // Exists implements Store.
 func (f *router) Exists(ctx context.Context, location string) (bool, error) {
 	var found bool
-	err := f.runOperation(ctx, "exists", location, func(b backend, location string) (err error) {
-		found, err = b.exists(ctx, location)
+	err := f.runOperation(ctx, "exists", location, func(b Backend, location string) (err error) {
+		found, err = b.Exists(ctx, location)
 		return err
 	})
 	return found, err
@@ -209,8 +209,8 @@ func (f *router) Exists(ctx context.Context, location string) (bool, error) {
 
 // Delete implements Store.
 func (f *router) Delete(ctx context.Context, location string) error {
-	return f.runOperation(ctx, "delete", location, func(b backend, location string) error {
-		return b.remove(ctx, location)
+	return f.runOperation(ctx, "delete", location, func(b Backend, location string) error {
+		return b.Remove(ctx, location)
 	})
 }
 
@@ -218,7 +218,7 @@ func (f *router) Delete(ctx context.Context, location string) error {
 func (f *router) DeleteMany(ctx context.Context, locations []string) error {
 	return f.timed(ctx, "delete_many", func() error {
 		// Check all locations before deleting the first object.
-		byBackend := make(map[backend][]string)
+		byBackend := make(map[Backend][]string)
 		for _, location := range locations {
 			canonical, m, err := f.resolveObjectBy(CanonicalObject, location)
 			if err != nil {
@@ -228,7 +228,7 @@ func (f *router) DeleteMany(ctx context.Context, locations []string) error {
 		}
 		var errs []error
 		for b, own := range byBackend {
-			if err := b.removeMany(ctx, own); err != nil {
+			if err := b.RemoveMany(ctx, own); err != nil {
 				errs = append(errs, fmt.Errorf("delete_many, %d objects such as %q: %w", len(own), own[0], err))
 			}
 		}
@@ -243,7 +243,7 @@ func (f *router) EnsureFolder(ctx context.Context, location string) error {
 		if err != nil {
 			return describe("ensure_folder", location, err)
 		}
-		if err := m.backend.ensureFolder(ctx, canonical); err != nil {
+		if err := m.backend.EnsureFolder(ctx, canonical); err != nil {
 			return fmt.Errorf("ensure_folder %q: %w", canonical, err)
 		}
 		return nil
@@ -255,7 +255,7 @@ const KeepMarker = ".floeberg-keep"
 
 // folderRemover is a backend that has directories.
 type folderRemover interface {
-	removeEmptyFolders(ctx context.Context, location string, unused func() bool) error
+	RemoveEmptyFolders(ctx context.Context, location string, unused func() bool) error
 }
 
 // RemoveEmptyFolders implements Store.
@@ -271,7 +271,7 @@ func (f *router) RemoveEmptyFolders(ctx context.Context, location string, unused
 	if !ok {
 		return nil
 	}
-	if err := files.removeEmptyFolders(ctx, canonical, unused); err != nil {
+	if err := files.RemoveEmptyFolders(ctx, canonical, unused); err != nil {
 		return fmt.Errorf("remove_folders %q: %w", canonical, err)
 	}
 	return nil
@@ -279,7 +279,7 @@ func (f *router) RemoveEmptyFolders(ctx context.Context, location string, unused
 
 // uploadAborter is a backend whose store keeps unfinished uploads forever.
 type uploadAborter interface {
-	abortUploads(ctx context.Context, location string, before time.Time) (int, error)
+	AbortUploads(ctx context.Context, location string, before time.Time) (int, error)
 }
 
 // AbortUploads implements Store.
@@ -294,7 +294,7 @@ func (f *router) AbortUploads(ctx context.Context, location string, before time.
 	}
 	var ended int
 	err = f.timed(ctx, "abort_uploads", func() (err error) {
-		if ended, err = b.abortUploads(ctx, canonical, before); err != nil {
+		if ended, err = b.AbortUploads(ctx, canonical, before); err != nil {
 			return fmt.Errorf("abort_uploads %q: %w", canonical, err)
 		}
 		return nil
@@ -314,7 +314,7 @@ func (f *router) List(ctx context.Context, location string) iter.Seq2[Object, er
 			yield(Object{}, failed)
 			return
 		}
-		for object, err := range m.backend.list(ctx, canonical) {
+		for object, err := range m.backend.List(ctx, canonical) {
 			if err != nil {
 				failed = fmt.Errorf("list %q: %w", canonical, err)
 				yield(Object{}, failed)
@@ -329,19 +329,19 @@ func (f *router) List(ctx context.Context, location string) iter.Seq2[Object, er
 
 // Close implements Store.
 func (f *router) Close() error {
-	closed := make(map[backend]bool, len(f.mounts))
+	closed := make(map[Backend]bool, len(f.mounts))
 	var errs []error
 	for _, m := range f.mounts {
 		if !closed[m.backend] {
 			closed[m.backend] = true
-			errs = append(errs, m.backend.close())
+			errs = append(errs, m.backend.Close())
 		}
 	}
 	return errors.Join(errs...)
 }
 
 // runOperation runs one operation on one object.
-func (f *router) runOperation(ctx context.Context, operation, location string, call func(backend, string) error) error {
+func (f *router) runOperation(ctx context.Context, operation, location string, call func(Backend, string) error) error {
 	return f.timed(ctx, operation, func() error {
 		canonical, m, err := f.resolveObject(location)
 		if err != nil {
@@ -381,7 +381,7 @@ func (f *router) resolveObject(location string) (string, *mount, error) {
 
 func (f *router) resolveObjectBy(canonicalOf func(string) (string, error), location string) (string, *mount, error) {
 	if strings.HasSuffix(location, "/") {
-		return "", nil, invalid(location, "it is a folder; an object's location does not end in a slash")
+		return "", nil, Invalid(location, "it is a folder; an object's location does not end in a slash")
 	}
 	canonical, err := canonicalOf(location)
 	if err != nil {
@@ -389,7 +389,7 @@ func (f *router) resolveObjectBy(canonicalOf func(string) (string, error), locat
 	}
 	m, err := f.mountOf(canonical)
 	if err == nil && canonical == m.root {
-		err = invalid(location, "it is the warehouse itself, not an object in it")
+		err = Invalid(location, "it is the warehouse itself, not an object in it")
 	}
 	return canonical, m, err
 }
@@ -409,7 +409,7 @@ func (f *router) mountOf(canonical string) (*mount, error) {
 	var best *mount
 	for i := range f.mounts {
 		m := &f.mounts[i]
-		if within(m.root, canonical) && (best == nil || len(m.root) > len(best.root)) {
+		if Below(m.root, canonical) && (best == nil || len(m.root) > len(best.root)) {
 			best = m
 		}
 	}

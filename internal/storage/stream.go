@@ -11,17 +11,17 @@ import (
 // blockBytes is how much of an object a download holds at a time.
 const blockBytes = 4 << 20
 
-// upload is an object that is written in parts and invisible until finish. Its methods are called one after the
+// Upload is an object that is written in parts and invisible until finish. Its methods are called one after the
 // other.
-type upload interface {
-	// partBytes returns the size of each part except the last one.
-	partBytes() int
-	// part sends the next part. body stays unchanged even after the call has returned.
-	part(ctx context.Context, body []byte) error
-	// finish makes the object visible and durable. It never replaces an object (ErrExists).
-	finish(ctx context.Context) error
-	// abort removes the parts sent so far. The upload can't be used any more.
-	abort(ctx context.Context) error
+type Upload interface {
+	// PartBytes returns the size of each part except the last one.
+	PartBytes() int
+	// Part sends the next part. body stays unchanged even after the call has returned.
+	Part(ctx context.Context, body []byte) error
+	// Finish makes the object visible and durable. It never replaces an object (ErrExists).
+	Finish(ctx context.Context) error
+	// Abort removes the parts sent so far. The upload can't be used any more.
+	Abort(ctx context.Context) error
 }
 
 // abortTimeout limits the clean-up after a failed upload.
@@ -40,10 +40,10 @@ func (f *router) Upload(ctx context.Context, location string, body io.Reader) (i
 	return size, nil
 }
 
-func (f *router) upload(ctx context.Context, b backend, location string, body io.Reader) (size int64, err error) {
-	var u upload
+func (f *router) upload(ctx context.Context, b Backend, location string, body io.Reader) (size int64, err error) {
+	var u Upload
 	err = f.timed(ctx, "upload", func() (err error) {
-		u, err = b.begin(ctx, location)
+		u, err = b.Begin(ctx, location)
 		return err
 	})
 	if err != nil {
@@ -51,12 +51,12 @@ func (f *router) upload(ctx context.Context, b backend, location string, body io
 	}
 	defer func() {
 		if err != nil {
-			err = abortAfter(ctx, u, err)
+			err = AbortAfter(ctx, u, err)
 		}
 	}()
 	for last := false; !last; {
 		// Each part needs a new buffer: an abandoned attempt may still read the old one.
-		part := make([]byte, u.partBytes())
+		part := make([]byte, u.PartBytes())
 		n, err := io.ReadFull(body, part)
 		switch {
 		case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
@@ -67,31 +67,31 @@ func (f *router) upload(ctx context.Context, b backend, location string, body io
 		if n == 0 && size > 0 {
 			break
 		}
-		if err := f.timed(ctx, "upload", func() error { return u.part(ctx, part[:n]) }); err != nil {
+		if err := f.timed(ctx, "upload", func() error { return u.Part(ctx, part[:n]) }); err != nil {
 			return size, err
 		}
 		size += int64(n)
 	}
-	return size, f.timed(ctx, "upload", func() error { return u.finish(ctx) })
+	return size, f.timed(ctx, "upload", func() error { return u.Finish(ctx) })
 }
 
-// abortAfter aborts an upload that failed with err, and returns err. It does so even if the caller's context has
+// AbortAfter aborts an upload that failed with err, and returns err. It does so even if the caller's context has
 // ended, because the parts take up space.
-func abortAfter(ctx context.Context, u upload, err error) error {
+func AbortAfter(ctx context.Context, u Upload, err error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
 	defer cancel()
-	if e := u.abort(ctx); e != nil {
+	if e := u.Abort(ctx); e != nil {
 		return fmt.Errorf("%w (the parts sent so far could not be removed: %w)", err, e)
 	}
 	return err
 }
 
-// block is a part of an object.
-type block struct {
-	body []byte
-	// size is the whole object's. tag identifies the object's version, if the store has such tags.
-	size int64
-	tag  string
+// Block is a part of an object.
+type Block struct {
+	Body []byte
+	// Size is the whole object's. tag identifies the object's version, if the store has such tags.
+	Size int64
+	Tag  string
 }
 
 // Download implements Store.
@@ -102,31 +102,31 @@ func (f *router) Download(ctx context.Context, location string) (io.Reader, int6
 		if err != nil {
 			return describe("download", location, err)
 		}
-		first, err := m.backend.readBlock(ctx, canonical, 0, blockBytes)
+		first, err := m.backend.ReadBlock(ctx, canonical, 0, blockBytes)
 		if err != nil {
 			return fmt.Errorf("download %q: %w", canonical, err)
 		}
-		r = &blockReader{ctx: ctx, router: f, backend: m.backend, location: canonical, block: first, read: int64(len(first.body))}
+		r = &blockReader{ctx: ctx, router: f, backend: m.backend, location: canonical, block: first, read: int64(len(first.Body))}
 		return nil
 	})
 	if err != nil {
 		return nil, 0, err
 	}
-	return r, r.block.size, nil
+	return r, r.block.Size, nil
 }
 
 // ReadRange implements Store.
 func (f *router) ReadRange(ctx context.Context, location string, offset int64, length int) ([]byte, error) {
 	var body []byte
-	err := f.runOperation(ctx, "download", location, func(b backend, location string) error {
+	err := f.runOperation(ctx, "download", location, func(b Backend, location string) error {
 		if offset < 0 || length <= 0 {
 			return fmt.Errorf("the range of %d bytes from byte %d on is invalid", length, offset)
 		}
-		part, err := b.readBlock(ctx, location, offset, length)
-		if errors.Is(err, errRange) || err == nil && len(part.body) != length {
+		part, err := b.ReadBlock(ctx, location, offset, length)
+		if errors.Is(err, errRange) || err == nil && len(part.Body) != length {
 			return fmt.Errorf("%w: it has fewer than %d bytes", ErrTooShort, offset+int64(length))
 		}
-		body = part.body
+		body = part.Body
 		return err
 	})
 	return body, err
@@ -134,12 +134,12 @@ func (f *router) ReadRange(ctx context.Context, location string, offset int64, l
 
 // Size implements Store.
 func (f *router) Size(ctx context.Context, location string) (int64, error) {
-	var first block
-	err := f.runOperation(ctx, "download", location, func(b backend, location string) (err error) {
-		first, err = b.readBlock(ctx, location, 0, 1)
+	var first Block
+	err := f.runOperation(ctx, "download", location, func(b Backend, location string) (err error) {
+		first, err = b.ReadBlock(ctx, location, 0, 1)
 		return err
 	})
-	return first.size, err
+	return first.Size, err
 }
 
 // blockReader reads an object block by block, each with a call of its own. So its consumer may be slow, and a failed
@@ -147,17 +147,17 @@ func (f *router) Size(ctx context.Context, location string) (int64, error) {
 type blockReader struct {
 	ctx      context.Context
 	router   *router
-	backend  backend
+	backend  Backend
 	location string
-	block    block // its body is the part not consumed yet
+	block    Block // its body is the part not consumed yet
 	read     int64 // bytes of the object read so far
 	failed   error
 }
 
 // Read implements io.Reader.
 func (r *blockReader) Read(p []byte) (int, error) {
-	if len(r.block.body) == 0 && r.failed == nil {
-		if r.read == r.block.size {
+	if len(r.block.Body) == 0 && r.failed == nil {
+		if r.read == r.block.Size {
 			return 0, io.EOF
 		}
 		r.failed = r.router.timed(r.ctx, "download", r.next)
@@ -165,24 +165,24 @@ func (r *blockReader) Read(p []byte) (int, error) {
 	if r.failed != nil {
 		return 0, r.failed
 	}
-	n := copy(p, r.block.body)
-	r.block.body = r.block.body[n:]
+	n := copy(p, r.block.Body)
+	r.block.Body = r.block.Body[n:]
 	return n, nil
 }
 
 func (r *blockReader) next() error {
-	b, err := r.backend.readBlock(r.ctx, r.location, r.read, blockBytes)
+	b, err := r.backend.ReadBlock(r.ctx, r.location, r.read, blockBytes)
 	switch {
 	case err != nil:
-	case b.size != r.block.size || b.tag != r.block.tag:
-		err = &failure{kind: ErrUnavailable, cause: errors.New("the object changed while it was read")}
-	case len(b.body) == 0:
-		err = &failure{kind: ErrUnavailable, cause: fmt.Errorf("the store returned nothing from byte %d on, of %d", r.read, b.size)}
+	case b.Size != r.block.Size || b.Tag != r.block.Tag:
+		err = &Failure{Kind: ErrUnavailable, Cause: errors.New("the object changed while it was read")}
+	case len(b.Body) == 0:
+		err = &Failure{Kind: ErrUnavailable, Cause: fmt.Errorf("the store returned nothing from byte %d on, of %d", r.read, b.Size)}
 	}
 	if err != nil {
 		return fmt.Errorf("download %q: %w", r.location, err)
 	}
 	r.block = b
-	r.read += int64(len(b.body))
+	r.read += int64(len(b.Body))
 	return nil
 }

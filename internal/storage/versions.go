@@ -9,8 +9,8 @@ import (
 
 // versioned is a backend that can report the old versions that its store keeps.
 type versioned interface {
-	oldestNoncurrent(ctx context.Context, location string) (*Object, error)
-	keepsOldVersions(ctx context.Context, location string) bool
+	OldestNoncurrent(ctx context.Context, location string) (*Object, error)
+	KeepsOldVersions(ctx context.Context, location string) bool
 }
 
 // ErrVersionsUnknown means that a store may keep deleted objects.
@@ -22,14 +22,14 @@ func (f *router) OldestNoncurrent(ctx context.Context, location string) (*Object
 	if err != nil {
 		return nil, err
 	}
-	if strings.HasPrefix(canonical, schemeFile+":") {
+	if strings.HasPrefix(canonical, SchemeFile+":") {
 		return nil, nil
 	}
 	s, ok := m.backend.(versioned)
 	if !ok {
 		return nil, fmt.Errorf("%w in this kind of store", ErrVersionsUnknown)
 	}
-	return s.oldestNoncurrent(ctx, canonical)
+	return s.OldestNoncurrent(ctx, canonical)
 }
 
 // KeepsOldVersions implements Store. Its errors are not observed, because nodes need no permission for these requests.
@@ -39,5 +39,5 @@ func (f *router) KeepsOldVersions(ctx context.Context, location string) bool {
 		return false
 	}
 	s, ok := m.backend.(versioned)
-	return ok && s.keepsOldVersions(ctx, canonical)
+	return ok && s.KeepsOldVersions(ctx, canonical)
 }
