@@ -21,6 +21,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/ops/audit"
 )
@@ -41,10 +42,10 @@ func withLake(t testing.TB, s *site) (signs func(*nodeOptions), l lake) {
 	cfg := storage.Config{S3: storage.S3Config{Endpoint: "http://store:9000", Region: "eu-test-1", AccessKeyID: "AKID", SecretAccessKey: "secret", PathStyle: true}}
 	l = lake{&warehouse.Store{Root: "s3://lake/wh", Config: cfg}}
 	var err error
-	if l.store.Settings, err = storage.ClientSettings(l.store.Root, cfg); err != nil {
+	if l.store.Settings, err = provider.ClientSettings(l.store.Root, cfg); err != nil {
 		t.Fatal(err)
 	}
-	if l.store.Store, err = storage.Open(l.store.Root, cfg); err != nil {
+	if l.store.Store, err = provider.Open(l.store.Root, cfg); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {

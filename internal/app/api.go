@@ -27,7 +27,7 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/install/join"
 	"github.com/floeberg/floeberg/internal/ledger/timerepair"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/ops"
 	"github.com/floeberg/floeberg/ops/traffic"
@@ -212,7 +212,7 @@ func warehouseLocations(c *config.Config) (out warehouse.Places, err error) {
 			if location == "" {
 				continue
 			}
-			root, failed := storage.Canonical(location)
+			root, failed := storepath.Canonical(location)
 			if failed != nil && err == nil {
 				err = fmt.Errorf("%s: %w", setting, failed)
 			}

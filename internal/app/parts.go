@@ -22,6 +22,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/secret"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/ops/backup"
 	"github.com/floeberg/floeberg/ops/restore"
@@ -185,7 +186,7 @@ const secretService = "secret"
 // openSecrets starts the encryption of secrets in the state. It does not wait for the cluster
 // key, which may be in a cloud's key service: a node also runs without it.
 func (a *App) openSecrets(context.Context) error {
-	identity, err := storage.NewIdentity(a.config.Storage())
+	identity, err := provider.NewIdentity(a.config.Storage())
 	if err != nil {
 		return err
 	}

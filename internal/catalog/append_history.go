@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 const (
@@ -38,7 +39,7 @@ func snapshotFilesOf(p *plan, e *tableEntry, t *iceberg.Table) (snapshotFiles, e
 
 // path returns the canonical location of a file, which must be in one of the table's folders.
 func (f snapshotFiles) path(location string) (string, error) {
-	path, err := storage.CanonicalFile(location)
+	path, err := storepath.CanonicalFile(location)
 	if err == nil && !f.folders.Contain(path) {
 		err = storage.ErrOutside
 	}

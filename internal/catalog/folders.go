@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // Folders returns the folders of a table, which must have its metadata or be from StagedTable. The folders of a staged
@@ -95,7 +95,7 @@ func (c *Catalog) AddFolders(ctx context.Context, ch ledger.Change, warehouse st
 // ReleaseFolder takes an earlier or added folder from a table and returns the log index of that. The files
 // there stay, and any table may claim the folder.
 func (c *Catalog) ReleaseFolder(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, folder string) (uint64, error) {
-	location, err := storage.CanonicalFile(folder)
+	location, err := storepath.CanonicalFile(folder)
 	if err != nil {
 		return 0, ledger.RefuseBecause(ledger.KindInvalid, err, "Invalid folder %q: %s", usertext.Excerpt(folder), err)
 	}
@@ -118,7 +118,7 @@ func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string
 	removed := false
 	if d != nil { // else it was released in this millisecond
 		for _, n := range d.table.Paths() {
-			if current, _ := storage.CanonicalFile(n.Location); current == location {
+			if current, _ := storepath.CanonicalFile(n.Location); current == location {
 				return ledger.Refuse(ledger.KindInvalid, "Invalid folder %q: table %s writes new files there; change its %s first", usertext.Excerpt(location), id, n.Field)
 			}
 		}

@@ -24,6 +24,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/internal/tasks"
 	"github.com/floeberg/floeberg/test/helpers/ledgertest"
 	"github.com/floeberg/floeberg/test/helpers/permit"
@@ -146,7 +147,7 @@ func newSite(t testing.TB) *site {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "wh")
 	root := "file://" + dir
-	st, err := storage.Open(root, storage.Config{})
+	st, err := provider.Open(root, storage.Config{})
 	if err != nil {
 		t.Fatalf("open store: %v", err)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // locationProperty is the property for the location of a namespace's new tables.
@@ -119,7 +119,7 @@ func (p *plan) defaultNamespaceLocation(path Namespace) (string, error) {
 		}
 		base = rec.Location
 	}
-	return storage.Join(base, path[len(path)-1]), nil
+	return storepath.Join(base, path[len(path)-1]), nil
 }
 
 // changeNamespace changes a namespace. Such changes wait for each other.

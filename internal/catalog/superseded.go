@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/inherit"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // snapshotsPerPage is about how many snapshots fill a page in the listing of a metadata directory.
@@ -56,7 +56,7 @@ func (c *core) deletable(ctx context.Context, warehouse string, id []byte, name 
 	}
 	req := deletion.Request{Warehouse: warehouse, Table: o.asTable().record, Directories: own.Locations(), ForeignCommit: c.foreignCommit(ctx, v, warehouse, o)}
 	for _, file := range files {
-		if canonical, err := storage.CanonicalFile(file); err == nil && own.Contain(canonical) {
+		if canonical, err := storepath.CanonicalFile(file); err == nil && own.Contain(canonical) {
 			req.Files = append(req.Files, canonical)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // CreateTable creates a table. If the request stages it, nothing is created and no file
@@ -66,7 +67,7 @@ func newLocation(wh *WarehouseInfo, ns *state.Namespace, name, suffix, requested
 		// Only the index of locations has the canonical form.
 		return strings.TrimSuffix(requested, "/"), nil
 	}
-	return storage.Join(ns.Location, name+"-"+strings.ReplaceAll(suffix, "-", "")), nil
+	return storepath.Join(ns.Location, name+"-"+strings.ReplaceAll(suffix, "-", "")), nil
 }
 
 // stage prepares a table without taking its name or its folders, and refuses one that its commit
@@ -100,7 +101,7 @@ func (p *plan) stage(ctx context.Context, req CreateTable, t *iceberg.Table) (*T
 // makeStagedFolder makes the folder for the metadata of a staged table. The state does not know such a table, so a marker
 // keeps the purge of an earlier table from removing the folder while it is empty. The marker must come first.
 func (p *plan) makeStagedFolder(ctx context.Context, folder string) error {
-	canonical, err := storage.Canonical(folder)
+	canonical, err := storepath.Canonical(folder)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/secret"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // parsePath parses the path or the file:// URL of a file or folder.
@@ -99,6 +99,6 @@ func storeURL(value string) error {
 	default:
 		return fmt.Errorf("unknown scheme %s://: use file://, s3://, gs:// or abfss://", scheme)
 	}
-	_, err = storage.Canonical(value)
+	_, err = storepath.Canonical(value)
 	return err
 }

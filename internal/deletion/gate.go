@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // Request describes a deletion. Only Warehouse is required.
@@ -88,7 +88,7 @@ func holdf(code Code, format string, args ...any) (*Hold, error) {
 
 // Check returns nil if the files may be deleted now, or else the hold on them. All code that deletes committed files asks it.
 func Check(v *state.View, req Request) (*Hold, error) {
-	current, _ := storage.CanonicalObject(req.Table.GetMetadataLocation())
+	current, _ := storepath.CanonicalObject(req.Table.GetMetadataLocation())
 	for _, file := range req.Files {
 		if !req.owns(file) || file == current {
 			return holdf(NotOwnFile, "%q is not a file of the table that may be deleted", usertext.Excerpt(file))
@@ -126,7 +126,7 @@ func Check(v *state.View, req Request) (*Hold, error) {
 }
 
 func (req Request) owns(file string) bool {
-	canonical, _ := storage.CanonicalObject(file)
+	canonical, _ := storepath.CanonicalObject(file)
 	isInside := slices.ContainsFunc(req.Directories, func(dir string) bool { return strings.HasPrefix(file, dir+"/") })
 	return canonical == file && isInside
 }

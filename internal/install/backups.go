@@ -10,7 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 	"github.com/floeberg/floeberg/ops/backup"
 )
 
@@ -29,11 +30,11 @@ func (c storedCluster) descendsFrom(other storedCluster) bool {
 
 // checkBackups refuses a new cluster over an old one's backups. For a restore, it selects the cluster.
 func (in *Installation) checkBackups(ctx context.Context) error {
-	root, err := storage.Canonical(in.Config.SnapshotStore)
+	root, err := storepath.Canonical(in.Config.SnapshotStore)
 	if err != nil {
 		return err
 	}
-	store, err := storage.Open(root, in.Config.Storage())
+	store, err := provider.Open(root, in.Config.Storage())
 	if err != nil {
 		return err
 	}
@@ -85,11 +86,11 @@ func (c storedCluster) checkNotMember(address string) error {
 
 // reportUsedWarehouse warns of files in a new cluster's warehouse. It can't refuse them: they may be tables to import.
 func (in *Installation) reportUsedWarehouse(ctx context.Context) error {
-	root, err := storage.Canonical(in.Config.Warehouse)
+	root, err := storepath.Canonical(in.Config.Warehouse)
 	if err != nil {
 		return err
 	}
-	store, err := storage.Open(root, in.Config.Storage())
+	store, err := provider.Open(root, in.Config.Storage())
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/install/bundle"
 	"github.com/floeberg/floeberg/internal/secret"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 	"github.com/floeberg/floeberg/ops/backup"
 )
 
@@ -88,7 +88,7 @@ func (c Cluster) ValidateSettings() error {
 		if !strings.Contains(location, "://") || strings.HasPrefix(strings.ToLower(location), "file:") {
 			return fmt.Errorf("%s: %s is a local directory, which other machines can't reach: use an object store, as in s3://BUCKET/PATH", flagOf[setting], location)
 		}
-		root, err := storage.Canonical(location)
+		root, err := storepath.Canonical(location)
 		if err != nil {
 			return fmt.Errorf("%s: %w", flagOf[setting], err)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
@@ -122,7 +123,7 @@ func canonicalUse(location string) (string, error) {
 	if strings.HasPrefix(location, "/") {
 		location = "file://" + location
 	}
-	return storage.CanonicalObject(location)
+	return storepath.CanonicalObject(location)
 }
 
 // otherTable is a table that a task reads beside its own.

@@ -28,6 +28,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/internal/tasks"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/ledgertest"
@@ -124,7 +125,7 @@ func newSiteOf(t *testing.T, version uint32) *site {
 	s.log.Clock = s.log.now
 	var err error
 	s.root = "file://" + s.dir
-	if s.store, err = storage.Open(s.root, storage.Config{}); err != nil {
+	if s.store, err = provider.Open(s.root, storage.Config{}); err != nil {
 		t.Fatal(err)
 	}
 	data, err := state.Encode(&state.Warehouse{Name: "default", Root: s.root})

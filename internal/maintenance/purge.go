@@ -19,6 +19,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
@@ -193,7 +194,7 @@ func (g *purging) keep(file, message string) {
 func (g *purging) deleteReached(ctx context.Context, t *iceberg.Table) error {
 	// Like the reference implementation, keep data files that other tables may share.
 	walker := reach.Walker{Store: g.store, Folders: g.work.AllFolders(), SkipData: g.work.KeepsData || !t.OwnsFiles()}
-	current, _ := storage.CanonicalObject(g.work.MetadataLocation)
+	current, _ := storepath.CanonicalObject(g.work.MetadataLocation)
 	var firstDamage *reach.Damage
 	damaged := 0
 	err := walker.Table(ctx, g.work.MetadataLocation, t, g.expired, func(f reach.File) error {

@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/deletion/lineage"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // maxSwept bounds the files without a reference that one task deletes.
@@ -102,7 +103,7 @@ func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ e
 	}
 	g.sweepsAgain = g.sweepsAgain || (sweeps && more)
 	for _, o := range found {
-		switch canonical, _ := storage.CanonicalObject(o.Location); {
+		switch canonical, _ := storepath.CanonicalObject(o.Location); {
 		case !sweeps || canonical != o.Location:
 			if g.others.alone || g.mayBeItsOwn(o, skew) {
 				left++

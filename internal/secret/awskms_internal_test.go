@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/test/servers/awskms"
 )
 
@@ -19,7 +20,7 @@ func TestAWSServer(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "AKIDEXAMPLE")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "the-secret")
 	server := awskms.Start(t)
-	identity, err := storage.NewIdentity(storage.Config{})
+	identity, err := provider.NewIdentity(storage.Config{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 )
 
 // fakeAzure answers as Entra ID and a storage account do.
@@ -150,7 +151,7 @@ func TestStoresWithoutIssuer(t *testing.T) {
 		"gs://lake": {GCS: storage.GCSConfig{NoAuth: true}},
 		azureTable:  {Azure: storage.AzureConfig{SASToken: "sv=1&sig=2"}},
 	} {
-		if issuer, err := storage.OpenIssuer(root, cfg, true); issuer != nil || err != nil {
+		if issuer, err := provider.OpenIssuer(root, cfg, true); issuer != nil || err != nil {
 			t.Errorf("%s: %v, %v", root, issuer, err)
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 	"github.com/floeberg/floeberg/test/helpers/process"
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
@@ -15,7 +17,7 @@ import (
 func BenchmarkCanonical(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := storage.Canonical("s3://bucket/warehouse/namespace/table/metadata/00001-a.metadata.json"); err != nil {
+		if _, err := storepath.Canonical("s3://bucket/warehouse/namespace/table/metadata/00001-a.metadata.json"); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -24,7 +26,7 @@ func BenchmarkCanonical(b *testing.B) {
 func BenchmarkPutGet(b *testing.B) {
 	body := bytes.Repeat([]byte("metadata"), 500)
 	run := func(b *testing.B, root string, cfg storage.Config) {
-		store, err := storage.Open(root, cfg)
+		store, err := provider.Open(root, cfg)
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -66,7 +68,7 @@ func BenchmarkPutGet(b *testing.B) {
 // A thousand empty objects, and of each thousand only the deletion is timed.
 func BenchmarkDeleteMany(b *testing.B) {
 	run := func(b *testing.B, root string, cfg storage.Config) {
-		store, err := storage.Open(root, cfg)
+		store, err := provider.Open(root, cfg)
 		if err != nil {
 			b.Fatal(err)
 		}

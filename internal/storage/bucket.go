@@ -8,6 +8,8 @@ import (
 	"net"
 	"net/http"
 	"slices"
+
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // PageSize is how many objects one listing request asks for: the limit of S3.
@@ -173,7 +175,7 @@ func (s *Bucket) Remove(ctx context.Context, location string) error {
 func (s *Bucket) RemoveMany(ctx context.Context, locations []string) error {
 	byBucket := make(map[string][]string)
 	for _, location := range locations {
-		bucket, _ := SplitBucket(location)
+		bucket, _ := storepath.SplitBucket(location)
 		byBucket[bucket] = append(byBucket[bucket], location)
 	}
 	for bucket, all := range byBucket {

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 )
 
 const (
@@ -60,7 +61,7 @@ func TestOpenRefusesBadWebConfiguration(t *testing.T) {
 		"azure key of one account":  {azureRoot, storage.Config{AllowLocations: []string{"abfss://box@other.dfs.core.windows.net"}, Azure: storage.AzureConfig{AccountKey: "a2V5"}}, "one account"},
 		"azure host of one account": {azureRoot, storage.Config{AllowLocations: []string{"abfss://box@other.dfs.core.windows.net"}, Azure: storage.AzureConfig{Endpoint: "https://host"}}, "one account"},
 	} {
-		store, err := storage.Open(tc.root, tc.cfg)
+		store, err := provider.Open(tc.root, tc.cfg)
 		if store != nil || !errors.Is(err, storage.ErrConfig) || !strings.Contains(err.Error(), tc.says) {
 			t.Errorf("%s: Open: %v, want ErrConfig that says %q", name, err, tc.says)
 		}

@@ -4,12 +4,13 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 )
 
 func TestClientsAreToldToEncrypt(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ encryption, key, java string }{{}, {"AES256", "", "s3"}, {"aws:kms", "alias/lake", "kms"}, {"aws:kms:dsse", "", "dsse-kms"}} {
-		got, err := storage.ClientSettings("s3://lake", storage.Config{S3: storage.S3Config{Encryption: c.encryption, KMSKeyID: c.key}})
+		got, err := provider.ClientSettings("s3://lake", storage.Config{S3: storage.S3Config{Encryption: c.encryption, KMSKeyID: c.key}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/base/trace"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // issuePause is how long a store that could not make credentials is not asked again.
@@ -63,7 +64,7 @@ func (c *cloudIssuer) Issue(ctx context.Context, g Grant) (Issued, error) {
 		return Issued{}, errors.New("credentials for no location")
 	}
 	for _, location := range g.Locations {
-		if _, key := SplitBucket(location); key == "" || Scheme(location) != Scheme(g.Locations[0]) {
+		if _, key := storepath.SplitBucket(location); key == "" || storepath.Scheme(location) != storepath.Scheme(g.Locations[0]) {
 			return Issued{}, NotIssued(fmt.Errorf("%q is not a folder of a bucket in this store", location))
 		}
 	}

@@ -15,6 +15,8 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
@@ -89,7 +91,7 @@ func checkConformance(t *testing.T, stores storeMakers) {
 
 func open(t *testing.T, root string, cfg storage.Config) storage.Store {
 	t.Helper()
-	store, err := storage.Open(root, cfg)
+	store, err := provider.Open(root, cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -299,12 +301,12 @@ func testLocationsAreConfined(t *testing.T, store storage.Store, root string) {
 		root + "2/x":         storage.ErrOutside,
 		"s3://elsewhere/x":   storage.ErrOutside,
 		"file:///etc/passwd": storage.ErrOutside,
-		root + "/../x":       storage.ErrInvalidLocation,
-		root + "/x/":         storage.ErrInvalidLocation,
-		root:                 storage.ErrInvalidLocation,
-		"":                   storage.ErrInvalidLocation,
-		"/etc/passwd":        storage.ErrInvalidLocation,
-		"http://host/x":      storage.ErrInvalidLocation,
+		root + "/../x":       storepath.ErrInvalidLocation,
+		root + "/x/":         storepath.ErrInvalidLocation,
+		root:                 storepath.ErrInvalidLocation,
+		"":                   storepath.ErrInvalidLocation,
+		"/etc/passwd":        storepath.ErrInvalidLocation,
+		"http://host/x":      storepath.ErrInvalidLocation,
 	} {
 		if err := store.Put(ctx, location, nil); !errors.Is(err, want) {
 			t.Errorf("Put(%q): %v, want %v", location, err, want)
@@ -399,7 +401,7 @@ func testDeleteMany(t *testing.T, store storage.Store, root string) {
 	}
 	for _, outside := range []string{root, root + "/ns/", root + "2/x", "s3://other/x"} {
 		err := store.DeleteMany(ctx, []string{kept[0], outside})
-		if !errors.Is(err, storage.ErrOutside) && !errors.Is(err, storage.ErrInvalidLocation) {
+		if !errors.Is(err, storage.ErrOutside) && !errors.Is(err, storepath.ErrInvalidLocation) {
 			t.Errorf("DeleteMany of %s: %v", outside, err)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 func always() bool { return true }
@@ -48,7 +49,7 @@ func TestRemovalOfEmptyFoldersFollowsNoLink(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if err := store.RemoveEmptyFolders(t.Context(), root, always); !errors.Is(err, storage.ErrInvalidLocation) {
+	if err := store.RemoveEmptyFolders(t.Context(), root, always); !errors.Is(err, storepath.ErrInvalidLocation) {
 		t.Errorf("the root: %v", err)
 	}
 	if _, err := os.Stat(other); err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 )
 
 // openFolder opens a store on a new folder and returns its path too.
@@ -185,7 +186,7 @@ func TestReadOnlyFolder(t *testing.T) {
 	if err := store.EnsureFolder(context.Background(), root+"/t/metadata"); !errors.Is(err, storage.ErrDenied) {
 		t.Errorf("EnsureFolder: %v, want ErrDenied", err)
 	}
-	if _, err := storage.Open(root+"/below", storage.Config{}); !errors.Is(err, storage.ErrConfig) || !strings.Contains(err.Error(), path) {
+	if _, err := provider.Open(root+"/below", storage.Config{}); !errors.Is(err, storage.ErrConfig) || !strings.Contains(err.Error(), path) {
 		t.Errorf("Open: %v, want ErrConfig and the folder", err)
 	}
 }
@@ -216,7 +217,7 @@ func TestThingsInTheWay(t *testing.T) {
 	if _, err := store.Get(ctx, root+"/file/below", 10); !errors.Is(err, storage.ErrNotFound) {
 		t.Errorf("Get below a file: %v, want ErrNotFound", err)
 	}
-	if _, err := storage.Open(root+"/file", storage.Config{}); !errors.Is(err, storage.ErrConfig) {
+	if _, err := provider.Open(root+"/file", storage.Config{}); !errors.Is(err, storage.ErrConfig) {
 		t.Errorf("Open of a file: %v, want ErrConfig", err)
 	}
 }
@@ -321,7 +322,7 @@ func runChild() bool {
 func crashBody(name string) []byte { return bytes.Repeat([]byte(name+"\n"), 2000) }
 
 func writeForever(root string, cfg storage.Config) {
-	store, err := storage.Open(root, cfg)
+	store, err := provider.Open(root, cfg)
 	for i := 0; err == nil; i++ {
 		name := fmt.Sprintf("%d/%d", i%7, i)
 		if err = store.Put(context.Background(), root+"/"+name, crashBody(name)); err == nil {

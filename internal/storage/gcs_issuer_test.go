@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
@@ -84,7 +85,7 @@ func gcsIssuer(t *testing.T, f *fakeGoogle) storage.Issuer {
 func issuerOf(t *testing.T, root string, cfg storage.Config) storage.Issuer {
 	t.Helper()
 	cfg.Timeouts = storage.Timeouts{Attempt: await.Patience, BackoffBase: 1}
-	issuer, err := storage.OpenIssuer(root, cfg, false)
+	issuer, err := provider.OpenIssuer(root, cfg, false)
 	if err != nil || issuer == nil {
 		t.Fatal(issuer, err)
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 )
 
 // issuer answers whatever is asked for a token.
@@ -36,9 +37,9 @@ func (f issuer) RoundTrip(r *http.Request) (*http.Response, error) {
 	}, nil
 }
 
-func identityOf(t *testing.T, cfg storage.Config) *storage.Identity {
+func identityOf(t *testing.T, cfg storage.Config) *provider.Identity {
 	t.Helper()
-	i, err := storage.NewIdentity(cfg)
+	i, err := provider.NewIdentity(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

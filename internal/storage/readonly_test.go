@@ -6,12 +6,13 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 )
 
 func TestOpenStoreBecomesReadOnly(t *testing.T) {
 	t.Parallel()
 	ctx, root, readOnly := t.Context(), "file://"+t.TempDir(), false
-	store, err := storage.Open(root, storage.Config{ReadOnly: func() bool { return readOnly }})
+	store, err := provider.Open(root, storage.Config{ReadOnly: func() bool { return readOnly }})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
@@ -17,7 +18,7 @@ func TestUploadsCutShortAreEnded(t *testing.T) {
 	t.Parallel()
 	server := s3server.Start(t)
 	server.CreateBucket(t, "bucket")
-	store, err := storage.Open("s3://bucket/a", storage.Config{S3: storage.S3Config{
+	store, err := provider.Open("s3://bucket/a", storage.Config{S3: storage.S3Config{
 		Endpoint: server.Endpoint, Region: server.Region,
 		AccessKeyID: server.AccessKey, SecretAccessKey: server.SecretKey, PathStyle: true,
 	}})

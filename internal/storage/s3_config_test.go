@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 func TestOpenRefusesBadConfiguration(t *testing.T) {
@@ -29,9 +31,9 @@ func TestOpenRefusesBadConfiguration(t *testing.T) {
 		cfg  storage.Config
 		want error
 	}{
-		"scheme":             {"hdfs://bucket", storage.Config{}, storage.ErrInvalidLocation},
-		"no scheme":          {"/var/lib", storage.Config{}, storage.ErrInvalidLocation},
-		"second root":        {"s3://bucket", storage.Config{AllowLocations: []string{"x"}}, storage.ErrInvalidLocation},
+		"scheme":             {"hdfs://bucket", storage.Config{}, storepath.ErrInvalidLocation},
+		"no scheme":          {"/var/lib", storage.Config{}, storepath.ErrInvalidLocation},
+		"second root":        {"s3://bucket", storage.Config{AllowLocations: []string{"x"}}, storepath.ErrInvalidLocation},
 		"endpoint path":      {"s3://bucket", keys("http://host/path"), storage.ErrConfig},
 		"endpoint query":     {"s3://bucket", keys("http://host?x"), storage.ErrConfig},
 		"endpoint user":      {"s3://bucket", keys("http://me:hush-hush@host"), storage.ErrConfig},
@@ -46,7 +48,7 @@ func TestOpenRefusesBadConfiguration(t *testing.T) {
 		"negative slots":     {"s3://bucket", storage.Config{MaxConcurrent: -1}, storage.ErrConfig},
 		"negative transfers": {"s3://bucket", storage.Config{Timeouts: storage.Timeouts{Throughput: -1}}, storage.ErrConfig},
 	} {
-		store, err := storage.Open(tc.root, tc.cfg)
+		store, err := provider.Open(tc.root, tc.cfg)
 		if store != nil || !errors.Is(err, tc.want) {
 			t.Errorf("%s: Open: %v, want %v", name, err, tc.want)
 		}
@@ -55,7 +57,7 @@ func TestOpenRefusesBadConfiguration(t *testing.T) {
 		}
 	}
 	for _, endpoint := range []string{"", "http://host", "https://host:9000", "https://host:9000/", "host:9000", "127.0.0.1:9000", "[::1]:9000", "localhost"} {
-		store, err := storage.Open("s3://bucket", keys(endpoint))
+		store, err := provider.Open("s3://bucket", keys(endpoint))
 		if err != nil {
 			t.Errorf("Open with endpoint %q: %v", endpoint, err)
 			continue
@@ -189,7 +191,7 @@ func TestNoCredentials(t *testing.T) {
 
 // getOverTLS is a child process that reads one object and says how it went.
 func getOverTLS(endpoint string) {
-	store, err := storage.Open(bucketRoot, storage.Config{
+	store, err := provider.Open(bucketRoot, storage.Config{
 		S3:       storage.S3Config{Endpoint: endpoint, AccessKeyID: "a", SecretAccessKey: "b", PathStyle: true},
 		Timeouts: storage.Timeouts{BackoffBase: time.Millisecond},
 	})

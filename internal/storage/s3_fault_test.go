@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 const (
@@ -149,7 +150,7 @@ func TestPutFaults(t *testing.T) {
 			script: func(_ *fakeS3, _ int, w http.ResponseWriter, _ *http.Request) bool {
 				return refuse(w, 400, "KeyTooLongError")
 			},
-			want: storage.ErrInvalidLocation, seen: "PUT",
+			want: storepath.ErrInvalidLocation, seen: "PUT",
 		},
 		"object too large": {
 			script: func(_ *fakeS3, _ int, w http.ResponseWriter, _ *http.Request) bool {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 )
 
 // regionError is how S3 refuses a request that is signed for another region than the bucket's.
@@ -77,7 +78,7 @@ func TestBucketInHostOrPath(t *testing.T) {
 			return answer(r, 200, "")
 		}}
 		mustPut(t, open(t, "s3://lake", cfg), "s3://lake/x", []byte("x"))
-		settings, err := storage.ClientSettings("s3://lake", cfg)
+		settings, err := provider.ClientSettings("s3://lake", cfg)
 		if got := target + " " + settings["s3.path-style-access"] + " " + settings["s3.force-virtual-addressing"]; err != nil || got != tc.want {
 			t.Errorf("%+v: got %q, %v, want %q", tc.s3, got, err, tc.want)
 		}

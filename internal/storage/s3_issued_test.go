@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
+	"github.com/floeberg/floeberg/internal/storage/s3"
 	"github.com/floeberg/floeberg/test/servers/minioserver"
 	"github.com/floeberg/floeberg/test/servers/seaweedfs"
 )
@@ -34,11 +36,11 @@ func TestIssuedCredentialsReachOnlyTheirTable(t *testing.T) {
 }
 
 // checkIssued checks credentials for a table against the usual neighbours of its folder, and more.
-func checkIssued(t *testing.T, s3 storage.S3Config, more ...string) {
+func checkIssued(t *testing.T, endpoint storage.S3Config, more ...string) {
 	t.Helper()
-	cfg := storage.Config{S3: s3, AllowLocations: []string{"s3://other"}}
+	cfg := storage.Config{S3: endpoint, AllowLocations: []string{"s3://other"}}
 	own := open(t, "s3://lake", cfg)
-	issuer, err := storage.OpenIssuer("s3://lake", cfg, false)
+	issuer, err := provider.OpenIssuer("s3://lake", cfg, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,14 +84,14 @@ func checkIssued(t *testing.T, s3 storage.S3Config, more ...string) {
 			refused("read", folder, err)
 			refused("list", folder, listError(s, folder))
 			refused("write", folder, s.Put(t.Context(), folder+"/new", []byte("x")))
-			refused("write in parts", folder, storage.PutMultipart(t.Context(), s, own, folder+"/new", []byte("x")))
+			refused("write in parts", folder, s3.PutMultipart(t.Context(), s, own, folder+"/new", []byte("x")))
 			refused("delete", folder, s.Delete(t.Context(), folder+"/file"))
 		}
 		refused("list", "the bucket", listError(s, "s3://lake"))
 		refused("list", "the other bucket", listError(s, "s3://other"))
 	}
 	refused("write as a reader", table, reader.Put(t.Context(), table+"/new", []byte("x")))
-	refused("write in parts as a reader", table, storage.PutMultipart(t.Context(), reader, own, table+"/new", []byte("x")))
+	refused("write in parts as a reader", table, s3.PutMultipart(t.Context(), reader, own, table+"/new", []byte("x")))
 	refused("delete as a reader", table, reader.Delete(t.Context(), table+"/file"))
 	if size, err := writer.Upload(t.Context(), table+"/data/large", strings.NewReader(strings.Repeat("x", 12<<20))); err != nil || size != 12<<20 {
 		t.Errorf("uploading in parts: %d, %v", size, err)

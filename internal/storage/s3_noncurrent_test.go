@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 )
 
 func TestOldestNoncurrent(t *testing.T) {
@@ -29,7 +30,7 @@ func TestOldestNoncurrent(t *testing.T) {
 			_, _ = io.WriteString(w, body)
 		}))
 		t.Cleanup(server.Close)
-		store, err := storage.Open("s3://bucket/a", storage.Config{S3: storage.S3Config{
+		store, err := provider.Open("s3://bucket/a", storage.Config{S3: storage.S3Config{
 			Endpoint: server.URL, Region: "us-east-1", AccessKeyID: "id", SecretAccessKey: "secret", PathStyle: true,
 		}})
 		if err != nil {

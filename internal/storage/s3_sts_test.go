@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
@@ -62,7 +63,7 @@ const (
 func openIssuer(t *testing.T, f *fakeSTS, s3 storage.S3Config) storage.Issuer {
 	t.Helper()
 	s3.AccessKeyID, s3.SecretAccessKey, s3.Transport = "own-key", ownSecret, f
-	issuer, err := storage.OpenIssuer("s3://lake/wh", storage.Config{S3: s3, Timeouts: storage.Timeouts{Attempt: await.Patience, BackoffBase: 1}}, false)
+	issuer, err := provider.OpenIssuer("s3://lake/wh", storage.Config{S3: s3, Timeouts: storage.Timeouts{Attempt: await.Patience, BackoffBase: 1}}, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -285,12 +286,12 @@ func TestOpenIssuer(t *testing.T) {
 		{"s3://lake", storage.S3Config{STS: storage.STSConfig{Role: "r"}}, false, true},
 		{"file:///lake", keys, true, false},
 	} {
-		issuer, err := storage.OpenIssuer(tc.root, storage.Config{S3: tc.s3}, tc.share)
+		issuer, err := provider.OpenIssuer(tc.root, storage.Config{S3: tc.s3}, tc.share)
 		if err != nil || (issuer != nil) != tc.issues {
 			t.Errorf("%+v: %v, %v", tc, issuer, err)
 		}
 	}
-	issuer, err := storage.OpenIssuer("s3://lake", storage.Config{S3: keys}, true)
+	issuer, err := provider.OpenIssuer("s3://lake", storage.Config{S3: keys}, true)
 	if err != nil {
 		t.Fatal(err)
 	}

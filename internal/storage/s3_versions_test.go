@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 )
 
 func TestKeepsOldVersions(t *testing.T) {
@@ -45,7 +46,7 @@ func TestKeepsOldVersions(t *testing.T) {
 			_, _ = io.WriteString(w, body)
 		}))
 		t.Cleanup(server.Close)
-		store, err := storage.Open("s3://bucket/a", storage.Config{S3: storage.S3Config{
+		store, err := provider.Open("s3://bucket/a", storage.Config{S3: storage.S3Config{
 			Endpoint: server.URL, Region: "us-east-1", AccessKeyID: "id", SecretAccessKey: "secret", PathStyle: true,
 		}})
 		if err != nil {

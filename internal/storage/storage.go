@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/base/trace"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // Store reads and writes whole objects at absolute locations such as s3://bucket/key, gs://bucket/key or
@@ -140,7 +141,7 @@ func New(root string, cfg Config, open func(cfg Config, roots []string) (Backend
 	f := &router{observe: cfg.Observe, readOnly: cfg.IsReadOnly}
 	var roots []string
 	for _, r := range append([]string{root}, cfg.AllowLocations...) {
-		canonical, err := Canonical(r)
+		canonical, err := storepath.Canonical(r)
 		if err != nil {
 			return nil, err
 		}
@@ -149,17 +150,17 @@ func New(root string, cfg Config, open func(cfg Config, roots []string) (Backend
 	// All roots of a kind share one client, because they share the endpoint with its failures and limits.
 	shared := make(map[string]Backend)
 	for _, r := range roots {
-		scheme := Scheme(r)
+		scheme := storepath.Scheme(r)
 		b := shared[scheme]
 		if b == nil {
 			own := []string{r}
-			if scheme != SchemeFile {
-				own = slices.DeleteFunc(slices.Clone(roots), func(r string) bool { return Scheme(r) != scheme })
+			if scheme != storepath.SchemeFile {
+				own = slices.DeleteFunc(slices.Clone(roots), func(r string) bool { return storepath.Scheme(r) != scheme })
 			}
 			if b, err = open(cfg, own); err != nil {
 				return nil, errors.Join(err, f.Close())
 			}
-			if scheme != SchemeFile {
+			if scheme != storepath.SchemeFile {
 				shared[scheme] = b
 			}
 		}
@@ -220,7 +221,7 @@ func (f *router) DeleteMany(ctx context.Context, locations []string) error {
 		// Check all locations before deleting the first object.
 		byBackend := make(map[Backend][]string)
 		for _, location := range locations {
-			canonical, m, err := f.resolveObjectBy(CanonicalObject, location)
+			canonical, m, err := f.resolveObjectBy(storepath.CanonicalObject, location)
 			if err != nil {
 				return describe("delete_many", location, err)
 			}
@@ -368,7 +369,7 @@ func (f *router) timed(ctx context.Context, operation string, call func() error)
 // describe adds the operation and the location to an error about a location. ErrInvalidLocation already quotes the
 // location, shortened.
 func describe(operation, location string, err error) error {
-	if errors.Is(err, ErrInvalidLocation) {
+	if errors.Is(err, storepath.ErrInvalidLocation) {
 		return fmt.Errorf("%s: %w", operation, err)
 	}
 	return fmt.Errorf("%s %q: %w", operation, location, err)
@@ -376,12 +377,12 @@ func describe(operation, location string, err error) error {
 
 // resolveObject is resolve for a location that must name an object.
 func (f *router) resolveObject(location string) (string, *mount, error) {
-	return f.resolveObjectBy(CanonicalFile, location)
+	return f.resolveObjectBy(storepath.CanonicalFile, location)
 }
 
 func (f *router) resolveObjectBy(canonicalOf func(string) (string, error), location string) (string, *mount, error) {
 	if strings.HasSuffix(location, "/") {
-		return "", nil, Invalid(location, "it is a folder; an object's location does not end in a slash")
+		return "", nil, storepath.Invalid(location, "it is a folder; an object's location does not end in a slash")
 	}
 	canonical, err := canonicalOf(location)
 	if err != nil {
@@ -389,14 +390,14 @@ func (f *router) resolveObjectBy(canonicalOf func(string) (string, error), locat
 	}
 	m, err := f.mountOf(canonical)
 	if err == nil && canonical == m.root {
-		err = Invalid(location, "it is the warehouse itself, not an object in it")
+		err = storepath.Invalid(location, "it is the warehouse itself, not an object in it")
 	}
 	return canonical, m, err
 }
 
 // resolve returns the canonical location and its store.
 func (f *router) resolve(location string) (string, *mount, error) {
-	canonical, err := CanonicalFile(location)
+	canonical, err := storepath.CanonicalFile(location)
 	if err != nil {
 		return "", nil, err
 	}
@@ -409,7 +410,7 @@ func (f *router) mountOf(canonical string) (*mount, error) {
 	var best *mount
 	for i := range f.mounts {
 		m := &f.mounts[i]
-		if Below(m.root, canonical) && (best == nil || len(m.root) > len(best.root)) {
+		if storepath.Below(m.root, canonical) && (best == nil || len(m.root) > len(best.root)) {
 			best = m
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // versioned is a backend that can report the old versions that its store keeps.
@@ -22,7 +24,7 @@ func (f *router) OldestNoncurrent(ctx context.Context, location string) (*Object
 	if err != nil {
 		return nil, err
 	}
-	if strings.HasPrefix(canonical, SchemeFile+":") {
+	if strings.HasPrefix(canonical, storepath.SchemeFile+":") {
 		return nil, nil
 	}
 	s, ok := m.backend.(versioned)

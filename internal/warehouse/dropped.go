@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // checkWaitingPurges refuses a change that would cancel the purges in some roots. It names no table, which may be hidden from the caller.
@@ -20,7 +20,7 @@ func checkWaitingPurges(v *state.View, name string, removed, kept []string) erro
 		return nil
 	}
 	cancels := func(rec *state.Dropped) bool {
-		has := func(root string) bool { return storage.Within(root, rec.GetTable().GetLocation()) }
+		has := func(root string) bool { return storepath.Within(root, rec.GetTable().GetLocation()) }
 		return slices.ContainsFunc(removed, has) && !slices.ContainsFunc(kept, has)
 	}
 	created, _, err := v.Get(state.WarehouseCreatedKey(name))

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // MoveEmpty gives the warehouse from the nodes' settings another canonical root, unless a record refers to its files.
@@ -84,7 +84,7 @@ func moveNamespaces(p *ledger.Plan, rec *state.Warehouse, root string) error {
 		key := slices.Clone(e.Key)
 		p.Require(command.RangeEmpty(rest.Start, key), command.KeyUnchanged(key, e.Revision))
 		rest.Start = append(slices.Clone(key), 0)
-		if !storage.Within(rec.Root, e.Record.Location) {
+		if !storepath.Within(rec.Root, e.Record.Location) {
 			continue
 		}
 		e.Record.Location = root + strings.TrimPrefix(e.Record.Location, rec.Root)

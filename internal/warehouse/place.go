@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // Limits far above real use. They keep a scan of all warehouses cheap.
@@ -30,7 +30,7 @@ type Places struct {
 // allowsNodeCredentials reports whether a canonical root is within an allowed location.
 // This check keeps the creator of a warehouse away from the other files that the nodes can reach.
 func (p Places) allowsNodeCredentials(root string) bool {
-	return slices.ContainsFunc(p.Allowed, func(place string) bool { return storage.Within(place, root) })
+	return slices.ContainsFunc(p.Allowed, func(place string) bool { return storepath.Within(place, root) })
 }
 
 func invalid(format string, args ...any) error {
@@ -74,7 +74,7 @@ func checkRoots(roots []string) ([]string, error) {
 }
 
 func checkRoot(root string) (string, error) {
-	canonical, err := storage.Canonical(usertext.Location(root))
+	canonical, err := storepath.Canonical(usertext.Location(root))
 	if err != nil {
 		return "", ledger.Refuse(ledger.KindInvalid, "Invalid warehouse: %v", err)
 	}
@@ -113,7 +113,7 @@ func (w *Warehouses) checkPlaces(rec *state.Warehouse, roots []string) error {
 const schemeFile = "file"
 
 // overlap reports whether two canonical locations are equal or one contains the other.
-func overlap(a, b string) bool { return storage.Within(a, b) || storage.Within(b, a) }
+func overlap(a, b string) bool { return storepath.Within(a, b) || storepath.Within(b, a) }
 
 func rootsOf(rec *state.Warehouse) []string {
 	return append([]string{rec.GetRoot()}, rec.GetAllowedRoots()...)

@@ -15,6 +15,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
+	"github.com/floeberg/floeberg/internal/storage/s3"
 )
 
 // checkTimeouts are short, because the client waits for the check and a working store
@@ -39,7 +41,7 @@ func randomID() [16]byte { return uuid.New() }
 // CheckStore checks without a cluster that objects below a canonical root can be listed and, unless cfg is read-only,
 // written, read and deleted.
 func CheckStore(ctx context.Context, root string, cfg storage.Config) error {
-	store, err := storage.Open(root, cfg)
+	store, err := provider.Open(root, cfg)
 	if err != nil {
 		return err
 	}
@@ -128,7 +130,7 @@ func (t *storeCheck) probeIssued(ctx context.Context, store *Store, root string)
 	if err != nil {
 		return err
 	}
-	client, err := storage.Open(root, store.Config.As(issued))
+	client, err := provider.Open(root, store.Config.As(issued))
 	if err != nil {
 		return err
 	}
@@ -155,7 +157,7 @@ func (t *storeCheck) probeIssued(ctx context.Context, store *Store, root string)
 // permissions for that than for a single request.
 func (t *storeCheck) probeMultipart(ctx context.Context, client storage.Store, own *Store, root string) error {
 	location := t.probeName(root)
-	err := storage.PutMultipart(ctx, client, own.Store, location, slices.Clone(probeContent))
+	err := s3.PutMultipart(ctx, client, own.Store, location, slices.Clone(probeContent))
 	if errors.Is(err, storage.ErrDenied) {
 		return fmt.Errorf("an object can't be uploaded in parts below %s: %w. Allow s3:PutObject there, and on SeaweedFS also "+
 			"s3:CreateMultipartUpload, s3:UploadPart and s3:CompleteMultipartUpload", root, err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 )
 
 // Opener decrypts secrets.
@@ -244,14 +245,14 @@ func (s *Stores) openWith(rec *state.Warehouse, own *Credentials, timeouts stora
 	}
 	out := &Store{ID: rand.Text(), Root: rec.GetRoot(), Config: cfg, OwnCredentials: own != nil, Clients: clientsOf(rec.GetClients())}
 	var err error
-	if out.Settings, err = storage.ClientSettings(out.Root, cfg); err != nil {
+	if out.Settings, err = provider.ClientSettings(out.Root, cfg); err != nil {
 		return nil, err
 	}
 	out.Clients.override(out.Settings)
-	if out.Issuer, err = storage.OpenIssuer(out.Root, cfg, out.Clients.ShareCredentials); err != nil {
+	if out.Issuer, err = provider.OpenIssuer(out.Root, cfg, out.Clients.ShareCredentials); err != nil {
 		return nil, err
 	}
-	if out.Store, err = storage.Open(out.Root, cfg); err != nil {
+	if out.Store, err = provider.Open(out.Root, cfg); err != nil {
 		return nil, err
 	}
 	return out, nil

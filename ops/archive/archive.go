@@ -12,6 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // Store is the part of an object store that an archive needs; a storage.Store is one.
@@ -54,9 +55,9 @@ func Open(opts Options) (*Archive, error) {
 	return &Archive{opts: opts}, nil
 }
 
-func (a *Archive) folder() string { return storage.Join(a.opts.Folder, logFolder) }
+func (a *Archive) folder() string { return storepath.Join(a.opts.Folder, logFolder) }
 
-func (a *Archive) location(s Segment) string { return storage.Join(a.folder(), s.name()) }
+func (a *Archive) location(s Segment) string { return storepath.Join(a.folder(), s.name()) }
 
 // List returns the segments, sorted by their first index. The longest of those with the same first index comes first.
 func (a *Archive) List(ctx context.Context) ([]Segment, error) {

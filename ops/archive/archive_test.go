@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/ops/archive"
 	"github.com/floeberg/floeberg/ops/backup"
 )
@@ -29,7 +30,7 @@ type place struct {
 func open(t *testing.T, keys archive.Keys) place {
 	t.Helper()
 	root := t.TempDir()
-	store, err := storage.Open("file://"+root, storage.Config{})
+	store, err := provider.Open("file://"+root, storage.Config{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -247,7 +248,7 @@ func TestGapAndForeign(t *testing.T) {
 
 func fileStore(t *testing.T, p place) archive.Store {
 	t.Helper()
-	store, err := storage.Open("file://"+filepath.Dir(filepath.Dir(p.dir)), storage.Config{})
+	store, err := provider.Open("file://"+filepath.Dir(filepath.Dir(p.dir)), storage.Config{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/ops/backup"
 	"github.com/floeberg/floeberg/test/helpers/fsmtest"
 )
@@ -34,7 +35,7 @@ func newHarness(t testing.TB) *harness {
 	t.Helper()
 	dir := t.TempDir()
 	root := "file://" + filepath.Join(dir, "snapshots store")
-	store, err := storage.Open(root, storage.Config{})
+	store, err := provider.Open(root, storage.Config{})
 	if err != nil {
 		t.Fatal(err)
 	}

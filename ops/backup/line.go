@@ -11,6 +11,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 	"github.com/floeberg/floeberg/ops/archive"
 )
 
@@ -54,7 +55,7 @@ func compareMarks(a, b mark) int {
 }
 
 func (v *Repository) marksFolder() string {
-	return storage.Join(ClusterFolder(v.opts.Root, v.opts.ClusterID), marksFolder)
+	return storepath.Join(ClusterFolder(v.opts.Root, v.opts.ClusterID), marksFolder)
 }
 
 // marks returns the marks in the store, the newest last.
@@ -117,13 +118,13 @@ func (v *Repository) Mark(ctx context.Context) (line uint64, err error) {
 	if slices.Contains(stored, own) {
 		return line, nil
 	}
-	if err := v.opts.Store.Put(ctx, storage.Join(v.marksFolder(), own.name()), []byte("\n")); err != nil && !errors.Is(err, storage.ErrExists) {
+	if err := v.opts.Store.Put(ctx, storepath.Join(v.marksFolder(), own.name()), []byte("\n")); err != nil && !errors.Is(err, storage.ErrExists) {
 		return 0, err
 	}
 	// The newest of the earlier marks stays, so that a concurrent listing finds at least one.
 	var old []string
 	for _, m := range stored[:max(0, len(stored)-1)] {
-		old = append(old, storage.Join(v.marksFolder(), m.name()))
+		old = append(old, storepath.Join(v.marksFolder(), m.name()))
 	}
 	if len(old) > 0 {
 		_ = v.opts.Store.DeleteMany(ctx, old) // The next call retries, and Prune reports a store that refuses.
@@ -167,7 +168,7 @@ func (v *Repository) lineAfter(ctx context.Context, marks []mark) (uint64, error
 func (v *Repository) Archive(line uint64) (*archive.Archive, error) {
 	opts := archive.Options{Store: v.opts.Store, Folder: ClusterFolder(v.opts.Root, v.opts.ClusterID), ClusterID: v.opts.ClusterID}
 	if line > 0 {
-		opts.Folder = storage.Join(opts.Folder, fmt.Sprint("line-", line))
+		opts.Folder = storepath.Join(opts.Folder, fmt.Sprint("line-", line))
 	}
 	if v.opts.Keys != nil {
 		opts.Keys = v.opts.Keys

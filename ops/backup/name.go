@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 const (
@@ -47,14 +47,16 @@ func parseObjectName(location string) (id string, manifest bool) {
 }
 
 // ClusterFolder returns the folder of a cluster below a root.
-func ClusterFolder(root, clusterID string) string { return storage.Join(root, clusterID) }
+func ClusterFolder(root, clusterID string) string { return storepath.Join(root, clusterID) }
 
 func (v *Repository) folder() string {
-	return storage.Join(ClusterFolder(v.opts.Root, v.opts.ClusterID), snapshotsFolder)
+	return storepath.Join(ClusterFolder(v.opts.Root, v.opts.ClusterID), snapshotsFolder)
 }
 
-func (v *Repository) manifestAt(id string) string { return storage.Join(v.folder(), id+manifestSuffix) }
+func (v *Repository) manifestAt(id string) string {
+	return storepath.Join(v.folder(), id+manifestSuffix)
+}
 
 func (v *Repository) objectAt(m *Manifest) string {
-	return storage.Join(ClusterFolder(v.opts.Root, m.ClusterID), snapshotsFolder, m.Object)
+	return storepath.Join(ClusterFolder(v.opts.Root, m.ClusterID), snapshotsFolder, m.Object)
 }

@@ -9,11 +9,12 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // successorsOf has one object for each successor of a cluster. It is outside of the cluster's prefix, which operators delete.
 func successorsOf(root, clusterID string) string {
-	return storage.Join(root, "successors", clusterID)
+	return storepath.Join(root, "successors", clusterID)
 }
 
 // Successors returns the ids of the clusters that have superseded a cluster.
@@ -38,7 +39,7 @@ func Supersede(ctx context.Context, store Store, root, successor string, cluster
 			continue
 		}
 		done[id] = true
-		err := store.Put(ctx, storage.Join(successorsOf(root, id), successor), []byte("\n"))
+		err := store.Put(ctx, storepath.Join(successorsOf(root, id), successor), []byte("\n"))
 		if err != nil && !errors.Is(err, storage.ErrExists) {
 			return err
 		}

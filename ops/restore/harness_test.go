@@ -17,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/ops/archive"
 	"github.com/floeberg/floeberg/ops/backup"
 	"github.com/floeberg/floeberg/ops/restore"
@@ -69,7 +70,7 @@ func newSource(t *testing.T, keys *backup.Keys) *source {
 	o := &source{t: t, dir: t.TempDir(), warehouse: t.TempDir(), keys: keys}
 	o.root = "file://" + o.dir
 	var err error
-	if o.store, err = storage.Open(o.root, storage.Config{AllowLocations: []string{"file://" + o.warehouse}}); err != nil {
+	if o.store, err = provider.Open(o.root, storage.Config{AllowLocations: []string{"file://" + o.warehouse}}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {

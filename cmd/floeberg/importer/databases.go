@@ -6,7 +6,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // warnOfDatabases names the databases whose drop would delete the files of a moved table. A table that was renamed into
@@ -46,7 +46,7 @@ func (i *Import) warnOfDatabases(ctx context.Context, all []*Item) error {
 			return err
 		}
 		for _, location := range []string{database.Location, database.ManagedLocation} {
-			if folder, err := storage.CanonicalFile(location); err == nil && tableBelow[folder] != nil {
+			if folder, err := storepath.CanonicalFile(location); err == nil && tableBelow[folder] != nil {
 				i.warn(fmt.Sprintf("DROP DATABASE %s in the metastore would DELETE the folder %s, in which %s has files: keep that database, or first give it another location",
 					name, folder, tableBelow[folder].Name))
 			}

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/iceberg"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // errOutside is the error for a location that the warehouse does not include.
@@ -21,8 +21,8 @@ var errOutside = errors.New("is outside of the warehouse")
 
 // checkLocation returns an error if a location is outside of the warehouse.
 func (i *Import) checkLocation(location string) error {
-	canonical, err := storage.CanonicalFile(location)
-	includes := func(root string) bool { return root != canonical && storage.Within(root, canonical) }
+	canonical, err := storepath.CanonicalFile(location)
+	includes := func(root string) bool { return root != canonical && storepath.Within(root, canonical) }
 	if err == nil && i.Warehouse.Root != "" && !includes(i.Warehouse.Root) && !slices.ContainsFunc(i.Warehouse.AllowedRoots, includes) {
 		err = fmt.Errorf("%s %w", location, errOutside)
 	}
@@ -67,11 +67,11 @@ func (i *Import) warnOfFolderRoot() {
 
 // warnOfSourceLocation warns of a namespace to which an older import has given the source's location.
 func (i *Import) warnOfSourceLocation(ctx context.Context, name client.Name, location string) {
-	if location == storage.Join(i.Warehouse.Root, name...) {
+	if location == storepath.Join(i.Warehouse.Root, name...) {
 		return
 	}
 	properties, _ := i.Source.properties(ctx, name) // The listing reports a source that fails.
-	if theirs, err := storage.CanonicalFile(properties["location"]); err == nil && storage.Within(theirs, location) {
+	if theirs, err := storepath.CanonicalFile(properties["location"]); err == nil && storepath.Within(theirs, location) {
 		i.warn(fmt.Sprintf("new tables of namespace %s are created in %s, which a DROP DATABASE at the source can delete. Existing tables stay there. "+
 			"For new ones, run: floeberg namespace update %s --warehouse %s --property location-", name, location, usertext.ShellWord(name.String()), usertext.ShellWord(i.Warehouse.Name)))
 	}
@@ -133,7 +133,7 @@ func (i *Import) NeededLocations() []string {
 // tableFolderOf returns the canonical folder that has a file in its folder "metadata". Another location is only made
 // canonical. It returns "" for an invalid one.
 func tableFolderOf(location string) string {
-	canonical, _ := storage.CanonicalFile(location)
+	canonical, _ := storepath.CanonicalFile(location)
 	if parent := parentOf(canonical); strings.HasSuffix(parent, "/metadata") {
 		return parentOf(parent)
 	}

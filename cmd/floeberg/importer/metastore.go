@@ -11,7 +11,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // metastoreSource is a Hive metastore. Its databases are namespaces of one level.
@@ -104,7 +104,7 @@ func itemOf(name client.Name, t *hive.Table) *Item {
 // foldersOf returns the canonical folders for a table's new data files. Iceberg's libraries copy its properties into the parameters.
 func foldersOf(t *hive.Table) (folders []string) {
 	for _, path := range []string{t.Location, t.Parameters["write.data.path"], t.Parameters["write.object-storage.path"], t.Parameters["write.folder-storage.path"]} {
-		if folder, err := storage.CanonicalFile(path); err == nil {
+		if folder, err := storepath.CanonicalFile(path); err == nil {
 			folders = append(folders, folder)
 		}
 	}

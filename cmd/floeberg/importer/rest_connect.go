@@ -12,6 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 )
 
 // REST describes another REST catalog. At most one of Token, Credential and SigV4 is set.
@@ -43,7 +44,7 @@ func (s REST) Connect(ctx context.Context) (Source, error) {
 		return nil, errors.New("expected one kind of credentials for the source, not several")
 	case s.SigV4 != "":
 		service, region, ok := strings.Cut(s.SigV4, "/")
-		identity, err := storage.NewIdentity(storage.Config{})
+		identity, err := provider.NewIdentity(storage.Config{})
 		if !ok || err != nil {
 			return nil, errors.Join(fmt.Errorf("expected a service and a region of AWS, such as glue/eu-central-1, not %q", s.SigV4), err)
 		}
@@ -61,7 +62,7 @@ func (s REST) Connect(ctx context.Context) (Source, error) {
 
 // signAWS signs a request without a body. The signer escapes a path once, as S3 wants it. All other
 // services want it escaped twice, which matters for the ARN in the paths of S3 Tables.
-func signAWS(identity *storage.Identity, r *http.Request, region, service string) error {
+func signAWS(identity *provider.Identity, r *http.Request, region, service string) error {
 	signed := r.Clone(r.Context())
 	signed.URL.Path, signed.URL.RawPath = r.URL.EscapedPath(), ""
 	err := identity.SignAWS(signed, nil, region, service)

@@ -19,6 +19,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 	"github.com/floeberg/floeberg/ops"
 	"github.com/floeberg/floeberg/ops/archive"
 	"github.com/floeberg/floeberg/ops/backup"
@@ -181,7 +183,7 @@ func ReadKeys(file string) (*backup.Keys, error) {
 // OpenExisting opens a snapshot store to read it. Unlike Start it does not create the folder of
 // a local store.
 func OpenExisting(url string, keys *backup.Keys, config storage.Config) (*restore.Place, error) {
-	root, err := storage.Canonical(usertext.Location(url))
+	root, err := storepath.Canonical(usertext.Location(url))
 	if err != nil {
 		return nil, err
 	}
@@ -198,10 +200,10 @@ func OpenExisting(url string, keys *backup.Keys, config storage.Config) (*restor
 }
 
 func open(url string, config storage.Config) (store storage.Store, root string, err error) {
-	if root, err = storage.Canonical(url); err != nil {
+	if root, err = storepath.Canonical(url); err != nil {
 		return nil, "", err
 	}
 	config.Private = true
-	store, err = storage.Open(root, config)
+	store, err = provider.Open(root, config)
 	return store, root, err
 }

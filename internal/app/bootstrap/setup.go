@@ -23,7 +23,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/ops/audit"
 )
@@ -73,7 +73,7 @@ type Setup struct {
 func New(opts Options) (*Setup, error) {
 	s := &Setup{Options: opts, key: keyFile{opts.KeyFile}, cancel: func() {}}
 	var err error
-	if s.root, err = storage.Canonical(s.Config.Warehouse); err != nil {
+	if s.root, err = storepath.Canonical(s.Config.Warehouse); err != nil {
 		return nil, fmt.Errorf("warehouse: %w", err)
 	}
 	if own := "file://" + s.Config.DataDir + "/"; strings.HasPrefix(s.root, own) && (s.Config.BootstrapExpect != 1 || len(s.Config.Join) > 0) {
@@ -81,7 +81,7 @@ func New(opts Options) (*Setup, error) {
 			"root", s.root)
 	}
 	for _, location := range s.Config.AllowLocations {
-		canonical, err := storage.Canonical(location)
+		canonical, err := storepath.Canonical(location)
 		if err != nil {
 			return nil, fmt.Errorf("allow-locations: %w", err)
 		}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/base/aws"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/s3"
 )
 
 // SignRequest is a request to an object store that a client wants to have signed.
@@ -66,7 +66,7 @@ func (a *Access) Sign(ctx context.Context, warehouse string, locations []string,
 	if err != nil {
 		return nil, err
 	}
-	signed, err := storage.SignS3(store.Store, checked, region)
+	signed, err := s3.SignS3(store.Store, checked, region)
 	if err != nil {
 		return nil, err
 	}

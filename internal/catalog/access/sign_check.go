@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // tableFiles are the files of a table in an S3 store.
@@ -202,7 +202,7 @@ func (f *tableFiles) has(file string) bool {
 	if !slices.ContainsFunc(f.folders, func(folder string) bool { return strings.HasPrefix(file, folder) }) {
 		return false
 	}
-	if _, err := storage.CanonicalFile("s3://" + strings.TrimRight(file, "/")); err != nil {
+	if _, err := storepath.CanonicalFile("s3://" + strings.TrimRight(file, "/")); err != nil {
 		return false
 	}
 	// Names of partitions contain encoded characters. The store keeps them as they are, but a

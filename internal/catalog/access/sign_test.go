@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/access"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
@@ -35,10 +36,10 @@ func accessTo(t testing.TB, s3 storage.S3Config) *access.Access {
 	t.Helper()
 	store := &warehouse.Store{Root: "s3://lake/wh", Config: storage.Config{S3: s3}}
 	var err error
-	if store.Settings, err = storage.ClientSettings(store.Root, store.Config); err != nil {
+	if store.Settings, err = provider.ClientSettings(store.Root, store.Config); err != nil {
 		t.Fatal(err)
 	}
-	if store.Store, err = storage.Open(store.Root, store.Config); err != nil {
+	if store.Store, err = provider.Open(store.Root, store.Config); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {

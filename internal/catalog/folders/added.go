@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // Add gives the table folders in which its metadata names no path. It passes over those that the table has already.
@@ -72,7 +72,7 @@ func isRefusal(err error) bool {
 // promote makes ordinary folders of the added ones that lie in some paths for the table's new files.
 func (s *Set) promote(paths []iceberg.NamedLocation) {
 	for _, n := range paths {
-		path, err := storage.CanonicalFile(n.Location)
+		path, err := storepath.CanonicalFile(n.Location)
 		for i, f := range s.record.Folders {
 			if err == nil && f.Added && Contains(path, f.Location) {
 				s.record.Folders[i] = &state.Folder{Location: f.Location}

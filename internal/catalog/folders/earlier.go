@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // Limits of the search for a table's earlier paths.
@@ -28,7 +28,7 @@ func EarlierPaths(ctx context.Context, f *metadata.Files, wh *Warehouse, t *iceb
 	var found []iceberg.NamedLocation
 	var known Folders // also the released ones
 	add := func(n iceberg.NamedLocation, released bool) {
-		folder, err := storage.CanonicalFile(n.Location)
+		folder, err := storepath.CanonicalFile(n.Location)
 		if err != nil || len(found) == maxFolders || slices.Contains(known.Locations(), folder) {
 			return
 		}
@@ -59,7 +59,7 @@ func EarlierPaths(ctx context.Context, f *metadata.Files, wh *Warehouse, t *iceb
 	}
 	// The metadata files of an earlier location may be gone. Its default folders have the files then.
 	for _, n := range slices.Backward(named) {
-		list, _ := storage.CanonicalFile(n.Location)
+		list, _ := storepath.CanonicalFile(n.Location)
 		folder := list[:max(0, strings.LastIndexByte(list, '/'))]
 		location, ok := strings.CutSuffix(folder, "/metadata")
 		if !ok || n.Field != "manifest-list" || known.Contain(folder) {
@@ -83,7 +83,7 @@ type earlierPath struct {
 
 func pathsOfVersion(old, current *iceberg.Table) (paths []earlierPath) {
 	for _, n := range outermost(old.Paths()) {
-		folder, _ := storage.CanonicalFile(n.Location)
+		folder, _ := storepath.CanonicalFile(n.Location)
 		then, _ := old.Property(PropReleased + folder)
 		now, released := current.Property(PropReleased + folder)
 		paths = append(paths, earlierPath{n, released && now != then})

@@ -6,7 +6,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // Folder is a folder in which a table has files.
@@ -71,7 +71,7 @@ func (x *Index) Of(rec *state.Table, paths []iceberg.NamedLocation) (Folders, er
 		return err
 	}
 	for _, n := range paths[1:] {
-		location, err := storage.CanonicalFile(n.Location)
+		location, err := storepath.CanonicalFile(n.Location)
 		if err != nil {
 			continue
 		}

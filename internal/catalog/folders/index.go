@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // Index reads and changes the index of locations within one plan. The plan applies only if the entries that were read are
@@ -62,7 +62,7 @@ func tableName(namespace []string, name string) string {
 func (x *Index) eachNeighbour(folder string, own []byte, visit func(neighbour) error) error {
 	folder = claims.Indexed(folder)
 	root, _ := x.wh.rootOf(folder)
-	for _, above := range storage.Ancestors(root, folder) {
+	for _, above := range storepath.Ancestors(root, folder) {
 		err := x.eachOwner(state.LocationsAt(above), own, func(n neighbour) error {
 			if n.Common {
 				return nil

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 const (
@@ -52,7 +52,7 @@ func (s *Set) Tally(has Folders) *Tally {
 
 // Count counts a file, as the metadata spells it, unless it is in the table's folders.
 func (t *Tally) Count(file string) {
-	if canonical, err := storage.CanonicalObject(file); err == nil {
+	if canonical, err := storepath.CanonicalObject(file); err == nil {
 		file = canonical
 	}
 	id := xxh3.HashString(file)

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // RequireNoPurges refuses a table if files of a dropped one are being deleted at, below or
@@ -20,7 +20,7 @@ func (x *Index) RequireNoPurges(rec *state.Table, named []iceberg.NamedLocation)
 	checked := map[string]bool{}
 	checkAbove := func(location string) error {
 		root, _ := x.wh.rootOf(location)
-		for _, above := range storage.Ancestors(root, location) {
+		for _, above := range storepath.Ancestors(root, location) {
 			if checked[above] {
 				continue
 			}
@@ -81,7 +81,7 @@ func (x *Index) RequireNoPurgeEnds() (ended uint64, err error) {
 // PurgesAbove returns the folders at or above a canonical one in which a purge runs, or may begin.
 func (x *Index) PurgesAbove(folder string) (purged []string, _ error) {
 	root, _ := x.wh.rootOf(folder)
-	for _, above := range append(storage.Ancestors(root, folder), folder) {
+	for _, above := range append(storepath.Ancestors(root, folder), folder) {
 		for _, r := range []state.KeyRange{state.PurgesAt(above), state.ClaimsAt(above), state.WaitingPurges(state.PurgesAt(above))} {
 			empty, err := x.plan.View.Empty(r)
 			if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // maxFolders bounds the folders of a table beside its location. Each commit writes their list.
@@ -186,10 +186,10 @@ func (s *Set) Change(before []iceberg.NamedLocation, t *iceberg.Table) (err erro
 
 // outermost returns a table's paths without those that lie in its location, which is the first.
 func outermost(paths []iceberg.NamedLocation) []iceberg.NamedLocation {
-	location, _ := storage.Canonical(paths[0].Location)
+	location, _ := storepath.Canonical(paths[0].Location)
 	return slices.DeleteFunc(slices.Clone(paths), func(n iceberg.NamedLocation) bool {
-		folder, _ := storage.CanonicalFile(n.Location)
-		return n != paths[0] && storage.Within(location, folder)
+		folder, _ := storepath.CanonicalFile(n.Location)
+		return n != paths[0] && storepath.Within(location, folder)
 	})
 }
 

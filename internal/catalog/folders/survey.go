@@ -6,7 +6,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // maxSingleChecks is the number of folders above which SharedAmong first reads all keys of the index.
@@ -43,7 +43,7 @@ func (x *Index) withEntriesNearby(folders []string) (found []string, _ error) {
 	for _, folder := range folders {
 		at := claims.Indexed(folder)
 		root, _ := x.wh.rootOf(at)
-		if hasEntry(state.LocationsBelow(at)) || slices.ContainsFunc(storage.Ancestors(root, at), hasOwner) {
+		if hasEntry(state.LocationsBelow(at)) || slices.ContainsFunc(storepath.Ancestors(root, at), hasOwner) {
 			found = append(found, folder)
 		}
 	}

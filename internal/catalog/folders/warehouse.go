@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // Warehouse has the locations below which a warehouse's tables and views must be.
@@ -34,13 +34,13 @@ func readWarehouse(v *state.View, name string) (*Warehouse, uint64, error) {
 // Confine returns the canonical form of a location. It refuses a location that is not
 // strictly below one of the warehouse's roots.
 func (wh *Warehouse) Confine(location string) (string, error) {
-	canonical, err := storage.Canonical(location)
+	canonical, err := storepath.Canonical(location)
 	return wh.confined(location, canonical, err)
 }
 
 // ConfineFile is Confine for the location of a file.
 func (wh *Warehouse) ConfineFile(location string) (string, error) {
-	canonical, err := storage.CanonicalFile(location)
+	canonical, err := storepath.CanonicalFile(location)
 	return wh.confined(location, canonical, err)
 }
 
@@ -83,7 +83,7 @@ func (wh *Warehouse) CheckInside(id fmt.Stringer, canonical string) error {
 // strictly below. Roots may contain each other, and so may the tables below them.
 func (wh *Warehouse) rootOf(canonical string) (outermost string, ok bool) {
 	for _, root := range append([]string{wh.Root}, wh.AllowedRoots...) {
-		if canonical == root || !storage.Within(root, canonical) {
+		if canonical == root || !storepath.Within(root, canonical) {
 			continue
 		}
 		if !ok || len(root) < len(outermost) {
@@ -116,8 +116,8 @@ func (wh *Warehouse) MetadataFolder(m version) (string, error) {
 // path that is not below that, and returns the default for a view that was registered with one.
 func (wh *Warehouse) ViewFolder(base, view *iceberg.View) (string, error) {
 	folder, err := wh.MetadataFolder(view)
-	own, _ := storage.Canonical(view.Location())
-	if canonical, _ := storage.Canonical(folder); err != nil || storage.Within(own, canonical) {
+	own, _ := storepath.Canonical(view.Location())
+	if canonical, _ := storepath.Canonical(folder); err != nil || storepath.Within(own, canonical) {
 		return folder, err
 	}
 	path, _ := view.Property(metadata.PropPath)

@@ -7,6 +7,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // Refusal turns an error of package iceberg into a refusal.
@@ -28,7 +29,7 @@ func Refusal(err error) error {
 // StoreFailed is the refusal for an error of an object store. Nothing was proposed.
 func StoreFailed(err error, what string) error {
 	switch {
-	case errors.Is(err, storage.ErrInvalidLocation), errors.Is(err, storage.ErrOutside):
+	case errors.Is(err, storepath.ErrInvalidLocation), errors.Is(err, storage.ErrOutside):
 		return ledger.RefuseBecause(ledger.KindForbiddenLocation, err, "%s: its location is not allowed", what)
 	case errors.Is(err, storage.ErrTooLarge):
 		return ledger.RefuseBecause(ledger.KindTooLarge, err, "%s: it is too large", what)

@@ -17,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
@@ -127,8 +128,8 @@ const planAtClient = "let clients plan them (floeberg warehouse update --server-
 // confine returns the canonical location of a manifest. It refuses one that is not below the
 // table's locations: the caller has no right to read the files of other tables.
 func (t *Table) confine(location string) (string, error) {
-	path, err := storage.CanonicalFile(location)
-	if err != nil || !slices.ContainsFunc(t.Locations, func(l string) bool { return storage.Within(l, path) }) {
+	path, err := storepath.CanonicalFile(location)
+	if err != nil || !slices.ContainsFunc(t.Locations, func(l string) bool { return storepath.Within(l, path) }) {
 		return "", ledger.Refuse(ledger.KindUnsupported, "The manifest %s is not below the location of the table, so the catalog can't plan scans of it: %s", location, planAtClient)
 	}
 	return path, nil

@@ -13,6 +13,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // CommitTime is the longest time between the write of a metadata file and its commit.
@@ -60,10 +61,10 @@ type History struct {
 func New(own Own, t *iceberg.Table, location string, listed []storage.Object) *History {
 	h := &History{own: own, table: t, oldest: t.OldestMetadataVersion(location), next: map[string]iceberg.MetadataLogEntry{}}
 	h.listed = slices.SortedFunc(slices.Values(listed), highestFirst)
-	h.current, _ = storage.CanonicalObject(location) // a file without such a form is in no listing
+	h.current, _ = storepath.CanonicalObject(location) // a file without such a form is in no listing
 	next := iceberg.MetadataLogEntry{MetadataFile: location, TimestampMs: t.LastUpdatedMs()}
 	for _, e := range slices.Backward(t.MetadataLog()) {
-		file, _ := storage.CanonicalObject(e.MetadataFile)
+		file, _ := storepath.CanonicalObject(e.MetadataFile)
 		h.next[file], next = next, e
 	}
 	return h
@@ -123,7 +124,7 @@ func (h *History) IsForeign(o storage.Object, other *iceberg.Table) bool {
 		return false
 	}
 	log := other.MetadataLog()
-	parent, _ := storage.CanonicalObject(log[len(log)-1].MetadataFile)
+	parent, _ := storepath.CanonicalObject(log[len(log)-1].MetadataFile)
 	switch sibling, logged := h.next[parent]; {
 	case parent == h.current:
 		return true

@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/install/check"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/test/helpers/port"
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
@@ -46,7 +47,7 @@ func TestOnline(t *testing.T) {
 		t.Errorf("read-only: %v, wrote: %v", found, wrote.Load())
 	}
 	want("no STS", true)
-	store, err := storage.Open("s3://lake", cfg.Storage())
+	store, err := provider.Open("s3://lake", cfg.Storage())
 	if err != nil {
 		t.Fatal(err)
 	}

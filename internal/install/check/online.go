@@ -13,6 +13,8 @@ import (
 
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/s3"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
@@ -60,7 +62,7 @@ func Online(ctx context.Context, cfg *config.Config, options ...Option) []Findin
 func isS3(location string) bool { return strings.HasPrefix(strings.ToLower(location), "s3") }
 
 func checkStore(ctx context.Context, location string, access storage.Config) []Finding {
-	root, err := storage.Canonical(location)
+	root, err := storepath.Canonical(location)
 	if err != nil {
 		return []Finding{{Subject: location, Problem: err.Error()}}
 	}
@@ -86,7 +88,7 @@ func checkSTS(ctx context.Context, location string, access storage.Config) []Fin
 	if !isS3(location) || access.IsReadOnly() {
 		return nil
 	}
-	root, err := storage.Canonical(location)
+	root, err := storepath.Canonical(location)
 	if err == nil {
 		err = warehouse.CheckVending(ctx, root, access)
 	}
@@ -97,7 +99,7 @@ func checkSTS(ctx context.Context, location string, access storage.Config) []Fin
 }
 
 func checkClock(ctx context.Context, access storage.Config) []Finding {
-	theirs, known := storage.S3Time(ctx, access)
+	theirs, known := s3.S3Time(ctx, access)
 	skew := time.Since(theirs).Abs().Round(time.Second)
 	if !known || skew < warnSkew {
 		return nil

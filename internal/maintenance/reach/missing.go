@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // Finder is a Store that can also look for files and list them.
@@ -50,7 +51,7 @@ type Checker struct {
 // Writers choose the paths in manifests, so a lookup elsewhere would reveal the files of other tables.
 func NewChecker(store Finder, own, all []string) *Checker {
 	return &Checker{store: store, walker: Walker{Store: store, Folders: own, Known: Known{}}, mayLookUp: func(location string) bool {
-		canonical, err := storage.CanonicalObject(location)
+		canonical, err := storepath.CanonicalObject(location)
 		return err == nil && Inside(all, canonical)
 	}}
 }
@@ -149,7 +150,7 @@ func (c *Checker) problemOf(ctx context.Context, f File) (string, error) {
 	switch {
 	case errors.Is(err, storage.ErrNotFound):
 		return IsMissing, nil
-	case errors.Is(err, storage.ErrOutside), errors.Is(err, storage.ErrInvalidLocation):
+	case errors.Is(err, storage.ErrOutside), errors.Is(err, storepath.ErrInvalidLocation):
 		return "", nil
 	case err == nil && !c.sizeFits(f, size):
 		return fmt.Sprintf("has %d bytes instead of %d", size, f.Size), nil

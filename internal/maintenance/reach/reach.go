@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // Store reads the files of a warehouse. It is called by several goroutines.
@@ -84,7 +84,7 @@ type Known map[Digest]int64
 
 // fileAt returns the file at a location as the metadata spells it.
 func (w Walker) fileAt(location string, height int) File {
-	canonical, err := storage.CanonicalObject(location)
+	canonical, err := storepath.CanonicalObject(location)
 	// A location that ends in a slash is not a file.
 	if err != nil || strings.HasSuffix(location, "/") || !Inside(w.Folders, canonical) && (w.Follow == nil || height == HeightLeaf || !w.Follow(canonical)) {
 		return File{Location: location, Height: height, Outside: true}

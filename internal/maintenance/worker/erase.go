@@ -18,6 +18,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // maxCleanings bounds the checks of main while writers keep removing files.
@@ -183,7 +184,7 @@ func (w *worker) findLeftovers(ctx context.Context) (*leftovers, error) {
 	if outside != "" {
 		return nil, doubtOutside(outside)
 	}
-	current, _ := storage.CanonicalObject(t.MetadataLocation) // addTable has checked it
+	current, _ := storepath.CanonicalObject(t.MetadataLocation) // addTable has checked it
 	var unused []storage.Object
 	listsCurrent := false
 	for _, folder := range w.store.readable {
@@ -257,7 +258,7 @@ func (l *leftovers) requireNoneOf(round *state.ErasureRound) error {
 		return fmt.Errorf("the orphan file %s may have deleted values; wait for orphan removal, or delete it if no job needs it", l.orphan.Location)
 	}
 	// Two undos between two runs can move a stale snapshot to a later record. Stores round times down to seconds.
-	own, _ := storage.CanonicalObject(round.ManifestList)
+	own, _ := storepath.CanonicalObject(round.ManifestList)
 	before := time.UnixMilli(round.Stale.GetTimestampMs()).Add(l.ahead).Truncate(time.Second)
 	for _, o := range l.lists {
 		if o.Location != own && o.Modified.Before(before) {

@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // OrphanAge is how old an unused file must be. Younger ones may belong to a commit that is still to come.
@@ -128,13 +129,13 @@ func (w *worker) survey(ctx context.Context, t *table, live *liveFiles) (*survey
 		return nil, err
 	}
 	w.step(ctx, "orphans: listing the files")
-	current, _ := storage.CanonicalObject(t.MetadataLocation) // addTable has checked it
+	current, _ := storepath.CanonicalObject(t.MetadataLocation) // addTable has checked it
 	s, partitions, searched := &survey{}, partitionNames(t.meta), writtenDirectories(t)
 	for o, err := range w.store.store.List(ctx, location[0]) {
 		if err != nil {
 			return nil, err
 		}
-		if path, err := storage.CanonicalObject(o.Location); err != nil || path != o.Location || !reach.Inside(location, path) {
+		if path, err := storepath.CanonicalObject(o.Location); err != nil || path != o.Location || !reach.Inside(location, path) {
 			return nil, doubtAs(CodeFile, "the table's folder has a file whose path can't be compared with others: %q", o.Location)
 		}
 		delete(expected, reach.DigestOf(o.Location))
@@ -167,7 +168,7 @@ func (w *worker) survey(ctx context.Context, t *table, live *liveFiles) (*survey
 func writtenDirectories(t *table) []string {
 	all := []string{t.Folders[0] + "/data", t.Folders[0] + "/metadata"}
 	for _, named := range []string{dataFolder(t.meta), metadataFolder(t.meta)} {
-		if directory, err := storage.CanonicalFile(named); err == nil {
+		if directory, err := storepath.CanonicalFile(named); err == nil {
 			all = append(all, directory)
 		}
 	}

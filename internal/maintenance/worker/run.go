@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 )
 
 // deleteBatch is how many files one call deletes.
@@ -63,7 +64,7 @@ func Run(ctx context.Context, node Node) error {
 	}
 	config := begun.Order.Storage
 	config.NoLinks = true // A link would lead past ownStore, to another table's rows.
-	store, err := storage.Open(begun.Order.Root, config)
+	store, err := provider.Open(begun.Order.Root, config)
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
 // ownStore reaches only the table's own folders. Writers choose the paths in a table's metadata, so a compaction could
@@ -20,7 +21,7 @@ type ownStore struct {
 
 // canonical returns the form in which locations are compared.
 func canonical(location string) (string, error) {
-	path, err := storage.CanonicalObject(location)
+	path, err := storepath.CanonicalObject(location)
 	if err != nil {
 		return "", doubtAs(CodeFile, "the path %.300q can't be compared with others: it needs a known scheme such as s3: or file:, and no \".\" or \"..\" segment", location)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/internal/tasks"
 	"github.com/floeberg/floeberg/test/helpers/ledgertest"
 )
@@ -39,7 +40,7 @@ type Site struct {
 func NewSite(t testing.TB) *Site {
 	t.Helper()
 	root := "file://" + t.TempDir()
-	store, err := storage.Open(root, storage.Config{})
+	store, err := provider.Open(root, storage.Config{})
 	if err != nil {
 		t.Fatal(err)
 	}

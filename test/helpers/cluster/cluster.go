@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
@@ -150,7 +151,7 @@ func (c *Cluster) Store() (storage.Store, error) {
 	if s3 := c.options.S3; s3 != nil {
 		cfg.S3 = storage.S3Config{Endpoint: s3.Endpoint, Region: s3.Region, AccessKeyID: s3.AccessKey, SecretAccessKey: s3.SecretKey, PathStyle: true}
 	}
-	return storage.Open(c.options.Warehouse, cfg)
+	return provider.Open(c.options.Warehouse, cfg)
 }
 
 // WarehouseDir returns the folder of a local warehouse, or "".

@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
 func open(t *testing.T, s *s3server.Server, attempt time.Duration) storage.Store {
 	t.Helper()
-	store, err := storage.Open("s3://warehouse", storage.Config{
+	store, err := provider.Open("s3://warehouse", storage.Config{
 		S3: storage.S3Config{
 			Endpoint:        s.Endpoint,
 			Region:          s.Region,

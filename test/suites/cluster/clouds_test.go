@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
@@ -41,7 +42,7 @@ func TestClouds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			server, root, o, cfg := begin(t)
-			store, err := storage.Open(root, cfg)
+			store, err := provider.Open(root, cfg)
 			if err != nil {
 				t.Fatal(err)
 			}

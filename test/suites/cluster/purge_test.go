@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
@@ -351,7 +352,7 @@ func newPurgeLake(t *testing.T) *purgeLake {
 	needProcesses(t)
 	server := s3server.Start(t)
 	server.CreateBucket(t, "lake")
-	store, err := storage.Open(purgeLakeRoot, storage.Config{S3: storage.S3Config{
+	store, err := provider.Open(purgeLakeRoot, storage.Config{S3: storage.S3Config{
 		Endpoint: server.Endpoint, Region: server.Region, AccessKeyID: server.AccessKey, SecretAccessKey: server.SecretKey, PathStyle: true,
 	}})
 	if err != nil {

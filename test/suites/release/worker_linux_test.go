@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
@@ -158,7 +159,7 @@ func workerVariables(s *s3server.Server) []string {
 // putInto returns a function that writes a file into the bucket "lake".
 func putInto(t *testing.T, s *s3server.Server) func(location string, content []byte) error {
 	t.Helper()
-	store, err := storage.Open("s3://lake", storage.Config{S3: storage.S3Config{
+	store, err := provider.Open("s3://lake", storage.Config{S3: storage.S3Config{
 		Endpoint: s.Endpoint, Region: s.Region, AccessKeyID: s.AccessKey, SecretAccessKey: s.SecretKey, PathStyle: true,
 	}})
 	if err != nil {

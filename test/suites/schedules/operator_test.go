@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/ops/backup"
 	"github.com/floeberg/floeberg/ops/recovery"
 	"github.com/floeberg/floeberg/ops/restore"
@@ -352,7 +353,7 @@ func (r *run) backUp() {
 	r.journal.step("backup", "on %s", named(n))
 	if r.place == nil {
 		root := "file://" + r.t.TempDir()
-		store, err := storage.Open(root, storage.Config{})
+		store, err := provider.Open(root, storage.Config{})
 		r.must(err)
 		r.t.Cleanup(func() { r.must(store.Close()) })
 		r.place = &restore.Place{Store: store, Root: root}

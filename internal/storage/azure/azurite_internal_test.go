@@ -1,0 +1,60 @@
+//go:build engines
+
+package azure
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/sas"
+
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/test/servers/azurite"
+)
+
+// The emulator has no hierarchical namespaces, so it refuses signatures for folders. It checks those for one blob, which
+// have the same form.
+func TestSignaturesAtAzurite(t *testing.T) {
+	t.Parallel()
+	server := azurite.Start(t, "lake")
+	root := server.Location("lake") + "/wh"
+	cfg, err := storage.Config{Azure: storage.AzureConfig{Endpoint: server.Endpoint, AccountKey: server.AccountKey}}.WithDefaults()
+	if err != nil {
+		t.Fatal(err)
+	}
+	own, err := OpenAzureStore(cfg, []string{root})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer own.Close()
+	for _, name := range []string{"/a b+c", "/other"} {
+		if err := own.Put(t.Context(), root+name, []byte("x")); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	signature, err := azureIssuer{&azureDialect{accountKey: server.AccountKey}}.sign(t.Context(), server.Account+".dfs.core.windows.net",
+		sas.BlobSignatureValues{ContainerName: "lake", BlobName: "wh/a b+c", Permissions: "r", ExpiryTime: time.Now().UTC().Add(time.Hour)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	client := &azureDialect{client: storage.NewHTTPClient(cfg, nil), endpoint: server.Endpoint, sasToken: signature.Encode()}
+	defer client.client.CloseIdleConnections()
+	if err := client.Stat(t.Context(), root+"/a b+c"); err != nil {
+		t.Errorf("the signed blob: %v", err)
+	}
+	if err := client.Stat(t.Context(), root+"/other"); !errors.Is(err, storage.ErrDenied) {
+		t.Errorf("another blob: %v", err)
+	}
+
+	issuer, err := NewAzureIssuer(cfg, root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer issuer.Close()
+	if _, err := issuer.Issue(t.Context(), storage.Grant{Locations: []string{root}}); !errors.Is(err, storage.ErrNotIssued) || !strings.Contains(err.Error(), "hierarchical namespaces") {
+		t.Errorf("a folder: %v", err)
+	}
+}

@@ -1,0 +1,89 @@
+package azure
+
+import (
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
+
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
+)
+
+// azureTransport sends the library's requests, and turns failures into errors with a class. The library's own errors
+// would quote URLs, which may contain a signature.
+type azureTransport struct{ client *http.Client }
+
+// classifiedError carries an error of azureTransport through the library.
+type classifiedError struct{ error }
+
+// Do implements policy.Transporter.
+func (t azureTransport) Do(r *http.Request) (*http.Response, error) {
+	response, err := storage.SendRequest(t.client, r)
+	switch {
+	case err != nil:
+		return nil, classifiedError{storage.ClassifyTransport(err)}
+	case response.StatusCode/100 != 2:
+		return nil, classifiedError{classifyAzure(r.Method, response)}
+	case r.URL.Query().Has("comp"): // not the content of a blob
+		response.Body = http.MaxBytesReader(nil, response.Body, storage.MaxResponse)
+	}
+	return response, nil
+}
+
+// classifyAzblob gives an error of the library its class.
+func classifyAzblob(err error) error {
+	var classified classifiedError
+	var unexpected *azcore.ResponseError
+	switch {
+	case err == nil:
+		return nil
+	case errors.As(err, &classified):
+		return classified.error
+	case errors.As(err, &unexpected):
+		err = fmt.Errorf("the store answered with the unexpected status %d", unexpected.StatusCode)
+	}
+	return storage.ClassifyTransport(err)
+}
+
+// classifyAzure gives an unsuccessful answer its class. The code is in a header; the body explains it, but an answer
+// to HEAD has none.
+func classifyAzure(method string, response *http.Response) error {
+	body, err := storage.ReadResponse(response, nil)
+	if err != nil {
+		return err
+	}
+	var said struct{ Code, Message string }
+	r := storage.ErrorResponse{Status: response.StatusCode, Code: response.Header.Get("X-Ms-Error-Code")}
+	// An answer of a proxy has another format; its text would not help.
+	if xml.Unmarshal(body, &said) == nil {
+		r.Message = said.Message
+		if r.Code == "" {
+			r.Code = said.Code
+		}
+	}
+	switch r.Code {
+	case "LeaseIdMissing", "BlobImmutableDueToPolicy", "BlobImmutableDueToLegalHold":
+		if method == http.MethodPut {
+			return &storage.Failure{Kind: storage.ErrExists, Cause: storage.ErrTaken} // Only a blob that exists has a lease or is immutable.
+		}
+		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("a lease, a retention policy or a legal hold protects the blob: %w", r.Cause())}
+	case "BlobAlreadyExists", "PathAlreadyExists", "ConditionNotMet", "TargetConditionNotMet",
+		// for signatures that may create but not overwrite
+		"UnauthorizedBlobOverwrite":
+		return &storage.Failure{Kind: storage.ErrExists, Cause: storage.ErrTaken}
+	case "ContainerNotFound", "ContainerBeingDeleted", "ContainerDisabled", "FilesystemNotFound":
+		return storage.MissingBucket(storage.ErrNotFound)
+	case "BlobNotFound", "PathNotFound", "ResourceNotFound", "DirectoryIsNotEmpty":
+		return storage.ErrNotFound
+	case "InvalidResourceName", "InvalidUri", "OutOfRangeInput":
+		return &storage.Failure{Kind: storepath.ErrInvalidLocation, Cause: r.Cause()}
+	case "ResourceTypeMismatch", "PathConflict":
+		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("there is a file in place of a folder, or a folder in place of a file: %w", r.Cause())}
+	case "Md5Mismatch":
+		return &storage.Failure{Kind: storage.ErrUnavailable, Cause: r.Cause(), Retry: true}
+	}
+	return r.Classify()
+}

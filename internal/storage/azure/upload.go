@@ -1,0 +1,75 @@
+package azure
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blob"
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blockblob"
+
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// PartBytes allows 390 GiB in the 50,000 blocks of a blob.
+func (*azureDialect) PartBytes() int { return 8 << 20 }
+
+// azureTransfer uploads blocks and turns them into a blob with a list of them. The store removes blocks that are in
+// no list after a week, or with the next blob of that name.
+type azureTransfer struct {
+	dialect  *azureDialect
+	location string
+	// own is part of the names of this upload's blocks, to identify them later.
+	own string
+}
+
+func (a *azureDialect) StartUpload(_ context.Context, location string) (storage.Transfer, error) {
+	return &azureTransfer{dialect: a, location: location, own: rand.Text()}, nil
+}
+
+// blockID returns the name of a block. All names of a blob's blocks must have the same length.
+func (t *azureTransfer) blockID(number int) string {
+	return base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "%s-%06d", t.own, number))
+}
+
+func (t *azureTransfer) Send(ctx context.Context, part storage.UploadPart, _ bool) (string, error) {
+	b, err := t.dialect.blob(ctx, t.location)
+	if err != nil {
+		return "", err
+	}
+	name := t.blockID(part.Number)
+	content, checksum := verified(part.Body)
+	_, err = b.StageBlock(ctx, name, content, &blockblob.StageBlockOptions{TransactionalValidation: checksum})
+	return name, classifyAzblob(err)
+}
+
+func (t *azureTransfer) Complete(ctx context.Context, tags []string, again bool) error {
+	b, err := t.dialect.blob(ctx, t.location)
+	if err != nil {
+		return err
+	}
+	if again { // An earlier attempt may have created the blob.
+		if ours, err := t.isComplete(ctx, b); err != nil || ours {
+			return err
+		}
+	}
+	_, err = b.CommitBlockList(ctx, tags, &blockblob.CommitBlockListOptions{
+		AccessConditions: onlyIfAbsent(), HTTPHeaders: &blob.HTTPHeaders{BlobContentType: new(storage.ContentType(t.location))},
+	})
+	return classifyAzblob(err)
+}
+
+// isComplete reports whether the blob exists and consists of this upload's blocks.
+func (t *azureTransfer) isComplete(ctx context.Context, b *blockblob.Client) (bool, error) {
+	list, err := b.GetBlockList(ctx, blockblob.BlockListTypeCommitted, nil)
+	if err = classifyAzblob(err); err != nil && !errors.Is(err, storage.ErrNotFound) {
+		return false, err
+	}
+	return slices.ContainsFunc(list.CommittedBlocks, func(block *blockblob.Block) bool { return valueOf(block.Name) == t.blockID(0) }), nil
+}
+
+// Abort does nothing, because uncommitted blocks can't be removed.
+func (t *azureTransfer) Abort(context.Context) error { return nil }

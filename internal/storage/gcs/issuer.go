@@ -1,0 +1,133 @@
+package gcs
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"golang.org/x/oauth2/google/downscope"
+
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
+)
+
+const (
+	// googleSTS exchanges tokens for ones with fewer permissions.
+	googleSTS = "https://sts.googleapis.com/v1/token"
+
+	// googleCloudScope is the scope of tokens that can be exchanged.
+	googleCloudScope = "https://www.googleapis.com/auth/cloud-platform"
+
+	// googleLifetime is short because the machine's own token, with which the exchanged one expires, may have only
+	// five minutes left. Most have an hour.
+	googleLifetime = 10 * time.Minute
+
+	accessTokenType = "urn:ietf:params:oauth:token-type:access_token"
+)
+
+// gcsIssuer exchanges the node's token for one that reaches only some folders.
+type gcsIssuer struct {
+	*gcsDialect
+	source googleCredentials
+}
+
+func NewGCSIssuer(cfg storage.Config) (storage.Issuer, error) {
+	store, err := OpenGCSStore(cfg)
+	if err != nil {
+		return nil, err
+	}
+	g := store.Dialect.(*gcsDialect)
+	issuer := gcsIssuer{g, newGoogleCredentials(cfg, g.client.Transport, googleCloudScope)}
+	return storage.NewCloudIssuer(cfg, store, issuer, googleLifetime), nil
+}
+
+// Issue exchanges the token itself: errors of the downscope package don't say whether a retry may help.
+func (g gcsIssuer) Issue(ctx context.Context, grant storage.Grant) (storage.Issued, error) {
+	boundary, err := accessBoundary(grant)
+	if err != nil {
+		return storage.Issued{}, err
+	}
+	// A new token, because the exchanged one expires with it.
+	own, expires, err := g.source.fetch(ctx)
+	if err != nil {
+		return storage.Issued{}, err
+	}
+	r, err := newRequest(ctx, http.MethodPost, googleSTS, []byte(url.Values{
+		"grant_type":           {"urn:ietf:params:oauth:grant-type:token-exchange"},
+		"requested_token_type": {accessTokenType},
+		"subject_token_type":   {accessTokenType},
+		"subject_token":        {own},
+		"options":              {boundary},
+	}.Encode()))
+	if err != nil {
+		return storage.Issued{}, err
+	}
+	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	response, err := storage.SendRequest(g.client, r)
+	if err != nil {
+		return storage.Issued{}, storage.ClassifyTransport(err)
+	}
+	body, err := storage.ReadResponse(response, nil)
+	switch {
+	case err != nil:
+		return storage.Issued{}, err
+	case response.StatusCode != http.StatusOK:
+		return storage.Issued{}, storage.RefusedToken(response.StatusCode, body)
+	}
+	var answer struct {
+		Token   string `json:"access_token"`
+		Seconds int64  `json:"expires_in"` // missing for a user's token
+	}
+	if json.Unmarshal(body, &answer) != nil || answer.Token == "" {
+		return storage.Issued{}, &storage.Failure{Kind: storage.ErrUnavailable, Cause: errors.New("the answer of " + r.URL.Host + " has no token"), Retry: true}
+	}
+	if answer.Seconds > 0 {
+		expires = time.Now().Add(time.Duration(answer.Seconds) * time.Second)
+	}
+	return storage.Issued{ID: storage.Fingerprint(answer.Token), Expires: expires, Settings: map[string]string{
+		"gcs.oauth2.token":            answer.Token,
+		"gcs.oauth2.token-expires-at": strconv.FormatInt(expires.UnixMilli(), 10),
+	}}, nil
+}
+
+// Try lists objects: Google refuses limited tokens for buckets without uniform access.
+func (g gcsIssuer) Try(ctx context.Context, issued storage.Issued, location string) error {
+	client := &gcsDialect{client: g.client, endpoint: g.endpoint, tokens: &storage.Bearer{Fetch: func(context.Context) (string, time.Time, error) {
+		return issued.Settings["gcs.oauth2.token"], issued.Expires, nil
+	}}}
+	if _, _, err := client.Page(ctx, nil, location, ""); err != nil {
+		return fmt.Errorf("the bucket refuses a limited token, which needs uniform bucket-level access: %w", err)
+	}
+	return nil
+}
+
+// accessBoundary returns the rules that limit a token to a grant.
+func accessBoundary(g storage.Grant) (string, error) {
+	const maxRules = 10
+	if len(g.Locations) > maxRules {
+		return "", storage.NotIssued(storage.TooManyLocations(g, "credentials for Google can be limited to %d folders at most", maxRules))
+	}
+	role := "inRole:roles/storage.objectViewer"
+	if g.Write {
+		role = "inRole:roles/storage.objectUser"
+	}
+	rules := make([]downscope.AccessBoundaryRule, 0, len(g.Locations))
+	for _, location := range g.Locations {
+		bucket, key := storepath.SplitBucket(location)
+		name := "projects/_/buckets/" + bucket
+		// Go's quoted strings are valid in Google's expressions too.
+		rules = append(rules, downscope.AccessBoundaryRule{
+			AvailableResource: "//storage.googleapis.com/" + name, AvailablePermissions: []string{role},
+			Condition: &downscope.AvailabilityCondition{Expression: fmt.Sprintf(
+				"resource.name.startsWith(%s) || api.getAttribute('storage.googleapis.com/objectListPrefix', '').startsWith(%s)",
+				strconv.Quote(name+"/objects/"+key+"/"), strconv.Quote(key+"/"))},
+		})
+	}
+	text, err := json.Marshal(map[string]any{"accessBoundary": map[string]any{"accessBoundaryRules": rules}})
+	return string(text), err
+}

@@ -1,0 +1,100 @@
+package local
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// RemoveEmptyFolders implements Store.RemoveEmptyFolders for this backend.
+func (s *fileStore) RemoveEmptyFolders(ctx context.Context, location string, unused func() bool) error {
+	removal := &folderRemoval{store: s, marker: path.Join(s.relativePath(location), storage.KeepMarker), unused: unused}
+	if err := removal.remove(ctx, location); !errors.Is(err, errKept) {
+		return err
+	}
+	return nil
+}
+
+// errKept ends a folderRemoval because a table needs the folders.
+var errKept = errors.New("the folders are in use")
+
+// folderRemoval removes the empty folders of one location.
+type folderRemoval struct {
+	store  *fileStore
+	marker string // relative to the root
+	unused func() bool
+}
+
+// remove removes the empty folders below a location, and then the location if it is empty.
+func (r *folderRemoval) remove(ctx context.Context, location string) error {
+	entries, err := inRoot(ctx, r.store, location, 0, readFolder)
+	if errors.Is(err, storage.ErrNotFound) {
+		return nil
+	}
+	for _, entry := range entries {
+		if err == nil && entry.IsDir() {
+			err = r.remove(ctx, location+"/"+entry.Name())
+		}
+	}
+	if err != nil {
+		return err
+	}
+	if !r.unused() {
+		return errKept
+	}
+	kept, err := inFolder(ctx, r.store, location, 0, r.removeOne)
+	if kept {
+		return errKept
+	}
+	return err
+}
+
+// removeOne removes a folder if it is empty, and reports whether the location has the marker.
+func (r *folderRemoval) removeOne(root rootFolder, name string, _ *storage.Budget) (marked bool, _ error) {
+	if r.isMarked(root) {
+		return true, nil
+	}
+	parent, err := root.folder(path.Dir(name))
+	if err == nil {
+		err = errors.Join(parent.removeFolder(path.Base(name)), parent.Close())
+	}
+	switch {
+	case errors.Is(err, fs.ErrExist), errors.Is(err, fs.ErrNotExist), errors.Is(err, unix.ENOTDIR), errors.Is(err, unix.EBUSY):
+		return false, nil // It is not empty, gone, a link or a mount point.
+	case err != nil || !r.isMarked(root):
+		return false, err
+	}
+	// The marker has just come, and its creator may have relied on this folder.
+	f, err := r.store.openFolder(root, name)
+	if err != nil {
+		return true, err
+	}
+	return true, f.Close()
+}
+
+func (r *folderRemoval) isMarked(root rootFolder) bool {
+	f, err := root.folder(r.marker)
+	if err == nil {
+		f.Close()
+	}
+	return err == nil
+}
+
+// removalRetries is more than the levels of folders that one purge can remove in the way of a write.
+const removalRetries = 16
+
+// despiteRemoval repeats a step that creates something if a purge has removed an empty folder on its path.
+func despiteRemoval(step func() error) (err error) {
+	for range removalRetries {
+		if err = step(); !errors.Is(err, os.ErrNotExist) {
+			break
+		}
+	}
+	return err
+}

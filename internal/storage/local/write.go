@@ -1,0 +1,175 @@
+package local
+
+import (
+	"bufio"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"syscall"
+
+	"github.com/floeberg/floeberg/internal/base/disk"
+)
+
+// write creates a file and makes it durable. It never replaces a file. With Config.InPlace, the file has its final name
+// from the start, so a crash can leave a part of it. Otherwise a crash can only leave a file with a temporary name.
+func (s *fileStore) write(root rootFolder, name string, body [][]byte) error {
+	at := path.Dir(name)
+	in, err := s.openFolder(root, at)
+	if err != nil {
+		return err
+	}
+	if err := s.writeIn(in, path.Base(name), body); err != nil {
+		return errors.Join(err, in.Close())
+	}
+	return errors.Join(s.syncs.close(in), s.syncParents(root, at))
+}
+
+func (s *fileStore) writeIn(in folder, name string, body [][]byte) error {
+	if s.inPlace {
+		return s.writeSynced(in, name, body)
+	}
+	temporary := temporaryName()
+	if err := s.writeSynced(in, temporary, body); err != nil {
+		return err
+	}
+	if err := s.publish(in, temporary, name); err != nil {
+		return errors.Join(err, discard(in, temporary))
+	}
+	return nil
+}
+
+func temporaryName() string { return ".floeberg-" + rand.Text() + ".tmp" }
+
+// writeSynced creates a file with its content on disk. A failed call leaves no file of its own.
+func (s *fileStore) writeSynced(in folder, name string, body [][]byte) error {
+	f, err := in.create(name, fileMode&s.mask)
+	if err != nil {
+		return err // An existing file is somebody else's.
+	}
+	if err = writePieces(f, body); err == nil {
+		err = disk.Sync(f)
+	}
+	if err = errors.Join(err, f.Close()); err != nil {
+		return errors.Join(err, discard(in, name))
+	}
+	return nil
+}
+
+// bufferBytes is the size of a write. Smaller ones take more CPU.
+const bufferBytes = 256 << 10
+
+// writePieces writes the pieces of a file.
+func writePieces(f *os.File, body [][]byte) error {
+	if len(body) == 1 {
+		_, err := f.Write(body[0])
+		return err
+	}
+	w := bufio.NewWriterSize(f, bufferBytes)
+	for _, piece := range body {
+		if _, err := w.Write(piece); err != nil {
+			return err
+		}
+	}
+	return w.Flush()
+}
+
+// publish gives a finished file its final name, and fails if that name is taken.
+func (s *fileStore) publish(in folder, temporary, name string) error {
+	err := in.link(temporary, name)
+	switch {
+	case err == nil:
+		return discard(in, temporary)
+	case !linksUnsupported(err):
+		return err
+	}
+	return s.publishByRename(in, temporary, name)
+}
+
+// publishByRename is publish for network and removable file systems without links. It first reserves the name with an
+// empty file that nothing refers to, then replaces that. So it never overwrites another file either, but a crash
+// between the two steps leaves an empty one.
+func (s *fileStore) publishByRename(in folder, temporary, name string) error {
+	if err := s.writeSynced(in, name, nil); err != nil {
+		return err
+	}
+	if err := in.rename(temporary, name); err != nil {
+		return errors.Join(err, discard(in, name))
+	}
+	return nil
+}
+
+func linksUnsupported(err error) bool {
+	return errors.Is(err, syscall.EPERM) || errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.EMLINK)
+}
+
+func discard(in folder, name string) error {
+	if err := in.remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("clean up: %w", err)
+	}
+	return nil
+}
+
+// openFolder opens a folder, and creates it and its parents if necessary. They are durable after syncParents.
+func (s *fileStore) openFolder(root rootFolder, name string) (folder, error) {
+	opened, err := root.folder(name)
+	if !errors.Is(err, fs.ErrNotExist) || name == "." {
+		return opened, err
+	}
+	parent, err := s.openFolder(root, path.Dir(name))
+	if err != nil {
+		return folder{}, err
+	}
+	defer parent.Close()
+	// First, because a folder of that name may have been removed. From now on, all calls sync the new one.
+	s.setDurable(name, false)
+	// If it exists, another call has created it meanwhile.
+	if err := parent.makeFolder(path.Base(name), folderMode&s.mask); err != nil && !errors.Is(err, fs.ErrExist) {
+		return folder{}, err
+	}
+	return root.folder(name)
+}
+
+// syncParents makes the entries of a folder and of all its parents durable. Otherwise a power loss could remove the
+// folder of a synced file. It also syncs for others: whoever created a folder may have crashed before.
+func (s *fileStore) syncParents(root rootFolder, name string) error {
+	if name == "." || s.isDurable(name) {
+		return nil
+	}
+	parent := path.Dir(name)
+	// From the root down, because a durable folder stands for its parents.
+	if err := s.syncParents(root, parent); err != nil {
+		return err
+	}
+	f, err := root.folder(parent)
+	if err != nil {
+		return err
+	}
+	if err := s.syncs.close(f); err != nil {
+		return err
+	}
+	s.setDurable(name, true)
+	return nil
+}
+
+func (s *fileStore) isDurable(name string) bool {
+	s.durableMu.Lock()
+	defer s.durableMu.Unlock()
+	_, ok := s.durable[name]
+	return ok
+}
+
+func (s *fileStore) setDurable(name string, durable bool) {
+	s.durableMu.Lock()
+	defer s.durableMu.Unlock()
+	if !durable {
+		delete(s.durable, name)
+		return
+	}
+	if len(s.durable) >= maxDurable {
+		clear(s.durable)
+	}
+	s.durable[name] = struct{}{}
+}

@@ -1,0 +1,57 @@
+package provider
+
+import (
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/azure"
+	"github.com/floeberg/floeberg/internal/storage/gcs"
+	"github.com/floeberg/floeberg/internal/storage/local"
+	"github.com/floeberg/floeberg/internal/storage/s3"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
+)
+
+// Open opens the stores that hold root and the further roots of cfg. A local root is created if it does not exist.
+// Nothing is sent over the network yet, so that a dead object store does not keep a node from starting.
+func Open(root string, cfg storage.Config) (storage.Store, error) {
+	return storage.New(root, cfg, func(cfg storage.Config, roots []string) (storage.Backend, error) {
+		switch storepath.Scheme(roots[0]) {
+		case storepath.SchemeS3:
+			return s3.OpenS3Store(cfg)
+		case storepath.SchemeGCS:
+			return gcs.OpenGCSStore(cfg)
+		case storepath.SchemeAzure:
+			return azure.OpenAzureStore(cfg, roots)
+		default:
+			return local.OpenFileStore(roots[0], cfg)
+		}
+	})
+}
+
+// OpenIssuer returns what makes credentials for the clients of the store at root, or nil if nothing can. If share is
+// set and the store can't make temporary credentials, clients get the static ones of cfg.
+func OpenIssuer(root string, cfg storage.Config, share bool) (storage.Issuer, error) {
+	cfg, err := cfg.WithDefaults()
+	if err != nil {
+		return nil, err
+	}
+	switch scheme := storepath.Scheme(root); {
+	case scheme == storepath.SchemeS3:
+		return s3.NewS3Issuer(cfg, share)
+	case scheme == storepath.SchemeGCS && !cfg.GCS.NoAuth:
+		return gcs.NewGCSIssuer(cfg)
+	case scheme == storepath.SchemeAzure && cfg.Azure.SASToken == "":
+		return azure.NewAzureIssuer(cfg, root)
+	}
+	return nil, nil
+}
+
+// ClientSettings returns the settings with which Iceberg clients find the store of a location. None of them is
+// secret.
+func ClientSettings(location string, cfg storage.Config) (map[string]string, error) {
+	switch scheme := storepath.Scheme(location); {
+	case scheme == storepath.SchemeS3:
+		return s3.S3ClientSettings(cfg.S3)
+	case scheme == storepath.SchemeGCS && cfg.GCS.Endpoint != "":
+		return map[string]string{"gcs.service.host": cfg.GCS.Endpoint}, nil
+	}
+	return map[string]string{}, nil
+}

@@ -1,0 +1,203 @@
+package s3
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"net/http"
+	"strings"
+	"sync/atomic"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/encrypt"
+
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
+)
+
+// s3Dialect uses S3's API through minio-go, which handles signatures, bucket regions, host
+// names or paths for buckets, and the peculiarities of many compatible stores.
+type s3Dialect struct {
+	core       *minio.Core
+	creds      *credentials.Credentials
+	encryption encryption
+
+	// unconditional is set when the store has rejected a write only because of its condition.
+	unconditional atomic.Bool
+}
+
+func (d *s3Dialect) DropCredentials() { d.creds.Expire() }
+
+// encryption asks the store to encrypt a new object. The library's own types lack aws:kms:dsse.
+type encryption struct{ algorithm, key string }
+
+// Type implements encrypt.ServerSide.
+func (encryption) Type() encrypt.Type { return encrypt.KMS }
+
+// Marshal implements encrypt.ServerSide.
+func (e encryption) Marshal(h http.Header) {
+	if e.algorithm != "" {
+		h.Set(encrypt.SseGenericHeader, e.algorithm)
+	}
+	if e.key != "" {
+		h.Set(encrypt.SseKmsKeyID, e.key)
+	}
+}
+
+// Create signs the whole body in one request. This avoids chunked encoding and checksum headers, which older stores
+// refuse, and a multipart upload, which a crash could leave behind.
+func (d *s3Dialect) Create(ctx context.Context, location string, body []byte) error {
+	bucket, key := storepath.SplitBucket(location)
+	return d.writeIfAbsent(ctx, location, func(options minio.PutObjectOptions) error {
+		options.ContentType = storage.ContentType(key)
+		options.ServerSideEncryption = d.encryption
+		options.DisableMultipart = true
+		options.DisableContentSha256 = true // No signature for each chunk: the hash of the whole is given below.
+		options.PartSize = uint64(max(len(body), 5<<20))
+		// The hash protects the transfer; the MD5 is for stores and buckets that require it.
+		_, err := d.core.PutObject(ctx, bucket, key, bytes.NewReader(body), int64(len(body)), storage.MD5(body), sha256Of(body), options)
+		return err
+	})
+}
+
+// writeIfAbsent calls write with the condition that there is no object, and returns ErrTaken if there is one. If the
+// store does not support that condition, it looks for an object first.
+func (d *s3Dialect) writeIfAbsent(ctx context.Context, location string, write func(minio.PutObjectOptions) error) error {
+	if !d.unconditional.Load() {
+		var options minio.PutObjectOptions
+		options.SetMatchETagExcept("*")
+		if err := classifyS3(write(options)); !errors.Is(err, storage.ErrUnsupported) {
+			return err
+		}
+	}
+	switch err := d.Stat(ctx, location); {
+	case err == nil:
+		return &storage.Failure{Kind: storage.ErrExists, Cause: storage.ErrTaken}
+	case !errors.Is(err, storage.ErrNotFound):
+		return err
+	}
+	err := classifyS3(write(minio.PutObjectOptions{}))
+	if err == nil {
+		d.unconditional.Store(true) // The store had rejected the condition, and not encryption, for example.
+	}
+	return err
+}
+
+func (d *s3Dialect) Get(ctx context.Context, location string, part storage.ByteRange) (*http.Response, error) {
+	bucket, key := storepath.SplitBucket(location)
+	var options minio.GetObjectOptions
+	for name, values := range part.Header() {
+		options.Set(name, values[0])
+	}
+	body, info, answered, err := d.core.GetObject(ctx, bucket, key, options)
+	if err != nil {
+		return nil, classifyS3(err)
+	}
+	return &http.Response{Body: body, Header: answered, ContentLength: info.Size}, nil
+}
+
+func (d *s3Dialect) Stat(ctx context.Context, location string) error {
+	bucket, key := storepath.SplitBucket(location)
+	_, err := d.core.StatObject(ctx, bucket, key, minio.StatObjectOptions{})
+	return classifyS3(err)
+}
+
+func (d *s3Dialect) Remove(ctx context.Context, location string) error {
+	bucket, key := storepath.SplitBucket(location)
+	err := d.core.RemoveObject(ctx, bucket, key, minio.RemoveObjectOptions{})
+	var response minio.ErrorResponse
+	if errors.As(err, &response) && response.StatusCode == http.StatusOK {
+		return nil // S3 answers 204, some stores 200.
+	}
+	return classifyS3(err)
+}
+
+// BatchSize is the limit of S3.
+func (*s3Dialect) BatchSize() int { return 1000 }
+
+func (d *s3Dialect) RemoveBatch(ctx context.Context, bucket string, locations []string) (left []string, err error) {
+	objects := make(chan minio.ObjectInfo, len(locations))
+	for _, location := range locations {
+		_, key := storepath.SplitBucket(location)
+		objects <- minio.ObjectInfo{Key: key}
+	}
+	close(objects)
+	confirmed := make(map[string]bool, len(locations))
+	for result := range d.core.RemoveObjectsWithResult(ctx, bucket, objects, minio.RemoveObjectsOptions{}) {
+		failed := classifyS3(result.Err)
+		switch {
+		case failed == nil, errors.Is(failed, storage.ErrNotFound):
+			confirmed[result.ObjectName] = true
+		case ctx.Err() != nil, storage.Retryable(failed) && !concernsOneKey(result.Err):
+			err = failed
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, location := range locations {
+		if _, key := storepath.SplitBucket(location); !confirmed[key] {
+			left = append(left, location)
+		}
+	}
+	return left, nil
+}
+
+// concernsOneKey reports whether the store answered the request as a whole, and err is its answer for one key.
+func concernsOneKey(err error) bool {
+	var response minio.ErrorResponse
+	return errors.As(err, &response) && response.StatusCode == 0
+}
+
+// Page returns the objects after the key from. The library makes as many requests as the store needs for a page.
+// After an error it returns the objects read so far, and the next page starts there.
+func (d *s3Dialect) Page(ctx context.Context, b *storage.Budget, location, from string) (objects []storage.Object, next string, err error) {
+	bucket, key := storepath.SplitBucket(location)
+	last := from
+	seen := map[string]bool{}
+	for info := range d.core.ListObjectsIter(ctx, bucket, minio.ListObjectsOptions{
+		Prefix: storage.FolderPrefix(key), Recursive: true, StartAfter: from, MaxKeys: storage.PageSize, FetchOwner: new(false),
+	}) {
+		if info.Err != nil {
+			err = info.Err
+			break
+		}
+		if seen[info.Key] {
+			err = storage.ErrRepeats // The store ignores the continuation token, and the library would follow it forever.
+			break
+		}
+		seen[info.Key] = true
+		b.Extend(0)
+		if info.Key == from { // The store ignores StartAfter, so the keys up to here are known.
+			objects, last = nil, from
+			continue
+		}
+		// SeaweedFS lists folder by folder, so a later key can be lower. Pages end at a higher one, or they could repeat forever.
+		last = info.Key
+		if strings.HasSuffix(info.Key, "/") {
+			continue // a folder's marker
+		}
+		objects = append(objects, storage.Object{Location: storepath.SchemeS3 + "://" + bucket + "/" + info.Key, Size: info.Size, Modified: info.LastModified})
+		if len(objects) >= storage.PageSize && last > from {
+			return objects, last, nil
+		}
+	}
+	if err == nil {
+		err = ctx.Err() // The library ends a listing without an error when its context ends.
+	}
+	switch {
+	case err == nil:
+		return objects, "", nil
+	case last <= from:
+		return nil, "", classifyS3(err)
+	}
+	return objects, last, nil
+}
+
+func sha256Of(body []byte) string {
+	sum := sha256.Sum256(body)
+	return hex.EncodeToString(sum[:])
+}

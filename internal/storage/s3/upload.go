@@ -1,0 +1,121 @@
+package s3
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
+)
+
+// s3Transfer is a multipart upload.
+type s3Transfer struct {
+	dialect      *s3Dialect
+	location, id string
+	bucket, key  string
+}
+
+// PartBytes is S3's minimum. With S3's maximum of 10,000 parts, an object can have 48 GiB.
+func (*s3Dialect) PartBytes() int { return 5 << 20 }
+
+func (d *s3Dialect) StartUpload(ctx context.Context, location string) (storage.Transfer, error) {
+	bucket, key := storepath.SplitBucket(location)
+	id, err := d.core.NewMultipartUpload(ctx, bucket, key, minio.PutObjectOptions{ContentType: storage.ContentType(key), ServerSideEncryption: d.encryption})
+	return &s3Transfer{dialect: d, location: location, id: id, bucket: bucket, key: key}, classifyS3(err)
+}
+
+func (t *s3Transfer) Send(ctx context.Context, part storage.UploadPart, _ bool) (string, error) {
+	sent, err := t.dialect.core.PutObjectPart(ctx, t.bucket, t.key, t.id, part.Number+1, bytes.NewReader(part.Body), int64(len(part.Body)),
+		// The option means: no signature for each chunk.
+		minio.PutObjectPartOptions{Sha256Hex: sha256Of(part.Body), Md5Base64: storage.MD5(part.Body), DisableContentSha256: true})
+	return sent.ETag, classifyS3(err)
+}
+
+func (t *s3Transfer) Complete(ctx context.Context, tags []string, again bool) error {
+	parts := make([]minio.CompletePart, len(tags))
+	for i, tag := range tags {
+		parts[i] = minio.CompletePart{PartNumber: i + 1, ETag: tag}
+	}
+	err := t.dialect.writeIfAbsent(ctx, t.location, func(options minio.PutObjectOptions) error {
+		_, err := t.dialect.core.CompleteMultipartUpload(ctx, t.bucket, t.key, t.id, parts, options)
+		return err
+	})
+	switch {
+	case again && errors.Is(err, storage.ErrTaken):
+		// The object may be ours or somebody else's.
+		return &storage.Failure{Kind: storage.ErrUnavailable, Cause: errors.New("an attempt that seemed to fail may have completed the upload")}
+	case errors.Is(err, storage.ErrConflict):
+		return &storage.Failure{Kind: err} // A retry would find no parts.
+	}
+	return err
+}
+
+func (t *s3Transfer) Abort(ctx context.Context) error {
+	return classifyS3(t.dialect.core.AbortMultipartUpload(ctx, t.bucket, t.key, t.id))
+}
+
+// PutMultipart writes a small object to the S3 store behind client as an upload of one part, as PyIceberg writes all
+// files. The location must be canonical. After a failure, owner aborts the upload, because client may lack that right
+// too.
+func PutMultipart(ctx context.Context, client, owner storage.Store, location string, body []byte) error {
+	writer, err := s3Behind(client)
+	if err != nil {
+		return err
+	}
+	cleaner, err := s3Behind(owner)
+	if err != nil {
+		return err
+	}
+	failed, err := writer.PutMultipart(ctx, location, body)
+	if failed == nil {
+		return err
+	}
+	unfinished := *failed.(*s3Transfer)
+	unfinished.dialect = cleaner.dialect
+	return storage.AbortAfter(ctx, cleaner.Unfinished(&unfinished), err)
+}
+
+// s3Store adds AbortUploads to Bucket: only S3 keeps unfinished uploads forever.
+type s3Store struct {
+	*storage.Bucket
+	dialect *s3Dialect
+}
+
+func (s *s3Store) AbortUploads(ctx context.Context, location string, before time.Time) (int, error) {
+	bucket, key := storepath.SplitBucket(location)
+	prefix := storage.FolderPrefix(key)
+	ended, keyMarker, idMarker := 0, "", ""
+	seen := make(map[[2]string]bool) // the markers of earlier pages
+	for {
+		found, err := storage.RetryAttempts(ctx, s.Bucket, 0, func(ctx context.Context, _ *storage.Budget) (minio.ListMultipartUploadsResult, error) {
+			found, err := s.dialect.core.ListMultipartUploads(ctx, bucket, prefix, keyMarker, idMarker, "", storage.PageSize)
+			return found, classifyS3(err)
+		})
+		if err != nil {
+			return ended, storage.MissingBucket(err)
+		}
+		for _, u := range found.Uploads {
+			// A store may ignore the prefix or not report the start. Don't abort other programs' uploads or recent
+			// ones.
+			if !strings.HasPrefix(u.Key, prefix) || u.Initiated.IsZero() || !u.Initiated.Before(before) {
+				continue
+			}
+			unfinished := s.Unfinished(&s3Transfer{dialect: s.dialect, id: u.UploadID, bucket: bucket, key: u.Key})
+			if err := unfinished.Abort(ctx); err != nil {
+				return ended, fmt.Errorf("%q: %w", u.Key, err)
+			}
+			ended++
+		}
+		seen[[2]string{keyMarker, idMarker}] = true
+		keyMarker, idMarker = found.NextKeyMarker, found.NextUploadIDMarker
+		if !found.IsTruncated || seen[[2]string{keyMarker, idMarker}] {
+			return ended, nil
+		}
+	}
+}

@@ -1,0 +1,260 @@
+package storepath
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// ErrInvalidLocation is returned when Canonical or a store does not accept a location.
+var ErrInvalidLocation = errors.New("invalid location")
+
+// Limits of a location. S3 accepts keys of up to 1,024 bytes; common file systems accept names of up to 255 bytes and
+// paths of up to 4,095.
+const (
+	maxKeyBytes     = 1024
+	maxPathBytes    = 4095
+	maxSegmentBytes = 255
+)
+
+// emptySegment is the reason for refusing a location with a doubled slash.
+const emptySegment = "it has an empty segment (a doubled slash)"
+
+// Schemes of canonical locations.
+const (
+	SchemeFile  = "file"
+	SchemeS3    = "s3"
+	SchemeGCS   = "gs"
+	SchemeAzure = "abfss"
+)
+
+// Canonical returns the one spelling that this catalog uses for a place:
+//
+//	file:///absolute/path
+//	s3://bucket/key
+//	gs://bucket/key
+//	abfss://container@account.dfs.core.windows.net/key
+//
+// Schemes and hosts are lower case; s3a:// and s3n:// become s3://, and abfs:// becomes abfss://; file:/x and
+// file://localhost/x become file:///x; one trailing slash is dropped.
+//
+// Programs interpret some locations differently. They are refused and not repaired, because checks for confinement
+// and overlap would otherwise be unreliable: empty segments (a//b is not a/b in an object store), "." and "..",
+// backslashes, control characters, invalid UTF-8, and "?" and "#" (clients cut the location there).
+//
+// Percent signs stand for themselves: %2F is three characters of a name, in a file system as in a bucket. Clients
+// read locations like this too; none of them decodes.
+func Canonical(location string) (string, error) {
+	if err := checkCharacters(location); err != nil {
+		return "", err
+	}
+	scheme, rest, ok := strings.Cut(location, ":")
+	if !ok || !isScheme(scheme) {
+		return "", Invalid(location, "it has no scheme such as "+supported+"; a path must be absolute")
+	}
+	switch strings.ToLower(scheme) {
+	case SchemeFile:
+		return canonicalFile(location, rest)
+	case SchemeS3, "s3a", "s3n":
+		return canonicalBucket(location, SchemeS3, rest, isBucket)
+	case SchemeGCS:
+		return canonicalBucket(location, SchemeGCS, rest, isGCSBucket)
+	case SchemeAzure, "abfs":
+		return canonicalAzure(location, rest)
+	default:
+		return "", Invalid(location, "its scheme is not supported; use "+supported)
+	}
+}
+
+// CanonicalFile is Canonical for a file, whose location may have doubled slashes: some programs append to a location
+// that ends in a slash. They belong to the key in an object store, and count as one slash in a file system.
+func CanonicalFile(location string) (string, error) {
+	start := strings.Index(location, "://") + len("://")
+	doubled := strings.Index(location[min(start, len(location)):], "//")
+	if doubled < 0 {
+		return Canonical(location)
+	}
+	head, tail := location[:start+doubled], strings.TrimRight(location[start+doubled:], "/")
+	single := tail
+	for strings.Contains(single, "//") {
+		single = strings.ReplaceAll(single, "//", "/")
+	}
+	canonical, err := Canonical(head + single)
+	if err != nil || Scheme(canonical) == SchemeFile {
+		return canonical, err
+	}
+	return strings.TrimSuffix(canonical, single) + tail, nil
+}
+
+// CanonicalObject is CanonicalFile for a file that is to be deleted, whose path may also have "#", "?" and backslashes:
+// writers put the names and values of partitions into paths as they are. Some stores read a backslash as a slash, so it
+// can't stand beside a "." or ".." either. Within knows no such locations; compare their prefixes.
+func CanonicalObject(location string) (string, error) {
+	first := strings.IndexAny(location, `#?\`)
+	if first < 0 {
+		return CanonicalFile(location)
+	}
+	if _, err := CanonicalFile(strings.NewReplacer("#", "_", "?", "_", `\`, "_").Replace(location)); err != nil {
+		return "", err
+	}
+	start := strings.LastIndexByte(location[:first], '/') + 1
+	tail := location[start:]
+	for name := range strings.SplitSeq(strings.ReplaceAll(tail, `\`, "/"), "/") {
+		if name == "." || name == ".." {
+			return "", Invalid(location, `it has a "." or ".." segment`)
+		}
+	}
+	folder, err := CanonicalFile(location[:start] + "_")
+	if err != nil {
+		return "", err
+	}
+	return strings.TrimSuffix(folder, "_") + tail, nil
+}
+
+// supported lists the schemes for errors.
+const supported = "file://, s3://, gs:// or abfss://"
+
+// Scheme returns the scheme of a canonical location.
+func Scheme(location string) string {
+	scheme, _, _ := strings.Cut(location, ":")
+	return scheme
+}
+
+// Within reports whether location is root or lies below it, by whole segments: s3://b/wh2 is not within s3://b/wh. It
+// returns false if either is not canonical, so that an unchecked spelling can't pass.
+func Within(root, location string) bool {
+	return isCanonical(root) && isCanonical(location) && Below(root, location)
+}
+
+// Ancestors returns the places strictly between root and location, outermost first. With one read for each, a caller
+// can check whether location lies inside something. It returns nil if there are none or if location is not within
+// root.
+func Ancestors(root, location string) []string {
+	if !Within(root, location) || root == location {
+		return nil
+	}
+	base := strings.TrimSuffix(root, "/") + "/"
+	var ancestors []string
+	for i := len(base); i < len(location); i++ {
+		if location[i] == '/' {
+			ancestors = append(ancestors, location[:i])
+		}
+	}
+	return ancestors
+}
+
+// Below is Within for locations that are known to be canonical.
+func Below(root, location string) bool {
+	if root == location {
+		return true
+	}
+	// Only the root of the file system has a canonical form that ends in a slash.
+	base := strings.TrimSuffix(root, "/")
+	return len(location) > len(base)+1 && location[len(base)] == '/' && location[:len(base)] == base
+}
+
+func isCanonical(location string) bool {
+	canonical, err := CanonicalFile(location)
+	return err == nil && canonical == location
+}
+
+// FilePath returns the absolute path of a canonical file location.
+func FilePath(location string) string { return strings.TrimPrefix(location, SchemeFile+"://") }
+
+func canonicalFile(location, rest string) (string, error) {
+	path := rest
+	if after, ok := strings.CutPrefix(rest, "//"); ok {
+		host, tail, _ := strings.Cut(after, "/")
+		if host != "" && !strings.EqualFold(host, "localhost") {
+			return "", Invalid(location, "a file location names no host; write file:///path")
+		}
+		path = "/" + tail
+	}
+	if !strings.HasPrefix(path, "/") {
+		return "", Invalid(location, "a file location is absolute; write file:///path")
+	}
+	path = path[1:]
+	if path == "/" {
+		return "", Invalid(location, emptySegment)
+	}
+	path = strings.TrimSuffix(path, "/")
+	if len(path) >= maxPathBytes {
+		return "", Invalid(location, fmt.Sprintf("its path is longer than %d bytes", maxPathBytes))
+	}
+	if err := checkSegments(location, path, maxSegmentBytes); err != nil {
+		return "", err
+	}
+	return joinReusing(location, SchemeFile+":///", path), nil
+}
+
+// joinReusing returns prefix+tail, without a copy if location starts with that. Most locations are canonical already,
+// and this runs for every request.
+func joinReusing(location, prefix, tail string) string {
+	n := len(prefix) + len(tail)
+	if len(location) >= n && location[:len(prefix)] == prefix && location[len(prefix):n] == tail {
+		return location[:n]
+	}
+	return prefix + tail
+}
+
+func checkCharacters(location string) error {
+	if location == "" {
+		return Invalid(location, "it is empty")
+	}
+	if len(location) > maxPathBytes+len("file://localhost/") {
+		return Invalid(location, "it is too long")
+	}
+	if !utf8.ValidString(location) {
+		return Invalid(location, "it is not valid UTF-8")
+	}
+	for _, r := range location {
+		switch {
+		case r == '\\':
+			return Invalid(location, "it has a backslash")
+		case r == '?' || r == '#':
+			return Invalid(location, `it has a "?" or "#", where clients cut a location short`)
+		case unicode.IsControl(r):
+			return Invalid(location, "it has a control character")
+		}
+	}
+	return nil
+}
+
+// checkSegments checks the segments of a path without its leading slash. An empty path has none.
+func checkSegments(location, path string, maxBytes int) error {
+	if path == "" {
+		return nil
+	}
+	for segment := range strings.SplitSeq(path, "/") {
+		switch {
+		case segment == "":
+			return Invalid(location, emptySegment)
+		case segment == "." || segment == "..":
+			return Invalid(location, `it has a "." or ".." segment`)
+		case len(segment) > maxBytes:
+			return Invalid(location, fmt.Sprintf("one of its segments is longer than %d bytes", maxBytes))
+		}
+	}
+	return nil
+}
+
+func isScheme(s string) bool {
+	for i := range len(s) {
+		c := s[i] | 0x20
+		letter := 'a' <= c && c <= 'z'
+		if !letter && (i == 0 || !strings.ContainsRune("0123456789+-.", rune(s[i]))) {
+			return false
+		}
+	}
+	return s != ""
+}
+
+func Invalid(location, reason string) error {
+	const shown = 200
+	if len(location) > shown {
+		location = strings.ToValidUTF8(location[:shown], "") + "…"
+	}
+	return fmt.Errorf("%w: %q: %s", ErrInvalidLocation, location, reason)
+}
