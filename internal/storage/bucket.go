@@ -16,15 +16,15 @@ import (
 const PageSize = 1000
 
 // Bucket keeps objects in an object store. Retries, limits and the order of requests are the same for all
-// clouds and implemented here. The requests themselves differ: see dialect.
+// clouds and implemented here. The requests themselves differ: see Dialect.
 type Bucket struct {
-	Dialect dialect
+	Dialect Dialect
 	runner  *Runner
 	client  *http.Client
 }
 
-// dialect is the protocol of one kind of object store. Each method makes one attempt and classifies its error.
-type dialect interface {
+// Dialect is the protocol of one kind of object store. Each method makes one attempt and classifies its error.
+type Dialect interface {
 	// Create writes a new object; ErrTaken if there is one.
 	Create(ctx context.Context, location string, body []byte) error
 
@@ -66,7 +66,8 @@ func (r ByteRange) Header() http.Header {
 	return http.Header{"Range": {fmt.Sprintf("bytes=%d-%d", r.Offset, r.Offset+r.Length-1)}}
 }
 
-func NewBucket(cfg Config, d dialect, client *http.Client) *Bucket {
+// NewBucket returns the Backend for a dialect that sends its requests with client.
+func NewBucket(cfg Config, d Dialect, client *http.Client) *Bucket {
 	return &Bucket{
 		Dialect: d,
 		client:  client,
@@ -96,6 +97,7 @@ func RunAttempt[T any](ctx context.Context, s *Bucket, size int64, attempt func(
 // nothing is the result of attempts that only return an error.
 type nothing = struct{}
 
+// Put implements Backend.
 func (s *Bucket) Put(ctx context.Context, location string, pieces ...[]byte) error {
 	body := pieces[0]
 	if len(pieces) > 1 {
@@ -130,6 +132,7 @@ func neverSent(err error) bool {
 		errors.As(err, &connection) && connection.Op == "dial"
 }
 
+// Get implements Backend.
 func (s *Bucket) Get(ctx context.Context, location string, maxBytes int64) ([]byte, error) {
 	return RetryAttempts(ctx, s, 0, func(ctx context.Context, b *Budget) ([]byte, error) {
 		return s.download(ctx, b, location, maxBytes)
@@ -150,6 +153,7 @@ func (s *Bucket) download(ctx context.Context, b *Budget, location string, maxBy
 	return body, err
 }
 
+// Exists implements Backend.
 func (s *Bucket) Exists(ctx context.Context, location string) (bool, error) {
 	_, err := RetryAttempts(ctx, s, 0, func(ctx context.Context, _ *Budget) (nothing, error) {
 		return nothing{}, s.Dialect.Stat(ctx, location)
@@ -160,6 +164,7 @@ func (s *Bucket) Exists(ctx context.Context, location string) (bool, error) {
 	return err == nil, err
 }
 
+// Remove implements Backend.
 func (s *Bucket) Remove(ctx context.Context, location string) error {
 	_, err := RetryAttempts(ctx, s, 0, func(ctx context.Context, _ *Budget) (nothing, error) {
 		return nothing{}, s.Dialect.Remove(ctx, location)
@@ -240,6 +245,7 @@ func (s *Bucket) List(ctx context.Context, location string) iter.Seq2[Object, er
 	}
 }
 
+// Close implements Backend.
 func (s *Bucket) Close() error {
 	s.client.CloseIdleConnections()
 	return nil

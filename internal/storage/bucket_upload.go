@@ -43,6 +43,7 @@ type bucketUpload struct {
 	held     *UploadPart
 }
 
+// Begin implements Backend.
 func (s *Bucket) Begin(_ context.Context, location string) (Upload, error) {
 	return &bucketUpload{store: s, location: location}, nil
 }
@@ -151,6 +152,7 @@ func (u *bucketUpload) Abort(ctx context.Context) error {
 	return err
 }
 
+// ReadBlock implements Backend.
 func (s *Bucket) ReadBlock(ctx context.Context, location string, offset int64, length int) (Block, error) {
 	return RetryAttempts(ctx, s, int64(length), func(ctx context.Context, b *Budget) (Block, error) {
 		response, err := s.Dialect.Get(ctx, location, ByteRange{offset, int64(length)})

@@ -22,7 +22,7 @@ const issuePause = time.Minute
 type cloudIssuer struct {
 	// store is the catalog's own access.
 	store    *Bucket
-	dialect  issuingDialect
+	dialect  IssuingDialect
 	lifetime time.Duration
 	observe  func(string, time.Duration, error)
 	logger   *slog.Logger
@@ -31,7 +31,8 @@ type cloudIssuer struct {
 	failed atomic.Pointer[issueFailure]
 }
 
-type issuingDialect interface {
+// IssuingDialect makes the requests of an Issuer that uses the node's own identity.
+type IssuingDialect interface {
 	// Issue makes credentials.
 	Issue(ctx context.Context, g Grant) (Issued, error)
 	// Try returns an error if the store refuses credentials for a location.
@@ -43,7 +44,8 @@ type issueFailure struct {
 	err error
 }
 
-func NewCloudIssuer(cfg Config, store *Bucket, dialect issuingDialect, lifetime time.Duration) *cloudIssuer {
+// NewCloudIssuer returns an Issuer that retries within the limits of store, and closes store with itself.
+func NewCloudIssuer(cfg Config, store *Bucket, dialect IssuingDialect, lifetime time.Duration) Issuer {
 	store.runner.timeouts.Total = min(cfg.Timeouts.Total, IssueTime)
 	c := &cloudIssuer{store: store, dialect: dialect, lifetime: lifetime, observe: cfg.Observe, logger: cfg.Logger}
 	if c.logger == nil {
@@ -127,6 +129,7 @@ func IssuingOf(i Issuer) Issuing {
 	return IssuingUntried
 }
 
+// NotIssued returns ErrNotIssued with a cause.
 func NotIssued(cause error) error { return &Failure{Kind: ErrNotIssued, Cause: cause} }
 
 // Fingerprint identifies a secret without revealing it.

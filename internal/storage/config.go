@@ -23,7 +23,7 @@ type Config struct {
 	// Azure configures access to the abfss:// roots.
 	Azure AzureConfig
 
-	// AllowLocations are further roots whose objects may be read and written, besides the one given to Open.
+	// AllowLocations are further roots whose objects may be read and written, besides the one given to New.
 	AllowLocations []string
 
 	// Private creates files and folders that only this process's user can read, even if the umask allows more. Don't

@@ -301,12 +301,12 @@ func testLocationsAreConfined(t *testing.T, store storage.Store, root string) {
 		root + "2/x":         storage.ErrOutside,
 		"s3://elsewhere/x":   storage.ErrOutside,
 		"file:///etc/passwd": storage.ErrOutside,
-		root + "/../x":       storepath.ErrInvalidLocation,
-		root + "/x/":         storepath.ErrInvalidLocation,
-		root:                 storepath.ErrInvalidLocation,
-		"":                   storepath.ErrInvalidLocation,
-		"/etc/passwd":        storepath.ErrInvalidLocation,
-		"http://host/x":      storepath.ErrInvalidLocation,
+		root + "/../x":       storepath.ErrInvalid,
+		root + "/x/":         storepath.ErrInvalid,
+		root:                 storepath.ErrInvalid,
+		"":                   storepath.ErrInvalid,
+		"/etc/passwd":        storepath.ErrInvalid,
+		"http://host/x":      storepath.ErrInvalid,
 	} {
 		if err := store.Put(ctx, location, nil); !errors.Is(err, want) {
 			t.Errorf("Put(%q): %v, want %v", location, err, want)
@@ -401,7 +401,7 @@ func testDeleteMany(t *testing.T, store storage.Store, root string) {
 	}
 	for _, outside := range []string{root, root + "/ns/", root + "2/x", "s3://other/x"} {
 		err := store.DeleteMany(ctx, []string{kept[0], outside})
-		if !errors.Is(err, storage.ErrOutside) && !errors.Is(err, storepath.ErrInvalidLocation) {
+		if !errors.Is(err, storage.ErrOutside) && !errors.Is(err, storepath.ErrInvalid) {
 			t.Errorf("DeleteMany of %s: %v", outside, err)
 		}
 	}

@@ -1,5 +1,4 @@
-// Package storage reads and writes whole objects in object stores and local directories behind one small interface,
-// and defines how their locations are spelled.
+// Package storage reads and writes whole objects in object stores and local directories behind one small interface.
 //
 // It is made for a catalog's metadata files, which are written once under a new name, read whole and never changed.
 // Three properties matter more here than speed:
@@ -10,8 +9,9 @@
 //     It never blocks anything else.
 //   - A location outside the roots that a store was opened with is never touched, whatever a client sends.
 //
-// Locations are compared, confined and stored in one canonical spelling: see Canonical.
+// Locations are compared, confined and stored in one canonical spelling: see package storepath.
 //
-// All object stores share Bucket, with its retries and limits. A dialect for each cloud makes the requests: for S3
-// with minio-go, for Google and Azure over plain HTTP, because their client libraries are far larger than this code.
+// Package provider opens a Store. Packages s3, gcs, azure and local implement its Backend. All object stores share Bucket,
+// with its retries and limits, and a Dialect for each cloud makes the requests. Backends expect a Config with its
+// defaults applied.
 package storage

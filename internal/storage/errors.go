@@ -51,7 +51,7 @@ var (
 	// ErrCorrupt is returned when compressed content can't be decompressed.
 	ErrCorrupt = errors.New("compressed content is damaged")
 
-	// ErrConfig is returned by Open when its configuration is invalid.
+	// ErrConfig is returned when a store is opened with an invalid configuration.
 	ErrConfig = errors.New("invalid storage configuration")
 )
 

@@ -49,7 +49,7 @@ func TestRemovalOfEmptyFoldersFollowsNoLink(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if err := store.RemoveEmptyFolders(t.Context(), root, always); !errors.Is(err, storepath.ErrInvalidLocation) {
+	if err := store.RemoveEmptyFolders(t.Context(), root, always); !errors.Is(err, storepath.ErrInvalid) {
 		t.Errorf("the root: %v", err)
 	}
 	if _, err := os.Stat(other); err != nil {

@@ -87,6 +87,7 @@ func (r ErrorResponse) Classify() error {
 	}
 }
 
+// Cause returns the response as an error without a class.
 func (r ErrorResponse) Cause() error {
 	return fmt.Errorf("the store answered %s", DescribeResponse(r.Status, r.Code, r.Message))
 }
@@ -115,6 +116,7 @@ func CheckEndpoint(name, endpoint string) (string, error) {
 	return strings.TrimSuffix(endpoint, "/"), nil
 }
 
+// ContentType returns the media type of a new object.
 func ContentType(key string) string {
 	if path.Ext(key) == ".json" && !strings.HasSuffix(key, ".gz.metadata.json") {
 		return "application/json"

@@ -31,9 +31,9 @@ func TestOpenRefusesBadConfiguration(t *testing.T) {
 		cfg  storage.Config
 		want error
 	}{
-		"scheme":             {"hdfs://bucket", storage.Config{}, storepath.ErrInvalidLocation},
-		"no scheme":          {"/var/lib", storage.Config{}, storepath.ErrInvalidLocation},
-		"second root":        {"s3://bucket", storage.Config{AllowLocations: []string{"x"}}, storepath.ErrInvalidLocation},
+		"scheme":             {"hdfs://bucket", storage.Config{}, storepath.ErrInvalid},
+		"no scheme":          {"/var/lib", storage.Config{}, storepath.ErrInvalid},
+		"second root":        {"s3://bucket", storage.Config{AllowLocations: []string{"x"}}, storepath.ErrInvalid},
 		"endpoint path":      {"s3://bucket", keys("http://host/path"), storage.ErrConfig},
 		"endpoint query":     {"s3://bucket", keys("http://host?x"), storage.ErrConfig},
 		"endpoint user":      {"s3://bucket", keys("http://me:hush-hush@host"), storage.ErrConfig},

@@ -150,7 +150,7 @@ func TestPutFaults(t *testing.T) {
 			script: func(_ *fakeS3, _ int, w http.ResponseWriter, _ *http.Request) bool {
 				return refuse(w, 400, "KeyTooLongError")
 			},
-			want: storepath.ErrInvalidLocation, seen: "PUT",
+			want: storepath.ErrInvalid, seen: "PUT",
 		},
 		"object too large": {
 			script: func(_ *fakeS3, _ int, w http.ResponseWriter, _ *http.Request) bool {

@@ -15,7 +15,7 @@ import (
 )
 
 // Store reads and writes whole objects at absolute locations such as s3://bucket/key, gs://bucket/key or
-// file:///folder/name. It accepts any spelling that Canonical accepts, except one that ends in a slash. It is safe
+// file:///folder/name. It accepts any spelling that storepath.Canonical accepts, except one that ends in a slash. It is safe
 // for concurrent use.
 //
 // It returns the errors of this package. If the caller's context ended, errors.Is finds the context's error too.
@@ -68,7 +68,7 @@ type Store interface {
 	Delete(ctx context.Context, location string) error
 
 	// DeleteMany removes objects like Delete, but with far fewer calls if the store supports that. After an error
-	// some of the objects may be gone. It also accepts the locations of CanonicalObject.
+	// some of the objects may be gone. It also accepts the locations of storepath.CanonicalObject.
 	DeleteMany(ctx context.Context, locations []string) error
 
 	// EnsureFolder creates the folder and its parents on stores that have folders. On object stores it does nothing.
@@ -366,10 +366,10 @@ func (f *router) timed(ctx context.Context, operation string, call func() error)
 	return err
 }
 
-// describe adds the operation and the location to an error about a location. ErrInvalidLocation already quotes the
+// describe adds the operation and the location to an error about a location. storepath.ErrInvalid already quotes the
 // location, shortened.
 func describe(operation, location string, err error) error {
-	if errors.Is(err, storepath.ErrInvalidLocation) {
+	if errors.Is(err, storepath.ErrInvalid) {
 		return fmt.Errorf("%s: %w", operation, err)
 	}
 	return fmt.Errorf("%s %q: %w", operation, location, err)

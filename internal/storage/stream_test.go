@@ -139,11 +139,11 @@ func testDownloadOfNothing(t *testing.T, store storage.Store, root string) {
 	}
 	for _, location := range []string{"file:///etc/passwd", "s3://elsewhere/x", root, root + "/x/"} {
 		_, _, err := store.Download(t.Context(), location)
-		if !errors.Is(err, storage.ErrOutside) && !errors.Is(err, storepath.ErrInvalidLocation) {
+		if !errors.Is(err, storage.ErrOutside) && !errors.Is(err, storepath.ErrInvalid) {
 			t.Errorf("Download of %s: %v", location, err)
 		}
 		_, err = store.Upload(t.Context(), location, strings.NewReader("x"))
-		if !errors.Is(err, storage.ErrOutside) && !errors.Is(err, storepath.ErrInvalidLocation) {
+		if !errors.Is(err, storage.ErrOutside) && !errors.Is(err, storepath.ErrInvalid) {
 			t.Errorf("Upload of %s: %v", location, err)
 		}
 	}

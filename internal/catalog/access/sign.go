@@ -66,7 +66,7 @@ func (a *Access) Sign(ctx context.Context, warehouse string, locations []string,
 	if err != nil {
 		return nil, err
 	}
-	signed, err := s3.SignS3(store.Store, checked, region)
+	signed, err := s3.Sign(store.Store, checked, region)
 	if err != nil {
 		return nil, err
 	}

@@ -206,7 +206,7 @@ func (x *Index) claimInPlan(folder string, id []byte, isLocation bool) (shared b
 	return shared, nil
 }
 
-// Contains is storage.Within for locations that are known to be canonical.
+// Contains is storepath.Within for locations that are known to be canonical.
 func Contains(folder, location string) bool {
 	rest, ok := strings.CutPrefix(location, folder)
 	return ok && (rest == "" || rest[0] == '/')

@@ -29,7 +29,7 @@ func Refusal(err error) error {
 // StoreFailed is the refusal for an error of an object store. Nothing was proposed.
 func StoreFailed(err error, what string) error {
 	switch {
-	case errors.Is(err, storepath.ErrInvalidLocation), errors.Is(err, storage.ErrOutside):
+	case errors.Is(err, storepath.ErrInvalid), errors.Is(err, storage.ErrOutside):
 		return ledger.RefuseBecause(ledger.KindForbiddenLocation, err, "%s: its location is not allowed", what)
 	case errors.Is(err, storage.ErrTooLarge):
 		return ledger.RefuseBecause(ledger.KindTooLarge, err, "%s: it is too large", what)

@@ -99,7 +99,7 @@ func checkSTS(ctx context.Context, location string, access storage.Config) []Fin
 }
 
 func checkClock(ctx context.Context, access storage.Config) []Finding {
-	theirs, known := s3.S3Time(ctx, access)
+	theirs, known := s3.Time(ctx, access)
 	skew := time.Since(theirs).Abs().Round(time.Second)
 	if !known || skew < warnSkew {
 		return nil

@@ -150,7 +150,7 @@ func (c *Checker) problemOf(ctx context.Context, f File) (string, error) {
 	switch {
 	case errors.Is(err, storage.ErrNotFound):
 		return IsMissing, nil
-	case errors.Is(err, storage.ErrOutside), errors.Is(err, storepath.ErrInvalidLocation):
+	case errors.Is(err, storage.ErrOutside), errors.Is(err, storepath.ErrInvalid):
 		return "", nil
 	case err == nil && !c.sizeFits(f, size):
 		return fmt.Sprintf("has %d bytes instead of %d", size, f.Size), nil

@@ -60,7 +60,7 @@ func DigestOf(location string) Digest {
 	return Digest(sum[:DigestBytes])
 }
 
-// Inside reports whether a location of storage.CanonicalObject is in one of some canonical folders.
+// Inside reports whether a location of storepath.CanonicalObject is in one of some canonical folders.
 func Inside(folders []string, canonical string) bool {
 	return slices.ContainsFunc(folders, func(folder string) bool { return strings.HasPrefix(canonical, folder+"/") })
 }

@@ -77,7 +77,7 @@ func (w Walker) readEach(ctx context.Context, files []*index, use func(f *index,
 
 // isDamage reports whether an error of a store would come with each attempt to read a file that exists.
 func isDamage(err error) bool {
-	return errors.Is(err, storage.ErrTooLarge) || errors.Is(err, storepath.ErrInvalidLocation)
+	return errors.Is(err, storage.ErrTooLarge) || errors.Is(err, storepath.ErrInvalid)
 }
 
 // ReadMetadata reads a table's metadata file. The error is a *Damage or that of the store.

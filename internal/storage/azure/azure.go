@@ -1,3 +1,4 @@
+// Package azure stores objects in Azure Blob Storage and Data Lake Storage, and vends shared access signatures.
 package azure
 
 import (
@@ -23,9 +24,9 @@ import (
 // azureBatch is how many objects one request may name: Azure's own limit.
 const azureBatch = 256
 
-// azureDialect uses the Blob Service through azblob. It serves accounts with and without hierarchical namespaces, and
+// dialect uses the Blob Service through azblob. It serves accounts with and without hierarchical namespaces, and
 // supports conditional writes on both.
-type azureDialect struct {
+type dialect struct {
 	client   *http.Client
 	endpoint string // "" means the account's own
 
@@ -35,7 +36,7 @@ type azureDialect struct {
 	tokens     *storage.Bearer
 }
 
-func (a *azureDialect) container(ctx context.Context, bucket string) (*container.Client, error) {
+func (a *dialect) container(ctx context.Context, bucket string) (*container.Client, error) {
 	name, host, _ := strings.Cut(bucket, "@")
 	account, err := a.service(ctx, host)
 	if err != nil {
@@ -44,7 +45,7 @@ func (a *azureDialect) container(ctx context.Context, bucket string) (*container
 	return account.NewContainerClient(name), nil
 }
 
-func (a *azureDialect) blob(ctx context.Context, location string) (*blockblob.Client, error) {
+func (a *dialect) blob(ctx context.Context, location string) (*blockblob.Client, error) {
 	bucket, key := storepath.SplitBucket(location)
 	c, err := a.container(ctx, bucket)
 	if err != nil {
@@ -64,7 +65,7 @@ func verified(body []byte) (io.ReadSeekCloser, blob.TransferValidationType) {
 	return streaming.NopCloser(bytes.NewReader(body)), blob.TransferValidationTypeMD5(sum[:])
 }
 
-func (a *azureDialect) Create(ctx context.Context, location string, body []byte) error {
+func (a *dialect) Create(ctx context.Context, location string, body []byte) error {
 	b, err := a.blob(ctx, location)
 	if err != nil {
 		return err
@@ -77,7 +78,7 @@ func (a *azureDialect) Create(ctx context.Context, location string, body []byte)
 	return classifyAzblob(err)
 }
 
-func (a *azureDialect) Get(ctx context.Context, location string, part storage.ByteRange) (*http.Response, error) {
+func (a *dialect) Get(ctx context.Context, location string, part storage.ByteRange) (*http.Response, error) {
 	b, err := a.blob(ctx, location)
 	if err != nil {
 		return nil, err
@@ -104,7 +105,7 @@ func closeBody(response *http.Response) {
 	}
 }
 
-func (a *azureDialect) Stat(ctx context.Context, location string) error {
+func (a *dialect) Stat(ctx context.Context, location string) error {
 	b, err := a.blob(ctx, location)
 	if err != nil {
 		return err
@@ -127,7 +128,7 @@ func withSnapshots() blob.DeleteOptions {
 	return blob.DeleteOptions{DeleteSnapshots: new(blob.DeleteSnapshotsOptionTypeInclude)}
 }
 
-func (a *azureDialect) Remove(ctx context.Context, location string) error {
+func (a *dialect) Remove(ctx context.Context, location string) error {
 	b, err := a.blob(ctx, location)
 	if err != nil {
 		return err
@@ -136,9 +137,9 @@ func (a *azureDialect) Remove(ctx context.Context, location string) error {
 	return classifyAzblob(err)
 }
 
-func (a *azureDialect) BatchSize() int { return azureBatch }
+func (a *dialect) BatchSize() int { return azureBatch }
 
-func (a *azureDialect) RemoveBatch(ctx context.Context, bucket string, locations []string) (left []string, err error) {
+func (a *dialect) RemoveBatch(ctx context.Context, bucket string, locations []string) (left []string, err error) {
 	c, err := a.container(ctx, bucket)
 	if err != nil {
 		return nil, err
@@ -174,7 +175,7 @@ func (a *azureDialect) RemoveBatch(ctx context.Context, bucket string, locations
 	return left, nil
 }
 
-func (a *azureDialect) Page(ctx context.Context, _ *storage.Budget, location, from string) (objects []storage.Object, next string, err error) {
+func (a *dialect) Page(ctx context.Context, _ *storage.Budget, location, from string) (objects []storage.Object, next string, err error) {
 	bucket, key := storepath.SplitBucket(location)
 	c, err := a.container(ctx, bucket)
 	if err != nil {
@@ -216,7 +217,7 @@ func valueOf[T any](field *T) (value T) {
 	return value
 }
 
-func (a *azureDialect) DropCredentials() {
+func (a *dialect) DropCredentials() {
 	if a.tokens != nil {
 		a.tokens.Invalidate()
 	}

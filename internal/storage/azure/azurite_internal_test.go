@@ -24,7 +24,7 @@ func TestSignaturesAtAzurite(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	own, err := OpenAzureStore(cfg, []string{root})
+	own, err := Open(cfg, []string{root})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,12 +35,12 @@ func TestSignaturesAtAzurite(t *testing.T) {
 		}
 	}
 
-	signature, err := azureIssuer{&azureDialect{accountKey: server.AccountKey}}.sign(t.Context(), server.Account+".dfs.core.windows.net",
+	signature, err := azureIssuer{&dialect{accountKey: server.AccountKey}}.sign(t.Context(), server.Account+".dfs.core.windows.net",
 		sas.BlobSignatureValues{ContainerName: "lake", BlobName: "wh/a b+c", Permissions: "r", ExpiryTime: time.Now().UTC().Add(time.Hour)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	client := &azureDialect{client: storage.NewHTTPClient(cfg, nil), endpoint: server.Endpoint, sasToken: signature.Encode()}
+	client := &dialect{client: storage.NewHTTPClient(cfg, nil), endpoint: server.Endpoint, sasToken: signature.Encode()}
 	defer client.client.CloseIdleConnections()
 	if err := client.Stat(t.Context(), root+"/a b+c"); err != nil {
 		t.Errorf("the signed blob: %v", err)
@@ -49,7 +49,7 @@ func TestSignaturesAtAzurite(t *testing.T) {
 		t.Errorf("another blob: %v", err)
 	}
 
-	issuer, err := NewAzureIssuer(cfg, root)
+	issuer, err := NewIssuer(cfg, root)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,13 +26,13 @@ const (
 	azureVersion = "2021-12-02"
 )
 
-// OpenAzureStore opens the containers of roots.
-func OpenAzureStore(cfg storage.Config, roots []string) (*storage.Bucket, error) {
+// Open opens the containers of roots.
+func Open(cfg storage.Config, roots []string) (*storage.Bucket, error) {
 	endpoint, err := storage.CheckEndpoint("azure", cfg.Azure.Endpoint)
 	if err != nil {
 		return nil, err
 	}
-	d := &azureDialect{client: storage.NewHTTPClient(cfg, cfg.Azure.Transport), endpoint: endpoint}
+	d := &dialect{client: storage.NewHTTPClient(cfg, cfg.Azure.Transport), endpoint: endpoint}
 	if err := d.setCredentials(cfg); err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func oneAccount(roots []string) error {
 	return nil
 }
 
-func (a *azureDialect) setCredentials(cfg storage.Config) error {
+func (a *dialect) setCredentials(cfg storage.Config) error {
 	switch {
 	case cfg.Azure.AccountKey != "" && cfg.Azure.SASToken != "":
 		return fmt.Errorf("%w: set either an azure account key or a SAS token, not both", storage.ErrConfig)
@@ -91,12 +91,12 @@ func azureAccount(host string) string {
 }
 
 // serviceURL returns the URL of the Blob Service for the host of a location, in any of Azure's clouds.
-func (a *azureDialect) serviceURL(host string) string {
+func (a *dialect) serviceURL(host string) string {
 	return cmp.Or(a.endpoint, "https://"+strings.Replace(host, ".dfs.", ".blob.", 1)) + "/"
 }
 
 // service returns a client of an account for one attempt. A client that is kept would keep a rejected token.
-func (a *azureDialect) service(ctx context.Context, host string) (*service.Client, error) {
+func (a *dialect) service(ctx context.Context, host string) (*service.Client, error) {
 	switch {
 	case a.sasToken != "":
 		return service.NewClientWithNoCredential(a.serviceURL(host)+"?"+a.sasToken, a.options())
@@ -115,7 +115,7 @@ func (a *azureDialect) service(ctx context.Context, host string) (*service.Clien
 }
 
 // options returns the options of a client that also changes its requests with edits, before it signs them.
-func (a *azureDialect) options(edits ...policy.Policy) *service.ClientOptions {
+func (a *dialect) options(edits ...policy.Policy) *service.ClientOptions {
 	return &service.ClientOptions{
 		ClientOptions: azcore.ClientOptions{
 			Transport: azureTransport{a.client},

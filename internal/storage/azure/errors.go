@@ -79,7 +79,7 @@ func classifyAzure(method string, response *http.Response) error {
 	case "BlobNotFound", "PathNotFound", "ResourceNotFound", "DirectoryIsNotEmpty":
 		return storage.ErrNotFound
 	case "InvalidResourceName", "InvalidUri", "OutOfRangeInput":
-		return &storage.Failure{Kind: storepath.ErrInvalidLocation, Cause: r.Cause()}
+		return &storage.Failure{Kind: storepath.ErrInvalid, Cause: r.Cause()}
 	case "ResourceTypeMismatch", "PathConflict":
 		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("there is a file in place of a folder, or a folder in place of a file: %w", r.Cause())}
 	case "Md5Mismatch":

@@ -99,19 +99,19 @@ func classifyAzureToken(err error) error {
 	return storage.RefusedToken(failed.RawResponse.StatusCode, body, http.StatusNotFound, http.StatusGone)
 }
 
-// AzureTokens keeps this node's tokens for services other than storage accounts.
-type AzureTokens struct {
+// Tokens keeps this node's tokens for services other than storage accounts.
+type Tokens struct {
 	identity azureIdentity
 	bearers  sync.Map // by audience
 }
 
-// NewAzureTokens returns an empty set of tokens. It makes no requests.
-func NewAzureTokens(cfg storage.Config) *AzureTokens {
-	return &AzureTokens{identity: newAzureIdentity(cfg, storage.NewHTTPClient(cfg, cfg.Azure.Transport).Transport, "")}
+// NewTokens returns an empty set of tokens. It makes no requests.
+func NewTokens(cfg storage.Config) *Tokens {
+	return &Tokens{identity: newAzureIdentity(cfg, storage.NewHTTPClient(cfg, cfg.Azure.Transport).Transport, "")}
 }
 
 // Get returns a token of Entra ID for the audience.
-func (t *AzureTokens) Get(ctx context.Context, audience string) (string, error) {
+func (t *Tokens) Get(ctx context.Context, audience string) (string, error) {
 	source := t.identity
 	source.audience = audience
 	tokens, _ := t.bearers.LoadOrStore(audience, &storage.Bearer{Fetch: source.fetch})
@@ -119,4 +119,4 @@ func (t *AzureTokens) Get(ctx context.Context, audience string) (string, error) 
 }
 
 // Close closes idle connections.
-func (t *AzureTokens) Close() { t.identity.client.CloseIdleConnections() }
+func (t *Tokens) Close() { t.identity.client.CloseIdleConnections() }

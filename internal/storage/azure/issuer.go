@@ -23,14 +23,15 @@ import (
 
 // azureIssuer signs URL parameters that allow access to one folder (a shared access signature): with the account's key,
 // or with one that the account gives to the node's identity.
-type azureIssuer struct{ *azureDialect }
+type azureIssuer struct{ *dialect }
 
-func NewAzureIssuer(cfg storage.Config, root string) (storage.Issuer, error) {
-	store, err := OpenAzureStore(cfg, []string{root})
+// NewIssuer returns an issuer of shared access signatures for the account of root.
+func NewIssuer(cfg storage.Config, root string) (storage.Issuer, error) {
+	store, err := Open(cfg, []string{root})
 	if err != nil {
 		return nil, err
 	}
-	return storage.NewCloudIssuer(cfg, store, azureIssuer{store.Dialect.(*azureDialect)}, storage.UsualLifetime), nil
+	return storage.NewCloudIssuer(cfg, store, azureIssuer{store.Dialect.(*dialect)}, storage.UsualLifetime), nil
 }
 
 func (a azureIssuer) Issue(ctx context.Context, g storage.Grant) (storage.Issued, error) {
@@ -67,7 +68,7 @@ func (a azureIssuer) Issue(ctx context.Context, g storage.Grant) (storage.Issued
 
 // Try asks for the folder itself, which need not exist.
 func (a azureIssuer) Try(ctx context.Context, issued storage.Issued, location string) error {
-	client := &azureDialect{client: a.client, endpoint: a.endpoint, sasToken: issued.Settings["adls.sas-token"]}
+	client := &dialect{client: a.client, endpoint: a.endpoint, sasToken: issued.Settings["adls.sas-token"]}
 	if err := client.Stat(ctx, location); err != nil && !errors.Is(err, storage.ErrNotFound) {
 		return fmt.Errorf("the account refuses a signature for one folder, which needs hierarchical namespaces: %w", err)
 	}

@@ -15,27 +15,27 @@ import (
 )
 
 // PartBytes allows 390 GiB in the 50,000 blocks of a blob.
-func (*azureDialect) PartBytes() int { return 8 << 20 }
+func (*dialect) PartBytes() int { return 8 << 20 }
 
-// azureTransfer uploads blocks and turns them into a blob with a list of them. The store removes blocks that are in
+// transfer uploads blocks and turns them into a blob with a list of them. The store removes blocks that are in
 // no list after a week, or with the next blob of that name.
-type azureTransfer struct {
-	dialect  *azureDialect
+type transfer struct {
+	dialect  *dialect
 	location string
 	// own is part of the names of this upload's blocks, to identify them later.
 	own string
 }
 
-func (a *azureDialect) StartUpload(_ context.Context, location string) (storage.Transfer, error) {
-	return &azureTransfer{dialect: a, location: location, own: rand.Text()}, nil
+func (a *dialect) StartUpload(_ context.Context, location string) (storage.Transfer, error) {
+	return &transfer{dialect: a, location: location, own: rand.Text()}, nil
 }
 
 // blockID returns the name of a block. All names of a blob's blocks must have the same length.
-func (t *azureTransfer) blockID(number int) string {
+func (t *transfer) blockID(number int) string {
 	return base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "%s-%06d", t.own, number))
 }
 
-func (t *azureTransfer) Send(ctx context.Context, part storage.UploadPart, _ bool) (string, error) {
+func (t *transfer) Send(ctx context.Context, part storage.UploadPart, _ bool) (string, error) {
 	b, err := t.dialect.blob(ctx, t.location)
 	if err != nil {
 		return "", err
@@ -46,7 +46,7 @@ func (t *azureTransfer) Send(ctx context.Context, part storage.UploadPart, _ boo
 	return name, classifyAzblob(err)
 }
 
-func (t *azureTransfer) Complete(ctx context.Context, tags []string, again bool) error {
+func (t *transfer) Complete(ctx context.Context, tags []string, again bool) error {
 	b, err := t.dialect.blob(ctx, t.location)
 	if err != nil {
 		return err
@@ -63,7 +63,7 @@ func (t *azureTransfer) Complete(ctx context.Context, tags []string, again bool)
 }
 
 // isComplete reports whether the blob exists and consists of this upload's blocks.
-func (t *azureTransfer) isComplete(ctx context.Context, b *blockblob.Client) (bool, error) {
+func (t *transfer) isComplete(ctx context.Context, b *blockblob.Client) (bool, error) {
 	list, err := b.GetBlockList(ctx, blockblob.BlockListTypeCommitted, nil)
 	if err = classifyAzblob(err); err != nil && !errors.Is(err, storage.ErrNotFound) {
 		return false, err
@@ -72,4 +72,4 @@ func (t *azureTransfer) isComplete(ctx context.Context, b *blockblob.Client) (bo
 }
 
 // Abort does nothing, because uncommitted blocks can't be removed.
-func (t *azureTransfer) Abort(context.Context) error { return nil }
+func (t *transfer) Abort(context.Context) error { return nil }

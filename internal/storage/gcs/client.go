@@ -25,13 +25,13 @@ const (
 	gcsScope = "https://www.googleapis.com/auth/devstorage.read_write"
 )
 
-// OpenGCSStore opens all buckets.
-func OpenGCSStore(cfg storage.Config) (*storage.Bucket, error) {
+// Open opens all buckets.
+func Open(cfg storage.Config) (*storage.Bucket, error) {
 	endpoint, err := storage.CheckEndpoint("gcs", cfg.GCS.Endpoint)
 	if err != nil {
 		return nil, err
 	}
-	g := &gcsDialect{client: storage.NewHTTPClient(cfg, cfg.GCS.Transport), endpoint: gcsEndpoint}
+	g := &dialect{client: storage.NewHTTPClient(cfg, cfg.GCS.Transport), endpoint: gcsEndpoint}
 	if endpoint != "" {
 		g.endpoint = endpoint
 	}
@@ -141,7 +141,7 @@ func classifyToken(err error) error {
 // googleKMSScope is the scope of tokens for Google's Cloud KMS.
 const googleKMSScope = "https://www.googleapis.com/auth/cloudkms"
 
-// KmsTokens returns the source of tokens for Google's Cloud KMS. It ignores a service account key in cfg.
-func KmsTokens(cfg storage.Config, client *http.Client) *storage.Bearer {
+// KMSTokens returns the source of tokens for Google's Cloud KMS. It ignores a service account key in cfg.
+func KMSTokens(cfg storage.Config, client *http.Client) *storage.Bearer {
 	return &storage.Bearer{Fetch: googleCredentials{file: cfg.GCS.CredentialsFile, client: client, scope: googleKMSScope}.fetch}
 }

@@ -1,3 +1,4 @@
+// Package gcs stores objects in Google Cloud Storage, and vends downscoped tokens.
 package gcs
 
 import (
@@ -17,9 +18,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// gcsDialect uses the JSON API of Google Cloud Storage. Google's client library would add more to the program than
+// dialect uses the JSON API of Google Cloud Storage. Google's client library would add more to the program than
 // everything else in it.
-type gcsDialect struct {
+type dialect struct {
 	client   *http.Client
 	endpoint string
 	tokens   *storage.Bearer // nil if no credentials are sent
@@ -29,19 +30,19 @@ type gcsDialect struct {
 const gcsBatch = 100
 
 // send sends a request and returns the answer if it is a success.
-func (g *gcsDialect) send(ctx context.Context, method, path string, query url.Values, header http.Header, body ...[]byte) (*http.Response, error) {
+func (g *dialect) send(ctx context.Context, method, path string, query url.Values, header http.Header, body ...[]byte) (*http.Response, error) {
 	if len(query) > 0 {
 		path += "?" + query.Encode()
 	}
 	response, err := g.request(ctx, method, path, header, body...)
 	if err == nil && response.StatusCode/100 != 2 {
-		return nil, classifyGCS(response)
+		return nil, classify(response)
 	}
 	return response, err
 }
 
 // request sends a request and returns the answer, whatever its status.
-func (g *gcsDialect) request(ctx context.Context, method, path string, header http.Header, body ...[]byte) (*http.Response, error) {
+func (g *dialect) request(ctx context.Context, method, path string, header http.Header, body ...[]byte) (*http.Response, error) {
 	r, err := newRequest(ctx, method, g.endpoint+path, body...)
 	if err != nil {
 		return nil, err
@@ -75,7 +76,7 @@ func gcsObject(location string) string {
 func gcsBucket(bucket string) string { return "/storage/v1/b/" + url.PathEscape(bucket) + "/o" }
 
 // onlyIfNew is the condition for writing objects.
-func onlyIfAbsentGCS(uploadType string) url.Values {
+func onlyIfAbsent(uploadType string) url.Values {
 	return url.Values{"uploadType": {uploadType}, "ifGenerationMatch": {"0"}, "fields": {"name"}}
 }
 
@@ -86,7 +87,7 @@ type gcsResource struct {
 	MD5         string `json:"md5Hash,omitempty"`
 }
 
-func (g *gcsDialect) Create(ctx context.Context, location string, body []byte) error {
+func (g *dialect) Create(ctx context.Context, location string, body []byte) error {
 	bucket, key := storepath.SplitBucket(location)
 	about, err := json.Marshal(gcsResource{Name: key, ContentType: storage.ContentType(key), MD5: storage.MD5(body)})
 	if err != nil {
@@ -96,28 +97,28 @@ func (g *gcsDialect) Create(ctx context.Context, location string, body []byte) e
 	head := fmt.Appendf(nil, "--%s\r\nContent-Type: application/json; charset=UTF-8\r\n\r\n%s\r\n--%s\r\nContent-Type: %s\r\n\r\n",
 		boundary, about, boundary, storage.ContentType(key))
 	header := http.Header{"Content-Type": {"multipart/related; boundary=" + boundary}}
-	_, err = storage.ReadResponse(g.send(ctx, http.MethodPost, "/upload"+gcsBucket(bucket), onlyIfAbsentGCS("multipart"), header,
+	_, err = storage.ReadResponse(g.send(ctx, http.MethodPost, "/upload"+gcsBucket(bucket), onlyIfAbsent("multipart"), header,
 		head, body, fmt.Appendf(nil, "\r\n--%s--\r\n", boundary)))
 	return err
 }
 
-func (g *gcsDialect) Get(ctx context.Context, location string, part storage.ByteRange) (*http.Response, error) {
+func (g *dialect) Get(ctx context.Context, location string, part storage.ByteRange) (*http.Response, error) {
 	return g.send(ctx, http.MethodGet, gcsObject(location), url.Values{"alt": {"media"}}, part.Header())
 }
 
-func (g *gcsDialect) Stat(ctx context.Context, location string) error {
+func (g *dialect) Stat(ctx context.Context, location string) error {
 	_, err := storage.ReadResponse(g.send(ctx, http.MethodGet, gcsObject(location), url.Values{"fields": {"name"}}, nil))
 	return err
 }
 
-func (g *gcsDialect) Remove(ctx context.Context, location string) error {
+func (g *dialect) Remove(ctx context.Context, location string) error {
 	_, err := storage.ReadResponse(g.send(ctx, http.MethodDelete, gcsObject(location), nil, nil))
 	return err
 }
 
-func (g *gcsDialect) BatchSize() int { return gcsBatch }
+func (g *dialect) BatchSize() int { return gcsBatch }
 
-func (g *gcsDialect) RemoveBatch(ctx context.Context, _ string, locations []string) ([]string, error) {
+func (g *dialect) RemoveBatch(ctx context.Context, _ string, locations []string) ([]string, error) {
 	requests := make([]*http.Request, len(locations))
 	for i, location := range locations {
 		r, err := newRequest(ctx, http.MethodDelete, g.endpoint+gcsObject(location))
@@ -134,7 +135,7 @@ func (g *gcsDialect) RemoveBatch(ctx context.Context, _ string, locations []stri
 	return unconfirmed(locations, response)
 }
 
-func (g *gcsDialect) Page(ctx context.Context, _ *storage.Budget, location, from string) ([]storage.Object, string, error) {
+func (g *dialect) Page(ctx context.Context, _ *storage.Budget, location, from string) ([]storage.Object, string, error) {
 	bucket, key := storepath.SplitBucket(location)
 	query := url.Values{"maxResults": {strconv.Itoa(storage.PageSize)}, "fields": {"items(name,size,updated),nextPageToken"}}
 	if key != "" {
@@ -168,14 +169,14 @@ func (g *gcsDialect) Page(ctx context.Context, _ *storage.Budget, location, from
 	return objects, listed.NextPageToken, nil
 }
 
-func (g *gcsDialect) DropCredentials() {
+func (g *dialect) DropCredentials() {
 	if g.tokens != nil {
 		g.tokens.Invalidate()
 	}
 }
 
-// classifyGCS gives an unsuccessful answer its class.
-func classifyGCS(response *http.Response) error {
+// classify gives an unsuccessful answer its class.
+func classify(response *http.Response) error {
 	body, err := storage.ReadResponse(response, nil)
 	if err != nil {
 		return err
@@ -208,7 +209,7 @@ func classifyGCS(response *http.Response) error {
 func newRequest(ctx context.Context, method, target string, parts ...[]byte) (*http.Request, error) {
 	r, err := http.NewRequestWithContext(ctx, method, target, http.NoBody)
 	if err != nil {
-		return nil, &storage.Failure{Kind: storepath.ErrInvalidLocation, Cause: err}
+		return nil, &storage.Failure{Kind: storepath.ErrInvalid, Cause: err}
 	}
 	for _, part := range parts {
 		r.ContentLength += int64(len(part))

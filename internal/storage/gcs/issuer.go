@@ -32,16 +32,17 @@ const (
 
 // gcsIssuer exchanges the node's token for one that reaches only some folders.
 type gcsIssuer struct {
-	*gcsDialect
+	*dialect
 	source googleCredentials
 }
 
-func NewGCSIssuer(cfg storage.Config) (storage.Issuer, error) {
-	store, err := OpenGCSStore(cfg)
+// NewIssuer returns an issuer of downscoped tokens.
+func NewIssuer(cfg storage.Config) (storage.Issuer, error) {
+	store, err := Open(cfg)
 	if err != nil {
 		return nil, err
 	}
-	g := store.Dialect.(*gcsDialect)
+	g := store.Dialect.(*dialect)
 	issuer := gcsIssuer{g, newGoogleCredentials(cfg, g.client.Transport, googleCloudScope)}
 	return storage.NewCloudIssuer(cfg, store, issuer, googleLifetime), nil
 }
@@ -97,7 +98,7 @@ func (g gcsIssuer) Issue(ctx context.Context, grant storage.Grant) (storage.Issu
 
 // Try lists objects: Google refuses limited tokens for buckets without uniform access.
 func (g gcsIssuer) Try(ctx context.Context, issued storage.Issued, location string) error {
-	client := &gcsDialect{client: g.client, endpoint: g.endpoint, tokens: &storage.Bearer{Fetch: func(context.Context) (string, time.Time, error) {
+	client := &dialect{client: g.client, endpoint: g.endpoint, tokens: &storage.Bearer{Fetch: func(context.Context) (string, time.Time, error) {
 		return issued.Settings["gcs.oauth2.token"], issued.Expires, nil
 	}}}
 	if _, _, err := client.Page(ctx, nil, location, ""); err != nil {

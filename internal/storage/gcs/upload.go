@@ -15,23 +15,23 @@ import (
 )
 
 // PartBytes is a multiple of 256 KiB, as Google requires.
-func (*gcsDialect) PartBytes() int { return 8 << 20 }
+func (*dialect) PartBytes() int { return 8 << 20 }
 
-// gcsTransfer is a resumable upload: bytes are added to a session, which reports how many it has and remembers that
+// transfer is a resumable upload: bytes are added to a session, which reports how many it has and remembers that
 // it became an object.
-type gcsTransfer struct {
-	dialect *gcsDialect
+type transfer struct {
+	dialect *dialect
 	session string // path and query
 }
 
-func (g *gcsDialect) StartUpload(ctx context.Context, location string) (storage.Transfer, error) {
+func (g *dialect) StartUpload(ctx context.Context, location string) (storage.Transfer, error) {
 	bucket, key := storepath.SplitBucket(location)
 	about, err := json.Marshal(gcsResource{Name: key, ContentType: storage.ContentType(key)})
 	if err != nil {
 		return nil, err
 	}
 	header := http.Header{"Content-Type": {"application/json; charset=UTF-8"}}
-	response, err := g.send(ctx, http.MethodPost, "/upload"+gcsBucket(bucket), onlyIfAbsentGCS("resumable"), header, about)
+	response, err := g.send(ctx, http.MethodPost, "/upload"+gcsBucket(bucket), onlyIfAbsent("resumable"), header, about)
 	if err != nil {
 		return nil, err
 	}
@@ -44,10 +44,10 @@ func (g *gcsDialect) StartUpload(ctx context.Context, location string) (storage.
 	if err != nil || session.Path == "" {
 		return nil, &storage.Failure{Kind: storage.ErrUnavailable, Cause: errors.New("the store started an upload without returning its address"), Retry: true}
 	}
-	return &gcsTransfer{dialect: g, session: session.RequestURI()}, nil
+	return &transfer{dialect: g, session: session.RequestURI()}, nil
 }
 
-func (t *gcsTransfer) Send(ctx context.Context, part storage.UploadPart, again bool) (string, error) {
+func (t *transfer) Send(ctx context.Context, part storage.UploadPart, again bool) (string, error) {
 	total := "*"
 	if part.Last {
 		total = strconv.FormatInt(part.Offset+int64(len(part.Body)), 10)
@@ -56,11 +56,11 @@ func (t *gcsTransfer) Send(ctx context.Context, part storage.UploadPart, again b
 }
 
 // Complete does nothing: the store creates the object when it has the last part.
-func (*gcsTransfer) Complete(context.Context, []string, bool) error { return nil }
+func (*transfer) Complete(context.Context, []string, bool) error { return nil }
 
 // sendPart sends the bytes of a part that the session does not have yet. total is the object's size, or "*" before the
 // last part.
-func (t *gcsTransfer) sendPart(ctx context.Context, part storage.UploadPart, total string, again bool) error {
+func (t *transfer) sendPart(ctx context.Context, part storage.UploadPart, total string, again bool) error {
 	from, end := part.Offset, part.Offset+int64(len(part.Body))
 	if again {
 		has, done, err := t.sendBytes(ctx, "bytes */"+total, nil)
@@ -90,7 +90,7 @@ func (t *gcsTransfer) sendPart(ctx context.Context, part storage.UploadPart, tot
 
 // sendBytes sends bytes to the session; without a body it asks for the session's state. It returns how many bytes the
 // session has from the start of the object, and whether they have become the object.
-func (t *gcsTransfer) sendBytes(ctx context.Context, contentRange string, body []byte) (has int64, done bool, err error) {
+func (t *transfer) sendBytes(ctx context.Context, contentRange string, body []byte) (has int64, done bool, err error) {
 	response, err := t.dialect.request(ctx, http.MethodPut, t.session, http.Header{"Content-Range": {contentRange}}, body)
 	switch {
 	case err != nil:
@@ -99,7 +99,7 @@ func (t *gcsTransfer) sendBytes(ctx context.Context, contentRange string, body [
 		_, err := storage.ReadResponse(response, nil)
 		return 0, true, err
 	case response.StatusCode != http.StatusPermanentRedirect: // In this protocol, 308 means "continue".
-		err := classifyGCS(response)
+		err := classify(response)
 		if response.StatusCode == http.StatusGone {
 			err = storage.ErrNotFound
 		}
@@ -122,7 +122,7 @@ func (t *gcsTransfer) sendBytes(ctx context.Context, contentRange string, body [
 // statusCancelled is Google's confirmation that an upload was cancelled.
 const statusCancelled = 499
 
-func (t *gcsTransfer) Abort(ctx context.Context) error {
+func (t *transfer) Abort(ctx context.Context) error {
 	response, err := t.dialect.request(ctx, http.MethodDelete, t.session, nil)
 	if err != nil {
 		return err
@@ -131,5 +131,5 @@ func (t *gcsTransfer) Abort(ctx context.Context) error {
 		_, err := storage.ReadResponse(response, nil)
 		return err
 	}
-	return classifyGCS(response)
+	return classify(response)
 }

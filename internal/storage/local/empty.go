@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// RemoveEmptyFolders implements Store.RemoveEmptyFolders for this backend.
-func (s *fileStore) RemoveEmptyFolders(ctx context.Context, location string, unused func() bool) error {
+// RemoveEmptyFolders implements storage.Store.RemoveEmptyFolders for this backend.
+func (s *Backend) RemoveEmptyFolders(ctx context.Context, location string, unused func() bool) error {
 	removal := &folderRemoval{store: s, marker: path.Join(s.relativePath(location), storage.KeepMarker), unused: unused}
 	if err := removal.remove(ctx, location); !errors.Is(err, errKept) {
 		return err
@@ -26,7 +26,7 @@ var errKept = errors.New("the folders are in use")
 
 // folderRemoval removes the empty folders of one location.
 type folderRemoval struct {
-	store  *fileStore
+	store  *Backend
 	marker string // relative to the root
 	unused func() bool
 }

@@ -19,7 +19,7 @@ type folder struct{ *os.File }
 // rootFolder is the open root of a store. Paths beneath it may lead through any number of folders.
 type rootFolder struct{ *os.File }
 
-func (s *fileStore) openRoot() (rootFolder, error) {
+func (s *Backend) openRoot() (rootFolder, error) {
 	root, err := openAt(unix.AT_FDCWD, s.path, unix.O_RDONLY|unix.O_DIRECTORY, 0)
 	if err != nil {
 		return rootFolder{}, rootFailure(err)

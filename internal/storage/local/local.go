@@ -1,3 +1,5 @@
+// Package local stores objects as files in a local or mounted directory. Writes are durable, and no path or symbolic link
+// leads out of the directory.
 package local
 
 import (
@@ -30,12 +32,12 @@ const (
 	privateMode = 0o700
 )
 
-// fileStore keeps objects in files below one root directory.
+// Backend keeps objects in files below one root directory.
 //
 // Each call opens the root anew, so that it sees a file system that was mounted again or a folder that was replaced. All
 // names are resolved beneath it. A symbolic link that leads outside is refused, even if somebody creates it between check
 // and use.
-type fileStore struct {
+type Backend struct {
 	root    string // canonical location
 	path    string // of the root directory
 	mask    fs.FileMode
@@ -52,8 +54,9 @@ type fileStore struct {
 // maxDurable limits the memory for durable folders. Forgetting them costs some syncs.
 const maxDurable = 4096
 
-func OpenFileStore(root string, cfg storage.Config) (*fileStore, error) {
-	s := &fileStore{
+// Open opens the directory at a canonical location, and creates it if it does not exist.
+func Open(root string, cfg storage.Config) (*Backend, error) {
+	s := &Backend{
 		root:    root,
 		path:    storepath.FilePath(root),
 		mask:    fs.ModePerm,
@@ -73,7 +76,7 @@ func OpenFileStore(root string, cfg storage.Config) (*fileStore, error) {
 }
 
 // makeRoot creates the root directory and its parents, and makes them durable.
-func (s *fileStore) makeRoot(at string) error {
+func (s *Backend) makeRoot(at string) error {
 	info, err := os.Stat(at)
 	switch {
 	case err == nil && !info.IsDir():
@@ -96,7 +99,7 @@ func (s *fileStore) makeRoot(at string) error {
 }
 
 // inRoot runs an attempt with the opened root and the location's path beneath it.
-func inRoot[T any](ctx context.Context, s *fileStore, location string, size int64, attempt func(*os.Root, string, *storage.Budget) (T, error)) (T, error) {
+func inRoot[T any](ctx context.Context, s *Backend, location string, size int64, attempt func(*os.Root, string, *storage.Budget) (T, error)) (T, error) {
 	open := func() (*os.Root, error) {
 		root, err := os.OpenRoot(s.path)
 		if err != nil {
@@ -108,12 +111,12 @@ func inRoot[T any](ctx context.Context, s *fileStore, location string, size int6
 }
 
 // inFolder is inRoot with fewer system calls, for what each commit does.
-func inFolder[T any](ctx context.Context, s *fileStore, location string, size int64, attempt func(rootFolder, string, *storage.Budget) (T, error)) (T, error) {
+func inFolder[T any](ctx context.Context, s *Backend, location string, size int64, attempt func(rootFolder, string, *storage.Budget) (T, error)) (T, error) {
 	return inOpened(ctx, s, location, size, s.openRoot, attempt)
 }
 
 func inOpened[R io.Closer, T any](
-	ctx context.Context, s *fileStore, location string, size int64, open func() (R, error), attempt func(R, string, *storage.Budget) (T, error),
+	ctx context.Context, s *Backend, location string, size int64, open func() (R, error), attempt func(R, string, *storage.Budget) (T, error),
 ) (T, error) {
 	name := s.relativePath(location)
 	return storage.Run(ctx, s.runner, size, func(_ context.Context, b *storage.Budget) (T, error) {
@@ -129,14 +132,15 @@ func inOpened[R io.Closer, T any](
 }
 
 // relativePath returns the path of a location relative to the root.
-func (s *fileStore) relativePath(location string) string {
+func (s *Backend) relativePath(location string) string {
 	if location == s.root {
 		return "."
 	}
 	return strings.TrimPrefix(location, strings.TrimSuffix(s.root, "/")+"/")
 }
 
-func (s *fileStore) Put(ctx context.Context, location string, body ...[]byte) error {
+// Put implements storage.Backend.
+func (s *Backend) Put(ctx context.Context, location string, body ...[]byte) error {
 	size := int64(0)
 	for _, piece := range body {
 		size += int64(len(piece))
@@ -147,7 +151,8 @@ func (s *fileStore) Put(ctx context.Context, location string, body ...[]byte) er
 	return folderRemoved(err)
 }
 
-func (s *fileStore) Get(ctx context.Context, location string, maxBytes int64) ([]byte, error) {
+// Get implements storage.Backend.
+func (s *Backend) Get(ctx context.Context, location string, maxBytes int64) ([]byte, error) {
 	return inFolder(ctx, s, location, 0, func(root rootFolder, name string, b *storage.Budget) ([]byte, error) {
 		f, info, err := s.openFile(root, name)
 		if err != nil {
@@ -160,7 +165,7 @@ func (s *fileStore) Get(ctx context.Context, location string, maxBytes int64) ([
 }
 
 // openFile opens a regular file for reading.
-func (s *fileStore) openFile(root rootFolder, name string) (*os.File, fs.FileInfo, error) {
+func (s *Backend) openFile(root rootFolder, name string) (*os.File, fs.FileInfo, error) {
 	open := root.open
 	if s.noLinks {
 		open = folder(root).openWithoutLinks
@@ -180,7 +185,8 @@ func (s *fileStore) openFile(root rootFolder, name string) (*os.File, fs.FileInf
 	return f, info, nil
 }
 
-func (s *fileStore) Exists(ctx context.Context, location string) (bool, error) {
+// Exists implements storage.Backend.
+func (s *Backend) Exists(ctx context.Context, location string) (bool, error) {
 	found, err := inRoot(ctx, s, location, 0, func(root *os.Root, name string, _ *storage.Budget) (bool, error) {
 		info, err := root.Stat(name)
 		return err == nil && info.Mode().IsRegular(), notFoundBelowFile(err)
@@ -191,7 +197,8 @@ func (s *fileStore) Exists(ctx context.Context, location string) (bool, error) {
 	return found, err
 }
 
-func (s *fileStore) Remove(ctx context.Context, location string) error {
+// Remove implements storage.Backend.
+func (s *Backend) Remove(ctx context.Context, location string) error {
 	_, err := inFolder(ctx, s, location, 0, func(root rootFolder, name string, _ *storage.Budget) (struct{}, error) {
 		return struct{}{}, removeFile(root, name)
 	})
@@ -220,7 +227,8 @@ func removeFile(root rootFolder, name string) error {
 // filesAtOnce is how many files one attempt removes.
 const filesAtOnce = 128
 
-func (s *fileStore) RemoveMany(ctx context.Context, locations []string) error {
+// RemoveMany implements storage.Backend.
+func (s *Backend) RemoveMany(ctx context.Context, locations []string) error {
 	for chunk := range slices.Chunk(locations, filesAtOnce) {
 		names := make([]string, len(chunk))
 		for i, location := range chunk {
@@ -242,7 +250,8 @@ func (s *fileStore) RemoveMany(ctx context.Context, locations []string) error {
 	return nil
 }
 
-func (s *fileStore) EnsureFolder(ctx context.Context, location string) error {
+// EnsureFolder implements storage.Backend.
+func (s *Backend) EnsureFolder(ctx context.Context, location string) error {
 	_, err := inFolder(ctx, s, location, 0, func(root rootFolder, name string, _ *storage.Budget) (struct{}, error) {
 		return struct{}{}, despiteRemoval(func() error {
 			f, err := s.openFolder(root, name)
@@ -257,7 +266,7 @@ func (s *fileStore) EnsureFolder(ctx context.Context, location string) error {
 }
 
 // List reads one folder at a time, each within a budget of its own, so that the consumer may be slow.
-func (s *fileStore) List(ctx context.Context, location string) iter.Seq2[storage.Object, error] {
+func (s *Backend) List(ctx context.Context, location string) iter.Seq2[storage.Object, error] {
 	return func(yield func(storage.Object, error) bool) {
 		base := strings.TrimSuffix(s.root, "/") + "/"
 		open := []string{location}
@@ -324,7 +333,8 @@ func readFolder(root *os.Root, name string, _ *storage.Budget) ([]fs.FileInfo, e
 	return infos, nil
 }
 
-func (s *fileStore) Close() error { return nil }
+// Close implements storage.Backend.
+func (s *Backend) Close() error { return nil }
 
 // rootFailure returns the error for a root that can't be opened. The root is not created again, because another disk
 // may have been mounted in its place.
@@ -374,7 +384,7 @@ func classifyFile(err error) error {
 	case errno == syscall.ENOTDIR, errno == syscall.EISDIR:
 		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("there is a file in place of a folder, or a folder in place of a file: %w", err)}
 	case errno == syscall.ENAMETOOLONG:
-		return &storage.Failure{Kind: storepath.ErrInvalidLocation, Cause: err}
+		return &storage.Failure{Kind: storepath.ErrInvalid, Cause: err}
 	case errno == syscall.EFBIG:
 		return &storage.Failure{Kind: storage.ErrTooLarge, Cause: err}
 	default:

@@ -17,15 +17,16 @@ import (
 // would otherwise wait for all the unwritten data of a large file.
 const filePartBytes = 1 << 20
 
-// fileUpload writes a file under a temporary name in its final folder.
-type fileUpload struct {
-	store               *fileStore
+// upload writes a file under a temporary name in its final folder.
+type upload struct {
+	store               *Backend
 	location, temporary string
 	size                int64
 }
 
-func (s *fileStore) Begin(ctx context.Context, location string) (storage.Upload, error) {
-	u := &fileUpload{store: s, location: location}
+// Begin implements storage.Backend.
+func (s *Backend) Begin(ctx context.Context, location string) (storage.Upload, error) {
+	u := &upload{store: s, location: location}
 	u.temporary = strings.TrimSuffix(location, path.Base(location)) + temporaryName()
 	_, err := inFolder(ctx, s, u.temporary, 0, func(root rootFolder, name string, _ *storage.Budget) (struct{}, error) {
 		return struct{}{}, despiteRemoval(func() error {
@@ -40,9 +41,9 @@ func (s *fileStore) Begin(ctx context.Context, location string) (storage.Upload,
 	return u, folderRemoved(err)
 }
 
-func (u *fileUpload) PartBytes() int { return filePartBytes }
+func (u *upload) PartBytes() int { return filePartBytes }
 
-func (u *fileUpload) Part(ctx context.Context, body []byte) error {
+func (u *upload) Part(ctx context.Context, body []byte) error {
 	offset := u.size
 	_, err := inRoot(ctx, u.store, u.temporary, int64(len(body)), func(root *os.Root, name string, _ *storage.Budget) (_ struct{}, err error) {
 		f, err := root.OpenFile(name, os.O_WRONLY, 0)
@@ -61,7 +62,7 @@ func (u *fileUpload) Part(ctx context.Context, body []byte) error {
 	return folderRemoved(err)
 }
 
-func (u *fileUpload) Finish(ctx context.Context) error {
+func (u *upload) Finish(ctx context.Context) error {
 	_, err := inFolder(ctx, u.store, u.location, 0, func(root rootFolder, name string, _ *storage.Budget) (struct{}, error) {
 		in, err := root.folder(path.Dir(name))
 		if err != nil {
@@ -75,9 +76,10 @@ func (u *fileUpload) Finish(ctx context.Context) error {
 	return folderRemoved(err)
 }
 
-func (u *fileUpload) Abort(ctx context.Context) error { return u.store.Remove(ctx, u.temporary) }
+func (u *upload) Abort(ctx context.Context) error { return u.store.Remove(ctx, u.temporary) }
 
-func (s *fileStore) ReadBlock(ctx context.Context, location string, offset int64, length int) (storage.Block, error) {
+// ReadBlock implements storage.Backend.
+func (s *Backend) ReadBlock(ctx context.Context, location string, offset int64, length int) (storage.Block, error) {
 	return inFolder(ctx, s, location, int64(length), func(root rootFolder, name string, _ *storage.Budget) (storage.Block, error) {
 		f, info, err := s.openFile(root, name)
 		if err != nil {

@@ -15,7 +15,7 @@ import (
 
 // write creates a file and makes it durable. It never replaces a file. With Config.InPlace, the file has its final name
 // from the start, so a crash can leave a part of it. Otherwise a crash can only leave a file with a temporary name.
-func (s *fileStore) write(root rootFolder, name string, body [][]byte) error {
+func (s *Backend) write(root rootFolder, name string, body [][]byte) error {
 	at := path.Dir(name)
 	in, err := s.openFolder(root, at)
 	if err != nil {
@@ -27,7 +27,7 @@ func (s *fileStore) write(root rootFolder, name string, body [][]byte) error {
 	return errors.Join(s.syncs.close(in), s.syncParents(root, at))
 }
 
-func (s *fileStore) writeIn(in folder, name string, body [][]byte) error {
+func (s *Backend) writeIn(in folder, name string, body [][]byte) error {
 	if s.inPlace {
 		return s.writeSynced(in, name, body)
 	}
@@ -44,7 +44,7 @@ func (s *fileStore) writeIn(in folder, name string, body [][]byte) error {
 func temporaryName() string { return ".floeberg-" + rand.Text() + ".tmp" }
 
 // writeSynced creates a file with its content on disk. A failed call leaves no file of its own.
-func (s *fileStore) writeSynced(in folder, name string, body [][]byte) error {
+func (s *Backend) writeSynced(in folder, name string, body [][]byte) error {
 	f, err := in.create(name, fileMode&s.mask)
 	if err != nil {
 		return err // An existing file is somebody else's.
@@ -77,7 +77,7 @@ func writePieces(f *os.File, body [][]byte) error {
 }
 
 // publish gives a finished file its final name, and fails if that name is taken.
-func (s *fileStore) publish(in folder, temporary, name string) error {
+func (s *Backend) publish(in folder, temporary, name string) error {
 	err := in.link(temporary, name)
 	switch {
 	case err == nil:
@@ -91,7 +91,7 @@ func (s *fileStore) publish(in folder, temporary, name string) error {
 // publishByRename is publish for network and removable file systems without links. It first reserves the name with an
 // empty file that nothing refers to, then replaces that. So it never overwrites another file either, but a crash
 // between the two steps leaves an empty one.
-func (s *fileStore) publishByRename(in folder, temporary, name string) error {
+func (s *Backend) publishByRename(in folder, temporary, name string) error {
 	if err := s.writeSynced(in, name, nil); err != nil {
 		return err
 	}
@@ -113,7 +113,7 @@ func discard(in folder, name string) error {
 }
 
 // openFolder opens a folder, and creates it and its parents if necessary. They are durable after syncParents.
-func (s *fileStore) openFolder(root rootFolder, name string) (folder, error) {
+func (s *Backend) openFolder(root rootFolder, name string) (folder, error) {
 	opened, err := root.folder(name)
 	if !errors.Is(err, fs.ErrNotExist) || name == "." {
 		return opened, err
@@ -134,7 +134,7 @@ func (s *fileStore) openFolder(root rootFolder, name string) (folder, error) {
 
 // syncParents makes the entries of a folder and of all its parents durable. Otherwise a power loss could remove the
 // folder of a synced file. It also syncs for others: whoever created a folder may have crashed before.
-func (s *fileStore) syncParents(root rootFolder, name string) error {
+func (s *Backend) syncParents(root rootFolder, name string) error {
 	if name == "." || s.isDurable(name) {
 		return nil
 	}
@@ -154,14 +154,14 @@ func (s *fileStore) syncParents(root rootFolder, name string) error {
 	return nil
 }
 
-func (s *fileStore) isDurable(name string) bool {
+func (s *Backend) isDurable(name string) bool {
 	s.durableMu.Lock()
 	defer s.durableMu.Unlock()
 	_, ok := s.durable[name]
 	return ok
 }
 
-func (s *fileStore) setDurable(name string, durable bool) {
+func (s *Backend) setDurable(name string, durable bool) {
 	s.durableMu.Lock()
 	defer s.durableMu.Unlock()
 	if !durable {

@@ -13,7 +13,7 @@ import (
 func TestClaimDoesNotReplace(t *testing.T) {
 	t.Parallel()
 	path := t.TempDir()
-	store := &fileStore{mask: fs.ModePerm, path: path}
+	store := &Backend{mask: fs.ModePerm, path: path}
 	root, err := store.openRoot()
 	if err != nil {
 		t.Fatal(err)

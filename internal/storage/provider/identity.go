@@ -13,10 +13,10 @@ import (
 // Identity is this node's identity at the clouds, for services other than object stores. It comes from the sources
 // that Open uses if no credentials for a store are configured.
 type Identity struct {
-	aws    *s3.AwsSigner
+	aws    *s3.AWSSigner
 	client *http.Client // for AWS and Google
 	google *storage.Bearer
-	azure  *azure.AzureTokens
+	azure  *azure.Tokens
 }
 
 // NewIdentity returns the identity. It makes no requests yet.
@@ -30,7 +30,7 @@ func NewIdentity(cfg storage.Config) (*Identity, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Identity{aws: aws, client: client, google: gcs.KmsTokens(cfg, client), azure: azure.NewAzureTokens(cfg)}, nil
+	return &Identity{aws: aws, client: client, google: gcs.KMSTokens(cfg, client), azure: azure.NewTokens(cfg)}, nil
 }
 
 // SignAWS signs a request to a service of AWS.

@@ -1,3 +1,5 @@
+// Package provider opens stores and credential issuers, and picks the provider by the scheme of the location. It also has
+// the node's identity at the clouds.
 package provider
 
 import (
@@ -15,13 +17,13 @@ func Open(root string, cfg storage.Config) (storage.Store, error) {
 	return storage.New(root, cfg, func(cfg storage.Config, roots []string) (storage.Backend, error) {
 		switch storepath.Scheme(roots[0]) {
 		case storepath.SchemeS3:
-			return s3.OpenS3Store(cfg)
+			return s3.Open(cfg)
 		case storepath.SchemeGCS:
-			return gcs.OpenGCSStore(cfg)
+			return gcs.Open(cfg)
 		case storepath.SchemeAzure:
-			return azure.OpenAzureStore(cfg, roots)
+			return azure.Open(cfg, roots)
 		default:
-			return local.OpenFileStore(roots[0], cfg)
+			return local.Open(roots[0], cfg)
 		}
 	})
 }
@@ -35,11 +37,11 @@ func OpenIssuer(root string, cfg storage.Config, share bool) (storage.Issuer, er
 	}
 	switch scheme := storepath.Scheme(root); {
 	case scheme == storepath.SchemeS3:
-		return s3.NewS3Issuer(cfg, share)
+		return s3.NewIssuer(cfg, share)
 	case scheme == storepath.SchemeGCS && !cfg.GCS.NoAuth:
-		return gcs.NewGCSIssuer(cfg)
+		return gcs.NewIssuer(cfg)
 	case scheme == storepath.SchemeAzure && cfg.Azure.SASToken == "":
-		return azure.NewAzureIssuer(cfg, root)
+		return azure.NewIssuer(cfg, root)
 	}
 	return nil, nil
 }
@@ -49,7 +51,7 @@ func OpenIssuer(root string, cfg storage.Config, share bool) (storage.Issuer, er
 func ClientSettings(location string, cfg storage.Config) (map[string]string, error) {
 	switch scheme := storepath.Scheme(location); {
 	case scheme == storepath.SchemeS3:
-		return s3.S3ClientSettings(cfg.S3)
+		return s3.ClientSettings(cfg.S3)
 	case scheme == storepath.SchemeGCS && cfg.GCS.Endpoint != "":
 		return map[string]string{"gcs.service.host": cfg.GCS.Endpoint}, nil
 	}

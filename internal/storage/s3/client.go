@@ -24,8 +24,8 @@ import (
 // fallbackRegion is the region that stores other than AWS expect in a signature by default.
 const fallbackRegion = "us-east-1"
 
-// OpenS3Store opens the buckets of one endpoint.
-func OpenS3Store(cfg storage.Config) (*s3Store, error) {
+// Open opens the buckets of one endpoint.
+func Open(cfg storage.Config) (*Backend, error) {
 	endpoint, secure, err := parseEndpoint(cfg.S3.Endpoint)
 	if err != nil {
 		return nil, err
@@ -34,7 +34,7 @@ func OpenS3Store(cfg storage.Config) (*s3Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	client := newS3Client(cfg)
+	client := newClient(cfg)
 	core, err := minio.NewCore(endpoint, &minio.Options{
 		Creds:        creds,
 		Secure:       secure,
@@ -51,12 +51,12 @@ func OpenS3Store(cfg storage.Config) (*s3Store, error) {
 	core.SetAppInfo("floeberg", "1")
 	// The library would replace a given endpoint of AWS, which may be the only one that a private network reaches.
 	core.SetS3EnableDualstack(cfg.S3.Endpoint == "" || strings.Contains(endpoint, ".dualstack."))
-	d := &s3Dialect{core: core, creds: creds, encryption: encryption{cfg.S3.Encryption, cfg.S3.KMSKeyID}}
-	return &s3Store{Bucket: storage.NewBucket(cfg, d, client), dialect: d}, nil
+	d := &dialect{core: core, creds: creds, encryption: encryption{cfg.S3.Encryption, cfg.S3.KMSKeyID}}
+	return &Backend{Bucket: storage.NewBucket(cfg, d, client), dialect: d}, nil
 }
 
-// newS3Client returns the HTTP client for an S3 endpoint or its STS.
-func newS3Client(cfg storage.Config) *http.Client {
+// newClient returns the HTTP client for an S3 endpoint or its STS.
+func newClient(cfg storage.Config) *http.Client {
 	if cfg.S3CA == "" || cfg.S3.Transport != nil {
 		return storage.NewHTTPClient(cfg, cfg.S3.Transport)
 	}
@@ -210,8 +210,8 @@ func (r *required) RetrieveWithCredContext(cc *credentials.CredContext) (credent
 	return value, err
 }
 
-// S3Time returns the time of the S3 endpoint's clock, to the second, if the endpoint reports it.
-func S3Time(ctx context.Context, cfg storage.Config) (now time.Time, known bool) {
+// Time returns the time of the S3 endpoint's clock, to the second, if the endpoint reports it.
+func Time(ctx context.Context, cfg storage.Config) (now time.Time, known bool) {
 	cfg, invalid := cfg.WithDefaults()
 	host, secure, err := parseEndpoint(cfg.S3.Endpoint)
 	if invalid != nil || err != nil {
@@ -221,7 +221,7 @@ func S3Time(ctx context.Context, cfg storage.Config) (now time.Time, known bool)
 	defer cancel()
 	endpoint := endpointURL(host, secure)
 	request := &http.Request{Method: http.MethodHead, URL: &endpoint, Close: true}
-	response, err := newS3Client(cfg).Do(request.WithContext(ctx))
+	response, err := newClient(cfg).Do(request.WithContext(ctx))
 	if err != nil {
 		return now, false
 	}

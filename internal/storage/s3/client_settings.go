@@ -11,8 +11,8 @@ import (
 // javaEncryption has the names of Iceberg's Java library for the values of S3Config.Encryption.
 var javaEncryption = map[string]string{"AES256": "s3", "aws:kms": "kms", "aws:kms:dsse": "dsse-kms"}
 
-// S3ClientSettings returns the settings with which Iceberg clients find the endpoint.
-func S3ClientSettings(cfg storage.S3Config) (map[string]string, error) {
+// ClientSettings returns the settings with which Iceberg clients find the endpoint.
+func ClientSettings(cfg storage.S3Config) (map[string]string, error) {
 	out := make(map[string]string)
 	set := func(key, value string) {
 		if value != "" {

@@ -13,9 +13,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// classifyS3 gives an error of the client library its class. The store's error code counts first, then the HTTP
+// classify gives an error of the client library its class. The store's error code counts first, then the HTTP
 // status: compatible stores agree on the codes better than on the statuses.
-func classifyS3(err error) error {
+func classify(err error) error {
 	if err == nil || errors.Is(err, storage.ErrTooLarge) {
 		return err
 	}
@@ -39,7 +39,7 @@ func classifyS3(err error) error {
 	case "PreconditionFailed":
 		return &storage.Failure{Kind: storage.ErrExists, Cause: storage.ErrTaken}
 	case "KeyTooLongError", "KeyTooLong", "InvalidURI", "XMinioInvalidObjectName":
-		return &storage.Failure{Kind: storepath.ErrInvalidLocation, Cause: cause}
+		return &storage.Failure{Kind: storepath.ErrInvalid, Cause: cause}
 	case "EntityTooLarge":
 		return &storage.Failure{Kind: storage.ErrTooLarge, Cause: cause}
 	case "ExpiredToken", "ExpiredTokenException":

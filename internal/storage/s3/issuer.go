@@ -7,9 +7,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// NewS3Issuer returns the issuer for the STS of cfg. Without an STS, it returns one that shares the static credentials
+// NewIssuer returns the issuer for the STS of cfg. Without an STS, it returns one that shares the static credentials
 // if share is set, and otherwise nil.
-func NewS3Issuer(cfg storage.Config, share bool) (storage.Issuer, error) {
+func NewIssuer(cfg storage.Config, share bool) (storage.Issuer, error) {
 	switch c := cfg.S3; {
 	case c.STS.Endpoint != "" || c.STS.Role != "":
 		return newSTSIssuer(cfg)

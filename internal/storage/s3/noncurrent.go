@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// OldestNoncurrent implements Store.OldestNoncurrent for this backend.
-func (s *s3Store) OldestNoncurrent(ctx context.Context, location string) (*storage.Object, error) {
+// OldestNoncurrent implements storage.Store.OldestNoncurrent for this backend.
+func (s *Backend) OldestNoncurrent(ctx context.Context, location string) (*storage.Object, error) {
 	oldest, err := storage.RunAttempt(ctx, s.Bucket, 0, func(ctx context.Context, b *storage.Budget) (*storage.Object, error) {
 		return s.dialect.oldestNoncurrent(ctx, b, location)
 	})
@@ -22,21 +22,21 @@ func (s *s3Store) OldestNoncurrent(ctx context.Context, location string) (*stora
 	return oldest, err
 }
 
-func (d *s3Dialect) oldestNoncurrent(ctx context.Context, b *storage.Budget, location string) (oldest *storage.Object, _ error) {
+func (d *dialect) oldestNoncurrent(ctx context.Context, b *storage.Budget, location string) (oldest *storage.Object, _ error) {
 	bucket, key := storepath.SplitBucket(location)
 	versioning, err := d.core.GetBucketVersioning(ctx, bucket)
 	if err != nil && minio.ToErrorResponse(err).Code != "NotImplemented" {
-		if errors.Is(classifyS3(err), storage.ErrDenied) {
+		if errors.Is(classify(err), storage.ErrDenied) {
 			return nil, storage.ErrVersionsUnknown
 		}
-		return nil, classifyS3(err)
+		return nil, classify(err)
 	}
 	if !versioning.Enabled() && !versioning.Suspended() {
 		return nil, nil
 	}
 	for v := range d.core.ListObjectsIter(ctx, bucket, minio.ListObjectsOptions{Prefix: storage.FolderPrefix(key), Recursive: true, WithVersions: true}) {
 		if v.Err != nil {
-			return nil, classifyS3(v.Err)
+			return nil, classify(v.Err)
 		}
 		b.Extend(0)
 		if !v.IsLatest && !v.IsDeleteMarker && (oldest == nil || v.LastModified.Before(oldest.Modified)) {

@@ -1,3 +1,4 @@
+// Package s3 stores objects in Amazon S3 and compatible stores, signs requests, and vends credentials through an STS.
 package s3
 
 import (
@@ -18,9 +19,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// s3Dialect uses S3's API through minio-go, which handles signatures, bucket regions, host
+// dialect uses S3's API through minio-go, which handles signatures, bucket regions, host
 // names or paths for buckets, and the peculiarities of many compatible stores.
-type s3Dialect struct {
+type dialect struct {
 	core       *minio.Core
 	creds      *credentials.Credentials
 	encryption encryption
@@ -29,7 +30,7 @@ type s3Dialect struct {
 	unconditional atomic.Bool
 }
 
-func (d *s3Dialect) DropCredentials() { d.creds.Expire() }
+func (d *dialect) DropCredentials() { d.creds.Expire() }
 
 // encryption asks the store to encrypt a new object. The library's own types lack aws:kms:dsse.
 type encryption struct{ algorithm, key string }
@@ -49,7 +50,7 @@ func (e encryption) Marshal(h http.Header) {
 
 // Create signs the whole body in one request. This avoids chunked encoding and checksum headers, which older stores
 // refuse, and a multipart upload, which a crash could leave behind.
-func (d *s3Dialect) Create(ctx context.Context, location string, body []byte) error {
+func (d *dialect) Create(ctx context.Context, location string, body []byte) error {
 	bucket, key := storepath.SplitBucket(location)
 	return d.writeIfAbsent(ctx, location, func(options minio.PutObjectOptions) error {
 		options.ContentType = storage.ContentType(key)
@@ -65,11 +66,11 @@ func (d *s3Dialect) Create(ctx context.Context, location string, body []byte) er
 
 // writeIfAbsent calls write with the condition that there is no object, and returns ErrTaken if there is one. If the
 // store does not support that condition, it looks for an object first.
-func (d *s3Dialect) writeIfAbsent(ctx context.Context, location string, write func(minio.PutObjectOptions) error) error {
+func (d *dialect) writeIfAbsent(ctx context.Context, location string, write func(minio.PutObjectOptions) error) error {
 	if !d.unconditional.Load() {
 		var options minio.PutObjectOptions
 		options.SetMatchETagExcept("*")
-		if err := classifyS3(write(options)); !errors.Is(err, storage.ErrUnsupported) {
+		if err := classify(write(options)); !errors.Is(err, storage.ErrUnsupported) {
 			return err
 		}
 	}
@@ -79,14 +80,14 @@ func (d *s3Dialect) writeIfAbsent(ctx context.Context, location string, write fu
 	case !errors.Is(err, storage.ErrNotFound):
 		return err
 	}
-	err := classifyS3(write(minio.PutObjectOptions{}))
+	err := classify(write(minio.PutObjectOptions{}))
 	if err == nil {
 		d.unconditional.Store(true) // The store had rejected the condition, and not encryption, for example.
 	}
 	return err
 }
 
-func (d *s3Dialect) Get(ctx context.Context, location string, part storage.ByteRange) (*http.Response, error) {
+func (d *dialect) Get(ctx context.Context, location string, part storage.ByteRange) (*http.Response, error) {
 	bucket, key := storepath.SplitBucket(location)
 	var options minio.GetObjectOptions
 	for name, values := range part.Header() {
@@ -94,31 +95,31 @@ func (d *s3Dialect) Get(ctx context.Context, location string, part storage.ByteR
 	}
 	body, info, answered, err := d.core.GetObject(ctx, bucket, key, options)
 	if err != nil {
-		return nil, classifyS3(err)
+		return nil, classify(err)
 	}
 	return &http.Response{Body: body, Header: answered, ContentLength: info.Size}, nil
 }
 
-func (d *s3Dialect) Stat(ctx context.Context, location string) error {
+func (d *dialect) Stat(ctx context.Context, location string) error {
 	bucket, key := storepath.SplitBucket(location)
 	_, err := d.core.StatObject(ctx, bucket, key, minio.StatObjectOptions{})
-	return classifyS3(err)
+	return classify(err)
 }
 
-func (d *s3Dialect) Remove(ctx context.Context, location string) error {
+func (d *dialect) Remove(ctx context.Context, location string) error {
 	bucket, key := storepath.SplitBucket(location)
 	err := d.core.RemoveObject(ctx, bucket, key, minio.RemoveObjectOptions{})
 	var response minio.ErrorResponse
 	if errors.As(err, &response) && response.StatusCode == http.StatusOK {
 		return nil // S3 answers 204, some stores 200.
 	}
-	return classifyS3(err)
+	return classify(err)
 }
 
 // BatchSize is the limit of S3.
-func (*s3Dialect) BatchSize() int { return 1000 }
+func (*dialect) BatchSize() int { return 1000 }
 
-func (d *s3Dialect) RemoveBatch(ctx context.Context, bucket string, locations []string) (left []string, err error) {
+func (d *dialect) RemoveBatch(ctx context.Context, bucket string, locations []string) (left []string, err error) {
 	objects := make(chan minio.ObjectInfo, len(locations))
 	for _, location := range locations {
 		_, key := storepath.SplitBucket(location)
@@ -127,7 +128,7 @@ func (d *s3Dialect) RemoveBatch(ctx context.Context, bucket string, locations []
 	close(objects)
 	confirmed := make(map[string]bool, len(locations))
 	for result := range d.core.RemoveObjectsWithResult(ctx, bucket, objects, minio.RemoveObjectsOptions{}) {
-		failed := classifyS3(result.Err)
+		failed := classify(result.Err)
 		switch {
 		case failed == nil, errors.Is(failed, storage.ErrNotFound):
 			confirmed[result.ObjectName] = true
@@ -154,7 +155,7 @@ func concernsOneKey(err error) bool {
 
 // Page returns the objects after the key from. The library makes as many requests as the store needs for a page.
 // After an error it returns the objects read so far, and the next page starts there.
-func (d *s3Dialect) Page(ctx context.Context, b *storage.Budget, location, from string) (objects []storage.Object, next string, err error) {
+func (d *dialect) Page(ctx context.Context, b *storage.Budget, location, from string) (objects []storage.Object, next string, err error) {
 	bucket, key := storepath.SplitBucket(location)
 	last := from
 	seen := map[string]bool{}
@@ -192,7 +193,7 @@ func (d *s3Dialect) Page(ctx context.Context, b *storage.Budget, location, from 
 	case err == nil:
 		return objects, "", nil
 	case last <= from:
-		return nil, "", classifyS3(err)
+		return nil, "", classify(err)
 	}
 	return objects, last, nil
 }

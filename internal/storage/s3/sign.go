@@ -11,10 +11,10 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// SignS3 adds the headers of a signature to a request to the S3 store behind s, and encodes its URL as in the
+// Sign adds the headers of a signature to a request to the S3 store behind s, and encodes its URL as in the
 // signature. It uses the credentials with which s itself accesses the store.
-func SignS3(s storage.Store, r *http.Request, region string) (*http.Request, error) {
-	store, err := s3Behind(s)
+func Sign(s storage.Store, r *http.Request, region string) (*http.Request, error) {
+	store, err := backendOf(s)
 	if err != nil {
 		return nil, err
 	}
@@ -26,29 +26,29 @@ func SignS3(s storage.Store, r *http.Request, region string) (*http.Request, err
 	return signer.SignV4(*r, keys.AccessKeyID, keys.SecretAccessKey, keys.SessionToken, region), nil
 }
 
-// s3Behind returns the S3 store of what Open returned.
-func s3Behind(s storage.Store) (*s3Store, error) {
-	if b, ok := storage.BackendOf[*s3Store](s); ok {
+// backendOf returns the S3 backend behind s.
+func backendOf(s storage.Store) (*Backend, error) {
+	if b, ok := storage.BackendOf[*Backend](s); ok {
 		return b, nil
 	}
 	return nil, fmt.Errorf("%w: not an S3 store", storage.ErrConfig)
 }
 
-// AwsSigner signs requests to other services of AWS with the machine's credentials. It ignores the configured access
+// AWSSigner signs requests to other services of AWS with the machine's credentials. It ignores the configured access
 // keys, which may belong to a store that is not AWS's.
-type AwsSigner struct {
+type AWSSigner struct {
 	creds  *credentials.Credentials
 	client *http.Client
 }
 
 // NewAWSSigner returns a signer that fetches credentials with client.
-func NewAWSSigner(t storage.Timeouts, client *http.Client) (*AwsSigner, error) {
+func NewAWSSigner(t storage.Timeouts, client *http.Client) (*AWSSigner, error) {
 	creds, err := newCredentials(storage.S3Config{}, t)
-	return &AwsSigner{creds: creds, client: client}, err
+	return &AWSSigner{creds: creds, client: client}, err
 }
 
 // Sign adds the headers of a signature to r.
-func (s *AwsSigner) Sign(r *http.Request, body []byte, region, service string) error {
+func (s *AWSSigner) Sign(r *http.Request, body []byte, region, service string) error {
 	v, err := s.creds.GetWithContext(&credentials.CredContext{Client: s.client})
 	if err != nil {
 		return err

@@ -62,7 +62,7 @@ func newSTSIssuer(cfg storage.Config) (*stsIssuer, error) {
 	cfg.Timeouts.Total = min(cfg.Timeouts.Total, storage.IssueTime)
 	s := &stsIssuer{
 		endpoint: endpointURL(host, secure), region: region, partition: partition, ofAWS: ofAWS, cfg: cfg.S3.STS, own: own,
-		client: newS3Client(cfg), observe: cfg.Observe,
+		client: newClient(cfg), observe: cfg.Observe,
 		runner: storage.NewRunner(cfg),
 	}
 	s.lifetime.Store(int64(storage.UsualLifetime))

@@ -14,30 +14,30 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// s3Transfer is a multipart upload.
-type s3Transfer struct {
-	dialect      *s3Dialect
+// transfer is a multipart upload.
+type transfer struct {
+	dialect      *dialect
 	location, id string
 	bucket, key  string
 }
 
 // PartBytes is S3's minimum. With S3's maximum of 10,000 parts, an object can have 48 GiB.
-func (*s3Dialect) PartBytes() int { return 5 << 20 }
+func (*dialect) PartBytes() int { return 5 << 20 }
 
-func (d *s3Dialect) StartUpload(ctx context.Context, location string) (storage.Transfer, error) {
+func (d *dialect) StartUpload(ctx context.Context, location string) (storage.Transfer, error) {
 	bucket, key := storepath.SplitBucket(location)
 	id, err := d.core.NewMultipartUpload(ctx, bucket, key, minio.PutObjectOptions{ContentType: storage.ContentType(key), ServerSideEncryption: d.encryption})
-	return &s3Transfer{dialect: d, location: location, id: id, bucket: bucket, key: key}, classifyS3(err)
+	return &transfer{dialect: d, location: location, id: id, bucket: bucket, key: key}, classify(err)
 }
 
-func (t *s3Transfer) Send(ctx context.Context, part storage.UploadPart, _ bool) (string, error) {
+func (t *transfer) Send(ctx context.Context, part storage.UploadPart, _ bool) (string, error) {
 	sent, err := t.dialect.core.PutObjectPart(ctx, t.bucket, t.key, t.id, part.Number+1, bytes.NewReader(part.Body), int64(len(part.Body)),
 		// The option means: no signature for each chunk.
 		minio.PutObjectPartOptions{Sha256Hex: sha256Of(part.Body), Md5Base64: storage.MD5(part.Body), DisableContentSha256: true})
-	return sent.ETag, classifyS3(err)
+	return sent.ETag, classify(err)
 }
 
-func (t *s3Transfer) Complete(ctx context.Context, tags []string, again bool) error {
+func (t *transfer) Complete(ctx context.Context, tags []string, again bool) error {
 	parts := make([]minio.CompletePart, len(tags))
 	for i, tag := range tags {
 		parts[i] = minio.CompletePart{PartNumber: i + 1, ETag: tag}
@@ -56,19 +56,19 @@ func (t *s3Transfer) Complete(ctx context.Context, tags []string, again bool) er
 	return err
 }
 
-func (t *s3Transfer) Abort(ctx context.Context) error {
-	return classifyS3(t.dialect.core.AbortMultipartUpload(ctx, t.bucket, t.key, t.id))
+func (t *transfer) Abort(ctx context.Context) error {
+	return classify(t.dialect.core.AbortMultipartUpload(ctx, t.bucket, t.key, t.id))
 }
 
 // PutMultipart writes a small object to the S3 store behind client as an upload of one part, as PyIceberg writes all
 // files. The location must be canonical. After a failure, owner aborts the upload, because client may lack that right
 // too.
 func PutMultipart(ctx context.Context, client, owner storage.Store, location string, body []byte) error {
-	writer, err := s3Behind(client)
+	writer, err := backendOf(client)
 	if err != nil {
 		return err
 	}
-	cleaner, err := s3Behind(owner)
+	cleaner, err := backendOf(owner)
 	if err != nil {
 		return err
 	}
@@ -76,18 +76,19 @@ func PutMultipart(ctx context.Context, client, owner storage.Store, location str
 	if failed == nil {
 		return err
 	}
-	unfinished := *failed.(*s3Transfer)
+	unfinished := *failed.(*transfer)
 	unfinished.dialect = cleaner.dialect
 	return storage.AbortAfter(ctx, cleaner.Unfinished(&unfinished), err)
 }
 
-// s3Store adds AbortUploads to Bucket: only S3 keeps unfinished uploads forever.
-type s3Store struct {
+// Backend adds AbortUploads to Bucket: only S3 keeps unfinished uploads forever.
+type Backend struct {
 	*storage.Bucket
-	dialect *s3Dialect
+	dialect *dialect
 }
 
-func (s *s3Store) AbortUploads(ctx context.Context, location string, before time.Time) (int, error) {
+// AbortUploads implements storage.Store.AbortUploads for this backend.
+func (s *Backend) AbortUploads(ctx context.Context, location string, before time.Time) (int, error) {
 	bucket, key := storepath.SplitBucket(location)
 	prefix := storage.FolderPrefix(key)
 	ended, keyMarker, idMarker := 0, "", ""
@@ -95,7 +96,7 @@ func (s *s3Store) AbortUploads(ctx context.Context, location string, before time
 	for {
 		found, err := storage.RetryAttempts(ctx, s.Bucket, 0, func(ctx context.Context, _ *storage.Budget) (minio.ListMultipartUploadsResult, error) {
 			found, err := s.dialect.core.ListMultipartUploads(ctx, bucket, prefix, keyMarker, idMarker, "", storage.PageSize)
-			return found, classifyS3(err)
+			return found, classify(err)
 		})
 		if err != nil {
 			return ended, storage.MissingBucket(err)
@@ -106,7 +107,7 @@ func (s *s3Store) AbortUploads(ctx context.Context, location string, before time
 			if !strings.HasPrefix(u.Key, prefix) || u.Initiated.IsZero() || !u.Initiated.Before(before) {
 				continue
 			}
-			unfinished := s.Unfinished(&s3Transfer{dialect: s.dialect, id: u.UploadID, bucket: bucket, key: u.Key})
+			unfinished := s.Unfinished(&transfer{dialect: s.dialect, id: u.UploadID, bucket: bucket, key: u.Key})
 			if err := unfinished.Abort(ctx); err != nil {
 				return ended, fmt.Errorf("%q: %w", u.Key, err)
 			}

@@ -12,28 +12,28 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// KeepsOldVersions implements Store.KeepsOldVersions for this backend.
-func (s *s3Store) KeepsOldVersions(ctx context.Context, location string) bool {
+// KeepsOldVersions implements storage.Store.KeepsOldVersions for this backend.
+func (s *Backend) KeepsOldVersions(ctx context.Context, location string) bool {
 	keeps, err := storage.RunAttempt(ctx, s.Bucket, 0, func(ctx context.Context, _ *storage.Budget) (bool, error) {
 		return s.dialect.keepsOldVersions(ctx, location)
 	})
 	return err == nil && keeps
 }
 
-func (d *s3Dialect) keepsOldVersions(ctx context.Context, location string) (bool, error) {
+func (d *dialect) keepsOldVersions(ctx context.Context, location string) (bool, error) {
 	bucket, key := storepath.SplitBucket(location)
 	covers := func(prefix string) bool { return strings.HasPrefix(storage.FolderPrefix(key), prefix) }
 	versioning, err := d.core.GetBucketVersioning(ctx, bucket)
 	excluded := slices.ContainsFunc(versioning.ExcludedPrefixes, func(e minio.ExcludedPrefix) bool { return covers(strings.TrimSuffix(e.Prefix, "*")) })
 	if err != nil || !versioning.Enabled() || excluded {
-		return false, classifyS3(err)
+		return false, classify(err)
 	}
 	config, err := d.core.GetBucketLifecycle(ctx, bucket)
 	switch {
 	case minio.ToErrorResponse(err).Code == "NoSuchLifecycleConfiguration":
 		return true, nil
 	case err != nil:
-		return false, classifyS3(err)
+		return false, classify(err)
 	}
 	return !slices.ContainsFunc(config.Rules, func(r lifecycle.Rule) bool {
 		// Iceberg writes each file once, so a rule that retains some versions of each object deletes none.

@@ -1,3 +1,5 @@
+// Package storepath defines the canonical spelling of locations in stores, and compares and joins them. It needs only
+// the standard library.
 package storepath
 
 import (
@@ -8,8 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// ErrInvalidLocation is returned when Canonical or a store does not accept a location.
-var ErrInvalidLocation = errors.New("invalid location")
+// ErrInvalid is returned when Canonical or a store does not accept a location.
+var ErrInvalid = errors.New("invalid location")
 
 // Limits of a location. S3 accepts keys of up to 1,024 bytes; common file systems accept names of up to 255 bytes and
 // paths of up to 4,095.
@@ -251,10 +253,11 @@ func isScheme(s string) bool {
 	return s != ""
 }
 
+// Invalid returns ErrInvalid with the shortened location and the reason.
 func Invalid(location, reason string) error {
 	const shown = 200
 	if len(location) > shown {
 		location = strings.ToValidUTF8(location[:shown], "") + "…"
 	}
-	return fmt.Errorf("%w: %q: %s", ErrInvalidLocation, location, reason)
+	return fmt.Errorf("%w: %q: %s", ErrInvalid, location, reason)
 }

@@ -50,8 +50,8 @@ func TestCanonicalSpellings(t *testing.T) {
 	} {
 		got, err := storepath.Canonical(tc.in)
 		if tc.want == "" {
-			if !errors.Is(err, storepath.ErrInvalidLocation) {
-				t.Errorf("Canonical(%q) = %q, %v, want ErrInvalidLocation", tc.in, got, err)
+			if !errors.Is(err, storepath.ErrInvalid) {
+				t.Errorf("Canonical(%q) = %q, %v, want ErrInvalid", tc.in, got, err)
 			}
 			continue
 		}
@@ -179,8 +179,8 @@ func TestCanonicalRefuses(t *testing.T) {
 		"huge":                   "file:///" + strings.Repeat("k/", 1<<20),
 	} {
 		got, err := storepath.Canonical(in)
-		if !errors.Is(err, storepath.ErrInvalidLocation) {
-			t.Errorf("%s: Canonical = %q, %v, want ErrInvalidLocation", name, got, err)
+		if !errors.Is(err, storepath.ErrInvalid) {
+			t.Errorf("%s: Canonical = %q, %v, want ErrInvalid", name, got, err)
 		} else if len(err.Error()) > 1000 {
 			t.Errorf("%s: the error has %d bytes", name, len(err.Error()))
 		}
@@ -256,8 +256,8 @@ func FuzzCanonical(f *testing.F) {
 	f.Fuzz(func(t *testing.T, in string) {
 		canonical, err := storepath.Canonical(in)
 		if err != nil {
-			if !errors.Is(err, storepath.ErrInvalidLocation) {
-				t.Fatalf("Canonical(%q): %v is not ErrInvalidLocation", in, err)
+			if !errors.Is(err, storepath.ErrInvalid) {
+				t.Fatalf("Canonical(%q): %v is not ErrInvalid", in, err)
 			}
 			return
 		}
