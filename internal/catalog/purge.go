@@ -174,8 +174,8 @@ func (p *plan) beginPurge(principal string, remains *state.Remains, directories 
 type PurgeResult struct {
 	// RetryMs is when a further task is to delete the files that had to stay, or 0 for never.
 	RetryMs uint64
-	// Problem says why the purge can't go on without an operator, or is "".
-	Problem string
+	// Waits says what that task waits for. Problem says why it needs an operator instead.
+	Waits, Problem string
 	// Emptied are the directories that have no file of the table any more.
 	Emptied []string
 }
@@ -200,6 +200,9 @@ func (tx *Tx) EndPurge(task *state.Task, result PurgeResult) error {
 	next := &state.Task{
 		Kind: task.Kind, Principal: task.Principal, Warehouse: task.Warehouse, Namespace: task.Namespace, Name: task.Name, Work: task.Work,
 		RetryMs: result.RetryMs, LastError: result.Problem, Scheduled: true,
+	}
+	if result.Waits != "" {
+		next.Progress = &state.TaskProgress{Step: "the purge waits " + result.Waits}
 	}
 	if err := p.core.opts.Tasks.Add(p.Plan, next); err != nil {
 		return err

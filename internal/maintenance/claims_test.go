@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -277,5 +278,31 @@ func TestFilesInManyDirectoriesAreClaimed(t *testing.T) {
 		if settle(); slices.ContainsFunc(hashed, func(file string) bool { return !l.exists(file) }) {
 			t.Error("a file of the other table was deleted")
 		}
+	})
+}
+
+func TestPurgesAtOneLocationLeaveNoClaim(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(t *testing.T, l *lake) {
+		l.check(l.runner.Stop(t.Context()))
+		for range 2 {
+			l.overwrite("")
+			l.drop("t")
+			l.create("t", nil)
+		}
+		l.drop("t")
+		// Two purges list the directory while the files of the first are still there.
+		var held atomic.Bool
+		l.node.deleting = func(*node, []string) error {
+			if !held.Swap(true) {
+				<-time.After(5 * time.Second)
+			}
+			return nil
+		}
+		l.pass(time.Minute)
+		l.start(l.node)
+		l.trimAfter(0)
+		l.wantFiles(nil)
+		l.wantNoClaims()
 	})
 }

@@ -45,9 +45,9 @@ func (m *maintained) earlierBuildCaveats() (caveats []string, failed error) {
 		var reclaimable bool
 		switch reclaimable, failed = catalog.IsReclaimable(m.tx.View, remains); {
 		case remains.External:
-			add("another catalog may have that table, so its files stay until you delete them there, or with floeberg table drop NAME --purge --now --id ID --force")
+			add("another catalog may have that table, so its files stay until you delete them there, or with floeberg table drop NAME --purge --now --id ITS-UUID --force")
 		case reclaimable:
-			add("they stay until they are purged with floeberg reclaim")
+			add("they stay until it is purged; floeberg reclaim --older-than 0s --dry-run lists it")
 		case len(remains.Dropped.PurgeFolders) > 0 && remains.Dropped.UntilMs > m.tx.NowMs():
 			untilMs = max(untilMs, remains.Dropped.UntilMs)
 		default:

@@ -183,8 +183,25 @@ func (m *maintained) setUsage(usage *state.TableUsage) error {
 			return err
 		}
 	}
+	if m.Dropped {
+		if err := m.setRemainingBytes(usage.LiveBytes + usage.HeldBytes + usage.WaitingBytes); err != nil {
+			return err
+		}
+	}
 	m.schedule.Name, m.schedule.Usage = &state.KnownName{Warehouse: m.tx.Warehouse.Name, Path: m.Name.Path()}, usage
 	return m.save(m.tx.Plan, m.schedule.DueMs)
+}
+
+// setRemainingBytes corrects the size of a dropped table. Its snapshot's summary may have had none.
+func (m *maintained) setRemainingBytes(size int64) error {
+	remains, revision, err := m.tx.View.Remains(m.tx.Warehouse.Name, m.id)
+	if remains == nil || size == 0 || remains.Bytes == size {
+		return err
+	}
+	key := state.RemainsKey(m.tx.Warehouse.Name, m.id)
+	remains.Bytes = size
+	m.tx.Require(command.KeyUnchanged(key, revision))
+	return m.tx.Put(key, remains)
 }
 
 // completeForecast adds the settings and the reasons that only the node knows.

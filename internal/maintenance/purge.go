@@ -97,7 +97,7 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) (err error) {
 		return err
 	}
 	if g.paused {
-		return g.end(ctx, catalog.PurgeResult{}, (*clusterSettings).soonMs)
+		return g.end(ctx, catalog.PurgeResult{Waits: "until maintenance is resumed"}, (*clusterSettings).soonMs)
 	}
 	attempt.Logger.Info("deleting the files of a dropped table", "location", g.work.Location, "metadata_location", g.work.MetadataLocation)
 	if g.store, err = p.Stores(ctx, attempt.Task.Warehouse); err != nil {

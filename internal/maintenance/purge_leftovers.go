@@ -1,6 +1,7 @@
 package maintenance
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"regexp"
@@ -24,6 +25,10 @@ func (g *purging) finish(ctx context.Context) error {
 	if err := g.refreshClaimants(ctx, false); err != nil {
 		return err
 	}
+	crowded, err := g.hasNeighbourPurge()
+	if err != nil {
+		return err
+	}
 	var result catalog.PurgeResult
 	var left uint64
 	for _, directory := range g.work.AllFolders() {
@@ -45,14 +50,37 @@ func (g *purging) finish(ctx context.Context) error {
 		return err
 	}
 	removeEmptyFolders(ctx, g.attempt, g.store)
-	if g.others.unknown && g.again {
+	switch {
+	case g.again && g.others.unknown:
 		result.Problem = "all files stay, because a table that is unregistered or damaged may need them; the node's log names it; " +
 			"repair or purge that table, or use floeberg table drop --purge --now --force"
+	case g.again:
+		result.Waits = "until no other table needs its files"
+	case g.sweepsAgain:
+		result.Waits = "until its other files are unused for three days"
+	case crowded && left > 0: // They may be the files of that purge.
+		result.Waits = "for other purges in its directory"
+		return g.end(ctx, result, func(*clusterSettings) uint64 { return uint64(time.Minute.Milliseconds()) })
+	default:
+		return g.end(ctx, result, nil)
 	}
-	if g.again || g.sweepsAgain {
-		return g.end(ctx, result, (*clusterSettings).laterMs)
+	return g.end(ctx, result, (*clusterSettings).laterMs)
+}
+
+// hasNeighbourPurge reports whether the first task of another purge runs in one of the directories.
+func (g *purging) hasNeighbourPurge() (found bool, _ error) {
+	v, err := g.attempt.View()
+	if err != nil {
+		return false, err
 	}
-	return g.end(ctx, result, nil)
+	defer v.Close()
+	for _, directory := range g.work.AllFolders() {
+		err = cmp.Or(err, v.Scan(state.PurgesAt(directory), func(key []byte, _ state.Value) bool {
+			found = found || !bytes.HasSuffix(key, g.attempt.Task.Id)
+			return !found
+		}))
+	}
+	return found, err
 }
 
 // soonMs and laterMs are the pauses before a further task.
