@@ -22,6 +22,8 @@ import (
 const (
 	// maxUsedDirectories bounds the claims that one search adds for a table.
 	maxUsedDirectories = 100
+	// maxSearchLag is the number of revisions after which a search without changes stores its own. Later ones then decode fewer records.
+	maxSearchLag = 200
 	// retryUnreadable is how often a node reads the unreadable tables again, and tries a warehouse with its own store after a failure.
 	retryUnreadable = time.Hour
 )
@@ -41,14 +43,20 @@ type search struct {
 	done map[string]uint64
 	// retried and failed have the times of the last retry of a warehouse's unreadable tables, and of its last failed search.
 	retried, failed map[string]time.Time
+	// covered has the start of each warehouse's last complete search. The tasks that were waiting for their turn by then need no other.
+	covered map[string]time.Time
 }
 
 func newSearch(c *catalog.Catalog, l *ledger.Ledger) *search {
-	return &search{catalog: c, ledger: l, busy: make(chan struct{}, 1), done: map[string]uint64{}, retried: map[string]time.Time{}, failed: map[string]time.Time{}}
+	return &search{
+		catalog: c, ledger: l, busy: make(chan struct{}, 1), done: map[string]uint64{},
+		retried: map[string]time.Time{}, failed: map[string]time.Time{}, covered: map[string]time.Time{},
+	}
 }
 
 // run covers all commits so far, in all warehouses. A table that can't be read keeps its claims, and stops only a purge that no client has requested.
 func (s *search) run(ctx context.Context, attempt *tasks.Attempt) error {
+	asked, isImplied := time.Now(), attempt.Task.GetPurge().GetImplied()
 	select {
 	case s.busy <- struct{}{}:
 		defer func() { <-s.busy }()
@@ -63,13 +71,15 @@ func (s *search) run(ctx context.Context, attempt *tasks.Attempt) error {
 		isOwn := wh.Name == attempt.Task.Warehouse
 		// The owner of such a warehouse has chosen its store, and must not be able to stop the deletions of others.
 		isOptional := !isOwn && len(wh.GetStore().GetCredentials()) > 0
-		if isOptional && time.Since(s.failed[wh.Name]) < retryUnreadable {
+		if (isOptional && time.Since(s.failed[wh.Name]) < retryUnreadable) || (!isImplied && s.covered[wh.Name].After(asked)) {
 			continue
 		}
+		began := time.Now()
 		switch damaged, err := s.warehouse(ctx, attempt, wh.Name); {
-		case damaged && isOwn && attempt.Task.GetPurge().GetImplied():
+		case damaged && isOwn && isImplied:
 			return errUnsearched
 		case err == nil:
+			s.covered[wh.Name] = began
 		case isOwn || ctx.Err() != nil:
 			return fmt.Errorf("searching for tables that use these files: %w", err)
 		default:
@@ -107,7 +117,7 @@ func (s *search) warehouse(ctx context.Context, attempt *tasks.Attempt, warehous
 		since, changed, err = tx.UnsearchedTables(retry)
 		return err
 	})
-	if err != nil || len(changed) == 0 {
+	if err != nil || (len(changed) == 0 && now-since < maxSearchLag) {
 		return false, err
 	}
 	if retry {
