@@ -24,6 +24,7 @@ func TestReclaimPurgesDroppedTables(t *testing.T) {
 	n.says(t, exitDone, "reclaim a.b --older-than 0s --yes", "nothing to purge")
 	n.says(t, exitDone, "reclaim a --older-than 0s --dry-run", "a.t", "just now", "total: 3 tables", "moved to another catalog")
 	n.says(t, exitUsage, "reclaim a --older-than 0s", "--yes")
+	n.says(t, exitFailed, "reclaim typo --yes", "Namespace does not exist")
 	n.says(t, exitUsage, "reclaim --older-than -1h", "--older-than")
 	n.says(t, exitDone, "reclaim a --older-than 0s --yes", "purged 3 tables")
 	n.says(t, exitDone, "table show a.t")

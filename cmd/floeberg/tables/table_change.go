@@ -93,6 +93,9 @@ func dropCommand(connect cli.Connect, kind client.Kind, use, short string) *cobr
 			return cli.Usagef("--now needs --purge, and --id needs both and a value")
 		}
 		question := fmt.Sprintf("Drop the %s %s", kind, name)
+		if id != "" {
+			question = fmt.Sprintf("End the dropped table %s with the id %s", name, cli.Printable(id))
+		}
 		if purge {
 			question += " and delete its files permanently (data files stay if gc.enabled is false)"
 		}

@@ -32,7 +32,7 @@ func ReclaimCommand() *cobra.Command {
 		`It lists the dropped tables of a warehouse or below a namespace, also those that can no longer be
 undropped, and purges them after a confirmation. Files that another table of this catalog needs stay.
 It never lists an unregistered table. A table that has taken in files of others is exempt: you get
-the command that purges it.
+the command that purges it. A purge needs the role own on the namespace, or an admin.
 
 A table that was moved to another catalog by a plain drop would lose its files, so read the list.`)
 	cmd.Args = cli.AtMostOneArg
@@ -53,6 +53,11 @@ A table that was moved to another catalog by a plain drop would lose its files, 
 		plan := &reclaim{Tables: []reclaimed{}, Exempt: []reclaimed{}, DryRun: *dryRun, olderThan: *olderThan, verbose: *verbose}
 		if err := plan.find(cmd, r, below); err != nil {
 			return err
+		}
+		if len(below) > 0 && len(plan.Tables)+len(plan.Exempt)+plan.Younger.Tables == 0 {
+			if _, err := r.Namespace(cmd.Context(), below); client.IsNotFound(err) { // A dropped namespace is fine while it has such tables.
+				return err
+			}
 		}
 		preview := r.Out
 		if r.Format == cli.OutputJSON {
@@ -223,7 +228,9 @@ func (c *reclaim) purge(ctx context.Context, r *cli.Remote) error {
 			}
 			if t.Purged = err == nil; t.Purged {
 				c.Purged.Add(t.Bytes)
-			} else if t.Error = err.Error(); !concernsOneTable(err) {
+			} else if t.Error = err.Error(); client.IsForbidden(err) {
+				t.Error += "; ask an owner of the namespace or an admin to purge it"
+			} else if !concernsOneTable(err) {
 				return err
 			}
 			return nil
@@ -252,7 +259,7 @@ func (c *reclaim) writeOutcome(w io.Writer) error {
 	}
 	_, err := fmt.Fprint(w, rest)
 	if c.Purged.Tables > 0 {
-		_, err = fmt.Fprintf(w, "purged %s; the files are deleted in the background, see floeberg task list\n", sizesText(c.Purged))
+		_, err = fmt.Fprintf(w, "purged %s; the files are deleted in the background, and an admin can follow that with floeberg task list\n", sizesText(c.Purged))
 	}
 	return err
 }
