@@ -13,11 +13,11 @@ import (
 var (
 	errOtherNode   = errors.New("the stream is for another node")
 	errNotAdmitted = errors.New("this node has no state and was not added yet")
-	errOldCopy     = errors.New("this node was started from an old copy of its data folder")
+	errOldCopy     = errors.New("this node was started from an old copy of its data directory")
 )
 
 // oldCopyHint is the reason why an old copy is not ready.
-const oldCopyHint = "this node was started from an old copy of its data folder, and takes no part until a majority of the other voters " +
+const oldCopyHint = "this node was started from an old copy of its data directory, and takes no part until a quorum of the other voters " +
 	`has a leader: "floeberg cluster status" names the next step`
 
 // admission decides whether this node takes part in Raft. The port asks it before raft and gossip have started.

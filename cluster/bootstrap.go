@@ -149,7 +149,7 @@ func (j *joining) try(ctx context.Context) (waiting string, err error) {
 		hello, err := j.greeter.hello(ctx, m.GetId(), m.GetClusterAddress())
 		switch {
 		case err != nil:
-			silent = fmt.Sprintf("%s is seen but does not answer on %s (%v)", m.GetId(), m.GetClusterAddress(), err)
+			silent = fmt.Sprintf("%s is seen but does not respond on %s (%v)", m.GetId(), m.GetClusterAddress(), err)
 		case hello.GetHasState():
 			inside = append(inside, clusterNode{m, hello})
 		case j.expect > 0 && hello.GetBootstrapExpect() == j.expect && !sameFounders(founders, hello.GetFounders()):
@@ -189,7 +189,7 @@ func (j *joining) try(ctx context.Context) (waiting string, err error) {
 		other, err := j.greeter.hello(ctx, f.GetId(), f.GetClusterAddress(), founders...)
 		switch {
 		case err != nil:
-			return fmt.Sprintf("%s does not answer yet (%v)", f.GetId(), err), nil
+			return fmt.Sprintf("%s does not respond yet (%v)", f.GetId(), err), nil
 		case !other.GetFounds():
 			return fmt.Sprintf("%s does not agree to bootstrap yet", f.GetId()), nil
 		}

@@ -103,7 +103,7 @@ func (c *changer) change(ctx context.Context, req *MembershipRequest) *Membershi
 	case MembershipRequest_KIND_SET_TIME:
 		err = c.setTime(ctx, b.servers)
 	default:
-		err = refuse("this node's program is too old for this change: it does not know it")
+		err = refuse("this node's version is too old to support this change")
 	}
 	if errors.Is(err, ErrRefused) && !c.stillLeads(b) {
 		// A leader that is cut off gets no responses and refuses for that reason, just
@@ -187,7 +187,7 @@ func (c *changer) add(ctx context.Context, b *basis, id, address string) error {
 		// The node at the old address may be the same one, reachable at both.
 		there, err := c.survey.status(ctx, id, string(was.Address))
 		if err == nil && there.GetClusterAddress() != address {
-			return refuse("%s is a member already, at %s, and answers there: each node needs an id of its own", id, was.Address)
+			return refuse("%s is a member already, at %s, and responds there: each node needs an id of its own", id, was.Address)
 		}
 	}
 	switch {
@@ -227,7 +227,7 @@ func (c *changer) demoteBlank(ctx context.Context, b *basis, id string) error {
 	if err := c.checkQuorum(ctx, b, "taking the vote of "+id+", which came back without its data or with an old copy,", id); err != nil {
 		return err
 	}
-	c.logger.Warn("voter restarted with an empty data folder or an old copy; demoted until it has caught up", "id", id)
+	c.logger.Warn("voter restarted with an empty data directory or an old copy; demoted until it has caught up", "id", id)
 	return c.commit(ctx, b, "demote", id, c.raft.DemoteVoter(raft.ServerID(id), b.index, c.enqueueTimeout))
 }
 
@@ -282,7 +282,7 @@ func (c *changer) promote(ctx context.Context, b *basis, id string) error {
 	commit := c.consensus.commitIndex()
 	switch {
 	case member.err != nil:
-		return refuse("%s does not answer at %s (%v): it gets no vote before it does", id, s.Address, member.err)
+		return refuse("%s does not respond at %s (%v): it can't become a voter until it responds", id, s.Address, member.err)
 	case member.status.GetAppliedIndex()+c.readyLag < commit:
 		return refuse("%s is %d entries behind: it gets no vote before it has caught up", id, commit-member.status.GetAppliedIndex())
 	}

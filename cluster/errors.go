@@ -31,7 +31,7 @@ var (
 	// ErrLogCut is returned when a snapshot has replaced entries of the log.
 	ErrLogCut = errors.New("cluster: the entry was cut off the log")
 	// ErrTooOld is returned when the log holds commands that this program does not know.
-	ErrTooOld = errors.New("cluster: this program is too old for its data folder")
+	ErrTooOld = errors.New("cluster: this binary is too old for its data directory")
 	// ErrDamaged is returned when a file of this node does not match its checksum, or when further writes could damage it.
 	ErrDamaged = raftstore.ErrDamaged
 	// ErrDiverged is the reason of a node that stops because its state differs from the
@@ -70,4 +70,4 @@ var (
 )
 
 // foreignDataHint follows the name of a node that has the data of another cluster.
-const foreignDataHint = `its data folder may have changes that exist nowhere else: stop it and see the last one with "floeberg cluster recover --survey"; if none is needed, move its data aside ("floeberg cluster reset")`
+const foreignDataHint = `its data directory may have changes that exist nowhere else: stop it and see the last one with "floeberg cluster recover --survey"; if none is needed, move its data aside ("floeberg cluster reset")`

@@ -26,7 +26,7 @@ func (g *greeter) hello(ctx context.Context, id, address string, founders ...*Fo
 	resp := &HelloResponse{}
 	err := g.caller.Call(ctx, address, pathHello, &HelloRequest{Id: g.self, ClusterId: g.clusterID(), Founding: founders}, resp)
 	if err == nil && resp.GetId() != id {
-		err = fmt.Errorf("at %s answers %q and not %q", address, resp.GetId(), id)
+		err = fmt.Errorf("the node at %s is %q, not %q", address, resp.GetId(), id)
 	}
 	return resp, err
 }

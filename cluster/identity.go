@@ -62,8 +62,8 @@ func (i *identity) recall(log *raftstore.Log) error {
 	case err != nil:
 		return err
 	case len(noted) > 0 && id != "" && id != string(noted):
-		return fmt.Errorf("cluster: the log belongs to cluster %s and the state to cluster %s: put back the folders raft and state "+
-			"that belong together, or move the folder state aside, and the state is rebuilt from the log", noted, id)
+		return fmt.Errorf("cluster: the log belongs to cluster %s and the state to cluster %s: put back the raft and state directories "+
+			"that belong together, or move the state directory aside, and the state is rebuilt from the log", noted, id)
 	case len(noted) > 0:
 		i.use(string(noted))
 		return nil

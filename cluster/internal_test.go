@@ -361,9 +361,9 @@ func TestCheckCompatible(t *testing.T) {
 		{1, 2, 1, ""},
 		{1, 3, 2, ""},
 		{2, 3, 2, ""},
-		{0, 1, 2, "n9 runs a program that is too old: the cluster uses command version 2, and it knows up to 1: upgrade it"},
-		{3, 5, 2, "n9 runs a program that is too new: the cluster uses command version 2, and it knows 3 and up: " +
-			"start it with a program that knows 2, or upgrade the cluster first"},
+		{0, 1, 2, "n9 runs a version that is too old: the cluster uses command version 2, and it knows up to 1: upgrade it"},
+		{3, 5, 2, "n9 runs a version that is too new: the cluster uses command version 2, and it knows 3 and up: " +
+			"start it with a binary that supports 2, or upgrade the cluster first"},
 	} {
 		err := checkCompatible(&HelloResponse{Id: "n9", OldestCommand: tc.oldest, NewestCommand: tc.newest}, tc.inUse)
 		if tc.why == "" && err != nil || tc.why != "" && (!errors.Is(err, ErrRefused) || err.Error() != tc.why) {

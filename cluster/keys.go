@@ -174,7 +174,7 @@ func checkKeyChange(req *KeyringRequest, now []GossipKeys) error {
 	for _, k := range now {
 		switch {
 		case k.Error != "":
-			return refuse("nothing was changed, as %s does not answer: start it, or remove it from the cluster, and repeat this (%s)", k.Node, k.Error)
+			return refuse("nothing was changed, as %s does not respond: start it, or remove it from the cluster, and repeat this (%s)", k.Node, k.Error)
 		case len(k.IDs) == 0:
 			return refuse("nothing was changed, as %s gossips without encryption: start every node with --gossip-key first", k.Node)
 		}

@@ -33,11 +33,11 @@ func leaderlessAdvice(members []memberStatus) string {
 	}
 	// Such nodes vote for each other, but take no entries from each other. The newest log may be on the side that has lost changes.
 	if slices.ContainsFunc(members, func(m memberStatus) bool { return m.status.GetLacksCommitted() }) {
-		return "a leader needs a majority with the same history, and the nodes have different ones: start all nodes; if that gives no leader, " +
+		return "a leader needs a quorum with the same history, and the nodes have different ones: start all nodes; if that gives no leader, " +
 			raftstore.LostChangesPage
 	}
 	if able >= quorum(voters) {
-		return "enough voters answer for an election: if it does not end, check the network between them, their disks and their logs"
+		return "enough voters respond for an election: if it does not end, check the network between them, their disks and their logs"
 	}
 	recovery := fmt.Sprintf(`stop all nodes, run "floeberg cluster recover" on %s, which has the most entries, and "floeberg cluster reset" on the others; then start all`,
 		mostEntries(withData))

@@ -117,7 +117,7 @@ func (m *memberCheck) askLeader(ctx context.Context) *BelongingResponse {
 		resp, err := m.askMember(ctx, queue[0])
 		switch {
 		case err != nil:
-			m.logger.Debug("node did not answer whether this node is a member", "address", queue[0], "error", err)
+			m.logger.Debug("no response to the membership check", "address", queue[0], "error", err)
 		case resp.GetCertain():
 			return resp
 		case resp.GetLeaderAddress() != "":
@@ -175,7 +175,7 @@ func (m *memberCheck) answerMember(ctx context.Context, req *BelongingRequest) (
 		err = m.machine.WaitApplied(ctx, index)
 	}
 	if err != nil {
-		m.logger.Debug("leadership not proven; node not told whether it is a member", "id", req.GetId(), "error", err)
+		m.logger.Debug("membership check rejected: leadership is not confirmed", "id", req.GetId(), "error", err)
 		return &BelongingResponse{}, nil
 	}
 	_, servers := m.configuration.committed()

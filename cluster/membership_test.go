@@ -137,7 +137,7 @@ func TestChangesKeepTheQuorum(t *testing.T) {
 		c.KillNode(dead)
 		ctx := t.Context()
 		for _, id := range []string{clustertest.ID(alive), clustertest.ID(leader)} {
-			says := []string{"3 voters, 2 answer", id + " would leave 2 voters of which 1 answers, and 2 are needed"}
+			says := []string{"3 voters, 2 respond", id + " would leave 2 voters of which 1 responds, and 2 are needed"}
 			wantRefusal(t, "removing "+id, c.Node(alive).Remove(ctx, id), says...)
 			wantRefusal(t, "demoting "+id, c.Node(leader).Demote(ctx, id), says...)
 		}
@@ -240,7 +240,7 @@ func TestChangesWithoutQuorum(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if o.Leader != "" || o.FailureTolerance != 0 || len(o.Members) != 3 || !strings.Contains(strings.Join(o.Warnings, "\n"), "3 voters, 1 answers from here, and 2 are needed") {
+		if o.Leader != "" || o.FailureTolerance != 0 || len(o.Members) != 3 || !strings.Contains(strings.Join(o.Warnings, "\n"), "3 voters, 1 responds from here, and 2 are needed") {
 			t.Errorf("%+v", o)
 		}
 		for _, m := range o.Members {

@@ -224,7 +224,7 @@ func (o Options) validate() error {
 	}
 	check(o.ID != "", "the node's id is missing")
 	check(len(o.ID) <= maxIDBytes, "the node's id is longer than %d bytes", maxIDBytes)
-	check(o.Dir != "", "the data folder is missing")
+	check(o.Dir != "", "the data directory is missing")
 	check(o.Listen != "", "the cluster address is missing")
 	check(o.BootstrapExpect >= NeverBootstrap, "bootstrap-expect is negative")
 	check(o.bootstraps() || o.GossipListen != "", "a node that does not bootstrap a cluster needs a gossip address, to find one")

@@ -251,7 +251,7 @@ func (n *Node) warnings(o Overview, members []memberStatus, voters, answering in
 	warn := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	switch heard := n.LeaderID(); {
 	case o.Leader == "" && heard != "" && heard != n.opts.ID && n.consensus.hearsLeader():
-		warn("%s leads, and does not answer this node: ask another node for the leader's view", heard)
+		warn("%s is the leader, but does not respond to this node: ask another node for the leader's view", heard)
 	case o.Leader == "" && voters > 0:
 		warn("there is no leader: %s, %s from here, and %d are needed", counted(voters, "voter"), answer(answering), quorum(voters))
 		// A cluster with a successor needs no second recovery.

@@ -85,7 +85,7 @@ func (p *probe) failing() bool {
 // why returns the reason why a node is not ready whose probe fails.
 func (p *probe) why(leader string) string {
 	if leader == p.self {
-		return "this node leads, and no majority answers its calls; check that it may connect to the cluster ports of the others"
+		return "this node is the leader, but no quorum responds to its calls; check that it may connect to the cluster ports of the others"
 	}
-	return fmt.Sprintf("its leader %s is heard, and answers no call; check that this node may connect to the leader's cluster port", leader)
+	return fmt.Sprintf("its leader %s sends heartbeats, but responds to no call; check that this node may connect to the leader's cluster port", leader)
 }

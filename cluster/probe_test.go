@@ -44,7 +44,7 @@ func TestFollowerCannotCallLeader(t *testing.T) {
 		if ready := readyNodesServe(t, c); len(ready) != 2 {
 			t.Errorf("ready: %v", ready)
 		}
-		for i, want := range map[int]string{leader: "answers no call", follower: "leads, and does not answer this node"} {
+		for i, want := range map[int]string{leader: "responds to no call", follower: "is the leader, but does not respond to this node"} {
 			if got := warnings(t, c.Node(i)); !strings.Contains(got, want) || strings.Contains(got, "there is no leader") {
 				t.Errorf("the status on %s must say %q: %s", clustertest.ID(i), want, got)
 			}

@@ -63,7 +63,7 @@ func commonVersion(programs []program, inUse uint32) (to uint32, _ error) {
 	for _, p := range programs {
 		switch {
 		case p.newest == 0:
-			return 0, refuse("%s is down and its program's version is unknown: start it, or remove it", p.id)
+			return 0, refuse("%s is down and its version is unknown: start it, or remove it", p.id)
 		case p.newest <= inUse:
 			return 0, refuse("%s", p.tooOld())
 		case to == 0 || p.newest < to:
@@ -86,7 +86,7 @@ func automaticVersion(programs []program, inUse uint32) (uint32, error) {
 		return to, err
 	}
 	return 0, refuse(`the upgrade waits for "floeberg cluster upgrade finish", because --upgrade is manual on %s; `+
-		"until then the nodes can go back to the older program", strings.Join(manual, ", "))
+		"until then the nodes can go back to the older version", strings.Join(manual, ", "))
 }
 
 // finalVersion is the rule for an operator: the newest version of any member, which all must confirm.
@@ -98,7 +98,7 @@ func finalVersion(programs []program, inUse uint32) (uint32, error) {
 	var faults []string
 	for _, p := range programs {
 		if p.down {
-			faults = append(faults, p.id+" does not answer: start it, or remove it")
+			faults = append(faults, p.id+" does not respond: start it, or remove it")
 		} else if p.newest < to {
 			faults = append(faults, p.tooOld())
 		}

@@ -250,7 +250,7 @@ func (q *proposals) forwarded(batch []*proposal, resp *ProposeResponse, err erro
 		return
 	case err != nil || len(resp.GetVerdicts()) != len(batch):
 		q.onForward("broken", len(batch))
-		q.logger.Debug("no answer to proposals; the leader may have them", "error", err)
+		q.logger.Debug("no response to proposals; the leader may have them", "error", err)
 		answerAll(batch, Verdict_FATE_UNKNOWN)
 		return
 	}

@@ -32,9 +32,9 @@ func counted(n int, what string) string {
 // answer returns "1 answers" or "2 answer".
 func answer(n int) string {
 	if n == 1 {
-		return "1 answers"
+		return "1 responds"
 	}
-	return fmt.Sprintf("%d answer", n)
+	return fmt.Sprintf("%d respond", n)
 }
 
 // lossOf returns why a voter can't lose its vote, with the numbers; "" if it can. doing

@@ -15,13 +15,13 @@ func TestQuorumArithmetic(t *testing.T) {
 		{ids(1), ids(1), "removing n1 would leave no voter: it is the only one", ""},
 		{ids(2), ids(2), "", ""},
 		{ids(3), ids(3), "", ""},
-		{ids(3), ids(2), "3 voters, 2 answer: removing n1 would leave 2 voters of which 1 answers, and 2 are needed for a quorum", ""},
+		{ids(3), ids(2), "3 voters, 2 respond: removing n1 would leave 2 voters of which 1 responds, and 2 are needed for a quorum", ""},
 		{ids(3), []string{"n2", "n3"}, "", ""},
 		{ids(4), ids(3), "", ""},
-		{ids(5), ids(3), "5 voters, 3 answer: removing n1 would leave 4 voters of which 2 answer, and 3 are needed for a quorum", ""},
+		{ids(5), ids(3), "5 voters, 3 respond: removing n1 would leave 4 voters of which 2 respond, and 3 are needed for a quorum", ""},
 		{ids(5), ids(4), "", ""},
-		{ids(3), ids(1), "3 voters, 1 answers: removing n1 would leave 2 voters of which 0 answer, and 2 are needed for a quorum",
-			"3 voters, 1 answers: promoting new would make 4 voters of which 2 answer, and 3 are needed for a quorum"},
+		{ids(3), ids(1), "3 voters, 1 responds: removing n1 would leave 2 voters of which 0 respond, and 2 are needed for a quorum",
+			"3 voters, 1 responds: promoting new would make 4 voters of which 2 respond, and 3 are needed for a quorum"},
 	} {
 		want := tc.loss
 		if got := lossOf("removing n1", "n1", tc.voters, tc.answering); got != want {

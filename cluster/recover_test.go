@@ -352,7 +352,7 @@ func TestRecoverWhileTheMajorityLives(t *testing.T) {
 				}{{cut, "recovered", "1", "majority"}, {one, "majority", "2", "recovered"}} {
 					c.Await("a warning of the other cluster", func() string {
 						o, err := c.Node(side.node).Overview(t.Context())
-						if text := strings.Join(o.Warnings, "\n"); !strings.Contains(text, "another cluster answers here") {
+						if text := strings.Join(o.Warnings, "\n"); !strings.Contains(text, "another cluster responds here") {
 							return fmt.Sprint(text, err)
 						}
 						return ""

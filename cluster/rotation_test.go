@@ -232,7 +232,7 @@ func TestInvalidCertificates(t *testing.T) {
 		files *cluster.TLSFiles
 		says  string
 	}{
-		"another authority's": {foreignNode, "no authority in"},
+		"another authority's": {foreignNode, "no CA in"},
 		"an expired one":      {ca.issueLike("late", &x509.Certificate{SerialNumber: big.NewInt(3), NotAfter: time.Now().Add(-time.Hour), ExtKeyUsage: both}), "floeberg cert node --renew"},
 		"one for servers only": {ca.issueLike("server", &x509.Certificate{
 			SerialNumber: big.NewInt(4), NotAfter: time.Now().Add(time.Hour), ExtKeyUsage: both[1:],

@@ -92,7 +92,7 @@ func (n *Node) openStore(ctx context.Context, logger *logging.Raft) (err error) 
 	}
 	err = n.store.Replay(ctx, n.machine)
 	if errors.Is(err, fsm.ErrForeignSnapshot) {
-		return fmt.Errorf("%w; after an interrupted recovery, move the folder state into the newest before-recovery folder and start again: "+
+		return fmt.Errorf("%w; after an interrupted recovery, move the state directory into the newest before-recovery directory and start again: "+
 			"the state is rebuilt from the log and the snapshot", err)
 	}
 	if err != nil {

@@ -153,7 +153,7 @@ func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusRespo
 		}
 	}
 	if foreign := n.ForeignNodes(); len(foreign) > 0 {
-		resp.Warnings = append(resp.Warnings, "another cluster answers here: "+strings.Join(foreign, ", ")+
+		resp.Warnings = append(resp.Warnings, "another cluster responds here: "+strings.Join(foreign, ", ")+
 			`; if one was recovered from a node of the other, stop one of them: see "Two clusters after a recovery" in the manual`)
 	}
 	return resp, nil

@@ -83,7 +83,7 @@ func TestPredecessorStopsTakingChanges(t *testing.T) {
 		startOld()
 		wantRefusals()
 		mustPropose(t, c.Node(far), put("far", "1"))
-		if text := warningsOf(t, c.Node(far)); !strings.Contains(text, "another cluster answers here: cluster "+oldID) {
+		if text := warningsOf(t, c.Node(far)); !strings.Contains(text, "another cluster responds here: cluster "+oldID) {
 			t.Errorf("the warnings of the successor: %s", text)
 		}
 

@@ -67,7 +67,7 @@ func (s *survey) statusWith(ctx context.Context, id, address string, majorityMs 
 		return nil, err
 	}
 	if resp.GetId() != id {
-		return nil, fmt.Errorf("at %s answers %q", address, resp.GetId())
+		return nil, fmt.Errorf("the node at %s is %q", address, resp.GetId())
 	}
 	return resp, nil
 }

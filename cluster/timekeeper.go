@@ -100,7 +100,7 @@ func (k *timekeeper) canSet() bool { return commandVersion(k.machine) >= command
 
 func (k *timekeeper) compare(ctx context.Context, servers []raft.Server) error {
 	if k.clock.compare(k.statuses(ctx, servers)) == 0 {
-		return refuse("too few voters have told their clocks; floeberg cluster status names those that don't answer")
+		return refuse("too few voters have reported their clocks; floeberg cluster status names those that don't respond")
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ func (u *unreached) observe(ctx context.Context, term uint64, members []memberSt
 		return
 	}
 	u.notBefore = time.Now().Add(u.pauses.Next())
-	u.logger.Warn("handing leadership over, because a majority of the voters can't call this node; check its firewall and its cluster address", "voters", failing)
+	u.logger.Warn("handing leadership over, because a quorum of the voters can't call this node; check its firewall and its cluster address", "voters", failing)
 	if err := u.handOver(ctx, ""); err != nil {
 		u.logger.Warn("leadership not handed over", "error", err)
 	}

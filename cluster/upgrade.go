@@ -114,7 +114,7 @@ func (u *upgrades) raise(ctx context.Context, rule versionRule) error {
 		return fmt.Errorf("raising the command version to %d failed: %w", to, err)
 	}
 	u.blocked.Store("")
-	u.logger.Info("command version raised; older programs can no longer take part", "from", inUse, "to", to)
+	u.logger.Info("command version raised; older versions can no longer take part", "from", inUse, "to", to)
 	return nil
 }
 
@@ -158,11 +158,11 @@ func checkCompatible(hello *HelloResponse, inUse uint32) error {
 	oldest, newest := orFirstVersion(hello.GetOldestCommand()), orFirstVersion(hello.GetNewestCommand())
 	switch {
 	case newest < inUse:
-		return refuse("%s runs a program that is too old: the cluster uses command version %d, and it knows up to %d: upgrade it",
+		return refuse("%s runs a version that is too old: the cluster uses command version %d, and it knows up to %d: upgrade it",
 			hello.GetId(), inUse, newest)
 	case oldest > inUse:
-		return refuse("%s runs a program that is too new: the cluster uses command version %d, and it knows %d and up: "+
-			"start it with a program that knows %d, or upgrade the cluster first", hello.GetId(), inUse, oldest, inUse)
+		return refuse("%s runs a version that is too new: the cluster uses command version %d, and it knows %d and up: "+
+			"start it with a binary that supports %d, or upgrade the cluster first", hello.GetId(), inUse, oldest, inUse)
 	}
 	return nil
 }

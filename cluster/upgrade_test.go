@@ -213,7 +213,7 @@ func TestManualUpgrade(t *testing.T) {
 		}
 		c.KillNode(2)
 		held(waits)
-		refused("n3 does not answer")
+		refused("n3 does not respond")
 		c.KillNodes(0, 1)
 		c.StartNode(0)
 		c.StartNode(1)

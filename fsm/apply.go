@@ -71,7 +71,7 @@ func (m *Machine) applyRun(logs []*raft.Log, answers []any) (applied int, err er
 		var entry *command.Entry
 		if log.Type == raft.LogCommand {
 			if entry, refused = command.Decode(log.Data, m.opts.NewestCommand); refused != nil {
-				refused = fmt.Errorf("fsm: this program can't apply entry %d: %w", log.Index, refused)
+				refused = fmt.Errorf("fsm: this binary can't apply entry %d: %w", log.Index, refused)
 				logs = logs[:i]
 				break
 			}

@@ -42,12 +42,12 @@ func (f *folder) path(name string) string { return f.fs.PathJoin(f.dir, name) }
 // of the valid state folder.
 func openFolder(fs vfs.FS, dir string) (_ *folder, current string, err error) {
 	if err := fs.MkdirAll(dir, 0o700); err != nil {
-		return nil, "", fmt.Errorf("fsm: create data folder: %w", err)
+		return nil, "", fmt.Errorf("fsm: create data directory: %w", err)
 	}
 	f := &folder{fs: fs, dir: dir}
 	f.lock, err = fs.Lock(f.path(lockFile))
 	if err != nil {
-		return nil, "", fmt.Errorf("fsm: data folder %s is in use: %w", dir, err)
+		return nil, "", fmt.Errorf("fsm: data directory %s is in use: %w", dir, err)
 	}
 	defer func() {
 		if err != nil {
@@ -81,7 +81,7 @@ func (f *folder) ensure(name string) error {
 
 func (f *folder) close() error {
 	if err := f.lock.Close(); err != nil {
-		return fmt.Errorf("fsm: unlock data folder: %w", err)
+		return fmt.Errorf("fsm: unlock data directory: %w", err)
 	}
 	return nil
 }
@@ -100,7 +100,7 @@ func (f *folder) checkFormat() error {
 		return fmt.Errorf("%w: %s has no valid format number; %s", ErrCorrupt, f.path(formatFile), rebuildHint(f.dir))
 	}
 	if format > FolderFormat {
-		return fmt.Errorf("%w: data folder %s has format %d, this program supports formats up to %d",
+		return fmt.Errorf("%w: data directory %s has format %d, this binary supports formats up to %d",
 			ErrNewerFormat, f.dir, format, FolderFormat)
 	}
 	return nil
@@ -127,7 +127,7 @@ func (f *folder) readCurrent() (string, error) {
 	}
 	name := strings.TrimSpace(text)
 	if _, ok := stateNumber(name); !ok {
-		return "", fmt.Errorf("%w: %s does not name a state folder; %s", ErrCorrupt, f.path(currentFile), rebuildHint(f.dir))
+		return "", fmt.Errorf("%w: %s does not name a state directory; %s", ErrCorrupt, f.path(currentFile), rebuildHint(f.dir))
 	}
 	return name, nil
 }
@@ -141,7 +141,7 @@ func (f *folder) setCurrent(name string) error {
 func (f *folder) newState(current string) (string, error) {
 	number, ok := stateNumber(current)
 	if !ok {
-		return "", fmt.Errorf("%w: %q is not a state folder", ErrCorrupt, current)
+		return "", fmt.Errorf("%w: %q is not a state directory", ErrCorrupt, current)
 	}
 	name := stateName(number + 1)
 	if err := f.remove(name); err != nil {

@@ -68,7 +68,7 @@ func TestOpenRefuses(t *testing.T) {
 		says   string
 	}{
 		"newer format": {func(fs vfs.FS) error { writeFile(t, fs, "data/FORMAT", "floeberg state 2\n"); return nil },
-			fsm.ErrNewerFormat, "data folder data has format 2, this program supports formats up to 1"},
+			fsm.ErrNewerFormat, "data directory data has format 2, this binary supports formats up to 1"},
 		"other format":    {func(fs vfs.FS) error { writeFile(t, fs, "data/FORMAT", "7"); return nil }, fsm.ErrCorrupt, "data/FORMAT"},
 		"CURRENT missing": {func(fs vfs.FS) error { return fs.Remove("data/CURRENT") }, fsm.ErrCorrupt, "data/CURRENT is missing"},
 		"CURRENT strange": {func(fs vfs.FS) error { writeFile(t, fs, "data/CURRENT", "../other"); return nil }, fsm.ErrCorrupt, "data/CURRENT"},

@@ -130,7 +130,7 @@ func TestHaltPanicsByDefault(t *testing.T) {
 	defer closeMachine(t, m)
 	defer func() {
 		reason, _ := recover().(string)
-		if !strings.Contains(reason, "this program can't apply entry 1") || strings.Contains(reason, "\n") {
+		if !strings.Contains(reason, "this binary can't apply entry 1") || strings.Contains(reason, "\n") {
 			t.Errorf("panicked with %q", reason)
 		}
 	}()

@@ -150,7 +150,7 @@ func (m *Machine) checkVersion(pos moment) error {
 	if pos.version <= m.opts.NewestCommand {
 		return nil
 	}
-	return fmt.Errorf("%w: version %d is in use, this program supports versions up to %d: install a newer one",
+	return fmt.Errorf("%w: version %d is in use, this binary supports versions up to %d: install a newer one",
 		ErrNewerCommands, pos.version, m.opts.NewestCommand)
 }
 

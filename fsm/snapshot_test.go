@@ -194,7 +194,7 @@ func TestBadSnapshotsAreRefused(t *testing.T) {
 		"header alone":      {good[:14+48+9+8], fsm.ErrBadSnapshot, "truncated in its frames"},
 		"without its end":   {good[:len(good)-1], fsm.ErrBadSnapshot, "truncated in its frames"},
 		"more than its end": {append(bytes.Clone(good), 0), fsm.ErrBadSnapshot, "bytes after its end"},
-		"newer":             {change(9, 3), fsm.ErrNewerFormat, "format 2, this program supports format 1"},
+		"newer":             {change(9, 3), fsm.ErrNewerFormat, "format 2, this binary supports format 1"},
 		"huge header":       {change(10, 0x7F), fsm.ErrBadSnapshot, "header of"},
 		"header flipped":    {change(20, 1), fsm.ErrBadSnapshot, "the header's checksum does not match"},
 		"other checksum":    {withHeaderChecksum(change(14+32, 1)), fsm.ErrBadSnapshot, "its header says"},

@@ -81,7 +81,7 @@ func ReadHeader(r io.Reader) (Header, error) {
 		return h, fmt.Errorf("%w: this is not a floeberg snapshot", ErrBadSnapshot)
 	}
 	if format := binary.BigEndian.Uint16(head[len(streamMagic):]); format != StreamFormat {
-		return h, fmt.Errorf("%w: snapshot of format %d, this program supports format %d", ErrNewerFormat, format, StreamFormat)
+		return h, fmt.Errorf("%w: snapshot of format %d, this binary supports format %d", ErrNewerFormat, format, StreamFormat)
 	}
 	const fixed = 4*8 + 16
 	length := binary.BigEndian.Uint32(head[len(streamMagic)+2:])

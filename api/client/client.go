@@ -237,7 +237,7 @@ func (c *Client) call(ctx context.Context, r *request, into any) error {
 		raw = r.trim(raw)
 	}
 	if err := json.Unmarshal(raw, into); err != nil {
-		return fmt.Errorf("%s %s: the answer can't be read: %w", r.method, r.path, err)
+		return fmt.Errorf("%s %s: the response can't be read: %w", r.method, r.path, err)
 	}
 	return c.checkAnswer(r, raw, into)
 }
@@ -423,12 +423,12 @@ func noAnswer(base string, r *request, err error) error {
 	case errors.Is(err, http.ErrSchemeMismatch):
 		err = fmt.Errorf("%w: begin the address with http://", err)
 	case errors.Is(err, context.DeadlineExceeded):
-		err = fmt.Errorf("no answer in time: %w", err)
+		err = fmt.Errorf("no response in time: %w", err)
 	case errors.Is(err, context.Canceled):
 		err = fmt.Errorf("cancelled: %w", err)
 	case errors.Is(err, io.EOF):
 		// The cluster and gossip ports close such connections.
-		err = fmt.Errorf("the connection was closed without an answer: is that the node's address for HTTP? (%w)", err)
+		err = fmt.Errorf("the connection was closed without a response: check that this is the node's HTTP address (%w)", err)
 	}
 	if r.change() && !mayRepeat(r, err) {
 		return fmt.Errorf("%s: %w; the change may have been made or not: check before you repeat it", base, err)
@@ -441,10 +441,10 @@ func authorityAdvice() string {
 	const variable = "SSL_CERT_FILE"
 	file := os.Getenv(variable)
 	if file == "" {
-		return "set " + variable + " to the certificate of the authority, such as the ca.crt from \"floeberg cert ca\""
+		return "set " + variable + " to the certificate of the CA, such as the ca.crt from \"floeberg cert ca\""
 	}
 	if _, err := os.ReadFile(file); err != nil { // crypto/x509 ignores this error
 		return fmt.Sprintf("set %s to a file that can be read (%v)", variable, err)
 	}
-	return fmt.Sprintf("%s=%s does not contain the authority of this server; set it to that authority's certificate", variable, file)
+	return fmt.Sprintf("%s=%s does not contain the CA of this server; set it to that CA's certificate", variable, file)
 }

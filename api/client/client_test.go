@@ -185,7 +185,7 @@ func TestErrorsAreOneLine(t *testing.T) {
 		"steering":     {refuse(400, "BadRequestException", "a\r\nb\x1b[2J", ""), "a  b [2J"},
 		"key":          {refuse(401, "NotAuthorizedException", "Not authorized", ""), "FLOEBERG_KEY"},
 		"defect":       {refuse(500, "InternalServerError", "Internal error", ""), "500 InternalServerError from"},
-		"no catalog":   {answer(404, "page not found\n"), "does not answer like a catalog: 404 page not found"},
+		"no catalog":   {answer(404, "page not found\n"), "does not respond like a catalog: 404 page not found"},
 		"elsewhere":    {func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, gone, http.StatusTemporaryRedirect) }, "307"},
 		"no JSON":      {answer(200, "hello"), "can't be read"},
 		"a large page": {answer(404, strings.Repeat("x", 10000)), "…"},
@@ -208,7 +208,7 @@ func TestTimeout(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := inMemory(t, time.Second)
-		if err := c.Get(t.Context(), "/p", nil, nil); err == nil || !strings.Contains(err.Error(), "no answer in time") {
+		if err := c.Get(t.Context(), "/p", nil, nil); err == nil || !strings.Contains(err.Error(), "no response in time") {
 			t.Errorf("got %v", err)
 		}
 		if err := c.Post(t.Context(), "/p", nil, nil); err == nil || !strings.Contains(err.Error(), "may have been made") {
@@ -223,7 +223,7 @@ func TestTimeout(t *testing.T) {
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
 			c := inMemory(t, 1500*time.Millisecond, unavailable)
 			var err error
-			says := []string{"no answer in time", "no leader"}
+			says := []string{"no response in time", "no leader"}
 			if method == http.MethodGet {
 				err = c.Get(t.Context(), "/p", nil, nil)
 			} else {

@@ -47,7 +47,7 @@ func (e *Error) Error() string {
 	case e.Type == "" && e.Status == http.StatusBadRequest && strings.Contains(text, "HTTP request to an HTTPS server"):
 		text = e.Address + " requires TLS: begin the address with https://"
 	case e.Type == "":
-		text = fmt.Sprintf("%s does not answer like a catalog: %d %s", e.Address, e.Status, text)
+		text = fmt.Sprintf("%s does not respond like a catalog: %d %s", e.Address, e.Status, text)
 	}
 	return text
 }

@@ -113,7 +113,7 @@ func seekMember(d *json.Decoder, name string) (bool, error) {
 func expectDelim(d *json.Decoder, want json.Delim) error {
 	got, err := d.Token()
 	if err == nil && got != want {
-		return fmt.Errorf("the answer can't be read: expected %v, not %v", want, got)
+		return fmt.Errorf("the response can't be read: expected %v, not %v", want, got)
 	}
 	return err
 }

@@ -18,9 +18,9 @@ func TestAdviceForTLS(t *testing.T) {
 	plain := httptest.NewServer(http.NotFoundHandler())
 	defer plain.Close()
 	for _, tc := range []struct{ address, file, want string }{
-		{secure.URL, "", "set SSL_CERT_FILE to the certificate of the authority"},
+		{secure.URL, "", "set SSL_CERT_FILE to the certificate of the CA"},
 		{secure.URL, filepath.Join(t.TempDir(), "ca.crt"), "ca.crt: no such file"},
-		{secure.URL, "tls_test.go", "SSL_CERT_FILE=tls_test.go does not contain the authority"},
+		{secure.URL, "tls_test.go", "SSL_CERT_FILE=tls_test.go does not contain the CA"},
 		{strings.Replace(secure.URL, "127.0.0.1", "localhost", 1), "", "use a name that the certificate has"},
 		{strings.Replace(secure.URL, "https", "http", 1), "", "begin the address with https://"},
 		{strings.Replace(plain.URL, "http", "https", 1), "", "begin the address with http://"},

@@ -36,9 +36,9 @@ func (e Engine) delegation(t *Target) (warehouse.Delegation, error) {
 	}
 	own := fmt.Sprintf("give %s credentials for the store and run floeberg connect %s --own-credentials", e.Name, e.ID)
 	if t.Store != storeS3 {
-		return "", fmt.Errorf("the store of warehouse %s makes no credentials for %s. Mend the cause that floeberg warehouse show names, or %s", t.Warehouse, e.Name, own)
+		return "", fmt.Errorf("the store of warehouse %s makes no credentials for %s. Fix the cause that floeberg warehouse show names, or %s", t.Warehouse, e.Name, own)
 	}
-	return "", fmt.Errorf("%s needs temporary credentials, but warehouse %s has no STS, and %[1]s can't use signed requests. "+
+	return "", fmt.Errorf("%s needs vended credentials, but warehouse %s has no STS, and %[1]s can't use remote signing. "+
 		"Set the STS (for the default warehouse: --s3-sts-endpoint for MinIO, --s3-sts-role for AWS), or %[3]s", e.Name, t.Warehouse, own)
 }
 

@@ -13,7 +13,7 @@ func duckdb(d *draft) {
 	if d.private() {
 		// The file replaces the system's authorities, also for the object store.
 		bundle := d.besideAuthority("-trust.pem")
-		d.noteCommands("Make a file with the system's authorities and the catalog's. Red Hat has its own in /etc/pki/tls/certs/ca-bundle.crt:",
+		d.noteCommands("Make a file with the system's CAs and the catalog's. Red Hat has its own in /etc/pki/tls/certs/ca-bundle.crt:",
 			fmt.Sprintf("cat /etc/ssl/certs/ca-certificates.crt %s > %s", usertext.ShellWord(d.Authority), usertext.ShellWord(bundle)))
 		d.line("INSTALL httpfs;\nLOAD httpfs;\nSET ca_cert_file = %s;", sqlText(bundle))
 	}

@@ -37,7 +37,7 @@ func (d *draft) besideAuthority(suffix string) string {
 // as a copy of Java's own, because it replaces that one also for the object store and for Maven Central.
 func (d *draft) trustStore() []string {
 	store := d.besideAuthority("-trust.jks")
-	d.noteCommands(fmt.Sprintf("On each machine of %s, make a trust store with Java's authorities and the catalog's, which must be the first in its file:", d.engine.Name),
+	d.noteCommands(fmt.Sprintf("On each machine of %s, make a trust store with Java's CAs and the catalog's, which must be the first in its file:", d.engine.Name),
 		`install -m 0644 "$(dirname "$(readlink -f "$(command -v keytool)")")/../lib/security/cacerts" `+usertext.ShellWord(store),
 		fmt.Sprintf("keytool -importcert -noprompt -alias floeberg-catalog -file %s -keystore %s -storepass changeit", usertext.ShellWord(d.Authority), usertext.ShellWord(store)))
 	return []string{"-Djavax.net.ssl.trustStore=" + store, "-Djavax.net.ssl.trustStorePassword=changeit"}

@@ -201,7 +201,7 @@ func TestMembershipChangesAreRefused(t *testing.T) {
 		ledger.KindUnavailable:       {http.StatusServiceUnavailable, "ServiceUnavailableException"},
 		ledger.KindCommitUnknown:     {http.StatusInternalServerError, "CommitStateUnknownException"},
 	} {
-		f.err = &ledger.Error{Kind: kind, Message: "3 voters, 1 answers"}
+		f.err = &ledger.Error{Kind: kind, Message: "3 voters, 1 responds"}
 		for _, path := range changes {
 			code, body := operate(t, f, as(authz.GroupAdmin), http.MethodPost, path, "")
 			var told struct {
@@ -211,7 +211,7 @@ func TestMembershipChangesAreRefused(t *testing.T) {
 				}
 			}
 			if err := json.NewDecoder(bytes.NewBufferString(body)).Decode(&told); err != nil || code != want.code ||
-				told.Error.Type != want.name || told.Error.Code != code || told.Error.Message != "3 voters, 1 answers" {
+				told.Error.Type != want.name || told.Error.Code != code || told.Error.Message != "3 voters, 1 responds" {
 				t.Errorf("%s after %s: %d %s %v", path, kind, code, body, err)
 			}
 		}

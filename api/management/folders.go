@@ -58,7 +58,7 @@ func (a *api) addFolders(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 		return nil, err
 	}
 	if len(body.Locations) == 0 {
-		return nil, serve.BadRequest("Invalid request: locations must have a folder")
+		return nil, serve.BadRequest("Invalid request: locations must have a directory")
 	}
 	return serve.NoContent(a.Catalog.AddFolders(ctx, c.Change(), c.Param("warehouse"), c.Identifier(), locationsOf(body.Locations)))
 }

@@ -72,9 +72,9 @@ func TestKeyring(t *testing.T) {
 	if diff := cmp.Diff([]string{"list", "install k", "use k", "remove k"}, f.asked); diff != "" {
 		t.Error(diff)
 	}
-	f.err = &ledger.Error{Kind: ledger.KindKeyringRefused, Message: "Refused: n3 does not answer"}
+	f.err = &ledger.Error{Kind: ledger.KindKeyringRefused, Message: "Refused: n3 does not respond"}
 	code, body := operate(t, c, as(authz.GroupAdmin), http.MethodPost, "/cluster/keyring/use", `{"key":"k"}`)
-	if code != http.StatusConflict || !strings.Contains(body, "n3 does not answer") || !strings.Contains(body, "KeyringRefusedException") {
+	if code != http.StatusConflict || !strings.Contains(body, "n3 does not respond") || !strings.Contains(body, "KeyringRefusedException") {
 		t.Errorf("%d %s", code, body)
 	}
 }

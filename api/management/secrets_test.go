@@ -111,7 +111,7 @@ func TestSecretErrors(t *testing.T) {
 		hides  string
 	}{
 		{secret.ErrNoKey, 409, "floeberg secret keygen", ""},
-		{fmt.Errorf("%w: n3 does not answer", secret.ErrRefused), 409, "n3 does not answer", ""},
+		{fmt.Errorf("%w: n3 does not respond", secret.ErrRefused), 409, "n3 does not respond", ""},
 		{fmt.Errorf("%w: it is another one: %w", secret.ErrRefused, secret.ErrWrongKey), 409, "it is another one", ""},
 		{fmt.Errorf("%w: needed is awskms://alias/x", secret.ErrWrongKey), 503, "its --secret-key is not the cluster's key", "awskms"},
 		{fmt.Errorf("%w: awskms://alias/x: connection refused", secret.ErrUnavailable), 503, "can't be encrypted or decrypted now", "awskms"},

@@ -35,7 +35,7 @@ func undone(c *serve.Call) []serve.Target {
 
 func (a *api) planUndo(ctx context.Context, c *serve.Call, req *UndoRequest, preview bool) (*catalog.UndoPlan, error) {
 	if req.To == "" {
-		return nil, serve.BadRequest("Invalid undo: to must be a moment, such as 10m, 2026-01-31T12:00Z or r1234")
+		return nil, serve.BadRequest("Invalid undo: to must be a point in time, such as 10m, 2026-01-31T12:00Z or r1234")
 	}
 	return a.History.PlanUndo(ctx, c.Param("warehouse"), catalog.Undo{
 		Path: req.Path, To: catalog.Moment(req.To), By: req.By, Permissions: c.Permissions(),

@@ -70,7 +70,7 @@ func (wh *Warehouse) Access() string {
 // ClientsGet describes to people what clients get for the files of tables.
 func (wh *Warehouse) ClientsGet() string {
 	text := map[warehouse.ClientAccess]string{
-		warehouse.AccessTemporary: "temporary credentials for each table", warehouse.AccessShared: "the store's own credentials",
+		warehouse.AccessTemporary: "vended credentials for each table", warehouse.AccessShared: "the store's own credentials",
 		warehouse.AccessSigned: "signed requests", warehouse.AccessNone: "no credentials",
 	}[wh.ClientAccess]
 	if wh.ClientAccessNote != "" {

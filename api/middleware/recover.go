@@ -29,7 +29,7 @@ func Recover(logger *slog.Logger, events Events) gin.HandlerFunc {
 				panic(http.ErrAbortHandler)
 			}
 			ctx := c.Request.Context()
-			logger.ErrorContext(ctx, "panic while answering a request",
+			logger.ErrorContext(ctx, "panic while handling a request",
 				"request_id", cluster.RequestID(ctx),
 				"method", knownMethod(c.Request.Method),
 				"path", c.Request.URL.EscapedPath(),

@@ -240,13 +240,13 @@ func TestWithoutCredentials(t *testing.T) {
 	s, f := newSite(t), newFakeStore()
 	h := s.node("n1", f.gives(t))
 	createNamespace(t, h, "a")
-	f.err = fmt.Errorf("no temporary credentials: %w: denied", storage.ErrDenied)
+	f.err = fmt.Errorf("no vended credentials: %w: denied", storage.ErrDenied)
 	// What was made is made, and a load tells what is wrong.
 	if got := decode[withAccess](t, ask{method: "POST", path: tables, body: createTableBody("t")}.want(t, h, 200)); len(got.Config) != 1 {
 		t.Errorf("got %v", got.Config)
 	}
 	for _, a := range []ask{{method: "GET", path: table}, {method: "POST", path: tables, body: `{"name":"s","stage-create":true,"schema":` + oneColumn + `}`}} {
-		if got := a.wantError(t, h, 503, "ServiceUnavailableException"); !strings.Contains(got.Error.Message, "no temporary credentials") {
+		if got := a.wantError(t, h, 503, "ServiceUnavailableException"); !strings.Contains(got.Error.Message, "no vended credentials") {
 			t.Errorf("%s: %s", a.method, got.Error.Message)
 		}
 	}

@@ -129,7 +129,7 @@ func parseFeedToken(text, warehouse string) (*feedToken, error) {
 	token := &feedToken{}
 	raw, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil || json.Unmarshal(raw, token) != nil || token.Warehouse != warehouse || token.Next < 0 {
-		return nil, jsonbody.Fault("continuation-token", "must be from an earlier answer for this warehouse")
+		return nil, jsonbody.Fault("continuation-token", "must be from an earlier response for this warehouse")
 	}
 	return token, nil
 }

@@ -156,7 +156,7 @@ func (a *api) plan(ctx context.Context, c *serve.Call, q *wire.PlanScan, part pl
 		repeated += len(out.Tasks[i].Residual)
 	}
 	if repeated > maxRepeated {
-		return nil, nil, serve.Unsupported(fmt.Sprintf("The filter is too long: the answer would repeat it for each of %d files. Use a shorter one, or let the client plan the scan", len(out.Tasks)))
+		return nil, nil, serve.Unsupported(fmt.Sprintf("The filter is too long: the response would repeat it for each of %d files. Use a shorter one, or let the client plan the scan", len(out.Tasks)))
 	}
 	out.PlanTasks = tasksOf(q, result.Rest)
 	return t, out, nil

@@ -145,7 +145,7 @@ func TestPlanWithoutAStore(t *testing.T) {
 	close(store.open)
 	store.fail = fmt.Errorf("%w: %w", storage.ErrUnavailable, errors.New("connection refused"))
 	w := ask{method: "POST", path: planPath, body: `{}`}
-	if e := w.wantError(t, h, 503, "ServiceUnavailableException"); !strings.Contains(e.Error.Message, "object store does not answer; try again") {
+	if e := w.wantError(t, h, 503, "ServiceUnavailableException"); !strings.Contains(e.Error.Message, "object store does not respond; try again") {
 		t.Error(e.Error.Message)
 	}
 	store.fail = nil

@@ -149,7 +149,7 @@ func TestBodiesOfTableOperations(t *testing.T) {
 		{transactions, `{"table-changes":[{"identifier":{"namespace":[null],"name":"t"}}]}`, `field "table-changes[0].identifier.namespace"`},
 		{transactions, `{"table-changes":[{"identifier":{"namespace":["a"],"name":"t"},"updates":{}}]}`, `field "table-changes[0].updates" must be an array`},
 		{transactions, `{"table-changes":[{"identifier":{"namespace":["a"],"name":"t"},"updates":[{"action":"explode"}]}]}`, "explode"},
-		{transactions, `{"table-changes":[{"identifier":{"namespace":["a"],"name":".."},"requirements":[{"type":"assert-create"}]}]}`, "it means a folder"},
+		{transactions, `{"table-changes":[{"identifier":{"namespace":["a"],"name":".."},"requirements":[{"type":"assert-create"}]}]}`, "it refers to a directory"},
 		{renameTable, `{}`, `field "source" is missing`},
 		{renameTable, `{"source":{"namespace":["a"],"name":"t"}}`, `field "destination" is missing`},
 		{renameTable, renameBody("t", "a*"), "are not allowed"},

@@ -294,7 +294,7 @@ func (s *server) tagOf(h http.Header, rep *Reply, e encoding) string {
 }
 
 func (s *server) logWriteError(ctx context.Context, start time.Time, err error) {
-	s.opts.Logger.DebugContext(ctx, "could not write the answer: the client closed the connection or read too slowly",
+	s.opts.Logger.DebugContext(ctx, "could not write the response: the client closed the connection or read too slowly",
 		"request_id", cluster.RequestID(ctx),
 		"after", time.Since(start), "error", err)
 }

@@ -20,7 +20,7 @@ type Delegate struct {
 // For returns the delegate for a user. The route must require authz.ActionDecideForUsers.
 func (c *Call) For(user authz.Principal) Delegate {
 	if c.Route.Action != authz.ActionDecideForUsers {
-		panic("serve: " + c.Route.Path + " decides for a user without the right to")
+		panic("serve: " + c.Route.Path + " decides for a user without the permission to")
 	}
 	return Delegate{c, user}
 }

@@ -34,7 +34,7 @@ var (
 	// errNoMethod is returned when a path has no route for the method.
 	errNoMethod = errors.New("no such method")
 	// errNoEncoding is returned when a client accepts none of our encodings.
-	errNoEncoding = errors.New("answers are gzip, zstd or not compressed, and Accept-Encoding allows none of these")
+	errNoEncoding = errors.New("responses are gzip, zstd or not compressed, and Accept-Encoding allows none of these")
 	// errNotReady is returned when this node should get no requests.
 	errNotReady = errors.New("not ready")
 )
@@ -143,7 +143,7 @@ var otherErrors = []struct {
 	{authn.ErrMissing, errorResponse{status: http.StatusUnauthorized, errorType: "NotAuthorizedException", message: "Not authorized: the request has no API key; send one as Authorization: Bearer <key> or X-API-Key"}},
 	{authn.ErrUnauthenticated, errorResponse{status: http.StatusUnauthorized, errorType: "NotAuthorizedException", message: "Not authorized: the API key or token is wrong, expired or revoked; send a valid one as Authorization: Bearer <key> or X-API-Key"}},
 	{authn.ErrUnavailable, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "Credentials can't be verified now; try again", retryAfter: retryUnavailable}},
-	{authn.ErrChanged, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "Rights changed while the request was under way; nothing was changed, try again", retryAfter: retryBusy}},
+	{authn.ErrChanged, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "Permissions changed while the request was in progress; nothing was changed, try again", retryAfter: retryBusy}},
 	{authz.ErrDenied, errorResponse{status: http.StatusForbidden, errorType: "ForbiddenException"}},
 	{errBadRequest, errorResponse{status: http.StatusBadRequest, errorType: "BadRequestException"}},
 	{iceberg.ErrInvalid, errorResponse{status: http.StatusBadRequest, errorType: "BadRequestException"}},

@@ -22,7 +22,7 @@ func NewName(what, name string) error {
 	case !utf8.ValidString(name):
 		return BadRequest("Invalid %s %q: it is not valid UTF-8", what, name)
 	case name == "." || name == "..":
-		return BadRequest("Invalid %s %q: it means a folder", what, name)
+		return BadRequest("Invalid %s %q: it refers to a directory", what, name)
 	case strings.TrimSpace(name) != name:
 		return BadRequest("Invalid %s %q: it begins or ends with a space", what, name)
 	}

@@ -79,7 +79,7 @@ func New(opts Options, routes []Route) (http.Handler, error) {
 	s.registerProbes(engine)
 	for _, r := range routes {
 		if r.Action.Class() == authz.ClassNone || r.Resource == nil {
-			return nil, fmt.Errorf("serve: route %s %s has no action or resource, so no right could be checked", r.Method, r.Path)
+			return nil, fmt.Errorf("serve: route %s %s has no action or resource, so no permission could be checked", r.Method, r.Path)
 		}
 		if reliesOnHandler := r.Action == authz.ActionGetConfig || (r.ByBody && r.Change); reliesOnHandler && r.Checks == "" {
 			return nil, fmt.Errorf("serve: route %s %s leaves its authorization to the handler, so it must declare Checks", r.Method, r.Path)

@@ -55,7 +55,7 @@ func (s *server) stream(g *gin.Context, c *Call, rep *Reply) {
 }
 
 func (s *server) logAborted(ctx context.Context, err error) {
-	s.opts.Logger.WarnContext(ctx, "answer aborted after a part of it was sent",
+	s.opts.Logger.WarnContext(ctx, "response aborted after a part of it was sent",
 		"request_id", cluster.RequestID(ctx), "error", err)
 }
 

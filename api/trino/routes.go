@@ -62,7 +62,7 @@ func bodyCost(body []byte) int64 {
 
 func (o *Options) handle(ctx context.Context, c *serve.Call, answer func(*question) (any, error)) (*serve.Reply, error) {
 	if !o.Enabled {
-		return nil, ledger.Refuse(ledger.KindNotFound, "This node does not answer Trino: start all nodes with --trino-access-control")
+		return nil, ledger.Refuse(ledger.KindNotFound, "This node does not serve access control for Trino: start all nodes with --trino-access-control")
 	}
 	o.Certificates.Observe(c.Request.TLS)
 	mapping, errMapping := parseMapping(c.Query)

@@ -125,23 +125,23 @@ func (c *Caller) Call(ctx context.Context, address, path string, in, out proto.M
 	defer func() { _ = resp.Body.Close() }() // the body is read by then
 	data, err := io.ReadAll(io.LimitReader(resp.Body, maxCallBytes))
 	if err != nil {
-		return fmt.Errorf("answer from %s: %w", address, err)
+		return fmt.Errorf("response from %s: %w", address, err)
 	}
 	switch resp.StatusCode {
 	case http.StatusOK:
 		if err := proto.Unmarshal(data, out); err != nil {
-			return fmt.Errorf("answer from %s: %w", address, err)
+			return fmt.Errorf("response from %s: %w", address, err)
 		}
 		return nil
 	case http.StatusNotFound:
-		return fmt.Errorf("answer from %s: %w", address, ErrUnknownCall)
+		return fmt.Errorf("response from %s: %w", address, ErrUnknownCall)
 	case http.StatusMisdirectedRequest:
 		if id := resp.Header.Get(headerSuccessor); id != "" && c.MetSuccessor != nil {
 			c.MetSuccessor(id, address)
 		}
 		return fmt.Errorf("%w: %s: %w", ErrNotDialled, address, port.ErrOtherCluster)
 	default:
-		return fmt.Errorf("answer from %s: %s: %s", address, resp.Status, bytes.TrimSpace(data))
+		return fmt.Errorf("response from %s: %s: %s", address, resp.Status, bytes.TrimSpace(data))
 	}
 }
 

@@ -42,7 +42,7 @@ func (c Certificate) Warning(now time.Time) string {
 	case CertificateTrino:
 		what = "Trino's client certificate"
 	case CertificateAuthority:
-		what = "the authority of the cluster certificates"
+		what = "the CA of the cluster certificates"
 	}
 	left := c.Expires.Sub(now)
 	on := c.Expires.UTC().Format(time.DateOnly)

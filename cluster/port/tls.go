@@ -102,7 +102,7 @@ func explainRefusal(err error, files tlsfiles.Files) error {
 	var invalid x509.CertificateInvalidError
 	switch {
 	case errors.As(err, &authority):
-		return fmt.Errorf("no authority in %s signed it: create one with floeberg cert node, or add its authority to that file", files.CA)
+		return fmt.Errorf("no CA in %s signed it: create one with floeberg cert node, or add its CA to that file", files.CA)
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return fmt.Errorf("%w: renew it with floeberg cert node --renew", err)
 	case errors.As(err, &invalid) && invalid.Reason == x509.IncompatibleUsage:

@@ -37,7 +37,7 @@ func openBolt(path string) (*raftboltdb.BoltStore, *bbolt.DB, error) {
 }
 
 // errLibrary is returned if raft-boltdb has changed its private fields.
-var errLibrary = errors.New("this program was built with an unsupported version of hashicorp/raft-boltdb: BoltStore.conn is not its database")
+var errLibrary = errors.New("this binary was built with an unsupported version of hashicorp/raft-boltdb: BoltStore.conn is not its database")
 
 // databaseOf returns the database of the library's store, which is a private field. The journal needs it, to move its
 // entries and record its position in one transaction.

@@ -31,7 +31,7 @@ func CheckStopped(dir string) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("cluster: data folder: %w", err)
+		return fmt.Errorf("cluster: data directory: %w", err)
 	}
 	return fmt.Errorf("%w, as %s says: %s; %s", ErrStopped, filepath.Join(dir, StoppedFile), strings.TrimSpace(string(reason)), StoppedHint(string(reason)))
 }
@@ -39,7 +39,7 @@ func CheckStopped(dir string) error {
 // StoppedHint returns the next step for a node that was stopped for a reason.
 func StoppedHint(reason string) string {
 	if strings.Contains(reason, ErrLostChanges.Error()) {
-		return "its data folder may have the only copy of them: keep it, and " + LostChangesPage
+		return "its data directory may have the only copy of them: keep it, and " + LostChangesPage
 	}
 	return RepairHint
 }

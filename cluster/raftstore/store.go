@@ -37,7 +37,7 @@ var keyTerm = []byte("CurrentTerm")
 
 var (
 	// ErrInUse is returned when another process holds the folder.
-	ErrInUse = errors.New("cluster: the data folder is in use by another process")
+	ErrInUse = errors.New("cluster: the data directory is in use by another process")
 	// ErrLogLost is returned when the node's files show that the log has lost entries, its term or its vote.
 	ErrLogLost = errors.New("cluster: the raft log has lost data")
 	// ErrDamaged is returned when a file does not match its checksum, or when further writes could damage it.
@@ -146,7 +146,7 @@ func newStore(opts Options) *Store {
 func Open(opts Options) (_ *Store, err error) {
 	s := newStore(opts)
 	if err := os.MkdirAll(opts.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("cluster: data folder: %w", err)
+		return nil, fmt.Errorf("cluster: data directory: %w", err)
 	}
 	if err := CheckStopped(opts.Dir); err != nil {
 		return nil, err
@@ -178,7 +178,7 @@ func Open(opts Options) (_ *Store, err error) {
 	// After a power loss a synced file can lack its name. So sync the folders that have the
 	// names of the log, the snapshots and this folder.
 	if err := errors.Join(disk.SyncParent(filepath.Join(opts.Dir, LogFile)), disk.SyncParent(opts.Dir)); err != nil {
-		return nil, fmt.Errorf("cluster: data folder: %w", err)
+		return nil, fmt.Errorf("cluster: data directory: %w", err)
 	}
 	return s, nil
 }

@@ -94,7 +94,7 @@ func sendingEnd(network any, receiving <-chan raft.RPC) (chan<- raft.RPC, error)
 			return requests, nil
 		}
 	}
-	return nil, errors.New("this program was built with an unsupported version of hashicorp/raft: NetworkTransport.consumeCh is not its channel of requests")
+	return nil, errors.New("this binary was built with an unsupported version of hashicorp/raft: NetworkTransport.consumeCh is not its channel of requests")
 }
 
 // withID puts a node's id before its address, so that the streams know which node they dial.

@@ -39,7 +39,7 @@ func TestAuditListWithoutANode(t *testing.T) {
 	}))
 	defer node.Close()
 	code, _, stderr := command(t, "audit", "list", "--addr", node.URL, "--key", testKey)
-	if code != exitDone || strings.Contains(stderr, "no record matches") || !strings.Contains(stderr, "node n3 did not answer") || !strings.Contains(stderr, "incomplete") {
+	if code != exitDone || strings.Contains(stderr, "no record matches") || !strings.Contains(stderr, "node n3 did not respond") || !strings.Contains(stderr, "incomplete") {
 		t.Errorf("exit code %d: %s", code, stderr)
 	}
 }

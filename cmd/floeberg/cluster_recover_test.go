@@ -71,7 +71,7 @@ func TestClusterRecover(t *testing.T) {
 	if err := json.Unmarshal([]byte(stdout), &done); err != nil || code != exitDone || done.NodeID != "n1" || done.LastIndex != survey.Folders[0].LastIndex || len(done.Members) != 1 {
 		t.Fatalf("%d %v %s %s", code, err, stdout, stderr)
 	}
-	if !strings.Contains(stderr, "are lost. The last change in this folder is from ") {
+	if !strings.Contains(stderr, "are lost. The last change in this directory is from ") {
 		t.Errorf("the bound of the loss is not said: %s", stderr)
 	}
 	if _, err := os.Stat(filepath.Join(done.KeptIn, "raft", "raft.db")); err != nil {

@@ -43,7 +43,7 @@ func TestImportOfFilesOutsideOfTheTable(t *testing.T) {
 					t.Errorf("the folders %v, and the file %s", got, orders.fileHere())
 				}
 			}
-			l.want(importResults{"orders": "present: with the added folders", "later": "registered: with the added folders"}, "--add-folders")
+			l.want(importResults{"orders": "present: with the added directories", "later": "registered: with the added directories"}, "--add-folders")
 			l.want(importResults{"orders": "present", "later": "present"})
 			if stdout, _ := l.run(t, exitDone, "table", "folders", "sales.orders"); !strings.Contains(stdout, outside) {
 				t.Errorf("the folders: %s", stdout)

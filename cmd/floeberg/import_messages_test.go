@@ -41,7 +41,7 @@ func TestImportNamesTheTableThatHasTheFolder(t *testing.T) {
 
 func TestImportFromAnObjectStoreIntoAFolder(t *testing.T) {
 	t.Parallel()
-	const warning = "warning: warehouse default is a folder"
+	const warning = "warning: warehouse default is a directory"
 	l := newLake(t)
 	l.table("orders")
 	if _, stderr := l.want(importResults{"orders": "importable"}, "--dry-run"); strings.Contains(stderr, warning) {

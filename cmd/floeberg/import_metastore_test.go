@@ -140,7 +140,7 @@ func TestImportOfTablesInOneFolder(t *testing.T) {
 	if _, stderr := l.run(t, exitFailed, "import", l.metastore.URL, "--exclude", "sales.order"); !strings.Contains(stderr, "no table or view sales.order;") {
 		t.Errorf("a misspelled name: %s", stderr)
 	}
-	l.want(importResults{"orders": "registered: sales.orders_old has files in its folder", "orders_old": "omitted", "orders2": "present", "inner": "omitted", "outer": "omitted"},
+	l.want(importResults{"orders": "registered: sales.orders_old has files in its directory", "orders_old": "omitted", "orders2": "present", "inner": "omitted", "outer": "omitted"},
 		"--fence", "--exclude", "sales.orders_old", "--exclude", "sales.inner", "--exclude", "sales.outer")
 	orders.wantMoved(true)
 	orders.wantAdopted(false)

@@ -97,7 +97,7 @@ func TestFenceAdoptsNoTableThatSharesItsFolderWithAHiveTable(t *testing.T) {
 		l.metastore.PutTable(hivetest.Table{Database: "sales", Name: name, Location: "file:" + folder})
 	}
 	l.want(importResults{
-		"migrated": "registered: sales.backup has files in its folder", "around": "registered: sales.inner has files in its folder", "apart": "registered",
+		"migrated": "registered: sales.backup has files in its directory", "around": "registered: sales.inner has files in its directory", "apart": "registered",
 		"backup": "omitted", "inner": "omitted", "beside": "omitted",
 	}, "--fence")
 	migrated.wantAdopted(false)

@@ -73,11 +73,11 @@ func TestImportOfListings(t *testing.T) {
 		"later page in --namespace": {
 			map[string]string{in + "?pageToken=&parent=a": more, in + "?pageToken=2&parent=a": "400 BadRequestException"}, []string{"--namespace", "a"}, exitFailed, "page 2 of a listing is missing",
 		},
-		"announced views": {map[string]string{in + "/a/views?pageToken=": "400 BadRequestException"}, nil, exitFailed, "the source answered 400"},
+		"announced views": {map[string]string{in + "/a/views?pageToken=": "400 BadRequestException"}, nil, exitFailed, "the source responded with 400"},
 		"no views": {
 			map[string]string{"/v1/config?": `{"overrides":{"prefix":"default"}}`, in + "/a/views?pageToken=": "400 BadRequestException"}, nil, exitDone, "2 present",
 		},
-		"listed, not found": {map[string]string{in + "/a/tables/t2?": "404 NoSuchTableException"}, nil, exitFailed, "it is listed, but the source answered 404"},
+		"listed, not found": {map[string]string{in + "/a/tables/t2?": "404 NoSuchTableException"}, nil, exitFailed, "it is listed, but the source responded with 404"},
 	} {
 		source := n.inFront(t, func(w http.ResponseWriter, r *http.Request) bool {
 			answer, ok := tc.answers[r.URL.Path+"?"+r.URL.RawQuery]

@@ -29,7 +29,7 @@ func TestFenceOfOneDatabaseSeesTheTablesOfOthers(t *testing.T) {
 	l.metastore.PutTable(hivetest.Table{Database: "raw", Name: "plain", Location: "file:" + l.dir + "/raw.db/plain"})
 	l.want(importResults{
 		"orders": "registered: archive.orders_old has files", "around": "registered: raw.inner has files", "host": "registered: raw.writer has files",
-		"apart": "registered", "sample": "skipped: hr.salaries has files there too", "migrated": "registered: with the added folders",
+		"apart": "registered", "sample": "skipped: hr.salaries has files there too", "migrated": "registered: with the added directories",
 	}, "--namespace", "sales", "--add-folders", "--fence")
 	for _, table := range []*lakeTable{orders, around, host, apart} {
 		table.wantAdopted(table == apart)
@@ -43,7 +43,7 @@ func TestFenceAdoptsNoTableWhoseFilesAnotherOneUses(t *testing.T) {
 	l := newLake(t)
 	original := l.table("original")
 	l.table("copy").append(original.folder + "/data")
-	const reason = ": sales.copy has files in its folder"
+	const reason = ": sales.copy has files in its directory"
 	l.want(importResults{"original": "registered" + reason, "copy": "skipped"}, "--fence")
 	l.want(importResults{"original": "present" + reason, "copy": "skipped"}, "--fence")
 	l.want(importResults{"original": "present" + reason, "copy": "omitted"}, "--fence", "--exclude", "sales.copy")
@@ -60,7 +60,7 @@ func TestFenceAdoptsNoTableWhoseFilesAnotherDatabaseUses(t *testing.T) {
 	l.table("copy").append(original.folder + "/data").renameInto("hr")
 	l.tableIn("far", t.TempDir()).renameInto("hr")
 	for _, status := range []string{"registered", "present"} {
-		_, stderr := l.want(importResults{"original": status + ": hr.copy has files in its folder", "apart": status}, "--namespace", "sales", "--fence")
+		_, stderr := l.want(importResults{"original": status + ": hr.copy has files in its directory", "apart": status}, "--namespace", "sales", "--fence")
 		if !strings.Contains(stderr, "1 of the tables that stay in the metastore, such as hr.far, could not be checked") {
 			t.Errorf("no warning names the table outside of the warehouse: %s", stderr)
 		}

@@ -302,7 +302,7 @@ func TestImportFailures(t *testing.T) {
 		says string
 	}{
 		"no source":           {[]string{dead.URL}, exitFailed, "the source: " + dead.URL},
-		"no credentials":      {[]string{c.URL + "/api"}, exitFailed, "the source answered 401"},
+		"no credentials":      {[]string{c.URL + "/api"}, exitFailed, "the source responded with 401"},
 		"two credentials":     {[]string{c.URL, "--source-token", "a", "--source-credential", "b:c"}, exitUsage, "one kind of credentials"},
 		"half a credential":   {[]string{c.URL, "--source-credential", "b"}, exitUsage, "ID:SECRET"},
 		"no secret's file":    {[]string{c.URL, "--source-token", "file:///nonexistent"}, exitUsage, "/nonexistent"},

@@ -109,7 +109,7 @@ func TestInstallationMistakes(t *testing.T) {
 		"a closed cluster port": func(t *testing.T) {
 			closed := port.Address(t)
 			first, _ := pair(t, "--cluster-advertise", closed)
-			first.awaitLogged(t, "n2 is seen but does not answer on "+closed)
+			first.awaitLogged(t, "n2 is seen but does not respond on "+closed)
 		},
 		"a client without the CA": func(t *testing.T) {
 			wantSaid(t, exitFailed, "SSL_CERT_FILE", "cluster", "status", "--addr", store.url, "--key", testKey)

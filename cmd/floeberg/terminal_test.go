@@ -383,7 +383,7 @@ func TestRemoteFailuresAreOneLine(t *testing.T) {
 		"unknown warehouse":   {[]string{"namespace", "list", "--addr", n.url, "--key", testKey, "--warehouse", "nowhere"}, exitFailed, []string{"nowhere"}},
 		"unknown table":       {[]string{"table", "show", "a.t", "--addr", n.url, "--key", testKey}, exitFailed, []string{"a.t"}},
 		"unknown namespace":   {[]string{"table", "list", "a.b", "--addr", n.url, "--key", testKey}, exitFailed, []string{"a.b"}},
-		"no time":             {[]string{"namespace", "list", "--addr", n.url, "--key", testKey, "--timeout", "1ns"}, exitFailed, []string{"no answer in time"}},
+		"no time":             {[]string{"namespace", "list", "--addr", n.url, "--key", testKey, "--timeout", "1ns"}, exitFailed, []string{"no response in time"}},
 		"address of no kind":  {[]string{"namespace", "list", "--addr", "ftp://x"}, exitUsage, []string{"--addr", "ftp://x"}},
 		"an empty address":    {[]string{"namespace", "list", "--addr", n.url + ","}, exitUsage, []string{"--addr"}},
 		"a negative timeout":  {[]string{"namespace", "list", "--timeout", "-1s"}, exitUsage, []string{"--timeout"}},

@@ -82,7 +82,7 @@ func versionCommand() *cobra.Command {
 				{"go", info.Go},
 				{"platform", info.OS + "/" + info.Arch},
 				{"command versions", fmt.Sprintf("%d to %d", info.OldestCommand, info.NewestCommand)},
-				{"data folder format", strconv.Itoa(info.Folder)},
+				{"data directory format", strconv.Itoa(info.Folder)},
 				{"state format", strconv.Itoa(info.State)},
 				{"backup format", strconv.Itoa(info.Snapshot)},
 			})

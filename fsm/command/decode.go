@@ -36,7 +36,7 @@ func Decode(data []byte, newest uint32) (*Entry, error) {
 }
 
 func newerVersion(version, newest uint32) error {
-	return fmt.Errorf("%w: the cluster uses command version %d, this program knows versions up to %d: run a newer one",
+	return fmt.Errorf("%w: the cluster uses command version %d, this binary supports versions up to %d: run a newer one",
 		ErrUnknownCommand, version, newest)
 }
 

@@ -247,7 +247,7 @@ func (a *App) warnings() []string {
 		out = append(out, "this cluster is a restore drill")
 	}
 	if len(a.node.ForeignNodes()) > 0 {
-		out = append(out, "nodes of another cluster answer in this one's network")
+		out = append(out, "nodes of another cluster respond in this cluster's network")
 	}
 	return out
 }

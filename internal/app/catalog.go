@@ -57,7 +57,7 @@ func (a *App) openCatalog(context.Context) error {
 	}
 	a.catalog = cat
 	a.cleanup.add("closing the catalog", func(context.Context) error { cat.Close(); return nil })
-	a.cleanup.background("recording the folders of older tables", a.logger, cat.FolderUpgrade().KeepRunning)
+	a.cleanup.background("recording the directories of older tables", a.logger, cat.FolderUpgrade().KeepRunning)
 	a.cleanup.background("limiting history", a.logger, a.afterComparison(cat.History.KeepTrimming))
 	a.node.HandleService(purgesService, func(ctx context.Context, _ []byte) ([]byte, error) { return json.Marshal(cat.History.HeldPurges(ctx)) })
 	a.node.HandleService(appendService, cat.Appends.Answer)

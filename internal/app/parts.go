@@ -57,7 +57,7 @@ func (a *App) openDataDir(context.Context) error {
 		return err
 	}
 	a.dir = dir
-	a.cleanup.add("unlocking the data folder", func(context.Context) error { return dir.Close() })
+	a.cleanup.add("unlocking the data directory", func(context.Context) error { return dir.Close() })
 	if err := dir.Claim(a.config.NodeID); err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func (a *App) joinCluster(ctx context.Context) error {
 	}
 	a.node = node
 	if !a.dir.MayBootstrap() && !node.InCluster() {
-		a.logger.InfoContext(ctx, "the data folder was reset, so this node only joins a running cluster; "+
+		a.logger.InfoContext(ctx, "the data directory was reset, so this node only joins a running cluster; "+
 			"to bootstrap a new one, stop the node and run floeberg cluster reset --allow-bootstrap")
 	}
 	a.ledger = ledger.New(node, ledger.Options{

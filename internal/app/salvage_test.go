@@ -68,7 +68,7 @@ func TestOldStateAfterAnInterruptedRecovery(t *testing.T) {
 		t.Errorf("a survey without a log: %v", err)
 	}
 	move("raft", build, dir)
-	if err := tryStart(); err == nil || !strings.Contains(err.Error(), "move the folder state into") {
+	if err := tryStart(); err == nil || !strings.Contains(err.Error(), "move the state directory into") {
 		t.Errorf("a start with the new log and the old state: %v", err)
 	}
 	move("state", dir, kept)

@@ -97,7 +97,7 @@ func (c *Catalog) AddFolders(ctx context.Context, ch ledger.Change, warehouse st
 func (c *Catalog) ReleaseFolder(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, folder string) (uint64, error) {
 	location, err := storepath.CanonicalFile(folder)
 	if err != nil {
-		return 0, ledger.RefuseBecause(ledger.KindInvalid, err, "Invalid folder %q: %s", usertext.Excerpt(folder), err)
+		return 0, ledger.RefuseBecause(ledger.KindInvalid, err, "Invalid directory %q: %s", usertext.Excerpt(folder), err)
 	}
 	res, err := tables.change(ctx, c.core, ch, warehouse, id, "", func(ctx context.Context, p *plan) error {
 		return p.releaseFolder(ctx, id, location)
@@ -119,7 +119,7 @@ func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string
 	if d != nil { // else it was released in this millisecond
 		for _, n := range d.table.Paths() {
 			if current, _ := storepath.CanonicalFile(n.Location); current == location {
-				return ledger.Refuse(ledger.KindInvalid, "Invalid folder %q: table %s writes new files there; change its %s first", usertext.Excerpt(location), id, n.Field)
+				return ledger.Refuse(ledger.KindInvalid, "Invalid directory %q: table %s writes new files there; change its %s first", usertext.Excerpt(location), id, n.Field)
 			}
 		}
 		left := slices.DeleteFunc(slices.Clone(d.record.Folders), func(f *state.Folder) bool { return f.Location != location })
@@ -135,7 +135,7 @@ func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string
 		}
 	}
 	if !removed {
-		return ledger.Refuse(ledger.KindInvalid, "Invalid folder %q: it is none of the earlier folders of table %s; floeberg table folders lists them", usertext.Excerpt(location), id)
+		return ledger.Refuse(ledger.KindInvalid, "Invalid directory %q: it is not one of the earlier directories of table %s; floeberg table folders lists them", usertext.Excerpt(location), id)
 	}
 	if err := p.recordOutside(d.record.Id, location); err != nil {
 		return err

@@ -85,12 +85,12 @@ func (p *plan) searchOutside(
 	out := &OutsideFiles{}
 	var warnings, more []string
 	if t.UsesEncryption() {
-		snapshots, warnings = nil, []string{"the table is encrypted, so its manifests were not searched for files outside of its folders"}
+		snapshots, warnings = nil, []string{"the table is encrypted, so its manifests were not searched for files outside of its directories"}
 	}
 	switch out.Unreadable, err = walk(limited, store, has.Own().Locations(), snapshots, follow, tally.Count); {
 	case err == nil:
 	case limited.Err() != nil && ctx.Err() == nil:
-		warnings = append(warnings, fmt.Sprintf("the search for files outside of the table's folders ended after %s, before it had read all manifests", limit.Round(time.Second)))
+		warnings = append(warnings, fmt.Sprintf("the search for files outside of the table's directories ended after %s, before it had read all manifests", limit.Round(time.Second)))
 	default:
 		return nil, metadata.StoreFailed(err, "The manifests of the table can't be read")
 	}

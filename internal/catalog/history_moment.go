@@ -45,9 +45,9 @@ func (m Moment) time(now time.Time) (time.Time, error) {
 	}
 	switch {
 	case err != nil:
-		return at, ledger.Refuse(ledger.KindInvalid, "Invalid moment: %s; a revision such as r1234 is possible too", err)
+		return at, ledger.Refuse(ledger.KindInvalid, "Invalid point in time: %s; a revision such as r1234 is possible too", err)
 	case at.After(now):
-		return at, ledger.Refuse(ledger.KindInvalid, "Invalid moment: %s is in the future; the cluster's time is %s", m, now.Format(time.RFC3339Nano))
+		return at, ledger.Refuse(ledger.KindInvalid, "Invalid point in time: %s is in the future; the cluster's time is %s", m, now.Format(time.RFC3339Nano))
 	}
 	return at, nil
 }
@@ -76,7 +76,7 @@ func (h *History) resolve(v *state.View, wh *WarehouseInfo, m Moment) (uint64, e
 	}
 	created, err := createdAt(v, wh.Name)
 	if err == nil && revision < max(created, 1) {
-		err = ledger.Refuse(ledger.KindGone, "The moment is before warehouse %s was created", wh.Name)
+		err = ledger.Refuse(ledger.KindGone, "The point in time is before warehouse %s was created", wh.Name)
 	}
 	return revision, err
 }

@@ -60,7 +60,7 @@ func (c *Catalog) StagedTable(ctx context.Context, read ledger.Read, warehouse s
 	}
 	defer v.Close()
 	if len(paths) == 0 || len(paths) > iceberg.MaxPaths {
-		return nil, ledger.Refuse(ledger.KindInvalid, "Invalid staged table: it has %d folders, 1 to %d are possible", len(paths), iceberg.MaxPaths)
+		return nil, ledger.Refuse(ledger.KindInvalid, "Invalid staged table: it has %d directories, 1 to %d are possible", len(paths), iceberg.MaxPaths)
 	}
 	t := &Table{Warehouse: wh.Name}
 	index := c.trial(v, wh).as(may).folders
@@ -249,7 +249,7 @@ func (c *Catalog) repeatTable(ctx context.Context, warehouse string, id Identifi
 func (c *Catalog) requireSnapshot(then *state.View, id Identifier, e *tableEntry, today *object) error {
 	switch {
 	case today == nil:
-		return ledger.Refuse(ledger.KindGone, "Table %s has been purged, unregistered or replaced since that moment, or was dropped too long ago", id)
+		return ledger.Refuse(ledger.KindGone, "Table %s has been purged, unregistered or replaced since that point in time, or was dropped too long ago", id)
 	case today.revision == e.revision:
 		return nil
 	}
@@ -280,5 +280,5 @@ func (c *Catalog) requireSnapshot(then *state.View, id Identifier, e *tableEntry
 			return nil
 		}
 	}
-	return ledger.Refuse(ledger.KindGone, "Snapshot %d of table %s has expired since that moment, and its files may be deleted", snapshot, id)
+	return ledger.Refuse(ledger.KindGone, "Snapshot %d of table %s has expired since that point in time, and its files may be deleted", snapshot, id)
 }

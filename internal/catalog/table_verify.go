@@ -59,7 +59,7 @@ func (c *Catalog) RebuildTable(ctx context.Context, ch ledger.Change, warehouse 
 	})
 	if before != nil && ledger.KindOf(err) == ledger.KindTooLarge {
 		// A registration of the table's current file changes nothing.
-		return nil, ledger.RefuseBecause(ledger.KindTooLarge, err, "The table can't be rebuilt at once: copy %s within its folder, and register the copy with overwrite instead. %s",
+		return nil, ledger.RefuseBecause(ledger.KindTooLarge, err, "The table can't be rebuilt at once: copy %s within its directory, and register the copy with overwrite instead. %s",
 			before.MetadataLocation, ledger.MessageOf(err))
 	}
 	if err != nil {

@@ -222,7 +222,7 @@ func (f *finder) requireObject() error {
 			}
 		}
 	}
-	return ledger.Refuse(ledger.KindNotFound, "No table, view or namespace has the name %s, or had it at that moment. "+
+	return ledger.Refuse(ledger.KindNotFound, "No table, view or namespace has the name %s, or had it at that point in time. "+
 		"What others have dropped is considered only with the permission LoadDropped", f.Path)
 }
 

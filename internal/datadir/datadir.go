@@ -44,9 +44,9 @@ const (
 
 var (
 	// ErrInUse is returned if another process uses the data folder.
-	ErrInUse = errors.New("the data folder is in use by another process")
+	ErrInUse = errors.New("the data directory is in use by another process")
 	// ErrOtherNode is returned if the data folder belongs to another node.
-	ErrOtherNode = errors.New("the data folder belongs to another node")
+	ErrOtherNode = errors.New("the data directory belongs to another node")
 )
 
 // Dir is a data folder that this process has locked.
@@ -61,7 +61,7 @@ type Dir struct {
 // is missing and removes other users' access to it. version is the program's.
 func Open(path, version string) (*Dir, error) {
 	if err := create(path); err != nil {
-		return nil, fmt.Errorf("data-dir: creating the folder: %w; create it, or choose another with --data-dir", err)
+		return nil, fmt.Errorf("data-dir: creating the directory: %w; create it, or choose another with --data-dir", err)
 	}
 	if err := CheckUser(path); err != nil {
 		return nil, fmt.Errorf("data-dir: %w", err)
@@ -103,7 +103,7 @@ func lockFolder(path string) (*Dir, error) {
 
 // lockError explains why a folder can't be locked, and closes its lock file.
 func lockError(err error, file *os.File, path string) error {
-	err = fmt.Errorf("data-dir: %w%s: %s; stop that process, or choose another folder with --data-dir", err, lockHolder(file), path)
+	err = fmt.Errorf("data-dir: %w%s: %s; stop that process, or choose another directory with --data-dir", err, lockHolder(file), path)
 	return errors.Join(err, file.Close())
 }
 
@@ -149,10 +149,10 @@ func restrict(path string) error {
 	}
 	if isForeign(names, lockFile, formatFile, Raft, State, AdminKey, AdminKey+PendingSuffix) {
 		return fmt.Errorf("%s is open to other users and holds files that are not floeberg's; "+
-			"choose an empty folder, or restrict this one with chmod 700", path)
+			"choose an empty directory, or restrict this one with chmod 700", path)
 	}
 	if err := os.Chmod(path, 0o700); err != nil {
-		return fmt.Errorf("removing other users' access to the folder: %w", err)
+		return fmt.Errorf("removing other users' access to the directory: %w", err)
 	}
 	return nil
 }
@@ -235,7 +235,7 @@ func (d *Dir) Claim(nodeID string) error {
 			ErrOtherNode, d.path, owner, nodeID)
 	}
 	if err := disk.Replace(d.Join(nodeIDFile), nodeID+"\n"); err != nil {
-		return fmt.Errorf("data-dir: recording the folder's node: %w", err)
+		return fmt.Errorf("data-dir: recording the directory's node: %w", err)
 	}
 	return nil
 }

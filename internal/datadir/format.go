@@ -32,9 +32,9 @@ const (
 
 var (
 	// ErrNewerFormat is returned if a newer program has changed the data folder's format.
-	ErrNewerFormat = errors.New("the data folder was written by a newer program")
+	ErrNewerFormat = errors.New("the data directory was written by a newer version")
 	// ErrNoFormat is returned if the format file is damaged.
-	ErrNoFormat = errors.New("the data folder does not say which format it has")
+	ErrNoFormat = errors.New("the data directory does not say which format it has")
 )
 
 // checkFormat refuses a folder of an unknown format before anything in it is read. A folder
@@ -61,7 +61,7 @@ func (d *Dir) updateFormat(version string) error {
 		return nil
 	}
 	if err := disk.Replace(path, d.format(Format)); err != nil {
-		return fmt.Errorf("data-dir: recording the folder's format: %w", err)
+		return fmt.Errorf("data-dir: recording the directory's format: %w", err)
 	}
 	return nil
 }
@@ -78,8 +78,8 @@ func readFormat(dir, version, text string) error {
 	number, ok := strings.CutPrefix(first, formatMagic)
 	format, err := strconv.Atoi(number)
 	if !ok || err != nil || format < 1 {
-		return fmt.Errorf("data-dir: %w: the first line of %s in %s should be %q; write that line if this is a data folder of floeberg, "+
-			"else choose another folder with --data-dir", ErrNoFormat, formatFile, dir, formatMagic+strconv.Itoa(Format))
+		return fmt.Errorf("data-dir: %w: the first line of %s in %s should be %q; write that line if this is a data directory of floeberg, "+
+			"else choose another directory with --data-dir", ErrNoFormat, formatFile, dir, formatMagic+strconv.Itoa(Format))
 	}
 	if format <= Format {
 		return nil

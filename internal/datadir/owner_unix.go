@@ -14,7 +14,7 @@ import (
 )
 
 // ErrOtherUser is returned if this process would leave files that the owner of the data folder can't open.
-var ErrOtherUser = errors.New("the data folder belongs to another user")
+var ErrOtherUser = errors.New("the data directory belongs to another user")
 
 // account is the user and the group of a file.
 type account struct{ uid, gid int }
@@ -82,7 +82,7 @@ func SwitchToOwner(path string) error {
 		return fmt.Errorf("data-dir: switching to user %s, the owner of %s: %w; run the command as that user", userName(owner.uid), path, err)
 	}
 	if _, err := os.ReadDir(path); err != nil {
-		return fmt.Errorf("data-dir: user %s owns the folder but can't read it: %w; give that user access to it and to the folders above it", userName(owner.uid), err)
+		return fmt.Errorf("data-dir: user %s owns the directory but can't read it: %w; give that user access to it and to the directories above it", userName(owner.uid), err)
 	}
 	return nil
 }

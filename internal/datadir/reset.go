@@ -19,11 +19,11 @@ const (
 	resetPrefix = "before-reset-"
 	// NoBootstrap keeps the node from bootstrapping a cluster.
 	NoBootstrap     = "no-bootstrap"
-	noBootstrapText = "This folder was reset, so its node only joins a cluster. See floeberg cluster reset --help.\n"
+	noBootstrapText = "This directory was reset, so its node only joins a cluster. See floeberg cluster reset --help.\n"
 )
 
 // ErrNoDataFolder is returned if a folder is not the data folder of a node.
-var ErrNoDataFolder = errors.New("not the data folder of a node")
+var ErrNoDataFolder = errors.New("not the data directory of a node")
 
 // Reset is the reset of a data folder, which it locks until Close.
 type Reset struct{ dir *Dir }
@@ -133,7 +133,7 @@ func LastReset(path string) string {
 // CheckReset returns an error if a reset of the folder was interrupted.
 func CheckReset(path string) error {
 	if exists(filepath.Join(path, resetFolder)) {
-		return fmt.Errorf("data-dir: a reset of the folder was interrupted; complete it with floeberg cluster reset --data-dir %s", path)
+		return fmt.Errorf("data-dir: a reset of the directory was interrupted; complete it with floeberg cluster reset --data-dir %s", path)
 	}
 	return nil
 }

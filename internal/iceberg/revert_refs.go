@@ -111,7 +111,7 @@ func (b *reverter) bringBackPositions() {
 }
 
 // ReadersWarning is the warning for a name whose rows no longer descend from those of today.
-const ReadersWarning = "Streaming readers that have read past the moment fail. If a restart does not help, start them without their checkpoints, from now"
+const ReadersWarning = "Streaming readers that have read past that point in time fail. If a restart does not help, start them without their checkpoints, from now"
 
 // warnOfStreams names the streams that fail or lose rows if main leaves later snapshots.
 func (b *reverter) warnOfStreams() {

@@ -99,7 +99,7 @@ func (b *reverter) tellColumns(then, restored *schemaBody) error {
 		}
 	}
 	if retyped != nil {
-		b.warn("The undo changes column %s. Stop the writers that have loaded the table since the moment: their files could not be read", someOf(retyped))
+		b.warn("The undo changes column %s. Stop the writers that have loaded the table since that point in time: their files could not be read", someOf(retyped))
 	}
 	return nil
 }

@@ -193,7 +193,7 @@ func (in *Installation) checkStopped(ctx context.Context, clusters []storedClust
 	slices.Sort(addresses)
 	for _, address := range slices.Compact(addresses) {
 		if _, err := in.get(ctx, address, in.Config.Proxy.Name, "/health"); err == nil {
-			return fmt.Errorf("the old cluster still answers at %s; %s; %s", address, preferRecovery, splitBrain)
+			return fmt.Errorf("the old cluster still responds at %s; %s; %s", address, preferRecovery, splitBrain)
 		}
 	}
 	quiet := min(3*in.Config.LogArchiveInterval, time.Minute)

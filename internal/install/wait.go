@@ -115,13 +115,13 @@ func (in *Installation) awaitNode(ctx context.Context) error {
 func (in *Installation) awaitProxy(ctx context.Context) error {
 	p := in.Config.Proxy
 	if err := in.awaitReady(ctx, in.Node.Address); err != nil {
-		return fmt.Errorf("HAProxy does not answer: %w; see journalctl -u haproxy", err)
+		return fmt.Errorf("HAProxy does not respond: %w; see journalctl -u haproxy", err)
 	}
 	if p.VirtualIP == "" {
 		return nil
 	}
 	if err := in.awaitReady(ctx, p.VirtualIP); err != nil {
-		return fmt.Errorf("the virtual IP does not answer: %w; open TCP 443, and see journalctl -u keepalived", err)
+		return fmt.Errorf("the virtual IP does not respond: %w; open TCP 443, and see journalctl -u keepalived", err)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func forgotten(h state.History) error {
 	if h.Warehouse != "" {
 		of = " of warehouse " + h.Warehouse
 	}
-	return Refuse(KindGone, "The moment is before the oldest one that is kept%s, which is %s (r%d); floeberg history show has the limits",
+	return Refuse(KindGone, "The point in time is before the oldest one that is kept%s, which is %s (r%d); floeberg history show has the limits",
 		of, state.Time(h.OldestMs).Format(time.RFC3339Nano), h.Oldest)
 }
 

@@ -205,7 +205,7 @@ func (g *purging) deleteReached(ctx context.Context, t *iceberg.Table) error {
 			}
 		case f.Missing:
 		case f.Outside:
-			g.keep(f.Location, "kept a file of a dropped table that is outside the table's own folders")
+			g.keep(f.Location, "kept a file of a dropped table that is outside the table's own directories")
 		case f.Location == current:
 			g.last, g.updated = f, time.UnixMilli(t.LastUpdatedMs())
 		default:

@@ -22,7 +22,7 @@ func removeEmptyFolders(ctx context.Context, attempt *tasks.Attempt, store Store
 		}
 		err := attempt.Guard(ctx, func(ctx context.Context) error { return store.RemoveEmptyFolders(ctx, folder, unused) })
 		if err != nil && ctx.Err() == nil {
-			attempt.Logger.Warn("kept empty folders of a dropped table; remove them by hand", "location", folder, "error", err)
+			attempt.Logger.Warn("kept empty directories of a dropped table; remove them by hand", "location", folder, "error", err)
 		}
 	}
 }

@@ -64,7 +64,7 @@ func (s *Schedule) VerifyFiles(ctx context.Context, read ledger.Read, warehouse 
 		if c.meta.UsesEncryption() {
 			warn("the table is encrypted, so its files were not checked")
 		} else if c.Unchecked != "" {
-			warn("files outside of the table's own folders were not checked, such as %s", c.Unchecked)
+			warn("files outside of the table's own directories were not checked, such as %s", c.Unchecked)
 		}
 		ctx, cancel := context.WithTimeout(ctx, pastSearchTime)
 		defer cancel()

@@ -61,7 +61,7 @@ func (k awsKeeper) encrypt(ctx context.Context, plain []byte) ([]byte, error) {
 	}
 	err := k.ask(ctx, "Encrypt", map[string]any{"KeyId": k.key, "Plaintext": plain, "EncryptionContext": awsContext}, &out)
 	if err == nil && len(out.CiphertextBlob) == 0 {
-		err = errors.New("the answer has no ciphertext")
+		err = errors.New("the response has no ciphertext")
 	}
 	return out.CiphertextBlob, err
 }

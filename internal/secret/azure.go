@@ -56,7 +56,7 @@ func (k azureKeeper) encrypt(ctx context.Context, plain []byte) ([]byte, error) 
 	}
 	_, version, ok := strings.Cut(out.Key, "/keys/"+strings.Split(k.key, "/")[0]+"/")
 	if !ok || version == "" || out.Value == "" {
-		return nil, errors.New("the answer lacks the key's version or the ciphertext")
+		return nil, errors.New("the response lacks the key's version or the ciphertext")
 	}
 	return []byte(version + " " + out.Value), nil
 }
@@ -73,7 +73,7 @@ func (k azureKeeper) decrypt(ctx context.Context, wrapped []byte) ([]byte, error
 	plain, err := base64.RawURLEncoding.DecodeString(out.Value)
 	if err != nil {
 		// Not the decoder's error: it may contain part of the key.
-		return nil, errors.New("the answer is not base64")
+		return nil, errors.New("the response is not base64")
 	}
 	return plain, nil
 }

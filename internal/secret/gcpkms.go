@@ -35,7 +35,7 @@ func (k gcpKeeper) encrypt(ctx context.Context, plain []byte) ([]byte, error) {
 	}
 	err := k.ask(ctx, "encrypt", map[string][]byte{"plaintext": plain}, &out)
 	if err == nil && len(out.Ciphertext) == 0 {
-		err = errors.New("the answer has no ciphertext")
+		err = errors.New("the response has no ciphertext")
 	}
 	return out.Ciphertext, err
 }

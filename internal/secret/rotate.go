@@ -91,7 +91,7 @@ func (b *Encrypter) checkNodes(ctx context.Context, rec *state.DataKey) error {
 	for _, a := range b.askAll(ctx, question{Try: &trial{ClusterKey: rec.GetClusterKey(), Wrapped: rec.GetWrapped()}}) {
 		switch {
 		case a.Err != nil:
-			behind = append(behind, fmt.Sprintf("%s does not answer (%v)", a.Node, a.Err))
+			behind = append(behind, fmt.Sprintf("%s does not respond (%v)", a.Node, a.Err))
 		case a.Answer.Problem != "":
 			behind = append(behind, fmt.Sprintf("%s can't unwrap keys of %s (%s)", a.Node, rec.GetClusterKey(), a.Answer.Problem))
 		}
@@ -274,7 +274,7 @@ func (b *Encrypter) planReplacement(ctx context.Context, r *rotationPlan, rec Re
 func (b *Encrypter) forgetUnused(ctx context.Context, r *rotationPlan, out *Rotation) error {
 	for _, kind := range r.known.Kinds {
 		if !slices.ContainsFunc(b.opts.Owners, func(o Owner) bool { return o.Kind() == kind }) {
-			b.opts.Logger.Info("kept unused data keys: a newer version of the program stores secrets of an unknown kind", "kind", kind)
+			b.opts.Logger.Info("kept unused data keys: a newer version stores secrets of an unknown kind", "kind", kind)
 			return nil
 		}
 	}

@@ -228,7 +228,7 @@ func TestRotationLeavesNobodyBehind(t *testing.T) {
 		refused("n2 can't unwrap", name, "nothing was changed")
 		held := peers["n2"]
 		delete(peers, "n2")
-		refused("n2 does not answer", "no route to it")
+		refused("n2 does not respond", "no route to it")
 		if s, err := b.Status(t.Context()); err != nil || len(s.Nodes) != 2 || !strings.Contains(s.Nodes[1].Problem, "no route to it") {
 			t.Errorf("%+v, %v", s, err)
 		}

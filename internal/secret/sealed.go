@@ -43,7 +43,7 @@ func sealedBy(sealed []byte) (keyID, error) {
 	case len(sealed) == 0:
 		return keyID{}, fmt.Errorf("%w: it is empty", ErrDamaged)
 	case sealed[0] != sealedVersion:
-		return keyID{}, fmt.Errorf("%w: unknown version %d; a newer program may have written it", ErrDamaged, sealed[0])
+		return keyID{}, fmt.Errorf("%w: unknown version %d; a newer version may have written it", ErrDamaged, sealed[0])
 	case len(sealed) < sealedBytes:
 		return keyID{}, fmt.Errorf("%w: it is truncated to %d bytes", ErrDamaged, len(sealed))
 	}

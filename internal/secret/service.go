@@ -70,7 +70,7 @@ func postJSON(ctx context.Context, address string, in, out any, sign func(req *h
 	}
 	if err := json.Unmarshal(raw, out); err != nil {
 		// Not the parser's error: it may quote a key.
-		return errors.New("the answer is not the expected JSON")
+		return errors.New("the response is not the expected JSON")
 	}
 	return nil
 }

@@ -52,9 +52,9 @@ func (b *Encrypter) Status(ctx context.Context) (*Status, error) {
 		node := NodeStatus{Node: a.Node}
 		switch {
 		case a.Err != nil:
-			node.Problem = "no answer: " + a.Err.Error()
+			node.Problem = "no response: " + a.Err.Error()
 		case a.Answer.Status == nil:
-			node.Problem = "the answer has no status"
+			node.Problem = "the response has no status"
 		default:
 			node = *a.Answer.Status
 		}

@@ -52,7 +52,7 @@ func (k vaultKeeper) decrypt(ctx context.Context, wrapped []byte) ([]byte, error
 	plain, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
 		// Not the decoder's error: it may contain part of the key.
-		return nil, errors.New("the answer is not base64")
+		return nil, errors.New("the response is not base64")
 	}
 	return plain, nil
 }
@@ -72,7 +72,7 @@ func (k vaultKeeper) ask(ctx context.Context, what, field, value, wanted string)
 			return text, nil
 		}
 	}
-	return "", errors.New("the answer has no " + wanted)
+	return "", errors.New("the response has no " + wanted)
 }
 
 // renew extends the life of the token, and returns the time until the next renewal.

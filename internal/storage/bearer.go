@@ -82,5 +82,5 @@ func RefusedToken(status int, body []byte, transient ...int) error {
 	}
 	// If the body can't be read, the status remains.
 	_ = json.Unmarshal(body, &said)
-	return &Failure{Kind: kind, Retry: retry, Cause: fmt.Errorf("%w: the issuer answered %s", ErrNoToken, DescribeResponse(status, said.Code, cmp.Or(said.Description, said.Message)))}
+	return &Failure{Kind: kind, Retry: retry, Cause: fmt.Errorf("%w: the issuer responded with %s", ErrNoToken, DescribeResponse(status, said.Code, cmp.Or(said.Description, said.Message)))}
 }

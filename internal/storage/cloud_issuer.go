@@ -67,7 +67,7 @@ func (c *cloudIssuer) Issue(ctx context.Context, g Grant) (Issued, error) {
 	}
 	for _, location := range g.Locations {
 		if _, key := storepath.SplitBucket(location); key == "" || storepath.Scheme(location) != storepath.Scheme(g.Locations[0]) {
-			return Issued{}, NotIssued(fmt.Errorf("%q is not a folder of a bucket in this store", location))
+			return Issued{}, NotIssued(fmt.Errorf("%q is not a prefix in a bucket in this store", location))
 		}
 	}
 	works, before := c.works.Load(), c.failed.Load()
@@ -92,7 +92,7 @@ func (c *cloudIssuer) Issue(ctx context.Context, g Grant) (Issued, error) {
 	}
 	c.observe("issue", wait.End(), err)
 	if err != nil {
-		return Issued{}, fmt.Errorf("no temporary credentials for clients: %w", err)
+		return Issued{}, fmt.Errorf("no vended credentials for clients: %w", err)
 	}
 	return issued, nil
 }
@@ -102,7 +102,7 @@ func (c *cloudIssuer) Issue(ctx context.Context, g Grant) (Issued, error) {
 func (c *cloudIssuer) giveUp(cause error, g Grant) error {
 	err := NotIssued(cause)
 	if before := c.failed.Swap(&issueFailure{time.Now(), err}); before == nil || before.err.Error() != err.Error() {
-		c.logger.Warn("the store makes no temporary credentials; clients need their own", "location", g.Locations[0], "error", err)
+		c.logger.Warn("the store does not support vended credentials; clients need their own", "location", g.Locations[0], "error", err)
 	}
 	return err
 }

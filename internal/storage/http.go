@@ -89,7 +89,7 @@ func (r ErrorResponse) Classify() error {
 
 // Cause returns the response as an error without a class.
 func (r ErrorResponse) Cause() error {
-	return fmt.Errorf("the store answered %s", DescribeResponse(r.Status, r.Code, r.Message))
+	return fmt.Errorf("the store responded with %s", DescribeResponse(r.Status, r.Code, r.Message))
 }
 
 // MD5 returns the checksum with which a store verifies the transfer of a body.

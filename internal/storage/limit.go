@@ -118,7 +118,7 @@ func Run[T any](ctx context.Context, l *Runner, size int64, attempt func(context
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	limit := l.timeouts.Attempt + transferTime(size, l.timeouts.Throughput)
-	late := fmt.Errorf("no answer in time: %w", context.DeadlineExceeded)
+	late := fmt.Errorf("no response in time: %w", context.DeadlineExceeded)
 	b := &Budget{base: l.timeouts.Attempt, throughput: l.timeouts.Throughput}
 	b.timer = time.AfterFunc(limit, func() { cancel(late) })
 	ctx = context.WithValue(ctx, budgetKey{}, b)

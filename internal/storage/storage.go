@@ -382,7 +382,7 @@ func (f *router) resolveObject(location string) (string, *mount, error) {
 
 func (f *router) resolveObjectBy(canonicalOf func(string) (string, error), location string) (string, *mount, error) {
 	if strings.HasSuffix(location, "/") {
-		return "", nil, storepath.Invalid(location, "it is a folder; an object's location does not end in a slash")
+		return "", nil, storepath.Invalid(location, "it is a directory; an object's location does not end in a slash")
 	}
 	canonical, err := canonicalOf(location)
 	if err != nil {

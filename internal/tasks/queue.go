@@ -137,7 +137,7 @@ func (q *Queue) planCancel(p *ledger.Plan, task *state.Task) error {
 	kind, known := q.kinds[task.Kind]
 	if !known {
 		// Only the kind can release the task's records.
-		return ledger.Refuse(ledger.KindUnavailable, "This node does not know tasks of the kind %q; ask a node with a newer program", task.Kind)
+		return ledger.Refuse(ledger.KindUnavailable, "This node does not know tasks of the kind %q; ask a node with a newer version", task.Kind)
 	}
 	now := max(q.ledger.NowMs(), task.CreatedMs)
 	var busyUntil uint64

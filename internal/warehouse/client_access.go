@@ -61,7 +61,7 @@ func (s *Store) clientAccess() (access ClientAccess, note string) {
 	way, scheme := s.Choose(), schemeOf(s.Root)
 	switch {
 	case scheme == schemeFile:
-		return AccessNone, "clients must be able to read and write the folder themselves"
+		return AccessNone, "clients must be able to read and write the directory themselves"
 	case way == DelegateSigning && s.Issuer != nil:
 		return AccessSigned, "clients that ask for credentials get those instead"
 	case way == DelegateSigning:

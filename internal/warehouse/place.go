@@ -99,10 +99,10 @@ func (w *Warehouses) checkPlaces(rec *state.Warehouse, roots []string) error {
 		case slices.ContainsFunc(w.opts.Places.Kept, func(kept string) bool { return overlap(kept, root) }):
 			return invalid("%s overlaps a location that the nodes use themselves", root)
 		case schemeOf(root) == schemeFile && own:
-			return invalid("%s is a folder and takes no credentials", root)
+			return invalid("%s is a directory and takes no credentials", root)
 		case own || w.opts.Places.allowsNodeCredentials(root):
 		case schemeOf(root) == schemeFile:
-			return invalid("%s is a folder that --warehouse-locations does not allow: add the folder to that setting on all nodes, and restart them", root)
+			return invalid("%s is a directory that --warehouse-locations does not allow: add the directory to that setting on all nodes, and restart them", root)
 		default:
 			return invalid("%s needs the nodes' credentials, which --warehouse-locations does not allow there: give the warehouse its own credentials, or add the location to that setting on all nodes and restart them", root)
 		}

@@ -139,16 +139,16 @@ func (t *storeCheck) probeIssued(ctx context.Context, store *Store, root string)
 		err = t.probeMultipart(ctx, client, store, folder)
 	}
 	if err != nil {
-		return fmt.Errorf("with temporary credentials for clients, %w", err)
+		return fmt.Errorf("with vended credentials for clients, %w", err)
 	}
 	beside := folder + "-beside"
 	switch err := client.Put(ctx, beside, slices.Clone(probeContent)); {
 	case err == nil:
 		t.cleanUp(ctx, store, beside)
-		return fmt.Errorf("temporary credentials for one folder can write to others: the store ignores the policy of the session, so %w that is safe. "+
+		return fmt.Errorf("vended credentials for one prefix can write to others: the store ignores the policy of the session, so %w that is safe. "+
 			"Remove the STS settings, and let clients sign their requests (remote-signing)", storage.ErrNoSTS)
 	case !errors.Is(err, storage.ErrDenied):
-		return fmt.Errorf("whether temporary credentials are limited to their folder can't be checked: %w", err)
+		return fmt.Errorf("can't check whether vended credentials are limited to their prefix: %w", err)
 	}
 	return nil
 }

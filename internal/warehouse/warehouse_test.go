@@ -278,14 +278,14 @@ func TestUpdateNarrows(t *testing.T) {
 		t.Errorf("a change of nothing: %+v, %v", same, err)
 	}
 
-	refused(t, y.load("w"), ledger.KindForbiddenLocation, "any more")
+	refused(t, y.load("w"), ledger.KindForbiddenLocation, "no longer include")
 	_, err = y.cat.CommitTable(t.Context(), by(""), "w", catalog.CommitTable{Identifier: id})
-	refused(t, err, ledger.KindForbiddenLocation, "any more")
+	refused(t, err, ledger.KindForbiddenLocation, "no longer include")
 	table.Name = "other"
 	_, err = y.cat.CreateTable(t.Context(), by(""), "w", table)
 	refused(t, err, ledger.KindForbiddenLocation, "not below the warehouse's root")
 	_, err = y.cat.DropTable(t.Context(), by(""), "w", id, true)
-	refused(t, err, ledger.KindForbiddenLocation, "any more")
+	refused(t, err, ledger.KindForbiddenLocation, "no longer include")
 
 	// Another warehouse may lie there now. It does not reach into what was there.
 	y.create(warehouse.Create{Name: "x", Root: more + "/x"})

@@ -133,7 +133,7 @@ func (a *Archive) Read(ctx context.Context, s Segment) (Header, []fsm.Entry, err
 	case err != nil:
 		return h, nil, fmt.Errorf("%w: %s", err, s.name())
 	case h.ClusterID != a.opts.ClusterID:
-		return h, nil, fmt.Errorf("%w: %s belongs to %s but is in the folder of %s", ErrForeign, s.name(), h.ClusterID, a.opts.ClusterID)
+		return h, nil, fmt.Errorf("%w: %s belongs to %s but is in the directory of %s", ErrForeign, s.name(), h.ClusterID, a.opts.ClusterID)
 	case h.First != s.First || h.Last != s.Last || h.LastTerm != s.Term:
 		return h, nil, fmt.Errorf("%w: %s holds entries %d to %d", ErrDamaged, s.name(), h.First, h.Last)
 	}

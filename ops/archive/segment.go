@@ -69,7 +69,7 @@ func readHeader(data []byte) (h Header, rest []byte, err error) {
 		return h, nil, fmt.Errorf("%w: it does not start like one", ErrDamaged)
 	}
 	if format := binary.BigEndian.Uint16(data[len(segmentMagic):]); format != segmentFormat {
-		return h, nil, fmt.Errorf("%w: it has format %d, this program reads %d", ErrNewerFormat, format, segmentFormat)
+		return h, nil, fmt.Errorf("%w: it has format %d, this binary reads %d", ErrNewerFormat, format, segmentFormat)
 	}
 	length := int(binary.BigEndian.Uint32(data[len(segmentMagic)+2:]))
 	if length < fixedFields || length > maxFields || len(data) < headBytes+length+8 {

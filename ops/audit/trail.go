@@ -85,7 +85,7 @@ func (l *Log) Answer(ctx context.Context, raw []byte) ([]byte, error) {
 		}
 		return json.Marshal(answer{Verification: v})
 	}
-	return nil, fmt.Errorf("this program can't answer the question %q", raw)
+	return nil, fmt.Errorf("this version does not support the request %q", raw)
 }
 
 // Find returns records of all nodes that come after a position, the newest first. A page may have few records or none

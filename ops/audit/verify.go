@@ -244,7 +244,7 @@ func (v *verifier) checkLine(path string, number uint64, raw []byte) {
 		c = &nodeChain{report: VerifiedNode{Node: line.Node, First: line.Seq}}
 		v.nodes[line.Node] = c
 	case line.beganInNewFolder():
-		v.addNote("node %s: a new log begins at %s, after record %d, because the data folder was empty", line.Node, line.Time.Format(time.RFC3339), c.last.Seq)
+		v.addNote("node %s: a new log begins at %s, after record %d, because the data directory was empty", line.Node, line.Time.Format(time.RFC3339), c.last.Seq)
 		c.report.First = line.Seq
 	case known != nil && known.sink != fileSink && line.Seq == 1:
 		// Only in files does a process continue the chain of the last one. The cluster has stored the last record of each process.

@@ -76,7 +76,7 @@ func (v *verifier) compareHead(h *Head) {
 		}
 	}
 	if emptied > 0 && h.Began != nil {
-		v.addNote("node %s: a new log began at %s, because the data folder was empty. At least %d earlier records are not in these files: if nobody emptied the folder on purpose, find out who did",
+		v.addNote("node %s: a new log began at %s, because the data directory was empty. At least %d earlier records are not in these files: if nobody emptied the directory on purpose, find out who did",
 			h.Node, h.Began.Format(time.RFC3339), emptied)
 	}
 	v.noteUnconfirmed(c)

@@ -74,7 +74,7 @@ func (v *Repository) Create(ctx context.Context, from Source, about About, progr
 	}
 	if id := m.ClusterID; id != v.opts.ClusterID {
 		m.ClusterID = v.opts.ClusterID // whose folder has the object
-		return nil, v.discard(ctx, m, fmt.Errorf("%w: the state belongs to %q, this store's folder to %s", ErrForeign, id, v.opts.ClusterID))
+		return nil, v.discard(ctx, m, fmt.Errorf("%w: the state belongs to %q, this store's directory to %s", ErrForeign, id, v.opts.ClusterID))
 	}
 	if err := v.Check(ctx, m, progress); err != nil {
 		return nil, v.discard(ctx, m, fmt.Errorf("the uploaded backup failed its check: %w", err))

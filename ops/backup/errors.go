@@ -8,7 +8,7 @@ var (
 	// ErrDamaged is returned if a snapshot or its manifest was changed or truncated after it was written.
 	ErrDamaged = errors.New("damaged backup")
 	// ErrNewerFormat is returned when a snapshot was written by a newer program.
-	ErrNewerFormat = errors.New("backup of a newer program")
+	ErrNewerFormat = errors.New("backup of a newer version")
 	// ErrForeign is returned when a snapshot belongs to another cluster.
 	ErrForeign = errors.New("backup of another cluster")
 	// ErrKey is returned when no key opens a snapshot, or when keys can't be read.

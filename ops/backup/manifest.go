@@ -131,11 +131,11 @@ func decodeManifest(id, clusterID string, data []byte) (*Manifest, error) {
 	}
 	switch {
 	case m.Format > manifestFormat:
-		return nil, fmt.Errorf("%w: the manifest of %s has format %d, this program reads %d", ErrNewerFormat, id, m.Format, manifestFormat)
+		return nil, fmt.Errorf("%w: the manifest of %s has format %d, this binary reads %d", ErrNewerFormat, id, m.Format, manifestFormat)
 	case m.Compression != compressionZstd, m.Encryption != nil && m.Encryption.Method != methodAge:
-		return nil, fmt.Errorf("%w: %s has a compression or encryption that this program does not support", ErrNewerFormat, id)
+		return nil, fmt.Errorf("%w: %s has a compression or encryption that this binary does not support", ErrNewerFormat, id)
 	case m.ClusterID != clusterID:
-		return nil, fmt.Errorf("%w: the manifest of %s belongs to %s but is in the folder of %s", ErrForeign, id, m.ClusterID, clusterID)
+		return nil, fmt.Errorf("%w: the manifest of %s belongs to %s but is in the directory of %s", ErrForeign, id, m.ClusterID, clusterID)
 	case m.Format < 1, m.ID != id, m.Object != objectName(id, m.Encryption != nil), m.Bytes <= 0, !isHash(m.SHA256, 32), !isHash(m.StateChecksum, 16):
 		return nil, fmt.Errorf("%w: the manifest of %s is incomplete", ErrDamaged, id)
 	}

@@ -60,11 +60,11 @@ func (k *Keeper) callNode(ctx context.Context, node string, q question) (*answer
 	}
 	raw, err := k.opts.Peers.Ask(ctx, node, data)
 	if err != nil {
-		return nil, fmt.Errorf("%w: node %s does not answer: %w", ErrNotNow, node, err)
+		return nil, fmt.Errorf("%w: node %s does not respond: %w", ErrNotNow, node, err)
 	}
 	var a answer
 	if err := json.Unmarshal(raw, &a); err != nil {
-		return nil, fmt.Errorf("the answer of node %s can't be read: %w", node, err)
+		return nil, fmt.Errorf("the response of node %s can't be read: %w", node, err)
 	}
 	switch {
 	case a.NotNow != "":
@@ -100,7 +100,7 @@ func (k *Keeper) Answer(_ context.Context, data []byte) ([]byte, error) {
 		s := k.Status()
 		a.Status = &s
 	default:
-		return nil, fmt.Errorf("this program does not support the request %q", q.Do)
+		return nil, fmt.Errorf("this binary does not support the request %q", q.Do)
 	}
 	switch {
 	case errors.Is(err, ErrNotNow):

@@ -16,7 +16,7 @@ import (
 func (v *Repository) Verify(ctx context.Context, m *Manifest, dir string, progress Progress) (checksum string, err error) {
 	scratch, err := os.MkdirTemp(dir, "verify-")
 	if err != nil {
-		return "", fmt.Errorf("create a folder for the scratch state: %w", err)
+		return "", fmt.Errorf("create a directory for the scratch state: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
 	stream, err := v.Read(ctx, m)

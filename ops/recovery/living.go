@@ -47,6 +47,6 @@ func (r *Recovery) CheckMajority(ctx context.Context) error {
 		return nil
 	}
 	slices.Sort(living)
-	return fmt.Errorf("%w: %s are running, which is a majority of the cluster; start this node with its data to join them, or recover it with --force",
+	return fmt.Errorf("%w: %s are running, which is a quorum of the cluster; start this node with its data to join them, or recover it with --force",
 		ErrRefused, strings.Join(living, " and "))
 }

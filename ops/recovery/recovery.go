@@ -105,7 +105,7 @@ func (r *Recovery) peers() ([]Peer, error) {
 		}
 		return r.opts.Peers, nil
 	}
-	return nil, fmt.Errorf("%w: the list lacks %s, the node of this data folder", ErrPeers, id)
+	return nil, fmt.Errorf("%w: the list lacks %s, the node of this data directory", ErrPeers, id)
 }
 
 // Close unlocks the data folder.

@@ -52,7 +52,7 @@ func (f *FolderInfo) member(id string) (Peer, bool) {
 }
 
 // ErrOtherCluster is returned if folders belong to different clusters.
-var ErrOtherCluster = errors.New("the folders belong to different clusters")
+var ErrOtherCluster = errors.New("the directories belong to different clusters")
 
 // Survey describes the data folders of stopped nodes and returns the one with the most
 // entries. It returns ErrOtherCluster if they belong to different clusters. It only reads the folders.
@@ -91,7 +91,7 @@ func surveyFolder(dir, version string, logger *slog.Logger) (_ *FolderInfo, err 
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("data-dir: copying the log of %s to %s: %w; if that folder is full or read-only, name another in TMPDIR", dir, os.TempDir(), err)
+		return nil, fmt.Errorf("data-dir: copying the log of %s to %s: %w; if that directory is full or read-only, name another in TMPDIR", dir, os.TempDir(), err)
 	}
 	// The log lines of the libraries would report repairs of the copy.
 	lost, err := f.openData(copied, slog.New(slog.DiscardHandler))
@@ -99,7 +99,7 @@ func surveyFolder(dir, version string, logger *slog.Logger) (_ *FolderInfo, err 
 		return nil, &originalError{err, copied, dir}
 	}
 	if f.stopped != nil {
-		logger.Warn("a recovery refuses this data folder", "data_dir", dir, "error", &originalError{f.stopped, copied, dir})
+		logger.Warn("a recovery refuses this data directory", "data_dir", dir, "error", &originalError{f.stopped, copied, dir})
 	} else if lost != nil {
 		logger.Warn(lostWarning, "data_dir", dir, "error", &originalError{lost, copied, dir})
 	}
@@ -119,7 +119,7 @@ type folder struct {
 	stopped error
 }
 
-const lostWarning = "the data folder has lost data, perhaps acknowledged changes; a recovery uses what is left"
+const lostWarning = "the data directory has lost data, perhaps acknowledged changes; a recovery uses what is left"
 
 // findFolder returns the absolute path of a data folder that has a log.
 func findFolder(dir string) (string, error) {

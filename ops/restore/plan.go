@@ -151,7 +151,7 @@ func (p *plan) choose(ctx context.Context) error {
 	if i := slices.IndexFunc(l.Snapshots, func(m *backup.Manifest) bool {
 		return p.snapshot == nil && m.Abandoned && m.Term > l.Newest().Term && m.CreatedAt.After(l.Newest().CreatedAt)
 	}); i >= 0 {
-		return fmt.Errorf("%w: backup %s is of an abandoned line, but later than backup %s, as if an older program wrote it; name the one to restore",
+		return fmt.Errorf("%w: backup %s is of an abandoned line, but later than backup %s, as if an older version wrote it; name the one to restore",
 			ErrOutOfRange, l.Snapshots[i].ID, l.Newest().ID)
 	}
 	if !p.request.pointInTime() {

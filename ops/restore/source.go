@@ -92,7 +92,7 @@ func (p *plan) write(ctx context.Context, w io.Writer, scratch string, observe o
 // and writes the result. It deletes the scratch folder.
 func (p *plan) replay(ctx context.Context, c *content, snapshot io.Reader, w io.Writer, scratch string, observe observer) (err error) {
 	if err := os.RemoveAll(scratch); err != nil {
-		return fmt.Errorf("delete the folder for the replayed state: %w", err)
+		return fmt.Errorf("delete the directory for the replayed state: %w", err)
 	}
 	// The cache is small, since the node's own state needs the memory.
 	const cacheBytes = 8 << 20
@@ -173,7 +173,7 @@ func (p *plan) requireRightTime(next fsm.Entry) error {
 	ms, err := next.TimeMs()
 	for _, m := range slices.Backward(p.line) {
 		if err == nil && m.Index > next.Index && uint64(m.Time.UnixMilli())+calendar.MaxStepMs < ms {
-			return fmt.Errorf("%w: the clocks were ahead around %s, so the entries from %d on have no right times; restore --to-index %d, or up to %d, which is backup %s of %s",
+			return fmt.Errorf("%w: the clocks were ahead around %s, so the entries from %d on have wrong times; restore --to-index %d, or up to %d, which is backup %s of %s",
 				ErrOutOfRange, format(p.request.ToTime), next.Index, next.Index-1, m.Index, m.ID, format(m.Time))
 		}
 	}

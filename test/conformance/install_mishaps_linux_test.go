@@ -53,7 +53,7 @@ kill -9 $!`)
 	s.uploadInput(second)
 	s.expectRefusal(second, initialize, "--restore")
 	second.Upload(s.at(recoveryFile))
-	s.expectRefusal(second, restore, "still answers")
+	s.expectRefusal(second, restore, "still responds")
 	run(second, join)
 	run(third, join)
 

@@ -230,7 +230,7 @@ func (k *keySet) fetch(ctx context.Context) (_ []jose.JSONWebKey, err error) {
 		return nil, err
 	}
 	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s answers %s", document.Keys, resp.Status)
+		return nil, fmt.Errorf("%s responded with %s", document.Keys, resp.Status)
 	}
 	return readKeys(body)
 }

@@ -61,7 +61,7 @@ func (s *SignIn) Finish(ctx context.Context, redirect, code, verifier string) (s
 	}
 	id, ok := token.Extra("id_token").(string)
 	if !ok {
-		return "", errors.New("the answer has no id_token")
+		return "", errors.New("the response has no id_token")
 	}
 	return id, nil
 }

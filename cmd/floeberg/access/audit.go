@@ -119,12 +119,12 @@ func auditList(cmd *cobra.Command, r *cli.Remote, query url.Values, limit int) e
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(missing)) {
-		fmt.Fprintf(r.Err, "node %s did not answer, so its records are missing: %s\n", node, missing[node])
+		fmt.Fprintf(r.Err, "node %s did not respond, so its records are missing: %s\n", node, missing[node])
 	}
 	if len(list) == 0 {
 		result := "no record matches"
 		if len(missing) > 0 {
-			result = "the search is incomplete: the nodes that answered have no such record; repeat it when all nodes answer"
+			result = "the search is incomplete: the nodes that responded have no such record; repeat it when all nodes respond"
 		}
 		fmt.Fprintln(r.Err, result)
 	}

@@ -32,7 +32,7 @@ const pageSize = 100
 var (
 	// errNothingLeft ends the measurement of a drop before its time.
 	errNothingLeft = errors.New("nothing is left to drop")
-	errNoETag      = errors.New("the server does not answer 304 to If-None-Match")
+	errNoETag      = errors.New("the server does not respond with 304 to If-None-Match")
 )
 
 // isUnsupported reports whether a server lacks an operation.

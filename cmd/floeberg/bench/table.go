@@ -72,7 +72,7 @@ func (w *worker) sendTable(ctx context.Context, method, path, name string, body 
 	}
 	var doc client.Document[metadata]
 	if err := json.Unmarshal(raw, &doc); err != nil {
-		return nil, fmt.Errorf("the server's answer is not a table: %w", err)
+		return nil, fmt.Errorf("the server's response is not a table: %w", err)
 	}
 	t := &table{name: name, etag: header.Get("ETag"), metadata: doc.Metadata}
 	if name == w.run.shared {

@@ -34,7 +34,7 @@ func (i *Import) warnOfDatabases(ctx context.Context, all []*Item) error {
 	if err != nil {
 		return err
 	}
-	return eachWithProgress(ctx, i, "folders of databases checked", databases, func(ctx context.Context, name client.Name) error {
+	return eachWithProgress(ctx, i, "directories of databases checked", databases, func(ctx context.Context, name client.Name) error {
 		if kept[name[0]] {
 			return nil
 		}
@@ -47,7 +47,7 @@ func (i *Import) warnOfDatabases(ctx context.Context, all []*Item) error {
 		}
 		for _, location := range []string{database.Location, database.ManagedLocation} {
 			if folder, err := storepath.CanonicalFile(location); err == nil && tableBelow[folder] != nil {
-				i.warn(fmt.Sprintf("DROP DATABASE %s in the metastore would DELETE the folder %s, in which %s has files: keep that database, or first give it another location",
+				i.warn(fmt.Sprintf("DROP DATABASE %s in the metastore would DELETE the directory %s, in which %s has files: keep that database, or first give it another location",
 					name, folder, tableBelow[folder].Name))
 			}
 		}

@@ -60,7 +60,7 @@ func (i *Import) warnOfFolderRoot() {
 	isFolder := func(location string) bool { return strings.HasPrefix(location, "file:") }
 	inStore := func(it *Item) bool { return tableFolderOf(it.file) != "" && !isFolder(tableFolderOf(it.file)) }
 	if !i.Unfence && isFolder(i.Warehouse.Root) && slices.ContainsFunc(i.items, inStore) {
-		i.warn(fmt.Sprintf("warehouse %s is a folder, so its clients get no credentials and no address for tables in an object store: "+
+		i.warn(fmt.Sprintf("warehouse %s is a directory, so its clients get no credentials and no address for tables in an object store: "+
 			"import into a warehouse in that store, or give each client its own settings", i.Warehouse.Name))
 	}
 }

@@ -123,7 +123,7 @@ func (c claim) meet(other claim) {
 	switch {
 	case c.use == asLeftOut && it.Status == Skipped && it.here == "" && other.use == asLocation && other.item.here != "":
 		// The node's refusal does not name the other table.
-		it.Reason = fmt.Sprintf("it shares the folder %s with %s, which is here already: leave it out with --exclude %s",
+		it.Reason = fmt.Sprintf("it shares the directory %s with %s, which is here already: leave it out with --exclude %s",
 			c.folder, other.item.Name, usertext.ShellWord(it.Name.String()))
 	case c.use == asLeftOut, c.use == asBorrowed, other.use == asOutside && c.use != asOutside:
 	case other.use == asBorrowed, other.use == asLeftOut && c.use != asOutside:
@@ -141,6 +141,6 @@ func (c claim) meet(other claim) {
 		it.rivals[c.folder] = other.item
 	case it.here == "":
 		it.Status = Skipped
-		it.Reason = fmt.Sprintf("it shares the folder %s with %s, and a folder can have only one table: leave one of them out with --exclude", c.folder, other.item.Name)
+		it.Reason = fmt.Sprintf("it shares the directory %s with %s, and a directory can have only one table: leave one of them out with --exclude", c.folder, other.item.Name)
 	}
 }

@@ -94,7 +94,7 @@ func explain(err error) string {
 	if !errors.As(err, &refusal) {
 		return "the source: " + err.Error()
 	}
-	text := fmt.Sprintf("the source answered %d %s: %s", refusal.Status, refusal.Type, refusal.Message)
+	text := fmt.Sprintf("the source responded with %d %s: %s", refusal.Status, refusal.Type, refusal.Message)
 	if refusal.Page > 1 {
 		text = fmt.Sprintf("page %d of a listing is missing: %s", refusal.Page, text)
 	}

@@ -64,7 +64,7 @@ func (i *Import) surveyStaying(ctx context.Context, all []*Item) error {
 		case err == nil:
 			it.survey = &survey{it.listed.file, found.Folders, found.OutsideFiles}
 		case !stillAnswers(ctx, i.Target, err):
-			return fmt.Errorf("%s can't be checked for files in the folders of the imported tables: %w", it.Name, err)
+			return fmt.Errorf("%s can't be checked for files in the directories of the imported tables: %w", it.Name, err)
 		default:
 			i.mu.Lock()
 			defer i.mu.Unlock()
@@ -81,5 +81,5 @@ func (i *Import) surveyStaying(ctx context.Context, all []*Item) error {
 }
 
 func (i *Import) warnUnchecked(what string, err error) {
-	i.warn(fmt.Sprintf("%s could not be checked for files in the folders of the imported tables: %v", what, err))
+	i.warn(fmt.Sprintf("%s could not be checked for files in the directories of the imported tables: %v", what, err))
 }

@@ -28,7 +28,7 @@ func (i *Import) preview(ctx context.Context, it *Item, overwrite bool) (json.Ra
 	err := i.Target.PreviewRegister(ctx, it.Name, it.file, client.PreviewOptions{Overwrite: overwrite, FindLater: it.mayHaveLeft()}, &found)
 	if isUnknownRoute(err) {
 		i.oldNode.Do(func() {
-			i.warn("a node runs an older version, so the import can't look for files outside of the tables' folders: upgrade the nodes, and repeat the command")
+			i.warn("a node runs an older version, so the import can't look for files outside of the tables' directories: upgrade the nodes, and repeat the command")
 		})
 		return nil, nil
 	}
@@ -122,17 +122,17 @@ func (i *Import) unreadable(it *Item) string {
 	var reasons, addable []string
 	for _, f := range it.survey.OutsideFolders {
 		if obstacle := it.obstacleTo(f); obstacle != "" {
-			reasons = append(reasons, fmt.Sprintf("it has files in %s, which can't be added to its folders: %s", f.Location, obstacle))
+			reasons = append(reasons, fmt.Sprintf("it has files in %s, which can't be added to its directories: %s", f.Location, obstacle))
 		} else if !i.AddFolders {
 			addable = append(addable, f.Location)
 		}
 	}
 	if len(addable) > 0 {
-		reasons = append(reasons, fmt.Sprintf("it has files outside of its folders, in %s: repeat the command with --add-folders", strings.Join(addable, ", ")))
+		reasons = append(reasons, fmt.Sprintf("it has files outside of its directories, in %s: repeat the command with --add-folders", strings.Join(addable, ", ")))
 	}
 	for _, f := range it.survey.folders {
 		if f.Current && it.isShared(f) {
-			reasons = append(reasons, fmt.Sprintf(`clients get no access to its folder %s, which it shares (see "Shared directories" in the manual)`, f.Location))
+			reasons = append(reasons, fmt.Sprintf(`clients get no access to its directory %s, which it shares (see "Shared directories" in the manual)`, f.Location))
 		}
 	}
 	return strings.Join(filled(append(reasons, it.survey.Unreadable)), "; ")
@@ -152,15 +152,15 @@ func (i *Import) conclude(it *Item) {
 			it.remark(problem)
 		}
 		if folders := i.foldersToAdd(it); len(folders) > 0 {
-			it.remark("with the added folders " + strings.Join(folders, ", "))
+			it.remark("with the added directories " + strings.Join(folders, ", "))
 		}
 		for _, f := range it.survey.folders {
 			if !f.Current && it.isShared(f) {
-				it.remark(fmt.Sprintf("clients get no access to its earlier folder %s, which it shares", f.Location))
+				it.remark(fmt.Sprintf("clients get no access to its earlier directory %s, which it shares", f.Location))
 			}
 		}
 		if it.neighbour != nil {
-			it.remark(fmt.Sprintf("%s has files in its folder and stays at the source, so it is not adopted for maintenance, "+
+			it.remark(fmt.Sprintf("%s has files in its directory and stays at the source, so it is not adopted for maintenance, "+
 				"and a DROP TABLE of that table can delete this one's files", it.neighbour.Name))
 		}
 		if it.lender != nil {

@@ -45,7 +45,7 @@ The command also takes the flags of serve, except --config, --node-id, --data-di
 			}
 			program, err := os.Executable()
 			if err != nil {
-				return fmt.Errorf("finding this program's file: %w", err)
+				return fmt.Errorf("finding this binary's file: %w", err)
 			}
 			opts.Dir = usertext.Path(opts.Dir)
 			opts.PortChosen = cmd.Flags().Changed("port")

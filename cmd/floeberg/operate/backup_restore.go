@@ -60,7 +60,7 @@ read-only permanently: it changes no warehouse, gives clients no write access an
 		}
 		body.From = usertext.LocalLocation(body.From)
 		if body.From != "" && !strings.Contains(body.From, ":") {
-			return cli.Usagef("--from: write ./%s for a folder, or a location such as s3://BUCKET/PATH", body.From)
+			return cli.Usagef("--from: write ./%s for a directory, or a location such as s3://BUCKET/PATH", body.From)
 		}
 		if err := restorePoint(&body, *toTime, *toIndex); err != nil {
 			return cli.AsUsage(err)

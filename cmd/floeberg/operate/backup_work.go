@@ -34,7 +34,7 @@ func RunBackupWork(ctx context.Context, r *cli.Remote, path string, progress fun
 		case client.IsNotFound(err):
 			return nil, fmt.Errorf("%w; list the backups with \"floeberg backup list\"", err)
 		case time.Since(heard) > cli.PollTimeout:
-			return nil, fmt.Errorf("node %s no longer answers about its operation; list the backups with \"floeberg backup list\": %w", op.Node, err)
+			return nil, fmt.Errorf("node %s no longer reports on its operation; list the backups with \"floeberg backup list\": %w", op.Node, err)
 		}
 	}
 	if op.Error != nil {

@@ -77,7 +77,7 @@ JSON list:
 		case *survey:
 			return surveyFolders(p, *dirs, cmd.Root().Version, logger)
 		case len(*dirs) > 1:
-			return cli.Usagef("expected one --data-dir: find the folder with the most entries with --survey, recover that node, and let the others join it")
+			return cli.Usagef("expected one --data-dir: find the directory with the most entries with --survey, recover that node, and let the others join it")
 		}
 		opts := recovery.Options{DataDir: (*dirs)[0], NodeID: *nodeID, Version: cmd.Root().Version, Logger: logger}
 		if *peers != "" {
@@ -117,7 +117,7 @@ func surveyFolders(p *cli.Printer, dirs []string, version string, logger *slog.L
 		}
 	})
 	return p.Print(SurveyInfo{Best: best.DataDir, Folders: all}, func(w io.Writer) error {
-		return cli.WriteTable(w, []string{"FOLDER", "NODE", "LAST TERM", "LAST ENTRY", "LAST CHANGE", "RAFT SNAPSHOT", "APPLIED", "MEMBERS", "CLUSTER", ""}, rows)
+		return cli.WriteTable(w, []string{"DIRECTORY", "NODE", "LAST TERM", "LAST ENTRY", "LAST CHANGE", "RAFT SNAPSHOT", "APPLIED", "MEMBERS", "CLUSTER", ""}, rows)
 	})
 }
 
@@ -156,7 +156,7 @@ func recoverCluster(ctx context.Context, p *cli.Printer, opts recovery.Options, 
 			{"members", peerNames(r.Peers)},
 			{"kept in", kept},
 			{"next", "start " + was.NodeID + " as before"},
-			{"to undo", fmt.Sprintf("stop the node, move the folders raft and state out of %s, and put those from %s in their place; this drops all changes since the recovery", was.DataDir, kept)},
+			{"to undo", fmt.Sprintf("stop the node, move the raft and state directories out of %s, and put those from %s in their place; this drops all changes since the recovery", was.DataDir, kept)},
 		})
 		return errors.Join(err, WriteLeftToDo(w, r.LeftToDo))
 	})
@@ -171,7 +171,7 @@ func WriteLeftToDo(w io.Writer, steps []string) error {
 func explain(w io.Writer, r *recovery.Recovery) error {
 	was := r.Folder
 	err := cli.WriteFields(w, []cli.Field{
-		{"data folder", was.DataDir},
+		{"data directory", was.DataDir},
 		{"node", was.NodeID},
 		{"cluster", was.ClusterID},
 		{"last entry", fmt.Sprintf("%d in term %d", was.LastIndex, was.LastTerm)},
@@ -182,9 +182,9 @@ func explain(w io.Writer, r *recovery.Recovery) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(w, "\nEntries after %d are lost. The last change in this folder is from %s.\n",
+	fmt.Fprintf(w, "\nEntries after %d are lost. The last change in this directory is from %s.\n",
 		was.LastIndex, cli.TimeOr(was.LastChange, "unknown"))
-	fmt.Fprintln(w, "All entries in the folder are kept, also the last ones, which may never have been acknowledged.")
+	fmt.Fprintln(w, "All entries in the directory are kept, also the last ones, which may never have been acknowledged.")
 	var empty []string
 	for _, p := range slices.Concat(was.Members, r.Peers) {
 		if p.ID != was.NodeID && !slices.Contains(empty, p.ID) {

@@ -86,7 +86,7 @@ func resetFolder(dir, version string, mayBootstrap bool, confirm func(string) er
 
 // printReset reads the last change of the old data, which may be damaged, and prints the result.
 func printReset(p *cli.Printer, info *ResetInfo, version string) error {
-	moved, next := "nothing: the folder has no data", "start the node with --join; it joins a running cluster and does not bootstrap one"
+	moved, next := "nothing: the directory has no data", "start the node with --join; it joins a running cluster and does not bootstrap one"
 	if info.MayBootstrap {
 		next = "start the node; it bootstraps a new cluster, unless it finds a running one"
 	}

@@ -39,7 +39,7 @@ gets SIGHUP. Without LEVEL, the command shows the level of each node.`)
 		}
 		for _, n := range state.Nodes {
 			if n.Error != nil && err == nil {
-				err = errors.New("not all nodes answered: see ERROR, and repeat the command")
+				err = errors.New("not all nodes responded: see ERROR, and repeat the command")
 			}
 		}
 		return err

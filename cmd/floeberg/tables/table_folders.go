@@ -86,11 +86,11 @@ func writeFolders(w io.Writer, folders []management.Folder) error {
 		}
 		rows[i] = []string{f.Location, use, access}
 	}
-	return cli.WriteTable(w, []string{"FOLDER", "USE", "ACCESS"}, rows)
+	return cli.WriteTable(w, []string{"DIRECTORY", "USE", "ACCESS"}, rows)
 }
 
 func writeOutsideFolders(w io.Writer, folders []management.OutsideFolder) error {
-	return cli.WriteSection(w, []string{"OUTSIDE FOLDER", "FILES", "OBSTACLE"}, cli.RowsOf(folders, func(f *management.OutsideFolder) []string {
+	return cli.WriteSection(w, []string{"OUTSIDE DIRECTORY", "FILES", "OBSTACLE"}, cli.RowsOf(folders, func(f *management.OutsideFolder) []string {
 		return []string{f.Location, strconv.FormatInt(f.Files, 10), cli.OrDash(f.Obstacle)}
 	}))
 }

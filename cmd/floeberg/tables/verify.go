@@ -37,7 +37,7 @@ func (v *Verification) result() string {
 	case v.Matches:
 		return "matches"
 	case len(v.OutsideFolders) > 0:
-		return "has files outside of its folders, in " + strings.Join(outsideLocations(v.OutsideFolders), ", ")
+		return "has files outside of its directories, in " + strings.Join(outsideLocations(v.OutsideFolders), ", ")
 	case v.More:
 		return fmt.Sprintf("differs in more than %d places", len(v.Differences))
 	case len(v.Differences) == 1:
@@ -197,7 +197,7 @@ func verifyMany(cmd *cobra.Command, r verifier, names []client.Name) error {
 		problems = append(problems, fmt.Errorf("%d of %d tables differ from their metadata files or can't be compared with them", wrong, len(found)))
 	}
 	if outside > 0 {
-		problems = append(problems, fmt.Errorf("clients get no access to some files of %d of %d tables: add their folders with floeberg table folders NAME --add FOLDER", outside, len(found)))
+		problems = append(problems, fmt.Errorf("clients get no access to some files of %d of %d tables: add their directories with floeberg table folders NAME --add LOCATION", outside, len(found)))
 	}
 	return errors.Join(problems...)
 }

@@ -77,7 +77,7 @@ func New(opts Options) (*Setup, error) {
 		return nil, fmt.Errorf("warehouse: %w", err)
 	}
 	if own := "file://" + s.Config.DataDir + "/"; strings.HasPrefix(s.root, own) && (s.Config.BootstrapExpect != 1 || len(s.Config.Join) > 0) {
-		s.Logger.Warn("the warehouse is in this node's data folder, which other machines can't reach; name a shared one with --warehouse",
+		s.Logger.Warn("the warehouse is in this node's data directory, which other machines can't reach; name a shared one with --warehouse",
 			"root", s.root)
 	}
 	for _, location := range s.Config.AllowLocations {

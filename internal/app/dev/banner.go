@@ -56,7 +56,7 @@ func (c *cluster) banner() error {
 	c.writeCommands(&b, settings)
 	if c.folder.temporary {
 		fmt.Fprintf(&b, "\nCtrl-C stops the nodes and deletes the tables and backups in %s.\n", c.folder.dir)
-		fmt.Fprintf(&b, "To keep them, run %s dev --dir FOLDER instead.\n\n", usertext.ShellWord(c.opts.Program))
+		fmt.Fprintf(&b, "To keep them, run %s dev --dir DIR instead.\n\n", usertext.ShellWord(c.opts.Program))
 	} else {
 		b.WriteString("\nCtrl-C stops the nodes.\n\n")
 	}

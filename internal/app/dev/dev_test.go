@@ -269,7 +269,7 @@ func TestPortOfAnotherProgram(t *testing.T) {
 	s := start(t, dev.Options{Nodes: 1, Port: port.Row(t, rowLength), ReadyWithin: time.Second, Environ: append(os.Environ(), asNode+"="+foreign)})
 	select {
 	case err := <-s.ended:
-		if err == nil || !strings.Contains(err.Error(), "another program answers at http://127.0.0.1:") {
+		if err == nil || !strings.Contains(err.Error(), "another process responds at http://127.0.0.1:") {
 			t.Errorf("got %v", err)
 		}
 	case <-time.After(await.Patience):
@@ -381,7 +381,7 @@ func TestTakenPort(t *testing.T) {
 	moved.stop(t)
 
 	byDefault := start(t, dev.Options{Nodes: 1, Port: first})
-	byDefault.await(t, fmt.Sprintf(`(?m)^Another program uses port %d, so free ports are used instead; to choose them, run \S+ dev --port %d\.$`, first+1, first+1000))
+	byDefault.await(t, fmt.Sprintf(`(?m)^Another process uses port %d, so free ports are used instead; to choose them, run \S+ dev --port %d\.$`, first+1, first+1000))
 	byDefault.await(t, `Ctrl-C stops the nodes`)
 	byDefault.stop(t)
 }

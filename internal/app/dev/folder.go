@@ -52,7 +52,7 @@ func openFolder(opts Options) (*folder, error) {
 	if f.dir == "" {
 		dir, err := os.MkdirTemp("", "floeberg-dev-")
 		if err != nil {
-			return nil, fmt.Errorf("creating a temporary folder: %w", err)
+			return nil, fmt.Errorf("creating a temporary directory: %w", err)
 		}
 		f.dir, f.temporary = dir, true
 	}
@@ -84,7 +84,7 @@ func (f *folder) fill(opts Options) error {
 		err = nil
 		others, _ := os.ReadDir(f.dir)
 		if others = slices.DeleteFunc(others, func(e fs.DirEntry) bool { return e.Name() == datadir.LostAndFound }); len(others) > 0 {
-			err = fmt.Errorf("%s has other files in it, such as %s: choose a new or empty folder with --dir", f.dir, others[0].Name())
+			err = fmt.Errorf("%s has other files in it, such as %s: choose a new or empty directory with --dir", f.dir, others[0].Name())
 		}
 	default:
 		err = fmt.Errorf("reading the cluster's addresses: %w", err)
@@ -96,7 +96,7 @@ func (f *folder) fill(opts Options) error {
 		return err
 	}
 	if err := os.MkdirAll(f.warehouseDir(), 0o700); err != nil {
-		return fmt.Errorf("creating the folder: %w", err)
+		return fmt.Errorf("creating the directory: %w", err)
 	}
 	chosen, err := json.MarshalIndent(f, "", "  ")
 	if chosen = append(chosen, '\n'); err == nil && !bytes.Equal(chosen, raw) {
@@ -160,9 +160,9 @@ func (f *folder) choose(opts Options) error {
 	}
 	ports := strings.Join(taken, ", ")
 	if opts.PortChosen {
-		return fmt.Errorf("another program uses port %s: choose others with --port, such as --port %d", ports, opts.Port+1000)
+		return fmt.Errorf("another process uses port %s: choose others with --port, such as --port %d", ports, opts.Port+1000)
 	}
-	fmt.Fprintf(opts.Out, "Another program uses port %s, so free ports are used instead; to choose them, run %s dev --port %d.\n", ports, os.Args[0], opts.Port+1000)
+	fmt.Fprintf(opts.Out, "Another process uses port %s, so free ports are used instead; to choose them, run %s dev --port %d.\n", ports, os.Args[0], opts.Port+1000)
 	return nil
 }
 
@@ -206,7 +206,7 @@ func (f *folder) close(out io.Writer) {
 		return
 	}
 	if err := os.RemoveAll(f.dir); err != nil {
-		fmt.Fprintf(out, "The temporary folder could not be removed: %v\n", err)
+		fmt.Fprintf(out, "The temporary directory could not be removed: %v\n", err)
 	}
 }
 

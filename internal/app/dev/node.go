@@ -146,7 +146,7 @@ func (n *node) waitReady(ctx context.Context) error {
 	p := n.process()
 	tick := time.NewTicker(probeEvery)
 	defer tick.Stop()
-	last := "it did not answer"
+	last := "it did not respond"
 	for {
 		ready, reason := n.ready(ctx)
 		if ready {
@@ -176,9 +176,9 @@ func (n *node) ready(ctx context.Context) (ok bool, reason string) {
 	case status == http.StatusOK && name == n.id:
 		return true, ""
 	case status == http.StatusUnauthorized:
-		return false, "the admin key of this folder was revoked, or another program answers at " + n.url + "; use another --dir or --port"
+		return false, "the admin key of this directory was revoked, or another process responds at " + n.url + "; use another --dir or --port"
 	case status == http.StatusOK:
-		return false, "another program answers at " + n.url
+		return false, "another process responds at " + n.url
 	default:
 		return false, reason
 	}

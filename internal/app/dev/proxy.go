@@ -26,7 +26,7 @@ const (
 
 var (
 	errUnreachable = errors.New("no node can be reached")
-	errLost        = errors.New("the node was lost before it answered")
+	errLost        = errors.New("the node was lost before it responded")
 )
 
 // proxy forwards requests to the nodes. Its clients do not notice when a node is killed: like
@@ -124,7 +124,7 @@ func answerFailure(w http.ResponseWriter, _ *http.Request, err error) {
 	status, kind, message := http.StatusServiceUnavailable, "ServiceUnavailableException", "No node of the cluster can be reached; try again"
 	if errors.Is(err, errLost) {
 		status, kind = http.StatusInternalServerError, "CommitStateUnknownException"
-		message = "The node was lost before it answered: whether the request was carried out is not known"
+		message = "The node was lost before it responded: the outcome of the request is unknown"
 	} else {
 		w.Header().Set("Retry-After", "2")
 	}

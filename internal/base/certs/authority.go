@@ -116,7 +116,7 @@ func OpenAuthority(dir string, now time.Time) (*Authority, error) {
 	path := filepath.Join(dir, AuthorityCertificate)
 	certs, err := readCertificates(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s holds no authority: make one with floeberg cert ca --out %s", dir, dir)
+		return nil, fmt.Errorf("%s holds no CA: make one with floeberg cert ca --out %s", dir, dir)
 	}
 	if err != nil {
 		return nil, err
@@ -126,7 +126,7 @@ func OpenAuthority(dir string, now time.Time) (*Authority, error) {
 	case !a.cert.IsCA || a.cert.KeyUsage&x509.KeyUsageCertSign == 0:
 		return nil, fmt.Errorf("%s %w", path, ErrNotAuthority)
 	case !now.Before(a.cert.NotAfter):
-		return nil, fmt.Errorf("the authority %s %w on %s: make a new one with floeberg cert ca, and let the nodes trust both until all have new certificates",
+		return nil, fmt.Errorf("the CA %s %w on %s: make a new one with floeberg cert ca, and let the nodes trust both until all have new certificates",
 			path, ErrExpired, day(a.cert.NotAfter))
 	}
 	keyPath := filepath.Join(dir, AuthorityKey)

@@ -210,7 +210,7 @@ func TestInvalidOptions(t *testing.T) {
 		"no id":              {certs.NodeOptions{Hosts: []string{"n1"}}, "node's id"},
 		"a long id":          {certs.NodeOptions{ID: strings.Repeat("n", 65), Hosts: []string{"n1"}}, "at most 64"},
 		"a control sign":     {certs.NodeOptions{ID: "n\n1", Hosts: []string{"n1"}}, "node's id"},
-		"beyond the CA":      {certs.NodeOptions{ID: "n1", Hosts: []string{"n1"}, Days: 101}, "the authority"},
+		"beyond the CA":      {certs.NodeOptions{ID: "n1", Hosts: []string{"n1"}, Days: 101}, "the CA"},
 		"beyond all reason":  {certs.NodeOptions{ID: "n1", Hosts: []string{"n1"}, Days: 1 << 30}, "1 to 36500"},
 		"before it is valid": {certs.NodeOptions{ID: "n1", Hosts: []string{"n1"}, Days: -1}, "1 to 36500"},
 	} {

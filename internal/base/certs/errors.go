@@ -12,7 +12,7 @@ var (
 	// ErrNoCertificate is returned if a file has no certificate.
 	ErrNoCertificate = errors.New("holds no certificate")
 	// ErrNotAuthority is returned if a certificate can't sign others.
-	ErrNotAuthority = errors.New("is not the certificate of an authority")
+	ErrNotAuthority = errors.New("is not the certificate of a CA")
 	// ErrInput is returned if an option is not valid in a certificate.
 	ErrInput = errors.New("not valid in a certificate")
 )

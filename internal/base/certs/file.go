@@ -45,7 +45,7 @@ func keyFile(path string, key *ecdsa.PrivateKey) (file, error) {
 // one.
 func makeFolder(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("creating the folder: %w", err)
+		return fmt.Errorf("creating the directory: %w", err)
 	}
 	return nil
 }
@@ -55,7 +55,7 @@ func makeFolder(dir string) error {
 func writeNew(files ...file) error {
 	for _, f := range files {
 		if _, err := os.Lstat(f.path); err == nil {
-			return fmt.Errorf("%s %w and is not overwritten; choose another folder with --out, or move it away", f.path, ErrExists)
+			return fmt.Errorf("%s %w and is not overwritten; choose another directory with --out, or move it away", f.path, ErrExists)
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

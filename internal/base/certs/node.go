@@ -101,7 +101,7 @@ func (a *Authority) end(opts NodeOptions) (time.Time, error) {
 	}
 	end := opts.Now.AddDate(0, 0, opts.Days)
 	if end.After(a.cert.NotAfter) {
-		return end, fmt.Errorf("%d days are %w: the authority %s expires on %s; use fewer days, or make a new authority", opts.Days, ErrInput, a.path, day(a.cert.NotAfter))
+		return end, fmt.Errorf("%d days are %w: the CA %s expires on %s; use fewer days, or make a new CA", opts.Days, ErrInput, a.path, day(a.cert.NotAfter))
 	}
 	return end, nil
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // ErrNoFigure is returned if the first reading of a Figure has not ended in time.
-var ErrNoFigure = errors.New("the disk does not answer")
+var ErrNoFigure = errors.New("the disk does not respond")
 
 // Figure is a value for operators whose reading may wait for the disk, or for a lock that a write holds. Operators need
 // the other values most when the disk hangs. The zero value is ready for use.

@@ -14,7 +14,7 @@ const (
 	RaftLog    Part = "raft log"
 	State      Part = "state"
 	AuditLog   Part = "audit log"
-	DataFolder Part = "data folder"
+	DataFolder Part = "data directory"
 )
 
 // Access is a call that waits for the disk.

@@ -77,7 +77,7 @@ func (t *Tracer) post(ctx context.Context, body []byte) error {
 	if res.StatusCode/100 == 2 {
 		return nil
 	}
-	err = fmt.Errorf("the collector answered %s", res.Status)
+	err = fmt.Errorf("the collector responded with %s", res.Status)
 	switch res.StatusCode {
 	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 		return &temporary{error: err, retryAfter: parseRetryAfter(res.Header.Get("Retry-After"))}

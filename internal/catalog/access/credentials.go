@@ -98,8 +98,8 @@ func (o *Offer) issue(ctx context.Context, g storage.Grant, needed int) (Credent
 			}
 		}
 		if err == nil && len(missing) > 0 {
-			o.access.Logger.WarnContext(ctx, "a credential can't reach all earlier folders of a table, because of their number or their names; "+
-				"rewrite the files there and release the folders (floeberg table folders)", "location", g.Locations[0], "folders", missing)
+			o.access.Logger.WarnContext(ctx, "a credential can't reach all earlier directories of a table, because of their number or their names; "+
+				"rewrite the files there and release the directories (floeberg table folders)", "location", g.Locations[0], "folders", missing)
 		}
 		return Credentials{issued, g.Locations, g.Write}, err
 	}

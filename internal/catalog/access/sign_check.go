@@ -113,7 +113,7 @@ func (f *tableFiles) check(r *SignRequest) (*http.Request, error) {
 	}
 	for _, key := range keys {
 		if !f.has(bucket + "/" + key) {
-			return nil, refuse("%q in bucket %s is not below the table's location s3://%s, nor in another folder that the table has to itself", key, bucket, f.folders[0])
+			return nil, refuse("%q in bucket %s is not below the table's location s3://%s, nor in another directory that the table has to itself", key, bucket, f.folders[0])
 		}
 	}
 	u.RawQuery = query.Encode()

@@ -23,8 +23,8 @@ func (s *Set) Add(locations []string) error {
 			continue
 		}
 		if len(s.record.Folders) >= maxFolders {
-			return ledger.Refuse(ledger.KindInvalid, "Invalid folder %q: a table can have at most %d folders beside its location; "+
-				"add a folder that contains several, or release some (floeberg table folders)", usertext.Excerpt(folder), maxFolders)
+			return ledger.Refuse(ledger.KindInvalid, "Invalid directory %q: a table can have at most %d directories beside its location; "+
+				"add a directory that contains several, or release some (floeberg table folders)", usertext.Excerpt(folder), maxFolders)
 		}
 		if err := s.checkAddable(folder); err != nil {
 			return err
@@ -42,7 +42,7 @@ func (s *Set) checkAddable(folder string) error {
 	if _, err := x.wh.ConfineFile(folder); err != nil {
 		return err
 	}
-	if err := ledger.RequireRelease(x.plan.View, command.AddedFoldersVersion, "Adding folders"); err != nil {
+	if err := ledger.RequireRelease(x.plan.View, command.AddedFoldersVersion, "Adding directories"); err != nil {
 		return err
 	}
 	if err := x.RequireInArea(folder); err != nil {
@@ -52,10 +52,10 @@ func (s *Set) checkAddable(folder string) error {
 	case err != nil:
 		return err
 	case common:
-		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid folder %q: the tables of a namespace are created in it; add the folders below it that have this table's files", usertext.Excerpt(folder))
+		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid directory %q: the tables of a namespace are created in it; add the directories below it that have this table's files", usertext.Excerpt(folder))
 	}
 	err := x.eachNeighbour(folder, s.own, func(neighbour) error {
-		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid folder %q: another table or view has files at it, below it or around it; "+
+		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid directory %q: another table or view has files at it, below it or around it; "+
 			"rewrite this table's files with a client that has its own keys", usertext.Excerpt(folder))
 	})
 	if err != nil {
@@ -85,8 +85,8 @@ func (s *Set) promote(paths []iceberg.NamedLocation) {
 func (s *Set) requireAddedApart(folders []*state.Folder) error {
 	for _, f := range folders {
 		if f.Added && Contains(s.record.Location, f.Location) {
-			return ledger.Refuse(ledger.KindInvalid, "Invalid location %q: maintenance would delete unused files in the added folder %q; "+
-				"if no other program needs them, release that folder first (floeberg table folders)", usertext.Excerpt(s.record.Location), usertext.Excerpt(f.Location))
+			return ledger.Refuse(ledger.KindInvalid, "Invalid location %q: maintenance would delete unused files in the added directory %q; "+
+				"if no other application needs them, release that directory first (floeberg table folders)", usertext.Excerpt(s.record.Location), usertext.Excerpt(f.Location))
 		}
 	}
 	return nil

@@ -166,7 +166,7 @@ func occupied(location string, n neighbour) error {
 		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: another table or view lives at it, below it or around it", usertext.Excerpt(location))
 	}
 	return ledger.Refuse(ledger.KindAlreadyExists,
-		"Invalid location %q: another table has files at it, below it or around it; choose another one, or let that table release its folder (floeberg table folders)", usertext.Excerpt(location))
+		"Invalid location %q: another table has files at it, below it or around it; choose another one, or let that table release its directory (floeberg table folders)", usertext.Excerpt(location))
 }
 
 // Claim assigns a canonical location to the entry id. It may have no neighbours, now or when the plan applies.

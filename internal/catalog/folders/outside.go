@@ -103,10 +103,10 @@ func (t *Tally) Folders() (found []Outside, warnings []string, err error) {
 		found = append(found, f)
 	}
 	if t.overflow > 0 {
-		warnings = append(warnings, fmt.Sprintf("%d more files lie in further folders", t.overflow))
+		warnings = append(warnings, fmt.Sprintf("%d more files are in other directories", t.overflow))
 	}
 	if len(reached) > len(own) && !strings.HasPrefix(own[0], "file:") && !fitCredential(reached) {
-		warnings = append(warnings, fmt.Sprintf("one credential may not reach all %d folders that the table would have: "+
+		warnings = append(warnings, fmt.Sprintf("one credential may not reach all %d directories that the table would have: "+
 			"let clients sign their requests (remote-signing), or rewrite the files", len(reached)))
 	}
 	return found, warnings, nil
@@ -193,7 +193,7 @@ func (t *Tally) obstacle(folder string) error {
 		return err
 	}
 	if err = t.set.checkAddable(folder); err == nil && isHiveDatabase(folder) {
-		err = ledger.Refuse(ledger.KindAlreadyExists, "Invalid folder %q: it is that of a whole Hive database; "+
+		err = ledger.Refuse(ledger.KindAlreadyExists, "Invalid directory %q: it belongs to a whole Hive database; "+
 			"rewrite this table's files with a client that has its own keys", usertext.Excerpt(folder))
 	}
 	if len(t.obstacles) < maxTallied {

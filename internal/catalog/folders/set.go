@@ -70,8 +70,8 @@ func (s *Set) Register(t *iceberg.Table, old *state.Table, earlier func() ([]ice
 	current := t.Paths()
 	err = s.claim(slices.DeleteFunc(slices.Clone(paths), func(n iceberg.NamedLocation) bool { return slices.Contains(current, n) }))
 	if kind := ledger.KindOf(err); kind == ledger.KindAlreadyExists || kind == ledger.KindForbiddenLocation {
-		return ledger.RefuseBecause(kind, err, "The table had this folder earlier, and may still have files there. %s. If it has none: "+
-			"unregister the other table, register this one, release the folder (floeberg table folders), and register the other one again", ledger.MessageOf(err))
+		return ledger.RefuseBecause(kind, err, "The table had this directory earlier, and may still have files there. %s. If it has none: "+
+			"unregister the other table, register this one, release the directory (floeberg table folders), and register the other one again", ledger.MessageOf(err))
 	}
 	if err != nil {
 		return err
@@ -96,7 +96,7 @@ func (s *Set) Reclaim() error {
 	}
 	var paths []iceberg.NamedLocation
 	for _, f := range rec.Folders {
-		paths = append(paths, iceberg.NamedLocation{Field: "folder", Location: f.Location})
+		paths = append(paths, iceberg.NamedLocation{Field: "directory", Location: f.Location})
 	}
 	had := rec.Folders
 	rec.Folders, s.registered = nil, true
@@ -178,8 +178,8 @@ func (s *Set) Change(before []iceberg.NamedLocation, t *iceberg.Table) (err erro
 	}
 	s.promote(added)
 	if n := len(s.record.Folders); n > max(had, maxFolders) {
-		return ledger.Refuse(ledger.KindInvalid, "Invalid location: the table would have files in %d folders beside its location, at most %d are possible; "+
-			"release those that it needs no more (floeberg table folders)", n, maxFolders)
+		return ledger.Refuse(ledger.KindInvalid, "Invalid location: the table would have files in %d directories beside its location, at most %d are possible; "+
+			"release those that it no longer needs (floeberg table folders)", n, maxFolders)
 	}
 	return nil
 }
@@ -239,7 +239,7 @@ func (s *Set) check(f *state.Folder) (err error) {
 		return err
 	}
 	if f.Common && !s.registered {
-		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: the new tables of a namespace are created in it; choose a folder for this table alone", usertext.Excerpt(f.Location))
+		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: the new tables of a namespace are created in it; choose a directory for this table alone", usertext.Excerpt(f.Location))
 	}
 	return s.index.eachNeighbour(f.Location, s.own, func(n neighbour) error {
 		switch {
@@ -248,7 +248,7 @@ func (s *Set) check(f *state.Folder) (err error) {
 			return occupied(f.Location, n)
 		case !s.index.may.MayWrite(n.LocationOwner):
 			return ledger.Refuse(ledger.KindForbiddenLocation, "Forbidden: another table has files at %q, below it or around it, "+
-				"and only a principal who may write both tables can make them share a folder", usertext.Excerpt(f.Location))
+				"and only a principal who may write both tables can make them share a directory", usertext.Excerpt(f.Location))
 		}
 		return nil
 	})

@@ -26,7 +26,7 @@ func Warnings(ctx context.Context, v *state.View) []string {
 		switch warning, failed = sharedFolder(v, folder, tableID); {
 		case warning == "":
 		case len(warnings) == maxSharedFolders:
-			warnings = append(warnings, "tables share more folders than these")
+			warnings = append(warnings, "tables share more directories than these")
 			return false
 		default:
 			warnings, reported = append(warnings, warning), folder
@@ -34,7 +34,7 @@ func Warnings(ctx context.Context, v *state.View) []string {
 		return failed == nil && ctx.Err() == nil
 	})
 	if err = errors.Join(err, failed); err != nil {
-		warnings = append(warnings, "the folders that tables share can't be read: "+ledger.MessageOf(err))
+		warnings = append(warnings, "the directories that tables share can't be read: "+ledger.MessageOf(err))
 	}
 	return warnings
 }
@@ -63,6 +63,6 @@ func sharedFolder(v *state.View, folder string, tableID []byte) (string, error) 
 	default:
 		return "", nil
 	}
-	return fmt.Sprintf("table %q in warehouse %s shares the folder %q with %s, so its clients get no access to that folder from the catalog: "+
-		"give each table a folder of its own (floeberg table folders)", tableName(owner.Namespace, owner.Name), wh.Name, folder, other), nil
+	return fmt.Sprintf("table %q in warehouse %s shares the directory %q with %s, so its clients get no access to that directory from the catalog: "+
+		"give each table a directory of its own (floeberg table folders)", tableName(owner.Namespace, owner.Name), wh.Name, folder, other), nil
 }

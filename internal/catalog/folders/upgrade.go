@@ -50,7 +50,7 @@ func (u *Upgrade) KeepRunning(ctx context.Context) {
 			continue
 		}
 		if err := u.Run(ctx); err != nil && ctx.Err() == nil && u.Leads() {
-			u.Logger.Warn("failed to record the folders of some tables; retrying", "error", err)
+			u.Logger.Warn("failed to record the directories of some tables; retrying", "error", err)
 			pause = upgradeRetry
 		}
 	}
@@ -75,7 +75,7 @@ func (u *Upgrade) Run(ctx context.Context) error {
 		if found == 0 {
 			break
 		}
-		u.Logger.Info("recorded the folders of tables from before the upgrade", "tables", found)
+		u.Logger.Info("recorded the directories of tables from before the upgrade", "tables", found)
 	}
 	_, err = u.recordUpgrade(ctx, begun, true)
 	return err

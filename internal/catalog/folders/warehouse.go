@@ -76,7 +76,7 @@ func (wh *Warehouse) CheckInside(id fmt.Stringer, canonical string) error {
 	if _, ok := wh.rootOf(canonical); ok {
 		return nil
 	}
-	return ledger.Refuse(ledger.KindForbiddenLocation, "%s lies at %q, which the locations of the warehouse do not include any more", id, usertext.Excerpt(canonical))
+	return ledger.Refuse(ledger.KindForbiddenLocation, "%s is at %q, which the locations of the warehouse no longer include", id, usertext.Excerpt(canonical))
 }
 
 // rootOf returns the outermost of the warehouse's roots that a canonical location is

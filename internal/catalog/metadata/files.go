@@ -157,7 +157,7 @@ func (f *Files) EnsureFolder(ctx context.Context, warehouse string, folder strin
 		return err
 	}
 	if err := store.EnsureFolder(ctx, folder); err != nil {
-		return StoreFailed(err, "The table's folder can't be made")
+		return StoreFailed(err, "The table's directory can't be created")
 	}
 	return nil
 }

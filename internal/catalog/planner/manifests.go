@@ -143,7 +143,7 @@ func explain(err error, location string) error {
 	case errors.Is(err, manifest.ErrMalformed), errors.Is(err, manifest.ErrUnsupported):
 		return ledger.RefuseBecause(ledger.KindUnprocessable, err, "The manifest %s can't be read (%v): roll the table back to an earlier snapshot", location, err)
 	case errors.Is(err, storage.ErrUnavailable):
-		return ledger.RefuseBecause(ledger.KindUnavailable, err, "The manifest %s can't be read because the object store does not answer; try again", location)
+		return ledger.RefuseBecause(ledger.KindUnavailable, err, "The manifest %s can't be read because the object store does not respond; try again", location)
 	}
 	return err
 }

@@ -32,7 +32,7 @@ func newPageStream(src *source, meta *format.ColumnMetaData) (pageStream, error)
 		start = at
 	}
 	if start < 0 || meta.TotalCompressedSize < 0 || meta.TotalCompressedSize > src.size-start {
-		return pageStream{}, damaged("the column lies outside the file")
+		return pageStream{}, damaged("the column is outside the file")
 	}
 	s := pageStream{source: src, codec: meta.Codec, offset: start, end: start + meta.TotalCompressedSize}
 	if src.whole != nil {

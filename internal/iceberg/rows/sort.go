@@ -34,7 +34,7 @@ const (
 	// be small, and would be compacted again and again.
 	leastTempFiles = 3
 	// tempAdvice ends the messages about temporary files.
-	tempAdvice = "set TMPDIR of the node or worker to a writable folder with enough space"
+	tempAdvice = "set TMPDIR of the node or worker to a writable directory with enough space"
 )
 
 // sorter passes rows on in the table's order. It is an external merge sort of records.

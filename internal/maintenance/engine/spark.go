@@ -91,7 +91,7 @@ func (e *Engine) callSpark(ctx context.Context, client *http.Client, method stri
 	case "0":
 		return nil
 	case "":
-		return fmt.Errorf("the answer %s is not that of Spark Connect", res.Status)
+		return fmt.Errorf("the response %s is not from Spark Connect", res.Status)
 	default:
 		text, _ := url.PathUnescape(value("Grpc-Message"))
 		return errors.New(cmp.Or(text, "status "+status+" of gRPC"))

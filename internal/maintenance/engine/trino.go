@@ -21,7 +21,7 @@ const (
 	busyRetries = 30
 )
 
-var errBusy = errors.New("it is too busy to answer")
+var errBusy = errors.New("it is too busy to respond")
 
 // trinoPage is an answer of Trino's client protocol.
 type trinoPage struct {
@@ -102,11 +102,11 @@ func (e *Engine) askTrino(ctx context.Context, client *http.Client, method, path
 	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 		return nil, errBusy
 	default:
-		return nil, fmt.Errorf("it answers %s", res.Status)
+		return nil, fmt.Errorf("it responded with %s", res.Status)
 	}
 	page := &trinoPage{}
 	if err := json.NewDecoder(io.LimitReader(res.Body, maxAnswerBytes)).Decode(page); err != nil || page.ID == "" {
-		return nil, errors.New("the answer is not that of Trino")
+		return nil, errors.New("the response is not from Trino")
 	}
 	return page, nil
 }

@@ -52,7 +52,7 @@ func (w *worker) requireAlone(ctx context.Context, t *table, listed []storage.Ob
 		case other.LastUpdatedMs() < t.CreatedMs || w.ignores(GuardOtherTable):
 			p.last = &o
 		default:
-			return p, w.guarded(GuardOtherTable, "another table has files in this table's folder: %s has the UUID %s; "+
+			return p, w.guarded(GuardOtherTable, "another table has files in this table's directory: %s has the UUID %s; "+
 				"move one of the tables, or if nobody needs the other one,", o.Location, other.UUID())
 		}
 	}

@@ -136,7 +136,7 @@ func (w *worker) survey(ctx context.Context, t *table, live *liveFiles) (*survey
 			return nil, err
 		}
 		if path, err := storepath.CanonicalObject(o.Location); err != nil || path != o.Location || !reach.Inside(location, path) {
-			return nil, doubtAs(CodeFile, "the table's folder has a file whose path can't be compared with others: %q", o.Location)
+			return nil, doubtAs(CodeFile, "the table's directory has a file whose path can't be compared with others: %q", o.Location)
 		}
 		delete(expected, reach.DigestOf(o.Location))
 		if o.Location == current {
@@ -230,7 +230,7 @@ func (w *worker) requireFew(orphans []storage.Object, used int) error {
 	if others <= max(used, fewOrphans) {
 		return nil
 	}
-	return w.guarded(GuardMostFilesUnused, "most files in the table's folder are unused (%d of %d, such as %s); if nobody needs them,",
+	return w.guarded(GuardMostFilesUnused, "most files in the table's directory are unused (%d of %d, such as %s); if nobody needs them,",
 		len(orphans), len(orphans)+used, orphans[0].Location)
 }
 

@@ -45,7 +45,7 @@ func (r Remote) Serve(ctx context.Context) {
 		case err != nil && !failing && ctx.Err() == nil:
 			r.Logger.Warn("failed to ask the node for work; retrying", "error", err)
 		case err == nil && failing:
-			r.Logger.Info("the node answers again")
+			r.Logger.Info("the node responds again")
 		}
 		if failing = err != nil; failing || offer.Session == "" {
 			backoff.Sleep(ctx, PollEvery)

@@ -43,7 +43,7 @@ func classifyAzblob(err error) error {
 	case errors.As(err, &classified):
 		return classified.error
 	case errors.As(err, &unexpected):
-		err = fmt.Errorf("the store answered with the unexpected status %d", unexpected.StatusCode)
+		err = fmt.Errorf("the store responded with the unexpected status %d", unexpected.StatusCode)
 	}
 	return storage.ClassifyTransport(err)
 }
@@ -81,7 +81,7 @@ func classifyAzure(method string, response *http.Response) error {
 	case "InvalidResourceName", "InvalidUri", "OutOfRangeInput":
 		return &storage.Failure{Kind: storepath.ErrInvalid, Cause: r.Cause()}
 	case "ResourceTypeMismatch", "PathConflict":
-		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("there is a file in place of a folder, or a folder in place of a file: %w", r.Cause())}
+		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("there is a file in place of a directory, or a directory in place of a file: %w", r.Cause())}
 	case "Md5Mismatch":
 		return &storage.Failure{Kind: storage.ErrUnavailable, Cause: r.Cause(), Retry: true}
 	}

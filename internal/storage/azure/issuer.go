@@ -36,7 +36,7 @@ func NewIssuer(cfg storage.Config, root string) (storage.Issuer, error) {
 
 func (a azureIssuer) Issue(ctx context.Context, g storage.Grant) (storage.Issued, error) {
 	if len(g.Locations) > 1 {
-		return storage.Issued{}, storage.NotIssued(storage.TooManyLocations(g, "credentials for Azure can't be limited to several folders: move the table's files into one"))
+		return storage.Issued{}, storage.NotIssued(storage.TooManyLocations(g, "credentials for Azure can't be limited to several directories: move the table's files into one"))
 	}
 	bucket, key := storepath.SplitBucket(g.Locations[0])
 	container, host, _ := strings.Cut(bucket, "@")
@@ -70,7 +70,7 @@ func (a azureIssuer) Issue(ctx context.Context, g storage.Grant) (storage.Issued
 func (a azureIssuer) Try(ctx context.Context, issued storage.Issued, location string) error {
 	client := &dialect{client: a.client, endpoint: a.endpoint, sasToken: issued.Settings["adls.sas-token"]}
 	if err := client.Stat(ctx, location); err != nil && !errors.Is(err, storage.ErrNotFound) {
-		return fmt.Errorf("the account refuses a signature for one folder, which needs hierarchical namespaces: %w", err)
+		return fmt.Errorf("the account refuses a signature for one directory, which needs hierarchical namespaces: %w", err)
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func (a azureIssuer) delegationKey(ctx context.Context, host string, expires tim
 	var k service.UserDelegationKey
 	if runtime.UnmarshalAsXML(response, &k) != nil || k.SignedStart == nil || k.SignedExpiry == nil ||
 		slices.Contains([]*string{k.SignedOID, k.SignedTID, k.SignedService, k.SignedVersion}, nil) || valueOf(k.Value) == "" {
-		return nil, &storage.Failure{Kind: storage.ErrUnavailable, Cause: errors.New("the account's answer has no user delegation key"), Retry: true}
+		return nil, &storage.Failure{Kind: storage.ErrUnavailable, Cause: errors.New("the account's response has no user delegation key"), Retry: true}
 	}
 	return key, nil
 }

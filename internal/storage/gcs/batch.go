@@ -36,7 +36,7 @@ func batchBody(requests []*http.Request) (contentType string, body []byte) {
 func batchStatuses(response *http.Response) (map[int]int, error) {
 	kind, params, err := mime.ParseMediaType(response.Header.Get("Content-Type"))
 	if err != nil || !strings.HasPrefix(kind, "multipart/") {
-		return nil, &storage.Failure{Kind: storage.ErrUnavailable, Cause: fmt.Errorf("the store answered a batch with %q", kind), Retry: true}
+		return nil, &storage.Failure{Kind: storage.ErrUnavailable, Cause: fmt.Errorf("the store responded to a batch with %q", kind), Retry: true}
 	}
 	statuses := make(map[int]int)
 	for parts := multipart.NewReader(io.LimitReader(response.Body, storage.MaxResponse), params["boundary"]); ; {

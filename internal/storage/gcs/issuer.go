@@ -85,7 +85,7 @@ func (g gcsIssuer) Issue(ctx context.Context, grant storage.Grant) (storage.Issu
 		Seconds int64  `json:"expires_in"` // missing for a user's token
 	}
 	if json.Unmarshal(body, &answer) != nil || answer.Token == "" {
-		return storage.Issued{}, &storage.Failure{Kind: storage.ErrUnavailable, Cause: errors.New("the answer of " + r.URL.Host + " has no token"), Retry: true}
+		return storage.Issued{}, &storage.Failure{Kind: storage.ErrUnavailable, Cause: errors.New("the response from " + r.URL.Host + " has no token"), Retry: true}
 	}
 	if answer.Seconds > 0 {
 		expires = time.Now().Add(time.Duration(answer.Seconds) * time.Second)
@@ -111,7 +111,7 @@ func (g gcsIssuer) Try(ctx context.Context, issued storage.Issued, location stri
 func accessBoundary(g storage.Grant) (string, error) {
 	const maxRules = 10
 	if len(g.Locations) > maxRules {
-		return "", storage.NotIssued(storage.TooManyLocations(g, "credentials for Google can be limited to %d folders at most", maxRules))
+		return "", storage.NotIssued(storage.TooManyLocations(g, "credentials for Google can be limited to %d prefixes at most", maxRules))
 	}
 	role := "inRole:roles/storage.objectViewer"
 	if g.Write {

@@ -22,7 +22,7 @@ func (s *Backend) RemoveEmptyFolders(ctx context.Context, location string, unuse
 }
 
 // errKept ends a folderRemoval because a table needs the folders.
-var errKept = errors.New("the folders are in use")
+var errKept = errors.New("the directories are in use")
 
 // folderRemoval removes the empty folders of one location.
 type folderRemoval struct {

@@ -70,7 +70,7 @@ func Open(root string, cfg storage.Config) (*Backend, error) {
 		s.mask = privateMode
 	}
 	if err := s.makeRoot(s.path); err != nil {
-		return nil, fmt.Errorf("%w: folder of %q: %w", storage.ErrConfig, root, err)
+		return nil, fmt.Errorf("%w: directory of %q: %w", storage.ErrConfig, root, err)
 	}
 	return s, nil
 }
@@ -342,7 +342,7 @@ func rootFailure(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
 		return &storage.Failure{Kind: storage.ErrDenied, Cause: err}
 	}
-	return &storage.Failure{Kind: storage.ErrUnavailable, Cause: fmt.Errorf("the warehouse's folder can't be opened: %w", err)}
+	return &storage.Failure{Kind: storage.ErrUnavailable, Cause: fmt.Errorf("the warehouse's directory can't be opened: %w", err)}
 }
 
 // notFoundBelowFile turns the error for a path that leads through a file into ErrNotFound.
@@ -357,7 +357,7 @@ func notFoundBelowFile(err error) error {
 // removed between two steps.
 func folderRemoved(err error) error {
 	if errors.Is(err, storage.ErrNotFound) {
-		return &storage.Failure{Kind: storage.ErrUnavailable, Cause: errors.New("its folder was removed meanwhile")}
+		return &storage.Failure{Kind: storage.ErrUnavailable, Cause: errors.New("its directory was removed meanwhile")}
 	}
 	return err
 }
@@ -382,7 +382,7 @@ func classifyFile(err error) error {
 	case errors.Is(err, fs.ErrPermission), errno == syscall.EROFS, errno == syscall.ELOOP:
 		return &storage.Failure{Kind: storage.ErrDenied, Cause: err}
 	case errno == syscall.ENOTDIR, errno == syscall.EISDIR:
-		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("there is a file in place of a folder, or a folder in place of a file: %w", err)}
+		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("there is a file in place of a directory, or a directory in place of a file: %w", err)}
 	case errno == syscall.ENAMETOOLONG:
 		return &storage.Failure{Kind: storepath.ErrInvalid, Cause: err}
 	case errno == syscall.EFBIG:

@@ -55,7 +55,7 @@ func sessionPolicy(partition string, ofAWS bool, g storage.Grant, moreActions []
 	for _, location := range g.Locations {
 		bucket, key := storepath.SplitBucket(location)
 		if storepath.Scheme(location) != storepath.SchemeS3 || key == "" {
-			return "", fmt.Errorf("%w: %q: credentials can only be limited to a folder of a bucket", storepath.ErrInvalid, location)
+			return "", fmt.Errorf("%w: %q: credentials can only be limited to a prefix in a bucket", storepath.ErrInvalid, location)
 		}
 		below := literal.Replace(key) + "/*"
 		objects.Resource = append(objects.Resource, "arn:"+partition+":s3:::"+bucket+"/"+below)

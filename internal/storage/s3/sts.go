@@ -113,7 +113,7 @@ func (s *stsIssuer) Issue(ctx context.Context, g storage.Grant) (storage.Issued,
 	})
 	s.observe("issue", wait.End(), err)
 	if err != nil {
-		return storage.Issued{}, fmt.Errorf("no temporary credentials for clients from %s: %w", s.endpoint.Host, err)
+		return storage.Issued{}, fmt.Errorf("no vended credentials for clients from %s: %w", s.endpoint.Host, err)
 	}
 	s.lifetime.Store(int64(max(time.Until(value.Expiration), time.Second)))
 	issued := s3Issued(value.AccessKeyID, value.SecretAccessKey, value.SessionToken)
@@ -137,7 +137,7 @@ func (s *stsIssuer) assumeRole(ctx context.Context, policy, session string) (cre
 	case err != nil:
 		return value, classifySTS(err)
 	case value.AccessKeyID == "" || value.SessionToken == "" || value.Expiration.IsZero():
-		return value, &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("%w; its answer has no temporary credentials: check the STS endpoint", storage.ErrNoSTS)}
+		return value, &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("%w; its response has no credentials: check the STS endpoint", storage.ErrNoSTS)}
 	}
 	return value, nil
 }
@@ -175,7 +175,7 @@ func classifySTS(err error) error {
 	code, message := answer.STSError.Code, answer.STSError.Message
 	said := strings.TrimSuffix(storage.DescribeResponse(0, code, message), ".")
 	refused := func(remedy string) error {
-		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("it answered %s; %s", said, remedy)}
+		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("it responded with %s; %s", said, remedy)}
 	}
 	switch code {
 	case "AccessDenied", "AccessDeniedException":
@@ -191,12 +191,12 @@ func classifySTS(err error) error {
 	case "PackedPolicyTooLarge", "PackedPolicyTooLargeException":
 		return refused("shorten the location of the table, or let clients sign their requests (remote-signing)")
 	case "MethodNotAllowed", "NotImplemented", "InvalidAction", "InvalidRequest", "AuthorizationHeaderMalformed", "InvalidBucketName", "NoSuchBucket":
-		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("it answered %s; %w: correct the STS endpoint, or let clients sign their requests (remote-signing)", said, storage.ErrNoSTS)}
+		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("it responded with %s; %w: correct the STS endpoint, or let clients sign their requests (remote-signing)", said, storage.ErrNoSTS)}
 	case "ExpiredToken", "ExpiredTokenException":
 		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("%w: %s", storage.ErrExpired, storage.DescribeResponse(0, code, message)), Retry: true}
 	case "Throttling", "ThrottlingException", "RequestThrottled", "RequestLimitExceeded", "SlowDown",
 		"InternalFailure", "InternalError", "ServiceUnavailable", "STSNotInitialized", "XMinioServerNotInitialized":
-		return &storage.Failure{Kind: storage.ErrUnavailable, Cause: fmt.Errorf("it answered %s", storage.DescribeResponse(0, code, message)), Retry: true}
+		return &storage.Failure{Kind: storage.ErrUnavailable, Cause: fmt.Errorf("it responded with %s", storage.DescribeResponse(0, code, message)), Retry: true}
 	}
 	return refused("check the STS settings")
 }

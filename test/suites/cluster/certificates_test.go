@@ -212,7 +212,7 @@ func TestCertificates(t *testing.T) {
 	before := serial(first)
 	p.cert("node", "--ca", p.at("ca"), "--id", "n1", "--host", "127.0.0.1", "--out", p.at("n1"), "--renew")
 	await.True(t, "n1 to refuse a certificate", func() bool {
-		return reads(first, "failed") > 0 && strings.Contains(first.Log(50), "no authority in")
+		return reads(first, "failed") > 0 && strings.Contains(first.Log(50), "no CA in")
 	})
 	if now := serial(first); now != before {
 		t.Errorf("n1 presents %s after %s", now, before)

@@ -77,7 +77,7 @@ func TestGossipKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, stdout, stderr := floeberg(t, addr, "cluster", "keyring", "remove", old)
-	if code != 1 || stdout != "" || strings.Count(stderr, "\n") != 1 || !strings.Contains(stderr, down.ID+" does not answer: start it") {
+	if code != 1 || stdout != "" || strings.Count(stderr, "\n") != 1 || !strings.Contains(stderr, down.ID+" does not respond: start it") {
 		t.Errorf("exit code %d, %q %q", code, stdout, stderr)
 	}
 	// The node restarts with its stored keys, although its settings have the first key only.

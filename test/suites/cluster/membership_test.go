@@ -157,7 +157,7 @@ func TestMembership(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitNode(t, stay[1])
-	refusedRun(t, stay[1], "3 voters, 2 answer: removing "+stay[2].ID+" would leave 2 voters of which 1 answers, and 2 are needed for a quorum",
+	refusedRun(t, stay[1], "3 voters, 2 respond: removing "+stay[2].ID+" would leave 2 voters of which 1 responds, and 2 are needed for a quorum",
 		"cluster", "remove", stay[2].ID, "--yes")
 	if code, _, stderr := floeberg(t, stay[1].URL, "cluster", "remove", stay[2].ID); code != 2 || !strings.Contains(stderr, "--yes") {
 		t.Errorf("without a word: exit code %d, %q", code, stderr)

@@ -92,7 +92,7 @@ func TestRecover(t *testing.T) {
 		}
 	}
 	code, stdout, stderr = floeberg(t, "", mine...)
-	if code != 0 || !strings.Contains(stderr, "The last change in this folder is from ") {
+	if code != 0 || !strings.Contains(stderr, "The last change in this directory is from ") {
 		t.Fatalf("recovering: %d %s %s", code, stdout, stderr)
 	}
 	t.Logf("%s%s", stderr, stdout)
@@ -153,7 +153,7 @@ func TestRecoverBesideTheMajority(t *testing.T) {
 		t.Fatal(err)
 	}
 	recover := []string{"cluster", "recover", "--data-dir", lone.Dir, "--yes"}
-	if code, _, stderr := floeberg(t, "", recover...); code != 2 || !strings.Contains(stderr, "majority") {
+	if code, _, stderr := floeberg(t, "", recover...); code != 2 || !strings.Contains(stderr, "quorum of the cluster") {
 		t.Fatalf("beside the majority: %d %s", code, stderr)
 	}
 	if code, _, stderr := floeberg(t, "", append(recover, "--force")...); code != 0 {
@@ -170,7 +170,7 @@ func TestRecoverBesideTheMajority(t *testing.T) {
 			if err := must.Do(t, side, http.StatusOK, client.Get("/management/v1/cluster")).Decode(&status); err != nil {
 				return err
 			}
-			if text := strings.Join(status.Warnings, "\n"); !strings.Contains(text, "another cluster answers here") {
+			if text := strings.Join(status.Warnings, "\n"); !strings.Contains(text, "another cluster responds here") {
 				return errors.New(text)
 			}
 			return nil

@@ -85,13 +85,13 @@ func (c *connection) exchange(r request, timeout time.Duration) (answer thrift.M
 	answer, err = thrift.Read(c.reader)
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		err = fmt.Errorf("did not finish its answer to %s within %v", r.method, timeout)
+		err = fmt.Errorf("did not finish its response to %s within %v", r.method, timeout)
 	case isClosed(err):
-		err = fmt.Errorf("closed the connection in the middle of its answer to %s", r.method)
+		err = fmt.Errorf("closed the connection in the middle of its response to %s", r.method)
 	case err != nil:
-		err = fmt.Errorf("sent an invalid answer to %s: %w", r.method, err)
+		err = fmt.Errorf("sent an invalid response to %s: %w", r.method, err)
 	case answer.Method != r.method || answer.Sequence != c.sequence || answer.Kind != thrift.Reply && answer.Kind != thrift.Exception:
-		err = fmt.Errorf("sent another message than the answer to %s; check that this is the port of a Hive metastore", r.method)
+		err = fmt.Errorf("sent a message that is not the response to %s; check that this is the port of a Hive metastore", r.method)
 	}
 	return answer, err
 }
@@ -106,15 +106,15 @@ func (c *connection) noAnswer(r request, err error, timeout time.Duration) error
 	late := errors.Is(err, os.ErrDeadlineExceeded)
 	switch {
 	case late && c.greeted:
-		return fmt.Errorf("did not answer %s within %v", r.method, timeout)
+		return fmt.Errorf("did not respond to %s within %v", r.method, timeout)
 	case late:
-		return fmt.Errorf("accepted the connection, but did not answer within %v. %s", timeout, check)
+		return fmt.Errorf("accepted the connection, but did not respond within %v. %s", timeout, check)
 	case isClosed(err) && c.greeted:
-		return fmt.Errorf("closed the connection without an answer to %s; see its log", r.method)
+		return fmt.Errorf("closed the connection without a response to %s; see its log", r.method)
 	case isClosed(err):
-		return errors.New("closed the connection without an answer. " + check)
+		return errors.New("closed the connection without a response. " + check)
 	}
-	return fmt.Errorf("did not answer %s: %w", r.method, err)
+	return fmt.Errorf("did not respond to %s: %w", r.method, err)
 }
 
 // otherProtocol names the protocol of an answer by its first bytes.
@@ -122,7 +122,7 @@ func otherProtocol(begin []byte) error {
 	const saslBad, saslError, tlsAlert, tlsHandshake, compact = 3, 4, 0x15, 0x16, 0x82
 	switch first := begin[0]; {
 	case bytes.HasPrefix(begin, []byte("HTTP/")), first == '<':
-		return errors.New("answered in HTTP. Give the Thrift port, which is 9083 by default, or http:// for a REST catalog. If the metastore has only HTTP, " + useList)
+		return errors.New("responded in HTTP. Give the Thrift port, which is 9083 by default, or http:// for a REST catalog. If the metastore has only HTTP, " + useList)
 	case first == tlsAlert, first == tlsHandshake:
 		return errors.New("needs TLS, which the import does not support: " + useList)
 	case first == saslBad, first == saslError:
@@ -132,7 +132,7 @@ func otherProtocol(begin []byte) error {
 	case len(begin) > 4 && thrift.Begins(begin[4:]):
 		return errors.New("uses Thrift's framed transport, which the import does not support: " + useList)
 	}
-	return fmt.Errorf("answered %q, which is not Thrift. Check the port, which is 9083 by default, or %s", begin[:min(len(begin), 24)], useList)
+	return fmt.Errorf("responded with %q, which is not Thrift. Check the port, which is 9083 by default, or %s", begin[:min(len(begin), 24)], useList)
 }
 
 // refusalIn returns the exception in an answer, or nil.

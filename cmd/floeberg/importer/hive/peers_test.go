@@ -64,21 +64,21 @@ func TestOtherPeers(t *testing.T) {
 		url  string
 		want []string
 	}{
-		"HTTP":    {web((*httptest.Server).Start), []string{"answered in HTTP", "--list"}},
+		"HTTP":    {web((*httptest.Server).Start), []string{"responded in HTTP", "--list"}},
 		"TLS":     {web((*httptest.Server).StartTLS), []string{"needs TLS", "--list"}},
 		"SASL":    {peer(t, says("\x04\x00\x00\x00\x13Invalid status -128")), []string{"SASL, such as Kerberos", "--list"}},
 		"SSH":     {peer(t, says("SSH-2.0-OpenSSH_9.2\r\n")), []string{`"SSH-2.0-OpenSSH_9.2\r\n", which is not Thrift`}},
 		"compact": {peer(t, says("\x82\x41\x01")), []string{"compact protocol", "--list"}},
 		"framed":  {peer(t, says("\x00\x00\x00\x20\x80\x01\x00\x02")), []string{"framed transport", "--list"}},
-		"closing": {peer(t, says("")), []string{"closed the connection without an answer", "frames", "--list"}},
-		"cut":     {peer(t, says("\x80\x01\x00\x02\x00\x00")), []string{"in the middle of its answer"}},
-		"a byte":  {peer(t, says("\x80")), []string{"in the middle of its answer"}},
+		"closing": {peer(t, says("")), []string{"closed the connection without a response", "frames", "--list"}},
+		"cut":     {peer(t, says("\x80\x01\x00\x02\x00\x00")), []string{"in the middle of its response"}},
+		"a byte":  {peer(t, says("\x80")), []string{"in the middle of its response"}},
 		"endless": {peer(t, repeats("\x0b\x00\x01\x00\x10\x00\x00"+strings.Repeat("x", 1<<20))), []string{"longer than 64 MiB"}},
 		"nested":  {peer(t, repeats("\x0c\x00\x01")), []string{"nested more than"}},
 		"echo": {peer(t, func(conn net.Conn, reply thrift.Message) {
 			reply.Kind = thrift.Call
 			_, _ = conn.Write(reply.Encode())
-		}), []string{"another message than the answer"}},
+		}), []string{"a message that is not the response"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := connect(t, test.url, "", 0).Databases(t.Context())

@@ -65,7 +65,7 @@ func (c *Client) names(ctx context.Context, method string, args thrift.Struct) (
 		return nil, err
 	}
 	if !result.IsListOf(thrift.TypeText) {
-		return nil, fmt.Errorf("the metastore's answer to %s has no names", method)
+		return nil, fmt.Errorf("the metastore's response to %s has no names", method)
 	}
 	names := result.Texts()
 	slices.Sort(names)
@@ -101,7 +101,7 @@ func (c *Client) tables(ctx context.Context, database string, names []string) (m
 		return nil, err
 	}
 	if !list.IsListOf(thrift.TypeStruct) {
-		return nil, fmt.Errorf("the metastore's answer for the database %s has no list of tables", database)
+		return nil, fmt.Errorf("the metastore's response for the database %s has no list of tables", database)
 	}
 	found := map[string]*Table{}
 	for value := range list.List(thrift.TypeStruct) {
@@ -129,7 +129,7 @@ func (c *Client) entry(ctx context.Context, database, name string) (*entry, erro
 		return nil, notFound(err, "table "+database+"."+name)
 	}
 	if value.Type != thrift.TypeStruct {
-		return nil, fmt.Errorf("the metastore's answer for %s.%s has no table", database, name)
+		return nil, fmt.Errorf("the metastore's response for %s.%s has no table", database, name)
 	}
 	return parseEntry(value), nil
 }
