@@ -224,7 +224,7 @@ func (c *changer) vacate(ctx context.Context, b *basis, address string) error {
 // forgotten its votes and the entries that it acknowledged, so it must not count
 // until it has all entries again.
 func (c *changer) demoteBlank(ctx context.Context, b *basis, id string) error {
-	if err := c.checkQuorum(ctx, b, "taking the vote of "+id+", which came back without its data or with an old copy,", id); err != nil {
+	if err := c.checkQuorum(ctx, b, "taking the vote of "+id+", which restarted without its data or with an old copy,", id); err != nil {
 		return err
 	}
 	c.logger.Warn("voter restarted with an empty data directory or an old copy; demoted until it has caught up", "id", id)
@@ -267,7 +267,7 @@ func (c *changer) stepDown(ctx context.Context) error {
 	case ctx.Err() != nil, errors.Is(err, raft.ErrLeadershipTransferInProgress):
 		return fmt.Errorf("%w to do it: leadership is to be handed over first: %w", errNotLeader, err)
 	}
-	return refuse("this node leads, and nobody can take over: %v", err)
+	return refuse("this node is the leader, and no other node can take over: %v", err)
 }
 
 func (c *changer) promote(ctx context.Context, b *basis, id string) error {

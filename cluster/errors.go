@@ -14,7 +14,7 @@ var (
 	ErrUnavailable = errors.New("cluster: no leader could be reached in time")
 	// ErrUnknown is returned when a transaction was proposed and no outcome arrived before
 	// the deadline: it may have been applied or not.
-	ErrUnknown = errors.New("cluster: the outcome of the proposal is not known")
+	ErrUnknown = errors.New("cluster: the outcome of the proposal is unknown")
 	// ErrBusy is returned when the queue of proposals is full. Nothing was proposed.
 	ErrBusy = errors.New("cluster: too many proposals are waiting")
 	// ErrInvalidTransaction is returned when a transaction breaks a rule and can
@@ -36,7 +36,7 @@ var (
 	ErrDamaged = raftstore.ErrDamaged
 	// ErrDiverged is the reason of a node that stops because its state differs from the
 	// others'.
-	ErrDiverged = errors.New("its state is not that of the others")
+	ErrDiverged = errors.New("its state differs from that of the other nodes")
 	// ErrLostChanges is the reason of a node that stops because its leader lacks committed entries.
 	ErrLostChanges = raftstore.ErrLostChanges
 	// ErrStopped is returned when a node must not run with its data folder.

@@ -44,9 +44,9 @@ func leaderlessAdvice(members []memberStatus) string {
 	slices.Sort(silent)
 	switch names := strings.Join(silent, ", "); {
 	case able+len(silent) >= quorum(voters):
-		return fmt.Sprintf("start or reconnect %s; if they are lost for good, %s", names, recovery)
+		return fmt.Sprintf("start or reconnect %s; if they are permanently lost, %s", names, recovery)
 	case len(silent) > 0:
-		return fmt.Sprintf("start or reconnect %s, which may have more entries; if they are lost for good, %s", names, recovery)
+		return fmt.Sprintf("start or reconnect %s, which may have more entries; if they are permanently lost, %s", names, recovery)
 	}
 	return "no leader can be elected, because too few voters have all their data: " + recovery
 }

@@ -217,7 +217,7 @@ func (m *memberCheck) updateAddress(ctx context.Context) (reason string) {
 }
 
 // rejoinHint explains how a removed node can join again.
-const rejoinHint = "this node was removed from its cluster and serves nothing any more; to come back, stop this node, " +
+const rejoinHint = "this node was removed from its cluster and serves no requests; to rejoin, stop this node, " +
 	`move its data aside ("floeberg cluster reset") and start it with --join; ` + raftstore.KeepHint
 
 // end stops raft after a removal: the node serves nothing and holds no elections. The

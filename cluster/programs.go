@@ -37,7 +37,7 @@ func programFrom(id string, offered, held uint32) program {
 func (u *upgrades) programs(ctx context.Context) ([]program, error) {
 	servers, err := u.consensus.servers()
 	if err != nil {
-		return nil, fmt.Errorf("the members are not known: %w", err)
+		return nil, fmt.Errorf("the members are unknown: %w", err)
 	}
 	var out []program
 	for _, m := range u.statuses(ctx, servers) {

@@ -50,7 +50,7 @@ func TestAdviceWithoutALeader(t *testing.T) {
 			putBack()
 		}
 		c.StartNode(1)
-		wantAdvice(1, `start or reconnect n1, n3; if they are lost for good, stop all nodes, run "floeberg cluster recover" on n2,`)
+		wantAdvice(1, `start or reconnect n1, n3; if they are permanently lost, stop all nodes, run "floeberg cluster recover" on n2,`)
 		c.StartAll()
 		for i := range c.Len() {
 			wantAdvice(i, `too few voters have all their data: stop all nodes, run "floeberg cluster recover" on n2,`)

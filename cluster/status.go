@@ -102,7 +102,7 @@ func (n *Node) notReady() string {
 	case leader == "":
 		return "no leader"
 	case state == raft.Leader && !n.consensus.leads():
-		return "this node leads and has not opened its term yet"
+		return "this node is the leader, but has not opened its term yet"
 	case !n.consensus.hearsLeader():
 		return "no message from the leader"
 	case n.probe.failing():

@@ -218,7 +218,7 @@ func compare(index uint64, answers []NodeVerification) Verification {
 		switch {
 		case a.Result != VerifiedOK:
 		case tied || a.state() != most:
-			a.Result, a.Why = VerifiedDifferent, fmt.Sprintf("its state at entry %d is not that of the others", index)
+			a.Result, a.Why = VerifiedDifferent, fmt.Sprintf("its state at entry %d differs from that of the other nodes", index)
 		default:
 			v.Checksum = a.Checksum
 		}

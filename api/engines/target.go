@@ -71,7 +71,7 @@ func (t *Target) pathStyle() bool { return strings.EqualFold(t.Settings[s3PathSt
 // check refuses the values that no quoting protects. Spark, Trino and Kafka Connect replace ${…} by
 // their own secrets, and a warehouse's manager must not be able to send these to another store.
 func (t *Target) check() error {
-	values := [][2]string{{"the address", t.Address}, {"the warehouse's name", t.Warehouse}, {"the key", t.Key}, {"the authority's path", t.Authority}}
+	values := [][2]string{{"the address", t.Address}, {"the warehouse's name", t.Warehouse}, {"the key", t.Key}, {"the CA's path", t.Authority}}
 	for _, key := range []string{s3Endpoint, s3Region, gcsEndpoint} {
 		values = append(values, [2]string{"the warehouse's client setting " + key, t.Settings[key]})
 	}

@@ -96,7 +96,7 @@ func (q *ExplainPolicies) request(scope string) (authz.Request, error) {
 		return r, err
 	}
 	if q.Principal.ID == "" {
-		return r, jsonbody.Fault("principal.id", "must name who asks")
+		return r, jsonbody.Fault("principal.id", "must name the principal")
 	}
 	r.Principal = authz.Principal{ID: q.Principal.ID, Name: q.Principal.Name, Tenant: q.Principal.Tenant, Groups: groups, Proof: authz.ProofKey}
 	if name, ok := strings.CutPrefix(q.Principal.ID, authz.TrinoPrefix); ok {

@@ -72,7 +72,7 @@ type leaderCall struct {
 	cancel context.CancelCauseFunc
 }
 
-var errLeaderMoved = errors.New("another node leads now")
+var errLeaderMoved = errors.New("another node is the leader now")
 
 // NewCaller returns the caller of the node self. clusterID returns "" until the node knows its cluster.
 func NewCaller(self string, p *port.Port, clusterID func() string, logger *slog.Logger) *Caller {

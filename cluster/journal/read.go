@@ -10,7 +10,7 @@ import (
 )
 
 // ErrOtherJournal is returned if the file and the position are from different starts of a node.
-var ErrOtherJournal = errors.New("the position is that of another journal")
+var ErrOtherJournal = errors.New("the position belongs to another journal")
 
 // Read returns the batches behind a position, after a crash. A batch counts only if it is whole. The last one may be
 // missing: its write was interrupted, so that nobody relies on it. Each was written after the sync of the one before.

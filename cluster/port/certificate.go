@@ -120,7 +120,7 @@ func (p *Port) recheck() {
 	p.mu.Unlock()
 	for c, peer := range open {
 		if err := p.tls.verify(peer.chain, peer.usage); err != nil {
-			p.logger.Warn("closed a connection whose certificate is not trusted any more",
+			p.logger.Warn("closed a connection whose certificate is no longer trusted",
 				"remote", c.RemoteAddr().String(), "subject", peer.chain[0].Subject.String(), "error", err)
 			_ = c.Close() // the other side notices in any case
 		}

@@ -19,7 +19,7 @@ import (
 // lost returns the error for a file that has forgotten something.
 func lost(path, format string, args ...any) error {
 	return fmt.Errorf(`%w: %s %s. This node must not vote, and keeps its files. Put the right file back, or %s. `+
-		`If no majority is left for good, see "floeberg cluster recover"`, ErrLogLost, path, fmt.Sprintf(format, args...), RepairHint)
+		`If the quorum is permanently lost, see "floeberg cluster recover"`, ErrLogLost, path, fmt.Sprintf(format, args...), RepairHint)
 }
 
 // checkPresent returns an error if the log's file is missing or empty, and other files show that it had content.

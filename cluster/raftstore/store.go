@@ -43,7 +43,7 @@ var (
 	// ErrDamaged is returned when a file does not match its checksum, or when further writes could damage it.
 	ErrDamaged = errors.New("cluster: damaged file")
 	// ErrStopped is returned when a node must not run with the folder; see MarkStopped.
-	ErrStopped = errors.New("cluster: this node was stopped for good")
+	ErrStopped = errors.New("cluster: this node was stopped permanently")
 )
 
 // Options configure a store. Only Dir is required.

@@ -76,7 +76,7 @@ func (q *Appends) AnswerOld(ctx context.Context, question []byte) ([]byte, error
 	case cluster.Verdict_FATE_BUSY:
 		out.Refusal = ledger.Refuse(ledger.KindBusy, "Too many appends to the same table are waiting; try again")
 	case cluster.Verdict_FATE_UNKNOWN:
-		out.Refusal = ledger.Refuse(ledger.KindCommitUnknown, "The change was proposed and its outcome is not known")
+		out.Refusal = ledger.Refuse(ledger.KindCommitUnknown, "The change was proposed and its outcome is unknown")
 	}
 	return json.Marshal(out)
 }

@@ -165,7 +165,7 @@ func (q *FeedQuery) start(v *state.View, warehouse string) (Position, error) {
 
 func (p Position) check(v *state.View) error {
 	if p.Revision < v.History.Oldest || p.Revision == v.History.Oldest && p.Next != 0 {
-		return ledger.Refuse(ledger.KindGone, "Changes after the position were deleted from the history, whose oldest moment is %s (r%d); list the tables again, and follow from there",
+		return ledger.Refuse(ledger.KindGone, "Changes after the position were deleted from the history, whose oldest point in time is %s (r%d); list the tables again, and follow from there",
 			state.Time(v.History.OldestMs).Format(time.RFC3339Nano), v.History.Oldest)
 	}
 	if err := ledger.CheckRevision(v, p.Revision); err != nil || p.Transaction == 0 {

@@ -105,7 +105,7 @@ func (p *plan) draftAll(ctx context.Context, reqs []CommitTable) ([]*draft, erro
 		// client delete files that the table refers to, and "done" would lose the changes
 		// of the other tables.
 		return nil, ledger.RefuseBecause(ledger.KindCommitUnknown, refusal,
-			"Table %s has the changes of this transaction already and other tables do not have them, or not any more: load the tables to see", committed)
+			"Table %s has the changes of this transaction already and other tables do not have them, or no longer: load the tables to check", committed)
 	case refusal != nil:
 		return nil, refusal
 	}

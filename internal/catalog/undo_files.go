@@ -48,7 +48,7 @@ func (f *finder) checkReturned(ctx context.Context, s *UndoStep) error {
 		return err
 	}
 	if s.lacking, err = f.MissingFiles(ctx, store, own.Locations(), s.returned); err != nil {
-		return metadata.StoreFailed(err, "The object store can't tell whether the files of expired snapshots exist")
+		return metadata.StoreFailed(err, "The object store failed to report whether the files of expired snapshots exist")
 	}
 	if len(s.lacking) == 0 {
 		return nil

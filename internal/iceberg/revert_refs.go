@@ -84,7 +84,7 @@ func (b *reverter) bringBackSchema(schema *Schema) (whyNot string) {
 	case today == nil:
 		b.schemas = append(slices.Clip(b.schemas), schema)
 	case !bytes.Equal(today.raw, schema.raw):
-		return "has expired since, and another schema has the id of its own"
+		return "has expired since, and another schema now has its schema id"
 	}
 	return ""
 }

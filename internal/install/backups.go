@@ -124,7 +124,7 @@ func storedClusters(ctx context.Context, store backup.Store, root string) (all [
 		}
 		if len(listing.Snapshots) == 0 {
 			if len(listing.Damaged) > 0 { // it may be the latest cluster
-				return nil, fmt.Errorf("cluster %s has no usable backup (%w): move its prefix away to go on without it", id, listing.Damaged[0].Err)
+				return nil, fmt.Errorf("cluster %s has no usable backup (%w): move its prefix away to continue without it", id, listing.Damaged[0].Err)
 			}
 			continue
 		}

@@ -111,7 +111,7 @@ func (in *Installation) checkMembers(ctx context.Context) error {
 			}
 		}
 		if len(closed) == len(ports) {
-			in.machine.logf("warning: node %s does not respond at %s; if it is gone for good, run: floeberg cluster remove %[1]s", member.ID, member.IP)
+			in.machine.logf("warning: node %s does not respond at %s; if it is permanently gone, run: floeberg cluster remove %[1]s", member.ID, member.IP)
 		} else if len(closed) > 0 {
 			return fmt.Errorf("this machine can't reach TCP port %s of node %s (%s): %s", closed[0], member.ID, member.IP, openPorts)
 		}

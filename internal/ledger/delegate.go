@@ -85,7 +85,7 @@ func (l *Ledger) withdraw(ctx context.Context, r Receipt) (index uint64, err err
 		l.acknowledged.record(res.Index)
 		return res.Index, nil
 	}
-	return 0, RefuseBecause(KindCommitUnknown, err, "The change may have been proposed and its outcome is not known")
+	return 0, RefuseBecause(KindCommitUnknown, err, "The change may have been proposed and its outcome is unknown")
 }
 
 // VerdictOf returns the fate of the changes that joined a plan, from the result of its Transact.

@@ -218,7 +218,7 @@ func notApplied(err error) error {
 	case errors.Is(err, cluster.ErrUnavailable), errors.Is(err, cluster.ErrInvalidTransaction):
 		return RefuseBecause(KindUnavailable, err, "There is no leader to take the change; nothing was changed, try again")
 	}
-	return RefuseBecause(KindCommitUnknown, err, "The change was proposed and its outcome is not known")
+	return RefuseBecause(KindCommitUnknown, err, "The change was proposed and its outcome is unknown")
 }
 
 func (l *Ledger) noteProposed(index uint64) {

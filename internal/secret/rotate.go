@@ -99,7 +99,7 @@ func (b *Encrypter) checkNodes(ctx context.Context, rec *state.DataKey) error {
 	if len(behind) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w: nothing was changed, because these nodes could not read the secrets any more: %s; give every node the secret key, or use force", ErrRefused, strings.Join(behind, "; "))
+	return fmt.Errorf("%w: nothing was changed, because these nodes could no longer read the secrets: %s; give every node the secret key, or use force", ErrRefused, strings.Join(behind, "; "))
 }
 
 // activate stores a data key as the active one, in place of the current one.

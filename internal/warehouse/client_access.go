@@ -43,7 +43,7 @@ const (
 func (w *Warehouses) ClientAccess(ctx context.Context, wh *Info) (access ClientAccess, note string) {
 	// A follower acknowledges a change of the warehouse before it has applied it.
 	if err := w.ledger.WaitApplied(ctx, wh.Index); err != nil {
-		return AccessNone, "this node is behind the log and can't tell; ask another one"
+		return AccessNone, "this node is behind the log; ask another node"
 	}
 	store, err := w.opts.Stores.Of(ctx, wh.Name)
 	if err != nil {

@@ -21,7 +21,7 @@ func checkDrill(v *state.View, q Request) error {
 // checkDrillTarget refuses a drill in the backup's own cluster, and in a recovered one, which would supersede its predecessor.
 func (p *plan) checkDrillTarget(own *state.Cluster) error {
 	if p.request.Drill && (p.snapshot.ClusterID == own.GetId() || len(own.GetPredecessors()) > 0) {
-		return fmt.Errorf("%w: a drill makes this cluster read only for good; start a new cluster for it, and name the original with --cluster-id", ErrBadRequest)
+		return fmt.Errorf("%w: a drill makes this cluster permanently read only; start a new cluster for it, and name the original with --cluster-id", ErrBadRequest)
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func List(v *state.View, from string) ([]string, error) {
 	}
 	steps := []string{}
 	if held || v.HoldsMaintenance(settings) {
-		steps = append(steps, "purges and maintenance are on hold: if the old cluster is gone for good and nobody needs the files of lost commits, run floeberg cluster activate")
+		steps = append(steps, "purges and maintenance are on hold: if the old cluster is permanently gone and nobody needs the files of lost commits, run floeberg cluster activate")
 	}
 	if id := own.GetId(); id != from {
 		steps = append(steps,

@@ -85,7 +85,7 @@ func (i *Import) checkRemoved(ctx context.Context, it *Item) error {
 		return fmt.Errorf("it may have been renamed or purged here; give it this name again, or leave it out with --exclude: %w", err)
 	}
 	if it.survey != nil && it.survey.Unreadable != "" {
-		return &obstacle{Skipped, "its version in the metastore can't be read any more: " + it.survey.Unreadable}
+		return &obstacle{Skipped, "its version in the metastore can no longer be read: " + it.survey.Unreadable}
 	}
 	return i.checkNotDropped(ctx, it, raw)
 }

@@ -58,7 +58,7 @@ func (v *Verification) repair(cmd *cobra.Command) string {
 
 // writeRepairs prints the repair of each damaged table.
 func writeRepairs(w io.Writer, cmd *cobra.Command, found ...*Verification) {
-	intro := "\nCopy the files back, and verify again. If they are lost for good, run:\n"
+	intro := "\nCopy the files back, and verify again. If they are permanently lost, run:\n"
 	for _, v := range found {
 		if len(v.damaged()) > 0 {
 			fmt.Fprintf(w, "%s  %s\n", intro, cli.Printable(v.repair(cmd)))

@@ -30,7 +30,7 @@ func (f *Files) CheckComplete(ctx context.Context, v *state.View, warehouse stri
 	for _, location := range needed {
 		exists, err := store.Exists(ctx, location)
 		if err != nil {
-			return StoreFailed(err, "The object store can't tell whether the table's files exist")
+			return StoreFailed(err, "The object store failed to report whether the table's files exist")
 		}
 		if !exists {
 			missing = append(missing, location)

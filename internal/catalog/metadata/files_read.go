@@ -101,7 +101,7 @@ func (f *Files) CheckExists(ctx context.Context, warehouse, location string) err
 	exists, err := store.Exists(ctx, location)
 	switch {
 	case err != nil:
-		return StoreFailed(err, "The object store can't tell whether the table's metadata file exists")
+		return StoreFailed(err, "The object store failed to report whether the table's metadata file exists")
 	case !exists:
 		return ledger.Refuse(ledger.KindNotFound, "Failed to open input stream for file: %s", location)
 	}

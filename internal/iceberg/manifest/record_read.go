@@ -56,7 +56,7 @@ func (r *Record) inherit(f *File, nextRowID *int64) error {
 	case r.SequenceNumber < 0:
 		return malformed("entry of an existing file has no sequence_number")
 	case f.Deletes != (r.Content != 0):
-		return malformed("the content of %s is not that of its manifest", r.Path)
+		return malformed("the content of %s does not match its manifest", r.Path)
 	case *nextRowID < 0:
 		r.FirstRowID = -1 // Readers ignore it in a manifest without row ids.
 	case r.FirstRowID == -1:

@@ -22,7 +22,7 @@ func (p *planner) matchKeys(ctx context.Context, files []*candidate) error {
 		return nil
 	}
 	if p.matchedBytes > keyBytes()/2 {
-		later := refused("the deletes of further partitions exceed the worker's memory; the next run goes on with them")
+		later := refused("the deletes of further partitions exceed the worker's memory; the next run continues with them")
 		for _, f := range files {
 			f.inspected, f.refused = true, later
 		}

@@ -239,7 +239,7 @@ func TestOddNodeIsStoppedAndReplaced(t *testing.T) {
 		t.Fatal(err)
 	}
 	fsmtest.Tamper(t, filepath.Join(odd.Dir, "state"), []byte("\x70odd"), []byte("\x01\x00\x00\x00\x00\x00\x00\x00\x00\x01x"), true)
-	for _, says := range []string{"its state is not that of the others: at entry ", "STOPPED says: "} {
+	for _, says := range []string{"its state differs from that of the other nodes: at entry ", "STOPPED says: "} {
 		if err := odd.Start(); err != nil {
 			t.Fatal(err)
 		}
