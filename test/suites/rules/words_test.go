@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"go/ast"
+	"go/parser"
 	"go/scanner"
 	"go/token"
 	"io/fs"
@@ -71,6 +73,41 @@ func TestOneWordForEachThing(t *testing.T) {
 	}
 }
 
+// TestMessagesUseStandardTerms keeps "folder" and "answer" out of errors, log lines and command output.
+func TestMessagesUseStandardTerms(t *testing.T) {
+	t.Parallel()
+	retired := regexp.MustCompile(`(?i)(?:^|[\s"(])(folders?|answer(?:s|ed|ing)?)(?:[\s,:;.')"]|$)`)
+	// These are a command, a field of a Go type, and a key in the output of "bench".
+	names := regexp.MustCompile(`table folders|folders NAMESPACE|Store, Folder or|^no answer$`)
+	descriptions := []string{"Description", "Returns", "Summary"} // of the OpenAPI document
+	metricHelp := []string{"ops/metrics.go", "ops/series.go"}
+	sources(t, func(file, source string) {
+		if slices.Contains(metricHelp, file) {
+			return
+		}
+		parsed, err := parser.ParseFile(token.NewFileSet(), file, source, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ast.Inspect(parsed, func(node ast.Node) bool {
+			switch node := node.(type) {
+			case *ast.Field: // with its tag
+				return false
+			case *ast.KeyValueExpr:
+				key, ok := node.Key.(*ast.Ident)
+				return !ok || !slices.Contains(descriptions, key.Name)
+			case *ast.BasicLit:
+				text, _ := strconv.Unquote(node.Value) // empty for numbers
+				// A single word is a key.
+				if m := retired.FindStringSubmatch(names.ReplaceAllString(text, "")); m != nil && strings.Contains(text, " ") {
+					t.Errorf("%s says %q in %q: write directory, prefix or location; response or respond", file, m[1], text)
+				}
+			}
+			return true
+		})
+	})
+}
+
 // standardTerms maps each retired term to the one that users search for.
 var standardTerms = map[string]string{
 	"folders?":               "directory, prefix or location",
@@ -81,7 +118,7 @@ var standardTerms = map[string]string{
 	"temporary credentials?": "vended credentials",
 }
 
-// Released names and messages keep the retired terms. These patterns match the places where a text cites them.
+// Released names and the messages of older releases keep the retired terms. These patterns match the places where a text cites them.
 var (
 	codeOrName    = regexp.MustCompile("(?s:```.*?```)|`[^`\n]*`" + `|table folders|="[a-z -]+"`)
 	quotedMessage = regexp.MustCompile(`"[^"\n]*"`)
