@@ -38,6 +38,6 @@ func TestVerifyGivesTheCommandThatAddsAFolder(t *testing.T) {
 	}
 	n.says(t, exitDone, mend, hive, "added")
 	n.says(t, exitDone, "table verify a.t", "matches")
-	n.says(t, exitDone, "table folders a.t --yes --release "+hive)
+	n.says(t, exitDone, "table directories a.t --yes --release "+hive)
 	n.says(t, exitFailed, "table verify a.t", hive)
 }

@@ -17,8 +17,9 @@ import (
 
 func tableFoldersCommand(connect cli.Connect) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "folders NAMESPACE.TABLE",
-		Short: "List the directories in which a table has files, add one, or release one",
+		Use:     "folders NAMESPACE.TABLE",
+		Aliases: []string{"directories"},
+		Short:   "List the directories in which a table has files, add one, or release one",
 		Long: `List the directories in which a table has files: its location, the paths in its properties,
 its earlier locations and paths, and the added ones.
 
