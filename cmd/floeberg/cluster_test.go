@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
@@ -32,8 +31,8 @@ func TestClusterExitCodes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			url := answering(t, map[string]any{
-				cli.ClusterPath: management.ClusterStatus{Warnings: []string{}, Members: tc.members},
-				cli.MembersPath: management.MemberList{Members: tc.members},
+				"/management/v1/cluster": management.ClusterStatus{Warnings: []string{}, Members: tc.members},
+				"/management/v1/members": management.MemberList{Members: tc.members},
 			})
 			want := exitDone
 			if tc.says != "" {

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
 // writtenPolicies returns the path of a new file with policies.
@@ -54,7 +53,7 @@ func TestWhoamiNeedsNoRight(t *testing.T) {
 			t.Errorf("no %q in\n%s", want, stdout)
 		}
 	}
-	if code, body := request(t, key.Key, http.MethodGet, n.url+cli.WhoamiPath, ""); code != http.StatusOK || strings.Contains(body, `"warehouses"`) {
+	if code, body := request(t, key.Key, http.MethodGet, n.url+"/management/v1/whoami", ""); code != http.StatusOK || strings.Contains(body, `"warehouses"`) {
 		t.Errorf("without the parameter: %d %s", code, body)
 	}
 }

@@ -19,10 +19,7 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-const (
-	auditPath     = "/management/v1/audit"
-	auditPageSize = 1000
-)
+const auditPageSize = 1000
 
 // AuditCommand returns "floeberg audit".
 func AuditCommand() *cobra.Command {
@@ -76,7 +73,7 @@ The column RIGHT names the permission that the policies checked, if it differs f
 			if err != nil {
 				return err
 			}
-			query.Set("resource", strings.Join(name, "\x1f"))
+			query.Set("resource", cli.PathParam(name))
 		}
 		for name, moment := range map[string]*time.Time{"since": since, "until": until} {
 			if !moment.IsZero() {
@@ -103,8 +100,7 @@ func auditList(cmd *cobra.Command, r *cli.Remote, query url.Values, limit int) e
 	var warnings []string
 	more, defaultWarehouse := false, ""
 	query.Set("page_size", strconv.Itoa(min(cmp.Or(limit, auditPageSize), auditPageSize)))
-	next := func(page *management.AuditList) string { return page.NextPageToken }
-	for page, err := range client.Pages(cmd.Context(), r.Client, auditPath, query, next) {
+	for page, err := range client.List(cmd.Context(), r.Client, management.OpListAudit.With(query)) {
 		if err != nil {
 			return err
 		}

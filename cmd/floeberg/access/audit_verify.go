@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/internal/base/usertext"
@@ -56,8 +57,8 @@ func auditVerifyNodes(cmd *cobra.Command, connect cli.Connect) error {
 		return err
 	}
 	defer r.Close()
-	var v management.AuditVerification
-	if err := r.Get(cmd.Context(), auditPath+"/verify", nil, &v); err != nil {
+	v, err := client.Call(cmd.Context(), r.Client, management.OpVerifyAudit)
+	if err != nil {
 		return err
 	}
 	err = r.Print(v, func(w io.Writer) error {
@@ -93,8 +94,8 @@ func auditVerifyFiles(cmd *cobra.Command, connect cli.Connect, files []string, o
 	defer r.Close()
 	var heads []audit.Head
 	if !offline {
-		var known management.AuditHeads
-		if err := r.Get(cmd.Context(), auditPath+"/heads", nil, &known); err != nil {
+		known, err := client.Call(cmd.Context(), r.Client, management.OpListAuditHeads)
+		if err != nil {
 			return fmt.Errorf("getting the expected ends of the logs: %w (--offline skips this check)", err)
 		}
 		heads = append([]audit.Head{}, known.Heads...)

@@ -34,7 +34,7 @@ with the name when the object is dropped, replaced or renamed. A forbid policy o
 
   floeberg grant read sales.eu --to group:analysts
   floeberg grant own hr --to user:ann@example.com`)
-	return changeGrantCommand(cmd, connect, "to", "/grants", "granted")
+	return changeGrantCommand(cmd, connect, management.OpGrant, "to", "granted")
 }
 
 // RevokeCommand returns "floeberg revoke".
@@ -48,10 +48,10 @@ so far. Disable the account at the identity provider first.
 
   floeberg revoke read sales.eu --from group:analysts
   floeberg revoke --all --from user:ann@example.com`)
-	return withRevokeAll(changeGrantCommand(cmd, connect, "from", "/grants/revoke", "revoked"), connect)
+	return withRevokeAll(changeGrantCommand(cmd, connect, management.OpRevokeGrant, "from", "revoked"), connect)
 }
 
-func changeGrantCommand(cmd *cobra.Command, connect cli.Connect, holderFlag, route, done string) *cobra.Command {
+func changeGrantCommand(cmd *cobra.Command, connect cli.Connect, op management.Operation[management.ChangeGrant, management.GrantChange], holderFlag, done string) *cobra.Command {
 	var holders []string
 	var req management.ChangeGrant
 	cmd.Flags().StringArrayVar(&holders, holderFlag, nil, holderUsage+"; can be repeated")
@@ -75,18 +75,18 @@ func changeGrantCommand(cmd *cobra.Command, connect cli.Connect, holderFlag, rou
 				return err
 			}
 		}
-		path, err := r.WarehousePath(cmd.Context(), route)
+		warehouse, err := r.Warehouse(cmd.Context())
 		if err != nil {
 			return err
 		}
 		changes, failed := []management.GrantChange{}, error(nil)
 		for _, req.Holder = range holders {
-			var change management.GrantChange
-			if err := r.Post(cmd.Context(), path, req, &change); err != nil {
+			change, err := client.Send(cmd.Context(), r.Client, op.In(warehouse), req)
+			if err != nil {
 				failed = errors.Join(failed, err)
 				continue
 			}
-			changes = append(changes, change)
+			changes = append(changes, *change)
 			r.Warn(change.Warnings)
 		}
 		if len(changes) == 0 {
@@ -141,14 +141,10 @@ including through built-in groups and policies. --output json has only the grant
 				query.Set(param, value)
 			}
 		}
-		path, err := r.WarehousePath(cmd.Context(), "/grants")
-		if err != nil {
-			return err
-		}
 		var last management.GrantList
-		err = cli.PrintPages(cmd, r, path, query, func(page *management.GrantList) ([]management.Grant, string) {
+		err := cli.PrintPages(cmd, r, management.OpListGrants.With(query), func(page *management.GrantList) []management.Grant {
 			last = *page
-			return page.Grants, page.NextPageToken
+			return page.Grants
 		}, []string{"HOLDER", "LEVEL", "ON", "GRANTED BY", "AT", "HOLDER'S ID"}, grantRow)
 		if r.Warn(last.Warnings); last.OnlyOwn {
 			fmt.Fprintln(r.Err, "these are only your own grants; an owner sees all of them")

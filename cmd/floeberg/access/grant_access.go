@@ -28,14 +28,10 @@ func printAccess(cmd *cobra.Command, r *cli.Remote, args []string, kind string) 
 			return err
 		}
 	}
-	path, err := r.WarehousePath(cmd.Context(), "/access")
-	if err != nil {
-		return err
-	}
 	var list management.AccessList
-	holders, err := cli.GetPages(cmd, r, path, url.Values{"path": {cli.PathParam(name)}, "kind": {kind}}, func(page *management.AccessList) ([]management.HolderAccess, string) {
+	holders, err := cli.AllItems(cmd.Context(), r.Client, management.OpListAccess.With(url.Values{"path": {cli.PathParam(name)}, "kind": {kind}}), func(page *management.AccessList) []management.HolderAccess {
 		list = *page
-		return page.Holders, page.NextPageToken
+		return page.Holders
 	})
 	if err != nil && !client.IsNotFound(err) {
 		return err

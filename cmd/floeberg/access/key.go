@@ -55,7 +55,7 @@ func keyCreateCommand(connect cli.Connect) *cobra.Command {
 		if body.ExpiresInSeconds, err = secondsFlag(cmd, "expires", *expires, time.Second); err != nil {
 			return err
 		}
-		return showNewKey(cmd, r, cli.KeysPath, body)
+		return showNewKey(cmd, r, management.OpCreateKey, body)
 	})
 	return cmd
 }
@@ -86,7 +86,7 @@ the time of --overlap, so that clients can switch. Revoke a leaked key instead.`
 		if body.ExpiresInSeconds, err = secondsFlag(cmd, "expires", *expires, time.Second); err != nil {
 			return err
 		}
-		return showNewKey(cmd, r, cli.KeysPath+"/"+client.Segment(args[0])+"/rotate", body)
+		return showNewKey(cmd, r, management.OpRotateKey.At(args[0]), body)
 	})
 	return cmd
 }
@@ -104,9 +104,9 @@ func secondsFlag(cmd *cobra.Command, name string, d, least time.Duration) (*int6
 }
 
 // showNewKey requests a key and prints it.
-func showNewKey(cmd *cobra.Command, r *cli.Remote, path string, body any) error {
-	var k management.NewKey
-	if err := r.Post(cmd.Context(), path, body, &k); err != nil {
+func showNewKey[B any](cmd *cobra.Command, r *cli.Remote, op management.Operation[B, management.NewKey], body B) error {
+	k, err := client.Send(cmd.Context(), r.Client, op, body)
+	if err != nil {
 		return secretLost(err)
 	}
 	r.Warn(k.Warnings)
@@ -173,9 +173,9 @@ func keyListCommand(connect cli.Connect) *cobra.Command {
 			query.Set("created_by", *creator)
 		}
 		var warnings []string
-		list, err := cli.GetPages(cmd, r, cli.KeysPath, query, func(p *management.KeyList) ([]management.Key, string) {
+		list, err := cli.AllItems(cmd.Context(), r.Client, management.OpListKeys.With(query), func(p *management.KeyList) []management.Key {
 			warnings = p.Warnings
-			return p.Keys, p.NextPageToken
+			return p.Keys
 		})
 		if err != nil {
 			return err
@@ -219,11 +219,11 @@ func keyRevokeCommand(connect cli.Connect) *cobra.Command {
 		if err := confirm(fmt.Sprintf("Revoke the key %s permanently?", args[0])); err != nil {
 			return err
 		}
-		path := cli.KeysPath + "/" + client.Segment(args[0]) + "/revoke"
+		op := management.OpRevokeKey.At(args[0])
 		if *force {
-			path += "?force=true"
+			op = op.With(url.Values{"force": {"true"}})
 		}
-		return cli.PostAndPrint(cmd, r, path, nil, func(w io.Writer, k *management.Key) error { return writeKeys(w, []management.Key{*k}) })
+		return cli.CallAndPrint(cmd, r, op, func(w io.Writer, k *management.Key) error { return writeKeys(w, []management.Key{*k}) })
 	})
 	return cmd
 }

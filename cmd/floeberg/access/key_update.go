@@ -36,9 +36,9 @@ also applies to its tokens, and to the other key in the overlap of a rotation.`,
 		if (groups == nil) == (add == nil && remove == nil) {
 			return cli.Usagef("expected either --group, or --add-group and --remove-group")
 		}
-		var k management.UpdatedKey
 		body := management.UpdateKey{Groups: groups, AddGroups: add, RemoveGroups: remove, Force: *force}
-		if err := r.Patch(cmd.Context(), cli.KeysPath+"/"+client.Segment(args[0]), body, &k); err != nil {
+		k, err := client.Send(cmd.Context(), r.Client, management.OpUpdateKey.At(args[0]), body)
+		if err != nil {
 			return err
 		}
 		r.Warn(k.Warnings)

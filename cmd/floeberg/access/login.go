@@ -148,7 +148,9 @@ func loginWithKey(cmd *cobra.Command, c *contexts.Context) (err error) {
 	}
 	c.Token = strings.TrimSpace(c.Token)
 	me, err := callerOf(cmd, *c)
-	c.User = cmp.Or(me.Name, me.ID)
+	if err == nil {
+		c.User = cmp.Or(me.Name, me.ID)
+	}
 	return err
 }
 
@@ -166,14 +168,13 @@ func readKey(cmd *cobra.Command) (string, error) {
 }
 
 // callerOf verifies the token of a context.
-func callerOf(cmd *cobra.Command, c contexts.Context) (me management.Caller, err error) {
+func callerOf(cmd *cobra.Command, c contexts.Context) (*management.Caller, error) {
 	nodes, err := cli.ClientFor(cmd, c)
 	if err != nil {
-		return me, err
+		return nil, err
 	}
 	defer nodes.Close()
-	err = nodes.Get(cmd.Context(), cli.WhoamiPath, nil, &me)
-	return me, err
+	return client.Call(cmd.Context(), nodes, management.OpWhoami)
 }
 
 // LogoutCommand returns "floeberg logout".

@@ -12,11 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
-
-const policiesPath = "/management/v1/policies"
 
 // PolicyCommand returns "floeberg policy".
 func PolicyCommand() *cobra.Command {
@@ -58,15 +57,6 @@ type policySet struct {
 // openPolicies reads the flags of a command on policies. The caller must close the result.
 type openPolicies func(cmd *cobra.Command) (*policySet, error)
 
-// at returns the URL path below the set's.
-func (p *policySet) at(path string) string {
-	path = policiesPath + path
-	if len(p.query) == 0 {
-		return path
-	}
-	return path + "?" + p.query.Encode()
-}
-
 // policyQuery returns the query parameters that select the set.
 func policyQuery(cmd *cobra.Command) (url.Values, error) {
 	query := url.Values{}
@@ -102,7 +92,7 @@ func policyShowCommand(open openPolicies) *cobra.Command {
 			return err
 		}
 		return p.Print(v, func(w io.Writer) error {
-			fmt.Fprintln(p.Err, policyTitle(&v))
+			fmt.Fprintln(p.Err, policyTitle(v))
 			_, err := io.WriteString(w, cli.OrEmpty(v.Text))
 			return err
 		})
@@ -111,13 +101,12 @@ func policyShowCommand(open openPolicies) *cobra.Command {
 }
 
 // version returns a version of the policies, the current one if number is nil.
-func (p *policySet) version(ctx context.Context, number *uint64) (v management.PolicyVersion, err error) {
+func (p *policySet) version(ctx context.Context, number *uint64) (*management.PolicyVersion, error) {
 	query := maps.Clone(p.query)
 	if number != nil {
 		query.Set("version", strconv.FormatUint(*number, 10))
 	}
-	err = p.Get(ctx, policiesPath, query, &v)
-	return v, err
+	return client.Call(ctx, p.Client, management.OpGetPolicies.With(query))
 }
 
 // policyTitle summarizes a version in one line.
@@ -182,12 +171,12 @@ confirmation if they would deny some that are allowed now, or if FILE has no pol
 		if err := confirmPolicies(cmd, p, confirm, func() (string, error) { return policies, nil }); err != nil {
 			return err
 		}
-		var v management.PolicyChange
 		body := management.PutPolicies{Text: policies, PolicyTerms: terms()}
-		if err := p.Put(cmd.Context(), p.at(""), body, &v); err != nil {
+		v, err := client.Send(cmd.Context(), p.Client, management.OpPutPolicies.With(p.query), body)
+		if err != nil {
 			return err
 		}
-		return printPolicyChange(p.Remote, args[0], &v)
+		return printPolicyChange(p.Remote, args[0], v)
 	})
 	return cmd
 }
@@ -209,17 +198,20 @@ does.`,
 		}
 		err = confirmPolicies(cmd, p, confirm, func() (string, error) {
 			old, err := p.version(cmd.Context(), &version)
-			return cli.OrEmpty(old.Text), err
+			if err != nil {
+				return "", err
+			}
+			return cli.OrEmpty(old.Text), nil
 		})
 		if err != nil {
 			return err
 		}
-		var v management.PolicyChange
 		body := management.RollbackPolicies{Version: &version, PolicyTerms: terms()}
-		if err := p.Post(cmd.Context(), p.at("/rollback"), body, &v); err != nil {
+		v, err := client.Send(cmd.Context(), p.Client, management.OpRollbackPolicies.With(p.query), body)
+		if err != nil {
 			return err
 		}
-		return printPolicyChange(p.Remote, "version "+args[0], &v)
+		return printPolicyChange(p.Remote, "version "+args[0], v)
 	})
 	return cmd
 }
@@ -257,11 +249,11 @@ misspelled name, get a warning. Warnings don't make the policies invalid.`,
 			if err != nil {
 				return err
 			}
-			var verdict management.PolicyVerdict
-			if err := p.Post(cmd.Context(), p.at("/validate"), management.ValidatePolicies{Text: policies}, &verdict); err != nil {
+			verdict, err := client.Send(cmd.Context(), p.Client, management.OpValidatePolicies.With(p.query), management.ValidatePolicies{Text: policies})
+			if err != nil {
 				return err
 			}
-			if err := p.Print(verdict, func(w io.Writer) error { return writeVerdict(w, args[0], &verdict) }); err != nil {
+			if err := p.Print(verdict, func(w io.Writer) error { return writeVerdict(w, args[0], verdict) }); err != nil {
 				return err
 			}
 			if !verdict.Valid {
@@ -318,10 +310,8 @@ func policyHistoryCommand(open openPolicies) *cobra.Command {
 		Short: "List the versions, the newest first, with author, time and comment",
 		Args:  cli.NoArgs,
 		RunE: cli.Connected(open, func(cmd *cobra.Command, p *policySet, _ []string) error {
-			items := func(page *management.PolicyHistory) ([]management.PolicyVersion, string) {
-				return page.Versions, page.NextPageToken
-			}
-			return cli.PrintPages(cmd, p.Remote, policiesPath+"/history", p.query, items, []string{"VERSION", "IN FORCE", "CREATED", "AUTHOR", "NAME", "COMMENT"}, policyVersionRow)
+			items := func(page *management.PolicyHistory) []management.PolicyVersion { return page.Versions }
+			return cli.PrintPages(cmd, p.Remote, management.OpListPolicyVersions.With(p.query), items, []string{"VERSION", "IN FORCE", "CREATED", "AUTHOR", "NAME", "COMMENT"}, policyVersionRow)
 		}),
 	}
 }
@@ -346,10 +336,8 @@ func policyListCommand(connect cli.Connect) *cobra.Command {
 			if cmd.Flags().Changed("warehouse") {
 				return cli.Usagef("--warehouse: this command lists all sets; omit the flag, or use policy show")
 			}
-			items := func(page *management.PolicySets) ([]management.PolicyVersion, string) {
-				return page.Sets, page.NextPageToken
-			}
-			return cli.PrintPages(cmd, r, policiesPath+"/sets", nil, items, []string{"WAREHOUSE", "VERSION", "CREATED", "AUTHOR"}, func(v *management.PolicyVersion) []string {
+			items := func(page *management.PolicySets) []management.PolicyVersion { return page.Sets }
+			return cli.PrintPages(cmd, r, management.OpListPolicySets, items, []string{"WAREHOUSE", "VERSION", "CREATED", "AUTHOR"}, func(v *management.PolicyVersion) []string {
 				return []string{cli.ScopeText(v.Warehouse), strconv.FormatUint(v.Version, 10), cli.TimeOr(v.CreatedAt, "-"), cli.OrDash(cli.OrEmpty(v.AuthorName))}
 			})
 		}),
@@ -374,7 +362,7 @@ func policyDiffCommand(open openPolicies) *cobra.Command {
 				}
 				p.query.Set(name, strconv.FormatUint(version, 10))
 			}
-			return cli.GetAndPrint(cmd, p.Remote, p.at("/diff"), func(w io.Writer, diff *management.PolicyDiff) error {
+			return cli.CallAndPrint(cmd, p.Remote, management.OpDiffPolicies.With(p.query), func(w io.Writer, diff *management.PolicyDiff) error {
 				_, err := io.WriteString(w, diff.Diff)
 				return err
 			})

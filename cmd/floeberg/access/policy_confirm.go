@@ -58,13 +58,16 @@ func (p *policySet) test(ctx context.Context, load func() (string, error)) (poli
 	if err != nil {
 		return -1, trial, err
 	}
-	var verdict management.PolicyVerdict
-	if err := p.Post(ctx, p.at("/validate"), management.ValidatePolicies{Text: text}, &verdict); err != nil {
+	verdict, err := client.Send(ctx, p.Client, management.OpValidatePolicies.With(p.query), management.ValidatePolicies{Text: text})
+	if err != nil {
 		return -1, trial, err
 	}
 	if !verdict.Valid {
 		return -1, trial, nil // the server refuses the change and names the problems
 	}
-	trial, err = p.try(ctx, management.TryPolicies{Text: text})
+	tried, err := p.try(ctx, management.TryPolicies{Text: text})
+	if err == nil {
+		trial = *tried
+	}
 	return verdict.Policies, trial, err
 }

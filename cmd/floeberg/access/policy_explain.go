@@ -74,7 +74,7 @@ and the tenant of the API key with this name or id, or of the user's last sign-i
 		if !at.IsZero() {
 			q.Context.Time = at
 		}
-		return cli.PostAndPrint(cmd, p.Remote, p.at("/explain"), q, writeExplanation)
+		return cli.SendAndPrint(cmd, p.Remote, management.OpExplainPolicies.With(p.query), q, writeExplanation)
 	})
 	return cmd
 }

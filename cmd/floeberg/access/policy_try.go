@@ -35,15 +35,16 @@ changes, but no allowed reads: the result does not show which reads would be den
 		if err != nil {
 			return err
 		}
-		return p.Print(trial, func(w io.Writer) error { return writeTrial(w, &trial) })
+		return p.Print(trial, func(w io.Writer) error { return writeTrial(w, trial) })
 	})
 	return cmd
 }
 
 // try tests policies on recent requests, and prints which requests it could not test.
-func (p *policySet) try(ctx context.Context, body management.TryPolicies) (trial management.PolicyTrial, err error) {
-	if err := p.Post(ctx, p.at("/try"), body, &trial); err != nil {
-		return trial, err
+func (p *policySet) try(ctx context.Context, body management.TryPolicies) (*management.PolicyTrial, error) {
+	trial, err := client.Send(ctx, p.Client, management.OpTryPolicies.With(p.query), body)
+	if err != nil {
+		return nil, err
 	}
 	if trial.Incomplete > 0 {
 		fmt.Fprintf(p.Err, "%d decisions were skipped, because the audit log has shortened their names or groups\n", trial.Incomplete)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
@@ -90,7 +91,7 @@ func restrictionCreateCommand(connect cli.Connect, noun, long string) *cobra.Com
 		if noun == management.TypeFilter && len(req.In) == 0 {
 			return cli.Usagef("--in is missing: list the values of the visible rows")
 		}
-		return changeRestriction(cmd, r, "/restrictions", args[0], req, "created ")
+		return changeRestriction(cmd, r, management.OpCreateRestriction, args[0], req, "created ")
 	})
 	return cmd
 }
@@ -106,21 +107,17 @@ func restrictionDropCommand(connect cli.Connect, noun string) *cobra.Command {
 		if req.Column == "" && req.ID == "" {
 			return cli.Usagef("--column or --id is missing")
 		}
-		return changeRestriction(cmd, r, "/restrictions/drop", args[0], req, "dropped ")
+		return changeRestriction(cmd, r, management.OpDropRestriction, args[0], req, "dropped ")
 	})
 	return cmd
 }
 
-func changeRestriction(cmd *cobra.Command, r *cli.Remote, route, name string, req *management.ChangeRestriction, done string) (err error) {
+func changeRestriction(cmd *cobra.Command, r *cli.Remote, op management.Operation[management.ChangeRestriction, management.RestrictionChange], name string, req *management.ChangeRestriction, done string) (err error) {
 	if req.Path, err = cli.NameArg(name); err != nil {
 		return err
 	}
-	path, err := r.WarehousePath(cmd.Context(), route)
+	change, err := client.Send(cmd.Context(), r.Client, op, *req)
 	if err != nil {
-		return err
-	}
-	var change management.RestrictionChange
-	if err := r.Post(cmd.Context(), path, req, &change); err != nil {
 		return err
 	}
 	if change.Unchanged {
@@ -142,14 +139,10 @@ func restrictionListCommand(connect cli.Connect, noun string) *cobra.Command {
 			}
 			query.Set("path", cli.PathParam(name))
 		}
-		path, err := r.WarehousePath(cmd.Context(), "/restrictions")
-		if err != nil {
-			return err
-		}
 		var warnings []string
-		all, err := cli.GetPages(cmd, r, path, query, func(page *management.RestrictionList) ([]management.Restriction, string) {
+		all, err := cli.AllItems(cmd.Context(), r.Client, management.OpListRestrictions.With(query), func(page *management.RestrictionList) []management.Restriction {
 			warnings = page.Warnings
-			return page.Restrictions, page.NextPageToken
+			return page.Restrictions
 		})
 		if err != nil {
 			return err

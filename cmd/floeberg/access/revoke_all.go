@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
@@ -42,8 +43,8 @@ func revokeAll(cmd *cobra.Command, r *cli.Remote, _ []string) error {
 	}
 	var done []management.Revocation
 	for _, holder := range holders {
-		var one management.Revocation
-		if err := r.Post(cmd.Context(), "/management/v1/grants/revoke-all", management.RevokeAll{Holder: holder}, &one); err != nil {
+		one, err := client.Send(cmd.Context(), r.Client, management.OpRevokeAll, management.RevokeAll{Holder: holder})
+		if err != nil {
 			failed = errors.Join(failed, err)
 			continue
 		}
@@ -52,7 +53,7 @@ func revokeAll(cmd *cobra.Command, r *cli.Remote, _ []string) error {
 			failed = errors.Join(failed, fmt.Errorf("found no grants of %s: check the spelling with floeberg grants", cli.Printable(holder)))
 			continue
 		}
-		done = append(done, one)
+		done = append(done, *one)
 	}
 	if len(done) == 0 {
 		return failed

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
@@ -24,8 +25,8 @@ func WhoamiCommand() *cobra.Command {
 		`The command needs no permission. To request access, give the line "grant to" to an owner or an admin.`)
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
 		query := url.Values{"warehouses": {"true"}, "warehouse": {cmd.Flag("warehouse").Value.String()}}
-		var me management.Caller
-		if err := r.Get(cmd.Context(), cli.WhoamiPath, query, &me); err != nil {
+		me, err := client.Call(cmd.Context(), r.Client, management.OpWhoami.With(query))
+		if err != nil {
 			return err
 		}
 		return r.Print(me, func(w io.Writer) error {

@@ -106,3 +106,6 @@ func KeyChanges(what string, words []string) (map[string]*string, error) {
 	}
 	return change, nil
 }
+
+// PathParam joins the levels of a name for a parameter of the management API.
+func PathParam(name client.Name) string { return strings.Join(name, "\x1f") }

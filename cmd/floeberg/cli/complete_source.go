@@ -91,52 +91,54 @@ func resources(cmd *cobra.Command, typed string) []Choice {
 }
 
 // listed returns the choices from a listing of the management API. The function read returns the
-// choices of a page and the token of the next one.
-func listed[P any](cmd *cobra.Command, path string, read func(*P) ([]Choice, string)) []Choice {
+// choices of a page.
+func listed[P any](cmd *cobra.Command, op management.Operation[management.None, P], read func(*P) []Choice) []Choice {
 	return askNodes(cmd, func(ctx context.Context, c *client.Client) ([]Choice, error) {
-		return AllItems(ctx, c, path, nil, read)
+		return AllItems(ctx, c, op, read)
 	})
 }
 
 func warehouses(cmd *cobra.Command, _ string) []Choice {
-	return listed(cmd, WarehousesPath, func(page *management.WarehouseList) (choices []Choice, _ string) {
+	return listed(cmd, management.OpListWarehouses, func(page *management.WarehouseList) (choices []Choice) {
 		for _, wh := range page.Warehouses {
 			choices = append(choices, Choice{word: wh.Name})
 		}
-		return choices, page.NextPageToken
+		return choices
 	})
 }
 
 func nodes(cmd *cobra.Command, _ string) []Choice {
 	return askNodes(cmd, func(ctx context.Context, c *client.Client) (choices []Choice, _ error) {
-		var list management.MemberList
-		err := c.Get(ctx, MembersPath, nil, &list)
+		list, err := client.Call(ctx, c, management.OpListMembers)
+		if err != nil {
+			return nil, err
+		}
 		for _, m := range list.Members {
 			choices = append(choices, Choice{word: m.ID, description: m.Role + ", " + m.Health})
 		}
-		return choices, err
+		return choices, nil
 	})
 }
 
 // keyIDs completes the ids and names of the keys that can still be changed.
 func keyIDs(cmd *cobra.Command, _ string) []Choice {
-	return listed(cmd, KeysPath, func(page *management.KeyList) (choices []Choice, _ string) {
+	return listed(cmd, management.OpListKeys, func(page *management.KeyList) (choices []Choice) {
 		for _, k := range page.Keys {
 			if k.RevokedAt == nil {
 				choices = append(choices, Choice{word: k.ID, description: k.Name}, Choice{word: k.Name})
 			}
 		}
-		return choices, page.NextPageToken
+		return choices
 	})
 }
 
 // principals completes the principals of all keys. Ended keys still have audit records.
 func principals(cmd *cobra.Command, _ string) []Choice {
-	return listed(cmd, KeysPath, func(page *management.KeyList) (choices []Choice, _ string) {
+	return listed(cmd, management.OpListKeys, func(page *management.KeyList) (choices []Choice) {
 		for _, k := range page.Keys {
 			choices = append(choices, Choice{word: k.Principal, description: k.Name}, Choice{word: k.Name})
 		}
-		return choices, page.NextPageToken
+		return choices
 	})
 }
 
@@ -146,20 +148,20 @@ func backupIDs(cmd *cobra.Command, _ string) []Choice {
 	if cmd.Flags().Changed("from") {
 		return newest
 	}
-	return append(newest, listed(cmd, BackupsPath, func(page *management.BackupList) (choices []Choice, _ string) {
+	return append(newest, listed(cmd, management.OpListBackups, func(page *management.BackupList) (choices []Choice) {
 		for _, b := range page.Backups {
 			choices = append(choices, Choice{word: b.ID})
 		}
-		return choices, page.NextPageToken
+		return choices
 	})...)
 }
 
 func taskIDs(cmd *cobra.Command, _ string) []Choice {
-	return listed(cmd, TasksPath, func(page *management.TaskList) (choices []Choice, _ string) {
+	return listed(cmd, management.OpListTasks, func(page *management.TaskList) (choices []Choice) {
 		for _, t := range page.Tasks {
 			choices = append(choices, Choice{word: t.ID, description: t.Kind + " of " + TaskSubject(&t) + ", " + t.Status})
 		}
-		return choices, page.NextPageToken
+		return choices
 	})
 }
 
@@ -180,15 +182,14 @@ func HolderNames(cmd *cobra.Command, typed string) []Choice {
 		query.Set("path", PathParam(strings.Split(args[len(args)-1], ".")))
 	}
 	return askNodes(cmd, func(ctx context.Context, c *client.Client) (choices []Choice, _ error) {
-		var list management.UserList
-		path, err := c.WarehousePath(ctx, "/grants/users")
-		if err == nil {
-			err = c.Get(ctx, path, query, &list)
+		list, err := client.Call(ctx, c, management.OpListUsers.With(query))
+		if err != nil {
+			return nil, err
 		}
 		for _, user := range list.Users {
 			choices = append(choices, Choice{word: user.String()})
 		}
-		return choices, err
+		return choices, nil
 	})
 }
 

@@ -49,13 +49,15 @@ func (r *Remote) withWayBack(cmd *cobra.Command, args []string, err error) error
 
 // wayBack describes the rename or drop of a missing object, with the command that brings it back. It returns "" if there was none.
 func (r *Remote) wayBack(ctx context.Context, cmd *cobra.Command, kind client.Kind, name client.Name) string {
-	var last management.ChangeList
-	if path, err := r.WarehousePath(ctx, "/changes"); err == nil && kind != client.KindNamespace {
-		_ = r.Get(ctx, path, url.Values{"path": {PathParam(name)}, "page_size": {"1"}}, &last) // the error stays as it is
-	}
-	for _, c := range last.Changes {
-		if c.Kind == string(kind) && slices.Equal(c.From, name) {
-			return fmt.Sprintf("%s renamed it to %s at %s; see: %s", c.By, client.Name(c.Path), TimeText(c.Time), CommandOn(cmd, "undo", name))
+	if kind != client.KindNamespace {
+		last, err := client.Call(ctx, r.Client, management.OpListChanges.With(url.Values{"path": {PathParam(name)}, "page_size": {"1"}}))
+		if err != nil {
+			last = &management.ChangeList{} // the command's error stays as it is
+		}
+		for _, c := range last.Changes {
+			if c.Kind == string(kind) && slices.Equal(c.From, name) {
+				return fmt.Sprintf("%s renamed it to %s at %s; see: %s", c.By, client.Name(c.Path), TimeText(c.Time), CommandOn(cmd, "undo", name))
+			}
 		}
 	}
 	dropped, _ := r.Dropped(ctx, kind, name)

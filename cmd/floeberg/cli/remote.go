@@ -11,6 +11,7 @@ import (
 
 	"github.com/floeberg/floeberg/api"
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/contexts"
 )
 
@@ -141,22 +142,18 @@ func (c Connect) WithTimeout(timeout string) Connect {
 	}
 }
 
-// GetAndPrint requests a path and prints the answer.
-func GetAndPrint[T any](cmd *cobra.Command, r *Remote, path string, asText func(io.Writer, *T) error) error {
-	var answer T
-	if err := r.Get(cmd.Context(), path, nil, &answer); err != nil {
-		return err
-	}
-	return r.Print(answer, func(w io.Writer) error { return asText(w, &answer) })
+// CallAndPrint calls an operation without a request body, and prints the response.
+func CallAndPrint[T any](cmd *cobra.Command, r *Remote, op management.Operation[management.None, T], asText func(io.Writer, *T) error) error {
+	return SendAndPrint(cmd, r, op, management.None{}, asText)
 }
 
-// PostAndPrint requests a change and prints the answer.
-func PostAndPrint[T any](cmd *cobra.Command, r *Remote, path string, body any, asText func(io.Writer, *T) error) error {
-	var answer T
-	if err := r.Post(cmd.Context(), path, body, &answer); err != nil {
+// SendAndPrint calls an operation with a request body, and prints the response.
+func SendAndPrint[B, T any](cmd *cobra.Command, r *Remote, op management.Operation[B, T], body B, asText func(io.Writer, *T) error) error {
+	response, err := client.Send(cmd.Context(), r.Client, op, body)
+	if err != nil {
 		return err
 	}
-	return r.Print(answer, func(w io.Writer) error { return asText(w, &answer) })
+	return r.Print(response, func(w io.Writer) error { return asText(w, response) })
 }
 
 const (

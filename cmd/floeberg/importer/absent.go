@@ -9,6 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
 // followAbsent finds the imported objects that the source has dropped or renamed, and removes or reports them.
@@ -140,21 +141,13 @@ func (i *Import) isRenamed(ctx context.Context, old, successor *Item, have *load
 	if err != nil || !strings.EqualFold(source.Metadata.TableUUID, have.Metadata.TableUUID) || source.Metadata.UpdatedMs < have.Metadata.UpdatedMs {
 		return false
 	}
-	var history management.ChangeList
-	path, err := i.Target.WarehousePath(ctx, "/changes")
-	if err == nil {
-		err = i.Target.Get(ctx, path, url.Values{"path": {strings.Join(old.Name, "\x1f")}}, &history)
-	}
+	history, err := client.Call(ctx, i.Target, management.OpListChanges.With(url.Values{"path": {cli.PathParam(old.Name)}}))
 	return err == nil && !slices.ContainsFunc(history.Changes, func(c management.Change) bool { return slices.Equal(c.From, successor.Name) })
 }
 
 // checkSameAccess returns an error if a rename would lift a mask or a filter, or change the grants of a table.
 func (i *Import) checkSameAccess(ctx context.Context, from, to client.Name) error {
-	var preview management.RenamePreview
-	path, err := i.Target.WarehousePath(ctx, "/grants/rename")
-	if err == nil {
-		err = i.Target.Get(ctx, path, url.Values{"path": {strings.Join(from, "\x1f")}, "to": {strings.Join(to, "\x1f")}}, &preview)
-	}
+	preview, err := client.Call(ctx, i.Target, management.OpPreviewRename.With(url.Values{"path": {cli.PathParam(from)}, "to": {cli.PathParam(to)}}))
 	if err != nil || len(preview.Warnings) == 0 {
 		return err
 	}

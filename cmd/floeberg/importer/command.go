@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/cmd/floeberg/tables"
 )
@@ -81,7 +82,9 @@ func runImport(ctx context.Context, r *cli.Remote, job *Import) error {
 	}
 	job.Warehouse.Name = name
 	needsRoot := job.Fence || job.Unfence // A fence names the warehouse by its root.
-	if err := r.Get(ctx, cli.WarehousePath(name), nil, &job.Warehouse); err != nil && (needsRoot || !client.IsForbidden(err)) {
+	if found, err := client.Call(ctx, r.Client, management.OpShowWarehouse.In(name)); err == nil {
+		job.Warehouse = *found
+	} else if needsRoot || !client.IsForbidden(err) {
 		return err
 	}
 	bar := cli.NewProgress(r.Err)

@@ -37,11 +37,7 @@ func (i *Import) checkNotDropped(ctx context.Context, it *Item, raw json.RawMess
 // listDropped returns the last dropped table of each UUID.
 func (i *Import) listDropped(ctx context.Context) (map[string]management.Dropped, error) {
 	byUUID := map[string]management.Dropped{}
-	path, err := i.Target.WarehousePath(ctx, "/dropped")
-	if err != nil {
-		return nil, err
-	}
-	for page, err := range client.Pages(ctx, i.Target, path, nil, func(page *management.DroppedList) string { return page.NextPageToken }) {
+	for page, err := range client.List(ctx, i.Target, management.OpListDropped) {
 		if err != nil {
 			return nil, err
 		}

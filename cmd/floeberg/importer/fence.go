@@ -34,12 +34,12 @@ func (i *Import) checkMovedHere(e *entry) error {
 
 // adopt confirms that no other catalog uses a table. It reports whether that was needed.
 func (i *Import) adopt(ctx context.Context, it *Item, dryRun bool) (needed bool, err error) {
-	var answer management.Adoption
-	path, err := i.Target.TablePath(ctx, it.Name)
-	if err == nil {
-		err = repeat(func() error { return i.Target.Post(ctx, path+"/adopt", management.AdoptTable{DryRun: dryRun}, &answer) })
-	}
-	return answer.Needed, err
+	err = repeat(func() error {
+		adoption, err := client.Send(ctx, i.Target, management.OpAdoptTable.Of(it.Name), management.AdoptTable{DryRun: dryRun})
+		needed = err == nil && adoption.Needed
+		return err
+	})
+	return needed, err
 }
 
 // checkMayAdopt returns an error if the cluster would refuse the last step of a move. It also refuses while a node may

@@ -56,20 +56,18 @@ func (i *Import) surveyPresent(ctx context.Context, it *Item) error {
 	if it.survey != nil && it.survey.file == it.here {
 		return nil
 	}
+	var folders []management.Folder
 	var verified management.Verification
-	var own management.Folders
-	path, err := i.Target.TablePath(ctx, it.Name)
+	own, err := client.Call(ctx, i.Target, management.OpListFolders.Of(it.Name))
 	if err == nil {
-		err = i.Target.Get(ctx, path+"/folders", nil, &own)
-	}
-	if err == nil {
+		folders = own.Folders
 		err = i.Target.Verify(ctx, it.Name, &verified)
 	}
 	if client.IsForbidden(err) || isUnknownRoute(err) {
 		verified.Warning, err = "its files were not checked: "+err.Error(), nil
 	}
 	if err == nil {
-		i.record(it, &survey{it.here, own.Folders, verified.OutsideFiles})
+		i.record(it, &survey{it.here, folders, verified.OutsideFiles})
 	}
 	return err
 }

@@ -26,8 +26,8 @@ func completeInit(ctx context.Context, cmd *cobra.Command, in *install.Installat
 		return err
 	}
 	defer r.Close()
-	var status management.ClusterStatus
-	if err := r.Get(ctx, cli.ClusterPath, nil, &status); err != nil {
+	status, err := client.Call(ctx, r.Client, management.OpShowCluster)
+	if err != nil {
 		return fmt.Errorf("calling the node with the key in %s: %w", install.AdminFile, err)
 	}
 	if in.Finished() {
@@ -56,35 +56,38 @@ func fillCatalog(ctx context.Context, r *cli.Remote, in *install.Installation, c
 		return err
 	}
 	// After a restore, this backup also records that the old cluster has a successor.
-	if _, err := operate.RunBackupWork(ctx, r, cli.BackupsPath, func(string, int64, int64) {}); err != nil {
+	if _, err := operate.RunBackupWork(ctx, r, management.OpCreateBackup, func(string, int64, int64) {}); err != nil {
 		return fmt.Errorf("writing the first backup: %w", err)
 	}
 	return in.SaveRecoveryFile(clusterID)
 }
 
 func setUpWarehouse(ctx context.Context, r *cli.Remote, name string) error {
-	var now management.Warehouse
-	if err := r.Get(ctx, cli.WarehousePath(name), nil, &now); err != nil {
+	now, err := client.Call(ctx, r.Client, management.OpShowWarehouse.In(name))
+	if err != nil {
 		return err
 	}
 	var body management.UpdateWarehouse
-	warehouses.Recommend(&body, &now)
+	warehouses.Recommend(&body, now)
 	if now.ClientAccess != warehouse.AccessTemporary && strings.HasPrefix(now.Root, "s3") {
 		body.Delegation = new(warehouse.DelegateSigning)
 		body.ClientDefaults = &map[string]string{"py-io-impl": "pyiceberg.io.fsspec.FsspecFileIO"}
 	}
-	return r.Patch(ctx, cli.WarehousePath(name), body, &now)
+	_, err = client.Send(ctx, r.Client, management.OpUpdateWarehouse.In(name), body)
+	return err
 }
 
 // restoreLatest continues the restore of an earlier run, or starts one.
 func restoreLatest(ctx context.Context, r *cli.Remote, in *install.Installation) error {
-	var earlier management.Restore
+	failed := false
 	if in.RestoreID != "" {
-		if err := r.Get(ctx, cli.RestoresPath+"/"+in.RestoreID, nil, &earlier); err != nil && !client.IsNotFound(err) {
+		earlier, err := client.Call(ctx, r.Client, management.OpShowRestore.At(in.RestoreID))
+		if err != nil && !client.IsNotFound(err) {
 			return err
 		}
+		failed = err == nil && earlier.Error != nil
 	}
-	if in.RestoreID == "" || earlier.Error != nil {
+	if in.RestoreID == "" || failed {
 		if err := in.NewRestoreID(); err != nil {
 			return err
 		}
@@ -105,12 +108,12 @@ func restoreLatest(ctx context.Context, r *cli.Remote, in *install.Installation)
 }
 
 func reportInit(ctx context.Context, r *cli.Remote, in *install.Installation, tolerance int, recoveryFile string) error {
-	var wh management.Warehouse
-	if err := r.Get(ctx, cli.WarehousePath(in.Config.WarehouseName), nil, &wh); err != nil {
+	wh, err := client.Call(ctx, r.Client, management.OpShowWarehouse.In(in.Config.WarehouseName))
+	if err != nil {
 		return err
 	}
-	var maintenance management.Maintenance
-	if err := r.Get(ctx, cli.MaintenancePath, nil, &maintenance); err != nil {
+	maintenance, err := client.Call(ctx, r.Client, management.OpShowMaintenance)
+	if err != nil {
 		return err
 	}
 	token, err := r.CreateJoinToken(ctx, management.DefaultJoinTTL)
@@ -130,7 +133,7 @@ func reportInit(ctx context.Context, r *cli.Remote, in *install.Installation, to
 	}
 	err = writeInstalled(r.Out, in, tolerance, slices.Concat(
 		[]cli.Field{{"warehouse", wh.Root}, {"clients get", access}},
-		deletionFields(&wh, maintenance.DeleteDelaySeconds),
+		deletionFields(wh, maintenance.DeleteDelaySeconds),
 		[]cli.Field{{"backups", in.Config.SnapshotStore}, {"admin key", "to use it here, run: . " + install.AdminFile}, {"recovery file", recoveryFile}},
 	)...)
 	fmt.Fprintf(r.Out, "\nThree machines tolerate the loss of one. On each further machine, run as root before %s:\n\n  floeberg join %s\n", cli.TimeText(token.Expires), token.Token)

@@ -14,8 +14,6 @@ import (
 	"github.com/floeberg/floeberg/internal/app/backups"
 )
 
-const backupWorkPath = cli.BackupsPath + "/operations"
-
 // backupHelp explains the two sources of backups.
 const backupHelp = `These commands use the backup store of a running cluster (--backup-store of "serve").
 With --from they read a store directly, also when no cluster is left:

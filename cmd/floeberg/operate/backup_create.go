@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
@@ -17,7 +18,7 @@ and checks it. The command waits for that; if it is interrupted, the leader cont
 		Args: cli.NoArgs,
 		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
 			bar := cli.NewProgress(r.Err)
-			op, err := RunBackupWork(cmd.Context(), r, cli.BackupsPath, bar.Bytes)
+			op, err := RunBackupWork(cmd.Context(), r, management.OpCreateBackup, bar.Bytes)
 			bar.End()
 			if err != nil {
 				return err

@@ -144,23 +144,22 @@ func restoreText(body *management.RestoreRequest) string {
 // RunRestore starts a restore and waits for its end. It survives broken connections and the
 // loss of the node that works on it.
 func RunRestore(ctx context.Context, r *cli.Remote, body *management.RestoreRequest, bar *cli.Progress) (*management.Restore, error) {
-	var now management.Restore
-	if err := startRestore(ctx, r, body, &now); err != nil {
+	now, err := startRestore(ctx, r, body)
+	if err != nil {
 		return nil, err
 	}
 	heard := time.Now()
 	for now.FinishedAt == nil {
-		reportRestore(bar, &now)
+		reportRestore(bar, now)
 		select {
 		case <-time.After(cli.PollInterval):
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
-		var next management.Restore
-		err := r.Get(ctx, cli.RestoresPath+"/"+client.Segment(body.ID), nil, &next)
+		next, err := client.Call(ctx, r.Client, management.OpShowRestore.At(body.ID))
 		if err == nil && next.Status == "interrupted" {
 			// The node that worked on it is gone; the called node continues.
-			err = r.Post(ctx, cli.RestoresPath, body, &next)
+			next, err = client.Send(ctx, r.Client, management.OpStartRestore, *body)
 		}
 		switch {
 		case err == nil:
@@ -175,23 +174,23 @@ func RunRestore(ctx context.Context, r *cli.Remote, body *management.RestoreRequ
 	if body.Drill && !now.Drill {
 		return nil, errors.New("a node of an older release has ignored --drill, so this copy can change production's files: stop it, and repeat the drill with this release")
 	}
-	return &now, nil
+	return now, nil
 }
 
 // startRestore retries once if the outcome is unknown. This is safe, because a restore
 // with the same id starts only once.
-func startRestore(ctx context.Context, r *cli.Remote, body *management.RestoreRequest, into *management.Restore) error {
-	err := r.Post(ctx, cli.RestoresPath, body, into)
+func startRestore(ctx context.Context, r *cli.Remote, body *management.RestoreRequest) (*management.Restore, error) {
+	started, err := client.Send(ctx, r.Client, management.OpStartRestore, *body)
 	var refused *client.Error
 	if err == nil || errors.As(err, &refused) || ctx.Err() != nil {
-		return err
+		return started, err
 	}
 	select {
 	case <-time.After(cli.PollInterval):
 	case <-ctx.Done():
-		return err
+		return nil, err
 	}
-	return r.Post(ctx, cli.RestoresPath, body, into)
+	return client.Send(ctx, r.Client, management.OpStartRestore, *body)
 }
 
 // reportRestore updates the progress bar.

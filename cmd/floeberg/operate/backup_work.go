@@ -13,9 +13,9 @@ import (
 
 // RunBackupWork starts an operation on the backup store and waits for its end. It survives
 // broken connections, and returns the operation's own error.
-func RunBackupWork(ctx context.Context, r *cli.Remote, path string, progress func(phase string, done, total int64)) (*management.BackupOperation, error) {
-	var op management.BackupOperation
-	if err := r.Post(ctx, path, nil, &op); err != nil {
+func RunBackupWork(ctx context.Context, r *cli.Remote, start management.Operation[management.None, management.BackupOperation], progress func(phase string, done, total int64)) (*management.BackupOperation, error) {
+	op, err := client.Call(ctx, r.Client, start)
+	if err != nil {
 		return nil, err
 	}
 	heard := time.Now()
@@ -26,8 +26,7 @@ func RunBackupWork(ctx context.Context, r *cli.Remote, path string, progress fun
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
-		var next management.BackupOperation
-		err := r.Get(ctx, backupWorkPath+"/"+client.Segment(op.ID), nil, &next)
+		next, err := client.Call(ctx, r.Client, management.OpShowBackupOperation.At(op.ID))
 		switch {
 		case err == nil:
 			op, heard = next, time.Now()
@@ -40,7 +39,7 @@ func RunBackupWork(ctx context.Context, r *cli.Remote, path string, progress fun
 	if op.Error != nil {
 		return nil, errors.New(*op.Error)
 	}
-	return &op, nil
+	return op, nil
 }
 
 // remoteBackups reads the backups in a running cluster's store.
@@ -49,8 +48,7 @@ type remoteBackups struct{ *cli.Remote }
 // List implements backupReader.
 func (r *remoteBackups) List(ctx context.Context) (*management.BackupList, error) {
 	var all management.BackupList
-	next := func(page *management.BackupList) string { return page.NextPageToken }
-	for page, err := range client.Pages(ctx, r.Client, cli.BackupsPath, nil, next) {
+	for page, err := range client.List(ctx, r.Client, management.OpListBackups) {
 		if err != nil {
 			return nil, err
 		}
@@ -62,14 +60,10 @@ func (r *remoteBackups) List(ctx context.Context) (*management.BackupList, error
 
 // Show implements backupReader.
 func (r *remoteBackups) Show(ctx context.Context, id string) (*management.Backup, error) {
-	var m management.Backup
-	if err := r.Get(ctx, cli.BackupsPath+"/"+client.Segment(id), nil, &m); err != nil {
-		return nil, err
-	}
-	return &m, nil
+	return client.Call(ctx, r.Client, management.OpShowBackup.At(id))
 }
 
 // Verify implements backupReader.
 func (r *remoteBackups) Verify(ctx context.Context, id string, progress func(phase string, done, total int64)) (*management.BackupOperation, error) {
-	return RunBackupWork(ctx, r.Remote, cli.BackupsPath+"/"+client.Segment(id)+"/verify", progress)
+	return RunBackupWork(ctx, r.Remote, management.OpVerifyBackup.At(id), progress)
 }

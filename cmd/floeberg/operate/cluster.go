@@ -26,9 +26,9 @@ the called node: select it with --addr. All commands are idempotent: repeat one 
 response was lost.`)
 	cmd.AddCommand(
 		clusterMembersCommand(connect), clusterStatusCommand(connect), clusterReadyCommand(connect), clusterVerifyCommand(connect), clusterJoinCommand(connect), clusterLeaveCommand(connect),
-		clusterMemberCommand(connect, "remove", "Remove a node from the cluster permanently, dead or alive", "Remove the node %s from the cluster permanently?"),
-		clusterMemberCommand(connect, "promote", "Promote a read replica to a voter", ""),
-		clusterMemberCommand(connect, "demote", "Demote a voter to a read replica", "Remove the vote of the node %s?"),
+		clusterMemberCommand(connect, management.OpRemoveMember, "remove", "Remove a node from the cluster permanently, dead or alive", "Remove the node %s from the cluster permanently?"),
+		clusterMemberCommand(connect, management.OpPromoteMember, "promote", "Promote a read replica to a voter", ""),
+		clusterMemberCommand(connect, management.OpDemoteMember, "demote", "Demote a voter to a read replica", "Remove the vote of the node %s?"),
 		clusterTransferCommand(connect), clusterUpgradeCommand(connect), clusterTimeCommand(connect), clusterKeepCommand(connect), clusterTokenCommand(connect), clusterActivateCommand(connect),
 		clusterRecoverCommand(), clusterRecoveryFileCommand(), clusterResetCommand(), clusterKeyringCommand(connect),
 	)
@@ -43,8 +43,8 @@ func clusterMembersCommand(connect cli.Connect) *cobra.Command {
 cluster can't accept changes or a voter is not healthy.`,
 		Args: cli.NoArgs,
 		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
-			var list management.MemberList
-			if err := r.Get(cmd.Context(), cli.MembersPath, nil, &list); err != nil {
+			list, err := client.Call(cmd.Context(), r.Client, management.OpListMembers)
+			if err != nil {
 				return err
 			}
 			if err := r.Print(list.Members, func(w io.Writer) error { return writeMembers(w, list.Members) }); err != nil {
@@ -63,11 +63,11 @@ func clusterStatusCommand(connect cli.Connect) *cobra.Command {
 cluster can't accept changes or a voter is not healthy.`,
 		Args: cli.NoArgs,
 		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
-			var status management.ClusterStatus
-			if err := r.Get(cmd.Context(), cli.ClusterPath, nil, &status); err != nil {
+			status, err := client.Call(cmd.Context(), r.Client, management.OpShowCluster)
+			if err != nil {
 				return err
 			}
-			if err := r.Print(status, func(w io.Writer) error { return writeClusterStatus(w, &status) }); err != nil {
+			if err := r.Print(status, func(w io.Writer) error { return writeClusterStatus(w, status) }); err != nil {
 				return err
 			}
 			if status.Successor != "" {
@@ -120,7 +120,7 @@ The node must not belong to a cluster yet: start it with an empty data directory
 					return cli.Usagef("expected gossip addresses, such as 10.0.0.1:8183, not %q (see %s --help)", address, cmd.CommandPath())
 				}
 			}
-			return changeCluster(cmd, r, "/join", management.JoinRequest{Addresses: addresses})
+			return cli.SendAndPrint(cmd, r, management.OpJoinCluster, management.JoinRequest{Addresses: addresses}, writeMembershipChange)
 		}),
 	}
 }
@@ -139,14 +139,14 @@ aside with "cluster reset", and start the node with --join.`,
 		if err := confirm("Remove the called node from its cluster permanently?"); err != nil {
 			return err
 		}
-		return changeCluster(cmd, r, "/leave", nil)
+		return cli.CallAndPrint(cmd, r, management.OpLeaveCluster, writeMembershipChange)
 	})
 	return cmd
 }
 
 // clusterMemberCommand returns a command that changes the node with an id. The question
 // asks for confirmation; without one the command just runs.
-func clusterMemberCommand(connect cli.Connect, change, short, question string) *cobra.Command {
+func clusterMemberCommand(connect cli.Connect, op management.Operation[management.None, management.MembershipChange], change, short, question string) *cobra.Command {
 	cmd := &cobra.Command{Use: change + " ID", Short: short, Args: cli.OneArg("a node's id")}
 	confirm := func(string) error { return nil }
 	if question != "" {
@@ -156,7 +156,7 @@ func clusterMemberCommand(connect cli.Connect, change, short, question string) *
 		if err := confirm(fmt.Sprintf(question, args[0])); err != nil {
 			return err
 		}
-		return changeCluster(cmd, r, "/members/"+client.Segment(args[0])+"/"+change, nil)
+		return cli.CallAndPrint(cmd, r, op.At(args[0]), writeMembershipChange)
 	})
 	return cmd
 }
@@ -171,17 +171,14 @@ func clusterTransferCommand(connect cli.Connect) *cobra.Command {
 			if len(args) > 0 {
 				to.To = args[0]
 			}
-			return changeCluster(cmd, r, "/transfer", to)
+			return cli.SendAndPrint(cmd, r, management.OpTransferLeadership, to, writeMembershipChange)
 		}),
 	}
 }
 
-// changeCluster requests a change and prints the result.
-func changeCluster(cmd *cobra.Command, r *cli.Remote, path string, body any) error {
-	return cli.PostAndPrint(cmd, r, cli.ClusterPath+path, body, func(w io.Writer, done *management.MembershipChange) error {
-		_, err := fmt.Fprintln(w, cli.Printable(done.ID), done.Result)
-		return err
-	})
+func writeMembershipChange(w io.Writer, done *management.MembershipChange) error {
+	_, err := fmt.Fprintln(w, cli.Printable(done.ID), done.Result)
+	return err
 }
 
 func writeMembers(w io.Writer, members []management.Member) error {

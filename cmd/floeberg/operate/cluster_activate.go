@@ -31,7 +31,7 @@ can't be activated.`,
 		if err := confirm("Let this cluster delete files in its warehouses, and stop any cluster that it was restored or recovered from?"); err != nil {
 			return err
 		}
-		return cli.PostAndPrint(cmd, r, cli.ClusterPath+"/activate", nil, func(w io.Writer, done *management.ActivatedCluster) error {
+		return cli.CallAndPrint(cmd, r, management.OpActivateCluster, func(w io.Writer, done *management.ActivatedCluster) error {
 			r.Warn(done.Warnings)
 			text := "this cluster is active: purges and maintenance continue"
 			if done.MaintenancePaused {

@@ -24,7 +24,7 @@ destroy each other's tables.`,
 		if err := confirm("Keep this cluster, and give up the changes of the other one?"); err != nil {
 			return err
 		}
-		return cli.PostAndPrint(cmd, r, cli.ClusterPath+"/keep", nil, func(w io.Writer, _ *management.KeptCluster) error {
+		return cli.CallAndPrint(cmd, r, management.OpKeepCluster, func(w io.Writer, _ *management.KeptCluster) error {
 			_, err := fmt.Fprintln(w, "this cluster takes changes")
 			return err
 		})

@@ -9,12 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/internal/config"
 )
-
-const keyringPath = cli.ClusterPath + "/keyring"
 
 func clusterKeyringCommand(connect cli.Connect) *cobra.Command {
 	cmd := &cobra.Command{
@@ -35,9 +34,9 @@ Each node stores the keys in its data directory; --gossip-key counts only until 
 	}
 	cmd.AddCommand(
 		keyringListCommand(connect),
-		keyringChangeCommand(connect, "install", "KEY", "Give all nodes another key to decrypt with; - reads it from standard input", "a key"),
-		keyringChangeCommand(connect, "use", "ID", "Make all nodes encrypt with an installed key", "a key's id"),
-		keyringChangeCommand(connect, "remove", "ID", "Delete a key that is no longer used from all nodes", "a key's id"),
+		keyringChangeCommand(connect, management.OpInstallGossipKey, "install", "KEY", "Give all nodes another key to decrypt with; - reads it from standard input", "a key"),
+		keyringChangeCommand(connect, management.OpUseGossipKey, "use", "ID", "Make all nodes encrypt with an installed key", "a key's id"),
+		keyringChangeCommand(connect, management.OpRemoveGossipKey, "remove", "ID", "Delete a key that is no longer used from all nodes", "a key's id"),
 		keyringGenerateCommand(),
 	)
 	return cmd
@@ -49,8 +48,8 @@ func keyringListCommand(connect cli.Connect) *cobra.Command {
 		Short: "List the ids of each node's gossip keys",
 		Args:  cli.NoArgs,
 		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
-			var state management.KeyringState
-			if err := r.Get(cmd.Context(), keyringPath, nil, &state); err != nil {
+			state, err := client.Call(cmd.Context(), r.Client, management.OpListGossipKeys)
+			if err != nil {
 				return err
 			}
 			return r.Print(state.Nodes, func(w io.Writer) error { return writeKeyring(w, state.Nodes) })
@@ -58,7 +57,7 @@ func keyringListCommand(connect cli.Connect) *cobra.Command {
 	}
 }
 
-func keyringChangeCommand(connect cli.Connect, what, argument, short, wanted string) *cobra.Command {
+func keyringChangeCommand(connect cli.Connect, op management.Operation[management.KeyringChange, management.KeyringState], what, argument, short, wanted string) *cobra.Command {
 	return &cobra.Command{
 		Use:   what + " " + argument,
 		Short: short,
@@ -72,8 +71,8 @@ func keyringChangeCommand(connect cli.Connect, what, argument, short, wanted str
 				}
 				key = strings.TrimSpace(line)
 			}
-			var state management.KeyringState
-			if err := r.Post(cmd.Context(), keyringPath+"/"+what, management.KeyringChange{Key: key}, &state); err != nil {
+			state, err := client.Send(cmd.Context(), r.Client, op, management.KeyringChange{Key: key})
+			if err != nil {
 				return err
 			}
 			if err := r.Print(state.Nodes, func(w io.Writer) error { return writeKeyring(w, state.Nodes) }); err != nil {

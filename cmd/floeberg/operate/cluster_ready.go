@@ -16,11 +16,14 @@ func clusterReadyCommand(connect cli.Connect) *cobra.Command {
 		Long:  "Check that a node is ready for requests. The exit code is 1 if it is not. No key is needed.",
 		Args:  cli.NoArgs,
 		RunE: cli.Connected(connect.WithTimeout("5s"), func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
-			type answer struct {
+			var ready struct {
 				Status string `json:"status"`
 			}
-			return cli.GetAndPrint(cmd, r, "/ready", func(w io.Writer, a *answer) error {
-				_, err := fmt.Fprintln(w, a.Status)
+			if err := r.Get(cmd.Context(), "/ready", nil, &ready); err != nil {
+				return err
+			}
+			return r.Print(ready, func(w io.Writer) error {
+				_, err := fmt.Fprintln(w, ready.Status)
 				return err
 			})
 		}),

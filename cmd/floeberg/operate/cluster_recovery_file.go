@@ -53,15 +53,15 @@ and keys, and the admin key of this call: --key, FLOEBERG_KEY, or the one in
 			return err
 		}
 		defer r.Close()
-		var me management.Caller
-		if err := r.Get(cmd.Context(), cli.WhoamiPath, nil, &me); err != nil {
+		me, err := client.Call(cmd.Context(), r.Client, management.OpWhoami)
+		if err != nil {
 			return err
 		}
 		if !slices.Contains(me.Groups, authz.GroupAdmin) {
 			return errNoAdminKey
 		}
-		var status management.ClusterStatus
-		if err := r.Get(cmd.Context(), cli.ClusterPath, nil, &status); err != nil {
+		status, err := client.Call(cmd.Context(), r.Client, management.OpShowCluster)
+		if err != nil {
 			return err
 		}
 		b.ClusterID = cli.OrEmpty(status.ClusterID)

@@ -8,15 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
-const (
-	timePath    = cli.ClusterPath + "/time"
-	timeMatches = "The cluster's time matches the clocks."
-)
+const timeMatches = "The cluster's time matches the clocks."
 
 func clusterTimeCommand(connect cli.Connect) *cobra.Command {
 	cmd := &cobra.Command{
@@ -26,14 +24,14 @@ func clusterTimeCommand(connect cli.Connect) *cobra.Command {
 than 30 seconds apart. The command also lists clock jumps. They never make anything expire early.`,
 		Args: cli.NoArgs,
 		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
-			var t management.ClusterTime
-			if err := r.Get(cmd.Context(), timePath, nil, &t); err != nil {
+			t, err := client.Call(cmd.Context(), r.Client, management.OpShowTime)
+			if err != nil {
 				return err
 			}
-			if err := r.Print(t, func(w io.Writer) error { return writeClusterTime(w, &t) }); err != nil || t.AheadSeconds == 0 {
+			if err := r.Print(t, func(w io.Writer) error { return writeClusterTime(w, t) }); err != nil || t.AheadSeconds == 0 {
 				return err
 			}
-			return errors.New(timeDifference(&t) + "; if the clocks are right, run floeberg cluster time update")
+			return errors.New(timeDifference(t) + "; if the clocks are right, run floeberg cluster time update")
 		}),
 	}
 	cmd.AddCommand(clusterTimeUpdateCommand(connect))
@@ -52,8 +50,8 @@ schedules with times in the future are repaired. Nothing is deleted earlier beca
 	}
 	confirm := cli.YesFlag(cmd)
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
-		var t management.ClusterTime
-		if err := r.Get(cmd.Context(), timePath, nil, &t); err != nil {
+		t, err := client.Call(cmd.Context(), r.Client, management.OpShowTime)
+		if err != nil {
 			return err
 		}
 		if t.AheadSeconds != 0 {
@@ -62,7 +60,7 @@ schedules with times in the future are repaired. Nothing is deleted earlier beca
 				return err
 			}
 		}
-		return cli.PostAndPrint(cmd, r, timePath, nil, writeTimeChange)
+		return cli.CallAndPrint(cmd, r, management.OpSetTime, writeTimeChange)
 	})
 	return cmd
 }

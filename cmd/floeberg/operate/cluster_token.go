@@ -48,8 +48,8 @@ machines until it expires. It gives access to all secrets of the cluster, so onl
 }
 
 func listJoinTokens(cmd *cobra.Command, r *cli.Remote, _ []string) error {
-	var list management.JoinTokenList
-	if err := r.Get(cmd.Context(), client.JoinTokensPath, nil, &list); err != nil {
+	list, err := client.Call(cmd.Context(), r.Client, management.OpListJoinTokens)
+	if err != nil {
 		return err
 	}
 	return r.Print(list.Tokens, func(w io.Writer) error {
@@ -68,7 +68,7 @@ func revokeJoinToken(cmd *cobra.Command, r *cli.Remote, args []string) error {
 	if !management.JoinTokenID.MatchString(id) {
 		return cli.AsUsage(errors.New(`expected a whole token, or an id from "floeberg cluster token list"`))
 	}
-	if err := r.Delete(cmd.Context(), client.JoinTokensPath+"/"+id); err != nil {
+	if _, err := client.Call(cmd.Context(), r.Client, management.OpRevokeJoinToken.At(id)); err != nil {
 		return err
 	}
 	return r.Print(map[string]string{"revoked": id}, func(w io.Writer) error {

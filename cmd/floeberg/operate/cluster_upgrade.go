@@ -26,7 +26,7 @@ command. The command fails, and names the members, if some don't respond or stil
 older version.`,
 		Args: cli.NoArgs,
 		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
-			return cli.PostAndPrint(cmd, r, cli.ClusterPath+"/upgrade/finish", nil, func(w io.Writer, done *management.FinishedUpgrade) error {
+			return cli.CallAndPrint(cmd, r, management.OpFinishUpgrade, func(w io.Writer, done *management.FinishedUpgrade) error {
 				_, err := fmt.Fprintln(w, "the upgrade is finished: the cluster uses command version", done.CommandVersion)
 				return err
 			})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
@@ -41,11 +42,11 @@ permanently. The exit code is 1 if a node differs, is damaged or does not respon
 			return err
 		}
 		defer r.Close()
-		var v management.ClusterVerification
-		if err := r.Get(cmd.Context(), cli.ClusterPath+"/verify", query, &v); err != nil {
+		v, err := client.Call(cmd.Context(), r.Client, management.OpVerifyCluster.With(query))
+		if err != nil {
 			return err
 		}
-		if err := r.Print(v, func(w io.Writer) error { return writeClusterVerification(w, &v) }); err != nil {
+		if err := r.Print(v, func(w io.Writer) error { return writeClusterVerification(w, v) }); err != nil {
 			return err
 		}
 		if !v.OK {

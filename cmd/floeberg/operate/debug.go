@@ -14,12 +14,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
-
-const supportPath = "/management/v1/support"
 
 // BundleInfo describes the archive in --output json.
 type BundleInfo struct {
@@ -46,15 +45,15 @@ principals. missing.txt lists what could not be collected.`,
 	}
 	file := cmd.Flags().String("out", "", "file to create (default floeberg-debug-TIME.tar.gz); an existing file is not overwritten")
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
-		var bundle management.SupportBundle
-		if err := r.Get(cmd.Context(), supportPath, nil, &bundle); err != nil {
+		bundle, err := client.Call(cmd.Context(), r.Client, management.OpGatherSupport)
+		if err != nil {
 			return err
 		}
 		info := BundleInfo{File: usertext.Path(*file), Missing: []bundleMissing{}}
 		if info.File == "" {
 			info.File = "floeberg-debug-" + bundle.GatheredAt.UTC().Format("20060102T150405Z") + ".tar.gz"
 		}
-		if err := writeBundle(&info, &bundle); err != nil {
+		if err := writeBundle(&info, bundle); err != nil {
 			return err
 		}
 		return r.Print(info, func(w io.Writer) error {

@@ -3,6 +3,7 @@ package operate
 import (
 	"fmt"
 	"io"
+	"net/url"
 	"strconv"
 	"strings"
 
@@ -11,8 +12,6 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
-
-const secretsPath = "/management/v1/secrets"
 
 // SecretCommand returns "floeberg secret".
 func SecretCommand() *cobra.Command {
@@ -35,7 +34,7 @@ func secretStatusCommand(connect cli.Connect) *cobra.Command {
 		Short: "Show the data keys, and which nodes can decrypt them",
 		Args:  cli.NoArgs,
 		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
-			return cli.GetAndPrint(cmd, r, secretsPath, writeSecretStatus)
+			return cli.CallAndPrint(cmd, r, management.OpShowSecrets, writeSecretStatus)
 		}),
 	}
 }
@@ -76,11 +75,11 @@ some secrets can't be decrypted. An interrupted rotation continues by itself.`,
 	}
 	force := cmd.Flags().Bool("force", false, "rotate even if some nodes lack the key or some secrets can't be decrypted")
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
-		path := secretsPath + "/rotate"
+		op := management.OpRotateSecrets
 		if *force {
-			path += "?force=true"
+			op = op.With(url.Values{"force": {"true"}})
 		}
-		return cli.PostAndPrint(cmd, r, path, nil, func(w io.Writer, out *management.SecretRotation) error {
+		return cli.CallAndPrint(cmd, r, op, func(w io.Writer, out *management.SecretRotation) error {
 			return cli.WriteFields(w, []cli.Field{
 				{"data key", out.DataKey}, {"secret key", out.ClusterKey}, {"secrets", strconv.Itoa(out.Secrets)},
 				{"not decrypted", strconv.Itoa(out.Left)}, {"deleted data keys", cli.OrDash(strings.Join(out.Forgotten, " "))},

@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/cmd/floeberg/tables"
@@ -38,8 +37,8 @@ func taskListCommand(connect cli.Connect) *cobra.Command {
 		default:
 			return cli.Usagef("--status: expected waiting, running, done or cancelled, not %q", *status)
 		}
-		items := func(page *management.TaskList) ([]management.Task, string) { return page.Tasks, page.NextPageToken }
-		return cli.PrintPages(cmd, r, cli.TasksPath, query, items, []string{"ID", "KIND", "STATUS", "TABLE", "CREATED", "NODE", "DELETED", "LAST ERROR"}, func(t *management.Task) []string {
+		items := func(page *management.TaskList) []management.Task { return page.Tasks }
+		return cli.PrintPages(cmd, r, management.OpListTasks.With(query), items, []string{"ID", "KIND", "STATUS", "TABLE", "CREATED", "NODE", "DELETED", "LAST ERROR"}, func(t *management.Task) []string {
 			return []string{
 				t.ID, t.Kind, t.Status, cli.TaskSubject(t), cli.TimeText(t.CreatedAt), cli.OrDash(cli.OrEmpty(t.Node)), strconv.FormatUint(t.FilesDeleted, 10), cli.OrDash(cli.OrEmpty(t.LastError)),
 			}
@@ -54,7 +53,7 @@ func taskShowCommand(connect cli.Connect) *cobra.Command {
 		Short: "Show a task",
 		Args:  cli.OneArg("a task's id"),
 		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
-			return cli.GetAndPrint(cmd, r, cli.TasksPath+"/"+client.Segment(args[0]), writeTask)
+			return cli.CallAndPrint(cmd, r, management.OpShowTask.At(args[0]), writeTask)
 		}),
 	}
 }
@@ -72,7 +71,7 @@ and no later task deletes them.`,
 		if err := confirm(fmt.Sprintf("Cancel the task %s permanently?", args[0])); err != nil {
 			return err
 		}
-		return cli.PostAndPrint(cmd, r, cli.TasksPath+"/"+client.Segment(args[0])+"/cancel", nil, writeTask)
+		return cli.CallAndPrint(cmd, r, management.OpCancelTask.At(args[0]), writeTask)
 	})
 	return cmd
 }

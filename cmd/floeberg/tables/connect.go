@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/engines"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz"
@@ -77,8 +78,8 @@ error says what else to do. Every key that may connect to the warehouse can run 
 			return err
 		}
 		if *withKey && target.NeedsKey {
-			var me management.Caller
-			if err := r.Get(cmd.Context(), cli.WhoamiPath, nil, &me); err != nil {
+			me, err := client.Call(cmd.Context(), r.Client, management.OpWhoami)
+			if err != nil {
 				return err
 			}
 			if slices.Contains(me.Groups, authz.GroupAdmin) {

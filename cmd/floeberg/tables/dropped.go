@@ -112,10 +112,7 @@ type undropping struct {
 }
 
 func (u *undropping) one(ctx context.Context, req management.Undrop) error {
-	path, err := u.WarehousePath(ctx, "/undrop")
-	if err == nil {
-		err = u.Post(ctx, path, req, nil)
-	}
+	_, err := client.Send(ctx, u.Client, management.OpUndrop, req)
 	if err == nil && req.As != nil && req.Kind != string(client.KindNamespace) {
 		u.Warn(renameWarnings(ctx, u.Remote, req.Path, req.As, true))
 	}

@@ -17,8 +17,6 @@ import (
 	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
-const historyPath = "/management/v1/history"
-
 func tableHistoryCommand(connect cli.Connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history NAMESPACE.TABLE",
@@ -34,16 +32,12 @@ the number of rows after a change, as the engine has written it into the snapsho
 		if err != nil {
 			return err
 		}
-		path, err := r.TablePath(cmd.Context(), name)
-		if err != nil {
-			return err
-		}
 		changes := []management.Change{}
 		query := url.Values{"page_size": {"1000"}}
 		if *limit > 0 && *limit < 1000 {
 			query.Set("page_size", fmt.Sprint(*limit))
 		}
-		for page, err := range client.Pages(cmd.Context(), r.Client, path+"/history", query, func(p *management.ChangeList) string { return p.NextPageToken }) {
+		for page, err := range client.List(cmd.Context(), r.Client, management.OpTableHistory.Of(name).With(query)) {
 			if err != nil {
 				return err
 			}
@@ -88,7 +82,7 @@ func HistoryCommand() *cobra.Command {
 		Short: "Show how far back the history goes, its size and its limits",
 		Args:  cli.NoArgs,
 		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
-			return cli.GetAndPrint(cmd, r, historyPath, writeHistory)
+			return cli.CallAndPrint(cmd, r, management.OpShowHistory, writeHistory)
 		}),
 	}, historyUpdateCommand(connect), historyForgetCommand(connect))
 	return cmd
@@ -168,13 +162,13 @@ once, the oldest first. A drop can be undone for --max-age, even if --max-mb is 
 				return err
 			}
 		}
-		if err := r.Patch(cmd.Context(), historyPath, body, nil); err != nil {
+		if _, err := client.Send(cmd.Context(), r.Client, management.OpSetHistory, body); err != nil {
 			return err
 		}
 		if *release {
 			fmt.Fprintln(r.Err, "the purges are released")
 		}
-		return cli.GetAndPrint(cmd, r, historyPath, writeHistory)
+		return cli.CallAndPrint(cmd, r, management.OpShowHistory, writeHistory)
 	})
 	return cmd
 }
@@ -195,10 +189,10 @@ that wait for their purge: end them with "table drop --purge --now".`,
 		if err := confirm("Erase the history permanently? Its changes and drops can't be undone afterwards."); err != nil {
 			return err
 		}
-		if err := r.Post(cmd.Context(), historyPath+"/forget", body, nil); err != nil {
+		if _, err := client.Send(cmd.Context(), r.Client, management.OpForgetHistory, body); err != nil {
 			return err
 		}
-		return cli.GetAndPrint(cmd, r, historyPath, writeHistory)
+		return cli.CallAndPrint(cmd, r, management.OpShowHistory, writeHistory)
 	})
 	return cmd
 }

@@ -31,11 +31,12 @@ func ListHeldPurges(ctx context.Context, r *cli.Remote) error {
 }
 
 func heldPurges(ctx context.Context, r *cli.Remote) (rows [][]string, _ error) {
-	warehouses, err := cli.AllItems(ctx, r.Client, cli.WarehousesPath, url.Values{}, func(page *management.WarehouseList) ([]management.Warehouse, string) {
-		return page.Warehouses, page.NextPageToken
+	warehouses, err := cli.AllItems(ctx, r.Client, management.OpListWarehouses, func(page *management.WarehouseList) []management.Warehouse {
+		return page.Warehouses
 	})
 	for _, w := range warehouses {
-		list, failed := r.DroppedIn(ctx, cli.WarehousePath(w.Name), client.KindTable, nil)
+		list, failed := cli.AllItems(ctx, r.Client, management.OpListDropped.In(w.Name).With(url.Values{"kind": {string(client.KindTable)}}),
+			func(page *management.DroppedList) []management.Dropped { return page.Dropped })
 		err = errors.Join(err, failed)
 		for _, d := range list {
 			when := cli.TimeText(d.Until)

@@ -50,7 +50,7 @@ nodes in --addr.`,
 // getReports calls all nodes. It prints a warning for a node that does not answer, and
 // returns an error if none does.
 func getReports(ctx context.Context, r *cli.Remote, name client.Name) ([]report, error) {
-	path, err := r.TablePath(ctx, name)
+	warehouse, err := r.Warehouse(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -59,8 +59,7 @@ func getReports(ctx context.Context, r *cli.Remote, name client.Name) ([]report,
 	each := r.Each()
 	for _, address := range slices.Sorted(maps.Keys(each)) {
 		node := each[address]
-		var page management.Reports
-		err := node.Get(ctx, path+"/reports", nil, &page)
+		page, err := client.Call(ctx, node, management.OpListReports.In(warehouse).Of(name))
 		node.Close()
 		var refusal *client.Error
 		switch {
@@ -68,6 +67,7 @@ func getReports(ctx context.Context, r *cli.Remote, name client.Name) ([]report,
 			return nil, err
 		case err != nil:
 			silent = append(silent, err)
+			continue
 		}
 		for _, found := range page.Reports {
 			list = append(list, report{address, found})

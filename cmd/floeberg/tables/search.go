@@ -17,7 +17,6 @@ import (
 )
 
 const (
-	searchPath = "/management/v1/search"
 	// searchTimeout allows a node to index a very large catalog for the first search.
 	searchTimeout = "3m"
 	// searchPageSize is the largest page that a node returns.
@@ -68,7 +67,7 @@ func runSearch(ctx context.Context, r *cli.Remote, query url.Values, limit int) 
 	}
 	query.Set("page_size", strconv.Itoa(size))
 	hits, onlyNames := []management.SearchHit{}, false
-	for page, err := range client.Pages(ctx, r.Client, searchPath, query, func(page *management.SearchResult) string { return page.NextPageToken }) {
+	for page, err := range client.List(ctx, r.Client, management.OpSearch.With(query)) {
 		if err != nil {
 			return nil, err
 		}

@@ -87,13 +87,10 @@ func adoptBelow(ctx context.Context, r *cli.Remote, top client.Name, dryRun bool
 
 func adopt(ctx context.Context, r *cli.Remote, name client.Name, dryRun bool) (a Adoption) {
 	a.Namespace, a.Name = name.Split()
-	var answer management.Adoption
-	path, err := r.TablePath(ctx, name)
-	if err == nil {
-		err = r.Post(ctx, path+"/adopt", management.AdoptTable{DryRun: dryRun}, &answer)
-	}
-	if a.needed = answer.Needed; err != nil {
+	if done, err := client.Send(ctx, r.Client, management.OpAdoptTable.Of(name), management.AdoptTable{DryRun: dryRun}); err != nil {
 		a.Error = err.Error()
+	} else {
+		a.needed = done.Needed
 	}
 	return a
 }

@@ -109,7 +109,7 @@ func dropCommand(connect cli.Connect, kind client.Kind, use, short string) *cobr
 		before, errBefore := r.Dropped(ctx, kind, name)
 		endsDeadline := kind == client.KindTable && !now && errBefore == nil && hasErasureDeadline(ctx, r, name)
 		if now {
-			err = PurgeNow(ctx, r, management.PurgeNow{Path: name, ID: id, Force: force})
+			_, err = client.Send(ctx, r.Client, management.OpPurgeNow, management.PurgeNow{Path: name, ID: id, Force: force})
 		} else {
 			err = r.Drop(ctx, kind, name, purge)
 		}
@@ -149,26 +149,13 @@ func hasErasureDeadline(ctx context.Context, r *cli.Remote, name client.Name) bo
 	return found.Erasure != nil && found.Erasure.WithinSeconds > 0
 }
 
-// PurgeNow purges dropped tables without waiting for the purge delay.
-func PurgeNow(ctx context.Context, r *cli.Remote, req management.PurgeNow) error {
-	path, err := r.WarehousePath(ctx, "/purge")
-	if err != nil {
-		return err
-	}
-	return r.Post(ctx, path, req, nil)
-}
-
 // renameWarnings describes the effect of a rename on grants, masks and filters. Older nodes and other catalogs have no grants.
 func renameWarnings(ctx context.Context, r *cli.Remote, from, to client.Name, dropped bool) []string {
-	var preview management.RenamePreview
 	query := url.Values{"path": {cli.PathParam(from)}, "to": {cli.PathParam(to)}}
 	if dropped {
 		query.Set("dropped", "true")
 	}
-	path, err := r.WarehousePath(ctx, "/grants/rename")
-	if err == nil {
-		err = r.Get(ctx, path, query, &preview)
-	}
+	preview, err := client.Call(ctx, r.Client, management.OpPreviewRename.With(query))
 	if err != nil {
 		return nil
 	}

@@ -39,16 +39,14 @@ and another table may then use the directory and read them.`,
 		if err != nil {
 			return err
 		}
-		path, err := r.TablePath(cmd.Context(), name)
-		if err != nil {
+		if _, err := r.Warehouse(cmd.Context()); err != nil { // a wrong warehouse must fail before the question
 			return err
 		}
-		path += "/folders"
 		if cmd.Flags().Changed("release") {
 			if err := confirm(fmt.Sprintf("Release %s? Clients of %s then lose access to the files in it.", *release, name)); err != nil {
 				return err
 			}
-			if err := r.Delete(cmd.Context(), path+"?"+url.Values{"location": {usertext.LocalLocation(*release)}}.Encode()); err != nil {
+			if _, err := client.Call(cmd.Context(), r.Client, management.OpReleaseFolder.Of(name).With(url.Values{"location": {usertext.LocalLocation(*release)}})); err != nil {
 				return err
 			}
 		}
@@ -60,8 +58,8 @@ and another table may then use the directory and read them.`,
 				return err
 			}
 		}
-		var list management.Folders
-		if err := r.Get(cmd.Context(), path, nil, &list); err != nil {
+		list, err := client.Call(cmd.Context(), r.Client, management.OpListFolders.Of(name))
+		if err != nil {
 			return err
 		}
 		return r.Print(list, func(w io.Writer) error { return writeFolders(w, list.Folders) })

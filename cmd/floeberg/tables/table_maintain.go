@@ -71,15 +71,11 @@ warehouse. It starts no run then, and the exit code is 1 if a table could not be
 		if err != nil {
 			return err
 		}
-		path, err := r.TablePath(cmd.Context(), name)
+		task, err := client.Send(cmd.Context(), r.Client, management.OpMaintainTable.Of(name), body)
 		if err != nil {
 			return err
 		}
-		task := &management.Task{}
-		if err := r.Post(cmd.Context(), path+"/maintain", body, task); err != nil {
-			return err
-		}
-		if task, err = AwaitRun(cmd.Context(), r, path+"/maintain/"+client.Segment(task.ID), task); err != nil {
+		if task, err = AwaitRun(cmd.Context(), r, management.OpShowMaintenanceTask.Of(name), task); err != nil {
 			return err
 		}
 		if err := r.Print(task, func(w io.Writer) error {
@@ -111,7 +107,7 @@ func writeErasure(ctx context.Context, r *cli.Remote, w io.Writer, name client.N
 }
 
 // AwaitRun shows the steps of a task until it has ended. It survives broken connections.
-func AwaitRun(ctx context.Context, r *cli.Remote, path string, task *management.Task) (*management.Task, error) {
+func AwaitRun(ctx context.Context, r *cli.Remote, show management.Operation[management.None, management.Task], task *management.Task) (*management.Task, error) {
 	shown := cli.NewProgress(r.Err)
 	defer shown.End()
 	for begun, heard := time.Now(), time.Now(); task.FinishedAt == nil; {
@@ -127,8 +123,7 @@ func AwaitRun(ctx context.Context, r *cli.Remote, path string, task *management.
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
-		next := &management.Task{}
-		switch err := r.Get(ctx, path, nil, next); {
+		switch next, err := client.Call(ctx, r.Client, show.At(task.ID)); {
 		case err == nil:
 			task, heard = next, time.Now()
 		case client.IsNotFound(err):

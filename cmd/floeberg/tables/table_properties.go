@@ -11,16 +11,14 @@ import (
 
 // effectiveProperties returns nothing for other catalogs, older nodes and past points in time.
 func effectiveProperties(ctx context.Context, c *client.Client, name client.Name) (management.EffectiveProperties, error) {
-	namespace, table := name.Split()
-	var found management.EffectiveProperties
-	path, err := c.WarehousePath(ctx, "/namespaces/"+client.NamespaceSegment(namespace)+"/tables/"+client.Segment(table)+"/properties")
-	if err == nil {
-		err = c.Get(ctx, path, nil, &found)
+	found, err := client.Call(ctx, c, management.OpShowEffectiveProperties.Of(name))
+	switch {
+	case err == nil:
+		return *found, nil
+	case client.IsUnsupported(err), client.IsForbidden(err):
+		err = nil
 	}
-	if client.IsUnsupported(err) || client.IsForbidden(err) {
-		return found, nil
-	}
-	return found, err
+	return management.EffectiveProperties{}, err
 }
 
 func writeEffectiveProperties(w io.Writer, properties []management.EffectiveProperty) error {

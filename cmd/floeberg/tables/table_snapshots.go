@@ -2,6 +2,7 @@ package tables
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/url"
@@ -83,21 +84,20 @@ func newestSnapshots(ctx context.Context, r *cli.Remote, name client.Name, limit
 }
 
 func listSnapshots(ctx context.Context, r *cli.Remote, name client.Name, limit uint) (newest []client.HistoryEntry, total int, _ error) {
-	var list struct {
-		Total     int
-		Snapshots []struct {
-			ID          int64
-			ParentID    int64 `json:"parent_id"`
-			TimestampMs int64 `json:"timestamp_ms"`
-			Summary     client.Summary
-		}
-	}
-	path, err := r.TablePath(ctx, name)
-	if err == nil {
-		err = r.Get(ctx, path+"/snapshots", url.Values{"limit": {fmt.Sprint(limit)}}, &list)
+	list, err := client.Call(ctx, r.Client, management.OpListSnapshots.Of(name).With(url.Values{"limit": {fmt.Sprint(limit)}}))
+	if err != nil {
+		return nil, 0, err
 	}
 	for _, s := range list.Snapshots {
-		newest = append(newest, client.HistoryEntry{ID: s.ID, ParentID: s.ParentID, TimestampMs: s.TimestampMs, Summary: s.Summary})
+		entry := client.HistoryEntry{ID: s.ID, TimestampMs: s.TimestampMs}
+		if s.ParentID != nil {
+			entry.ParentID = *s.ParentID
+		}
+		summary, _ := json.Marshal(s.Summary) // a map of strings
+		if err := json.Unmarshal(summary, &entry.Summary); err != nil {
+			return nil, 0, err
+		}
+		newest = append(newest, entry)
 	}
-	return newest, list.Total, err
+	return newest, list.Total, nil
 }

@@ -79,20 +79,20 @@ type listedTable struct {
 // printTables prints tables with their totals. The node has none for a table that the caller may not read in full.
 func printTables(ctx context.Context, r *cli.Remote, names []client.Name) error {
 	list := make([]listedTable, len(names))
-	byNamespace := map[string]map[string]*listedTable{}
+	byNamespace, namespaces := map[string]map[string]*listedTable{}, map[string]client.Name{}
 	for i, name := range names {
 		t := &list[i]
 		t.Namespace, t.Name = name.Split()
-		segment := client.NamespaceSegment(t.Namespace)
-		if byNamespace[segment] == nil {
-			byNamespace[segment] = map[string]*listedTable{}
+		key := t.Namespace.String()
+		if byNamespace[key] == nil {
+			byNamespace[key], namespaces[key] = map[string]*listedTable{}, t.Namespace
 		}
-		byNamespace[segment][t.Name] = t
+		byNamespace[key][t.Name] = t
 	}
 	var requests errgroup.Group
 	requests.SetLimit(overviewsAtOnce)
-	for segment, tables := range byNamespace {
-		requests.Go(func() error { return addTotals(ctx, r, segment, tables) })
+	for key, tables := range byNamespace {
+		requests.Go(func() error { return addTotals(ctx, r, namespaces[key], tables) })
 	}
 	if err := requests.Wait(); err != nil {
 		fmt.Fprintln(r.Err, "some rows and sizes are missing: "+cli.Printable(err.Error()))
@@ -105,12 +105,8 @@ func printTables(ctx context.Context, r *cli.Remote, names []client.Name) error 
 }
 
 // addTotals sets the totals of the tables in a namespace.
-func addTotals(ctx context.Context, r *cli.Remote, namespaceSegment string, tables map[string]*listedTable) error {
-	path, err := r.WarehousePath(ctx, "/namespaces/"+namespaceSegment+"/tables")
-	if err != nil {
-		return err
-	}
-	for page, err := range client.Pages(ctx, r.Client, path, nil, func(page *management.OverviewList) string { return page.NextPageToken }) {
+func addTotals(ctx context.Context, r *cli.Remote, namespace client.Name, tables map[string]*listedTable) error {
+	for page, err := range client.List(ctx, r.Client, management.OpListTables.Of(namespace)) {
 		if client.IsUnsupported(err) || client.IsForbidden(err) { // other catalogs and past moments have no such list
 			return nil
 		}

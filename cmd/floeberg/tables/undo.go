@@ -58,14 +58,11 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 		case req.To == "":
 			return listUndoOffers(cmd, r, req.Path)
 		}
-		path, err := r.WarehousePath(cmd.Context(), "/undo")
+		preview, err := client.Call(cmd.Context(), r.Client, management.OpPreviewUndo.With(url.Values{"path": {cli.PathParam(req.Path)}, "to": {req.To}, "by": {req.By}}))
 		if err != nil {
 			return err
 		}
-		out := undoOutput{Undone: []uint64{}}
-		if err := r.Get(cmd.Context(), path, url.Values{"path": {cli.PathParam(req.Path)}, "to": {req.To}, "by": {req.By}}, &out.UndoPreview); err != nil {
-			return err
-		}
+		out := undoOutput{UndoPreview: *preview, Undone: []uint64{}}
 		if r.Format != cli.OutputJSON {
 			if err := writePreview(r.Out, &out.UndoPreview); err != nil {
 				return err
@@ -95,7 +92,7 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 			if err := confirm("Bring " + cli.Counted(possible, "object") + " back?"); err != nil {
 				return err
 			}
-			if err = runUndo(cmd.Context(), r, path, &req, &out); err != nil {
+			if err = runUndo(cmd.Context(), r, req, &out); err != nil {
 				return err
 			}
 			if r.Format != cli.OutputJSON && slices.ContainsFunc(out.Steps, func(s management.UndoStep) bool { return s.Kind == "table" && s.Possible() }) {
@@ -135,10 +132,10 @@ func (o *undoOutput) lastLine(outcome string, advice ...string) string {
 }
 
 // runUndo repeats the request until no steps are left, and adds its transactions to out.
-func runUndo(ctx context.Context, r *cli.Remote, path string, req *management.UndoRequest, out *undoOutput) error {
+func runUndo(ctx context.Context, r *cli.Remote, req management.UndoRequest, out *undoOutput) error {
 	for done := 0; ; {
-		var result management.UndoResult
-		if err := r.Post(ctx, path, req, &result); err != nil {
+		result, err := client.Send(ctx, r.Client, management.OpUndo, req)
+		if err != nil {
 			if done > 0 {
 				err = fmt.Errorf("%d objects were brought back, and then: %w", done, err)
 			}
@@ -148,7 +145,7 @@ func runUndo(ctx context.Context, r *cli.Remote, path string, req *management.Un
 			out.Undone = append(out.Undone, result.Revision)
 		}
 		if result.Left == 0 {
-			out.Settle(&result)
+			out.Settle(result)
 			return nil
 		}
 		fmt.Fprintf(r.Err, "the undo takes several transactions: %d objects are back, %d are left\n", done, result.Left)

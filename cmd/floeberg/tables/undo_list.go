@@ -51,13 +51,9 @@ func listUndoOffers(cmd *cobra.Command, r *cli.Remote, name client.Name) (err er
 }
 
 func undoOffers(ctx context.Context, r *cli.Remote, name client.Name) (offers []management.UndoOffer, err error) {
-	path, err := r.WarehousePath(ctx, "")
-	if err != nil {
-		return nil, err
-	}
 	var changes []management.Change
 	query := url.Values{"path": {cli.PathParam(name)}, "page_size": {"200"}}
-	for page, err := range client.Pages(ctx, r.Client, path+"/changes", query, func(p *management.ChangeList) string { return p.NextPageToken }) {
+	for page, err := range client.List(ctx, r.Client, management.OpListChanges.With(query)) {
 		if err != nil {
 			return nil, err
 		}
@@ -68,7 +64,7 @@ func undoOffers(ctx context.Context, r *cli.Remote, name client.Name) (offers []
 	}
 	if len(changes) == 0 {
 		// A preview refuses a name that nothing has.
-		err = r.Get(ctx, path+"/undo", url.Values{"path": {cli.PathParam(name)}, "to": {"0s"}}, &management.UndoPreview{})
+		_, err = client.Call(ctx, r.Client, management.OpPreviewUndo.With(url.Values{"path": {cli.PathParam(name)}, "to": {"0s"}}))
 		if client.IsNotFound(err) {
 			err = errors.New("no table, view or namespace that you may see has the name " + name.String() + ", or had it within the history")
 		}

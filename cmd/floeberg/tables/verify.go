@@ -274,18 +274,16 @@ func allTables(ctx context.Context, r *cli.Remote) ([]client.Name, error) {
 }
 
 func (r verifier) verify(ctx context.Context, name client.Name) (*Verification, error) {
-	v := newVerification(name)
-	path, err := r.TablePath(ctx, name)
-	if err != nil {
-		return nil, err
-	}
 	query := url.Values{}
 	if r.files {
 		query.Set("files", "true")
 	}
-	if err := r.Get(ctx, path+"/verify", query, &v.Verification); err != nil {
+	result, err := client.Call(ctx, r.Client, management.OpVerifyTable.Of(name).With(query))
+	if err != nil {
 		return nil, err
 	}
+	v := newVerification(name)
+	v.Verification = *result
 	if r.files && v.Matches && v.Files == nil {
 		return nil, errors.New("the node runs an older version that does not check files: upgrade it, or pass --files=false")
 	}
@@ -314,14 +312,12 @@ replaces the metadata in the catalog.`,
 		if err := confirm(fmt.Sprintf("Replace the catalog's metadata of %s by that of its metadata file?", name)); err != nil {
 			return err
 		}
-		path, err := r.TablePath(cmd.Context(), name)
+		before, err := client.Call(cmd.Context(), r.Client, management.OpRebuildTable.Of(name))
 		if err != nil {
 			return err
 		}
 		v := newVerification(name)
-		if err := r.Post(cmd.Context(), path+"/rebuild", nil, &v.Verification); err != nil {
-			return err
-		}
+		v.Verification = *before
 		return r.Print(v, func(w io.Writer) error {
 			fmt.Fprintf(w, "%s was rebuilt. Before:\n\n", name)
 			return writeVerification(w, v)

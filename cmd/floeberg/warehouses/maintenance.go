@@ -46,7 +46,7 @@ func showMaintenance(cmd *cobra.Command, r *cli.Remote, args []string) error {
 	query := url.Values{}
 	var denied error
 	if len(args) == 0 {
-		if denied = cli.GetAndPrint(cmd, r, cli.MaintenancePath, writeMaintenance); !client.IsForbidden(denied) {
+		if denied = cli.CallAndPrint(cmd, r, management.OpShowMaintenance, writeMaintenance); !client.IsForbidden(denied) {
 			return denied
 		}
 	} else {
@@ -59,16 +59,12 @@ func showMaintenance(cmd *cobra.Command, r *cli.Remote, args []string) error {
 		}
 		query.Set("namespace", cli.PathParam(name))
 	}
-	var status management.Maintenance
-	path, err := r.WarehousePath(cmd.Context(), "/maintenance")
-	if err == nil {
-		err = r.Get(cmd.Context(), path, query, &status)
-	}
+	status, err := client.Call(cmd.Context(), r.Client, management.OpShowOwnMaintenance.With(query))
 	if err != nil {
 		return errors.Join(denied, err)
 	}
 	fmt.Fprintln(r.Err, "only the tables of this warehouse that you may maintain are shown")
-	return r.Print(status, func(w io.Writer) error { return writeMaintenance(w, &status) })
+	return r.Print(status, func(w io.Writer) error { return writeMaintenance(w, status) })
 }
 
 func maintenanceUpdateCommand(connect cli.Connect) *cobra.Command {
@@ -102,10 +98,10 @@ a restore of an older backup then gives tables whose files are gone.`,
 }
 
 func setMaintenance(cmd *cobra.Command, r *cli.Remote, body management.SetMaintenance) error {
-	if err := r.Patch(cmd.Context(), cli.MaintenancePath, body, nil); err != nil {
+	if _, err := client.Send(cmd.Context(), r.Client, management.OpSetMaintenance, body); err != nil {
 		return err
 	}
-	return cli.GetAndPrint(cmd, r, cli.MaintenancePath, writeMaintenanceSettings)
+	return cli.CallAndPrint(cmd, r, management.OpShowMaintenance, writeMaintenanceSettings)
 }
 
 func writeMaintenanceSettings(w io.Writer, m *management.Maintenance) error {

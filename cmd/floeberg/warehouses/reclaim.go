@@ -19,7 +19,6 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
-	"github.com/floeberg/floeberg/cmd/floeberg/tables"
 	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
@@ -103,12 +102,8 @@ type reclaimed struct {
 }
 
 func (c *reclaim) find(cmd *cobra.Command, r *cli.Remote, below client.Name) error {
-	path, err := r.WarehousePath(cmd.Context(), "/reclaimable")
-	if err != nil {
-		return err
-	}
-	all, err := cli.GetPages(cmd, r, path, url.Values{"namespace": {cli.PathParam(below)}}, func(page *management.ReclaimableList) ([]management.Reclaimable, string) {
-		return page.Tables, page.NextPageToken
+	all, err := cli.AllItems(cmd.Context(), r.Client, management.OpListReclaimable.With(url.Values{"namespace": {cli.PathParam(below)}}), func(page *management.ReclaimableList) []management.Reclaimable {
+		return page.Tables
 	})
 	if client.IsNoEndpoint(err) {
 		return errors.New("the node runs a version without reclaim: upgrade all nodes to the version of this command")
@@ -220,7 +215,7 @@ func (c *reclaim) purge(ctx context.Context, r *cli.Remote) error {
 				return ctx.Err()
 			}
 			t := &c.Tables[i]
-			err := tables.PurgeNow(ctx, r, management.PurgeNow{Path: t.Path, ID: t.ID})
+			_, err := client.Send(ctx, r.Client, management.OpPurgeNow, management.PurgeNow{Path: t.Path, ID: t.ID})
 			mu.Lock()
 			defer mu.Unlock()
 			if done++; len(c.Tables) > reclaimRows {

@@ -19,11 +19,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/tables"
 )
 
-const (
-	usagePath = "/management/v1/usage"
-	// usagePageSize is the largest page that a node returns.
-	usagePageSize = 10_000
-)
+// usagePageSize is the largest page that a node returns.
+const usagePageSize = 10_000
 
 // UsageCommand returns "floeberg usage".
 func UsageCommand() *cobra.Command {
@@ -88,7 +85,7 @@ func getUsage(ctx context.Context, r *cli.Remote, at usageScope, order string, l
 		size = min(limit, size)
 	}
 	query := url.Values{"warehouse": {at.warehouse}, "namespace": {cli.PathParam(at.namespace)}, "sort": {order}, "page_size": {strconv.Itoa(size)}}
-	for page, err := range client.Pages(ctx, r.Client, usagePath, query, func(page *management.Usage) string { return page.NextPageToken }) {
+	for page, err := range client.List(ctx, r.Client, management.OpShowUsage.With(query)) {
 		if err != nil {
 			return nil, err
 		}
@@ -145,11 +142,11 @@ func refreshUsage(ctx context.Context, r *cli.Remote, at usageScope) error {
 
 // measure starts a measurement and waits for its end.
 func measure(ctx context.Context, r *cli.Remote, at usageScope) error {
-	path, task := cli.WarehousePath(at.warehouse)+"/measure", &management.Task{}
-	if err := r.Post(ctx, path, management.MeasureUsage{Namespace: at.namespace}, task); err != nil {
+	task, err := client.Send(ctx, r.Client, management.OpMeasureUsage.In(at.warehouse), management.MeasureUsage{Namespace: at.namespace})
+	if err != nil {
 		return err
 	}
-	task, err := tables.AwaitRun(ctx, r, path+"/"+client.Segment(task.ID), task)
+	task, err = tables.AwaitRun(ctx, r, management.OpShowMeasurement.In(at.warehouse), task)
 	if err == nil && task.Status != "done" {
 		return fmt.Errorf("task %s was %s", task.ID, task.Status)
 	}

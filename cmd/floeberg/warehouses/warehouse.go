@@ -32,10 +32,8 @@ func warehouseListCommand(connect cli.Connect) *cobra.Command {
 		Short: "List the warehouses",
 		Args:  cli.NoArgs,
 		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
-			items := func(page *management.WarehouseList) ([]management.Warehouse, string) {
-				return page.Warehouses, page.NextPageToken
-			}
-			return cli.PrintPages(cmd, r, cli.WarehousesPath, nil, items, []string{"WAREHOUSE", "ROOT"}, func(wh *management.Warehouse) []string { return []string{wh.Name, wh.Root} })
+			items := func(page *management.WarehouseList) []management.Warehouse { return page.Warehouses }
+			return cli.PrintPages(cmd, r, management.OpListWarehouses, items, []string{"WAREHOUSE", "ROOT"}, func(wh *management.Warehouse) []string { return []string{wh.Name, wh.Root} })
 		}),
 	}
 }
@@ -46,7 +44,7 @@ func warehouseShowCommand(connect cli.Connect) *cobra.Command {
 		Short: "Show a warehouse: its locations, its store, and the access that clients get",
 		Args:  cli.OneArg("a warehouse's name"),
 		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
-			return cli.GetAndPrint(cmd, r, cli.WarehousePath(args[0]), writeWarehouse)
+			return cli.CallAndPrint(cmd, r, management.OpShowWarehouse.In(args[0]), writeWarehouse)
 		}),
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"net/url"
 	"reflect"
 	"strconv"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
@@ -116,7 +118,7 @@ func warehouseCreateCommand(connect cli.Connect) *cobra.Command {
 		if body.Credentials, err = ReadCredentials(cmd, *given.credentials); err != nil {
 			return err
 		}
-		return cli.PostAndPrint(cmd, r, cli.WarehousesPath, body, writeWarehouse)
+		return cli.SendAndPrint(cmd, r, management.OpCreateWarehouse, body, writeWarehouse)
 	})
 	return cmd
 }
@@ -195,13 +197,13 @@ be dropped afterwards.
 		if *dryRun {
 			return previewMaintenance(cmd.Context(), r, args[0], *body.Maintenance)
 		}
-		var wh management.Warehouse
-		if err := r.Patch(cmd.Context(), cli.WarehousePath(args[0]), body, &wh); err != nil {
+		wh, err := client.Send(cmd.Context(), r.Client, management.OpUpdateWarehouse.In(args[0]), body)
+		if err != nil {
 			return err
 		}
 		r.Warn(warnings)
-		if err = r.Print(wh, func(w io.Writer) error { return writeWarehouse(w, &wh) }); err == nil && body.Maintenance != nil {
-			announceMaintenance(cmd.Context(), r, &wh)
+		if err = r.Print(wh, func(w io.Writer) error { return writeWarehouse(w, wh) }); err == nil && body.Maintenance != nil {
+			announceMaintenance(cmd.Context(), r, wh)
 		}
 		return err
 	})
@@ -221,11 +223,11 @@ func warehouseDropCommand(connect cli.Connect) *cobra.Command {
 		if err := confirm(fmt.Sprintf("Drop the warehouse %s permanently, with its policies and their history, and leave the files of its dropped tables?", args[0])); err != nil {
 			return err
 		}
-		path := cli.WarehousePath(args[0])
+		op := management.OpDeleteWarehouse.In(args[0])
 		if cmd.Flags().Changed("expect") {
-			path += "?expected_generation=" + strconv.FormatUint(*expect, 10)
+			op = op.With(url.Values{"expected_generation": {strconv.FormatUint(*expect, 10)}})
 		}
-		if err := r.Delete(cmd.Context(), path); err != nil {
+		if _, err := client.Call(cmd.Context(), r.Client, op); err != nil {
 			return err
 		}
 		return r.Print(struct {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
@@ -38,7 +39,9 @@ func changeClientSettings(cmd *cobra.Command, r *cli.Remote, name string, given 
 		}
 		onlyRemoves := len(next) == 0
 		if current.Name == "" {
-			if err := r.Get(cmd.Context(), cli.WarehousePath(name), nil, &current); err != nil && onlyRemoves {
+			if found, err := client.Call(cmd.Context(), r.Client, management.OpShowWarehouse.In(name)); err == nil {
+				current = *found
+			} else if onlyRemoves {
 				return nil, err
 			}
 		}

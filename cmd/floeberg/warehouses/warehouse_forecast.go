@@ -23,8 +23,7 @@ const (
 )
 
 func getForecast(ctx context.Context, r *cli.Remote, warehouse, setting string) (*management.Forecast, error) {
-	f := &management.Forecast{}
-	return f, r.Get(ctx, cli.WarehousePath(warehouse)+"/forecast", url.Values{"maintenance": {setting}}, f)
+	return client.Call(ctx, r.Client, management.OpShowForecast.In(warehouse).With(url.Values{"maintenance": {setting}}))
 }
 
 // previewMaintenance measures a warehouse, and prints the forecast of the first runs with a setting.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
@@ -51,11 +52,11 @@ func Recommend(body *management.UpdateWarehouse, now *management.Warehouse) {
 
 // recommendUpdate adds the recommended settings to a request, and lists the changes. Except in a dry run, it asks for confirmation.
 func recommendUpdate(ctx context.Context, r *cli.Remote, name string, body *management.UpdateWarehouse, dryRun bool, confirm func(string) error) error {
-	var now management.Warehouse
-	if err := r.Get(ctx, cli.WarehousePath(name), nil, &now); err != nil {
+	now, err := client.Call(ctx, r.Client, management.OpShowWarehouse.In(name))
+	if err != nil {
 		return err
 	}
-	Recommend(body, &now)
+	Recommend(body, now)
 	body.ExpectedGeneration = cmp.Or(body.ExpectedGeneration, &now.Generation)
 	delayText := func(seconds int64) string { return timetext.FormatDuration(time.Duration(seconds) * time.Second) }
 	rows := [][]string{

@@ -2,6 +2,7 @@ package warehouses
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"log/slog"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/internal/app"
 	"github.com/floeberg/floeberg/internal/config"
@@ -58,7 +60,14 @@ func serveWorker(cmd *cobra.Command, r *cli.Remote, memoryMB int) error {
 	logger := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
 	logger.Info("the worker has started", "node", r.Addresses()[0], "version", cmd.Root().Version)
 	app.RunRemoteWorker(ctx, func(ctx context.Context, body, answer any) error {
-		err := r.Post(ctx, cli.MaintenancePath+"/work", body, answer)
+		request, err := json.Marshal(body)
+		if err != nil {
+			return err
+		}
+		response, err := client.Send(ctx, r.Client, management.OpExchangeWithWorker, request)
+		if err == nil {
+			return json.Unmarshal(*response, answer)
+		}
 		if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Status > 400 && refusal.Status < 405 {
 			refuse(refusal)
 		}
