@@ -144,7 +144,7 @@ func (c *reclaim) write(w io.Writer) (err error) {
 	}
 	first, rest := c.shown(c.Exempt)
 	for _, t := range first {
-		about := fmt.Sprintf("%s (%s, dropped %s by %s): %s", client.Name(t.Path), t.size(), t.age(), t.By, t.Exempt)
+		about := fmt.Sprintf("%s (%s, dropped %s by %s): %s", client.Name(t.Path), sizeOrUnknown(t.Bytes), t.age(), t.By, t.Exempt)
 		fmt.Fprintf(w, "%s\n  %s\n", printable(about), printable(t.Command))
 	}
 	fmt.Fprint(w, rest)
@@ -155,7 +155,7 @@ func (c *reclaim) write(w io.Writer) (err error) {
 func (c *reclaim) writeTables(w io.Writer) error {
 	first, rest := c.shown(c.Tables)
 	err := writeTable(w, []string{"TABLE", "SIZE", "DROPPED", "BY", "CAN UNDROP"}, rowsOf(first, func(t *reclaimed) []string {
-		return []string{client.Name(t.Path).String(), t.size(), t.age(), t.By.String(), yesNo(t.Undroppable)}
+		return []string{client.Name(t.Path).String(), sizeOrUnknown(t.Bytes), t.age(), t.By.String(), yesNo(t.Undroppable)}
 	}))
 	if fmt.Fprint(w, rest); rest != "" {
 		err = errors.Join(err, writeSection(w, []string{"NAMESPACE", "TABLES", "SIZE"}, namespaceSums(c.Tables)))
@@ -171,7 +171,7 @@ func namespaceSums(tables []reclaimed) (rows [][]string) {
 		byNamespace[name] = append(byNamespace[name], t)
 	}
 	for name, list := range byNamespace {
-		rows = append(rows, []string{name, strconv.Itoa(len(list)), sizeText(sizesOf(list).Bytes)})
+		rows = append(rows, []string{name, strconv.Itoa(len(list)), sizeOrUnknown(sizesOf(list).Bytes)})
 	}
 	slices.SortFunc(rows, slices.Compare)
 	return rows
@@ -179,11 +179,11 @@ func namespaceSums(tables []reclaimed) (rows [][]string) {
 
 func (t *reclaimed) age() string { return ageText(time.Duration(t.AgeSeconds) * time.Second) }
 
-func (t *reclaimed) size() string {
-	if t.Bytes == 0 {
+func sizeOrUnknown(bytes int64) string {
+	if bytes == 0 {
 		return "unknown"
 	}
-	return sizeText(t.Bytes)
+	return sizeText(bytes)
 }
 
 func sizesOf(tables []reclaimed) (sum management.TableSizes) {

@@ -2,8 +2,11 @@ package main
 
 import (
 	"fmt"
+	"net/http/httptest"
+	"net/http/httputil"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
@@ -66,4 +69,34 @@ func TestUsageNamesTheTablesThatHaveLeft(t *testing.T) {
 		t.Errorf("got %+v and %+v, want %d bytes of which %d are reclaimable", u.Total, u.Reclaimable, whole, dropped)
 	}
 	n.says(t, exitDone, "reclaim --older-than 0s --yes", "purged 1 table", "name mapping", "floeberg table drop a.mapped --purge --now --id ")
+}
+
+func TestReclaimGoesOnAfterARefusal(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	n.says(t, exitDone, "namespace create a")
+	for _, name := range []string{"moved", "t"} {
+		n.newTable(t, "a", name)
+		n.says(t, exitDone, "table drop a."+name+" --yes")
+	}
+	n.says(t, exitDone, "history forget --yes")
+	files, _ := filepath.Glob(filepath.Join(n.root, "a", "moved*", "metadata", "*.json"))
+	last, err := os.ReadFile(files[0])
+	if err == nil {
+		next := strings.TrimSuffix(strings.TrimSpace(string(last)), "}") + `,"metadata-log":[{"timestamp-ms":1,"metadata-file":"file://` + files[0] + `"}]}`
+		err = os.WriteFile(filepath.Join(filepath.Dir(files[0]), "00001-other.metadata.json"), []byte(next), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.says(t, exitFailed, "reclaim --older-than 0s --yes", "another catalog", "purged 1 table", "1 of 2 tables could not be purged")
+	n.says(t, exitDone, "reclaim --older-than 0s --yes", "nothing to purge")
+
+	node := strings.TrimPrefix(n.url, "http://")
+	older := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		r.Out.URL.Scheme, r.Out.URL.Host, r.Out.URL.Path = "http", node, strings.Replace(r.In.URL.Path, "reclaimable", "unknown", 1)
+	}})
+	defer older.Close()
+	n.url = older.URL
+	n.says(t, exitFailed, "reclaim --warehouse default", "upgrade all nodes")
 }

@@ -303,11 +303,13 @@ func TestListingEndsTheClaimsOfEmptyDirectories(t *testing.T) {
 			l.check(err)
 			defer v.Close()
 			var got []string
-			for e := range state.All[state.Claim](v, state.SpaceRange(state.SpaceClaim)) {
+			for e, err := range state.All[state.Claim](v, state.SpaceRange(state.SpaceClaim)) {
+				l.check(err)
 				directory, _ := state.LocationIn(e.Key)
 				got = append(got, strings.TrimPrefix(directory, l.root))
 			}
-			for range state.All[state.Remains](v, state.RemainsOf("default")) {
+			for _, err := range state.All[state.Remains](v, state.RemainsOf("default")) {
+				l.check(err)
 				remains--
 			}
 			if remains != 0 || !slices.Equal(got, directories) {
