@@ -13,4 +13,4 @@ from session import start
 
 spark = start(**json.loads(sys.argv[1]))
 for line in sys.stdin:
-    print(json.dumps([row[0] for row in spark.sql(json.loads(line)).collect()]), flush=True)
+    print(json.dumps([None if row[0] is None else str(row[0]) for row in spark.sql(json.loads(line)).collect()]), flush=True)
