@@ -1,4 +1,4 @@
-"""Lets days of a few seconds pass in a warehouse with the recommended settings.
+"""Lets days of a few seconds pass in a warehouse with the recommended settings and a weekly reclaim.
 
 usage: main.py CONFIG
 
@@ -76,7 +76,7 @@ def stream(day):
         at_time(day + i / 6, work.stream)
 
 
-floeberg("warehouse update default --recommended --yes --property floeberg.purge-on-drop=true")
+floeberg("warehouse update default --recommended --yes")
 floeberg(f"history update --max-age {HISTORY}s")
 floeberg("maintenance update --interval 1s")
 floeberg(f"warehouse update default --purge-delay {HISTORY}s --property history.expire.max-snapshot-age-ms={SNAPSHOTS * 1000}")
@@ -101,12 +101,15 @@ with ThreadPoolExecutor(4) as pool:
         jobs = [pool.submit(at_time, day, job, day, rng.uniform(0.02, 0.3) * DAY) for job in (work.upsert, work.update)]
         for job in [*jobs, pool.submit(at_time, day, work.rebuild)]:
             job.result()
+        if day % 7 == 6:
+            floeberg(f"reclaim --older-than {HISTORY}s --yes")
         work.check_rows(["upserts", "updates", DELETES[day % len(DELETES)]])
         check_erasure()
         excess.append(beyond_live_data())
         streaming.result()
         print(f"day {day} ends at {(time.time() - start) / DAY:.1f}: {excess[-1][0]} objects and {excess[-1][1]} bytes beyond the live data")
 
+floeberg("reclaim --older-than 0s --yes")
 until("the erasure of each kind of delete", lambda: check_erasure() >= set(DELETES))
 work.check_rows(work.model)
 until("the purges of the nightly drops", lambda: len({path.split("/")[3] for path in bucket.sizes() if "/nightly" in path}) == 1)
