@@ -515,17 +515,17 @@ func TestDroppedColumnOfVoidField(t *testing.T) {
 func TestAccessors(t *testing.T) {
 	t.Parallel()
 	table := withSnapshots(t, newTable(t, "3", map[string]string{"a": "b"}), 0)
-	columns, err := table.CurrentSchema().Columns()
+	columns, err := table.CurrentSchema().TopFields()
 	if err != nil {
 		t.Fatal(err)
 	}
 	a, ok := table.Property("a")
 	properties := table.Properties()
 	properties["a"] = "changed"
-	if _, path, found := table.CurrentSchema().FindField(99); found {
+	if _, path, found := iceberg.FindField(table.CurrentSchema(), 99); found {
 		t.Errorf("found field 99 at %s", path)
 	}
-	if _, found := table.CurrentSchema().FindName("nope"); found {
+	if _, found := iceberg.FindName(table.CurrentSchema(), "nope"); found {
 		t.Error("found a column named nope")
 	}
 	if _, found := table.Snapshot(1); found {

@@ -112,22 +112,17 @@ func isHistory(name []byte) bool {
 	return false
 }
 
-// cost estimates the memory of a schema once it is parsed.
-func (s *Schema) cost() int64 {
-	cost := s.knownCost.Load()
-	if cost == 0 {
-		cost = 2*int64(len(s.raw)) + measure(s.raw, false).cost(keptValueBytes)
-		s.knownCost.Store(cost)
-	}
-	return cost
+// schemaCost estimates the memory of a schema once it is parsed.
+func schemaCost(raw []byte) int64 {
+	return 2*int64(len(raw)) + measure(raw, false).cost(keptValueBytes)
 }
 
 // DecodedBytes estimates the memory that a table takes besides the text of its document.
 func (t *Table) DecodedBytes() int64 {
 	n := keptValueBytes * int64(len(t.properties)+len(t.refs)+len(t.extra))
 	for _, s := range t.schemas {
-		if s.isParsed.Load() {
-			n += s.cost()
+		if s.IsParsed() {
+			n += s.Cost(schemaCost)
 		}
 	}
 	return n
@@ -162,7 +157,7 @@ func (t *Table) headCost(allSchemas bool) int64 {
 	}
 	for _, s := range t.schemas {
 		if n += int64(len(s.raw)); allSchemas || s.id == t.currentSchemaID {
-			n += s.cost()
+			n += s.Cost(schemaCost)
 		}
 	}
 	return n

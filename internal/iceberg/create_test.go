@@ -51,10 +51,10 @@ func TestCreateAssignsFreshIDs(t *testing.T) {
 	if diff := cmp.Diff(want, decode(t, table.Document())); diff != "" {
 		t.Errorf("document (-want +got):\n%s", diff)
 	}
-	if _, path, ok := table.CurrentSchema().FindField(6); !ok || path != "tags.element.k" {
+	if _, path, ok := iceberg.FindField(table.CurrentSchema(), 6); !ok || path != "tags.element.k" {
 		t.Errorf("field 6 is %q", path)
 	}
-	if f, ok := table.CurrentSchema().FindName("tags.k"); !ok || f.ID != 6 {
+	if f, ok := iceberg.FindName(table.CurrentSchema(), "tags.k"); !ok || f.ID != 6 {
 		t.Errorf("tags.k is %v", f)
 	}
 }

@@ -115,21 +115,3 @@ func (b *builder) checkReturned(f *indexedField) error {
 	}
 	return invalidf("Cannot add column %s: its id %d is that of the dropped column %s. Use an id above last-column-id %d", f.path, f.ID, dropped, b.base.lastColumnID)
 }
-
-// readableAs reports whether values of the type in old files can be read as another one.
-func (t *Type) readableAs(to *Type) bool {
-	switch {
-	case t.Kind == to.Kind && t.Kind >= KindStruct, t.text == to.text, t.Kind == KindUnknown:
-		return true
-	case t.Kind == KindDecimal:
-		return to.Kind == KindDecimal && t.scale == to.scale && t.length <= to.length
-	}
-	return slices.Contains(wider[t.Kind], to.Kind)
-}
-
-// wider has the types that each type can be changed to.
-var wider = map[Kind][]Kind{
-	KindInt:   {KindLong},
-	KindFloat: {KindDouble},
-	KindDate:  {KindTimestamp, KindTimestampNs},
-}

@@ -26,20 +26,8 @@ func (t *Table) SortOrders() []*SortOrder { return slices.Clone(t.sortOrders) }
 // DefaultSortOrder is the order that new data is written in.
 func (t *Table) DefaultSortOrder() *SortOrder { return t.sortOrder(t.defaultSortOrderID) }
 
-// JSON returns the stored form of the schema. It must not be modified.
-func (s *Schema) JSON() []byte { return s.raw }
-
-// Columns returns the top-level fields.
-func (s *Schema) Columns() ([]Field, error) {
-	b, err := s.parsed()
-	if err != nil {
-		return nil, err
-	}
-	return b.root.Fields, nil
-}
-
 // FindField returns the field with the given id at any level, and its full name.
-func (s *Schema) FindField(id int) (f Field, path string, ok bool) {
+func FindField(s *Schema, id int) (f Field, path string, ok bool) {
 	b, err := s.parsed()
 	if err != nil {
 		return Field{}, "", false
@@ -52,7 +40,7 @@ func (s *Schema) FindField(id int) (f Field, path string, ok bool) {
 }
 
 // FindName returns the field with the given full name, whose parts are separated by dots.
-func (s *Schema) FindName(name string) (Field, bool) {
+func FindName(s *Schema, name string) (Field, bool) {
 	b, err := s.parsed()
 	if err != nil {
 		return Field{}, false

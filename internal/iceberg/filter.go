@@ -1,9 +1,6 @@
 package iceberg
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // maxFilterBytes limits the size of a scan's filter. Parsing costs depth times size.
 const maxFilterBytes = 1 << 20
@@ -64,21 +61,22 @@ var comparisons = map[string]struct {
 
 // filterBinder binds a predicate to the fields of a schema.
 type filterBinder struct {
-	table         *Table
 	schema        *schemaBody
 	caseSensitive bool
-	policy        bool // fields may belong to other schemas
+	policy        bool      // fields may belong to other schemas
+	current       *Schema   // of the table, for a policy
+	all           []*Schema // of the table, for a policy
 }
 
-// Filter parses the filter of a scan and binds it to a schema of the table.
-func (t *Table) Filter(text []byte, s *Schema, caseSensitive bool) (*Filter, error) {
-	return t.bindFilter(text, s, filterBinder{caseSensitive: caseSensitive})
+// Filter parses the filter of a scan and binds it to the schema.
+func (s *Schema) Filter(text []byte, caseSensitive bool) (*Filter, error) {
+	return s.bindFilter(text, filterBinder{caseSensitive: caseSensitive})
 }
 
-// RowFilter parses a filter that [Predicate.Bind] returned. It may refer to columns that
-// the schema does not have.
-func (t *Table) RowFilter(text []byte, s *Schema) (*Filter, error) {
-	return t.bindFilter(text, s, filterBinder{policy: true})
+// RowFilter parses a filter that [Predicate.Bind] returned. It may refer to columns that only other schemas of the
+// table have. all has the table's schemas, oldest first.
+func (s *Schema) RowFilter(text []byte, current *Schema, all []*Schema) (*Filter, error) {
+	return s.bindFilter(text, filterBinder{policy: true, current: current, all: all})
 }
 
 // FilterColumns returns the names of the columns in the filter of a scan.
@@ -106,12 +104,11 @@ func parseFilter(text []byte) (*Predicate, error) {
 	return predicateParser{filter: true, depth: maxFilterDepth}.parse(raw, 0)
 }
 
-func (t *Table) bindFilter(text []byte, s *Schema, b filterBinder) (*Filter, error) {
+func (s *Schema) bindFilter(text []byte, b filterBinder) (*Filter, error) {
 	p, err := parseFilter(text)
 	if err != nil {
 		return nil, err
 	}
-	b.table = t
 	if b.schema, err = s.parsed(); err != nil {
 		return nil, err
 	}
@@ -189,7 +186,7 @@ func (b *filterBinder) value(f *Filter, l literal) (v Value, exact, ok bool) {
 		v, ok = f.Type.parseValue(l.raw)
 		return v, ok, ok
 	case b.policy && f.Type.Kind == KindFloat:
-		if now, _, err := b.table.FieldType(b.table.currentSchema(), f.FieldID); err == nil && now.IsFloat() {
+		if now, _, err := b.current.fieldType(f.FieldID, b.all); err == nil && now.IsFloat() {
 			return now.filterValue(l)
 		}
 	}
@@ -217,7 +214,7 @@ func (b *filterBinder) field(p *Predicate) (f *indexedField, named bool, err err
 	if p.id == nil {
 		f, err = b.schema.findField(p.column, b.caseSensitive)
 	} else if f = b.schema.fieldByID(*p.id); f == nil && b.policy {
-		f, err = b.table.fieldByID(*p.id)
+		f, err = lastField(b.all, *p.id)
 		return f, false, err
 	}
 	switch {
@@ -232,24 +229,6 @@ func (b *filterBinder) field(p *Predicate) (f *indexedField, named bool, err err
 		return nil, false, invalidf("Cannot filter by column %s: it is within the %s %s", f.path, around.Type, around.path)
 	}
 	return f, true, nil
-}
-
-// findField returns the field with a name, or nil.
-func (b *schemaBody) findField(name string, caseSensitive bool) (*indexedField, error) {
-	if caseSensitive {
-		return b.fieldByName(name), nil
-	}
-	var found *indexedField
-	for path, i := range b.byName {
-		switch f := &b.fields[i]; {
-		case !strings.EqualFold(path, name) || f == found:
-		case found != nil:
-			return nil, invalidf("Column name %s is ambiguous: the schema has %s and %s", excerpt([]byte(name)), found.path, f.path)
-		default:
-			found = f
-		}
-	}
-	return found, nil
 }
 
 // legacyJSON returns a comparison with another operation and column name.

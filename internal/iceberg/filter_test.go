@@ -36,7 +36,7 @@ func TestBucket(t *testing.T) {
 		{"fixed[4]", `"00010203"`, -188683207}, {"binary", `"00010203"`, -188683207},
 	} {
 		table := filterTable(t, field(1, "c", strconv.Quote(tc.typ)))
-		f, err := table.Filter([]byte(`{"type":"eq","term":"c","value":`+tc.value+`}`), table.Schema(nil), true)
+		f, err := table.Schema(nil).Filter([]byte(`{"type":"eq","term":"c","value":`+tc.value+`}`), true)
 		if err != nil {
 			t.Errorf("%s: %v", tc.typ, err)
 			continue
@@ -68,7 +68,7 @@ func TestValuesAsJSON(t *testing.T) {
 		{"string", `"a\"b"`, ``}, {"uuid", `"f79c3e09-677c-4bbd-a479-3f349cb785e7"`, ``}, {"fixed[2]", `"ff0A"`, `"FF0A"`}, {"binary", `""`, ``},
 	} {
 		table := filterTable(t, field(1, "c", strconv.Quote(tc.typ)))
-		f, err := table.Filter([]byte(`{"type":"eq","term":"c","value":`+tc.value+`}`), table.Schema(nil), true)
+		f, err := table.Schema(nil).Filter([]byte(`{"type":"eq","term":"c","value":`+tc.value+`}`), true)
 		if err != nil {
 			t.Errorf("%s: %v", tc.typ, err)
 			continue
@@ -115,15 +115,15 @@ func TestFilterErrors(t *testing.T) {
 		deep: "nested more than 256 deep",
 		`{"type":"eq","term":"s","value":"` + strings.Repeat("x", 1<<20) + `"}`: "larger than",
 	} {
-		_, err := table.Filter([]byte(text), table.Schema(nil), true)
+		_, err := table.Schema(nil).Filter([]byte(text), true)
 		if !errors.Is(err, iceberg.ErrInvalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.80s: %v, want %q", text, err, want)
 		}
 	}
-	if _, err := table.Filter([]byte(`{"type":"is-null","term":"i"}`), table.Schema(nil), false); !errors.Is(err, iceberg.ErrInvalid) || !strings.Contains(err.Error(), "ambiguous") {
+	if _, err := table.Schema(nil).Filter([]byte(`{"type":"is-null","term":"i"}`), false); !errors.Is(err, iceberg.ErrInvalid) || !strings.Contains(err.Error(), "ambiguous") {
 		t.Errorf("a name that two columns have: %v", err)
 	}
-	f, err := table.Filter([]byte(`{"type":"is-null","term":"R.X"}`), table.Schema(nil), false)
+	f, err := table.Schema(nil).Filter([]byte(`{"type":"is-null","term":"R.X"}`), false)
 	if err != nil || f.FieldID != 7 || string(f.JSON) != `{"type":"is-null","term":"r.x"}` {
 		t.Errorf("a name in other case: %+v, %v", f, err)
 	}
@@ -145,7 +145,7 @@ func TestFilterAsJSON(t *testing.T) {
 		`{"type":"lt","term":"p","value":"1.005"}`:                    `{"type":"lt","term":"p","value":"1.005"}`,
 		`{"type":"not-null","child":{"type":"reference","name":"i"}}`: `{"type":"not-null","term":"i"}`,
 	} {
-		f, err := table.Filter([]byte(text), table.Schema(nil), true)
+		f, err := table.Schema(nil).Filter([]byte(text), true)
 		if err != nil {
 			t.Errorf("%s: %v", text, err)
 			continue
@@ -169,13 +169,13 @@ func FuzzFilter(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		filter, err := table.Filter(text, table.Schema(nil), true)
+		filter, err := table.Schema(nil).Filter(text, true)
 		if err != nil {
 			checkClass(t, err)
 			return
 		}
 		written := filter.AppendJSON(nil)
-		again, err := table.Filter(written, table.Schema(nil), true)
+		again, err := table.Schema(nil).Filter(written, true)
 		if err != nil || string(again.AppendJSON(nil)) != string(written) {
 			t.Fatalf("%s becomes %s: %v", text, written, err)
 		}

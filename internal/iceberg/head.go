@@ -330,17 +330,6 @@ func rawElements[E any](elems []E, raw func(E) []byte) [][]byte {
 	return out
 }
 
-func appendRawArray[E any](dst []byte, name string, elems []E, raw func(E) []byte) []byte {
-	dst = append(appendName(dst, name), '[')
-	for i, e := range elems {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		dst = append(dst, raw(e)...)
-	}
-	return append(dst, ']')
-}
-
 // appendStringMap appends a map ordered by name, so that equal documents have equal
 // bytes.
 func appendStringMap(dst []byte, m map[string]string) []byte {

@@ -9,9 +9,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// maxJSONDepth limits the nesting of a document. Each level of a schema takes up to four
-// JSON levels.
-const maxJSONDepth = 4*maxSchemaDepth + 20
+// maxJSONDepth limits the nesting of a document. It allows 100 levels of a schema.
+const maxJSONDepth = 420
 
 // compactJSON returns a validated copy of src without white space. It rejects duplicate
 // names, invalid UTF-8 and unpaired surrogates, because parsers treat them differently

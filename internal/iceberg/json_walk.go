@@ -307,3 +307,14 @@ func excerpt(raw []byte) string {
 	}
 	return string(raw[:cut]) + "…"
 }
+
+func appendRawArray[E any](dst []byte, name string, elems []E, raw func(E) []byte) []byte {
+	dst = append(appendName(dst, name), '[')
+	for i, e := range elems {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = append(dst, raw(e)...)
+	}
+	return append(dst, ']')
+}

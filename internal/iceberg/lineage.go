@@ -22,23 +22,8 @@ type Column struct {
 	Required bool
 }
 
-// ReadLineage reads the schemas of a table's metadata document; see Table.Pieces.
-func ReadLineage(pieces ...[]byte) (*Lineage, error) {
-	document := withoutHistory(pieces)
-	var schemas, current []byte
-	c := walkObject(document)
-	for (schemas == nil || current == nil) && c.next() {
-		switch string(c.key) {
-		case "schemas":
-			schemas = c.val
-		case "current-schema-id":
-			current = c.val
-		}
-	}
-	id, ok := decodeInt(current, 32)
-	if c.bad || schemas == nil || !ok {
-		return nil, corrupt(invalidf("Document has no schemas: %s", excerpt(document)))
-	}
+// parseLineage reads the stored JSON array of a table's schemas.
+func parseLineage(schemas []byte, currentID int) (*Lineage, error) {
 	l := &Lineage{bytes: len(schemas)}
 	items := walkArray(schemas)
 	for items.next() {
@@ -51,12 +36,12 @@ func ReadLineage(pieces ...[]byte) (*Lineage, error) {
 			return nil, err
 		}
 		l.schemas = append(l.schemas, b)
-		if s.id == int(id) {
+		if s.id == currentID {
 			l.current = b
 		}
 	}
 	if items.bad || l.current == nil {
-		return nil, corrupt(invalidf("Document has no schema %d", id))
+		return nil, corrupt(invalidf("Document has no schema %d", currentID))
 	}
 	l.names = foldedIDs(l.schemas...)
 	return l, nil
@@ -122,16 +107,6 @@ func (l *Lineage) ColumnByID(id int) (*Column, error) {
 		out.Required = f.Required
 	}
 	return out, nil
-}
-
-// enclosingCollection returns the innermost list or map that contains a field, or nil.
-func (b *schemaBody) enclosingCollection(i int) *indexedField {
-	for p := b.fields[i].parent; p >= 0; p = b.fields[p].parent {
-		if b.fields[p].Type.Kind != KindStruct {
-			return &b.fields[p]
-		}
-	}
-	return nil
 }
 
 // Within reports whether one field contains another: always if this holds in all schemas

@@ -29,20 +29,15 @@ func foldedIDs(schemas ...*schemaBody) map[string][]int {
 	return out
 }
 
-// Lineage returns the view's current schema, with the earlier names of its columns. Engines number the columns of each version
-// anew. So a column counts as renamed only if its name is gone, and a new name has its id.
-func (v *View) Lineage() (*Lineage, error) {
-	schema := v.Schema()
-	if schema == nil {
-		return nil, corrupt(invalidf("View has no schema for its current version"))
-	}
+// lineageOfView returns a view's current schema, with the names that its columns had in all of the view's schemas.
+func lineageOfView(schema *Schema, all []*Schema) (*Lineage, error) {
 	current, err := schema.parsed()
 	if err != nil {
 		return nil, err
 	}
 	today := foldedIDs(current)
 	l := &Lineage{schemas: []*schemaBody{current}, current: current, bytes: len(schema.raw), names: foldedIDs(current)}
-	for _, s := range v.schemas {
+	for _, s := range all {
 		b, err := s.parsed()
 		if err != nil {
 			return nil, err
@@ -103,27 +98,4 @@ func (l *Lineage) PathOf(id int) string {
 		}
 	}
 	return ""
-}
-
-// Lineage returns the schemas of the table.
-func (t *Table) Lineage() (*Lineage, error) { return ReadLineage(t.Pieces(false)...) }
-
-// ReadViewLineage is View.Lineage for a view's document.
-func ReadViewLineage(document []byte) (*Lineage, error) {
-	v, err := ParseView(document)
-	if err != nil {
-		return nil, err
-	}
-	return v.Lineage()
-}
-
-// WithSchemasOf returns the view as if the schemas of an earlier version had not expired, or nil if none has.
-func (v *View) WithSchemasOf(base *View) *View {
-	expired := slices.DeleteFunc(slices.Clone(base.schemas), func(s *Schema) bool { return slices.Contains(v.schemas, s) })
-	if len(expired) == 0 {
-		return nil
-	}
-	out := *v
-	out.schemas = slices.Concat(v.schemas, expired)
-	return &out
 }

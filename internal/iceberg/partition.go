@@ -19,6 +19,9 @@ type PartitionSpec struct {
 	bound bool // all fields have ids
 }
 
+// JSON returns the stored form of the spec. It must not be modified.
+func (s *PartitionSpec) JSON() []byte { return s.raw }
+
 // PartitionField is a field of a partition spec.
 type PartitionField struct {
 	SourceIDs []int
@@ -187,3 +190,6 @@ func (s *PartitionSpec) checkNames() error {
 	}
 	return nil
 }
+
+// FieldsText returns the JSON array of the spec's fields, as the header of a manifest has it.
+func (s *PartitionSpec) FieldsText() string { return string(s.appendFields(nil)) }

@@ -58,11 +58,11 @@ func (pp predicateParser) parse(raw []byte, depth int) (*Predicate, error) {
 	case shapeComparison:
 		known = []string{"left", "term", "right", "value"}
 		pp.readColumn(p, r, "left")
-		p.values = r.literal(p.op)
+		p.values = readLiteral(r, p.op)
 	case shapeSet:
 		known = []string{"child", "term", "values"}
 		pp.readColumn(p, r, "child")
-		if p.values = r.literals(p.op); len(p.values) == 0 && !pp.filter { // Spark sends none for IN (NULL)
+		if p.values = readLiterals(r, p.op); len(p.values) == 0 && !pp.filter { // Spark sends none for IN (NULL)
 			r.fail("Invalid expression: %s has no values", p.op)
 		}
 	default:
@@ -97,7 +97,7 @@ func (pp predicateParser) operands(r *reader, depth int, names ...string) []*Pre
 
 // preferredOrLegacy returns the member with the preferred or the legacy name. It fails if
 // both or none are present.
-func (r *reader) preferredOrLegacy(op, preferred, old string) (raw []byte, isOld bool) {
+func preferredOrLegacy(r *reader, op, preferred, old string) (raw []byte, isOld bool) {
 	raw, ok := r.optional(preferred)
 	other, isOld := r.optional(old)
 	switch {
@@ -113,22 +113,22 @@ func (r *reader) preferredOrLegacy(op, preferred, old string) (raw []byte, isOld
 
 // readColumn reads the column that a predicate refers to, and its transform.
 func (pp predicateParser) readColumn(p *Predicate, r *reader, preferred string) {
-	raw, isTerm := r.preferredOrLegacy(p.op, preferred, "term")
+	raw, isTerm := preferredOrLegacy(r, p.op, preferred, "term")
 	if r.err == nil && pp.filter {
-		if transform, column := r.transformTerm(raw); column != nil {
+		if transform, column := readTransformTerm(r, raw); column != nil {
 			p.transform, raw, isTerm = transform, column, true
 		}
 		p.id = readObject(raw, "reference").optInt("id")
 	}
 	if r.err == nil && p.id == nil {
-		p.column = r.column(p.op, raw, isTerm)
+		p.column = readReference(r, p.op, raw, isTerm)
 	}
 }
 
-// column returns the name of the column that a reference or a legacy term refers to.
-func (r *reader) column(op string, raw []byte, isTerm bool) string {
+// readReference returns the name of the column that a reference or a legacy term refers to.
+func readReference(r *reader, op string, raw []byte, isTerm bool) string {
 	if name, ok := decodeString(raw); ok && isTerm {
-		return r.columnName(op, name)
+		return checkColumnName(r, op, name)
 	}
 	ref := readObject(raw, "reference to a column")
 	kind := ref.optString("type")
@@ -146,33 +146,33 @@ func (r *reader) column(op string, raw []byte, isTerm bool) string {
 		if r.err = ref.err; r.err == nil && len(ref.others([]string{"type", "name"})) > 0 {
 			r.fail("Invalid expression: a reference must have only the members type and name: %s", excerpt(raw))
 		}
-		return r.columnName(op, name)
+		return checkColumnName(r, op, name)
 	}
 	return ""
 }
 
-func (r *reader) columnName(op, name string) string {
+func checkColumnName(r *reader, op, name string) string {
 	if name == "" {
 		r.fail("Invalid expression: %s has an empty column name", op)
 	}
 	return name
 }
 
-// literal parses the literal of a comparison.
-func (r *reader) literal(op string) []literal {
-	raw, _ := r.preferredOrLegacy(op, "right", "value")
+// readLiteral parses the literal of a comparison.
+func readLiteral(r *reader, op string) []literal {
+	raw, _ := preferredOrLegacy(r, op, "right", "value")
 	if r.err != nil {
 		return nil
 	}
-	value, ok := r.scalar(op, raw)
+	value, ok := readScalar(r, op, raw)
 	if !ok {
 		return nil
 	}
 	return []literal{value}
 }
 
-// literals parses the literals of a set predicate.
-func (r *reader) literals(op string) []literal {
+// readLiterals parses the literals of a set predicate.
+func readLiterals(r *reader, op string) []literal {
 	raw := r.raw("values")
 	if r.err != nil {
 		return nil
@@ -183,7 +183,7 @@ func (r *reader) literals(op string) []literal {
 		if kind := list.string("type"); list.err == nil && kind != "literals" {
 			list.fail("Invalid expression: the values of %s are not a list", op)
 		}
-		of = list.dataType(op)
+		of = readDataType(list, op)
 		raw = list.raw("values")
 		if others := list.others([]string{"type", "values", "data-type"}); len(others) > 0 {
 			list.fail("Invalid expression: unknown member %q of a list of literals", excerpt([]byte(others[0].name)))
@@ -194,7 +194,7 @@ func (r *reader) literals(op string) []literal {
 	}
 	var out []literal
 	for _, item := range r.toArray("values", raw) {
-		value, ok := r.scalar(op, item)
+		value, ok := readScalar(r, op, item)
 		if !ok {
 			return nil
 		}
@@ -206,8 +206,8 @@ func (r *reader) literals(op string) []literal {
 	return out
 }
 
-// scalar parses a literal: a plain JSON value, or an object with an optional data type.
-func (r *reader) scalar(op string, raw []byte) (literal, bool) {
+// readScalar parses a literal: a plain JSON value, or an object with an optional data type.
+func readScalar(r *reader, op string, raw []byte) (literal, bool) {
 	if isScalar(raw) {
 		return literal{raw: raw}, true
 	}
@@ -216,7 +216,7 @@ func (r *reader) scalar(op string, raw []byte) (literal, bool) {
 		r.fail("Invalid expression: %s requires a literal, not %s", op, excerpt(raw))
 		return literal{}, false
 	}
-	out := literal{raw: object.raw("value"), dataType: object.dataType(op)}
+	out := literal{raw: object.raw("value"), dataType: readDataType(object, op)}
 	switch others := object.others([]string{"type", "value", "data-type"}); {
 	case object.err != nil:
 		r.err = object.err
@@ -233,8 +233,8 @@ func isScalar(raw []byte) bool {
 	return raw[0] != '{' && raw[0] != '[' && !isNull(raw)
 }
 
-// dataType parses the data type of a literal. It returns nil if there is none.
-func (r *reader) dataType(op string) *Type {
+// readDataType parses the data type of a literal. It returns nil if there is none.
+func readDataType(r *reader, op string) *Type {
 	name := r.optString("data-type")
 	if name == nil || r.err != nil {
 		return nil

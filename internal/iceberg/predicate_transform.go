@@ -2,9 +2,9 @@ package iceberg
 
 import "fmt"
 
-// transformTerm reads an operand that applies a partition transform to a column. It returns the
+// readTransformTerm reads an operand that applies a partition transform to a column. It returns the
 // transform as partition specs name it, and the column's JSON. The column is nil for other operands.
-func (r *reader) transformTerm(raw []byte) (transform string, column []byte) {
+func readTransformTerm(r *reader, raw []byte) (transform string, column []byte) {
 	term := readObject(raw, "term")
 	switch kind := term.optString("type"); {
 	case kind == nil:
@@ -12,7 +12,7 @@ func (r *reader) transformTerm(raw []byte) (transform string, column []byte) {
 	case *kind == "transform":
 		transform, column = term.string("transform"), term.raw("term")
 	case *kind == "apply":
-		transform, column = term.transformCall()
+		transform, column = readTransformCall(term)
 	default:
 		return "", nil
 	}
@@ -25,27 +25,27 @@ func (r *reader) transformTerm(raw []byte) (transform string, column []byte) {
 	return transform, column
 }
 
-// transformCall reads a call such as day(column) or bucket(16, column). The transform is "" for other calls.
-func (r *reader) transformCall() (transform string, column []byte) {
+// readTransformCall reads a call such as day(column) or bucket(16, column). The transform is "" for other calls.
+func readTransformCall(r *reader) (transform string, column []byte) {
 	function, list := r.raw("function"), r.raw("arguments")
 	if r.err != nil {
 		return "", nil
 	}
-	name, arguments := r.functionName(function), r.toArray("arguments", list)
+	name, arguments := readFunctionName(r, function), r.toArray("arguments", list)
 	switch {
 	case len(arguments) == 1 && arguments[0][0] == '{':
 		return name, arguments[0]
 	case len(arguments) == 2 && arguments[1][0] == '{' && (name == "bucket" || name == "truncate"):
-		if width, ok := r.scalar(name, arguments[0]); ok {
+		if width, ok := readScalar(r, name, arguments[0]); ok {
 			return fmt.Sprintf("%s[%s]", name, width.raw), arguments[1]
 		}
 	}
 	return "", nil
 }
 
-// functionName returns the name of a function of the specification, or "" if the function has a
+// readFunctionName returns the name of a function of the specification, or "" if the function has a
 // namespace or belongs to another catalog.
-func (r *reader) functionName(raw []byte) string {
+func readFunctionName(r *reader, raw []byte) string {
 	if raw[0] == '{' {
 		function := readObject(raw, "function")
 		catalog := function.optString("catalog")

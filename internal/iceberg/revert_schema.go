@@ -74,11 +74,6 @@ func (b *reverter) widened(fields []Field, later *schemaBody) []Field {
 	return fields
 }
 
-// widensTo is readableAs for the changes that all engines follow. They can't read dates as timestamps.
-func (t *Type) widensTo(to *Type) bool {
-	return t.text == to.text && t.Kind == to.Kind || t.Kind != KindDate && to.Kind < KindStruct && t.readableAs(to)
-}
-
 // tellColumns names the columns that stay wider than they were, and those that change their type.
 func (b *reverter) tellColumns(then, restored *schemaBody) error {
 	today, err := b.base.currentSchema().parsed()

@@ -8,8 +8,9 @@ import (
 	"sync/atomic"
 )
 
-// maxSchemaDepth limits the nesting of types, because readers use recursion.
-const maxSchemaDepth = 100
+// maxSchemaDepth limits the nesting of types, because readers use recursion. Each level takes up to four
+// JSON levels, and the document around the schema up to 20.
+const maxSchemaDepth = (maxJSONDepth - 20) / 4
 
 // maxSchemaSize limits the size of a schema's JSON. Parsing scans a nested type once for
 // each level above it, so both depth and size must be limited. 8 MiB is enough for tens
@@ -112,6 +113,25 @@ func (s *Schema) encode(id int) []byte {
 	dst := []byte(`{"type":"struct"`)
 	dst = appendIntMember(dst, "schema-id", int64(id))
 	return append(append(append(dst, ','), s.body.canonical...), '}')
+}
+
+// JSON returns the stored form of the schema. It must not be modified.
+func (s *Schema) JSON() []byte { return s.raw }
+
+// IsParsed reports whether the schema has been parsed, and so takes more memory than its JSON.
+func (s *Schema) IsParsed() bool { return s.isParsed.Load() }
+
+// KnownIndex returns the index of a schema that was created or parsed without an error.
+func (s *Schema) KnownIndex() *schemaBody { return s.body }
+
+// Cost returns the memory that estimate computes from the schema's JSON. It keeps the first result.
+func (s *Schema) Cost(estimate func(raw []byte) int64) int64 {
+	cost := s.knownCost.Load()
+	if cost == 0 {
+		cost = estimate(s.raw)
+		s.knownCost.Store(cost)
+	}
+	return cost
 }
 
 // HasField reports whether a column or a field within one has the id. A nil schema has none.
@@ -277,3 +297,9 @@ func (b *schemaBody) fieldByName(name string) *indexedField {
 func (b *schemaBody) sameSchema(other *schemaBody) bool {
 	return bytes.Equal(b.canonical, other.canonical)
 }
+
+// ID returns the id of the schema.
+func (s *Schema) ID() int { return s.id }
+
+// Text returns the JSON of the schema, as the header of a manifest has it.
+func (s *Schema) Text() string { return string(s.raw) }

@@ -14,6 +14,9 @@ type SortOrder struct {
 	raw []byte
 }
 
+// JSON returns the stored form of the order. It must not be modified.
+func (o *SortOrder) JSON() []byte { return o.raw }
+
 // SortField is one field of a sort order.
 type SortField struct {
 	SourceIDs []int

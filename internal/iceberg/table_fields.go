@@ -20,9 +20,6 @@ func (t *Table) Schema(id *int) *Schema {
 	return t.schema(*id)
 }
 
-// ID returns the id of the schema.
-func (s *Schema) ID() int { return s.id }
-
 // SchemasSince returns a schema and those that may have been the current one later, in this order.
 func (t *Table) SchemasSince(first *Schema) []*Schema {
 	out := []*Schema{first}
@@ -49,32 +46,7 @@ func (t *Table) PartitionSpecs() []*PartitionSpec { return t.specs }
 // FieldType returns the type of a field in a schema. If the schema does not have the field,
 // it returns the type in the last schema that does, and false.
 func (t *Table) FieldType(s *Schema, id int) (typ *Type, found bool, err error) {
-	b, err := s.parsed()
-	if err != nil {
-		return nil, false, err
-	}
-	if f := b.fieldByID(id); f != nil {
-		return f.Type, true, nil
-	}
-	f, err := t.fieldByID(id)
-	if err != nil {
-		return nil, false, err
-	}
-	return f.Type, false, nil
-}
-
-// fieldByID returns a field of the last schema that has it.
-func (t *Table) fieldByID(id int) (*indexedField, error) {
-	for _, s := range slices.Backward(t.schemas) {
-		b, err := s.parsed()
-		if err != nil {
-			return nil, err
-		}
-		if f := b.fieldByID(id); f != nil {
-			return f, nil
-		}
-	}
-	return nil, invalidf("Cannot find field %d in any schema of the table", id)
+	return s.fieldType(id, t.schemas)
 }
 
 // FieldsWithin returns the given fields and all fields that were ever within them.
@@ -100,44 +72,23 @@ func (t *Table) FieldsWithin(ids []int) (map[int]bool, error) {
 	return within, nil
 }
 
-// FieldIDs returns the ids of named columns. It ignores unknown names.
-func (s *Schema) FieldIDs(names []string, caseSensitive bool) ([]int, error) {
-	b, err := s.parsed()
-	if err != nil {
-		return nil, err
-	}
-	ids := make([]int, 0, len(names))
-	for _, name := range names {
-		f, err := b.findField(name, caseSensitive)
+// FieldPath returns a field after the fields that enclose it, from the current schema or else from
+// the last schema that has it. It returns nil if no schema has the field.
+func (t *Table) FieldPath(id int) ([]*Field, error) {
+	for _, s := range slices.Backward(append(slices.Clip(t.schemas), t.currentSchema())) {
+		b, err := s.parsed()
 		if err != nil {
 			return nil, err
 		}
-		if f != nil {
-			ids = append(ids, f.ID)
+		if f := b.fieldByID(id); f != nil {
+			path := []*Field{f.Field}
+			for f.parent >= 0 {
+				f = &b.fields[f.parent]
+				path = append(path, f.Field)
+			}
+			slices.Reverse(path)
+			return path, nil
 		}
 	}
-	slices.Sort(ids)
-	return slices.Compact(ids), nil
-}
-
-// NamedField is a field at any level of a schema, with its full name, such as shipping.street.
-type NamedField struct {
-	*Field
-	Path string
-}
-
-// AllFields returns all columns and the fields within them. A nil schema has none.
-func (s *Schema) AllFields() ([]NamedField, error) {
-	if s == nil {
-		return nil, nil
-	}
-	b, err := s.parsed()
-	if err != nil {
-		return nil, err
-	}
-	all := make([]NamedField, len(b.fields))
-	for i, f := range b.fields {
-		all[i] = NamedField{f.Field, f.path}
-	}
-	return all, nil
+	return nil, nil
 }

@@ -5,12 +5,6 @@ import (
 	"fmt"
 )
 
-// Text returns the JSON of the schema, as the header of a manifest has it.
-func (s *Schema) Text() string { return string(s.raw) }
-
-// FieldsText returns the JSON array of the spec's fields, as the header of a manifest has it.
-func (s *PartitionSpec) FieldsText() string { return string(s.appendFields(nil)) }
-
 // SortOrder returns the order in which writers should sort the rows of new files. It returns nil if there is none.
 func (t *Table) SortOrder() *SortOrder {
 	for _, o := range t.sortOrders {

@@ -1,9 +1,6 @@
 package iceberg
 
-import (
-	"math"
-	"slices"
-)
+import "math"
 
 // Digits returns the precision and the scale of a decimal.
 func (t *Type) Digits() (precision, scale int) { return t.length, t.scale }
@@ -30,34 +27,4 @@ func (t *Type) BinaryFromJSON(raw []byte) ([]byte, bool) {
 	// parseValue returns the nearest value for a timestamp that is out of range.
 	exact := t.perDay() == 0 || v.high != math.MaxInt64 && v.high != math.MinInt64
 	return t.Bound(v), exact
-}
-
-// TopFields returns the top-level columns. They must not be modified.
-func (s *Schema) TopFields() ([]Field, error) {
-	b, err := s.parsed()
-	if err != nil {
-		return nil, err
-	}
-	return b.root.Fields, nil
-}
-
-// FieldPath returns a field after the fields that enclose it, from the current schema or else from
-// the last schema that has it. It returns nil if no schema has the field.
-func (t *Table) FieldPath(id int) ([]*Field, error) {
-	for _, s := range slices.Backward(append(slices.Clip(t.schemas), t.currentSchema())) {
-		b, err := s.parsed()
-		if err != nil {
-			return nil, err
-		}
-		if f := b.fieldByID(id); f != nil {
-			path := []*Field{f.Field}
-			for f.parent >= 0 {
-				f = &b.fields[f.parent]
-				path = append(path, f.Field)
-			}
-			slices.Reverse(path)
-			return path, nil
-		}
-	}
-	return nil, nil
 }

@@ -152,7 +152,7 @@ func TestConcurrentUse(t *testing.T) {
 				t.Error(err)
 				return
 			}
-			if _, ok := next.CurrentSchema().FindName("id"); !ok {
+			if _, ok := iceberg.FindName(next.CurrentSchema(), "id"); !ok {
 				t.Error("no column id")
 			}
 			documents[i] = string(next.Document())

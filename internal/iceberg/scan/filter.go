@@ -27,7 +27,7 @@ func (s *Scan) bindFilters(r *Request, masked map[int]bool) error {
 		}
 	}
 	if r.RowFilter != nil {
-		f, err := s.table.RowFilter(r.RowFilter, s.schemas[0])
+		f, err := s.schemas[0].RowFilter(r.RowFilter, s.table.Schema(nil), s.table.Schemas())
 		if err != nil {
 			return err
 		}
@@ -61,7 +61,7 @@ func (s *Scan) bindInAll(r *Request) (*iceberg.Filter, error) {
 	var unfit error
 	s.schemas = nil
 	for _, group := range groups {
-		f, err := s.table.Filter(r.Filter, group[0], r.CaseSensitive)
+		f, err := group[0].Filter(r.Filter, r.CaseSensitive)
 		if err != nil {
 			unfit = err
 			continue

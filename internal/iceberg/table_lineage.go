@@ -1,0 +1,56 @@
+package iceberg
+
+import "slices"
+
+// ReadLineage reads the schemas of a table's metadata document; see Table.Pieces.
+func ReadLineage(pieces ...[]byte) (*Lineage, error) {
+	document := withoutHistory(pieces)
+	var schemas, current []byte
+	c := walkObject(document)
+	for (schemas == nil || current == nil) && c.next() {
+		switch string(c.key) {
+		case "schemas":
+			schemas = c.val
+		case "current-schema-id":
+			current = c.val
+		}
+	}
+	id, ok := decodeInt(current, 32)
+	if c.bad || schemas == nil || !ok {
+		return nil, corrupt(invalidf("Document has no schemas: %s", excerpt(document)))
+	}
+	return parseLineage(schemas, int(id))
+}
+
+// Lineage returns the view's current schema, with the earlier names of its columns. Engines number the columns of each version
+// anew. So a column counts as renamed only if its name is gone, and a new name has its id.
+func (v *View) Lineage() (*Lineage, error) {
+	schema := v.Schema()
+	if schema == nil {
+		return nil, corrupt(invalidf("View has no schema for its current version"))
+	}
+	return lineageOfView(schema, v.schemas)
+}
+
+// Lineage returns the schemas of the table.
+func (t *Table) Lineage() (*Lineage, error) { return ReadLineage(t.Pieces(false)...) }
+
+// ReadViewLineage is View.Lineage for a view's document.
+func ReadViewLineage(document []byte) (*Lineage, error) {
+	v, err := ParseView(document)
+	if err != nil {
+		return nil, err
+	}
+	return v.Lineage()
+}
+
+// WithSchemasOf returns the view as if the schemas of an earlier version had not expired, or nil if none has.
+func (v *View) WithSchemasOf(base *View) *View {
+	expired := slices.DeleteFunc(slices.Clone(base.schemas), func(s *Schema) bool { return slices.Contains(v.schemas, s) })
+	if len(expired) == 0 {
+		return nil
+	}
+	out := *v
+	out.schemas = slices.Concat(v.schemas, expired)
+	return &out
+}
