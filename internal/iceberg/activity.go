@@ -22,18 +22,18 @@ func (a Activity) IsUpdate() bool { return a.removesRows && !a.ofFlink && !a.Mai
 // ReadActivity reads a stored snapshot. It checks nothing, which makes it several times as fast as decoding.
 func ReadActivity(part []byte) Activity {
 	a := Activity{ID: noSnapshot, ParentID: noSnapshot}
-	for c := walkObject(part); c.next(); {
-		switch string(c.key) {
+	for c := WalkObject(part); c.Next(); {
+		switch string(c.Key) {
 		case "snapshot-id":
-			a.ID, _ = decodeInt(c.val, 64)
+			a.ID, _ = DecodeInt(c.Value, 64)
 		case parentKey:
-			a.ParentID, _ = decodeInt(c.val, 64)
+			a.ParentID, _ = DecodeInt(c.Value, 64)
 		case "sequence-number":
-			a.SequenceNumber, _ = decodeInt(c.val, 64)
+			a.SequenceNumber, _ = DecodeInt(c.Value, 64)
 		case "timestamp-ms":
-			a.TimestampMs, _ = decodeInt(c.val, 64)
+			a.TimestampMs, _ = DecodeInt(c.Value, 64)
 		case "summary":
-			a.readSummary(c.val)
+			a.readSummary(c.Value)
 		}
 	}
 	return a
@@ -44,22 +44,22 @@ func (a *Activity) readSummary(summary []byte) {
 		n, _ := strconv.ParseUint(string(bytes.Trim(raw, `"`)), 10, 52) // The limit keeps sums from overflowing.
 		return int64(n)
 	}
-	for c := walkObject(summary); c.next(); {
-		switch string(c.key) {
+	for c := WalkObject(summary); c.Next(); {
+		switch string(c.Key) {
 		case "operation":
-			a.removesRows = string(c.val) == `"overwrite"` || string(c.val) == `"delete"`
+			a.removesRows = string(c.Value) == `"overwrite"` || string(c.Value) == `"delete"`
 		case flinkJobKey:
 			a.ofFlink = true
 		case "added-files-size":
-			a.AddedBytes = count(c.val)
+			a.AddedBytes = count(c.Value)
 		case MaintenanceKey:
 			a.Maintenance = true
 		case "added-delete-files":
-			a.DeleteFiles = count(c.val)
+			a.DeleteFiles = count(c.Value)
 		case "added-position-deletes", "added-equality-deletes":
-			a.Deletes += count(c.val)
+			a.Deletes += count(c.Value)
 		case "total-records":
-			a.TotalRecords = count(c.val)
+			a.TotalRecords = count(c.Value)
 		}
 	}
 }

@@ -125,23 +125,23 @@ func (a *Append) Rebase(t *Table, manifestList string) ([]Requirement, []Update,
 
 // rebased returns the JSON of the snapshot with another parent.
 func (a *Append) rebased(t *Table, parentID int64, parent []byte, manifestList string) []byte {
-	before := readObject(parent, "snapshot")
-	dst := appendIntMember([]byte{'{'}, "snapshot-id", a.ID)
-	dst = appendIntMember(dst, "parent-snapshot-id", parentID)
+	before := Object(parent, "snapshot")
+	dst := AppendIntMember([]byte{'{'}, "snapshot-id", a.ID)
+	dst = AppendIntMember(dst, "parent-snapshot-id", parentID)
 	sequence, firstRowID := t.Numbers()
-	dst = appendIntMember(dst, "sequence-number", sequence)
-	dst = appendIntMember(dst, "timestamp-ms", max(a.TimestampMs, before.long("timestamp-ms")))
-	dst = appendStringMember(dst, "manifest-list", manifestList)
+	dst = AppendIntMember(dst, "sequence-number", sequence)
+	dst = AppendIntMember(dst, "timestamp-ms", max(a.TimestampMs, before.Long("timestamp-ms")))
+	dst = AppendStringMember(dst, "manifest-list", manifestList)
 	if t.formatVersion > 2 {
-		dst = appendIntMember(dst, "first-row-id", firstRowID)
+		dst = AppendIntMember(dst, "first-row-id", firstRowID)
 	}
-	for c := walkObject(a.json); c.next(); {
-		switch name := string(c.key); name {
+	for c := WalkObject(a.json); c.Next(); {
+		switch name := string(c.Key); name {
 		case "snapshot-id", "parent-snapshot-id", "sequence-number", "timestamp-ms", "manifest-list", "first-row-id":
 		case "summary":
-			dst = appendRawMember(dst, name, rebasedSummary(c.val, before))
+			dst = AppendRawMember(dst, name, rebasedSummary(c.Value, before))
 		default:
-			dst = appendRawMember(dst, name, c.val)
+			dst = AppendRawMember(dst, name, c.Value)
 		}
 	}
 	return append(dst, '}')
@@ -158,11 +158,11 @@ var summaryTotals = map[string][2]string{
 
 // rebasedSummary returns a summary with the totals after the parent's. It has no total that it or the
 // parent lacks, and no number of manifests that were kept.
-func rebasedSummary(raw []byte, parent *reader) []byte {
-	r := &reader{}
-	own, before := r.toStringMap("summary", raw), map[string]string{}
-	if s, ok := parent.optional("summary"); ok {
-		before = r.toStringMap("summary", s)
+func rebasedSummary(raw []byte, parent *Reader) []byte {
+	r := &Reader{}
+	own, before := r.ToStringMap("summary", raw), map[string]string{}
+	if s, ok := parent.Optional("summary"); ok {
+		before = r.ToStringMap("summary", s)
 	}
 	for total, changes := range summaryTotals {
 		if _, counted := own[total]; !counted {

@@ -78,12 +78,12 @@ func isMaintenance(operation string, summary []byte) bool {
 		return false
 	}
 	work, changesData := "", false
-	for c := walkObject(summary); c.next(); {
-		switch string(c.key) {
+	for c := WalkObject(summary); c.Next(); {
+		switch string(c.Key) {
 		case MaintenanceKey:
-			work, _ = decodeString(c.val)
+			work, _ = DecodeString(c.Value)
 		case "added-data-files", "deleted-data-files":
-			changesData = changesData || string(c.val) != `"0"`
+			changesData = changesData || string(c.Value) != `"0"`
 		}
 	}
 	return operation == "replace" && work != "" || work == DeletesWork && !changesData

@@ -55,7 +55,7 @@ func Apply(ctx context.Context, env Env, base *Table, reqs []Requirement, ups []
 	b.replaced = isReplacement(base, reqs)
 	for _, u := range ups {
 		if u.table == nil {
-			return nil, Changes{}, invalidf("Cannot apply update %s to a table", u.action)
+			return nil, Changes{}, Invalidf("Cannot apply update %s to a table", u.action)
 		}
 		if err := ctx.Err(); err != nil {
 			return nil, Changes{}, err
@@ -106,7 +106,7 @@ func newBuilder(env Env, base *Table, ups []Update) (*builder, error) {
 	b.formatVersion = defaultFormatVersion
 	b.properties = map[string]string{}
 	b.currentSnapshotID = noSnapshot
-	b.lastPartitionID = firstPartitionFieldID - 1
+	b.lastPartitionID = FirstPartitionFieldID - 1
 	b.defaultSpecID, b.defaultSortOrderID = 0, 0
 	// A new table starts with the format version of its first upgrade.
 	for _, u := range ups {
@@ -162,7 +162,7 @@ func (b *builder) build() (*Table, Changes, error) {
 	}
 	if b.uuid == "" {
 		if b.env.NewUUID == nil {
-			return nil, Changes{}, invalidf("UUID is required in format v%d", b.formatVersion)
+			return nil, Changes{}, Invalidf("UUID is required in format v%d", b.formatVersion)
 		}
 		b.uuid = b.env.NewUUID()
 	}
@@ -170,7 +170,7 @@ func (b *builder) build() (*Table, Changes, error) {
 		// The default ids of schema, spec and sort order are valid ids, so check does not
 		// notice a missing schema.
 		if len(b.schemas) == 0 {
-			return nil, Changes{}, invalidf("Cannot create a table without a schema")
+			return nil, Changes{}, Invalidf("Cannot create a table without a schema")
 		}
 	}
 	if err := b.head.check(); err != nil {
@@ -219,7 +219,7 @@ func (b *builder) logMetadata() error {
 		}
 		e, err := parseMetadataLogEntry(it.raw)
 		if err != nil {
-			return corrupt(err)
+			return Corrupt(err)
 		}
 		b.dropped = append(b.dropped, e.MetadataFile)
 	}
@@ -229,8 +229,8 @@ func (b *builder) logMetadata() error {
 		}
 		return it.raw
 	})
-	raw := appendIntMember([]byte{'{'}, "timestamp-ms", b.baseMs)
-	raw = appendStringMember(raw, "metadata-file", b.env.MetadataLocation)
+	raw := AppendIntMember([]byte{'{'}, "timestamp-ms", b.baseMs)
+	raw = AppendStringMember(raw, "metadata-file", b.env.MetadataLocation)
 	log.append(append(raw, '}'), 0)
 	return nil
 }
@@ -282,7 +282,7 @@ func (b *builder) checkSnapshotLogOrder() error {
 			return err
 		}
 		if outOfOrder(after, ms) {
-			return invalidf("Expected sorted snapshot log entries: %d before %d", after, ms)
+			return Invalidf("Expected sorted snapshot log entries: %d before %d", after, ms)
 		}
 		if b.base != nil && it.ordinal < b.base.lists[SnapshotLog].next {
 			break

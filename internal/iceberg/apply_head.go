@@ -10,10 +10,10 @@ const lastAdded = -1
 
 func checkFormatVersion(version int) error {
 	if version > maxFormatVersion {
-		return unsupportedf("Cannot upgrade table to unsupported format version: v%d (supported: v%d)", version, maxFormatVersion)
+		return Unsupportedf("Cannot upgrade table to unsupported format version: v%d (supported: v%d)", version, maxFormatVersion)
 	}
 	if version < 1 {
-		return invalidf("Invalid format version: %d", version)
+		return Invalidf("Invalid format version: %d", version)
 	}
 	return nil
 }
@@ -24,7 +24,7 @@ func (b *builder) assignUUID(uuid string) error {
 	}
 	if b.base != nil && b.base.uuid != "" {
 		// Other records refer to the table by its UUID.
-		return invalidf("Cannot reassign uuid")
+		return Invalidf("Cannot reassign uuid")
 	}
 	b.uuid, b.changed = uuid, true
 	return nil
@@ -35,7 +35,7 @@ func (b *builder) upgrade(version int) error {
 		return err
 	}
 	if version < b.formatVersion {
-		return invalidf("Cannot downgrade v%d table to v%d", b.formatVersion, version)
+		return Invalidf("Cannot downgrade v%d table to v%d", b.formatVersion, version)
 	}
 	if version > b.formatVersion {
 		b.formatVersion, b.changed = version, true
@@ -44,11 +44,11 @@ func (b *builder) upgrade(version int) error {
 }
 
 func (b *builder) addSchema(schema *Schema) error {
-	body, err := schema.parsed()
+	body, err := schema.Index()
 	if err != nil {
 		return err
 	}
-	if err := body.checkVersion(b.formatVersion); err != nil {
+	if err := body.CheckVersion(b.formatVersion); err != nil {
 		return err
 	}
 	id, known, err := schemaID(b.schemas, body, b.currentSchemaID)
@@ -59,34 +59,34 @@ func (b *builder) addSchema(schema *Schema) error {
 	if known {
 		return nil
 	}
-	if body.highest > maxFieldID {
-		return invalidf("Cannot add schema: field id %d of column %s is above %d, and readers use those ids themselves", body.highest, body.fieldByID(body.highest).path, maxFieldID)
+	if body.HighestID > maxFieldID {
+		return Invalidf("Cannot add schema: field id %d of column %s is above %d, and readers use those ids themselves", body.HighestID, body.FieldByID(body.HighestID).Path, maxFieldID)
 	}
 	if b.base != nil && b.base.schema(id) != nil {
-		return invalidf("Cannot add schema: its schema-id %d was removed in the same commit, and snapshots may refer to it", id)
+		return Invalidf("Cannot add schema: its schema-id %d was removed in the same commit, and snapshots may refer to it", id)
 	}
-	b.schemas = append(slices.Clip(b.schemas), schema.withID(id))
-	b.lastColumnID = max(b.lastColumnID, body.highest)
+	b.schemas = append(slices.Clip(b.schemas), schema.WithID(id))
+	b.lastColumnID = max(b.lastColumnID, body.HighestID)
 	b.changed = true
 	return nil
 }
 
 // schemaID returns the id of an identical schema if there is one. Otherwise it returns
 // the next unused id, which is at least lowest.
-func schemaID(schemas []*Schema, body *schemaBody, lowest int) (id int, known bool, err error) {
+func schemaID(schemas []*Schema, body *SchemaIndex, lowest int) (id int, known bool, err error) {
 	id = lowest
 	for _, s := range schemas {
-		other, err := s.parsed()
+		other, err := s.Index()
 		if err != nil {
 			return 0, false, err
 		}
-		if other.sameSchema(body) {
-			return s.id, true, nil
+		if other.Equal(body) {
+			return s.ID(), true, nil
 		}
-		id = max(id, s.id+1)
+		id = max(id, s.ID()+1)
 	}
 	if id > maxInt32 {
-		return 0, false, invalidf("Cannot add schema: no schema ids are left")
+		return 0, false, Invalidf("Cannot add schema: no schema ids are left")
 	}
 	return id, false, nil
 }
@@ -106,7 +106,7 @@ func (b *builder) setDefault(current *int, id int, last *int, kind, change strin
 		return err
 	}
 	if !exists(id) {
-		return invalidf("Cannot set %s: %d", change, id)
+		return Invalidf("Cannot set %s: %d", change, id)
 	}
 	if id != *current {
 		*current, b.changed, b.bindingChanged = id, true, true
@@ -120,43 +120,43 @@ func resolveLastAdded(id int, last *int, kind string) (int, error) {
 		return id, nil
 	}
 	if last == nil {
-		return 0, invalidf("Cannot set last added %s: no %s has been added", kind, kind)
+		return 0, Invalidf("Cannot set last added %s: no %s has been added", kind, kind)
 	}
 	return *last, nil
 }
 
 func (b *builder) addSpec(spec *PartitionSpec) error {
 	if b.currentSchema() == nil {
-		return invalidf("Attempting to add a partition spec before a schema is added")
+		return Invalidf("Attempting to add a partition spec before a schema is added")
 	}
-	schema, err := b.currentSchema().parsed()
+	schema, err := b.currentSchema().Index()
 	if err != nil {
 		return err
 	}
 	id := 0
 	for _, s := range b.specs {
-		if s.compatible(spec) {
+		if s.Compatible(spec) {
 			b.lastSpecID = &s.ID
 			return nil
 		}
 		id = max(id, s.ID+1)
 	}
 	if id > maxInt32 {
-		return invalidf("Cannot add partition spec: no spec ids are left")
+		return Invalidf("Cannot add partition spec: no spec ids are left")
 	}
 	fields, err := b.numberFields(spec)
 	if err != nil {
 		return err
 	}
-	added := newSpec(id, fields)
-	if err := added.check(schema); err != nil {
+	added := NewSpec(id, fields)
+	if err := added.Check(schema); err != nil {
 		return err
 	}
-	if b.formatVersion == 1 && !added.sequential() {
-		return invalidf("Spec does not use sequential IDs that are required in v1: [%s]", describeFields(added.Fields))
+	if b.formatVersion == 1 && !added.Sequential() {
+		return Invalidf("Spec does not use sequential IDs that are required in v1: [%s]", describeFields(added.Fields))
 	}
 	b.specs = append(slices.Clip(b.specs), added)
-	b.lastPartitionID = max(b.lastPartitionID, added.lastFieldID())
+	b.lastPartitionID = max(b.lastPartitionID, added.LastFieldID())
 	b.lastSpecID, b.changed = &id, true
 	return nil
 }
@@ -172,33 +172,33 @@ func describeFields(fields []PartitionField) string {
 // numberFields assigns ids to the fields of a spec without ids. A field with the same
 // source and transform as an earlier one gets its id. In version 1, ids are consecutive.
 func (b *builder) numberFields(spec *PartitionSpec) ([]PartitionField, error) {
-	if spec.bound {
+	if spec.Bound {
 		for i := range spec.Fields {
-			if f := &spec.Fields[i]; f.FieldID < firstPartitionFieldID {
-				return nil, invalidf("Invalid partition field id, must be at least %d: %s", firstPartitionFieldID, f)
+			if f := &spec.Fields[i]; f.FieldID < FirstPartitionFieldID {
+				return nil, Invalidf("Invalid partition field id, must be at least %d: %s", FirstPartitionFieldID, f)
 			}
 		}
 		return spec.Fields, nil
 	}
 	if b.formatVersion == 1 {
-		return spec.numbered().Fields, nil
+		return spec.Numbered().Fields, nil
 	}
 	known := map[string]int{}
 	for _, s := range b.specs {
 		for i := range s.Fields {
 			f := &s.Fields[i]
-			known[f.derivation()] = max(known[f.derivation()], f.FieldID)
+			known[f.Derivation()] = max(known[f.Derivation()], f.FieldID)
 		}
 	}
 	fields := slices.Clone(spec.Fields)
-	last := max(b.lastPartitionID, firstPartitionFieldID-1)
+	last := max(b.lastPartitionID, FirstPartitionFieldID-1)
 	for i := range fields {
-		id, ok := known[fields[i].derivation()]
+		id, ok := known[fields[i].Derivation()]
 		if ok {
-			delete(known, fields[i].derivation())
+			delete(known, fields[i].Derivation())
 		} else {
 			if last == maxInt32 {
-				return nil, invalidf("Cannot add partition spec: no partition field ids are left")
+				return nil, Invalidf("Cannot add partition spec: no partition field ids are left")
 			}
 			last++
 			id = last
@@ -215,27 +215,27 @@ func (b *builder) setDefaultSpec(id int) error {
 
 func (b *builder) addSortOrder(order *SortOrder) error {
 	if b.currentSchema() == nil {
-		return invalidf("Attempting to add a sort order before a schema is added")
+		return Invalidf("Attempting to add a sort order before a schema is added")
 	}
-	schema, err := b.currentSchema().parsed()
+	schema, err := b.currentSchema().Index()
 	if err != nil {
 		return err
 	}
 	id := 1
 	for _, o := range b.sortOrders {
-		if o.sameOrder(order) {
+		if o.SameOrder(order) {
 			b.lastOrderID = &o.ID
 			return nil
 		}
 		id = max(id, o.ID+1)
 	}
 	if id > maxInt32 {
-		return invalidf("Cannot add sort order: no order ids are left")
+		return Invalidf("Cannot add sort order: no order ids are left")
 	}
-	if err := order.check(schema); err != nil {
+	if err := order.Check(schema); err != nil {
 		return err
 	}
-	added := newSortOrder(id, order.Fields)
+	added := NewSortOrder(id, order.Fields)
 	b.sortOrders = append(slices.Clip(b.sortOrders), added)
 	b.lastOrderID, b.changed = &added.ID, true
 	return nil
@@ -248,7 +248,7 @@ func (b *builder) setDefaultSortOrder(id int) error {
 
 func (b *builder) removeSpecs(ids []int) error {
 	if slices.Contains(ids, b.defaultSpecID) {
-		return invalidf("Cannot remove the default partition spec")
+		return Invalidf("Cannot remove the default partition spec")
 	}
 	if len(ids) > 0 {
 		b.specs = slices.DeleteFunc(slices.Clone(b.specs), func(s *PartitionSpec) bool { return slices.Contains(ids, s.ID) })
@@ -260,10 +260,10 @@ func (b *builder) removeSpecs(ids []int) error {
 
 func (b *builder) removeSchemas(ids []int) error {
 	if slices.Contains(ids, b.currentSchemaID) {
-		return invalidf("Cannot remove the current schema")
+		return Invalidf("Cannot remove the current schema")
 	}
 	if len(ids) > 0 {
-		b.schemas = slices.DeleteFunc(slices.Clone(b.schemas), func(s *Schema) bool { return slices.Contains(ids, s.id) })
+		b.schemas = slices.DeleteFunc(slices.Clone(b.schemas), func(s *Schema) bool { return slices.Contains(ids, s.ID()) })
 		b.changed = true
 		b.clearLastAdded(&b.lastSchemaID, ids)
 	}

@@ -35,11 +35,11 @@ func (b *builder) moveTimesBack() error {
 
 func withTimestamp(object []byte, ms int64) []byte {
 	dst := []byte{'{'}
-	for c := walkObject(object); c.next(); {
-		if string(c.key) == "timestamp-ms" {
-			dst = appendIntMember(dst, "timestamp-ms", ms)
+	for c := WalkObject(object); c.Next(); {
+		if string(c.Key) == "timestamp-ms" {
+			dst = AppendIntMember(dst, "timestamp-ms", ms)
 		} else {
-			dst = appendRawMember(dst, string(c.key), c.val)
+			dst = AppendRawMember(dst, string(c.Key), c.Value)
 		}
 	}
 	return append(dst, '}')

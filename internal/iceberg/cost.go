@@ -150,13 +150,13 @@ func (t *Table) headCost(allSchemas bool) int64 {
 		n += FileCopies * int64(len(k.raw))
 	}
 	for _, s := range t.specs {
-		n += BodyCopies * int64(len(s.raw))
+		n += BodyCopies * int64(len(s.JSON()))
 	}
 	for _, o := range t.sortOrders {
-		n += BodyCopies * int64(len(o.raw))
+		n += BodyCopies * int64(len(o.JSON()))
 	}
 	for _, s := range t.schemas {
-		if n += int64(len(s.raw)); allSchemas || s.id == t.currentSchemaID {
+		if n += int64(len(s.JSON())); allSchemas || s.ID() == t.currentSchemaID {
 			n += s.Cost(schemaCost)
 		}
 	}

@@ -22,7 +22,7 @@ func NewTable(env Env, spec CreateSpec) (*Table, error) {
 	if text, ok := spec.Properties["format-version"]; ok {
 		n, err := strconv.Atoi(text)
 		if err != nil {
-			return nil, invalidf("Invalid format version: %s", excerpt([]byte(text)))
+			return nil, Invalidf("Invalid format version: %s", Excerpt([]byte(text)))
 		}
 		version = n
 	}
@@ -33,14 +33,14 @@ func NewTable(env Env, spec CreateSpec) (*Table, error) {
 	if version == 0 {
 		return nil, checkFormatVersion(version)
 	}
-	requested, err := parseOptional(spec.Schema, "schema", parseSchema)
+	requested, err := parseOptional(spec.Schema, "schema", ParseSchema)
 	if err != nil {
 		return nil, err
 	}
 	if requested == nil {
-		return nil, invalidf("Invalid schema: null")
+		return nil, Invalidf("Invalid schema: null")
 	}
-	fresh, lastID, err := freshSchema(requested.body)
+	fresh, lastID, err := freshSchema(requested.KnownIndex())
 	if err != nil {
 		return nil, err
 	}
@@ -48,17 +48,17 @@ func NewTable(env Env, spec CreateSpec) (*Table, error) {
 		return nil, err
 	}
 	b.lastColumnID = lastID
-	if err := b.freshSpec(spec.PartitionSpec, requested.body, fresh.body); err != nil {
+	if err := b.freshSpec(spec.PartitionSpec, requested.KnownIndex(), fresh.KnownIndex()); err != nil {
 		return nil, err
 	}
-	if err := b.freshSortOrder(spec.SortOrder, requested.body, fresh.body); err != nil {
+	if err := b.freshSortOrder(spec.SortOrder, requested.KnownIndex(), fresh.KnownIndex()); err != nil {
 		return nil, err
 	}
 	// New tables state the codec explicitly. Existing tables keep the default that
 	// applied when they were created.
 	b.properties["write.parquet.compression-codec"] = "zstd"
 	b.setProperties(spec.Properties)
-	if err := checkProperties(spec.Properties, requested.body); err != nil {
+	if err := checkProperties(spec.Properties, requested.KnownIndex()); err != nil {
 		return nil, err
 	}
 	b.location = trimLocation(spec.Location)
@@ -72,35 +72,35 @@ func parseOptional[T any](raw json.RawMessage, what string, parse func([]byte) (
 	if len(raw) == 0 {
 		return nil, nil
 	}
-	compact, err := compactJSON(raw)
+	compact, err := Compact(raw)
 	if err != nil {
 		return nil, err
 	}
-	if isNull(compact) {
+	if IsNull(compact) {
 		return nil, nil
 	}
 	if compact[0] != '{' {
-		return nil, invalidf("Cannot parse %s from non-object: %s", what, excerpt(compact))
+		return nil, Invalidf("Cannot parse %s from non-object: %s", what, Excerpt(compact))
 	}
 	return parse(compact)
 }
 
 // freshSchema assigns new ids to all fields, starting at 1 and level by level.
-func freshSchema(requested *schemaBody) (*Schema, int, error) {
+func freshSchema(requested *SchemaIndex) (*Schema, int, error) {
 	last := 0
-	root, err := assignFreshIDs(requested.root, &last)
+	root, err := assignFreshIDs(requested.Root, &last)
 	if err != nil {
 		return nil, 0, err
 	}
-	fresh, err := newSchema(0, root.Fields, nil)
+	fresh, err := NewSchema(0, root.Fields, nil)
 	if err != nil {
 		return nil, 0, err
 	}
-	identifiers := make([]int, 0, len(requested.identifiers))
-	for _, id := range requested.identifiers {
-		identifiers = append(identifiers, fresh.body.fieldByName(requested.fieldByID(id).path).ID)
+	identifiers := make([]int, 0, len(requested.Identifiers))
+	for _, id := range requested.Identifiers {
+		identifiers = append(identifiers, fresh.KnownIndex().FieldByName(requested.FieldByID(id).Path).ID)
 	}
-	fresh, err = newSchema(0, root.Fields, identifiers)
+	fresh, err = NewSchema(0, root.Fields, identifiers)
 	return fresh, last, err
 }
 
@@ -112,7 +112,7 @@ func assignFreshIDs(t *Type, last *int) (*Type, error) {
 	out.Fields = make([]Field, len(t.Fields))
 	for i, f := range t.Fields {
 		if refersToFieldIDs(f.Type, f.InitialDefault) || refersToFieldIDs(f.Type, f.WriteDefault) {
-			return nil, unsupportedf("Cannot create column %s: set defaults on the nested fields instead", f.Name)
+			return nil, Unsupportedf("Cannot create column %s: set defaults on the nested fields instead", f.Name)
 		}
 		*last++
 		f.ID = *last
@@ -133,22 +133,22 @@ func assignFreshIDs(t *Type, last *int) (*Type, error) {
 func refersToFieldIDs(t *Type, value []byte) bool {
 	switch t.Kind {
 	case KindStruct:
-		c := walkObject(value)
-		return c.next()
+		c := WalkObject(value)
+		return c.Next()
 	case KindList:
-		for c := walkArray(value); c.next(); {
-			if refersToFieldIDs(t.Fields[0].Type, c.val) {
+		for c := WalkArray(value); c.Next(); {
+			if refersToFieldIDs(t.Fields[0].Type, c.Value) {
 				return true
 			}
 		}
 	case KindMap:
-		for c := walkObject(value); c.next(); {
+		for c := WalkObject(value); c.Next(); {
 			side := 0
-			if string(c.key) == "values" {
+			if string(c.Key) == "values" {
 				side = 1
 			}
-			for v := walkArray(c.val); v.next(); {
-				if refersToFieldIDs(t.Fields[side].Type, v.val) {
+			for v := WalkArray(c.Value); v.Next(); {
+				if refersToFieldIDs(t.Fields[side].Type, v.Value) {
 					return true
 				}
 			}
@@ -158,21 +158,21 @@ func refersToFieldIDs(t *Type, value []byte) bool {
 }
 
 // remapSources replaces source ids of the requested schema by those of the new schema.
-func remapSources(sources []int, requested, fresh *schemaBody, purpose, describe string) ([]int, error) {
+func remapSources(sources []int, requested, fresh *SchemaIndex, purpose, describe string) ([]int, error) {
 	ids := make([]int, len(sources))
 	for i, id := range sources {
-		f := requested.fieldByID(id)
+		f := requested.FieldByID(id)
 		if f == nil {
-			return nil, invalidf("Cannot find source column for %s field: %s", purpose, describe)
+			return nil, Invalidf("Cannot find source column for %s field: %s", purpose, describe)
 		}
-		ids[i] = fresh.fieldByName(f.path).ID
+		ids[i] = fresh.FieldByName(f.Path).ID
 	}
 	return ids, nil
 }
 
-func (b *builder) freshSpec(raw json.RawMessage, requested, fresh *schemaBody) error {
+func (b *builder) freshSpec(raw json.RawMessage, requested, fresh *SchemaIndex) error {
 	unset := 0
-	spec, err := parseOptional(raw, "spec", func(raw []byte) (*PartitionSpec, error) { return parseSpec(raw, &unset) })
+	spec, err := parseOptional(raw, "spec", func(raw []byte) (*PartitionSpec, error) { return ParseSpec(raw, &unset) })
 	if err != nil {
 		return err
 	}
@@ -183,18 +183,18 @@ func (b *builder) freshSpec(raw json.RawMessage, requested, fresh *schemaBody) e
 			if f.SourceIDs, err = remapSources(f.SourceIDs, requested, fresh, "partition", f.String()); err != nil {
 				return err
 			}
-			f.FieldID = firstPartitionFieldID + i
+			f.FieldID = FirstPartitionFieldID + i
 			fields = append(fields, f)
 		}
 	}
-	if err := b.addSpec(newSpec(0, fields)); err != nil {
+	if err := b.addSpec(NewSpec(0, fields)); err != nil {
 		return err
 	}
 	return b.setDefaultSpec(lastAdded)
 }
 
-func (b *builder) freshSortOrder(raw json.RawMessage, requested, fresh *schemaBody) error {
-	order, err := parseOptional(raw, "sort order", requestedSortOrder)
+func (b *builder) freshSortOrder(raw json.RawMessage, requested, fresh *SchemaIndex) error {
+	order, err := parseOptional(raw, "sort order", RequestedSortOrder)
 	if err != nil {
 		return err
 	}
@@ -208,7 +208,7 @@ func (b *builder) freshSortOrder(raw json.RawMessage, requested, fresh *schemaBo
 			fields = append(fields, f)
 		}
 	}
-	if err := b.addSortOrder(newSortOrder(1, fields)); err != nil {
+	if err := b.addSortOrder(NewSortOrder(1, fields)); err != nil {
 		return err
 	}
 	return b.setDefaultSortOrder(lastAdded)
@@ -216,20 +216,20 @@ func (b *builder) freshSortOrder(raw json.RawMessage, requested, fresh *schemaBo
 
 // checkProperties checks properties of a new table. It does not run for existing tables,
 // whose commits must not start to fail.
-func checkProperties(properties map[string]string, schema *schemaBody) error {
+func checkProperties(properties map[string]string, schema *SchemaIndex) error {
 	const columnMetrics = "write.metadata.metrics.column."
 	for name, value := range properties {
-		if column, ok := strings.CutPrefix(name, columnMetrics); ok && schema.fieldByName(column) == nil {
-			return invalidf("Invalid metrics config, could not find column %s from table prop %s in schema", column, name)
+		if column, ok := strings.CutPrefix(name, columnMetrics); ok && schema.FieldByName(column) == nil {
+			return Invalidf("Invalid metrics config, could not find column %s from table prop %s in schema", column, name)
 		}
 		switch name {
 		case "commit.retry.num-retries", "commit.retry.min-wait-ms", "commit.retry.max-wait-ms", "commit.retry.total-timeout-ms":
 			n, err := strconv.ParseInt(value, 10, 32)
 			if err != nil {
-				return invalidf("Table property %s must have integer value", name)
+				return Invalidf("Table property %s must have integer value", name)
 			}
 			if n < 0 {
-				return invalidf("Table property %s must have non negative integer value", name)
+				return Invalidf("Table property %s must have non negative integer value", name)
 			}
 		}
 	}

@@ -5,7 +5,7 @@ import "strconv"
 // checkDefault checks that raw is a value of type t in the JSON single-value
 // serialization.
 func checkDefault(t *Type, raw []byte) error {
-	if isNull(raw) {
+	if IsNull(raw) {
 		return nil
 	}
 	switch t.Kind {
@@ -16,32 +16,32 @@ func checkDefault(t *Type, raw []byte) error {
 	case KindStruct:
 		return checkStructDefault(t, raw)
 	case KindUnknown, KindVariant, KindGeometry, KindGeography:
-		return invalidf("Cannot parse default: type %s only supports null", t)
+		return Invalidf("Cannot parse default: type %s only supports null", t)
 	}
 	if _, ok := t.parseValue(raw); !ok {
-		return invalidf("Cannot parse default as a %s value: %s", t, excerpt(raw))
+		return Invalidf("Cannot parse default as a %s value: %s", t, Excerpt(raw))
 	}
 	return nil
 }
 
 func checkArrayDefault(elem, t *Type, raw []byte) error {
-	c := walkArray(raw)
-	for c.next() {
-		if err := checkDefault(elem, c.val); err != nil {
+	c := WalkArray(raw)
+	for c.Next() {
+		if err := checkDefault(elem, c.Value); err != nil {
 			return err
 		}
 	}
-	if c.bad {
-		return invalidf("Cannot parse default as a %s value: %s", t, excerpt(raw))
+	if c.Bad {
+		return Invalidf("Cannot parse default as a %s value: %s", t, Excerpt(raw))
 	}
 	return nil
 }
 
 func checkMapDefault(t *Type, raw []byte) error {
-	r := readObject(raw, "default")
-	keys, values := r.array("keys"), r.array("values")
-	if r.err != nil || len(keys) != len(values) {
-		return invalidf("Cannot parse %s to a map value", excerpt(raw))
+	r := Object(raw, "default")
+	keys, values := r.Array("keys"), r.Array("values")
+	if r.Err != nil || len(keys) != len(values) {
+		return Invalidf("Cannot parse %s to a map value", Excerpt(raw))
 	}
 	for i := range keys {
 		if err := checkDefault(t.Fields[0].Type, keys[i]); err != nil {
@@ -55,12 +55,12 @@ func checkMapDefault(t *Type, raw []byte) error {
 }
 
 func checkStructDefault(t *Type, raw []byte) error {
-	r := readObject(raw, "default")
-	if r.err != nil {
-		return invalidf("Cannot parse default as a struct value: %s", excerpt(raw))
+	r := Object(raw, "default")
+	if r.Err != nil {
+		return Invalidf("Cannot parse default as a struct value: %s", Excerpt(raw))
 	}
 	for i := range t.Fields {
-		if value, ok := r.optional(strconv.Itoa(t.Fields[i].ID)); ok {
+		if value, ok := r.Optional(strconv.Itoa(t.Fields[i].ID)); ok {
 			if err := checkDefault(t.Fields[i].Type, value); err != nil {
 				return err
 			}

@@ -22,10 +22,10 @@ type Delta struct {
 }
 
 // add adds an update. Its members are pairs of a name and JSON.
-func (d *Delta) add(action string, members ...member) {
-	dst := appendStringMember([]byte{'{'}, "action", action)
+func (d *Delta) add(action string, members ...Member) {
+	dst := AppendStringMember([]byte{'{'}, "action", action)
 	for _, m := range members {
-		dst = appendRawMember(dst, m.name, m.raw)
+		dst = AppendRawMember(dst, m.Name, m.Raw)
 	}
 	d.Updates = append(d.Updates, append(dst, '}'))
 }
@@ -35,9 +35,9 @@ func (d *Delta) say(format string, args ...any) {
 }
 
 // valued returns a member with a number, a string, or a list or map of those.
-func valued(name string, value any) member {
+func valued(name string, value any) Member {
 	raw, _ := json.Marshal(value) // it fails for no such value
-	return member{name: name, raw: raw}
+	return Member{Name: name, Raw: raw}
 }
 
 // TableDelta compares two versions of a table; before is nil for a new one. Both may lack the snapshots that they share,
@@ -79,35 +79,35 @@ func onlyIn[E any](list, other []E, raw func(E) []byte) []E {
 	return slices.DeleteFunc(slices.Clone(list), func(e E) bool { return has[string(raw(e))] })
 }
 
-func rawSchema(s *Schema) []byte      { return s.raw }
-func rawSpec(s *PartitionSpec) []byte { return s.raw }
+func rawSchema(s *Schema) []byte      { return s.JSON() }
+func rawSpec(s *PartitionSpec) []byte { return s.JSON() }
 func rawKey(k encryptionKey) []byte   { return k.raw }
 func rawItem(it item) []byte          { return it.raw }
 
 func (d *Delta) definitions(before, after *head) {
 	for _, s := range onlyIn(after.schemas, before.schemas, rawSchema) {
-		d.add("add-schema", member{name: "schema", raw: s.raw})
+		d.add("add-schema", Member{Name: "schema", Raw: s.JSON()})
 	}
 	if after.currentSchemaID != before.currentSchemaID {
 		d.add("set-current-schema", valued("schema-id", after.currentSchemaID))
 		d.say("schema %d%s", after.currentSchemaID, columnChanges(before.currentSchema(), after.currentSchema()))
 	}
 	for _, s := range onlyIn(after.specs, before.specs, rawSpec) {
-		d.add("add-spec", member{name: "spec", raw: s.raw})
+		d.add("add-spec", Member{Name: "spec", Raw: s.JSON()})
 	}
 	if after.defaultSpecID != before.defaultSpecID {
 		d.add("set-default-spec", valued("spec-id", after.defaultSpecID))
 		d.say("partition spec %d", after.defaultSpecID)
 	}
-	for _, o := range onlyIn(after.sortOrders, before.sortOrders, func(o *SortOrder) []byte { return o.raw }) {
-		d.add("add-sort-order", member{name: "sort-order", raw: o.raw})
+	for _, o := range onlyIn(after.sortOrders, before.sortOrders, func(o *SortOrder) []byte { return o.JSON() }) {
+		d.add("add-sort-order", Member{Name: "sort-order", Raw: o.JSON()})
 	}
 	if after.defaultSortOrderID != before.defaultSortOrderID {
 		d.add("set-default-sort-order", valued("sort-order-id", after.defaultSortOrderID))
 		d.say("sort order %d", after.defaultSortOrderID)
 	}
 	for _, k := range onlyIn(after.encryptionKeys, before.encryptionKeys, rawKey) {
-		d.add("add-encryption-key", member{name: "encryption-key", raw: k.raw})
+		d.add("add-encryption-key", Member{Name: "encryption-key", Raw: k.raw})
 	}
 }
 
@@ -116,23 +116,23 @@ func columnChanges(before, after *Schema) string {
 	if before == nil {
 		return ""
 	}
-	old, errOld := before.parsed()
-	current, err := after.parsed()
+	old, errOld := before.Index()
+	current, err := after.Index()
 	if errOld != nil || err != nil {
 		return ""
 	}
 	var names []string
-	for i := range current.fields {
-		switch f, was := &current.fields[i], old.fieldByID(current.fields[i].ID); {
+	for i := range current.Fields {
+		switch f, was := &current.Fields[i], old.FieldByID(current.Fields[i].ID); {
 		case was == nil:
-			names = append(names, "+"+f.path)
-		case was.Name != f.Name || was.Required != f.Required || f.Type.Kind < KindStruct && was.Type.text != f.Type.text:
-			names = append(names, "~"+f.path)
+			names = append(names, "+"+f.Path)
+		case was.Name != f.Name || was.Required != f.Required || f.Type.Kind < KindStruct && was.Type.Text != f.Type.Text:
+			names = append(names, "~"+f.Path)
 		}
 	}
-	for i := range old.fields {
-		if current.fieldByID(old.fields[i].ID) == nil {
-			names = append(names, "-"+old.fields[i].path)
+	for i := range old.Fields {
+		if current.FieldByID(old.Fields[i].ID) == nil {
+			names = append(names, "-"+old.Fields[i].Path)
 		}
 	}
 	if len(names) == 0 {
@@ -153,7 +153,7 @@ func someOf(names []string) string {
 func (d *Delta) removedDefinitions(before, after *head) {
 	var schemas, specs []int
 	for _, s := range onlyIn(before.schemas, after.schemas, rawSchema) {
-		schemas = append(schemas, s.id)
+		schemas = append(schemas, s.ID())
 	}
 	for _, s := range onlyIn(before.specs, after.specs, rawSpec) {
 		specs = append(specs, s.ID)
@@ -225,7 +225,7 @@ func (d *Delta) snapshots(before, after *Table) {
 	returned := 0
 	for _, it := range snapshotsOnlyIn(after, before) {
 		if n, err := storedLong(it.raw, "sequence-number"); err == nil && n > 0 && n < before.lastSequenceNumber { // by an undo
-			d.add("add-snapshot", member{name: "snapshot", raw: it.raw})
+			d.add("add-snapshot", Member{Name: "snapshot", Raw: it.raw})
 			returned++
 			continue
 		}
@@ -272,7 +272,7 @@ func (d *Delta) expired(before, after *Table) {
 }
 
 func (d *Delta) addSnapshot(raw []byte) {
-	d.add("add-snapshot", member{name: "snapshot", raw: raw})
+	d.add("add-snapshot", Member{Name: "snapshot", Raw: raw})
 	summary := summaryOf(raw)
 	if s, err := parseSnapshot(raw); err == nil && !s.ChangesRows() {
 		d.say("files rewritten (%s)", cmp.Or(summary[MaintenanceKey], s.Operation))
@@ -291,7 +291,7 @@ func (d *Delta) addSnapshot(raw []byte) {
 }
 
 func (d *Delta) setRef(ref namedRef) {
-	d.add("set-snapshot-ref", append([]member{valued("ref-name", ref.name)}, readObject(ref.raw, "ref").members...)...)
+	d.add("set-snapshot-ref", append([]Member{valued("ref-name", ref.name)}, Object(ref.raw, "ref").Members...)...)
 }
 
 func (d *Delta) statistics(before, after *Table, l List, name string) {
@@ -300,7 +300,7 @@ func (d *Delta) statistics(before, after *Table, l List, name string) {
 	for _, it := range onlyIn(current, old, rawItem) {
 		id, _ := storedLong(it.raw, "snapshot-id") // it was checked before it was stored
 		set[id] = true
-		d.add("set-"+name, member{name: name, raw: it.raw})
+		d.add("set-"+name, Member{Name: name, Raw: it.raw})
 		d.say("%s of snapshot %d", name, id)
 	}
 	for _, it := range onlyIn(old, current, rawItem) {
@@ -339,11 +339,11 @@ func ViewDelta(before, after *View) Delta {
 	var d Delta
 	d.identity(before.uuid, after.uuid, before.formatVersion, after.formatVersion)
 	for _, s := range onlyIn(after.schemas, before.schemas, rawSchema) {
-		d.add("add-schema", member{name: "schema", raw: s.raw})
+		d.add("add-schema", Member{Name: "schema", Raw: s.JSON()})
 	}
 	for _, v := range after.versions {
 		if old := before.version(v.id); old == nil || !bytes.Equal(old.raw, v.raw) {
-			d.add("add-view-version", member{name: "view-version", raw: v.raw})
+			d.add("add-view-version", Member{Name: "view-version", Raw: v.raw})
 		}
 	}
 	if after.currentVersionID != before.currentVersionID {

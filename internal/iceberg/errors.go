@@ -40,25 +40,25 @@ func Errorf(class error, format string, args ...any) error {
 	return &fault{class, fmt.Sprintf(format, args...)}
 }
 
-func invalidf(format string, args ...any) error { return Errorf(ErrInvalid, format, args...) }
+func Invalidf(format string, args ...any) error { return Errorf(ErrInvalid, format, args...) }
 
-func stalef(format string, args ...any) error {
+func Stalef(format string, args ...any) error {
 	return &fault{ErrStale, fmt.Sprintf(format, args...)}
 }
 
-func unsupportedf(format string, args ...any) error {
+func Unsupportedf(format string, args ...any) error {
 	return &fault{ErrUnsupported, fmt.Sprintf(format, args...)}
 }
 
-// corrupt changes the class of an error in stored data to ErrCorrupt. ErrUnsupported
+// Corrupt changes the class of an error in stored data to ErrCorrupt. ErrUnsupported
 // stays, because a newer program may have written the data.
-func corrupt(err error) error {
+func Corrupt(err error) error {
 	if errors.Is(err, ErrCorrupt) || errors.Is(err, ErrUnsupported) {
 		return err
 	}
 	return &fault{ErrCorrupt, "Stored metadata is damaged: " + err.Error()}
 }
 
-func unmetf(format string, args ...any) error {
+func Unmetf(format string, args ...any) error {
 	return &fault{ErrRequirementFailed, "Requirement failed: " + fmt.Sprintf(format, args...)}
 }

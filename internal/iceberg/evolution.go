@@ -26,7 +26,7 @@ func (b *builder) checkEvolution() error {
 		return nil
 	}
 	if key, ok := b.base.properties[propEncryptionKey]; ok && b.properties[propEncryptionKey] != key {
-		return invalidf("Cannot change or remove %s: files of the table are encrypted with this key", propEncryptionKey)
+		return Invalidf("Cannot change or remove %s: files of the table are encrypted with this key", propEncryptionKey)
 	}
 	if b.currentSchemaID == b.base.currentSchemaID {
 		return nil
@@ -40,22 +40,22 @@ func (b *builder) checkEvolution() error {
 // checkPartitionNames refuses to give a column the name of a field of an earlier partition spec that is of another column. Java's
 // clients could no longer load the table.
 func (b *builder) checkPartitionNames() error {
-	after, err := b.currentSchema().parsed()
+	after, err := b.currentSchema().Index()
 	if err != nil {
 		return err
 	}
-	before, err := b.base.currentSchema().parsed()
+	before, err := b.base.currentSchema().Index()
 	if err != nil {
 		return err
 	}
-	conflicts := func(schema *schemaBody, f PartitionField) bool {
-		column := schema.fieldByName(f.Name)
-		return column != nil && !slices.Contains(f.SourceIDs, column.ID) && schema.fieldByID(f.SourceIDs[0]) != nil
+	conflicts := func(schema *SchemaIndex, f PartitionField) bool {
+		column := schema.FieldByName(f.Name)
+		return column != nil && !slices.Contains(f.SourceIDs, column.ID) && schema.FieldByID(f.SourceIDs[0]) != nil
 	}
 	for _, spec := range b.specs {
 		for _, f := range spec.Fields {
 			if spec.ID != b.defaultSpecID && conflicts(after, f) && !conflicts(before, f) {
-				return invalidf("Cannot create identity partition sourced from different field in schema: %s. The earlier partition spec %d has a field of that name, so give the column another one", f.Name, spec.ID)
+				return Invalidf("Cannot create identity partition sourced from different field in schema: %s. The earlier partition spec %d has a field of that name, so give the column another one", f.Name, spec.ID)
 			}
 		}
 	}
@@ -64,28 +64,28 @@ func (b *builder) checkPartitionNames() error {
 
 // checkColumns compares the columns of the new current schema with those that had their ids before.
 func (b *builder) checkColumns() error {
-	after, err := b.currentSchema().parsed()
+	after, err := b.currentSchema().Index()
 	if err != nil {
 		return err
 	}
-	current, err := b.base.currentSchema().parsed()
+	current, err := b.base.currentSchema().Index()
 	if err != nil {
 		return err
 	}
-	for i := range after.fields {
-		f := &after.fields[i]
-		old := current.fieldByID(f.ID)
+	for i := range after.Fields {
+		f := &after.Fields[i]
+		old := current.FieldByID(f.ID)
 		if old == nil {
 			if err := b.checkReturned(f); err != nil {
 				return err
 			}
 			continue
 		}
-		if !old.Type.readableAs(f.Type) {
-			return invalidf("Cannot change column type: %s: %s -> %s", f.path, old.Type, f.Type)
+		if !old.Type.ReadableAs(f.Type) {
+			return Invalidf("Cannot change column type: %s: %s -> %s", f.Path, old.Type, f.Type)
 		}
 		if f.Required && !old.Required && b.properties[propAllowRequired] != "true" {
-			return invalidf("Cannot change column nullability: %s: optional -> required. If no row has a null there, set the table property %s to true", f.path, propAllowRequired)
+			return Invalidf("Cannot change column nullability: %s: optional -> required. If no row has a null there, set the table property %s to true", f.Path, propAllowRequired)
 		}
 	}
 	return nil
@@ -93,25 +93,25 @@ func (b *builder) checkColumns() error {
 
 // checkReturned checks a field that the current schema lacks. If its id was given before, only the
 // same column may return: old files have its values.
-func (b *builder) checkReturned(f *indexedField) error {
+func (b *builder) checkReturned(f *IndexedField) error {
 	if f.ID > b.base.lastColumnID {
 		return nil
 	}
 	dropped := ""
 	for _, s := range slices.Backward(b.base.schemas) {
-		body, err := s.parsed()
+		body, err := s.Index()
 		if err != nil {
 			return err
 		}
-		if old := body.fieldByID(f.ID); old != nil {
-			if old.Name == f.Name && old.Type.readableAs(f.Type) {
+		if old := body.FieldByID(f.ID); old != nil {
+			if old.Name == f.Name && old.Type.ReadableAs(f.Type) {
 				return nil
 			}
-			dropped = old.path
+			dropped = old.Path
 		}
 	}
 	if dropped == "" {
 		return nil
 	}
-	return invalidf("Cannot add column %s: its id %d is that of the dropped column %s. Use an id above last-column-id %d", f.path, f.ID, dropped, b.base.lastColumnID)
+	return Invalidf("Cannot add column %s: its id %d is that of the dropped column %s. Use an id above last-column-id %d", f.Path, f.ID, dropped, b.base.lastColumnID)
 }

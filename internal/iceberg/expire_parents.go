@@ -37,9 +37,9 @@ func (t *Table) takesUpserts() bool {
 
 // parentOf returns the parent's id in a stored snapshot, or false if it has none.
 func parentOf(snapshot []byte) (int64, bool) {
-	for c := walkObject(snapshot); c.next(); {
-		if string(c.key) == parentKey {
-			return decodeInt(c.val, 64)
+	for c := WalkObject(snapshot); c.Next(); {
+		if string(c.Key) == parentKey {
+			return DecodeInt(c.Value, 64)
 		}
 	}
 	return 0, false
@@ -98,9 +98,9 @@ func (b *builder) forgetExpiredParents() {
 			return it.raw
 		}
 		dst := []byte{'{'}
-		for c := walkObject(it.raw); c.next(); {
-			if string(c.key) != parentKey {
-				dst = appendRawMember(dst, string(c.key), c.val)
+		for c := WalkObject(it.raw); c.Next(); {
+			if string(c.Key) != parentKey {
+				dst = AppendRawMember(dst, string(c.Key), c.Value)
 			}
 		}
 		return append(dst, '}')

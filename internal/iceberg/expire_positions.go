@@ -78,17 +78,17 @@ func (t *Table) writersKeys() map[int64][]string {
 	ignored := strings.FieldsFunc(t.properties[PropIgnoreSummaryKeys], func(r rune) bool { return r == ',' || r == ' ' })
 	keys, decided := map[int64][]string{}, map[string]bool{}
 	for it := range t.lists[Snapshots].all() {
-		summary, _ := readObject(it.raw, "snapshot").optional("summary")
-		for c := walkObject(summary); c.next(); {
-			holds, known := decided[string(c.key)]
+		summary, _ := Object(it.raw, "snapshot").Optional("summary")
+		for c := WalkObject(summary); c.Next(); {
+			holds, known := decided[string(c.Key)]
 			if !known {
-				key := string(c.key)
+				key := string(c.Key)
 				begins := func(prefix string) bool { return strings.HasPrefix(key, prefix) }
 				holds = !slices.ContainsFunc(ignored, begins) && (isStreamKey(key) || !slices.ContainsFunc(plainKeys, begins))
 				decided[key] = holds
 			}
 			if holds {
-				keys[it.id] = append(keys[it.id], string(c.key))
+				keys[it.id] = append(keys[it.id], string(c.Key))
 			}
 		}
 	}

@@ -28,24 +28,24 @@ func (t *Table) DefaultSortOrder() *SortOrder { return t.sortOrder(t.defaultSort
 
 // FindField returns the field with the given id at any level, and its full name.
 func FindField(s *Schema, id int) (f Field, path string, ok bool) {
-	b, err := s.parsed()
+	b, err := s.Index()
 	if err != nil {
 		return Field{}, "", false
 	}
-	found := b.fieldByID(id)
+	found := b.FieldByID(id)
 	if found == nil {
 		return Field{}, "", false
 	}
-	return *found.Field, found.path, true
+	return *found.Field, found.Path, true
 }
 
 // FindName returns the field with the given full name, whose parts are separated by dots.
 func FindName(s *Schema, name string) (Field, bool) {
-	b, err := s.parsed()
+	b, err := s.Index()
 	if err != nil {
 		return Field{}, false
 	}
-	if found := b.fieldByName(name); found != nil {
+	if found := b.FieldByName(name); found != nil {
 		return *found.Field, true
 	}
 	return Field{}, false

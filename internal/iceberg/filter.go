@@ -61,7 +61,7 @@ var comparisons = map[string]struct {
 
 // filterBinder binds a predicate to the fields of a schema.
 type filterBinder struct {
-	schema        *schemaBody
+	schema        *SchemaIndex
 	caseSensitive bool
 	policy        bool      // fields may belong to other schemas
 	current       *Schema   // of the table, for a policy
@@ -95,9 +95,9 @@ func FilterColumns(text []byte) ([]string, error) {
 
 func parseFilter(text []byte) (*Predicate, error) {
 	if len(text) > maxFilterBytes {
-		return nil, invalidf("Invalid expression: larger than %d bytes", maxFilterBytes)
+		return nil, Invalidf("Invalid expression: larger than %d bytes", maxFilterBytes)
 	}
-	raw, err := compactJSON(text)
+	raw, err := Compact(text)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +109,7 @@ func (s *Schema) bindFilter(text []byte, b filterBinder) (*Filter, error) {
 	if err != nil {
 		return nil, err
 	}
-	if b.schema, err = s.parsed(); err != nil {
+	if b.schema, err = s.Index(); err != nil {
 		return nil, err
 	}
 	return b.bind(p, false)
@@ -155,7 +155,7 @@ func (b *filterBinder) bindComparison(p *Predicate, negated bool) (*Filter, erro
 	if p.transform != "" {
 		transform, ok := newTransform(p.transform, field.Type)
 		if !ok {
-			return nil, invalidf("Cannot apply the transform %s to column %s of type %s", excerpt([]byte(p.transform)), field.path, field.Type)
+			return nil, Invalidf("Cannot apply the transform %s to column %s of type %s", Excerpt([]byte(p.transform)), field.Path, field.Type)
 		}
 		if f.Type = transform.Result(); !transform.Identity() {
 			f.Transform = &transform
@@ -165,12 +165,12 @@ func (b *filterBinder) bindComparison(p *Predicate, negated bool) (*Filter, erro
 		return nil, err
 	}
 	if named {
-		f.JSON = p.legacyJSON(name, field.path)
+		f.JSON = p.legacyJSON(name, field.Path)
 	}
 	for _, value := range p.values {
 		v, exact, ok := b.value(f, value)
 		if !ok {
-			return nil, invalidf("%s is not a valid value of type %s of column %s", excerpt(value.raw), f.Type, field.path)
+			return nil, Invalidf("%s is not a valid value of type %s of column %s", Excerpt(value.raw), f.Type, field.Path)
 		}
 		f.addValue(v, exact)
 	}
@@ -186,7 +186,7 @@ func (b *filterBinder) value(f *Filter, l literal) (v Value, exact, ok bool) {
 		v, ok = f.Type.parseValue(l.raw)
 		return v, ok, ok
 	case b.policy && f.Type.Kind == KindFloat:
-		if now, _, err := b.current.fieldType(f.FieldID, b.all); err == nil && now.IsFloat() {
+		if now, _, err := b.current.FieldType(f.FieldID, b.all); err == nil && now.IsFloat() {
 			return now.filterValue(l)
 		}
 	}
@@ -210,10 +210,10 @@ func (f *Filter) addValue(v Value, exact bool) {
 
 // field returns the field of a comparison. The result named is false if it belongs to
 // another schema.
-func (b *filterBinder) field(p *Predicate) (f *indexedField, named bool, err error) {
+func (b *filterBinder) field(p *Predicate) (f *IndexedField, named bool, err error) {
 	if p.id == nil {
 		f, err = b.schema.findField(p.column, b.caseSensitive)
-	} else if f = b.schema.fieldByID(*p.id); f == nil && b.policy {
+	} else if f = b.schema.FieldByID(*p.id); f == nil && b.policy {
 		f, err = lastField(b.all, *p.id)
 		return f, false, err
 	}
@@ -221,30 +221,30 @@ func (b *filterBinder) field(p *Predicate) (f *indexedField, named bool, err err
 	case err != nil:
 		return nil, false, err
 	case f == nil && p.id != nil:
-		return nil, false, invalidf("Cannot find field %d in the schema", *p.id)
+		return nil, false, Invalidf("Cannot find field %d in the schema", *p.id)
 	case f == nil:
-		return nil, false, invalidf("Cannot find field '%s' in the schema", excerpt([]byte(p.column)))
+		return nil, false, Invalidf("Cannot find field '%s' in the schema", Excerpt([]byte(p.column)))
 	}
 	if around := b.schema.enclosingCollection(b.schema.byID[f.ID]); around != nil {
-		return nil, false, invalidf("Cannot filter by column %s: it is within the %s %s", f.path, around.Type, around.path)
+		return nil, false, Invalidf("Cannot filter by column %s: it is within the %s %s", f.Path, around.Type, around.Path)
 	}
 	return f, true, nil
 }
 
 // legacyJSON returns a comparison with another operation and column name.
 func (p *Predicate) legacyJSON(op, column string) []byte {
-	dst := appendStringMember([]byte{'{'}, "type", op)
+	dst := AppendStringMember([]byte{'{'}, "type", op)
 	if p.transform == "" {
-		dst = appendStringMember(dst, "term", column)
+		dst = AppendStringMember(dst, "term", column)
 	} else {
-		dst = append(appendName(dst, "term"), `{"type":"transform"`...)
-		dst = append(appendStringMember(appendStringMember(dst, "transform", p.transform), "term", column), '}')
+		dst = append(AppendName(dst, "term"), `{"type":"transform"`...)
+		dst = append(AppendStringMember(AppendStringMember(dst, "transform", p.transform), "term", column), '}')
 	}
 	switch predicateShapes[op] {
 	case shapeComparison:
-		dst = appendRawMember(dst, "value", p.values[0].raw)
+		dst = AppendRawMember(dst, "value", p.values[0].raw)
 	case shapeSet:
-		dst = appendRawArray(dst, "values", p.values, func(l literal) []byte { return l.raw })
+		dst = AppendRawArray(dst, "values", p.values, func(l literal) []byte { return l.raw })
 	}
 	return append(dst, '}')
 }

@@ -14,7 +14,7 @@ import (
 // microseconds, decimals with any scale. If exact is false, the type has no such value, and v is
 // the next smaller one.
 func (t *Type) filterValue(l literal) (v Value, exact, ok bool) {
-	text, isText := decodeString(l.raw)
+	text, isText := DecodeString(l.raw)
 	if !isText {
 		text = string(l.raw)
 	}
@@ -48,7 +48,7 @@ func (t *Type) filterValue(l literal) (v Value, exact, ok bool) {
 
 // parseWhole parses a whole number of 64 bits. It refuses fractions, because some clients round them and others don't.
 func parseWhole(text string) (Value, bool) {
-	if n, ok := decodeInt([]byte(text), 64); ok {
+	if n, ok := DecodeInt([]byte(text), 64); ok {
 		return Value{high: n}, true
 	}
 	if !decimalText.MatchString(text) {
@@ -76,7 +76,7 @@ func (t *Type) countedMoment(l literal) (v Value, ok bool) {
 	if l.dataType != nil && l.dataType.perDay() != 0 && (l.dataType.perDay() != t.perDay() || t.nanos()) {
 		return v, false // The number has another unit.
 	}
-	v.high, ok = decodeInt(l.raw, 64)
+	v.high, ok = DecodeInt(l.raw, 64)
 	if !t.nanos() {
 		return v, ok
 	}

@@ -35,7 +35,7 @@ type head struct {
 	hasRefs            bool
 	encryptionKeys     []encryptionKey
 	nextRowID          int64
-	extra              []member // unknown members
+	extra              []Member // unknown members
 }
 
 // headNames are the known members of a document. The last ones exist only in some format
@@ -48,54 +48,54 @@ var headNames = []string{
 	"schema", "partition-spec", "last-sequence-number", "next-row-id",
 }
 
-// readHead reads a head. It parses each schema with the given function: parseSchema for
-// documents of clients, storedSchema for stored documents.
-func readHead(r *reader, schema func([]byte) (*Schema, error)) (*head, error) {
-	h := &head{formatVersion: r.int("format-version")}
+// readHead reads a head. It parses each schema with the given function: ParseSchema for
+// documents of clients, StoredSchema for stored documents.
+func readHead(r *Reader, schema func([]byte) (*Schema, error)) (*head, error) {
+	h := &head{formatVersion: r.Int("format-version")}
 	switch {
-	case r.err != nil:
-		return nil, r.err
+	case r.Err != nil:
+		return nil, r.Err
 	case h.formatVersion > maxFormatVersion:
-		return nil, unsupportedf("Cannot read unsupported version %d", h.formatVersion)
+		return nil, Unsupportedf("Cannot read unsupported version %d", h.formatVersion)
 	case h.formatVersion < 1:
-		return nil, invalidf("Invalid format version: %d", h.formatVersion)
+		return nil, Invalidf("Invalid format version: %d", h.formatVersion)
 	}
-	if uuid := r.optString("table-uuid"); uuid != nil {
+	if uuid := r.OptString("table-uuid"); uuid != nil {
 		h.uuid = *uuid
 	}
-	h.location = trimLocation(r.string("location"))
-	h.lastUpdatedMs = r.long("last-updated-ms")
-	h.lastColumnID = r.int("last-column-id")
+	h.location = trimLocation(r.String("location"))
+	h.lastUpdatedMs = r.Long("last-updated-ms")
+	h.lastColumnID = r.Int("last-column-id")
 	if h.formatVersion > 1 {
-		h.lastSequenceNumber = r.long("last-sequence-number")
+		h.lastSequenceNumber = r.Long("last-sequence-number")
 	}
 	if h.formatVersion > 2 {
-		h.nextRowID = r.long("next-row-id")
+		h.nextRowID = r.Long("next-row-id")
 	}
 	h.properties = map[string]string{}
-	if properties, ok := r.optional("properties"); ok {
-		h.properties = r.toStringMap("properties", properties)
+	if properties, ok := r.Optional("properties"); ok {
+		h.properties = r.ToStringMap("properties", properties)
 	}
 	h.readSchemas(r, schema)
 	h.readSpecs(r)
 	h.readSortOrders(r)
-	h.encryptionKeys = parseElements(r, r.optArray("encryption-keys"), parseEncryptionKey)
+	h.encryptionKeys = ParseElements(r, r.OptArray("encryption-keys"), parseEncryptionKey)
 	h.readRefs(r)
-	h.extra = r.others(headNames)
-	if r.err != nil {
-		return nil, r.err
+	h.extra = r.Others(headNames)
+	if r.Err != nil {
+		return nil, r.Err
 	}
 	return h, h.check()
 }
 
-func (h *head) readRefs(r *reader) {
+func (h *head) readRefs(r *Reader) {
 	h.currentSnapshotID = noSnapshot
-	if id := r.optLong("current-snapshot-id"); id != nil && *id >= 0 {
+	if id := r.OptLong("current-snapshot-id"); id != nil && *id >= 0 {
 		h.currentSnapshotID = *id
 	}
-	if refs, ok := r.optional("refs"); ok {
+	if refs, ok := r.Optional("refs"); ok {
 		h.hasRefs = true
-		h.refs, r.err = parseRefs(refs)
+		h.refs, r.Err = parseRefs(refs)
 	}
 }
 
@@ -103,34 +103,34 @@ func (h *head) readRefs(r *reader) {
 func (h *head) check() error {
 	switch {
 	case h.uuid == "" && h.formatVersion > 1:
-		return invalidf("UUID is required in format v%d", h.formatVersion)
+		return Invalidf("UUID is required in format v%d", h.formatVersion)
 	case h.location == "":
-		return invalidf("Table location is required in format v%d", h.formatVersion)
+		return Invalidf("Table location is required in format v%d", h.formatVersion)
 	case len(h.specs) == 0:
-		return invalidf("Partition specs cannot be null or empty")
+		return Invalidf("Partition specs cannot be null or empty")
 	case len(h.sortOrders) == 0:
-		return invalidf("Sort orders cannot be null or empty")
+		return Invalidf("Sort orders cannot be null or empty")
 	case h.lastSequenceNumber < 0:
-		return invalidf("Invalid last-sequence-number (cannot be negative): %d", h.lastSequenceNumber)
+		return Invalidf("Invalid last-sequence-number (cannot be negative): %d", h.lastSequenceNumber)
 	case h.nextRowID < 0:
-		return invalidf("Invalid next-row-id (cannot be negative): %d", h.nextRowID)
+		return Invalidf("Invalid next-row-id (cannot be negative): %d", h.nextRowID)
 	case h.lastColumnID < 0:
-		return invalidf("Invalid last-column-id (cannot be negative): %d", h.lastColumnID)
+		return Invalidf("Invalid last-column-id (cannot be negative): %d", h.lastColumnID)
 	case h.currentSchema() == nil:
-		return invalidf("Cannot find schema with current-schema-id=%d from schemas", h.currentSchemaID)
+		return Invalidf("Cannot find schema with current-schema-id=%d from schemas", h.currentSchemaID)
 	case h.spec(h.defaultSpecID) == nil:
-		return invalidf("Cannot find partition spec with default-spec-id=%d from partition-specs", h.defaultSpecID)
+		return Invalidf("Cannot find partition spec with default-spec-id=%d from partition-specs", h.defaultSpecID)
 	case h.sortOrder(h.defaultSortOrderID) == nil:
-		return invalidf("Cannot find sort order with default-sort-order-id=%d from sort-orders", h.defaultSortOrderID)
+		return Invalidf("Cannot find sort order with default-sort-order-id=%d from sort-orders", h.defaultSortOrderID)
 	}
-	if id, twice := firstDuplicate(h.schemas, func(s *Schema) int { return s.id }); twice {
-		return invalidf("Multiple schemas with id %d", id)
+	if id, twice := firstDuplicate(h.schemas, func(s *Schema) int { return s.ID() }); twice {
+		return Invalidf("Multiple schemas with id %d", id)
 	}
 	if id, twice := firstDuplicate(h.specs, func(s *PartitionSpec) int { return s.ID }); twice {
-		return invalidf("Multiple partition specs with id %d", id)
+		return Invalidf("Multiple partition specs with id %d", id)
 	}
 	if id, twice := firstDuplicate(h.sortOrders, func(o *SortOrder) int { return o.ID }); twice {
-		return invalidf("Multiple sort orders with id %d", id)
+		return Invalidf("Multiple sort orders with id %d", id)
 	}
 	return nil
 }
@@ -146,79 +146,79 @@ func firstDuplicate[E any](elems []E, id func(E) int) (int, bool) {
 	return 0, false
 }
 
-func (h *head) readSchemas(r *reader, schema func([]byte) (*Schema, error)) {
-	elems := r.optArray("schemas")
+func (h *head) readSchemas(r *Reader, schema func([]byte) (*Schema, error)) {
+	elems := r.OptArray("schemas")
 	if elems == nil {
 		if h.formatVersion > 1 {
-			r.fail("schemas must exist in format v%d", h.formatVersion)
+			r.Fail("schemas must exist in format v%d", h.formatVersion)
 		}
-		elems = [][]byte{r.raw("schema")}
+		elems = [][]byte{r.Raw("schema")}
 	} else {
-		h.currentSchemaID = r.int("current-schema-id")
+		h.currentSchemaID = r.Int("current-schema-id")
 	}
-	h.schemas = parseElements(r, elems, schema)
-	if r.err == nil && len(h.schemas) == 1 && !r.has("current-schema-id") {
-		h.currentSchemaID = h.schemas[0].id
+	h.schemas = ParseElements(r, elems, schema)
+	if r.Err == nil && len(h.schemas) == 1 && !r.Has("current-schema-id") {
+		h.currentSchemaID = h.schemas[0].ID()
 	}
 }
 
-func (h *head) readSpecs(r *reader) {
-	elems := r.optArray("partition-specs")
+func (h *head) readSpecs(r *Reader) {
+	elems := r.OptArray("partition-specs")
 	if elems == nil {
 		if h.formatVersion > 1 {
-			r.fail("partition-specs must exist in format v%d", h.formatVersion)
+			r.Fail("partition-specs must exist in format v%d", h.formatVersion)
 		}
-		raw := r.raw("partition-spec")
-		if r.err != nil {
+		raw := r.Raw("partition-spec")
+		if r.Err != nil {
 			return
 		}
-		fields, bound, err := parseSpecFields(raw)
+		fields, bound, err := ParseSpecFields(raw)
 		if err != nil {
-			r.err = err
+			r.Err = err
 			return
 		}
-		spec := newSpec(0, fields)
-		spec.bound = bound
-		h.specs = []*PartitionSpec{spec.numbered()}
+		spec := NewSpec(0, fields)
+		spec.Bound = bound
+		h.specs = []*PartitionSpec{spec.Numbered()}
 	} else {
-		h.defaultSpecID = r.int("default-spec-id")
-		h.specs = parseElements(r, elems, func(raw []byte) (*PartitionSpec, error) {
-			spec, err := parseSpec(raw, nil)
+		h.defaultSpecID = r.Int("default-spec-id")
+		h.specs = ParseElements(r, elems, func(raw []byte) (*PartitionSpec, error) {
+			spec, err := ParseSpec(raw, nil)
 			if err != nil {
 				return nil, err
 			}
-			return spec.numbered(), nil
+			return spec.Numbered(), nil
 		})
 	}
-	last := r.optInt("last-partition-id")
+	last := r.OptInt("last-partition-id")
 	switch {
 	case last != nil:
 		h.lastPartitionID = *last
 	case h.formatVersion > 1:
-		r.fail("last-partition-id must exist in format v%d", h.formatVersion)
+		r.Fail("last-partition-id must exist in format v%d", h.formatVersion)
 	default:
-		h.lastPartitionID = firstPartitionFieldID - 1
+		h.lastPartitionID = FirstPartitionFieldID - 1
 		for _, spec := range h.specs {
-			h.lastPartitionID = max(h.lastPartitionID, spec.lastFieldID())
+			h.lastPartitionID = max(h.lastPartitionID, spec.LastFieldID())
 		}
 	}
 }
 
-func (h *head) readSortOrders(r *reader) {
-	elems := r.optArray("sort-orders")
+func (h *head) readSortOrders(r *Reader) {
+	elems := r.OptArray("sort-orders")
 	if elems == nil {
 		if h.formatVersion > 1 {
-			r.fail("sort-orders must exist in format v%d", h.formatVersion)
+			r.Fail("sort-orders must exist in format v%d", h.formatVersion)
 		}
-		h.sortOrders = []*SortOrder{newSortOrder(0, nil)}
+		h.sortOrders = []*SortOrder{NewSortOrder(0, nil)}
 		return
 	}
-	h.defaultSortOrderID = r.int("default-sort-order-id")
-	h.sortOrders = parseElements(r, elems, parseSortOrder)
+	h.defaultSortOrderID = r.Int("default-sort-order-id")
+	h.sortOrders = ParseElements(r, elems, ParseSortOrder)
 }
 
 func (h *head) schema(id int) *Schema {
-	if i := slices.IndexFunc(h.schemas, func(s *Schema) bool { return s.id == id }); i >= 0 {
+	if i := slices.IndexFunc(h.schemas, func(s *Schema) bool { return s.ID() == id }); i >= 0 {
 		return h.schemas[i]
 	}
 	return nil
@@ -243,14 +243,14 @@ func (h *head) sortOrder(id int) *SortOrder {
 // checkBinding checks that the default spec and the default sort order match the current
 // schema.
 func (h *head) checkBinding() error {
-	schema, err := h.currentSchema().parsed()
+	schema, err := h.currentSchema().Index()
 	if err != nil {
 		return err
 	}
-	if err := h.spec(h.defaultSpecID).check(schema); err != nil {
+	if err := h.spec(h.defaultSpecID).Check(schema); err != nil {
 		return err
 	}
-	return h.sortOrder(h.defaultSortOrderID).check(schema)
+	return h.sortOrder(h.defaultSortOrderID).Check(schema)
 }
 
 // appendMembers appends the members of the head. The first one has no comma in front.
@@ -258,33 +258,33 @@ func (h *head) appendMembers(dst []byte) []byte {
 	dst = append(dst, `"format-version":`...)
 	dst = strconv.AppendInt(dst, int64(h.formatVersion), 10)
 	if h.uuid != "" {
-		dst = appendStringMember(dst, "table-uuid", h.uuid)
+		dst = AppendStringMember(dst, "table-uuid", h.uuid)
 	}
-	dst = appendStringMember(dst, "location", h.location)
+	dst = AppendStringMember(dst, "location", h.location)
 	if h.formatVersion > 1 {
-		dst = appendIntMember(dst, "last-sequence-number", h.lastSequenceNumber)
+		dst = AppendIntMember(dst, "last-sequence-number", h.lastSequenceNumber)
 	}
-	dst = appendIntMember(dst, "last-updated-ms", h.lastUpdatedMs)
-	dst = appendIntMember(dst, "last-column-id", int64(h.lastColumnID))
-	dst = appendIntMember(dst, "current-schema-id", int64(h.currentSchemaID))
-	dst = appendIntMember(dst, "default-spec-id", int64(h.defaultSpecID))
-	dst = appendIntMember(dst, "last-partition-id", int64(h.lastPartitionID))
-	dst = appendIntMember(dst, "default-sort-order-id", int64(h.defaultSortOrderID))
+	dst = AppendIntMember(dst, "last-updated-ms", h.lastUpdatedMs)
+	dst = AppendIntMember(dst, "last-column-id", int64(h.lastColumnID))
+	dst = AppendIntMember(dst, "current-schema-id", int64(h.currentSchemaID))
+	dst = AppendIntMember(dst, "default-spec-id", int64(h.defaultSpecID))
+	dst = AppendIntMember(dst, "last-partition-id", int64(h.lastPartitionID))
+	dst = AppendIntMember(dst, "default-sort-order-id", int64(h.defaultSortOrderID))
 	switch {
 	case h.currentSnapshotID != noSnapshot:
-		dst = appendIntMember(dst, "current-snapshot-id", h.currentSnapshotID)
+		dst = AppendIntMember(dst, "current-snapshot-id", h.currentSnapshotID)
 	case h.formatVersion > 2:
-		dst = appendRawMember(dst, "current-snapshot-id", []byte("null"))
+		dst = AppendRawMember(dst, "current-snapshot-id", []byte("null"))
 	default:
-		dst = appendIntMember(dst, "current-snapshot-id", noSnapshot)
+		dst = AppendIntMember(dst, "current-snapshot-id", noSnapshot)
 	}
-	dst = append(appendName(dst, "refs"), '{')
+	dst = append(AppendName(dst, "refs"), '{')
 	for _, ref := range h.refs {
-		dst = appendRawMember(dst, ref.name, ref.raw)
+		dst = AppendRawMember(dst, ref.name, ref.raw)
 	}
 	dst = append(dst, '}')
 	if h.formatVersion > 2 {
-		dst = appendIntMember(dst, "next-row-id", h.nextRowID)
+		dst = AppendIntMember(dst, "next-row-id", h.nextRowID)
 	}
 	if h.small {
 		return dst
@@ -302,22 +302,22 @@ func (h *head) appendMembers(dst []byte) []byte {
 func (h *head) elements(l List) [][]byte {
 	switch l {
 	case Schemas:
-		return rawElements(h.schemas, func(s *Schema) []byte { return s.raw })
+		return rawElements(h.schemas, func(s *Schema) []byte { return s.JSON() })
 	case PartitionSpecs:
-		return rawElements(h.specs, func(s *PartitionSpec) []byte { return s.raw })
+		return rawElements(h.specs, func(s *PartitionSpec) []byte { return s.JSON() })
 	case SortOrders:
-		return rawElements(h.sortOrders, func(o *SortOrder) []byte { return o.raw })
+		return rawElements(h.sortOrders, func(o *SortOrder) []byte { return o.JSON() })
 	case EncryptionKeys:
 		return rawElements(h.encryptionKeys, func(k encryptionKey) []byte { return k.raw })
 	}
-	members := appendStringMap(appendName([]byte{'{'}, "properties"), h.properties)
+	members := appendStringMap(AppendName([]byte{'{'}, "properties"), h.properties)
 	if h.formatVersion == 1 {
 		// Version 1 has a single schema and a single spec.
-		members = appendRawMember(members, "schema", h.currentSchema().raw)
-		members = h.spec(h.defaultSpecID).appendFields(appendName(members, "partition-spec"))
+		members = AppendRawMember(members, "schema", h.currentSchema().JSON())
+		members = h.spec(h.defaultSpecID).AppendFields(AppendName(members, "partition-spec"))
 	}
 	for _, m := range h.extra {
-		members = appendRawMember(members, m.name, m.raw)
+		members = AppendRawMember(members, m.Name, m.Raw)
 	}
 	return [][]byte{append(members, '}')}
 }
@@ -335,7 +335,7 @@ func rawElements[E any](elems []E, raw func(E) []byte) [][]byte {
 func appendStringMap(dst []byte, m map[string]string) []byte {
 	dst = append(dst, '{')
 	for _, name := range slices.Sorted(maps.Keys(m)) {
-		dst = appendStringMember(dst, name, m[name])
+		dst = AppendStringMember(dst, name, m[name])
 	}
 	return append(dst, '}')
 }

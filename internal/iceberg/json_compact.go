@@ -9,15 +9,15 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// maxJSONDepth limits the nesting of a document. It allows 100 levels of a schema.
-const maxJSONDepth = 420
+// MaxDepth limits the nesting of a document. It allows 100 levels of a schema.
+const MaxDepth = 420
 
-// compactJSON returns a validated copy of src without white space. It rejects duplicate
+// Compact returns a validated copy of src without white space. It rejects duplicate
 // names, invalid UTF-8 and unpaired surrogates, because parsers treat them differently
 // and two readers could see different tables.
 //
 // jsontext only validates: its limit of depth is fixed, and its formatter would hold a second copy of the text.
-func compactJSON(src []byte) ([]byte, error) {
+func Compact(src []byte) ([]byte, error) {
 	dst := make([]byte, 0, len(src))
 	copied, depth := 0, 0
 	for i := 0; i < len(src); i++ {
@@ -26,7 +26,7 @@ func compactJSON(src []byte) ([]byte, error) {
 			dst, copied = append(dst, src[copied:i]...), i+1
 		case b == '}' || b == ']':
 			depth--
-		case depth > maxJSONDepth:
+		case depth > MaxDepth:
 			return nil, invalidJSON(int64(i), "nested too deep")
 		case b == '{' || b == '[':
 			depth++
@@ -61,7 +61,7 @@ func syntaxError(src []byte) error {
 	problem := syntax.Err.Error()
 	switch char, size := utf8.DecodeRune(src[syntax.ByteOffset:]); {
 	case errors.Is(err, jsontext.ErrDuplicateName):
-		problem = "member " + excerpt([]byte(syntax.JSONPointer.LastToken())) + " appears twice"
+		problem = "member " + Excerpt([]byte(syntax.JSONPointer.LastToken())) + " appears twice"
 	case char == '\\':
 		problem = "invalid escape"
 	case char == utf8.RuneError && size == 1:
@@ -71,5 +71,5 @@ func syntaxError(src []byte) error {
 }
 
 func invalidJSON(offset int64, problem string) error {
-	return invalidf("Cannot parse JSON at byte %d: %s", offset, problem)
+	return Invalidf("Cannot parse JSON at byte %d: %s", offset, problem)
 }

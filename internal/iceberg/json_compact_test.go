@@ -18,31 +18,31 @@ func TestCompactJSON(t *testing.T) {
 		" {\n\t\"a b\" : [ 1.0 , -0 , 1E+400 ] }\r": `{"a b":[1.0,-0,1E+400]}`,
 		`[ "\u0061\/<" , "\\" , "\" ]" ]`:           `["\u0061\/<","\\","\" ]"]`,
 		`{"a": {"a": "\ud83d\ude00"}}`:              `{"a":{"a":"\ud83d\ude00"}}`,
-		nested(maxJSONDepth, "1, { }"):              nested(maxJSONDepth, "1,{}"),
+		nested(MaxDepth, "1, { }"):                  nested(MaxDepth, "1,{}"),
 	} {
-		if got, err := compactJSON([]byte(text)); err != nil || string(got) != want {
+		if got, err := Compact([]byte(text)); err != nil || string(got) != want {
 			t.Errorf("%.40q: got %.40q, %v", text, got, err)
 		}
 	}
 	for text, want := range map[string]string{
-		` `:                         "byte 1: unexpected end",
-		`["a`:                       "byte 3: unexpected end",
-		`1 2`:                       "byte 2: text after the value",
-		`[1 2]`:                     "byte 3: invalid character '2'",
-		`{"a":1 "b":2}`:             "byte 7: expected a comma",
-		`[{"a/~":1,"\u0061/~":2}]`:  "byte 10: member a/~ appears twice",
-		`["\udc00"]`:                "byte 2: invalid escape",
-		"[\"a\xc0\x80\"]":           "byte 3: the text is not UTF-8",
-		nested(maxJSONDepth+1, "1"): "nested too deep",
+		` `:                        "byte 1: unexpected end",
+		`["a`:                      "byte 3: unexpected end",
+		`1 2`:                      "byte 2: text after the value",
+		`[1 2]`:                    "byte 3: invalid character '2'",
+		`{"a":1 "b":2}`:            "byte 7: expected a comma",
+		`[{"a/~":1,"\u0061/~":2}]`: "byte 10: member a/~ appears twice",
+		`["\udc00"]`:               "byte 2: invalid escape",
+		"[\"a\xc0\x80\"]":          "byte 3: the text is not UTF-8",
+		nested(MaxDepth+1, "1"):    "nested too deep",
 	} {
-		if _, err := compactJSON([]byte(text)); !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), want) {
+		if _, err := Compact([]byte(text)); !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40q: got %v, want %q", text, err, want)
 		}
 	}
 }
 
 // TestCompactJSONIsLikeTheStandard compares random texts with encoding/json. They have no duplicate names
-// and no invalid characters, which only compactJSON rejects.
+// and no invalid characters, which only Compact rejects.
 func TestCompactJSONIsLikeTheStandard(t *testing.T) {
 	t.Parallel()
 	pieces := []string{"[", "[", "]", "]", `{"a":`, "}", ",", " ", "\n", `"`, `" ["`, `\`, `\"`, "1", "0", ".5", "-", "null"}
@@ -55,7 +55,7 @@ func TestCompactJSONIsLikeTheStandard(t *testing.T) {
 		}
 		var want bytes.Buffer
 		wantErr := json.Compact(&want, text)
-		got, err := compactJSON(text)
+		got, err := Compact(text)
 		if (err == nil) != (wantErr == nil) || !bytes.Equal(got, want.Bytes()) {
 			t.Fatalf("%q: got %q, %v, want %q, %v", text, got, err, want.Bytes(), wantErr)
 		}

@@ -2,28 +2,28 @@ package iceberg
 
 import "slices"
 
-// member is a name and the raw value of an object member.
-type member struct {
-	name string
-	raw  []byte
+// Member is a name and the raw value of an object member.
+type Member struct {
+	Name string
+	Raw  []byte
 }
 
-// reader decodes the members of an object. It keeps the first error in err, and all later
+// Reader decodes the members of an object. It keeps the first error in err, and all later
 // calls return zero values. Error texts match those of Iceberg's Java parsers.
-type reader struct {
-	members []member
-	arrays  map[string][][]byte // members whose elements were stored one by one
-	err     error
+type Reader struct {
+	Members []Member
+	Arrays  map[string][][]byte // members whose elements were stored one by one
+	Err     error
 }
 
-func readObject(raw []byte, what string) *reader {
-	r := &reader{members: make([]member, 0, 8)}
-	c := walkObject(raw)
-	for c.next() {
-		r.members = append(r.members, member{memberName(c.key), c.val})
+func Object(raw []byte, what string) *Reader {
+	r := &Reader{Members: make([]Member, 0, 8)}
+	c := WalkObject(raw)
+	for c.Next() {
+		r.Members = append(r.Members, Member{memberName(c.Key), c.Value})
 	}
-	if c.bad {
-		r.err = invalidf("Cannot parse %s from non-object: %s", what, excerpt(raw))
+	if c.Bad {
+		r.Err = Invalidf("Cannot parse %s from non-object: %s", what, Excerpt(raw))
 	}
 	return r
 }
@@ -49,25 +49,25 @@ func memberName(key []byte) string {
 	return string(key)
 }
 
-func (r *reader) fail(format string, args ...any) {
-	if r.err == nil {
-		r.err = invalidf(format, args...)
+func (r *Reader) Fail(format string, args ...any) {
+	if r.Err == nil {
+		r.Err = Invalidf(format, args...)
 	}
 }
 
-// has reports whether a member exists, even if it is null.
-func (r *reader) has(name string) bool {
-	return slices.ContainsFunc(r.members, func(m member) bool { return m.name == name })
+// Has reports whether a member exists, even if it is null.
+func (r *Reader) Has(name string) bool {
+	return slices.ContainsFunc(r.Members, func(m Member) bool { return m.Name == name })
 }
 
-// optional returns a member unless it is missing or null.
-func (r *reader) optional(name string) ([]byte, bool) {
-	if r.err != nil {
+// Optional returns a member unless it is missing or null.
+func (r *Reader) Optional(name string) ([]byte, bool) {
+	if r.Err != nil {
 		return nil, false
 	}
-	for i := range r.members {
-		if r.members[i].name == name {
-			return r.members[i].raw, !isNull(r.members[i].raw)
+	for i := range r.Members {
+		if r.Members[i].Name == name {
+			return r.Members[i].Raw, !IsNull(r.Members[i].Raw)
 		}
 	}
 	return nil, false
@@ -75,13 +75,13 @@ func (r *reader) optional(name string) ([]byte, bool) {
 
 // required returns a member and fails if it is missing or null. The argument kind is for
 // the message.
-func (r *reader) required(name, kind string) ([]byte, bool) {
-	raw, ok := r.optional(name)
-	if !ok && r.err == nil {
-		if r.has(name) {
-			r.fail("Cannot parse to %s value: %s: null", article(kind), name)
+func (r *Reader) required(name, kind string) ([]byte, bool) {
+	raw, ok := r.Optional(name)
+	if !ok && r.Err == nil {
+		if r.Has(name) {
+			r.Fail("Cannot parse to %s value: %s: null", article(kind), name)
 		} else {
-			r.fail("Cannot parse missing %s: %s", kind, name)
+			r.Fail("Cannot parse missing %s: %s", kind, name)
 		}
 	}
 	return raw, ok
@@ -96,123 +96,123 @@ func article(kind string) string {
 	}
 }
 
-func (r *reader) raw(name string) []byte {
-	raw, ok := r.optional(name)
+func (r *Reader) Raw(name string) []byte {
+	raw, ok := r.Optional(name)
 	if !ok {
-		r.fail("Cannot parse missing field: %s", name)
+		r.Fail("Cannot parse missing field: %s", name)
 	}
 	return raw
 }
 
-func (r *reader) toInt(name, kind string, raw []byte, bits int) int64 {
-	n, ok := decodeInt(raw, bits)
+func (r *Reader) toInt(name, kind string, raw []byte, bits int) int64 {
+	n, ok := DecodeInt(raw, bits)
 	if !ok {
-		r.fail("Cannot parse to %s value: %s: %s", article(kind), name, excerpt(raw))
+		r.Fail("Cannot parse to %s value: %s: %s", article(kind), name, Excerpt(raw))
 	}
 	return n
 }
 
-func (r *reader) int(name string) int {
+func (r *Reader) Int(name string) int {
 	if raw, ok := r.required(name, "int"); ok {
 		return int(r.toInt(name, "int", raw, 32))
 	}
 	return 0
 }
 
-func (r *reader) long(name string) int64 {
+func (r *Reader) Long(name string) int64 {
 	if raw, ok := r.required(name, "long"); ok {
 		return r.toInt(name, "long", raw, 64)
 	}
 	return 0
 }
 
-func (r *reader) optInt(name string) *int {
-	if raw, ok := r.optional(name); ok {
+func (r *Reader) OptInt(name string) *int {
+	if raw, ok := r.Optional(name); ok {
 		n := int(r.toInt(name, "int", raw, 32))
 		return &n
 	}
 	return nil
 }
 
-func (r *reader) optLong(name string) *int64 {
-	if raw, ok := r.optional(name); ok {
+func (r *Reader) OptLong(name string) *int64 {
+	if raw, ok := r.Optional(name); ok {
 		n := r.toInt(name, "long", raw, 64)
 		return &n
 	}
 	return nil
 }
 
-func (r *reader) toString(name string, raw []byte) string {
-	s, ok := decodeString(raw)
+func (r *Reader) toString(name string, raw []byte) string {
+	s, ok := DecodeString(raw)
 	if !ok {
-		r.fail("Cannot parse to a string value: %s: %s", name, excerpt(raw))
+		r.Fail("Cannot parse to a string value: %s: %s", name, Excerpt(raw))
 	}
 	return s
 }
 
-func (r *reader) string(name string) string {
+func (r *Reader) String(name string) string {
 	if raw, ok := r.required(name, "string"); ok {
 		return r.toString(name, raw)
 	}
 	return ""
 }
 
-func (r *reader) optString(name string) *string {
-	if raw, ok := r.optional(name); ok {
+func (r *Reader) OptString(name string) *string {
+	if raw, ok := r.Optional(name); ok {
 		s := r.toString(name, raw)
 		return &s
 	}
 	return nil
 }
 
-func (r *reader) bool(name string) bool {
+func (r *Reader) Bool(name string) bool {
 	raw, ok := r.required(name, "boolean")
 	if ok && string(raw) != "true" && string(raw) != "false" {
-		r.fail("Cannot parse to a boolean value: %s: %s", name, excerpt(raw))
+		r.Fail("Cannot parse to a boolean value: %s: %s", name, Excerpt(raw))
 	}
 	return string(raw) == "true"
 }
 
-// array returns the elements of a required array.
-func (r *reader) array(name string) [][]byte {
+// Array returns the elements of a required array.
+func (r *Reader) Array(name string) [][]byte {
 	if raw, ok := r.required(name, "list"); ok {
-		return r.toArray(name, raw)
+		return r.ToArray(name, raw)
 	}
 	return nil
 }
 
-// optArray returns the elements of an array, or nil if it is missing or null.
-func (r *reader) optArray(name string) [][]byte {
-	if elems, ok := r.arrays[name]; ok {
+// OptArray returns the elements of an array, or nil if it is missing or null.
+func (r *Reader) OptArray(name string) [][]byte {
+	if elems, ok := r.Arrays[name]; ok {
 		return elems
 	}
-	if raw, ok := r.optional(name); ok {
-		return r.toArray(name, raw)
+	if raw, ok := r.Optional(name); ok {
+		return r.ToArray(name, raw)
 	}
 	return nil
 }
 
-func (r *reader) toArray(name string, raw []byte) [][]byte {
+func (r *Reader) ToArray(name string, raw []byte) [][]byte {
 	out := [][]byte{}
-	c := walkArray(raw)
-	for c.next() {
-		out = append(out, c.val)
+	c := WalkArray(raw)
+	for c.Next() {
+		out = append(out, c.Value)
 	}
-	if c.bad {
-		r.fail("Cannot parse JSON array from non-array value: %s: %s", name, excerpt(raw))
+	if c.Bad {
+		r.Fail("Cannot parse JSON array from non-array value: %s: %s", name, Excerpt(raw))
 	}
 	return out
 }
 
-// parseElements parses the elements of an array. It stops after the first error.
-func parseElements[T any](r *reader, elems [][]byte, parse func([]byte) (T, error)) []T {
+// ParseElements parses the elements of an array. It stops after the first error.
+func ParseElements[T any](r *Reader, elems [][]byte, parse func([]byte) (T, error)) []T {
 	var out []T
 	for _, raw := range elems {
 		var elem T
-		if r.err == nil {
-			elem, r.err = parse(raw)
+		if r.Err == nil {
+			elem, r.Err = parse(raw)
 		}
-		if r.err != nil {
+		if r.Err != nil {
 			return nil
 		}
 		out = append(out, elem)
@@ -220,7 +220,7 @@ func parseElements[T any](r *reader, elems [][]byte, parse func([]byte) (T, erro
 	return out
 }
 
-func (r *reader) ints(name string, elems [][]byte) []int {
+func (r *Reader) Ints(name string, elems [][]byte) []int {
 	out := make([]int, 0, len(elems))
 	for _, raw := range elems {
 		out = append(out, int(r.toInt(name, "int", raw, 32)))
@@ -228,7 +228,7 @@ func (r *reader) ints(name string, elems [][]byte) []int {
 	return out
 }
 
-func (r *reader) longs(name string, elems [][]byte) []int64 {
+func (r *Reader) Longs(name string, elems [][]byte) []int64 {
 	out := make([]int64, 0, len(elems))
 	for _, raw := range elems {
 		out = append(out, r.toInt(name, "long", raw, 64))
@@ -236,56 +236,56 @@ func (r *reader) longs(name string, elems [][]byte) []int64 {
 	return out
 }
 
-func (r *reader) strings(name string, elems [][]byte) []string {
+func (r *Reader) Strings(name string, elems [][]byte) []string {
 	out := make([]string, 0, len(elems))
 	for _, raw := range elems {
-		s, ok := decodeString(raw)
+		s, ok := DecodeString(raw)
 		if !ok {
-			r.fail("Cannot parse string from non-text value in %s: %s", name, excerpt(raw))
+			r.Fail("Cannot parse string from non-text value in %s: %s", name, Excerpt(raw))
 		}
 		out = append(out, s)
 	}
 	return out
 }
 
-// stringMap returns a required object of strings.
-func (r *reader) stringMap(name string) map[string]string {
+// StringMap returns a required object of strings.
+func (r *Reader) StringMap(name string) map[string]string {
 	if raw, ok := r.required(name, "map"); ok {
-		return r.toStringMap(name, raw)
+		return r.ToStringMap(name, raw)
 	}
 	return nil
 }
 
-func (r *reader) toStringMap(name string, raw []byte) map[string]string {
+func (r *Reader) ToStringMap(name string, raw []byte) map[string]string {
 	out := map[string]string{}
-	c := walkObject(raw)
-	for c.next() {
-		out[string(c.key)] = r.toString(string(c.key), c.val)
+	c := WalkObject(raw)
+	for c.Next() {
+		out[string(c.Key)] = r.toString(string(c.Key), c.Value)
 	}
-	if c.bad {
-		r.fail("Cannot parse string map from non-object value: %s: %s", name, excerpt(raw))
+	if c.Bad {
+		r.Fail("Cannot parse string map from non-object value: %s: %s", name, Excerpt(raw))
 	}
 	return out
 }
 
-// checkStringMap makes the checks of toStringMap without building the map.
-func (r *reader) checkStringMap(name string, raw []byte) {
-	c := walkObject(raw)
-	for c.next() {
-		if c.val[0] != '"' {
-			r.fail("Cannot parse to a string value: %s: %s", excerpt(c.key), excerpt(c.val))
+// CheckStringMap makes the checks of toStringMap without building the map.
+func (r *Reader) CheckStringMap(name string, raw []byte) {
+	c := WalkObject(raw)
+	for c.Next() {
+		if c.Value[0] != '"' {
+			r.Fail("Cannot parse to a string value: %s: %s", Excerpt(c.Key), Excerpt(c.Value))
 		}
 	}
-	if c.bad {
-		r.fail("Cannot parse string map from non-object value: %s: %s", name, excerpt(raw))
+	if c.Bad {
+		r.Fail("Cannot parse string map from non-object value: %s: %s", name, Excerpt(raw))
 	}
 }
 
-// others returns the members with names other than the given ones.
-func (r *reader) others(names []string) []member {
-	var out []member
-	for _, m := range r.members {
-		if !slices.Contains(names, m.name) {
+// Others returns the members with names other than the given ones.
+func (r *Reader) Others(names []string) []Member {
+	var out []Member
+	for _, m := range r.Members {
+		if !slices.Contains(names, m.Name) {
 			out = append(out, m)
 		}
 	}

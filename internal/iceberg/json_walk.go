@@ -7,64 +7,64 @@ import (
 	"unicode/utf8"
 )
 
-// These functions scan compact JSON that compactJSON has validated or that comes from the
+// These functions scan compact JSON that Compact has validated or that comes from the
 // store. They skip unneeded members and report damage as errors.
 
-// cursor iterates over the members of an object or the elements of an array.
-type cursor struct {
-	b    []byte
-	i    int
-	end  byte
-	key  []byte // unescaped name of the member; nil in an array
-	val  []byte
-	bad  bool
-	done bool
+// Cursor iterates over the members of an object or the elements of an array.
+type Cursor struct {
+	b     []byte
+	i     int
+	end   byte
+	Key   []byte // unescaped name of the member; nil in an array
+	Value []byte
+	Bad   bool
+	Done  bool
 }
 
-func walkObject(raw []byte) cursor { return open(raw, '{', '}') }
-func walkArray(raw []byte) cursor  { return open(raw, '[', ']') }
+func WalkObject(raw []byte) Cursor { return open(raw, '{', '}') }
+func WalkArray(raw []byte) Cursor  { return open(raw, '[', ']') }
 
-func open(raw []byte, first, end byte) cursor {
-	c := cursor{b: raw, i: 1, end: end}
+func open(raw []byte, first, end byte) Cursor {
+	c := Cursor{b: raw, i: 1, end: end}
 	if len(raw) < 2 || raw[0] != first || raw[len(raw)-1] != end {
-		c.bad = true
+		c.Bad = true
 	} else if len(raw) == 2 {
-		c.done = true
+		c.Done = true
 	}
 	return c
 }
 
-// next advances to the next member or element. It returns false at the end, or if the
+// Next advances to the next member or element. It returns false at the end, or if the
 // JSON is damaged; then bad is set.
-func (c *cursor) next() bool {
-	if c.bad || c.done {
+func (c *Cursor) Next() bool {
+	if c.Bad || c.Done {
 		return false
 	}
 	if c.end == '}' {
 		n := stringEnd(c.b, c.i)
 		if n < 0 || n >= len(c.b) || c.b[n] != ':' {
-			c.bad = true
+			c.Bad = true
 			return false
 		}
-		c.key = c.b[c.i+1 : n-1]
-		if bytes.IndexByte(c.key, '\\') >= 0 {
-			c.key = unescape(c.key)
+		c.Key = c.b[c.i+1 : n-1]
+		if bytes.IndexByte(c.Key, '\\') >= 0 {
+			c.Key = unescape(c.Key)
 		}
 		c.i = n + 1
 	}
 	n := valueEnd(c.b, c.i)
 	if n < 0 || n >= len(c.b) {
-		c.bad = true
+		c.Bad = true
 		return false
 	}
-	c.val = c.b[c.i:n:n]
+	c.Value = c.b[c.i:n:n]
 	switch {
 	case c.b[n] == ',':
 		c.i = n + 1
 	case c.b[n] == c.end && n == len(c.b)-1:
-		c.done = true
+		c.Done = true
 	default:
-		c.bad = true
+		c.Bad = true
 		return false
 	}
 	return true
@@ -182,9 +182,9 @@ func hex4(b []byte) (rune, bool) {
 	return rune(n), err == nil
 }
 
-func isNull(raw []byte) bool { return string(raw) == "null" }
+func IsNull(raw []byte) bool { return string(raw) == "null" }
 
-func decodeString(raw []byte) (string, bool) {
+func DecodeString(raw []byte) (string, bool) {
 	if len(raw) < 2 || raw[0] != '"' || raw[len(raw)-1] != '"' {
 		return "", false
 	}
@@ -195,9 +195,9 @@ func decodeString(raw []byte) (string, bool) {
 	return string(content), true
 }
 
-// decodeInt parses an integer. Like Iceberg's Java parsers, it rejects numbers with a
+// DecodeInt parses an integer. Like Iceberg's Java parsers, it rejects numbers with a
 // fraction or an exponent.
-func decodeInt(raw []byte, bits int) (int64, bool) {
+func DecodeInt(raw []byte, bits int) (int64, bool) {
 	if len(raw) == 0 || raw[0] != '-' && (raw[0] < '0' || raw[0] > '9') {
 		return 0, false
 	}
@@ -205,7 +205,7 @@ func decodeInt(raw []byte, bits int) (int64, bool) {
 	return n, err == nil
 }
 
-func appendString(dst []byte, s string) []byte {
+func AppendString(dst []byte, s string) []byte {
 	const hex = "0123456789abcdef"
 	dst = append(dst, '"')
 	from := 0
@@ -233,31 +233,31 @@ func appendString(dst []byte, s string) []byte {
 	return append(dst, '"')
 }
 
-// appendName appends the name of a member, preceded by a comma if needed.
-func appendName(dst []byte, name string) []byte {
+// AppendName appends the name of a member, preceded by a comma if needed.
+func AppendName(dst []byte, name string) []byte {
 	if n := len(dst); n > 0 && dst[n-1] != '{' {
 		dst = append(dst, ',')
 	}
-	dst = appendString(dst, name)
+	dst = AppendString(dst, name)
 	return append(dst, ':')
 }
 
-func appendIntMember(dst []byte, name string, n int64) []byte {
-	return strconv.AppendInt(appendName(dst, name), n, 10)
+func AppendIntMember(dst []byte, name string, n int64) []byte {
+	return strconv.AppendInt(AppendName(dst, name), n, 10)
 }
 
-func appendStringMember(dst []byte, name, s string) []byte {
-	return appendString(appendName(dst, name), s)
+func AppendStringMember(dst []byte, name, s string) []byte {
+	return AppendString(AppendName(dst, name), s)
 }
 
-func appendRawMember(dst []byte, name string, raw []byte) []byte {
-	return append(appendName(dst, name), raw...)
+func AppendRawMember(dst []byte, name string, raw []byte) []byte {
+	return append(AppendName(dst, name), raw...)
 }
 
-// appendWithoutNulls appends compact JSON without members that are null. Some of
+// AppendWithoutNulls appends compact JSON without members that are null. Some of
 // Iceberg's parsers accept a missing member but reject a null one. It runs in linear time
 // at any depth.
-func appendWithoutNulls(dst, raw []byte) []byte {
+func AppendWithoutNulls(dst, raw []byte) []byte {
 	start := len(dst)
 	separate := func() {
 		if n := len(dst); n > start && dst[n-1] != '{' && dst[n-1] != '[' && dst[n-1] != ':' {
@@ -295,8 +295,8 @@ func appendWithoutNulls(dst, raw []byte) []byte {
 	return dst
 }
 
-// excerpt shortens raw text for an error message.
-func excerpt(raw []byte) string {
+// Excerpt shortens raw text for an error message.
+func Excerpt(raw []byte) string {
 	const most = 200
 	if len(raw) <= most {
 		return string(raw)
@@ -308,8 +308,8 @@ func excerpt(raw []byte) string {
 	return string(raw[:cut]) + "…"
 }
 
-func appendRawArray[E any](dst []byte, name string, elems []E, raw func(E) []byte) []byte {
-	dst = append(appendName(dst, name), '[')
+func AppendRawArray[E any](dst []byte, name string, elems []E, raw func(E) []byte) []byte {
+	dst = append(AppendName(dst, name), '[')
 	for i, e := range elems {
 		if i > 0 {
 			dst = append(dst, ',')

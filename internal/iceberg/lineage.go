@@ -5,8 +5,8 @@ import "slices"
 // Lineage holds all schemas of a table. It resolves a column name to every field that
 // ever had this name. It is immutable.
 type Lineage struct {
-	schemas []*schemaBody // oldest first
-	current *schemaBody
+	schemas []*SchemaIndex // oldest first
+	current *SchemaIndex
 	bytes   int
 	// names has the ids of the fields that ever had a path, after FoldName. A column that a view has lost has none.
 	names map[string][]int
@@ -22,16 +22,16 @@ type Column struct {
 	Required bool
 }
 
-// parseLineage reads the stored JSON array of a table's schemas.
-func parseLineage(schemas []byte, currentID int) (*Lineage, error) {
+// ParseLineage reads the stored JSON array of a table's schemas.
+func ParseLineage(schemas []byte, currentID int) (*Lineage, error) {
 	l := &Lineage{bytes: len(schemas)}
-	items := walkArray(schemas)
-	for items.next() {
-		s, err := storedSchema(items.val)
+	items := WalkArray(schemas)
+	for items.Next() {
+		s, err := StoredSchema(items.Value)
 		if err != nil {
-			return nil, corrupt(err)
+			return nil, Corrupt(err)
 		}
-		b, err := s.parsed()
+		b, err := s.Index()
 		if err != nil {
 			return nil, err
 		}
@@ -40,8 +40,8 @@ func parseLineage(schemas []byte, currentID int) (*Lineage, error) {
 			l.current = b
 		}
 	}
-	if items.bad || l.current == nil {
-		return nil, corrupt(invalidf("Document has no schema %d", currentID))
+	if items.Bad || l.current == nil {
+		return nil, Corrupt(Invalidf("Document has no schema %d", currentID))
 	}
 	l.names = foldedIDs(l.schemas...)
 	return l, nil
@@ -63,16 +63,16 @@ func (l *Lineage) Bytes() int { return 6 * l.bytes }
 func (l *Lineage) ColumnsNamed(path string) ([]Column, error) {
 	var ids []int
 	for _, b := range l.schemas {
-		i, ok := b.byName[path]
-		if !ok || b.fields[i].path != path {
+		i, ok := b.ByName[path]
+		if !ok || b.Fields[i].Path != path {
 			continue // The short name of a field within a list or map is not a path.
 		}
-		if id := b.fields[i].ID; !slices.Contains(ids, id) {
+		if id := b.Fields[i].ID; !slices.Contains(ids, id) {
 			ids = append(ids, id)
 		}
 	}
 	if len(ids) == 0 {
-		return nil, invalidf("there is no column %s in any schema of the table", excerpt([]byte(path)))
+		return nil, Invalidf("there is no column %s in any schema of the table", Excerpt([]byte(path)))
 	}
 	slices.Sort(ids)
 	out := make([]Column, len(ids))
@@ -95,15 +95,15 @@ func (l *Lineage) ColumnByID(id int) (*Column, error) {
 			continue
 		}
 		if around := b.enclosingCollection(i); around != nil {
-			return nil, invalidf("column %s is within the %[3]s %[2]s: use that column instead", excerpt([]byte(b.fields[i].path)), around.path, around.Type)
+			return nil, Invalidf("column %s is within the %[3]s %[2]s: use that column instead", Excerpt([]byte(b.Fields[i].Path)), around.Path, around.Type)
 		}
-		out.Types = append(out.Types, b.fields[i].Type)
-		out.Required = b.fields[i].Required
+		out.Types = append(out.Types, b.Fields[i].Type)
+		out.Required = b.Fields[i].Required
 	}
 	if out.Types == nil {
 		return nil, nil
 	}
-	if f := l.current.fieldByID(id); f != nil {
+	if f := l.current.FieldByID(id); f != nil {
 		out.Required = f.Required
 	}
 	return out, nil
@@ -119,8 +119,8 @@ func (l *Lineage) Within(inner, outer int) (always, ever bool) {
 			continue
 		}
 		inside := false
-		for p := b.fields[i].parent; p >= 0 && !inside; p = b.fields[p].parent {
-			inside = b.fields[p].ID == outer
+		for p := b.Fields[i].Parent; p >= 0 && !inside; p = b.Fields[p].Parent {
+			inside = b.Fields[p].ID == outer
 		}
 		always, ever = always && inside, ever || inside
 	}
@@ -151,11 +151,11 @@ func (l *Lineage) currentField(path string) (Field, error) {
 		return Field{}, err
 	}
 	if len(columns) > 1 {
-		return Field{}, invalidf("column name %s is ambiguous: schemas of the table use it for %d different fields, including ids %d and %d", excerpt([]byte(path)), len(columns), columns[0].ID, columns[1].ID)
+		return Field{}, Invalidf("column name %s is ambiguous: schemas of the table use it for %d different fields, including ids %d and %d", Excerpt([]byte(path)), len(columns), columns[0].ID, columns[1].ID)
 	}
-	f := l.current.fieldByID(columns[0].ID)
+	f := l.current.FieldByID(columns[0].ID)
 	if f == nil {
-		return Field{}, invalidf("column %s was dropped from the table", excerpt([]byte(path)))
+		return Field{}, Invalidf("column %s was dropped from the table", Excerpt([]byte(path)))
 	}
 	return *f.Field, nil
 }

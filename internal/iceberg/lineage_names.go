@@ -17,11 +17,11 @@ func FoldName(name string) string {
 func FoldRune(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }
 
 // foldedIDs returns the ids of the fields of schemas by their folded paths.
-func foldedIDs(schemas ...*schemaBody) map[string][]int {
+func foldedIDs(schemas ...*SchemaIndex) map[string][]int {
 	out := map[string][]int{}
 	for _, b := range schemas {
-		for i := range b.fields {
-			if name, id := FoldName(b.fields[i].path), b.fields[i].ID; !slices.Contains(out[name], id) {
+		for i := range b.Fields {
+			if name, id := FoldName(b.Fields[i].Path), b.Fields[i].ID; !slices.Contains(out[name], id) {
 				out[name] = append(out[name], id)
 			}
 		}
@@ -29,16 +29,16 @@ func foldedIDs(schemas ...*schemaBody) map[string][]int {
 	return out
 }
 
-// lineageOfView returns a view's current schema, with the names that its columns had in all of the view's schemas.
-func lineageOfView(schema *Schema, all []*Schema) (*Lineage, error) {
-	current, err := schema.parsed()
+// LineageOfView returns a view's current schema, with the names that its columns had in all of the view's schemas.
+func LineageOfView(schema *Schema, all []*Schema) (*Lineage, error) {
+	current, err := schema.Index()
 	if err != nil {
 		return nil, err
 	}
 	today := foldedIDs(current)
-	l := &Lineage{schemas: []*schemaBody{current}, current: current, bytes: len(schema.raw), names: foldedIDs(current)}
+	l := &Lineage{schemas: []*SchemaIndex{current}, current: current, bytes: len(schema.raw), names: foldedIDs(current)}
 	for _, s := range all {
-		b, err := s.parsed()
+		b, err := s.Index()
 		if err != nil {
 			return nil, err
 		}
@@ -48,8 +48,8 @@ func lineageOfView(schema *Schema, all []*Schema) (*Lineage, error) {
 				continue
 			}
 			renamed := slices.DeleteFunc(slices.Clone(ids), func(id int) bool {
-				f := current.fieldByID(id)
-				return f == nil || then[FoldName(f.path)] != nil || slices.Contains(l.names[name], id)
+				f := current.FieldByID(id)
+				return f == nil || then[FoldName(f.Path)] != nil || slices.Contains(l.names[name], id)
 			})
 			l.names[name] = append(l.names[name], renamed...)
 		}
@@ -93,8 +93,8 @@ func (l *Lineage) IDs(path string) []int { return l.names[FoldName(path)] }
 // PathOf returns the last path of a field, or "" if no schema has it.
 func (l *Lineage) PathOf(id int) string {
 	for _, b := range slices.Backward(l.schemas) {
-		if f := b.fieldByID(id); f != nil {
-			return f.path
+		if f := b.FieldByID(id); f != nil {
+			return f.Path
 		}
 	}
 	return ""

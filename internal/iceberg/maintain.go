@@ -33,7 +33,7 @@ func (t *Table) ReplaceCommit(ctx context.Context, snapshot []byte) ([]Requireme
 		return nil, nil, err
 	}
 	if s.ChangesRows() || s.ParentID == nil {
-		return nil, nil, invalidf("Snapshot %d does not replace files of another snapshot", s.ID)
+		return nil, nil, Invalidf("Snapshot %d does not replace files of another snapshot", s.ID)
 	}
 	own := []map[string]any{{"action": "add-snapshot", "snapshot": json.RawMessage(snapshot)}}
 	for _, name := range append([]string{MainBranch}, t.BranchesAtMain()...) {

@@ -282,12 +282,12 @@ func (t *Table) readOrdinals(raw []byte) error {
 	fields := bytes.Split(raw, []byte{','})
 	t.small = len(fields) == numLists
 	if len(fields) != int(t.lastList()) {
-		return invalidf("Stored head has %d ordinals, expected %d or %d", len(fields), PartitionStatistics, numLists)
+		return Invalidf("Stored head has %d ordinals, expected %d or %d", len(fields), PartitionStatistics, numLists)
 	}
 	for i, field := range fields {
 		n, err := strconv.ParseUint(string(field), 10, 64)
 		if err != nil {
-			return invalidf("Stored head has an invalid ordinal: %s", excerpt(field))
+			return Invalidf("Stored head has an invalid ordinal: %s", Excerpt(field))
 		}
 		t.lists[i+1].next = n
 	}

@@ -17,25 +17,25 @@ func paths(location string, properties map[string]string) []NamedLocation {
 func ReadPaths(pieces ...[]byte) ([]NamedLocation, error) {
 	document := withoutHistory(pieces)
 	location, found := "", make(map[string]string)
-	properties := cursor{done: true}
-	c := walkObject(document)
-	for missing := 2; missing > 0 && c.next(); {
-		switch string(c.key) {
+	properties := Cursor{Done: true}
+	c := WalkObject(document)
+	for missing := 2; missing > 0 && c.Next(); {
+		switch string(c.Key) {
 		case "location":
-			location, _ = decodeString(c.val)
+			location, _ = DecodeString(c.Value)
 			missing--
 		case "properties":
-			properties = walkObject(c.val)
+			properties = WalkObject(c.Value)
 			missing--
 		}
 	}
-	for properties.next() {
-		if slices.Contains(pathProperties[:], string(properties.key)) {
-			found[string(properties.key)], _ = decodeString(properties.val)
+	for properties.Next() {
+		if slices.Contains(pathProperties[:], string(properties.Key)) {
+			found[string(properties.Key)], _ = DecodeString(properties.Value)
 		}
 	}
-	if c.bad || properties.bad {
-		return nil, corrupt(invalidf("Document is not valid: %s", excerpt(document)))
+	if c.Bad || properties.Bad {
+		return nil, Corrupt(Invalidf("Document is not valid: %s", Excerpt(document)))
 	}
 	return paths(location, found), nil
 }

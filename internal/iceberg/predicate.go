@@ -57,7 +57,7 @@ func (p *Predicate) columnPredicates(dst []*Predicate) []*Predicate {
 func (p *Predicate) JSON() []byte {
 	return p.appendJSON(nil, func(dst []byte, column string) []byte {
 		dst = append(dst, `{"type":"reference"`...)
-		return append(appendStringMember(dst, "name", column), '}')
+		return append(AppendStringMember(dst, "name", column), '}')
 	})
 }
 

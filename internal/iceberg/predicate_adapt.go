@@ -6,7 +6,7 @@ import "encoding/json"
 func InTexts(column string, values []string) *Predicate {
 	p := &Predicate{op: "in", column: column}
 	for _, value := range values {
-		p.values = append(p.values, literal{raw: appendString(nil, value)})
+		p.values = append(p.values, literal{raw: AppendString(nil, value)})
 	}
 	return p
 }
@@ -36,12 +36,12 @@ func (p *Predicate) Adapt(l *Lineage) (*Predicate, error) {
 	ids := l.names[FoldName(p.column)]
 	switch {
 	case len(ids) > 1:
-		return nil, invalidf("column name %s is ambiguous: %d different columns have had it", excerpt([]byte(p.column)), len(ids))
-	case len(ids) == 0 || l.current.fieldByID(ids[0]) == nil:
-		return nil, invalidf("column %s was dropped", excerpt([]byte(p.column)))
+		return nil, Invalidf("column name %s is ambiguous: %d different columns have had it", Excerpt([]byte(p.column)), len(ids))
+	case len(ids) == 0 || l.current.FieldByID(ids[0]) == nil:
+		return nil, Invalidf("column %s was dropped", Excerpt([]byte(p.column)))
 	}
-	f := l.current.fieldByID(ids[0])
-	out.column = f.path
+	f := l.current.FieldByID(ids[0])
+	out.column = f.Path
 	for _, value := range p.values {
 		out.values = append(out.values, value.convertedTo(f.Type))
 	}

@@ -30,7 +30,7 @@ func (p *Predicate) checkColumnType(t *Type) error {
 	}
 	for _, value := range p.values {
 		if !value.isValueOf(t) {
-			return invalidf("%s is not a valid value of type %s of column %s", excerpt(value.raw), t, p.column)
+			return Invalidf("%s is not a valid value of type %s of column %s", Excerpt(value.raw), t, p.column)
 		}
 	}
 	return nil
@@ -43,16 +43,16 @@ func (p *Predicate) checkOperation(t *Type) error {
 		return nil
 	case "is-nan", "not-nan":
 		if !t.IsFloat() {
-			return invalidf("%s requires a floating-point column, but column %s has type %s", p.op, p.column, t)
+			return Invalidf("%s requires a floating-point column, but column %s has type %s", p.op, p.column, t)
 		}
 	case "starts-with", "not-starts-with":
 		if t.Kind != KindString {
-			return invalidf("%s requires a string column, but column %s has type %s", p.op, p.column, t)
+			return Invalidf("%s requires a string column, but column %s has type %s", p.op, p.column, t)
 		}
 	}
 	switch t.Kind {
 	case KindStruct, KindList, KindMap, KindUnknown, KindVariant, KindGeometry, KindGeography:
-		return invalidf("column %s has type %s, which does not support comparisons", p.column, t)
+		return Invalidf("column %s has type %s, which does not support comparisons", p.column, t)
 	}
 	return nil
 }

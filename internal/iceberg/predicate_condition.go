@@ -36,14 +36,14 @@ func (p *Predicate) Resolve(l *Lineage) (Condition, error) {
 	if err != nil {
 		return out, err
 	}
-	for i := l.current.byID[f.ID]; i >= 0; i = l.current.fields[i].parent {
-		out.Path = append(out.Path, *l.current.fields[i].Field)
+	for i := l.current.byID[f.ID]; i >= 0; i = l.current.Fields[i].Parent {
+		out.Path = append(out.Path, *l.current.Fields[i].Field)
 	}
 	slices.Reverse(out.Path)
 	for _, value := range p.values {
 		text, ok := value.canonical(f.Type)
 		if !ok {
-			return out, invalidf("%s is not a valid value of type %s of column %s", excerpt(value.raw), f.Type, p.column)
+			return out, Invalidf("%s is not a valid value of type %s of column %s", Excerpt(value.raw), f.Type, p.column)
 		}
 		out.Values = append(out.Values, text)
 	}
@@ -66,7 +66,7 @@ func (v literal) canonical(t *Type) (text string, ok bool) {
 func (l *Lineage) Schemas() [][]Field {
 	out := make([][]Field, len(l.schemas))
 	for i, b := range l.schemas {
-		out[i] = b.root.Fields
+		out[i] = b.Root.Fields
 	}
 	return out
 }

@@ -4,34 +4,34 @@ import "fmt"
 
 // readTransformTerm reads an operand that applies a partition transform to a column. It returns the
 // transform as partition specs name it, and the column's JSON. The column is nil for other operands.
-func readTransformTerm(r *reader, raw []byte) (transform string, column []byte) {
-	term := readObject(raw, "term")
-	switch kind := term.optString("type"); {
+func readTransformTerm(r *Reader, raw []byte) (transform string, column []byte) {
+	term := Object(raw, "term")
+	switch kind := term.OptString("type"); {
 	case kind == nil:
 		return "", nil
 	case *kind == "transform":
-		transform, column = term.string("transform"), term.raw("term")
+		transform, column = term.String("transform"), term.Raw("term")
 	case *kind == "apply":
 		transform, column = readTransformCall(term)
 	default:
 		return "", nil
 	}
-	if term.err == nil && transform == "" {
-		term.fail("Invalid expression: %s is not a partition transform of a column, and the catalog evaluates no other functions", excerpt(raw))
+	if term.Err == nil && transform == "" {
+		term.Fail("Invalid expression: %s is not a partition transform of a column, and the catalog evaluates no other functions", Excerpt(raw))
 	}
-	if r.err = term.err; r.err != nil {
+	if r.Err = term.Err; r.Err != nil {
 		return "", nil
 	}
 	return transform, column
 }
 
 // readTransformCall reads a call such as day(column) or bucket(16, column). The transform is "" for other calls.
-func readTransformCall(r *reader) (transform string, column []byte) {
-	function, list := r.raw("function"), r.raw("arguments")
-	if r.err != nil {
+func readTransformCall(r *Reader) (transform string, column []byte) {
+	function, list := r.Raw("function"), r.Raw("arguments")
+	if r.Err != nil {
 		return "", nil
 	}
-	name, arguments := readFunctionName(r, function), r.toArray("arguments", list)
+	name, arguments := readFunctionName(r, function), r.ToArray("arguments", list)
 	switch {
 	case len(arguments) == 1 && arguments[0][0] == '{':
 		return name, arguments[0]
@@ -45,21 +45,21 @@ func readTransformCall(r *reader) (transform string, column []byte) {
 
 // readFunctionName returns the name of a function of the specification, or "" if the function has a
 // namespace or belongs to another catalog.
-func readFunctionName(r *reader, raw []byte) string {
+func readFunctionName(r *Reader, raw []byte) string {
 	if raw[0] == '{' {
-		function := readObject(raw, "function")
-		catalog := function.optString("catalog")
-		if raw = function.raw("identifier"); function.err != nil || catalog != nil && *catalog != "iceberg_functions" {
+		function := Object(raw, "function")
+		catalog := function.OptString("catalog")
+		if raw = function.Raw("identifier"); function.Err != nil || catalog != nil && *catalog != "iceberg_functions" {
 			return ""
 		}
 	}
 	if raw[0] == '[' {
-		parts := r.toArray("identifier", raw)
+		parts := r.ToArray("identifier", raw)
 		if len(parts) != 1 {
 			return ""
 		}
 		raw = parts[0]
 	}
-	name, _ := decodeString(raw)
+	name, _ := DecodeString(raw)
 	return name
 }

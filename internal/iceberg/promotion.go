@@ -2,10 +2,10 @@ package iceberg
 
 import "slices"
 
-// readableAs reports whether values of the type in old files can be read as another one.
-func (t *Type) readableAs(to *Type) bool {
+// ReadableAs reports whether values of the type in old files can be read as another one.
+func (t *Type) ReadableAs(to *Type) bool {
 	switch {
-	case t.Kind == to.Kind && t.Kind >= KindStruct, t.text == to.text, t.Kind == KindUnknown:
+	case t.Kind == to.Kind && t.Kind >= KindStruct, t.Text == to.Text, t.Kind == KindUnknown:
 		return true
 	case t.Kind == KindDecimal:
 		return to.Kind == KindDecimal && t.scale == to.scale && t.length <= to.length
@@ -20,7 +20,7 @@ var wider = map[Kind][]Kind{
 	KindDate:  {KindTimestamp, KindTimestampNs},
 }
 
-// widensTo is readableAs for the changes that all engines follow. They can't read dates as timestamps.
-func (t *Type) widensTo(to *Type) bool {
-	return t.text == to.text && t.Kind == to.Kind || t.Kind != KindDate && to.Kind < KindStruct && t.readableAs(to)
+// WidensTo is readableAs for the changes that all engines follow. They can't read dates as timestamps.
+func (t *Type) WidensTo(to *Type) bool {
+	return t.Text == to.Text && t.Kind == to.Kind || t.Kind != KindDate && to.Kind < KindStruct && t.ReadableAs(to)
 }

@@ -34,43 +34,43 @@ type namedRef struct {
 
 // readRef reads the members that are common to refs in documents and set-snapshot-ref
 // updates.
-func readRef(r *reader) Ref {
+func readRef(r *Reader) Ref {
 	ref := Ref{
-		SnapshotID:         r.long("snapshot-id"),
-		Type:               RefType(strings.ToLower(r.string("type"))),
-		MinSnapshotsToKeep: r.optInt("min-snapshots-to-keep"),
-		MaxSnapshotAgeMs:   r.optLong("max-snapshot-age-ms"),
-		MaxRefAgeMs:        r.optLong("max-ref-age-ms"),
+		SnapshotID:         r.Long("snapshot-id"),
+		Type:               RefType(strings.ToLower(r.String("type"))),
+		MinSnapshotsToKeep: r.OptInt("min-snapshots-to-keep"),
+		MaxSnapshotAgeMs:   r.OptLong("max-snapshot-age-ms"),
+		MaxRefAgeMs:        r.OptLong("max-ref-age-ms"),
 	}
 	switch {
-	case r.err != nil:
+	case r.Err != nil:
 	case ref.Type != Branch && ref.Type != Tag:
-		r.fail("Invalid snapshot ref type: %s", excerpt([]byte(ref.Type)))
+		r.Fail("Invalid snapshot ref type: %s", Excerpt([]byte(ref.Type)))
 	case ref.Type == Tag && ref.MinSnapshotsToKeep != nil:
-		r.fail("Tags do not support setting minSnapshotsToKeep")
+		r.Fail("Tags do not support setting minSnapshotsToKeep")
 	case ref.Type == Tag && ref.MaxSnapshotAgeMs != nil:
-		r.fail("Tags do not support setting maxSnapshotAgeMs")
+		r.Fail("Tags do not support setting maxSnapshotAgeMs")
 	case ref.MinSnapshotsToKeep != nil && *ref.MinSnapshotsToKeep <= 0:
-		r.fail("Min snapshots to keep must be greater than 0")
+		r.Fail("Min snapshots to keep must be greater than 0")
 	case ref.MaxSnapshotAgeMs != nil && *ref.MaxSnapshotAgeMs <= 0:
-		r.fail("Max snapshot age must be greater than 0 ms")
+		r.Fail("Max snapshot age must be greater than 0 ms")
 	case ref.MaxRefAgeMs != nil && *ref.MaxRefAgeMs <= 0:
-		r.fail("Max reference age must be greater than 0")
+		r.Fail("Max reference age must be greater than 0")
 	}
 	return ref
 }
 
 func newRef(name string, ref Ref) namedRef {
-	dst := appendIntMember([]byte{'{'}, "snapshot-id", ref.SnapshotID)
-	dst = appendStringMember(dst, "type", string(ref.Type))
+	dst := AppendIntMember([]byte{'{'}, "snapshot-id", ref.SnapshotID)
+	dst = AppendStringMember(dst, "type", string(ref.Type))
 	if ref.MinSnapshotsToKeep != nil {
-		dst = appendIntMember(dst, "min-snapshots-to-keep", int64(*ref.MinSnapshotsToKeep))
+		dst = AppendIntMember(dst, "min-snapshots-to-keep", int64(*ref.MinSnapshotsToKeep))
 	}
 	if ref.MaxSnapshotAgeMs != nil {
-		dst = appendIntMember(dst, "max-snapshot-age-ms", *ref.MaxSnapshotAgeMs)
+		dst = AppendIntMember(dst, "max-snapshot-age-ms", *ref.MaxSnapshotAgeMs)
 	}
 	if ref.MaxRefAgeMs != nil {
-		dst = appendIntMember(dst, "max-ref-age-ms", *ref.MaxRefAgeMs)
+		dst = AppendIntMember(dst, "max-ref-age-ms", *ref.MaxRefAgeMs)
 	}
 	return namedRef{name, ref, append(dst, '}')}
 }
@@ -89,20 +89,20 @@ func samePointee[T comparable](a, b *T) bool {
 // parseRefs parses the refs of a document, ordered by name.
 func parseRefs(raw []byte) ([]namedRef, error) {
 	refs := []namedRef{}
-	c := walkObject(raw)
-	for c.next() {
-		if isNull(c.val) {
-			return nil, invalidf("Cannot parse snapshot reference %s from null", excerpt(c.key))
+	c := WalkObject(raw)
+	for c.Next() {
+		if IsNull(c.Value) {
+			return nil, Invalidf("Cannot parse snapshot reference %s from null", Excerpt(c.Key))
 		}
-		r := readObject(c.val, "snapshot reference")
+		r := Object(c.Value, "snapshot reference")
 		ref := readRef(r)
-		if r.err != nil {
-			return nil, r.err
+		if r.Err != nil {
+			return nil, r.Err
 		}
-		refs = append(refs, namedRef{string(c.key), ref, appendWithoutNulls(nil, c.val)})
+		refs = append(refs, namedRef{string(c.Key), ref, AppendWithoutNulls(nil, c.Value)})
 	}
-	if c.bad {
-		return nil, invalidf("Cannot parse refs from non-object: %s", excerpt(raw))
+	if c.Bad {
+		return nil, Invalidf("Cannot parse refs from non-object: %s", Excerpt(raw))
 	}
 	slices.SortFunc(refs, func(a, b namedRef) int { return strings.Compare(a.name, b.name) })
 	return refs, nil

@@ -31,18 +31,18 @@ func (a *Append) Renumber(t *Table, manifestList string) ([]Update, error) {
 	sequence, firstRowID := t.Numbers()
 	current, _ := t.Snapshot(t.currentSnapshotID)
 	dst := []byte{'{'}
-	for c := walkObject(a.json); c.next(); {
-		switch name := string(c.key); name {
+	for c := WalkObject(a.json); c.Next(); {
+		switch name := string(c.Key); name {
 		case "sequence-number":
-			dst = appendIntMember(dst, name, sequence)
+			dst = AppendIntMember(dst, name, sequence)
 		case "first-row-id":
-			dst = appendIntMember(dst, name, firstRowID)
+			dst = AppendIntMember(dst, name, firstRowID)
 		case "timestamp-ms":
-			dst = appendIntMember(dst, name, max(a.TimestampMs, current.TimestampMs))
+			dst = AppendIntMember(dst, name, max(a.TimestampMs, current.TimestampMs))
 		case "manifest-list":
-			dst = appendStringMember(dst, name, manifestList)
+			dst = AppendStringMember(dst, name, manifestList)
 		default:
-			dst = appendRawMember(dst, name, c.val)
+			dst = AppendRawMember(dst, name, c.Value)
 		}
 	}
 	add, err := addSnapshotUpdate(append(dst, '}'))

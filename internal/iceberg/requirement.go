@@ -26,7 +26,7 @@ func IsCreate(reqs []Requirement) bool {
 }
 
 // requirementParsers maps each requirement type to its parser.
-var requirementParsers = map[string]func(*reader) Requirement{
+var requirementParsers = map[string]func(*Reader) Requirement{
 	"assert-create":                     readAssertCreate,
 	"assert-table-uuid":                 readAssertTableUUID,
 	"assert-view-uuid":                  readAssertViewUUID,
@@ -49,25 +49,25 @@ func ParseRequirements(raw []byte) ([]Requirement, error) {
 		return nil, err
 	}
 	if len(elems) > maxRequirements {
-		return nil, invalidf("Too many requirements: a commit can have at most %d", maxRequirements)
+		return nil, Invalidf("Too many requirements: a commit can have at most %d", maxRequirements)
 	}
 	reqs := make([]Requirement, 0, len(elems))
 	for _, elem := range elems {
-		r := readObject(elem, "update requirement")
-		if r.err == nil && !r.has("type") {
-			return nil, invalidf("Cannot parse update requirement. Missing field: type")
+		r := Object(elem, "update requirement")
+		if r.Err == nil && !r.Has("type") {
+			return nil, Invalidf("Cannot parse update requirement. Missing field: type")
 		}
-		kind := r.string("type")
-		if r.err != nil {
-			return nil, r.err
+		kind := r.String("type")
+		if r.Err != nil {
+			return nil, r.Err
 		}
 		parse, ok := requirementParsers[strings.ToLower(kind)]
 		if !ok {
-			return nil, invalidf("Unrecognized update requirement. Cannot convert to json: %s", excerpt([]byte(kind)))
+			return nil, Invalidf("Unrecognized update requirement. Cannot convert to json: %s", Excerpt([]byte(kind)))
 		}
 		req := parse(r)
-		if r.err != nil {
-			return nil, r.err
+		if r.Err != nil {
+			return nil, r.Err
 		}
 		req.kind = strings.ToLower(kind)
 		reqs = append(reqs, req)
@@ -80,13 +80,13 @@ func parseArray(raw []byte, what string) ([][]byte, error) {
 	if len(raw) == 0 {
 		return nil, nil
 	}
-	raw, err := compactJSON(raw)
-	if err != nil || isNull(raw) {
+	raw, err := Compact(raw)
+	if err != nil || IsNull(raw) {
 		return nil, err
 	}
-	r := &reader{}
-	elems := r.toArray(what, raw)
-	return elems, r.err
+	r := &Reader{}
+	elems := r.ToArray(what, raw)
+	return elems, r.Err
 }
 
 // CheckRequirements checks requirements against a table. The base is nil if the table
@@ -94,7 +94,7 @@ func parseArray(raw []byte, what string) ([][]byte, error) {
 func CheckRequirements(base *Table, reqs []Requirement) error {
 	for _, r := range reqs {
 		if r.table == nil {
-			return invalidf("Cannot validate %s against a table", r.kind)
+			return Invalidf("Cannot validate %s against a table", r.kind)
 		}
 		if err := r.table(base); err != nil {
 			return err
@@ -108,7 +108,7 @@ func CheckRequirements(base *Table, reqs []Requirement) error {
 func CheckViewRequirements(base *View, reqs []Requirement) error {
 	for _, r := range reqs {
 		if r.view == nil {
-			return invalidf("Cannot validate %s against a view", r.kind)
+			return Invalidf("Cannot validate %s against a view", r.kind)
 		}
 		if err := r.view(base); err != nil {
 			return err
@@ -117,53 +117,53 @@ func CheckViewRequirements(base *View, reqs []Requirement) error {
 	return nil
 }
 
-func readAssertCreate(*reader) Requirement {
+func readAssertCreate(*Reader) Requirement {
 	return Requirement{
 		table: func(base *Table) error {
 			if base != nil {
-				return unmetf("table already exists")
+				return Unmetf("table already exists")
 			}
 			return nil
 		},
 		view: func(base *View) error {
 			if base != nil {
-				return unmetf("view already exists")
+				return Unmetf("view already exists")
 			}
 			return nil
 		},
 	}
 }
 
-var errNoTable = unmetf("table does not exist")
+var errNoTable = Unmetf("table does not exist")
 
-func readAssertTableUUID(r *reader) Requirement {
-	uuid := r.string("uuid")
+func readAssertTableUUID(r *Reader) Requirement {
+	uuid := r.String("uuid")
 	return Requirement{table: func(base *Table) error {
 		if base == nil {
 			return errNoTable
 		}
 		if !strings.EqualFold(base.uuid, uuid) {
-			return unmetf("UUID does not match: expected %s != %s", base.uuid, uuid)
+			return Unmetf("UUID does not match: expected %s != %s", base.uuid, uuid)
 		}
 		return nil
 	}}
 }
 
-func readAssertViewUUID(r *reader) Requirement {
-	uuid := r.string("uuid")
+func readAssertViewUUID(r *Reader) Requirement {
+	uuid := r.String("uuid")
 	return Requirement{view: func(base *View) error {
 		if base == nil {
-			return unmetf("view does not exist")
+			return Unmetf("view does not exist")
 		}
 		if !strings.EqualFold(base.uuid, uuid) {
-			return unmetf("view UUID does not match: expected %s != %s", base.uuid, uuid)
+			return Unmetf("view UUID does not match: expected %s != %s", base.uuid, uuid)
 		}
 		return nil
 	}}
 }
 
-func readAssertRef(r *reader) Requirement {
-	return refRequirement(r.string("ref"), r.optLong("snapshot-id"))
+func readAssertRef(r *Reader) Requirement {
+	return refRequirement(r.String("ref"), r.OptLong("snapshot-id"))
 }
 
 // refRequirement requires that a branch or tag has a snapshot, or does not exist if expected is nil.
@@ -178,26 +178,26 @@ func refRequirement(name string, expected *int64) Requirement {
 		case !ok && expected == nil:
 			return nil
 		case !ok:
-			return unmetf("branch or tag %s is missing, expected %d", name, *expected)
+			return Unmetf("branch or tag %s is missing, expected %d", name, *expected)
 		case expected == nil:
-			return unmetf("%s %s was created concurrently", refs[i].Type, name)
+			return Unmetf("%s %s was created concurrently", refs[i].Type, name)
 		case refs[i].SnapshotID != *expected:
-			return unmetf("%s %s has changed: expected id %d != %d", refs[i].Type, name, *expected, refs[i].SnapshotID)
+			return Unmetf("%s %s has changed: expected id %d != %d", refs[i].Type, name, *expected, refs[i].SnapshotID)
 		}
 		return nil
 	}}
 }
 
 // assertID returns the parser of a requirement that compares one id.
-func assertID(member, what string, actual func(*Table) int) func(*reader) Requirement {
-	return func(r *reader) Requirement {
-		expected := r.int(member)
+func assertID(member, what string, actual func(*Table) int) func(*Reader) Requirement {
+	return func(r *Reader) Requirement {
+		expected := r.Int(member)
 		return Requirement{table: func(base *Table) error {
 			if base == nil {
 				return errNoTable
 			}
 			if n := actual(base); n != expected {
-				return unmetf("%s changed: expected id %d != %d", what, expected, n)
+				return Unmetf("%s changed: expected id %d != %d", what, expected, n)
 			}
 			return nil
 		}}

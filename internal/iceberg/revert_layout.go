@@ -8,7 +8,7 @@ import (
 // revertLayout brings the earlier partition specs and sort orders back, and removes the later ones that don't fit the restored
 // schema. Java's clients bind each of them to the current schema, and can't load the table if one fails.
 func (b *reverter) revertLayout() error {
-	schema, err := b.currentSchema().parsed()
+	schema, err := b.currentSchema().Index()
 	if err != nil {
 		return err
 	}
@@ -35,17 +35,17 @@ func (b *reverter) anyRetyped(sources []int) bool {
 
 // revertSpecs reports whether a later spec has lost its fields. Such a spec keeps its id: a writer may still commit files with it,
 // and the next spec would give their partitions another meaning.
-func (b *reverter) revertSpecs(schema *schemaBody) (removed bool) {
+func (b *reverter) revertSpecs(schema *SchemaIndex) (removed bool) {
 	specs := slices.Clone(b.specs)
 	for i, spec := range specs {
 		old := b.Earlier.spec(spec.ID)
 		switch {
-		case old != nil && bytes.Equal(old.raw, spec.raw):
+		case old != nil && bytes.Equal(old.JSON(), spec.JSON()):
 			continue
 		case old != nil:
 			specs[i] = old
-		case spec.check(schema) != nil || slices.ContainsFunc(spec.Fields, func(f PartitionField) bool { return b.anyRetyped(f.SourceIDs) }):
-			specs[i] = newSpec(spec.ID, nil)
+		case spec.Check(schema) != nil || slices.ContainsFunc(spec.Fields, func(f PartitionField) bool { return b.anyRetyped(f.SourceIDs) }):
+			specs[i] = NewSpec(spec.ID, nil)
 		default:
 			continue
 		}
@@ -77,13 +77,13 @@ func partitionNames(spec *PartitionSpec) string {
 }
 
 // revertSortOrders needs no placeholders: the id of an order in a file is only a hint.
-func (b *reverter) revertSortOrders(schema *schemaBody) {
+func (b *reverter) revertSortOrders(schema *SchemaIndex) {
 	orders := slices.Clone(b.Earlier.sortOrders)
 	for _, order := range b.sortOrders {
 		switch old := b.Earlier.sortOrder(order.ID); {
 		case old != nil:
-			b.changed = b.changed || !bytes.Equal(old.raw, order.raw)
-		case order.check(schema) == nil:
+			b.changed = b.changed || !bytes.Equal(old.JSON(), order.JSON())
+		case order.Check(schema) == nil:
 			orders = append(orders, order)
 		default:
 			b.changed = true
@@ -95,7 +95,7 @@ func (b *reverter) revertSortOrders(schema *schemaBody) {
 
 // removeMisfits removes the later snapshots whose files can't be read with the restored schema. Only manifests say which spec
 // they have, so all later snapshots go with a spec.
-func (b *reverter) removeMisfits(schema *schemaBody, all bool) error {
+func (b *reverter) removeMisfits(schema *SchemaIndex, all bool) error {
 	if !all && len(b.retyped) == 0 {
 		return nil
 	}
@@ -106,7 +106,7 @@ func (b *reverter) removeMisfits(schema *schemaBody, all bool) error {
 		}
 		s, err := parseSnapshot(it.raw)
 		if err != nil {
-			return corrupt(err)
+			return Corrupt(err)
 		}
 		if all || !b.fits(s, schema) {
 			ids, b.Removed = append(ids, s.ID), append(b.Removed, s)
@@ -129,17 +129,17 @@ func (b *reverter) removeMisfits(schema *schemaBody, all bool) error {
 }
 
 // fits reports whether a snapshot was written with the types of a schema.
-func (b *reverter) fits(s Snapshot, schema *schemaBody) bool {
+func (b *reverter) fits(s Snapshot, schema *SchemaIndex) bool {
 	written := b.schema(valueOr(s.SchemaID, lastAdded))
 	if written == nil {
 		return false
 	}
-	body, err := written.parsed()
+	body, err := written.Index()
 	if err != nil {
 		return false
 	}
 	for id := range b.retyped {
-		if f, restored := body.fieldByID(id), schema.fieldByID(id); f != nil && !f.Type.widensTo(restored.Type) {
+		if f, restored := body.FieldByID(id), schema.FieldByID(id); f != nil && !f.Type.WidensTo(restored.Type) {
 			return false
 		}
 	}

@@ -29,7 +29,7 @@ func (b *reverter) revertRefs() error {
 				return err
 			}
 		case ref.name == MainBranch:
-			return invalidf("Snapshot %d of branch main %s", ref.SnapshotID, why)
+			return Invalidf("Snapshot %d of branch main %s", ref.SnapshotID, why)
 		default:
 			b.keepRef(ref, why)
 		}
@@ -80,10 +80,10 @@ func (b *reverter) bringBack(id int64) (whyNot string) {
 
 // bringBackSchema adds the schema of a returning snapshot, if a client has removed it as unused.
 func (b *reverter) bringBackSchema(schema *Schema) (whyNot string) {
-	switch today := b.schema(schema.id); {
+	switch today := b.schema(schema.ID()); {
 	case today == nil:
 		b.schemas = append(slices.Clip(b.schemas), schema)
-	case !bytes.Equal(today.raw, schema.raw):
+	case !bytes.Equal(today.JSON(), schema.JSON()):
 		return "has expired since, and another schema now has its schema id"
 	}
 	return ""
@@ -168,7 +168,7 @@ func (b *reverter) emptyMain() error {
 	if b.formatVersion > 2 {
 		snapshot["first-row-id"], snapshot["added-rows"] = b.nextRowID, 0
 	}
-	raw := valued("", snapshot).raw
+	raw := valued("", snapshot).Raw
 	s, err := parseSnapshot(raw)
 	if err == nil {
 		err = b.addSnapshot(&s, canonicalElement(raw, s.ID))

@@ -10,38 +10,38 @@ import (
 // commit shows that.
 func (b *reverter) revertSchema() error {
 	earlier := b.Earlier.currentSchema()
-	then, err := earlier.parsed()
+	then, err := earlier.Index()
 	if err != nil {
 		return err
 	}
-	fields := then.root.Fields
+	fields := then.Root.Fields
 	for _, s := range b.base.schemas {
-		if old := b.Earlier.schema(s.id); s.id != b.base.currentSchemaID && old != nil && bytes.Equal(old.raw, s.raw) {
+		if old := b.Earlier.schema(s.ID()); s.ID() != b.base.currentSchemaID && old != nil && bytes.Equal(old.JSON(), s.JSON()) {
 			continue
 		}
-		later, err := s.parsed()
+		later, err := s.Index()
 		if err != nil {
 			return err
 		}
 		fields = b.widened(fields, later)
 	}
-	restored, err := newSchema(earlier.id, fields, nil)
+	restored, err := NewSchema(earlier.ID(), fields, nil)
 	if err != nil {
 		return err
 	}
-	identifiers := then.identifiers
-	if slices.ContainsFunc(identifiers, func(id int) bool { return restored.body.checkIdentifier(id) != nil }) {
+	identifiers := then.Identifiers
+	if slices.ContainsFunc(identifiers, func(id int) bool { return restored.KnownIndex().CheckIdentifier(id) != nil }) {
 		identifiers = nil
 		b.warn("The table gets no identifier fields, because one is optional now. If no row has a null there, set the table property %s to true, and set them again", propAllowRequired)
 	}
-	if restored, err = newSchema(earlier.id, fields, identifiers); err != nil {
+	if restored, err = NewSchema(earlier.ID(), fields, identifiers); err != nil {
 		return err
 	}
-	if err := b.tellColumns(then, restored.body); err != nil {
+	if err := b.tellColumns(then, restored.KnownIndex()); err != nil {
 		return err
 	}
-	if s := b.schema(earlier.id); s != nil && bytes.Equal(s.raw, earlier.raw) && then.sameSchema(restored.body) {
-		return b.setCurrentSchema(earlier.id)
+	if s := b.schema(earlier.ID()); s != nil && bytes.Equal(s.JSON(), earlier.JSON()) && then.Equal(restored.KnownIndex()) {
+		return b.setCurrentSchema(earlier.ID())
 	}
 	if err := b.addSchema(restored); err != nil {
 		return err
@@ -50,11 +50,11 @@ func (b *reverter) revertSchema() error {
 }
 
 // widened returns fields that can also hold the values of a later schema, as far as their types allow that.
-func (b *reverter) widened(fields []Field, later *schemaBody) []Field {
+func (b *reverter) widened(fields []Field, later *SchemaIndex) []Field {
 	fields = slices.Clone(fields)
 	for i := range fields {
 		f := &fields[i]
-		other := later.fieldByID(f.ID)
+		other := later.FieldByID(f.ID)
 		if other == nil {
 			f.Required = f.Required && f.InitialDefault != nil
 			continue
@@ -65,9 +65,9 @@ func (b *reverter) widened(fields []Field, later *schemaBody) []Field {
 			nested := *f.Type
 			nested.Fields = b.widened(nested.Fields, later)
 			f.Type = &nested
-		case f.Type.widensTo(other.Type):
+		case f.Type.WidensTo(other.Type):
 			f.Type = other.Type
-		case !other.Type.widensTo(f.Type):
+		case !other.Type.WidensTo(f.Type):
 			b.retyped[f.ID] = true
 		}
 	}
@@ -75,22 +75,22 @@ func (b *reverter) widened(fields []Field, later *schemaBody) []Field {
 }
 
 // tellColumns names the columns that stay wider than they were, and those that change their type.
-func (b *reverter) tellColumns(then, restored *schemaBody) error {
-	today, err := b.base.currentSchema().parsed()
+func (b *reverter) tellColumns(then, restored *SchemaIndex) error {
+	today, err := b.base.currentSchema().Index()
 	if err != nil {
 		return err
 	}
 	var retyped []string
-	for _, f := range restored.fields {
-		old := then.fieldByID(f.ID)
-		if old.Type.text != f.Type.text {
-			b.keep("column %s as %s", f.path, f.Type)
+	for _, f := range restored.Fields {
+		old := then.FieldByID(f.ID)
+		if old.Type.Text != f.Type.Text {
+			b.keep("column %s as %s", f.Path, f.Type)
 		}
 		if old.Required != f.Required {
-			b.keep("column %s without NOT NULL", f.path)
+			b.keep("column %s without NOT NULL", f.Path)
 		}
-		if now := today.fieldByID(f.ID); now != nil && b.retyped[f.ID] && now.Type.String() != f.Type.String() {
-			retyped = append(retyped, fmt.Sprintf("%s from %s to %s", f.path, now.Type, f.Type))
+		if now := today.FieldByID(f.ID); now != nil && b.retyped[f.ID] && now.Type.String() != f.Type.String() {
+			retyped = append(retyped, fmt.Sprintf("%s from %s to %s", f.Path, now.Type, f.Type))
 		}
 	}
 	if retyped != nil {

@@ -10,7 +10,7 @@ import (
 
 // maxSchemaDepth limits the nesting of types, because readers use recursion. Each level takes up to four
 // JSON levels, and the document around the schema up to 20.
-const maxSchemaDepth = (maxJSONDepth - 20) / 4
+const maxSchemaDepth = (MaxDepth - 20) / 4
 
 // maxSchemaSize limits the size of a schema's JSON. Parsing scans a nested type once for
 // each level above it, so both depth and size must be limited. 8 MiB is enough for tens
@@ -25,32 +25,32 @@ type Schema struct {
 	stored bool // came from the store: errors mean damage
 
 	once sync.Once
-	body *schemaBody
+	body *SchemaIndex
 	err  error
 	// isParsed and knownCost are for the estimates of memory.
 	isParsed  atomic.Bool
 	knownCost atomic.Int64
 }
 
-type schemaBody struct {
-	root        *Type
-	identifiers []int
-	fields      []indexedField
+type SchemaIndex struct {
+	Root        *Type
+	Identifiers []int
+	Fields      []IndexedField
 	byID        map[int]int
-	byName      map[string]int
-	highest     int
+	ByName      map[string]int
+	HighestID   int
 	canonical   []byte // JSON without the id, for comparison
 }
 
-// indexedField is a field at any level of a schema.
-type indexedField struct {
+// IndexedField is a field at any level of a schema.
+type IndexedField struct {
 	*Field
-	path   string
-	parent int // index of the enclosing field, or -1 at the top level
+	Path   string
+	Parent int // index of the enclosing field, or -1 at the top level
 }
 
-// storedSchema returns a stored schema without parsing it.
-func storedSchema(raw []byte) (*Schema, error) {
+// StoredSchema returns a stored schema without parsing it.
+func StoredSchema(raw []byte) (*Schema, error) {
 	s, err := unparsedSchema(raw)
 	if err == nil {
 		s.stored = true
@@ -59,10 +59,10 @@ func storedSchema(raw []byte) (*Schema, error) {
 }
 
 func unparsedSchema(raw []byte) (*Schema, error) {
-	r := readObject(raw, "schema")
-	id := r.optInt("schema-id")
-	if r.err != nil {
-		return nil, r.err
+	r := Object(raw, "schema")
+	id := r.OptInt("schema-id")
+	if r.Err != nil {
+		return nil, r.Err
 	}
 	s := &Schema{raw: raw}
 	if id != nil {
@@ -71,27 +71,27 @@ func unparsedSchema(raw []byte) (*Schema, error) {
 	return s, nil
 }
 
-// parseSchema parses and checks a schema. If it has no id, the id is 0.
-func parseSchema(raw []byte) (*Schema, error) {
+// ParseSchema parses and checks a schema. If it has no id, the id is 0.
+func ParseSchema(raw []byte) (*Schema, error) {
 	if len(raw) > maxSchemaSize {
-		return nil, invalidf("Invalid schema: larger than %d bytes", maxSchemaSize)
+		return nil, Invalidf("Invalid schema: larger than %d bytes", maxSchemaSize)
 	}
 	s, err := unparsedSchema(raw)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := s.parsed(); err != nil {
+	if _, err := s.Index(); err != nil {
 		return nil, err
 	}
-	if r := readObject(raw, "schema"); r.optInt("schema-id") == nil {
+	if r := Object(raw, "schema"); r.OptInt("schema-id") == nil {
 		// Old writers omit the id of a single schema, but the schemas array requires it.
 		s.raw = s.encode(0)
 	}
 	return s, nil
 }
 
-// newSchema creates a schema in canonical form.
-func newSchema(id int, fields []Field, identifiers []int) (*Schema, error) {
+// NewSchema creates a schema in canonical form.
+func NewSchema(id int, fields []Field, identifiers []int) (*Schema, error) {
 	body, err := indexSchema(&Type{Kind: KindStruct, Fields: fields}, identifiers)
 	if err != nil {
 		return nil, err
@@ -102,8 +102,8 @@ func newSchema(id int, fields []Field, identifiers []int) (*Schema, error) {
 	return s, nil
 }
 
-// withID returns a copy of the schema with another id.
-func (s *Schema) withID(id int) *Schema {
+// WithID returns a copy of the schema with another id.
+func (s *Schema) WithID(id int) *Schema {
 	out := &Schema{id: id, body: s.body, raw: s.encode(id)}
 	out.once.Do(func() { out.isParsed.Store(true) })
 	return out
@@ -111,7 +111,7 @@ func (s *Schema) withID(id int) *Schema {
 
 func (s *Schema) encode(id int) []byte {
 	dst := []byte(`{"type":"struct"`)
-	dst = appendIntMember(dst, "schema-id", int64(id))
+	dst = AppendIntMember(dst, "schema-id", int64(id))
 	return append(append(append(dst, ','), s.body.canonical...), '}')
 }
 
@@ -122,7 +122,7 @@ func (s *Schema) JSON() []byte { return s.raw }
 func (s *Schema) IsParsed() bool { return s.isParsed.Load() }
 
 // KnownIndex returns the index of a schema that was created or parsed without an error.
-func (s *Schema) KnownIndex() *schemaBody { return s.body }
+func (s *Schema) KnownIndex() *SchemaIndex { return s.body }
 
 // Cost returns the memory that estimate computes from the schema's JSON. It keeps the first result.
 func (s *Schema) Cost(estimate func(raw []byte) int64) int64 {
@@ -139,30 +139,30 @@ func (s *Schema) HasField(id int) (bool, error) {
 	if s == nil {
 		return false, nil
 	}
-	b, err := s.parsed()
-	return err == nil && b.fieldByID(id) != nil, err
+	b, err := s.Index()
+	return err == nil && b.FieldByID(id) != nil, err
 }
 
-func (s *Schema) parsed() (*schemaBody, error) {
+func (s *Schema) Index() (*SchemaIndex, error) {
 	s.once.Do(func() {
 		s.body, s.err = parseSchemaBody(s.raw)
 		s.isParsed.Store(true)
 		if s.err != nil && s.stored {
-			s.err = corrupt(s.err)
+			s.err = Corrupt(s.err)
 		}
 	})
 	return s.body, s.err
 }
 
-func parseSchemaBody(raw []byte) (*schemaBody, error) {
-	r := readObject(raw, "schema")
-	kind := r.string("type")
-	if r.err == nil && kind != "struct" {
-		r.fail("Cannot create schema, not a struct type: %s", kind)
+func parseSchemaBody(raw []byte) (*SchemaIndex, error) {
+	r := Object(raw, "schema")
+	kind := r.String("type")
+	if r.Err == nil && kind != "struct" {
+		r.Fail("Cannot create schema, not a struct type: %s", kind)
 	}
-	identifiers := r.ints("identifier-field-ids", r.optArray("identifier-field-ids"))
-	if r.err != nil {
-		return nil, r.err
+	identifiers := r.Ints("identifier-field-ids", r.OptArray("identifier-field-ids"))
+	if r.Err != nil {
+		return nil, r.Err
 	}
 	root, err := parseStruct(r, 0)
 	if err != nil {
@@ -171,49 +171,49 @@ func parseSchemaBody(raw []byte) (*schemaBody, error) {
 	return indexSchema(root, identifiers)
 }
 
-func indexSchema(root *Type, identifiers []int) (*schemaBody, error) {
-	b := &schemaBody{root: root, byID: map[int]int{}, byName: map[string]int{}}
+func indexSchema(root *Type, identifiers []int) (*SchemaIndex, error) {
+	b := &SchemaIndex{Root: root, byID: map[int]int{}, ByName: map[string]int{}}
 	if err := b.index(root, "", -1); err != nil {
 		return nil, err
 	}
 	b.indexShortNames(root, "")
-	b.identifiers = slices.Clone(identifiers)
-	slices.Sort(b.identifiers)
-	b.identifiers = slices.Compact(b.identifiers)
-	for _, id := range b.identifiers {
-		if err := b.checkIdentifier(id); err != nil {
+	b.Identifiers = slices.Clone(identifiers)
+	slices.Sort(b.Identifiers)
+	b.Identifiers = slices.Compact(b.Identifiers)
+	for _, id := range b.Identifiers {
+		if err := b.CheckIdentifier(id); err != nil {
 			return nil, err
 		}
 	}
-	if len(b.identifiers) > 0 {
+	if len(b.Identifiers) > 0 {
 		b.canonical = append(b.canonical, `"identifier-field-ids":`...)
-		b.canonical = append(appendInts(b.canonical, b.identifiers), ',')
+		b.canonical = append(appendInts(b.canonical, b.Identifiers), ',')
 	}
 	b.canonical = append(b.canonical, `"fields":`...)
 	b.canonical = appendFields(b.canonical, root.Fields)
 	return b, nil
 }
 
-func (b *schemaBody) index(t *Type, prefix string, parent int) error {
-	first := len(b.fields)
+func (b *SchemaIndex) index(t *Type, prefix string, parent int) error {
+	first := len(b.Fields)
 	for i := range t.Fields {
 		f := &t.Fields[i]
 		path := prefix + f.Name
 		if f.ID < 0 {
-			return invalidf("Invalid schema: field id of %s is negative: %d", path, f.ID)
+			return Invalidf("Invalid schema: field id of %s is negative: %d", path, f.ID)
 		}
-		if other, ok := b.byName[path]; ok {
-			return invalidf("Invalid schema: multiple fields for name %s: %d and %d", path, b.fields[other].ID, f.ID)
+		if other, ok := b.ByName[path]; ok {
+			return Invalidf("Invalid schema: multiple fields for name %s: %d and %d", path, b.Fields[other].ID, f.ID)
 		}
 		if other, ok := b.byID[f.ID]; ok {
-			return invalidf("Invalid schema: multiple fields for id %d: %s and %s", f.ID, b.fields[other].path, path)
+			return Invalidf("Invalid schema: multiple fields for id %d: %s and %s", f.ID, b.Fields[other].Path, path)
 		}
-		b.byName[path], b.byID[f.ID] = len(b.fields), len(b.fields)
-		b.fields = append(b.fields, indexedField{f, path, parent})
-		b.highest = max(b.highest, f.ID)
+		b.ByName[path], b.byID[f.ID] = len(b.Fields), len(b.Fields)
+		b.Fields = append(b.Fields, IndexedField{f, path, parent})
+		b.HighestID = max(b.HighestID, f.ID)
 	}
 	for i := range t.Fields {
-		if err := b.index(t.Fields[i].Type, b.fields[first+i].path+".", first+i); err != nil {
+		if err := b.index(t.Fields[i].Type, b.Fields[first+i].Path+".", first+i); err != nil {
 			return err
 		}
 	}
@@ -222,79 +222,79 @@ func (b *schemaBody) index(t *Type, prefix string, parent int) error {
 
 // indexShortNames adds names that omit "element" or "value" for the fields of a struct in
 // a list or map, unless another field has that name.
-func (b *schemaBody) indexShortNames(t *Type, prefix string) {
+func (b *SchemaIndex) indexShortNames(t *Type, prefix string) {
 	for i := range t.Fields {
 		f := &t.Fields[i]
 		name := prefix + f.Name
 		if t.Kind != KindStruct && t.Kind != 0 && f.Type.Kind == KindStruct && f.Name != "key" {
 			name = strings.TrimSuffix(prefix, ".")
 		}
-		if _, ok := b.byName[name]; !ok {
-			b.byName[name] = b.byID[f.ID]
+		if _, ok := b.ByName[name]; !ok {
+			b.ByName[name] = b.byID[f.ID]
 		}
 		b.indexShortNames(f.Type, name+".")
 	}
 }
 
-func (b *schemaBody) checkIdentifier(id int) error {
+func (b *SchemaIndex) CheckIdentifier(id int) error {
 	i, ok := b.byID[id]
 	if !ok {
-		return invalidf("Cannot add fieldId %d as an identifier field: field does not exist", id)
+		return Invalidf("Cannot add fieldId %d as an identifier field: field does not exist", id)
 	}
-	f := b.fields[i]
+	f := b.Fields[i]
 	switch {
 	case !f.Type.IsPrimitive():
-		return invalidf("Cannot add field %s as an identifier field: not a primitive type field", f.Name)
+		return Invalidf("Cannot add field %s as an identifier field: not a primitive type field", f.Name)
 	case !f.Required:
-		return invalidf("Cannot add field %s as an identifier field: not a required field", f.Name)
+		return Invalidf("Cannot add field %s as an identifier field: not a required field", f.Name)
 	case f.Type.Kind == KindFloat || f.Type.Kind == KindDouble:
-		return invalidf("Cannot add field %s as an identifier field: must not be float or double field", f.Name)
+		return Invalidf("Cannot add field %s as an identifier field: must not be float or double field", f.Name)
 	}
-	for p := f.parent; p >= 0; p = b.fields[p].parent {
-		switch parent := b.fields[p]; {
+	for p := f.Parent; p >= 0; p = b.Fields[p].Parent {
+		switch parent := b.Fields[p]; {
 		case parent.Type.Kind != KindStruct:
-			return invalidf("Cannot add field %s as an identifier field: must not be nested in %s", f.Name, parent.path)
+			return Invalidf("Cannot add field %s as an identifier field: must not be nested in %s", f.Name, parent.Path)
 		case !parent.Required:
-			return invalidf("Cannot add field %s as an identifier field: must not be nested in an optional field %s", f.Name, parent.path)
+			return Invalidf("Cannot add field %s as an identifier field: must not be nested in an optional field %s", f.Name, parent.Path)
 		}
 	}
 	return nil
 }
 
-// checkVersion checks that a format version supports all types and defaults of the
+// CheckVersion checks that a format version supports all types and defaults of the
 // schema.
-func (b *schemaBody) checkVersion(version int) error {
+func (b *SchemaIndex) CheckVersion(version int) error {
 	var problems []string
-	for _, f := range b.fields {
+	for _, f := range b.Fields {
 		if least := f.Type.minFormatVersion(); version < least {
-			problems = append(problems, "Invalid type for "+f.path+": "+f.Type.String()+" is not supported until v3")
+			problems = append(problems, "Invalid type for "+f.Path+": "+f.Type.String()+" is not supported until v3")
 		}
 		if version < 3 && f.InitialDefault != nil {
-			problems = append(problems, "Invalid initial default for "+f.path+": non-null default ("+excerpt(f.InitialDefault)+") is not supported until v3")
+			problems = append(problems, "Invalid initial default for "+f.Path+": non-null default ("+Excerpt(f.InitialDefault)+") is not supported until v3")
 		}
 	}
 	if problems != nil {
-		return invalidf("Invalid schema for v%d:\n- %s", version, strings.Join(problems, "\n- "))
+		return Invalidf("Invalid schema for v%d:\n- %s", version, strings.Join(problems, "\n- "))
 	}
 	return nil
 }
 
-func (b *schemaBody) fieldByID(id int) *indexedField {
+func (b *SchemaIndex) FieldByID(id int) *IndexedField {
 	if i, ok := b.byID[id]; ok {
-		return &b.fields[i]
+		return &b.Fields[i]
 	}
 	return nil
 }
 
-func (b *schemaBody) fieldByName(name string) *indexedField {
-	if i, ok := b.byName[name]; ok {
-		return &b.fields[i]
+func (b *SchemaIndex) FieldByName(name string) *IndexedField {
+	if i, ok := b.ByName[name]; ok {
+		return &b.Fields[i]
 	}
 	return nil
 }
 
-// sameSchema reports whether two schemas are equal except for their ids.
-func (b *schemaBody) sameSchema(other *schemaBody) bool {
+// Equal reports whether two schemas are equal except for their ids.
+func (b *SchemaIndex) Equal(other *SchemaIndex) bool {
 	return bytes.Equal(b.canonical, other.canonical)
 }
 

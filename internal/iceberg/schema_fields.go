@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// fieldType returns the type of a field. If the schema does not have the field, it returns the type in the last of
+// FieldType returns the type of a field. If the schema does not have the field, it returns the type in the last of
 // others that does, and false.
-func (s *Schema) fieldType(id int, others []*Schema) (typ *Type, found bool, err error) {
-	b, err := s.parsed()
+func (s *Schema) FieldType(id int, others []*Schema) (typ *Type, found bool, err error) {
+	b, err := s.Index()
 	if err != nil {
 		return nil, false, err
 	}
-	if f := b.fieldByID(id); f != nil {
+	if f := b.FieldByID(id); f != nil {
 		return f.Type, true, nil
 	}
 	f, err := lastField(others, id)
@@ -23,30 +23,30 @@ func (s *Schema) fieldType(id int, others []*Schema) (typ *Type, found bool, err
 }
 
 // lastField returns a field of the last schema that has it.
-func lastField(schemas []*Schema, id int) (*indexedField, error) {
+func lastField(schemas []*Schema, id int) (*IndexedField, error) {
 	for _, s := range slices.Backward(schemas) {
-		b, err := s.parsed()
+		b, err := s.Index()
 		if err != nil {
 			return nil, err
 		}
-		if f := b.fieldByID(id); f != nil {
+		if f := b.FieldByID(id); f != nil {
 			return f, nil
 		}
 	}
-	return nil, invalidf("Cannot find field %d in any schema of the table", id)
+	return nil, Invalidf("Cannot find field %d in any schema of the table", id)
 }
 
 // findField returns the field with a name, or nil.
-func (b *schemaBody) findField(name string, caseSensitive bool) (*indexedField, error) {
+func (b *SchemaIndex) findField(name string, caseSensitive bool) (*IndexedField, error) {
 	if caseSensitive {
-		return b.fieldByName(name), nil
+		return b.FieldByName(name), nil
 	}
-	var found *indexedField
-	for path, i := range b.byName {
-		switch f := &b.fields[i]; {
+	var found *IndexedField
+	for path, i := range b.ByName {
+		switch f := &b.Fields[i]; {
 		case !strings.EqualFold(path, name) || f == found:
 		case found != nil:
-			return nil, invalidf("Column name %s is ambiguous: the schema has %s and %s", excerpt([]byte(name)), found.path, f.path)
+			return nil, Invalidf("Column name %s is ambiguous: the schema has %s and %s", Excerpt([]byte(name)), found.Path, f.Path)
 		default:
 			found = f
 		}
@@ -55,10 +55,10 @@ func (b *schemaBody) findField(name string, caseSensitive bool) (*indexedField, 
 }
 
 // enclosingCollection returns the innermost list or map that contains a field, or nil.
-func (b *schemaBody) enclosingCollection(i int) *indexedField {
-	for p := b.fields[i].parent; p >= 0; p = b.fields[p].parent {
-		if b.fields[p].Type.Kind != KindStruct {
-			return &b.fields[p]
+func (b *SchemaIndex) enclosingCollection(i int) *IndexedField {
+	for p := b.Fields[i].Parent; p >= 0; p = b.Fields[p].Parent {
+		if b.Fields[p].Type.Kind != KindStruct {
+			return &b.Fields[p]
 		}
 	}
 	return nil
@@ -66,7 +66,7 @@ func (b *schemaBody) enclosingCollection(i int) *indexedField {
 
 // FieldIDs returns the ids of named columns. It ignores unknown names.
 func (s *Schema) FieldIDs(names []string, caseSensitive bool) ([]int, error) {
-	b, err := s.parsed()
+	b, err := s.Index()
 	if err != nil {
 		return nil, err
 	}
@@ -95,22 +95,22 @@ func (s *Schema) AllFields() ([]NamedField, error) {
 	if s == nil {
 		return nil, nil
 	}
-	b, err := s.parsed()
+	b, err := s.Index()
 	if err != nil {
 		return nil, err
 	}
-	all := make([]NamedField, len(b.fields))
-	for i, f := range b.fields {
-		all[i] = NamedField{f.Field, f.path}
+	all := make([]NamedField, len(b.Fields))
+	for i, f := range b.Fields {
+		all[i] = NamedField{f.Field, f.Path}
 	}
 	return all, nil
 }
 
 // TopFields returns the top-level columns. They must not be modified.
 func (s *Schema) TopFields() ([]Field, error) {
-	b, err := s.parsed()
+	b, err := s.Index()
 	if err != nil {
 		return nil, err
 	}
-	return b.root.Fields, nil
+	return b.Root.Fields, nil
 }

@@ -23,83 +23,83 @@ type Snapshot struct {
 
 // parseSnapshot parses and checks a snapshot.
 func parseSnapshot(raw []byte) (Snapshot, error) {
-	r := readObject(raw, "table version")
-	return readSnapshot(r), r.err
+	r := Object(raw, "table version")
+	return readSnapshot(r), r.Err
 }
 
 // readSnapshot checks all members of a snapshot and decodes those that the rules need.
-func readSnapshot(r *reader) Snapshot {
+func readSnapshot(r *Reader) Snapshot {
 	s := Snapshot{
-		ID:          r.long("snapshot-id"),
-		ParentID:    r.optLong("parent-snapshot-id"),
-		TimestampMs: r.long("timestamp-ms"),
-		FirstRowID:  r.optLong("first-row-id"),
-		AddedRows:   r.optLong("added-rows"),
+		ID:          r.Long("snapshot-id"),
+		ParentID:    r.OptLong("parent-snapshot-id"),
+		TimestampMs: r.Long("timestamp-ms"),
+		FirstRowID:  r.OptLong("first-row-id"),
+		AddedRows:   r.OptLong("added-rows"),
 	}
-	if seq := r.optLong("sequence-number"); seq != nil {
+	if seq := r.OptLong("sequence-number"); seq != nil {
 		s.SequenceNumber = *seq
 	}
-	if summary, ok := r.optional("summary"); ok {
+	if summary, ok := r.Optional("summary"); ok {
 		if summary[0] != '{' {
-			r.fail("Cannot parse summary from non-object value: %s", excerpt(summary))
+			r.Fail("Cannot parse summary from non-object value: %s", Excerpt(summary))
 		}
-		r.checkStringMap("summary", summary)
-		for c := walkObject(summary); c.next(); {
-			if string(c.key) == "operation" {
-				s.Operation, _ = decodeString(c.val)
+		r.CheckStringMap("summary", summary)
+		for c := WalkObject(summary); c.Next(); {
+			if string(c.Key) == "operation" {
+				s.Operation, _ = DecodeString(c.Value)
 				break
 			}
 		}
-		s.Maintenance = r.err == nil && isMaintenance(s.Operation, summary)
+		s.Maintenance = r.Err == nil && isMaintenance(s.Operation, summary)
 	}
-	if list := r.optString("manifest-list"); list != nil {
+	if list := r.OptString("manifest-list"); list != nil {
 		s.ManifestList = *list
 	} else {
-		s.Manifests = r.strings("manifests", r.array("manifests"))
+		s.Manifests = r.Strings("manifests", r.Array("manifests"))
 	}
-	s.SchemaID = r.optInt("schema-id")
-	if key := r.optString("key-id"); key != nil {
+	s.SchemaID = r.OptInt("schema-id")
+	if key := r.OptString("key-id"); key != nil {
 		s.KeyID = *key
 	}
 	switch {
-	case r.err != nil:
+	case r.Err != nil:
 	case s.ID < 0:
 		// Documents and requests use -1 for "no snapshot".
-		r.fail("Invalid snapshot id (cannot be negative): %d", s.ID)
+		r.Fail("Invalid snapshot id (cannot be negative): %d", s.ID)
 	case s.SequenceNumber < 0:
-		r.fail("Invalid sequence number (cannot be negative): %d", s.SequenceNumber)
+		r.Fail("Invalid sequence number (cannot be negative): %d", s.SequenceNumber)
 	case s.FirstRowID != nil && *s.FirstRowID < 0:
-		r.fail("Invalid first-row-id (cannot be negative): %d", *s.FirstRowID)
+		r.Fail("Invalid first-row-id (cannot be negative): %d", *s.FirstRowID)
 	case s.AddedRows != nil && *s.AddedRows < 0:
-		r.fail("Invalid added-rows (cannot be negative): %d", *s.AddedRows)
+		r.Fail("Invalid added-rows (cannot be negative): %d", *s.AddedRows)
 	case s.FirstRowID != nil && s.AddedRows == nil:
-		r.fail("Invalid added-rows (required when first-row-id is set): null")
+		r.Fail("Invalid added-rows (required when first-row-id is set): null")
 	}
 	return s
 }
 
 // storedLong returns one integer member of a stored element without decoding the others.
 func storedLong(raw []byte, name string) (int64, error) {
-	c := walkObject(raw)
-	for c.next() {
-		if string(c.key) == name {
-			if n, ok := decodeInt(c.val, 64); ok {
+	c := WalkObject(raw)
+	for c.Next() {
+		if string(c.Key) == name {
+			if n, ok := DecodeInt(c.Value, 64); ok {
 				return n, nil
 			}
 			break
 		}
 	}
-	return 0, corrupt(invalidf("Stored element has no %s: %s", name, excerpt(raw)))
+	return 0, Corrupt(Invalidf("Stored element has no %s: %s", name, Excerpt(raw)))
 }
 
 // canonicalElement prepares an element of a growing array for storage. It removes null
 // members and writes the snapshot id first, so that a scan finds it quickly.
 func canonicalElement(raw []byte, snapshotID int64) []byte {
 	dst := make([]byte, 0, len(raw))
-	dst = appendIntMember(append(dst, '{'), "snapshot-id", snapshotID)
-	for c := walkObject(raw); c.next(); {
-		if string(c.key) != "snapshot-id" && !isNull(c.val) {
-			dst = appendWithoutNulls(appendName(dst, string(c.key)), c.val)
+	dst = AppendIntMember(append(dst, '{'), "snapshot-id", snapshotID)
+	for c := WalkObject(raw); c.Next(); {
+		if string(c.Key) != "snapshot-id" && !IsNull(c.Value) {
+			dst = AppendWithoutNulls(AppendName(dst, string(c.Key)), c.Value)
 		}
 	}
 	return append(dst, '}')

@@ -30,37 +30,37 @@ func (f *SortField) String() string {
 		strings.ToUpper(strings.ReplaceAll(f.NullOrder, "-", " ")))
 }
 
-func parseSortOrder(raw []byte) (*SortOrder, error) {
-	r := readObject(raw, "sort order")
-	o := &SortOrder{ID: r.int("order-id"), raw: raw}
+func ParseSortOrder(raw []byte) (*SortOrder, error) {
+	r := Object(raw, "sort order")
+	o := &SortOrder{ID: r.Int("order-id"), raw: raw}
 	var err error
 	if o.Fields, err = parseSortFields(r); err != nil {
 		return nil, err
 	}
 	switch {
 	case len(o.Fields) == 0 && o.ID != 0:
-		return nil, invalidf("Unsorted order ID must be 0")
+		return nil, Invalidf("Unsorted order ID must be 0")
 	case len(o.Fields) > 0 && o.ID == 0:
-		return nil, invalidf("Sort order ID 0 is reserved for unsorted order")
+		return nil, Invalidf("Sort order ID 0 is reserved for unsorted order")
 	}
 	return o, nil
 }
 
-// requestedSortOrder parses a sort order of a request. Its order-id may be missing or null,
+// RequestedSortOrder parses a sort order of a request. Its order-id may be missing or null,
 // because the order gets another one anyway.
-func requestedSortOrder(raw []byte) (*SortOrder, error) {
-	r := readObject(raw, "sort order")
-	if _, given := r.optional("order-id"); given {
-		return parseSortOrder(raw)
+func RequestedSortOrder(raw []byte) (*SortOrder, error) {
+	r := Object(raw, "sort order")
+	if _, given := r.Optional("order-id"); given {
+		return ParseSortOrder(raw)
 	}
 	fields, err := parseSortFields(r)
-	return newSortOrder(1, fields), err
+	return NewSortOrder(1, fields), err
 }
 
-func parseSortFields(r *reader) ([]SortField, error) {
-	elems := r.array("fields")
-	if r.err != nil {
-		return nil, r.err
+func parseSortFields(r *Reader) ([]SortField, error) {
+	elems := r.Array("fields")
+	if r.Err != nil {
+		return nil, r.Err
 	}
 	var fields []SortField
 	for _, elem := range elems {
@@ -74,56 +74,56 @@ func parseSortFields(r *reader) ([]SortField, error) {
 }
 
 func parseSortField(raw []byte) (SortField, error) {
-	r := readObject(raw, "sort field")
+	r := Object(raw, "sort field")
 	f := SortField{
-		Transform: r.string("transform"),
-		Direction: strings.ToLower(r.string("direction")),
-		NullOrder: strings.ToLower(r.string("null-order")),
+		Transform: r.String("transform"),
+		Direction: strings.ToLower(r.String("direction")),
+		NullOrder: strings.ToLower(r.String("null-order")),
 		SourceIDs: readSources(r),
 	}
 	switch {
-	case r.err != nil:
-		return f, r.err
+	case r.Err != nil:
+		return f, r.Err
 	case f.Direction != "asc" && f.Direction != "desc":
-		return f, invalidf("Invalid sort direction: %s", excerpt([]byte(f.Direction)))
+		return f, Invalidf("Invalid sort direction: %s", Excerpt([]byte(f.Direction)))
 	case f.NullOrder != "nulls-first" && f.NullOrder != "nulls-last":
-		return f, invalidf("Unexpected null order: %s", excerpt([]byte(f.NullOrder)))
+		return f, Invalidf("Unexpected null order: %s", Excerpt([]byte(f.NullOrder)))
 	}
 	return f, checkTransform(f.Transform, nil)
 }
 
-func newSortOrder(id int, fields []SortField) *SortOrder {
+func NewSortOrder(id int, fields []SortField) *SortOrder {
 	if len(fields) == 0 {
 		id = 0
 	}
 	o := &SortOrder{ID: id, Fields: fields}
-	dst := appendIntMember([]byte{'{'}, "order-id", int64(id))
-	dst = append(appendName(dst, "fields"), '[')
+	dst := AppendIntMember([]byte{'{'}, "order-id", int64(id))
+	dst = append(AppendName(dst, "fields"), '[')
 	for i := range fields {
 		f := &fields[i]
 		if i > 0 {
 			dst = append(dst, ',')
 		}
 		dst = append(dst, '{')
-		dst = appendStringMember(dst, "transform", f.Transform)
+		dst = AppendStringMember(dst, "transform", f.Transform)
 		dst = appendSources(dst, f.SourceIDs)
-		dst = appendStringMember(dst, "direction", f.Direction)
-		dst = appendStringMember(dst, "null-order", f.NullOrder)
+		dst = AppendStringMember(dst, "direction", f.Direction)
+		dst = AppendStringMember(dst, "null-order", f.NullOrder)
 		dst = append(dst, '}')
 	}
 	o.raw = append(dst, ']', '}')
 	return o
 }
 
-func (o *SortOrder) sameOrder(other *SortOrder) bool {
+func (o *SortOrder) SameOrder(other *SortOrder) bool {
 	return slices.EqualFunc(o.Fields, other.Fields, func(a, b SortField) bool {
 		return a.Transform == b.Transform && a.Direction == b.Direction && a.NullOrder == b.NullOrder &&
 			slices.Equal(a.SourceIDs, b.SourceIDs)
 	})
 }
 
-// check checks the sort order against a schema.
-func (o *SortOrder) check(schema *schemaBody) error {
+// Check checks the sort order against a schema.
+func (o *SortOrder) Check(schema *SchemaIndex) error {
 	for i := range o.Fields {
 		f := &o.Fields[i]
 		if err := checkSource(schema, f.SourceIDs, f.Transform, "sort", f.String()); err != nil {

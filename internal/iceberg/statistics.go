@@ -10,33 +10,33 @@ type statistics struct {
 
 // parseStatistics parses and checks an element of statistics.
 func parseStatistics(raw []byte) (statistics, error) {
-	r := readObject(raw, "statistics file")
-	s := statistics{r.long("snapshot-id"), r.string("statistics-path")}
-	r.long("file-size-in-bytes")
-	r.long("file-footer-size-in-bytes")
-	r.optString("key-metadata")
-	for _, elem := range r.array("blob-metadata") {
-		blob := readObject(elem, "blob metadata")
-		blob.string("type")
-		blob.long("snapshot-id")
-		blob.long("sequence-number")
-		blob.ints("fields", blob.array("fields"))
-		if properties, ok := blob.optional("properties"); ok {
-			blob.toStringMap("properties", properties)
+	r := Object(raw, "statistics file")
+	s := statistics{r.Long("snapshot-id"), r.String("statistics-path")}
+	r.Long("file-size-in-bytes")
+	r.Long("file-footer-size-in-bytes")
+	r.OptString("key-metadata")
+	for _, elem := range r.Array("blob-metadata") {
+		blob := Object(elem, "blob metadata")
+		blob.String("type")
+		blob.Long("snapshot-id")
+		blob.Long("sequence-number")
+		blob.Ints("fields", blob.Array("fields"))
+		if properties, ok := blob.Optional("properties"); ok {
+			blob.ToStringMap("properties", properties)
 		}
-		if r.err == nil {
-			r.err = blob.err
+		if r.Err == nil {
+			r.Err = blob.Err
 		}
 	}
-	return s, r.err
+	return s, r.Err
 }
 
 // parsePartitionStatistics parses and checks an element of partition-statistics.
 func parsePartitionStatistics(raw []byte) (statistics, error) {
-	r := readObject(raw, "partition statistics file")
-	s := statistics{r.long("snapshot-id"), r.string("statistics-path")}
-	r.long("file-size-in-bytes")
-	return s, r.err
+	r := Object(raw, "partition statistics file")
+	s := statistics{r.Long("snapshot-id"), r.String("statistics-path")}
+	r.Long("file-size-in-bytes")
+	return s, r.Err
 }
 
 type encryptionKey struct {
@@ -46,19 +46,19 @@ type encryptionKey struct {
 
 // parseEncryptionKey parses and checks an element of encryption-keys.
 func parseEncryptionKey(raw []byte) (encryptionKey, error) {
-	r := readObject(raw, "encryption key")
-	k := encryptionKey{id: r.string("key-id")}
-	metadata := r.string("encrypted-key-metadata")
-	r.optString("encrypted-by-id")
-	if properties, ok := r.optional("properties"); ok {
-		r.toStringMap("properties", properties)
+	r := Object(raw, "encryption key")
+	k := encryptionKey{id: r.String("key-id")}
+	metadata := r.String("encrypted-key-metadata")
+	r.OptString("encrypted-by-id")
+	if properties, ok := r.Optional("properties"); ok {
+		r.ToStringMap("properties", properties)
 	}
-	if r.err != nil {
-		return k, r.err
+	if r.Err != nil {
+		return k, r.Err
 	}
 	if _, err := base64.StdEncoding.DecodeString(metadata); err != nil {
-		return k, invalidf("Cannot parse encrypted-key-metadata: not base64: %s", excerpt([]byte(metadata)))
+		return k, Invalidf("Cannot parse encrypted-key-metadata: not base64: %s", Excerpt([]byte(metadata)))
 	}
-	k.raw = appendWithoutNulls(nil, raw)
+	k.raw = AppendWithoutNulls(nil, raw)
 	return k, nil
 }

@@ -25,8 +25,8 @@ func carryStatistics(raw []byte, snapshotID int64) []map[string]any {
 		return nil
 	}
 	var blobs []json.RawMessage
-	for _, blob := range readObject(raw, "statistics file").array("blob-metadata") {
-		if readObject(blob, "blob metadata").string("type") == distinctValuesBlob {
+	for _, blob := range Object(raw, "statistics file").Array("blob-metadata") {
+		if Object(blob, "blob metadata").String("type") == distinctValuesBlob {
 			blobs = append(blobs, blob)
 		}
 	}
@@ -34,8 +34,8 @@ func carryStatistics(raw []byte, snapshotID int64) []map[string]any {
 		return nil
 	}
 	file := map[string]any{}
-	for c := walkObject(raw); c.next(); {
-		file[string(c.key)] = json.RawMessage(c.val)
+	for c := WalkObject(raw); c.Next(); {
+		file[string(c.Key)] = json.RawMessage(c.Value)
 	}
 	file["snapshot-id"], file["blob-metadata"] = snapshotID, blobs
 	return []map[string]any{{"action": "set-statistics", "statistics": file}}

@@ -10,7 +10,7 @@ import (
 func (t *Table) StatisticsOfExpired(removed []Snapshot) (holders []int64, err error) {
 	statistics, err := t.statisticsBySnapshot()
 	for holder, raw := range statistics {
-		for _, blob := range readObject(raw, "statistics file").array("blob-metadata") {
+		for _, blob := range Object(raw, "statistics file").Array("blob-metadata") {
 			source, unknown := storedLong(blob, "snapshot-id")
 			_, present := t.Snapshot(source)
 			if unknown != nil || !present || slices.ContainsFunc(removed, func(s Snapshot) bool { return s.ID == source }) {

@@ -244,9 +244,9 @@ func (t *Table) MetadataLog() []MetadataLogEntry {
 }
 
 func parseMetadataLogEntry(raw []byte) (MetadataLogEntry, error) {
-	r := readObject(raw, "metadata log entry")
-	e := MetadataLogEntry{r.long("timestamp-ms"), r.string("metadata-file")}
-	return e, r.err
+	r := Object(raw, "metadata log entry")
+	e := MetadataLogEntry{r.Long("timestamp-ms"), r.String("metadata-file")}
+	return e, r.Err
 }
 
 // SnapshotLogEntry records when a snapshot became current.
@@ -267,9 +267,9 @@ func (t *Table) SnapshotLog() []SnapshotLogEntry {
 }
 
 func parseSnapshotLogEntry(raw []byte) (SnapshotLogEntry, error) {
-	r := readObject(raw, "snapshot log entry")
-	e := SnapshotLogEntry{r.long("timestamp-ms"), r.long("snapshot-id")}
-	return e, r.err
+	r := Object(raw, "snapshot log entry")
+	e := SnapshotLogEntry{r.Long("timestamp-ms"), r.Long("snapshot-id")}
+	return e, r.Err
 }
 
 // Locations returns all locations that the document refers to. Check them before

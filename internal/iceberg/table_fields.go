@@ -24,7 +24,7 @@ func (t *Table) Schema(id *int) *Schema {
 func (t *Table) SchemasSince(first *Schema) []*Schema {
 	out := []*Schema{first}
 	for _, s := range t.schemas {
-		if s != first && (s.id > first.id || s == t.currentSchema()) {
+		if s != first && (s.ID() > first.ID() || s == t.currentSchema()) {
 			out = append(out, s)
 		}
 	}
@@ -46,7 +46,7 @@ func (t *Table) PartitionSpecs() []*PartitionSpec { return t.specs }
 // FieldType returns the type of a field in a schema. If the schema does not have the field,
 // it returns the type in the last schema that does, and false.
 func (t *Table) FieldType(s *Schema, id int) (typ *Type, found bool, err error) {
-	return s.fieldType(id, t.schemas)
+	return s.FieldType(id, t.schemas)
 }
 
 // FieldsWithin returns the given fields and all fields that were ever within them.
@@ -59,12 +59,12 @@ func (t *Table) FieldsWithin(ids []int) (map[int]bool, error) {
 		return within, nil
 	}
 	for _, s := range t.schemas {
-		b, err := s.parsed()
+		b, err := s.Index()
 		if err != nil {
 			return nil, err
 		}
-		for _, f := range b.fields { // enclosing fields come first
-			if f.parent >= 0 && within[b.fields[f.parent].ID] {
+		for _, f := range b.Fields { // enclosing fields come first
+			if f.Parent >= 0 && within[b.Fields[f.Parent].ID] {
 				within[f.ID] = true
 			}
 		}
@@ -76,14 +76,14 @@ func (t *Table) FieldsWithin(ids []int) (map[int]bool, error) {
 // the last schema that has it. It returns nil if no schema has the field.
 func (t *Table) FieldPath(id int) ([]*Field, error) {
 	for _, s := range slices.Backward(append(slices.Clip(t.schemas), t.currentSchema())) {
-		b, err := s.parsed()
+		b, err := s.Index()
 		if err != nil {
 			return nil, err
 		}
-		if f := b.fieldByID(id); f != nil {
+		if f := b.FieldByID(id); f != nil {
 			path := []*Field{f.Field}
-			for f.parent >= 0 {
-				f = &b.fields[f.parent]
+			for f.Parent >= 0 {
+				f = &b.Fields[f.Parent]
 				path = append(path, f.Field)
 			}
 			slices.Reverse(path)

@@ -6,20 +6,20 @@ import "slices"
 func ReadLineage(pieces ...[]byte) (*Lineage, error) {
 	document := withoutHistory(pieces)
 	var schemas, current []byte
-	c := walkObject(document)
-	for (schemas == nil || current == nil) && c.next() {
-		switch string(c.key) {
+	c := WalkObject(document)
+	for (schemas == nil || current == nil) && c.Next() {
+		switch string(c.Key) {
 		case "schemas":
-			schemas = c.val
+			schemas = c.Value
 		case "current-schema-id":
-			current = c.val
+			current = c.Value
 		}
 	}
-	id, ok := decodeInt(current, 32)
-	if c.bad || schemas == nil || !ok {
-		return nil, corrupt(invalidf("Document has no schemas: %s", excerpt(document)))
+	id, ok := DecodeInt(current, 32)
+	if c.Bad || schemas == nil || !ok {
+		return nil, Corrupt(Invalidf("Document has no schemas: %s", Excerpt(document)))
 	}
-	return parseLineage(schemas, int(id))
+	return ParseLineage(schemas, int(id))
 }
 
 // Lineage returns the view's current schema, with the earlier names of its columns. Engines number the columns of each version
@@ -27,9 +27,9 @@ func ReadLineage(pieces ...[]byte) (*Lineage, error) {
 func (v *View) Lineage() (*Lineage, error) {
 	schema := v.Schema()
 	if schema == nil {
-		return nil, corrupt(invalidf("View has no schema for its current version"))
+		return nil, Corrupt(Invalidf("View has no schema for its current version"))
 	}
-	return lineageOfView(schema, v.schemas)
+	return LineageOfView(schema, v.schemas)
 }
 
 // Lineage returns the schemas of the table.

@@ -14,15 +14,15 @@ const oneMinute = 60_000
 // the same documents as Iceberg's Java implementation, with the exceptions listed in
 // DESIGN.md, and preserves unknown members.
 func ParseTable(doc []byte) (*Table, error) {
-	raw, err := compactJSON(doc)
+	raw, err := Compact(doc)
 	if err != nil {
 		return nil, err
 	}
 	if raw[0] != '{' {
-		return nil, invalidf("Cannot parse metadata from a non-object: %s", excerpt(raw))
+		return nil, Invalidf("Cannot parse metadata from a non-object: %s", Excerpt(raw))
 	}
-	r := readObject(raw, "metadata")
-	h, err := readHead(r, parseSchema)
+	r := Object(raw, "metadata")
+	h, err := readHead(r, ParseSchema)
 	if err != nil {
 		return nil, err
 	}
@@ -31,13 +31,13 @@ func ParseTable(doc []byte) (*Table, error) {
 		return nil, err
 	}
 	for l := Snapshots; l <= PartitionStatistics; l++ {
-		elems := r.optArray(listNames[l])
-		if r.err != nil {
-			return nil, r.err
+		elems := r.OptArray(listNames[l])
+		if r.Err != nil {
+			return nil, r.Err
 		}
 		for _, elem := range elems {
 			if bytes.Contains(elem, []byte("null")) {
-				elem = appendWithoutNulls(make([]byte, 0, len(elem)), elem)
+				elem = AppendWithoutNulls(make([]byte, 0, len(elem)), elem)
 			}
 			id := int64(0)
 			if l == Snapshots {
@@ -62,17 +62,17 @@ func (t *Table) checkSnapshots() error {
 			return err
 		}
 		if s.SequenceNumber > t.lastSequenceNumber {
-			return invalidf("Invalid snapshot with sequence number %d greater than last sequence number %d",
+			return Invalidf("Invalid snapshot with sequence number %d greater than last sequence number %d",
 				s.SequenceNumber, t.lastSequenceNumber)
 		}
 		if _, twice := seen[s.ID]; twice {
-			return invalidf("Multiple snapshots with id %d", s.ID)
+			return Invalidf("Multiple snapshots with id %d", s.ID)
 		}
 		seen[s.ID] = struct{}{}
 	}
 	if t.currentSnapshotID != noSnapshot {
 		if _, ok := seen[t.currentSnapshotID]; !ok {
-			return invalidf("Invalid table metadata: Cannot find current version")
+			return Invalidf("Invalid table metadata: Cannot find current version")
 		}
 		if !t.hasRefs {
 			// Old documents have a current snapshot but no refs.
@@ -81,7 +81,7 @@ func (t *Table) checkSnapshots() error {
 	}
 	for _, ref := range t.refs {
 		if _, ok := seen[ref.SnapshotID]; !ok {
-			return invalidf("Snapshot for reference %s does not exist in the existing snapshots list", ref.name)
+			return Invalidf("Snapshot for reference %s does not exist in the existing snapshots list", ref.name)
 		}
 	}
 	return nil
@@ -93,9 +93,9 @@ func (t *Table) checkRefs() error {
 	switch {
 	case !ok:
 	case t.currentSnapshotID == noSnapshot:
-		return invalidf("Current snapshot is not set, but main branch exists: %d", t.refs[i].SnapshotID)
+		return Invalidf("Current snapshot is not set, but main branch exists: %d", t.refs[i].SnapshotID)
 	case t.refs[i].SnapshotID != t.currentSnapshotID:
-		return invalidf("Current snapshot ID does not match main branch (%d != %d)", t.currentSnapshotID, t.refs[i].SnapshotID)
+		return Invalidf("Current snapshot ID does not match main branch (%d != %d)", t.currentSnapshotID, t.refs[i].SnapshotID)
 	}
 	return nil
 }
@@ -122,12 +122,12 @@ func (t *Table) checkLog(l List, name string, timestamp func(raw []byte) (int64,
 			return err
 		}
 		if found && outOfOrder(ms, last) {
-			return invalidf("Expected sorted %s log entries: %d before %d", name, ms, last)
+			return Invalidf("Expected sorted %s log entries: %d before %d", name, ms, last)
 		}
 		last, found = ms, true
 	}
 	if found && outOfOrder(t.lastUpdatedMs, last) {
-		return invalidf("Invalid update timestamp %d: before last %s log entry at %d", t.lastUpdatedMs, name, last)
+		return Invalidf("Invalid update timestamp %d: before last %s log entry at %d", t.lastUpdatedMs, name, last)
 	}
 	return nil
 }
@@ -156,17 +156,17 @@ func (t *Table) checkStatistics() error {
 func TableFromParts(storedHead []byte, parts iter.Seq[Part]) (*Table, error) {
 	t, err := tableFromParts(storedHead, parts)
 	if err != nil {
-		return nil, corrupt(err)
+		return nil, Corrupt(err)
 	}
 	return t, nil
 }
 
-func readStoredHead(stored []byte) *reader {
-	r := readObject(stored, "stored head")
-	if r.err == nil {
+func readStoredHead(stored []byte) *Reader {
+	r := Object(stored, "stored head")
+	if r.Err == nil {
 		// An unknown member of the document may have the same name. The stored ordinals come
 		// first.
-		r.members = r.members[1:]
+		r.Members = r.Members[1:]
 	}
 	return r
 }
@@ -174,7 +174,7 @@ func readStoredHead(stored []byte) *reader {
 func tableFromParts(storedHead []byte, parts iter.Seq[Part]) (*Table, error) {
 	ordinals, _, ok := splitHead(storedHead)
 	if !ok {
-		return nil, invalidf("Stored head has no ordinals: %s", excerpt(storedHead))
+		return nil, Invalidf("Stored head has no ordinals: %s", Excerpt(storedHead))
 	}
 	t := &Table{}
 	if err := t.readOrdinals(ordinals); err != nil {
@@ -191,7 +191,7 @@ func tableFromParts(storedHead []byte, parts iter.Seq[Part]) (*Table, error) {
 	if t.small {
 		t.joinHead(r)
 	}
-	h, err := readHead(r, storedSchema)
+	h, err := readHead(r, StoredSchema)
 	if err != nil {
 		return nil, err
 	}
@@ -201,18 +201,18 @@ func tableFromParts(storedHead []byte, parts iter.Seq[Part]) (*Table, error) {
 }
 
 // joinHead adds the parts of a small head to its members.
-func (t *Table) joinHead(r *reader) {
-	r.arrays = map[string][][]byte{}
+func (t *Table) joinHead(r *Reader) {
+	r.Arrays = map[string][][]byte{}
 	for l := Schemas; l < Members; l++ {
 		if t.lists[l].len() > 0 {
-			r.arrays[listNames[l]] = rawElements(slices.Collect(t.lists[l].all()), func(it item) []byte { return it.raw })
+			r.Arrays[listNames[l]] = rawElements(slices.Collect(t.lists[l].all()), func(it item) []byte { return it.raw })
 		}
 	}
 	for it := range t.lists[Members].all() {
-		rare := readObject(it.raw, "stored members")
-		r.members = append(r.members, rare.members...)
-		if r.err == nil {
-			r.err = rare.err
+		rare := Object(it.raw, "stored members")
+		r.Members = append(r.Members, rare.Members...)
+		if r.Err == nil {
+			r.Err = rare.Err
 		}
 	}
 }
@@ -222,11 +222,11 @@ func (t *Table) addStored(p Part, last PartKey) (err error) {
 	it := item{ordinal: p.Ordinal, raw: p.JSON}
 	switch {
 	case p.List < Snapshots || p.List > numLists:
-		return invalidf("Stored part belongs to unknown list: %d", p.List)
+		return Invalidf("Stored part belongs to unknown list: %d", p.List)
 	case p.Ordinal >= t.lists[p.List].next || last.Compare(p.PartKey) >= 0:
-		return invalidf("Stored part of %s has an invalid ordinal: %d", p.List, p.Ordinal)
+		return Invalidf("Stored part of %s has an invalid ordinal: %d", p.List, p.Ordinal)
 	case len(p.JSON) < 2:
-		return invalidf("Stored part of %s is not an object: %s", p.List, excerpt(p.JSON))
+		return Invalidf("Stored part of %s is not an object: %s", p.List, Excerpt(p.JSON))
 	case p.List == Snapshots:
 		it.id, err = storedLong(p.JSON, "snapshot-id")
 	}

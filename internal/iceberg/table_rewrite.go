@@ -18,22 +18,22 @@ func (t *Table) SortOrder() *SortOrder {
 // RenamedSince returns the schema with a JSON text if one of its fields has another name in the current schema, or if another field
 // has its name there. It returns nil otherwise, and if the text is no schema.
 func (t *Table) RenamedSince(text []byte) *Schema {
-	text, err := compactJSON(text)
+	text, err := Compact(text)
 	if err != nil {
 		return nil
 	}
-	old, err := parseSchema(text)
+	old, err := ParseSchema(text)
 	if err != nil {
 		return nil
 	}
-	current, err := t.currentSchema().parsed()
+	current, err := t.currentSchema().Index()
 	if err != nil {
 		return nil
 	}
-	for _, f := range old.body.fields {
-		same := current.fieldByID(f.ID)
-		if _, taken := current.byName[f.path]; same == nil && taken || same != nil && same.path != f.path {
-			return old.withID(old.id)
+	for _, f := range old.KnownIndex().Fields {
+		same := current.FieldByID(f.ID)
+		if _, taken := current.ByName[f.Path]; same == nil && taken || same != nil && same.Path != f.Path {
+			return old.WithID(old.ID())
 		}
 	}
 	return nil
@@ -42,7 +42,7 @@ func (t *Table) RenamedSince(text []byte) *Schema {
 // RewriteBasis returns a digest of all that gives the values in data files their meaning: the format version, the current schema
 // and the name mapping. Rewritten files are valid only for the basis that their inputs were read with.
 func (t *Table) RewriteBasis() string {
-	basis := fmt.Appendf(nil, "%d %s %s", t.formatVersion, t.currentSchema().raw, t.properties["schema.name-mapping.default"])
+	basis := fmt.Appendf(nil, "%d %s %s", t.formatVersion, t.currentSchema().JSON(), t.properties["schema.name-mapping.default"])
 	return fmt.Sprintf("%x", sha256.Sum256(basis))
 }
 
@@ -64,10 +64,10 @@ func (t *Table) SnapshotSummary(id int64) map[string]string {
 }
 
 func summaryOf(snapshot []byte) map[string]string {
-	r := readObject(snapshot, "snapshot")
-	raw, ok := r.optional("summary")
+	r := Object(snapshot, "snapshot")
+	raw, ok := r.Optional("summary")
 	if !ok {
 		return nil
 	}
-	return r.toStringMap("summary", raw)
+	return r.ToStringMap("summary", raw)
 }

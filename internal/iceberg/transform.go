@@ -17,7 +17,7 @@ func checkTransform(transform string, source *Type) error {
 	if err != nil || source == nil || transformable(name, source.Kind) {
 		return err
 	}
-	return invalidf("Invalid source type %s for transform: %s", source, transform)
+	return Invalidf("Invalid source type %s for transform: %s", source, transform)
 }
 
 // parseTransform returns the name of a transform, and the width of a bucket or truncate.
@@ -32,9 +32,9 @@ func parseTransform(transform string) (name string, width int64, err error) {
 	case err == nil && width > 0:
 		return m[1], width, nil
 	case m[1] == "bucket":
-		return "", 0, invalidf("Invalid number of buckets: %s (must be > 0)", m[2])
+		return "", 0, Invalidf("Invalid number of buckets: %s (must be > 0)", m[2])
 	}
-	return "", 0, invalidf("Invalid truncate width: %s (must be > 0)", m[2])
+	return "", 0, Invalidf("Invalid truncate width: %s (must be > 0)", m[2])
 }
 
 func transformable(name string, kind Kind) bool {
@@ -76,19 +76,19 @@ func transformable(name string, kind Kind) bool {
 // checkSource checks the source columns of a partition or sort field against a schema.
 // The arguments purpose ("partition" or "sort") and describe (the field) are for error
 // messages.
-func checkSource(schema *schemaBody, sources []int, transform, purpose, describe string) error {
+func checkSource(schema *SchemaIndex, sources []int, transform, purpose, describe string) error {
 	if strings.EqualFold(transform, voidTransform) {
 		// The column of a void transform may be missing: v1 tables drop a partition field
 		// that way.
 		return nil
 	}
 	for _, id := range sources {
-		f := schema.fieldByID(id)
+		f := schema.FieldByID(id)
 		if f == nil {
-			return invalidf("Cannot find source column for %s field: %s", purpose, describe)
+			return Invalidf("Cannot find source column for %s field: %s", purpose, describe)
 		}
 		if !f.Type.IsPrimitive() {
-			return invalidf("Cannot %s by non-primitive source field: %s", purpose, f.Type)
+			return Invalidf("Cannot %s by non-primitive source field: %s", purpose, f.Type)
 		}
 		if len(sources) == 1 {
 			if err := checkTransform(transform, f.Type); err != nil {
@@ -101,16 +101,16 @@ func checkSource(schema *schemaBody, sources []int, transform, purpose, describe
 
 // readSources reads source-id and source-ids. Fields of multi-argument transforms may
 // have only source-ids.
-func readSources(r *reader) []int {
-	sources := r.ints("source-ids", r.optArray("source-ids"))
-	if id := r.optInt("source-id"); id != nil {
+func readSources(r *Reader) []int {
+	sources := r.Ints("source-ids", r.OptArray("source-ids"))
+	if id := r.OptInt("source-id"); id != nil {
 		if len(sources) == 0 {
 			return []int{*id}
 		}
 		return sources
 	}
 	if len(sources) == 0 {
-		r.fail("Cannot parse missing int: source-id")
+		r.Fail("Cannot parse missing int: source-id")
 	}
 	return sources
 }
@@ -127,9 +127,9 @@ func appendInts(dst []byte, ids []int) []byte {
 }
 
 func appendSources(dst []byte, sources []int) []byte {
-	dst = appendIntMember(dst, "source-id", int64(sources[0]))
+	dst = AppendIntMember(dst, "source-id", int64(sources[0]))
 	if len(sources) > 1 {
-		dst = appendInts(appendName(dst, "source-ids"), sources)
+		dst = appendInts(AppendName(dst, "source-ids"), sources)
 	}
 	return dst
 }

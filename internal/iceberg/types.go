@@ -43,7 +43,7 @@ type Type struct {
 	// of a map.
 	Fields []Field
 
-	text   string // canonical name of a primitive type
+	Text   string // canonical name of a primitive type
 	scale  int    // of a decimal
 	length int    // of a fixed; digits of a decimal
 }
@@ -62,22 +62,22 @@ type Field struct {
 }
 
 var simpleTypes = map[string]*Type{
-	"boolean":        {Kind: KindBoolean, text: "boolean"},
-	"int":            {Kind: KindInt, text: "int"},
-	"long":           {Kind: KindLong, text: "long"},
-	"float":          {Kind: KindFloat, text: "float"},
-	"double":         {Kind: KindDouble, text: "double"},
-	"date":           {Kind: KindDate, text: "date"},
-	"time":           {Kind: KindTime, text: "time"},
-	"timestamp":      {Kind: KindTimestamp, text: "timestamp"},
-	"timestamptz":    {Kind: KindTimestamptz, text: "timestamptz"},
-	"timestamp_ns":   {Kind: KindTimestampNs, text: "timestamp_ns"},
-	"timestamptz_ns": {Kind: KindTimestamptzNs, text: "timestamptz_ns"},
-	"string":         {Kind: KindString, text: "string"},
-	"uuid":           {Kind: KindUUID, text: "uuid"},
-	"binary":         {Kind: KindBinary, text: "binary"},
-	"unknown":        {Kind: KindUnknown, text: "unknown"},
-	"variant":        {Kind: KindVariant, text: "variant"},
+	"boolean":        {Kind: KindBoolean, Text: "boolean"},
+	"int":            {Kind: KindInt, Text: "int"},
+	"long":           {Kind: KindLong, Text: "long"},
+	"float":          {Kind: KindFloat, Text: "float"},
+	"double":         {Kind: KindDouble, Text: "double"},
+	"date":           {Kind: KindDate, Text: "date"},
+	"time":           {Kind: KindTime, Text: "time"},
+	"timestamp":      {Kind: KindTimestamp, Text: "timestamp"},
+	"timestamptz":    {Kind: KindTimestamptz, Text: "timestamptz"},
+	"timestamp_ns":   {Kind: KindTimestampNs, Text: "timestamp_ns"},
+	"timestamptz_ns": {Kind: KindTimestamptzNs, Text: "timestamptz_ns"},
+	"string":         {Kind: KindString, Text: "string"},
+	"uuid":           {Kind: KindUUID, Text: "uuid"},
+	"binary":         {Kind: KindBinary, Text: "binary"},
+	"unknown":        {Kind: KindUnknown, Text: "unknown"},
+	"variant":        {Kind: KindVariant, Text: "variant"},
 }
 
 var (
@@ -107,46 +107,46 @@ func parsePrimitive(name string) (*Type, error) {
 	if m := fixedPattern.FindStringSubmatch(name); m != nil {
 		n, err := strconv.ParseInt(m[1], 10, 32)
 		if err != nil {
-			return nil, invalidf("Cannot parse type: the length of %s is too large", excerpt([]byte(name)))
+			return nil, Invalidf("Cannot parse type: the length of %s is too large", Excerpt([]byte(name)))
 		}
-		return &Type{Kind: KindFixed, text: "fixed[" + strconv.FormatInt(n, 10) + "]", length: int(n)}, nil
+		return &Type{Kind: KindFixed, Text: "fixed[" + strconv.FormatInt(n, 10) + "]", length: int(n)}, nil
 	}
 	if m := decimalPattern.FindStringSubmatch(name); m != nil {
 		precision, err := strconv.ParseInt(m[1], 10, 32)
 		if err != nil || precision > 38 {
-			return nil, invalidf("Decimals with precision larger than 38 are not supported: %s", excerpt([]byte(m[1])))
+			return nil, Invalidf("Decimals with precision larger than 38 are not supported: %s", Excerpt([]byte(m[1])))
 		}
 		scale, err := strconv.ParseInt(m[2], 10, 32)
 		if err != nil {
-			return nil, invalidf("Cannot parse type: the scale of %s is too large", excerpt([]byte(name)))
+			return nil, Invalidf("Cannot parse type: the scale of %s is too large", Excerpt([]byte(name)))
 		}
 		text := "decimal(" + strconv.FormatInt(precision, 10) + ", " + strconv.FormatInt(scale, 10) + ")"
-		return &Type{Kind: KindDecimal, text: text, scale: int(scale), length: int(precision)}, nil
+		return &Type{Kind: KindDecimal, Text: text, scale: int(scale), length: int(precision)}, nil
 	}
 	if m := geometryPattern.FindStringSubmatch(name); m != nil {
 		text := "geometry"
 		if m[1] != "" && !strings.EqualFold(m[1], defaultCRS) {
 			text += "(" + m[1] + ")"
 		}
-		return &Type{Kind: KindGeometry, text: text}, nil
+		return &Type{Kind: KindGeometry, Text: text}, nil
 	}
 	if m := geographyPattern.FindStringSubmatch(name); m != nil {
 		crs, algorithm := m[1], strings.ToLower(m[2])
 		if algorithm != "" && !edgeAlgorithms[algorithm] {
-			return nil, invalidf("Invalid edge interpolation algorithm: %s", excerpt([]byte(m[2])))
+			return nil, Invalidf("Invalid edge interpolation algorithm: %s", Excerpt([]byte(m[2])))
 		}
 		switch {
 		case algorithm != "" && algorithm != defaultEdgeAlgorithm:
 			if crs == "" {
 				crs = defaultCRS
 			}
-			return &Type{Kind: KindGeography, text: "geography(" + crs + ", " + algorithm + ")"}, nil
+			return &Type{Kind: KindGeography, Text: "geography(" + crs + ", " + algorithm + ")"}, nil
 		case crs != "" && !strings.EqualFold(crs, defaultCRS):
-			return &Type{Kind: KindGeography, text: "geography(" + crs + ")"}, nil
+			return &Type{Kind: KindGeography, Text: "geography(" + crs + ")"}, nil
 		}
-		return &Type{Kind: KindGeography, text: "geography"}, nil
+		return &Type{Kind: KindGeography, Text: "geography"}, nil
 	}
-	return nil, invalidf("Cannot parse type string to primitive: %s", excerpt([]byte(name)))
+	return nil, Invalidf("Cannot parse type string to primitive: %s", Excerpt([]byte(name)))
 }
 
 // IsPrimitive reports whether the type is primitive, that is, neither nested nor a
@@ -168,7 +168,7 @@ func (t *Type) String() string {
 	case KindMap:
 		return "map"
 	}
-	return t.text
+	return t.Text
 }
 
 // minFormatVersion returns the first format version that supports the type.
@@ -197,16 +197,16 @@ func (t *Type) appendJSON(dst []byte) []byte {
 		dst = t.Fields[1].appendNested(dst, "value")
 		return append(dst, '}')
 	}
-	return appendString(dst, t.text)
+	return AppendString(dst, t.Text)
 }
 
 // appendNested appends the element, key or value of a list or map. Keys are always
 // required and have no key-required member.
 func (f *Field) appendNested(dst []byte, role string) []byte {
-	dst = appendIntMember(dst, role+"-id", int64(f.ID))
-	dst = f.Type.appendJSON(appendName(dst, role))
+	dst = AppendIntMember(dst, role+"-id", int64(f.ID))
+	dst = f.Type.appendJSON(AppendName(dst, role))
 	if role != "key" {
-		dst = strconv.AppendBool(appendName(dst, role+"-required"), f.Required)
+		dst = strconv.AppendBool(AppendName(dst, role+"-required"), f.Required)
 	}
 	return dst
 }
@@ -219,18 +219,18 @@ func appendFields(dst []byte, fields []Field) []byte {
 			dst = append(dst, ',')
 		}
 		dst = append(dst, '{')
-		dst = appendIntMember(dst, "id", int64(f.ID))
-		dst = appendStringMember(dst, "name", f.Name)
-		dst = strconv.AppendBool(appendName(dst, "required"), f.Required)
-		dst = f.Type.appendJSON(appendName(dst, "type"))
+		dst = AppendIntMember(dst, "id", int64(f.ID))
+		dst = AppendStringMember(dst, "name", f.Name)
+		dst = strconv.AppendBool(AppendName(dst, "required"), f.Required)
+		dst = f.Type.appendJSON(AppendName(dst, "type"))
 		if f.Doc != nil {
-			dst = appendStringMember(dst, "doc", *f.Doc)
+			dst = AppendStringMember(dst, "doc", *f.Doc)
 		}
 		if f.InitialDefault != nil {
-			dst = appendRawMember(dst, "initial-default", f.InitialDefault)
+			dst = AppendRawMember(dst, "initial-default", f.InitialDefault)
 		}
 		if f.WriteDefault != nil {
-			dst = appendRawMember(dst, "write-default", f.WriteDefault)
+			dst = AppendRawMember(dst, "write-default", f.WriteDefault)
 		}
 		dst = append(dst, '}')
 	}
@@ -239,49 +239,49 @@ func appendFields(dst []byte, fields []Field) []byte {
 
 func parseType(raw []byte, depth int) (*Type, error) {
 	if depth > maxSchemaDepth {
-		return nil, invalidf("Cannot parse type: nested deeper than %d", maxSchemaDepth)
+		return nil, Invalidf("Cannot parse type: nested deeper than %d", maxSchemaDepth)
 	}
-	if name, ok := decodeString(raw); ok {
+	if name, ok := DecodeString(raw); ok {
 		return parsePrimitive(name)
 	}
 	if len(raw) == 0 || raw[0] != '{' {
-		return nil, invalidf("Cannot parse type from json: %s", excerpt(raw))
+		return nil, Invalidf("Cannot parse type from json: %s", Excerpt(raw))
 	}
-	r := readObject(raw, "type")
-	switch kind := r.string("type"); {
-	case r.err != nil:
-		return nil, r.err
+	r := Object(raw, "type")
+	switch kind := r.String("type"); {
+	case r.Err != nil:
+		return nil, r.Err
 	case kind == "struct":
 		return parseStruct(r, depth)
 	case kind == "list":
 		element := parseNested(r, "element", depth)
-		return &Type{Kind: KindList, Fields: []Field{element}}, r.err
+		return &Type{Kind: KindList, Fields: []Field{element}}, r.Err
 	case kind == "map":
 		key := parseNested(r, "key", depth)
 		value := parseNested(r, "value", depth)
-		return &Type{Kind: KindMap, Fields: []Field{key, value}}, r.err
+		return &Type{Kind: KindMap, Fields: []Field{key, value}}, r.Err
 	}
-	return nil, invalidf("Cannot parse type from json: %s", excerpt(raw))
+	return nil, Invalidf("Cannot parse type from json: %s", Excerpt(raw))
 }
 
-func parseNested(r *reader, role string, depth int) Field {
-	f := Field{ID: r.int(role + "-id"), Name: role, Required: true}
-	raw := r.raw(role)
+func parseNested(r *Reader, role string, depth int) Field {
+	f := Field{ID: r.Int(role + "-id"), Name: role, Required: true}
+	raw := r.Raw(role)
 	if role != "key" {
-		f.Required = r.bool(role + "-required")
+		f.Required = r.Bool(role + "-required")
 	}
-	if r.err == nil {
-		f.Type, r.err = parseType(raw, depth+1)
+	if r.Err == nil {
+		f.Type, r.Err = parseType(raw, depth+1)
 	}
 	return f
 }
 
-func parseStruct(r *reader, depth int) (*Type, error) {
-	raw := r.raw("fields")
-	if r.err != nil {
-		return nil, r.err
+func parseStruct(r *Reader, depth int) (*Type, error) {
+	raw := r.Raw("fields")
+	if r.Err != nil {
+		return nil, r.Err
 	}
-	elems := r.toArray("fields", raw)
+	elems := r.ToArray("fields", raw)
 	t := &Type{Kind: KindStruct, Fields: make([]Field, 0, len(elems))}
 	for _, elem := range elems {
 		f, err := parseField(elem, depth)
@@ -290,24 +290,24 @@ func parseStruct(r *reader, depth int) (*Type, error) {
 		}
 		t.Fields = append(t.Fields, f)
 	}
-	return t, r.err
+	return t, r.Err
 }
 
 func parseField(raw []byte, depth int) (Field, error) {
-	r := readObject(raw, "struct field")
-	f := Field{ID: r.int("id"), Name: r.string("name")}
-	typ := r.raw("type")
-	f.Doc = r.optString("doc")
-	f.Required = r.bool("required")
-	if r.err != nil {
-		return f, r.err
+	r := Object(raw, "struct field")
+	f := Field{ID: r.Int("id"), Name: r.String("name")}
+	typ := r.Raw("type")
+	f.Doc = r.OptString("doc")
+	f.Required = r.Bool("required")
+	if r.Err != nil {
+		return f, r.Err
 	}
 	var err error
 	if f.Type, err = parseType(typ, depth+1); err != nil {
 		return f, err
 	}
 	if f.Required && f.Type.Kind == KindUnknown {
-		return f, invalidf("Cannot create required field with unknown type: %s", f.Name)
+		return f, Invalidf("Cannot create required field with unknown type: %s", f.Name)
 	}
 	if f.InitialDefault, err = readDefault(r, "initial-default", f.Type); err != nil {
 		return f, err
@@ -316,8 +316,8 @@ func parseField(raw []byte, depth int) (Field, error) {
 	return f, err
 }
 
-func readDefault(r *reader, name string, t *Type) ([]byte, error) {
-	value, ok := r.optional(name)
+func readDefault(r *Reader, name string, t *Type) ([]byte, error) {
+	value, ok := r.Optional(name)
 	if !ok {
 		return nil, nil
 	}

@@ -71,7 +71,7 @@ func PropertyLocations(properties map[string]string) []NamedLocation {
 }
 
 // updateParsers maps each action to its parser. DESIGN.md has a checklist for adding one.
-var updateParsers = map[string]func(*reader) Update{
+var updateParsers = map[string]func(*Reader) Update{
 	"assign-uuid":                 readAssignUUID,
 	"upgrade-format-version":      readUpgradeFormatVersion,
 	"add-schema":                  readAddSchema,
@@ -124,24 +124,24 @@ func ParseUpdates(ctx context.Context, raw []byte) ([]Update, error) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		r := readObject(elem, "metadata update")
-		if r.err == nil && !r.has("action") {
-			return nil, invalidf("Cannot parse metadata update. Missing field: action")
+		r := Object(elem, "metadata update")
+		if r.Err == nil && !r.Has("action") {
+			return nil, Invalidf("Cannot parse metadata update. Missing field: action")
 		}
-		action := strings.ToLower(r.string("action"))
-		if r.err != nil {
-			return nil, r.err
+		action := strings.ToLower(r.String("action"))
+		if r.Err != nil {
+			return nil, r.Err
 		}
 		parse, ok := updateParsers[action]
 		if !ok {
-			return nil, invalidf("Cannot convert metadata update action to json: %s", excerpt([]byte(action)))
+			return nil, Invalidf("Cannot convert metadata update action to json: %s", Excerpt([]byte(action)))
 		}
 		if count[action]++; most[action] > 0 && count[action] > most[action] {
-			return nil, invalidf("Too many updates: a commit can have at most %d of the action %s", most[action], action)
+			return nil, Invalidf("Too many updates: a commit can have at most %d of the action %s", most[action], action)
 		}
 		u := parse(r)
-		if r.err != nil {
-			return nil, r.err
+		if r.Err != nil {
+			return nil, r.Err
 		}
 		u.action = action
 		if u.removed == nil {
@@ -181,10 +181,10 @@ func AlreadyApplied(t *Table, reqs []Requirement, ups []Update) bool {
 	return found
 }
 
-func readAssignUUID(r *reader) Update {
-	uuid := r.string("uuid")
-	if r.err == nil && uuid == "" {
-		r.fail("Cannot set uuid to an empty string")
+func readAssignUUID(r *Reader) Update {
+	uuid := r.String("uuid")
+	if r.Err == nil && uuid == "" {
+		r.Fail("Cannot set uuid to an empty string")
 	}
 	return Update{
 		uuid:  uuid,
@@ -193,8 +193,8 @@ func readAssignUUID(r *reader) Update {
 	}
 }
 
-func readUpgradeFormatVersion(r *reader) Update {
-	version := r.int("format-version")
+func readUpgradeFormatVersion(r *Reader) Update {
+	version := r.Int("format-version")
 	return Update{
 		formatVersion: version,
 		table:         func(b *builder) error { return b.upgrade(version) },
@@ -203,50 +203,50 @@ func readUpgradeFormatVersion(r *reader) Update {
 }
 
 // readNested parses a member that is an object.
-func readNested[T any](r *reader, name string, parse func([]byte) (T, error)) (out T) {
-	raw := r.raw(name)
-	if r.err == nil {
-		out, r.err = parse(raw)
+func readNested[T any](r *Reader, name string, parse func([]byte) (T, error)) (out T) {
+	raw := r.Raw(name)
+	if r.Err == nil {
+		out, r.Err = parse(raw)
 	}
 	return out
 }
 
-func readAddSchema(r *reader) Update {
-	schema := readNested(r, "schema", parseSchema)
-	r.optInt("last-column-id") // sent by old clients; derived from the schema instead
+func readAddSchema(r *Reader) Update {
+	schema := readNested(r, "schema", ParseSchema)
+	r.OptInt("last-column-id") // sent by old clients; derived from the schema instead
 	return Update{
 		table: func(b *builder) error { return b.addSchema(schema) },
 		view:  func(b *viewBuilder) error { return b.addSchema(schema) },
 	}
 }
 
-func readSetCurrentSchema(r *reader) Update {
-	id := r.int("schema-id")
+func readSetCurrentSchema(r *Reader) Update {
+	id := r.Int("schema-id")
 	return Update{table: func(b *builder) error { return b.setCurrentSchema(id) }}
 }
 
-func readAddSpec(r *reader) Update {
+func readAddSpec(r *Reader) Update {
 	unset := 0
-	spec := readNested(r, "spec", func(raw []byte) (*PartitionSpec, error) { return parseSpec(raw, &unset) })
+	spec := readNested(r, "spec", func(raw []byte) (*PartitionSpec, error) { return ParseSpec(raw, &unset) })
 	return Update{table: func(b *builder) error { return b.addSpec(spec) }}
 }
 
-func readSetDefaultSpec(r *reader) Update {
-	id := r.int("spec-id")
+func readSetDefaultSpec(r *Reader) Update {
+	id := r.Int("spec-id")
 	return Update{table: func(b *builder) error { return b.setDefaultSpec(id) }}
 }
 
-func readAddSortOrder(r *reader) Update {
-	order := readNested(r, "sort-order", requestedSortOrder)
+func readAddSortOrder(r *Reader) Update {
+	order := readNested(r, "sort-order", RequestedSortOrder)
 	return Update{table: func(b *builder) error { return b.addSortOrder(order) }}
 }
 
-func readSetDefaultSortOrder(r *reader) Update {
-	id := r.int("sort-order-id")
+func readSetDefaultSortOrder(r *Reader) Update {
+	id := r.Int("sort-order-id")
 	return Update{table: func(b *builder) error { return b.setDefaultSortOrder(id) }}
 }
 
-func readAddSnapshot(r *reader) Update {
+func readAddSnapshot(r *Reader) Update {
 	return readNested(r, "snapshot", addSnapshotUpdate)
 }
 
@@ -270,28 +270,28 @@ func addSnapshotUpdate(raw []byte) (Update, error) {
 	return u, nil
 }
 
-func readSetSnapshotRef(r *reader) Update {
-	return setRefUpdate(newRef(r.string("ref-name"), readRef(r)))
+func readSetSnapshotRef(r *Reader) Update {
+	return setRefUpdate(newRef(r.String("ref-name"), readRef(r)))
 }
 
 func setRefUpdate(ref namedRef) Update {
 	return Update{ref: &ref, table: func(b *builder) error { return b.setRef(ref) }}
 }
 
-func readRemoveSnapshots(r *reader) Update {
-	ids := r.longs("snapshot-ids", r.array("snapshot-ids"))
+func readRemoveSnapshots(r *Reader) Update {
+	ids := r.Longs("snapshot-ids", r.Array("snapshot-ids"))
 	return Update{removed: &ids, table: func(b *builder) error { return b.removeSnapshots(ids) }}
 }
 
-func readRemoveSnapshotRef(r *reader) Update {
-	name := r.string("ref-name")
+func readRemoveSnapshotRef(r *Reader) Update {
+	name := r.String("ref-name")
 	return Update{table: func(b *builder) error { b.removeRef(name); return nil }}
 }
 
-func readSetLocation(r *reader) Update {
-	location := trimLocation(r.string("location"))
-	if r.err == nil && location == "" {
-		r.fail("Invalid location: empty")
+func readSetLocation(r *Reader) Update {
+	location := trimLocation(r.String("location"))
+	if r.Err == nil && location == "" {
+		r.Fail("Invalid location: empty")
 	}
 	return Update{
 		locations: []NamedLocation{{"location", location}},
@@ -302,15 +302,15 @@ func readSetLocation(r *reader) Update {
 
 // memberOrLegacy returns the name of a member, or its legacy name if the request uses
 // that.
-func memberOrLegacy(r *reader, name, legacy string) string {
-	if !r.has(name) && r.has(legacy) {
+func memberOrLegacy(r *Reader, name, legacy string) string {
+	if !r.Has(name) && r.Has(legacy) {
 		return legacy
 	}
 	return name
 }
 
-func readSetProperties(r *reader) Update {
-	set := r.stringMap(memberOrLegacy(r, "updates", "updated"))
+func readSetProperties(r *Reader) Update {
+	set := r.StringMap(memberOrLegacy(r, "updates", "updated"))
 	return Update{
 		locations:  PropertyLocations(set),
 		properties: set,
@@ -319,22 +319,22 @@ func readSetProperties(r *reader) Update {
 	}
 }
 
-func readRemoveProperties(r *reader) Update {
+func readRemoveProperties(r *Reader) Update {
 	name := memberOrLegacy(r, "removals", "removed")
-	names := r.strings(name, r.array(name))
+	names := r.Strings(name, r.Array(name))
 	return Update{
 		table: func(b *builder) error { b.removeProperties(names); return nil },
 		view:  func(b *viewBuilder) error { b.removeProperties(names); return nil },
 	}
 }
 
-func readSetStatisticsOf(r *reader, name string, list List, parse func([]byte) (statistics, error)) Update {
-	raw := r.raw(name)
-	if r.err != nil {
+func readSetStatisticsOf(r *Reader, name string, list List, parse func([]byte) (statistics, error)) Update {
+	raw := r.Raw(name)
+	if r.Err != nil {
 		return Update{}
 	}
 	s, err := parse(raw)
-	if r.err = err; err != nil {
+	if r.Err = err; err != nil {
 		return Update{}
 	}
 	stored := canonicalElement(raw, s.snapshotID)
@@ -344,41 +344,41 @@ func readSetStatisticsOf(r *reader, name string, list List, parse func([]byte) (
 	}
 }
 
-func readSetStatistics(r *reader) Update {
+func readSetStatistics(r *Reader) Update {
 	return readSetStatisticsOf(r, "statistics", Statistics, parseStatistics)
 }
 
-func readSetPartitionStatistics(r *reader) Update {
+func readSetPartitionStatistics(r *Reader) Update {
 	return readSetStatisticsOf(r, "partition-statistics", PartitionStatistics, parsePartitionStatistics)
 }
 
-func readRemoveStatistics(r *reader) Update {
-	ids := []int64{r.long("snapshot-id")}
+func readRemoveStatistics(r *Reader) Update {
+	ids := []int64{r.Long("snapshot-id")}
 	return Update{removed: &ids, table: func(b *builder) error { return b.removeStatistics(Statistics, ids) }}
 }
 
-func readRemovePartitionStatistics(r *reader) Update {
-	ids := []int64{r.long("snapshot-id")}
+func readRemovePartitionStatistics(r *Reader) Update {
+	ids := []int64{r.Long("snapshot-id")}
 	return Update{removed: &ids, table: func(b *builder) error { return b.removeStatistics(PartitionStatistics, ids) }}
 }
 
-func readRemoveSpecs(r *reader) Update {
-	ids := r.ints("spec-ids", r.array("spec-ids"))
+func readRemoveSpecs(r *Reader) Update {
+	ids := r.Ints("spec-ids", r.Array("spec-ids"))
 	return Update{table: func(b *builder) error { return b.removeSpecs(ids) }}
 }
 
-func readRemoveSchemas(r *reader) Update {
-	ids := r.ints("schema-ids", r.array("schema-ids"))
+func readRemoveSchemas(r *Reader) Update {
+	ids := r.Ints("schema-ids", r.Array("schema-ids"))
 	return Update{table: func(b *builder) error { return b.removeSchemas(ids) }}
 }
 
-func readAddEncryptionKey(r *reader) Update {
+func readAddEncryptionKey(r *Reader) Update {
 	key := readNested(r, "encryption-key", parseEncryptionKey)
 	return Update{table: func(b *builder) error { b.addEncryptionKey(key); return nil }}
 }
 
-func readRemoveEncryptionKey(r *reader) Update {
-	id := r.string("key-id")
+func readRemoveEncryptionKey(r *Reader) Update {
+	id := r.String("key-id")
 	return Update{table: func(b *builder) error { b.removeEncryptionKey(id); return nil }}
 }
 

@@ -181,7 +181,7 @@ func (t *Type) AppendValue(dst []byte, v Value) []byte {
 		text := strconv.FormatFloat(f, 'g', -1, bits)
 		switch {
 		case v == NaN:
-			return appendString(dst, text)
+			return AppendString(dst, text)
 		case math.IsInf(f, 0):
 			// Readers require a number, and round this one to infinity.
 			text = strings.Replace(strings.TrimPrefix(text, "+"), "Inf", "1e999", 1)
@@ -190,7 +190,7 @@ func (t *Type) AppendValue(dst []byte, v Value) []byte {
 		}
 		return append(dst, text...)
 	}
-	return appendString(dst, t.valueText(v))
+	return AppendString(dst, t.valueText(v))
 }
 
 // valueText returns the text of a value whose JSON form is a string.

@@ -20,10 +20,10 @@ func (t *Type) parseValue(raw []byte) (v Value, ok bool) {
 		}
 		return v, v.high == 1 || string(raw) == "false"
 	case KindInt:
-		v.high, ok = decodeInt(raw, 32)
+		v.high, ok = DecodeInt(raw, 32)
 		return v, ok
 	case KindLong:
-		v.high, ok = decodeInt(raw, 64)
+		v.high, ok = DecodeInt(raw, 64)
 		return v, ok
 	case KindFloat, KindDouble:
 		// Whole numbers need a fraction here, because readers reject the document
@@ -33,7 +33,7 @@ func (t *Type) parseValue(raw []byte) (v Value, ok bool) {
 		}
 		return t.parseFloat(raw), true
 	}
-	text, ok := decodeString(raw)
+	text, ok := DecodeString(raw)
 	if !ok {
 		return v, false
 	}

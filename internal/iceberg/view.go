@@ -18,7 +18,7 @@ type View struct {
 	currentVersionID int
 	versions         []viewVersion
 	history          []viewHistoryEntry
-	extra            []member
+	extra            []Member
 }
 
 type viewVersion struct {
@@ -54,118 +54,118 @@ var viewNames = []string{
 
 // ParseView parses a complete view document and preserves unknown members.
 func ParseView(doc []byte) (*View, error) {
-	raw, err := compactJSON(doc)
+	raw, err := Compact(doc)
 	if err != nil {
 		return nil, err
 	}
-	r := readObject(raw, "view metadata")
+	r := Object(raw, "view metadata")
 	v := &View{
-		formatVersion:    r.int("format-version"),
-		uuid:             r.string("view-uuid"),
-		location:         trimLocation(r.string("location")),
-		currentVersionID: r.int("current-version-id"),
+		formatVersion:    r.Int("format-version"),
+		uuid:             r.String("view-uuid"),
+		location:         trimLocation(r.String("location")),
+		currentVersionID: r.Int("current-version-id"),
 		properties:       map[string]string{},
 	}
-	if properties, ok := r.optional("properties"); ok {
-		v.properties = r.toStringMap("properties", properties)
+	if properties, ok := r.Optional("properties"); ok {
+		v.properties = r.ToStringMap("properties", properties)
 	}
-	schemas, versions, history := r.array("schemas"), r.array("versions"), r.array("version-log")
-	if r.err != nil {
-		return nil, r.err
+	schemas, versions, history := r.Array("schemas"), r.Array("versions"), r.Array("version-log")
+	if r.Err != nil {
+		return nil, r.Err
 	}
 	if v.formatVersion != maxViewFormatVersion {
-		return nil, unsupportedf("Unsupported format version: %d", v.formatVersion)
+		return nil, Unsupportedf("Unsupported format version: %d", v.formatVersion)
 	}
 	if v.uuid == "" || v.location == "" {
-		return nil, invalidf("Cannot parse view metadata: view-uuid and location must not be empty")
+		return nil, Invalidf("Cannot parse view metadata: view-uuid and location must not be empty")
 	}
-	v.schemas = parseElements(r, schemas, parseSchema)
-	v.versions = parseElements(r, versions, parseViewVersion)
-	v.history = parseElements(r, history, parseViewHistoryEntry)
-	if r.err != nil {
-		return nil, r.err
+	v.schemas = ParseElements(r, schemas, ParseSchema)
+	v.versions = ParseElements(r, versions, parseViewVersion)
+	v.history = ParseElements(r, history, parseViewHistoryEntry)
+	if r.Err != nil {
+		return nil, r.Err
 	}
-	v.extra = r.others(viewNames)
+	v.extra = r.Others(viewNames)
 	return v, v.check()
 }
 
 func (v *View) check() error {
-	if id, twice := firstDuplicate(v.schemas, func(s *Schema) int { return s.id }); twice {
-		return invalidf("Multiple schemas with id %d", id)
+	if id, twice := firstDuplicate(v.schemas, func(s *Schema) int { return s.ID() }); twice {
+		return Invalidf("Multiple schemas with id %d", id)
 	}
 	if id, twice := firstDuplicate(v.versions, func(v viewVersion) int { return v.id }); twice {
-		return invalidf("Multiple view versions with id %d", id)
+		return Invalidf("Multiple view versions with id %d", id)
 	}
 	if v.version(v.currentVersionID) == nil {
-		return invalidf("Cannot find current version %d in view versions", v.currentVersionID)
+		return Invalidf("Cannot find current version %d in view versions", v.currentVersionID)
 	}
 	return nil
 }
 
 func parseViewVersion(raw []byte) (viewVersion, error) {
-	r := readObject(raw, "view version")
+	r := Object(raw, "view version")
 	v := viewVersion{
-		id:          r.int("version-id"),
-		timestampMs: r.long("timestamp-ms"),
-		schemaID:    r.int("schema-id"),
+		id:          r.Int("version-id"),
+		timestampMs: r.Long("timestamp-ms"),
+		schemaID:    r.Int("schema-id"),
 	}
-	summary := r.stringMap("summary")
-	representations := r.array("representations")
-	catalog := r.optString("default-catalog")
-	namespace := r.strings("default-namespace", r.array("default-namespace"))
+	summary := r.StringMap("summary")
+	representations := r.Array("representations")
+	catalog := r.OptString("default-catalog")
+	namespace := r.Strings("default-namespace", r.Array("default-namespace"))
 	for _, elem := range representations {
-		rep := readObject(elem, "view representation")
-		if kind := rep.string("type"); rep.err == nil && kind != "sql" {
+		rep := Object(elem, "view representation")
+		if kind := rep.String("type"); rep.Err == nil && kind != "sql" {
 			v.unknownType = kind
 		} else {
-			v.sql = append(v.sql, sqlRepresentation{rep.string("sql"), rep.string("dialect")})
+			v.sql = append(v.sql, sqlRepresentation{rep.String("sql"), rep.String("dialect")})
 		}
-		if r.err == nil {
-			r.err = rep.err
+		if r.Err == nil {
+			r.Err = rep.Err
 		}
 	}
-	if r.err != nil {
-		return v, r.err
+	if r.Err != nil {
+		return v, r.Err
 	}
 	v.defaults = append([]string{*cmp.Or(catalog, new(""))}, namespace...)
 	v.engine = summary["engine-version"]
 	v.equalityKey = viewVersionKey(v, summary, catalog, namespace)
-	v.raw = appendWithoutNulls(nil, raw)
+	v.raw = AppendWithoutNulls(nil, raw)
 	return v, nil
 }
 
 func viewVersionKey(v viewVersion, summary map[string]string, catalog *string, namespace []string) string {
 	dst := appendStringMap(nil, summary)
 	for _, rep := range v.sql {
-		dst = appendString(appendString(dst, rep.dialect), rep.sql)
+		dst = AppendString(AppendString(dst, rep.dialect), rep.sql)
 	}
 	dst = append(dst, '/')
 	if catalog != nil {
-		dst = appendString(dst, *catalog)
+		dst = AppendString(dst, *catalog)
 	}
 	dst = append(dst, '/')
 	for _, level := range namespace {
-		dst = appendString(dst, level)
+		dst = AppendString(dst, level)
 	}
 	return string(dst)
 }
 
 func parseViewHistoryEntry(raw []byte) (viewHistoryEntry, error) {
-	r := readObject(raw, "view history entry")
-	e := viewHistoryEntry{r.long("timestamp-ms"), r.int("version-id"), appendWithoutNulls(nil, raw)}
-	return e, r.err
+	r := Object(raw, "view history entry")
+	e := viewHistoryEntry{r.Long("timestamp-ms"), r.Int("version-id"), AppendWithoutNulls(nil, raw)}
+	return e, r.Err
 }
 
 // renumbered returns the version with another id and schema.
 func (v viewVersion) renumbered(id, schemaID int) viewVersion {
-	dst := appendIntMember([]byte{'{'}, "version-id", int64(id))
-	dst = appendIntMember(dst, "timestamp-ms", v.timestampMs)
-	dst = appendIntMember(dst, "schema-id", int64(schemaID))
-	for c := walkObject(v.raw); c.next(); {
-		switch name := string(c.key); name {
+	dst := AppendIntMember([]byte{'{'}, "version-id", int64(id))
+	dst = AppendIntMember(dst, "timestamp-ms", v.timestampMs)
+	dst = AppendIntMember(dst, "schema-id", int64(schemaID))
+	for c := WalkObject(v.raw); c.Next(); {
+		switch name := string(c.Key); name {
 		case "version-id", "timestamp-ms", "schema-id":
 		default:
-			dst = appendRawMember(dst, name, c.val)
+			dst = AppendRawMember(dst, name, c.Value)
 		}
 	}
 	v.id, v.schemaID, v.raw = id, schemaID, append(dst, '}')
@@ -191,16 +191,16 @@ func (v *View) version(id int) *viewVersion {
 
 // Document returns the complete view document. Equal views have equal bytes.
 func (v *View) Document() []byte {
-	dst := appendStringMember([]byte{'{'}, "view-uuid", v.uuid)
-	dst = appendIntMember(dst, "format-version", int64(v.formatVersion))
-	dst = appendStringMember(dst, "location", v.location)
-	dst = appendStringMap(appendName(dst, "properties"), v.properties)
-	dst = appendRawArray(dst, "schemas", v.schemas, func(s *Schema) []byte { return s.raw })
-	dst = appendIntMember(dst, "current-version-id", int64(v.currentVersionID))
-	dst = appendRawArray(dst, "versions", v.versions, func(v viewVersion) []byte { return v.raw })
-	dst = appendRawArray(dst, "version-log", v.history, func(e viewHistoryEntry) []byte { return e.raw })
+	dst := AppendStringMember([]byte{'{'}, "view-uuid", v.uuid)
+	dst = AppendIntMember(dst, "format-version", int64(v.formatVersion))
+	dst = AppendStringMember(dst, "location", v.location)
+	dst = appendStringMap(AppendName(dst, "properties"), v.properties)
+	dst = AppendRawArray(dst, "schemas", v.schemas, func(s *Schema) []byte { return s.JSON() })
+	dst = AppendIntMember(dst, "current-version-id", int64(v.currentVersionID))
+	dst = AppendRawArray(dst, "versions", v.versions, func(v viewVersion) []byte { return v.raw })
+	dst = AppendRawArray(dst, "version-log", v.history, func(e viewHistoryEntry) []byte { return e.raw })
 	for _, m := range v.extra {
-		dst = appendRawMember(dst, m.name, m.raw)
+		dst = AppendRawMember(dst, m.Name, m.Raw)
 	}
 	return append(dst, '}')
 }
@@ -223,7 +223,7 @@ func (v *View) Location() string { return v.location }
 // Schema returns the schema of the current version, or nil if the document lacks it.
 func (v *View) Schema() *Schema {
 	id := v.version(v.currentVersionID).schemaID
-	if i := slices.IndexFunc(v.schemas, func(s *Schema) bool { return s.id == id }); i >= 0 {
+	if i := slices.IndexFunc(v.schemas, func(s *Schema) bool { return s.ID() == id }); i >= 0 {
 		return v.schemas[i]
 	}
 	return nil

@@ -27,7 +27,7 @@ func ApplyView(ctx context.Context, env Env, base *View, reqs []Requirement, ups
 	b := newViewBuilder(env, base)
 	for _, u := range ups {
 		if u.view == nil {
-			return nil, false, invalidf("Cannot apply update %s to a view", u.action)
+			return nil, false, Invalidf("Cannot apply update %s to a view", u.action)
 		}
 		if err := ctx.Err(); err != nil {
 			return nil, false, err
@@ -50,7 +50,7 @@ type ViewSpec struct {
 // NewView creates the first version of a view.
 func NewView(env Env, spec ViewSpec) (*View, error) {
 	b := newViewBuilder(env, nil)
-	schema, err := parseOptional(spec.Schema, "schema", parseSchema)
+	schema, err := parseOptional(spec.Schema, "schema", ParseSchema)
 	if err != nil {
 		return nil, err
 	}
@@ -62,10 +62,10 @@ func NewView(env Env, spec ViewSpec) (*View, error) {
 		return nil, err
 	}
 	if schema == nil || version == nil {
-		return nil, invalidf("Cannot create a view without a schema and a version")
+		return nil, Invalidf("Cannot create a view without a schema and a version")
 	}
 	if len(version.sql) == 0 && version.unknownType == "" {
-		return nil, invalidf("Cannot create view without specifying a query")
+		return nil, Invalidf("Cannot create view without specifying a query")
 	}
 	if err := b.addSchema(schema); err != nil {
 		return nil, err
@@ -113,7 +113,7 @@ func (b *viewBuilder) assignUUID(uuid string) error {
 	case strings.EqualFold(b.uuid, uuid):
 		return nil
 	case b.uuid != "":
-		return invalidf("Cannot reassign uuid")
+		return Invalidf("Cannot reassign uuid")
 	}
 	b.uuid, b.changed = uuid, true
 	return nil
@@ -122,15 +122,15 @@ func (b *viewBuilder) assignUUID(uuid string) error {
 func (b *viewBuilder) upgrade(version int) error {
 	switch {
 	case version > maxViewFormatVersion:
-		return unsupportedf("Unsupported format version: %d", version)
+		return Unsupportedf("Unsupported format version: %d", version)
 	case version < b.formatVersion:
-		return invalidf("Cannot downgrade v%d view to v%d", b.formatVersion, version)
+		return Invalidf("Cannot downgrade v%d view to v%d", b.formatVersion, version)
 	}
 	return nil
 }
 
 func (b *viewBuilder) addSchema(schema *Schema) error {
-	body, err := schema.parsed()
+	body, err := schema.Index()
 	if err != nil {
 		return err
 	}
@@ -142,21 +142,21 @@ func (b *viewBuilder) addSchema(schema *Schema) error {
 	if known {
 		return nil
 	}
-	b.schemas = append(b.schemas, schema.withID(id))
+	b.schemas = append(b.schemas, schema.WithID(id))
 	b.changed = true
 	return nil
 }
 
 func (b *viewBuilder) addVersion(v viewVersion) error {
 	if v.unknownType != "" {
-		return unsupportedf("Cannot serialize unsupported view representation: %s", excerpt([]byte(v.unknownType)))
+		return Unsupportedf("Cannot serialize unsupported view representation: %s", Excerpt([]byte(v.unknownType)))
 	}
 	schemaID, err := resolveLastAdded(v.schemaID, b.lastSchemaID, "schema")
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(b.schemas, func(s *Schema) bool { return s.id == schemaID }) {
-		return invalidf("Cannot add version with unknown schema: %d", schemaID)
+	if !slices.ContainsFunc(b.schemas, func(s *Schema) bool { return s.ID() == schemaID }) {
+		return Invalidf("Cannot add version with unknown schema: %d", schemaID)
 	}
 	id := 1
 	for i := range b.versions {
@@ -169,10 +169,10 @@ func (b *viewBuilder) addVersion(v viewVersion) error {
 		id = max(id, old.id+1)
 	}
 	if id > maxInt32 {
-		return invalidf("Cannot add view version: no version ids are left")
+		return Invalidf("Cannot add view version: no version ids are left")
 	}
 	if len(v.dialects()) != len(v.sql) {
-		return invalidf("Invalid view version: Cannot add multiple queries for dialect %s", duplicateDialect(v))
+		return Invalidf("Invalid view version: Cannot add multiple queries for dialect %s", duplicateDialect(v))
 	}
 	b.versions = append(b.versions, v.renumbered(id, schemaID))
 	b.addedVersions = append(b.addedVersions, id)
@@ -192,26 +192,26 @@ func duplicateDialect(v viewVersion) string {
 	return ""
 }
 
-func readAddViewVersion(r *reader) Update {
+func readAddViewVersion(r *Reader) Update {
 	version := readNested(r, "view-version", parseViewVersion)
 	return Update{view: func(b *viewBuilder) error { return b.addVersion(version) }}
 }
 
-func readSetCurrentViewVersion(r *reader) Update {
-	id := r.int("view-version-id")
+func readSetCurrentViewVersion(r *Reader) Update {
+	id := r.Int("view-version-id")
 	return Update{view: func(b *viewBuilder) error { return b.setCurrentVersion(id) }}
 }
 
 func (b *viewBuilder) setCurrentVersion(id int) error {
 	if id == lastAdded {
 		if b.lastVersionID == nil {
-			return invalidf("Cannot set last version id: no current version id has been set")
+			return Invalidf("Cannot set last version id: no current version id has been set")
 		}
 		id = *b.lastVersionID
 	}
 	version := b.version(id)
 	if version == nil {
-		return invalidf("Cannot set current version to unknown version: %d", id)
+		return Invalidf("Cannot set current version to unknown version: %d", id)
 	}
 	if id == b.currentVersionID {
 		return nil
@@ -222,8 +222,8 @@ func (b *viewBuilder) setCurrentVersion(id int) error {
 	if !slices.Contains(b.addedVersions, id) {
 		at = b.env.NowMs
 	}
-	raw := appendIntMember([]byte{'{'}, "timestamp-ms", at)
-	raw = appendIntMember(raw, "version-id", int64(id))
+	raw := AppendIntMember([]byte{'{'}, "timestamp-ms", at)
+	raw = AppendIntMember(raw, "version-id", int64(id))
 	b.entry = &viewHistoryEntry{at, id, append(raw, '}')}
 	return nil
 }
@@ -253,15 +253,15 @@ func (b *viewBuilder) build() (*View, bool, error) {
 	}
 	switch {
 	case b.location == "":
-		return nil, false, invalidf("Invalid location: null")
+		return nil, false, Invalidf("Invalid location: null")
 	case len(b.versions) == 0:
-		return nil, false, invalidf("Invalid view: no versions were added")
+		return nil, false, Invalidf("Invalid view: no versions were added")
 	case b.version(b.currentVersionID) == nil:
-		return nil, false, invalidf("Cannot find current version %d in view versions", b.currentVersionID)
+		return nil, false, Invalidf("Cannot find current version %d in view versions", b.currentVersionID)
 	}
 	if b.uuid == "" {
 		if b.env.NewUUID == nil {
-			return nil, false, invalidf("Cannot create a view without a uuid")
+			return nil, false, Invalidf("Cannot create a view without a uuid")
 		}
 		b.uuid = b.env.NewUUID()
 	}
@@ -287,7 +287,7 @@ func (b *viewBuilder) checkDialects() error {
 	after := b.version(b.currentVersionID).dialects()
 	for _, dialect := range before {
 		if !slices.Contains(after, dialect) {
-			return invalidf("Cannot replace view due to loss of view dialects (%s=false):\nPrevious dialects: [%s]\nNew dialects: [%s]",
+			return Invalidf("Cannot replace view due to loss of view dialects (%s=false):\nPrevious dialects: [%s]\nNew dialects: [%s]",
 				dropDialectAllowed, strings.Join(before, ", "), strings.Join(after, ", "))
 		}
 	}
@@ -305,7 +305,7 @@ func (b *viewBuilder) expireVersions() error {
 		}
 	}
 	if keep <= 0 {
-		return invalidf("%s must be positive but was %d", viewHistorySize, keep)
+		return Invalidf("%s must be positive but was %d", viewHistorySize, keep)
 	}
 	fresh := len(b.addedVersions)
 	if !slices.Contains(b.addedVersions, b.currentVersionID) {
@@ -342,7 +342,7 @@ func (b *viewBuilder) expireVersions() error {
 	b.history = history
 	// Otherwise, a view whose schema changes often would grow until it can't be changed.
 	b.schemas = slices.DeleteFunc(slices.Clone(b.schemas), func(s *Schema) bool {
-		used := slices.ContainsFunc(b.versions, func(v viewVersion) bool { return v.schemaID == s.id })
+		used := slices.ContainsFunc(b.versions, func(v viewVersion) bool { return v.schemaID == s.ID() })
 		return !used && b.base != nil && slices.Contains(b.base.schemas, s)
 	})
 	return nil
