@@ -7,7 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // Rule is a column mask or a row filter on a name and on all below it. It never gives access.
@@ -95,7 +95,7 @@ func (r Rule) Restriction() *restriction.Restriction { return restriction.OfRule
 
 // Covers reports whether a table or view has, or had, the rule's column. It also returns restriction.ErrUnfit if the rule can't
 // be applied, and so denies reading.
-func (r Rule) Covers(l *iceberg.Lineage) (bool, error) {
+func (r Rule) Covers(l *types.Lineage) (bool, error) {
 	bound, err := restriction.Set{r.Restriction()}.Bind(l)
 	return bound != nil || err != nil, err
 }

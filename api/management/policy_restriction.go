@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/authz/cedar"
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/authz/restriction"
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // PolicyRestriction is a read restriction by one policy.
@@ -26,7 +26,7 @@ type PolicyRestriction struct {
 func (a *api) explainRestrictions(ctx context.Context, c *serve.Call, e *policy.Explanation, out *PolicyExplanation) error {
 	on := e.Request.Resource
 	sees := len(e.Restrictions) > 0 && c.Sees(ctx, on.Kind.LoadAction(), on)
-	var lineage *iceberg.Lineage
+	var lineage *types.Lineage
 	if sees {
 		var err error
 		if lineage, err = c.Lineage(ctx, on); err != nil {

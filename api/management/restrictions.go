@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/ops/audit"
 )
@@ -129,7 +130,7 @@ func (a *api) rules(ctx context.Context, c *serve.Call) *rule.Rules {
 		Grants: a.Grants, By: c.Principal,
 		May:   func(action authz.Action, on authz.Resource) bool { return c.May(ctx, action, on) },
 		Loads: func(p authz.Principal, on authz.Resource) bool { return c.OtherMay(ctx, p, on.Kind.LoadAction(), on) },
-		TableLineage: func(on authz.Resource) (*iceberg.Lineage, error) {
+		TableLineage: func(on authz.Resource) (*types.Lineage, error) {
 			t, err := a.Catalog.LoadTable(ctx, on.Warehouse, catalog.Identifier{Namespace: on.Namespace, Name: on.Name}, catalog.LoadOptions{Read: localState, RefsOnly: true})
 			if err != nil {
 				return nil, err

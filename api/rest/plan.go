@@ -20,6 +20,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/planner"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/warehouse"
@@ -127,7 +128,7 @@ func (a *api) plan(ctx context.Context, c *serve.Call, q *wire.PlanScan, part pl
 		return nil, nil, cmp.Or[error](err, authz.FilesDenied(onTable(c), authz.AccessRead))
 	}
 	t, s, err := a.scan(ctx, c, q, reading)
-	if errors.Is(err, iceberg.ErrInvalid) && c.Read.Consistency != cluster.Linearizable {
+	if errors.Is(err, formaterr.ErrInvalid) && c.Read.Consistency != cluster.Linearizable {
 		// This node's state may lack a snapshot that the client knows from another node.
 		c.Read = ledger.Read{Revision: c.Read.Revision}
 		t, s, err = a.scan(ctx, c, q, reading)
@@ -258,7 +259,7 @@ func parseTask(text string) (*wire.PlanScan, planner.Part, error) {
 // outdated returns the error of a plan id or plan task that is invalid, or that does not fit the table any
 // more, for example because its snapshot has expired. It returns other errors unchanged.
 func outdated(kind ledger.Kind, err error) error {
-	if errors.Is(err, errNoTask) || errors.Is(err, iceberg.ErrInvalid) {
+	if errors.Is(err, errNoTask) || errors.Is(err, formaterr.ErrInvalid) {
 		return ledger.RefuseBecause(kind, err, "The plan does not exist (%v): plan the scan again", err)
 	}
 	return err

@@ -6,7 +6,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
@@ -39,7 +39,7 @@ func (d Delegate) Filter(ctx context.Context, action authz.Action, in authz.Reso
 }
 
 // Lineage returns the schemas of a table's document, from the cache of restricted tables if possible.
-func (d Delegate) Lineage(document [][]byte, name Document) (*iceberg.Lineage, error) {
+func (d Delegate) Lineage(document [][]byte, name Document) (*types.Lineage, error) {
 	return Reading{lineages: d.call.server.lineages}.lineage(document, name)
 }
 

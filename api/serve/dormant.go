@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -29,7 +29,7 @@ func (c *Call) Applying(ctx context.Context, on authz.Resource, set restriction.
 }
 
 // Lineage returns the schemas of a table or view, or nil if it does not exist. It checks no permission.
-func (c *Call) Lineage(ctx context.Context, of authz.Resource) (*iceberg.Lineage, error) {
+func (c *Call) Lineage(ctx context.Context, of authz.Resource) (*types.Lineage, error) {
 	v, err := c.server.opts.Ledger.View(ctx, c.Read)
 	if err != nil {
 		return nil, err

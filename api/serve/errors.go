@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/base/budget"
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/secret"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -146,8 +146,8 @@ var otherErrors = []struct {
 	{authn.ErrChanged, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "Permissions changed while the request was in progress; nothing was changed, try again", retryAfter: retryBusy}},
 	{authz.ErrDenied, errorResponse{status: http.StatusForbidden, errorType: "ForbiddenException"}},
 	{errBadRequest, errorResponse{status: http.StatusBadRequest, errorType: "BadRequestException"}},
-	{iceberg.ErrInvalid, errorResponse{status: http.StatusBadRequest, errorType: "BadRequestException"}},
-	{iceberg.ErrUnsupported, errorResponse{status: http.StatusNotAcceptable, errorType: "UnsupportedOperationException"}},
+	{formaterr.ErrInvalid, errorResponse{status: http.StatusBadRequest, errorType: "BadRequestException"}},
+	{formaterr.ErrUnsupported, errorResponse{status: http.StatusNotAcceptable, errorType: "UnsupportedOperationException"}},
 	{errNoRoute, errorResponse{status: http.StatusNotFound, errorType: "NoSuchEndpointException", message: "Nothing is served under this path"}},
 	{errNoMethod, errorResponse{status: http.StatusMethodNotAllowed, errorType: "MethodNotAllowedException", message: "This path is not served under this method"}},
 	{audit.ErrUnavailable, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "The audit log takes no records now, so nothing was changed; try again", retryAfter: retryUnavailable}},

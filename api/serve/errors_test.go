@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -126,8 +126,8 @@ func TestOtherErrors(t *testing.T) {
 		{authz.ErrDenied, "403 ForbiddenException", ""},
 		{BadRequest("no %s", "good"), "400 BadRequestException", "no good"},
 		{&jsonbody.Malformed{Field: "f", Problem: "is missing"}, "400 BadRequestException", `"f" is missing`},
-		{iceberg.ErrInvalid, "400 BadRequestException", ""},
-		{iceberg.ErrUnsupported, "406 UnsupportedOperationException", ""},
+		{formaterr.ErrInvalid, "400 BadRequestException", ""},
+		{formaterr.ErrUnsupported, "406 UnsupportedOperationException", ""},
 		{errNoRoute, "404 NoSuchEndpointException", ""},
 		{errNoMethod, "405 MethodNotAllowedException", ""},
 		{errNotReady, "503 ServiceUnavailableException retry", ""},

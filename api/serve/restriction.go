@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/internal/base/newest"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -29,7 +30,7 @@ type Reading struct {
 	table    authz.Resource
 	set      restriction.Set
 	dormant  restriction.Set
-	lineages *newest.Cache[*iceberg.Lineage]
+	lineages *newest.Cache[*types.Lineage]
 }
 
 // load has the read restrictions that came with the right to load a table.
@@ -71,7 +72,7 @@ func (r Reading) Bind(document [][]byte, name Document, today [][]byte) (*restri
 	return bound, err
 }
 
-func (r Reading) bind(lineage *iceberg.Lineage, today [][]byte) (*restriction.Bound, error) {
+func (r Reading) bind(lineage *types.Lineage, today [][]byte) (*restriction.Bound, error) {
 	if today == nil {
 		return r.set.Bind(lineage)
 	}
@@ -84,7 +85,7 @@ func (r Reading) bind(lineage *iceberg.Lineage, today [][]byte) (*restriction.Bo
 
 // lineage parses the schemas of a document. The result is cached if the document has a
 // name.
-func (r Reading) lineage(document [][]byte, name Document) (*iceberg.Lineage, error) {
+func (r Reading) lineage(document [][]byte, name Document) (*types.Lineage, error) {
 	if kept, ok := r.lineages.Get(name.Name, name.Revision); ok {
 		return kept, nil
 	}

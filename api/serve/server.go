@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/internal/base/newest"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
@@ -28,7 +29,7 @@ type server struct {
 	shares *shares
 	packer *packer
 	// lineages caches the schemas of tables that were loaded with restrictions.
-	lineages *newest.Cache[*iceberg.Lineage]
+	lineages *newest.Cache[*types.Lineage]
 }
 
 // New returns the handler of all HTTP paths of this node.
@@ -40,7 +41,7 @@ func New(opts Options, routes []Route) (http.Handler, error) {
 	if err != nil {
 		return nil, err
 	}
-	lineages, err := newest.New[*iceberg.Lineage](opts.PackedBytes / 2)
+	lineages, err := newest.New[*types.Lineage](opts.PackedBytes / 2)
 	if err != nil {
 		return nil, fmt.Errorf("serve: cache of schemas: %w", err)
 	}

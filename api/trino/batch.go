@@ -6,7 +6,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -80,7 +80,7 @@ func (q *question) listing(n name, entries int) (func(*resource) (bool, error), 
 	_, err = allowed(err)
 	return func(r *resource) (bool, error) {
 		if table := r.subject().Table; !isMetadataTable(table) {
-			return visible[strings.Map(iceberg.FoldRune, table)], nil
+			return visible[strings.Map(types.FoldRune, table)], nil
 		}
 		return single(r)
 	}, err
@@ -101,7 +101,7 @@ func (q *question) visibleIn(in authz.Resource, size int) (map[string]bool, erro
 	}
 	out := make(map[string]bool, size)
 	return out, q.eachRelation(in, func(kind authz.Kind, name string) error {
-		folded := strings.Map(iceberg.FoldRune, name)
+		folded := strings.Map(types.FoldRune, name)
 		_, ambiguous := out[folded]
 		out[folded] = !ambiguous && filters[kind].Allows(name)
 		return q.ctx.Err()

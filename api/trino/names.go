@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -182,7 +182,7 @@ func isSpelling(of, r rune) bool { return of == r || slices.Contains(cases(of), 
 
 // cases returns the characters that Java takes for equal to r if it ignores case.
 func cases(r rune) []rune {
-	first := iceberg.FoldRune(r)
+	first := types.FoldRune(r)
 	out := []rune{first}
 	for other := unicode.SimpleFold(first); other != first; other = unicode.SimpleFold(other) {
 		out = append(out, other)

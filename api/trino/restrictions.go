@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -85,7 +86,7 @@ func (q *question) checkNoFilterLost(on authz.Resource, dormant restriction.Set)
 }
 
 // lineage returns the schemas of the table or view that has a name in the question's state.
-func (q *question) lineage(table authz.Resource) (*iceberg.Lineage, error) {
+func (q *question) lineage(table authz.Resource) (*types.Lineage, error) {
 	if table.Kind == authz.KindView {
 		rec, _, _, err := q.state.View(table.Warehouse, table.Namespace, table.Name)
 		if err != nil {

@@ -7,7 +7,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // ErrUnfit is returned when restrictions can't be applied to a table. Nothing of it may be read
@@ -31,12 +32,12 @@ func NoRows() *Bound { return &Bound{filter: []byte("false")} }
 // Bind combines the restrictions for a table. Rows must satisfy all filters. A column gets the
 // strictest of its masks, which also covers its nested fields and all other fields that ever
 // had its name. It returns nil if no restriction applies.
-func (s Set) Bind(l *iceberg.Lineage) (*Bound, error) {
+func (s Set) Bind(l *types.Lineage) (*Bound, error) {
 	if s, _ = s.Split(l); len(s) == 0 {
 		return nil, nil
 	}
 	out := &Bound{}
-	masked := map[int]iceberg.Column{}
+	masked := map[int]types.Column{}
 	actions := map[int]Action{}
 	var filters [][]byte
 	for _, r := range s {
@@ -85,7 +86,7 @@ func (s Set) Bind(l *iceberg.Lineage) (*Bound, error) {
 }
 
 // columns returns the columns that a mask is for. One with a label may have been dropped.
-func (m *Mask) columns(l *iceberg.Lineage, ifPresent bool) ([]iceberg.Column, error) {
+func (m *Mask) columns(l *types.Lineage, ifPresent bool) ([]types.Column, error) {
 	if m.Label == "" && ifPresent {
 		return l.ColumnsLike(m.Column)
 	}
@@ -96,12 +97,12 @@ func (m *Mask) columns(l *iceberg.Lineage, ifPresent bool) ([]iceberg.Column, er
 	if c == nil {
 		return nil, err
 	}
-	return []iceberg.Column{*c}, nil
+	return []types.Column{*c}, nil
 }
 
 // bindError adds the policy to an error, unless the cause is the table's metadata.
 func (r *Restriction) bindError(err error) error {
-	if errors.Is(err, iceberg.ErrCorrupt) || errors.Is(err, iceberg.ErrUnsupported) {
+	if errors.Is(err, formaterr.ErrCorrupt) || errors.Is(err, formaterr.ErrUnsupported) {
 		return err
 	}
 	if r.IsRule {
@@ -111,7 +112,7 @@ func (r *Restriction) bindError(err error) error {
 }
 
 // isCovered reports whether a field is nested in another masked field.
-func isCovered(l *iceberg.Lineage, id int, masked []int) (bool, error) {
+func isCovered(l *types.Lineage, id int, masked []int) (bool, error) {
 	covered := false
 	for _, outer := range masked {
 		always, ever := l.Within(id, outer)

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // Action is a mask: how a reader must change a column's values. The names are those of the
@@ -75,7 +75,7 @@ func Strictest(a, b Action) Action {
 }
 
 // checkColumn returns an error if readers can't apply the action to a column.
-func (a Action) checkColumn(c iceberg.Column) error {
+func (a Action) checkColumn(c types.Column) error {
 	for _, t := range c.Types {
 		if !a.supportsType(t.Kind) {
 			return fmt.Errorf("%s does not fit columns of type %s; %s and %s fit all types", a, t, MaskToFixedValue, ReplaceWithNull)
@@ -85,26 +85,26 @@ func (a Action) checkColumn(c iceberg.Column) error {
 }
 
 // fitting returns the action, or the next stricter one that readers can apply to the column.
-func (a Action) fitting(c iceberg.Column) Action {
+func (a Action) fitting(c types.Column) Action {
 	for a.checkColumn(c) != nil {
 		a = nextStricter[a]
 	}
 	return a
 }
 
-func (a Action) supportsType(k iceberg.Kind) bool {
+func (a Action) supportsType(k types.Kind) bool {
 	switch a {
 	case MaskAlphanum, ShowFirst4, ShowLast4:
-		return k == iceberg.KindString
+		return k == types.KindString
 	case TruncateToYear, TruncateToMonth:
 		switch k {
-		case iceberg.KindDate, iceberg.KindTimestamp, iceberg.KindTimestamptz, iceberg.KindTimestampNs, iceberg.KindTimestamptzNs:
+		case types.KindDate, types.KindTimestamp, types.KindTimestamptz, types.KindTimestampNs, types.KindTimestamptzNs:
 			return true
 		}
 		return false
 	case SHA256Global, SHA256QueryLocal:
 		switch k {
-		case iceberg.KindString, iceberg.KindInt, iceberg.KindLong, iceberg.KindBinary:
+		case types.KindString, types.KindInt, types.KindLong, types.KindBinary:
 			return true
 		}
 		return false
@@ -114,7 +114,7 @@ func (a Action) supportsType(k iceberg.Kind) bool {
 
 // forColumn returns the action for a column. A required column can't be null, so it gets a fixed value
 // instead, which reveals as little.
-func (a Action) forColumn(c iceberg.Column) Action {
+func (a Action) forColumn(c types.Column) Action {
 	if a == ReplaceWithNull && c.Required {
 		return MaskToFixedValue
 	}

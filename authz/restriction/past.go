@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // BindPast is Bind for an earlier version of a table. A name also stands for the fields that have got it since.
-func (s Set) BindPast(then, today *iceberg.Lineage) (*Bound, error) {
+func (s Set) BindPast(then, today *types.Lineage) (*Bound, error) {
 	if _, err := s.Bind(then); err != nil {
 		return nil, err
 	}

@@ -15,7 +15,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // Restriction is the limits of one policy. It is immutable.
@@ -25,7 +25,7 @@ type Restriction struct {
 	// IsRule is true for a stored mask or filter, which Policy then describes.
 	IsRule bool
 	// Filter is the condition that rows must satisfy, or nil.
-	Filter *iceberg.Predicate
+	Filter *types.Predicate
 	// Masks are the masked columns, sorted by name.
 	Masks []Mask
 	// Unreadable is the reason if this program can't parse the restriction; nothing of the
@@ -61,8 +61,8 @@ func Parse(rowFilter, columnMask *string) (r Restriction, err error) {
 	return r, nil
 }
 
-func parseFilter(text string) (*iceberg.Predicate, error) {
-	p, err := iceberg.ParsePredicate([]byte(text))
+func parseFilter(text string) (*types.Predicate, error) {
+	p, err := types.ParsePredicate([]byte(text))
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 func text(s string) *string { return &s }
@@ -31,7 +32,7 @@ func restrict(t interface{ Fatal(...any) }, policy, filter, masks string) *restr
 	return &r
 }
 
-func lineage(t interface{ Fatal(...any) }, schemas ...string) *iceberg.Lineage {
+func lineage(t interface{ Fatal(...any) }, schemas ...string) *types.Lineage {
 	all := make([]string, len(schemas))
 	for i, fields := range schemas {
 		all[i] = fmt.Sprintf(`{"type":"struct","schema-id":%d,"fields":[%s]}`, i, fields)

@@ -5,14 +5,14 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // OfRule returns the restriction of a stored mask or filter.
 func OfRule(name string, rule *state.Rule) *Restriction {
 	out, action := &Restriction{Policy: name, IsRule: true, IfPresent: true}, Action(rule.GetMask())
 	if action == "" {
-		out.Filter = iceberg.InTexts(rule.GetColumn(), rule.GetValues())
+		out.Filter = types.InTexts(rule.GetColumn(), rule.GetValues())
 		return out
 	}
 	out.Masks = []Mask{{Column: rule.GetColumn(), Action: action}}
@@ -41,10 +41,10 @@ func (s Set) DependsOnColumns() bool {
 }
 
 // Split separates the restrictions that apply to a table or view from those whose columns it never had.
-func (s Set) Split(versions ...*iceberg.Lineage) (applying, dormant Set) {
+func (s Set) Split(versions ...*types.Lineage) (applying, dormant Set) {
 	for _, r := range s {
 		labelled := slices.ContainsFunc(r.Masks, func(m Mask) bool { return m.Field != 0 })
-		had := func(l *iceberg.Lineage) bool { return slices.ContainsFunc(r.Columns(), l.Had) }
+		had := func(l *types.Lineage) bool { return slices.ContainsFunc(r.Columns(), l.Had) }
 		if !r.IfPresent || labelled || slices.ContainsFunc(versions, had) {
 			applying = append(applying, r)
 		} else {
@@ -55,7 +55,7 @@ func (s Set) Split(versions ...*iceberg.Lineage) (applying, dormant Set) {
 }
 
 // FilterFor returns the filter with the names and types of a table or view, or nil if there is none for it.
-func (r *Restriction) FilterFor(l *iceberg.Lineage) (*iceberg.Predicate, error) {
+func (r *Restriction) FilterFor(l *types.Lineage) (*types.Predicate, error) {
 	switch {
 	case r.Filter == nil || !r.IfPresent:
 		return r.Filter, nil
@@ -65,7 +65,7 @@ func (r *Restriction) FilterFor(l *iceberg.Lineage) (*iceberg.Predicate, error) 
 	return r.Filter.Adapt(l)
 }
 
-func (r *Restriction) bindFilter(l *iceberg.Lineage) ([]byte, error) {
+func (r *Restriction) bindFilter(l *types.Lineage) ([]byte, error) {
 	filter, err := r.FilterFor(l)
 	if filter == nil {
 		return nil, err

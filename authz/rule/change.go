@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -191,7 +191,7 @@ func (q *Change) selected(wanted *Rule, rules []*state.Rule) (found []*state.Rul
 		if q.ID == "" && idOf(r) == wanted.ID {
 			return []*state.Rule{r}
 		}
-		if w := wanted.Record; typeOf(r) == q.Type && same(q.ID, idOf(r)) && same(iceberg.FoldName(q.Column), iceberg.FoldName(r.Column)) &&
+		if w := wanted.Record; typeOf(r) == q.Type && same(q.ID, idOf(r)) && same(types.FoldName(q.Column), types.FoldName(r.Column)) &&
 			same(q.Mask, r.Mask) && sameList(w.Values, r.Values) && sameList(w.For, r.For) && sameList(w.Except, r.Except) {
 			found = append(found, r)
 		}

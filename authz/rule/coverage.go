@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -71,7 +72,7 @@ type survey struct {
 
 // object is a table or view. Its lineage is nil if it could not be read.
 type object struct {
-	lineage     *iceberg.Lineage
+	lineage     *types.Lineage
 	runsAsOwner bool
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -34,7 +34,7 @@ type Rules struct {
 	// Loads reports whether the principal of an API key is permitted to load a table or view.
 	Loads func(authz.Principal, authz.Resource) bool
 	// TableLineage returns the schemas of a table.
-	TableLineage func(authz.Resource) (*iceberg.Lineage, error)
+	TableLineage func(authz.Resource) (*types.Lineage, error)
 }
 
 // Rule describes a stored mask or filter.
@@ -49,7 +49,7 @@ type Rule struct {
 
 // idOf returns the same id for rules with the same effect. Their lists must be sorted.
 func idOf(r *state.Rule) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q %q %q", iceberg.FoldName(r.Column), r.Mask, r.Values, r.For, r.Except, r.Tenant))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q %q %q", types.FoldName(r.Column), r.Mask, r.Values, r.For, r.Except, r.Tenant))
 	return hex.EncodeToString(sum[:8])
 }
 

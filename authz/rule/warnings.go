@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -53,7 +53,7 @@ func (s *Rules) othersOnColumn(v *state.View, r *Rule) (warnings []string, _ err
 		return nil, ledger.Unreadable(err)
 	}
 	for _, one := range all {
-		if typeOf(one.Rule) != r.Type || iceberg.FoldName(one.Column) != iceberg.FoldName(r.Record.Column) || len(warnings) == maxNamed {
+		if typeOf(one.Rule) != r.Type || types.FoldName(one.Column) != types.FoldName(r.Record.Column) || len(warnings) == maxNamed {
 			continue
 		}
 		if other := s.describe(v, r.On, one.Rule); other.ID != r.ID || !r.On.Covers(one.On) {

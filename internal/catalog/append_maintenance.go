@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -204,7 +205,7 @@ func (a *lateAppend) readList(ctx context.Context, s iceberg.Snapshot) ([]manife
 }
 
 // specOf returns the partition spec of a manifest, or nil if the table lacks it.
-func (a *lateAppend) specOf(l *manifest.Listed) *iceberg.PartitionSpec {
+func (a *lateAppend) specOf(l *manifest.Listed) *types.PartitionSpec {
 	for _, spec := range a.table.PartitionSpecs() {
 		if spec.ID == l.SpecID {
 			return spec
@@ -236,7 +237,7 @@ func (a *lateAppend) addingManifests(ctx context.Context, list []manifest.Listed
 
 // copyAdded writes a manifest with only the new files of one that the client has merged with older ones. Maintenance may
 // have replaced the older files.
-func (a *lateAppend) copyAdded(ctx context.Context, merged *manifest.Listed, spec *iceberg.PartitionSpec, location string) (l manifest.Listed, err error) {
+func (a *lateAppend) copyAdded(ctx context.Context, merged *manifest.Listed, spec *types.PartitionSpec, location string) (l manifest.Listed, err error) {
 	layout, err := manifest.NewLayout(a.table, spec)
 	if err != nil {
 		return l, err

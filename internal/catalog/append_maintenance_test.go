@@ -9,6 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -51,7 +52,7 @@ func TestAppendFollowsMaintenance(t *testing.T) {
 func TestAppendKeepsItsSummariesOfUUIDs(t *testing.T) {
 	t.Parallel()
 	uuidOf := func(each string) manifest.PartitionValue {
-		v, ok := (&iceberg.Type{Kind: iceberg.KindUUID}).ReadValue(strings.Repeat(each, 16))
+		v, ok := (&types.Type{Kind: types.KindUUID}).ReadValue(strings.Repeat(each, 16))
 		return manifest.PartitionValue{Value: v, Valid: ok}
 	}
 	m := newMaintainedTableOf(t, CreateTable{

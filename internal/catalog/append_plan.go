@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -104,7 +105,7 @@ func (q *Appends) planAll(ctx context.Context, p *plan, id Identifier, batch ite
 func (a *appendPlan) append(ctx context.Context, env iceberg.Env, one *pendingAppend) (none iceberg.Changes, err error) {
 	// An expiry removes the specs that no snapshot uses. No client could read a manifest with one of them.
 	for _, id := range one.added.SpecIDs() {
-		if !slices.ContainsFunc(a.table.PartitionSpecs(), func(s *iceberg.PartitionSpec) bool { return s.ID == id }) {
+		if !slices.ContainsFunc(a.table.PartitionSpecs(), func(s *types.PartitionSpec) bool { return s.ID == id }) {
 			return none, errNotCombined
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // A stream commit removes no file. It adds data files, equality deletes, and position deletes for its own data files, as
@@ -50,7 +51,7 @@ func (a *lateAppend) checkStream(ctx context.Context, list []manifest.Listed, is
 }
 
 func (a *lateAppend) readStreamFiles(ctx context.Context, l *manifest.Listed, isNew func(*manifest.Record) (bool, error)) (files streamFiles, err error) {
-	lacksSource := func(f iceberg.PartitionField) bool {
+	lacksSource := func(f types.PartitionField) bool {
 		return !f.IsVoid() && a.isDropped(int64(f.SourceIDs[0]))
 	}
 	spec := a.specOf(l)

@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -73,18 +74,18 @@ type kind[R record] struct {
 	keyOf   func(warehouse string, namespace []string, name string) []byte
 	read    func(v *state.View, warehouse string, namespace []string, name string) (R, uint64, bool, error)
 	missing func(Identifier) error
-	schema  func(*plan, *entry[R]) (*iceberg.Schema, error)
+	schema  func(*plan, *entry[R]) (*types.Schema, error)
 }
 
 var (
-	tables = &kind[*state.Table]{heldByTable, state.TableKey, (*state.View).Table, NoSuchTable, func(p *plan, e *tableEntry) (*iceberg.Schema, error) {
+	tables = &kind[*state.Table]{heldByTable, state.TableKey, (*state.View).Table, NoSuchTable, func(p *plan, e *tableEntry) (*types.Schema, error) {
 		t, err := p.core.cache.Table(p.View, e.record.Id, e.revision)
 		if err != nil {
 			return nil, err
 		}
 		return t.Schema(nil), nil
 	}}
-	views = &kind[*state.ViewEntry]{heldByView, state.ViewKey, (*state.View).View, NoSuchView, func(_ *plan, e *viewEntry) (*iceberg.Schema, error) {
+	views = &kind[*state.ViewEntry]{heldByView, state.ViewKey, (*state.View).View, NoSuchView, func(_ *plan, e *viewEntry) (*types.Schema, error) {
 		view, err := iceberg.ParseView(e.record.Metadata)
 		if err != nil {
 			return nil, ledger.Unreadable(err)

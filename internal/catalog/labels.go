@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -121,7 +121,7 @@ func (k *kind[R]) changeLabels(ctx context.Context, c *core, ch ledger.Change, w
 }
 
 // apply returns the changed labels. Each column that gets one must be in the schema.
-func (ch LabelsChange) apply(old *state.Labels, schema *iceberg.Schema) (*state.Labels, error) {
+func (ch LabelsChange) apply(old *state.Labels, schema *types.Schema) (*state.Labels, error) {
 	out := &state.Labels{Fields: map[int32]*state.FieldLabels{}}
 	if !ch.Clear {
 		out.Object = maps.Clone(old.GetObject())

@@ -7,13 +7,14 @@ import (
 	"github.com/floeberg/floeberg/internal/base/newest"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // Lineages returns the schemas of a table or view, as it was and as it is. The state must be at least as new as the sighting.
-func (s *Sighting) Lineages(v *state.View, cache *newest.Cache[*iceberg.Lineage]) (all []*iceberg.Lineage, err error) {
+func (s *Sighting) Lineages(v *state.View, cache *newest.Cache[*types.Lineage]) (all []*types.Lineage, err error) {
 	if len(s.columns) > 0 {
-		return []*iceberg.Lineage{iceberg.LineageOfNames(s.columns)}, nil
+		return []*types.Lineage{types.LineageOfNames(s.columns)}, nil
 	}
 	for _, o := range s.versions {
 		if o == nil {
@@ -34,7 +35,7 @@ func (s *Sighting) Lineages(v *state.View, cache *newest.Cache[*iceberg.Lineage]
 	return all, nil
 }
 
-func (o *object) lineage(v *state.View) (*iceberg.Lineage, error) {
+func (o *object) lineage(v *state.View) (*types.Lineage, error) {
 	if o.kind == ViewObject {
 		return iceberg.ReadViewLineage(o.asView().record.Metadata)
 	}
@@ -56,7 +57,7 @@ func (o *object) lineage(v *state.View) (*iceberg.Lineage, error) {
 
 // hasLineage is a version of a table or view.
 type hasLineage interface {
-	Lineage() (*iceberg.Lineage, error)
+	Lineage() (*types.Lineage, error)
 }
 
 // storedLineage reads the schemas of an object only if they are needed.
@@ -65,7 +66,7 @@ type storedLineage struct {
 	in *state.View
 }
 
-func (s storedLineage) Lineage() (*iceberg.Lineage, error) { return s.of.lineage(s.in) }
+func (s storedLineage) Lineage() (*types.Lineage, error) { return s.of.lineage(s.in) }
 
 func (p *plan) rulesOver(id Identifier) ([]*state.Rule, error) {
 	rules, err := p.View.RulesOver(state.RuleScope{Warehouse: p.wh.Name, Namespace: id.Namespace, Entry: id.Name})

@@ -3,6 +3,8 @@ package iceberg
 import (
 	"bytes"
 	"strconv"
+
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
 // Activity is the part of a snapshot that shows how much work it has made for maintenance.
@@ -22,16 +24,16 @@ func (a Activity) IsUpdate() bool { return a.removesRows && !a.ofFlink && !a.Mai
 // ReadActivity reads a stored snapshot. It checks nothing, which makes it several times as fast as decoding.
 func ReadActivity(part []byte) Activity {
 	a := Activity{ID: noSnapshot, ParentID: noSnapshot}
-	for c := WalkObject(part); c.Next(); {
+	for c := jsonread.WalkObject(part); c.Next(); {
 		switch string(c.Key) {
 		case "snapshot-id":
-			a.ID, _ = DecodeInt(c.Value, 64)
+			a.ID, _ = jsonread.DecodeInt(c.Value, 64)
 		case parentKey:
-			a.ParentID, _ = DecodeInt(c.Value, 64)
+			a.ParentID, _ = jsonread.DecodeInt(c.Value, 64)
 		case "sequence-number":
-			a.SequenceNumber, _ = DecodeInt(c.Value, 64)
+			a.SequenceNumber, _ = jsonread.DecodeInt(c.Value, 64)
 		case "timestamp-ms":
-			a.TimestampMs, _ = DecodeInt(c.Value, 64)
+			a.TimestampMs, _ = jsonread.DecodeInt(c.Value, 64)
 		case "summary":
 			a.readSummary(c.Value)
 		}
@@ -44,7 +46,7 @@ func (a *Activity) readSummary(summary []byte) {
 		n, _ := strconv.ParseUint(string(bytes.Trim(raw, `"`)), 10, 52) // The limit keeps sums from overflowing.
 		return int64(n)
 	}
-	for c := WalkObject(summary); c.Next(); {
+	for c := jsonread.WalkObject(summary); c.Next(); {
 		switch string(c.Key) {
 		case "operation":
 			a.removesRows = string(c.Value) == `"overwrite"` || string(c.Value) == `"delete"`

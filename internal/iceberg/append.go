@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
 // propRebaseAppends is the property that allows the catalog to rebase the appends of all writers of a table. A request
@@ -125,23 +127,23 @@ func (a *Append) Rebase(t *Table, manifestList string) ([]Requirement, []Update,
 
 // rebased returns the JSON of the snapshot with another parent.
 func (a *Append) rebased(t *Table, parentID int64, parent []byte, manifestList string) []byte {
-	before := Object(parent, "snapshot")
-	dst := AppendIntMember([]byte{'{'}, "snapshot-id", a.ID)
-	dst = AppendIntMember(dst, "parent-snapshot-id", parentID)
+	before := jsonread.Object(parent, "snapshot")
+	dst := jsonread.AppendIntMember([]byte{'{'}, "snapshot-id", a.ID)
+	dst = jsonread.AppendIntMember(dst, "parent-snapshot-id", parentID)
 	sequence, firstRowID := t.Numbers()
-	dst = AppendIntMember(dst, "sequence-number", sequence)
-	dst = AppendIntMember(dst, "timestamp-ms", max(a.TimestampMs, before.Long("timestamp-ms")))
-	dst = AppendStringMember(dst, "manifest-list", manifestList)
+	dst = jsonread.AppendIntMember(dst, "sequence-number", sequence)
+	dst = jsonread.AppendIntMember(dst, "timestamp-ms", max(a.TimestampMs, before.Long("timestamp-ms")))
+	dst = jsonread.AppendStringMember(dst, "manifest-list", manifestList)
 	if t.formatVersion > 2 {
-		dst = AppendIntMember(dst, "first-row-id", firstRowID)
+		dst = jsonread.AppendIntMember(dst, "first-row-id", firstRowID)
 	}
-	for c := WalkObject(a.json); c.Next(); {
+	for c := jsonread.WalkObject(a.json); c.Next(); {
 		switch name := string(c.Key); name {
 		case "snapshot-id", "parent-snapshot-id", "sequence-number", "timestamp-ms", "manifest-list", "first-row-id":
 		case "summary":
-			dst = AppendRawMember(dst, name, rebasedSummary(c.Value, before))
+			dst = jsonread.AppendRawMember(dst, name, rebasedSummary(c.Value, before))
 		default:
-			dst = AppendRawMember(dst, name, c.Value)
+			dst = jsonread.AppendRawMember(dst, name, c.Value)
 		}
 	}
 	return append(dst, '}')
@@ -158,8 +160,8 @@ var summaryTotals = map[string][2]string{
 
 // rebasedSummary returns a summary with the totals after the parent's. It has no total that it or the
 // parent lacks, and no number of manifests that were kept.
-func rebasedSummary(raw []byte, parent *Reader) []byte {
-	r := &Reader{}
+func rebasedSummary(raw []byte, parent *jsonread.Reader) []byte {
+	r := &jsonread.Reader{}
 	own, before := r.ToStringMap("summary", raw), map[string]string{}
 	if s, ok := parent.Optional("summary"); ok {
 		before = r.ToStringMap("summary", s)

@@ -1,6 +1,10 @@
 package iceberg
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
+)
 
 // MaintenanceKey is the member of a snapshot's summary that marks the snapshots of the catalog's own maintenance. Its
 // value names the kind of work.
@@ -78,10 +82,10 @@ func isMaintenance(operation string, summary []byte) bool {
 		return false
 	}
 	work, changesData := "", false
-	for c := WalkObject(summary); c.Next(); {
+	for c := jsonread.WalkObject(summary); c.Next(); {
 		switch string(c.Key) {
 		case MaintenanceKey:
-			work, _ = DecodeString(c.Value)
+			work, _ = jsonread.DecodeString(c.Value)
 		case "added-data-files", "deleted-data-files":
 			changesData = changesData || string(c.Value) != `"0"`
 		}

@@ -7,6 +7,10 @@ import (
 	"math"
 	"slices"
 	"strconv"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // Env provides the time, UUIDs and the location of the base document.
@@ -55,7 +59,7 @@ func Apply(ctx context.Context, env Env, base *Table, reqs []Requirement, ups []
 	b.replaced = isReplacement(base, reqs)
 	for _, u := range ups {
 		if u.table == nil {
-			return nil, Changes{}, Invalidf("Cannot apply update %s to a table", u.action)
+			return nil, Changes{}, formaterr.Invalidf("Cannot apply update %s to a table", u.action)
 		}
 		if err := ctx.Err(); err != nil {
 			return nil, Changes{}, err
@@ -106,7 +110,7 @@ func newBuilder(env Env, base *Table, ups []Update) (*builder, error) {
 	b.formatVersion = defaultFormatVersion
 	b.properties = map[string]string{}
 	b.currentSnapshotID = noSnapshot
-	b.lastPartitionID = FirstPartitionFieldID - 1
+	b.lastPartitionID = types.FirstPartitionFieldID - 1
 	b.defaultSpecID, b.defaultSortOrderID = 0, 0
 	// A new table starts with the format version of its first upgrade.
 	for _, u := range ups {
@@ -162,7 +166,7 @@ func (b *builder) build() (*Table, Changes, error) {
 	}
 	if b.uuid == "" {
 		if b.env.NewUUID == nil {
-			return nil, Changes{}, Invalidf("UUID is required in format v%d", b.formatVersion)
+			return nil, Changes{}, formaterr.Invalidf("UUID is required in format v%d", b.formatVersion)
 		}
 		b.uuid = b.env.NewUUID()
 	}
@@ -170,7 +174,7 @@ func (b *builder) build() (*Table, Changes, error) {
 		// The default ids of schema, spec and sort order are valid ids, so check does not
 		// notice a missing schema.
 		if len(b.schemas) == 0 {
-			return nil, Changes{}, Invalidf("Cannot create a table without a schema")
+			return nil, Changes{}, formaterr.Invalidf("Cannot create a table without a schema")
 		}
 	}
 	if err := b.head.check(); err != nil {
@@ -219,7 +223,7 @@ func (b *builder) logMetadata() error {
 		}
 		e, err := parseMetadataLogEntry(it.raw)
 		if err != nil {
-			return Corrupt(err)
+			return formaterr.Corrupt(err)
 		}
 		b.dropped = append(b.dropped, e.MetadataFile)
 	}
@@ -229,8 +233,8 @@ func (b *builder) logMetadata() error {
 		}
 		return it.raw
 	})
-	raw := AppendIntMember([]byte{'{'}, "timestamp-ms", b.baseMs)
-	raw = AppendStringMember(raw, "metadata-file", b.env.MetadataLocation)
+	raw := jsonread.AppendIntMember([]byte{'{'}, "timestamp-ms", b.baseMs)
+	raw = jsonread.AppendStringMember(raw, "metadata-file", b.env.MetadataLocation)
 	log.append(append(raw, '}'), 0)
 	return nil
 }
@@ -282,7 +286,7 @@ func (b *builder) checkSnapshotLogOrder() error {
 			return err
 		}
 		if outOfOrder(after, ms) {
-			return Invalidf("Expected sorted snapshot log entries: %d before %d", after, ms)
+			return formaterr.Invalidf("Expected sorted snapshot log entries: %d before %d", after, ms)
 		}
 		if b.base != nil && it.ordinal < b.base.lists[SnapshotLog].next {
 			break

@@ -3,6 +3,9 @@ package iceberg
 import (
 	"slices"
 	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // lastAdded is the id by which a request refers to the object that it added last.
@@ -10,10 +13,10 @@ const lastAdded = -1
 
 func checkFormatVersion(version int) error {
 	if version > maxFormatVersion {
-		return Unsupportedf("Cannot upgrade table to unsupported format version: v%d (supported: v%d)", version, maxFormatVersion)
+		return formaterr.Unsupportedf("Cannot upgrade table to unsupported format version: v%d (supported: v%d)", version, maxFormatVersion)
 	}
 	if version < 1 {
-		return Invalidf("Invalid format version: %d", version)
+		return formaterr.Invalidf("Invalid format version: %d", version)
 	}
 	return nil
 }
@@ -24,7 +27,7 @@ func (b *builder) assignUUID(uuid string) error {
 	}
 	if b.base != nil && b.base.uuid != "" {
 		// Other records refer to the table by its UUID.
-		return Invalidf("Cannot reassign uuid")
+		return formaterr.Invalidf("Cannot reassign uuid")
 	}
 	b.uuid, b.changed = uuid, true
 	return nil
@@ -35,7 +38,7 @@ func (b *builder) upgrade(version int) error {
 		return err
 	}
 	if version < b.formatVersion {
-		return Invalidf("Cannot downgrade v%d table to v%d", b.formatVersion, version)
+		return formaterr.Invalidf("Cannot downgrade v%d table to v%d", b.formatVersion, version)
 	}
 	if version > b.formatVersion {
 		b.formatVersion, b.changed = version, true
@@ -43,7 +46,7 @@ func (b *builder) upgrade(version int) error {
 	return nil
 }
 
-func (b *builder) addSchema(schema *Schema) error {
+func (b *builder) addSchema(schema *types.Schema) error {
 	body, err := schema.Index()
 	if err != nil {
 		return err
@@ -60,10 +63,10 @@ func (b *builder) addSchema(schema *Schema) error {
 		return nil
 	}
 	if body.HighestID > maxFieldID {
-		return Invalidf("Cannot add schema: field id %d of column %s is above %d, and readers use those ids themselves", body.HighestID, body.FieldByID(body.HighestID).Path, maxFieldID)
+		return formaterr.Invalidf("Cannot add schema: field id %d of column %s is above %d, and readers use those ids themselves", body.HighestID, body.FieldByID(body.HighestID).Path, maxFieldID)
 	}
 	if b.base != nil && b.base.schema(id) != nil {
-		return Invalidf("Cannot add schema: its schema-id %d was removed in the same commit, and snapshots may refer to it", id)
+		return formaterr.Invalidf("Cannot add schema: its schema-id %d was removed in the same commit, and snapshots may refer to it", id)
 	}
 	b.schemas = append(slices.Clip(b.schemas), schema.WithID(id))
 	b.lastColumnID = max(b.lastColumnID, body.HighestID)
@@ -73,7 +76,7 @@ func (b *builder) addSchema(schema *Schema) error {
 
 // schemaID returns the id of an identical schema if there is one. Otherwise it returns
 // the next unused id, which is at least lowest.
-func schemaID(schemas []*Schema, body *SchemaIndex, lowest int) (id int, known bool, err error) {
+func schemaID(schemas []*types.Schema, body *types.SchemaIndex, lowest int) (id int, known bool, err error) {
 	id = lowest
 	for _, s := range schemas {
 		other, err := s.Index()
@@ -86,7 +89,7 @@ func schemaID(schemas []*Schema, body *SchemaIndex, lowest int) (id int, known b
 		id = max(id, s.ID()+1)
 	}
 	if id > maxInt32 {
-		return 0, false, Invalidf("Cannot add schema: no schema ids are left")
+		return 0, false, formaterr.Invalidf("Cannot add schema: no schema ids are left")
 	}
 	return id, false, nil
 }
@@ -106,7 +109,7 @@ func (b *builder) setDefault(current *int, id int, last *int, kind, change strin
 		return err
 	}
 	if !exists(id) {
-		return Invalidf("Cannot set %s: %d", change, id)
+		return formaterr.Invalidf("Cannot set %s: %d", change, id)
 	}
 	if id != *current {
 		*current, b.changed, b.bindingChanged = id, true, true
@@ -120,14 +123,14 @@ func resolveLastAdded(id int, last *int, kind string) (int, error) {
 		return id, nil
 	}
 	if last == nil {
-		return 0, Invalidf("Cannot set last added %s: no %s has been added", kind, kind)
+		return 0, formaterr.Invalidf("Cannot set last added %s: no %s has been added", kind, kind)
 	}
 	return *last, nil
 }
 
-func (b *builder) addSpec(spec *PartitionSpec) error {
+func (b *builder) addSpec(spec *types.PartitionSpec) error {
 	if b.currentSchema() == nil {
-		return Invalidf("Attempting to add a partition spec before a schema is added")
+		return formaterr.Invalidf("Attempting to add a partition spec before a schema is added")
 	}
 	schema, err := b.currentSchema().Index()
 	if err != nil {
@@ -142,18 +145,18 @@ func (b *builder) addSpec(spec *PartitionSpec) error {
 		id = max(id, s.ID+1)
 	}
 	if id > maxInt32 {
-		return Invalidf("Cannot add partition spec: no spec ids are left")
+		return formaterr.Invalidf("Cannot add partition spec: no spec ids are left")
 	}
 	fields, err := b.numberFields(spec)
 	if err != nil {
 		return err
 	}
-	added := NewSpec(id, fields)
+	added := types.NewSpec(id, fields)
 	if err := added.Check(schema); err != nil {
 		return err
 	}
 	if b.formatVersion == 1 && !added.Sequential() {
-		return Invalidf("Spec does not use sequential IDs that are required in v1: [%s]", describeFields(added.Fields))
+		return formaterr.Invalidf("Spec does not use sequential IDs that are required in v1: [%s]", describeFields(added.Fields))
 	}
 	b.specs = append(slices.Clip(b.specs), added)
 	b.lastPartitionID = max(b.lastPartitionID, added.LastFieldID())
@@ -161,7 +164,7 @@ func (b *builder) addSpec(spec *PartitionSpec) error {
 	return nil
 }
 
-func describeFields(fields []PartitionField) string {
+func describeFields(fields []types.PartitionField) string {
 	texts := make([]string, len(fields))
 	for i := range fields {
 		texts[i] = fields[i].String()
@@ -171,11 +174,11 @@ func describeFields(fields []PartitionField) string {
 
 // numberFields assigns ids to the fields of a spec without ids. A field with the same
 // source and transform as an earlier one gets its id. In version 1, ids are consecutive.
-func (b *builder) numberFields(spec *PartitionSpec) ([]PartitionField, error) {
+func (b *builder) numberFields(spec *types.PartitionSpec) ([]types.PartitionField, error) {
 	if spec.Bound {
 		for i := range spec.Fields {
-			if f := &spec.Fields[i]; f.FieldID < FirstPartitionFieldID {
-				return nil, Invalidf("Invalid partition field id, must be at least %d: %s", FirstPartitionFieldID, f)
+			if f := &spec.Fields[i]; f.FieldID < types.FirstPartitionFieldID {
+				return nil, formaterr.Invalidf("Invalid partition field id, must be at least %d: %s", types.FirstPartitionFieldID, f)
 			}
 		}
 		return spec.Fields, nil
@@ -191,14 +194,14 @@ func (b *builder) numberFields(spec *PartitionSpec) ([]PartitionField, error) {
 		}
 	}
 	fields := slices.Clone(spec.Fields)
-	last := max(b.lastPartitionID, FirstPartitionFieldID-1)
+	last := max(b.lastPartitionID, types.FirstPartitionFieldID-1)
 	for i := range fields {
 		id, ok := known[fields[i].Derivation()]
 		if ok {
 			delete(known, fields[i].Derivation())
 		} else {
 			if last == maxInt32 {
-				return nil, Invalidf("Cannot add partition spec: no partition field ids are left")
+				return nil, formaterr.Invalidf("Cannot add partition spec: no partition field ids are left")
 			}
 			last++
 			id = last
@@ -213,9 +216,9 @@ func (b *builder) setDefaultSpec(id int) error {
 		func(id int) bool { return b.spec(id) != nil })
 }
 
-func (b *builder) addSortOrder(order *SortOrder) error {
+func (b *builder) addSortOrder(order *types.SortOrder) error {
 	if b.currentSchema() == nil {
-		return Invalidf("Attempting to add a sort order before a schema is added")
+		return formaterr.Invalidf("Attempting to add a sort order before a schema is added")
 	}
 	schema, err := b.currentSchema().Index()
 	if err != nil {
@@ -230,12 +233,12 @@ func (b *builder) addSortOrder(order *SortOrder) error {
 		id = max(id, o.ID+1)
 	}
 	if id > maxInt32 {
-		return Invalidf("Cannot add sort order: no order ids are left")
+		return formaterr.Invalidf("Cannot add sort order: no order ids are left")
 	}
 	if err := order.Check(schema); err != nil {
 		return err
 	}
-	added := NewSortOrder(id, order.Fields)
+	added := types.NewSortOrder(id, order.Fields)
 	b.sortOrders = append(slices.Clip(b.sortOrders), added)
 	b.lastOrderID, b.changed = &added.ID, true
 	return nil
@@ -248,10 +251,10 @@ func (b *builder) setDefaultSortOrder(id int) error {
 
 func (b *builder) removeSpecs(ids []int) error {
 	if slices.Contains(ids, b.defaultSpecID) {
-		return Invalidf("Cannot remove the default partition spec")
+		return formaterr.Invalidf("Cannot remove the default partition spec")
 	}
 	if len(ids) > 0 {
-		b.specs = slices.DeleteFunc(slices.Clone(b.specs), func(s *PartitionSpec) bool { return slices.Contains(ids, s.ID) })
+		b.specs = slices.DeleteFunc(slices.Clone(b.specs), func(s *types.PartitionSpec) bool { return slices.Contains(ids, s.ID) })
 		b.changed = true
 		b.clearLastAdded(&b.lastSpecID, ids)
 	}
@@ -260,10 +263,10 @@ func (b *builder) removeSpecs(ids []int) error {
 
 func (b *builder) removeSchemas(ids []int) error {
 	if slices.Contains(ids, b.currentSchemaID) {
-		return Invalidf("Cannot remove the current schema")
+		return formaterr.Invalidf("Cannot remove the current schema")
 	}
 	if len(ids) > 0 {
-		b.schemas = slices.DeleteFunc(slices.Clone(b.schemas), func(s *Schema) bool { return slices.Contains(ids, s.ID()) })
+		b.schemas = slices.DeleteFunc(slices.Clone(b.schemas), func(s *types.Schema) bool { return slices.Contains(ids, s.ID()) })
 		b.changed = true
 		b.clearLastAdded(&b.lastSchemaID, ids)
 	}

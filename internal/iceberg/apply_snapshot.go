@@ -4,28 +4,31 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
 func (b *builder) addSnapshot(s *Snapshot, stored []byte) error {
 	switch {
 	case len(b.schemas) == 0:
-		return Invalidf("Attempting to add a snapshot before a schema is added")
+		return formaterr.Invalidf("Attempting to add a snapshot before a schema is added")
 	case len(b.specs) == 0:
-		return Invalidf("Attempting to add a snapshot before a partition spec is added")
+		return formaterr.Invalidf("Attempting to add a snapshot before a partition spec is added")
 	case len(b.sortOrders) == 0:
-		return Invalidf("Attempting to add a snapshot before a sort order is added")
+		return formaterr.Invalidf("Attempting to add a snapshot before a sort order is added")
 	}
 	if b.hasSnapshot(s.ID) {
-		return Invalidf("Snapshot already exists for id: %d", s.ID)
+		return formaterr.Invalidf("Snapshot already exists for id: %d", s.ID)
 	}
 	if now := max(b.env.NowMs, b.env.LatestMs); s.TimestampMs > now && s.TimestampMs-now > oneMinute {
 		// Readers reject a document with a snapshot log entry after last-updated-ms, so
 		// every commit until then would produce an unreadable document.
-		return Invalidf("Cannot add snapshot %d: its timestamp %d is more than one minute after the catalog's time %d",
+		return formaterr.Invalidf("Cannot add snapshot %d: its timestamp %d is more than one minute after the catalog's time %d",
 			s.ID, s.TimestampMs, now)
 	}
 	if b.formatVersion > 1 && s.ManifestList == "" {
-		return Invalidf("Cannot parse missing string: manifest-list")
+		return formaterr.Invalidf("Cannot parse missing string: manifest-list")
 	}
 	if err := b.checkSequence(s); err != nil {
 		return err
@@ -46,14 +49,14 @@ func (b *builder) addSnapshot(s *Snapshot, stored []byte) error {
 func (b *builder) checkSequence(s *Snapshot) error {
 	if b.formatVersion == 1 {
 		if s.SequenceNumber != 0 {
-			return Invalidf("Sequence number must be 0 in v1: %d", s.SequenceNumber)
+			return formaterr.Invalidf("Sequence number must be 0 in v1: %d", s.SequenceNumber)
 		}
 		return nil
 	}
 	// A snapshot without a parent starts a new history, for example when a table is
 	// replaced. It may reuse the last sequence number.
 	if s.SequenceNumber < b.lastSequenceNumber || s.SequenceNumber == b.lastSequenceNumber && s.ParentID != nil {
-		return Stalef("Cannot add snapshot with sequence number %d older than last sequence number %d",
+		return formaterr.Stalef("Cannot add snapshot with sequence number %d older than last sequence number %d",
 			s.SequenceNumber, b.lastSequenceNumber)
 	}
 	b.lastSequenceNumber = s.SequenceNumber
@@ -66,11 +69,11 @@ func (b *builder) assignRowIDs(s *Snapshot) error {
 	}
 	switch {
 	case s.FirstRowID == nil:
-		return Invalidf("Cannot add a snapshot: first-row-id is null")
+		return formaterr.Invalidf("Cannot add a snapshot: first-row-id is null")
 	case *s.FirstRowID < b.nextRowID:
-		return Stalef("Cannot add a snapshot, first-row-id is behind table next-row-id: %d < %d", *s.FirstRowID, b.nextRowID)
+		return formaterr.Stalef("Cannot add a snapshot, first-row-id is behind table next-row-id: %d < %d", *s.FirstRowID, b.nextRowID)
 	case *s.AddedRows > math.MaxInt64-*s.FirstRowID:
-		return Invalidf("Cannot add a snapshot: %d rows starting at first-row-id %d exceed the range of row ids", *s.AddedRows, *s.FirstRowID)
+		return formaterr.Invalidf("Cannot add a snapshot: %d rows starting at first-row-id %d exceed the range of row ids", *s.AddedRows, *s.FirstRowID)
 	}
 	b.nextRowID = *s.FirstRowID + *s.AddedRows
 	return nil
@@ -82,10 +85,10 @@ func (b *builder) setRef(ref namedRef) error {
 		return nil
 	}
 	if ref.name == MainBranch && ref.Type != Branch {
-		return Invalidf("Cannot set main to a tag, it must be a branch")
+		return formaterr.Invalidf("Cannot set main to a tag, it must be a branch")
 	}
 	if !b.hasSnapshot(ref.SnapshotID) {
-		return Invalidf("Cannot set %s to unknown snapshot: %d", ref.name, ref.SnapshotID)
+		return formaterr.Invalidf("Cannot set %s to unknown snapshot: %d", ref.name, ref.SnapshotID)
 	}
 	if ref.name == MainBranch && b.currentSnapshotID != ref.SnapshotID {
 		at, isNew := b.added[ref.SnapshotID]
@@ -96,8 +99,8 @@ func (b *builder) setRef(ref namedRef) error {
 		}
 		at = b.afterSnapshotLog(at)
 		b.addedMs = max(b.addedMs, at)
-		raw := AppendIntMember([]byte{'{'}, "timestamp-ms", at)
-		raw = AppendIntMember(raw, "snapshot-id", ref.SnapshotID)
+		raw := jsonread.AppendIntMember([]byte{'{'}, "timestamp-ms", at)
+		raw = jsonread.AppendIntMember(raw, "snapshot-id", ref.SnapshotID)
 		b.lists[SnapshotLog].append(append(raw, '}'), 0)
 		b.currentSnapshotID = ref.SnapshotID
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 )
 
 const testNow = int64(1_700_000_000_000)
@@ -241,9 +242,9 @@ func TestSnapshotTimestamps(t *testing.T) {
 	t.Parallel()
 	table := withSnapshots(t, newTable(t, "2", nil), 2)
 	parent := `,"parent-snapshot-id":2`
-	refuse(t, testEnv(testNow), table, list(addSnapshot(9, 9, testNow+60_001, parent)), iceberg.ErrInvalid, "more than one minute after")
-	refuse(t, testEnv(testNow), table, list(addSnapshot(9, 9, 1<<62, parent)), iceberg.ErrInvalid, "more than one minute after")
-	refuse(t, testEnv(testNow), table, list(addSnapshot(9, 9, testNow-60_000, parent), setMain(9)), iceberg.ErrInvalid, "sorted snapshot log")
+	refuse(t, testEnv(testNow), table, list(addSnapshot(9, 9, testNow+60_001, parent)), formaterr.ErrInvalid, "more than one minute after")
+	refuse(t, testEnv(testNow), table, list(addSnapshot(9, 9, 1<<62, parent)), formaterr.ErrInvalid, "more than one minute after")
+	refuse(t, testEnv(testNow), table, list(addSnapshot(9, 9, testNow-60_000, parent), setMain(9)), formaterr.ErrInvalid, "sorted snapshot log")
 	commit(t, testEnv(testNow), table, list(addSnapshot(9, 9, testNow-60_000, parent)))
 	next, _ := commit(t, testEnv(testNow), table, list(addSnapshot(9, 9, testNow+60_000, parent), setMain(9)))
 	// Readers that search the metadata log by time must find the snapshot.
@@ -257,11 +258,11 @@ func TestSnapshotTimestamps(t *testing.T) {
 func TestStaleCommits(t *testing.T) {
 	t.Parallel()
 	table := withSnapshots(t, newTable(t, "2", nil), 3)
-	refuse(t, testEnv(testNow), table, list(addSnapshot(9, 3, testNow, `,"parent-snapshot-id":2`)), iceberg.ErrStale, "older than last sequence number 3")
-	refuse(t, testEnv(testNow), table, list(addSnapshot(9, 2, testNow, ``)), iceberg.ErrStale, "older than last sequence number 3")
+	refuse(t, testEnv(testNow), table, list(addSnapshot(9, 3, testNow, `,"parent-snapshot-id":2`)), formaterr.ErrStale, "older than last sequence number 3")
+	refuse(t, testEnv(testNow), table, list(addSnapshot(9, 2, testNow, ``)), formaterr.ErrStale, "older than last sequence number 3")
 	// A replaced table begins a new history, maybe at the same time as another.
 	commit(t, testEnv(testNow+9), table, list(`{"action":"remove-snapshot-ref","ref-name":"main"}`, addSnapshot(9, 3, testNow+4, ``), setMain(9)))
-	refuse(t, testEnv(testNow), table, list(addSnapshot(3, 4, testNow, ``)), iceberg.ErrInvalid, "Snapshot already exists for id: 3")
+	refuse(t, testEnv(testNow), table, list(addSnapshot(3, 4, testNow, ``)), formaterr.ErrInvalid, "Snapshot already exists for id: 3")
 
 	lineage := newTable(t, "3", nil)
 	rows := func(first, added int64) string {
@@ -271,10 +272,10 @@ func TestStaleCommits(t *testing.T) {
 	if n := lineage.NextRowID(); n != 100 {
 		t.Errorf("next row id %d, want 100", n)
 	}
-	refuse(t, testEnv(testNow), lineage, list(addSnapshot(2, 2, testNow, rows(99, 1))), iceberg.ErrStale, "first-row-id is behind table next-row-id: 99 < 100")
-	refuse(t, testEnv(testNow), lineage, list(addSnapshot(2, 2, testNow, "")), iceberg.ErrInvalid, "first-row-id is null")
-	refuse(t, testEnv(testNow), lineage, list(addSnapshot(2, 2, testNow, rows(100, 1<<63-1))), iceberg.ErrInvalid, "exceed the range")
-	refuse(t, testEnv(testNow), lineage, list(addSnapshot(2, 2, testNow, `,"first-row-id":100`)), iceberg.ErrInvalid, "added-rows (required")
+	refuse(t, testEnv(testNow), lineage, list(addSnapshot(2, 2, testNow, rows(99, 1))), formaterr.ErrStale, "first-row-id is behind table next-row-id: 99 < 100")
+	refuse(t, testEnv(testNow), lineage, list(addSnapshot(2, 2, testNow, "")), formaterr.ErrInvalid, "first-row-id is null")
+	refuse(t, testEnv(testNow), lineage, list(addSnapshot(2, 2, testNow, rows(100, 1<<63-1))), formaterr.ErrInvalid, "exceed the range")
+	refuse(t, testEnv(testNow), lineage, list(addSnapshot(2, 2, testNow, `,"first-row-id":100`)), formaterr.ErrInvalid, "added-rows (required")
 }
 
 func TestRemoveSnapshotsTakesEverythingAlong(t *testing.T) {
@@ -347,9 +348,9 @@ func TestUpgradeKeepsHistory(t *testing.T) {
 	if _, ok := doc["schema"]; ok || doc["next-row-id"] == nil || doc["last-sequence-number"] == nil {
 		t.Errorf("document %s", next.Document())
 	}
-	refuse(t, testEnv(testNow), next, `[{"action":"upgrade-format-version","format-version":2}]`, iceberg.ErrInvalid, "Cannot downgrade v3 table to v2")
-	refuse(t, testEnv(testNow), next, `[{"action":"upgrade-format-version","format-version":4}]`, iceberg.ErrUnsupported, "unsupported format version: v4")
-	refuse(t, testEnv(testNow), next, `[{"action":"upgrade-format-version","format-version":0}]`, iceberg.ErrInvalid, "Invalid format version")
+	refuse(t, testEnv(testNow), next, `[{"action":"upgrade-format-version","format-version":2}]`, formaterr.ErrInvalid, "Cannot downgrade v3 table to v2")
+	refuse(t, testEnv(testNow), next, `[{"action":"upgrade-format-version","format-version":4}]`, formaterr.ErrUnsupported, "unsupported format version: v4")
+	refuse(t, testEnv(testNow), next, `[{"action":"upgrade-format-version","format-version":0}]`, formaterr.ErrInvalid, "Invalid format version")
 }
 
 func TestOldTableGetsUUIDWithItsFirstCommit(t *testing.T) {
@@ -442,7 +443,7 @@ func TestManySnapshotsInOneCommit(t *testing.T) {
 	if table.NumSnapshots() != 100 || len(table.Refs()) != 100 {
 		t.Errorf("%d snapshots, %d refs", table.NumSnapshots(), len(table.Refs()))
 	}
-	refuse(t, testEnv(testNow), newTable(t, "2", nil), list(append(updates, addSnapshot(50, 101, testNow, ""))...), iceberg.ErrInvalid, "already exists")
+	refuse(t, testEnv(testNow), newTable(t, "2", nil), list(append(updates, addSnapshot(50, 101, testNow, ""))...), formaterr.ErrInvalid, "already exists")
 }
 
 func TestVersionsDoNotShareWhatTheyChange(t *testing.T) {
@@ -481,13 +482,13 @@ func TestAddSnapshotStoresNoNulls(t *testing.T) {
 		`,"first-row-id":-1`:            "Invalid first-row-id (cannot be negative)",
 		`,"parent-snapshot-id":"1"`:     "Cannot parse to a long value: parent-snapshot-id",
 	} {
-		refuse(t, testEnv(testNow), table, list(addSnapshot(2, 2, testNow, more)), iceberg.ErrInvalid, text)
+		refuse(t, testEnv(testNow), table, list(addSnapshot(2, 2, testNow, more)), formaterr.ErrInvalid, text)
 	}
 	refuse(t, testEnv(testNow), table, list(strings.Replace(addSnapshot(2, 2, testNow, ""), `"manifest-list":"s3://b/t/metadata/2.avro"`, `"manifests":["s3://b/t/m"]`, 1)),
-		iceberg.ErrInvalid, "manifest-list")
-	refuse(t, testEnv(testNow), table, list(strings.Replace(addSnapshot(2, 2, testNow, ""), `{"operation":"append"}`, `[]`, 1)), iceberg.ErrInvalid, "Cannot parse summary")
-	refuse(t, testEnv(testNow), table, list(addSnapshot(-2, 2, testNow, "")), iceberg.ErrInvalid, "Invalid snapshot id")
-	refuse(t, testEnv(testNow), newTable(t, "1", nil), list(addSnapshot(2, 2, testNow, "")), iceberg.ErrInvalid, "Sequence number must be 0 in v1: 2")
+		formaterr.ErrInvalid, "manifest-list")
+	refuse(t, testEnv(testNow), table, list(strings.Replace(addSnapshot(2, 2, testNow, ""), `{"operation":"append"}`, `[]`, 1)), formaterr.ErrInvalid, "Cannot parse summary")
+	refuse(t, testEnv(testNow), table, list(addSnapshot(-2, 2, testNow, "")), formaterr.ErrInvalid, "Invalid snapshot id")
+	refuse(t, testEnv(testNow), newTable(t, "1", nil), list(addSnapshot(2, 2, testNow, "")), formaterr.ErrInvalid, "Sequence number must be 0 in v1: 2")
 }
 
 func TestLastAddedIsForgottenWhenRemoved(t *testing.T) {
@@ -495,9 +496,9 @@ func TestLastAddedIsForgottenWhenRemoved(t *testing.T) {
 	table := newTable(t, "2", nil)
 	refuse(t, testEnv(testNow), table, list(
 		`{"action":"add-schema","schema":{"type":"struct","fields":[{"id":1,"name":"id","required":true,"type":"long"}]}}`,
-		`{"action":"remove-schemas","schema-ids":[1]}`, `{"action":"set-current-schema","schema-id":-1}`), iceberg.ErrInvalid, "no schema has been added")
-	refuse(t, testEnv(testNow), table, `[{"action":"set-default-spec","spec-id":-1}]`, iceberg.ErrInvalid, "no spec has been added")
-	refuse(t, testEnv(testNow), table, `[{"action":"set-default-sort-order","sort-order-id":-1}]`, iceberg.ErrInvalid, "no sort order has been added")
+		`{"action":"remove-schemas","schema-ids":[1]}`, `{"action":"set-current-schema","schema-id":-1}`), formaterr.ErrInvalid, "no schema has been added")
+	refuse(t, testEnv(testNow), table, `[{"action":"set-default-spec","spec-id":-1}]`, formaterr.ErrInvalid, "no spec has been added")
+	refuse(t, testEnv(testNow), table, `[{"action":"set-default-sort-order","sort-order-id":-1}]`, formaterr.ErrInvalid, "no sort order has been added")
 }
 
 func TestDroppedColumnOfVoidField(t *testing.T) {
@@ -603,14 +604,14 @@ func TestApplyEndsWithItsContext(t *testing.T) {
 func TestTooManyUpdates(t *testing.T) {
 	t.Parallel()
 	updates := slices.Repeat([]string{`{"action":"add-spec","spec":{"fields":[]}}`}, 1001)
-	if _, err := iceberg.ParseUpdates(t.Context(), []byte(list(updates...))); !errors.Is(err, iceberg.ErrInvalid) || !strings.Contains(err.Error(), "at most 1000 of the action add-spec") {
+	if _, err := iceberg.ParseUpdates(t.Context(), []byte(list(updates...))); !errors.Is(err, formaterr.ErrInvalid) || !strings.Contains(err.Error(), "at most 1000 of the action add-spec") {
 		t.Error(err)
 	}
 	if _, err := iceberg.ParseUpdates(t.Context(), []byte(list(updates[1:]...))); err != nil {
 		t.Error(err)
 	}
 	requirements := slices.Repeat([]string{`{"type":"assert-create"}`}, 20_001)
-	if _, err := iceberg.ParseRequirements([]byte(list(requirements...))); !errors.Is(err, iceberg.ErrInvalid) {
+	if _, err := iceberg.ParseRequirements([]byte(list(requirements...))); !errors.Is(err, formaterr.ErrInvalid) {
 		t.Errorf("%d requirements: %v", len(requirements), err)
 	}
 }

@@ -1,5 +1,7 @@
 package iceberg
 
+import "github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
+
 // MoveTimesBack returns an update that gives the present time to all snapshots and log entries of a table whose last update is in the future.
 // Iceberg's Java client can't commit to such a table, and DuckDB does not see its newest snapshots.
 func MoveTimesBack() Update { return Update{table: (*builder).moveTimesBack} }
@@ -35,11 +37,11 @@ func (b *builder) moveTimesBack() error {
 
 func withTimestamp(object []byte, ms int64) []byte {
 	dst := []byte{'{'}
-	for c := WalkObject(object); c.Next(); {
+	for c := jsonread.WalkObject(object); c.Next(); {
 		if string(c.Key) == "timestamp-ms" {
-			dst = AppendIntMember(dst, "timestamp-ms", ms)
+			dst = jsonread.AppendIntMember(dst, "timestamp-ms", ms)
 		} else {
-			dst = AppendRawMember(dst, string(c.Key), c.Value)
+			dst = jsonread.AppendRawMember(dst, string(c.Key), c.Value)
 		}
 	}
 	return append(dst, '}')

@@ -3,6 +3,9 @@ package iceberg
 import (
 	"iter"
 	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
 // assembler builds a document from its members and the texts of its lists.
@@ -18,12 +21,12 @@ type assembler struct {
 func JoinParts(storedHead []byte, parts iter.Seq[Part]) ([]byte, error) {
 	_, members, ok := splitHead(storedHead)
 	if !ok {
-		return nil, Corrupt(Invalidf("Stored head has no ordinals: %s", Excerpt(storedHead)))
+		return nil, formaterr.Corrupt(formaterr.Invalidf("Stored head has no ordinals: %s", jsonread.Excerpt(storedHead)))
 	}
 	a := assembler{dst: append(append(make([]byte, 0, 2*len(members)+1024), '{'), members...)}
 	for p := range parts {
 		if p.List < max(a.list, Snapshots) || p.List > numLists || len(p.JSON) < 2 {
-			return nil, Corrupt(Invalidf("Stored part of %s is damaged or in the wrong place: %s", p.List, Excerpt(p.JSON)))
+			return nil, formaterr.Corrupt(formaterr.Invalidf("Stored part of %s is damaged or in the wrong place: %s", p.List, jsonread.Excerpt(p.JSON)))
 		}
 		a.add(p.List, p.JSON)
 	}
@@ -49,7 +52,7 @@ func (a *assembler) end(l List) []byte {
 	a.dst, a.closing = append(a.dst, a.closing...), ""
 	for a.list < l {
 		a.list++
-		a.dst = append(AppendName(a.dst, listNames[a.list]), '[', ']')
+		a.dst = append(jsonread.AppendName(a.dst, listNames[a.list]), '[', ']')
 	}
 	return a.dst
 }
@@ -60,7 +63,7 @@ func (a *assembler) begin(l List) {
 		a.end(min(l-1, PartitionStatistics))
 		a.list = l
 		if l != Members {
-			a.dst, a.closing = append(AppendName(a.dst, listNames[l]), '['), "]"
+			a.dst, a.closing = append(jsonread.AppendName(a.dst, listNames[l]), '['), "]"
 			return
 		}
 	}

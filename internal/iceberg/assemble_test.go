@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 )
 
 // assembled is the document of a stored head and its parts.
@@ -39,8 +40,8 @@ func TestJoinPartsReportsDamage(t *testing.T) {
 		"list 0":             {table.Head(), []iceberg.Part{{JSON: []byte("{}")}}},
 		"no members":         {table.Head(), []iceberg.Part{{PartKey: iceberg.PartKey{List: iceberg.Members}}}},
 	} {
-		if _, err := iceberg.JoinParts(c.head, slices.Values(c.parts)); !errors.Is(err, iceberg.ErrCorrupt) {
-			t.Errorf("%s: error %v, want %v", name, err, iceberg.ErrCorrupt)
+		if _, err := iceberg.JoinParts(c.head, slices.Values(c.parts)); !errors.Is(err, formaterr.ErrCorrupt) {
+			t.Errorf("%s: error %v, want %v", name, err, formaterr.ErrCorrupt)
 		}
 	}
 }

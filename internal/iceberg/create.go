@@ -4,6 +4,10 @@ import (
 	"encoding/json"
 	"strconv"
 	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // CreateSpec is a request to create a table. Only Schema is required.
@@ -22,7 +26,7 @@ func NewTable(env Env, spec CreateSpec) (*Table, error) {
 	if text, ok := spec.Properties["format-version"]; ok {
 		n, err := strconv.Atoi(text)
 		if err != nil {
-			return nil, Invalidf("Invalid format version: %s", Excerpt([]byte(text)))
+			return nil, formaterr.Invalidf("Invalid format version: %s", jsonread.Excerpt([]byte(text)))
 		}
 		version = n
 	}
@@ -33,12 +37,12 @@ func NewTable(env Env, spec CreateSpec) (*Table, error) {
 	if version == 0 {
 		return nil, checkFormatVersion(version)
 	}
-	requested, err := parseOptional(spec.Schema, "schema", ParseSchema)
+	requested, err := parseOptional(spec.Schema, "schema", types.ParseSchema)
 	if err != nil {
 		return nil, err
 	}
 	if requested == nil {
-		return nil, Invalidf("Invalid schema: null")
+		return nil, formaterr.Invalidf("Invalid schema: null")
 	}
 	fresh, lastID, err := freshSchema(requested.KnownIndex())
 	if err != nil {
@@ -72,27 +76,27 @@ func parseOptional[T any](raw json.RawMessage, what string, parse func([]byte) (
 	if len(raw) == 0 {
 		return nil, nil
 	}
-	compact, err := Compact(raw)
+	compact, err := jsonread.Compact(raw)
 	if err != nil {
 		return nil, err
 	}
-	if IsNull(compact) {
+	if jsonread.IsNull(compact) {
 		return nil, nil
 	}
 	if compact[0] != '{' {
-		return nil, Invalidf("Cannot parse %s from non-object: %s", what, Excerpt(compact))
+		return nil, formaterr.Invalidf("Cannot parse %s from non-object: %s", what, jsonread.Excerpt(compact))
 	}
 	return parse(compact)
 }
 
 // freshSchema assigns new ids to all fields, starting at 1 and level by level.
-func freshSchema(requested *SchemaIndex) (*Schema, int, error) {
+func freshSchema(requested *types.SchemaIndex) (*types.Schema, int, error) {
 	last := 0
 	root, err := assignFreshIDs(requested.Root, &last)
 	if err != nil {
 		return nil, 0, err
 	}
-	fresh, err := NewSchema(0, root.Fields, nil)
+	fresh, err := types.NewSchema(0, root.Fields, nil)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -100,19 +104,19 @@ func freshSchema(requested *SchemaIndex) (*Schema, int, error) {
 	for _, id := range requested.Identifiers {
 		identifiers = append(identifiers, fresh.KnownIndex().FieldByName(requested.FieldByID(id).Path).ID)
 	}
-	fresh, err = NewSchema(0, root.Fields, identifiers)
+	fresh, err = types.NewSchema(0, root.Fields, identifiers)
 	return fresh, last, err
 }
 
-func assignFreshIDs(t *Type, last *int) (*Type, error) {
+func assignFreshIDs(t *types.Type, last *int) (*types.Type, error) {
 	if len(t.Fields) == 0 {
 		return t, nil
 	}
 	out := *t
-	out.Fields = make([]Field, len(t.Fields))
+	out.Fields = make([]types.Field, len(t.Fields))
 	for i, f := range t.Fields {
 		if refersToFieldIDs(f.Type, f.InitialDefault) || refersToFieldIDs(f.Type, f.WriteDefault) {
-			return nil, Unsupportedf("Cannot create column %s: set defaults on the nested fields instead", f.Name)
+			return nil, formaterr.Unsupportedf("Cannot create column %s: set defaults on the nested fields instead", f.Name)
 		}
 		*last++
 		f.ID = *last
@@ -130,24 +134,24 @@ func assignFreshIDs(t *Type, last *int) (*Type, error) {
 
 // refersToFieldIDs reports whether a default value contains field ids, which is the case
 // for non-empty structs.
-func refersToFieldIDs(t *Type, value []byte) bool {
+func refersToFieldIDs(t *types.Type, value []byte) bool {
 	switch t.Kind {
-	case KindStruct:
-		c := WalkObject(value)
+	case types.KindStruct:
+		c := jsonread.WalkObject(value)
 		return c.Next()
-	case KindList:
-		for c := WalkArray(value); c.Next(); {
+	case types.KindList:
+		for c := jsonread.WalkArray(value); c.Next(); {
 			if refersToFieldIDs(t.Fields[0].Type, c.Value) {
 				return true
 			}
 		}
-	case KindMap:
-		for c := WalkObject(value); c.Next(); {
+	case types.KindMap:
+		for c := jsonread.WalkObject(value); c.Next(); {
 			side := 0
 			if string(c.Key) == "values" {
 				side = 1
 			}
-			for v := WalkArray(c.Value); v.Next(); {
+			for v := jsonread.WalkArray(c.Value); v.Next(); {
 				if refersToFieldIDs(t.Fields[side].Type, v.Value) {
 					return true
 				}
@@ -158,47 +162,47 @@ func refersToFieldIDs(t *Type, value []byte) bool {
 }
 
 // remapSources replaces source ids of the requested schema by those of the new schema.
-func remapSources(sources []int, requested, fresh *SchemaIndex, purpose, describe string) ([]int, error) {
+func remapSources(sources []int, requested, fresh *types.SchemaIndex, purpose, describe string) ([]int, error) {
 	ids := make([]int, len(sources))
 	for i, id := range sources {
 		f := requested.FieldByID(id)
 		if f == nil {
-			return nil, Invalidf("Cannot find source column for %s field: %s", purpose, describe)
+			return nil, formaterr.Invalidf("Cannot find source column for %s field: %s", purpose, describe)
 		}
 		ids[i] = fresh.FieldByName(f.Path).ID
 	}
 	return ids, nil
 }
 
-func (b *builder) freshSpec(raw json.RawMessage, requested, fresh *SchemaIndex) error {
+func (b *builder) freshSpec(raw json.RawMessage, requested, fresh *types.SchemaIndex) error {
 	unset := 0
-	spec, err := parseOptional(raw, "spec", func(raw []byte) (*PartitionSpec, error) { return ParseSpec(raw, &unset) })
+	spec, err := parseOptional(raw, "spec", func(raw []byte) (*types.PartitionSpec, error) { return types.ParseSpec(raw, &unset) })
 	if err != nil {
 		return err
 	}
-	var fields []PartitionField
+	var fields []types.PartitionField
 	if spec != nil {
 		for i := range spec.Fields {
 			f := spec.Fields[i]
 			if f.SourceIDs, err = remapSources(f.SourceIDs, requested, fresh, "partition", f.String()); err != nil {
 				return err
 			}
-			f.FieldID = FirstPartitionFieldID + i
+			f.FieldID = types.FirstPartitionFieldID + i
 			fields = append(fields, f)
 		}
 	}
-	if err := b.addSpec(NewSpec(0, fields)); err != nil {
+	if err := b.addSpec(types.NewSpec(0, fields)); err != nil {
 		return err
 	}
 	return b.setDefaultSpec(lastAdded)
 }
 
-func (b *builder) freshSortOrder(raw json.RawMessage, requested, fresh *SchemaIndex) error {
-	order, err := parseOptional(raw, "sort order", RequestedSortOrder)
+func (b *builder) freshSortOrder(raw json.RawMessage, requested, fresh *types.SchemaIndex) error {
+	order, err := parseOptional(raw, "sort order", types.RequestedSortOrder)
 	if err != nil {
 		return err
 	}
-	var fields []SortField
+	var fields []types.SortField
 	if order != nil {
 		for i := range order.Fields {
 			f := order.Fields[i]
@@ -208,7 +212,7 @@ func (b *builder) freshSortOrder(raw json.RawMessage, requested, fresh *SchemaIn
 			fields = append(fields, f)
 		}
 	}
-	if err := b.addSortOrder(NewSortOrder(1, fields)); err != nil {
+	if err := b.addSortOrder(types.NewSortOrder(1, fields)); err != nil {
 		return err
 	}
 	return b.setDefaultSortOrder(lastAdded)
@@ -216,20 +220,20 @@ func (b *builder) freshSortOrder(raw json.RawMessage, requested, fresh *SchemaIn
 
 // checkProperties checks properties of a new table. It does not run for existing tables,
 // whose commits must not start to fail.
-func checkProperties(properties map[string]string, schema *SchemaIndex) error {
+func checkProperties(properties map[string]string, schema *types.SchemaIndex) error {
 	const columnMetrics = "write.metadata.metrics.column."
 	for name, value := range properties {
 		if column, ok := strings.CutPrefix(name, columnMetrics); ok && schema.FieldByName(column) == nil {
-			return Invalidf("Invalid metrics config, could not find column %s from table prop %s in schema", column, name)
+			return formaterr.Invalidf("Invalid metrics config, could not find column %s from table prop %s in schema", column, name)
 		}
 		switch name {
 		case "commit.retry.num-retries", "commit.retry.min-wait-ms", "commit.retry.max-wait-ms", "commit.retry.total-timeout-ms":
 			n, err := strconv.ParseInt(value, 10, 32)
 			if err != nil {
-				return Invalidf("Table property %s must have integer value", name)
+				return formaterr.Invalidf("Table property %s must have integer value", name)
 			}
 			if n < 0 {
-				return Invalidf("Table property %s must have non negative integer value", name)
+				return formaterr.Invalidf("Table property %s must have non negative integer value", name)
 			}
 		}
 	}

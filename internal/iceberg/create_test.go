@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 )
 
 const nestedSchema = `{"type":"struct","schema-id":9,"identifier-field-ids":[50],"fields":[
@@ -70,29 +71,29 @@ func TestCreateRefuses(t *testing.T) {
 		class error
 		text  string
 	}{
-		"no schema":            {iceberg.CreateSpec{}, iceberg.ErrInvalid, "Invalid schema: null"},
-		"null schema":          {iceberg.CreateSpec{Schema: []byte(`null`)}, iceberg.ErrInvalid, "Invalid schema: null"},
-		"schema is a list":     {iceberg.CreateSpec{Schema: []byte(`[]`)}, iceberg.ErrInvalid, "Cannot parse schema from non-object"},
-		"not JSON":             {iceberg.CreateSpec{Schema: []byte(`{`)}, iceberg.ErrInvalid, "Cannot parse JSON"},
-		"no struct":            {iceberg.CreateSpec{Schema: []byte(`{"type":"list"}`)}, iceberg.ErrInvalid, "not a struct type"},
-		"too deep":             {iceberg.CreateSpec{Schema: []byte(column(deep))}, iceberg.ErrInvalid, "nested deeper than 100"},
-		"too large":            {iceberg.CreateSpec{Schema: []byte(`{"type":"struct","fields":[],"x":"` + strings.Repeat("x", 8<<20) + `"}`)}, iceberg.ErrInvalid, "larger than"},
-		"unknown type":         {iceberg.CreateSpec{Schema: []byte(column(`"interval"`))}, iceberg.ErrInvalid, "Cannot parse type string to primitive: interval"},
-		"type of version 3":    {iceberg.CreateSpec{Schema: []byte(column(`"variant"`))}, iceberg.ErrInvalid, "variant is not supported until v3"},
-		"two of a name":        {iceberg.CreateSpec{Schema: []byte(`{"type":"struct","fields":[{"id":1,"name":"c","required":false,"type":"int"},{"id":2,"name":"c","required":false,"type":"int"}]}`)}, iceberg.ErrInvalid, "multiple fields for name c: 1 and 2"},
-		"two of an id":         {iceberg.CreateSpec{Schema: []byte(`{"type":"struct","fields":[{"id":1,"name":"c","required":false,"type":"int"},{"id":1,"name":"d","required":false,"type":"int"}]}`)}, iceberg.ErrInvalid, "multiple fields for id 1: c and d"},
-		"optional identifier":  {iceberg.CreateSpec{Schema: []byte(`{"type":"struct","identifier-field-ids":[1],"fields":[{"id":1,"name":"c","required":false,"type":"int"}]}`)}, iceberg.ErrInvalid, "not a required field"},
-		"no location":          {iceberg.CreateSpec{Schema: []byte(column(`"int"`))}, iceberg.ErrInvalid, "Table location is required"},
-		"spec of no column":    {iceberg.CreateSpec{Schema: []byte(column(`"int"`)), PartitionSpec: []byte(`{"fields":[{"source-id":5,"name":"p","transform":"identity"}]}`)}, iceberg.ErrInvalid, "Cannot find source column for partition field"},
-		"transform of type":    {iceberg.CreateSpec{Schema: []byte(column(`"string"`)), PartitionSpec: []byte(`{"fields":[{"source-id":1,"name":"p","transform":"day"}]}`)}, iceberg.ErrInvalid, "Invalid source type string for transform: day"},
-		"no buckets":           {iceberg.CreateSpec{Schema: []byte(column(`"string"`)), PartitionSpec: []byte(`{"fields":[{"source-id":1,"name":"p","transform":"bucket[0]"}]}`)}, iceberg.ErrInvalid, "Invalid number of buckets: 0"},
-		"order of no column":   {iceberg.CreateSpec{Schema: []byte(column(`"int"`)), SortOrder: []byte(`{"order-id":1,"fields":[{"source-id":5,"transform":"identity","direction":"asc","null-order":"nulls-first"}]}`)}, iceberg.ErrInvalid, "Cannot find source column for sort field: identity(5) ASC NULLS FIRST"},
-		"version 4":            {iceberg.CreateSpec{Schema: []byte(column(`"int"`)), Properties: map[string]string{"format-version": "4"}}, iceberg.ErrUnsupported, "v4"},
-		"version 0":            {iceberg.CreateSpec{Schema: []byte(column(`"int"`)), Properties: map[string]string{"format-version": "0"}}, iceberg.ErrInvalid, "Invalid format version"},
-		"version two":          {iceberg.CreateSpec{Schema: []byte(column(`"int"`)), Properties: map[string]string{"format-version": "two"}}, iceberg.ErrInvalid, "Invalid format version: two"},
-		"retries":              {iceberg.CreateSpec{Schema: []byte(column(`"int"`)), Properties: map[string]string{"commit.retry.num-retries": "x"}}, iceberg.ErrInvalid, "must have integer value"},
-		"negative retries":     {iceberg.CreateSpec{Schema: []byte(column(`"int"`)), Properties: map[string]string{"commit.retry.num-retries": "-1"}}, iceberg.ErrInvalid, "must have non negative integer value"},
-		"metrics of no column": {iceberg.CreateSpec{Schema: []byte(column(`"int"`)), Properties: map[string]string{"write.metadata.metrics.column.zz": "full"}}, iceberg.ErrInvalid, "could not find column zz"},
+		"no schema":            {iceberg.CreateSpec{}, formaterr.ErrInvalid, "Invalid schema: null"},
+		"null schema":          {iceberg.CreateSpec{Schema: []byte(`null`)}, formaterr.ErrInvalid, "Invalid schema: null"},
+		"schema is a list":     {iceberg.CreateSpec{Schema: []byte(`[]`)}, formaterr.ErrInvalid, "Cannot parse schema from non-object"},
+		"not JSON":             {iceberg.CreateSpec{Schema: []byte(`{`)}, formaterr.ErrInvalid, "Cannot parse JSON"},
+		"no struct":            {iceberg.CreateSpec{Schema: []byte(`{"type":"list"}`)}, formaterr.ErrInvalid, "not a struct type"},
+		"too deep":             {iceberg.CreateSpec{Schema: []byte(column(deep))}, formaterr.ErrInvalid, "nested deeper than 100"},
+		"too large":            {iceberg.CreateSpec{Schema: []byte(`{"type":"struct","fields":[],"x":"` + strings.Repeat("x", 8<<20) + `"}`)}, formaterr.ErrInvalid, "larger than"},
+		"unknown type":         {iceberg.CreateSpec{Schema: []byte(column(`"interval"`))}, formaterr.ErrInvalid, "Cannot parse type string to primitive: interval"},
+		"type of version 3":    {iceberg.CreateSpec{Schema: []byte(column(`"variant"`))}, formaterr.ErrInvalid, "variant is not supported until v3"},
+		"two of a name":        {iceberg.CreateSpec{Schema: []byte(`{"type":"struct","fields":[{"id":1,"name":"c","required":false,"type":"int"},{"id":2,"name":"c","required":false,"type":"int"}]}`)}, formaterr.ErrInvalid, "multiple fields for name c: 1 and 2"},
+		"two of an id":         {iceberg.CreateSpec{Schema: []byte(`{"type":"struct","fields":[{"id":1,"name":"c","required":false,"type":"int"},{"id":1,"name":"d","required":false,"type":"int"}]}`)}, formaterr.ErrInvalid, "multiple fields for id 1: c and d"},
+		"optional identifier":  {iceberg.CreateSpec{Schema: []byte(`{"type":"struct","identifier-field-ids":[1],"fields":[{"id":1,"name":"c","required":false,"type":"int"}]}`)}, formaterr.ErrInvalid, "not a required field"},
+		"no location":          {iceberg.CreateSpec{Schema: []byte(column(`"int"`))}, formaterr.ErrInvalid, "Table location is required"},
+		"spec of no column":    {iceberg.CreateSpec{Schema: []byte(column(`"int"`)), PartitionSpec: []byte(`{"fields":[{"source-id":5,"name":"p","transform":"identity"}]}`)}, formaterr.ErrInvalid, "Cannot find source column for partition field"},
+		"transform of type":    {iceberg.CreateSpec{Schema: []byte(column(`"string"`)), PartitionSpec: []byte(`{"fields":[{"source-id":1,"name":"p","transform":"day"}]}`)}, formaterr.ErrInvalid, "Invalid source type string for transform: day"},
+		"no buckets":           {iceberg.CreateSpec{Schema: []byte(column(`"string"`)), PartitionSpec: []byte(`{"fields":[{"source-id":1,"name":"p","transform":"bucket[0]"}]}`)}, formaterr.ErrInvalid, "Invalid number of buckets: 0"},
+		"order of no column":   {iceberg.CreateSpec{Schema: []byte(column(`"int"`)), SortOrder: []byte(`{"order-id":1,"fields":[{"source-id":5,"transform":"identity","direction":"asc","null-order":"nulls-first"}]}`)}, formaterr.ErrInvalid, "Cannot find source column for sort field: identity(5) ASC NULLS FIRST"},
+		"version 4":            {iceberg.CreateSpec{Schema: []byte(column(`"int"`)), Properties: map[string]string{"format-version": "4"}}, formaterr.ErrUnsupported, "v4"},
+		"version 0":            {iceberg.CreateSpec{Schema: []byte(column(`"int"`)), Properties: map[string]string{"format-version": "0"}}, formaterr.ErrInvalid, "Invalid format version"},
+		"version two":          {iceberg.CreateSpec{Schema: []byte(column(`"int"`)), Properties: map[string]string{"format-version": "two"}}, formaterr.ErrInvalid, "Invalid format version: two"},
+		"retries":              {iceberg.CreateSpec{Schema: []byte(column(`"int"`)), Properties: map[string]string{"commit.retry.num-retries": "x"}}, formaterr.ErrInvalid, "must have integer value"},
+		"negative retries":     {iceberg.CreateSpec{Schema: []byte(column(`"int"`)), Properties: map[string]string{"commit.retry.num-retries": "-1"}}, formaterr.ErrInvalid, "must have non negative integer value"},
+		"metrics of no column": {iceberg.CreateSpec{Schema: []byte(column(`"int"`)), Properties: map[string]string{"write.metadata.metrics.column.zz": "full"}}, formaterr.ErrInvalid, "could not find column zz"},
 	} {
 		if name != "no location" {
 			c.spec.Location = "s3://b/t"
@@ -125,12 +126,12 @@ func TestPartitionFieldIDs(t *testing.T) {
 	if d := cmp.Diff([]int{1002, 1000}, ids()); d != "" {
 		t.Errorf("field ids:\n%s", d)
 	}
-	refuse(t, testEnv(testNow), table, spec(`{"source-id":1,"field-id":7,"name":"x","transform":"void"}`), iceberg.ErrInvalid, "at least 1000")
-	refuse(t, testEnv(testNow), table, spec(`{"source-id":1,"field-id":1000,"name":"x","transform":"void"},{"source-id":1,"name":"y","transform":"void"}`), iceberg.ErrInvalid, "missing field IDs")
-	refuse(t, testEnv(testNow), table, `[{"action":"remove-partition-specs","spec-ids":[3]}]`, iceberg.ErrInvalid, "Cannot remove the default partition spec")
+	refuse(t, testEnv(testNow), table, spec(`{"source-id":1,"field-id":7,"name":"x","transform":"void"}`), formaterr.ErrInvalid, "at least 1000")
+	refuse(t, testEnv(testNow), table, spec(`{"source-id":1,"field-id":1000,"name":"x","transform":"void"},{"source-id":1,"name":"y","transform":"void"}`), formaterr.ErrInvalid, "missing field IDs")
+	refuse(t, testEnv(testNow), table, `[{"action":"remove-partition-specs","spec-ids":[3]}]`, formaterr.ErrInvalid, "Cannot remove the default partition spec")
 	// Dropping the source of the default spec would leave a table nobody can write.
 	refuse(t, testEnv(testNow), table, `[{"action":"add-schema","schema":{"type":"struct","fields":[{"id":2,"name":"s","required":false,"type":"string"}]}},{"action":"set-current-schema","schema-id":-1}]`,
-		iceberg.ErrInvalid, "Cannot find source column for partition field")
+		formaterr.ErrInvalid, "Cannot find source column for partition field")
 	table, _ = commit(t, testEnv(testNow), table, `[{"action":"set-default-spec","spec-id":0},{"action":"remove-partition-specs","spec-ids":[1,2,3]}]`)
 	if n := len(table.PartitionSpecs()); n != 1 {
 		t.Errorf("%d specs, want 1", n)

@@ -9,6 +9,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // Delta describes how two versions of a table or view differ.
@@ -22,10 +25,10 @@ type Delta struct {
 }
 
 // add adds an update. Its members are pairs of a name and JSON.
-func (d *Delta) add(action string, members ...Member) {
-	dst := AppendStringMember([]byte{'{'}, "action", action)
+func (d *Delta) add(action string, members ...jsonread.Member) {
+	dst := jsonread.AppendStringMember([]byte{'{'}, "action", action)
 	for _, m := range members {
-		dst = AppendRawMember(dst, m.Name, m.Raw)
+		dst = jsonread.AppendRawMember(dst, m.Name, m.Raw)
 	}
 	d.Updates = append(d.Updates, append(dst, '}'))
 }
@@ -35,9 +38,9 @@ func (d *Delta) say(format string, args ...any) {
 }
 
 // valued returns a member with a number, a string, or a list or map of those.
-func valued(name string, value any) Member {
+func valued(name string, value any) jsonread.Member {
 	raw, _ := json.Marshal(value) // it fails for no such value
-	return Member{Name: name, Raw: raw}
+	return jsonread.Member{Name: name, Raw: raw}
 }
 
 // TableDelta compares two versions of a table; before is nil for a new one. Both may lack the snapshots that they share,
@@ -79,40 +82,40 @@ func onlyIn[E any](list, other []E, raw func(E) []byte) []E {
 	return slices.DeleteFunc(slices.Clone(list), func(e E) bool { return has[string(raw(e))] })
 }
 
-func rawSchema(s *Schema) []byte      { return s.JSON() }
-func rawSpec(s *PartitionSpec) []byte { return s.JSON() }
-func rawKey(k encryptionKey) []byte   { return k.raw }
-func rawItem(it item) []byte          { return it.raw }
+func rawSchema(s *types.Schema) []byte      { return s.JSON() }
+func rawSpec(s *types.PartitionSpec) []byte { return s.JSON() }
+func rawKey(k encryptionKey) []byte         { return k.raw }
+func rawItem(it item) []byte                { return it.raw }
 
 func (d *Delta) definitions(before, after *head) {
 	for _, s := range onlyIn(after.schemas, before.schemas, rawSchema) {
-		d.add("add-schema", Member{Name: "schema", Raw: s.JSON()})
+		d.add("add-schema", jsonread.Member{Name: "schema", Raw: s.JSON()})
 	}
 	if after.currentSchemaID != before.currentSchemaID {
 		d.add("set-current-schema", valued("schema-id", after.currentSchemaID))
 		d.say("schema %d%s", after.currentSchemaID, columnChanges(before.currentSchema(), after.currentSchema()))
 	}
 	for _, s := range onlyIn(after.specs, before.specs, rawSpec) {
-		d.add("add-spec", Member{Name: "spec", Raw: s.JSON()})
+		d.add("add-spec", jsonread.Member{Name: "spec", Raw: s.JSON()})
 	}
 	if after.defaultSpecID != before.defaultSpecID {
 		d.add("set-default-spec", valued("spec-id", after.defaultSpecID))
 		d.say("partition spec %d", after.defaultSpecID)
 	}
-	for _, o := range onlyIn(after.sortOrders, before.sortOrders, func(o *SortOrder) []byte { return o.JSON() }) {
-		d.add("add-sort-order", Member{Name: "sort-order", Raw: o.JSON()})
+	for _, o := range onlyIn(after.sortOrders, before.sortOrders, func(o *types.SortOrder) []byte { return o.JSON() }) {
+		d.add("add-sort-order", jsonread.Member{Name: "sort-order", Raw: o.JSON()})
 	}
 	if after.defaultSortOrderID != before.defaultSortOrderID {
 		d.add("set-default-sort-order", valued("sort-order-id", after.defaultSortOrderID))
 		d.say("sort order %d", after.defaultSortOrderID)
 	}
 	for _, k := range onlyIn(after.encryptionKeys, before.encryptionKeys, rawKey) {
-		d.add("add-encryption-key", Member{Name: "encryption-key", Raw: k.raw})
+		d.add("add-encryption-key", jsonread.Member{Name: "encryption-key", Raw: k.raw})
 	}
 }
 
 // columnChanges names the columns that were added, dropped or changed, in brackets.
-func columnChanges(before, after *Schema) string {
+func columnChanges(before, after *types.Schema) string {
 	if before == nil {
 		return ""
 	}
@@ -126,7 +129,7 @@ func columnChanges(before, after *Schema) string {
 		switch f, was := &current.Fields[i], old.FieldByID(current.Fields[i].ID); {
 		case was == nil:
 			names = append(names, "+"+f.Path)
-		case was.Name != f.Name || was.Required != f.Required || f.Type.Kind < KindStruct && was.Type.Text != f.Type.Text:
+		case was.Name != f.Name || was.Required != f.Required || f.Type.Kind < types.KindStruct && was.Type.Text != f.Type.Text:
 			names = append(names, "~"+f.Path)
 		}
 	}
@@ -225,7 +228,7 @@ func (d *Delta) snapshots(before, after *Table) {
 	returned := 0
 	for _, it := range snapshotsOnlyIn(after, before) {
 		if n, err := storedLong(it.raw, "sequence-number"); err == nil && n > 0 && n < before.lastSequenceNumber { // by an undo
-			d.add("add-snapshot", Member{Name: "snapshot", Raw: it.raw})
+			d.add("add-snapshot", jsonread.Member{Name: "snapshot", Raw: it.raw})
 			returned++
 			continue
 		}
@@ -272,7 +275,7 @@ func (d *Delta) expired(before, after *Table) {
 }
 
 func (d *Delta) addSnapshot(raw []byte) {
-	d.add("add-snapshot", Member{Name: "snapshot", Raw: raw})
+	d.add("add-snapshot", jsonread.Member{Name: "snapshot", Raw: raw})
 	summary := summaryOf(raw)
 	if s, err := parseSnapshot(raw); err == nil && !s.ChangesRows() {
 		d.say("files rewritten (%s)", cmp.Or(summary[MaintenanceKey], s.Operation))
@@ -291,7 +294,7 @@ func (d *Delta) addSnapshot(raw []byte) {
 }
 
 func (d *Delta) setRef(ref namedRef) {
-	d.add("set-snapshot-ref", append([]Member{valued("ref-name", ref.name)}, Object(ref.raw, "ref").Members...)...)
+	d.add("set-snapshot-ref", append([]jsonread.Member{valued("ref-name", ref.name)}, jsonread.Object(ref.raw, "ref").Members...)...)
 }
 
 func (d *Delta) statistics(before, after *Table, l List, name string) {
@@ -300,7 +303,7 @@ func (d *Delta) statistics(before, after *Table, l List, name string) {
 	for _, it := range onlyIn(current, old, rawItem) {
 		id, _ := storedLong(it.raw, "snapshot-id") // it was checked before it was stored
 		set[id] = true
-		d.add("set-"+name, Member{Name: name, Raw: it.raw})
+		d.add("set-"+name, jsonread.Member{Name: name, Raw: it.raw})
 		d.say("%s of snapshot %d", name, id)
 	}
 	for _, it := range onlyIn(old, current, rawItem) {
@@ -339,11 +342,11 @@ func ViewDelta(before, after *View) Delta {
 	var d Delta
 	d.identity(before.uuid, after.uuid, before.formatVersion, after.formatVersion)
 	for _, s := range onlyIn(after.schemas, before.schemas, rawSchema) {
-		d.add("add-schema", Member{Name: "schema", Raw: s.JSON()})
+		d.add("add-schema", jsonread.Member{Name: "schema", Raw: s.JSON()})
 	}
 	for _, v := range after.versions {
 		if old := before.version(v.id); old == nil || !bytes.Equal(old.raw, v.raw) {
-			d.add("add-view-version", Member{Name: "view-version", Raw: v.raw})
+			d.add("add-view-version", jsonread.Member{Name: "view-version", Raw: v.raw})
 		}
 	}
 	if after.currentVersionID != before.currentVersionID {

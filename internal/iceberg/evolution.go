@@ -1,6 +1,11 @@
 package iceberg
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
+)
 
 const (
 	// maxFieldID is the highest field id of a column. Readers use those above for columns of
@@ -26,7 +31,7 @@ func (b *builder) checkEvolution() error {
 		return nil
 	}
 	if key, ok := b.base.properties[propEncryptionKey]; ok && b.properties[propEncryptionKey] != key {
-		return Invalidf("Cannot change or remove %s: files of the table are encrypted with this key", propEncryptionKey)
+		return formaterr.Invalidf("Cannot change or remove %s: files of the table are encrypted with this key", propEncryptionKey)
 	}
 	if b.currentSchemaID == b.base.currentSchemaID {
 		return nil
@@ -48,14 +53,14 @@ func (b *builder) checkPartitionNames() error {
 	if err != nil {
 		return err
 	}
-	conflicts := func(schema *SchemaIndex, f PartitionField) bool {
+	conflicts := func(schema *types.SchemaIndex, f types.PartitionField) bool {
 		column := schema.FieldByName(f.Name)
 		return column != nil && !slices.Contains(f.SourceIDs, column.ID) && schema.FieldByID(f.SourceIDs[0]) != nil
 	}
 	for _, spec := range b.specs {
 		for _, f := range spec.Fields {
 			if spec.ID != b.defaultSpecID && conflicts(after, f) && !conflicts(before, f) {
-				return Invalidf("Cannot create identity partition sourced from different field in schema: %s. The earlier partition spec %d has a field of that name, so give the column another one", f.Name, spec.ID)
+				return formaterr.Invalidf("Cannot create identity partition sourced from different field in schema: %s. The earlier partition spec %d has a field of that name, so give the column another one", f.Name, spec.ID)
 			}
 		}
 	}
@@ -82,10 +87,10 @@ func (b *builder) checkColumns() error {
 			continue
 		}
 		if !old.Type.ReadableAs(f.Type) {
-			return Invalidf("Cannot change column type: %s: %s -> %s", f.Path, old.Type, f.Type)
+			return formaterr.Invalidf("Cannot change column type: %s: %s -> %s", f.Path, old.Type, f.Type)
 		}
 		if f.Required && !old.Required && b.properties[propAllowRequired] != "true" {
-			return Invalidf("Cannot change column nullability: %s: optional -> required. If no row has a null there, set the table property %s to true", f.Path, propAllowRequired)
+			return formaterr.Invalidf("Cannot change column nullability: %s: optional -> required. If no row has a null there, set the table property %s to true", f.Path, propAllowRequired)
 		}
 	}
 	return nil
@@ -93,7 +98,7 @@ func (b *builder) checkColumns() error {
 
 // checkReturned checks a field that the current schema lacks. If its id was given before, only the
 // same column may return: old files have its values.
-func (b *builder) checkReturned(f *IndexedField) error {
+func (b *builder) checkReturned(f *types.IndexedField) error {
 	if f.ID > b.base.lastColumnID {
 		return nil
 	}
@@ -113,5 +118,5 @@ func (b *builder) checkReturned(f *IndexedField) error {
 	if dropped == "" {
 		return nil
 	}
-	return Invalidf("Cannot add column %s: its id %d is that of the dropped column %s. Use an id above last-column-id %d", f.Path, f.ID, dropped, b.base.lastColumnID)
+	return formaterr.Invalidf("Cannot add column %s: its id %d is that of the dropped column %s. Use an id above last-column-id %d", f.Path, f.ID, dropped, b.base.lastColumnID)
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 )
 
 // evolve returns the updates that make a new schema current. Each column is "id name type", with
@@ -53,7 +53,7 @@ func TestSchemaEvolution(t *testing.T) {
 			base, _ := commit(t, testEnv(testNow+1), newTable(t, "3", nil), evolve("3 other int"))
 			base, _ = commit(t, testEnv(testNow+2), base, evolve("4 "+tc.from))
 			if tc.refused != "" {
-				refuse(t, testEnv(testNow+3), base, evolve("4 "+tc.to), iceberg.ErrInvalid, tc.refused)
+				refuse(t, testEnv(testNow+3), base, evolve("4 "+tc.to), formaterr.ErrInvalid, tc.refused)
 				return
 			}
 			commit(t, testEnv(testNow+3), base, evolve("4 "+tc.to))
@@ -65,14 +65,14 @@ func TestColumnIDsAreNotReused(t *testing.T) {
 	t.Parallel()
 	env := testEnv(testNow + 1)
 	base, _ := commit(t, env, newTable(t, "2", nil), evolve("1 id long!"))
-	refuse(t, env, base, evolve("1 id long!", "2 other string"), iceberg.ErrInvalid, "Cannot add column other: its id 2 is that of the dropped column s")
-	refuse(t, env, base, evolve("1 id long!", "2 s double"), iceberg.ErrInvalid, "dropped column s")
-	refuse(t, env, base, evolve("1 id long!", "2147483448 far int"), iceberg.ErrInvalid, "column far")
+	refuse(t, env, base, evolve("1 id long!", "2 other string"), formaterr.ErrInvalid, "Cannot add column other: its id 2 is that of the dropped column s")
+	refuse(t, env, base, evolve("1 id long!", "2 s double"), formaterr.ErrInvalid, "dropped column s")
+	refuse(t, env, base, evolve("1 id long!", "2147483448 far int"), formaterr.ErrInvalid, "column far")
 	commit(t, env, base, evolve("1 id long!", "2 s string", "3 more int"))
 
 	// The id of a schema that the same commit removes is not free.
 	base, _ = commit(t, env, newTable(t, "2", nil), `[{"action":"add-schema","schema":{"type":"struct","fields":[]}}]`)
-	refuse(t, env, base, `[{"action":"remove-schemas","schema-ids":[1]},`+evolve("1 id long!", "2 s string", "3 more int")[1:], iceberg.ErrInvalid, "schema-id 1")
+	refuse(t, env, base, `[{"action":"remove-schemas","schema-ids":[1]},`+evolve("1 id long!", "2 s string", "3 more int")[1:], formaterr.ErrInvalid, "schema-id 1")
 }
 
 func TestRequiredColumnsCanBeAllowed(t *testing.T) {
@@ -91,19 +91,19 @@ func TestReplacedTableMayHaveOtherTypes(t *testing.T) {
 		t.Errorf("an empty table can't be replaced: %v", err)
 	}
 	evolves := `[` + requirements + `,{"type":"assert-current-schema-id","current-schema-id":0}]`
-	if _, _, err := applyRaw(testEnv(testNow+1), empty, []byte(evolves), []byte(replace)); !errors.Is(err, iceberg.ErrInvalid) {
+	if _, _, err := applyRaw(testEnv(testNow+1), empty, []byte(evolves), []byte(replace)); !errors.Is(err, formaterr.ErrInvalid) {
 		t.Errorf("a change of the schema: %v", err)
 	}
 	full := withSnapshots(t, empty, 2)
-	refuse(t, testEnv(testNow+9), full, replace, iceberg.ErrInvalid, "column type: id")
+	refuse(t, testEnv(testNow+9), full, replace, formaterr.ErrInvalid, "column type: id")
 	commit(t, testEnv(testNow+9), full, `[{"action":"remove-snapshot-ref","ref-name":"main"},`+replace[1:])
 }
 
 func TestEncryptionKeyStays(t *testing.T) {
 	t.Parallel()
 	base := newTable(t, "3", map[string]string{"encryption.key-id": "k1"})
-	refuse(t, testEnv(testNow+1), base, `[{"action":"set-properties","updates":{"encryption.key-id":"k2"}}]`, iceberg.ErrInvalid, "encryption.key-id")
-	refuse(t, testEnv(testNow+1), base, `[{"action":"remove-properties","removals":["encryption.key-id"]}]`, iceberg.ErrInvalid, "encryption.key-id")
+	refuse(t, testEnv(testNow+1), base, `[{"action":"set-properties","updates":{"encryption.key-id":"k2"}}]`, formaterr.ErrInvalid, "encryption.key-id")
+	refuse(t, testEnv(testNow+1), base, `[{"action":"remove-properties","removals":["encryption.key-id"]}]`, formaterr.ErrInvalid, "encryption.key-id")
 	commit(t, testEnv(testNow+1), base, `[{"action":"set-properties","updates":{"encryption.key-id":"k1","a":"b"}}]`)
 	commit(t, testEnv(testNow+1), newTable(t, "3", nil), `[{"action":"set-properties","updates":{"encryption.key-id":"k1"}}]`)
 }

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
 // The properties that decide which snapshots expire. The defaults are those of the reference implementation.
@@ -87,7 +90,7 @@ func (t *Table) Expiry(nowMs int64, delayEnd DelayEnd) (*Expiry, error) {
 	for _, ref := range t.allRefs() {
 		head, ok := e.snapshots[ref.SnapshotID]
 		if !ok {
-			return nil, Invalidf("Snapshot %d of %s %s is not in the table", ref.SnapshotID, ref.Type, ref.name)
+			return nil, formaterr.Invalidf("Snapshot %d of %s %s is not in the table", ref.SnapshotID, ref.Type, ref.name)
 		}
 		if ref.name != MainBranch && !e.young(head.TimestampMs, valueOr(ref.MaxRefAgeMs, maxRefAge)) {
 			e.Refs = append(e.Refs, ref.name)
@@ -142,7 +145,7 @@ func (t *Table) retention() (maxAge, minKept, maxRefAge int64, err error) {
 		}
 		n, failed := strconv.ParseInt(text, 10, 64)
 		if failed != nil || n < least {
-			err = Invalidf("Invalid property %s: expected a whole number of at least %d, not %s", name, least, Excerpt([]byte(text)))
+			err = formaterr.Invalidf("Invalid property %s: expected a whole number of at least %d, not %s", name, least, jsonread.Excerpt([]byte(text)))
 		}
 		return n
 	}

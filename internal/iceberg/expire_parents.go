@@ -3,6 +3,8 @@ package iceberg
 import (
 	"bytes"
 	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
 // A parent that has expired stops Flink's upserts in format version 3: before Iceberg 1.12 commits a deletion vector without a
@@ -37,9 +39,9 @@ func (t *Table) takesUpserts() bool {
 
 // parentOf returns the parent's id in a stored snapshot, or false if it has none.
 func parentOf(snapshot []byte) (int64, bool) {
-	for c := WalkObject(snapshot); c.Next(); {
+	for c := jsonread.WalkObject(snapshot); c.Next(); {
 		if string(c.Key) == parentKey {
-			return DecodeInt(c.Value, 64)
+			return jsonread.DecodeInt(c.Value, 64)
 		}
 	}
 	return 0, false
@@ -98,9 +100,9 @@ func (b *builder) forgetExpiredParents() {
 			return it.raw
 		}
 		dst := []byte{'{'}
-		for c := WalkObject(it.raw); c.Next(); {
+		for c := jsonread.WalkObject(it.raw); c.Next(); {
 			if string(c.Key) != parentKey {
-				dst = AppendRawMember(dst, string(c.Key), c.Value)
+				dst = jsonread.AppendRawMember(dst, string(c.Key), c.Value)
 			}
 		}
 		return append(dst, '}')

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
 // PropIgnoreSummaryKeys is the table property with the beginnings of those keys of summaries that hold no snapshot, separated by commas.
@@ -78,8 +80,8 @@ func (t *Table) writersKeys() map[int64][]string {
 	ignored := strings.FieldsFunc(t.properties[PropIgnoreSummaryKeys], func(r rune) bool { return r == ',' || r == ' ' })
 	keys, decided := map[int64][]string{}, map[string]bool{}
 	for it := range t.lists[Snapshots].all() {
-		summary, _ := Object(it.raw, "snapshot").Optional("summary")
-		for c := WalkObject(summary); c.Next(); {
+		summary, _ := jsonread.Object(it.raw, "snapshot").Optional("summary")
+		for c := jsonread.WalkObject(summary); c.Next(); {
 			holds, known := decided[string(c.Key)]
 			if !known {
 				key := string(c.Key)

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // The methods of this file give tests access to decoded metadata.
@@ -15,40 +17,40 @@ func (t *Table) HasSmallHead() bool { return t.small }
 func (t *Table) NextRowID() int64 { return t.nextRowID }
 
 // CurrentSchema is the schema that new data is written with.
-func (t *Table) CurrentSchema() *Schema { return t.currentSchema() }
+func (t *Table) CurrentSchema() *types.Schema { return t.currentSchema() }
 
 // DefaultPartitionSpec is the spec that new data is written with.
-func (t *Table) DefaultPartitionSpec() *PartitionSpec { return t.spec(t.defaultSpecID) }
+func (t *Table) DefaultPartitionSpec() *types.PartitionSpec { return t.spec(t.defaultSpecID) }
 
 // SortOrders returns all sort orders, oldest first.
-func (t *Table) SortOrders() []*SortOrder { return slices.Clone(t.sortOrders) }
+func (t *Table) SortOrders() []*types.SortOrder { return slices.Clone(t.sortOrders) }
 
 // DefaultSortOrder is the order that new data is written in.
-func (t *Table) DefaultSortOrder() *SortOrder { return t.sortOrder(t.defaultSortOrderID) }
+func (t *Table) DefaultSortOrder() *types.SortOrder { return t.sortOrder(t.defaultSortOrderID) }
 
 // FindField returns the field with the given id at any level, and its full name.
-func FindField(s *Schema, id int) (f Field, path string, ok bool) {
+func FindField(s *types.Schema, id int) (f types.Field, path string, ok bool) {
 	b, err := s.Index()
 	if err != nil {
-		return Field{}, "", false
+		return types.Field{}, "", false
 	}
 	found := b.FieldByID(id)
 	if found == nil {
-		return Field{}, "", false
+		return types.Field{}, "", false
 	}
 	return *found.Field, found.Path, true
 }
 
 // FindName returns the field with the given full name, whose parts are separated by dots.
-func FindName(s *Schema, name string) (Field, bool) {
+func FindName(s *types.Schema, name string) (types.Field, bool) {
 	b, err := s.Index()
 	if err != nil {
-		return Field{}, false
+		return types.Field{}, false
 	}
 	if found := b.FieldByName(name); found != nil {
 		return *found.Field, true
 	}
-	return Field{}, false
+	return types.Field{}, false
 }
 
 // CurrentVersionID returns the id of the current version.

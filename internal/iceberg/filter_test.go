@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // filterTable has a column of each type, named like the type.
@@ -41,7 +43,7 @@ func TestBucket(t *testing.T) {
 			t.Errorf("%s: %v", tc.typ, err)
 			continue
 		}
-		field := iceberg.PartitionField{SourceIDs: []int{1}, Transform: fmt.Sprintf("bucket[%d]", math.MaxInt32)}
+		field := types.PartitionField{SourceIDs: []int{1}, Transform: fmt.Sprintf("bucket[%d]", math.MaxInt32)}
 		bucket, ok := field.TransformOf(f.Type)
 		if got := bucket.Bucket(f.Values[0]); !ok || got != int64(tc.hash&math.MaxInt32) {
 			t.Errorf("%s %s: %d, want the hash %d", tc.typ, tc.value, got, tc.hash)
@@ -116,11 +118,11 @@ func TestFilterErrors(t *testing.T) {
 		`{"type":"eq","term":"s","value":"` + strings.Repeat("x", 1<<20) + `"}`: "larger than",
 	} {
 		_, err := table.Schema(nil).Filter([]byte(text), true)
-		if !errors.Is(err, iceberg.ErrInvalid) || !strings.Contains(err.Error(), want) {
+		if !errors.Is(err, formaterr.ErrInvalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.80s: %v, want %q", text, err, want)
 		}
 	}
-	if _, err := table.Schema(nil).Filter([]byte(`{"type":"is-null","term":"i"}`), false); !errors.Is(err, iceberg.ErrInvalid) || !strings.Contains(err.Error(), "ambiguous") {
+	if _, err := table.Schema(nil).Filter([]byte(`{"type":"is-null","term":"i"}`), false); !errors.Is(err, formaterr.ErrInvalid) || !strings.Contains(err.Error(), "ambiguous") {
 		t.Errorf("a name that two columns have: %v", err)
 	}
 	f, err := table.Schema(nil).Filter([]byte(`{"type":"is-null","term":"R.X"}`), false)

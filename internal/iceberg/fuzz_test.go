@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 )
 
 // Every fuzz target holds the same rule: input is refused with an error of a
@@ -21,7 +22,7 @@ var fuzzEnv = iceberg.Env{
 
 func checkClass(t testing.TB, err error) {
 	t.Helper()
-	for _, class := range []error{iceberg.ErrInvalid, iceberg.ErrRequirementFailed, iceberg.ErrStale, iceberg.ErrUnsupported} {
+	for _, class := range []error{formaterr.ErrInvalid, formaterr.ErrRequirementFailed, formaterr.ErrStale, formaterr.ErrUnsupported} {
 		if errors.Is(err, class) {
 			if err.Error() == "" {
 				t.Errorf("error of class %v has no text", class)

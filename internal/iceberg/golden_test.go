@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 )
 
 // The golden cases hold what Iceberg's Java implementation does. See
@@ -45,7 +46,7 @@ var tableDifferences = map[string]struct {
 }{
 	"assign-uuid other": {
 		why:  "a table's UUID is how everything else knows it: it never changes",
-		want: iceberg.ErrInvalid,
+		want: formaterr.ErrInvalid,
 	},
 	"add-schema existing + set -1": {
 		why: "to add what is there and select it is a client's right; Java has no last added schema then",
@@ -55,9 +56,9 @@ var tableDifferences = map[string]struct {
 	"add-sort-order unsorted":               {why: "as for schemas"},
 	"add-snapshot stale seq": {
 		why:  "the client was late: 409 lets it refresh and retry, 400 would not",
-		want: iceberg.ErrStale,
+		want: formaterr.ErrStale,
 	},
-	"add-snapshot root low seq": {why: "as for a stale sequence number", want: iceberg.ErrStale},
+	"add-snapshot root low seq": {why: "as for a stale sequence number", want: formaterr.ErrStale},
 	"add-snapshot v3 first-row-id ahead": {
 		why:  "the next row id must be above all row ids given out; Java counts from the old one and would give 30 to 34 out twice",
 		edit: func(m map[string]any) { m["next-row-id"] = json.Number("35") },
@@ -72,11 +73,11 @@ var tableDifferences = map[string]struct {
 	},
 	"add-schema reserved id": {
 		why:  "readers use these ids for columns of their own",
-		want: iceberg.ErrInvalid,
+		want: formaterr.ErrInvalid,
 	},
 	"req assert-table-uuid on missing table": {
 		why:  "the requirement does not hold; Java fails with a null pointer",
-		want: iceberg.ErrRequirementFailed,
+		want: formaterr.ErrRequirementFailed,
 	},
 }
 
@@ -156,12 +157,12 @@ func checkJavaError(t *testing.T, err error, java string) {
 			t.Errorf("error %q, Java says %q", err, text)
 		}
 	}
-	want := iceberg.ErrInvalid
+	want := formaterr.ErrInvalid
 	switch {
 	case kind == "CommitFailedException":
-		want = iceberg.ErrRequirementFailed
+		want = formaterr.ErrRequirementFailed
 	case strings.Contains(text, "Unsupported format version") || strings.Contains(text, "unsupported view representation"):
-		want = iceberg.ErrUnsupported
+		want = formaterr.ErrUnsupported
 	}
 	if !errors.Is(err, want) {
 		t.Errorf("error %q is not of the class %v; Java: %s", err, want, java)
@@ -244,16 +245,16 @@ func checkJavaErrorOrFatal(t *testing.T, err error, c goldenCase) {
 // refusedDocuments are the golden documents that cannot be read, with the class
 // of the error.
 var refusedDocuments = map[string]error{
-	"TableMetadataUnsupportedVersion.json":      iceberg.ErrUnsupported,
-	"TableMetadataV2CurrentSchemaNotFound.json": iceberg.ErrInvalid,
-	"TableMetadataV2MissingPartitionSpecs.json": iceberg.ErrInvalid,
-	"TableMetadataV2MissingSchemas.json":        iceberg.ErrInvalid,
-	"ViewMetadataInvalidCurrentVersion.json":    iceberg.ErrInvalid,
-	"ViewMetadataMissingCurrentVersion.json":    iceberg.ErrInvalid,
-	"ViewMetadataMissingLocation.json":          iceberg.ErrInvalid,
-	"v2_future_type.json":                       iceberg.ErrInvalid,
-	"v3_default_null_float_int.json":            iceberg.ErrInvalid, // a double as 1: Java refuses it too
-	"v4.json":                                   iceberg.ErrUnsupported,
+	"TableMetadataUnsupportedVersion.json":      formaterr.ErrUnsupported,
+	"TableMetadataV2CurrentSchemaNotFound.json": formaterr.ErrInvalid,
+	"TableMetadataV2MissingPartitionSpecs.json": formaterr.ErrInvalid,
+	"TableMetadataV2MissingSchemas.json":        formaterr.ErrInvalid,
+	"ViewMetadataInvalidCurrentVersion.json":    formaterr.ErrInvalid,
+	"ViewMetadataMissingCurrentVersion.json":    formaterr.ErrInvalid,
+	"ViewMetadataMissingLocation.json":          formaterr.ErrInvalid,
+	"v2_future_type.json":                       formaterr.ErrInvalid,
+	"v3_default_null_float_int.json":            formaterr.ErrInvalid, // a double as 1: Java refuses it too
+	"v4.json":                                   formaterr.ErrUnsupported,
 }
 
 func TestGoldenDocuments(t *testing.T) {

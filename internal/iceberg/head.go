@@ -5,6 +5,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 const (
@@ -23,19 +27,19 @@ type head struct {
 	lastUpdatedMs      int64
 	lastColumnID       int
 	currentSchemaID    int
-	schemas            []*Schema
+	schemas            []*types.Schema
 	defaultSpecID      int
-	specs              []*PartitionSpec
+	specs              []*types.PartitionSpec
 	lastPartitionID    int
 	defaultSortOrderID int
-	sortOrders         []*SortOrder
+	sortOrders         []*types.SortOrder
 	properties         map[string]string // shared between versions: copy before writing
 	currentSnapshotID  int64
 	refs               []namedRef // ordered by name
 	hasRefs            bool
 	encryptionKeys     []encryptionKey
 	nextRowID          int64
-	extra              []Member // unknown members
+	extra              []jsonread.Member // unknown members
 }
 
 // headNames are the known members of a document. The last ones exist only in some format
@@ -50,15 +54,15 @@ var headNames = []string{
 
 // readHead reads a head. It parses each schema with the given function: ParseSchema for
 // documents of clients, StoredSchema for stored documents.
-func readHead(r *Reader, schema func([]byte) (*Schema, error)) (*head, error) {
+func readHead(r *jsonread.Reader, schema func([]byte) (*types.Schema, error)) (*head, error) {
 	h := &head{formatVersion: r.Int("format-version")}
 	switch {
 	case r.Err != nil:
 		return nil, r.Err
 	case h.formatVersion > maxFormatVersion:
-		return nil, Unsupportedf("Cannot read unsupported version %d", h.formatVersion)
+		return nil, formaterr.Unsupportedf("Cannot read unsupported version %d", h.formatVersion)
 	case h.formatVersion < 1:
-		return nil, Invalidf("Invalid format version: %d", h.formatVersion)
+		return nil, formaterr.Invalidf("Invalid format version: %d", h.formatVersion)
 	}
 	if uuid := r.OptString("table-uuid"); uuid != nil {
 		h.uuid = *uuid
@@ -79,7 +83,7 @@ func readHead(r *Reader, schema func([]byte) (*Schema, error)) (*head, error) {
 	h.readSchemas(r, schema)
 	h.readSpecs(r)
 	h.readSortOrders(r)
-	h.encryptionKeys = ParseElements(r, r.OptArray("encryption-keys"), parseEncryptionKey)
+	h.encryptionKeys = jsonread.ParseElements(r, r.OptArray("encryption-keys"), parseEncryptionKey)
 	h.readRefs(r)
 	h.extra = r.Others(headNames)
 	if r.Err != nil {
@@ -88,7 +92,7 @@ func readHead(r *Reader, schema func([]byte) (*Schema, error)) (*head, error) {
 	return h, h.check()
 }
 
-func (h *head) readRefs(r *Reader) {
+func (h *head) readRefs(r *jsonread.Reader) {
 	h.currentSnapshotID = noSnapshot
 	if id := r.OptLong("current-snapshot-id"); id != nil && *id >= 0 {
 		h.currentSnapshotID = *id
@@ -103,34 +107,34 @@ func (h *head) readRefs(r *Reader) {
 func (h *head) check() error {
 	switch {
 	case h.uuid == "" && h.formatVersion > 1:
-		return Invalidf("UUID is required in format v%d", h.formatVersion)
+		return formaterr.Invalidf("UUID is required in format v%d", h.formatVersion)
 	case h.location == "":
-		return Invalidf("Table location is required in format v%d", h.formatVersion)
+		return formaterr.Invalidf("Table location is required in format v%d", h.formatVersion)
 	case len(h.specs) == 0:
-		return Invalidf("Partition specs cannot be null or empty")
+		return formaterr.Invalidf("Partition specs cannot be null or empty")
 	case len(h.sortOrders) == 0:
-		return Invalidf("Sort orders cannot be null or empty")
+		return formaterr.Invalidf("Sort orders cannot be null or empty")
 	case h.lastSequenceNumber < 0:
-		return Invalidf("Invalid last-sequence-number (cannot be negative): %d", h.lastSequenceNumber)
+		return formaterr.Invalidf("Invalid last-sequence-number (cannot be negative): %d", h.lastSequenceNumber)
 	case h.nextRowID < 0:
-		return Invalidf("Invalid next-row-id (cannot be negative): %d", h.nextRowID)
+		return formaterr.Invalidf("Invalid next-row-id (cannot be negative): %d", h.nextRowID)
 	case h.lastColumnID < 0:
-		return Invalidf("Invalid last-column-id (cannot be negative): %d", h.lastColumnID)
+		return formaterr.Invalidf("Invalid last-column-id (cannot be negative): %d", h.lastColumnID)
 	case h.currentSchema() == nil:
-		return Invalidf("Cannot find schema with current-schema-id=%d from schemas", h.currentSchemaID)
+		return formaterr.Invalidf("Cannot find schema with current-schema-id=%d from schemas", h.currentSchemaID)
 	case h.spec(h.defaultSpecID) == nil:
-		return Invalidf("Cannot find partition spec with default-spec-id=%d from partition-specs", h.defaultSpecID)
+		return formaterr.Invalidf("Cannot find partition spec with default-spec-id=%d from partition-specs", h.defaultSpecID)
 	case h.sortOrder(h.defaultSortOrderID) == nil:
-		return Invalidf("Cannot find sort order with default-sort-order-id=%d from sort-orders", h.defaultSortOrderID)
+		return formaterr.Invalidf("Cannot find sort order with default-sort-order-id=%d from sort-orders", h.defaultSortOrderID)
 	}
-	if id, twice := firstDuplicate(h.schemas, func(s *Schema) int { return s.ID() }); twice {
-		return Invalidf("Multiple schemas with id %d", id)
+	if id, twice := firstDuplicate(h.schemas, func(s *types.Schema) int { return s.ID() }); twice {
+		return formaterr.Invalidf("Multiple schemas with id %d", id)
 	}
-	if id, twice := firstDuplicate(h.specs, func(s *PartitionSpec) int { return s.ID }); twice {
-		return Invalidf("Multiple partition specs with id %d", id)
+	if id, twice := firstDuplicate(h.specs, func(s *types.PartitionSpec) int { return s.ID }); twice {
+		return formaterr.Invalidf("Multiple partition specs with id %d", id)
 	}
-	if id, twice := firstDuplicate(h.sortOrders, func(o *SortOrder) int { return o.ID }); twice {
-		return Invalidf("Multiple sort orders with id %d", id)
+	if id, twice := firstDuplicate(h.sortOrders, func(o *types.SortOrder) int { return o.ID }); twice {
+		return formaterr.Invalidf("Multiple sort orders with id %d", id)
 	}
 	return nil
 }
@@ -146,7 +150,7 @@ func firstDuplicate[E any](elems []E, id func(E) int) (int, bool) {
 	return 0, false
 }
 
-func (h *head) readSchemas(r *Reader, schema func([]byte) (*Schema, error)) {
+func (h *head) readSchemas(r *jsonread.Reader, schema func([]byte) (*types.Schema, error)) {
 	elems := r.OptArray("schemas")
 	if elems == nil {
 		if h.formatVersion > 1 {
@@ -156,13 +160,13 @@ func (h *head) readSchemas(r *Reader, schema func([]byte) (*Schema, error)) {
 	} else {
 		h.currentSchemaID = r.Int("current-schema-id")
 	}
-	h.schemas = ParseElements(r, elems, schema)
+	h.schemas = jsonread.ParseElements(r, elems, schema)
 	if r.Err == nil && len(h.schemas) == 1 && !r.Has("current-schema-id") {
 		h.currentSchemaID = h.schemas[0].ID()
 	}
 }
 
-func (h *head) readSpecs(r *Reader) {
+func (h *head) readSpecs(r *jsonread.Reader) {
 	elems := r.OptArray("partition-specs")
 	if elems == nil {
 		if h.formatVersion > 1 {
@@ -172,18 +176,18 @@ func (h *head) readSpecs(r *Reader) {
 		if r.Err != nil {
 			return
 		}
-		fields, bound, err := ParseSpecFields(raw)
+		fields, bound, err := types.ParseSpecFields(raw)
 		if err != nil {
 			r.Err = err
 			return
 		}
-		spec := NewSpec(0, fields)
+		spec := types.NewSpec(0, fields)
 		spec.Bound = bound
-		h.specs = []*PartitionSpec{spec.Numbered()}
+		h.specs = []*types.PartitionSpec{spec.Numbered()}
 	} else {
 		h.defaultSpecID = r.Int("default-spec-id")
-		h.specs = ParseElements(r, elems, func(raw []byte) (*PartitionSpec, error) {
-			spec, err := ParseSpec(raw, nil)
+		h.specs = jsonread.ParseElements(r, elems, func(raw []byte) (*types.PartitionSpec, error) {
+			spec, err := types.ParseSpec(raw, nil)
 			if err != nil {
 				return nil, err
 			}
@@ -197,44 +201,44 @@ func (h *head) readSpecs(r *Reader) {
 	case h.formatVersion > 1:
 		r.Fail("last-partition-id must exist in format v%d", h.formatVersion)
 	default:
-		h.lastPartitionID = FirstPartitionFieldID - 1
+		h.lastPartitionID = types.FirstPartitionFieldID - 1
 		for _, spec := range h.specs {
 			h.lastPartitionID = max(h.lastPartitionID, spec.LastFieldID())
 		}
 	}
 }
 
-func (h *head) readSortOrders(r *Reader) {
+func (h *head) readSortOrders(r *jsonread.Reader) {
 	elems := r.OptArray("sort-orders")
 	if elems == nil {
 		if h.formatVersion > 1 {
 			r.Fail("sort-orders must exist in format v%d", h.formatVersion)
 		}
-		h.sortOrders = []*SortOrder{NewSortOrder(0, nil)}
+		h.sortOrders = []*types.SortOrder{types.NewSortOrder(0, nil)}
 		return
 	}
 	h.defaultSortOrderID = r.Int("default-sort-order-id")
-	h.sortOrders = ParseElements(r, elems, ParseSortOrder)
+	h.sortOrders = jsonread.ParseElements(r, elems, types.ParseSortOrder)
 }
 
-func (h *head) schema(id int) *Schema {
-	if i := slices.IndexFunc(h.schemas, func(s *Schema) bool { return s.ID() == id }); i >= 0 {
+func (h *head) schema(id int) *types.Schema {
+	if i := slices.IndexFunc(h.schemas, func(s *types.Schema) bool { return s.ID() == id }); i >= 0 {
 		return h.schemas[i]
 	}
 	return nil
 }
 
-func (h *head) currentSchema() *Schema { return h.schema(h.currentSchemaID) }
+func (h *head) currentSchema() *types.Schema { return h.schema(h.currentSchemaID) }
 
-func (h *head) spec(id int) *PartitionSpec {
-	if i := slices.IndexFunc(h.specs, func(s *PartitionSpec) bool { return s.ID == id }); i >= 0 {
+func (h *head) spec(id int) *types.PartitionSpec {
+	if i := slices.IndexFunc(h.specs, func(s *types.PartitionSpec) bool { return s.ID == id }); i >= 0 {
 		return h.specs[i]
 	}
 	return nil
 }
 
-func (h *head) sortOrder(id int) *SortOrder {
-	if i := slices.IndexFunc(h.sortOrders, func(o *SortOrder) bool { return o.ID == id }); i >= 0 {
+func (h *head) sortOrder(id int) *types.SortOrder {
+	if i := slices.IndexFunc(h.sortOrders, func(o *types.SortOrder) bool { return o.ID == id }); i >= 0 {
 		return h.sortOrders[i]
 	}
 	return nil
@@ -258,33 +262,33 @@ func (h *head) appendMembers(dst []byte) []byte {
 	dst = append(dst, `"format-version":`...)
 	dst = strconv.AppendInt(dst, int64(h.formatVersion), 10)
 	if h.uuid != "" {
-		dst = AppendStringMember(dst, "table-uuid", h.uuid)
+		dst = jsonread.AppendStringMember(dst, "table-uuid", h.uuid)
 	}
-	dst = AppendStringMember(dst, "location", h.location)
+	dst = jsonread.AppendStringMember(dst, "location", h.location)
 	if h.formatVersion > 1 {
-		dst = AppendIntMember(dst, "last-sequence-number", h.lastSequenceNumber)
+		dst = jsonread.AppendIntMember(dst, "last-sequence-number", h.lastSequenceNumber)
 	}
-	dst = AppendIntMember(dst, "last-updated-ms", h.lastUpdatedMs)
-	dst = AppendIntMember(dst, "last-column-id", int64(h.lastColumnID))
-	dst = AppendIntMember(dst, "current-schema-id", int64(h.currentSchemaID))
-	dst = AppendIntMember(dst, "default-spec-id", int64(h.defaultSpecID))
-	dst = AppendIntMember(dst, "last-partition-id", int64(h.lastPartitionID))
-	dst = AppendIntMember(dst, "default-sort-order-id", int64(h.defaultSortOrderID))
+	dst = jsonread.AppendIntMember(dst, "last-updated-ms", h.lastUpdatedMs)
+	dst = jsonread.AppendIntMember(dst, "last-column-id", int64(h.lastColumnID))
+	dst = jsonread.AppendIntMember(dst, "current-schema-id", int64(h.currentSchemaID))
+	dst = jsonread.AppendIntMember(dst, "default-spec-id", int64(h.defaultSpecID))
+	dst = jsonread.AppendIntMember(dst, "last-partition-id", int64(h.lastPartitionID))
+	dst = jsonread.AppendIntMember(dst, "default-sort-order-id", int64(h.defaultSortOrderID))
 	switch {
 	case h.currentSnapshotID != noSnapshot:
-		dst = AppendIntMember(dst, "current-snapshot-id", h.currentSnapshotID)
+		dst = jsonread.AppendIntMember(dst, "current-snapshot-id", h.currentSnapshotID)
 	case h.formatVersion > 2:
-		dst = AppendRawMember(dst, "current-snapshot-id", []byte("null"))
+		dst = jsonread.AppendRawMember(dst, "current-snapshot-id", []byte("null"))
 	default:
-		dst = AppendIntMember(dst, "current-snapshot-id", noSnapshot)
+		dst = jsonread.AppendIntMember(dst, "current-snapshot-id", noSnapshot)
 	}
-	dst = append(AppendName(dst, "refs"), '{')
+	dst = append(jsonread.AppendName(dst, "refs"), '{')
 	for _, ref := range h.refs {
-		dst = AppendRawMember(dst, ref.name, ref.raw)
+		dst = jsonread.AppendRawMember(dst, ref.name, ref.raw)
 	}
 	dst = append(dst, '}')
 	if h.formatVersion > 2 {
-		dst = AppendIntMember(dst, "next-row-id", h.nextRowID)
+		dst = jsonread.AppendIntMember(dst, "next-row-id", h.nextRowID)
 	}
 	if h.small {
 		return dst
@@ -302,22 +306,22 @@ func (h *head) appendMembers(dst []byte) []byte {
 func (h *head) elements(l List) [][]byte {
 	switch l {
 	case Schemas:
-		return rawElements(h.schemas, func(s *Schema) []byte { return s.JSON() })
+		return rawElements(h.schemas, func(s *types.Schema) []byte { return s.JSON() })
 	case PartitionSpecs:
-		return rawElements(h.specs, func(s *PartitionSpec) []byte { return s.JSON() })
+		return rawElements(h.specs, func(s *types.PartitionSpec) []byte { return s.JSON() })
 	case SortOrders:
-		return rawElements(h.sortOrders, func(o *SortOrder) []byte { return o.JSON() })
+		return rawElements(h.sortOrders, func(o *types.SortOrder) []byte { return o.JSON() })
 	case EncryptionKeys:
 		return rawElements(h.encryptionKeys, func(k encryptionKey) []byte { return k.raw })
 	}
-	members := appendStringMap(AppendName([]byte{'{'}, "properties"), h.properties)
+	members := appendStringMap(jsonread.AppendName([]byte{'{'}, "properties"), h.properties)
 	if h.formatVersion == 1 {
 		// Version 1 has a single schema and a single spec.
-		members = AppendRawMember(members, "schema", h.currentSchema().JSON())
-		members = h.spec(h.defaultSpecID).AppendFields(AppendName(members, "partition-spec"))
+		members = jsonread.AppendRawMember(members, "schema", h.currentSchema().JSON())
+		members = h.spec(h.defaultSpecID).AppendFields(jsonread.AppendName(members, "partition-spec"))
 	}
 	for _, m := range h.extra {
-		members = AppendRawMember(members, m.Name, m.Raw)
+		members = jsonread.AppendRawMember(members, m.Name, m.Raw)
 	}
 	return [][]byte{append(members, '}')}
 }
@@ -335,7 +339,7 @@ func rawElements[E any](elems []E, raw func(E) []byte) [][]byte {
 func appendStringMap(dst []byte, m map[string]string) []byte {
 	dst = append(dst, '{')
 	for _, name := range slices.Sorted(maps.Keys(m)) {
-		dst = AppendStringMember(dst, name, m[name])
+		dst = jsonread.AppendStringMember(dst, name, m[name])
 	}
 	return append(dst, '}')
 }

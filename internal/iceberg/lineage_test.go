@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 func schemaJSON(id int, fields string) string {
@@ -19,7 +21,7 @@ func field(id int, name, of string, required ...bool) string {
 }
 
 // lineage is that of a table with the given schemas, of which the last is in use.
-func lineage(t testing.TB, schemas ...string) *iceberg.Lineage {
+func lineage(t testing.TB, schemas ...string) *types.Lineage {
 	t.Helper()
 	all := make([]string, len(schemas))
 	for i, fields := range schemas {
@@ -93,7 +95,7 @@ func TestBoundPredicates(t *testing.T) {
 		`{"type":"or","left":true,"right":{"type":"is-null","term":"gone"}}`:                          "no column gone",
 	} {
 		got, err := mustPredicate(t, text).Bind(l)
-		if err == nil || !errors.Is(err, iceberg.ErrInvalid) || !strings.Contains(err.Error(), want) {
+		if err == nil || !errors.Is(err, formaterr.ErrInvalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %s %v, want %q", text, got, err, want)
 		}
 	}
@@ -102,7 +104,7 @@ func TestBoundPredicates(t *testing.T) {
 // A name is what it ever was: renaming a column takes nothing out of a policy's reach.
 func TestNamesThroughTheHistoryOfATable(t *testing.T) {
 	t.Parallel()
-	ids := func(l *iceberg.Lineage, path string) string {
+	ids := func(l *types.Lineage, path string) string {
 		t.Helper()
 		columns, err := l.ColumnsNamed(path)
 		if err != nil {
@@ -132,7 +134,7 @@ func TestNamesThroughTheHistoryOfATable(t *testing.T) {
 		t.Fatal(err)
 	}
 	// It is required by the schema in use, whatever it was; of types all count.
-	if columns[0].Required || !columns[1].Required || len(columns[0].Types) != 3 || columns[0].Types[2].Kind != iceberg.KindLong {
+	if columns[0].Required || !columns[1].Required || len(columns[0].Types) != 3 || columns[0].Types[2].Kind != types.KindLong {
 		t.Errorf("got %+v", columns)
 	}
 	bind := func(text string) string {
@@ -177,7 +179,7 @@ func TestDocumentsWithoutALineage(t *testing.T) {
 		`{"schemas":[` + schemaJSON(1, "") + `],"current-schema-id":0}`, `{"schemas":[{"schema-id":0}],"current-schema-id":0}`, `{"schemas":[1],"current-schema-id":0}`,
 		`{"schemas":[` + schemaJSON(0, "") + `],"current-schema-id":"0"}`,
 	} {
-		if _, err := iceberg.ReadLineage([]byte(document)); !errors.Is(err, iceberg.ErrCorrupt) {
+		if _, err := iceberg.ReadLineage([]byte(document)); !errors.Is(err, formaterr.ErrCorrupt) {
 			t.Errorf("%s: %v", document, err)
 		}
 	}

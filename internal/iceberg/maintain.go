@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"strconv"
 	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 )
 
 // Removals returns the updates that remove snapshots and references. If main would lose its statistics with them, its oldest
@@ -33,7 +35,7 @@ func (t *Table) ReplaceCommit(ctx context.Context, snapshot []byte) ([]Requireme
 		return nil, nil, err
 	}
 	if s.ChangesRows() || s.ParentID == nil {
-		return nil, nil, Invalidf("Snapshot %d does not replace files of another snapshot", s.ID)
+		return nil, nil, formaterr.Invalidf("Snapshot %d does not replace files of another snapshot", s.ID)
 	}
 	own := []map[string]any{{"action": "add-snapshot", "snapshot": json.RawMessage(snapshot)}}
 	for _, name := range append([]string{MainBranch}, t.BranchesAtMain()...) {

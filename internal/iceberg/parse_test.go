@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 )
 
 func TestParseTableRefuses(t *testing.T) {
@@ -62,7 +63,7 @@ func TestParseTableRefuses(t *testing.T) {
 		"deep":                {`{"x":` + strings.Repeat("[", 10_000), "nested too deep"},
 	} {
 		_, err := iceberg.ParseTable([]byte(c.doc))
-		if !errors.Is(err, iceberg.ErrInvalid) || !strings.Contains(fmt.Sprint(err), c.text) {
+		if !errors.Is(err, formaterr.ErrInvalid) || !strings.Contains(fmt.Sprint(err), c.text) {
 			t.Errorf("%s: error %v, want %q", name, err, c.text)
 		}
 	}
@@ -109,8 +110,8 @@ func TestDamagedPartsAreCorrupt(t *testing.T) {
 		"no snapshot id":  {head, damage(func(p []iceberg.Part) { p[0].JSON = []byte(`{"x":1}`) })},
 		"damaged members": {[]byte(strings.Replace(string(head), `"location":`, `"location"`, 1)), parts},
 	} {
-		if _, err := iceberg.TableFromParts(c.head, slices.Values(c.parts)); !errors.Is(err, iceberg.ErrCorrupt) {
-			t.Errorf("%s: error %v, want %v", name, err, iceberg.ErrCorrupt)
+		if _, err := iceberg.TableFromParts(c.head, slices.Values(c.parts)); !errors.Is(err, formaterr.ErrCorrupt) {
+			t.Errorf("%s: error %v, want %v", name, err, formaterr.ErrCorrupt)
 		}
 	}
 	small := table.WithSmallHead()
@@ -121,12 +122,12 @@ func TestDamagedPartsAreCorrupt(t *testing.T) {
 	} {
 		parts := small.Parts()
 		change(&parts[slices.IndexFunc(parts, func(p iceberg.Part) bool { return p.List == iceberg.Schemas })])
-		if _, err := iceberg.TableFromParts(small.Head(), slices.Values(parts)); !errors.Is(err, iceberg.ErrCorrupt) {
-			t.Errorf("small head, %s: error %v, want %v", name, err, iceberg.ErrCorrupt)
+		if _, err := iceberg.TableFromParts(small.Head(), slices.Values(parts)); !errors.Is(err, formaterr.ErrCorrupt) {
+			t.Errorf("small head, %s: error %v, want %v", name, err, formaterr.ErrCorrupt)
 		}
 	}
-	if _, err := iceberg.TableFromParts(head, slices.Values(small.Parts())); !errors.Is(err, iceberg.ErrCorrupt) {
-		t.Errorf("parts of a small head with another one: error %v, want %v", err, iceberg.ErrCorrupt)
+	if _, err := iceberg.TableFromParts(head, slices.Values(small.Parts())); !errors.Is(err, formaterr.ErrCorrupt) {
+		t.Errorf("parts of a small head with another one: error %v, want %v", err, formaterr.ErrCorrupt)
 	}
 	// Damage that is only found later is damage, too, and not the client's fault.
 	bad, err := iceberg.TableFromParts([]byte(strings.Replace(string(head), `"type":"long"`, `"type":"gone"`, 1)), slices.Values(parts))
@@ -134,8 +135,8 @@ func TestDamagedPartsAreCorrupt(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, _, err = applyRaw(testEnv(testNow), bad, nil, []byte(`[{"action":"add-schema","schema":{"type":"struct","fields":[]}}]`))
-	if !errors.Is(err, iceberg.ErrCorrupt) || errors.Is(err, iceberg.ErrInvalid) {
-		t.Errorf("error %v, want %v", err, iceberg.ErrCorrupt)
+	if !errors.Is(err, formaterr.ErrCorrupt) || errors.Is(err, formaterr.ErrInvalid) {
+		t.Errorf("error %v, want %v", err, formaterr.ErrCorrupt)
 	}
 }
 
@@ -183,7 +184,7 @@ func TestParseRequestsRefuses(t *testing.T) {
 		`[{"action":"add-sort-order","sort-order":{"order-id":1,"fields":[]}}]`:                                                                                    "Unsorted order ID must be 0",
 		`[{"action":"add-spec","spec":{"fields":[{"name":"p","transform":"void"}]}}]`:                                                                              "Cannot parse missing int: source-id",
 	} {
-		if _, err := iceberg.ParseUpdates(t.Context(), []byte(raw)); !errors.Is(err, iceberg.ErrInvalid) || !strings.Contains(fmt.Sprint(err), text) {
+		if _, err := iceberg.ParseUpdates(t.Context(), []byte(raw)); !errors.Is(err, formaterr.ErrInvalid) || !strings.Contains(fmt.Sprint(err), text) {
 			t.Errorf("error %v, want %q: %s", err, text, raw)
 		}
 	}
@@ -193,7 +194,7 @@ func TestParseRequestsRefuses(t *testing.T) {
 		`[{"type":"assert-table-uuid"}]`: "Cannot parse missing string: uuid",
 		`"x"`:                            "non-array",
 	} {
-		if _, err := iceberg.ParseRequirements([]byte(raw)); !errors.Is(err, iceberg.ErrInvalid) || !strings.Contains(fmt.Sprint(err), text) {
+		if _, err := iceberg.ParseRequirements([]byte(raw)); !errors.Is(err, formaterr.ErrInvalid) || !strings.Contains(fmt.Sprint(err), text) {
 			t.Errorf("error %v, want %q: %s", err, text, raw)
 		}
 	}
@@ -209,16 +210,16 @@ func TestRequirements(t *testing.T) {
 		kind error
 	}{
 		{`[{"type":"assert-create"}]`, nil, "", nil},
-		{`[{"type":"assert-create"}]`, table, "Requirement failed: table already exists", iceberg.ErrRequirementFailed},
-		{`[{"type":"assert-table-uuid","uuid":"x"}]`, nil, "Requirement failed: table does not exist", iceberg.ErrRequirementFailed},
-		{`[{"type":"assert-default-spec-id","default-spec-id":0}]`, nil, "Requirement failed: table does not exist", iceberg.ErrRequirementFailed},
+		{`[{"type":"assert-create"}]`, table, "Requirement failed: table already exists", formaterr.ErrRequirementFailed},
+		{`[{"type":"assert-table-uuid","uuid":"x"}]`, nil, "Requirement failed: table does not exist", formaterr.ErrRequirementFailed},
+		{`[{"type":"assert-default-spec-id","default-spec-id":0}]`, nil, "Requirement failed: table does not exist", formaterr.ErrRequirementFailed},
 		{`[{"type":"assert-ref-snapshot-id","ref":"main","snapshot-id":null}]`, nil, "", nil},
-		{`[{"type":"assert-ref-snapshot-id","ref":"main","snapshot-id":5}]`, table, "Requirement failed: branch main has changed: expected id 5 != 1", iceberg.ErrRequirementFailed},
-		{`[{"type":"assert-ref-snapshot-id","ref":"x","snapshot-id":5}]`, table, "Requirement failed: branch or tag x is missing, expected 5", iceberg.ErrRequirementFailed},
-		{`[{"type":"assert-ref-snapshot-id","ref":"main"}]`, table, "Requirement failed: branch main was created concurrently", iceberg.ErrRequirementFailed},
+		{`[{"type":"assert-ref-snapshot-id","ref":"main","snapshot-id":5}]`, table, "Requirement failed: branch main has changed: expected id 5 != 1", formaterr.ErrRequirementFailed},
+		{`[{"type":"assert-ref-snapshot-id","ref":"x","snapshot-id":5}]`, table, "Requirement failed: branch or tag x is missing, expected 5", formaterr.ErrRequirementFailed},
+		{`[{"type":"assert-ref-snapshot-id","ref":"main"}]`, table, "Requirement failed: branch main was created concurrently", formaterr.ErrRequirementFailed},
 		{`[{"type":"assert-last-assigned-field-id","last-assigned-field-id":2}]`, table, "", nil},
-		{`[{"type":"assert-last-assigned-field-id","last-assigned-field-id":3}]`, table, "Requirement failed: last assigned field id changed: expected id 3 != 2", iceberg.ErrRequirementFailed},
-		{`[{"type":"assert-view-uuid","uuid":"x"}]`, table, "Cannot validate assert-view-uuid against a table", iceberg.ErrInvalid},
+		{`[{"type":"assert-last-assigned-field-id","last-assigned-field-id":3}]`, table, "Requirement failed: last assigned field id changed: expected id 3 != 2", formaterr.ErrRequirementFailed},
+		{`[{"type":"assert-view-uuid","uuid":"x"}]`, table, "Cannot validate assert-view-uuid against a table", formaterr.ErrInvalid},
 	} {
 		reqs, err := iceberg.ParseRequirements([]byte(c.raw))
 		if err != nil {

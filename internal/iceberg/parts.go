@@ -6,6 +6,9 @@ import (
 	"iter"
 	"slices"
 	"strconv"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
 // List is a list of parts: elements of a table's document that are stored one by one, apart
@@ -282,12 +285,12 @@ func (t *Table) readOrdinals(raw []byte) error {
 	fields := bytes.Split(raw, []byte{','})
 	t.small = len(fields) == numLists
 	if len(fields) != int(t.lastList()) {
-		return Invalidf("Stored head has %d ordinals, expected %d or %d", len(fields), PartitionStatistics, numLists)
+		return formaterr.Invalidf("Stored head has %d ordinals, expected %d or %d", len(fields), PartitionStatistics, numLists)
 	}
 	for i, field := range fields {
 		n, err := strconv.ParseUint(string(field), 10, 64)
 		if err != nil {
-			return Invalidf("Stored head has an invalid ordinal: %s", Excerpt(field))
+			return formaterr.Invalidf("Stored head has an invalid ordinal: %s", jsonread.Excerpt(field))
 		}
 		t.lists[i+1].next = n
 	}

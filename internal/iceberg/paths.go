@@ -1,6 +1,11 @@
 package iceberg
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
+)
 
 // MaxPaths is the most that Table.Paths returns.
 const MaxPaths = 1 + len(pathProperties)
@@ -17,25 +22,25 @@ func paths(location string, properties map[string]string) []NamedLocation {
 func ReadPaths(pieces ...[]byte) ([]NamedLocation, error) {
 	document := withoutHistory(pieces)
 	location, found := "", make(map[string]string)
-	properties := Cursor{Done: true}
-	c := WalkObject(document)
+	properties := jsonread.Cursor{Done: true}
+	c := jsonread.WalkObject(document)
 	for missing := 2; missing > 0 && c.Next(); {
 		switch string(c.Key) {
 		case "location":
-			location, _ = DecodeString(c.Value)
+			location, _ = jsonread.DecodeString(c.Value)
 			missing--
 		case "properties":
-			properties = WalkObject(c.Value)
+			properties = jsonread.WalkObject(c.Value)
 			missing--
 		}
 	}
 	for properties.Next() {
 		if slices.Contains(pathProperties[:], string(properties.Key)) {
-			found[string(properties.Key)], _ = DecodeString(properties.Value)
+			found[string(properties.Key)], _ = jsonread.DecodeString(properties.Value)
 		}
 	}
 	if c.Bad || properties.Bad {
-		return nil, Corrupt(Invalidf("Document is not valid: %s", Excerpt(document)))
+		return nil, formaterr.Corrupt(formaterr.Invalidf("Document is not valid: %s", jsonread.Excerpt(document)))
 	}
 	return paths(location, found), nil
 }

@@ -7,11 +7,13 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-func mustPredicate(t testing.TB, text string) *iceberg.Predicate {
+func mustPredicate(t testing.TB, text string) *types.Predicate {
 	t.Helper()
-	p, err := iceberg.ParsePredicate([]byte(text))
+	p, err := types.ParsePredicate([]byte(text))
 	if err != nil {
 		t.Fatalf("%s: %v", text, err)
 	}
@@ -102,12 +104,12 @@ func TestPredicatesThatAreNone(t *testing.T) {
 		`{"type":"not","child":{"type":"nor"}}`:                                               `"nor"`,
 		strings.Repeat(`{"type":"not","child":`, 40) + `true` + strings.Repeat(`}`, 40):       "nested more than 32 deep",
 	} {
-		p, err := iceberg.ParsePredicate([]byte(text))
+		p, err := types.ParsePredicate([]byte(text))
 		if err == nil {
 			t.Errorf("%s is taken as %s", text, p.JSON())
 			continue
 		}
-		if !errors.Is(err, iceberg.ErrInvalid) || !strings.Contains(err.Error(), want) {
+		if !errors.Is(err, formaterr.ErrInvalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", text, err, want)
 		}
 	}
@@ -125,12 +127,12 @@ func FuzzParsePredicate(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		p, err := iceberg.ParsePredicate(text)
+		p, err := types.ParsePredicate(text)
 		if err != nil {
 			checkClass(t, err)
 			return
 		}
-		again, err := iceberg.ParsePredicate(p.JSON())
+		again, err := types.ParsePredicate(p.JSON())
 		if err != nil {
 			t.Fatalf("%s: %v", p.JSON(), err)
 		}

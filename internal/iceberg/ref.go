@@ -3,6 +3,9 @@ package iceberg
 import (
 	"slices"
 	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
 // MainBranch is the branch that defines the current state of the table.
@@ -34,7 +37,7 @@ type namedRef struct {
 
 // readRef reads the members that are common to refs in documents and set-snapshot-ref
 // updates.
-func readRef(r *Reader) Ref {
+func readRef(r *jsonread.Reader) Ref {
 	ref := Ref{
 		SnapshotID:         r.Long("snapshot-id"),
 		Type:               RefType(strings.ToLower(r.String("type"))),
@@ -45,7 +48,7 @@ func readRef(r *Reader) Ref {
 	switch {
 	case r.Err != nil:
 	case ref.Type != Branch && ref.Type != Tag:
-		r.Fail("Invalid snapshot ref type: %s", Excerpt([]byte(ref.Type)))
+		r.Fail("Invalid snapshot ref type: %s", jsonread.Excerpt([]byte(ref.Type)))
 	case ref.Type == Tag && ref.MinSnapshotsToKeep != nil:
 		r.Fail("Tags do not support setting minSnapshotsToKeep")
 	case ref.Type == Tag && ref.MaxSnapshotAgeMs != nil:
@@ -61,16 +64,16 @@ func readRef(r *Reader) Ref {
 }
 
 func newRef(name string, ref Ref) namedRef {
-	dst := AppendIntMember([]byte{'{'}, "snapshot-id", ref.SnapshotID)
-	dst = AppendStringMember(dst, "type", string(ref.Type))
+	dst := jsonread.AppendIntMember([]byte{'{'}, "snapshot-id", ref.SnapshotID)
+	dst = jsonread.AppendStringMember(dst, "type", string(ref.Type))
 	if ref.MinSnapshotsToKeep != nil {
-		dst = AppendIntMember(dst, "min-snapshots-to-keep", int64(*ref.MinSnapshotsToKeep))
+		dst = jsonread.AppendIntMember(dst, "min-snapshots-to-keep", int64(*ref.MinSnapshotsToKeep))
 	}
 	if ref.MaxSnapshotAgeMs != nil {
-		dst = AppendIntMember(dst, "max-snapshot-age-ms", *ref.MaxSnapshotAgeMs)
+		dst = jsonread.AppendIntMember(dst, "max-snapshot-age-ms", *ref.MaxSnapshotAgeMs)
 	}
 	if ref.MaxRefAgeMs != nil {
-		dst = AppendIntMember(dst, "max-ref-age-ms", *ref.MaxRefAgeMs)
+		dst = jsonread.AppendIntMember(dst, "max-ref-age-ms", *ref.MaxRefAgeMs)
 	}
 	return namedRef{name, ref, append(dst, '}')}
 }
@@ -89,20 +92,20 @@ func samePointee[T comparable](a, b *T) bool {
 // parseRefs parses the refs of a document, ordered by name.
 func parseRefs(raw []byte) ([]namedRef, error) {
 	refs := []namedRef{}
-	c := WalkObject(raw)
+	c := jsonread.WalkObject(raw)
 	for c.Next() {
-		if IsNull(c.Value) {
-			return nil, Invalidf("Cannot parse snapshot reference %s from null", Excerpt(c.Key))
+		if jsonread.IsNull(c.Value) {
+			return nil, formaterr.Invalidf("Cannot parse snapshot reference %s from null", jsonread.Excerpt(c.Key))
 		}
-		r := Object(c.Value, "snapshot reference")
+		r := jsonread.Object(c.Value, "snapshot reference")
 		ref := readRef(r)
 		if r.Err != nil {
 			return nil, r.Err
 		}
-		refs = append(refs, namedRef{string(c.Key), ref, AppendWithoutNulls(nil, c.Value)})
+		refs = append(refs, namedRef{string(c.Key), ref, jsonread.AppendWithoutNulls(nil, c.Value)})
 	}
 	if c.Bad {
-		return nil, Invalidf("Cannot parse refs from non-object: %s", Excerpt(raw))
+		return nil, formaterr.Invalidf("Cannot parse refs from non-object: %s", jsonread.Excerpt(raw))
 	}
 	slices.SortFunc(refs, func(a, b namedRef) int { return strings.Compare(a.name, b.name) })
 	return refs, nil

@@ -1,6 +1,10 @@
 package iceberg
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
+)
 
 // LateReplacement returns the snapshot of a commit such as CREATE OR REPLACE TABLE, if only the catalog's maintenance has taken its
 // sequence number or its row ids. Such a snapshot has no parent. Java repeats it unchanged after a conflict, so its retries fail too.
@@ -31,18 +35,18 @@ func (a *Append) Renumber(t *Table, manifestList string) ([]Update, error) {
 	sequence, firstRowID := t.Numbers()
 	current, _ := t.Snapshot(t.currentSnapshotID)
 	dst := []byte{'{'}
-	for c := WalkObject(a.json); c.Next(); {
+	for c := jsonread.WalkObject(a.json); c.Next(); {
 		switch name := string(c.Key); name {
 		case "sequence-number":
-			dst = AppendIntMember(dst, name, sequence)
+			dst = jsonread.AppendIntMember(dst, name, sequence)
 		case "first-row-id":
-			dst = AppendIntMember(dst, name, firstRowID)
+			dst = jsonread.AppendIntMember(dst, name, firstRowID)
 		case "timestamp-ms":
-			dst = AppendIntMember(dst, name, max(a.TimestampMs, current.TimestampMs))
+			dst = jsonread.AppendIntMember(dst, name, max(a.TimestampMs, current.TimestampMs))
 		case "manifest-list":
-			dst = AppendStringMember(dst, name, manifestList)
+			dst = jsonread.AppendStringMember(dst, name, manifestList)
 		default:
-			dst = AppendRawMember(dst, name, c.Value)
+			dst = jsonread.AppendRawMember(dst, name, c.Value)
 		}
 	}
 	add, err := addSnapshotUpdate(append(dst, '}'))

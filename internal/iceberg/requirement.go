@@ -1,6 +1,11 @@
 package iceberg
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
+)
 
 // Requirement is a condition of a commit. It is immutable and can be checked against
 // several versions.
@@ -26,7 +31,7 @@ func IsCreate(reqs []Requirement) bool {
 }
 
 // requirementParsers maps each requirement type to its parser.
-var requirementParsers = map[string]func(*Reader) Requirement{
+var requirementParsers = map[string]func(*jsonread.Reader) Requirement{
 	"assert-create":                     readAssertCreate,
 	"assert-table-uuid":                 readAssertTableUUID,
 	"assert-view-uuid":                  readAssertViewUUID,
@@ -49,13 +54,13 @@ func ParseRequirements(raw []byte) ([]Requirement, error) {
 		return nil, err
 	}
 	if len(elems) > maxRequirements {
-		return nil, Invalidf("Too many requirements: a commit can have at most %d", maxRequirements)
+		return nil, formaterr.Invalidf("Too many requirements: a commit can have at most %d", maxRequirements)
 	}
 	reqs := make([]Requirement, 0, len(elems))
 	for _, elem := range elems {
-		r := Object(elem, "update requirement")
+		r := jsonread.Object(elem, "update requirement")
 		if r.Err == nil && !r.Has("type") {
-			return nil, Invalidf("Cannot parse update requirement. Missing field: type")
+			return nil, formaterr.Invalidf("Cannot parse update requirement. Missing field: type")
 		}
 		kind := r.String("type")
 		if r.Err != nil {
@@ -63,7 +68,7 @@ func ParseRequirements(raw []byte) ([]Requirement, error) {
 		}
 		parse, ok := requirementParsers[strings.ToLower(kind)]
 		if !ok {
-			return nil, Invalidf("Unrecognized update requirement. Cannot convert to json: %s", Excerpt([]byte(kind)))
+			return nil, formaterr.Invalidf("Unrecognized update requirement. Cannot convert to json: %s", jsonread.Excerpt([]byte(kind)))
 		}
 		req := parse(r)
 		if r.Err != nil {
@@ -80,11 +85,11 @@ func parseArray(raw []byte, what string) ([][]byte, error) {
 	if len(raw) == 0 {
 		return nil, nil
 	}
-	raw, err := Compact(raw)
-	if err != nil || IsNull(raw) {
+	raw, err := jsonread.Compact(raw)
+	if err != nil || jsonread.IsNull(raw) {
 		return nil, err
 	}
-	r := &Reader{}
+	r := &jsonread.Reader{}
 	elems := r.ToArray(what, raw)
 	return elems, r.Err
 }
@@ -94,7 +99,7 @@ func parseArray(raw []byte, what string) ([][]byte, error) {
 func CheckRequirements(base *Table, reqs []Requirement) error {
 	for _, r := range reqs {
 		if r.table == nil {
-			return Invalidf("Cannot validate %s against a table", r.kind)
+			return formaterr.Invalidf("Cannot validate %s against a table", r.kind)
 		}
 		if err := r.table(base); err != nil {
 			return err
@@ -108,7 +113,7 @@ func CheckRequirements(base *Table, reqs []Requirement) error {
 func CheckViewRequirements(base *View, reqs []Requirement) error {
 	for _, r := range reqs {
 		if r.view == nil {
-			return Invalidf("Cannot validate %s against a view", r.kind)
+			return formaterr.Invalidf("Cannot validate %s against a view", r.kind)
 		}
 		if err := r.view(base); err != nil {
 			return err
@@ -117,52 +122,52 @@ func CheckViewRequirements(base *View, reqs []Requirement) error {
 	return nil
 }
 
-func readAssertCreate(*Reader) Requirement {
+func readAssertCreate(*jsonread.Reader) Requirement {
 	return Requirement{
 		table: func(base *Table) error {
 			if base != nil {
-				return Unmetf("table already exists")
+				return formaterr.Unmetf("table already exists")
 			}
 			return nil
 		},
 		view: func(base *View) error {
 			if base != nil {
-				return Unmetf("view already exists")
+				return formaterr.Unmetf("view already exists")
 			}
 			return nil
 		},
 	}
 }
 
-var errNoTable = Unmetf("table does not exist")
+var errNoTable = formaterr.Unmetf("table does not exist")
 
-func readAssertTableUUID(r *Reader) Requirement {
+func readAssertTableUUID(r *jsonread.Reader) Requirement {
 	uuid := r.String("uuid")
 	return Requirement{table: func(base *Table) error {
 		if base == nil {
 			return errNoTable
 		}
 		if !strings.EqualFold(base.uuid, uuid) {
-			return Unmetf("UUID does not match: expected %s != %s", base.uuid, uuid)
+			return formaterr.Unmetf("UUID does not match: expected %s != %s", base.uuid, uuid)
 		}
 		return nil
 	}}
 }
 
-func readAssertViewUUID(r *Reader) Requirement {
+func readAssertViewUUID(r *jsonread.Reader) Requirement {
 	uuid := r.String("uuid")
 	return Requirement{view: func(base *View) error {
 		if base == nil {
-			return Unmetf("view does not exist")
+			return formaterr.Unmetf("view does not exist")
 		}
 		if !strings.EqualFold(base.uuid, uuid) {
-			return Unmetf("view UUID does not match: expected %s != %s", base.uuid, uuid)
+			return formaterr.Unmetf("view UUID does not match: expected %s != %s", base.uuid, uuid)
 		}
 		return nil
 	}}
 }
 
-func readAssertRef(r *Reader) Requirement {
+func readAssertRef(r *jsonread.Reader) Requirement {
 	return refRequirement(r.String("ref"), r.OptLong("snapshot-id"))
 }
 
@@ -178,26 +183,26 @@ func refRequirement(name string, expected *int64) Requirement {
 		case !ok && expected == nil:
 			return nil
 		case !ok:
-			return Unmetf("branch or tag %s is missing, expected %d", name, *expected)
+			return formaterr.Unmetf("branch or tag %s is missing, expected %d", name, *expected)
 		case expected == nil:
-			return Unmetf("%s %s was created concurrently", refs[i].Type, name)
+			return formaterr.Unmetf("%s %s was created concurrently", refs[i].Type, name)
 		case refs[i].SnapshotID != *expected:
-			return Unmetf("%s %s has changed: expected id %d != %d", refs[i].Type, name, *expected, refs[i].SnapshotID)
+			return formaterr.Unmetf("%s %s has changed: expected id %d != %d", refs[i].Type, name, *expected, refs[i].SnapshotID)
 		}
 		return nil
 	}}
 }
 
 // assertID returns the parser of a requirement that compares one id.
-func assertID(member, what string, actual func(*Table) int) func(*Reader) Requirement {
-	return func(r *Reader) Requirement {
+func assertID(member, what string, actual func(*Table) int) func(*jsonread.Reader) Requirement {
+	return func(r *jsonread.Reader) Requirement {
 		expected := r.Int(member)
 		return Requirement{table: func(base *Table) error {
 			if base == nil {
 				return errNoTable
 			}
 			if n := actual(base); n != expected {
-				return Unmetf("%s changed: expected id %d != %d", what, expected, n)
+				return formaterr.Unmetf("%s changed: expected id %d != %d", what, expected, n)
 			}
 			return nil
 		}}

@@ -3,6 +3,9 @@ package iceberg
 import (
 	"bytes"
 	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // revertLayout brings the earlier partition specs and sort orders back, and removes the later ones that don't fit the restored
@@ -35,7 +38,7 @@ func (b *reverter) anyRetyped(sources []int) bool {
 
 // revertSpecs reports whether a later spec has lost its fields. Such a spec keeps its id: a writer may still commit files with it,
 // and the next spec would give their partitions another meaning.
-func (b *reverter) revertSpecs(schema *SchemaIndex) (removed bool) {
+func (b *reverter) revertSpecs(schema *types.SchemaIndex) (removed bool) {
 	specs := slices.Clone(b.specs)
 	for i, spec := range specs {
 		old := b.Earlier.spec(spec.ID)
@@ -44,8 +47,8 @@ func (b *reverter) revertSpecs(schema *SchemaIndex) (removed bool) {
 			continue
 		case old != nil:
 			specs[i] = old
-		case spec.Check(schema) != nil || slices.ContainsFunc(spec.Fields, func(f PartitionField) bool { return b.anyRetyped(f.SourceIDs) }):
-			specs[i] = NewSpec(spec.ID, nil)
+		case spec.Check(schema) != nil || slices.ContainsFunc(spec.Fields, func(f types.PartitionField) bool { return b.anyRetyped(f.SourceIDs) }):
+			specs[i] = types.NewSpec(spec.ID, nil)
 		default:
 			continue
 		}
@@ -64,11 +67,11 @@ func (b *reverter) revertSpecs(schema *SchemaIndex) (removed bool) {
 }
 
 // needsSpec reports whether a spec that a client has removed as unused may be used again.
-func (b *reverter) needsSpec(spec *PartitionSpec) bool {
+func (b *reverter) needsSpec(spec *types.PartitionSpec) bool {
 	return spec.ID == b.Earlier.defaultSpecID || slices.ContainsFunc(b.Earlier.allRefs(), func(ref namedRef) bool { return !b.hasSnapshot(ref.SnapshotID) })
 }
 
-func partitionNames(spec *PartitionSpec) string {
+func partitionNames(spec *types.PartitionSpec) string {
 	names := make([]string, len(spec.Fields))
 	for i := range spec.Fields {
 		names[i] = spec.Fields[i].Name
@@ -77,7 +80,7 @@ func partitionNames(spec *PartitionSpec) string {
 }
 
 // revertSortOrders needs no placeholders: the id of an order in a file is only a hint.
-func (b *reverter) revertSortOrders(schema *SchemaIndex) {
+func (b *reverter) revertSortOrders(schema *types.SchemaIndex) {
 	orders := slices.Clone(b.Earlier.sortOrders)
 	for _, order := range b.sortOrders {
 		switch old := b.Earlier.sortOrder(order.ID); {
@@ -95,7 +98,7 @@ func (b *reverter) revertSortOrders(schema *SchemaIndex) {
 
 // removeMisfits removes the later snapshots whose files can't be read with the restored schema. Only manifests say which spec
 // they have, so all later snapshots go with a spec.
-func (b *reverter) removeMisfits(schema *SchemaIndex, all bool) error {
+func (b *reverter) removeMisfits(schema *types.SchemaIndex, all bool) error {
 	if !all && len(b.retyped) == 0 {
 		return nil
 	}
@@ -106,7 +109,7 @@ func (b *reverter) removeMisfits(schema *SchemaIndex, all bool) error {
 		}
 		s, err := parseSnapshot(it.raw)
 		if err != nil {
-			return Corrupt(err)
+			return formaterr.Corrupt(err)
 		}
 		if all || !b.fits(s, schema) {
 			ids, b.Removed = append(ids, s.ID), append(b.Removed, s)
@@ -129,7 +132,7 @@ func (b *reverter) removeMisfits(schema *SchemaIndex, all bool) error {
 }
 
 // fits reports whether a snapshot was written with the types of a schema.
-func (b *reverter) fits(s Snapshot, schema *SchemaIndex) bool {
+func (b *reverter) fits(s Snapshot, schema *types.SchemaIndex) bool {
 	written := b.schema(valueOr(s.SchemaID, lastAdded))
 	if written == nil {
 		return false

@@ -9,6 +9,9 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // revertRefs moves the branches and tags back. Only main must have its snapshot; another ref stays as it is without one.
@@ -29,7 +32,7 @@ func (b *reverter) revertRefs() error {
 				return err
 			}
 		case ref.name == MainBranch:
-			return Invalidf("Snapshot %d of branch main %s", ref.SnapshotID, why)
+			return formaterr.Invalidf("Snapshot %d of branch main %s", ref.SnapshotID, why)
 		default:
 			b.keepRef(ref, why)
 		}
@@ -79,7 +82,7 @@ func (b *reverter) bringBack(id int64) (whyNot string) {
 }
 
 // bringBackSchema adds the schema of a returning snapshot, if a client has removed it as unused.
-func (b *reverter) bringBackSchema(schema *Schema) (whyNot string) {
+func (b *reverter) bringBackSchema(schema *types.Schema) (whyNot string) {
 	switch today := b.schema(schema.ID()); {
 	case today == nil:
 		b.schemas = append(slices.Clip(b.schemas), schema)

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // revertSchema sets the earlier schema, as wide as later ones were. A writer may still have one of those, and nothing in its
@@ -25,7 +27,7 @@ func (b *reverter) revertSchema() error {
 		}
 		fields = b.widened(fields, later)
 	}
-	restored, err := NewSchema(earlier.ID(), fields, nil)
+	restored, err := types.NewSchema(earlier.ID(), fields, nil)
 	if err != nil {
 		return err
 	}
@@ -34,7 +36,7 @@ func (b *reverter) revertSchema() error {
 		identifiers = nil
 		b.warn("The table gets no identifier fields, because one is optional now. If no row has a null there, set the table property %s to true, and set them again", propAllowRequired)
 	}
-	if restored, err = NewSchema(earlier.ID(), fields, identifiers); err != nil {
+	if restored, err = types.NewSchema(earlier.ID(), fields, identifiers); err != nil {
 		return err
 	}
 	if err := b.tellColumns(then, restored.KnownIndex()); err != nil {
@@ -50,7 +52,7 @@ func (b *reverter) revertSchema() error {
 }
 
 // widened returns fields that can also hold the values of a later schema, as far as their types allow that.
-func (b *reverter) widened(fields []Field, later *SchemaIndex) []Field {
+func (b *reverter) widened(fields []types.Field, later *types.SchemaIndex) []types.Field {
 	fields = slices.Clone(fields)
 	for i := range fields {
 		f := &fields[i]
@@ -61,7 +63,7 @@ func (b *reverter) widened(fields []Field, later *SchemaIndex) []Field {
 		}
 		f.Required = f.Required && other.Required
 		switch {
-		case f.Type.Kind == other.Type.Kind && f.Type.Kind >= KindStruct:
+		case f.Type.Kind == other.Type.Kind && f.Type.Kind >= types.KindStruct:
 			nested := *f.Type
 			nested.Fields = b.widened(nested.Fields, later)
 			f.Type = &nested
@@ -75,7 +77,7 @@ func (b *reverter) widened(fields []Field, later *SchemaIndex) []Field {
 }
 
 // tellColumns names the columns that stay wider than they were, and those that change their type.
-func (b *reverter) tellColumns(then, restored *SchemaIndex) error {
+func (b *reverter) tellColumns(then, restored *types.SchemaIndex) error {
 	today, err := b.base.currentSchema().Index()
 	if err != nil {
 		return err

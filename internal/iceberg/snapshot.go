@@ -1,6 +1,11 @@
 package iceberg
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
+)
 
 // Snapshot is a snapshot of a table.
 type Snapshot struct {
@@ -23,12 +28,12 @@ type Snapshot struct {
 
 // parseSnapshot parses and checks a snapshot.
 func parseSnapshot(raw []byte) (Snapshot, error) {
-	r := Object(raw, "table version")
+	r := jsonread.Object(raw, "table version")
 	return readSnapshot(r), r.Err
 }
 
 // readSnapshot checks all members of a snapshot and decodes those that the rules need.
-func readSnapshot(r *Reader) Snapshot {
+func readSnapshot(r *jsonread.Reader) Snapshot {
 	s := Snapshot{
 		ID:          r.Long("snapshot-id"),
 		ParentID:    r.OptLong("parent-snapshot-id"),
@@ -41,12 +46,12 @@ func readSnapshot(r *Reader) Snapshot {
 	}
 	if summary, ok := r.Optional("summary"); ok {
 		if summary[0] != '{' {
-			r.Fail("Cannot parse summary from non-object value: %s", Excerpt(summary))
+			r.Fail("Cannot parse summary from non-object value: %s", jsonread.Excerpt(summary))
 		}
 		r.CheckStringMap("summary", summary)
-		for c := WalkObject(summary); c.Next(); {
+		for c := jsonread.WalkObject(summary); c.Next(); {
 			if string(c.Key) == "operation" {
-				s.Operation, _ = DecodeString(c.Value)
+				s.Operation, _ = jsonread.DecodeString(c.Value)
 				break
 			}
 		}
@@ -80,26 +85,26 @@ func readSnapshot(r *Reader) Snapshot {
 
 // storedLong returns one integer member of a stored element without decoding the others.
 func storedLong(raw []byte, name string) (int64, error) {
-	c := WalkObject(raw)
+	c := jsonread.WalkObject(raw)
 	for c.Next() {
 		if string(c.Key) == name {
-			if n, ok := DecodeInt(c.Value, 64); ok {
+			if n, ok := jsonread.DecodeInt(c.Value, 64); ok {
 				return n, nil
 			}
 			break
 		}
 	}
-	return 0, Corrupt(Invalidf("Stored element has no %s: %s", name, Excerpt(raw)))
+	return 0, formaterr.Corrupt(formaterr.Invalidf("Stored element has no %s: %s", name, jsonread.Excerpt(raw)))
 }
 
 // canonicalElement prepares an element of a growing array for storage. It removes null
 // members and writes the snapshot id first, so that a scan finds it quickly.
 func canonicalElement(raw []byte, snapshotID int64) []byte {
 	dst := make([]byte, 0, len(raw))
-	dst = AppendIntMember(append(dst, '{'), "snapshot-id", snapshotID)
-	for c := WalkObject(raw); c.Next(); {
-		if string(c.Key) != "snapshot-id" && !IsNull(c.Value) {
-			dst = AppendWithoutNulls(AppendName(dst, string(c.Key)), c.Value)
+	dst = jsonread.AppendIntMember(append(dst, '{'), "snapshot-id", snapshotID)
+	for c := jsonread.WalkObject(raw); c.Next(); {
+		if string(c.Key) != "snapshot-id" && !jsonread.IsNull(c.Value) {
+			dst = jsonread.AppendWithoutNulls(jsonread.AppendName(dst, string(c.Key)), c.Value)
 		}
 	}
 	return append(dst, '}')

@@ -1,6 +1,11 @@
 package iceberg
 
-import "encoding/base64"
+import (
+	"encoding/base64"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
+)
 
 // statistics holds the decoded members of a statistics file or partition statistics file.
 type statistics struct {
@@ -10,13 +15,13 @@ type statistics struct {
 
 // parseStatistics parses and checks an element of statistics.
 func parseStatistics(raw []byte) (statistics, error) {
-	r := Object(raw, "statistics file")
+	r := jsonread.Object(raw, "statistics file")
 	s := statistics{r.Long("snapshot-id"), r.String("statistics-path")}
 	r.Long("file-size-in-bytes")
 	r.Long("file-footer-size-in-bytes")
 	r.OptString("key-metadata")
 	for _, elem := range r.Array("blob-metadata") {
-		blob := Object(elem, "blob metadata")
+		blob := jsonread.Object(elem, "blob metadata")
 		blob.String("type")
 		blob.Long("snapshot-id")
 		blob.Long("sequence-number")
@@ -33,7 +38,7 @@ func parseStatistics(raw []byte) (statistics, error) {
 
 // parsePartitionStatistics parses and checks an element of partition-statistics.
 func parsePartitionStatistics(raw []byte) (statistics, error) {
-	r := Object(raw, "partition statistics file")
+	r := jsonread.Object(raw, "partition statistics file")
 	s := statistics{r.Long("snapshot-id"), r.String("statistics-path")}
 	r.Long("file-size-in-bytes")
 	return s, r.Err
@@ -46,7 +51,7 @@ type encryptionKey struct {
 
 // parseEncryptionKey parses and checks an element of encryption-keys.
 func parseEncryptionKey(raw []byte) (encryptionKey, error) {
-	r := Object(raw, "encryption key")
+	r := jsonread.Object(raw, "encryption key")
 	k := encryptionKey{id: r.String("key-id")}
 	metadata := r.String("encrypted-key-metadata")
 	r.OptString("encrypted-by-id")
@@ -57,8 +62,8 @@ func parseEncryptionKey(raw []byte) (encryptionKey, error) {
 		return k, r.Err
 	}
 	if _, err := base64.StdEncoding.DecodeString(metadata); err != nil {
-		return k, Invalidf("Cannot parse encrypted-key-metadata: not base64: %s", Excerpt([]byte(metadata)))
+		return k, formaterr.Invalidf("Cannot parse encrypted-key-metadata: not base64: %s", jsonread.Excerpt([]byte(metadata)))
 	}
-	k.raw = AppendWithoutNulls(nil, raw)
+	k.raw = jsonread.AppendWithoutNulls(nil, raw)
 	return k, nil
 }

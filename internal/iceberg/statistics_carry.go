@@ -1,6 +1,10 @@
 package iceberg
 
-import "encoding/json"
+import (
+	"encoding/json"
+
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
+)
 
 // distinctValuesBlob is the type of the blobs that ANALYZE writes. They describe rows. Blobs of other types may describe files.
 const distinctValuesBlob = "apache-datasketches-theta-v1"
@@ -25,8 +29,8 @@ func carryStatistics(raw []byte, snapshotID int64) []map[string]any {
 		return nil
 	}
 	var blobs []json.RawMessage
-	for _, blob := range Object(raw, "statistics file").Array("blob-metadata") {
-		if Object(blob, "blob metadata").String("type") == distinctValuesBlob {
+	for _, blob := range jsonread.Object(raw, "statistics file").Array("blob-metadata") {
+		if jsonread.Object(blob, "blob metadata").String("type") == distinctValuesBlob {
 			blobs = append(blobs, blob)
 		}
 	}
@@ -34,7 +38,7 @@ func carryStatistics(raw []byte, snapshotID int64) []map[string]any {
 		return nil
 	}
 	file := map[string]any{}
-	for c := WalkObject(raw); c.Next(); {
+	for c := jsonread.WalkObject(raw); c.Next(); {
 		file[string(c.Key)] = json.RawMessage(c.Value)
 	}
 	file["snapshot-id"], file["blob-metadata"] = snapshotID, blobs

@@ -3,6 +3,8 @@ package iceberg
 import (
 	"context"
 	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
 // StatisticsOfExpired returns the snapshots whose statistics were computed from a snapshot that is gone, or among some that are
@@ -10,7 +12,7 @@ import (
 func (t *Table) StatisticsOfExpired(removed []Snapshot) (holders []int64, err error) {
 	statistics, err := t.statisticsBySnapshot()
 	for holder, raw := range statistics {
-		for _, blob := range Object(raw, "statistics file").Array("blob-metadata") {
+		for _, blob := range jsonread.Object(raw, "statistics file").Array("blob-metadata") {
 			source, unknown := storedLong(blob, "snapshot-id")
 			_, present := t.Snapshot(source)
 			if unknown != nil || !present || slices.ContainsFunc(removed, func(s Snapshot) bool { return s.ID == source }) {

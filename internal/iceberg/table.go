@@ -5,6 +5,8 @@ import (
 	"iter"
 	"maps"
 	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
 // Table is one version of a table's metadata. It is immutable and safe for concurrent
@@ -244,7 +246,7 @@ func (t *Table) MetadataLog() []MetadataLogEntry {
 }
 
 func parseMetadataLogEntry(raw []byte) (MetadataLogEntry, error) {
-	r := Object(raw, "metadata log entry")
+	r := jsonread.Object(raw, "metadata log entry")
 	e := MetadataLogEntry{r.Long("timestamp-ms"), r.String("metadata-file")}
 	return e, r.Err
 }
@@ -267,7 +269,7 @@ func (t *Table) SnapshotLog() []SnapshotLogEntry {
 }
 
 func parseSnapshotLogEntry(raw []byte) (SnapshotLogEntry, error) {
-	r := Object(raw, "snapshot log entry")
+	r := jsonread.Object(raw, "snapshot log entry")
 	e := SnapshotLogEntry{r.Long("timestamp-ms"), r.Long("snapshot-id")}
 	return e, r.Err
 }

@@ -3,6 +3,8 @@ package iceberg
 import (
 	"bytes"
 	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // CurrentSnapshotID returns the current snapshot of the main branch, or false if the table
@@ -13,7 +15,7 @@ func (t *Table) CurrentSnapshotID() (int64, bool) {
 
 // Schema returns the schema with an id, or the current one for nil. It returns nil if there
 // is none with the id.
-func (t *Table) Schema(id *int) *Schema {
+func (t *Table) Schema(id *int) *types.Schema {
 	if id == nil {
 		return t.currentSchema()
 	}
@@ -21,8 +23,8 @@ func (t *Table) Schema(id *int) *Schema {
 }
 
 // SchemasSince returns a schema and those that may have been the current one later, in this order.
-func (t *Table) SchemasSince(first *Schema) []*Schema {
-	out := []*Schema{first}
+func (t *Table) SchemasSince(first *types.Schema) []*types.Schema {
+	out := []*types.Schema{first}
 	for _, s := range t.schemas {
 		if s != first && (s.ID() > first.ID() || s == t.currentSchema()) {
 			out = append(out, s)
@@ -38,14 +40,14 @@ func HasRowLineage(document [][]byte) bool {
 }
 
 // Schemas returns all schemas, the oldest first. They must not be modified.
-func (t *Table) Schemas() []*Schema { return t.schemas }
+func (t *Table) Schemas() []*types.Schema { return t.schemas }
 
 // PartitionSpecs returns all partition specs. They must not be modified.
-func (t *Table) PartitionSpecs() []*PartitionSpec { return t.specs }
+func (t *Table) PartitionSpecs() []*types.PartitionSpec { return t.specs }
 
 // FieldType returns the type of a field in a schema. If the schema does not have the field,
 // it returns the type in the last schema that does, and false.
-func (t *Table) FieldType(s *Schema, id int) (typ *Type, found bool, err error) {
+func (t *Table) FieldType(s *types.Schema, id int) (typ *types.Type, found bool, err error) {
 	return s.FieldType(id, t.schemas)
 }
 
@@ -74,14 +76,14 @@ func (t *Table) FieldsWithin(ids []int) (map[int]bool, error) {
 
 // FieldPath returns a field after the fields that enclose it, from the current schema or else from
 // the last schema that has it. It returns nil if no schema has the field.
-func (t *Table) FieldPath(id int) ([]*Field, error) {
+func (t *Table) FieldPath(id int) ([]*types.Field, error) {
 	for _, s := range slices.Backward(append(slices.Clip(t.schemas), t.currentSchema())) {
 		b, err := s.Index()
 		if err != nil {
 			return nil, err
 		}
 		if f := b.FieldByID(id); f != nil {
-			path := []*Field{f.Field}
+			path := []*types.Field{f.Field}
 			for f.Parent >= 0 {
 				f = &b.Fields[f.Parent]
 				path = append(path, f.Field)

@@ -1,12 +1,18 @@
 package iceberg
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
+)
 
 // ReadLineage reads the schemas of a table's metadata document; see Table.Pieces.
-func ReadLineage(pieces ...[]byte) (*Lineage, error) {
+func ReadLineage(pieces ...[]byte) (*types.Lineage, error) {
 	document := withoutHistory(pieces)
 	var schemas, current []byte
-	c := WalkObject(document)
+	c := jsonread.WalkObject(document)
 	for (schemas == nil || current == nil) && c.Next() {
 		switch string(c.Key) {
 		case "schemas":
@@ -15,28 +21,28 @@ func ReadLineage(pieces ...[]byte) (*Lineage, error) {
 			current = c.Value
 		}
 	}
-	id, ok := DecodeInt(current, 32)
+	id, ok := jsonread.DecodeInt(current, 32)
 	if c.Bad || schemas == nil || !ok {
-		return nil, Corrupt(Invalidf("Document has no schemas: %s", Excerpt(document)))
+		return nil, formaterr.Corrupt(formaterr.Invalidf("Document has no schemas: %s", jsonread.Excerpt(document)))
 	}
-	return ParseLineage(schemas, int(id))
+	return types.ParseLineage(schemas, int(id))
 }
 
 // Lineage returns the view's current schema, with the earlier names of its columns. Engines number the columns of each version
 // anew. So a column counts as renamed only if its name is gone, and a new name has its id.
-func (v *View) Lineage() (*Lineage, error) {
+func (v *View) Lineage() (*types.Lineage, error) {
 	schema := v.Schema()
 	if schema == nil {
-		return nil, Corrupt(Invalidf("View has no schema for its current version"))
+		return nil, formaterr.Corrupt(formaterr.Invalidf("View has no schema for its current version"))
 	}
-	return LineageOfView(schema, v.schemas)
+	return types.LineageOfView(schema, v.schemas)
 }
 
 // Lineage returns the schemas of the table.
-func (t *Table) Lineage() (*Lineage, error) { return ReadLineage(t.Pieces(false)...) }
+func (t *Table) Lineage() (*types.Lineage, error) { return ReadLineage(t.Pieces(false)...) }
 
 // ReadViewLineage is View.Lineage for a view's document.
-func ReadViewLineage(document []byte) (*Lineage, error) {
+func ReadViewLineage(document []byte) (*types.Lineage, error) {
 	v, err := ParseView(document)
 	if err != nil {
 		return nil, err
@@ -46,7 +52,7 @@ func ReadViewLineage(document []byte) (*Lineage, error) {
 
 // WithSchemasOf returns the view as if the schemas of an earlier version had not expired, or nil if none has.
 func (v *View) WithSchemasOf(base *View) *View {
-	expired := slices.DeleteFunc(slices.Clone(base.schemas), func(s *Schema) bool { return slices.Contains(v.schemas, s) })
+	expired := slices.DeleteFunc(slices.Clone(base.schemas), func(s *types.Schema) bool { return slices.Contains(v.schemas, s) })
 	if len(expired) == 0 {
 		return nil
 	}

@@ -4,6 +4,10 @@ import (
 	"bytes"
 	"iter"
 	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // oneMinute is the tolerated clock difference between writers in milliseconds. Iceberg's
@@ -14,15 +18,15 @@ const oneMinute = 60_000
 // the same documents as Iceberg's Java implementation, with the exceptions listed in
 // DESIGN.md, and preserves unknown members.
 func ParseTable(doc []byte) (*Table, error) {
-	raw, err := Compact(doc)
+	raw, err := jsonread.Compact(doc)
 	if err != nil {
 		return nil, err
 	}
 	if raw[0] != '{' {
-		return nil, Invalidf("Cannot parse metadata from a non-object: %s", Excerpt(raw))
+		return nil, formaterr.Invalidf("Cannot parse metadata from a non-object: %s", jsonread.Excerpt(raw))
 	}
-	r := Object(raw, "metadata")
-	h, err := readHead(r, ParseSchema)
+	r := jsonread.Object(raw, "metadata")
+	h, err := readHead(r, types.ParseSchema)
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +41,7 @@ func ParseTable(doc []byte) (*Table, error) {
 		}
 		for _, elem := range elems {
 			if bytes.Contains(elem, []byte("null")) {
-				elem = AppendWithoutNulls(make([]byte, 0, len(elem)), elem)
+				elem = jsonread.AppendWithoutNulls(make([]byte, 0, len(elem)), elem)
 			}
 			id := int64(0)
 			if l == Snapshots {
@@ -62,17 +66,17 @@ func (t *Table) checkSnapshots() error {
 			return err
 		}
 		if s.SequenceNumber > t.lastSequenceNumber {
-			return Invalidf("Invalid snapshot with sequence number %d greater than last sequence number %d",
+			return formaterr.Invalidf("Invalid snapshot with sequence number %d greater than last sequence number %d",
 				s.SequenceNumber, t.lastSequenceNumber)
 		}
 		if _, twice := seen[s.ID]; twice {
-			return Invalidf("Multiple snapshots with id %d", s.ID)
+			return formaterr.Invalidf("Multiple snapshots with id %d", s.ID)
 		}
 		seen[s.ID] = struct{}{}
 	}
 	if t.currentSnapshotID != noSnapshot {
 		if _, ok := seen[t.currentSnapshotID]; !ok {
-			return Invalidf("Invalid table metadata: Cannot find current version")
+			return formaterr.Invalidf("Invalid table metadata: Cannot find current version")
 		}
 		if !t.hasRefs {
 			// Old documents have a current snapshot but no refs.
@@ -81,7 +85,7 @@ func (t *Table) checkSnapshots() error {
 	}
 	for _, ref := range t.refs {
 		if _, ok := seen[ref.SnapshotID]; !ok {
-			return Invalidf("Snapshot for reference %s does not exist in the existing snapshots list", ref.name)
+			return formaterr.Invalidf("Snapshot for reference %s does not exist in the existing snapshots list", ref.name)
 		}
 	}
 	return nil
@@ -93,9 +97,9 @@ func (t *Table) checkRefs() error {
 	switch {
 	case !ok:
 	case t.currentSnapshotID == noSnapshot:
-		return Invalidf("Current snapshot is not set, but main branch exists: %d", t.refs[i].SnapshotID)
+		return formaterr.Invalidf("Current snapshot is not set, but main branch exists: %d", t.refs[i].SnapshotID)
 	case t.refs[i].SnapshotID != t.currentSnapshotID:
-		return Invalidf("Current snapshot ID does not match main branch (%d != %d)", t.currentSnapshotID, t.refs[i].SnapshotID)
+		return formaterr.Invalidf("Current snapshot ID does not match main branch (%d != %d)", t.currentSnapshotID, t.refs[i].SnapshotID)
 	}
 	return nil
 }
@@ -122,12 +126,12 @@ func (t *Table) checkLog(l List, name string, timestamp func(raw []byte) (int64,
 			return err
 		}
 		if found && outOfOrder(ms, last) {
-			return Invalidf("Expected sorted %s log entries: %d before %d", name, ms, last)
+			return formaterr.Invalidf("Expected sorted %s log entries: %d before %d", name, ms, last)
 		}
 		last, found = ms, true
 	}
 	if found && outOfOrder(t.lastUpdatedMs, last) {
-		return Invalidf("Invalid update timestamp %d: before last %s log entry at %d", t.lastUpdatedMs, name, last)
+		return formaterr.Invalidf("Invalid update timestamp %d: before last %s log entry at %d", t.lastUpdatedMs, name, last)
 	}
 	return nil
 }
@@ -156,13 +160,13 @@ func (t *Table) checkStatistics() error {
 func TableFromParts(storedHead []byte, parts iter.Seq[Part]) (*Table, error) {
 	t, err := tableFromParts(storedHead, parts)
 	if err != nil {
-		return nil, Corrupt(err)
+		return nil, formaterr.Corrupt(err)
 	}
 	return t, nil
 }
 
-func readStoredHead(stored []byte) *Reader {
-	r := Object(stored, "stored head")
+func readStoredHead(stored []byte) *jsonread.Reader {
+	r := jsonread.Object(stored, "stored head")
 	if r.Err == nil {
 		// An unknown member of the document may have the same name. The stored ordinals come
 		// first.
@@ -174,7 +178,7 @@ func readStoredHead(stored []byte) *Reader {
 func tableFromParts(storedHead []byte, parts iter.Seq[Part]) (*Table, error) {
 	ordinals, _, ok := splitHead(storedHead)
 	if !ok {
-		return nil, Invalidf("Stored head has no ordinals: %s", Excerpt(storedHead))
+		return nil, formaterr.Invalidf("Stored head has no ordinals: %s", jsonread.Excerpt(storedHead))
 	}
 	t := &Table{}
 	if err := t.readOrdinals(ordinals); err != nil {
@@ -191,7 +195,7 @@ func tableFromParts(storedHead []byte, parts iter.Seq[Part]) (*Table, error) {
 	if t.small {
 		t.joinHead(r)
 	}
-	h, err := readHead(r, StoredSchema)
+	h, err := readHead(r, types.StoredSchema)
 	if err != nil {
 		return nil, err
 	}
@@ -201,7 +205,7 @@ func tableFromParts(storedHead []byte, parts iter.Seq[Part]) (*Table, error) {
 }
 
 // joinHead adds the parts of a small head to its members.
-func (t *Table) joinHead(r *Reader) {
+func (t *Table) joinHead(r *jsonread.Reader) {
 	r.Arrays = map[string][][]byte{}
 	for l := Schemas; l < Members; l++ {
 		if t.lists[l].len() > 0 {
@@ -209,7 +213,7 @@ func (t *Table) joinHead(r *Reader) {
 		}
 	}
 	for it := range t.lists[Members].all() {
-		rare := Object(it.raw, "stored members")
+		rare := jsonread.Object(it.raw, "stored members")
 		r.Members = append(r.Members, rare.Members...)
 		if r.Err == nil {
 			r.Err = rare.Err
@@ -222,11 +226,11 @@ func (t *Table) addStored(p Part, last PartKey) (err error) {
 	it := item{ordinal: p.Ordinal, raw: p.JSON}
 	switch {
 	case p.List < Snapshots || p.List > numLists:
-		return Invalidf("Stored part belongs to unknown list: %d", p.List)
+		return formaterr.Invalidf("Stored part belongs to unknown list: %d", p.List)
 	case p.Ordinal >= t.lists[p.List].next || last.Compare(p.PartKey) >= 0:
-		return Invalidf("Stored part of %s has an invalid ordinal: %d", p.List, p.Ordinal)
+		return formaterr.Invalidf("Stored part of %s has an invalid ordinal: %d", p.List, p.Ordinal)
 	case len(p.JSON) < 2:
-		return Invalidf("Stored part of %s is not an object: %s", p.List, Excerpt(p.JSON))
+		return formaterr.Invalidf("Stored part of %s is not an object: %s", p.List, jsonread.Excerpt(p.JSON))
 	case p.List == Snapshots:
 		it.id, err = storedLong(p.JSON, "snapshot-id")
 	}

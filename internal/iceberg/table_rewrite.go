@@ -3,10 +3,13 @@ package iceberg
 import (
 	"crypto/sha256"
 	"fmt"
+
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // SortOrder returns the order in which writers should sort the rows of new files. It returns nil if there is none.
-func (t *Table) SortOrder() *SortOrder {
+func (t *Table) SortOrder() *types.SortOrder {
 	for _, o := range t.sortOrders {
 		if o.ID == t.defaultSortOrderID && len(o.Fields) > 0 {
 			return o
@@ -17,12 +20,12 @@ func (t *Table) SortOrder() *SortOrder {
 
 // RenamedSince returns the schema with a JSON text if one of its fields has another name in the current schema, or if another field
 // has its name there. It returns nil otherwise, and if the text is no schema.
-func (t *Table) RenamedSince(text []byte) *Schema {
-	text, err := Compact(text)
+func (t *Table) RenamedSince(text []byte) *types.Schema {
+	text, err := jsonread.Compact(text)
 	if err != nil {
 		return nil
 	}
-	old, err := ParseSchema(text)
+	old, err := types.ParseSchema(text)
 	if err != nil {
 		return nil
 	}
@@ -64,7 +67,7 @@ func (t *Table) SnapshotSummary(id int64) map[string]string {
 }
 
 func summaryOf(snapshot []byte) map[string]string {
-	r := Object(snapshot, "snapshot")
+	r := jsonread.Object(snapshot, "snapshot")
 	raw, ok := r.Optional("summary")
 	if !ok {
 		return nil

@@ -4,6 +4,10 @@ import (
 	"context"
 	"slices"
 	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // Update is a change to a table or view. It is immutable and can be applied to several
@@ -71,7 +75,7 @@ func PropertyLocations(properties map[string]string) []NamedLocation {
 }
 
 // updateParsers maps each action to its parser. DESIGN.md has a checklist for adding one.
-var updateParsers = map[string]func(*Reader) Update{
+var updateParsers = map[string]func(*jsonread.Reader) Update{
 	"assign-uuid":                 readAssignUUID,
 	"upgrade-format-version":      readUpgradeFormatVersion,
 	"add-schema":                  readAddSchema,
@@ -124,9 +128,9 @@ func ParseUpdates(ctx context.Context, raw []byte) ([]Update, error) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		r := Object(elem, "metadata update")
+		r := jsonread.Object(elem, "metadata update")
 		if r.Err == nil && !r.Has("action") {
-			return nil, Invalidf("Cannot parse metadata update. Missing field: action")
+			return nil, formaterr.Invalidf("Cannot parse metadata update. Missing field: action")
 		}
 		action := strings.ToLower(r.String("action"))
 		if r.Err != nil {
@@ -134,10 +138,10 @@ func ParseUpdates(ctx context.Context, raw []byte) ([]Update, error) {
 		}
 		parse, ok := updateParsers[action]
 		if !ok {
-			return nil, Invalidf("Cannot convert metadata update action to json: %s", Excerpt([]byte(action)))
+			return nil, formaterr.Invalidf("Cannot convert metadata update action to json: %s", jsonread.Excerpt([]byte(action)))
 		}
 		if count[action]++; most[action] > 0 && count[action] > most[action] {
-			return nil, Invalidf("Too many updates: a commit can have at most %d of the action %s", most[action], action)
+			return nil, formaterr.Invalidf("Too many updates: a commit can have at most %d of the action %s", most[action], action)
 		}
 		u := parse(r)
 		if r.Err != nil {
@@ -181,7 +185,7 @@ func AlreadyApplied(t *Table, reqs []Requirement, ups []Update) bool {
 	return found
 }
 
-func readAssignUUID(r *Reader) Update {
+func readAssignUUID(r *jsonread.Reader) Update {
 	uuid := r.String("uuid")
 	if r.Err == nil && uuid == "" {
 		r.Fail("Cannot set uuid to an empty string")
@@ -193,7 +197,7 @@ func readAssignUUID(r *Reader) Update {
 	}
 }
 
-func readUpgradeFormatVersion(r *Reader) Update {
+func readUpgradeFormatVersion(r *jsonread.Reader) Update {
 	version := r.Int("format-version")
 	return Update{
 		formatVersion: version,
@@ -203,7 +207,7 @@ func readUpgradeFormatVersion(r *Reader) Update {
 }
 
 // readNested parses a member that is an object.
-func readNested[T any](r *Reader, name string, parse func([]byte) (T, error)) (out T) {
+func readNested[T any](r *jsonread.Reader, name string, parse func([]byte) (T, error)) (out T) {
 	raw := r.Raw(name)
 	if r.Err == nil {
 		out, r.Err = parse(raw)
@@ -211,8 +215,8 @@ func readNested[T any](r *Reader, name string, parse func([]byte) (T, error)) (o
 	return out
 }
 
-func readAddSchema(r *Reader) Update {
-	schema := readNested(r, "schema", ParseSchema)
+func readAddSchema(r *jsonread.Reader) Update {
+	schema := readNested(r, "schema", types.ParseSchema)
 	r.OptInt("last-column-id") // sent by old clients; derived from the schema instead
 	return Update{
 		table: func(b *builder) error { return b.addSchema(schema) },
@@ -220,33 +224,33 @@ func readAddSchema(r *Reader) Update {
 	}
 }
 
-func readSetCurrentSchema(r *Reader) Update {
+func readSetCurrentSchema(r *jsonread.Reader) Update {
 	id := r.Int("schema-id")
 	return Update{table: func(b *builder) error { return b.setCurrentSchema(id) }}
 }
 
-func readAddSpec(r *Reader) Update {
+func readAddSpec(r *jsonread.Reader) Update {
 	unset := 0
-	spec := readNested(r, "spec", func(raw []byte) (*PartitionSpec, error) { return ParseSpec(raw, &unset) })
+	spec := readNested(r, "spec", func(raw []byte) (*types.PartitionSpec, error) { return types.ParseSpec(raw, &unset) })
 	return Update{table: func(b *builder) error { return b.addSpec(spec) }}
 }
 
-func readSetDefaultSpec(r *Reader) Update {
+func readSetDefaultSpec(r *jsonread.Reader) Update {
 	id := r.Int("spec-id")
 	return Update{table: func(b *builder) error { return b.setDefaultSpec(id) }}
 }
 
-func readAddSortOrder(r *Reader) Update {
-	order := readNested(r, "sort-order", RequestedSortOrder)
+func readAddSortOrder(r *jsonread.Reader) Update {
+	order := readNested(r, "sort-order", types.RequestedSortOrder)
 	return Update{table: func(b *builder) error { return b.addSortOrder(order) }}
 }
 
-func readSetDefaultSortOrder(r *Reader) Update {
+func readSetDefaultSortOrder(r *jsonread.Reader) Update {
 	id := r.Int("sort-order-id")
 	return Update{table: func(b *builder) error { return b.setDefaultSortOrder(id) }}
 }
 
-func readAddSnapshot(r *Reader) Update {
+func readAddSnapshot(r *jsonread.Reader) Update {
 	return readNested(r, "snapshot", addSnapshotUpdate)
 }
 
@@ -270,7 +274,7 @@ func addSnapshotUpdate(raw []byte) (Update, error) {
 	return u, nil
 }
 
-func readSetSnapshotRef(r *Reader) Update {
+func readSetSnapshotRef(r *jsonread.Reader) Update {
 	return setRefUpdate(newRef(r.String("ref-name"), readRef(r)))
 }
 
@@ -278,17 +282,17 @@ func setRefUpdate(ref namedRef) Update {
 	return Update{ref: &ref, table: func(b *builder) error { return b.setRef(ref) }}
 }
 
-func readRemoveSnapshots(r *Reader) Update {
+func readRemoveSnapshots(r *jsonread.Reader) Update {
 	ids := r.Longs("snapshot-ids", r.Array("snapshot-ids"))
 	return Update{removed: &ids, table: func(b *builder) error { return b.removeSnapshots(ids) }}
 }
 
-func readRemoveSnapshotRef(r *Reader) Update {
+func readRemoveSnapshotRef(r *jsonread.Reader) Update {
 	name := r.String("ref-name")
 	return Update{table: func(b *builder) error { b.removeRef(name); return nil }}
 }
 
-func readSetLocation(r *Reader) Update {
+func readSetLocation(r *jsonread.Reader) Update {
 	location := trimLocation(r.String("location"))
 	if r.Err == nil && location == "" {
 		r.Fail("Invalid location: empty")
@@ -302,14 +306,14 @@ func readSetLocation(r *Reader) Update {
 
 // memberOrLegacy returns the name of a member, or its legacy name if the request uses
 // that.
-func memberOrLegacy(r *Reader, name, legacy string) string {
+func memberOrLegacy(r *jsonread.Reader, name, legacy string) string {
 	if !r.Has(name) && r.Has(legacy) {
 		return legacy
 	}
 	return name
 }
 
-func readSetProperties(r *Reader) Update {
+func readSetProperties(r *jsonread.Reader) Update {
 	set := r.StringMap(memberOrLegacy(r, "updates", "updated"))
 	return Update{
 		locations:  PropertyLocations(set),
@@ -319,7 +323,7 @@ func readSetProperties(r *Reader) Update {
 	}
 }
 
-func readRemoveProperties(r *Reader) Update {
+func readRemoveProperties(r *jsonread.Reader) Update {
 	name := memberOrLegacy(r, "removals", "removed")
 	names := r.Strings(name, r.Array(name))
 	return Update{
@@ -328,7 +332,7 @@ func readRemoveProperties(r *Reader) Update {
 	}
 }
 
-func readSetStatisticsOf(r *Reader, name string, list List, parse func([]byte) (statistics, error)) Update {
+func readSetStatisticsOf(r *jsonread.Reader, name string, list List, parse func([]byte) (statistics, error)) Update {
 	raw := r.Raw(name)
 	if r.Err != nil {
 		return Update{}
@@ -344,40 +348,40 @@ func readSetStatisticsOf(r *Reader, name string, list List, parse func([]byte) (
 	}
 }
 
-func readSetStatistics(r *Reader) Update {
+func readSetStatistics(r *jsonread.Reader) Update {
 	return readSetStatisticsOf(r, "statistics", Statistics, parseStatistics)
 }
 
-func readSetPartitionStatistics(r *Reader) Update {
+func readSetPartitionStatistics(r *jsonread.Reader) Update {
 	return readSetStatisticsOf(r, "partition-statistics", PartitionStatistics, parsePartitionStatistics)
 }
 
-func readRemoveStatistics(r *Reader) Update {
+func readRemoveStatistics(r *jsonread.Reader) Update {
 	ids := []int64{r.Long("snapshot-id")}
 	return Update{removed: &ids, table: func(b *builder) error { return b.removeStatistics(Statistics, ids) }}
 }
 
-func readRemovePartitionStatistics(r *Reader) Update {
+func readRemovePartitionStatistics(r *jsonread.Reader) Update {
 	ids := []int64{r.Long("snapshot-id")}
 	return Update{removed: &ids, table: func(b *builder) error { return b.removeStatistics(PartitionStatistics, ids) }}
 }
 
-func readRemoveSpecs(r *Reader) Update {
+func readRemoveSpecs(r *jsonread.Reader) Update {
 	ids := r.Ints("spec-ids", r.Array("spec-ids"))
 	return Update{table: func(b *builder) error { return b.removeSpecs(ids) }}
 }
 
-func readRemoveSchemas(r *Reader) Update {
+func readRemoveSchemas(r *jsonread.Reader) Update {
 	ids := r.Ints("schema-ids", r.Array("schema-ids"))
 	return Update{table: func(b *builder) error { return b.removeSchemas(ids) }}
 }
 
-func readAddEncryptionKey(r *Reader) Update {
+func readAddEncryptionKey(r *jsonread.Reader) Update {
 	key := readNested(r, "encryption-key", parseEncryptionKey)
 	return Update{table: func(b *builder) error { b.addEncryptionKey(key); return nil }}
 }
 
-func readRemoveEncryptionKey(r *Reader) Update {
+func readRemoveEncryptionKey(r *jsonread.Reader) Update {
 	id := r.String("key-id")
 	return Update{table: func(b *builder) error { b.removeEncryptionKey(id); return nil }}
 }

@@ -5,6 +5,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // View is one version of a view's metadata. It is immutable and safe for concurrent use.
@@ -14,11 +18,11 @@ type View struct {
 	uuid             string
 	location         string
 	properties       map[string]string
-	schemas          []*Schema
+	schemas          []*types.Schema
 	currentVersionID int
 	versions         []viewVersion
 	history          []viewHistoryEntry
-	extra            []Member
+	extra            []jsonread.Member
 }
 
 type viewVersion struct {
@@ -54,11 +58,11 @@ var viewNames = []string{
 
 // ParseView parses a complete view document and preserves unknown members.
 func ParseView(doc []byte) (*View, error) {
-	raw, err := Compact(doc)
+	raw, err := jsonread.Compact(doc)
 	if err != nil {
 		return nil, err
 	}
-	r := Object(raw, "view metadata")
+	r := jsonread.Object(raw, "view metadata")
 	v := &View{
 		formatVersion:    r.Int("format-version"),
 		uuid:             r.String("view-uuid"),
@@ -74,14 +78,14 @@ func ParseView(doc []byte) (*View, error) {
 		return nil, r.Err
 	}
 	if v.formatVersion != maxViewFormatVersion {
-		return nil, Unsupportedf("Unsupported format version: %d", v.formatVersion)
+		return nil, formaterr.Unsupportedf("Unsupported format version: %d", v.formatVersion)
 	}
 	if v.uuid == "" || v.location == "" {
-		return nil, Invalidf("Cannot parse view metadata: view-uuid and location must not be empty")
+		return nil, formaterr.Invalidf("Cannot parse view metadata: view-uuid and location must not be empty")
 	}
-	v.schemas = ParseElements(r, schemas, ParseSchema)
-	v.versions = ParseElements(r, versions, parseViewVersion)
-	v.history = ParseElements(r, history, parseViewHistoryEntry)
+	v.schemas = jsonread.ParseElements(r, schemas, types.ParseSchema)
+	v.versions = jsonread.ParseElements(r, versions, parseViewVersion)
+	v.history = jsonread.ParseElements(r, history, parseViewHistoryEntry)
 	if r.Err != nil {
 		return nil, r.Err
 	}
@@ -90,20 +94,20 @@ func ParseView(doc []byte) (*View, error) {
 }
 
 func (v *View) check() error {
-	if id, twice := firstDuplicate(v.schemas, func(s *Schema) int { return s.ID() }); twice {
-		return Invalidf("Multiple schemas with id %d", id)
+	if id, twice := firstDuplicate(v.schemas, func(s *types.Schema) int { return s.ID() }); twice {
+		return formaterr.Invalidf("Multiple schemas with id %d", id)
 	}
 	if id, twice := firstDuplicate(v.versions, func(v viewVersion) int { return v.id }); twice {
-		return Invalidf("Multiple view versions with id %d", id)
+		return formaterr.Invalidf("Multiple view versions with id %d", id)
 	}
 	if v.version(v.currentVersionID) == nil {
-		return Invalidf("Cannot find current version %d in view versions", v.currentVersionID)
+		return formaterr.Invalidf("Cannot find current version %d in view versions", v.currentVersionID)
 	}
 	return nil
 }
 
 func parseViewVersion(raw []byte) (viewVersion, error) {
-	r := Object(raw, "view version")
+	r := jsonread.Object(raw, "view version")
 	v := viewVersion{
 		id:          r.Int("version-id"),
 		timestampMs: r.Long("timestamp-ms"),
@@ -114,7 +118,7 @@ func parseViewVersion(raw []byte) (viewVersion, error) {
 	catalog := r.OptString("default-catalog")
 	namespace := r.Strings("default-namespace", r.Array("default-namespace"))
 	for _, elem := range representations {
-		rep := Object(elem, "view representation")
+		rep := jsonread.Object(elem, "view representation")
 		if kind := rep.String("type"); rep.Err == nil && kind != "sql" {
 			v.unknownType = kind
 		} else {
@@ -130,42 +134,42 @@ func parseViewVersion(raw []byte) (viewVersion, error) {
 	v.defaults = append([]string{*cmp.Or(catalog, new(""))}, namespace...)
 	v.engine = summary["engine-version"]
 	v.equalityKey = viewVersionKey(v, summary, catalog, namespace)
-	v.raw = AppendWithoutNulls(nil, raw)
+	v.raw = jsonread.AppendWithoutNulls(nil, raw)
 	return v, nil
 }
 
 func viewVersionKey(v viewVersion, summary map[string]string, catalog *string, namespace []string) string {
 	dst := appendStringMap(nil, summary)
 	for _, rep := range v.sql {
-		dst = AppendString(AppendString(dst, rep.dialect), rep.sql)
+		dst = jsonread.AppendString(jsonread.AppendString(dst, rep.dialect), rep.sql)
 	}
 	dst = append(dst, '/')
 	if catalog != nil {
-		dst = AppendString(dst, *catalog)
+		dst = jsonread.AppendString(dst, *catalog)
 	}
 	dst = append(dst, '/')
 	for _, level := range namespace {
-		dst = AppendString(dst, level)
+		dst = jsonread.AppendString(dst, level)
 	}
 	return string(dst)
 }
 
 func parseViewHistoryEntry(raw []byte) (viewHistoryEntry, error) {
-	r := Object(raw, "view history entry")
-	e := viewHistoryEntry{r.Long("timestamp-ms"), r.Int("version-id"), AppendWithoutNulls(nil, raw)}
+	r := jsonread.Object(raw, "view history entry")
+	e := viewHistoryEntry{r.Long("timestamp-ms"), r.Int("version-id"), jsonread.AppendWithoutNulls(nil, raw)}
 	return e, r.Err
 }
 
 // renumbered returns the version with another id and schema.
 func (v viewVersion) renumbered(id, schemaID int) viewVersion {
-	dst := AppendIntMember([]byte{'{'}, "version-id", int64(id))
-	dst = AppendIntMember(dst, "timestamp-ms", v.timestampMs)
-	dst = AppendIntMember(dst, "schema-id", int64(schemaID))
-	for c := WalkObject(v.raw); c.Next(); {
+	dst := jsonread.AppendIntMember([]byte{'{'}, "version-id", int64(id))
+	dst = jsonread.AppendIntMember(dst, "timestamp-ms", v.timestampMs)
+	dst = jsonread.AppendIntMember(dst, "schema-id", int64(schemaID))
+	for c := jsonread.WalkObject(v.raw); c.Next(); {
 		switch name := string(c.Key); name {
 		case "version-id", "timestamp-ms", "schema-id":
 		default:
-			dst = AppendRawMember(dst, name, c.Value)
+			dst = jsonread.AppendRawMember(dst, name, c.Value)
 		}
 	}
 	v.id, v.schemaID, v.raw = id, schemaID, append(dst, '}')
@@ -191,16 +195,16 @@ func (v *View) version(id int) *viewVersion {
 
 // Document returns the complete view document. Equal views have equal bytes.
 func (v *View) Document() []byte {
-	dst := AppendStringMember([]byte{'{'}, "view-uuid", v.uuid)
-	dst = AppendIntMember(dst, "format-version", int64(v.formatVersion))
-	dst = AppendStringMember(dst, "location", v.location)
-	dst = appendStringMap(AppendName(dst, "properties"), v.properties)
-	dst = AppendRawArray(dst, "schemas", v.schemas, func(s *Schema) []byte { return s.JSON() })
-	dst = AppendIntMember(dst, "current-version-id", int64(v.currentVersionID))
-	dst = AppendRawArray(dst, "versions", v.versions, func(v viewVersion) []byte { return v.raw })
-	dst = AppendRawArray(dst, "version-log", v.history, func(e viewHistoryEntry) []byte { return e.raw })
+	dst := jsonread.AppendStringMember([]byte{'{'}, "view-uuid", v.uuid)
+	dst = jsonread.AppendIntMember(dst, "format-version", int64(v.formatVersion))
+	dst = jsonread.AppendStringMember(dst, "location", v.location)
+	dst = appendStringMap(jsonread.AppendName(dst, "properties"), v.properties)
+	dst = jsonread.AppendRawArray(dst, "schemas", v.schemas, func(s *types.Schema) []byte { return s.JSON() })
+	dst = jsonread.AppendIntMember(dst, "current-version-id", int64(v.currentVersionID))
+	dst = jsonread.AppendRawArray(dst, "versions", v.versions, func(v viewVersion) []byte { return v.raw })
+	dst = jsonread.AppendRawArray(dst, "version-log", v.history, func(e viewHistoryEntry) []byte { return e.raw })
 	for _, m := range v.extra {
-		dst = AppendRawMember(dst, m.Name, m.Raw)
+		dst = jsonread.AppendRawMember(dst, m.Name, m.Raw)
 	}
 	return append(dst, '}')
 }
@@ -221,9 +225,9 @@ func (v *View) UUID() string { return v.uuid }
 func (v *View) Location() string { return v.location }
 
 // Schema returns the schema of the current version, or nil if the document lacks it.
-func (v *View) Schema() *Schema {
+func (v *View) Schema() *types.Schema {
 	id := v.version(v.currentVersionID).schemaID
-	if i := slices.IndexFunc(v.schemas, func(s *Schema) bool { return s.ID() == id }); i >= 0 {
+	if i := slices.IndexFunc(v.schemas, func(s *types.Schema) bool { return s.ID() == id }); i >= 0 {
 		return v.schemas[i]
 	}
 	return nil

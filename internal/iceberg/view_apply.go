@@ -7,6 +7,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
+	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // Properties that control the versions of a view.
@@ -27,7 +31,7 @@ func ApplyView(ctx context.Context, env Env, base *View, reqs []Requirement, ups
 	b := newViewBuilder(env, base)
 	for _, u := range ups {
 		if u.view == nil {
-			return nil, false, Invalidf("Cannot apply update %s to a view", u.action)
+			return nil, false, formaterr.Invalidf("Cannot apply update %s to a view", u.action)
 		}
 		if err := ctx.Err(); err != nil {
 			return nil, false, err
@@ -50,7 +54,7 @@ type ViewSpec struct {
 // NewView creates the first version of a view.
 func NewView(env Env, spec ViewSpec) (*View, error) {
 	b := newViewBuilder(env, nil)
-	schema, err := parseOptional(spec.Schema, "schema", ParseSchema)
+	schema, err := parseOptional(spec.Schema, "schema", types.ParseSchema)
 	if err != nil {
 		return nil, err
 	}
@@ -62,10 +66,10 @@ func NewView(env Env, spec ViewSpec) (*View, error) {
 		return nil, err
 	}
 	if schema == nil || version == nil {
-		return nil, Invalidf("Cannot create a view without a schema and a version")
+		return nil, formaterr.Invalidf("Cannot create a view without a schema and a version")
 	}
 	if len(version.sql) == 0 && version.unknownType == "" {
-		return nil, Invalidf("Cannot create view without specifying a query")
+		return nil, formaterr.Invalidf("Cannot create view without specifying a query")
 	}
 	if err := b.addSchema(schema); err != nil {
 		return nil, err
@@ -113,7 +117,7 @@ func (b *viewBuilder) assignUUID(uuid string) error {
 	case strings.EqualFold(b.uuid, uuid):
 		return nil
 	case b.uuid != "":
-		return Invalidf("Cannot reassign uuid")
+		return formaterr.Invalidf("Cannot reassign uuid")
 	}
 	b.uuid, b.changed = uuid, true
 	return nil
@@ -122,14 +126,14 @@ func (b *viewBuilder) assignUUID(uuid string) error {
 func (b *viewBuilder) upgrade(version int) error {
 	switch {
 	case version > maxViewFormatVersion:
-		return Unsupportedf("Unsupported format version: %d", version)
+		return formaterr.Unsupportedf("Unsupported format version: %d", version)
 	case version < b.formatVersion:
-		return Invalidf("Cannot downgrade v%d view to v%d", b.formatVersion, version)
+		return formaterr.Invalidf("Cannot downgrade v%d view to v%d", b.formatVersion, version)
 	}
 	return nil
 }
 
-func (b *viewBuilder) addSchema(schema *Schema) error {
+func (b *viewBuilder) addSchema(schema *types.Schema) error {
 	body, err := schema.Index()
 	if err != nil {
 		return err
@@ -149,14 +153,14 @@ func (b *viewBuilder) addSchema(schema *Schema) error {
 
 func (b *viewBuilder) addVersion(v viewVersion) error {
 	if v.unknownType != "" {
-		return Unsupportedf("Cannot serialize unsupported view representation: %s", Excerpt([]byte(v.unknownType)))
+		return formaterr.Unsupportedf("Cannot serialize unsupported view representation: %s", jsonread.Excerpt([]byte(v.unknownType)))
 	}
 	schemaID, err := resolveLastAdded(v.schemaID, b.lastSchemaID, "schema")
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(b.schemas, func(s *Schema) bool { return s.ID() == schemaID }) {
-		return Invalidf("Cannot add version with unknown schema: %d", schemaID)
+	if !slices.ContainsFunc(b.schemas, func(s *types.Schema) bool { return s.ID() == schemaID }) {
+		return formaterr.Invalidf("Cannot add version with unknown schema: %d", schemaID)
 	}
 	id := 1
 	for i := range b.versions {
@@ -169,10 +173,10 @@ func (b *viewBuilder) addVersion(v viewVersion) error {
 		id = max(id, old.id+1)
 	}
 	if id > maxInt32 {
-		return Invalidf("Cannot add view version: no version ids are left")
+		return formaterr.Invalidf("Cannot add view version: no version ids are left")
 	}
 	if len(v.dialects()) != len(v.sql) {
-		return Invalidf("Invalid view version: Cannot add multiple queries for dialect %s", duplicateDialect(v))
+		return formaterr.Invalidf("Invalid view version: Cannot add multiple queries for dialect %s", duplicateDialect(v))
 	}
 	b.versions = append(b.versions, v.renumbered(id, schemaID))
 	b.addedVersions = append(b.addedVersions, id)
@@ -192,12 +196,12 @@ func duplicateDialect(v viewVersion) string {
 	return ""
 }
 
-func readAddViewVersion(r *Reader) Update {
+func readAddViewVersion(r *jsonread.Reader) Update {
 	version := readNested(r, "view-version", parseViewVersion)
 	return Update{view: func(b *viewBuilder) error { return b.addVersion(version) }}
 }
 
-func readSetCurrentViewVersion(r *Reader) Update {
+func readSetCurrentViewVersion(r *jsonread.Reader) Update {
 	id := r.Int("view-version-id")
 	return Update{view: func(b *viewBuilder) error { return b.setCurrentVersion(id) }}
 }
@@ -205,13 +209,13 @@ func readSetCurrentViewVersion(r *Reader) Update {
 func (b *viewBuilder) setCurrentVersion(id int) error {
 	if id == lastAdded {
 		if b.lastVersionID == nil {
-			return Invalidf("Cannot set last version id: no current version id has been set")
+			return formaterr.Invalidf("Cannot set last version id: no current version id has been set")
 		}
 		id = *b.lastVersionID
 	}
 	version := b.version(id)
 	if version == nil {
-		return Invalidf("Cannot set current version to unknown version: %d", id)
+		return formaterr.Invalidf("Cannot set current version to unknown version: %d", id)
 	}
 	if id == b.currentVersionID {
 		return nil
@@ -222,8 +226,8 @@ func (b *viewBuilder) setCurrentVersion(id int) error {
 	if !slices.Contains(b.addedVersions, id) {
 		at = b.env.NowMs
 	}
-	raw := AppendIntMember([]byte{'{'}, "timestamp-ms", at)
-	raw = AppendIntMember(raw, "version-id", int64(id))
+	raw := jsonread.AppendIntMember([]byte{'{'}, "timestamp-ms", at)
+	raw = jsonread.AppendIntMember(raw, "version-id", int64(id))
 	b.entry = &viewHistoryEntry{at, id, append(raw, '}')}
 	return nil
 }
@@ -253,15 +257,15 @@ func (b *viewBuilder) build() (*View, bool, error) {
 	}
 	switch {
 	case b.location == "":
-		return nil, false, Invalidf("Invalid location: null")
+		return nil, false, formaterr.Invalidf("Invalid location: null")
 	case len(b.versions) == 0:
-		return nil, false, Invalidf("Invalid view: no versions were added")
+		return nil, false, formaterr.Invalidf("Invalid view: no versions were added")
 	case b.version(b.currentVersionID) == nil:
-		return nil, false, Invalidf("Cannot find current version %d in view versions", b.currentVersionID)
+		return nil, false, formaterr.Invalidf("Cannot find current version %d in view versions", b.currentVersionID)
 	}
 	if b.uuid == "" {
 		if b.env.NewUUID == nil {
-			return nil, false, Invalidf("Cannot create a view without a uuid")
+			return nil, false, formaterr.Invalidf("Cannot create a view without a uuid")
 		}
 		b.uuid = b.env.NewUUID()
 	}
@@ -287,7 +291,7 @@ func (b *viewBuilder) checkDialects() error {
 	after := b.version(b.currentVersionID).dialects()
 	for _, dialect := range before {
 		if !slices.Contains(after, dialect) {
-			return Invalidf("Cannot replace view due to loss of view dialects (%s=false):\nPrevious dialects: [%s]\nNew dialects: [%s]",
+			return formaterr.Invalidf("Cannot replace view due to loss of view dialects (%s=false):\nPrevious dialects: [%s]\nNew dialects: [%s]",
 				dropDialectAllowed, strings.Join(before, ", "), strings.Join(after, ", "))
 		}
 	}
@@ -305,7 +309,7 @@ func (b *viewBuilder) expireVersions() error {
 		}
 	}
 	if keep <= 0 {
-		return Invalidf("%s must be positive but was %d", viewHistorySize, keep)
+		return formaterr.Invalidf("%s must be positive but was %d", viewHistorySize, keep)
 	}
 	fresh := len(b.addedVersions)
 	if !slices.Contains(b.addedVersions, b.currentVersionID) {
@@ -341,7 +345,7 @@ func (b *viewBuilder) expireVersions() error {
 	}
 	b.history = history
 	// Otherwise, a view whose schema changes often would grow until it can't be changed.
-	b.schemas = slices.DeleteFunc(slices.Clone(b.schemas), func(s *Schema) bool {
+	b.schemas = slices.DeleteFunc(slices.Clone(b.schemas), func(s *types.Schema) bool {
 		used := slices.ContainsFunc(b.versions, func(v viewVersion) bool { return v.schemaID == s.ID() })
 		return !used && b.base != nil && slices.Contains(b.base.schemas, s)
 	})

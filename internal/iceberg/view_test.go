@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 )
 
 const viewSchema = `{"type":"struct","schema-id":7,"fields":[{"id":1,"name":"a","required":false,"type":"long"}]}`
@@ -72,7 +73,7 @@ func TestNewView(t *testing.T) {
 		"no query":    {Location: "x", Schema: []byte(viewSchema), Version: []byte(viewVersion(1, 0, 1, "s"))},
 		"no summary":  {Location: "x", Schema: []byte(viewSchema), Version: []byte(`{"version-id":1,"timestamp-ms":1,"schema-id":0,"default-namespace":[],"representations":[]}`)},
 	} {
-		if _, err := iceberg.NewView(testEnv(testNow), spec); !errors.Is(err, iceberg.ErrInvalid) {
+		if _, err := iceberg.NewView(testEnv(testNow), spec); !errors.Is(err, formaterr.ErrInvalid) {
 			t.Errorf("%s: error %v", name, err)
 		}
 	}
@@ -107,7 +108,7 @@ func TestViewHistoryIsTrimmed(t *testing.T) {
 		t.Errorf("versions (-want +got):\n%s\ncurrent %d", d, view.CurrentVersionID())
 	}
 	_, _, err = commitView(t, testNow, view, `[{"action":"set-properties","updates":{"version.history.num-entries":"0"}}]`)
-	if !errors.Is(err, iceberg.ErrInvalid) {
+	if !errors.Is(err, formaterr.ErrInvalid) {
 		t.Errorf("error %v", err)
 	}
 	if _, _, err = commitView(t, testNow, view, `[{"action":"set-properties","updates":{"version.history.num-entries":"few"}}]`); err != nil {
@@ -152,19 +153,19 @@ func TestViewCommitsRefused(t *testing.T) {
 		class error
 		text  string
 	}{
-		replaceView(viewVersion(1, 0, 1, "s", "trino")):                                                    {iceberg.ErrInvalid, "Previous dialects: [spark]\nNew dialects: [trino]"},
-		replaceView(viewVersion(1, 0, 1, "s", "spark", "SPARK")):                                           {iceberg.ErrInvalid, "multiple queries for dialect spark"},
-		replaceView(viewVersion(1, 9, 1, "s", "spark")):                                                    {iceberg.ErrInvalid, "unknown schema: 9"},
-		replaceView(viewVersion(1, -1, 1, "s", "spark")):                                                   {iceberg.ErrInvalid, "no schema has been added"},
-		`[{"action":"set-current-view-version","view-version-id":9}]`:                                      {iceberg.ErrInvalid, "unknown version: 9"},
-		`[{"action":"set-current-view-version","view-version-id":-1}]`:                                     {iceberg.ErrInvalid, "no current version id"},
-		`[{"action":"assign-uuid","uuid":"x"}]`:                                                            {iceberg.ErrInvalid, "Cannot reassign uuid"},
-		`[{"action":"upgrade-format-version","format-version":2}]`:                                         {iceberg.ErrUnsupported, "Unsupported format version: 2"},
-		`[{"action":"upgrade-format-version","format-version":0}]`:                                         {iceberg.ErrInvalid, "Cannot downgrade"},
-		`[{"action":"set-current-schema","schema-id":0}]`:                                                  {iceberg.ErrInvalid, "Cannot apply update set-current-schema to a view"},
-		`[{"action":"add-view-version"}]`:                                                                  {iceberg.ErrInvalid, "Cannot parse missing field: view-version"},
-		`[{"action":"add-schema"}]`:                                                                        {iceberg.ErrInvalid, "Cannot parse missing field: schema"},
-		replaceView(strings.Replace(viewVersion(1, 0, 1, "s", "spark"), `"type":"sql"`, `"type":"ir"`, 1)): {iceberg.ErrUnsupported, "unsupported view representation: ir"},
+		replaceView(viewVersion(1, 0, 1, "s", "trino")):                                                    {formaterr.ErrInvalid, "Previous dialects: [spark]\nNew dialects: [trino]"},
+		replaceView(viewVersion(1, 0, 1, "s", "spark", "SPARK")):                                           {formaterr.ErrInvalid, "multiple queries for dialect spark"},
+		replaceView(viewVersion(1, 9, 1, "s", "spark")):                                                    {formaterr.ErrInvalid, "unknown schema: 9"},
+		replaceView(viewVersion(1, -1, 1, "s", "spark")):                                                   {formaterr.ErrInvalid, "no schema has been added"},
+		`[{"action":"set-current-view-version","view-version-id":9}]`:                                      {formaterr.ErrInvalid, "unknown version: 9"},
+		`[{"action":"set-current-view-version","view-version-id":-1}]`:                                     {formaterr.ErrInvalid, "no current version id"},
+		`[{"action":"assign-uuid","uuid":"x"}]`:                                                            {formaterr.ErrInvalid, "Cannot reassign uuid"},
+		`[{"action":"upgrade-format-version","format-version":2}]`:                                         {formaterr.ErrUnsupported, "Unsupported format version: 2"},
+		`[{"action":"upgrade-format-version","format-version":0}]`:                                         {formaterr.ErrInvalid, "Cannot downgrade"},
+		`[{"action":"set-current-schema","schema-id":0}]`:                                                  {formaterr.ErrInvalid, "Cannot apply update set-current-schema to a view"},
+		`[{"action":"add-view-version"}]`:                                                                  {formaterr.ErrInvalid, "Cannot parse missing field: view-version"},
+		`[{"action":"add-schema"}]`:                                                                        {formaterr.ErrInvalid, "Cannot parse missing field: schema"},
+		replaceView(strings.Replace(viewVersion(1, 0, 1, "s", "spark"), `"type":"sql"`, `"type":"ir"`, 1)): {formaterr.ErrUnsupported, "unsupported view representation: ir"},
 	} {
 		_, _, err := commitView(t, testNow, view, updates)
 		if !errors.Is(err, c.class) || !strings.Contains(fmt.Sprint(err), c.text) {
@@ -175,7 +176,7 @@ func TestViewCommitsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := iceberg.Apply(t.Context(), testEnv(testNow), newTable(t, "2", nil), nil, ups); !errors.Is(err, iceberg.ErrInvalid) {
+	if _, _, err := iceberg.Apply(t.Context(), testEnv(testNow), newTable(t, "2", nil), nil, ups); !errors.Is(err, formaterr.ErrInvalid) {
 		t.Errorf("a table took a view's update: %v", err)
 	}
 }
@@ -188,9 +189,9 @@ func TestViewRequirements(t *testing.T) {
 		class     error
 	}{
 		{`[{"type":"assert-view-uuid","uuid":"5F0A0000-0000-4000-8000-000000000001"}]`, "", nil},
-		{`[{"type":"assert-view-uuid","uuid":"x"}]`, "Requirement failed: view UUID does not match: expected 5f0a0000-0000-4000-8000-000000000001 != x", iceberg.ErrRequirementFailed},
-		{`[{"type":"assert-create"}]`, "Requirement failed: view already exists", iceberg.ErrRequirementFailed},
-		{`[{"type":"assert-table-uuid","uuid":"x"}]`, "Cannot validate assert-table-uuid against a view", iceberg.ErrInvalid},
+		{`[{"type":"assert-view-uuid","uuid":"x"}]`, "Requirement failed: view UUID does not match: expected 5f0a0000-0000-4000-8000-000000000001 != x", formaterr.ErrRequirementFailed},
+		{`[{"type":"assert-create"}]`, "Requirement failed: view already exists", formaterr.ErrRequirementFailed},
+		{`[{"type":"assert-table-uuid","uuid":"x"}]`, "Cannot validate assert-table-uuid against a view", formaterr.ErrInvalid},
 	} {
 		reqs, err := iceberg.ParseRequirements([]byte(c.raw))
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -109,7 +110,7 @@ func (c *claimants) read(ctx context.Context, table *catalog.Claimant, directori
 	if err == nil {
 		err = t.walkOthers(ctx, walked.known, keep)
 	}
-	if _, damaged := errors.AsType[*reach.Damage](err); damaged || errors.Is(err, storage.ErrNotFound) || errors.Is(err, iceberg.ErrCorrupt) {
+	if _, damaged := errors.AsType[*reach.Damage](err); damaged || errors.Is(err, storage.ErrNotFound) || errors.Is(err, formaterr.ErrCorrupt) {
 		walked.incomplete, err = true, nil
 	}
 	if err == nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
@@ -82,7 +83,7 @@ func (m *maintained) nextRun(results []*state.JobResult, interrupted, brief bool
 		return 0, err
 	}
 	t, err := m.metadata()
-	if errors.Is(err, iceberg.ErrCorrupt) {
+	if errors.Is(err, formaterr.ErrCorrupt) {
 		return 0, nil
 	}
 	if err != nil {

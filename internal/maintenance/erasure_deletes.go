@@ -3,6 +3,7 @@ package maintenance
 import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // noticeDeletes restarts the deadline while no delete waits for erasure, so that an old tag alone raises no alert. It never moves the date.
@@ -45,7 +46,7 @@ func onlyAppends(t *iceberg.Table, from, to *state.ErasureCheck) bool {
 	return sequence == to.SequenceNumber && (head == to.SnapshotId || t.NextSnapshotOrdinal() == 0)
 }
 
-func countFields(fields []iceberg.Field) (count int) {
+func countFields(fields []types.Field) (count int) {
 	for _, f := range fields {
 		if count += countFields(f.Type.Fields); f.ID > 0 {
 			count++

@@ -12,13 +12,14 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
 // refusalOf returns the reason why a table is skipped, or an error after which the task is retried.
 func refusalOf(err error) (string, error) {
-	if errors.Is(err, iceberg.ErrCorrupt) {
+	if errors.Is(err, formaterr.ErrCorrupt) {
 		return "the table's metadata is damaged; run floeberg table verify", nil
 	}
 	switch ledger.KindOf(err) {

@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/claims"
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -167,7 +167,7 @@ func (s *search) read(ctx context.Context, found *usedFiles, since uint64) error
 		err = t.walk(ctx, reach.Known{}, found.visitor(t.walker.Folders))
 	}
 	switch {
-	case errors.Is(err, storage.ErrUnavailable), ledger.KindOf(err) == ledger.KindUnavailable && !errors.Is(err, iceberg.ErrCorrupt):
+	case errors.Is(err, storage.ErrUnavailable), ledger.KindOf(err) == ledger.KindUnavailable && !errors.Is(err, formaterr.ErrCorrupt):
 		return err
 	case errors.Is(err, storage.ErrNotFound):
 	case err != nil:

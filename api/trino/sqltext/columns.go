@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // ErrOtherTable is returned when no schema of the table has the columns that Trino asks about.
@@ -37,7 +37,7 @@ func (r *Restrictions) Masks(columns []Column) ([]string, error) {
 			continue
 		}
 		for _, s := range schemas {
-			for _, f := range s[iceberg.FoldName(c.Name)] {
+			for _, f := range s[types.FoldName(c.Name)] {
 				switch mask := r.mask(f, identifier(f.Name)); {
 				case out[i] == "":
 					out[i] = mask
@@ -51,7 +51,7 @@ func (r *Restrictions) Masks(columns []Column) ([]string, error) {
 }
 
 // schema has the top-level columns of a schema by their folded names.
-type schema map[string][]iceberg.Field
+type schema map[string][]types.Field
 
 // schemasWith returns the schemas that fit the columns best: by their names, then their order, then their types.
 func (r *Restrictions) schemasWith(columns []Column) (best []schema) {
@@ -59,14 +59,14 @@ func (r *Restrictions) schemasWith(columns []Column) (best []schema) {
 	for _, fields := range r.schemas {
 		s := schema{}
 		for _, f := range fields {
-			s[iceberg.FoldName(f.Name)] = append(s[iceberg.FoldName(f.Name)], f)
+			s[types.FoldName(f.Name)] = append(s[types.FoldName(f.Name)], f)
 		}
 		fit := 0
 		switch {
-		case slices.ContainsFunc(columns, func(c Column) bool { return s[iceberg.FoldName(c.Name)] == nil }):
+		case slices.ContainsFunc(columns, func(c Column) bool { return s[types.FoldName(c.Name)] == nil }):
 			continue
-		case !slices.EqualFunc(fields, columns, func(f iceberg.Field, c Column) bool { return iceberg.FoldName(f.Name) == iceberg.FoldName(c.Name) }):
-		case !slices.EqualFunc(fields, columns, func(f iceberg.Field, c Column) bool { return plainType(typeName(f.Type)) == plainType(c.Type) }):
+		case !slices.EqualFunc(fields, columns, func(f types.Field, c Column) bool { return types.FoldName(f.Name) == types.FoldName(c.Name) }):
+		case !slices.EqualFunc(fields, columns, func(f types.Field, c Column) bool { return plainType(typeName(f.Type)) == plainType(c.Type) }):
 			fit = 1
 		default:
 			fit = 2
@@ -82,20 +82,20 @@ func (r *Restrictions) schemasWith(columns []Column) (best []schema) {
 }
 
 // plainType removes the parts of a type's name that differ between versions of Trino.
-func plainType(name string) string { return iceberg.FoldName(typeNoise.Replace(name)) }
+func plainType(name string) string { return types.FoldName(typeNoise.Replace(name)) }
 
 var typeNoise = strings.NewReplacer(`"`, "", " ", "")
 
-var typeNames = map[iceberg.Kind]string{
-	iceberg.KindInt: "integer", iceberg.KindLong: "bigint", iceberg.KindFloat: "real", iceberg.KindString: "varchar",
-	iceberg.KindFixed: "varbinary", iceberg.KindBinary: "varbinary", iceberg.KindTime: "time(6)",
-	iceberg.KindTimestamp: "timestamp(6)", iceberg.KindTimestamptz: "timestamp(6) with time zone",
-	iceberg.KindTimestampNs: "timestamp(9)", iceberg.KindTimestamptzNs: "timestamp(9) with time zone",
-	iceberg.KindStruct: "row", iceberg.KindList: "array", iceberg.KindMap: "map",
+var typeNames = map[types.Kind]string{
+	types.KindInt: "integer", types.KindLong: "bigint", types.KindFloat: "real", types.KindString: "varchar",
+	types.KindFixed: "varbinary", types.KindBinary: "varbinary", types.KindTime: "time(6)",
+	types.KindTimestamp: "timestamp(6)", types.KindTimestamptz: "timestamp(6) with time zone",
+	types.KindTimestampNs: "timestamp(9)", types.KindTimestamptzNs: "timestamp(9) with time zone",
+	types.KindStruct: "row", types.KindList: "array", types.KindMap: "map",
 }
 
 // typeName returns the name that Trino shows for a type. It is not SQL: the names of fields have no quotes.
-func typeName(t *iceberg.Type) string {
+func typeName(t *types.Type) string {
 	name, ok := typeNames[t.Kind]
 	if !ok {
 		return t.String()
@@ -105,7 +105,7 @@ func typeName(t *iceberg.Type) string {
 	}
 	parts := make([]string, len(t.Fields))
 	for i, f := range t.Fields {
-		if parts[i] = typeName(f.Type); t.Kind == iceberg.KindStruct {
+		if parts[i] = typeName(f.Type); t.Kind == types.KindStruct {
 			parts[i] = f.Name + " " + parts[i]
 		}
 	}

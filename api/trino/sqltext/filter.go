@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/authz/restriction"
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // Restrictions are the restrictions of one table.
@@ -16,11 +16,11 @@ type Restrictions struct {
 
 	set     restriction.Set
 	bound   *restriction.Bound
-	schemas [][]iceberg.Field
+	schemas [][]types.Field
 }
 
 // Translate returns restriction.ErrUnfit or ErrUntranslatable if nothing of the table may be read.
-func Translate(set restriction.Set, l *iceberg.Lineage) (*Restrictions, error) {
+func Translate(set restriction.Set, l *types.Lineage) (*Restrictions, error) {
 	bound, err := set.Bind(l)
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ var forms = map[string]string{
 // emptySets has the forms of the predicates with a set of no values, which SQL can't write.
 var emptySets = map[string]string{"in": "IF(%s IS NOT NULL, false)", "not-in": forms["not-null"]}
 
-func (r *Restrictions) condition(c iceberg.Condition) (string, error) {
+func (r *Restrictions) condition(c types.Condition) (string, error) {
 	form, ok := forms[c.Op]
 	if !ok {
 		return "", fmt.Errorf("%w: the predicate %s", ErrUntranslatable, c.Op)
@@ -99,7 +99,7 @@ func (r *Restrictions) condition(c iceberg.Condition) (string, error) {
 
 // reference returns the SQL of a field. Trino looks the names up in the schema of the snapshot that it reads, so they must
 // mean this field or none in each schema.
-func (r *Restrictions) reference(path []iceberg.Field) (string, error) {
+func (r *Restrictions) reference(path []types.Field) (string, error) {
 	for _, fields := range r.schemas {
 		if meansOther(fields, path) {
 			return "", fmt.Errorf("%w: another field has had the name of %s", ErrUntranslatable, path[len(path)-1].Name)
@@ -116,11 +116,11 @@ func (r *Restrictions) reference(path []iceberg.Field) (string, error) {
 }
 
 // meansOther reports whether the names of a path lead to another field than its last.
-func meansOther(fields, path []iceberg.Field) bool {
-	name := iceberg.FoldName(path[0].Name)
-	return slices.ContainsFunc(fields, func(f iceberg.Field) bool {
+func meansOther(fields, path []types.Field) bool {
+	name := types.FoldName(path[0].Name)
+	return slices.ContainsFunc(fields, func(f types.Field) bool {
 		switch {
-		case iceberg.FoldName(f.Name) != name:
+		case types.FoldName(f.Name) != name:
 			return false
 		case len(path) == 1:
 			return f.ID != path[0].ID

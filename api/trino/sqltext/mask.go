@@ -6,18 +6,18 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/authz/restriction"
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // null hides a value of any type. Trino converts each mask to the type of its column, if no value can get lost.
 const null = "NULL"
 
 // mask returns the SQL that replaces the value of a field, or "" if nothing in it is masked.
-func (r *Restrictions) mask(f iceberg.Field, value string) string {
+func (r *Restrictions) mask(f types.Field, value string) string {
 	if action := r.bound.MaskOf(f.ID); action != "" {
 		return apply(action, f.Type, value)
 	}
-	if f.Type.Kind != iceberg.KindStruct {
+	if f.Type.Kind != types.KindStruct {
 		return ""
 	}
 	parts, masked := make([]string, len(f.Type.Fields)), false
@@ -33,7 +33,7 @@ func (r *Restrictions) mask(f iceberg.Field, value string) string {
 }
 
 // apply returns the SQL of an action. Binding has checked that it fits the type.
-func apply(action restriction.Action, t *iceberg.Type, value string) string {
+func apply(action restriction.Action, t *types.Type, value string) string {
 	switch action {
 	case restriction.MaskToFixedValue:
 		return fixedValue(t)
@@ -63,29 +63,29 @@ func alphanum(value string) string {
 }
 
 // hashes has SHA-256 for each type. Integers go in and come out in little-endian order.
-var hashes = map[iceberg.Kind]string{
-	iceberg.KindString: "lower(to_hex(sha256(to_utf8(%s))))",
-	iceberg.KindBinary: "sha256(%s)",
-	iceberg.KindInt:    "from_big_endian_32(reverse(substr(sha256(reverse(to_big_endian_32(%s))), 1, 4)))",
-	iceberg.KindLong:   "from_big_endian_64(reverse(substr(sha256(reverse(to_big_endian_64(%s))), 1, 8)))",
+var hashes = map[types.Kind]string{
+	types.KindString: "lower(to_hex(sha256(to_utf8(%s))))",
+	types.KindBinary: "sha256(%s)",
+	types.KindInt:    "from_big_endian_32(reverse(substr(sha256(reverse(to_big_endian_32(%s))), 1, 4)))",
+	types.KindLong:   "from_big_endian_64(reverse(substr(sha256(reverse(to_big_endian_64(%s))), 1, 8)))",
 }
 
-var fixedValues = map[iceberg.Kind]string{
-	iceberg.KindBoolean: "false", iceberg.KindInt: "0", iceberg.KindLong: "0", iceberg.KindFloat: "REAL '0'", iceberg.KindDouble: "DOUBLE '0'",
-	iceberg.KindDate: "DATE '1970-01-01'", iceberg.KindTime: "TIME '00:00:00'",
-	iceberg.KindTimestamp: "TIMESTAMP '1970-01-01 00:00:00'", iceberg.KindTimestamptz: "TIMESTAMP '1970-01-01 00:00:00 UTC'",
-	iceberg.KindTimestampNs: "TIMESTAMP '1970-01-01 00:00:00'", iceberg.KindTimestamptzNs: "TIMESTAMP '1970-01-01 00:00:00 UTC'",
-	iceberg.KindString: "'XXXXXXXX'", iceberg.KindUUID: "UUID '00000000-0000-0000-0000-000000000000'", iceberg.KindBinary: "X''",
-	iceberg.KindList: "ARRAY[]", iceberg.KindMap: "MAP()",
+var fixedValues = map[types.Kind]string{
+	types.KindBoolean: "false", types.KindInt: "0", types.KindLong: "0", types.KindFloat: "REAL '0'", types.KindDouble: "DOUBLE '0'",
+	types.KindDate: "DATE '1970-01-01'", types.KindTime: "TIME '00:00:00'",
+	types.KindTimestamp: "TIMESTAMP '1970-01-01 00:00:00'", types.KindTimestamptz: "TIMESTAMP '1970-01-01 00:00:00 UTC'",
+	types.KindTimestampNs: "TIMESTAMP '1970-01-01 00:00:00'", types.KindTimestamptzNs: "TIMESTAMP '1970-01-01 00:00:00 UTC'",
+	types.KindString: "'XXXXXXXX'", types.KindUUID: "UUID '00000000-0000-0000-0000-000000000000'", types.KindBinary: "X''",
+	types.KindList: "ARRAY[]", types.KindMap: "MAP()",
 }
 
-func fixedValue(t *iceberg.Type) string {
+func fixedValue(t *types.Type) string {
 	switch t.Kind {
-	case iceberg.KindDecimal:
+	case types.KindDecimal:
 		return "CAST(0 AS " + t.String() + ")"
-	case iceberg.KindFixed:
+	case types.KindFixed:
 		return "rpad(X'', " + strings.Trim(t.String(), "fixed[]") + ", X'00')"
-	case iceberg.KindStruct:
+	case types.KindStruct:
 		parts := make([]string, len(t.Fields))
 		for i, f := range t.Fields {
 			parts[i] = fixedValue(f.Type)

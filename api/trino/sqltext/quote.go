@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // ErrUntranslatable is returned when Trino's SQL can't express a restriction safely.
@@ -18,17 +18,17 @@ func identifier(name string) string { return `"` + strings.ReplaceAll(name, `"`,
 func text(value string) string      { return "'" + strings.ReplaceAll(value, "'", "''") + "'" }
 
 // literalPrefixes has the word before the quoted text of a literal.
-var literalPrefixes = map[iceberg.Kind]string{
-	iceberg.KindBoolean: "BOOLEAN ", iceberg.KindInt: "INTEGER ", iceberg.KindLong: "BIGINT ",
-	iceberg.KindFloat: "REAL ", iceberg.KindDouble: "DOUBLE ", iceberg.KindDecimal: "DECIMAL ",
-	iceberg.KindDate: "DATE ", iceberg.KindTime: "TIME ",
-	iceberg.KindTimestamp: "TIMESTAMP ", iceberg.KindTimestamptz: "TIMESTAMP ",
-	iceberg.KindTimestampNs: "TIMESTAMP ", iceberg.KindTimestamptzNs: "TIMESTAMP ",
-	iceberg.KindString: "", iceberg.KindUUID: "UUID ", iceberg.KindFixed: "X", iceberg.KindBinary: "X",
+var literalPrefixes = map[types.Kind]string{
+	types.KindBoolean: "BOOLEAN ", types.KindInt: "INTEGER ", types.KindLong: "BIGINT ",
+	types.KindFloat: "REAL ", types.KindDouble: "DOUBLE ", types.KindDecimal: "DECIMAL ",
+	types.KindDate: "DATE ", types.KindTime: "TIME ",
+	types.KindTimestamp: "TIMESTAMP ", types.KindTimestamptz: "TIMESTAMP ",
+	types.KindTimestampNs: "TIMESTAMP ", types.KindTimestamptzNs: "TIMESTAMP ",
+	types.KindString: "", types.KindUUID: "UUID ", types.KindFixed: "X", types.KindBinary: "X",
 }
 
 // literal returns the SQL of a value of iceberg.Condition.
-func literal(t *iceberg.Type, value string) (string, error) {
+func literal(t *types.Type, value string) (string, error) {
 	prefix, ok := literalPrefixes[t.Kind]
 	if prefix == "DATE " || prefix == "TIMESTAMP " {
 		ok = strings.IndexByte(value, '-') == len("2026") // Years with a sign are rare, and engines disagree on them.

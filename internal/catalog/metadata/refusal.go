@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/storage/storepath"
@@ -13,11 +13,11 @@ import (
 // Refusal turns an error of package iceberg into a refusal.
 func Refusal(err error) error {
 	switch {
-	case errors.Is(err, iceberg.ErrRequirementFailed), errors.Is(err, iceberg.ErrStale):
+	case errors.Is(err, formaterr.ErrRequirementFailed), errors.Is(err, formaterr.ErrStale):
 		return &ledger.Error{Kind: ledger.KindCommitFailed, Message: err.Error()}
-	case errors.Is(err, iceberg.ErrCorrupt):
+	case errors.Is(err, formaterr.ErrCorrupt):
 		return ledger.Unreadable(err)
-	case errors.Is(err, iceberg.ErrUnsupported):
+	case errors.Is(err, formaterr.ErrUnsupported):
 		return &ledger.Error{Kind: ledger.KindUnsupported, Message: err.Error()}
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return err

@@ -8,12 +8,13 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // description has the searchable parts of a namespace, a table or a view.
 type description struct {
 	name, location, uuid string
-	schema               *iceberg.Schema
+	schema               *types.Schema
 	properties           map[string]string
 }
 

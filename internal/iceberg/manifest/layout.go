@@ -8,13 +8,14 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // Layout is the form of the manifests of one partition spec, with the types of one schema. It is immutable.
 type Layout struct {
-	spec   *iceberg.PartitionSpec
-	types  []*iceberg.Type // of the partition values
-	header []string        // names and values in turn
+	spec   *types.PartitionSpec
+	types  []*types.Type // of the partition values
+	header []string      // names and values in turn
 	schema *schema
 	// version is the format version.
 	version int
@@ -22,12 +23,12 @@ type Layout struct {
 
 // NewLayout returns the layout for a partition spec of a table. It returns ErrUnsupported if the type or the
 // encoding of a partition value is in doubt.
-func NewLayout(t *iceberg.Table, spec *iceberg.PartitionSpec) (*Layout, error) {
+func NewLayout(t *iceberg.Table, spec *types.PartitionSpec) (*Layout, error) {
 	return NewLayoutOf(t, spec, t.Schema(nil))
 }
 
 // NewLayoutOf is NewLayout for another schema than the current one.
-func NewLayoutOf(t *iceberg.Table, spec *iceberg.PartitionSpec, schema *iceberg.Schema) (*Layout, error) {
+func NewLayoutOf(t *iceberg.Table, spec *types.PartitionSpec, schema *types.Schema) (*Layout, error) {
 	l := &Layout{spec: spec, version: t.FormatVersion()}
 	if l.version >= len(listSchemas) {
 		return nil, fmt.Errorf("%w: manifests of format version %d can't be written", ErrUnsupported, l.version)
@@ -58,7 +59,7 @@ func NewLayoutOf(t *iceberg.Table, spec *iceberg.PartitionSpec, schema *iceberg.
 
 // HasDisputedOrder reports whether clients order the values of the partition field at a position differently.
 func (l *Layout) HasDisputedOrder(position int) bool {
-	return l.types[position].IsFloat() || l.types[position].Kind == iceberg.KindUUID
+	return l.types[position].IsFloat() || l.types[position].Kind == types.KindUUID
 }
 
 // HidingField returns the name of a partition field whose summary in a manifest list rules out a file of that manifest, or "".
@@ -78,7 +79,7 @@ func (l *Layout) HidingField(listed *Listed, r *Record) string {
 }
 
 // partitionType returns the type of a field's values. For a dropped column, it follows the last schema that has it.
-func partitionType(t *iceberg.Table, schema *iceberg.Schema, f *iceberg.PartitionField) (*iceberg.Type, error) {
+func partitionType(t *iceberg.Table, schema *types.Schema, f *types.PartitionField) (*types.Type, error) {
 	source, _, err := t.FieldType(schema, f.SourceIDs[0])
 	if err != nil {
 		return nil, fmt.Errorf("%w: no schema has the column of partition field %s", ErrUnsupported, f.Name)
@@ -94,7 +95,7 @@ func partitionType(t *iceberg.Table, schema *iceberg.Schema, f *iceberg.Partitio
 }
 
 // partitionSchema returns the Avro field of a partition field. It escapes the characters that Avro forbids in names.
-func partitionSchema(f *iceberg.PartitionField, avro string) string {
+func partitionSchema(f *types.PartitionField, avro string) string {
 	var name strings.Builder
 	for i, r := range f.Name {
 		switch digit := r >= '0' && r <= '9'; {

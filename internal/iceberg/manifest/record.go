@@ -3,7 +3,7 @@ package manifest
 import (
 	"encoding/binary"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // Status marks a file as added, kept or deleted by the snapshot that wrote the manifest.
@@ -39,7 +39,7 @@ type Record struct {
 
 // PartitionValue is the value of a partition field. Its zero value is null.
 type PartitionValue struct {
-	Value iceberg.Value
+	Value types.Value
 	Valid bool
 }
 

@@ -7,7 +7,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // Records yields the entries of a manifest of the layout's spec, without those of removed files, and stops after the first
@@ -250,5 +250,5 @@ func (l *Layout) fieldIndex(id, position int) int {
 	if id < 0 && position < len(l.spec.Fields) {
 		return position
 	}
-	return slices.IndexFunc(l.spec.Fields, func(f iceberg.PartitionField) bool { return f.FieldID == id })
+	return slices.IndexFunc(l.spec.Fields, func(f types.PartitionField) bool { return f.FieldID == id })
 }

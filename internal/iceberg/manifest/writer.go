@@ -9,7 +9,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // writtenBlockBytes is the size before compression at which a Writer ends a block.
@@ -32,7 +32,7 @@ type Writer struct {
 // partitionRange describes the values of a partition field.
 type partitionRange struct {
 	hasNull, hasNaN, hasValue bool
-	lower, upper              iceberg.Value
+	lower, upper              types.Value
 }
 
 // NewWriter begins a manifest of data files or of delete files, for the snapshot with an id and a sequence number.
@@ -89,11 +89,11 @@ func (w *Writer) count(r *Record) {
 	}
 }
 
-func (p *partitionRange) add(v PartitionValue, t *iceberg.Type) {
+func (p *partitionRange) add(v PartitionValue, t *types.Type) {
 	switch {
 	case !v.Valid:
 		p.hasNull = true
-	case t.IsFloat() && v.Value == iceberg.NaN:
+	case t.IsFloat() && v.Value == types.NaN:
 		p.hasNaN = true
 	case !p.hasValue:
 		p.hasValue, p.lower, p.upper = true, v.Value, v.Value

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // summary has the counts and the extremes of some entries of a column.
@@ -34,7 +34,7 @@ func (s *summary) addValues(c *column, v *values) {
 		return
 	}
 	added := summary{lower: v.at(lower), upper: v.at(upper)}
-	if c.field.Type.Kind == iceberg.KindUUID {
+	if c.field.Type.Kind == types.KindUUID {
 		added.javaLower, added.javaUpper = newJavaUUID(added.lower), newJavaUUID(added.lower)
 		for i := range v.count() {
 			u := newJavaUUID(v.at(i))
@@ -83,12 +83,12 @@ func (s *summary) truncateBounds(c *column, length int) (lower, upper []byte) {
 	}
 	lower, upper = head(s.lower), head(s.upper)
 	switch c.field.Type.Kind {
-	case iceberg.KindBinary:
+	case types.KindBinary:
 		lower = lower[:min(len(lower), length)]
 		if len(upper) > length {
 			upper = nextBytes(upper[:length])
 		}
-	case iceberg.KindString:
+	case types.KindString:
 		if lower = firstCharacters(lower, length); !utf8.Valid(lower) {
 			lower = nil
 		}

@@ -7,12 +7,13 @@ import (
 
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // partitionOf returns the fields of a file's partition spec, and their values.
-func partitionOf(t *iceberg.Table, f *scan.File) (fields []iceberg.PartitionField, values []json.RawMessage, err error) {
+func partitionOf(t *iceberg.Table, f *scan.File) (fields []types.PartitionField, values []json.RawMessage, err error) {
 	specs := t.PartitionSpecs()
-	at := slices.IndexFunc(specs, func(s *iceberg.PartitionSpec) bool { return s.ID == f.SpecID })
+	at := slices.IndexFunc(specs, func(s *types.PartitionSpec) bool { return s.ID == f.SpecID })
 	if at < 0 {
 		return nil, nil, refuse("data file %s has the partition spec %d, which the table lacks", f.Path, f.SpecID)
 	}
@@ -43,7 +44,7 @@ func isNull(raw []byte) bool { return raw == nil || string(raw) == "null" }
 // parseConstant converts a JSON value to the form in which the column is stored.
 func (c *column) parseConstant(raw []byte) ([]byte, error) {
 	value, ok := c.field.Type.BinaryFromJSON(raw)
-	if ok && c.field.Type.Kind == iceberg.KindDecimal {
+	if ok && c.field.Type.Kind == types.KindDecimal {
 		value, ok = appendDecimal(nil, value, &c.element)
 	}
 	if !ok {

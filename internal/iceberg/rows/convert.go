@@ -9,7 +9,7 @@ import (
 	"github.com/parquet-go/parquet-go/deprecated"
 	"github.com/parquet-go/parquet-go/format"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // conversion appends a value of a file in the form of the table's column, which has a fixed width.
@@ -27,38 +27,38 @@ func newConversion(from *format.SchemaElement, c *column) (conversion, error) {
 	case nil:
 		switch {
 		case !known:
-		case same && (c.element.LogicalType.Value == nil || kind == iceberg.KindString || kind == iceberg.KindUUID):
+		case same && (c.element.LogicalType.Value == nil || kind == types.KindString || kind == types.KindUUID):
 			return nil, nil
-		case physical == format.Int32 && kind == iceberg.KindLong:
+		case physical == format.Int32 && kind == types.KindLong:
 			return multiplyBy(1), nil
-		case physical == format.Float && kind == iceberg.KindDouble:
+		case physical == format.Float && kind == types.KindDouble:
 			return widenFloat, nil
 		}
 	case *format.IntType:
 		switch {
 		case !integer || !t.IsSigned && t.BitWidth >= 32:
-		case same && (kind == iceberg.KindInt || kind == iceberg.KindLong):
+		case same && (kind == types.KindInt || kind == types.KindLong):
 			return nil, nil
-		case kind == iceberg.KindLong:
+		case kind == types.KindLong:
 			return multiplyBy(1), nil
 		}
 	case *format.StringType, *format.EnumType, *format.JsonType:
-		if same && (kind == iceberg.KindString || kind == iceberg.KindBinary) {
+		if same && (kind == types.KindString || kind == types.KindBinary) {
 			return nil, nil
 		}
 	case *format.UUIDType:
-		if same && (kind == iceberg.KindUUID || kind == iceberg.KindFixed) {
+		if same && (kind == types.KindUUID || kind == types.KindFixed) {
 			return nil, nil
 		}
 	case *format.DateType:
 		switch {
-		case same && kind == iceberg.KindDate:
+		case same && kind == types.KindDate:
 			return nil, nil
-		case physical == format.Int32 && (kind == iceberg.KindTimestamp || kind == iceberg.KindTimestampNs):
+		case physical == format.Int32 && (kind == types.KindTimestamp || kind == types.KindTimestampNs):
 			return multiplyBy(int64(24 * time.Hour / timestampUnit(kind))), nil
 		}
 	case *format.TimeType:
-		if integer && kind == iceberg.KindTime && t.Unit.Value != nil && t.Unit.Value.Duration() >= time.Microsecond {
+		if integer && kind == types.KindTime && t.Unit.Value != nil && t.Unit.Value.Duration() >= time.Microsecond {
 			return changeUnit(same, t.Unit.Value.Duration(), time.Microsecond), nil
 		}
 	case *format.TimestampType:
@@ -68,7 +68,7 @@ func newConversion(from *format.SchemaElement, c *column) (conversion, error) {
 	case *format.DecimalType:
 		precision, scale := c.field.Type.Digits()
 		switch {
-		case kind != iceberg.KindDecimal || int(t.Scale) != scale || int(t.Precision) > precision:
+		case kind != types.KindDecimal || int(t.Scale) != scale || int(t.Precision) > precision:
 		case same:
 			return nil, nil
 		case integer:
@@ -116,11 +116,11 @@ func logicalType(e *format.SchemaElement) (format.LogicalTypeValue, bool) {
 }
 
 // timestampUnit returns 0 for a type that is not a timestamp.
-func timestampUnit(kind iceberg.Kind) time.Duration {
+func timestampUnit(kind types.Kind) time.Duration {
 	switch kind {
-	case iceberg.KindTimestamp, iceberg.KindTimestamptz:
+	case types.KindTimestamp, types.KindTimestamptz:
 		return time.Microsecond
-	case iceberg.KindTimestampNs, iceberg.KindTimestamptzNs:
+	case types.KindTimestampNs, types.KindTimestamptzNs:
 		return time.Nanosecond
 	}
 	return 0

@@ -6,8 +6,8 @@ import (
 
 	"github.com/RoaringBitmap/roaring/v2"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // rowMask has a bit for each row of a data file. The bit is set if the row is deleted.
@@ -98,8 +98,8 @@ func (d *positionDeletes) take(ctx context.Context, task *scan.Task) (*rowMask, 
 }
 
 // positionFields returns the fields of position deletes: the path and the position.
-func positionFields() []iceberg.Field {
-	return []iceberg.Field{*reservedField(filePathField, "file_path", iceberg.KindString, true), *reservedField(positionField, "pos", iceberg.KindLong, true)}
+func positionFields() []types.Field {
+	return []types.Field{*reservedField(filePathField, "file_path", types.KindString, true), *reservedField(positionField, "pos", types.KindLong, true)}
 }
 
 func positionColumns() []*column {

@@ -6,7 +6,7 @@ import (
 	"github.com/parquet-go/parquet-go/deprecated"
 	"github.com/parquet-go/parquet-go/format"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // node is an element of a file's schema. Its FieldID is 0 if it has none.
@@ -71,25 +71,25 @@ func (n *node) hasIDs() bool {
 }
 
 // kind returns KindStruct, KindList or KindMap for a group, and 0 for a leaf.
-func (n *node) kind() iceberg.Kind {
+func (n *node) kind() types.Kind {
 	_, isList := n.LogicalType.Value.(*format.ListType)
 	_, isMap := n.LogicalType.Value.(*format.MapType)
 	switch converted, ok := n.ConvertedType.Get(); {
 	case n.children == nil:
 		return 0
 	case isList || ok && converted == deprecated.List:
-		return iceberg.KindList
+		return types.KindList
 	case isMap || ok && (converted == deprecated.Map || converted == deprecated.MapKeyValue):
-		return iceberg.KindMap
+		return types.KindMap
 	}
-	return iceberg.KindStruct
+	return types.KindStruct
 }
 
 // members returns the element of a list, or the key and the value of a map. It refuses the layouts
 // of old writers, which readers interpret differently.
 func (n *node) members() ([]*node, error) {
 	repeated, count := n.children[0], 2
-	if n.kind() == iceberg.KindList {
+	if n.kind() == types.KindList {
 		count = 1
 	}
 	if len(n.children) != 1 || repeated.RepetitionType.V != format.Repeated || len(repeated.children) != count ||
@@ -118,7 +118,7 @@ func (n *node) field(id int) (*node, error) {
 }
 
 // hasPath reports whether n has a field within some structs. Inspect and Rewrite refuse a struct with invalid ids.
-func (n *node) hasPath(path []*iceberg.Field) bool {
+func (n *node) hasPath(path []*types.Field) bool {
 	for _, f := range path {
 		if n, _ = n.field(f.ID); n == nil {
 			return false

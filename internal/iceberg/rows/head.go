@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 const (
@@ -23,7 +24,7 @@ var errFull = errors.New("no further row is needed")
 // Head collects the first rows of data files as text, in the table's current schema.
 type Head struct {
 	// Fields are the top-level columns.
-	Fields []iceberg.Field
+	Fields []types.Field
 	// Rows has a text for each field, or nil for null. The text of a struct, list or map is JSON.
 	Rows [][]*string
 	// Truncated is true if the next row would have exceeded the limit of bytes.

@@ -5,7 +5,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // assembler turns the vectors of a batch into rows of text.
@@ -58,7 +58,7 @@ func (a *assembler) load(r *reader, deleted []bool) error {
 }
 
 // nextRow returns the next row and its size as JSON.
-func (a *assembler) nextRow(fields []iceberg.Field) (row []*string, size int, err error) {
+func (a *assembler) nextRow(fields []types.Field) (row []*string, size int, err error) {
 	defer recoverDecoder(&err)
 	row = make([]*string, len(fields))
 	for i := range fields {
@@ -79,7 +79,7 @@ func (a *assembler) nextRow(fields []iceberg.Field) (row []*string, size int, er
 }
 
 // appendField appends the next value of a field as JSON.
-func (a *assembler) appendField(dst []byte, f *iceberg.Field, at levels) []byte {
+func (a *assembler) appendField(dst []byte, f *types.Field, at levels) []byte {
 	cursors := a.below[f.ID]
 	if len(cursors) == 0 { // the type unknown
 		return append(dst, "null"...)
@@ -94,11 +94,11 @@ func (a *assembler) appendField(dst []byte, f *iceberg.Field, at levels) []byte 
 		at.def++
 	}
 	switch f.Type.Kind {
-	case iceberg.KindStruct:
+	case types.KindStruct:
 		return append(a.appendMembers(append(dst, '{'), f.Type.Fields, at), '}')
-	case iceberg.KindList:
+	case types.KindList:
 		return append(a.appendItems(append(dst, '['), f, at), ']')
-	case iceberg.KindMap:
+	case types.KindMap:
 		return append(a.appendItems(append(dst, '{'), f, at), '}')
 	}
 	a.consume(cursors, at)
@@ -106,7 +106,7 @@ func (a *assembler) appendField(dst []byte, f *iceberg.Field, at levels) []byte 
 	return first.column.appendJSON(dst, first.vector.at(first.value-1))
 }
 
-func (a *assembler) appendMembers(dst []byte, fields []iceberg.Field, at levels) []byte {
+func (a *assembler) appendMembers(dst []byte, fields []types.Field, at levels) []byte {
 	for i := range fields {
 		if i > 0 {
 			dst = append(dst, ", "...)
@@ -118,7 +118,7 @@ func (a *assembler) appendMembers(dst []byte, fields []iceberg.Field, at levels)
 }
 
 // appendItems appends the elements of a list, or the pairs of a map. A key that is no string becomes one.
-func (a *assembler) appendItems(dst []byte, f *iceberg.Field, at levels) []byte {
+func (a *assembler) appendItems(dst []byte, f *types.Field, at levels) []byte {
 	first, fields := a.below[f.ID][0], f.Type.Fields
 	if first.vector.def[first.entry] <= at.def {
 		a.consume(a.below[f.ID], at)
@@ -127,7 +127,7 @@ func (a *assembler) appendItems(dst []byte, f *iceberg.Field, at levels) []byte 
 	at.def++
 	at.depth++
 	for {
-		if f.Type.Kind == iceberg.KindMap {
+		if f.Type.Kind == types.KindMap {
 			key := a.appendField(nil, &fields[0], at)
 			if key[0] != '"' {
 				key = appendQuoted(nil, string(key))

@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // checkImported compares a column of a file without field ids with the file's entry in the manifest.
@@ -38,12 +38,12 @@ func (f *file) checkStats(ctx context.Context, c *column, stats scan.Stats) erro
 	}
 	t, nulls := c.field.Type, int64(0)
 	bounds := t.ReadRange(string(stats.Lower), string(stats.Upper), stats.Lower != nil, stats.Upper != nil)
-	if r.columns[0].convert != nil && (t.Kind == iceberg.KindTime || timestampUnit(t.Kind) > 0) {
-		bounds = iceberg.Range{} // An import may have kept the file's unit.
+	if r.columns[0].convert != nil && (t.Kind == types.KindTime || timestampUnit(t.Kind) > 0) {
+		bounds = types.Range{} // An import may have kept the file's unit.
 	}
 	outside := func(b []byte) bool {
 		v := c.value(b)
-		return (!t.IsFloat() || v != iceberg.NaN) && bounds.Excludes(v)
+		return (!t.IsFloat() || v != types.NaN) && bounds.Excludes(v)
 	}
 	err = r.eachVector(ctx, func(v *vector) error {
 		if nulls += int64(len(v.def) - v.count()); v.contains(outside) {
@@ -83,8 +83,8 @@ func (f *file) checkIdentity(ctx context.Context, c *column, partition []byte) e
 }
 
 // value decodes a value of a vector, which always has a valid length.
-func (c *column) value(stored []byte) iceberg.Value {
-	if c.field.Type.Kind == iceberg.KindDecimal && c.width <= 8 { // an INT32 or INT64
+func (c *column) value(stored []byte) types.Value {
+	if c.field.Type.Kind == types.KindDecimal && c.width <= 8 { // an INT32 or INT64
 		stored = slices.Clone(stored)
 		slices.Reverse(stored)
 	}

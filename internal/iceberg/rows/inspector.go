@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // Inspector finds the data files of a table that must stay as they are. It is safe for concurrent use.
@@ -18,7 +19,7 @@ type Inspector struct {
 	store   Store
 	table   *iceberg.Table
 	mapping nameMapping
-	fields  []iceberg.Field
+	fields  []types.Field
 	columns []*column
 }
 
@@ -36,7 +37,7 @@ func NewInspector(store Store, t *iceberg.Table) (in *Inspector, err error) {
 }
 
 // addColumns leaves out the types that are not supported.
-func (in *Inspector) addColumns(parents []*iceberg.Field, fields []iceberg.Field) {
+func (in *Inspector) addColumns(parents []*types.Field, fields []types.Field) {
 	for i := range fields {
 		path := append(slices.Clip(parents), &fields[i])
 		if c, err := newColumn(path...); err == nil {
@@ -83,7 +84,7 @@ func (in *Inspector) checkFile(ctx context.Context, f *file, data *scan.File, ke
 	var refused error
 	for _, c := range in.columns {
 		p, err := f.project(c, identities)
-		if err == nil && p.missing && c.field.Type.Kind == iceberg.KindUUID && !isNull(identities[c.field.ID]) {
+		if err == nil && p.missing && c.field.Type.Kind == types.KindUUID && !isNull(identities[c.field.ID]) {
 			return unsafely("the file lacks the uuid column %.100s, and DuckDB reads another value from its partition; delete its rows and insert them again", c.name)
 		}
 		if err == nil && f.mapped && c.maxRep == 0 {
@@ -113,11 +114,11 @@ func (in *Inspector) open(ctx context.Context, data *scan.File) (f *file, err er
 }
 
 // requireCurrentField refuses a row or a struct that has none of its current fields. Clients don't agree on whether it is null.
-func (n *node) requireCurrentField(fields []iceberg.Field) error {
+func (n *node) requireCurrentField(fields []types.Field) error {
 	found := false
 	for _, f := range fields {
 		child, err := n.field(f.ID)
-		if err == nil && child != nil && f.Type.Kind == iceberg.KindStruct {
+		if err == nil && child != nil && f.Type.Kind == types.KindStruct {
 			err = child.requireCurrentField(f.Type.Fields)
 		}
 		if err != nil {

@@ -4,16 +4,16 @@ import (
 	"context"
 	"slices"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // DroppedFields returns a test for the ids that the table has assigned and that its current schema lacks, or nil if there are none.
 // It needs no old schema, because clients can remove those.
 func (in *Inspector) DroppedFields() func(id int) bool {
 	current := map[int]bool{}
-	var add func([]iceberg.Field)
-	add = func(fields []iceberg.Field) {
+	var add func([]types.Field)
+	add = func(fields []types.Field) {
 		for _, f := range fields {
 			if f.ID > 0 {
 				current[f.ID] = true

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // ErrEqualityKey is wrapped, together with ErrUnsafe, by the refusal of equality deletes that a client applies wrongly. MatchKeys
@@ -13,11 +13,11 @@ var ErrEqualityKey = errors.New("equality deletes use the column")
 
 // CheckKeys returns ErrEqualityKey for the keys that a client applies wrongly to any data file.
 func (in *Inspector) CheckKeys(keys []int64) error {
-	return in.checkKeys(keys, func([]*iceberg.Field) bool { return true })
+	return in.checkKeys(keys, func([]*types.Field) bool { return true })
 }
 
 // checkKeys also finds the keys that a data file lacks.
-func (in *Inspector) checkKeys(keys []int64, isStored func(path []*iceberg.Field) bool) error {
+func (in *Inspector) checkKeys(keys []int64, isStored func(path []*types.Field) bool) error {
 	if in.AnyEqualityKey {
 		return nil
 	}
@@ -30,7 +30,7 @@ func (in *Inspector) checkKeys(keys []int64, isStored func(path []*iceberg.Field
 		case path == nil: // MatchKeys refuses that.
 		case len(path) > 1:
 			fault = "Spark applies those by a field of a struct wrongly"
-		case path[0].Type.Kind == iceberg.KindUUID:
+		case path[0].Type.Kind == types.KindUUID:
 			fault = "Spark ignores those by a uuid"
 		case !isStored(path):
 			fault = "DuckDB applies them wrongly to a file without that column"

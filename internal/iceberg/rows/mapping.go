@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 const mappingProperty = iceberg.PropNameMapping
@@ -40,8 +41,8 @@ func parseNameMapping(t *iceberg.Table) (m nameMapping, err error) {
 
 // markReused compares the mapping with the fields of the next older schema. Clients move a name to the column that gets it, and then read the
 // values of older files as those of the wrong column.
-func (m nameMapping) markReused(fields []iceberg.Field) {
-	ids, inner := map[string]int{}, map[int][]iceberg.Field{}
+func (m nameMapping) markReused(fields []types.Field) {
+	ids, inner := map[string]int{}, map[int][]types.Field{}
 	for _, f := range fields {
 		ids[f.Name], inner[f.ID] = f.ID, f.Type.Fields
 	}
@@ -63,11 +64,11 @@ func (m nameMapping) markReused(fields []iceberg.Field) {
 // corrected mapping could make its values readable, but not after a rewrite.
 func (m nameMapping) apply(group *node) (err error) {
 	children, roles := group.children, []string(nil)
-	if kind := group.kind(); kind == iceberg.KindList || kind == iceberg.KindMap {
+	if kind := group.kind(); kind == types.KindList || kind == types.KindMap {
 		if children, err = group.members(); err != nil {
 			return err
 		}
-		if roles = []string{"element"}; kind == iceberg.KindMap {
+		if roles = []string{"element"}; kind == types.KindMap {
 			roles = []string{"key", "value"}
 		}
 	}

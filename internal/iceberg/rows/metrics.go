@@ -11,8 +11,8 @@ import (
 	"github.com/parquet-go/parquet-go/encoding/thrift"
 	"github.com/parquet-go/parquet-go/format"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // metricsMode selects the statistics of a column in manifests.
@@ -64,7 +64,7 @@ func parseMetricsMode(text string) (metricsMode, bool) {
 // hasBounds is false if a client would skip rows by the right bounds. Engines order NaN above all numbers. Java compares UUIDs as
 // signed numbers, and so finds none between 00… and ff…: their bounds must be the extremes in both orders.
 func (c *column) hasBounds(s *summary) bool {
-	if s.bounded && c.field.Type.Kind == iceberg.KindUUID {
+	if s.bounded && c.field.Type.Kind == types.KindUUID {
 		return newJavaUUID(s.lower) == s.javaLower && newJavaUUID(s.upper) == s.javaUpper
 	}
 	return s.bounded && s.nans == 0
@@ -88,7 +88,7 @@ func (c *column) stats(s *summary, size int64) (scan.Stats, bool) {
 		if c.field.Type.IsFloat() && readFloat(out.Upper) == 0 { // Spark's x = 0 selects -0.0, but Java's pruning does not.
 			clear(out.Upper)
 		}
-		if c.field.Type.Kind == iceberg.KindDecimal {
+		if c.field.Type.Kind == types.KindDecimal {
 			if c.element.Type.V != format.FixedLenByteArray {
 				slices.Reverse(out.Lower)
 				slices.Reverse(out.Upper)

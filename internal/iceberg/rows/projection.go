@@ -5,7 +5,7 @@ import (
 
 	"github.com/parquet-go/parquet-go/format"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // noLevel stands for a null in a field that the table requires.
@@ -35,7 +35,7 @@ func (f *file) project(c *column, identities map[int][]byte) (*projection, error
 	n := f.root
 	for i, field := range c.path {
 		var child *node
-		if i == 0 || c.path[i-1].Type.Kind == iceberg.KindStruct {
+		if i == 0 || c.path[i-1].Type.Kind == types.KindStruct {
 			var err error
 			if child, err = n.field(field.ID); err != nil {
 				return nil, err
@@ -52,7 +52,7 @@ func (f *file) project(c *column, identities map[int][]byte) (*projection, error
 			if err != nil {
 				return nil, err
 			}
-			child = members[slices.IndexFunc(c.path[i-1].Type.Fields, func(f iceberg.Field) bool { return f.ID == field.ID })]
+			child = members[slices.IndexFunc(c.path[i-1].Type.Fields, func(f types.Field) bool { return f.ID == field.ID })]
 			if int(child.FieldID) != field.ID {
 				return nil, refuse("the %s of column %s has the field id %d instead of %d", field.Name, n.Name, child.FieldID, field.ID)
 			}
@@ -90,7 +90,7 @@ func (p *projection) descend(inFile, inTable bool) {
 }
 
 // fill completes the projection for a field that the file lacks. The missing field is the column itself or a field around it.
-func (p *projection) fill(field *iceberg.Field, depth byte, identities map[int][]byte) (err error) {
+func (p *projection) fill(field *types.Field, depth byte, identities map[int][]byte) (err error) {
 	c := p.column
 	p.missing, p.depth = true, depth
 	raw, ok := identities[c.field.ID]

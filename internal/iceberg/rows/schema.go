@@ -13,6 +13,7 @@ import (
 	"github.com/parquet-go/parquet-go/format"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // The reserved field ids of the specification.
@@ -25,9 +26,9 @@ const (
 
 // column is a primitive field of a table, in the form in which new files store it.
 type column struct {
-	field *iceberg.Field
+	field *types.Field
 	// path has the enclosing fields, and then field.
-	path []*iceberg.Field
+	path []*types.Field
 	// name is the full name in the table, and storedPath the path in new files.
 	name           string
 	storedPath     []string
@@ -43,17 +44,17 @@ type column struct {
 
 func (c *column) isLineage() bool { return c.field.ID == rowIDField || c.field.ID == sequenceField }
 
-func reservedField(id int, name string, kind iceberg.Kind, required bool) *iceberg.Field {
-	return &iceberg.Field{ID: id, Name: name, Required: required, Type: &iceberg.Type{Kind: kind}}
+func reservedField(id int, name string, kind types.Kind, required bool) *types.Field {
+	return &types.Field{ID: id, Name: name, Required: required, Type: &types.Type{Kind: kind}}
 }
 
 // newColumn returns the column of the last field of a path.
-func newColumn(path ...*iceberg.Field) (*column, error) {
+func newColumn(path ...*types.Field) (*column, error) {
 	c := &column{field: path[len(path)-1], path: path}
 	var names []string
 	for i, f := range path {
 		names = append(names, f.Name)
-		if i > 0 && path[i-1].Type.Kind != iceberg.KindStruct {
+		if i > 0 && path[i-1].Type.Kind != types.KindStruct {
 			c.storedPath = append(c.storedPath, repeatedName(path[i-1].Type))
 			c.maxRep++
 			c.maxDef++
@@ -80,24 +81,24 @@ func (l *layout) setSchema(t *iceberg.Table) error {
 	}
 	if t.FormatVersion() >= 3 {
 		fields = append(slices.Clip(fields),
-			*reservedField(rowIDField, "_row_id", iceberg.KindLong, false),
-			*reservedField(sequenceField, "_last_updated_sequence_number", iceberg.KindLong, false))
+			*reservedField(rowIDField, "_row_id", types.KindLong, false),
+			*reservedField(sequenceField, "_last_updated_sequence_number", types.KindLong, false))
 	}
 	return l.addRoot(fields)
 }
 
-func (l *layout) addRoot(fields []iceberg.Field) error {
+func (l *layout) addRoot(fields []types.Field) error {
 	return l.addGroup(format.SchemaElement{Name: "table"}, nil, fields)
 }
 
 // addGroup adds a group with the fields within the last one of parents.
-func (l *layout) addGroup(group format.SchemaElement, parents []*iceberg.Field, fields []iceberg.Field) error {
+func (l *layout) addGroup(group format.SchemaElement, parents []*types.Field, fields []types.Field) error {
 	at := len(l.schema)
 	l.schema = append(l.schema, group)
 	names := map[string]bool{}
 	for i := range fields {
 		f := &fields[i]
-		if f.Type.Kind == iceberg.KindUnknown && group.RepetitionType.V != format.Repeated {
+		if f.Type.Kind == types.KindUnknown && group.RepetitionType.V != format.Repeated {
 			continue // Such a column is always null and is not stored.
 		}
 		if f.ID <= 0 {
@@ -118,15 +119,15 @@ func (l *layout) addGroup(group format.SchemaElement, parents []*iceberg.Field, 
 	return nil
 }
 
-func (l *layout) addField(path []*iceberg.Field) error {
+func (l *layout) addField(path []*types.Field) error {
 	f := path[len(path)-1]
 	e := newElement(f)
 	switch f.Type.Kind {
-	case iceberg.KindStruct:
+	case types.KindStruct:
 		return l.addGroup(e, path, f.Type.Fields)
-	case iceberg.KindList:
+	case types.KindList:
 		annotate(&e, &format.ListType{}, deprecated.List)
-	case iceberg.KindMap:
+	case types.KindMap:
 		annotate(&e, &format.MapType{}, deprecated.Map)
 	default:
 		c, err := newColumn(path...)
@@ -140,8 +141,8 @@ func (l *layout) addField(path []*iceberg.Field) error {
 	return l.addGroup(format.SchemaElement{Name: repeatedName(f.Type), RepetitionType: thrift.New(format.Repeated)}, path, f.Type.Fields)
 }
 
-func repeatedName(t *iceberg.Type) string {
-	if t.Kind == iceberg.KindMap {
+func repeatedName(t *types.Type) string {
+	if t.Kind == types.KindMap {
 		return "key_value"
 	}
 	return "list"
@@ -163,7 +164,7 @@ func storedName(name string) string {
 	return b.String()
 }
 
-func newElement(f *iceberg.Field) format.SchemaElement {
+func newElement(f *types.Field) format.SchemaElement {
 	e := format.SchemaElement{Name: storedName(f.Name), FieldID: int32(f.ID), RepetitionType: thrift.New(format.Optional)}
 	if f.Required {
 		e.RepetitionType.Set(format.Required)
@@ -177,39 +178,39 @@ func annotate(e *format.SchemaElement, logical format.LogicalTypeValue, converte
 }
 
 // setPrimitiveType sets the Parquet type that the specification gives for t. It returns false if t is not supported.
-func setPrimitiveType(e *format.SchemaElement, t *iceberg.Type) bool {
+func setPrimitiveType(e *format.SchemaElement, t *types.Type) bool {
 	physical, length := format.Int64, 0
 	micros := format.TimeUnit{Value: &format.MicroSeconds{}}
 	switch t.Kind {
-	case iceberg.KindBoolean:
+	case types.KindBoolean:
 		physical = format.Boolean
-	case iceberg.KindInt:
+	case types.KindInt:
 		physical = format.Int32
-	case iceberg.KindLong:
-	case iceberg.KindFloat:
+	case types.KindLong:
+	case types.KindFloat:
 		physical = format.Float
-	case iceberg.KindDouble:
+	case types.KindDouble:
 		physical = format.Double
-	case iceberg.KindDate:
+	case types.KindDate:
 		physical = format.Int32
 		annotate(e, &format.DateType{}, deprecated.Date)
-	case iceberg.KindTime:
+	case types.KindTime:
 		e.LogicalType.Value = &format.TimeType{Unit: micros}
-	case iceberg.KindTimestamp, iceberg.KindTimestamptz:
-		annotate(e, &format.TimestampType{IsAdjustedToUTC: t.Kind == iceberg.KindTimestamptz, Unit: micros}, deprecated.TimestampMicros)
-	case iceberg.KindTimestampNs, iceberg.KindTimestamptzNs:
-		e.LogicalType.Value = &format.TimestampType{IsAdjustedToUTC: t.Kind == iceberg.KindTimestamptzNs, Unit: format.TimeUnit{Value: &format.NanoSeconds{}}}
-	case iceberg.KindString:
+	case types.KindTimestamp, types.KindTimestamptz:
+		annotate(e, &format.TimestampType{IsAdjustedToUTC: t.Kind == types.KindTimestamptz, Unit: micros}, deprecated.TimestampMicros)
+	case types.KindTimestampNs, types.KindTimestamptzNs:
+		e.LogicalType.Value = &format.TimestampType{IsAdjustedToUTC: t.Kind == types.KindTimestamptzNs, Unit: format.TimeUnit{Value: &format.NanoSeconds{}}}
+	case types.KindString:
 		physical = format.ByteArray
 		annotate(e, &format.StringType{}, deprecated.UTF8)
-	case iceberg.KindBinary:
+	case types.KindBinary:
 		physical = format.ByteArray
-	case iceberg.KindUUID:
+	case types.KindUUID:
 		physical, length = format.FixedLenByteArray, 16
 		e.LogicalType.Value = &format.UUIDType{}
-	case iceberg.KindFixed:
+	case types.KindFixed:
 		physical, length = format.FixedLenByteArray, t.FixedLength()
-	case iceberg.KindDecimal:
+	case types.KindDecimal:
 		precision, scale := t.Digits()
 		switch {
 		case precision == 0 || scale > precision:

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // sortField is a field of a sort order. path has the enclosing structs, and then the column.
@@ -142,8 +142,8 @@ func bucketOf(value any, typ string) int64 {
 	default:
 		hashed = binary.LittleEndian.AppendUint64(nil, uint64(n.Int64()))
 	}
-	source := &iceberg.Type{Kind: iceberg.KindBinary}
-	transform, _ := (&iceberg.PartitionField{SourceIDs: []int{1}, Transform: "bucket[5]"}).TransformOf(source)
+	source := &types.Type{Kind: types.KindBinary}
+	transform, _ := (&types.PartitionField{SourceIDs: []int{1}, Transform: "bucket[5]"}).TransformOf(source)
 	v, _ := source.ReadValue(string(hashed))
 	return transform.Bucket(v)
 }

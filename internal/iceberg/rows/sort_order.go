@@ -7,6 +7,7 @@ import (
 	"github.com/parquet-go/parquet-go/format"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // sortOrder is the sort order of a table, bound to the columns of new files.
@@ -16,7 +17,7 @@ type sortOrder struct {
 }
 
 type orderField struct {
-	iceberg.SortKey
+	types.SortKey
 	column *column
 	index  int // of column in the layout
 }
@@ -60,8 +61,8 @@ func (o *sortOrder) appendKey(dst []byte, row []cursor) []byte {
 }
 
 // sortValue converts a stored value. It has the column's width, so the conversion can't fail.
-func (c *column) sortValue(stored []byte) iceberg.Value {
-	if c.field.Type.Kind == iceberg.KindDecimal && c.element.Type.V != format.FixedLenByteArray {
+func (c *column) sortValue(stored []byte) types.Value {
+	if c.field.Type.Kind == types.KindDecimal && c.element.Type.V != format.FixedLenByteArray {
 		stored = binary.BigEndian.AppendUint64(make([]byte, 0, 8), uint64(readInteger(stored)))
 	}
 	v, _ := c.field.Type.ReadValue(string(stored))

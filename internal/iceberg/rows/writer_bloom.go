@@ -12,7 +12,7 @@ import (
 	"github.com/parquet-go/parquet-go/bloom/xxhash"
 	"github.com/parquet-go/parquet-go/format"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // maxBloomBytes limits the Bloom filters of all columns of a row group, because they are held in memory.
@@ -31,7 +31,7 @@ func setBloomModes(columns []*column, properties map[string]string) error {
 	const prefix = "write.parquet.bloom-filter-"
 	columns = slices.DeleteFunc(slices.Clone(columns), func(c *column) bool {
 		// Parquet defines no hash of a boolean.
-		return c.field.Type.Kind == iceberg.KindBoolean || !strings.EqualFold(properties[prefix+"enabled.column."+c.name], "true")
+		return c.field.Type.Kind == types.KindBoolean || !strings.EqualFold(properties[prefix+"enabled.column."+c.name], "true")
 	})
 	for _, c := range columns {
 		size, err := numberProperty(properties, prefix+"max-bytes", 1<<20, 1)
@@ -61,16 +61,16 @@ func setBloomModes(columns []*column, properties map[string]string) error {
 }
 
 // addToBloom adds values in the form in which the file stores them, and in the other forms with which engines probe for them.
-func addToBloom(filter bloom.SplitBlockFilter, kind iceberg.Kind, v *values) {
+func addToBloom(filter bloom.SplitBlockFilter, kind types.Kind, v *values) {
 	var other []byte
 	for i := range v.count() {
 		value := v.at(i)
 		filter.Insert(xxhash.Sum64(value))
 		switch kind {
-		case iceberg.KindBinary, iceberg.KindFixed:
+		case types.KindBinary, types.KindFixed:
 			other = appendEscaped(other[:0], value)
 			filter.Insert(xxhash.Sum64(other))
-		case iceberg.KindFloat, iceberg.KindDouble:
+		case types.KindFloat, types.KindDouble:
 			// Engines take both zeros for equal, and all NaNs, but they probe with the bytes of their literal.
 			if f := readFloat(value); f == 0 || math.IsNaN(f) {
 				other = appendZeroOrNaN(other[:0], v.width, f != 0)

@@ -5,8 +5,9 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // Deletes are the delete files of a scan. They are immutable.
@@ -36,7 +37,7 @@ type deleteFile struct {
 
 type equalityColumn struct {
 	id  int
-	typ *iceberg.Type
+	typ *types.Type
 	column
 }
 
@@ -103,7 +104,7 @@ func (s *Scan) index(d *Deletes, p *plan, i int) error {
 	case f.Format == "puffin":
 		scope.content = vector
 		if others := d.files[scope]; others != nil {
-			return iceberg.Errorf(iceberg.ErrInvalid, "Cannot plan the scan: data file %s has several deletion vectors, in %s and %s", scope.path, others[0].Path, f.Path)
+			return formaterr.Errorf(formaterr.ErrInvalid, "Cannot plan the scan: data file %s has several deletion vectors, in %s and %s", scope.path, others[0].Path, f.Path)
 		}
 	case scope.path == "":
 		scope = p.scope(PositionDeletes)
@@ -134,7 +135,7 @@ func (d *Deletes) addTo(t *Task, p *plan, i int) error {
 	add(p.scope(EqualityDeletes))
 	if vectors := d.files[deleteScope{content: vector, path: path}]; vectors != nil {
 		if vectors[0].sequence < sequence {
-			return iceberg.Errorf(iceberg.ErrInvalid, "Cannot plan the scan: the deletion vector of %s in %s is older than the file", path, vectors[0].Path)
+			return formaterr.Errorf(formaterr.ErrInvalid, "Cannot plan the scan: the deletion vector of %s in %s is older than the file", path, vectors[0].Path)
 		}
 		t.Deletes = append(t.Deletes, vectors[0].File)
 		return nil

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
@@ -127,7 +128,7 @@ func TestDeletionVectorsThatContradict(t *testing.T) {
 	t.Parallel()
 	s := newScan(t, parse(t, tableDocument([]string{idAndDay}, byDay...)), scan.Request{})
 	vector := manifesttest.DataFile{Path: "v", Format: "PUFFIN", Content: 1, Sequence: ref(int64(2)), ReferencedFile: "a"}
-	if _, err := s.Deletes([]*manifest.Manifest{readFiles(t, 0, vector, vector)}); !errors.Is(err, iceberg.ErrInvalid) || !strings.Contains(err.Error(), "several deletion vectors") {
+	if _, err := s.Deletes([]*manifest.Manifest{readFiles(t, 0, vector, vector)}); !errors.Is(err, formaterr.ErrInvalid) || !strings.Contains(err.Error(), "several deletion vectors") {
 		t.Errorf("two vectors: %v", err)
 	}
 	deletes, err := s.Deletes([]*manifest.Manifest{readFiles(t, 0, vector)})
@@ -135,7 +136,7 @@ func TestDeletionVectorsThatContradict(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, err := range s.Files(readFiles(t, 0, manifesttest.DataFile{Path: "a", Sequence: ref(int64(3))}), deletes) {
-		if !errors.Is(err, iceberg.ErrInvalid) || !strings.Contains(err.Error(), "older than the file") {
+		if !errors.Is(err, formaterr.ErrInvalid) || !strings.Contains(err.Error(), "older than the file") {
 			t.Errorf("an old vector: %v", err)
 		}
 	}

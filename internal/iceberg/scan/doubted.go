@@ -1,8 +1,8 @@
 package scan
 
 import (
-	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // Doubted has the delete files that a caller must read to match them with data files.
@@ -63,11 +63,11 @@ func (d *Doubted) setAside(f deleteFile, p *plan, i int) bool {
 type Claim struct {
 	// Nulls and Values are false if the file has no null, and nothing else.
 	Nulls, Values bool
-	Range         iceberg.Range
+	Range         types.Range
 }
 
 // ClaimOf returns the claim of file i of a manifest about a field.
-func ClaimOf(m *manifest.Manifest, i, fieldID int, t *iceberg.Type) Claim {
+func ClaimOf(m *manifest.Manifest, i, fieldID int, t *types.Type) Claim {
 	c := (&fileRows{m: m, i: i}).column(fieldID, t)
 	return Claim{Nulls: c.nulls, Values: c.values, Range: c.Range}
 }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // bindFilters joins the filter of the client with that of the policy.
@@ -38,7 +38,7 @@ func (s *Scan) bindFilters(r *Request, masked map[int]bool) error {
 				c.JSON = nil
 			}
 		}
-		s.filter = &iceberg.Filter{Op: iceberg.OpAnd, Operands: []*iceberg.Filter{s.filter, f}}
+		s.filter = &types.Filter{Op: types.OpAnd, Operands: []*types.Filter{s.filter, f}}
 	}
 	for _, c := range comparisons(nil, s.filter) {
 		if c.Type.IsFloat() && !s.java {
@@ -52,12 +52,12 @@ func (s *Scan) bindFilters(r *Request, masked map[int]bool) error {
 
 // bindInAll binds the client's filter in each schema that it may mean. Comparisons that differ
 // between them rule out no file. The scan forgets the schemas that the filter does not fit.
-func (s *Scan) bindInAll(r *Request) (*iceberg.Filter, error) {
+func (s *Scan) bindInAll(r *Request) (*types.Filter, error) {
 	groups, err := s.groupSchemas(r)
 	if err != nil {
 		return nil, err
 	}
-	var first *iceberg.Filter
+	var first *types.Filter
 	var unfit error
 	s.schemas = nil
 	for _, group := range groups {
@@ -82,20 +82,20 @@ func (s *Scan) bindInAll(r *Request) (*iceberg.Filter, error) {
 
 // same reports whether two bindings of a comparison match the same rows. A date that became a
 // timestamp has another unit.
-func same(a, b *iceberg.Filter) bool {
+func same(a, b *types.Filter) bool {
 	return a.FieldID == b.FieldID && a.Op == b.Op && slices.Equal(a.Values, b.Values) &&
-		(len(a.Values) == 0 || (a.Column.Kind == iceberg.KindDate) == (b.Column.Kind == iceberg.KindDate))
+		(len(a.Values) == 0 || (a.Column.Kind == types.KindDate) == (b.Column.Kind == types.KindDate))
 }
 
 // leaveToClient makes a comparison of one of these columns rule out no file. It reports whether
 // the client is sure to filter the rows itself.
-func (s *Scan) leaveToClient(c *iceberg.Filter, columns ...int) bool {
-	c.Op = iceberg.OpUnknown
+func (s *Scan) leaveToClient(c *types.Filter, columns ...int) bool {
+	c.Op = types.OpUnknown
 	return !s.java || !slices.ContainsFunc(columns, s.partitionsBy)
 }
 
 // comparisons appends the comparisons of a filter.
-func comparisons(dst []*iceberg.Filter, f *iceberg.Filter) []*iceberg.Filter {
+func comparisons(dst []*types.Filter, f *types.Filter) []*types.Filter {
 	if f.Type != nil {
 		return append(dst, f)
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // Engines with Iceberg's Java library differ from other clients:
@@ -22,34 +22,34 @@ import (
 //   - They can't parse the partition value of a column that the current schema lacks.
 
 // findsNaN reports whether NaN matches a comparison if it is greater than all numbers.
-func findsNaN(c *iceberg.Filter) bool {
-	return c.Type.IsFloat() && (c.Op == iceberg.OpGreater || c.Op == iceberg.OpGreaterOrEqual)
+func findsNaN(c *types.Filter) bool {
+	return c.Type.IsFloat() && (c.Op == types.OpGreater || c.Op == types.OpGreaterOrEqual)
 }
 
 // orNaN returns a comparison for which NaN is greater than all numbers.
-func orNaN(c *iceberg.Filter) *iceberg.Filter {
+func orNaN(c *types.Filter) *types.Filter {
 	if !findsNaN(c) {
 		return c
 	}
-	nan := &iceberg.Filter{Op: iceberg.OpIsNaN, FieldID: c.FieldID, Column: c.Column, Type: c.Type}
-	return &iceberg.Filter{Op: iceberg.OpOr, Operands: []*iceberg.Filter{c, nan}}
+	nan := &types.Filter{Op: types.OpIsNaN, FieldID: c.FieldID, Column: c.Column, Type: c.Type}
+	return &types.Filter{Op: types.OpOr, Operands: []*types.Filter{c, nan}}
 }
 
 // asLibrary returns true in place of a comparison for which the library may not use statistics.
-func asLibrary(c *iceberg.Filter) *iceberg.Filter {
+func asLibrary(c *types.Filter) *types.Filter {
 	const maxValues = 200
-	if c.Transform != nil || c.Op == iceberg.OpNotIn || len(c.Values) > maxValues {
+	if c.Transform != nil || c.Op == types.OpNotIn || len(c.Values) > maxValues {
 		return always
 	}
 	return c
 }
 
 // rewrite returns a filter with other comparisons.
-func rewrite(f *iceberg.Filter, change func(*iceberg.Filter) *iceberg.Filter) *iceberg.Filter {
+func rewrite(f *types.Filter, change func(*types.Filter) *types.Filter) *types.Filter {
 	if f.Type != nil {
 		return change(f)
 	}
-	out := &iceberg.Filter{Op: f.Op}
+	out := &types.Filter{Op: f.Op}
 	for _, operand := range f.Operands {
 		out.Operands = append(out.Operands, rewrite(operand, change))
 	}
@@ -58,7 +58,7 @@ func rewrite(f *iceberg.Filter, change func(*iceberg.Filter) *iceberg.Filter) *i
 
 // withNames returns the schemas that have the columns that a request names. It ignores names that
 // none of them has, such as those of metadata columns.
-func withNames(schemas []*iceberg.Schema, r *Request) ([]*iceberg.Schema, error) {
+func withNames(schemas []*types.Schema, r *Request) ([]*types.Schema, error) {
 	if len(schemas) == 1 {
 		return schemas, nil
 	}
@@ -70,7 +70,7 @@ func withNames(schemas []*iceberg.Schema, r *Request) ([]*iceberg.Schema, error)
 	for i, name := range slices.Concat(filtered, r.Select) {
 		// The library takes the selected names from its schema, so their case is right.
 		caseSensitive := r.CaseSensitive || i >= len(filtered)
-		var having []*iceberg.Schema
+		var having []*types.Schema
 		for _, schema := range schemas {
 			if ids, err := schema.FieldIDs([]string{name}, caseSensitive); err != nil || len(ids) > 0 {
 				having = append(having, schema)
@@ -87,19 +87,19 @@ func filterColumns(r *Request) ([]string, error) {
 	if r.Filter == nil {
 		return nil, nil
 	}
-	return iceberg.FilterColumns(r.Filter)
+	return types.FilterColumns(r.Filter)
 }
 
 // groupSchemas groups the schemas of the scan. Within a group, the filter has the same columns.
-func (s *Scan) groupSchemas(r *Request) ([][]*iceberg.Schema, error) {
+func (s *Scan) groupSchemas(r *Request) ([][]*types.Schema, error) {
 	if len(s.schemas) == 1 {
-		return [][]*iceberg.Schema{s.schemas}, nil
+		return [][]*types.Schema{s.schemas}, nil
 	}
 	names, err := filterColumns(r)
 	if err != nil {
 		return nil, err
 	}
-	var groups [][]*iceberg.Schema
+	var groups [][]*types.Schema
 	index := map[string]int{}
 	for _, schema := range s.schemas {
 		var key []byte

@@ -3,38 +3,38 @@ package scan
 import (
 	"slices"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // rows has the known facts about a set of rows. The method test evaluates a comparison:
 // some is false if no row can match, and all is true if every row matches.
 type rows interface {
-	test(f *iceberg.Filter) (some, all bool)
+	test(f *types.Filter) (some, all bool)
 }
 
 // canMatch reports whether a row can match the filter.
-func canMatch(f *iceberg.Filter, r rows) bool {
+func canMatch(f *types.Filter, r rows) bool {
 	switch f.Op {
-	case iceberg.OpAnd:
+	case types.OpAnd:
 		return canMatch(f.Operands[0], r) && canMatch(f.Operands[1], r)
-	case iceberg.OpOr:
+	case types.OpOr:
 		return canMatch(f.Operands[0], r) || canMatch(f.Operands[1], r)
-	case iceberg.OpFalse, iceberg.OpTrue, iceberg.OpUnknown:
-		return f.Op != iceberg.OpFalse
+	case types.OpFalse, types.OpTrue, types.OpUnknown:
+		return f.Op != types.OpFalse
 	}
 	some, _ := r.test(f)
 	return some
 }
 
-var always, never = &iceberg.Filter{Op: iceberg.OpTrue}, &iceberg.Filter{Op: iceberg.OpFalse}
+var always, never = &types.Filter{Op: types.OpTrue}, &types.Filter{Op: types.OpFalse}
 
 // residual returns the part of the filter that is still undecided for the rows.
-func residual(f *iceberg.Filter, r rows) *iceberg.Filter {
+func residual(f *types.Filter, r rows) *types.Filter {
 	switch f.Op {
-	case iceberg.OpAnd, iceberg.OpOr:
+	case types.OpAnd, types.OpOr:
 		decisive, neutral := never, always
-		if f.Op == iceberg.OpOr {
+		if f.Op == types.OpOr {
 			decisive, neutral = always, never
 		}
 		left, right := residual(f.Operands[0], r), residual(f.Operands[1], r)
@@ -48,8 +48,8 @@ func residual(f *iceberg.Filter, r rows) *iceberg.Filter {
 		case left == f.Operands[0] && right == f.Operands[1]:
 			return f
 		}
-		return &iceberg.Filter{Op: f.Op, Operands: []*iceberg.Filter{left, right}}
-	case iceberg.OpFalse, iceberg.OpTrue, iceberg.OpUnknown:
+		return &types.Filter{Op: f.Op, Operands: []*types.Filter{left, right}}
+	case types.OpFalse, types.OpTrue, types.OpUnknown:
 		return f
 	}
 	switch some, all := r.test(f); {
@@ -64,14 +64,14 @@ func residual(f *iceberg.Filter, r rows) *iceberg.Filter {
 // named replaces comparisons that clients can't read by true.
 type named struct{}
 
-func (named) test(f *iceberg.Filter) (some, all bool) { return true, f.JSON == nil }
+func (named) test(f *types.Filter) (some, all bool) { return true, f.JSON == nil }
 
 // column has the known facts about the values of a column.
 type column struct {
 	// The rows can have nulls, NaNs and other values.
 	nulls, nans, values bool
 	// Range bounds the other values.
-	iceberg.Range
+	types.Range
 	// If bucketed is set, the values are in the buckets first to last, and those of the filter
 	// in the sorted buckets.
 	bucketed    bool
@@ -80,7 +80,7 @@ type column struct {
 }
 
 // transformed returns the facts about the results of a comparison's transform, if it has one.
-func (c column) transformed(f *iceberg.Filter) column {
+func (c column) transformed(f *types.Filter) column {
 	if f.Transform != nil {
 		c.Range, c.bucketed = f.Transform.Results(c.Range), false
 	}
@@ -89,15 +89,15 @@ func (c column) transformed(f *iceberg.Filter) column {
 
 // test evaluates a comparison. Nulls and NaNs match neither comparisons nor their opposites
 // for some readers, and the opposites for others. So nothing is decided for them.
-func (c column) test(f *iceberg.Filter) (some, all bool) {
+func (c column) test(f *types.Filter) (some, all bool) {
 	switch f.Op {
-	case iceberg.OpIsNull:
+	case types.OpIsNull:
 		return c.nulls, !c.nans && !c.values
-	case iceberg.OpNotNull:
+	case types.OpNotNull:
 		return c.nans || c.values, !c.nulls
-	case iceberg.OpIsNaN:
+	case types.OpIsNaN:
 		return c.nans, !c.nulls && !c.values
-	case iceberg.OpNotNaN:
+	case types.OpNotNaN:
 		return c.nulls || c.values, !c.nulls && !c.nans
 	}
 	if c.bucketed {
@@ -106,18 +106,18 @@ func (c column) test(f *iceberg.Filter) (some, all bool) {
 	} else {
 		some, all = c.Test(f)
 	}
-	if f.Op == iceberg.OpNotIn || f.Op == iceberg.OpNotStartsWith {
+	if f.Op == types.OpNotIn || f.Op == types.OpNotStartsWith {
 		return c.nulls || c.nans || c.values && !all, !c.nulls && !c.nans && !some
 	}
 	return c.values && some, !c.nulls && !c.nans && all
 }
 
 // addBuckets adds the buckets of each comparison with values of a column.
-func addBuckets(buckets map[*iceberg.Filter][]int64, f *iceberg.Filter, column int, t iceberg.Transform) {
+func addBuckets(buckets map[*types.Filter][]int64, f *types.Filter, column int, t types.Transform) {
 	for _, operand := range f.Operands {
 		addBuckets(buckets, operand, column, t)
 	}
-	if f.FieldID != column || f.Transform != nil || f.Op != iceberg.OpIn && f.Op != iceberg.OpNotIn {
+	if f.FieldID != column || f.Transform != nil || f.Op != types.OpIn && f.Op != types.OpNotIn {
 		return
 	}
 	all := make([]int64, len(f.Values))
@@ -134,7 +134,7 @@ type fileRows struct {
 	i int
 }
 
-func (r *fileRows) test(f *iceberg.Filter) (some, all bool) {
+func (r *fileRows) test(f *types.Filter) (some, all bool) {
 	c := r.column(f.FieldID, f.Column).transformed(f)
 	return c.test(f)
 }
@@ -142,7 +142,7 @@ func (r *fileRows) test(f *iceberg.Filter) (some, all bool) {
 // column returns the facts about a column that follow from the statistics. Files that were
 // written before a column was added have no statistics of it. All their rows have its
 // default value, so nothing is known.
-func (r *fileRows) column(id int, t *iceberg.Type) column {
+func (r *fileRows) column(id int, t *types.Type) column {
 	c := column{nulls: true, nans: t.IsFloat(), values: true}
 	stats := r.m.Column(id)
 	if stats == nil {

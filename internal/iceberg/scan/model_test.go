@@ -14,7 +14,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // This file has a second, simple implementation of types, transforms and filters. A value is
@@ -221,7 +221,7 @@ func timeOf(name string, perDay, n int64, oldWriter bool) int64 {
 // bucketOf uses the product's hash, which TestBucket compares with the specification.
 func bucketOf(k *kind, v any, transform string) int64 {
 	t := typeOf(k.name)
-	f := iceberg.PartitionField{SourceIDs: []int{1}, Transform: transform}
+	f := types.PartitionField{SourceIDs: []int{1}, Transform: transform}
 	bucket, _ := f.TransformOf(t)
 	_, raw := k.encode(v)
 	value, _ := t.ReadValue(string(raw))

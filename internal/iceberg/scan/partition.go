@@ -3,8 +3,8 @@ package scan
 import (
 	"strconv"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // partitionRows are the rows of a partition.
@@ -20,7 +20,7 @@ type partitionValue struct {
 	null bool
 	raw  string
 	// shown has the type for answers, and compared that of the scan's schema.
-	shown, compared iceberg.Value
+	shown, compared types.Value
 }
 
 // read reads the values of a partition of a manifest. Readers take columns from them, and
@@ -66,25 +66,25 @@ func (f *specField) read(raw, avro string) (partitionValue, error) {
 	return v, nil
 }
 
-func (r *partitionRows) test(f *iceberg.Filter) (some, all bool) {
+func (r *partitionRows) test(f *types.Filter) (some, all bool) {
 	return r.spec.test(f, r.roundedUp, func(i int) column {
 		v := r.values[i].compared
 		switch float := r.spec.fields[i].transform.Result().IsFloat(); {
 		case r.values[i].null:
 			return column{nulls: true}
-		case float && v == iceberg.NaN:
+		case float && v == types.NaN:
 			return column{nans: true}
 		case float && !r.java:
 			v = v.WithoutSignOfZero()
 		}
-		return column{values: true, Range: iceberg.Only(v)}
+		return column{values: true, Range: types.Only(v)}
 	})
 }
 
 // hasNaN reports whether a value of the partition is NaN.
 func (r *partitionRows) hasNaN() bool {
 	for i, v := range r.values {
-		if shown := r.spec.fields[i].shown; !v.null && shown != nil && shown.IsFloat() && v.shown == iceberg.NaN {
+		if shown := r.spec.fields[i].shown; !v.null && shown != nil && shown.IsFloat() && v.shown == types.NaN {
 			return true
 		}
 	}

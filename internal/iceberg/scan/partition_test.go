@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
@@ -44,7 +45,7 @@ func plannedPartitions(t *testing.T, table *iceberg.Table, r scan.Request, avro 
 			out, err = append(out, strings.Trim(string(task.File.Partition), `["]`)), failed
 		}
 	}
-	if errors.Is(err, iceberg.ErrUnsupported) {
+	if errors.Is(err, formaterr.ErrUnsupported) {
 		return "refused"
 	} else if err != nil {
 		t.Fatal(err)
@@ -178,7 +179,7 @@ func TestPartitionValueIsTrueOrAnError(t *testing.T) {
 	for _, err = range newScan(t, partitioned(t, "identity", column(1, "c", "int")), scan.Request{}).Files(m, nil) {
 		break
 	}
-	if !errors.Is(err, iceberg.ErrUnsupported) {
+	if !errors.Is(err, formaterr.ErrUnsupported) {
 		t.Errorf("a missing value: %v", err)
 	}
 }
@@ -242,7 +243,7 @@ func TestPolicyOnAPromotedColumn(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 	table = partitioned(t, "identity", column(1, "c", "date"), column(1, "c", "timestamp"))
-	if _, err := scan.New(table, policy("gt-eq", `"1970-01-01T12:00:00"`)); !errors.Is(err, iceberg.ErrInvalid) {
+	if _, err := scan.New(table, policy("gt-eq", `"1970-01-01T12:00:00"`)); !errors.Is(err, formaterr.ErrInvalid) {
 		t.Errorf("noon as a date: %v", err)
 	}
 }

@@ -3,8 +3,9 @@ package scan
 import (
 	"strings"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // plan selects files of a manifest. Neighbours in the same partition share the results that
@@ -13,7 +14,7 @@ type plan struct {
 	partitionRows
 	m                              *manifest.Manifest
 	partition                      int
-	filter, byStatistics, residual *iceberg.Filter
+	filter, byStatistics, residual *types.Filter
 	// These are made when they are first needed.
 	residualText, partitionText []byte
 	positionKey, equalityKey    string
@@ -23,7 +24,7 @@ type plan struct {
 func (s *Scan) newPlan(m *manifest.Manifest) (*plan, error) {
 	p := s.specs[m.SpecID]
 	if p == nil {
-		return nil, iceberg.Errorf(iceberg.ErrInvalid, "Cannot plan the scan: a manifest has the partition spec %d, which the table does not have", m.SpecID)
+		return nil, formaterr.Errorf(formaterr.ErrInvalid, "Cannot plan the scan: a manifest has the partition spec %d, which the table does not have", m.SpecID)
 	}
 	return &plan{partitionRows: partitionRows{spec: p, java: s.java}, m: m, partition: -2, filter: s.filter, byStatistics: s.byStatistics, file: fileRows{m: m}}, nil
 }
@@ -40,7 +41,7 @@ func (p *plan) enterPartition(i int, roundedUp bool) (bool, error) {
 			p.residual = residual(p.filter, &p.partitionRows)
 		}
 	}
-	return p.residual.Op != iceberg.OpFalse, nil
+	return p.residual.Op != types.OpFalse, nil
 }
 
 // canMatch reports whether data file i can have matching rows.
@@ -53,7 +54,7 @@ func (p *plan) canMatch(i int) (bool, error) {
 	if p.file.i = i; !possible || !p.hasNaN() && !canMatch(p.byStatistics, &p.file) {
 		return false, err
 	}
-	return p.residual.Op == iceberg.OpTrue || p.m.Number(manifest.Records, i) != 0 && canMatch(p.residual, &p.file), nil
+	return p.residual.Op == types.OpTrue || p.m.Number(manifest.Records, i) != 0 && canMatch(p.residual, &p.file), nil
 }
 
 // residualJSON returns the filter that remains for the current partition.

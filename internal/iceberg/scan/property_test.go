@@ -13,11 +13,12 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
-func typeOf(name string) *iceberg.Type {
+func typeOf(name string) *types.Type {
 	doc := tableDocument([]string{fmt.Sprintf(`{"id":1,"name":"c","required":false,"type":%q}`, name)}, `{"spec-id":0,"fields":[]}`)
 	t, err := iceberg.ParseTable([]byte(doc))
 	if err != nil {

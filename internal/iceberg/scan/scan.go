@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // Request describes a scan. Without any snapshot id, it reads the current snapshot.
@@ -45,14 +47,14 @@ type Scan struct {
 	snapshots []iceberg.Snapshot
 	// appended has the snapshots of an incremental scan. It is nil for other scans.
 	appended map[int64]bool
-	filter   *iceberg.Filter
+	filter   *types.Filter
 	// byStatistics is a second filter for the statistics of data files. See java.go.
-	byStatistics *iceberg.Filter
+	byStatistics *types.Filter
 	specs        map[int]*spec
 	stats        []int
 	table        *iceberg.Table
 	// schemas has the schema to which the client's names refer. It has several if that is in doubt.
-	schemas []*iceberg.Schema
+	schemas []*types.Schema
 	java    bool
 }
 
@@ -63,7 +65,7 @@ type Scan struct {
 // the partition, so the answer could neither contain nor omit it. Clients must plan such scans
 // themselves.
 func New(t *iceberg.Table, r Request) (*Scan, error) {
-	s := &Scan{table: t, schemas: []*iceberg.Schema{t.Schema(nil)}, specs: map[int]*spec{}, java: r.Java, byStatistics: always}
+	s := &Scan{table: t, schemas: []*types.Schema{t.Schema(nil)}, specs: map[int]*spec{}, java: r.Java, byStatistics: always}
 	if err := s.selectSnapshots(&r); err != nil {
 		return nil, err
 	}
@@ -104,7 +106,7 @@ func (e *UnsupportedError) Error() string {
 	return fmt.Sprintf("Cannot plan the scan on the server: %s. Plan it in the client (scan-planning-mode=client)", e.Reason)
 }
 
-func (e *UnsupportedError) Unwrap() error { return iceberg.ErrUnsupported }
+func (e *UnsupportedError) Unwrap() error { return formaterr.ErrUnsupported }
 
 func unsupported(format string, args ...any) error {
 	return &UnsupportedError{fmt.Sprintf(format, args...)}
@@ -123,7 +125,7 @@ func (s *Scan) selectSnapshots(r *Request) error {
 	}
 	snapshot, ok := s.table.Snapshot(id)
 	if !ok {
-		return iceberg.Errorf(iceberg.ErrInvalid, "Cannot find snapshot with ID %d", id)
+		return formaterr.Errorf(formaterr.ErrInvalid, "Cannot find snapshot with ID %d", id)
 	}
 	s.snapshots = []iceberg.Snapshot{snapshot}
 	if schema := s.table.Schema(snapshot.SchemaID); r.UseSnapshotSchema && schema != nil {
@@ -144,7 +146,7 @@ func (s *Scan) selectSchemas(r *Request) (err error) {
 	for _, id := range r.SchemaIDs {
 		schema := s.table.Schema(&id)
 		if schema == nil || slices.Contains(s.schemas, schema) {
-			return iceberg.Errorf(iceberg.ErrInvalid, "Cannot find schema with ID %d", id)
+			return formaterr.Errorf(formaterr.ErrInvalid, "Cannot find schema with ID %d", id)
 		}
 		s.schemas = append(s.schemas, schema)
 	}
@@ -166,9 +168,9 @@ func (s *Scan) SchemaIDs() []int {
 func (s *Scan) selectAppends(r *Request) error {
 	switch {
 	case r.SnapshotID != nil:
-		return iceberg.Errorf(iceberg.ErrInvalid, "Invalid scan: snapshot-id can't be combined with start-snapshot-id or end-snapshot-id")
+		return formaterr.Errorf(formaterr.ErrInvalid, "Invalid scan: snapshot-id can't be combined with start-snapshot-id or end-snapshot-id")
 	case r.EndSnapshotID == nil:
-		return iceberg.Errorf(iceberg.ErrInvalid, "Invalid scan: start-snapshot-id requires end-snapshot-id")
+		return formaterr.Errorf(formaterr.ErrInvalid, "Invalid scan: start-snapshot-id requires end-snapshot-id")
 	}
 	s.appended = map[int64]bool{}
 	seen := map[int64]bool{}
@@ -176,7 +178,7 @@ func (s *Scan) selectAppends(r *Request) error {
 		snapshot, ok := s.table.Snapshot(*id)
 		if !ok {
 			if len(seen) == 0 {
-				return iceberg.Errorf(iceberg.ErrInvalid, "Cannot find the end snapshot: %d", *id)
+				return formaterr.Errorf(formaterr.ErrInvalid, "Cannot find the end snapshot: %d", *id)
 			}
 			break // It has expired.
 		}
@@ -190,7 +192,7 @@ func (s *Scan) selectAppends(r *Request) error {
 		}
 	}
 	if r.StartSnapshotID != nil {
-		return iceberg.Errorf(iceberg.ErrInvalid, "Starting snapshot (exclusive) %d is not a parent ancestor of end snapshot %d", *r.StartSnapshotID, *r.EndSnapshotID)
+		return formaterr.Errorf(formaterr.ErrInvalid, "Starting snapshot (exclusive) %d is not a parent ancestor of end snapshot %d", *r.StartSnapshotID, *r.EndSnapshotID)
 	}
 	return nil
 }
@@ -211,7 +213,7 @@ func (s *Scan) Keep(snapshotID int64, f *manifest.File) bool {
 	}
 	p := s.specs[f.SpecID]
 	if p == nil || len(f.Partitions) != len(p.fields) {
-		return s.filter.Op != iceberg.OpFalse
+		return s.filter.Op != types.OpFalse
 	}
 	return canMatch(s.filter, &summaryRows{p, f.Partitions})
 }

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
@@ -63,7 +64,7 @@ func TestSnapshots(t *testing.T) {
 	} {
 		s, err := scan.New(table, tc.r)
 		if tc.err != "" {
-			if !errors.Is(err, iceberg.ErrInvalid) || !strings.Contains(err.Error(), tc.err) {
+			if !errors.Is(err, formaterr.ErrInvalid) || !strings.Contains(err.Error(), tc.err) {
 				t.Errorf("%s: %v", tc.name, err)
 			}
 			continue
@@ -165,7 +166,7 @@ func TestFileOfATask(t *testing.T) {
 		}
 	}
 	for _, err := range s.Files(readFiles(t, 7, manifesttest.DataFile{Path: "a", Partition: []any{nil}}), nil) {
-		if !errors.Is(err, iceberg.ErrInvalid) || !strings.Contains(err.Error(), "partition spec 7") {
+		if !errors.Is(err, formaterr.ErrInvalid) || !strings.Contains(err.Error(), "partition spec 7") {
 			t.Errorf("an unknown spec: %v", err)
 		}
 	}
@@ -198,7 +199,7 @@ func TestMaskedPartition(t *testing.T) {
 		return fmt.Sprintf(`{"spec-id":1,"fields":[{"source-id":2,"field-id":1000,"name":"p","transform":%q}]}`, transform)
 	}
 	_, err := scan.New(parse(t, tableDocument([]string{idAndDay}, byDay[0], spec("identity"))), scan.Request{Masked: []int{2}})
-	if !errors.Is(err, iceberg.ErrUnsupported) || !strings.Contains(err.Error(), "masked column") {
+	if !errors.Is(err, formaterr.ErrUnsupported) || !strings.Contains(err.Error(), "masked column") {
 		t.Errorf("an identity partition: %v", err)
 	}
 	s := newScan(t, parse(t, tableDocument([]string{idAndDay}, byDay[0], spec("year"))), scan.Request{

@@ -1,8 +1,8 @@
 package scan
 
 import (
-	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // spec is a partition spec whose fields are bound to the columns of the scan.
@@ -16,12 +16,12 @@ type specField struct {
 	id, source int
 	name       string
 	// transform is nil if the partition value says nothing about a column of the scan.
-	transform *iceberg.Transform
+	transform *types.Transform
 	// buckets has the buckets of the filter's values, if the transform is a bucket.
-	buckets map[*iceberg.Filter][]int64
+	buckets map[*types.Filter][]int64
 	// shown is the type of the value in answers. Clients bind all specs to the current schema, so the
 	// type may have been promoted since the scan's schema. It is nil if it is unknown.
-	shown *iceberg.Type
+	shown *types.Type
 	// void is true if the value is always null.
 	void bool
 	// dropped is true if the current schema lacks the column, and untyped if it also lacks the type of the value.
@@ -32,7 +32,7 @@ type specField struct {
 	hidden bool
 }
 
-func (s *Scan) newSpec(p *iceberg.PartitionSpec, masked map[int]bool) (*spec, error) {
+func (s *Scan) newSpec(p *types.PartitionSpec, masked map[int]bool) (*spec, error) {
 	out := &spec{id: p.ID, fields: make([]specField, len(p.Fields))}
 	for i := range p.Fields {
 		f := s.newField(&p.Fields[i])
@@ -46,7 +46,7 @@ func (s *Scan) newSpec(p *iceberg.PartitionSpec, masked map[int]bool) (*spec, er
 	return out, nil
 }
 
-func (s *Scan) newField(p *iceberg.PartitionField) specField {
+func (s *Scan) newField(p *types.PartitionField) specField {
 	f := specField{id: p.FieldID, source: p.SourceIDs[0], name: p.Name, void: p.IsVoid(), shown: p.ResultWithoutSource()}
 	t, current, err := s.table.FieldType(s.table.Schema(nil), f.source)
 	f.dropped, f.untyped = !current, !current && f.shown == nil
@@ -62,7 +62,7 @@ func (s *Scan) newField(p *iceberg.PartitionField) specField {
 	if transform, ok := p.TransformOf(t); ok {
 		f.transform = &transform
 		if transform.IsBucket() {
-			f.buckets = map[*iceberg.Filter][]int64{}
+			f.buckets = map[*types.Filter][]int64{}
 			addBuckets(f.buckets, s.filter, f.source, transform)
 		}
 	}
@@ -83,7 +83,7 @@ func (s *Scan) partitionsBy(column int) bool {
 
 // test evaluates a comparison with each field whose source is the column. Values returns the facts
 // about the values of field i. See [iceberg.Transform.Sources] for roundedUp.
-func (s *spec) test(f *iceberg.Filter, roundedUp bool, values func(i int) column) (some, all bool) {
+func (s *spec) test(f *types.Filter, roundedUp bool, values func(i int) column) (some, all bool) {
 	some = true
 	for i := range s.fields {
 		if field := &s.fields[i]; field.source == f.FieldID && field.transform != nil {
@@ -95,13 +95,13 @@ func (s *spec) test(f *iceberg.Filter, roundedUp bool, values func(i int) column
 }
 
 // compared turns the facts about the field's values into those about the values that a filter compares.
-func (f *specField) compared(filter *iceberg.Filter, c column, roundedUp bool) column {
+func (f *specField) compared(filter *types.Filter, c column, roundedUp bool) column {
 	if filter.Transform != nil && filter.Transform.Equal(*f.transform) {
 		return c
 	}
 	if f.transform.IsBucket() {
 		c.bucketed, c.first, c.last = c.HasLower && c.HasUpper, c.Lower.Int(), c.Upper.Int()
-		c.Range, c.buckets = iceberg.Range{}, f.buckets[filter]
+		c.Range, c.buckets = types.Range{}, f.buckets[filter]
 	} else {
 		c.Range = f.transform.Sources(c.Range, roundedUp)
 	}
@@ -115,7 +115,7 @@ type summaryRows struct {
 	summaries []manifest.Summary
 }
 
-func (r *summaryRows) test(f *iceberg.Filter) (some, all bool) {
+func (r *summaryRows) test(f *types.Filter) (some, all bool) {
 	return r.spec.test(f, true, func(i int) column {
 		p, t := &r.summaries[i], r.spec.fields[i].transform.Result()
 		bounds := t.ReadRange(string(p.Lower), string(p.Upper), p.Lower != nil, p.Upper != nil)

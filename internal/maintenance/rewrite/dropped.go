@@ -1,15 +1,15 @@
 package rewrite
 
 import (
-	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // checkDropped refuses a spec if clients disagree on its deletes, because the column of a partition field was dropped.
 //
 // Java reads the values of such a field as null unless the transform has a type of its own, so equality deletes reach other
 // partitions. It can also write null when it copies an entry, so a file and its deletes can get different partitions.
-func (s *source) checkDropped(spec *iceberg.PartitionSpec) error {
+func (s *source) checkDropped(spec *types.PartitionSpec) error {
 	for position := range spec.Fields {
 		f := &spec.Fields[position]
 		if _, found, _ := s.table.FieldType(s.table.Schema(nil), f.SourceIDs[0]); found || f.IsVoid() {

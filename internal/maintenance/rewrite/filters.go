@@ -4,11 +4,12 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // FilterSensitiveColumn returns a column of a table whose filters can select other rows after a compaction, or nil. Clients
 // prune files by other rules than they filter rows, so their results depend on which rows share a file.
-func FilterSensitiveColumn(t *iceberg.Table) (*iceberg.Field, error) {
+func FilterSensitiveColumn(t *iceberg.Table) (*types.Field, error) {
 	wasInt := map[int]bool{}
 	for _, schema := range t.Schemas() {
 		fields, err := schema.TopFields()
@@ -16,13 +17,13 @@ func FilterSensitiveColumn(t *iceberg.Table) (*iceberg.Field, error) {
 			return nil, err
 		}
 		for _, f := range filterable(fields) {
-			wasInt[f.ID] = wasInt[f.ID] || f.Type.Kind == iceberg.KindInt
+			wasInt[f.ID] = wasInt[f.ID] || f.Type.Kind == types.KindInt
 		}
 	}
 	fields, err := t.Schema(nil).TopFields()
-	sensitive := []iceberg.Kind{iceberg.KindFloat, iceberg.KindDouble, iceberg.KindUUID, iceberg.KindTimestampNs, iceberg.KindTimestamptzNs}
+	sensitive := []types.Kind{types.KindFloat, types.KindDouble, types.KindUUID, types.KindTimestampNs, types.KindTimestamptzNs}
 	for _, f := range filterable(fields) {
-		if slices.Contains(sensitive, f.Type.Kind) || f.Type.Kind == iceberg.KindLong && wasInt[f.ID] {
+		if slices.Contains(sensitive, f.Type.Kind) || f.Type.Kind == types.KindLong && wasInt[f.ID] {
 			return &f, nil
 		}
 	}
@@ -30,9 +31,9 @@ func FilterSensitiveColumn(t *iceberg.Table) (*iceberg.Field, error) {
 }
 
 // filterable returns the fields outside of lists and maps.
-func filterable(fields []iceberg.Field) (all []iceberg.Field) {
+func filterable(fields []types.Field) (all []types.Field) {
 	for _, f := range fields {
-		if all = append(all, f); f.Type.Kind == iceberg.KindStruct {
+		if all = append(all, f); f.Type.Kind == types.KindStruct {
 			all = append(all, filterable(f.Type.Fields)...)
 		}
 	}

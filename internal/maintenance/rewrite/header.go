@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"context"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // headers finds the manifests whose entries must stay below an old schema.
@@ -54,7 +54,7 @@ func (s *source) readHeader(l *manifest.Listed, body []byte) error {
 }
 
 // oldLayout returns nil if the schema is nil, or does not fit the spec. No reader can have used such a header.
-func (s *source) oldLayout(specID int, schema *iceberg.Schema) *manifest.Layout {
+func (s *source) oldLayout(specID int, schema *types.Schema) *manifest.Layout {
 	if schema == nil || !s.hasLayout(specID) {
 		return nil
 	}

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/internal/base/parallel"
-	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // inspect returns the files that can be rewritten, together with the gravest reason to keep another one.
@@ -79,7 +79,7 @@ func listedTwice(path string) error {
 
 // mayBeRoundedUp reports whether a partition can have times before 1970, which Iceberg 0.10 put into the next partition.
 // Scans allow for that only in files of format version 1.
-func mayBeRoundedUp(spec *iceberg.PartitionSpec, partition []byte) bool {
+func mayBeRoundedUp(spec *types.PartitionSpec, partition []byte) bool {
 	var values []json.RawMessage
 	if spec == nil || json.Unmarshal(partition, &values) != nil {
 		return true
@@ -105,8 +105,8 @@ func showsField(m *manifest.Manifest, i, id int) bool {
 	return c != nil && m.Count(c, manifest.ColumnSize, i) > 0
 }
 
-func showsAllFields(m *manifest.Manifest, i int, fields []iceberg.Field) bool {
-	return !slices.ContainsFunc(fields, func(f iceberg.Field) bool {
+func showsAllFields(m *manifest.Manifest, i int, fields []types.Field) bool {
+	return !slices.ContainsFunc(fields, func(f types.Field) bool {
 		if len(f.Type.Fields) > 0 {
 			return !showsAllFields(m, i, f.Type.Fields)
 		}

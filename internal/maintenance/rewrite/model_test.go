@@ -10,9 +10,9 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 
-	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
@@ -39,7 +39,7 @@ func (l *lake) newFile(content int64, part, records int) file {
 	f.Content, f.Path, f.Format = content, fmt.Sprintf("s3://lake/t/data/%05d", l.next()), "PARQUET"
 	f.Records, f.Size = int64(records), int64(1000+records)
 	if part != unpartitioned {
-		v, _ := (&iceberg.Type{Kind: iceberg.KindInt}).ReadValue(string(binary.LittleEndian.AppendUint32(nil, uint32(part))))
+		v, _ := (&types.Type{Kind: types.KindInt}).ReadValue(string(binary.LittleEndian.AppendUint32(nil, uint32(part))))
 		f.spec, f.Partition = 1, []manifest.PartitionValue{{Value: v, Valid: true}}
 	}
 	return f

@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // PlanCompaction returns the groups of data files in main that are worth rewriting, and after them those that keep their files.
@@ -113,7 +114,7 @@ type candidate struct {
 type planner struct {
 	*source
 	smallBytes int64 // size below which a data file is small
-	fields     []iceberg.Field
+	fields     []types.Field
 	inspector  *rows.Inspector
 	candidates [][]*candidate
 	partitions map[partitionKey]int // index in candidates

@@ -12,6 +12,7 @@ import (
 	"strconv"
 
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/iceberg/rows"
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
@@ -96,7 +97,7 @@ func refusal(err error, file string) error {
 	if unsupported, ok := errors.AsType[*scan.UnsupportedError](err); ok { // Its advice is for clients of scan planning.
 		return refused("%s: %s", file, unsupported.Reason)
 	}
-	for _, class := range []error{manifest.ErrUnsupported, manifest.ErrMalformed, iceberg.ErrUnsupported, iceberg.ErrInvalid} {
+	for _, class := range []error{manifest.ErrUnsupported, manifest.ErrMalformed, formaterr.ErrUnsupported, formaterr.ErrInvalid} {
 		if errors.Is(err, class) {
 			return refused("%s: %v", file, err)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 const (
@@ -124,9 +125,9 @@ func (s *source) checkVectors() error {
 	return nil
 }
 
-func (s *source) spec(id int) *iceberg.PartitionSpec {
+func (s *source) spec(id int) *types.PartitionSpec {
 	specs := s.table.PartitionSpecs()
-	if i := slices.IndexFunc(specs, func(p *iceberg.PartitionSpec) bool { return p.ID == id }); i >= 0 {
+	if i := slices.IndexFunc(specs, func(p *types.PartitionSpec) bool { return p.ID == id }); i >= 0 {
 		return specs[i]
 	}
 	return nil

@@ -1,0 +1,64 @@
+package formaterr
+
+import (
+	"errors"
+	"fmt"
+)
+
+// Every error of this package, except that of a context, matches exactly one of these with
+// errors.Is. Its text can be sent to the client.
+var (
+	// ErrInvalid is returned if a document or a request violates the format. A retry
+	// fails again.
+	ErrInvalid = errors.New("invalid")
+	// ErrRequirementFailed is returned if a requirement of a commit does not hold for the
+	// current version.
+	ErrRequirementFailed = errors.New("requirement failed")
+	// ErrStale is returned if an update was based on an older version of the table and no
+	// requirement covers this. The client should refresh and retry.
+	ErrStale = errors.New("stale")
+	// ErrUnsupported is returned if this package does not implement a valid feature of
+	// the format, such as format version 4.
+	ErrUnsupported = errors.New("unsupported")
+	// ErrCorrupt is returned if stored data is damaged. The client can neither cause nor
+	// fix this.
+	ErrCorrupt = errors.New("corrupt")
+)
+
+// fault is an error with a text for the client and a class for the program. The text does
+// not contain the class, because clients compare the text with that of other catalogs.
+type fault struct {
+	class error
+	text  string
+}
+
+func (f *fault) Error() string { return f.text }
+func (f *fault) Unwrap() error { return f.class }
+
+// Errorf returns an error of one of the classes above.
+func Errorf(class error, format string, args ...any) error {
+	return &fault{class, fmt.Sprintf(format, args...)}
+}
+
+func Invalidf(format string, args ...any) error { return Errorf(ErrInvalid, format, args...) }
+
+func Stalef(format string, args ...any) error {
+	return &fault{ErrStale, fmt.Sprintf(format, args...)}
+}
+
+func Unsupportedf(format string, args ...any) error {
+	return &fault{ErrUnsupported, fmt.Sprintf(format, args...)}
+}
+
+// Corrupt changes the class of an error in stored data to ErrCorrupt. ErrUnsupported
+// stays, because a newer program may have written the data.
+func Corrupt(err error) error {
+	if errors.Is(err, ErrCorrupt) || errors.Is(err, ErrUnsupported) {
+		return err
+	}
+	return &fault{ErrCorrupt, "Stored metadata is damaged: " + err.Error()}
+}
+
+func Unmetf(format string, args ...any) error {
+	return &fault{ErrRequirementFailed, "Requirement failed: " + fmt.Sprintf(format, args...)}
+}

@@ -1,0 +1,101 @@
+package types
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// FoldName returns the same text for names that engines take for equal if they ignore case.
+func FoldName(name string) string {
+	// Java's lower case of İ is an i with a combining dot.
+	return strings.ReplaceAll(strings.Map(FoldRune, name), "i\u0307", "i")
+}
+
+// FoldRune is FoldName for one character.
+func FoldRune(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }
+
+// foldedIDs returns the ids of the fields of schemas by their folded paths.
+func foldedIDs(schemas ...*SchemaIndex) map[string][]int {
+	out := map[string][]int{}
+	for _, b := range schemas {
+		for i := range b.Fields {
+			if name, id := FoldName(b.Fields[i].Path), b.Fields[i].ID; !slices.Contains(out[name], id) {
+				out[name] = append(out[name], id)
+			}
+		}
+	}
+	return out
+}
+
+// LineageOfView returns a view's current schema, with the names that its columns had in all of the view's schemas.
+func LineageOfView(schema *Schema, all []*Schema) (*Lineage, error) {
+	current, err := schema.Index()
+	if err != nil {
+		return nil, err
+	}
+	today := foldedIDs(current)
+	l := &Lineage{schemas: []*SchemaIndex{current}, current: current, bytes: len(schema.raw), names: foldedIDs(current)}
+	for _, s := range all {
+		b, err := s.Index()
+		if err != nil {
+			return nil, err
+		}
+		then := foldedIDs(b)
+		for name, ids := range then {
+			if today[name] != nil {
+				continue
+			}
+			renamed := slices.DeleteFunc(slices.Clone(ids), func(id int) bool {
+				f := current.FieldByID(id)
+				return f == nil || then[FoldName(f.Path)] != nil || slices.Contains(l.names[name], id)
+			})
+			l.names[name] = append(l.names[name], renamed...)
+		}
+	}
+	return l, nil
+}
+
+// Had reports whether a column ever had this path, in any letter case.
+func (l *Lineage) Had(path string) bool {
+	_, ok := l.names[FoldName(path)]
+	return ok
+}
+
+// Names returns the folded paths of all columns that the table has had, in order.
+func (l *Lineage) Names() []string { return slices.Sorted(maps.Keys(l.names)) }
+
+// LineageOfNames returns a lineage without schemas. Only its method Had is useful.
+func LineageOfNames(folded []string) *Lineage {
+	l := &Lineage{names: make(map[string][]int, len(folded))}
+	for _, name := range folded {
+		l.names[name] = nil
+	}
+	return l
+}
+
+// ColumnsLike is ColumnsNamed in any letter case. An unknown name is no error.
+func (l *Lineage) ColumnsLike(path string) (out []Column, _ error) {
+	for _, id := range l.names[FoldName(path)] {
+		c, err := l.ColumnByID(id)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, *c)
+	}
+	return out, nil
+}
+
+// IDs returns the ids of the fields that ever had a path, in any letter case.
+func (l *Lineage) IDs(path string) []int { return l.names[FoldName(path)] }
+
+// PathOf returns the last path of a field, or "" if no schema has it.
+func (l *Lineage) PathOf(id int) string {
+	for _, b := range slices.Backward(l.schemas) {
+		if f := b.FieldByID(id); f != nil {
+			return f.Path
+		}
+	}
+	return ""
+}

@@ -1,0 +1,26 @@
+package types
+
+import "slices"
+
+// ReadableAs reports whether values of the type in old files can be read as another one.
+func (t *Type) ReadableAs(to *Type) bool {
+	switch {
+	case t.Kind == to.Kind && t.Kind >= KindStruct, t.Text == to.Text, t.Kind == KindUnknown:
+		return true
+	case t.Kind == KindDecimal:
+		return to.Kind == KindDecimal && t.scale == to.scale && t.length <= to.length
+	}
+	return slices.Contains(wider[t.Kind], to.Kind)
+}
+
+// wider has the types that each type can be changed to.
+var wider = map[Kind][]Kind{
+	KindInt:   {KindLong},
+	KindFloat: {KindDouble},
+	KindDate:  {KindTimestamp, KindTimestampNs},
+}
+
+// WidensTo is readableAs for the changes that all engines follow. They can't read dates as timestamps.
+func (t *Type) WidensTo(to *Type) bool {
+	return t.Text == to.Text && t.Kind == to.Kind || t.Kind != KindDate && to.Kind < KindStruct && t.ReadableAs(to)
+}
