@@ -27,7 +27,7 @@ var literalPrefixes = map[types.Kind]string{
 	types.KindString: "", types.KindUUID: "UUID ", types.KindFixed: "X", types.KindBinary: "X",
 }
 
-// literal returns the SQL of a value of iceberg.Condition.
+// literal returns the SQL of a value of types.Condition.
 func literal(t *types.Type, value string) (string, error) {
 	prefix, ok := literalPrefixes[t.Kind]
 	if prefix == "DATE " || prefix == "TIMESTAMP " {

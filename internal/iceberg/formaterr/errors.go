@@ -1,3 +1,4 @@
+// Package formaterr defines the classes of the errors that package iceberg and the packages below it return.
 package formaterr
 
 import (
@@ -5,7 +6,7 @@ import (
 	"fmt"
 )
 
-// Every error of this package, except that of a context, matches exactly one of these with
+// Every error of these packages, except that of a context, matches exactly one of these with
 // errors.Is. Its text can be sent to the client.
 var (
 	// ErrInvalid is returned if a document or a request violates the format. A retry
@@ -40,12 +41,15 @@ func Errorf(class error, format string, args ...any) error {
 	return &fault{class, fmt.Sprintf(format, args...)}
 }
 
+// Invalidf returns an ErrInvalid.
 func Invalidf(format string, args ...any) error { return Errorf(ErrInvalid, format, args...) }
 
+// Stalef returns an ErrStale.
 func Stalef(format string, args ...any) error {
 	return &fault{ErrStale, fmt.Sprintf(format, args...)}
 }
 
+// Unsupportedf returns an ErrUnsupported.
 func Unsupportedf(format string, args ...any) error {
 	return &fault{ErrUnsupported, fmt.Sprintf(format, args...)}
 }
@@ -59,6 +63,7 @@ func Corrupt(err error) error {
 	return &fault{ErrCorrupt, "Stored metadata is damaged: " + err.Error()}
 }
 
+// Unmetf returns an ErrRequirementFailed.
 func Unmetf(format string, args ...any) error {
 	return &fault{ErrRequirementFailed, "Requirement failed: " + fmt.Sprintf(format, args...)}
 }

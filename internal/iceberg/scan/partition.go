@@ -13,7 +13,7 @@ type partitionRows struct {
 	java bool
 	// values has an element for each field of the spec.
 	values    []partitionValue
-	roundedUp bool // see [iceberg.Transform.Sources]
+	roundedUp bool // see [types.Transform.Sources]
 }
 
 type partitionValue struct {

@@ -36,7 +36,7 @@ type Request struct {
 	// than the specification says; see java.go.
 	Java bool
 	// RowFilter is the filter of a policy with field ids instead of names, or nil. See
-	// [iceberg.Predicate.Bind].
+	// [types.Predicate.Bind].
 	RowFilter []byte
 	// Masked has the ids of the fields whose values the client may not see.
 	Masked []int
@@ -58,9 +58,9 @@ type Scan struct {
 	java    bool
 }
 
-// New checks a request. Errors about the request match [iceberg.ErrInvalid].
+// New checks a request. Errors about the request match [formaterr.ErrInvalid].
 //
-// Errors match [iceberg.ErrUnsupported] if a plan could give the client wrong rows. For example, a
+// Errors match [formaterr.ErrUnsupported] if a plan could give the client wrong rows. For example, a
 // masked column may be the source of an identity partition: readers take the column's value from
 // the partition, so the answer could neither contain nor omit it. Clients must plan such scans
 // themselves.
@@ -99,7 +99,7 @@ func New(t *iceberg.Table, r Request) (*Scan, error) {
 	return s, nil
 }
 
-// UnsupportedError is the error for a scan that only the client can plan. It matches [iceberg.ErrUnsupported].
+// UnsupportedError is the error for a scan that only the client can plan. It matches [formaterr.ErrUnsupported].
 type UnsupportedError struct{ Reason string }
 
 func (e *UnsupportedError) Error() string {

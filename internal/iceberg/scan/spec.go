@@ -82,7 +82,7 @@ func (s *Scan) partitionsBy(column int) bool {
 }
 
 // test evaluates a comparison with each field whose source is the column. Values returns the facts
-// about the values of field i. See [iceberg.Transform.Sources] for roundedUp.
+// about the values of field i. See [types.Transform.Sources] for roundedUp.
 func (s *spec) test(f *types.Filter, roundedUp bool, values func(i int) column) (some, all bool) {
 	some = true
 	for i := range s.fields {

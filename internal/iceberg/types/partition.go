@@ -33,6 +33,7 @@ type PartitionField struct {
 	Transform string
 }
 
+// String returns the field as error messages show it.
 func (f *PartitionField) String() string {
 	return fmt.Sprintf("%d: %s: %s(%s)", f.FieldID, f.Name, f.Transform, joinInts(f.SourceIDs))
 }
@@ -70,6 +71,7 @@ func ParseSpec(raw []byte, defaultID *int) (*PartitionSpec, error) {
 	return s, err
 }
 
+// ParseSpecFields parses the fields of a spec. bound reports whether all of them have ids.
 func ParseSpecFields(raw []byte) (fields []PartitionField, bound bool, err error) {
 	c := jsonread.WalkArray(raw)
 	ids := 0
@@ -110,6 +112,7 @@ func (s *PartitionSpec) Numbered() *PartitionSpec {
 	return NewSpec(s.ID, fields)
 }
 
+// NewSpec creates a spec in canonical form.
 func NewSpec(id int, fields []PartitionField) *PartitionSpec {
 	s := &PartitionSpec{ID: id, Fields: fields, Bound: true}
 	s.raw = jsonread.AppendIntMember([]byte{'{'}, "spec-id", int64(id))
@@ -118,6 +121,7 @@ func NewSpec(id int, fields []PartitionField) *PartitionSpec {
 	return s
 }
 
+// AppendFields appends the JSON array of the fields.
 func (s *PartitionSpec) AppendFields(dst []byte) []byte {
 	dst = append(dst, '[')
 	for i := range s.Fields {
@@ -144,6 +148,7 @@ func (s *PartitionSpec) LastFieldID() int {
 	return last
 }
 
+// Sequential reports whether the field ids count up from FirstPartitionFieldID.
 func (s *PartitionSpec) Sequential() bool {
 	for i := range s.Fields {
 		if s.Fields[i].FieldID != FirstPartitionFieldID+i {

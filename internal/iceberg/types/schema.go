@@ -35,6 +35,7 @@ type Schema struct {
 	knownCost atomic.Int64
 }
 
+// SchemaIndex is a parsed schema, with its fields by id and by name. It must not be modified.
 type SchemaIndex struct {
 	Root        *Type
 	Identifiers []int
@@ -146,6 +147,7 @@ func (s *Schema) HasField(id int) (bool, error) {
 	return err == nil && b.FieldByID(id) != nil, err
 }
 
+// Index returns the parsed schema. It parses a stored schema on the first call.
 func (s *Schema) Index() (*SchemaIndex, error) {
 	s.once.Do(func() {
 		s.body, s.err = parseSchemaBody(s.raw)
@@ -239,6 +241,7 @@ func (b *SchemaIndex) indexShortNames(t *Type, prefix string) {
 	}
 }
 
+// CheckIdentifier returns an error if the field can't be an identifier field.
 func (b *SchemaIndex) CheckIdentifier(id int) error {
 	i, ok := b.byID[id]
 	if !ok {
@@ -282,6 +285,7 @@ func (b *SchemaIndex) CheckVersion(version int) error {
 	return nil
 }
 
+// FieldByID returns the field with an id, or nil.
 func (b *SchemaIndex) FieldByID(id int) *IndexedField {
 	if i, ok := b.byID[id]; ok {
 		return &b.Fields[i]
@@ -289,6 +293,7 @@ func (b *SchemaIndex) FieldByID(id int) *IndexedField {
 	return nil
 }
 
+// FieldByName returns the field with a full or short name, or nil.
 func (b *SchemaIndex) FieldByName(name string) *IndexedField {
 	if i, ok := b.ByName[name]; ok {
 		return &b.Fields[i]

@@ -28,11 +28,13 @@ type SortField struct {
 	NullOrder string // nulls-first or nulls-last
 }
 
+// String returns the field as error messages show it.
 func (f *SortField) String() string {
 	return fmt.Sprintf("%s(%s) %s %s", f.Transform, joinInts(f.SourceIDs), strings.ToUpper(f.Direction),
 		strings.ToUpper(strings.ReplaceAll(f.NullOrder, "-", " ")))
 }
 
+// ParseSortOrder parses a sort order that has its id.
 func ParseSortOrder(raw []byte) (*SortOrder, error) {
 	r := jsonread.Object(raw, "sort order")
 	o := &SortOrder{ID: r.Int("order-id"), raw: raw}
@@ -95,6 +97,7 @@ func parseSortField(raw []byte) (SortField, error) {
 	return f, checkTransform(f.Transform, nil)
 }
 
+// NewSortOrder creates an order in canonical form. An order without fields has the id 0.
 func NewSortOrder(id int, fields []SortField) *SortOrder {
 	if len(fields) == 0 {
 		id = 0
@@ -118,6 +121,7 @@ func NewSortOrder(id int, fields []SortField) *SortOrder {
 	return o
 }
 
+// SameOrder reports whether two orders are equal except for their ids.
 func (o *SortOrder) SameOrder(other *SortOrder) bool {
 	return slices.EqualFunc(o.Fields, other.Fields, func(a, b SortField) bool {
 		return a.Transform == b.Transform && a.Direction == b.Direction && a.NullOrder == b.NullOrder &&

@@ -1,3 +1,5 @@
+// Package jsonread validates and compacts JSON, reads members of compact JSON without decoding the rest, and appends
+// members to an object.
 package jsonread
 
 import (
@@ -20,6 +22,7 @@ type Reader struct {
 	Err     error
 }
 
+// Object returns a reader of an object's members. what names the object in errors.
 func Object(raw []byte, what string) *Reader {
 	r := &Reader{Members: make([]Member, 0, 8)}
 	c := WalkObject(raw)
@@ -53,6 +56,7 @@ func memberName(key []byte) string {
 	return string(key)
 }
 
+// Fail sets the error, unless there is one already.
 func (r *Reader) Fail(format string, args ...any) {
 	if r.Err == nil {
 		r.Err = formaterr.Invalidf(format, args...)
@@ -100,6 +104,7 @@ func article(kind string) string {
 	}
 }
 
+// Raw returns the JSON of a required member.
 func (r *Reader) Raw(name string) []byte {
 	raw, ok := r.Optional(name)
 	if !ok {
@@ -116,6 +121,7 @@ func (r *Reader) toInt(name, kind string, raw []byte, bits int) int64 {
 	return n
 }
 
+// Int returns a required 32-bit integer.
 func (r *Reader) Int(name string) int {
 	if raw, ok := r.required(name, "int"); ok {
 		return int(r.toInt(name, "int", raw, 32))
@@ -123,6 +129,7 @@ func (r *Reader) Int(name string) int {
 	return 0
 }
 
+// Long returns a required 64-bit integer.
 func (r *Reader) Long(name string) int64 {
 	if raw, ok := r.required(name, "long"); ok {
 		return r.toInt(name, "long", raw, 64)
@@ -130,6 +137,7 @@ func (r *Reader) Long(name string) int64 {
 	return 0
 }
 
+// OptInt returns a 32-bit integer, or nil if it is missing or null.
 func (r *Reader) OptInt(name string) *int {
 	if raw, ok := r.Optional(name); ok {
 		n := int(r.toInt(name, "int", raw, 32))
@@ -138,6 +146,7 @@ func (r *Reader) OptInt(name string) *int {
 	return nil
 }
 
+// OptLong returns a 64-bit integer, or nil if it is missing or null.
 func (r *Reader) OptLong(name string) *int64 {
 	if raw, ok := r.Optional(name); ok {
 		n := r.toInt(name, "long", raw, 64)
@@ -154,6 +163,7 @@ func (r *Reader) toString(name string, raw []byte) string {
 	return s
 }
 
+// String returns a required string.
 func (r *Reader) String(name string) string {
 	if raw, ok := r.required(name, "string"); ok {
 		return r.toString(name, raw)
@@ -161,6 +171,7 @@ func (r *Reader) String(name string) string {
 	return ""
 }
 
+// OptString returns a string, or nil if it is missing or null.
 func (r *Reader) OptString(name string) *string {
 	if raw, ok := r.Optional(name); ok {
 		s := r.toString(name, raw)
@@ -169,6 +180,7 @@ func (r *Reader) OptString(name string) *string {
 	return nil
 }
 
+// Bool returns a required boolean.
 func (r *Reader) Bool(name string) bool {
 	raw, ok := r.required(name, "boolean")
 	if ok && string(raw) != "true" && string(raw) != "false" {
@@ -196,6 +208,7 @@ func (r *Reader) OptArray(name string) [][]byte {
 	return nil
 }
 
+// ToArray returns the elements of raw. name is for errors.
 func (r *Reader) ToArray(name string, raw []byte) [][]byte {
 	out := [][]byte{}
 	c := WalkArray(raw)
@@ -224,6 +237,7 @@ func ParseElements[T any](r *Reader, elems [][]byte, parse func([]byte) (T, erro
 	return out
 }
 
+// Ints decodes elements as 32-bit integers.
 func (r *Reader) Ints(name string, elems [][]byte) []int {
 	out := make([]int, 0, len(elems))
 	for _, raw := range elems {
@@ -232,6 +246,7 @@ func (r *Reader) Ints(name string, elems [][]byte) []int {
 	return out
 }
 
+// Longs decodes elements as 64-bit integers.
 func (r *Reader) Longs(name string, elems [][]byte) []int64 {
 	out := make([]int64, 0, len(elems))
 	for _, raw := range elems {
@@ -240,6 +255,7 @@ func (r *Reader) Longs(name string, elems [][]byte) []int64 {
 	return out
 }
 
+// Strings decodes elements as strings.
 func (r *Reader) Strings(name string, elems [][]byte) []string {
 	out := make([]string, 0, len(elems))
 	for _, raw := range elems {
@@ -260,6 +276,7 @@ func (r *Reader) StringMap(name string) map[string]string {
 	return nil
 }
 
+// ToStringMap decodes raw as an object of strings.
 func (r *Reader) ToStringMap(name string, raw []byte) map[string]string {
 	out := map[string]string{}
 	c := WalkObject(raw)

@@ -21,8 +21,11 @@ type Cursor struct {
 	Done  bool
 }
 
+// WalkObject returns a cursor before the first member.
 func WalkObject(raw []byte) Cursor { return open(raw, '{', '}') }
-func WalkArray(raw []byte) Cursor  { return open(raw, '[', ']') }
+
+// WalkArray returns a cursor before the first element.
+func WalkArray(raw []byte) Cursor { return open(raw, '[', ']') }
 
 func open(raw []byte, first, end byte) Cursor {
 	c := Cursor{b: raw, i: 1, end: end}
@@ -182,8 +185,10 @@ func hex4(b []byte) (rune, bool) {
 	return rune(n), err == nil
 }
 
+// IsNull reports whether raw is null.
 func IsNull(raw []byte) bool { return string(raw) == "null" }
 
+// DecodeString returns the unescaped string, and false if raw is not a string.
 func DecodeString(raw []byte) (string, bool) {
 	if len(raw) < 2 || raw[0] != '"' || raw[len(raw)-1] != '"' {
 		return "", false
@@ -205,6 +210,7 @@ func DecodeInt(raw []byte, bits int) (int64, bool) {
 	return n, err == nil
 }
 
+// AppendString appends s as a JSON string.
 func AppendString(dst []byte, s string) []byte {
 	const hex = "0123456789abcdef"
 	dst = append(dst, '"')
@@ -242,14 +248,17 @@ func AppendName(dst []byte, name string) []byte {
 	return append(dst, ':')
 }
 
+// AppendIntMember appends a member whose value is an integer.
 func AppendIntMember(dst []byte, name string, n int64) []byte {
 	return strconv.AppendInt(AppendName(dst, name), n, 10)
 }
 
+// AppendStringMember appends a member whose value is a string.
 func AppendStringMember(dst []byte, name, s string) []byte {
 	return AppendString(AppendName(dst, name), s)
 }
 
+// AppendRawMember appends a member whose value is JSON.
 func AppendRawMember(dst []byte, name string, raw []byte) []byte {
 	return append(AppendName(dst, name), raw...)
 }
@@ -308,6 +317,7 @@ func Excerpt(raw []byte) string {
 	return string(raw[:cut]) + "…"
 }
 
+// AppendRawArray appends a member whose value is the array of the elements' JSON.
 func AppendRawArray[E any](dst []byte, name string, elems []E, raw func(E) []byte) []byte {
 	dst = append(AppendName(dst, name), '[')
 	for i, e := range elems {
