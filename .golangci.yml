@@ -58,6 +58,9 @@ linters:
         linters: [forbidigo]
       - path: _test\.go$
         linters: [forbidigo, bodyclose, misspell]
+      # storage.ReadResponse closes these bodies, and the linter does not look into other packages.
+      - path: ^internal/storage/gcs/
+        linters: [bodyclose]
       # These errors change nothing: the data was read, or the connection ends anyway.
       - linters: [errcheck]
         text: "Error return value of .*(Close|Fprint(ln|f)?|RemoveAll|SetDeadline|SetReadDeadline|SetWriteDeadline).* is not checked"

@@ -15,8 +15,11 @@ const (
 	// tokenMargin is how long before its expiry a token is renewed, since a request may be under way for a while.
 	tokenMargin = 5 * time.Minute
 
-	// RenewTimeout limits the renewal of a token that is still valid, and RenewPause is the time until the next attempt.
-	RenewTimeout, RenewPause = 2 * time.Second, 30 * time.Second
+	// RenewTimeout limits the renewal of a token that is still valid.
+	RenewTimeout = 2 * time.Second
+
+	// RenewPause is the time from a failed renewal to the next attempt.
+	RenewPause = 30 * time.Second
 )
 
 // Bearer keeps the token that requests carry, and replaces it before it expires.
