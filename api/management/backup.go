@@ -7,6 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/ops/backup"
+	"github.com/floeberg/floeberg/ops/backup/record"
 )
 
 // Backups manages the snapshots in the snapshot store.
@@ -26,7 +27,7 @@ type Backups interface {
 }
 
 // Backup is a snapshot in the snapshot store.
-type Backup = backup.Manifest
+type Backup = record.Manifest
 
 // DamagedBackup is a snapshot that can't be restored.
 type DamagedBackup struct {
@@ -42,7 +43,7 @@ type BackupList struct {
 }
 
 // BackupOperation is a long operation on a snapshot.
-type BackupOperation = backup.Operation
+type BackupOperation = record.Operation
 
 // BackupOperations has the operations that the nodes remember, the latest first.
 type BackupOperations struct {

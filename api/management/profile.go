@@ -49,9 +49,9 @@ func showProfile(_ context.Context, c *serve.Call) (*serve.Reply, error) {
 	}
 	switch c.Param("profile") {
 	case "profile":
-		return record(c, number("seconds", "30"), pprof.StartCPUProfile, pprof.StopCPUProfile)
+		return recordProfile(c, number("seconds", "30"), pprof.StartCPUProfile, pprof.StopCPUProfile)
 	case "trace":
-		return record(c, number("seconds", "1"), trace.Start, trace.Stop)
+		return recordProfile(c, number("seconds", "1"), trace.Start, trace.Stop)
 	}
 	p := pprof.Lookup(c.Param("profile"))
 	if p == nil {
@@ -62,9 +62,9 @@ func showProfile(_ context.Context, c *serve.Call) (*serve.Reply, error) {
 	return &serve.Reply{Status: http.StatusOK, Body: [][]byte{out.Bytes()}, ContentType: profileType}, err
 }
 
-// record returns a reply that records for some seconds, or until the client disconnects. It is a
+// recordProfile returns a reply that records for some seconds, or until the client disconnects. It is a
 // stream because a handler has less time.
-func record(c *serve.Call, seconds int, start func(io.Writer) error, stop func()) (*serve.Reply, error) {
+func recordProfile(c *serve.Call, seconds int, start func(io.Writer) error, stop func()) (*serve.Reply, error) {
 	if seconds < 1 || seconds > maxProfileSeconds {
 		return nil, serve.BadRequest("Invalid query: seconds must be from 1 to %d", maxProfileSeconds)
 	}

@@ -30,9 +30,6 @@ type About struct {
 	RestoredFrom string
 }
 
-// Phase is a step of the work on a snapshot.
-type Phase string
-
 // The phases.
 const (
 	// PhaseWriting streams the state to the store.
@@ -84,7 +81,7 @@ func (v *Repository) Create(ctx context.Context, from Source, about About, progr
 		return nil, v.discard(ctx, m, err)
 	}
 	m.Line = line
-	data, err := m.encode()
+	data, err := encodeManifest(m)
 	if err != nil {
 		return nil, err
 	}
@@ -123,7 +120,7 @@ func (v *Repository) upload(ctx context.Context, m *Manifest, from Source, progr
 	case err != nil:
 		return err
 	}
-	m.describe(source.header)
+	copyHeader(m, source.header)
 	m.Bytes, m.SHA256 = size, hex.EncodeToString(hash.Sum(nil))
 	return nil
 }

@@ -133,13 +133,13 @@ func (v *Repository) Check(ctx context.Context, m *Manifest, progress Progress) 
 	}
 	header, err := fsm.VerifySnapshot(v.pacedReader(ctx, stream, m, PhaseChecking, progress))
 	if err != nil {
-		return m.Explain(err)
+		return Explain(m, err)
 	}
-	return m.check(header)
+	return checkHeader(m, header)
 }
 
 // Explain gives an error of the state machine about the content of a snapshot its class.
-func (m *Manifest) Explain(err error) error {
+func Explain(m *Manifest, err error) error {
 	switch {
 	case err == nil:
 		return nil

@@ -80,7 +80,7 @@ func (p *plan) write(ctx context.Context, w io.Writer, scratch string, observe o
 		err = p.replay(ctx, c, stream, w, scratch, observe)
 	} else {
 		c.header, err = fsm.ReadSnapshot(io.TeeReader(stream, w), c.addRow)
-		err = p.snapshot.Explain(err)
+		err = backup.Explain(p.snapshot, err)
 	}
 	if err != nil {
 		return nil, err
@@ -102,7 +102,7 @@ func (p *plan) replay(ctx context.Context, c *content, snapshot io.Reader, w io.
 	}
 	defer func() { err = errors.Join(err, machine.Close(), os.RemoveAll(scratch)) }()
 	if err := machine.Restore(io.NopCloser(snapshot)); err != nil {
-		return p.snapshot.Explain(err)
+		return backup.Explain(p.snapshot, err)
 	}
 	if err := p.advance(ctx, machine, observe); err != nil {
 		return err
