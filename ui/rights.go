@@ -62,7 +62,7 @@ func (r *request) getLocal(path string, query url.Values, into any) error {
 // unknown, it returns true: the API decides in any case.
 func (r *request) may(action authz.Action) bool {
 	known := r.rightsAt(r.here())
-	return known.err != nil || slices.Contains(known.caller.OnCluster, action)
+	return known.err != nil || slices.Contains(known.caller.OnCluster, string(action))
 }
 
 // mayAt is may for an action on a warehouse or its policies, a namespace, a table or a view. Each
@@ -74,9 +74,9 @@ func (r *request) mayAt(action authz.Action, at place) bool {
 	case known.err != nil:
 		return true
 	case len(at.name) == 0:
-		return slices.Contains(known.caller.OnWarehouse, action)
+		return slices.Contains(known.caller.OnWarehouse, string(action))
 	default:
-		return len(at.name) <= len(levels) && slices.Contains(levels[len(at.name)-1], action)
+		return len(at.name) <= len(levels) && slices.Contains(levels[len(at.name)-1], string(action))
 	}
 }
 

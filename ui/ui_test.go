@@ -71,8 +71,12 @@ const whoami = "GET /management/v1/whoami"
 
 // caller returns the API's answer about a user who may do some actions everywhere.
 func caller(actions ...authz.Action) string {
+	var names []string
+	for _, action := range actions {
+		names = append(names, string(action))
+	}
 	body, _ := json.Marshal(management.Caller{
-		ID: "id-ann", Name: "ann", Warehouse: "default", OnCluster: actions, OnWarehouse: actions, OnLevels: [][]authz.Action{actions, actions, actions},
+		ID: "id-ann", Name: "ann", Warehouse: "default", OnCluster: names, OnWarehouse: names, OnLevels: [][]string{names, names, names},
 	})
 	return string(body)
 }

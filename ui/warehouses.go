@@ -19,7 +19,6 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/internal/base/timetext"
-	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
 const (
@@ -80,7 +79,7 @@ func isLineEnd(c rune) bool { return c == '\n' || c == '\r' }
 // changeWarehouse carries out the form of a warehouse's page.
 func (r *request) changeWarehouse(path string) error {
 	allowed, readOnly, planning := strings.FieldsFunc(r.PostFormValue("allowed"), isLineEnd), r.PostFormValue("read_only") != "", r.PostFormValue("planning") != ""
-	delegation := warehouse.Delegation(r.PostFormValue("delegation"))
+	delegation := management.Delegation(r.PostFormValue("delegation"))
 	body := management.UpdateWarehouse{AllowedRoots: &allowed, ReadOnly: &readOnly, ServerPlanning: &planning, Delegation: &delegation}
 	// Changes that others made since the page was opened must not be undone.
 	if generation, err := strconv.ParseUint(r.PostFormValue("generation"), 10, 64); err == nil {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/floeberg/floeberg/internal/warehouse"
+	"github.com/floeberg/floeberg/api/management"
 )
 
 const delegationHeader = "header.X-Iceberg-Access-Delegation"
@@ -17,22 +17,22 @@ const (
 )
 
 // delegation returns the way in which the engine gets access to the files, or "" for a folder.
-func (e Engine) delegation(t *Target) (warehouse.Delegation, error) {
+func (e Engine) delegation(t *Target) (management.Delegation, error) {
 	signs := e.signs && t.Store == storeS3
-	vends := t.Credentials == warehouse.AccessTemporary || t.Credentials == warehouse.AccessShared && (!e.sessionOnly || t.Store != storeS3)
+	vends := t.Credentials == management.AccessTemporary || t.Credentials == management.AccessShared && (!e.sessionOnly || t.Store != storeS3)
 	switch {
 	case t.Store == storeFolder:
 		return "", nil
 	case t.OwnCredentials:
-		return warehouse.DelegateNothing, nil
-	case signs && t.Delegation == warehouse.DelegateSigning:
-		return warehouse.DelegateSigning, nil
+		return management.DelegateNothing, nil
+	case signs && t.Delegation == management.DelegateSigning:
+		return management.DelegateSigning, nil
 	case vends:
-		return warehouse.DelegateCredentials, nil
-	case t.Delegation == warehouse.DelegateNothing:
-		return warehouse.DelegateNothing, nil
+		return management.DelegateCredentials, nil
+	case t.Delegation == management.DelegateNothing:
+		return management.DelegateNothing, nil
 	case signs:
-		return warehouse.DelegateSigning, nil
+		return management.DelegateSigning, nil
 	}
 	own := fmt.Sprintf("give %s credentials for the store and run floeberg connect %s --own-credentials", e.Name, e.ID)
 	if t.Store != storeS3 {
@@ -48,7 +48,7 @@ func (d *draft) noteStore() {
 	case d.Store == storeFolder:
 		d.note("Warehouse %s is a directory, so %s must read and write it at the same path as the nodes. "+
 			"On another machine, mount the directory, or use an object store: floeberg warehouse create NAME --root s3://BUCKET/PATH", d.Warehouse, d.engine.Name)
-	case d.way == warehouse.DelegateNothing:
+	case d.way == management.DelegateNothing:
 		d.note("The catalog gives no access to the files: give %s its own credentials for the store.", d.engine.Name)
 	}
 	if d.Store != storeS3 {
@@ -61,7 +61,7 @@ func (d *draft) noteStore() {
 		d.note("If the store's certificate is from a private CA, on each machine of %s first %s", d.engine.Name, d.engine.storeCA)
 	}
 	// With remote signing, PyIceberg uses s3fs, which reads the setting.
-	if encrypts := d.engine.java || d.way == warehouse.DelegateSigning; !encrypts && d.Settings[s3Encryption] != "" {
+	if encrypts := d.engine.java || d.way == management.DelegateSigning; !encrypts && d.Settings[s3Encryption] != "" {
 		d.note("%s ignores the catalog's --s3-encryption: set the bucket's default encryption too.", d.engine.Name)
 	}
 	if d.Settings[s3Region] == "" {

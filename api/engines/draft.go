@@ -5,8 +5,8 @@ import (
 	"strings"
 	"unicode/utf16"
 
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/internal/base/usertext"
-	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
 // KeyPlaceholder stands for the key in the text of an engine that can't read a variable.
@@ -19,7 +19,7 @@ const keyVariable = "FLOEBERG_KEY"
 type draft struct {
 	Target
 	engine Engine
-	way    warehouse.Delegation
+	way    management.Delegation
 	out    Snippet
 }
 

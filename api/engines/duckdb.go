@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"net/url"
 
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/internal/base/usertext"
-	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
 func duckdb(d *draft) {
@@ -22,7 +22,7 @@ func duckdb(d *draft) {
 		d.line("CREATE OR REPLACE SECRET floeberg_key (TYPE iceberg, TOKEN %s);", sqlText(d.key("")))
 		options = "SECRET floeberg_key"
 	}
-	if d.way == warehouse.DelegateNothing {
+	if d.way == management.DelegateNothing {
 		options += ", ACCESS_DELEGATION_MODE 'none'"
 		if d.Store == storeS3 {
 			d.duckdbStore()

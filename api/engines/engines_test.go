@@ -6,18 +6,17 @@ import (
 
 	"github.com/floeberg/floeberg/api/engines"
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
 type change func(*engines.Target)
 
-func withoutSTS(t *engines.Target) { t.Credentials = warehouse.AccessNone }
+func withoutSTS(t *engines.Target) { t.Credentials = management.AccessNone }
 
 func store(scheme string) change {
 	return func(t *engines.Target) { t.Store, t.Settings = scheme, nil }
 }
 
-func delegation(way warehouse.Delegation) change {
+func delegation(way management.Delegation) change {
 	return func(t *engines.Target) { t.Delegation = way }
 }
 
@@ -33,7 +32,7 @@ func authority(path string) change {
 func printed(t *testing.T, id string, changes ...change) string {
 	t.Helper()
 	target := engines.Target{Warehouse: "lake", Address: "http://catalog.test", Connection: management.Connection{
-		Store: "s3", Credentials: warehouse.AccessTemporary, Delegation: warehouse.DelegateCredentials, NeedsKey: true,
+		Store: "s3", Credentials: management.AccessTemporary, Delegation: management.DelegateCredentials, NeedsKey: true,
 		Settings: map[string]string{"s3.endpoint": "http://store.test:9000/", "s3.region": "north", "s3.path-style-access": "true"},
 	}}
 	for _, change := range changes {
@@ -86,20 +85,20 @@ func TestSettingsFitTheStore(t *testing.T) {
 func TestAccessFitsTheEngine(t *testing.T) {
 	t.Parallel()
 	own := func(t *engines.Target) { t.OwnCredentials = true }
-	shared := func(t *engines.Target) { t.Credentials = warehouse.AccessShared }
+	shared := func(t *engines.Target) { t.Credentials = management.AccessShared }
 	for _, id := range []string{"pyiceberg", "spark", "flink", "kafka-connect"} {
 		want(t, printed(t, id, withoutSTS), "remote-signing")
-		want(t, printed(t, id, delegation(warehouse.DelegateSigning)), "remote-signing")
-		want(t, printed(t, id, delegation(warehouse.DelegateNothing)), "vended-credentials")
+		want(t, printed(t, id, delegation(management.DelegateSigning)), "remote-signing")
+		want(t, printed(t, id, delegation(management.DelegateNothing)), "vended-credentials")
 	}
 	for _, id := range []string{"trino", "duckdb", "clickhouse"} {
-		want(t, printed(t, id, withoutSTS, delegation(warehouse.DelegateSigning)), "error: ", "--s3-sts-endpoint", "connect "+id+" --own-credentials")
-		want(t, printed(t, id, delegation(warehouse.DelegateSigning)), "!error", "!signing")
+		want(t, printed(t, id, withoutSTS, delegation(management.DelegateSigning)), "error: ", "--s3-sts-endpoint", "connect "+id+" --own-credentials")
+		want(t, printed(t, id, delegation(management.DelegateSigning)), "!error", "!signing")
 	}
 	for _, id := range engines.IDs() {
 		want(t, printed(t, id, store("gs"), withoutSTS), "error: ", "warehouse show", "--own-credentials")
 		want(t, printed(t, id, own), "its own credentials", "!vended-credentials")
-		want(t, printed(t, id, withoutSTS, delegation(warehouse.DelegateNothing)), "its own credentials", "!signing")
+		want(t, printed(t, id, withoutSTS, delegation(management.DelegateNothing)), "its own credentials", "!signing")
 	}
 	want(t, printed(t, "pyiceberg", withoutSTS), "FsspecFileIO", "PYICEBERG_MAX_WORKERS", "s3fs")
 	want(t, printed(t, "trino", shared), "error: ", "vended credentials")

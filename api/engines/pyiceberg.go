@@ -3,7 +3,7 @@ package engines
 import (
 	"strconv"
 
-	"github.com/floeberg/floeberg/internal/warehouse"
+	"github.com/floeberg/floeberg/api/management"
 )
 
 // pythonTrust uses variables, because PyIceberg's setting ssl.cabundle reaches neither its signer nor its
@@ -19,7 +19,7 @@ os.environ["REQUESTS_CA_BUNDLE"] = os.environ["SSL_CERT_FILE"] = trusted.name
 
 func pyiceberg(d *draft) {
 	quote := strconv.QuoteToASCII // Python has all escapes of Go.
-	signing, extras := d.way == warehouse.DelegateSigning, "pyarrow,pyiceberg-core"
+	signing, extras := d.way == management.DelegateSigning, "pyarrow,pyiceberg-core"
 	switch {
 	case signing:
 		extras += ",s3fs"
@@ -56,7 +56,7 @@ func pyiceberg(d *draft) {
 
 func (d *draft) pythonImports() {
 	readsKey := d.NeedsKey && d.Key == ""
-	if d.private() || d.way == warehouse.DelegateSigning || (readsKey && d.TokenCommand == nil) {
+	if d.private() || d.way == management.DelegateSigning || (readsKey && d.TokenCommand == nil) {
 		d.line("import os")
 	}
 	if readsKey && d.TokenCommand != nil {

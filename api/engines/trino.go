@@ -3,7 +3,7 @@ package engines
 import (
 	"strings"
 
-	"github.com/floeberg/floeberg/internal/warehouse"
+	"github.com/floeberg/floeberg/api/management"
 )
 
 func trino(d *draft) {
@@ -21,7 +21,7 @@ func trino(d *draft) {
 		}
 	}
 	d.property(catalog+"nested-namespace-enabled", "true")
-	if d.way == warehouse.DelegateCredentials {
+	if d.way == management.DelegateCredentials {
 		d.property(catalog+"vended-credentials-enabled", "true")
 		if d.Store != storeS3 {
 			d.note("For this store, Trino takes the catalog's credentials since version 481.")

@@ -35,15 +35,15 @@ type CommonAccess struct {
 
 // HolderAccess has the level of a holder, and its origins.
 type HolderAccess struct {
-	Holder     GrantHolder    `json:"holder"`
-	Level      string         `json:"level" schema:"enum: ['', read, write, own]" doc:"The highest level of which an action is allowed. Empty if no grant of the holder has an effect."`
-	Denied     []authz.Action `json:"denied" doc:"The tested actions of that level and those below it that are not allowed."`
-	Restricted bool           `json:"restricted" doc:"Policies hide rows or columns."`
-	Rules      []string       `json:"rules,omitempty" doc:"The masks and filters that reach the holder. Each applies only to tables and views with its column."`
-	Ended      bool           `json:"ended" doc:"The holder is an API key that is no longer valid."`
-	Grants     []Grant        `json:"grants" doc:"The holder's own grants on the name and above it."`
-	Groups     []string       `json:"groups" doc:"The groups of a key that have permissions or grants here."`
-	Policies   []PolicyRef    `json:"policies" doc:"The policies that permit, and those that forbid a part of the level or of a grant."`
+	Holder     GrantHolder `json:"holder"`
+	Level      string      `json:"level" schema:"enum: ['', read, write, own]" doc:"The highest level of which an action is allowed. Empty if no grant of the holder has an effect."`
+	Denied     []string    `json:"denied" doc:"The tested actions of that level and those below it that are not allowed."`
+	Restricted bool        `json:"restricted" doc:"Policies hide rows or columns."`
+	Rules      []string    `json:"rules,omitempty" doc:"The masks and filters that reach the holder. Each applies only to tables and views with its column."`
+	Ended      bool        `json:"ended" doc:"The holder is an API key that is no longer valid."`
+	Grants     []Grant     `json:"grants" doc:"The holder's own grants on the name and above it."`
+	Groups     []string    `json:"groups" doc:"The groups of a key that have permissions or grants here."`
+	Policies   []PolicyRef `json:"policies" doc:"The policies that permit, and those that forbid a part of the level or of a grant."`
 }
 
 func (a *api) accessRoute() serve.Route {
@@ -109,7 +109,7 @@ func (a *api) listAccess(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	for _, one := range list.Accesses {
 		one.Holder = a.Grants.Display(one.Holder)
 		shown := HolderAccess{
-			Holder: GrantHolder(one.Holder), Level: string(one.Level), Denied: append([]authz.Action{}, one.Denied...), Restricted: one.Restricted, Ended: one.Ended,
+			Holder: GrantHolder(one.Holder), Level: string(one.Level), Denied: actionNames(one.Denied), Restricted: one.Restricted, Ended: one.Ended,
 			Grants: []Grant{}, Groups: append([]string{}, one.Groups...), Policies: policyRefsOf(one.Policies), Rules: one.Rules,
 		}
 		for _, g := range one.Grants {
@@ -142,4 +142,12 @@ func (a *api) remainingAccess(ctx context.Context, c *serve.Call, on authz.Resou
 		return []string{"could not check whether " + holder.String() + " keeps access by a policy or a group; run floeberg grants"}
 	}
 	return warnings
+}
+
+func actionNames(actions []authz.Action) []string {
+	names := make([]string, len(actions))
+	for i, action := range actions {
+		names[i] = string(action)
+	}
+	return names
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/cedar"
-	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/base/spelling"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/ops/audit"
@@ -22,9 +21,6 @@ var auditQuery = []string{
 	"principal", "tenant", "action", "except_action", "changes", "decision", "event", "request_id", "node", "warehouse", "resource", "since", "until",
 	"page_token", "page_size",
 }
-
-// localRead needs no leader, like the audit log itself.
-var localRead = ledger.Read{Consistency: cluster.Stale}
 
 // AuditActions returns the values of the filter action in order: the operations, and the actions of policies.
 func AuditActions() []string {
@@ -112,7 +108,7 @@ func (a *api) keyOwner(ctx context.Context, c *serve.Call, id string) (string, e
 	if !authn.IsKeyID(id) {
 		return "", nil
 	}
-	key, err := a.Keys.Get(ctx, localRead, c.Principal, id)
+	key, err := a.Keys.Get(ctx, localState, c.Principal, id)
 	if ledger.KindOf(err) == ledger.KindNoSuchKey {
 		return "", nil
 	}
@@ -127,7 +123,7 @@ const lastMarkAge = 2 * time.Minute
 
 // formerNodes returns a warning for each node that has left the cluster with records that the filter may select.
 func (a *api) formerNodes(ctx context.Context, q *audit.Query) (out []string) {
-	heads, err := a.Audit.Heads(ctx, localRead)
+	heads, err := a.Audit.Heads(ctx, localState)
 	if err != nil || q.Node != "" {
 		return nil // the search also works on a node that can't read its state
 	}
@@ -145,7 +141,7 @@ func (a *api) formerNodes(ctx context.Context, q *audit.Query) (out []string) {
 // the audit log also names users of identity providers, and objects that were deleted.
 func (a *api) emptyReasons(ctx context.Context, c *serve.Call, q *audit.Query) (out []string) {
 	if given := q.Caller; given != "" && c.Sees(ctx, authz.ActionListKeys, onCluster(c)) {
-		if names, err := a.Keys.Names(ctx, localRead, c.Principal); err == nil && !slices.Contains(names, given) {
+		if names, err := a.Keys.Names(ctx, localState, c.Principal); err == nil && !slices.Contains(names, given) {
 			out = append(out, fmt.Sprintf("no API key has the name or id %q%s", ledger.Brief(given), spelling.Suggest(given, names)))
 		}
 	}

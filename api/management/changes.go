@@ -53,7 +53,7 @@ func (c *Change) Holder(name []string) string {
 	case slices.Equal(c.Today, name) || c.UUID == nil:
 		return "current"
 	case c.Today != nil:
-		return "now " + catalog.Path(c.Today).String()
+		return "now " + strings.Join(c.Today, ".")
 	}
 	return fmt.Sprintf("dropped %.8s", *c.UUID)
 }

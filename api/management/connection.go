@@ -6,17 +6,37 @@ import (
 
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
-	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
 // Connection has the facts about a warehouse on which the settings of an engine depend.
 type Connection struct {
-	Store       string                 `json:"store" schema:"enum: [s3, gs, abfss, file]" doc:"The scheme of the warehouse's root."`
-	Credentials warehouse.ClientAccess `json:"credentials" schema:"enum: [temporary-credentials, store-credentials, none]" doc:"What this node gives to a client that requests credentials for files."`
-	Delegation  warehouse.Delegation   `json:"delegation" ref:"Delegation"`
-	Settings    map[string]string      `json:"settings" doc:"The settings that clients get, with defaults and overrides. An empty one is left to the client."`
-	NeedsKey    bool                   `json:"needs_key" doc:"False if authentication is off."`
+	Store       string            `json:"store" schema:"enum: [s3, gs, abfss, file]" doc:"The scheme of the warehouse's root."`
+	Credentials ClientAccess      `json:"credentials" schema:"enum: [temporary-credentials, store-credentials, none]" doc:"What this node gives to a client that requests credentials for files."`
+	Delegation  Delegation        `json:"delegation" ref:"Delegation"`
+	Settings    map[string]string `json:"settings" doc:"The settings that clients get, with defaults and overrides. An empty one is left to the client."`
+	NeedsKey    bool              `json:"needs_key" doc:"False if authentication is off."`
 }
+
+// Delegation is a way in which clients get access to the files of tables.
+type Delegation string
+
+// The values of Delegation.
+const (
+	DelegateCredentials Delegation = "vended-credentials"
+	DelegateSigning     Delegation = "remote-signing"
+	DelegateNothing     Delegation = "none"
+)
+
+// ClientAccess is the access to a table's files for a client with only an address and a key.
+type ClientAccess string
+
+// The values of ClientAccess.
+const (
+	AccessTemporary ClientAccess = "temporary-credentials"
+	AccessShared    ClientAccess = "store-credentials"
+	AccessSigned    ClientAccess = "signed-requests"
+	AccessNone      ClientAccess = "none"
+)
 
 // connectionRoute needs only the right to connect. Its answer has no location, which needs the permission ShowWarehouse.
 func (a *api) connectionRoute() serve.Route {
@@ -33,7 +53,7 @@ func (a *api) showConnection(ctx context.Context, c *serve.Call) (*serve.Reply, 
 		return nil, err
 	}
 	return serve.JSON(wh.Index, Connection{
-		Store: found.Scheme, Credentials: found.Credentials, Delegation: found.Delegation, Settings: found.Settings,
+		Store: found.Scheme, Credentials: ClientAccess(found.Credentials), Delegation: Delegation(found.Delegation), Settings: found.Settings,
 		NeedsKey: c.Principal.Proof != authz.ProofNone,
 	})
 }

@@ -74,7 +74,7 @@ func (a *api) showForecast(ctx context.Context, c *serve.Call) (*serve.Reply, er
 		return nil, err
 	}
 	for _, t := range tables {
-		out.add(t, parts)
+		addToForecast(out, t, parts)
 	}
 	slices.SortStableFunc(out.Affected, func(a, b TableForecast) int { return cmp.Compare(b.Bytes()+b.WrittenBytes, a.Bytes()+a.WrittenBytes) })
 	out.Hidden, out.AffectedCount, out.SkippedCount = out.Tables-len(tables), len(out.Affected), len(out.Skipped)
@@ -82,7 +82,7 @@ func (a *api) showForecast(ctx context.Context, c *serve.Call) (*serve.Reply, er
 	return serve.JSON(usage.Index, out)
 }
 
-func (f *Forecast) add(t maintenance.TableUsage, parts []worker.Part) {
+func addToForecast(f *Forecast, t maintenance.TableUsage, parts []worker.Part) {
 	r, ok := t.Removal(parts)
 	if !ok {
 		f.Unmeasured++

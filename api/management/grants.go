@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"cmp"
+
 	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
@@ -42,7 +44,7 @@ type GrantHolder struct {
 }
 
 // String returns the holder as people write it.
-func (h GrantHolder) String() string { return grant.Holder(h).String() }
+func (h GrantHolder) String() string { return h.Kind + ":" + cmp.Or(h.KeyName, h.Name, h.ID) }
 
 // GrantPlace is the name that a grant is on.
 type GrantPlace struct {

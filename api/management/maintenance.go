@@ -103,7 +103,7 @@ type SkipReason struct{ Parts, Message string }
 func (run *MaintenanceRun) Reasons() (reasons []SkipReason) {
 	for _, r := range run.Results {
 		switch last := len(reasons) - 1; {
-		case r.Outcome == worker.Done:
+		case r.Outcome == "done":
 		case last >= 0 && reasons[last].Message == r.Message:
 			reasons[last].Parts += ", " + r.Name
 		default:

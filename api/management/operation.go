@@ -3,8 +3,6 @@ package management
 import (
 	"net/url"
 	"reflect"
-
-	"github.com/floeberg/floeberg/authz"
 )
 
 // Declaration describes an operation. Its route, its OpenAPI description and the client's request follow from it.
@@ -14,7 +12,7 @@ type Declaration struct {
 	// Path has its parameters in braces.
 	Method, Path string
 	// Permission is the action that policies must allow. Many operations check more, depending on the request.
-	Permission authz.Action
+	Permission string
 	// Change is the verb of a change in the audit log. It is empty for a read.
 	Change string
 

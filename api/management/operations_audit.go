@@ -2,14 +2,12 @@ package management
 
 import (
 	"net/http"
-
-	"github.com/floeberg/floeberg/authz"
 )
 
 // The operations on the audit log.
 var (
 	OpListAudit = declare[None, AuditList](Declaration{
-		ID: "listAudit", Tag: "audit", Method: http.MethodGet, Path: pathRoot + "/audit", Permission: authz.ActionReadAudit,
+		ID: "listAudit", Tag: "audit", Method: http.MethodGet, Path: pathRoot + "/audit", Permission: "ReadAudit",
 		Summary: "List audit records",
 		Description: "Failed authentications, denials, allowed changes with their outcomes, and issued credentials of all nodes, the newest\n" +
 			"first. Each node keeps its last 16,384 records in memory, up to 16 MiB, and searches its files for older ones. A page has\n" +
@@ -36,7 +34,7 @@ var (
 	})
 
 	OpListAuditHeads = declare[None, AuditHeads](Declaration{
-		ID: "listAuditHeads", Tag: "audit", Method: http.MethodGet, Path: pathRoot + "/audit/heads", Permission: authz.ActionReadAudit,
+		ID: "listAuditHeads", Tag: "audit", Method: http.MethodGet, Path: pathRoot + "/audit/heads", Permission: "ReadAudit",
 		Summary: "List the known ends of the audit logs",
 		Description: "The number and hash of the last known record for each node, destination and process. If a node's files end before that\n" +
 			"record, they were truncated.\n",
@@ -44,7 +42,7 @@ var (
 	})
 
 	OpVerifyAudit = declare[None, AuditVerification](Declaration{
-		ID: "verifyAudit", Tag: "audit", Method: http.MethodGet, Path: pathRoot + "/audit/verify", Permission: authz.ActionReadAudit,
+		ID: "verifyAudit", Tag: "audit", Method: http.MethodGet, Path: pathRoot + "/audit/verify", Permission: "ReadAudit",
 		Summary:     "Make all nodes verify their audit logs",
 		Description: "Every node compares its own files with the hashes in the cluster's state.",
 		Returns:     "The results of all nodes.",

@@ -2,14 +2,12 @@ package management
 
 import (
 	"net/http"
-
-	"github.com/floeberg/floeberg/authz"
 )
 
 // The operations on backups.
 var (
 	OpListBackups = declare[None, BackupList](Declaration{
-		ID: "listBackups", Tag: "backups", Method: http.MethodGet, Path: pathRoot + "/backups", Permission: authz.ActionListBackups,
+		ID: "listBackups", Tag: "backups", Method: http.MethodGet, Path: pathRoot + "/backups", Permission: "ListBackups",
 		Summary:     "List the backups",
 		Description: "The newest first. Without a backup store, this and the following operations answer 406.",
 		Query:       []Parameter{pageToken, pageSize},
@@ -17,7 +15,7 @@ var (
 	})
 
 	OpCreateBackup = declare[None, BackupOperation](Declaration{
-		ID: "createBackup", Tag: "backups", Method: http.MethodPost, Path: pathRoot + "/backups", Permission: authz.ActionCreateBackup, Change: "CreateBackup",
+		ID: "createBackup", Tag: "backups", Method: http.MethodPost, Path: pathRoot + "/backups", Permission: "CreateBackup", Change: "CreateBackup",
 		Summary: "Create a backup",
 		Description: "The leader creates the backup. Request its progress with the id of the operation. If another creation is already\n" +
 			"waiting, the response has its id: that backup will contain everything that is acknowledged now.\n",
@@ -25,13 +23,13 @@ var (
 	})
 
 	OpShowBackup = declare[None, Backup](Declaration{
-		ID: "showBackup", Tag: "backups", Method: http.MethodGet, Path: pathRoot + "/backups/{backup}", Permission: authz.ActionListBackups,
+		ID: "showBackup", Tag: "backups", Method: http.MethodGet, Path: pathRoot + "/backups/{backup}", Permission: "ListBackups",
 		Summary: "Show the manifest of a backup",
 		Returns: "The manifest.", Errors: map[int]string{409: "damagedBackup"},
 	})
 
 	OpVerifyBackup = declare[None, BackupOperation](Declaration{
-		ID: "verifyBackup", Tag: "backups", Method: http.MethodPost, Path: pathRoot + "/backups/{backup}/verify", Permission: authz.ActionVerifyBackup, Change: "VerifyBackup",
+		ID: "verifyBackup", Tag: "backups", Method: http.MethodPost, Path: pathRoot + "/backups/{backup}/verify", Permission: "VerifyBackup", Change: "VerifyBackup",
 		Summary: "Verify a backup by restoring it into a temporary state",
 		Description: "This node restores the backup into a temporary directory and compares the checksum of the state. Request the progress with\n" +
 			"the id of the operation.\n",
@@ -39,21 +37,21 @@ var (
 	})
 
 	OpListBackupOperations = declare[None, BackupOperations](Declaration{
-		ID: "listBackupOperations", Tag: "backups", Method: http.MethodGet, Path: pathRoot + "/backups/operations", Permission: authz.ActionListBackups,
+		ID: "listBackupOperations", Tag: "backups", Method: http.MethodGet, Path: pathRoot + "/backups/operations", Permission: "ListBackups",
 		Summary:     "List the recent operations on backups",
 		Description: "Those that the nodes remember, the latest first. A node remembers the last 64 ended operations until it restarts.",
 		Returns:     "The operations of all nodes that answered.",
 	})
 
 	OpShowBackupOperation = declare[None, BackupOperation](Declaration{
-		ID: "showBackupOperation", Tag: "backups", Method: http.MethodGet, Path: pathRoot + "/backups/operations/{operation}", Permission: authz.ActionListBackups,
+		ID: "showBackupOperation", Tag: "backups", Method: http.MethodGet, Path: pathRoot + "/backups/operations/{operation}", Permission: "ListBackups",
 		Summary:     "Show the progress of an operation on a backup",
 		Description: "Any node can answer. A node remembers the last 64 ended operations until it restarts.",
 		Returns:     "The progress.",
 	})
 
 	OpStartRestore = declare[RestoreRequest, Restore](Declaration{
-		ID: "startRestore", Tag: "backups", Method: http.MethodPost, Path: pathRoot + "/restores", Permission: authz.ActionRestoreBackup, Change: "RestoreBackup",
+		ID: "startRestore", Tag: "backups", Method: http.MethodPost, Path: pathRoot + "/restores", Permission: "RestoreBackup", Change: "RestoreBackup",
 		Summary: "Restore a backup into this empty cluster",
 		Description: "Restores a backup, or with the archived log the state at a later point. The called node does this; request its progress\n" +
 			"with the id of the restore. The cluster must have no namespaces, tables, views or tasks (otherwise 409), and keeps its\n" +
@@ -62,7 +60,7 @@ var (
 	})
 
 	OpShowRestore = declare[None, Restore](Declaration{
-		ID: "showRestore", Tag: "backups", Method: http.MethodGet, Path: pathRoot + "/restores/{restore}", Permission: authz.ActionListBackups,
+		ID: "showRestore", Tag: "backups", Method: http.MethodGet, Path: pathRoot + "/restores/{restore}", Permission: "ListBackups",
 		Summary:     "Show the progress of a restore",
 		Description: "Only the last restore of the cluster is known. Any node can answer.",
 		Returns:     "The progress.", Index: true,

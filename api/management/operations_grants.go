@@ -2,8 +2,6 @@ package management
 
 import (
 	"net/http"
-
-	"github.com/floeberg/floeberg/authz"
 )
 
 var (
@@ -14,7 +12,7 @@ var (
 // The operations on grants, masks and row filters.
 var (
 	OpListRestrictions = declare[None, RestrictionList](Declaration{
-		ID: "listRestrictions", Tag: "grants", Method: http.MethodGet, Path: pathWarehouse + "/restrictions", Permission: authz.ActionGetConfig,
+		ID: "listRestrictions", Tag: "grants", Method: http.MethodGet, Path: pathWarehouse + "/restrictions", Permission: "GetConfig",
 		Summary:     "List the masks and row filters on, above and below a name",
 		Description: "It needs the permission ShowGrants on the name, or on theirs. Those on one name count as one entry of a page.",
 		Query: []Parameter{
@@ -27,21 +25,21 @@ var (
 	})
 
 	OpCreateRestriction = declare[ChangeRestriction, RestrictionChange](Declaration{
-		ID: "createRestriction", Tag: "grants", Method: http.MethodPost, Path: pathWarehouse + "/restrictions", Permission: authz.ActionManageGrants, Change: "CreateRestriction",
+		ID: "createRestriction", Tag: "grants", Method: http.MethodPost, Path: pathWarehouse + "/restrictions", Permission: "ManageGrants", Change: "CreateRestriction",
 		Summary:     "Create a mask or a row filter",
 		Description: "The object must exist. The restriction stays with the name, replaces no other one, and never gives access.",
 		Returns:     "The restriction and its coverage.",
 	})
 
 	OpDropRestriction = declare[ChangeRestriction, RestrictionChange](Declaration{
-		ID: "dropRestriction", Tag: "grants", Method: http.MethodPost, Path: pathWarehouse + "/restrictions/drop", Permission: authz.ActionManageGrants, Change: "DropRestriction",
+		ID: "dropRestriction", Tag: "grants", Method: http.MethodPost, Path: pathWarehouse + "/restrictions/drop", Permission: "ManageGrants", Change: "DropRestriction",
 		Summary:     "Drop a mask or a row filter",
 		Description: "It drops the one that the same body would create, or else the only one that has the given fields.",
 		Returns:     "The dropped restriction.",
 	})
 
 	OpListGrants = declare[None, GrantList](Declaration{
-		ID: "listGrants", Tag: "grants", Method: http.MethodGet, Path: pathWarehouse + "/grants", Permission: authz.ActionGetConfig,
+		ID: "listGrants", Tag: "grants", Method: http.MethodGet, Path: pathWarehouse + "/grants", Permission: "GetConfig",
 		Summary:     "List the grants on, above and below a name",
 		Description: "Sorted by holder and name. Without the permission ShowGrants on the name, only the caller's own grants.",
 		Query: []Parameter{
@@ -54,28 +52,28 @@ var (
 	})
 
 	OpGrant = declare[ChangeGrant, GrantChange](Declaration{
-		ID: "grant", Tag: "grants", Method: http.MethodPost, Path: pathWarehouse + "/grants", Permission: authz.ActionManageGrants, Change: "Grant",
+		ID: "grant", Tag: "grants", Method: http.MethodPost, Path: pathWarehouse + "/grants", Permission: "ManageGrants", Change: "Grant",
 		Summary:     "Give a grant",
 		Description: "The object must exist. The grant applies on all nodes as soon as the request is answered, and stays with the name.",
 		Returns:     "The grant.",
 	})
 
 	OpRevokeGrant = declare[ChangeGrant, GrantChange](Declaration{
-		ID: "revokeGrant", Tag: "grants", Method: http.MethodPost, Path: pathWarehouse + "/grants/revoke", Permission: authz.ActionManageGrants, Change: "RevokeGrant",
+		ID: "revokeGrant", Tag: "grants", Method: http.MethodPost, Path: pathWarehouse + "/grants/revoke", Permission: "ManageGrants", Change: "RevokeGrant",
 		Summary:     "Revoke a grant",
 		Description: "No node accepts the grant once the request is answered. The response is 404 if the holder does not have it.",
 		Returns:     "The revoked grant.",
 	})
 
 	OpRevokeAll = declare[RevokeAll, Revocation](Declaration{
-		ID: "revokeAll", Tag: "grants", Method: http.MethodPost, Path: pathRoot + "/grants/revoke-all", Permission: authz.ActionManageGrants, Change: "RevokeGrant",
+		ID: "revokeAll", Tag: "grants", Method: http.MethodPost, Path: pathRoot + "/grants/revoke-all", Permission: "ManageGrants", Change: "RevokeGrant",
 		Summary:     "Revoke all grants and tokens of a holder",
 		Description: "It revokes the grants that the caller manages, in all warehouses. A user's tokens also need the permission ManageKeys.",
 		Returns:     "The revoked grants.",
 	})
 
 	OpListUsers = declare[None, UserList](Declaration{
-		ID: "listUsers", Tag: "grants", Method: http.MethodGet, Path: pathWarehouse + "/grants/users", Permission: authz.ActionGetConfig,
+		ID: "listUsers", Tag: "grants", Method: http.MethodGet, Path: pathWarehouse + "/grants/users", Permission: "GetConfig",
 		Summary:     "List the verified names of the users who have signed in",
 		Description: "The list is empty unless the caller has ManageGrants on the name. A caller with a tenant sees only its users.",
 		Query:       []Parameter{grantPath},
@@ -83,7 +81,7 @@ var (
 	})
 
 	OpPreviewRename = declare[None, RenamePreview](Declaration{
-		ID: "previewRename", Tag: "grants", Method: http.MethodGet, Path: pathWarehouse + "/grants/rename", Permission: authz.ActionGetConfig,
+		ID: "previewRename", Tag: "grants", Method: http.MethodGet, Path: pathWarehouse + "/grants/rename", Permission: "GetConfig",
 		Summary: "Show who would lose or gain access if a table or view were renamed",
 		Query: []Parameter{
 			{Name: "path", Required: true, Description: "The name of the table or view. Its levels are separated by `%1F`."},
@@ -94,7 +92,7 @@ var (
 	})
 
 	OpListAccess = declare[None, AccessList](Declaration{
-		ID: "listAccess", Tag: "grants", Method: http.MethodGet, Path: pathWarehouse + "/access", Permission: authz.ActionGetConfig,
+		ID: "listAccess", Tag: "grants", Method: http.MethodGet, Path: pathWarehouse + "/access", Permission: "GetConfig",
 		Summary: "List the groups, users and keys with permissions on a name",
 		Description: "Sorted by kind and name. It counts the grants, keys and policies that the caller may see, and decides as for a request from\n" +
 			"the caller's address. A group or user counts alone, because the cluster knows only the groups of keys. The level on a\n" +

@@ -2,14 +2,12 @@ package management
 
 import (
 	"net/http"
-
-	"github.com/floeberg/floeberg/authz"
 )
 
 // The operations on API keys.
 var (
 	OpListKeys = declare[None, KeyList](Declaration{
-		ID: "listKeys", Tag: "keys", Method: http.MethodGet, Path: pathRoot + "/keys", Permission: authz.ActionListKeys,
+		ID: "listKeys", Tag: "keys", Method: http.MethodGet, Path: pathRoot + "/keys", Permission: "ListKeys",
 		Summary: "List the API keys",
 		Description: "Sorted by id, without their secrets. Ended keys stay listed for 30 days. A principal with a tenant sees only the keys of\n" +
 			"that tenant.\n",
@@ -22,14 +20,14 @@ var (
 	})
 
 	OpCreateKey = declare[CreateKey, NewKey](Declaration{
-		ID: "createKey", Tag: "keys", Method: http.MethodPost, Path: pathRoot + "/keys", Permission: authz.ActionManageKeys, Change: "CreateKey",
+		ID: "createKey", Tag: "keys", Method: http.MethodPost, Path: pathRoot + "/keys", Permission: "ManageKeys", Change: "CreateKey",
 		Summary:     "Create an API key",
 		Description: "Only this response has the secret. A retry with the same Idempotency-Key gets a 409 that names the new key.",
 		Returns:     "The key.",
 	})
 
 	OpUpdateKey = declare[UpdateKey, UpdatedKey](Declaration{
-		ID: "updateKey", Tag: "keys", Method: http.MethodPatch, Path: pathRoot + "/keys/{key}", Permission: authz.ActionManageKeys, Change: "UpdateKey",
+		ID: "updateKey", Tag: "keys", Method: http.MethodPatch, Path: pathRoot + "/keys/{key}", Permission: "ManageKeys", Change: "UpdateKey",
 		Summary: "Change the groups of an API key",
 		Description: "The change applies on all nodes as soon as the request is answered, also to the key's tokens and to the other valid keys of\n" +
 			"its principal. Without `force` the request fails if it shortens the time for which an admin has a key.\n",
@@ -37,7 +35,7 @@ var (
 	})
 
 	OpRevokeKey = declare[None, Key](Declaration{
-		ID: "revokeKey", Tag: "keys", Method: http.MethodPost, Path: pathRoot + "/keys/{key}/revoke", Permission: authz.ActionManageKeys, Change: "RevokeKey",
+		ID: "revokeKey", Tag: "keys", Method: http.MethodPost, Path: pathRoot + "/keys/{key}/revoke", Permission: "ManageKeys", Change: "RevokeKey",
 		Summary: "Revoke an API key",
 		Description: "No node accepts the key as soon as the request is answered. A key that has ended stays unchanged. Without `force` the\n" +
 			"request fails if it shortens the time for which an admin has a key.\n",
@@ -46,7 +44,7 @@ var (
 	})
 
 	OpRotateKey = declare[RotateKey, NewKey](Declaration{
-		ID: "rotateKey", Tag: "keys", Method: http.MethodPost, Path: pathRoot + "/keys/{key}/rotate", Permission: authz.ActionManageKeys, Change: "RotateKey",
+		ID: "rotateKey", Tag: "keys", Method: http.MethodPost, Path: pathRoot + "/keys/{key}/rotate", Permission: "ManageKeys", Change: "RotateKey",
 		Summary: "Replace an API key by a new one",
 		Description: "The new key has the same principal, name, groups and tenant. The old one stays valid for a while. Only this response has the\n" +
 			"secret.\n",
@@ -54,7 +52,7 @@ var (
 	})
 
 	OpWhoami = declare[None, Caller](Declaration{
-		ID: "whoami", Tag: "keys", Method: http.MethodGet, Path: pathRoot + "/whoami", Permission: authz.ActionGetConfig,
+		ID: "whoami", Tag: "keys", Method: http.MethodGet, Path: pathRoot + "/whoami", Permission: "GetConfig",
 		Summary:     "Show the caller and its permissions",
 		Description: "Needs no permission and no leader. The node answers from its own state, and records no denials in the audit log.",
 		Query: []Parameter{

@@ -3,21 +3,19 @@ package management
 import (
 	"encoding/json"
 	"net/http"
-
-	"github.com/floeberg/floeberg/authz"
 )
 
 // The operations on the profiles of a node.
 var (
 	OpListProfiles = declare[None, json.RawMessage](Declaration{
-		ID: "listProfiles", Tag: "node", Method: http.MethodGet, Path: "/debug/pprof/", Permission: authz.ActionManageCluster,
+		ID: "listProfiles", Tag: "node", Method: http.MethodGet, Path: "/debug/pprof/", Permission: "ManageCluster",
 		Summary:     "List the profiles of this node",
 		Description: "For administrators, as all paths below it.",
 		Returns:     "The profiles.",
 	})
 
 	OpShowProfile = declare[None, []byte](Declaration{
-		ID: "showProfile", Tag: "node", Method: http.MethodGet, Path: "/debug/pprof/{profile}", Permission: authz.ActionManageCluster,
+		ID: "showProfile", Tag: "node", Method: http.MethodGet, Path: "/debug/pprof/{profile}", Permission: "ManageCluster",
 		Summary:     "Record or read a profile of this node",
 		Description: "\"profile\" records CPU usage, and \"trace\" an execution trace. The others show the current state.",
 		Query: []Parameter{

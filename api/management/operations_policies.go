@@ -2,8 +2,6 @@ package management
 
 import (
 	"net/http"
-
-	"github.com/floeberg/floeberg/authz"
 )
 
 var policyWarehouse = Parameter{Name: "warehouse", Schema: "minLength: 1", Example: "default", Description: "Use the policies of this warehouse. Default the cluster's."}
@@ -11,7 +9,7 @@ var policyWarehouse = Parameter{Name: "warehouse", Schema: "minLength: 1", Examp
 // The operations on policies.
 var (
 	OpGetPolicies = declare[None, PolicyVersion](Declaration{
-		ID: "getPolicies", Tag: "policies", Method: http.MethodGet, Path: pathRoot + "/policies", Permission: authz.ActionShowPolicies,
+		ID: "getPolicies", Tag: "policies", Method: http.MethodGet, Path: pathRoot + "/policies", Permission: "ShowPolicies",
 		Summary:     "Show a set of policies",
 		Description: "Without `warehouse` it is the cluster's set. Version 0 is the initial one.",
 		Query: []Parameter{
@@ -22,7 +20,7 @@ var (
 	})
 
 	OpPutPolicies = declare[PutPolicies, PolicyChange](Declaration{
-		ID: "putPolicies", Tag: "policies", Method: http.MethodPut, Path: pathRoot + "/policies", Permission: authz.ActionManagePolicies, Change: "PutPolicies",
+		ID: "putPolicies", Tag: "policies", Method: http.MethodPut, Path: pathRoot + "/policies", Permission: "ManagePolicies", Change: "PutPolicies",
 		Summary: "Replace the policies",
 		Description: "Creates a new version, unless the text is already active. The policies apply on all nodes as soon as the request is\n" +
 			"answered. The request fails if the policies are invalid, if another version than the expected one is active, or, without\n" +
@@ -32,7 +30,7 @@ var (
 	})
 
 	OpListPolicySets = declare[None, PolicySets](Declaration{
-		ID: "listPolicySets", Tag: "policies", Method: http.MethodGet, Path: pathRoot + "/policies/sets", Permission: authz.ActionShowPolicies,
+		ID: "listPolicySets", Tag: "policies", Method: http.MethodGet, Path: pathRoot + "/policies/sets", Permission: "ShowPolicies",
 		Summary:     "List the sets of policies",
 		Description: "The cluster's set first, then those of warehouses, sorted by name. Without their texts.",
 		Query:       []Parameter{pageToken, pageSize},
@@ -40,7 +38,7 @@ var (
 	})
 
 	OpListPolicyVersions = declare[None, PolicyHistory](Declaration{
-		ID: "listPolicyVersions", Tag: "policies", Method: http.MethodGet, Path: pathRoot + "/policies/history", Permission: authz.ActionShowPolicies,
+		ID: "listPolicyVersions", Tag: "policies", Method: http.MethodGet, Path: pathRoot + "/policies/history", Permission: "ShowPolicies",
 		Summary:     "List the versions of a set",
 		Description: "The newest first, without their texts. The last 1,000 versions are kept, up to 32 MiB of text.",
 		Query:       []Parameter{policyWarehouse, pageToken, pageSize},
@@ -48,7 +46,7 @@ var (
 	})
 
 	OpDiffPolicies = declare[None, PolicyDiff](Declaration{
-		ID: "diffPolicies", Tag: "policies", Method: http.MethodGet, Path: pathRoot + "/policies/diff", Permission: authz.ActionShowPolicies,
+		ID: "diffPolicies", Tag: "policies", Method: http.MethodGet, Path: pathRoot + "/policies/diff", Permission: "ShowPolicies",
 		Summary: "Compare two versions of a set",
 		Query: []Parameter{
 			policyWarehouse,
@@ -59,7 +57,7 @@ var (
 	})
 
 	OpValidatePolicies = declare[ValidatePolicies, PolicyVerdict](Declaration{
-		ID: "validatePolicies", Tag: "policies", Method: http.MethodPost, Path: pathRoot + "/policies/validate", Permission: authz.ActionShowPolicies,
+		ID: "validatePolicies", Tag: "policies", Method: http.MethodPost, Path: pathRoot + "/policies/validate", Permission: "ShowPolicies",
 		Summary:     "Check policies without changing anything",
 		Description: "With `warehouse` the policies are checked as those of that warehouse.",
 		Query:       []Parameter{policyWarehouse},
@@ -67,7 +65,7 @@ var (
 	})
 
 	OpRollbackPolicies = declare[RollbackPolicies, PolicyChange](Declaration{
-		ID: "rollbackPolicies", Tag: "policies", Method: http.MethodPost, Path: pathRoot + "/policies/rollback", Permission: authz.ActionManagePolicies, Change: "RollbackPolicies",
+		ID: "rollbackPolicies", Tag: "policies", Method: http.MethodPost, Path: pathRoot + "/policies/rollback", Permission: "ManagePolicies", Change: "RollbackPolicies",
 		Summary:     "Restore an earlier version",
 		Description: "Creates a new version, under the same conditions as new policies.",
 		Query:       []Parameter{policyWarehouse},
@@ -75,7 +73,7 @@ var (
 	})
 
 	OpExplainPolicies = declare[ExplainPolicies, PolicyExplanation](Declaration{
-		ID: "explainPolicies", Tag: "policies", Method: http.MethodPost, Path: pathRoot + "/policies/explain", Permission: authz.ActionShowPolicies,
+		ID: "explainPolicies", Tag: "policies", Method: http.MethodPost, Path: pathRoot + "/policies/explain", Permission: "ShowPolicies",
 		Summary: "Explain how the active policies decide a request",
 		Description: "The principal and the resource need not exist. With `warehouse` the resource must be in that warehouse, and the permission to\n" +
 			"show its policies is required instead of the cluster's. Without `groups` the principal has those of its API key; this\n" +
@@ -85,7 +83,7 @@ var (
 	})
 
 	OpTryPolicies = declare[TryPolicies, PolicyTrial](Declaration{
-		ID: "tryPolicies", Tag: "policies", Method: http.MethodPost, Path: pathRoot + "/policies/try", Permission: authz.ActionShowPolicies,
+		ID: "tryPolicies", Tag: "policies", Method: http.MethodPost, Path: pathRoot + "/policies/try", Permission: "ShowPolicies",
 		Summary: "Show which recent decisions other policies would change",
 		Description: "Decides the latest requests in the audit log with the active policies, and again with these policies. Nothing is changed.\n" +
 			"The audit log has denials and allowed changes, but no allowed reads. With `warehouse` both the policies and the requests\n" +

@@ -2,8 +2,6 @@ package management
 
 import (
 	"net/http"
-
-	"github.com/floeberg/floeberg/authz"
 )
 
 var labelQuery = []Parameter{
@@ -16,7 +14,7 @@ var labelQuery = []Parameter{
 // The operations on tables and views that are not part of the Iceberg protocol.
 var (
 	OpVerifyTable = declare[None, Verification](Declaration{
-		ID: "verifyTable", Tag: "tables", Method: http.MethodGet, Path: pathTable + "/verify", Permission: authz.ActionVerifyTable,
+		ID: "verifyTable", Tag: "tables", Method: http.MethodGet, Path: pathTable + "/verify", Permission: "VerifyTable",
 		Summary:     "Compare a table's metadata with its metadata file",
 		Description: "The catalog answers from its own copy of the metadata; other clients may read the file. They should never differ. If they don't, the node searches the manifests for files outside of the table's directories.",
 		Query:       []Parameter{{Name: "files", AllowEmpty: true, Schema: "type: boolean, default: false", Description: "Also check that the store has the table's files with the right sizes, and record the result for the cluster's status."}},
@@ -24,40 +22,40 @@ var (
 	})
 
 	OpRebuildTable = declare[None, Verification](Declaration{
-		ID: "rebuildTable", Tag: "tables", Method: http.MethodPost, Path: pathTable + "/rebuild", Permission: authz.ActionRebuildTable, Change: "RebuildTable",
+		ID: "rebuildTable", Tag: "tables", Method: http.MethodPost, Path: pathTable + "/rebuild", Permission: "RebuildTable", Change: "RebuildTable",
 		Summary:     "Replace the catalog's metadata of a table by that of its metadata file",
 		Description: "The response has the previous differences.",
 		Returns:     "The comparison before the change.", Errors: map[int]string{413: "tooLarge"},
 	})
 
 	OpListFolders = declare[None, Folders](Declaration{
-		ID: "listFolders", Tag: "tables", Method: http.MethodGet, Path: pathTable + "/folders", Permission: authz.ActionLoadTable,
+		ID: "listFolders", Tag: "tables", Method: http.MethodGet, Path: pathTable + "/folders", Permission: "LoadTable",
 		Summary:     "List the directories in which a table has files",
 		Description: "Its location, the other directories for new files, then the earlier and added ones, the newest first.",
 		Returns:     "The directories.", Errors: map[int]string{413: "tooLarge"},
 	})
 
 	OpAddFolders = declare[AddFolders, None](Declaration{
-		ID: "addFolders", Tag: "tables", Method: http.MethodPost, Path: pathTable + "/folders", Permission: authz.ActionCommitTable, Change: "AddFolders",
+		ID: "addFolders", Tag: "tables", Method: http.MethodPost, Path: pathTable + "/folders", Permission: "CommitTable", Change: "AddFolders",
 		Summary:     "Add directories in which a table has files",
 		Description: "All or none. Clients get access to them, and the catalog deletes no file there. No metadata file is written. The caller needs the permission to commit to the table.",
 		Returns:     "The table has the directories.",
 	})
 
 	OpShowTableOrigin = declare[None, ImportState](Declaration{
-		ID: "showTableOrigin", Tag: "tables", Method: http.MethodGet, Path: pathTable + "/origin", Permission: authz.ActionLoadTable,
+		ID: "showTableOrigin", Tag: "tables", Method: http.MethodGet, Path: pathTable + "/origin", Permission: "LoadTable",
 		Summary: "Show whether an import may replace or remove a table",
 		Returns: "The state of the table.", Errors: map[int]string{413: "tooLarge"},
 	})
 
 	OpShowViewOrigin = declare[None, ImportState](Declaration{
-		ID: "showViewOrigin", Tag: "tables", Method: http.MethodGet, Path: pathNamespace + "/views/{view}/origin", Permission: authz.ActionLoadView,
+		ID: "showViewOrigin", Tag: "tables", Method: http.MethodGet, Path: pathNamespace + "/views/{view}/origin", Permission: "LoadView",
 		Summary: "Show whether an import may replace or remove a view",
 		Returns: "The state of the view.",
 	})
 
 	OpPreviewRegister = declare[None, RegisterPreview](Declaration{
-		ID: "previewRegister", Tag: "tables", Method: http.MethodGet, Path: pathNamespace + "/register", Permission: authz.ActionRegisterTable,
+		ID: "previewRegister", Tag: "tables", Method: http.MethodGet, Path: pathNamespace + "/register", Permission: "RegisterTable",
 		Summary:     "Show what a register of a table would do",
 		Description: "It needs the permissions of a register and fails in the same way, but the namespace need not exist. Nothing is changed.",
 		Query: []Parameter{
@@ -70,14 +68,14 @@ var (
 	})
 
 	OpRegisterTableWithFolders = declare[RegisterTable, None](Declaration{
-		ID: "registerTableWithFolders", Tag: "tables", Method: http.MethodPost, Path: pathNamespace + "/register", Permission: authz.ActionRegisterTable, Change: "RegisterTable",
+		ID: "registerTableWithFolders", Tag: "tables", Method: http.MethodPost, Path: pathNamespace + "/register", Permission: "RegisterTable", Change: "RegisterTable",
 		Summary:     "Import a table of another catalog, and add directories to it",
 		Description: "Both happen in one transaction. The catalog deletes none of the table's files until it is adopted.",
 		Returns:     "The table was registered.",
 	})
 
 	OpReleaseFolder = declare[None, None](Declaration{
-		ID: "releaseFolder", Tag: "tables", Method: http.MethodDelete, Path: pathTable + "/folders", Permission: authz.ActionDropTable, Change: "ReleaseFolder",
+		ID: "releaseFolder", Tag: "tables", Method: http.MethodDelete, Path: pathTable + "/folders", Permission: "DropTable", Change: "ReleaseFolder",
 		Summary:     "Release an earlier or added directory of a table",
 		Description: "The files stay, and any other table may take the directory. The caller needs the permission to drop the table.",
 		Query:       []Parameter{{Name: "location", Required: true, Description: "One of the table's earlier or added directories."}},
@@ -85,7 +83,7 @@ var (
 	})
 
 	OpListTables = declare[None, OverviewList](Declaration{
-		ID: "listTables", Tag: "tables", Method: http.MethodGet, Path: pathNamespace + "/tables", Permission: authz.ActionListTables,
+		ID: "listTables", Tag: "tables", Method: http.MethodGet, Path: pathNamespace + "/tables", Permission: "ListTables",
 		Summary:     "List the tables of a namespace with their sizes, ages and labels",
 		Description: "Those that the caller may load, sorted by name. A page has at most 100.",
 		Query:       []Parameter{pageToken, pageSize},
@@ -93,7 +91,7 @@ var (
 	})
 
 	OpListViews = declare[None, OverviewList](Declaration{
-		ID: "listViews", Tag: "tables", Method: http.MethodGet, Path: pathNamespace + "/views", Permission: authz.ActionListViews,
+		ID: "listViews", Tag: "tables", Method: http.MethodGet, Path: pathNamespace + "/views", Permission: "ListViews",
 		Summary:     "List the views of a namespace with their ages and labels",
 		Description: "Those that the caller may load, sorted by name. A page has at most 100.",
 		Query:       []Parameter{pageToken, pageSize},
@@ -101,14 +99,14 @@ var (
 	})
 
 	OpShowEffectiveProperties = declare[None, EffectiveProperties](Declaration{
-		ID: "showEffectiveProperties", Tag: "tables", Method: http.MethodGet, Path: pathTable + "/properties", Permission: authz.ActionLoadTable,
+		ID: "showEffectiveProperties", Tag: "tables", Method: http.MethodGet, Path: pathTable + "/properties", Permission: "LoadTable",
 		Summary:     "Show the inherited properties of a table",
 		Description: "The values that the catalog acts on in maintenance, drops and metadata files, each with its origin.",
 		Returns:     "The properties.",
 	})
 
 	OpPreviewRows = declare[None, TableRows](Declaration{
-		ID: "previewRows", Tag: "tables", Method: http.MethodGet, Path: pathTable + "/rows", Permission: authz.ActionLoadTable,
+		ID: "previewRows", Tag: "tables", Method: http.MethodGet, Path: pathTable + "/rows", Permission: "LoadTable",
 		Summary:     "Preview the first rows of a table",
 		Description: "The caller needs permission to read the table's files without a mask or filter. Each preview is audited.",
 		Query:       []Parameter{{Name: "limit", AllowEmpty: true, Schema: "type: integer, minimum: 1, maximum: 1000, default: 20", Description: "The number of rows."}},
@@ -116,21 +114,21 @@ var (
 	})
 
 	OpListReports = declare[None, Reports](Declaration{
-		ID: "listReports", Tag: "tables", Method: http.MethodGet, Path: pathTable + "/reports", Permission: authz.ActionListReports,
+		ID: "listReports", Tag: "tables", Method: http.MethodGet, Path: pathTable + "/reports", Permission: "ListReports",
 		Summary:     "List the clients' reports about scans and commits of a table",
 		Description: "The latest reports that this node received, the newest first. Each node keeps its own in memory.",
 		Returns:     "The reports.",
 	})
 
 	OpGetLabels = declare[None, Labels](Declaration{
-		ID: "getLabels", Tag: "tables", Method: http.MethodGet, Path: pathRoot + "/labels", Permission: authz.ActionManageLabels,
+		ID: "getLabels", Tag: "tables", Method: http.MethodGet, Path: pathRoot + "/labels", Permission: "ManageLabels",
 		Summary: "Show the labels of a table or view and of its columns",
 		Query:   labelQuery,
 		Returns: "The labels.", Errors: map[int]string{404: "notFound"},
 	})
 
 	OpChangeLabels = declare[ChangeLabels, None](Declaration{
-		ID: "changeLabels", Tag: "tables", Method: http.MethodPatch, Path: pathRoot + "/labels", Permission: authz.ActionManageLabels, Change: "ChangeLabels",
+		ID: "changeLabels", Tag: "tables", Method: http.MethodPatch, Path: pathRoot + "/labels", Permission: "ManageLabels", Change: "ChangeLabels",
 		Summary: "Set and remove labels",
 		Description: "Labels that are not named stay. Policies can depend on labels; the change applies on all nodes as soon as the request is\n" +
 			"answered. All nodes must run a release that supports labels.\n",
@@ -140,7 +138,7 @@ var (
 	})
 
 	OpRemoveLabels = declare[None, None](Declaration{
-		ID: "removeLabels", Tag: "tables", Method: http.MethodDelete, Path: pathRoot + "/labels", Permission: authz.ActionManageLabels, Change: "RemoveLabels",
+		ID: "removeLabels", Tag: "tables", Method: http.MethodDelete, Path: pathRoot + "/labels", Permission: "ManageLabels", Change: "RemoveLabels",
 		Summary: "Remove all labels of a table or view and of its columns",
 		Query:   labelQuery,
 		Headers: []string{"expectedUuid"},
@@ -148,7 +146,7 @@ var (
 	})
 
 	OpSearch = declare[None, SearchResult](Declaration{
-		ID: "search", Tag: "tables", Method: http.MethodGet, Path: pathRoot + "/search", Permission: authz.ActionLoadNamespace,
+		ID: "search", Tag: "tables", Method: http.MethodGet, Path: pathRoot + "/search", Permission: "LoadNamespace",
 		Summary: "Search namespaces, tables and views",
 		Description: "Searches names, columns, comments, properties, labels, locations and UUIDs, and returns only what the caller may load.\n" +
 			"Hits by name come first, and hits by location or UUID last. The path of a file finds the table whose location contains\n" +

@@ -2,14 +2,12 @@ package management
 
 import (
 	"net/http"
-
-	"github.com/floeberg/floeberg/authz"
 )
 
 // The operations on tasks.
 var (
 	OpListTasks = declare[None, TaskList](Declaration{
-		ID: "listTasks", Tag: "tasks", Method: http.MethodGet, Path: pathRoot + "/tasks", Permission: authz.ActionListTasks,
+		ID: "listTasks", Tag: "tasks", Method: http.MethodGet, Path: pathRoot + "/tasks", Permission: "ListTasks",
 		Summary:     "List tasks",
 		Description: "The oldest first. Ended tasks stay listed for seven days.",
 		Query: []Parameter{
@@ -20,13 +18,13 @@ var (
 	})
 
 	OpShowTask = declare[None, Task](Declaration{
-		ID: "showTask", Tag: "tasks", Method: http.MethodGet, Path: pathRoot + "/tasks/{task}", Permission: authz.ActionListTasks,
+		ID: "showTask", Tag: "tasks", Method: http.MethodGet, Path: pathRoot + "/tasks/{task}", Permission: "ListTasks",
 		Summary: "Show a task",
 		Returns: "The task.",
 	})
 
 	OpCancelTask = declare[None, Task](Declaration{
-		ID: "cancelTask", Tag: "tasks", Method: http.MethodPost, Path: pathRoot + "/tasks/{task}/cancel", Permission: authz.ActionCancelTask, Change: "CancelTask",
+		ID: "cancelTask", Tag: "tasks", Method: http.MethodPost, Path: pathRoot + "/tasks/{task}/cancel", Permission: "CancelTask", Change: "CancelTask",
 		Summary:     "Cancel a task",
 		Description: "This undoes nothing. A task that has ended stays unchanged.",
 		Returns:     "The changed task.",

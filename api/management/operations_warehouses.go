@@ -2,14 +2,12 @@ package management
 
 import (
 	"net/http"
-
-	"github.com/floeberg/floeberg/authz"
 )
 
 // The operations on warehouses.
 var (
 	OpListWarehouses = declare[None, WarehouseList](Declaration{
-		ID: "listWarehouses", Tag: "warehouses", Method: http.MethodGet, Path: pathRoot + "/warehouses", Permission: authz.ActionListWarehouses,
+		ID: "listWarehouses", Tag: "warehouses", Method: http.MethodGet, Path: pathRoot + "/warehouses", Permission: "ListWarehouses",
 		Summary:     "List the warehouses",
 		Description: "Sorted by name, in pages.",
 		Query:       []Parameter{pageToken, pageSize},
@@ -17,7 +15,7 @@ var (
 	})
 
 	OpCreateWarehouse = declare[CreateWarehouse, Warehouse](Declaration{
-		ID: "createWarehouse", Tag: "warehouses", Method: http.MethodPost, Path: pathRoot + "/warehouses", Permission: authz.ActionCreateWarehouse, Change: "CreateWarehouse",
+		ID: "createWarehouse", Tag: "warehouses", Method: http.MethodPost, Path: pathRoot + "/warehouses", Permission: "CreateWarehouse", Change: "CreateWarehouse",
 		Summary: "Create a warehouse",
 		Description: "All nodes serve the warehouse as soon as the request is answered. The node first writes, reads and deletes an object in\n" +
 			"each root, with the warehouse's credentials. The request fails if a root overlaps with that of another warehouse, or if\n" +
@@ -26,13 +24,13 @@ var (
 	})
 
 	OpShowWarehouse = declare[None, Warehouse](Declaration{
-		ID: "showWarehouse", Tag: "warehouses", Method: http.MethodGet, Path: pathWarehouse, Permission: authz.ActionShowWarehouse,
+		ID: "showWarehouse", Tag: "warehouses", Method: http.MethodGet, Path: pathWarehouse, Permission: "ShowWarehouse",
 		Summary: "Show a warehouse",
 		Returns: "The warehouse.",
 	})
 
 	OpUpdateWarehouse = declare[UpdateWarehouse, Warehouse](Declaration{
-		ID: "updateWarehouse", Tag: "warehouses", Method: http.MethodPatch, Path: pathWarehouse, Permission: authz.ActionManageWarehouse, Change: "UpdateWarehouse",
+		ID: "updateWarehouse", Tag: "warehouses", Method: http.MethodPatch, Path: pathWarehouse, Permission: "ManageWarehouse", Change: "UpdateWarehouse",
 		Summary: "Change a warehouse",
 		Description: "Missing fields stay unchanged, and the root never changes. The node tests the store as for a new warehouse. The change\n" +
 			"applies to all nodes as soon as the request is answered. Tables outside of the allowed locations can then only be dropped.\n",
@@ -40,7 +38,7 @@ var (
 	})
 
 	OpDeleteWarehouse = declare[None, None](Declaration{
-		ID: "deleteWarehouse", Tag: "warehouses", Method: http.MethodDelete, Path: pathWarehouse, Permission: authz.ActionManageWarehouse, Change: "DeleteWarehouse",
+		ID: "deleteWarehouse", Tag: "warehouses", Method: http.MethodDelete, Path: pathWarehouse, Permission: "ManageWarehouse", Change: "DeleteWarehouse",
 		Summary: "Delete an empty warehouse",
 		Description: "Also deletes its policies and their history, but no file in the store. The request fails if the warehouse has namespaces,\n" +
 			"if the files of dropped tables are still being deleted, or if the nodes' settings define the warehouse.\n",
@@ -49,14 +47,14 @@ var (
 	})
 
 	OpShowConnection = declare[None, Connection](Declaration{
-		ID: "showConnection", Tag: "warehouses", Method: http.MethodGet, Path: pathWarehouse + "/connection", Permission: authz.ActionGetConfig,
+		ID: "showConnection", Tag: "warehouses", Method: http.MethodGet, Path: pathWarehouse + "/connection", Permission: "GetConfig",
 		Summary:     "Show what an engine must know about the store of a warehouse",
 		Description: "The command `floeberg connect` makes the settings of engines from it.",
 		Returns:     "The store and the access to it.",
 	})
 
 	OpShowWarehouseStatus = declare[None, WarehouseStatus](Declaration{
-		ID: "showWarehouseStatus", Tag: "warehouses", Method: http.MethodGet, Path: pathWarehouse + "/status", Permission: authz.ActionManageWarehouse,
+		ID: "showWarehouseStatus", Tag: "warehouses", Method: http.MethodGet, Path: pathWarehouse + "/status", Permission: "ManageWarehouse",
 		Summary:     "Show the use of a warehouse, and the state of its store",
 		Description: "Each node tests the store when it starts, and once a minute while it fails.",
 		Returns:     "The status.",

@@ -10,7 +10,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
@@ -54,7 +53,7 @@ func TestOverviews(t *testing.T) {
 	}
 	mayLoad := func(table string) bool {
 		me := apitest.Decode[management.Caller](t, apitest.Ask{Method: "GET", Path: "/management/v1/whoami?name=a%1Fb.c%1F" + table, As: "reader"}.Want(t, h, 200))
-		return slices.Contains(me.OnLevels[2], authz.ActionLoadTable)
+		return slices.Contains(me.OnLevels[2], "LoadTable")
 	}
 	if !mayLoad("t") || mayLoad("hidden") || mayLoad("missing") {
 		t.Errorf("whoami lists LoadTable for t: %t, hidden: %t, missing: %t", mayLoad("t"), mayLoad("hidden"), mayLoad("missing"))

@@ -173,7 +173,7 @@ func (a *api) putPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if body.Text == nil {
 		return nil, jsonbody.Fault("text", "is missing")
 	}
-	terms, err := body.terms(body.ExpectedVersion)
+	terms, err := parseTerms(body.PolicyTerms, body.ExpectedVersion)
 	if err != nil {
 		return nil, err
 	}
@@ -199,7 +199,7 @@ func (a *api) rollbackPolicies(ctx context.Context, c *serve.Call) (*serve.Reply
 	if err != nil {
 		return nil, err
 	}
-	terms, err := body.terms(body.ExpectedVersion)
+	terms, err := parseTerms(body.PolicyTerms, body.ExpectedVersion)
 	if err != nil {
 		return nil, err
 	}
@@ -233,7 +233,7 @@ func policyViewer(ctx context.Context, c *serve.Call) policy.Viewer {
 	return policy.Viewer{Principal: c.Principal, May: func(action authz.Action, r authz.Resource) bool { return c.May(ctx, action, r) }}
 }
 
-func (t PolicyTerms) terms(expected *jsonbody.Integer) (policy.Terms, error) {
+func parseTerms(t PolicyTerms, expected *jsonbody.Integer) (policy.Terms, error) {
 	out := policy.Terms{Comment: t.Comment, Force: t.Force}
 	if expected == nil {
 		return out, nil

@@ -87,9 +87,9 @@ var policyKinds = map[string]authz.Kind{
 	string(authz.KindTable): authz.KindTable, string(authz.KindView): authz.KindView, string(authz.KindPolicySet): authz.KindPolicySet,
 }
 
-// request parses the request to explain. If scope names a warehouse, the resource must
+// explainedRequest parses the request to explain. If scope names a warehouse, the resource must
 // be in it: the right to see a warehouse's policies says nothing about others.
-func (q *ExplainPolicies) request(scope string) (authz.Request, error) {
+func explainedRequest(q *ExplainPolicies, scope string) (authz.Request, error) {
 	var r authz.Request
 	groups, err := jsonbody.Names("principal.groups", q.Principal.Groups)
 	if err != nil {
@@ -105,13 +105,13 @@ func (q *ExplainPolicies) request(scope string) (authz.Request, error) {
 	if r.Action = authz.Action(q.Action); r.Action.Class() == authz.ClassNone {
 		return r, jsonbody.Fault("action", "must be an action such as LoadTable, not %q", q.Action)
 	}
-	if r.Resource, err = q.Resource.resource(); err != nil {
+	if r.Resource, err = explainedResource(&q.Resource); err != nil {
 		return r, err
 	}
 	if scope != "" && r.Resource.Warehouse != scope {
 		return r, jsonbody.Fault("resource.warehouse", "must be %q, whose policies are asked for", scope)
 	}
-	r.Context, err = q.Context.context()
+	r.Context, err = explainedContext(&q.Context)
 	if err != nil {
 		return r, err
 	}
@@ -136,7 +136,7 @@ func (q *ExplainPolicies) request(scope string) (authz.Request, error) {
 	return r, nil
 }
 
-func (r *PolicyResource) resource() (authz.Resource, error) {
+func explainedResource(r *PolicyResource) (authz.Resource, error) {
 	var out authz.Resource
 	kind, ok := policyKinds[r.Type]
 	if !ok {
@@ -167,7 +167,7 @@ func (r *PolicyResource) resource() (authz.Resource, error) {
 	return authz.Resource{Kind: kind, Warehouse: r.Warehouse, Namespace: levels, Name: r.Name}, nil
 }
 
-func (c *PolicyContext) context() (authz.Context, error) {
+func explainedContext(c *PolicyContext) (authz.Context, error) {
 	var out authz.Context
 	if c.Time != nil {
 		out.Time = *c.Time
@@ -196,7 +196,7 @@ func (a *api) explainPolicies(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if err := jsonbody.Decode(c.Body, &body); err != nil {
 		return nil, err
 	}
-	q, err := body.request(scope)
+	q, err := explainedRequest(&body, scope)
 	if err != nil {
 		return nil, err
 	}
@@ -228,7 +228,7 @@ func (a *api) explainPolicies(ctx context.Context, c *serve.Call) (*serve.Reply,
 func authorizeExplanation(ctx context.Context, c *serve.Call) (asOwner bool, _ error) {
 	if !c.Sees(ctx, authz.ActionShowPolicies, onPolicies(c)) {
 		body := lenientBody[ExplainPolicies](c)
-		on, err := body.Resource.resource()
+		on, err := explainedResource(&body.Resource)
 		hasGrants := err == nil && on.Kind != authz.KindCluster && on.Kind != authz.KindPolicySet
 		if hasGrants && c.Sees(ctx, authz.ActionShowGrants, on) {
 			return true, c.Authorize(ctx, authz.ActionShowGrants, on)

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"cmp"
+	"fmt"
+
 	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
@@ -22,8 +25,8 @@ import (
 
 // The types of restrictions.
 const (
-	TypeMask   = rule.Mask
-	TypeFilter = rule.Filter
+	TypeMask   = "mask"
+	TypeFilter = "filter"
 )
 
 // ChangeRestriction is a request to create or to drop a column mask or a row filter.
@@ -73,6 +76,17 @@ type NameSample struct {
 	Names []string `json:"names,omitempty"`
 }
 
+func (s NameSample) text() string {
+	switch text := strings.Join(s.Names, ", "); {
+	case s.Count == len(s.Names):
+		return cmp.Or(text, "none")
+	case text == "":
+		return fmt.Sprintf("%d (an administrator sees the names)", s.Count)
+	default:
+		return fmt.Sprintf("%s and %d more", text, s.Count-len(s.Names))
+	}
+}
+
 // CoverageLine is a part of a Coverage as text for people.
 type CoverageLine struct{ Label, Text string }
 
@@ -83,7 +97,7 @@ func (c *Coverage) Lines() (lines []CoverageLine) {
 	}
 	add := func(label string, s NameSample) {
 		if s.Count > 0 || lines == nil {
-			lines = append(lines, CoverageLine{label, rule.Sample(s).String()})
+			lines = append(lines, CoverageLine{label, s.text()})
 		}
 	}
 	add("covered", c.Covered)

@@ -12,9 +12,15 @@ import (
 
 // Traffic has the requests to the Iceberg API of all nodes in the last hour.
 type Traffic struct {
-	StepSeconds int                   `json:"step_seconds" doc:"The length of an interval."`
-	Intervals   []TrafficInterval     `json:"intervals" doc:"The oldest is first, and the last is still running. Intervals that no node has are left out."`
-	Missing     []traffic.MissingNode `json:"missing" doc:"Nodes that did not respond."`
+	StepSeconds int               `json:"step_seconds" doc:"The length of an interval."`
+	Intervals   []TrafficInterval `json:"intervals" doc:"The oldest is first, and the last is still running. Intervals that no node has are left out."`
+	Missing     []MissingNode     `json:"missing" doc:"Nodes that did not respond."`
+}
+
+// MissingNode is a node that did not respond.
+type MissingNode struct {
+	Node   string `json:"node"`
+	Reason string `json:"reason"`
 }
 
 // TrafficInterval has the requests that were answered in one interval.
@@ -33,12 +39,14 @@ func (a *api) trafficRoute() serve.Route {
 }
 
 func (a *api) showTraffic(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
-	out := Traffic{StepSeconds: int(traffic.Step.Seconds()), Intervals: []TrafficInterval{}, Missing: []traffic.MissingNode{}}
+	out := Traffic{StepSeconds: int(traffic.Step.Seconds()), Intervals: []TrafficInterval{}, Missing: []MissingNode{}}
 	if a.Traffic == nil {
 		return serve.JSON(0, out)
 	}
 	all := traffic.Gather(ctx, a.Traffic)
-	out.Missing = append(out.Missing, all.Missing...)
+	for _, node := range all.Missing {
+		out.Missing = append(out.Missing, MissingNode(node))
+	}
 	for i := range all.Intervals {
 		sum := &all.Intervals[i]
 		out.Intervals = append(out.Intervals, TrafficInterval{

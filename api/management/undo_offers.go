@@ -3,8 +3,6 @@ package management
 import (
 	"slices"
 	"time"
-
-	"github.com/floeberg/floeberg/internal/catalog"
 )
 
 // jobSpan is the longest pause between the steps of a swap or of a recursive drop in a namespace.
@@ -20,7 +18,7 @@ type UndoOffer struct {
 // out maintenance, labels, and the changes of an object before it got such a name.
 func UndoOffers(all []Change, name []string) (offers []UndoOffer) {
 	changes := slices.DeleteFunc(slices.Clone(all), func(c Change) bool {
-		return c.Maintenance || c.Operation == "label" || !catalog.Path(c.Path).Within(name) && !catalog.Path(c.From).Within(name)
+		return c.Maintenance || c.Operation == "label" || !within(c.Path, name) && !within(c.From, name)
 	})
 	for first := 0; first < len(changes); {
 		end := first + 1
@@ -43,23 +41,23 @@ func earlierSteps(c *Change, older []Change, name []string) (n int) {
 		}
 		return &Change{}, 0
 	}
-	switch isNamespace := c.Kind == string(catalog.NamespaceObject); {
+	switch isNamespace := c.Kind == "namespace"; {
 	case slices.Contains([]string{"create", "register", "rename", "undrop"}, c.Operation):
 		// Just before this change, the name had no object.
 		o, i := previous(func(o *Change) bool {
-			return (o.Kind == string(catalog.NamespaceObject)) == isNamespace && (slices.Equal(o.Path, c.Path) || slices.Equal(o.From, c.Path))
+			return (o.Kind == "namespace") == isNamespace && (slices.Equal(o.Path, c.Path) || slices.Equal(o.From, c.Path))
 		})
 		if o.Operation == "drop" || slices.Equal(o.From, c.Path) {
 			n = i
 		}
 	case c.Operation == "drop" && isNamespace:
-		for n < len(older) && older[n].Operation == "drop" && catalog.Path(older[n].Path).Within(c.Path) && c.Time.Sub(older[n].Time) <= jobSpan {
+		for n < len(older) && older[n].Operation == "drop" && within(older[n].Path, c.Path) && c.Time.Sub(older[n].Time) <= jobSpan {
 			n++
 		}
 	case c.Operation == "drop":
 		// A swap ends with the drop of a table whose name another one has got by a rename.
 		o, i := previous(func(o *Change) bool { return o.UUID != nil && c.UUID != nil && *o.UUID == *c.UUID })
-		if catalog.Path(o.From).Within(name) && slices.ContainsFunc(older[:i], func(next Change) bool {
+		if within(o.From, name) && slices.ContainsFunc(older[:i], func(next Change) bool {
 			return next.From != nil && slices.Equal(next.Path, o.From) && next.Revision > o.Revision
 		}) {
 			n = i
@@ -69,4 +67,9 @@ func earlierSteps(c *Change, older []Change, name []string) (n int) {
 		n++
 	}
 	return n
+}
+
+// within reports whether a path is another one, or below it.
+func within(path, top []string) bool {
+	return len(path) >= len(top) && slices.Equal(path[:len(top)], top)
 }

@@ -94,10 +94,10 @@ func (p *UnownedPrefix) Describe() string {
 		table = "table (hidden)"
 	}
 	return cmp.Or(map[string]string{
-		maintenance.OriginDropped:      "dropped " + table + "; see floeberg reclaim",
-		maintenance.OriginUnregistered: "unregistered " + table + "; keep it, another catalog may use it",
-		maintenance.OriginPurging:      "dropped " + table + "; its purge is under way",
-		maintenance.OriginLeftovers:    "leftovers of " + table,
+		"dropped":      "dropped " + table + "; see floeberg reclaim",
+		"unregistered": "unregistered " + table + "; keep it, another catalog may use it",
+		"purging":      "dropped " + table + "; its purge is under way",
+		"leftovers":    "leftovers of " + table,
 	}[p.Origin], "no known table")
 }
 
@@ -110,7 +110,7 @@ type MeasureUsage struct {
 var UsageOrders = []string{"total", "live", "held", "waiting", "unreferenced", "age", "name"}
 
 // rank is greater for the entries that an order puts first.
-func (f *UsageFigures) rank(order string) int64 {
+func rank(f *UsageFigures, order string) int64 {
 	switch order {
 	case "total":
 		return f.TotalBytes
@@ -130,15 +130,15 @@ func (f *UsageFigures) rank(order string) int64 {
 	return 0
 }
 
-func (f *UsageFigures) add(u *state.TableUsage) {
+func addTable(f *UsageFigures, u *state.TableUsage) {
 	if f.Tables++; u.MeasuredMs == 0 {
 		f.Unmeasured++
 		return
 	}
-	f.addSizes(u)
+	addSizes(f, u)
 }
 
-func (f *UsageFigures) addSizes(u *state.TableUsage) {
+func addSizes(f *UsageFigures, u *state.TableUsage) {
 	if at := state.Time(u.MeasuredMs); f.MeasuredAt == nil || at.Before(*f.MeasuredAt) {
 		f.MeasuredAt = new(at)
 	}
@@ -225,22 +225,22 @@ func (a *api) showUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		if err != nil {
 			return nil, err
 		}
-		out.add(warehouse, len(below), visible)
+		addWarehouse(out, warehouse, len(below), visible)
 		reclaimable, err := visibleTables(ctx, c, may, warehouse, usage.Reclaimable)
 		if err != nil {
 			return nil, err
 		}
-		out.addReclaimable(warehouse, reclaimable)
+		addReclaimable(out, warehouse, reclaimable)
 		// The prefixes have the names and sizes of former tables, and no policy can decide about those without a claim.
 		hasUnowned := usage.Unowned.GetFiles() > 0 || usage.Unowned.GetProblem() != ""
 		if hasUnowned && manages && len(visible) == len(usage.Tables) {
-			if err := out.addUnowned(usage, may); err != nil {
+			if err := addUnowned(out, usage, may); err != nil {
 				return nil, err
 			}
 		}
 		out.Measuring, index = out.Measuring || usage.Measuring, usage.Index
 	}
-	out.cut(order, int(from), min(cmp.Or(p.Size, usagePageSize), maxUsagePageSize))
+	cutPage(out, order, int(from), min(cmp.Or(p.Size, usagePageSize), maxUsagePageSize))
 	return serve.JSON(index, out)
 }
 
@@ -297,15 +297,15 @@ func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, 
 	return visible, nil
 }
 
-// add adds the tables of a warehouse. depth is the number of levels above the namespaces that are listed.
-func (u *Usage) add(warehouse string, depth int, tables []maintenance.TableUsage) {
+// addWarehouse adds the tables of a warehouse. depth is the number of levels above the namespaces that are listed.
+func addWarehouse(u *Usage, warehouse string, depth int, tables []maintenance.TableUsage) {
 	whole, namespaces := UsageEntry{Warehouse: warehouse, Path: []string{}}, map[string]int{}
 	u.Tables = slices.Grow(u.Tables, len(tables))
 	for _, t := range tables {
 		entry := UsageEntry{Warehouse: warehouse, Path: t.Name.Path(), Dropped: t.Dropped != nil, Unregistered: t.Unregistered, Problem: t.Figures.Problem}
-		entry.add(t.Figures)
-		whole.add(t.Figures)
-		u.Total.add(t.Figures)
+		addTable(&entry.UsageFigures, t.Figures)
+		addTable(&whole.UsageFigures, t.Figures)
+		addTable(&u.Total, t.Figures)
 		u.Tables = append(u.Tables, entry)
 		if len(t.Name.Namespace) == depth {
 			continue
@@ -316,14 +316,14 @@ func (u *Usage) add(warehouse string, depth int, tables []maintenance.TableUsage
 			namespaces[t.Name.Namespace[depth]] = i
 			u.Namespaces = append(u.Namespaces, UsageEntry{Warehouse: warehouse, Path: t.Name.Namespace[:depth+1]})
 		}
-		u.Namespaces[i].add(t.Figures)
+		addTable(&u.Namespaces[i].UsageFigures, t.Figures)
 	}
 	if depth == 0 {
 		u.Warehouses = append(u.Warehouses, whole)
 	}
 }
 
-func (u *Usage) addReclaimable(warehouse string, tables []maintenance.TableUsage) {
+func addReclaimable(u *Usage, warehouse string, tables []maintenance.TableUsage) {
 	sum := ReclaimableTotal{Warehouse: warehouse}
 	for _, t := range tables {
 		sum.Add(t.Dropped.Bytes)
@@ -334,7 +334,7 @@ func (u *Usage) addReclaimable(warehouse string, tables []maintenance.TableUsage
 }
 
 // addUnowned adds files to the last warehouse.
-func (u *Usage) addUnowned(usage *maintenance.Usage, may catalog.Permissions) error {
+func addUnowned(u *Usage, usage *maintenance.Usage, may catalog.Permissions) error {
 	whole, rec := &u.Warehouses[len(u.Warehouses)-1], usage.Unowned
 	whole.Unowned = &UnownedFiles{Files: rec.Files, Bytes: rec.Bytes, Problem: rec.Problem, Prefixes: []UnownedPrefix{}}
 	for _, p := range rec.Prefixes {
@@ -352,13 +352,13 @@ func (u *Usage) addUnowned(usage *maintenance.Usage, may catalog.Permissions) er
 		whole.Unowned.Prefixes = append(whole.Unowned.Prefixes, prefix)
 	}
 	sizes := &state.TableUsage{MeasuredMs: rec.MeasuredMs, Files: rec.Files, UnreferencedBytes: rec.Bytes}
-	whole.addSizes(sizes)
-	u.Total.addSizes(sizes)
+	addSizes(&whole.UsageFigures, sizes)
+	addSizes(&u.Total, sizes)
 	return nil
 }
 
-// cut sorts the lists, and keeps one page of each.
-func (u *Usage) cut(order string, from, size int) {
+// cutPage sorts the lists, and keeps one page of each.
+func cutPage(u *Usage, order string, from, size int) {
 	slices.SortStableFunc(u.Reclaimable, func(a, b ReclaimableTotal) int { return cmp.Compare(b.Bytes, a.Bytes) })
 	u.Reclaimable = u.Reclaimable[:min(len(u.Reclaimable), size)]
 	for _, list := range []*[]UsageEntry{&u.Warehouses, &u.Namespaces, &u.Tables} {
@@ -382,7 +382,7 @@ func sortedIndexes(entries []UsageEntry, order string) []int {
 	}
 	slices.SortFunc(indexes, func(i, j int) int {
 		a, b := &entries[i], &entries[j]
-		if byRank := cmp.Compare(b.rank(order), a.rank(order)); byRank != 0 {
+		if byRank := cmp.Compare(rank(&b.UsageFigures, order), rank(&a.UsageFigures, order)); byRank != 0 {
 			return byRank
 		}
 		return cmp.Or(strings.Compare(a.Warehouse, b.Warehouse), slices.Compare(a.Path, b.Path), i-j)

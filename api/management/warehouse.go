@@ -31,12 +31,12 @@ type Warehouse struct {
 	STSRole       *string  `json:"sts_role" doc:"ARN of the role whose vended credentials clients get."`
 	STSExternalID *string  `json:"sts_external_id"`
 	// Delegation is the preferred access to files for clients that request none.
-	Delegation warehouse.Delegation `json:"delegation" ref:"Delegation"`
+	Delegation Delegation `json:"delegation" ref:"Delegation"`
 	// Lists have no ClientAccess and no note, because the node must open the store to know them.
-	ClientAccess     warehouse.ClientAccess `json:"client_access,omitempty" schema:"enum: [temporary-credentials, store-credentials, signed-requests, none]" doc:"What this node gives to a client that requests no particular access to files. Lists leave it out."`
-	ClientAccessNote string                 `json:"client_access_note,omitempty" doc:"The cause of that access and how to change it, for people."`
-	StoreWarning     string                 `json:"store_warning,omitempty" doc:"Set if a versioned bucket keeps deleted files forever. Only for callers who may manage the warehouse, and not in lists."`
-	ShareCredentials bool                   `json:"share_credentials" doc:"Clients may get the store's own credentials if vended credentials are unavailable."`
+	ClientAccess     ClientAccess `json:"client_access,omitempty" schema:"enum: [temporary-credentials, store-credentials, signed-requests, none]" doc:"What this node gives to a client that requests no particular access to files. Lists leave it out."`
+	ClientAccessNote string       `json:"client_access_note,omitempty" doc:"The cause of that access and how to change it, for people."`
+	StoreWarning     string       `json:"store_warning,omitempty" doc:"Set if a versioned bucket keeps deleted files forever. Only for callers who may manage the warehouse, and not in lists."`
+	ShareCredentials bool         `json:"share_credentials" doc:"Clients may get the store's own credentials if vended credentials are unavailable."`
 	// ClientDefaults and ClientOverrides are settings for clients.
 	ClientDefaults    map[string]string `json:"client_defaults" ref:"ClientSettings"`
 	ClientOverrides   map[string]string `json:"client_overrides" ref:"ClientSettings"`
@@ -69,9 +69,9 @@ func (wh *Warehouse) Access() string {
 
 // ClientsGet describes to people what clients get for the files of tables.
 func (wh *Warehouse) ClientsGet() string {
-	text := map[warehouse.ClientAccess]string{
-		warehouse.AccessTemporary: "vended credentials for each table", warehouse.AccessShared: "the store's own credentials",
-		warehouse.AccessSigned: "signed requests", warehouse.AccessNone: "no credentials",
+	text := map[ClientAccess]string{
+		AccessTemporary: "vended credentials for each table", AccessShared: "the store's own credentials",
+		AccessSigned: "signed requests", AccessNone: "no credentials",
 	}[wh.ClientAccess]
 	if wh.ClientAccessNote != "" {
 		text += " (" + wh.ClientAccessNote + ")"
@@ -116,12 +116,12 @@ type CreateWarehouse struct {
 	STSRole       string `json:"sts_role,omitempty" doc:"Requires credentials."`
 	STSExternalID string `json:"sts_external_id,omitempty" doc:"Requires credentials."`
 
-	Delegation       warehouse.Delegation `json:"delegation,omitempty" ref:"Delegation"`
-	ShareCredentials bool                 `json:"share_credentials,omitempty"`
-	ClientDefaults   map[string]string    `json:"client_defaults,omitempty" ref:"ClientSettings"`
-	ClientOverrides  map[string]string    `json:"client_overrides,omitempty" ref:"ClientSettings"`
-	ServerPlanning   bool                 `json:"server_planning,omitempty"`
-	MaxFormatVersion uint32               `json:"max_format_version,omitempty"`
+	Delegation       Delegation        `json:"delegation,omitempty" ref:"Delegation"`
+	ShareCredentials bool              `json:"share_credentials,omitempty"`
+	ClientDefaults   map[string]string `json:"client_defaults,omitempty" ref:"ClientSettings"`
+	ClientOverrides  map[string]string `json:"client_overrides,omitempty" ref:"ClientSettings"`
+	ServerPlanning   bool              `json:"server_planning,omitempty"`
+	MaxFormatVersion uint32            `json:"max_format_version,omitempty"`
 
 	PurgeDelaySeconds jsonbody.Integer  `json:"purge_delay_seconds,omitempty" schema:"minimum: 0" doc:"How long a drop with purge can be undone. The default is 0."`
 	Maintenance       *string           `json:"maintenance,omitempty" schema:"examples: [all, 'off', 'expire,orphans']" doc:"The scheduled maintenance of its tables. The default is off."`
@@ -142,16 +142,16 @@ type UpdateWarehouse struct {
 	STSRole       *string `json:"sts_role,omitempty"`
 	STSExternalID *string `json:"sts_external_id,omitempty"`
 
-	Delegation        *warehouse.Delegation `json:"delegation,omitempty" ref:"Delegation"`
-	ShareCredentials  *bool                 `json:"share_credentials,omitempty"`
-	ClientDefaults    *map[string]string    `json:"client_defaults,omitempty" ref:"ClientSettings"`
-	ClientOverrides   *map[string]string    `json:"client_overrides,omitempty" ref:"ClientSettings"`
-	ServerPlanning    *bool                 `json:"server_planning,omitempty"`
-	ReadOnly          *bool                 `json:"read_only,omitempty"`
-	MaxFormatVersion  *uint32               `json:"max_format_version,omitempty"`
-	PurgeDelaySeconds *jsonbody.Integer     `json:"purge_delay_seconds,omitempty" schema:"minimum: 0"`
-	Maintenance       *string               `json:"maintenance,omitempty" schema:"examples: [all, 'off', 'expire,orphans']"`
-	MaintenanceEngine *string               `json:"maintenance_engine,omitempty" schema:"examples: ['sc://spark.example.com']" doc:"Needs the permission ManageCluster too. An empty text removes it."`
+	Delegation        *Delegation        `json:"delegation,omitempty" ref:"Delegation"`
+	ShareCredentials  *bool              `json:"share_credentials,omitempty"`
+	ClientDefaults    *map[string]string `json:"client_defaults,omitempty" ref:"ClientSettings"`
+	ClientOverrides   *map[string]string `json:"client_overrides,omitempty" ref:"ClientSettings"`
+	ServerPlanning    *bool              `json:"server_planning,omitempty"`
+	ReadOnly          *bool              `json:"read_only,omitempty"`
+	MaxFormatVersion  *uint32            `json:"max_format_version,omitempty"`
+	PurgeDelaySeconds *jsonbody.Integer  `json:"purge_delay_seconds,omitempty" schema:"minimum: 0"`
+	Maintenance       *string            `json:"maintenance,omitempty" schema:"examples: [all, 'off', 'expire,orphans']"`
+	MaintenanceEngine *string            `json:"maintenance_engine,omitempty" schema:"examples: ['sc://spark.example.com']" doc:"Needs the permission ManageCluster too. An empty text removes it."`
 
 	Properties       map[string]string `json:"properties,omitempty" doc:"Sets properties that its tables inherit. The others stay."`
 	RemoveProperties []string          `json:"remove_properties,omitempty"`
@@ -203,7 +203,8 @@ func (a *api) showWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply, e
 // warehouseReply returns one warehouse, with what its clients get.
 func (a *api) warehouseReply(ctx context.Context, wh *warehouse.Info, manages bool) (*serve.Reply, error) {
 	out := warehouseOf(wh, manages)
-	out.ClientAccess, out.ClientAccessNote = a.Warehouses.ClientAccess(ctx, wh)
+	access, note := a.Warehouses.ClientAccess(ctx, wh)
+	out.ClientAccess, out.ClientAccessNote = ClientAccess(access), note
 	if manages {
 		out.StoreWarning = a.Warehouses.StoreWarning(ctx, wh.Name)
 	}
@@ -237,7 +238,7 @@ func (a *api) createWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if err := c.Require(ctx, authz.OpCreate.On(warehouseNamed(body.Name))); err != nil {
 		return nil, err
 	}
-	own, err := body.Credentials.parse()
+	own, err := parseCredentials(body.Credentials)
 	if err != nil {
 		return nil, err
 	}
@@ -254,7 +255,7 @@ func (a *api) createWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply,
 		Endpoint: body.Endpoint, Region: body.Region, PathStyle: body.PathStyle, Credentials: own,
 		STS: storage.STSConfig{Endpoint: body.STSEndpoint, Role: body.STSRole, ExternalID: body.STSExternalID},
 		Clients: warehouse.Clients{
-			Delegation: body.Delegation, ShareCredentials: body.ShareCredentials,
+			Delegation: warehouse.Delegation(body.Delegation), ShareCredentials: body.ShareCredentials,
 			Defaults: body.ClientDefaults, Overrides: body.ClientOverrides, ServerPlanning: body.ServerPlanning,
 		},
 		MaxFormatVersion: body.MaxFormatVersion, PurgeDelay: *delay, Maintenance: *maintenance, Properties: body.Properties,
@@ -270,7 +271,7 @@ func (a *api) updateWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if err := jsonbody.Decode(c.Body, &body); err != nil {
 		return nil, err
 	}
-	own, err := body.Credentials.parse()
+	own, err := parseCredentials(body.Credentials)
 	if err != nil {
 		return nil, err
 	}
@@ -290,7 +291,7 @@ func (a *api) updateWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply,
 		Endpoint: body.Endpoint, Region: body.Region, PathStyle: body.PathStyle,
 		Credentials: own, NodeCredentials: body.NodeCredentials,
 		STSEndpoint: body.STSEndpoint, STSRole: body.STSRole, STSExternalID: body.STSExternalID,
-		Delegation: body.Delegation, ShareCredentials: body.ShareCredentials,
+		Delegation: (*warehouse.Delegation)(body.Delegation), ShareCredentials: body.ShareCredentials,
 		Defaults: body.ClientDefaults, Overrides: body.ClientOverrides, ServerPlanning: body.ServerPlanning,
 		ReadOnly: body.ReadOnly, MaxFormatVersion: body.MaxFormatVersion, PurgeDelay: delay, Maintenance: maintenance, MaintenanceEngine: body.MaintenanceEngine,
 		Properties: body.Properties, RemoveProperties: body.RemoveProperties,
@@ -309,8 +310,8 @@ func (a *api) deleteWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply,
 	return serve.NoContent(a.Warehouses.Delete(ctx, c.Change(), c.Param("warehouse"), generation))
 }
 
-// parse returns the credentials, or nil if there are none.
-func (c *WarehouseCredentials) parse() (*warehouse.Credentials, error) {
+// parseCredentials returns the credentials, or nil if there are none.
+func parseCredentials(c *WarehouseCredentials) (*warehouse.Credentials, error) {
 	if c == nil {
 		return nil, nil
 	}
@@ -331,7 +332,7 @@ func warehouseOf(wh *warehouse.Info, manages bool) Warehouse {
 		Name: wh.Name, Root: wh.Root, AllowedRoots: append([]string{}, wh.AllowedRoots...), Generation: wh.Generation,
 		FromSettings: wh.FromSettings, Endpoint: optionalText(wh.Endpoint), Region: optionalText(wh.Region), PathStyle: wh.PathStyle, HostStyle: wh.HostStyle,
 		STSEndpoint: optionalText(wh.STS.Endpoint), STSRole: optionalText(wh.STS.Role), STSExternalID: optionalText(wh.STS.ExternalID),
-		Delegation: cmp.Or(wh.Clients.Delegation, warehouse.DelegateCredentials), ShareCredentials: wh.Clients.ShareCredentials,
+		Delegation: cmp.Or(Delegation(wh.Clients.Delegation), DelegateCredentials), ShareCredentials: wh.Clients.ShareCredentials,
 		ClientDefaults: map[string]string{}, ClientOverrides: map[string]string{}, Properties: map[string]string{},
 		ServerPlanning: wh.Clients.ServerPlanning, ReadOnly: wh.ReadOnly, MaxFormatVersion: wh.MaxFormatVersion,
 		PurgeDelaySeconds: int64(wh.PurgeDelay / time.Second), Maintenance: cmp.Or(wh.Maintenance, "off"), MaintenanceEngine: optionalText(wh.MaintenanceEngine),

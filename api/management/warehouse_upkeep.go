@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/base/timetext"
-	"github.com/floeberg/floeberg/internal/inherit"
-	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
 // PurgeDelayText describes the purge delay to people.
@@ -20,15 +18,15 @@ func (wh *Warehouse) PurgeDelayText() string {
 
 // MaintenanceText describes the scheduled maintenance to people, with the parts that are off.
 func (wh *Warehouse) MaintenanceText() string {
-	on, err := worker.ParseParts(wh.Maintenance)
-	off := slices.DeleteFunc(worker.AllParts(), func(part worker.Part) bool { return slices.Contains(on, part) })
+	parts, on := []string{"compact", "manifests", "expire", "orphans"}, strings.Split(wh.Maintenance, ",")
+	off := slices.DeleteFunc(slices.Clone(parts), func(part string) bool { return slices.Contains(on, part) })
 	switch {
-	case err != nil || len(off) == 0:
-		return wh.Maintenance
-	case len(on) == 0:
+	case wh.Maintenance == "off":
 		return "off (small files and old snapshots pile up)"
+	case len(off) == 0 || len(on)+len(off) != len(parts): // all, or a part of a newer version
+		return wh.Maintenance
 	}
-	return wh.Maintenance + " (off: " + strings.ReplaceAll(worker.FormatParts(off), ",", ", ") + ")"
+	return wh.Maintenance + " (off: " + strings.Join(off, ", ") + ")"
 }
 
 // The recommended settings of a warehouse, besides RecommendedProperties.
@@ -39,5 +37,5 @@ const (
 
 // RecommendedProperties returns the properties that a new warehouse should have.
 func RecommendedProperties() map[string]string {
-	return map[string]string{inherit.MetadataCodec: "gzip"}
+	return map[string]string{"write.metadata.compression-codec": "gzip"}
 }

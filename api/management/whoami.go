@@ -17,17 +17,17 @@ import (
 
 // Caller is the principal of a request, with the actions that it may do.
 type Caller struct {
-	ID             string           `json:"id" doc:"The id by which policies name the caller."`
-	Name           string           `json:"name"`
-	Tenant         string           `json:"tenant,omitempty" doc:"Missing if the caller has none."`
-	Groups         []string         `json:"groups"`
-	Authentication string           `json:"authentication" schema:"enum: [none, key, token, oidc, certificate]"`
-	Holder         string           `json:"holder" doc:"The caller as the holder of a grant: key:NAME, user:NAME or user:ID."`
-	Warehouses     []string         `json:"warehouses,omitzero" doc:"The warehouses that the caller may connect to, sorted by name. Missing without the parameter warehouses."`
-	Warehouse      string           `json:"warehouse,omitempty" doc:"Missing if it does not exist or the caller may not see it."`
-	OnCluster      []authz.Action   `json:"on_cluster" doc:"The allowed actions on the cluster and its policies."`
-	OnWarehouse    []authz.Action   `json:"on_warehouse" doc:"The allowed actions on the warehouse and its policies."`
-	OnLevels       [][]authz.Action `json:"on_levels" doc:"For each level of the parameter name, the allowed actions on the namespace, table or view there. LoadTable is missing if policies hide rows or columns of the table."`
+	ID             string     `json:"id" doc:"The id by which policies name the caller."`
+	Name           string     `json:"name"`
+	Tenant         string     `json:"tenant,omitempty" doc:"Missing if the caller has none."`
+	Groups         []string   `json:"groups"`
+	Authentication string     `json:"authentication" schema:"enum: [none, key, token, oidc, certificate]"`
+	Holder         string     `json:"holder" doc:"The caller as the holder of a grant: key:NAME, user:NAME or user:ID."`
+	Warehouses     []string   `json:"warehouses,omitzero" doc:"The warehouses that the caller may connect to, sorted by name. Missing without the parameter warehouses."`
+	Warehouse      string     `json:"warehouse,omitempty" doc:"Missing if it does not exist or the caller may not see it."`
+	OnCluster      []string   `json:"on_cluster" doc:"The allowed actions on the cluster and its policies."`
+	OnWarehouse    []string   `json:"on_warehouse" doc:"The allowed actions on the warehouse and its policies."`
+	OnLevels       [][]string `json:"on_levels" doc:"For each level of the parameter name, the allowed actions on the namespace, table or view there. LoadTable is missing if policies hide rows or columns of the table."`
 }
 
 // maxLevels limits the decisions of one request. Names in a catalog have fewer levels.
@@ -41,7 +41,7 @@ func (a *api) callerRoute() serve.Route {
 	}
 }
 
-// localState is the state that also decides about the rights.
+// localState is the state that also decides about the permissions. It needs no leader.
 var localState = ledger.Read{Consistency: cluster.Stale}
 
 func (a *api) showCaller(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
@@ -53,7 +53,7 @@ func (a *api) showCaller(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	out := Caller{
 		ID: p.ID, Name: p.Name, Tenant: p.Tenant, Groups: append([]string{}, p.Groups...), Authentication: string(p.Proof), Holder: a.asHolder(p),
 		OnCluster:   allowedActions(ctx, c, onCluster(c), authz.Resource{Kind: authz.KindPolicySet}),
-		OnWarehouse: []authz.Action{}, OnLevels: [][]authz.Action{},
+		OnWarehouse: []string{}, OnLevels: [][]string{},
 	}
 	var err error
 	if out.Warehouses, err = a.connectable(ctx, c); err != nil {
@@ -111,7 +111,7 @@ func (a *api) connectable(ctx context.Context, c *serve.Call) ([]string, error) 
 }
 
 // actionsOnName returns the allowed actions on the namespace with a name, and on the table or view with that name.
-func (a *api) actionsOnName(ctx context.Context, c *serve.Call, warehouse string, name []string) []authz.Action {
+func (a *api) actionsOnName(ctx context.Context, c *serve.Call, warehouse string, name []string) []string {
 	actions := allowedActions(ctx, c, authz.Resource{Kind: authz.KindNamespace, Warehouse: warehouse, Namespace: name})
 	id := catalog.Identifier{Namespace: name[:len(name)-1], Name: name[len(name)-1]}
 	for _, kind := range []authz.Kind{authz.KindTable, authz.KindView} {
@@ -122,18 +122,18 @@ func (a *api) actionsOnName(ctx context.Context, c *serve.Call, warehouse string
 		}
 		actions = append(actions, allowedActions(ctx, c, entry)...)
 		if kind == authz.KindTable && c.Restricted(ctx, entry) {
-			actions = slices.DeleteFunc(actions, func(action authz.Action) bool { return action == authz.ActionLoadTable })
+			actions = slices.DeleteFunc(actions, func(action string) bool { return action == string(authz.ActionLoadTable) })
 		}
 	}
 	return actions
 }
 
-func allowedActions(ctx context.Context, c *serve.Call, resources ...authz.Resource) []authz.Action {
-	allowed := []authz.Action{}
+func allowedActions(ctx context.Context, c *serve.Call, resources ...authz.Resource) []string {
+	allowed := []string{}
 	for _, resource := range resources {
 		for _, action := range cedar.ActionsOn(resource.Kind) {
 			if c.Sees(ctx, action, resource) {
-				allowed = append(allowed, action)
+				allowed = append(allowed, string(action))
 			}
 		}
 	}

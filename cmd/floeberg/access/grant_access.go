@@ -97,7 +97,7 @@ func accessRows(list *management.AccessList) (rows [][]string) {
 func accessLevelText(h *management.HolderAccess) string {
 	parts := []string{cmp.Or(h.Level, "none")}
 	for _, action := range h.Denied {
-		parts = append(parts, "no "+string(action))
+		parts = append(parts, "no "+action)
 	}
 	if h.Restricted {
 		parts = append(parts, "masked or filtered")

@@ -16,7 +16,6 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/operate"
 	"github.com/floeberg/floeberg/cmd/floeberg/warehouses"
 	"github.com/floeberg/floeberg/internal/install"
-	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
 // completeInit sets up or restores the catalog of a node that is ready, lets clients in, and reports.
@@ -69,8 +68,8 @@ func setUpWarehouse(ctx context.Context, r *cli.Remote, name string) error {
 	}
 	var body management.UpdateWarehouse
 	warehouses.Recommend(&body, now)
-	if now.ClientAccess != warehouse.AccessTemporary && strings.HasPrefix(now.Root, "s3") {
-		body.Delegation = new(warehouse.DelegateSigning)
+	if now.ClientAccess != management.AccessTemporary && strings.HasPrefix(now.Root, "s3") {
+		body.Delegation = new(management.DelegateSigning)
 		body.ClientDefaults = &map[string]string{"py-io-impl": "pyiceberg.io.fsspec.FsspecFileIO"}
 	}
 	_, err = client.Send(ctx, r.Client, management.OpUpdateWarehouse.In(name), body)
@@ -121,9 +120,9 @@ func reportInit(ctx context.Context, r *cli.Remote, in *install.Installation, to
 		return err
 	}
 	access := wh.ClientAccessNote
-	if wh.ClientAccess == warehouse.AccessTemporary {
+	if wh.ClientAccess == management.AccessTemporary {
 		access = "vended credentials"
-	} else if wh.ClientAccess == warehouse.AccessSigned {
+	} else if wh.ClientAccess == management.AccessSigned {
 		access = "remote signing, for lack of STS: Spark and PyIceberg work, but Trino, DuckDB and ClickHouse need their own keys of the store (docs/storage.md)"
 	}
 	if recoveryFile != "" {

@@ -17,7 +17,6 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/internal/base/usertext"
-	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
 // credentialsHelp explains the format of --credentials.
@@ -66,7 +65,7 @@ func addWarehouseFlags(cmd *cobra.Command) warehouseFlags {
 		stsRole:       flags.String("sts-role", "", "ARN of the role for vended credentials, which are limited to one table"),
 		stsExternalID: flags.String("sts-external-id", "", "external id that the role's trust policy requires"),
 
-		delegation: flags.String("delegation", string(warehouse.DelegateCredentials), "how clients reach files unless they request another way: vended-credentials, remote-signing or none"),
+		delegation: flags.String("delegation", string(management.DelegateCredentials), "how clients reach files unless they request another way: vended-credentials, remote-signing or none"),
 		share:      flags.Bool("share-credentials", false, "let clients have the store's own credentials if vended credentials are unavailable"),
 		defaults:   flags.StringArray("client-default", nil, "setting for clients, KEY=VALUE; may be repeated"),
 		overrides:  flags.StringArray("client-override", nil, "setting that replaces the clients' own, KEY=VALUE; may be repeated"),
@@ -105,7 +104,7 @@ func warehouseCreateCommand(connect cli.Connect) *cobra.Command {
 			Name: args[0], Root: usertext.LocalLocation(*root), AllowedRoots: locations(*given.allowed),
 			Endpoint: *given.endpoint, Region: *given.region, PathStyle: cli.Changed(cmd.Flags(), "path-style", given.pathStyle),
 			STSEndpoint: *given.stsEndpoint, STSRole: *given.stsRole, STSExternalID: *given.stsExternalID,
-			Delegation: warehouse.Delegation(*given.delegation), ShareCredentials: *given.share,
+			Delegation: management.Delegation(*given.delegation), ShareCredentials: *given.share,
 			ServerPlanning: *given.planning, MaxFormatVersion: *given.maxFormat,
 			PurgeDelaySeconds: *cmp.Or(upkeep.PurgeDelaySeconds, new(jsonbody.Integer)), Maintenance: upkeep.Maintenance, Properties: upkeep.Properties,
 		}
@@ -158,7 +157,7 @@ be dropped afterwards.
 		body.STSEndpoint = cli.Changed(flags, "sts-endpoint", given.stsEndpoint)
 		body.STSRole = cli.Changed(flags, "sts-role", given.stsRole)
 		body.STSExternalID = cli.Changed(flags, "sts-external-id", given.stsExternalID)
-		body.Delegation = cli.Changed(flags, "delegation", (*warehouse.Delegation)(given.delegation))
+		body.Delegation = cli.Changed(flags, "delegation", (*management.Delegation)(given.delegation))
 		body.ShareCredentials = cli.Changed(flags, "share-credentials", given.share)
 		warnings, err := changeClientSettings(cmd, r, args[0], &given, &body)
 		if err != nil {

@@ -17,10 +17,10 @@ type room struct {
 
 // rooms is the order of the rooms, from the top. A room imports only rooms below it, so there is no circle.
 var rooms = []room{
-	{"cmd", "internal/app internal/install api internal/config ops authz internal/warehouse internal/inherit internal/secret internal/storage internal/iceberg internal/datadir"},
+	{"cmd", "internal/app internal/install api internal/config ops authz internal/inherit internal/secret internal/storage internal/iceberg internal/datadir"},
 	{"internal/app", anyRoom},
 	{"internal/install", anyRoom},
-	{"ui", "api ops authz internal/warehouse"},
+	{"ui", "api ops authz"},
 	{"api", "internal/maintenance internal/catalog ops authz internal/tasks internal/warehouse internal/inherit internal/secret internal/ledger cluster fsm internal/storage internal/iceberg"},
 	{"internal/config", "internal/maintenance ops authz internal/secret cluster internal/storage"},
 	{"internal/maintenance", "internal/catalog internal/deletion internal/claims internal/tasks internal/inherit internal/ledger fsm internal/storage internal/iceberg"},
