@@ -3,7 +3,6 @@ package management
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"slices"
 
 	"github.com/floeberg/floeberg/api/serve"
@@ -44,13 +43,6 @@ type HolderAccess struct {
 	Grants     []Grant     `json:"grants" doc:"The holder's own grants on the name and above it."`
 	Groups     []string    `json:"groups" doc:"The groups of a key that have permissions or grants here."`
 	Policies   []PolicyRef `json:"policies" doc:"The policies that permit, and those that forbid a part of the level or of a grant."`
-}
-
-func (a *api) accessRoute() serve.Route {
-	return serve.Route{
-		Method: http.MethodGet, Path: pathWarehouse + "/access", Action: authz.ActionGetConfig, Resource: onWarehouse,
-		Query: append([]string{"path", "kind", "name"}, pageQuery...), Checks: serve.Check(authz.ActionShowGrants), Handle: a.listAccess,
-	}
 }
 
 // accessResource returns the resource of the query. It need not exist, because grants and policies go by names.

@@ -3,7 +3,6 @@ package management
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"time"
 
 	"github.com/floeberg/floeberg/api/serve"
@@ -37,22 +36,11 @@ type AuditList struct {
 }
 
 const (
-	pathAudit       = pathRoot + "/audit"
-	pathAuditHeads  = pathAudit + "/heads"
-	pathAuditVerify = pathAudit + "/verify"
 	// verifyAuditTimeout allows for gigabytes of records.
 	verifyAuditTimeout = 10 * time.Minute
 	// Default and maximum page size.
 	defaultRecords, maxRecords = 100, 1000
 )
-
-func (a *api) auditRoutes() []serve.Route {
-	return []serve.Route{
-		{Method: http.MethodGet, Path: pathAudit, Action: authz.ActionReadAudit, Resource: onCluster, Operates: true, Query: auditQuery, Handle: a.listAudit},
-		{Method: http.MethodGet, Path: pathAuditHeads, Action: authz.ActionReadAudit, Resource: onCluster, Operates: true, Handle: a.listAuditHeads},
-		{Method: http.MethodGet, Path: pathAuditVerify, Action: authz.ActionReadAudit, Resource: onCluster, Operates: true, Handle: a.verifyAudit, Timeout: verifyAuditTimeout},
-	}
-}
 
 func (a *api) listAudit(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	p, err := page(c)

@@ -17,11 +17,6 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-var auditQuery = []string{
-	"principal", "tenant", "action", "except_action", "changes", "decision", "event", "request_id", "node", "warehouse", "resource", "since", "until",
-	"page_token", "page_size",
-}
-
 // AuditActions returns the values of the filter action in order: the operations, and the actions of policies.
 func AuditActions() []string {
 	out := audit.Operations()

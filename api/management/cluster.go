@@ -3,15 +3,12 @@ package management
 import (
 	"context"
 	"net"
-	"net/http"
 	"time"
 
 	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/ops/audit"
 )
 
 // Cluster shows and changes the cluster. Changes are idempotent.
@@ -123,36 +120,6 @@ type JoinRequest struct {
 // TransferRequest names the new leader; "" is any voter.
 type TransferRequest struct {
 	To string `json:"to,omitempty" doc:"The id of the new leader. Default any voter."`
-}
-
-func (a *api) clusterRoutes() []serve.Route {
-	look := serve.Route{Method: http.MethodGet, Action: authz.ActionShowCluster, Resource: onCluster, Operates: true}
-	change := func(operation string, targets func(*serve.Call) []serve.Target) serve.Route {
-		return serve.Route{Method: http.MethodPost, Action: authz.ActionManageCluster, Resource: onCluster, Operates: true, Change: true, Operation: operation, Targets: targets}
-	}
-	member := inPath(audit.KindNode, "node")
-	with := func(r serve.Route, path string, body bool, handle serve.Handler) serve.Route {
-		r.Path, r.Body, r.Handle = path, body, handle
-		return r
-	}
-	verify := with(look, pathCluster+"/verify", false, a.verifyCluster)
-	verify.Query, verify.Timeout = []string{"deep"}, verifyTimeout
-	return []serve.Route{
-		verify,
-		with(look, pathCluster, false, a.clusterStatus),
-		with(look, pathMembers, false, a.listMembers),
-		with(look, pathCluster+"/time", false, a.showTime),
-		with(change("SetTime", nil), pathCluster+"/time", false, a.setTime),
-		with(change("JoinCluster", thisNode), pathCluster+"/join", true, a.join),
-		with(change("LeaveCluster", thisNode), pathCluster+"/leave", false, a.leave),
-		with(change("TransferLeadership", newLeader), pathCluster+"/transfer", true, a.transfer),
-		with(change("FinishUpgrade", nil), pathCluster+"/upgrade/finish", false, a.finishUpgrade),
-		with(change("KeepCluster", nil), pathCluster+"/keep", false, a.keepCluster),
-		{Method: http.MethodPost, Path: pathCluster + "/activate", Action: authz.ActionManageCluster, Resource: onCluster, Change: true, Operation: "ActivateCluster", Handle: a.activateCluster},
-		with(change("RemoveMember", member), pathMember+"/remove", false, a.onMember("removed", a.Cluster.Remove)),
-		with(change("PromoteMember", member), pathMember+"/promote", false, a.onMember("promoted", a.Cluster.Promote)),
-		with(change("DemoteMember", member), pathMember+"/demote", false, a.onMember("demoted", a.Cluster.Demote)),
-	}
 }
 
 // recheckRights wraps the handler of a change that is no transaction and so can't carry

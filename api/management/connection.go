@@ -2,7 +2,6 @@ package management
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
@@ -37,11 +36,6 @@ const (
 	AccessSigned    ClientAccess = "signed-requests"
 	AccessNone      ClientAccess = "none"
 )
-
-// connectionRoute needs only the right to connect. Its answer has no location, which needs the permission ShowWarehouse.
-func (a *api) connectionRoute() serve.Route {
-	return serve.Route{Method: http.MethodGet, Path: pathWarehouse + "/connection", Action: authz.ActionGetConfig, Resource: onWarehouse, Checks: serve.ChecksNothing, Handle: a.showConnection}
-}
 
 func (a *api) showConnection(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	wh, err := a.Warehouses.Get(ctx, c.Read, c.Param("warehouse"))

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"net/http"
 	"slices"
 	"time"
 
@@ -75,15 +74,6 @@ type PurgeNow struct {
 	Path  []string `json:"path" schema:"minItems: 2"`
 	ID    string   `json:"id,omitempty" doc:"The id or UUID of a dropped table."`
 	Force bool     `json:"force,omitempty" doc:"Also if the table was imported, or another catalog has committed to it."`
-}
-
-func (a *api) droppedRoutes() []serve.Route {
-	return []serve.Route{
-		{Method: http.MethodGet, Path: pathWarehouse + "/dropped", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"kind", "path"}, pageQuery...), Checks: serve.ChecksHistory, Handle: a.listDropped},
-		{Method: http.MethodGet, Path: pathWarehouse + "/reclaimable", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"namespace"}, pageQuery...), Checks: serve.ChecksHistory, Handle: a.listReclaimable},
-		{Method: http.MethodPost, Path: pathWarehouse + "/undrop", Action: authz.ActionLoadDropped, Resource: onWarehouse, ByBody: true, Body: true, Change: true, Operation: "Undrop", Targets: undropped, Checks: serve.Check(authz.OpRestore), Handle: a.undrop},
-		{Method: http.MethodPost, Path: pathWarehouse + "/purge", Action: authz.ActionDropTable, Resource: onWarehouse, ByBody: true, Body: true, Change: true, Operation: "DropTable", Targets: purged, Checks: serve.Check(authz.OpPurge), Handle: a.purgeNow},
-	}
 }
 
 // named returns an object of the call's warehouse with the labels that its name has today.

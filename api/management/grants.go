@@ -2,7 +2,6 @@ package management
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -51,23 +50,6 @@ type GrantPlace struct {
 	Kind      string   `json:"kind" schema:"enum: [warehouse, namespace, table, view]" doc:"A grant on a table or view applies to both kinds."`
 	Warehouse string   `json:"warehouse"`
 	Path      []string `json:"path"`
-}
-
-const pathGrants = pathWarehouse + "/grants"
-
-func (a *api) grantRoutes() []serve.Route {
-	change := serve.Route{Method: http.MethodPost, Action: authz.ActionManageGrants, Resource: onWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Body: true, Change: true, Targets: granted}
-	give, revoke := change, change
-	give.Path, give.Operation, give.Handle = pathGrants, "Grant", a.giveGrant
-	revoke.Path, revoke.Operation, revoke.Handle = pathGrants+"/revoke", "RevokeGrant", a.revokeGrant
-	all := revoke
-	all.Path, all.Resource, all.Targets, all.Handle = pathRoot+"/grants/revoke-all", onCluster, revokedHolder, a.revokeAll
-	return []serve.Route{
-		{Method: http.MethodGet, Path: pathGrants, Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"path", "kind", "holder"}, pageQuery...), Checks: serve.Check(authz.ActionShowGrants), Handle: a.listGrants},
-		{Method: http.MethodGet, Path: pathGrants + "/rename", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: []string{"path", "to", "dropped"}, Checks: serve.Check(authz.OpRename), Handle: a.previewRename},
-		{Method: http.MethodGet, Path: pathGrants + "/users", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: []string{"path"}, Checks: serve.Check(authz.ActionManageGrants), Handle: a.listUsers},
-		give, revoke, all,
-	}
 }
 
 // granted names the request's path as a namespace, until the handler has found the object.

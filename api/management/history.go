@@ -2,12 +2,10 @@ package management
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -71,22 +69,8 @@ type Histories interface {
 	Forget(ctx context.Context, change ledger.Change, before catalog.Moment) error
 }
 
-const (
-	pathHistory = pathRoot + "/history"
-	// leastHistoryBytes keeps an operator from writing megabytes as bytes.
-	leastHistoryBytes = 1 << 20
-)
-
-func (a *api) historyRoutes() []serve.Route {
-	return []serve.Route{
-		{Method: http.MethodGet, Path: pathTable + "/history", Action: authz.ActionLoadTable, Resource: onTable, Query: pageQuery, Handle: a.tableHistory},
-		{Method: http.MethodGet, Path: pathTable + "/snapshots", Action: authz.ActionLoadTable, Resource: onTable, Query: []string{"limit"}, Handle: a.listSnapshots},
-		{Method: http.MethodGet, Path: pathWarehouse + "/changes", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"path"}, pageQuery...), Checks: serve.ChecksHistory, Handle: a.listChanges},
-		{Method: http.MethodGet, Path: pathHistory, Action: authz.ActionShowCluster, Resource: onCluster, Handle: a.showHistory},
-		{Method: http.MethodPatch, Path: pathHistory, Action: authz.ActionManageCluster, Resource: onCluster, Body: true, Change: true, Operation: "SetHistory", Handle: a.setHistory},
-		{Method: http.MethodPost, Path: pathHistory + "/forget", Action: authz.ActionManageCluster, Resource: onCluster, Body: true, Change: true, Operation: "ForgetHistory", Timeout: undoTimeout, Handle: a.forgetHistory},
-	}
-}
+// leastHistoryBytes keeps an operator from writing megabytes as bytes.
+const leastHistoryBytes = 1 << 20
 
 func (a *api) showHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	s, err := a.History.Status(ctx, c.Read)

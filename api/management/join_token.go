@@ -3,7 +3,6 @@ package management
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"regexp"
 	"slices"
 	"time"
@@ -58,19 +57,6 @@ const (
 
 // JoinTokenID matches the id of a join token.
 var JoinTokenID = regexp.MustCompile(`^[0-9a-f]{12}$`)
-
-func (a *api) joinTokenRoutes() []serve.Route {
-	const path = pathCluster + "/join-tokens"
-	routes := []serve.Route{
-		{Method: http.MethodGet, Path: path, Handle: a.listJoinTokens},
-		{Method: http.MethodPost, Path: path, Change: true, Operation: "CreateJoinToken", Targets: unnamed(audit.KindJoinToken), Body: true, Handle: a.createJoinToken},
-		{Method: http.MethodDelete, Path: path + "/{token}", Change: true, Operation: "RevokeJoinToken", Targets: joinTokenInPath, Handle: a.revokeJoinToken},
-	}
-	for i, r := range routes {
-		routes[i].Action, routes[i].Resource, routes[i].Handle = authz.ActionManageCluster, onCluster, a.guardJoinTokens(r.Handle)
-	}
-	return routes
-}
 
 // guardJoinTokens requires the group admin, because a token yields all secrets. An action of its own would not be
 // enough: every existing policy that permits all actions would include it.

@@ -2,11 +2,9 @@ package management
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/authz"
 )
 
 // Keyring manages the keys that encrypt gossip. Changes are idempotent.
@@ -38,21 +36,6 @@ type KeyringState struct {
 // KeyringChange names a key: in full to install it, otherwise by its ID or in full.
 type KeyringChange struct {
 	Key string `json:"key" schema:"minLength: 1" doc:"A key, base64 of 16, 24 or 32 bytes. Its id is enough to use or remove it."`
-}
-
-func (a *api) keyringRoutes() []serve.Route {
-	change := func(path, operation string, do func(context.Context, string) ([]NodeKeys, error)) serve.Route {
-		return serve.Route{
-			Method: http.MethodPost, Path: pathKeyring + path, Action: authz.ActionManageCluster, Resource: onCluster,
-			Operates: true, Change: true, Operation: operation, Targets: gossipKey, Body: true, Handle: a.onKeyring(do),
-		}
-	}
-	return []serve.Route{
-		{Method: http.MethodGet, Path: pathKeyring, Action: authz.ActionShowCluster, Resource: onCluster, Operates: true, Handle: a.listKeys},
-		change("/install", "InstallGossipKey", a.Cluster.InstallKey),
-		change("/use", "UseGossipKey", a.Cluster.UseKey),
-		change("/remove", "RemoveGossipKey", a.Cluster.RemoveKey),
-	}
 }
 
 func (a *api) listKeys(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {

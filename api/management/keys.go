@@ -3,12 +3,10 @@ package management
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"time"
 
 	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/ops/audit"
 )
@@ -67,23 +65,6 @@ type RotateKey struct {
 	OverlapSeconds   *int64 `json:"overlap_seconds,omitempty" schema:"maximum: 7776000, minimum: 0" doc:"How long the old key stays valid. Null is a day."`
 	ExpiresInSeconds *int64 `json:"expires_in_seconds,omitempty" schema:"maximum: 3153600000, minimum: 1" doc:"Lifetime of the new key. Null is that of the old one."`
 	Force            bool   `json:"force,omitempty" doc:"Rotate even if this shortens the time for which an admin has a key."`
-}
-
-func (a *api) keyRoutes() []serve.Route {
-	change := serve.Route{Method: http.MethodPost, Action: authz.ActionManageKeys, Resource: onCluster, Change: true}
-	create, update, revoke, rotate := change, change, change, change
-	create.Path, create.Body, create.Handle = pathKeys, true, a.createKey
-	update.Method, update.Path, update.Body, update.Handle = http.MethodPatch, pathKey, true, a.updateKey
-	revoke.Path, revoke.Query, revoke.Handle = pathKey+"/revoke", []string{"force"}, a.revokeKey
-	rotate.Path, rotate.Body, rotate.Handle = pathKey+"/rotate", true, a.rotateKey
-	create.Operation, create.Targets = "CreateKey", createdKey
-	update.Operation, update.Targets = "UpdateKey", keyInPath
-	revoke.Operation, revoke.Targets = "RevokeKey", keyInPath
-	rotate.Operation, rotate.Targets = "RotateKey", keyInPath
-	return []serve.Route{
-		{Method: http.MethodGet, Path: pathKeys, Action: authz.ActionListKeys, Resource: onCluster, Query: append([]string{"created_by"}, pageQuery...), Handle: a.listAPIKeys},
-		create, update, revoke, rotate,
-	}
 }
 
 func (a *api) createKey(ctx context.Context, c *serve.Call) (*serve.Reply, error) {

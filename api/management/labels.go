@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"math"
-	"net/http"
 	"slices"
 
 	"github.com/floeberg/floeberg/api/jsonbody"
@@ -35,18 +34,6 @@ type ChangeLabels struct {
 type ChangeFieldLabels struct {
 	FieldID int32              `json:"field_id" doc:"The id of a column in the current schema."`
 	Labels  map[string]*string `json:"labels" schema:"additionalProperties: {maxLength: 256, type: [string, 'null']}"`
-}
-
-// labelRoutes have one path for tables and views, whose names are parameters.
-func (a *api) labelRoutes() []serve.Route {
-	all := serve.Route{Path: pathLabels, Action: authz.ActionManageLabels, Resource: onLabelled, ByBody: true, Query: []string{warehouseQuery, "namespace", "table", "view"}}
-	get, change, remove := all, all, all
-	get.Method, get.Handle = http.MethodGet, a.getLabels
-	change.Method, change.Handle, change.Change, change.Body = http.MethodPatch, a.changeLabels, true, true
-	remove.Method, remove.Handle, remove.Change = http.MethodDelete, a.removeLabels, true
-	change.Checks, remove.Checks = serve.Check(all.Action), serve.Check(all.Action)
-	change.Operation, remove.Operation = "ChangeLabels", "RemoveLabels"
-	return []serve.Route{get, change, remove}
 }
 
 func onLabelled(c *serve.Call) authz.Resource {

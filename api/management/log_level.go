@@ -2,11 +2,9 @@ package management
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/authz"
 )
 
 // LogLevels shows and changes the log level of running nodes.
@@ -32,13 +30,6 @@ type NodeLogLevel struct {
 // LogLevelState has the log levels of nodes.
 type LogLevelState struct {
 	Nodes []NodeLogLevel `json:"nodes"`
-}
-
-func (a *api) logLevelRoutes() []serve.Route {
-	return []serve.Route{
-		{Method: http.MethodGet, Path: pathLogLevel, Action: authz.ActionShowCluster, Resource: onCluster, Operates: true, Handle: a.applyLogLevel},
-		{Method: http.MethodPost, Path: pathLogLevel, Action: authz.ActionManageCluster, Resource: onCluster, Operates: true, Change: true, Operation: "SetLogLevel", Targets: loggingNodes, Body: true, Handle: a.applyLogLevel},
-	}
 }
 
 func (a *api) applyLogLevel(ctx context.Context, c *serve.Call) (*serve.Reply, error) {

@@ -3,22 +3,16 @@ package management
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"time"
 
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/login"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/ops/audit"
 )
 
-const (
-	pathLogin = pathRoot + "/login"
-	// loginReason is the reason in the audit record of a new token.
-	loginReason = "login"
-)
+// loginReason is the reason in the audit record of a new token.
+const loginReason = "login"
 
 // The paths with which a terminal starts and polls a login. They need no credentials.
 const (
@@ -57,23 +51,6 @@ type LoginToken struct {
 
 func describeLoginToken(t *login.Token) LoginToken {
 	return LoginToken{Token: t.Text, User: cmp.Or(t.Person.VerifiedName, t.Person.Name), ExpiresAt: t.Expires}
-}
-
-// loginRoutes need no permission, because they concern only the caller's own tokens.
-func (a *api) loginRoutes() []serve.Route {
-	const code, token = pathLogin + "/codes/{code}", pathLogin + "/token"
-	routes := []serve.Route{
-		{Method: http.MethodGet, Path: code, Handle: a.showLogin},
-		{Method: http.MethodPost, Path: code + "/confirm", Change: true, Operation: "ConfirmLogin", Targets: unnamed(audit.KindLogin), Handle: a.decideLogin(true)},
-		{Method: http.MethodPost, Path: code + "/deny", Change: true, Operation: "DenyLogin", Targets: unnamed(audit.KindLogin), Handle: a.decideLogin(false)},
-		{Method: http.MethodPost, Path: token, Change: true, Operation: "CreateLoginToken", Targets: unnamed(audit.KindLogin), Handle: a.createLoginToken},
-		{Method: http.MethodDelete, Path: token, Change: true, Operation: "Logout", Targets: unnamed(audit.KindLogin), Handle: a.logout},
-	}
-	for i := range routes {
-		r := &routes[i]
-		r.Action, r.Resource, r.ByBody, r.Checks = authz.ActionGetConfig, onCluster, true, serve.ChecksNothing
-	}
-	return routes
 }
 
 func (a *api) showLogin(ctx context.Context, c *serve.Call) (*serve.Reply, error) {

@@ -2,7 +2,6 @@ package management
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -119,21 +118,6 @@ type SetMaintenance struct {
 	IntervalSeconds    *jsonbody.Integer `json:"interval_seconds,omitempty" schema:"maximum: 8589934592, minimum: 1"`
 	DeleteDelaySeconds *jsonbody.Integer `json:"delete_delay_seconds,omitempty" schema:"maximum: 8589934592, minimum: 0"`
 	DefaultDelay       bool              `json:"default_delay,omitempty" nullable:"true"`
-}
-
-const pathMaintenance = pathRoot + "/maintenance"
-
-func (a *api) maintenanceRoutes() []serve.Route {
-	return []serve.Route{
-		{Method: http.MethodPost, Path: pathTable + "/maintain", Action: authz.ActionMaintainTable, Resource: onTable, Body: true, Change: true, Operation: "MaintainTable", Handle: a.maintainTable},
-		{Method: http.MethodGet, Path: pathTable + "/maintain/{task}", Action: authz.ActionMaintainTable, Resource: onTable, Handle: a.showMaintenanceTask},
-		{Method: http.MethodPost, Path: pathTable + "/adopt", Action: authz.ActionMaintainTable, Resource: onTable, Body: true, Change: true, Operation: "MaintainTable", Handle: a.adoptTable},
-		{Method: http.MethodGet, Path: pathMaintenance, Action: authz.ActionListTasks, Resource: onCluster, Handle: a.showMaintenance},
-		{Method: http.MethodGet, Path: pathWarehouse + "/maintenance", Action: authz.ActionGetConfig, Resource: onWarehouse, Query: []string{"namespace"}, Checks: serve.Check(authz.ActionListTasks), Handle: a.showOwnMaintenance},
-		{Method: http.MethodPatch, Path: pathMaintenance, Action: authz.ActionManageCluster, Resource: onCluster, Body: true, Change: true, Operation: "SetMaintenance", Handle: a.setMaintenance},
-		// The changes of a worker are those of a task, which has its own author.
-		{Method: http.MethodPost, Path: pathMaintenance + "/work", Action: authz.ActionRunWorker, Resource: onCluster, Body: true, Store: true, Handle: a.exchangeWithWorker},
-	}
 }
 
 func (a *api) maintainTable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {

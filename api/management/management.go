@@ -5,7 +5,6 @@ package management
 import (
 	"context"
 	"errors"
-	"net/http"
 	"slices"
 
 	"github.com/floeberg/floeberg/api/serve"
@@ -24,7 +23,6 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/warehouse"
-	"github.com/floeberg/floeberg/ops/audit"
 	"github.com/floeberg/floeberg/ops/restore"
 )
 
@@ -122,37 +120,7 @@ func Declared() []serve.Route {
 
 func allRoutes(opts Options) []serve.Route {
 	a := &api{opts}
-	routes := slices.Concat(a.clusterRoutes(), a.keyringRoutes(), a.joinTokenRoutes(), a.logLevelRoutes(), profileRoutes(), a.keyRoutes(), a.policyRoutes(), a.grantRoutes(), a.auditRoutes(), a.secretRoutes(), a.warehouseRoutes(), a.labelRoutes(), a.overviewRoutes(),
-		a.droppedRoutes(), a.undoRoutes(), a.historyRoutes(), a.maintenanceRoutes(), a.usageRoutes(), a.registerRoutes(), a.loginRoutes(), a.restrictionRoutes(), []serve.Route{
-			a.searchRoute(), a.callerRoute(), a.accessRoute(),
-			{Method: http.MethodGet, Path: pathTable + "/verify", Action: authz.ActionVerifyTable, Resource: onTable, Query: []string{"files"}, Handle: a.verifyTable, Store: true, Timeout: verifyTimeout},
-			{Method: http.MethodPost, Path: pathTable + "/rebuild", Action: authz.ActionRebuildTable, Resource: onTable, Handle: a.rebuildTable, Change: true, Operation: "RebuildTable"},
-			{Method: http.MethodGet, Path: pathTable + "/folders", Action: authz.ActionLoadTable, Resource: onTable, Handle: a.listFolders},
-			// A commit can give the table the same folders, by a property.
-			{Method: http.MethodPost, Path: pathTable + "/folders", Action: authz.ActionCommitTable, Resource: onTable, Needs: authz.OpUpdate, Handle: a.addFolders, Change: true, Operation: "AddFolders", Body: true},
-			// Another table can claim a released folder and read its files, as after a drop.
-			{Method: http.MethodDelete, Path: pathTable + "/folders", Action: authz.ActionDropTable, Resource: onTable, Query: []string{"location"}, Needs: authz.OpDrop, Handle: a.releaseFolder, Change: true, Operation: "ReleaseFolder"},
-			{Method: http.MethodGet, Path: pathTable + "/reports", Action: authz.ActionListReports, Resource: onTable, Handle: a.listReports},
-			{Method: http.MethodGet, Path: pathTable + "/properties", Action: authz.ActionLoadTable, Resource: onTable, Handle: a.showEffectiveProperties},
-			{Method: http.MethodGet, Path: pathTable + "/rows", Action: authz.ActionLoadTable, Resource: onTable, Query: []string{"limit"}, Handle: a.previewRows, Store: true},
-
-			a.trafficRoute(),
-			{Method: http.MethodGet, Path: pathSupport, Action: authz.ActionManageCluster, Resource: onCluster, Operates: true, Sensitive: true, Handle: a.gatherSupport},
-
-			{Method: http.MethodGet, Path: pathTasks, Action: authz.ActionListTasks, Resource: onCluster, Query: []string{"status", "page_token", "page_size"}, Handle: a.listTasks},
-			{Method: http.MethodGet, Path: pathTask, Action: authz.ActionListTasks, Resource: onCluster, Handle: a.showTask},
-			{Method: http.MethodPost, Path: pathCancelTask, Action: authz.ActionCancelTask, Resource: onCluster, Change: true, Operation: "CancelTask", Targets: inPath(audit.KindTask, "task"), Handle: a.cancelTask},
-
-			{Method: http.MethodGet, Path: pathBackups, Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Query: pageQuery, Handle: requireStore(opts.Backups != nil, a.listBackups), Store: true},
-			{Method: http.MethodPost, Path: pathBackups, Action: authz.ActionCreateBackup, Resource: onCluster, Operates: true, Change: true, Operation: "CreateBackup", Targets: unnamed(audit.KindBackup), Handle: requireStore(opts.Backups != nil, a.createBackup)},
-			{Method: http.MethodGet, Path: pathBackup, Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Handle: requireStore(opts.Backups != nil, a.showBackup), Store: true},
-			{Method: http.MethodPost, Path: pathBackup + "/verify", Action: authz.ActionVerifyBackup, Resource: onCluster, Operates: true, Change: true, Operation: "VerifyBackup", Targets: inPath(audit.KindBackup, "backup"), Handle: requireStore(opts.Backups != nil, a.verifyBackup)},
-			{Method: http.MethodGet, Path: pathBackups + "/operations", Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Handle: requireStore(opts.Backups != nil, a.listBackupWork)},
-			{Method: http.MethodGet, Path: pathBackupWork, Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Handle: requireStore(opts.Backups != nil, a.showBackupWork)},
-
-			{Method: http.MethodPost, Path: pathRestores, Action: authz.ActionRestoreBackup, Resource: onCluster, Operates: true, Change: true, Operation: "RestoreBackup", Targets: restoredBackup, Body: true, Handle: requireStore(opts.Restores != nil, a.startRestore)},
-			{Method: http.MethodGet, Path: pathRestore, Action: authz.ActionListBackups, Resource: onCluster, Operates: true, Handle: requireStore(opts.Restores != nil, a.showRestore)},
-		})
+	routes := slices.Concat(a.accessRoutes(), a.operateRoutes(), a.warehousesRoutes(), a.tablesRoutes(), a.historyRoutes())
 	for i, r := range routes {
 		if r.Operates && r.Change { // set here so that no route can lack it
 			routes[i].Handle = a.recheckRights(r.Handle)
@@ -161,33 +129,16 @@ func allRoutes(opts Options) []serve.Route {
 	return routes
 }
 
-const (
-	pathRoot       = "/management/v1"
-	pathWarehouses = pathRoot + "/warehouses"
-	pathWarehouse  = pathWarehouses + "/{warehouse}"
-	pathNamespace  = pathWarehouse + "/namespaces/{namespace}"
-	pathTable      = pathNamespace + "/tables/{table}"
-	pathLabels     = pathRoot + "/labels"
-	pathSearch     = pathRoot + "/search"
-	pathCluster    = pathRoot + "/cluster"
-	pathMember     = pathCluster + "/members/{node}"
-	pathKeyring    = pathCluster + "/keyring"
-	pathLogLevel   = pathCluster + "/log-level"
-	pathMembers    = pathRoot + "/members"
-	pathSupport    = pathRoot + "/support"
-	pathKeys       = pathRoot + "/keys"
-	pathKey        = pathKeys + "/{key}"
-	pathPolicies   = pathRoot + "/policies"
-	pathSecrets    = pathRoot + "/secrets"
-	pathTasks      = pathRoot + "/tasks"
-	pathTask       = pathTasks + "/{task}"
-	pathCancelTask = pathTask + "/cancel"
-	pathBackups    = pathRoot + "/backups"
-	pathBackup     = pathBackups + "/{backup}"
-	pathRestores   = pathRoot + "/restores"
-	pathRestore    = pathRestores + "/{restore}"
-	pathBackupWork = pathBackups + "/operations/{operation}"
-)
+// bind completes a route by the declaration of its operation.
+func bind[Request, Response any](op Operation[Request, Response], r serve.Route) serve.Route {
+	d := &op.Declaration
+	r.Method, r.Path, r.Action, r.Body = d.Method, d.Path, authz.Action(d.Permission), d.Request != nil
+	r.Change, r.Operation = d.Change != "", d.Change
+	for _, p := range d.Query {
+		r.Query = append(r.Query, p.Name)
+	}
+	return r
+}
 
 func onCluster(*serve.Call) authz.Resource { return authz.Resource{Kind: authz.KindCluster} }
 

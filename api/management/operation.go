@@ -5,6 +5,14 @@ import (
 	"reflect"
 )
 
+const (
+	pathRoot      = "/management/v1"
+	pathCluster   = pathRoot + "/cluster"
+	pathWarehouse = pathRoot + "/warehouses/{warehouse}"
+	pathNamespace = pathWarehouse + "/namespaces/{namespace}"
+	pathTable     = pathNamespace + "/tables/{table}"
+)
+
 // Declaration describes an operation. Its route, its OpenAPI description and the client's request follow from it.
 type Declaration struct {
 	// ID is the operationId in the OpenAPI description, and Tag its group.

@@ -2,7 +2,6 @@ package management
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
@@ -18,23 +17,27 @@ type ImportState struct {
 	FilesGone        bool   `json:"files_gone" doc:"It is unchanged, and its metadata directory has no metadata files."`
 }
 
-func (a *api) originRoute(path string, kind catalog.ObjectKind, resourceKind authz.Kind) serve.Route {
-	resource := func(c *serve.Call) authz.Resource {
-		r := onTable(c)
-		r.Kind = resourceKind
-		return r
+func onView(c *serve.Call) authz.Resource {
+	view := onTable(c)
+	view.Kind = authz.KindView
+	return view
+}
+
+func (a *api) showTableOrigin(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	if _, err := c.Reading(ctx, onTable(c)); err != nil {
+		return nil, err
 	}
-	handle := func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-		if kind == catalog.TableObject {
-			if _, err := c.Reading(ctx, resource(c)); err != nil {
-				return nil, err
-			}
-		}
-		origin, index, err := a.Catalog.LoadOrigin(ctx, c.Read, c.Param("warehouse"), kind, c.Identifier())
-		if err != nil {
-			return nil, err
-		}
-		return serve.JSON(index, ImportState(origin))
+	return a.originReply(ctx, c, catalog.TableObject)
+}
+
+func (a *api) showViewOrigin(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	return a.originReply(ctx, c, catalog.ViewObject)
+}
+
+func (a *api) originReply(ctx context.Context, c *serve.Call, kind catalog.ObjectKind) (*serve.Reply, error) {
+	origin, index, err := a.Catalog.LoadOrigin(ctx, c.Read, c.Param("warehouse"), kind, c.Identifier())
+	if err != nil {
+		return nil, err
 	}
-	return serve.Route{Method: http.MethodGet, Path: path + "/origin", Action: resourceKind.LoadAction(), Resource: resource, Handle: handle, Store: true}
+	return serve.JSON(index, ImportState(origin))
 }

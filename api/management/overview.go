@@ -3,7 +3,6 @@ package management
 import (
 	"context"
 	"maps"
-	"net/http"
 	"time"
 
 	"github.com/floeberg/floeberg/api/serve"
@@ -24,13 +23,6 @@ type Overview struct {
 	Restricted bool              `json:"restricted" doc:"True if policies hide rows or columns from the caller. The fields below are then null."`
 	UpdatedAt  *time.Time        `json:"updated_at" doc:"The last change of the metadata."`
 	Counts     map[string]string `json:"counts" nullable:"true" doc:"The numbers whose names begin with total- or added- in the summary of a table's current snapshot. Null if it has none."`
-}
-
-func (a *api) overviewRoutes() []serve.Route {
-	return []serve.Route{
-		{Method: http.MethodGet, Path: pathNamespace + "/tables", Action: authz.ActionListTables, Resource: onNamespace, Query: pageQuery, Handle: a.listOverviews(authz.KindTable)},
-		{Method: http.MethodGet, Path: pathNamespace + "/views", Action: authz.ActionListViews, Resource: onNamespace, Query: pageQuery, Handle: a.listOverviews(authz.KindView)},
-	}
 }
 
 func onNamespace(c *serve.Call) authz.Resource {

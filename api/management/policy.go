@@ -2,7 +2,6 @@ package management
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"github.com/floeberg/floeberg/api/jsonbody"
@@ -100,48 +99,22 @@ type PolicyDiff struct {
 	Diff string `json:"diff" doc:"In the format of 'diff -u'. Empty if the versions are equal."`
 }
 
-// policyRoutes returns the operations on policy sets. The parameter warehouse selects a
-// set; without it they use the cluster's set.
-func (a *api) policyRoutes() []serve.Route {
-	show := serve.Route{Method: http.MethodGet, Action: authz.ActionShowPolicies, Resource: onPolicies}
-	ask := serve.Route{Method: http.MethodPost, Action: authz.ActionShowPolicies, Resource: onPolicies, Query: policyQuery(), Body: true}
-	change := serve.Route{Method: http.MethodPost, Action: authz.ActionManagePolicies, Resource: onPolicies, Query: policyQuery(), Body: true, Change: true}
-
-	get, sets, history, diff := show, show, show, show
-	get.Path, get.Query, get.Handle = pathPolicies, policyQuery("version"), a.getPolicies
-	sets.Path, sets.Query, sets.Handle = pathPolicies+"/sets", pageQuery, a.listPolicySets
-	sets.Resource = func(*serve.Call) authz.Resource { return authz.Resource{Kind: authz.KindPolicySet} }
-	history.Path, history.Query, history.Handle = pathPolicies+"/history", policyQuery(pageQuery...), a.listPolicyVersions
-	diff.Path, diff.Query, diff.Handle = pathPolicies+"/diff", policyQuery("from", "to"), a.diffPolicies
-
-	validate, explain, try := ask, ask, ask
-	validate.Path, validate.Handle = pathPolicies+"/validate", a.validatePolicies
-	explain.Path, explain.Handle = pathPolicies+"/explain", a.explainPolicies
-	explain.ByBody, explain.Checks = true, serve.Check(authz.ActionShowPolicies)
-	try.Path, try.Handle = pathPolicies+"/try", a.tryPolicies
-
-	put, rollback := change, change
-	put.Method, put.Path, put.Handle = http.MethodPut, pathPolicies, a.putPolicies
-	rollback.Path, rollback.Handle = pathPolicies+"/rollback", a.rollbackPolicies
-	put.Operation, rollback.Operation = "PutPolicies", "RollbackPolicies"
-	routes := []serve.Route{get, put, sets, history, diff, validate, explain, try, rollback}
-	for i, r := range routes {
-		routes[i].Handle = func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-			if c.Query.Has(warehouseQuery) && policyScope(c) == "" {
-				return nil, serve.BadRequest("Invalid query: %s is empty; leave it out for the policies of the cluster", warehouseQuery)
-			}
-			return r.Handle(ctx, c)
-		}
-	}
-	return routes
-}
-
 const warehouseQuery = "warehouse"
-
-func policyQuery(more ...string) []string { return append([]string{warehouseQuery}, more...) }
 
 // policyScope returns the warehouse whose policies are requested, or "" for the cluster's.
 func policyScope(c *serve.Call) string { return c.Query.Get(warehouseQuery) }
+
+// checkScope refuses an empty warehouse, which would select the cluster's policies by mistake.
+func checkScope(handle serve.Handler) serve.Handler {
+	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+		if c.Query.Has(warehouseQuery) && policyScope(c) == "" {
+			return nil, serve.BadRequest("Invalid query: %s is empty; leave it out for the policies of the cluster", warehouseQuery)
+		}
+		return handle(ctx, c)
+	}
+}
+
+func onClusterPolicies(*serve.Call) authz.Resource { return authz.Resource{Kind: authz.KindPolicySet} }
 
 func onPolicies(c *serve.Call) authz.Resource {
 	return authz.Resource{Kind: authz.KindPolicySet, Warehouse: policyScope(c)}

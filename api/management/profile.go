@@ -12,28 +12,17 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 const (
-	pathProfiles = "/debug/pprof/"
-	profileType  = "application/octet-stream"
+	profileType = "application/octet-stream"
 	// maxProfileSeconds is below the time limit for writing an answer.
 	maxProfileSeconds = 240
 )
 
-// profileRoutes returns the profiles of this node, with the paths and parameters of package
-// net/http/pprof. It does not use that package, which also serves the command line with its secrets.
-func profileRoutes() []serve.Route {
-	route := func(path string, handle serve.Handler, query ...string) serve.Route {
-		return serve.Route{
-			Method: http.MethodGet, Path: path, Query: query, Action: authz.ActionManageCluster, Resource: onCluster, Operates: true, Sensitive: true, Handle: handle,
-		}
-	}
-	return []serve.Route{route(pathProfiles, listProfiles), route(pathProfiles+"{profile}", showProfile, "seconds", "debug")}
-}
-
+// listProfiles and showProfile have the paths and parameters of net/http/pprof. That package would also serve the
+// command line with its secrets.
 func listProfiles(context.Context, *serve.Call) (*serve.Reply, error) {
 	names := []string{"profile", "trace"}
 	for _, p := range pprof.Profiles() {
@@ -55,7 +44,7 @@ func showProfile(_ context.Context, c *serve.Call) (*serve.Reply, error) {
 	}
 	p := pprof.Lookup(c.Param("profile"))
 	if p == nil {
-		return nil, serve.BadRequest("No such profile: %s lists them", pathProfiles)
+		return nil, serve.BadRequest("No such profile: %s lists them", OpListProfiles.Declaration.Path)
 	}
 	var out bytes.Buffer
 	err := p.WriteTo(&out, number("debug", "0"))

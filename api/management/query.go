@@ -17,9 +17,6 @@ func jsonReply[T any](value T, err error) (*serve.Reply, error) {
 	return serve.JSON(0, value)
 }
 
-// pageQuery lists the parameters of every listing.
-var pageQuery = []string{"page_token", "page_size"}
-
 // page parses which part of a listing is requested. All listings here are paged.
 func page(c *serve.Call) (ledger.Page, error) {
 	p := ledger.Page{Paged: true, Token: c.Query.Get("page_token")}

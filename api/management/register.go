@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"net/http"
 	"slices"
 	"time"
 
@@ -32,22 +31,6 @@ type RegisterTable struct {
 	MetadataLocation string   `json:"metadata_location"`
 	AddFolders       []string `json:"add_folders,omitempty" nullable:"true"`
 	Overwrite        bool     `json:"overwrite,omitempty" nullable:"true" doc:"Replace a table of that name. Its files stay."`
-}
-
-func (a *api) registerRoutes() []serve.Route {
-	const path = pathNamespace + "/register"
-	return []serve.Route{
-		a.originRoute(pathTable, catalog.TableObject, authz.KindTable),
-		a.originRoute(pathNamespace+"/views/{view}", catalog.ViewObject, authz.KindView),
-		{
-			Method: http.MethodGet, Path: path, Action: authz.ActionRegisterTable, Resource: onNamespace, Query: []string{"name", "metadata_location", "overwrite", "find_later"},
-			Checks: serve.Check(authz.OpRegister), Handle: a.previewRegister, Store: true, Sensitive: true, Timeout: registerTimeout,
-		},
-		{
-			Method: http.MethodPost, Path: path, Action: authz.ActionRegisterTable, Resource: onNamespace,
-			Checks: serve.Check(authz.OpRegister), Handle: a.registerTable, Change: true, Operation: "RegisterTable", Targets: registeredTable, Body: true, Timeout: registerTimeout,
-		},
-	}
 }
 
 func tableNamed(c *serve.Call, name string) authz.Resource {

@@ -2,7 +2,6 @@ package management
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -123,19 +122,6 @@ type RestrictionList struct {
 	Restrictions  []Restriction `json:"restrictions"`
 	Warnings      []string      `json:"warnings"`
 	NextPageToken string        `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
-}
-
-const pathRestrictions = pathWarehouse + "/restrictions"
-
-func (a *api) restrictionRoutes() []serve.Route {
-	change := serve.Route{Method: http.MethodPost, Action: authz.ActionManageGrants, Resource: onWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Body: true, Change: true, Targets: restrictionTarget}
-	create, drop := change, change
-	create.Path, create.Operation, create.Handle = pathRestrictions, "CreateRestriction", a.changeRestriction(false)
-	drop.Path, drop.Operation, drop.Handle = pathRestrictions+"/drop", "DropRestriction", a.changeRestriction(true)
-	return []serve.Route{
-		{Method: http.MethodGet, Path: pathRestrictions, Action: authz.ActionGetConfig, Resource: onWarehouse, Query: append([]string{"path", "kind", "type"}, pageQuery...), Checks: serve.Check(authz.ActionShowGrants), Handle: a.listRestrictions},
-		create, drop,
-	}
 }
 
 // rules returns the masks and filters as the caller may see them.

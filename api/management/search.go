@@ -2,7 +2,6 @@ package management
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
@@ -40,14 +39,6 @@ func (m SearchMatch) String() string {
 		return m.In + " on " + m.Column + ": " + m.Text
 	}
 	return m.In + ": " + m.Text
-}
-
-func (a *api) searchRoute() serve.Route {
-	// Each principal may search. The result only has hits that the principal may load.
-	return serve.Route{
-		Method: http.MethodGet, Path: pathSearch, Action: authz.ActionLoadNamespace, Resource: onCluster, ByBody: true,
-		Query: append([]string{"q", warehouseQuery}, pageQuery...), Handle: a.search,
-	}
 }
 
 func (a *api) search(ctx context.Context, c *serve.Call) (*serve.Reply, error) {

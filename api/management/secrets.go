@@ -2,13 +2,10 @@ package management
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/internal/secret"
-	"github.com/floeberg/floeberg/ops/audit"
 )
 
 // Secrets manages the encryption of secrets in the replicated state.
@@ -51,13 +48,6 @@ type SecretRotation struct {
 	Secrets    int      `json:"secrets" doc:"Number of secrets that it encrypts."`
 	Left       int      `json:"left" doc:"Number of secrets that could not be decrypted and stay unchanged."`
 	Forgotten  []string `json:"forgotten" doc:"The ids of the deleted data keys."`
-}
-
-func (a *api) secretRoutes() []serve.Route {
-	return []serve.Route{
-		{Method: http.MethodGet, Path: pathSecrets, Action: authz.ActionShowSecrets, Resource: onCluster, Operates: true, Handle: a.showSecrets},
-		{Method: http.MethodPost, Path: pathSecrets + "/rotate", Action: authz.ActionManageSecrets, Resource: onCluster, Operates: true, Change: true, Operation: "RotateSecrets", Targets: unnamed(audit.KindDataKey), Query: []string{"force"}, Handle: a.rotateSecrets},
-	}
 }
 
 func (a *api) showSecrets(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {

@@ -2,11 +2,9 @@ package management
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/ops/traffic"
 )
 
@@ -32,10 +30,6 @@ type TrafficInterval struct {
 	ServerErrors uint64    `json:"server_errors" doc:"Responses with a status from 500."`
 	P50Seconds   *float64  `json:"p50_seconds" doc:"An estimate of the median latency. Null without requests."`
 	P99Seconds   *float64  `json:"p99_seconds" doc:"An estimate of the 99th percentile. Null without requests."`
-}
-
-func (a *api) trafficRoute() serve.Route {
-	return serve.Route{Method: http.MethodGet, Path: pathCluster + "/traffic", Action: authz.ActionShowCluster, Resource: onCluster, Operates: true, Handle: a.showTraffic}
 }
 
 func (a *api) showTraffic(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {

@@ -2,12 +2,10 @@ package management
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
@@ -16,14 +14,6 @@ import (
 
 // undoTimeout allows for the files of a thousand tables in a distant store.
 const undoTimeout = 5 * time.Minute
-
-func (a *api) undoRoutes() []serve.Route {
-	const path = pathWarehouse + "/undo"
-	return []serve.Route{
-		{Method: http.MethodGet, Path: path, Action: authz.ActionGetConfig, Resource: onWarehouse, Query: []string{"path", "to", "by"}, Store: true, Timeout: undoTimeout, Checks: serve.ChecksHistory, Handle: a.previewUndo},
-		{Method: http.MethodPost, Path: path, Action: authz.ActionGetConfig, Resource: onWarehouse, Body: true, Change: true, Operation: "Undo", Targets: undone, Timeout: undoTimeout, Checks: serve.ChecksHistory, Handle: a.undo},
-	}
-}
 
 // undone names the request's path as a namespace, until the handler has found the objects.
 func undone(c *serve.Call) []serve.Target {

@@ -3,7 +3,6 @@ package management
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -153,19 +152,6 @@ func addSizes(f *UsageFigures, u *state.TableUsage) {
 
 // The default size of a page of Usage, and the largest. Each page reads the figures of all tables.
 const usagePageSize, maxUsagePageSize = 1000, 10_000
-
-func (a *api) usageRoutes() []serve.Route {
-	return []serve.Route{
-		// The handler checks the right on each warehouse and on each table.
-		{
-			Method: http.MethodGet, Path: pathRoot + "/usage", Action: authz.ActionGetConfig, Resource: onCluster, ByBody: true,
-			Query: append([]string{warehouseQuery, "namespace", "sort"}, pageQuery...), Checks: serve.ChecksHistory, Handle: a.showUsage,
-		},
-		{Method: http.MethodPost, Path: pathWarehouse + "/measure", Action: authz.ActionManageWarehouse, Resource: onWarehouse, Body: true, Change: true, Operation: "MeasureUsage", Handle: a.measureUsage},
-		{Method: http.MethodGet, Path: pathWarehouse + "/measure/{task}", Action: authz.ActionManageWarehouse, Resource: onWarehouse, Handle: a.showMeasurement},
-		{Method: http.MethodGet, Path: pathWarehouse + "/forecast", Action: authz.ActionManageWarehouse, Resource: onWarehouse, Query: []string{"maintenance"}, Handle: a.showForecast},
-	}
-}
 
 func (a *api) measureUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	var body MeasureUsage

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
-	"net/http"
 	"time"
 
 	"github.com/floeberg/floeberg/api/jsonbody"
@@ -157,20 +156,6 @@ type UpdateWarehouse struct {
 	RemoveProperties []string          `json:"remove_properties,omitempty"`
 }
 
-const generationQuery = "expected_generation"
-
-func (a *api) warehouseRoutes() []serve.Route {
-	return []serve.Route{
-		{Method: http.MethodGet, Path: pathWarehouses, Action: authz.ActionListWarehouses, Resource: onCluster, Query: pageQuery, Handle: a.listWarehouses},
-		{Method: http.MethodPost, Path: pathWarehouses, Action: authz.ActionCreateWarehouse, Resource: onCluster, Change: true, Operation: "CreateWarehouse", Targets: createdWarehouse, Body: true, Checks: serve.Check(authz.OpCreate), Handle: a.createWarehouse},
-		{Method: http.MethodGet, Path: pathWarehouse, Action: authz.ActionShowWarehouse, Resource: onWarehouse, Handle: a.showWarehouse},
-		{Method: http.MethodGet, Path: pathWarehouse + "/status", Action: authz.ActionManageWarehouse, Resource: onWarehouse, Handle: a.showWarehouseStatus},
-		a.connectionRoute(),
-		{Method: http.MethodPatch, Path: pathWarehouse, Action: authz.ActionManageWarehouse, Resource: onWarehouse, Change: true, Operation: "UpdateWarehouse", Body: true, Handle: a.updateWarehouse},
-		{Method: http.MethodDelete, Path: pathWarehouse, Action: authz.ActionManageWarehouse, Resource: onWarehouse, Change: true, Operation: "DeleteWarehouse", Query: []string{generationQuery}, Handle: a.deleteWarehouse},
-	}
-}
-
 func warehouseNamed(name string) authz.Resource {
 	return authz.Resource{Kind: authz.KindWarehouse, Warehouse: name}
 }
@@ -303,7 +288,7 @@ func (a *api) updateWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply,
 }
 
 func (a *api) deleteWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	generation, err := numberParam(c, generationQuery)
+	generation, err := numberParam(c, "expected_generation")
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,6 @@ package management
 
 import (
 	"context"
-	"net/http"
 	"slices"
 
 	"github.com/floeberg/floeberg/api/serve"
@@ -32,14 +31,6 @@ type Caller struct {
 
 // maxLevels limits the decisions of one request. Names in a catalog have fewer levels.
 const maxLevels = 32
-
-// callerRoute needs no right and no leader, and leaves no denials in the audit log.
-func (a *api) callerRoute() serve.Route {
-	return serve.Route{
-		Method: http.MethodGet, Path: pathRoot + "/whoami", Action: authz.ActionGetConfig, Resource: onCluster, ByBody: true, Operates: true,
-		Query: []string{warehouseQuery, "name", "warehouses"}, Checks: serve.ChecksNothing, Handle: a.showCaller,
-	}
-}
 
 // localState is the state that also decides about the permissions. It needs no leader.
 var localState = ledger.Read{Consistency: cluster.Stale}
