@@ -93,7 +93,7 @@ func operations(t *testing.T) map[string]operation {
 
 func managed(t *testing.T) []serve.Route {
 	t.Helper()
-	routes, err := management.Routes(management.Options{Catalog: struct{ management.Catalog }{}, History: &catalog.History{}, Maintenance: &maintenance.Schedule{}, Cluster: struct{ management.Cluster }{}, Keys: &identity.Keys{}, Grants: &grant.Grants{}, Policies: &policy.Policies{}, Warehouses: &warehouse.Warehouses{}, Tasks: struct{ management.Tasks }{}, Search: &search.Index{}})
+	routes, err := management.Routes(management.Options{Catalog: &catalog.Catalog{}, History: &catalog.History{}, Maintenance: &maintenance.Schedule{}, Cluster: struct{ management.Cluster }{}, Keys: &identity.Keys{}, Grants: &grant.Grants{}, Policies: &policy.Policies{}, Warehouses: &warehouse.Warehouses{}, Tasks: struct{ management.Tasks }{}, Search: &search.Index{}})
 	if err != nil {
 		t.Fatal(err)
 	}

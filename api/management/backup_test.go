@@ -17,6 +17,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz/grant"
+	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/ops/backup"
@@ -63,7 +64,7 @@ func (f *fakeBackups) Operations(context.Context) []backup.Operation {
 // askBackups sends a request as a member of a group.
 func askBackups(t *testing.T, f management.Backups, group, method, path string, header ...string) (int, map[string]any) {
 	t.Helper()
-	routes, err := management.Routes(management.Options{Catalog: &spy{}, History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: &fakeCluster{}, Keys: noKeys, Grants: &grant.Grants{}, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Backups: f})
+	routes, err := management.Routes(management.Options{Catalog: &catalog.Catalog{}, History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: &fakeCluster{}, Keys: noKeys, Grants: &grant.Grants{}, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Backups: f})
 	if err != nil {
 		t.Fatal(err)
 	}

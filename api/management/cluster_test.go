@@ -20,6 +20,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/grant"
+	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
@@ -90,7 +91,7 @@ func (revoked) Recheck(context.Context, authz.Principal) error { return authn.Er
 
 func operate(t *testing.T, f *fakeCluster, who authn.Authenticator, method, path, body string) (int, string) {
 	t.Helper()
-	routes, err := management.Routes(management.Options{Catalog: &spy{}, History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: f, Keys: noKeys, Grants: &grant.Grants{}, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch})
+	routes, err := management.Routes(management.Options{Catalog: &catalog.Catalog{}, History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: f, Keys: noKeys, Grants: &grant.Grants{}, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -225,7 +226,7 @@ func TestMembershipChangesAreRefused(t *testing.T) {
 			t.Errorf("%s as a reader: %d", path, code)
 		}
 	}
-	if _, err := management.Routes(management.Options{Catalog: &spy{}}); err == nil {
+	if _, err := management.Routes(management.Options{Catalog: &catalog.Catalog{}}); err == nil {
 		t.Error("no cluster is enough")
 	}
 }
@@ -262,7 +263,7 @@ func TestClusterVerification(t *testing.T) {
 func TestOperationsWithAKeyThatIsGone(t *testing.T) {
 	t.Parallel()
 	f := &fakeCluster{}
-	routes, err := management.Routes(management.Options{Catalog: &spy{}, History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: f, Keys: noKeys, Grants: &grant.Grants{}, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch})
+	routes, err := management.Routes(management.Options{Catalog: &catalog.Catalog{}, History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: f, Keys: noKeys, Grants: &grant.Grants{}, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch})
 	if err != nil {
 		t.Fatal(err)
 	}

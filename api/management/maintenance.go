@@ -11,35 +11,10 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/catalog/metadata"
-	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/engine"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
-	"github.com/floeberg/floeberg/internal/tasks"
 )
-
-// Maintainer has the use cases of table maintenance.
-type Maintainer interface {
-	// Start starts a run, and Task returns it later.
-	Start(ctx context.Context, change ledger.Change, warehouse string, req maintenance.Request) (*tasks.Info, error)
-	Task(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, task string) (*tasks.Info, error)
-	// Adopt adopts a registered table without a run.
-	Adopt(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier, dryRun bool) (needed bool, err error)
-	// Usage returns the stored figures. Measure starts a task that replaces them, and Measurement returns it later.
-	Usage(ctx context.Context, read ledger.Read, warehouse string, below catalog.Namespace, may catalog.Permissions) (*maintenance.Usage, error)
-	Measure(ctx context.Context, change ledger.Change, warehouse string, below catalog.Namespace) (*tasks.Info, error)
-	Measurement(ctx context.Context, read ledger.Read, warehouse, task string) (*tasks.Info, error)
-	// VerifyFiles checks that the store has the files of a table.
-	VerifyFiles(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, compared *metadata.Verification) (*maintenance.FileReport, error)
-	// Erasure returns which deletes of a table have left the store, or nil.
-	Erasure(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (*maintenance.Erasure, error)
-	// Status and Configure show and change the schedule of the cluster.
-	Status(ctx context.Context, read ledger.Read, only *maintenance.Selection) (*maintenance.Status, error)
-	Configure(ctx context.Context, change ledger.Change, req maintenance.SettingsChange) (uint64, error)
-	// Activate releases the holds of a restore, a recovery or a revert.
-	Activate(ctx context.Context, change ledger.Change) (uint64, error)
-}
 
 // MaintainTable is a request for a run.
 type MaintainTable struct {

@@ -15,62 +15,18 @@ import (
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/internal/base/peers"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/catalog/folders"
-	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/catalog/search"
-	"github.com/floeberg/floeberg/internal/inherit"
-	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/ops/restore"
 )
 
-// Catalog has the use cases of the catalog that operators need.
-type Catalog interface {
-	// Warehouse returns a warehouse, or the default one for "".
-	Warehouse(ctx context.Context, read ledger.Read, name string) (*catalog.WarehouseInfo, error)
-	// ListOverviews lists the tables, or the views, of a namespace.
-	ListOverviews(ctx context.Context, read ledger.Read, warehouse string, path catalog.Namespace, view bool, page ledger.Page) (*ledger.List[catalog.Overview], error)
-	// LoadTable returns a table.
-	LoadTable(ctx context.Context, warehouse string, id catalog.Identifier, opts catalog.LoadOptions) (*catalog.Table, error)
-	// TableExists returns an error if the table does not exist.
-	TableExists(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (uint64, error)
-	// PurgeTable drops a table, and has its files deleted without a delay.
-	PurgeTable(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier, force bool) (uint64, error)
-	// VerifyTable compares a table's metadata with its metadata file.
-	VerifyTable(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (*metadata.Verification, error)
-	// RebuildTable restores a table's metadata from its metadata file, and returns how
-	// they differed.
-	RebuildTable(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier) (*metadata.Verification, error)
-	// Folders returns the folders of a table's files.
-	Folders(ctx context.Context, read ledger.Read, t *catalog.Table, may catalog.Permissions) (folders.Folders, error)
-	// FindOutsideFiles searches a table for files outside of its folders.
-	FindOutsideFiles(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, may catalog.Permissions, walk catalog.WalkOutside) (*catalog.OutsideFiles, error)
-	// PreviewRegister checks a register without making it.
-	LoadOrigin(ctx context.Context, read ledger.Read, warehouse string, kind catalog.ObjectKind, id catalog.Identifier) (catalog.Origin, uint64, error)
-	PreviewRegister(ctx context.Context, read ledger.Read, warehouse string, req catalog.PreviewRegister) (*catalog.RegisterPreview, error)
-	// RegisterTable creates a table from a metadata file.
-	RegisterTable(ctx context.Context, change ledger.Change, warehouse string, req catalog.RegisterTable) (*catalog.Table, error)
-	// AddFolders gives a table further folders.
-	AddFolders(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier, locations []string) (uint64, error)
-	// ReleaseFolder takes an earlier or added folder from a table.
-	ReleaseFolder(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier, folder string) (uint64, error)
-	// EffectiveProperties returns a table's properties after inheritance, and the log index.
-	EffectiveProperties(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) ([]inherit.Setting, uint64, error)
-	// TableReports returns the last reports about a table that this node received.
-	TableReports(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) ([]*catalog.Report, error)
-	// Labels returns the labels of a table, or of a view.
-	Labels(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, view bool) (*catalog.Labels, error)
-	// ChangeLabels changes the labels of a table, or of a view.
-	ChangeLabels(ctx context.Context, change ledger.Change, warehouse string, id catalog.Identifier, view bool, labels catalog.LabelsChange) (uint64, error)
-}
-
 // Options configure the operations. Those up to Search are required.
 type Options struct {
-	Catalog     Catalog
+	Catalog     *catalog.Catalog
 	History     Histories
-	Maintenance Maintainer
+	Maintenance *maintenance.Schedule
 	Cluster     Cluster
 	Keys        *identity.Keys
 	Policies    *policy.Policies

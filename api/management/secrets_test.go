@@ -18,6 +18,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/grant"
+	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/secret"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
@@ -47,7 +48,7 @@ func (f *fakeSecrets) Rotate(_ context.Context, force bool) (*secret.Rotation, e
 // askSecrets asks a node about its secrets; nil keeps none.
 func askSecrets(t *testing.T, s management.Secrets, who authn.Authenticator, method, path string) (int, string) {
 	t.Helper()
-	routes, err := management.Routes(management.Options{Catalog: &spy{}, History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: &fakeCluster{}, Keys: noKeys, Grants: &grant.Grants{}, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Secrets: s})
+	routes, err := management.Routes(management.Options{Catalog: &catalog.Catalog{}, History: &spy{}, Maintenance: &maintenance.Schedule{}, Cluster: &fakeCluster{}, Keys: noKeys, Grants: &grant.Grants{}, Policies: noPolicies, Warehouses: noWarehouses, Tasks: &spy{}, Search: noSearch, Secrets: s})
 	if err != nil {
 		t.Fatal(err)
 	}

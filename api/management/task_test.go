@@ -28,7 +28,6 @@ import (
 
 // spy answers with what a test gives it and remembers what it was asked.
 type spy struct {
-	management.Catalog
 	management.Histories
 	list   tasks.List
 	err    error
@@ -75,7 +74,7 @@ func (as) Recheck(context.Context, authz.Principal) error { return nil }
 
 func ask(t *testing.T, s *spy, group, method, target string, header ...string) (int, map[string]any) {
 	t.Helper()
-	routes, err := management.Routes(management.Options{Catalog: s, History: s, Maintenance: &maintenance.Schedule{}, Tasks: s, Cluster: &fakeCluster{}, Keys: noKeys, Grants: &grant.Grants{}, Policies: noPolicies, Warehouses: noWarehouses, Search: noSearch})
+	routes, err := management.Routes(management.Options{Catalog: &catalog.Catalog{}, History: s, Maintenance: &maintenance.Schedule{}, Tasks: s, Cluster: &fakeCluster{}, Keys: noKeys, Grants: &grant.Grants{}, Policies: noPolicies, Warehouses: noWarehouses, Search: noSearch})
 	if err != nil {
 		t.Fatal(err)
 	}
