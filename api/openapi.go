@@ -17,7 +17,7 @@ import (
 	"github.com/gin-gonic/gin"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/admin"
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/api/trino"
@@ -68,7 +68,7 @@ type answer struct {
 }
 
 // declared returns the routes to describe. Their handlers must not be called.
-func declared() []serve.Route { return append(management.Declared(), trino.Routes(trino.Options{})...) }
+func declared() []serve.Route { return append(admin.Declared(), trino.Routes(trino.Options{})...) }
 
 // DescriptionJSON returns the OpenAPI description as JSON.
 var DescriptionJSON = sync.OnceValues(func() ([]byte, error) {

@@ -14,7 +14,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/api"
-	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/admin"
+	"github.com/floeberg/floeberg/api/admin/operate"
 	"github.com/floeberg/floeberg/api/rest"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/api/trino"
@@ -93,7 +94,7 @@ func operations(t *testing.T) map[string]operation {
 
 func managed(t *testing.T) []serve.Route {
 	t.Helper()
-	routes, err := management.Routes(management.Options{Catalog: &catalog.Catalog{}, History: &catalog.History{}, Maintenance: &maintenance.Schedule{}, Cluster: struct{ management.Cluster }{}, Keys: &identity.Keys{}, Grants: &grant.Grants{}, Policies: &policy.Policies{}, Warehouses: &warehouse.Warehouses{}, Tasks: struct{ management.Tasks }{}, Search: &search.Index{}})
+	routes, err := admin.Routes(admin.Options{Catalog: &catalog.Catalog{}, History: &catalog.History{}, Maintenance: &maintenance.Schedule{}, Cluster: struct{ operate.Cluster }{}, Keys: &identity.Keys{}, Grants: &grant.Grants{}, Policies: &policy.Policies{}, Warehouses: &warehouse.Warehouses{}, Tasks: struct{ operate.Tasks }{}, Search: &search.Index{}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,6 +15,8 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/floeberg/floeberg/api"
+	"github.com/floeberg/floeberg/api/admin"
+	"github.com/floeberg/floeberg/api/admin/operate"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/rest"
 	"github.com/floeberg/floeberg/api/serve"
@@ -121,8 +123,8 @@ func newTenants(t *testing.T, adjust ...func(*serve.Options)) *tenants {
 		t.Fatal(err)
 	}
 	log := openLog(t)
-	managed, err := management.Routes(management.Options{
-		Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: struct{ management.Cluster }{}, Policies: policies, Keys: keys, Grants: &grant.Grants{Ledger: s.Ledger()}, Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: search.New(s.Ledger(), 1<<20), Audit: onRecord{&audit.Trail{Peers: recorded{log}}},
+	managed, err := admin.Routes(admin.Options{
+		Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: struct{ operate.Cluster }{}, Policies: policies, Keys: keys, Grants: &grant.Grants{Ledger: s.Ledger()}, Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: search.New(s.Ledger(), 1<<20), Audit: onRecord{&audit.Trail{Peers: recorded{log}}},
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -27,7 +27,7 @@ func (l lacking) Require(action authz.Action, on authz.Resource, _ bool) (authz.
 
 func (lacking) RequireUnrestricted(authz.Resource) error { return nil }
 
-// The tests in api/management can't tell whether the table has these permissions: the route, or the search in the history,
+// The tests in api/admin can't tell whether the table has these permissions: the route, or the search in the history,
 // refuses the request first.
 func TestTableDoesNotRelyOnEarlierChecks(t *testing.T) {
 	t.Parallel()

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/api/admin"
+	"github.com/floeberg/floeberg/api/admin/operate"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/rest"
 	"github.com/floeberg/floeberg/authz/authn"
@@ -55,8 +57,8 @@ func newNode(t *testing.T) *node {
 	stores := func(context.Context, string) (*maintenance.Access, error) {
 		return &maintenance.Access{Store: s.Store, Root: s.Root}, nil
 	}
-	routes, err := management.Routes(management.Options{
-		Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: struct{ management.Cluster }{}, Keys: keys, Policies: policies,
+	routes, err := admin.Routes(admin.Options{
+		Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: struct{ operate.Cluster }{}, Keys: keys, Policies: policies,
 		Grants: &grant.Grants{Ledger: s.Ledger()}, Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: search.New(s.Ledger(), 1<<20),
 		Previews: maintenance.NewPreviews(stores, worker.Run, 1),
 	})

@@ -1,19 +1,8 @@
 package management
 
 import (
-	"context"
 	"time"
-
-	"github.com/floeberg/floeberg/api/serve"
 )
-
-// Timekeeping shows and sets the cluster's time.
-type Timekeeping interface {
-	// Time compares the cluster's time with the clocks of the voters.
-	Time(ctx context.Context) (*ClusterTime, error)
-	// SetTime sets the cluster's time to these clocks, and repairs times in the future.
-	SetTime(ctx context.Context) (*TimeChange, error)
-}
 
 // ClusterTime is the cluster's time beside the clocks of its voters.
 type ClusterTime struct {
@@ -34,12 +23,4 @@ type TimeChange struct {
 	MovedSeconds    int64 `json:"moved_seconds" doc:"How far the time was moved; negative if it went back."`
 	RepairedTables  int   `json:"repaired_tables" doc:"The tables whose last update was in the future."`
 	RepairedRecords int   `json:"repaired_records" doc:"The keys, tasks and schedules with times in the future."`
-}
-
-func (a *api) showTime(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
-	return jsonReply(a.Cluster.Time(ctx))
-}
-
-func (a *api) setTime(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
-	return jsonReply(a.Cluster.SetTime(ctx))
 }

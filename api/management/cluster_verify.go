@@ -1,12 +1,5 @@
 package management
 
-import (
-	"context"
-	"time"
-
-	"github.com/floeberg/floeberg/api/serve"
-)
-
 // ClusterVerification compares the states of all nodes at one log index.
 type ClusterVerification struct {
 	OK       bool           `json:"ok" doc:"Every node answered and all have the same state."`
@@ -23,16 +16,4 @@ type VerifiedNode struct {
 	Checksum *string `json:"checksum" doc:"Checksum of the state at that index."`
 	Result   string  `json:"result" schema:"enum: [ok, different, damaged, unreachable]" doc:"A damaged node has other data on disk than it wrote."`
 	Reason   *string `json:"reason" doc:"The reason for a result other than ok."`
-}
-
-// verifyTimeout allows for reading whole disks. It is below the time limit for writing
-// an answer.
-const verifyTimeout = 4 * time.Minute
-
-func (a *api) verifyCluster(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	deep, err := boolParam(c, "deep")
-	if err != nil {
-		return nil, err
-	}
-	return jsonReply(a.Cluster.Verify(ctx, deep))
 }

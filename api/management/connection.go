@@ -1,12 +1,5 @@
 package management
 
-import (
-	"context"
-
-	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/authz"
-)
-
 // Connection has the facts about a warehouse on which the settings of an engine depend.
 type Connection struct {
 	Store       string            `json:"store" schema:"enum: [s3, gs, abfss, file]" doc:"The scheme of the warehouse's root."`
@@ -36,18 +29,3 @@ const (
 	AccessSigned    ClientAccess = "signed-requests"
 	AccessNone      ClientAccess = "none"
 )
-
-func (a *api) showConnection(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	wh, err := a.Warehouses.Get(ctx, c.Read, c.Param("warehouse"))
-	if err != nil {
-		return nil, err
-	}
-	found, err := a.Warehouses.Connection(ctx, wh)
-	if err != nil {
-		return nil, err
-	}
-	return serve.JSON(wh.Index, Connection{
-		Store: found.Scheme, Credentials: ClientAccess(found.Credentials), Delegation: Delegation(found.Delegation), Settings: found.Settings,
-		NeedsKey: c.Principal.Proof != authz.ProofNone,
-	})
-}

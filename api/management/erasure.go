@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/base/timetext"
-	"github.com/floeberg/floeberg/internal/maintenance"
 )
 
 // Erasure says which deletes of a table have left the store.
@@ -14,16 +13,6 @@ type Erasure struct {
 	BlockedBy     *string    `json:"blocked_by" doc:"What keeps that time from advancing, for people. Null if only time has to pass."`
 	Caveats       []string   `json:"caveats,omitempty" doc:"What that time or the deadline does not cover, for people."`
 	Overdue       bool       `json:"overdue" doc:"The deadline is missed."`
-}
-
-func erasureOf(e *maintenance.Erasure) *Erasure {
-	if e == nil {
-		return nil
-	}
-	return &Erasure{
-		WithinSeconds: int64(e.Within / time.Second), ErasedThrough: optionalTime(e.Through), BlockedBy: optionalText(e.BlockedBy), Overdue: e.Overdue,
-		Caveats: e.Caveats,
-	}
 }
 
 // Summary returns the status in one line.

@@ -1,15 +1,7 @@
 package management
 
 import (
-	"cmp"
-	"context"
-	"slices"
 	"time"
-
-	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/maintenance"
-	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
 // Forecast counts the snapshots and bytes that a warehouse's first runs would remove, by its last measurement.
@@ -51,56 +43,4 @@ type TableForecast struct {
 	Path []string `json:"path"`
 	Removal
 	Reason string `json:"reason,omitempty" doc:"Why a part would be skipped."`
-}
-
-// maxForecastTables bounds the lists of a Forecast.
-const maxForecastTables = 1000
-
-func (a *api) showForecast(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	parts, err := worker.ParseParts(cmp.Or(c.Query.Get("maintenance"), "all"))
-	if err != nil {
-		return nil, serve.BadRequest("Invalid query: maintenance is invalid: %v", err)
-	}
-	usage, err := a.Maintenance.Usage(ctx, c.Read, c.Param("warehouse"), nil, nil)
-	if err != nil {
-		return nil, err
-	}
-	tables := slices.DeleteFunc(usage.Tables, func(t maintenance.TableUsage) bool { return t.Dropped != nil })
-	out := &Forecast{
-		Maintenance: worker.FormatParts(parts), FirstRunAt: usage.FirstRun, FirstDeletionAt: usage.FirstDeletion, DefaultDelay: !usage.FixedDelay,
-		Paused: optionalText(usage.Paused), Tables: len(tables), Measuring: usage.Measuring, Affected: []TableForecast{}, Skipped: []TableForecast{},
-	}
-	if tables, err = visibleTables(ctx, c, c.Permissions(), c.Param("warehouse"), tables); err != nil {
-		return nil, err
-	}
-	for _, t := range tables {
-		addToForecast(out, t, parts)
-	}
-	slices.SortStableFunc(out.Affected, func(a, b TableForecast) int { return cmp.Compare(b.Bytes()+b.WrittenBytes, a.Bytes()+a.WrittenBytes) })
-	out.Hidden, out.AffectedCount, out.SkippedCount = out.Tables-len(tables), len(out.Affected), len(out.Skipped)
-	out.Affected, out.Skipped = out.Affected[:min(out.AffectedCount, maxForecastTables)], out.Skipped[:min(out.SkippedCount, maxForecastTables)]
-	return serve.JSON(usage.Index, out)
-}
-
-func addToForecast(f *Forecast, t maintenance.TableUsage, parts []worker.Part) {
-	r, ok := t.Removal(parts)
-	if !ok {
-		f.Unmeasured++
-		return
-	}
-	if at := state.Time(t.Figures.MeasuredMs); t.Figures.Forecast != nil && (f.MeasuredAt == nil || at.Before(*f.MeasuredAt)) {
-		f.MeasuredAt = &at
-	}
-	f.Snapshots += r.Snapshots
-	f.ExpiredBytes += r.ExpiredBytes
-	f.OrphanBytes += r.OrphanBytes
-	f.WrittenBytes += r.WrittenBytes
-	f.WaitingBytes += t.Figures.WaitingBytes
-	table := TableForecast{Path: t.Name.Path(), Removal: Removal{r.Snapshots, r.ExpiredBytes, r.OrphanBytes, r.WrittenBytes}, Reason: r.Skipped}
-	if table.Removal != (Removal{}) {
-		f.Affected = append(f.Affected, table)
-	}
-	if r.Skipped != "" {
-		f.Skipped = append(f.Skipped, table)
-	}
 }

@@ -1,14 +1,7 @@
 package management
 
 import (
-	"context"
-	"slices"
 	"time"
-
-	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/authz"
-	"github.com/floeberg/floeberg/authz/grant"
-	"github.com/floeberg/floeberg/internal/catalog"
 )
 
 // Grant gives a holder a level on a name and on all below it.
@@ -33,105 +26,4 @@ type GrantList struct {
 // RenamePreview describes the effect of a rename on grants, masks and filters.
 type RenamePreview struct {
 	Warnings []string `json:"warnings" doc:"Empty if nothing changes, or if the caller may not make this rename."`
-}
-
-// seesGranted reports whether the caller may know that an object with grants exists.
-func seesGranted(ctx context.Context, c *serve.Call, p grant.Place) bool {
-	return p.Exists && (c.May(ctx, p.Kind.LoadAction(), p.Resource) || c.May(ctx, authz.ActionShowGrants, p.Resource))
-}
-
-// shownGrant hides the kind of an object that the caller may not see.
-func shownGrant(ctx context.Context, c *serve.Call, g grant.Grant) Grant {
-	one := Grant{
-		Level: string(g.Level), Holder: GrantHolder(g.Holder), On: grantPlace(g.On.Resource), Tenant: g.Tenant, CreatedAt: g.Created, By: Author{g.AuthorID, g.AuthorName},
-	}
-	if one.Missing = !seesGranted(ctx, c, g.On); one.Missing {
-		one.On = grantPlace(authz.GrantedOn(g.On.GrantName("")))
-	}
-	return one
-}
-
-func (a *api) listGrants(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	p, err := page(c)
-	if err != nil {
-		return nil, err
-	}
-	readings, err := a.readings(ctx, c, c.Read, serve.SplitNamespace(c.Query.Get("path")), c.Query.Get("kind"), "")
-	if err != nil {
-		return nil, err
-	}
-	if _, err := a.Catalog.Warehouse(ctx, localState, c.Param("warehouse")); err != nil {
-		return nil, err
-	}
-	out := GrantList{Grants: []Grant{}, Warnings: []string{}}
-	var asked, shown []authz.Resource
-	for _, r := range readings {
-		if asked = append(asked, r.Resource); c.Sees(ctx, authz.ActionShowGrants, r.Resource) {
-			shown = append(shown, r.Resource)
-		}
-	}
-	if !slices.ContainsFunc(readings, func(r grant.Reading) bool { return seesGranted(ctx, c, r.Place) }) {
-		out.Warnings = append(out.Warnings, "no namespace, table or view that you may see has this name")
-	}
-	own, holder := c.Holders(), c.Query.Get("holder")
-	if out.OnlyOwn = len(shown) == 0; out.OnlyOwn && holder != "" {
-		// The search for a holder would reveal the names of keys.
-		return nil, &authz.Denial{Action: authz.ActionShowGrants, Resource: authz.GrantedOn(asked[0].GrantName(""))}
-	}
-	list, err := a.Grants.List(ctx, c.Read, grant.Query{
-		Warehouse: c.Param("warehouse"), Holder: holder, By: c.Principal,
-		Wanted: func(holder string, on authz.Resource) bool {
-			related := func(r authz.Resource) bool { return on.Covers(r) || r.Covers(on) }
-			return slices.ContainsFunc(shown, related) || slices.Contains(own, holder) && slices.ContainsFunc(asked, related)
-		},
-		Visible: func(holder string, on grant.Place) bool {
-			return slices.Contains(own, holder) || slices.ContainsFunc(shown, on.Covers) || c.May(ctx, authz.ActionShowGrants, on.Resource)
-		},
-	}, p)
-	if err != nil {
-		return nil, err
-	}
-	for _, g := range list.Grants {
-		// One that is for another tenant's group of the same name is not the caller's own.
-		if g.Tenant == "" || g.Tenant == c.Principal.Tenant || c.May(ctx, authz.ActionShowGrants, g.On.Resource) || slices.ContainsFunc(shown, g.On.Covers) {
-			out.Grants = append(out.Grants, shownGrant(ctx, c, g))
-		}
-	}
-	out.NextPageToken = list.Next
-	return serve.JSON(list.Index, out)
-}
-
-func (a *api) previewRename(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	from, err := a.readings(ctx, c, c.Read, serve.SplitNamespace(c.Query.Get("path")), string(catalog.TableObject), "")
-	if err != nil {
-		return nil, err
-	}
-	kind, to := catalog.ObjectKind(grantPlace(from[0].Resource).Kind), serve.SplitNamespace(c.Query.Get("to"))
-	if err := catalog.CheckPath(kind, to); err != nil {
-		return nil, err
-	}
-	if _, err := a.Catalog.Warehouse(ctx, localState, c.Param("warehouse")); err != nil {
-		return nil, err
-	}
-	q, out := grant.Rename{From: from[0].Resource, To: named(c, kind, to)}, RenamePreview{Warnings: []string{}}
-	dropped, err := boolParam(c, "dropped")
-	if err != nil {
-		return nil, err
-	}
-	allowed := c.Preview(ctx, authz.OpRename.Move(q.From, q.To)) == nil && from[0].Exists
-	if dropped {
-		allowed = c.May(ctx, authz.ActionLoadDropped, q.From) && c.Preview(ctx, authz.OpRestore.Move(q.From, q.To)) == nil
-	}
-	if !allowed {
-		return serve.JSON(0, out)
-	}
-	lifted, err := a.rules(ctx, c).RenameWarnings(ctx, c.Read, q.From, q.To, dropped)
-	if err != nil {
-		return nil, err
-	}
-	out.Warnings = append(out.Warnings, lifted...)
-	q.ShowsFrom, q.ShowsTo = c.Sees(ctx, authz.ActionShowGrants, q.From), c.Sees(ctx, authz.ActionShowGrants, q.To)
-	warnings, err := a.Grants.RenameWarnings(ctx, c.Read, q)
-	out.Warnings = append(out.Warnings, warnings...)
-	return jsonReply(out, err)
 }

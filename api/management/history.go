@@ -1,14 +1,9 @@
 package management
 
 import (
-	"context"
 	"time"
 
 	"github.com/floeberg/floeberg/api/jsonbody"
-	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // History is the extent of the cluster's history, and its limits.
@@ -43,80 +38,4 @@ type SetHistory struct {
 // ForgetHistory erases the history before a moment, or all of it.
 type ForgetHistory struct {
 	Before string `json:"before,omitempty" nullable:"true" doc:"A point in time. Default all."`
-}
-
-// Histories has the use cases of history.
-type Histories interface {
-	// ListDropped lists the dropped objects of a kind, and FindDropped returns the newest one of a name, or nil. FindEnded
-	// does the same for tables that can't come back.
-	ListDropped(ctx context.Context, read ledger.Read, warehouse string, kind catalog.ObjectKind, below catalog.Path, page ledger.Page, may catalog.Permissions) ([]*catalog.Dropped, string, error)
-	FindDropped(ctx context.Context, warehouse string, kind catalog.ObjectKind, path catalog.Path, id string, may catalog.Permissions) (*catalog.Dropped, error)
-	FindEnded(ctx context.Context, warehouse string, path catalog.Path, id string, may catalog.Permissions) (*catalog.Dropped, error)
-	// ListReclaimable lists the tables below a namespace that were dropped without a purge, and still have files.
-	ListReclaimable(ctx context.Context, read ledger.Read, warehouse string, below catalog.Path, page ledger.Page, may catalog.Permissions) ([]*catalog.Dropped, string, error)
-	// Undrop brings a dropped object back.
-	Undrop(ctx context.Context, change ledger.Change, warehouse string, req catalog.Undrop) (uint64, error)
-	// PurgeDropped has the files of a dropped table deleted now.
-	PurgeDropped(ctx context.Context, change ledger.Change, warehouse string, path catalog.Path, d *catalog.Dropped, force bool) (uint64, error)
-	// Changes returns the changes at and below a name, the newest first.
-	Changes(ctx context.Context, read ledger.Read, warehouse string, q catalog.ListChanges) ([]*catalog.Change, uint64, error)
-	// PlanUndo returns what an undo would do, and Undo does it.
-	PlanUndo(ctx context.Context, warehouse string, u catalog.Undo, preview bool) (*catalog.UndoPlan, error)
-	Undo(ctx context.Context, change ledger.Change, plan *catalog.UndoPlan, unchangedSince uint64, partial bool) (ledger.Result, error)
-	// Status, Configure and Forget show, limit and erase the history of the cluster.
-	Status(ctx context.Context, read ledger.Read) (*catalog.HistoryStatus, error)
-	Configure(ctx context.Context, change ledger.Change, req catalog.SetHistory) (uint64, error)
-	Forget(ctx context.Context, change ledger.Change, before catalog.Moment) error
-}
-
-// leastHistoryBytes keeps an operator from writing megabytes as bytes.
-const leastHistoryBytes = 1 << 20
-
-func (a *api) showHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	s, err := a.History.Status(ctx, c.Read)
-	if err != nil {
-		return nil, err
-	}
-	return serve.JSON(s.Index, historyOf(s))
-}
-
-func historyOf(s *catalog.HistoryStatus) *History {
-	out := &History{
-		OldestRevision: s.Oldest, OldestAt: s.OldestAt, NewestRevision: s.Newest, Bytes: s.Bytes, MaxBytes: s.MaxBytes,
-		MaxAgeSeconds: int64(s.MaxAge / time.Second), PurgesOnHold: s.PurgesOnHold, ReachSeconds: int64(s.Reach / time.Second), CutBySize: s.Cut,
-	}
-	for _, h := range s.Shortened {
-		out.Shortened = append(out.Shortened, ShortenedHistory{Warehouse: h.Warehouse, OldestRevision: h.Oldest, OldestAt: state.Time(h.OldestMs)})
-	}
-	return out
-}
-
-func (a *api) setHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	var body SetHistory
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
-		return nil, err
-	}
-	req := catalog.SetHistory{ReleasePurges: body.ReleasePurges}
-	age, err := parseSeconds("max_age_seconds", body.MaxAgeSeconds, 1)
-	if err != nil {
-		return nil, err
-	}
-	if age != nil {
-		req.MaxAge = *age
-	}
-	if body.MaxBytes != nil {
-		if *body.MaxBytes < leastHistoryBytes {
-			return nil, jsonbody.Fault("max_bytes", "must be at least %d", leastHistoryBytes)
-		}
-		req.MaxBytes = uint64(*body.MaxBytes)
-	}
-	return serve.NoContent(a.History.Configure(ctx, c.Change(), req))
-}
-
-func (a *api) forgetHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	var body ForgetHistory
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
-		return nil, err
-	}
-	return serve.NoContent(0, a.History.Forget(ctx, c.Change(), catalog.Moment(body.Before)))
 }

@@ -1,16 +1,7 @@
 package management
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
-	"slices"
-
-	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/authz/cedar"
-	"github.com/floeberg/floeberg/authz/policy"
-	"github.com/floeberg/floeberg/authz/restriction"
-	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // PolicyRestriction is a read restriction by one policy.
@@ -20,60 +11,3 @@ type PolicyRestriction struct {
 	ColumnMask map[string]string `json:"column_mask" doc:"The mask of each masked column."`
 	LabelMask  map[string]string `json:"label_mask,omitempty" doc:"The masks of columns by their labels."`
 }
-
-// explainRestrictions adds the read restrictions of the policies. It adds their result
-// for the table only if the caller may load it, because that reveals its columns.
-func (a *api) explainRestrictions(ctx context.Context, c *serve.Call, e *policy.Explanation, out *PolicyExplanation) error {
-	on := e.Request.Resource
-	sees := len(e.Restrictions) > 0 && c.Sees(ctx, on.Kind.LoadAction(), on)
-	var lineage *types.Lineage
-	if sees {
-		var err error
-		if lineage, err = c.Lineage(ctx, on); err != nil {
-			return err
-		}
-	}
-	if lineage != nil {
-		_, dormant := e.Restricted().Split(lineage)
-		e.Restrictions = slices.DeleteFunc(e.Restrictions, func(r cedar.Restricting) bool { return slices.Contains(dormant, r.Restriction) })
-	}
-	if len(e.Restrictions) == 0 {
-		return nil
-	}
-	for _, r := range e.Restrictions {
-		shown := PolicyRestriction{PolicyRef: policyRefOf(r.Ref), ColumnMask: map[string]string{}, LabelMask: map[string]string{}}
-		if r.Filter != nil {
-			shown.RowFilter = pointerTo(r.Filter.JSON())
-		}
-		for _, m := range r.Masks {
-			if m.Label != "" {
-				shown.LabelMask[m.Label] = string(m.Action)
-			} else {
-				shown.ColumnMask[m.Column] = string(m.Action)
-			}
-		}
-		out.Restrictions = append(out.Restrictions, shown)
-	}
-	if !e.HandedOut {
-		problem := "read restrictions are off on this node: start it with --read-restrictions for direct readers; a shared Trino needs no such setting"
-		out.RestrictionProblem = &problem
-		return nil
-	}
-	if lineage == nil {
-		return nil
-	}
-	bound, err := e.Restricted().Bind(lineage)
-	if errors.Is(err, restriction.ErrUnfit) {
-		problem := err.Error()
-		out.RestrictionProblem = &problem
-		return nil
-	}
-	if err != nil || bound == nil {
-		return err
-	}
-	out.ReadRestrictions = pointerTo(bound.JSON())
-	return nil
-}
-
-// pointerTo returns a pointer to JSON text.
-func pointerTo(text json.RawMessage) *json.RawMessage { return &text }

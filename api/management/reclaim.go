@@ -1,10 +1,7 @@
 package management
 
 import (
-	"context"
 	"time"
-
-	"github.com/floeberg/floeberg/api/serve"
 )
 
 // ReclaimableList is one page of the tables that were dropped without a purge, and still have files.
@@ -24,25 +21,6 @@ type Reclaimable struct {
 	Bytes       int64     `json:"bytes" doc:"The size of its files as far as it is known, or 0. A measurement of the warehouse updates it."`
 	Undroppable bool      `json:"undroppable" doc:"True while an undrop can bring it back."`
 	Exempt      string    `json:"exempt,omitempty" doc:"Why others may need its files, so that floeberg reclaim leaves it out."`
-}
-
-func (a *api) listReclaimable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	p, err := page(c)
-	if err != nil {
-		return nil, err
-	}
-	list, next, err := a.History.ListReclaimable(ctx, c.Read, c.Param("warehouse"), serve.SplitNamespace(c.Query.Get("namespace")), p, c.Permissions())
-	if err != nil {
-		return nil, err
-	}
-	out := ReclaimableList{Tables: []Reclaimable{}, NextPageToken: next}
-	for _, d := range list {
-		out.Tables = append(out.Tables, Reclaimable{
-			Path: d.Names[0].Path, ID: d.ID, Location: d.Location, DroppedAt: d.At, AgeSeconds: int64(d.Age / time.Second),
-			By: Author{d.Principal, d.PrincipalName}, Bytes: d.Bytes, Undroppable: d.Undroppable, Exempt: d.Exempt,
-		})
-	}
-	return serve.JSON(0, out)
 }
 
 // TableSizes is a number of tables, and the sum of their sizes.

@@ -1,11 +1,8 @@
 package management
 
 import (
-	"context"
 	"encoding/json"
 	"time"
-
-	"github.com/floeberg/floeberg/api/serve"
 )
 
 // Report is a client's report about a scan or a commit.
@@ -28,25 +25,4 @@ type Timer struct {
 // Reports has the last reports about a table that one node received, newest first.
 type Reports struct {
 	Reports []Report `json:"reports"`
-}
-
-// listReports returns the reports that this node received: they are not replicated.
-// They show what others searched for, so the right to load the table is not enough.
-func (a *api) listReports(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	list, err := a.Catalog.TableReports(ctx, c.Read, c.Param("warehouse"), c.Identifier())
-	if err != nil {
-		return nil, err
-	}
-	out := Reports{Reports: make([]Report, len(list))}
-	for i, r := range list {
-		timers := make(map[string]Timer, len(r.Timers))
-		for name, timer := range r.Timers {
-			timers[name] = Timer{Count: timer.Count, Seconds: timer.Total.Seconds()}
-		}
-		out.Reports[i] = Report{
-			Kind: r.Kind, ReceivedAt: time.UnixMilli(int64(r.ReceivedMs)).UTC(), SnapshotID: r.SnapshotID, Operation: r.Operation,
-			Counters: r.Counters, Timers: timers, Sent: r.Body,
-		}
-	}
-	return serve.JSON(0, out)
 }

@@ -1,17 +1,7 @@
 package management
 
 import (
-	"cmp"
-	"context"
-	"net/http"
 	"time"
-
-	"github.com/google/uuid"
-
-	"github.com/floeberg/floeberg/api/jsonbody"
-	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/ops/backup"
-	"github.com/floeberg/floeberg/ops/restore"
 )
 
 // RestoreRequest is a request for a restore.
@@ -62,66 +52,4 @@ type MissingFile struct {
 	Name             string   `json:"name"`
 	View             bool     `json:"view"`
 	MetadataLocation string   `json:"metadata_location"`
-}
-
-func restoreOf(r *restore.Restore) Restore {
-	out := Restore{
-		ID: r.ID, Status: string(r.Status), Node: r.Node, StartedAt: r.Started, FinishedAt: optionalTime(r.Finished),
-		Store: r.Store, ClusterID: r.ClusterID, Backup: r.Snapshot, Drill: r.Drill,
-		Index: r.Index, Term: r.Term, Time: optionalTime(r.Time), StateChecksum: optionalText(r.Checksum),
-		BytesDone: r.BytesRead, BytesTotal: r.BytesTotal, BytesWritten: r.BytesWritten, Entries: r.Entries,
-		Tables: r.Tables, Checked: r.Checked, MissingCount: r.MissingCount, Missing: []MissingFile{},
-		Unchecked: r.Unchecked, UncheckedReason: optionalText(r.UncheckedReason), Error: optionalText(r.Error), LeftToDo: r.LeftToDo,
-	}
-	for _, f := range r.Missing {
-		out.Missing = append(out.Missing, MissingFile{
-			Warehouse: f.GetWarehouse(), Namespace: append([]string{}, f.GetNamespace()...), Name: f.GetName(),
-			View: f.GetView(), MetadataLocation: f.GetMetadataLocation(),
-		})
-	}
-	return out
-}
-
-func (a *api) startRestore(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	var body struct {
-		RestoreRequest
-		ToIndex jsonbody.Integer `json:"to_index"`
-	}
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
-		return nil, err
-	}
-	index, err := body.ToIndex.Natural("to_index")
-	if err != nil {
-		return nil, err
-	}
-	request := restore.Request{
-		ID: cmp.Or(body.ID, c.Change().Key, uuid.NewString()), Principal: c.Principal.ID,
-		From: body.From, ClusterID: body.ClusterID, Snapshot: body.Snapshot,
-		ToIndex: index, ToEnd: body.ToEnd, Drill: body.Drill,
-	}
-	if body.Snapshot == backup.NewestID {
-		request.Snapshot = ""
-	}
-	if body.ToTime != nil {
-		request.ToTime = *body.ToTime
-	}
-	r, err := a.Restores.Start(ctx, request)
-	if err != nil {
-		return nil, err
-	}
-	object := &c.Target().Object
-	object.Name, object.ID = cmp.Or(r.Snapshot, object.Name), r.ID
-	reply, err := serve.JSON(r.LogIndex, restoreOf(r))
-	if err == nil {
-		reply.Status = http.StatusAccepted
-	}
-	return reply, err
-}
-
-func (a *api) showRestore(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	r, err := a.Restores.Get(ctx, c.Param("restore"))
-	if err != nil {
-		return nil, err
-	}
-	return serve.JSON(r.LogIndex, restoreOf(r))
 }

@@ -1,14 +1,5 @@
 package management
 
-import (
-	"context"
-
-	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/authz"
-	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/catalog/search"
-)
-
 // SearchResult is one page of hits. Those whose names have the words come first.
 type SearchResult struct {
 	Hits          []SearchHit `json:"hits"`
@@ -39,31 +30,4 @@ func (m SearchMatch) String() string {
 		return m.In + " on " + m.Column + ": " + m.Text
 	}
 	return m.In + ": " + m.Text
-}
-
-func (a *api) search(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	p, err := page(c)
-	if err != nil {
-		return nil, err
-	}
-	query := search.Query{Text: c.Query.Get("q"), Warehouse: c.Query.Get(warehouseQuery), Token: p.Token, Size: p.Size}
-	byNamespace := c.ByNamespace()
-	found, err := a.Search.Find(ctx, c.Read, query, func(h *search.Hit) bool {
-		on := serve.Resource(catalog.ObjectKind(h.Kind), h.Warehouse, catalog.LabelledName{Path: h.Path()})
-		possible, err := byNamespace.MightAllow(on.Kind.LoadAction(), on)
-		return (possible || err != nil) && c.Sees(ctx, on.Kind.LoadAction(), on)
-	})
-	if err != nil {
-		return nil, err
-	}
-	out := SearchResult{Hits: []SearchHit{}, OnlyNames: found.OnlyNames, NextPageToken: found.Next}
-	for _, h := range found.Hits {
-		hit := SearchHit{Kind: string(h.Kind), Warehouse: h.Warehouse, Namespace: h.Namespace, Name: h.Name, Matches: []SearchMatch{}}
-		hit.Restricted = h.Kind == search.Table && c.Restricted(ctx, authz.Resource{Kind: authz.KindTable, Warehouse: h.Warehouse, Namespace: h.Namespace, Name: h.Name})
-		for _, m := range h.Matches {
-			hit.Matches = append(hit.Matches, SearchMatch{In: string(m.Place), Column: m.Column, Text: m.Text})
-		}
-		out.Hits = append(out.Hits, hit)
-	}
-	return serve.JSON(found.Index, out)
 }

@@ -1,18 +1,8 @@
 package management
 
 import (
-	"context"
 	"time"
-
-	"github.com/floeberg/floeberg/api/serve"
 )
-
-// Support collects diagnostic data.
-type Support interface {
-	// Gather collects the data of every node, without secrets. For a node that does not
-	// answer it returns the reason.
-	Gather(ctx context.Context) ([]NodeSupport, error)
-}
 
 // NodeSupport is the data of one node.
 type NodeSupport struct {
@@ -38,13 +28,4 @@ type MissingSupport struct {
 type SupportBundle struct {
 	GatheredAt time.Time     `json:"gathered_at"`
 	Nodes      []NodeSupport `json:"nodes"`
-}
-
-func (a *api) gatherSupport(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
-	begun := time.Now().UTC()
-	nodes, err := a.Cluster.Gather(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return serve.JSON(0, SupportBundle{GatheredAt: begun, Nodes: nodes})
 }

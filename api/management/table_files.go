@@ -2,8 +2,6 @@ package management
 
 import (
 	"time"
-
-	"github.com/floeberg/floeberg/internal/maintenance"
 )
 
 // FileCheck is the result of comparing a table's manifests with the store.
@@ -26,12 +24,4 @@ type IntactState struct {
 	Revision uint64    `json:"revision" doc:"The revision for the undo."`
 	Updated  time.Time `json:"updated" doc:"The time of the last commit that the state has."`
 	Empty    bool      `json:"empty,omitempty" doc:"The table had no rows yet."`
-}
-
-func fileCheckOf(report *maintenance.FileReport) *FileCheck {
-	out := &FileCheck{Damaged: []DamagedFile{}, More: report.More, Refs: report.Refs, Intact: (*IntactState)(report.Intact), Warnings: report.Warnings}
-	for _, d := range report.Defects {
-		out.Damaged = append(out.Damaged, DamagedFile(d))
-	}
-	return out
 }

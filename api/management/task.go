@@ -1,23 +1,8 @@
 package management
 
 import (
-	"context"
 	"time"
-
-	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/tasks"
 )
-
-// Tasks lists and cancels tasks.
-type Tasks interface {
-	// List returns tasks, optionally of one status.
-	List(ctx context.Context, read ledger.Read, status tasks.Status, page ledger.Page) (*tasks.List, error)
-	// Get returns one task.
-	Get(ctx context.Context, read ledger.Read, id string) (*tasks.Info, error)
-	// Cancel cancels a task.
-	Cancel(ctx context.Context, change ledger.Change, id string) (*tasks.Info, error)
-}
 
 // Task is work that outlives its request.
 type Task struct {
@@ -45,77 +30,4 @@ type Task struct {
 type TaskList struct {
 	Tasks         []Task `json:"tasks"`
 	NextPageToken string `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`
-}
-
-func taskOf(t *tasks.Info) Task {
-	return Task{
-		ID: t.ID, Kind: t.Kind, Status: string(t.Status), CreatedAt: t.Created, Principal: t.Principal,
-		Warehouse: t.Warehouse, Namespace: append([]string{}, t.Namespace...), Name: t.Name,
-		Node: optionalText(t.Node), Failures: t.Failures, LastError: optionalText(t.LastError), RetryAt: optionalTime(t.RetryAt),
-		FilesDeleted: t.FilesDeleted, FilesKept: t.FilesKept, FilesLeft: t.FilesLeft, FinishedAt: optionalTime(t.Finished),
-		Step: t.Step, Results: resultsOf(t.Results),
-	}
-}
-
-func optionalText(text string) *string {
-	if text == "" {
-		return nil
-	}
-	return &text
-}
-
-func optionalTime(t time.Time) *time.Time {
-	if t.IsZero() {
-		return nil
-	}
-	return &t
-}
-
-func (a *api) listTasks(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	status, err := taskStatus(c)
-	if err != nil {
-		return nil, err
-	}
-	p, err := page(c)
-	if err != nil {
-		return nil, err
-	}
-	list, err := a.Tasks.List(ctx, c.Read, status, p)
-	if err != nil {
-		return nil, err
-	}
-	body := TaskList{Tasks: make([]Task, 0, len(list.Tasks)), NextPageToken: list.Next}
-	for i := range list.Tasks {
-		body.Tasks = append(body.Tasks, taskOf(&list.Tasks[i]))
-	}
-	return serve.JSON(list.Index, body)
-}
-
-// taskStatus parses the status filter; "" matches all.
-func taskStatus(c *serve.Call) (tasks.Status, error) {
-	if !c.Query.Has("status") {
-		return "", nil
-	}
-	text := c.Query.Get("status")
-	for _, status := range tasks.Statuses() {
-		if text == string(status) {
-			return status, nil
-		}
-	}
-	return "", serve.BadRequest("Invalid query: status must be one of %v, not %q", tasks.Statuses(), text)
-}
-
-func (a *api) showTask(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	return taskReply(a.Tasks.Get(ctx, c.Read, c.Param("task")))
-}
-
-func (a *api) cancelTask(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	return taskReply(a.Tasks.Cancel(ctx, c.Change(), c.Param("task")))
-}
-
-func taskReply(t *tasks.Info, err error) (*serve.Reply, error) {
-	if err != nil {
-		return nil, err
-	}
-	return serve.JSON(t.Index, taskOf(t))
 }

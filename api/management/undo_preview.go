@@ -1,12 +1,5 @@
 package management
 
-import (
-	"strings"
-
-	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/iceberg"
-)
-
 // UndoRequest brings a table, a view, or a namespace with all below it back to a moment.
 type UndoRequest struct {
 	Path           []string `json:"path" schema:"minItems: 1"`
@@ -61,28 +54,4 @@ type UndoResult struct {
 	Done     int        `json:"done" schema:"minimum: 0"`
 	Left     int        `json:"left" schema:"minimum: 0" doc:"Steps that need the same request again."`
 	LeftOut  []UndoStep `json:"left_out" doc:"The steps that have a problem or are skipped. There may be more than in the preview."`
-}
-
-func stepOf(s *catalog.UndoStep) UndoStep {
-	step := UndoStep{
-		Kind: string(s.Kind), Then: s.Then, Today: s.Today, Actions: []string{}, Problem: optionalText(s.Problem), Skipped: optionalText(s.Skipped),
-		Warnings: []string{}, Kept: append([]string{}, s.Kept...), RowsThen: rowsOf(s.RowsThen), RowsToday: rowsOf(s.RowsToday),
-	}
-	if s.Kept != nil {
-		step.Warnings = append(step.Warnings, "The undo keeps "+strings.Join(s.Kept, ", "))
-	}
-	step.Warnings = append(step.Warnings, s.Warnings...)
-	for i, applies := range []bool{s.Drops(), s.Undrops(), s.Renames(), s.Reverts} {
-		if applies {
-			step.Actions = append(step.Actions, []string{"drop", "undrop", "rename", "revert"}[i])
-		}
-	}
-	return step
-}
-
-func rowsOf(c *iceberg.RowCount) *Rows {
-	if c == nil {
-		return nil
-	}
-	return &Rows{c.Rows, c.Exact}
 }

@@ -9,7 +9,9 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/floeberg/floeberg/api"
-	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/admin"
+	adminaccess "github.com/floeberg/floeberg/api/admin/access"
+	"github.com/floeberg/floeberg/api/admin/operate"
 	"github.com/floeberg/floeberg/api/rest"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz/authn"
@@ -78,8 +80,8 @@ func (a *App) serveAPI(context.Context) error {
 	if grants != nil {
 		open.Tokens = grants
 	}
-	admission := management.Admission{Admitter: joins, Rates: rates, Audit: a.audit, AuthFailed: a.metrics.AuthFailure}
-	devices := management.DeviceLogin{Logins: a.logins(), Rates: rates, Audit: a.audit, AuthFailed: a.metrics.AuthFailure}
+	admission := operate.Admission{Admitter: joins, Rates: rates, Audit: a.audit, AuthFailed: a.metrics.AuthFailure}
+	devices := adminaccess.DeviceLogin{Logins: a.logins(), Rates: rates, Audit: a.audit, AuthFailed: a.metrics.AuthFailure}
 	handler, err := serve.New(serve.Options{
 		Proxies:          a.proxies(),
 		Origins:          a.config.Limits.CORSOrigins,
@@ -179,7 +181,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner, joi
 		Warnings: []func(context.Context) []string{audited.Problems, a.secrets.Problems, a.monitor.Problems, a.settings.Problems, a.watch.Problems, cat.SharedFolders, a.purgeProblems, cat.History.ReclaimWarning(), a.schedule.Problems},
 	}
 	a.node.HandleService(operator.LogLevelService, operated.AnswerLogLevel)
-	opts := management.Options{
+	opts := admin.Options{
 		Catalog: cat, History: cat.History, Maintenance: a.schedule, Keys: keys, Policies: policies, Warehouses: warehouses, Restores: a.restorer, Cluster: operated, Audit: audited, Secrets: a.secrets, StoreProblems: a.monitor.ProblemsOf,
 		Grants: a.newGrants(), Tasks: a.tasks, JoinTokens: joins, Logins: a.logins(), Workers: a.workers.Exchange, Search: search.New(a.ledger, a.config.MemoryShare(8)),
 	}
@@ -201,7 +203,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner, joi
 	a.metrics.Watch((&metrics.Node{
 		Cluster: a.node, Machine: a.machine, HTTP: a.http, Secrets: a.secrets, Planner: plans, Status: status, DataDir: a.config.DataDir, Tracer: a.tracer,
 	}).Sources(figures...))
-	return management.Routes(opts)
+	return admin.Routes(opts)
 }
 
 // warehouseLocations returns where warehouses may be created with the nodes' credentials, and

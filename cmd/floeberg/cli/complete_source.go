@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/floeberg/floeberg/api/admin/access"
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz/cedar"
@@ -28,7 +29,7 @@ func FixedChoices(words ...string) Source {
 // actions completes the actions of policies. The audit log is also filtered by operations.
 func actions(cmd *cobra.Command, typed string) (choices []Choice) {
 	if cmd.Parent().Name() == "audit" {
-		return FixedChoices(management.AuditActions()...)(cmd, typed)
+		return FixedChoices(access.AuditActions()...)(cmd, typed)
 	}
 	for _, action := range cedar.Actions() {
 		choices = append(choices, Choice{word: string(action)})

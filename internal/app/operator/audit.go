@@ -12,7 +12,7 @@ import (
 // AuditService is the name of the service that answers with the Answer method of the audit log.
 const AuditService = "audit"
 
-// Audit implements management.Audit.
+// Audit implements access.Audit.
 type Audit struct {
 	*audit.Trail
 	ledger *ledger.Ledger
@@ -23,12 +23,12 @@ func NewAudit(node *cluster.Node, l *ledger.Ledger) *Audit {
 	return &Audit{&audit.Trail{Peers: cluster.ServicePeers{Node: node, Service: AuditService}}, l}
 }
 
-// Heads implements management.Audit.
+// Heads implements access.Audit.
 func (a *Audit) Heads(ctx context.Context, read ledger.Read) ([]audit.Head, error) {
 	return heads.Read(ctx, a.ledger, read)
 }
 
-// VerifyAll implements management.Audit.
+// VerifyAll implements access.Audit.
 func (a *Audit) VerifyAll(ctx context.Context) ([]audit.NodeVerification, error) {
 	heads, err := a.Heads(ctx, ledger.Read{})
 	if err != nil {

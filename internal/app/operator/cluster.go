@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/floeberg/floeberg/api/admin/operate"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -18,7 +19,7 @@ import (
 	"github.com/floeberg/floeberg/ops/todo"
 )
 
-// Cluster implements management.Cluster.
+// Cluster implements operate.Cluster.
 type Cluster struct {
 	*Support
 	// Snapshots returns the state of the snapshot store; nil without a store.
@@ -39,12 +40,12 @@ const noSnapshots = "no backups are made, so the catalog is lost if all nodes lo
 // warningsTimeout is how long a status waits for nodes that do not answer.
 const warningsTimeout = 2 * time.Second
 
-var _ management.Cluster = (*Cluster)(nil)
+var _ operate.Cluster = (*Cluster)(nil)
 
-// NodeID implements management.Cluster.
+// NodeID implements operate.Cluster.
 func (c *Cluster) NodeID() string { return c.Node.ID() }
 
-// Status implements management.Cluster.
+// Status implements operate.Cluster.
 func (c *Cluster) Status(ctx context.Context) (*management.ClusterStatus, error) {
 	o, err := c.Node.Overview(ctx)
 	if err != nil {
@@ -103,53 +104,53 @@ func memberOf(m *cluster.MemberInfo) management.Member {
 	return out
 }
 
-// CatchUp implements management.Cluster.
+// CatchUp implements operate.Cluster.
 func (c *Cluster) CatchUp(ctx context.Context) error {
 	return membershipError(c.NodeID(), c.Node.CatchUp(ctx))
 }
 
-// Join implements management.Cluster.
+// Join implements operate.Cluster.
 func (c *Cluster) Join(ctx context.Context, addresses []string) error {
 	return membershipError(c.NodeID(), c.Node.Join(ctx, addresses))
 }
 
-// Leave implements management.Cluster.
+// Leave implements operate.Cluster.
 func (c *Cluster) Leave(ctx context.Context) error {
 	return membershipError(c.NodeID(), c.Node.Leave(ctx))
 }
 
-// Transfer implements management.Cluster.
+// Transfer implements operate.Cluster.
 func (c *Cluster) Transfer(ctx context.Context, id string) error {
 	return membershipError(id, c.Node.Transfer(ctx, id))
 }
 
-// Remove implements management.Cluster.
+// Remove implements operate.Cluster.
 func (c *Cluster) Remove(ctx context.Context, id string) error {
 	return membershipError(id, c.Node.Remove(ctx, id))
 }
 
-// Promote implements management.Cluster.
+// Promote implements operate.Cluster.
 func (c *Cluster) Promote(ctx context.Context, id string) error {
 	return membershipError(id, c.Node.Promote(ctx, id))
 }
 
-// Demote implements management.Cluster.
+// Demote implements operate.Cluster.
 func (c *Cluster) Demote(ctx context.Context, id string) error {
 	return membershipError(id, c.Node.Demote(ctx, id))
 }
 
-// FinishUpgrade implements management.Cluster.
+// FinishUpgrade implements operate.Cluster.
 func (c *Cluster) FinishUpgrade(ctx context.Context) (uint32, error) {
 	version, err := c.Node.FinishUpgrade(ctx)
 	return version, membershipError(c.NodeID(), err)
 }
 
-// Keep implements management.Cluster.
+// Keep implements operate.Cluster.
 func (c *Cluster) Keep(ctx context.Context) error {
 	return membershipError(c.NodeID(), c.Node.Keep(ctx))
 }
 
-// Verify implements management.Cluster.
+// Verify implements operate.Cluster.
 func (c *Cluster) Verify(ctx context.Context, deep bool) (*management.ClusterVerification, error) {
 	v, err := c.Node.Verify(ctx, deep)
 	if err != nil {

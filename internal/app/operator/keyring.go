@@ -9,12 +9,12 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// ListKeys implements management.Keyring.
+// ListKeys implements operate.Keyring.
 func (c *Cluster) ListKeys(ctx context.Context) ([]management.NodeKeys, error) {
 	return keysOf(c.Node.Keyring(ctx)), nil
 }
 
-// InstallKey implements management.Keyring.
+// InstallKey implements operate.Keyring.
 func (c *Cluster) InstallKey(ctx context.Context, key string) ([]management.NodeKeys, error) {
 	raw, err := cluster.ParseGossipKey(key)
 	if err != nil {
@@ -24,13 +24,13 @@ func (c *Cluster) InstallKey(ctx context.Context, key string) ([]management.Node
 	return keysOf(keys), keyringError(err)
 }
 
-// UseKey implements management.Keyring.
+// UseKey implements operate.Keyring.
 func (c *Cluster) UseKey(ctx context.Context, key string) ([]management.NodeKeys, error) {
 	keys, err := c.Node.UseGossipKey(ctx, keyID(key))
 	return keysOf(keys), keyringError(err)
 }
 
-// RemoveKey implements management.Keyring.
+// RemoveKey implements operate.Keyring.
 func (c *Cluster) RemoveKey(ctx context.Context, key string) ([]management.NodeKeys, error) {
 	keys, err := c.Node.RemoveGossipKey(ctx, keyID(key))
 	return keysOf(keys), keyringError(err)

@@ -17,7 +17,7 @@ import (
 // LogLevelService is the name of the service that answers with Cluster.AnswerLogLevel.
 const LogLevelService = "log-level"
 
-// ApplyLogLevel implements management.LogLevels.
+// ApplyLogLevel implements operate.LogLevels.
 func (c *Cluster) ApplyLogLevel(ctx context.Context, change management.LogLevelChange) ([]management.NodeLogLevel, error) {
 	var wanted *slog.Level // nil only reads the levels
 	if change.Level != "" {

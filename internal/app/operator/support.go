@@ -36,7 +36,7 @@ type Support struct {
 	Log func() []byte
 }
 
-// Gather implements management.Support.
+// Gather implements operate.Support.
 func (s *Support) Gather(ctx context.Context) ([]management.NodeSupport, error) {
 	all := cluster.ServicePeers{Node: s.Node, Service: SupportService}
 	var out []management.NodeSupport

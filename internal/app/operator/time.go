@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Time implements management.Cluster.
+// Time implements operate.Cluster.
 func (c *Cluster) Time(ctx context.Context) (*management.ClusterTime, error) {
 	t, err := c.Node.CompareClocks(ctx)
 	if err != nil {
@@ -26,7 +26,7 @@ func (c *Cluster) Time(ctx context.Context) (*management.ClusterTime, error) {
 	return out, nil
 }
 
-// SetTime implements management.Cluster.
+// SetTime implements operate.Cluster.
 func (c *Cluster) SetTime(ctx context.Context) (*management.TimeChange, error) {
 	before := c.Node.Calendar().OffsetMs
 	if err := c.Node.SetTime(ctx); err != nil {

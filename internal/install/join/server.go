@@ -26,7 +26,7 @@ import (
 // maxTokens keeps the scan of all tokens cheap.
 const maxTokens = 100
 
-// Server is the cluster's side of a join. It implements management.JoinTokens and management.Admitter.
+// Server is the cluster's side of a join. It implements operate.JoinTokens and operate.Admitter.
 type Server struct {
 	Config *config.Config
 	Ledger *ledger.Ledger

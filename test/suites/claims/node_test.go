@@ -13,7 +13,8 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/floeberg/floeberg/api/management"
+	adminapi "github.com/floeberg/floeberg/api/admin"
+	"github.com/floeberg/floeberg/api/admin/operate"
 	"github.com/floeberg/floeberg/api/rest"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/grant"
@@ -107,9 +108,9 @@ func (n *node) start() {
 	n.check(err)
 	protocol, err := rest.Routes(rest.Options{Catalog: cat, History: cat.History})
 	n.check(err)
-	managed, err := management.Routes(management.Options{
+	managed, err := adminapi.Routes(adminapi.Options{
 		Catalog: cat, History: cat.History, Maintenance: schedule, Tasks: queue, Policies: policies, Grants: &grant.Grants{Ledger: ledger},
-		Warehouses: n.Warehouses(), Search: search.New(ledger, 1<<20), Keys: &identity.Keys{}, Cluster: struct{ management.Cluster }{},
+		Warehouses: n.Warehouses(), Search: search.New(ledger, 1<<20), Keys: &identity.Keys{}, Cluster: struct{ operate.Cluster }{},
 	})
 	n.check(err)
 	n.handler = n.Handler(n.Options("n1"), append(protocol, managed...))

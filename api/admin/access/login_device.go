@@ -1,0 +1,83 @@
+package access
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"net/http"
+	"time"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/middleware"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/login"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+const (
+	maxPollBytes = 1 << 10
+	// deviceTimeout is long enough for an election.
+	deviceTimeout = 15 * time.Second
+)
+
+// DeviceLogin serves the terminal's side of a login. A terminal has no credentials yet, so the routes audit by themselves.
+type DeviceLogin struct {
+	Logins login.Logins
+	Rates  *middleware.Rates
+	Audit  serve.Auditor
+	// AuthFailed is called with the reason of each failed authentication.
+	AuthFailed func(reason string)
+}
+
+// Routes returns the routes that start and poll a login.
+func (d DeviceLogin) Routes() []serve.OpenRoute {
+	route := func(path string, handle func(context.Context, *gin.Context) (any, error)) serve.OpenRoute {
+		return serve.OpenRoute{Method: http.MethodPost, Path: path, Handle: func(g *gin.Context) {
+			g.Header("Cache-Control", "no-store")
+			ctx, cancel := context.WithTimeout(g.Request.Context(), deviceTimeout)
+			defer cancel()
+			if body, err := handle(ctx, g); err != nil {
+				middleware.Fail(g, err)
+			} else {
+				serve.WriteJSON(g, http.StatusOK, body)
+			}
+		}}
+	}
+	return []serve.OpenRoute{route(management.PathLoginCodes, d.start), route(management.PathLoginPoll, d.poll)}
+}
+
+func (d DeviceLogin) start(ctx context.Context, _ *gin.Context) (any, error) {
+	from := middleware.Client(ctx)
+	deviceCode, userCode, err := d.Logins.Start(ctx, from.String(), middleware.Block(from).String())
+	return management.StartedLogin{
+		DeviceCode: deviceCode, UserCode: userCode, VerificationPath: management.LoginPage + "?code=" + userCode,
+		ExpiresIn: int(login.CodeLifetime.Seconds()), Interval: 1,
+	}, err
+}
+
+func (d DeviceLogin) poll(ctx context.Context, g *gin.Context) (any, error) {
+	var body struct {
+		DeviceCode string `json:"device_code"`
+	}
+	// The decoder's error could quote the secret.
+	if json.NewDecoder(http.MaxBytesReader(g.Writer, g.Request.Body, maxPollBytes)).Decode(&body) != nil || body.DeviceCode == "" {
+		return nil, serve.BadRequest("Invalid body: expected JSON with device_code")
+	}
+	token, err := d.Logins.Poll(ctx, body.DeviceCode)
+	switch {
+	case ledger.KindOf(err) == ledger.KindNoSuchKey:
+		failure := &authn.TokenError{Word: "login_code", Err: err}
+		d.AuthFailed(failure.Word)
+		d.Audit.AddFailure(serve.FailureRecord(ctx, failure))
+		return nil, cmp.Or(d.Rates.Failed(middleware.Client(ctx)), err)
+	case err != nil:
+		return nil, err
+	case token == nil:
+		return map[string]bool{"pending": true}, nil
+	}
+	middleware.SetPrincipal(g, token.Person.ID)
+	return describeLoginToken(token), d.Audit.AddBefore(ctx, serve.TokenRecord(ctx, &token.Person, loginReason))
+}

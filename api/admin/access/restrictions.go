@@ -1,0 +1,151 @@
+package access
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/admin/internal/route"
+	"github.com/floeberg/floeberg/api/jsonbody"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/grant"
+	"github.com/floeberg/floeberg/authz/rule"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/ops/audit"
+)
+
+// rules returns the masks and filters as the caller may see them.
+func (a *API) rules(ctx context.Context, c *serve.Call) *rule.Rules {
+	return &rule.Rules{
+		Grants: a.Grants, By: c.Principal,
+		May:   func(action authz.Action, on authz.Resource) bool { return c.May(ctx, action, on) },
+		Loads: func(p authz.Principal, on authz.Resource) bool { return c.OtherMay(ctx, p, on.Kind.LoadAction(), on) },
+		TableLineage: func(on authz.Resource) (*types.Lineage, error) {
+			t, err := a.Catalog.LoadTable(ctx, on.Warehouse, catalog.Identifier{Namespace: on.Namespace, Name: on.Name}, catalog.LoadOptions{Read: localState, RefsOnly: true})
+			if err != nil {
+				return nil, err
+			}
+			return iceberg.ReadLineage(t.Metadata...)
+		},
+	}
+}
+
+func isRestrictionType(text string) bool {
+	return text == management.TypeMask || text == management.TypeFilter
+}
+
+// restrictionTarget names the request's path as a namespace, until the handler has found the object.
+func restrictionTarget(c *serve.Call) []serve.Target {
+	body := route.LenientBody[management.ChangeRestriction](c)
+	if len(body.Path) == 0 || !isRestrictionType(body.Type) {
+		return nil
+	}
+	return []serve.Target{{
+		Object: c.AuditResource(route.OnNamed(c, catalog.NamespaceObject, body.Path)), Mode: audit.Mode(body.Type),
+		To: &audit.Resource{Kind: audit.KindColumn, Name: ledger.Brief(body.Column)},
+	}}
+}
+
+func (a *API) changeRestriction(drops bool) serve.Handler {
+	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+		var body management.ChangeRestriction
+		switch err := jsonbody.Decode(c.Body, &body); {
+		case err != nil:
+			return nil, err
+		case !isRestrictionType(body.Type):
+			return nil, jsonbody.Fault("type", "must be mask or filter, not %q", ledger.Brief(body.Type))
+		case len(body.Path) == 0:
+			return nil, jsonbody.Fault("path", "must name a namespace, table or view")
+		}
+		rules := a.rules(ctx, c)
+		change := rules.Create
+		readings, err := a.readings(ctx, c, ledger.Read{}, body.Path, body.Kind, "")
+		if err == nil && drops {
+			change, err = rules.Drop, rules.MarkHeld(ctx, localState, readings)
+		}
+		if err != nil {
+			return nil, err
+		}
+		on, err := chooseReading(ctx, c, readings, drops)
+		if err != nil {
+			return nil, err
+		}
+		c.Target().Object = c.AuditResource(on)
+		if err := c.Authorize(ctx, authz.ActionManageGrants, on); err != nil {
+			return nil, err
+		}
+		res, err := change(ctx, c.Change(), rule.Change{
+			Type: body.Type, On: on, ID: body.ID, Column: body.Column, Mask: body.With, Values: body.In, For: body.For, Except: body.Except,
+		})
+		if err != nil {
+			return nil, err
+		}
+		// The values of a filter are table data, which the audit log never has.
+		column := res.Rule.Record.Column
+		c.Target().To = &audit.Resource{Kind: audit.KindColumn, Name: column, Rule: strings.TrimPrefix(res.Rule.Summary(false), column+" ")}
+		return serve.JSON(res.Index, management.RestrictionChange{Restriction: shownRestriction(&res.Rule), Unchanged: res.Unchanged, Warnings: append([]string{}, res.Warnings...)})
+	}
+}
+
+func (a *API) listRestrictions(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	p, err := route.Page(c)
+	if err != nil {
+		return nil, err
+	}
+	ofType := c.Query.Get("type")
+	if ofType != "" && !isRestrictionType(ofType) {
+		return nil, serve.BadRequest("Invalid type: it must be mask or filter, not %q", ledger.Brief(ofType))
+	}
+	readings, err := a.readings(ctx, c, c.Read, serve.SplitNamespace(c.Query.Get("path")), c.Query.Get("kind"), "")
+	if err != nil {
+		return nil, err
+	}
+	if _, err := a.Catalog.Warehouse(ctx, localState, c.Param("warehouse")); err != nil {
+		return nil, err
+	}
+	var asked []authz.Resource
+	out, owns := management.RestrictionList{Restrictions: []management.Restriction{}, Warnings: []string{}}, false
+	for _, r := range readings {
+		asked, owns = append(asked, r.Resource), c.Sees(ctx, authz.ActionShowGrants, r.Resource) || owns
+	}
+	if !slices.ContainsFunc(readings, func(r grant.Reading) bool { return seesGranted(ctx, c, r.Place) }) {
+		out.Warnings = append(out.Warnings, "no namespace, table or view that you may see has this name")
+	} else if !owns {
+		out.Warnings = append(out.Warnings, "the list has only the masks and filters on names that you own; others may apply")
+	}
+	list, err := a.rules(ctx, c).List(ctx, c.Read, asked, ofType, p)
+	if err != nil {
+		return nil, err
+	}
+	for i := range list.Rules {
+		out.Restrictions = append(out.Restrictions, shownRestriction(&list.Rules[i]))
+	}
+	out.NextPageToken = list.Next
+	return serve.JSON(list.Index, out)
+}
+
+func shownRestriction(r *rule.Rule) management.Restriction {
+	holders := func(all []grant.Holder) []management.GrantHolder {
+		out := []management.GrantHolder{}
+		for _, h := range all {
+			out = append(out, management.GrantHolder(h))
+		}
+		return out
+	}
+	rec := r.Record
+	out := management.Restriction{
+		ID: r.ID, Type: r.Type, On: grantPlace(r.On.Resource), Missing: !r.On.Exists, Column: rec.Column, With: rec.Mask, In: rec.Values,
+		For: holders(r.For), Except: holders(r.Except), Tenant: rec.Tenant, Summary: r.Summary(true),
+		CreatedAt: state.Time(rec.CreatedMs), By: management.Author{ID: rec.AuthorId, Name: rec.AuthorName},
+	}
+	if c := r.Coverage; c != nil {
+		out.Coverage = &management.Coverage{Covered: management.NameSample(c.Covered), Uncovered: management.NameSample(c.Uncovered), Denied: management.NameSample(c.Denied), OwnerViews: management.NameSample(c.OwnerViews), Keys: management.NameSample(c.Keys), Incomplete: c.Incomplete}
+	}
+	return out
+}

@@ -1,0 +1,54 @@
+package access
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/floeberg/floeberg/api/admin/internal/route"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/grant"
+)
+
+// listUsers serves forms and completion. So a caller who may give no grant gets an empty list, and no denial in the audit log.
+func (a *API) listUsers(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	if _, err := a.Catalog.Warehouse(ctx, localState, c.Param("warehouse")); err != nil {
+		return nil, err
+	}
+	readings, err := a.readings(ctx, c, c.Read, serve.SplitNamespace(c.Query.Get("path")), "", "")
+	if err != nil {
+		return nil, err
+	}
+	out := management.UserList{Users: []management.GrantHolder{}}
+	if !slices.ContainsFunc(readings, func(r grant.Reading) bool { return c.Sees(ctx, authz.ActionManageGrants, r.Resource) }) {
+		return serve.JSON(0, out)
+	}
+	users, index, err := a.Grants.Users(ctx, c.Read, c.Principal)
+	if err != nil {
+		return nil, err
+	}
+	for _, h := range users {
+		out.Users = append(out.Users, management.GrantHolder(h))
+	}
+	return serve.JSON(index, out)
+}
+
+// explainedPerson completes a user of an identity provider by the last sign-in. The request's own values win. The groups
+// need the same permission as those of a key.
+func explainedPerson(ctx context.Context, c *serve.Call, body *management.ExplainPolicies, asked, found authz.Principal, asOwner bool) (authz.Principal, error) {
+	found.Name, found.Tenant = cmp.Or(asked.Name, found.Name), cmp.Or(asked.Tenant, found.Tenant)
+	if body.Context.Authentication != "" {
+		found.Proof = asked.Proof
+	}
+	if body.Principal.Type != "" {
+		found.Type = asked.Type
+	}
+	if body.Principal.Groups != nil {
+		found.Groups = asked.Groups
+	} else if !asOwner {
+		return found, c.Authorize(ctx, authz.ActionListKeys, route.OnCluster(c))
+	}
+	return found, nil
+}

@@ -1,0 +1,109 @@
+// Package admin serves the management API. It collects the routes of its sub-packages, which have the handlers by subject.
+package admin
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/floeberg/floeberg/api/admin/access"
+	"github.com/floeberg/floeberg/api/admin/history"
+	"github.com/floeberg/floeberg/api/admin/operate"
+	"github.com/floeberg/floeberg/api/admin/tables"
+	"github.com/floeberg/floeberg/api/admin/warehouses"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz/grant"
+	"github.com/floeberg/floeberg/authz/identity"
+	"github.com/floeberg/floeberg/authz/login"
+	"github.com/floeberg/floeberg/authz/policy"
+	"github.com/floeberg/floeberg/internal/base/peers"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/search"
+	"github.com/floeberg/floeberg/internal/maintenance"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+	"github.com/floeberg/floeberg/internal/warehouse"
+	"github.com/floeberg/floeberg/ops/restore"
+)
+
+// Options configure the operations. Those up to Search are required.
+type Options struct {
+	Catalog     *catalog.Catalog
+	History     history.Histories
+	Maintenance *maintenance.Schedule
+	Cluster     operate.Cluster
+	Keys        *identity.Keys
+	Policies    *policy.Policies
+	Grants      *grant.Grants
+	Warehouses  *warehouse.Warehouses
+	Tasks       operate.Tasks
+	Search      *search.Index
+	// Backups is nil without a snapshot store.
+	Backups operate.Backups
+	// Restores is nil if restoring is not possible.
+	Restores *restore.Restorer
+	// Audit is nil without an audit log.
+	Audit access.Audit
+	// Secrets is nil if the cluster stores no secrets.
+	Secrets operate.Secrets
+	// JoinTokens may be nil.
+	JoinTokens operate.JoinTokens
+	// Logins refuses all logins if it is zero.
+	Logins login.Logins
+	// Workers answers the messages of remote workers. It is nil if this node has no work for them.
+	Workers func(context.Context, *worker.Message) (*worker.Answer, error)
+	// Previews reads the first rows of tables. It may be nil.
+	Previews *maintenance.Previews
+	// Traffic reaches traffic.Service on the members. It may be nil.
+	Traffic peers.Peers
+	// StoreProblems returns for each node that can't use the store of a warehouse the reason. It may be nil.
+	StoreProblems func(ctx context.Context, warehouse string) map[string]string
+	// Supersede makes the clusters stop from which this one was restored or recovered. Optional.
+	Supersede func(context.Context) error
+}
+
+// Routes returns the operations for operators.
+func Routes(opts Options) ([]serve.Route, error) {
+	if opts.Catalog == nil || opts.History == nil || opts.Maintenance == nil || opts.Cluster == nil || opts.Keys == nil || opts.Policies == nil || opts.Grants == nil || opts.Warehouses == nil || opts.Tasks == nil || opts.Search == nil {
+		return nil, errors.New("admin: Catalog, History, Maintenance, Cluster, Keys, Policies, Grants, Warehouses, Tasks and Search are required")
+	}
+	return allRoutes(opts), nil
+}
+
+// Declared returns the routes for the OpenAPI description. Their handlers must not be called.
+func Declared() []serve.Route {
+	return allRoutes(Options{Cluster: struct{ operate.Cluster }{}}) // some routes take its method values
+}
+
+func allRoutes(o Options) []serve.Route {
+	routes := slices.Concat(
+		(&access.API{Catalog: o.Catalog, Keys: o.Keys, Policies: o.Policies, Grants: o.Grants, Warehouses: o.Warehouses, Audit: o.Audit, Logins: o.Logins}).Routes(),
+		(&operate.API{
+			Cluster: o.Cluster, Tasks: o.Tasks, History: o.History, Maintenance: o.Maintenance, Backups: o.Backups,
+			Restores: o.Restores, Secrets: o.Secrets, JoinTokens: o.JoinTokens, Traffic: o.Traffic, Supersede: o.Supersede,
+		}).Routes(),
+		(&warehouses.API{Warehouses: o.Warehouses, Maintenance: o.Maintenance, Workers: o.Workers, StoreProblems: o.StoreProblems}).Routes(),
+		(&tables.API{Catalog: o.Catalog, Maintenance: o.Maintenance, Search: o.Search, Previews: o.Previews}).Routes(),
+		(&history.API{Catalog: o.Catalog, History: o.History}).Routes(),
+	)
+	for i, r := range routes {
+		if r.Operates && r.Change { // set here so that no route can lack it
+			routes[i].Handle = recheckRights(o.Cluster, r.Handle)
+		}
+	}
+	return routes
+}
+
+// recheckRights wraps the handler of a change that is no transaction and so can't carry
+// the evidence for the right to it. It checks the evidence again in a state with
+// everything that was acknowledged before.
+func recheckRights(cluster operate.Cluster, change serve.Handler) serve.Handler {
+	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+		if err := cluster.CatchUp(ctx); err != nil {
+			return nil, err
+		}
+		if err := c.Recheck(ctx); err != nil {
+			return nil, err
+		}
+		return change(ctx, c)
+	}
+}

@@ -1,0 +1,59 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"strconv"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/admin/internal/route"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+const defaultChanges, maxChanges = 100, 1000
+
+func changesOf(changes []*catalog.Change) []management.Change {
+	out := make([]management.Change, len(changes))
+	for i, c := range changes {
+		out[i] = management.Change{
+			Revision: c.Revision, Time: c.Time, By: management.Author{ID: c.Principal, Name: c.PrincipalName}, Kind: string(c.Kind), UUID: route.OptionalText(c.UUID),
+			Path: c.Path, From: c.From, Today: c.Today, Operation: c.Verb, Maintenance: c.Maintenance, Rows: rowsOf(c.Rows),
+			Summary: strings.Join(c.Summary, "; "),
+		}
+	}
+	return out
+}
+
+func (a *API) tableHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	if c.Restricted(ctx, route.OnTable(c)) {
+		return nil, ledger.Refuse(ledger.KindReadRestricted, "Forbidden: the policies restrict what you may read of %s, and its history has no place for restrictions", route.OnTable(c))
+	}
+	return a.changePage(ctx, c, catalog.ListChanges{Path: c.Identifier().Path(), OnlyTables: true})
+}
+
+func (a *API) listChanges(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	return a.changePage(ctx, c, catalog.ListChanges{Path: serve.SplitNamespace(c.Query.Get("path"))})
+}
+
+func (a *API) changePage(ctx context.Context, c *serve.Call, q catalog.ListChanges) (*serve.Reply, error) {
+	p, err := route.Page(c)
+	if err != nil {
+		return nil, err
+	}
+	if q.Before, err = strconv.ParseUint(cmp.Or(p.Token, "0"), 10, 64); err != nil {
+		return nil, serve.BadRequest("Invalid page token: use the one of the page before")
+	}
+	q.Size, q.Permissions = min(cmp.Or(p.Size, defaultChanges), maxChanges), c.Permissions()
+	changes, next, err := a.History.Changes(ctx, c.Read, c.Param("warehouse"), q)
+	if err != nil {
+		return nil, err
+	}
+	out := management.ChangeList{Changes: changesOf(changes)}
+	if next != 0 {
+		out.NextPageToken = strconv.FormatUint(next, 10)
+	}
+	return serve.JSON(0, out)
+}

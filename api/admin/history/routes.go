@@ -1,0 +1,34 @@
+// Package history has the handlers of the operations on dropped objects, earlier changes and their undo.
+package history
+
+import (
+	"github.com/floeberg/floeberg/api/admin/internal/route"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/catalog"
+)
+
+// API has the use cases that the handlers call. admin.Options describes them.
+type API struct {
+	Catalog *catalog.Catalog
+	History Histories
+}
+
+// Routes returns the routes of the package.
+func (a *API) Routes() []serve.Route {
+	return []serve.Route{
+		route.Bind(management.OpListDropped, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory, Handle: a.listDropped}),
+		route.Bind(management.OpListReclaimable, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory, Handle: a.listReclaimable}),
+		route.Bind(management.OpUndrop, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.OpRestore), Targets: undropped, Handle: a.undrop}),
+		route.Bind(management.OpPurgeNow, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.OpPurge), Targets: purged, Handle: a.purgeNow}),
+		route.Bind(management.OpPreviewUndo, serve.Route{Resource: route.OnWarehouse, Store: true, Checks: serve.ChecksHistory, Timeout: undoTimeout, Handle: a.previewUndo}),
+		route.Bind(management.OpUndo, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory, Targets: undone, Timeout: undoTimeout, Handle: a.undo}),
+		route.Bind(management.OpTableHistory, serve.Route{Resource: route.OnTable, Handle: a.tableHistory}),
+		route.Bind(management.OpListSnapshots, serve.Route{Resource: route.OnTable, Handle: a.listSnapshots}),
+		route.Bind(management.OpListChanges, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory, Handle: a.listChanges}),
+		route.Bind(management.OpShowHistory, serve.Route{Resource: route.OnCluster, Handle: a.showHistory}),
+		route.Bind(management.OpSetHistory, serve.Route{Resource: route.OnCluster, Handle: a.setHistory}),
+		route.Bind(management.OpForgetHistory, serve.Route{Resource: route.OnCluster, Timeout: undoTimeout, Handle: a.forgetHistory}),
+	}
+}

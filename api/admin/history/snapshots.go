@@ -1,0 +1,54 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+
+	"github.com/floeberg/floeberg/api/admin/internal/route"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+func (a *API) listSnapshots(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	if c.Restricted(ctx, route.OnTable(c)) {
+		return nil, ledger.Refuse(ledger.KindReadRestricted, "Forbidden: you may read only a part of %s, and this list has no place for restrictions; load the table instead", route.OnTable(c))
+	}
+	limit, err := strconv.Atoi(cmp.Or(c.Query.Get("limit"), "100"))
+	if err != nil || limit < 1 || limit > management.MaxSnapshots {
+		return nil, serve.BadRequest("Invalid query: limit must be a number from 1 to %d; load the table to get all snapshots", management.MaxSnapshots)
+	}
+	t, err := a.Catalog.LoadTable(ctx, c.Param("warehouse"), c.Identifier(), catalog.LoadOptions{Read: c.Read, RefsOnly: true, Decode: true})
+	if err != nil {
+		return nil, err
+	}
+	newest, err := newestSnapshots(t.Decoded, limit)
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	out := management.SnapshotList{Snapshots: make([]management.ListedSnapshot, len(newest)), Total: t.Decoded.NumSnapshots()}
+	for i, s := range slices.Backward(newest) {
+		out.Snapshots[len(newest)-1-i] = management.ListedSnapshot{ID: s.ID, ParentID: s.ParentID, TimestampMs: s.TimestampMs, Summary: t.Decoded.SnapshotSummary(s.ID)}
+	}
+	return serve.JSON(t.Index, out)
+}
+
+// newestSnapshots returns them oldest first. The metadata of a registered table may have any order. The clocks of writers
+// differ, so the time decides only between snapshots without a sequence number.
+func newestSnapshots(t *iceberg.Table, limit int) (newest []*iceberg.Snapshot, _ error) {
+	for s, err := range t.AllSnapshots() {
+		if err != nil {
+			return nil, err
+		}
+		at, _ := slices.BinarySearchFunc(newest, &s, func(earlier, s *iceberg.Snapshot) int {
+			return cmp.Or(cmp.Compare(earlier.SequenceNumber, s.SequenceNumber), cmp.Compare(earlier.TimestampMs, s.TimestampMs), -1)
+		})
+		newest = slices.Insert(newest, at, &s)
+		newest = newest[max(0, len(newest)-limit):]
+	}
+	return newest, nil
+}

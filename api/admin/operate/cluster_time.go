@@ -1,0 +1,25 @@
+package operate
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/api/admin/internal/route"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+)
+
+// Timekeeping shows and sets the cluster's time.
+type Timekeeping interface {
+	// Time compares the cluster's time with the clocks of the voters.
+	Time(ctx context.Context) (*management.ClusterTime, error)
+	// SetTime sets the cluster's time to these clocks, and repairs times in the future.
+	SetTime(ctx context.Context) (*management.TimeChange, error)
+}
+
+func (a *API) showTime(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+	return route.JSONReply(a.Cluster.Time(ctx))
+}
+
+func (a *API) setTime(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+	return route.JSONReply(a.Cluster.SetTime(ctx))
+}

@@ -1,0 +1,16 @@
+package operate
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/api/admin/internal/route"
+	"github.com/floeberg/floeberg/api/serve"
+)
+
+func (a *API) verifyCluster(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	deep, err := route.BoolParam(c, "deep")
+	if err != nil {
+		return nil, err
+	}
+	return route.JSONReply(a.Cluster.Verify(ctx, deep))
+}

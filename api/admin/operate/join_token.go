@@ -1,0 +1,79 @@
+package operate
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/api/admin/internal/route"
+	"github.com/floeberg/floeberg/api/jsonbody"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/ops/audit"
+)
+
+// JoinTokens manages the tokens with which machines join the cluster.
+type JoinTokens interface {
+	// Create returns a new token. Its secret is not stored.
+	Create(ctx context.Context, change ledger.Change, ttl time.Duration) (*management.NewJoinToken, error)
+	// List returns the valid tokens.
+	List(ctx context.Context, read ledger.Read) ([]management.JoinToken, error)
+	// Revoke deletes a token, and returns the log index.
+	Revoke(ctx context.Context, change ledger.Change, id string) (uint64, error)
+}
+
+// guardJoinTokens requires the group admin, because a token yields all secrets. An action of its own would not be
+// enough: every existing policy that permits all actions would include it.
+func (a *API) guardJoinTokens(handle serve.Handler) serve.Handler {
+	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+		switch {
+		case c.Principal.Tenant != "" || !slices.Contains(c.Principal.Groups, authz.GroupAdmin):
+			return nil, ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: only members of the group admin without a tenant manage join tokens, because a token yields all secrets of the cluster")
+		case a.JoinTokens == nil:
+			return nil, serve.Unsupported("This node has no join tokens")
+		}
+		return handle(ctx, c)
+	}
+}
+
+// joinTokenInPath records only an id: a client may send the token itself by mistake.
+func joinTokenInPath(c *serve.Call) []serve.Target {
+	return route.Target(audit.Resource{Kind: audit.KindJoinToken, ID: management.JoinTokenID.FindString(c.Param("token"))})
+}
+
+func (a *API) createJoinToken(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	var body struct {
+		TTLSeconds jsonbody.Integer `json:"ttl_seconds"`
+	}
+	if err := jsonbody.Decode(c.Body, &body); err != nil {
+		return nil, err
+	}
+	if most := jsonbody.Integer(management.MaxJoinTTL / time.Second); body.TTLSeconds < 0 || body.TTLSeconds > most {
+		return nil, jsonbody.Fault("ttl_seconds", "must be from 0 to %d", most)
+	}
+	made, err := a.JoinTokens.Create(ctx, c.Change(), cmp.Or(time.Duration(body.TTLSeconds)*time.Second, management.DefaultJoinTTL))
+	if err != nil {
+		return nil, err
+	}
+	c.Target().Object.ID = made.ID
+	reply, err := serve.JSON(0, made)
+	if err == nil {
+		reply.Secret = true
+	}
+	return reply, err
+}
+
+func (a *API) listJoinTokens(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	tokens, err := a.JoinTokens.List(ctx, c.Read)
+	if err != nil {
+		return nil, err
+	}
+	return serve.JSON(0, management.JoinTokenList{Tokens: tokens})
+}
+
+func (a *API) revokeJoinToken(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	return serve.NoContent(a.JoinTokens.Revoke(ctx, c.Change(), management.JoinTokenID.FindString(c.Param("token"))))
+}

@@ -1,0 +1,72 @@
+package operate
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"io"
+	"net/http"
+	"runtime/pprof"
+	"runtime/trace"
+	"strconv"
+	"time"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+const (
+	profileType = "application/octet-stream"
+	// maxProfileSeconds is below the time limit for writing an answer.
+	maxProfileSeconds = 240
+)
+
+// listProfiles and showProfile have the paths and parameters of net/http/pprof. That package would also serve the
+// command line with its secrets.
+func listProfiles(context.Context, *serve.Call) (*serve.Reply, error) {
+	names := []string{"profile", "trace"}
+	for _, p := range pprof.Profiles() {
+		names = append(names, p.Name())
+	}
+	return serve.JSON(0, map[string][]string{"profiles": names})
+}
+
+func showProfile(_ context.Context, c *serve.Call) (*serve.Reply, error) {
+	number := func(parameter, usual string) int {
+		n, _ := strconv.Atoi(cmp.Or(c.Query.Get(parameter), usual)) // 0 for other texts, as in net/http/pprof
+		return n
+	}
+	switch c.Param("profile") {
+	case "profile":
+		return recordProfile(c, number("seconds", "30"), pprof.StartCPUProfile, pprof.StopCPUProfile)
+	case "trace":
+		return recordProfile(c, number("seconds", "1"), trace.Start, trace.Stop)
+	}
+	p := pprof.Lookup(c.Param("profile"))
+	if p == nil {
+		return nil, serve.BadRequest("No such profile: %s lists them", management.OpListProfiles.Declaration.Path)
+	}
+	var out bytes.Buffer
+	err := p.WriteTo(&out, number("debug", "0"))
+	return &serve.Reply{Status: http.StatusOK, Body: [][]byte{out.Bytes()}, ContentType: profileType}, err
+}
+
+// recordProfile returns a reply that records for some seconds, or until the client disconnects. It is a
+// stream because a handler has less time.
+func recordProfile(c *serve.Call, seconds int, start func(io.Writer) error, stop func()) (*serve.Reply, error) {
+	if seconds < 1 || seconds > maxProfileSeconds {
+		return nil, serve.BadRequest("Invalid query: seconds must be from 1 to %d", maxProfileSeconds)
+	}
+	return &serve.Reply{Status: http.StatusOK, ContentType: profileType, Stream: func(w io.Writer) error {
+		if err := start(w); err != nil {
+			return ledger.RefuseBecause(ledger.KindBusy, err, "Another profile of this kind is being recorded; try again")
+		}
+		defer stop()
+		select {
+		case <-time.After(time.Duration(seconds) * time.Second):
+		case <-c.Request.Context().Done():
+		}
+		return nil
+	}}, nil
+}

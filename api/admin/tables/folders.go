@@ -1,0 +1,58 @@
+package tables
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/api/admin/internal/route"
+	"github.com/floeberg/floeberg/api/jsonbody"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
+)
+
+// listFolders shows parts of the metadata, so it requires the same rights as a load.
+func (a *API) listFolders(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	if _, err := c.Reading(ctx, route.OnTable(c)); err != nil {
+		return nil, err
+	}
+	t, err := a.Catalog.LoadTable(ctx, c.Param("warehouse"), c.Identifier(), catalog.LoadOptions{Read: c.Read})
+	if err != nil {
+		return nil, err
+	}
+	all, err := a.Catalog.Folders(ctx, c.Read, t, c.Permissions())
+	if err != nil {
+		return nil, err
+	}
+	return serve.JSON(t.Index, management.Folders{Folders: foldersOf(all)})
+}
+
+func foldersOf(all folders.Folders) (out []management.Folder) {
+	for _, f := range all {
+		out = append(out, management.Folder{Location: f.Location, Current: f.Current, Shared: f.Shared, Outside: f.Outside, Added: f.Added})
+	}
+	return out
+}
+
+func (a *API) addFolders(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	var body management.AddFolders
+	if err := jsonbody.Decode(c.Body, &body); err != nil {
+		return nil, err
+	}
+	if len(body.Locations) == 0 {
+		return nil, serve.BadRequest("Invalid request: locations must have a directory")
+	}
+	return serve.NoContent(a.Catalog.AddFolders(ctx, c.Change(), c.Param("warehouse"), c.Identifier(), locationsOf(body.Locations)))
+}
+
+func locationsOf(given []string) (locations []string) {
+	for _, text := range given {
+		locations = append(locations, usertext.Location(text))
+	}
+	return locations
+}
+
+func (a *API) releaseFolder(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	return serve.NoContent(a.Catalog.ReleaseFolder(ctx, c.Change(), c.Param("warehouse"), c.Identifier(), c.Query.Get("location")))
+}

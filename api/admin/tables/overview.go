@@ -1,0 +1,56 @@
+package tables
+
+import (
+	"context"
+	"maps"
+	"time"
+
+	"github.com/floeberg/floeberg/api/admin/internal/route"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/catalog"
+)
+
+// maxOverviews limits the work and the memory of one page.
+const maxOverviews = 100
+
+// listOverviews returns the handler that lists the entries of a kind that the caller may load.
+func (a *API) listOverviews(kind authz.Kind) serve.Handler {
+	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+		p, err := route.Page(c)
+		if err != nil {
+			return nil, err
+		}
+		if p.Size == 0 || p.Size > maxOverviews {
+			p.Size = maxOverviews
+		}
+		in := route.OnNamespace(c)
+		if p.Filter, err = c.Filter(ctx, kind.LoadAction(), in, kind); err != nil {
+			return nil, err
+		}
+		list, err := a.Catalog.ListOverviews(ctx, c.Read, in.Warehouse, in.Namespace, kind == authz.KindView, p)
+		if err != nil {
+			return nil, err
+		}
+		defer list.Close()
+		out := management.OverviewList{Entries: []management.Overview{}}
+		out.NextPageToken, err = list.Each(ctx, func(found catalog.Overview) error {
+			entry := management.Overview{Name: found.Name, Labels: map[string]string{}}
+			maps.Copy(entry.Labels, found.Labels)
+			entry.Restricted = kind == authz.KindTable && c.Restricted(ctx, authz.Resource{Kind: kind, Warehouse: in.Warehouse, Namespace: in.Namespace, Name: found.Name})
+			if !entry.Restricted {
+				updated := time.UnixMilli(found.UpdatedMs).UTC()
+				if entry.Counts = found.Counts; updated.Year() >= 0 && updated.Year() <= 9999 { // JSON has no other years
+					entry.UpdatedAt = &updated
+				}
+			}
+			out.Entries = append(out.Entries, entry)
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+		return serve.JSON(list.Index, out)
+	}
+}

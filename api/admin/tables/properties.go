@@ -1,0 +1,31 @@
+package tables
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/api/admin/internal/route"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+)
+
+func (a *API) showEffectiveProperties(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	if _, err := c.Reading(ctx, route.OnTable(c)); err != nil {
+		return nil, err
+	}
+	settings, index, err := a.Catalog.EffectiveProperties(ctx, c.Read, c.Param("warehouse"), c.Identifier())
+	if err != nil {
+		return nil, err
+	}
+	erasure, err := a.Maintenance.Erasure(ctx, c.Read, c.Param("warehouse"), c.Identifier())
+	if err != nil {
+		return nil, err
+	}
+	if erasure != nil && erasure.BlockedBy != "" && c.Restricted(ctx, route.OnTable(c)) { // Paths have partition values.
+		erasure.BlockedBy = "the reason is shown only to those who may read the whole table"
+	}
+	out := management.EffectiveProperties{Erasure: erasureOf(erasure)}
+	for _, s := range settings {
+		out.Properties = append(out.Properties, management.EffectiveProperty{Name: s.Name, Value: s.Value, Origin: string(s.Origin), Namespace: s.Namespace, Ignored: s.Ignored, Exemption: s.Exemption})
+	}
+	return serve.JSON(index, out)
+}

@@ -1,0 +1,30 @@
+package tables
+
+import (
+	"context"
+	"time"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+)
+
+// listReports returns the reports that this node received: they are not replicated.
+// They show what others searched for, so the right to load the table is not enough.
+func (a *API) listReports(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	list, err := a.Catalog.TableReports(ctx, c.Read, c.Param("warehouse"), c.Identifier())
+	if err != nil {
+		return nil, err
+	}
+	out := management.Reports{Reports: make([]management.Report, len(list))}
+	for i, r := range list {
+		timers := make(map[string]management.Timer, len(r.Timers))
+		for name, timer := range r.Timers {
+			timers[name] = management.Timer{Count: timer.Count, Seconds: timer.Total.Seconds()}
+		}
+		out.Reports[i] = management.Report{
+			Kind: r.Kind, ReceivedAt: time.UnixMilli(int64(r.ReceivedMs)).UTC(), SnapshotID: r.SnapshotID, Operation: r.Operation,
+			Counters: r.Counters, Timers: timers, Sent: r.Body,
+		}
+	}
+	return serve.JSON(0, out)
+}

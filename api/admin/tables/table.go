@@ -1,0 +1,65 @@
+package tables
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/api/admin/internal/route"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+)
+
+// verifyTable shows parts of the metadata, so it requires the same rights as a load.
+func (a *API) verifyTable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	if _, err := c.Reading(ctx, route.OnTable(c)); err != nil {
+		return nil, err
+	}
+	files, err := route.BoolParam(c, "files")
+	if err != nil {
+		return nil, err
+	}
+	found, err := a.Catalog.VerifyTable(ctx, c.Read, c.Param("warehouse"), c.Identifier())
+	if err != nil {
+		return nil, err
+	}
+	out := verification(found)
+	if found.Matches {
+		outside, err := a.Catalog.FindOutsideFiles(ctx, c.Read, c.Param("warehouse"), c.Identifier(), c.Permissions(), walkOutside)
+		if err != nil {
+			return nil, err
+		}
+		out.OutsideFiles, out.Matches = outsideFilesOf(outside), len(outside.Folders) == 0
+	}
+	if files && len(found.Differences) == 0 {
+		switch report, err := a.Maintenance.VerifyFiles(ctx, c.Read, c.Param("warehouse"), c.Identifier(), found); {
+		case err == nil:
+			out.Files, out.Matches = fileCheckOf(report), out.Matches && len(report.Defects) == 0
+		case found.Problem == "": // Otherwise the problem is the better explanation.
+			return nil, err
+		}
+	}
+	return serve.JSON(found.Index, out)
+}
+
+// rebuildTable answers with the differences before the rebuild.
+func (a *API) rebuildTable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	before, err := a.Catalog.RebuildTable(ctx, c.Change(), c.Param("warehouse"), c.Identifier())
+	if err != nil {
+		return nil, err
+	}
+	return serve.JSON(before.Index, verification(before))
+}
+
+func verification(found *metadata.Verification) management.Verification {
+	out := management.Verification{
+		MetadataLocation: found.MetadataLocation, Matches: found.Matches,
+		Differences: make([]management.Difference, len(found.Differences)), More: found.More, AsRegistered: found.AsRegistered,
+	}
+	if found.Problem != "" {
+		out.Problem = &found.Problem
+	}
+	for i, d := range found.Differences {
+		out.Differences[i] = management.Difference(d)
+	}
+	return out
+}

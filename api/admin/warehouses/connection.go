@@ -1,0 +1,24 @@
+package warehouses
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+)
+
+func (a *API) showConnection(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	wh, err := a.Warehouses.Get(ctx, c.Read, c.Param("warehouse"))
+	if err != nil {
+		return nil, err
+	}
+	found, err := a.Warehouses.Connection(ctx, wh)
+	if err != nil {
+		return nil, err
+	}
+	return serve.JSON(wh.Index, management.Connection{
+		Store: found.Scheme, Credentials: management.ClientAccess(found.Credentials), Delegation: management.Delegation(found.Delegation), Settings: found.Settings,
+		NeedsKey: c.Principal.Proof != authz.ProofNone,
+	})
+}

@@ -1,0 +1,287 @@
+package warehouses
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/admin/internal/route"
+	"github.com/floeberg/floeberg/api/jsonbody"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance"
+)
+
+// rank is greater for the entries that an order puts first.
+func rank(f *management.UsageFigures, order string) int64 {
+	switch order {
+	case "total":
+		return f.TotalBytes
+	case "live":
+		return f.LiveBytes
+	case "held":
+		return f.HeldBytes
+	case "waiting":
+		return f.WaitingBytes
+	case "unreferenced":
+		return f.UnreferencedBytes
+	case "age":
+		if f.MeasuredAt != nil && f.Unmeasured == 0 {
+			return -f.MeasuredAt.UnixMilli()
+		}
+	}
+	return 0
+}
+
+func addTable(f *management.UsageFigures, u *state.TableUsage) {
+	if f.Tables++; u.MeasuredMs == 0 {
+		f.Unmeasured++
+		return
+	}
+	addSizes(f, u)
+}
+
+func addSizes(f *management.UsageFigures, u *state.TableUsage) {
+	if at := state.Time(u.MeasuredMs); f.MeasuredAt == nil || at.Before(*f.MeasuredAt) {
+		f.MeasuredAt = new(at)
+	}
+	f.Files += u.Files
+	f.TotalBytes += u.LiveBytes + u.HeldBytes + u.WaitingBytes + u.UnreferencedBytes
+	f.LiveBytes += u.LiveBytes
+	f.HeldBytes += u.HeldBytes
+	f.WaitingBytes += u.WaitingBytes
+	f.UnreferencedBytes += u.UnreferencedBytes
+	f.ForReadersBytes += u.ForReadersBytes
+}
+
+// The default size of a page of Usage, and the largest. Each page reads the figures of all tables.
+const usagePageSize, maxUsagePageSize = 1000, 10_000
+
+func (a *API) measureUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	var body management.MeasureUsage
+	if err := jsonbody.Decode(c.Body, &body); err != nil {
+		return nil, err
+	}
+	if err := authorizeBelow(ctx, c, c.Param("warehouse"), body.Namespace); err != nil {
+		return nil, err
+	}
+	return route.TaskReply(a.Maintenance.Measure(ctx, c.Change(), c.Param("warehouse"), body.Namespace))
+}
+
+func (a *API) showMeasurement(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	return route.TaskReply(a.Maintenance.Measurement(ctx, c.Read, c.Param("warehouse"), c.Param("task")))
+}
+
+// authorizeBelow checks the right to list a namespace's tables, unless the path is empty.
+func authorizeBelow(ctx context.Context, c *serve.Call, warehouse string, path catalog.Namespace) error {
+	if len(path) == 0 {
+		return nil
+	}
+	if err := catalog.CheckPath(catalog.NamespaceObject, path); err != nil {
+		return err
+	}
+	return c.Authorize(ctx, authz.ActionListTables, authz.Resource{Kind: authz.KindNamespace, Warehouse: warehouse, Namespace: path})
+}
+
+func (a *API) showUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	p, err := route.Page(c)
+	if err != nil {
+		return nil, err
+	}
+	from, err := strconv.ParseUint(cmp.Or(p.Token, "0"), 10, 31)
+	if err != nil {
+		return nil, serve.BadRequest("Invalid query: page_token must be the token of an earlier page")
+	}
+	order := cmp.Or(c.Query.Get("sort"), management.UsageOrders[0])
+	if !slices.Contains(management.UsageOrders, order) {
+		return nil, serve.BadRequest("Invalid query: sort must be one of %s, not %q", strings.Join(management.UsageOrders, ", "), order)
+	}
+	below := serve.SplitNamespace(c.Query.Get("namespace"))
+	warehouses, err := a.usageWarehouses(ctx, c, below)
+	if err != nil {
+		return nil, err
+	}
+	out, index, may := &management.Usage{}, uint64(0), c.Permissions()
+	for _, warehouse := range warehouses {
+		manages, prefilter := c.Sees(ctx, authz.ActionManageWarehouse, route.OnWarehouseNamed(warehouse)), may
+		if manages { // The hidden tables must be counted.
+			prefilter = nil
+		}
+		usage, err := a.Maintenance.Usage(ctx, c.Read, warehouse, below, prefilter)
+		if err != nil {
+			return nil, err
+		}
+		visible, err := visibleTables(ctx, c, may, warehouse, usage.Tables)
+		if err != nil {
+			return nil, err
+		}
+		addWarehouse(out, warehouse, len(below), visible)
+		reclaimable, err := visibleTables(ctx, c, may, warehouse, usage.Reclaimable)
+		if err != nil {
+			return nil, err
+		}
+		addReclaimable(out, warehouse, reclaimable)
+		// The prefixes have the names and sizes of former tables, and no policy can decide about those without a claim.
+		hasUnowned := usage.Unowned.GetFiles() > 0 || usage.Unowned.GetProblem() != ""
+		if hasUnowned && manages && len(visible) == len(usage.Tables) {
+			if err := addUnowned(out, usage, may); err != nil {
+				return nil, err
+			}
+		}
+		out.Measuring, index = out.Measuring || usage.Measuring, usage.Index
+	}
+	cutPage(out, order, int(from), min(cmp.Or(p.Size, usagePageSize), maxUsagePageSize))
+	return serve.JSON(index, out)
+}
+
+// usageWarehouses returns the warehouse of the query, or else all that the caller may use.
+func (a *API) usageWarehouses(ctx context.Context, c *serve.Call, below catalog.Namespace) (names []string, err error) {
+	if name := c.Query.Get(route.WarehouseQuery); name != "" {
+		if err := c.Authorize(ctx, authz.ActionGetConfig, route.OnWarehouseNamed(name)); err != nil {
+			return nil, err
+		}
+		return []string{name}, authorizeBelow(ctx, c, name, below)
+	}
+	if len(below) > 0 {
+		return nil, serve.BadRequest("Invalid query: namespace needs the parameter warehouse")
+	}
+	list, err := a.Warehouses.List(ctx, c.Read, ledger.Page{Filter: ledger.FilterFunc(func(name string) bool { return c.Sees(ctx, authz.ActionGetConfig, route.OnWarehouseNamed(name)) })})
+	if err != nil {
+		return nil, err
+	}
+	for _, wh := range list.Warehouses {
+		names = append(names, wh.Name)
+	}
+	if len(names) == 0 { // An empty answer would hide from the caller that it lacks all rights.
+		return nil, c.Authorize(ctx, authz.ActionListWarehouses, route.OnCluster(c))
+	}
+	return names, nil
+}
+
+// visibleTables leaves out the tables that the caller may not load, and those with restrictions: their size reveals hidden rows.
+func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, warehouse string, tables []maintenance.TableUsage) ([]maintenance.TableUsage, error) {
+	visible, byNamespace := tables[:0], c.ByNamespace()
+	for _, t := range tables {
+		var sees bool
+		var err error
+		table := authz.Resource{Kind: authz.KindTable, Warehouse: warehouse, Namespace: t.Name.Namespace, Name: t.Name.Name}
+		if t.Dropped != nil {
+			if sees = byNamespace.SurelyAllows(table, authz.ActionLoadTable, authz.ActionLoadDropped); !sees {
+				sees, err = may.Sees(t.Dropped.Sighting)
+			}
+		} else if sees = byNamespace.SurelyAllows(table, authz.ActionLoadTable); !sees {
+			// There may be thousands, and the evidence for the warehouse has the policies.
+			var load authz.Ruling
+			if load, err = c.Decide(ctx, authz.ActionLoadTable, table); err == nil {
+				load.Restrictions, err = c.Applying(ctx, table, load.Restrictions)
+			}
+			sees = load.Allowed && len(load.Restrictions) == 0
+		}
+		if err != nil {
+			return nil, err
+		}
+		if sees {
+			visible = append(visible, t)
+		}
+	}
+	return visible, nil
+}
+
+// addWarehouse adds the tables of a warehouse. depth is the number of levels above the namespaces that are listed.
+func addWarehouse(u *management.Usage, warehouse string, depth int, tables []maintenance.TableUsage) {
+	whole, namespaces := management.UsageEntry{Warehouse: warehouse, Path: []string{}}, map[string]int{}
+	u.Tables = slices.Grow(u.Tables, len(tables))
+	for _, t := range tables {
+		entry := management.UsageEntry{Warehouse: warehouse, Path: t.Name.Path(), Dropped: t.Dropped != nil, Unregistered: t.Unregistered, Problem: t.Figures.Problem}
+		addTable(&entry.UsageFigures, t.Figures)
+		addTable(&whole.UsageFigures, t.Figures)
+		addTable(&u.Total, t.Figures)
+		u.Tables = append(u.Tables, entry)
+		if len(t.Name.Namespace) == depth {
+			continue
+		}
+		i, known := namespaces[t.Name.Namespace[depth]]
+		if !known {
+			i = len(u.Namespaces)
+			namespaces[t.Name.Namespace[depth]] = i
+			u.Namespaces = append(u.Namespaces, management.UsageEntry{Warehouse: warehouse, Path: t.Name.Namespace[:depth+1]})
+		}
+		addTable(&u.Namespaces[i].UsageFigures, t.Figures)
+	}
+	if depth == 0 {
+		u.Warehouses = append(u.Warehouses, whole)
+	}
+}
+
+func addReclaimable(u *management.Usage, warehouse string, tables []maintenance.TableUsage) {
+	sum := management.ReclaimableTotal{Warehouse: warehouse}
+	for _, t := range tables {
+		sum.Add(t.Dropped.Bytes)
+	}
+	if sum.Tables > 0 {
+		u.Reclaimable = append(u.Reclaimable, sum)
+	}
+}
+
+// addUnowned adds files to the last warehouse.
+func addUnowned(u *management.Usage, usage *maintenance.Usage, may catalog.Permissions) error {
+	whole, rec := &u.Warehouses[len(u.Warehouses)-1], usage.Unowned
+	whole.Unowned = &management.UnownedFiles{Files: rec.Files, Bytes: rec.Bytes, Problem: rec.Problem, Prefixes: []management.UnownedPrefix{}}
+	for _, p := range rec.Prefixes {
+		origin := usage.Origins[p.Location]
+		prefix := management.UnownedPrefix{Location: p.Location, Files: p.Files, Bytes: p.Bytes, Origin: origin.Kind}
+		if origin.Claim != nil {
+			table := catalog.SightingOfClaim(origin.Claim)
+			switch sees, err := may.Sees(table); {
+			case err != nil:
+				return err
+			case sees:
+				prefix.Table = table.Names[0].Path
+			}
+		}
+		whole.Unowned.Prefixes = append(whole.Unowned.Prefixes, prefix)
+	}
+	sizes := &state.TableUsage{MeasuredMs: rec.MeasuredMs, Files: rec.Files, UnreferencedBytes: rec.Bytes}
+	addSizes(&whole.UsageFigures, sizes)
+	addSizes(&u.Total, sizes)
+	return nil
+}
+
+// cutPage sorts the lists, and keeps one page of each.
+func cutPage(u *management.Usage, order string, from, size int) {
+	slices.SortStableFunc(u.Reclaimable, func(a, b management.ReclaimableTotal) int { return cmp.Compare(b.Bytes, a.Bytes) })
+	u.Reclaimable = u.Reclaimable[:min(len(u.Reclaimable), size)]
+	for _, list := range []*[]management.UsageEntry{&u.Warehouses, &u.Namespaces, &u.Tables} {
+		all := *list
+		rest := sortedIndexes(all, order)[min(from, len(all)):]
+		if len(rest) > size {
+			rest, u.NextPageToken = rest[:size], strconv.Itoa(from+size)
+		}
+		*list = make([]management.UsageEntry, len(rest))
+		for i, index := range rest {
+			(*list)[i] = all[index]
+		}
+	}
+}
+
+// sortedIndexes is a stable sort that does not move the entries, which are large.
+func sortedIndexes(entries []management.UsageEntry, order string) []int {
+	indexes := make([]int, len(entries))
+	for i := range indexes {
+		indexes[i] = i
+	}
+	slices.SortFunc(indexes, func(i, j int) int {
+		a, b := &entries[i], &entries[j]
+		if byRank := cmp.Compare(rank(&b.UsageFigures, order), rank(&a.UsageFigures, order)); byRank != 0 {
+			return byRank
+		}
+		return cmp.Or(strings.Compare(a.Warehouse, b.Warehouse), slices.Compare(a.Path, b.Path), i-j)
+	})
+	return indexes
+}
