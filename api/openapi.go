@@ -1,5 +1,5 @@
 // Package api has the OpenAPI description of everything but the Iceberg REST protocol. The description is
-// generated on first use from the routes and types of package management, and from openapi.yaml.
+// generated on first use from the declarations and types of package management, and from openapi.yaml.
 package api
 
 import (
@@ -17,7 +17,10 @@ import (
 	"github.com/gin-gonic/gin"
 	"go.yaml.in/yaml/v3"
 
+	"strconv"
+
 	"github.com/floeberg/floeberg/api/admin"
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/api/trino"
@@ -38,33 +41,6 @@ type document struct {
 	Tags       []object          `json:"tags"`
 	Paths      map[string]object `json:"paths"`
 	Components map[string]object `json:"components"`
-}
-
-// operation is the part of an operation's description that its route does not have.
-type operation struct {
-	ID, Tag, Summary, Description string
-	// Query describes the parameters of Route.Query that are not among the components. The default schema is a string.
-	Query map[string]object
-	// Headers names the components of further request headers.
-	Headers []string
-	// Body names the schema of the request.
-	Body         string
-	OptionalBody bool `yaml:"optionalBody"`
-	Answer       answer
-	// Errors names the response for a status. It replaces the usual one, or adds a status.
-	Errors map[string]string
-}
-
-// answer describes the reply to a successful request.
-type answer struct {
-	Description string
-	// Schema names the schema of a JSON body. Content describes another body, as in OpenAPI.
-	Schema  string
-	Content object
-	// Status is 200 by default, or 204 without a body.
-	Status string
-	// Index is true if a route with Route.Operates returns a log index. Other routes always may.
-	Index bool
 }
 
 // declared returns the routes to describe. Their handlers must not be called.
@@ -106,40 +82,28 @@ func Open() []serve.OpenRoute {
 
 // generate adds the operations of routes and their schemas to the document in a text like openapi.yaml.
 func generate(text []byte, routes []serve.Route) (*document, error) {
-	var file struct {
-		Document   document `yaml:",inline"`
-		Operations map[string]operation
-	}
+	doc := &document{}
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	decoder.KnownFields(true)
-	if err := decoder.Decode(&file); err != nil {
+	if err := decoder.Decode(doc); err != nil {
 		return nil, fmt.Errorf("api: openapi.yaml: %w", err)
 	}
-	doc := &file.Document
-	derived := newSchemas()
+	derived := newSchemas(routes)
 	for _, r := range routes {
-		name := r.Method + " " + r.Path
-		op, ok := file.Operations[name]
-		if !ok {
-			return nil, fmt.Errorf("api: %s is not described; add it to the operations in openapi.yaml", name)
-		}
-		delete(file.Operations, name)
-		described, err := doc.describe(r, op, derived)
+		described, err := doc.describe(r, derived)
 		if err != nil {
-			return nil, fmt.Errorf("api: openapi.yaml: %s: %w", name, err)
+			return nil, fmt.Errorf("api: %s %s: %w", r.Method, r.Path, err)
 		}
 		doc.Paths[r.Path] = merge(doc.Paths[r.Path], object{strings.ToLower(r.Method): described})
-	}
-	if len(file.Operations) > 0 {
-		return nil, fmt.Errorf("api: openapi.yaml has operations without a route: %q", slices.Sorted(maps.Keys(file.Operations)))
 	}
 	doc.Components["schemas"] = merge(derived.named, doc.Components["schemas"])
 	return doc, derived.err
 }
 
 // describe returns the OpenAPI operation of a route.
-func (d *document) describe(r serve.Route, op operation, derived *schemas) (object, error) {
-	parameters, err := d.parameters(r, op)
+func (d *document) describe(r serve.Route, derived *schemas) (object, error) {
+	op := r.Declaration
+	parameters, err := d.parameters(r)
 	if err != nil {
 		return nil, err
 	}
@@ -147,30 +111,25 @@ func (d *document) describe(r serve.Route, op operation, derived *schemas) (obje
 	if op.Description != "" {
 		out["description"] = op.Description
 	}
-	if op.Body != "" {
-		out["requestBody"] = object{"required": !op.OptionalBody, "content": jsonContent(derived.refer(op.Body, inRequest))}
+	if op.Request != nil {
+		out["requestBody"] = merge(object{"required": !op.OptionalBody}, derived.content(op.Request, inRequest))
 	}
 
 	headers := object{serve.NodeHeader: ref("headers", "node"), "X-Request-Id": ref("headers", "requestId")}
-	if !r.Operates || op.Answer.Index {
+	if !r.Operates || op.Index {
 		headers[serve.IndexHeader] = ref("headers", "index")
 	}
 	if !r.Operates {
 		headers[serve.AgeHeader] = ref("headers", "age")
 	}
-	status, success := "200", object{"description": op.Answer.Description, "headers": headers}
-	switch {
-	case op.Answer.Schema != "":
-		success["content"] = jsonContent(derived.refer(op.Answer.Schema, inAnswer))
-	case op.Answer.Content != nil:
-		success["content"] = op.Answer.Content
-	default:
-		status = "204"
+	status, success := http.StatusNoContent, object{"description": op.Returns, "headers": headers}
+	if op.Response != nil {
+		status, success = http.StatusOK, merge(success, derived.content(op.Response, inAnswer))
 	}
-	responses := object{cmp.Or(op.Answer.Status, status): success}
-	for _, names := range []map[string]string{usualErrors(r), op.Errors} {
+	responses := object{strconv.Itoa(cmp.Or(op.Status, status)): success}
+	for _, names := range []map[int]string{usualErrors(r), op.Errors} {
 		for status, name := range names {
-			responses[status] = ref("responses", name)
+			responses[strconv.Itoa(status)] = ref("responses", name)
 		}
 	}
 	out["responses"] = responses
@@ -178,27 +137,27 @@ func (d *document) describe(r serve.Route, op operation, derived *schemas) (obje
 }
 
 // usualErrors names the responses for the statuses that follow from a route's declaration.
-func usualErrors(r serve.Route) map[string]string {
-	out := map[string]string{
-		"400": "invalid", "401": "unauthorized", "403": "forbidden", "406": "notAcceptable", "429": "tooOften", "500": "failed", "503": "unavailable",
+func usualErrors(r serve.Route) map[int]string {
+	out := map[int]string{
+		400: "invalid", 401: "unauthorized", 403: "forbidden", 406: "notAcceptable", 429: "tooOften", 500: "failed", 503: "unavailable",
 	}
 	if strings.Contains(r.Path, "{") {
-		out["404"] = "notFound"
+		out[404] = "notFound"
 	}
 	if r.Body {
-		out["408"], out["413"], out["415"] = "bodySlow", "bodyTooLarge", "bodyEncoded"
+		out[408], out[413], out[415] = "bodySlow", "bodyTooLarge", "bodyEncoded"
 	}
 	if r.Change {
-		out["409"] = "conflict"
+		out[409] = "conflict"
 	}
 	if r.Change && !r.Operates { // only transactions keep their answers
-		out["422"] = "keyReused"
+		out[422] = "keyReused"
 	}
 	return out
 }
 
 // parameters returns the parameters of a route: those in the path, in the query and in the headers.
-func (d *document) parameters(r serve.Route, op operation) (out []object, err error) {
+func (d *document) parameters(r serve.Route) (out []object, err error) {
 	addShared := func(in, name string) {
 		for key, value := range d.Components["parameters"] {
 			if p, _ := value.(object); p["in"] == in && p["name"] == name {
@@ -213,19 +172,18 @@ func (d *document) parameters(r serve.Route, op operation) (out []object, err er
 			addShared("path", strings.Trim(level, "{}"))
 		}
 	}
-	for _, name := range r.Query {
-		if own, ok := op.Query[name]; ok {
-			out = append(out, merge(object{"name": name, "in": "query", "schema": object{"type": "string"}}, own))
-		} else {
-			addShared("query", name)
+	for _, p := range r.Declaration.Query {
+		if p.Description == "" {
+			addShared("query", p.Name)
+			continue
 		}
-	}
-	for name := range op.Query {
-		if !slices.Contains(r.Query, name) {
-			return nil, fmt.Errorf("the route has no parameter %s", name)
+		own, err := queryParameter(p)
+		if err != nil {
+			return nil, err
 		}
+		out = append(out, own)
 	}
-	headers := op.Headers
+	headers := slices.Clone(r.Declaration.Headers)
 	if r.Change {
 		headers = append(headers, "idempotencyKey")
 	} else if !r.Operates {
@@ -237,9 +195,25 @@ func (d *document) parameters(r serve.Route, op operation) (out []object, err er
 	return out, err
 }
 
-func ref(kind, name string) object { return object{"$ref": "#/components/" + kind + "/" + name} }
+func queryParameter(p management.Parameter) (object, error) {
+	schema, err := withKeywords(object{"type": "string"}, p.Schema)
+	if err != nil {
+		return nil, fmt.Errorf("the schema of the parameter %s: %w", p.Name, err)
+	}
+	out := object{"name": p.Name, "in": "query", "description": p.Description, "schema": schema}
+	if p.Required {
+		out["required"] = true
+	}
+	if p.AllowEmpty {
+		out["allowEmptyValue"] = true
+	}
+	if p.Example != "" {
+		out["example"] = p.Example
+	}
+	return out, nil
+}
 
-func jsonContent(schema object) object { return object{"application/json": object{"schema": schema}} }
+func ref(kind, name string) object { return object{"$ref": "#/components/" + kind + "/" + name} }
 
 // merge returns base with the members of more. Objects of the same name are merged, other values are replaced.
 func merge(base, more object) object {

@@ -63,7 +63,7 @@ properties:
 		inRequest: both + `  limit: {type: [integer, "null"], minimum: 1}`,
 		inAnswer:  both + "  limit: {type: integer, minimum: 1}\nadditionalProperties: false",
 	} {
-		s := newSchemas()
+		s := newSchemas(nil)
 		if diff := cmp.Diff(parseYAML(t, want), plain(t, s.ofType(reflect.TypeFor[body](), dir))); diff != "" || s.err != nil {
 			t.Errorf("request %t: %v, want (-) and got (+):\n%s", dir, s.err, diff)
 		}
@@ -104,18 +104,16 @@ func TestKeywordsOfSchemas(t *testing.T) {
 	}
 }
 
-func TestRoutesAndOperationsMustMatch(t *testing.T) {
+func TestParametersMustBeDescribed(t *testing.T) {
 	t.Parallel()
-	routes := []serve.Route{{Method: "GET", Path: "/a", Query: []string{"q"}}}
-	for operations, want := range map[string]string{
-		"":                                   "GET /a is not described",
-		"GET /a: {}":                         "the parameter q is not described",
-		"GET /a: {query: {q: {}, r: {}}}":    "the route has no parameter r",
-		"GET /a: {query: {q: {}}}, PUT /a: ": `without a route: ["PUT /a"]`,
-		"GET /a: {sumary: Show}":             "sumary not found",
+	for want, d := range map[string]management.Declaration{
+		"the parameter id is not described": {Path: "/a/{id}"},
+		"the parameter q is not described":  {Path: "/a", Query: []management.Parameter{{Name: "q"}}},
+		"the schema of the parameter q":     {Path: "/a", Query: []management.Parameter{{Name: "q", Description: "A text.", Schema: "enum: ["}}},
 	} {
-		if _, err := generate([]byte("paths: {}\noperations: {"+operations+"}"), routes); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: got %v, want %q", operations, err, want)
+		route := serve.Bind(management.Operation[management.None, management.None]{Declaration: d}, serve.Route{})
+		if _, err := generate([]byte("paths: {}"), []serve.Route{route}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
 		}
 	}
 }

@@ -11,39 +11,29 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// namedTypes returns the types whose schemas have a name: the bodies of operations, and some of their parts. Other
-// types are described in place. Generated clients use the names, so they must not change.
-func namedTypes() map[string]reflect.Type {
-	types := map[string]reflect.Type{}
-	for _, value := range []any{
-		management.AuditHeads{}, management.AuditVerification{}, management.Author{}, management.BackupOperations{}, management.Caller{},
-		management.Change{}, management.ChangeLabels{}, management.ChangeList{}, management.ClusterStatus{}, management.ClusterTime{}, management.ClusterVerification{},
-		management.Connection{}, management.ConsideredPolicy{}, management.CreateKey{}, management.CreateWarehouse{}, management.Dropped{}, management.DroppedList{},
-		management.ExplainPolicies{}, management.FinishedUpgrade{}, management.KeptCluster{}, management.ActivatedCluster{}, management.Folders{}, management.ForgetHistory{}, management.History{},
-		management.Key{}, management.KeyringChange{}, management.KeyringState{}, management.Labels{}, management.LogLevelChange{},
-		management.LogLevelState{}, management.MaintainTable{}, management.Maintenance{}, management.MaintenanceResult{},
-		management.MaintenanceRun{}, management.Member{}, management.MembershipChange{}, management.NewKey{}, management.OverviewList{},
-		management.PolicyChange{}, management.PolicyDiff{}, management.PolicyExplanation{}, management.PolicyHistory{},
-		management.PolicyProblem{}, management.PolicyRef{}, management.PolicyRestriction{}, management.PolicySets{}, management.PolicyTrial{},
-		management.PolicyVerdict{}, management.PolicyVersion{}, management.PurgeNow{}, management.PutPolicies{}, management.Report{},
-		management.EffectiveProperties{}, management.Reports{}, management.Restore{}, management.RestoreRequest{}, management.RollbackPolicies{}, management.RotateKey{},
-		management.SearchResult{}, management.SecretRotation{}, management.SecretStatus{}, management.SetHistory{}, management.SetMaintenance{}, management.TimeChange{},
-		management.SupportBundle{}, management.TableRows{}, management.Task{}, management.Traffic{}, management.TryPolicies{}, management.UndoPreview{},
-		management.UndoRequest{}, management.UndoResult{}, management.UndoStep{}, management.Undrop{}, management.UpdateKey{}, management.UpdatedKey{}, management.UpdateWarehouse{},
-		management.ValidatePolicies{}, management.Verification{}, management.Warehouse{}, management.WarehouseCredentials{},
-		management.WarehouseStatus{},
-		management.ChangeRestriction{}, management.Restriction{}, management.RestrictionChange{}, management.RestrictionList{}, management.NameSample{},
-		management.AdoptTable{}, management.Adoption{}, management.Forecast{}, management.MeasureUsage{}, management.TableForecast{},
-		management.Usage{}, management.UsageEntry{}, management.UnownedFiles{}, management.UnownedPrefix{}, management.Reclaimable{}, management.ReclaimableList{}, management.ReclaimableTotal{},
-		management.ChangeGrant{}, management.Grant{}, management.GrantChange{}, management.GrantHolder{}, management.GrantList{}, management.GrantPlace{},
-		management.RenamePreview{}, management.RevokeAll{}, management.Revocation{}, management.UserList{}, management.HolderAccess{}, management.AccessList{},
-		management.CreateJoinToken{}, management.JoinToken{}, management.JoinTokenList{}, management.NewJoinToken{}, management.PendingLogin{}, management.LoginToken{},
-		management.AddFolders{}, management.OutsideFolder{}, management.RegisterPreview{}, management.RegisterTable{}, management.ImportState{}, management.SnapshotList{},
+// schemaNames returns the names of the types whose schemas have one: the bodies of operations, and some of their parts.
+// Other types are described in place. Generated clients use the names, so they must not change.
+func schemaNames(routes []serve.Route) map[reflect.Type]string {
+	names := map[reflect.Type]string{}
+	for _, r := range routes {
+		for _, body := range []reflect.Type{r.Declaration.Request, r.Declaration.Response} {
+			if body != nil {
+				names[body] = body.Name()
+			}
+		}
+	}
+	for _, part := range []any{
+		management.Author{}, management.Change{}, management.ConsideredPolicy{}, management.Dropped{}, management.Grant{}, management.GrantHolder{},
+		management.GrantPlace{}, management.HolderAccess{}, management.JoinToken{}, management.MaintenanceResult{}, management.MaintenanceRun{}, management.Member{},
+		management.NameSample{}, management.OutsideFolder{}, management.PolicyProblem{}, management.PolicyRef{}, management.PolicyRestriction{}, management.Reclaimable{}, management.ReclaimableTotal{},
+		management.Report{}, management.Restriction{}, management.TableForecast{}, management.UndoStep{}, management.UnownedFiles{}, management.UnownedPrefix{},
+		management.UsageEntry{}, management.WarehouseCredentials{},
 	} {
-		types[reflect.TypeOf(value).Name()] = reflect.TypeOf(value)
+		names[reflect.TypeOf(part)] = reflect.TypeOf(part).Name()
 	}
 	for name, value := range (object{
 		"AuditRecord": management.AuditRecord{}, "AuditRecords": management.AuditList{}, "AuditResource": audit.Resource{},
@@ -51,9 +41,9 @@ func namedTypes() map[string]reflect.Type {
 		"Join": management.JoinRequest{}, "Keys": management.KeyList{}, "Members": management.MemberList{}, "Tasks": management.TaskList{},
 		"Transfer": management.TransferRequest{}, "Warehouses": management.WarehouseList{},
 	}) {
-		types[name] = reflect.TypeOf(value)
+		names[reflect.TypeOf(value)] = name
 	}
-	return types
+	return names
 }
 
 // direction is the way of a body. Requests may have unknown fields, and null for any pointer.
@@ -63,22 +53,24 @@ const inRequest, inAnswer direction = true, false
 
 // schemas derives JSON schemas from Go types. DESIGN.md lists the rules and the tags of fields.
 type schemas struct {
-	types map[string]reflect.Type
+	names map[reflect.Type]string
 	// named has the schemas that were referred to.
 	named object
 	// err is the first error.
 	err error
 }
 
-func newSchemas() *schemas { return &schemas{types: namedTypes(), named: object{}} }
+func newSchemas(routes []serve.Route) *schemas {
+	return &schemas{names: schemaNames(routes), named: object{}}
+}
 
-// refer returns a reference to a named schema. If the name has no type, openapi.yaml must have the schema.
-func (s *schemas) refer(name string, dir direction) object {
-	if t, ok := s.types[name]; ok && s.named[name] == nil {
-		s.named[name] = object{} // a type may contain itself
-		s.named[name] = s.ofStruct(t, dir)
+// content returns the member of a request or a response that describes its body. It is empty if the body is no
+// struct: openapi.yaml must have the member then.
+func (s *schemas) content(t reflect.Type, dir direction) object {
+	if t.Kind() != reflect.Struct {
+		return nil
 	}
-	return ref("schemas", name)
+	return object{"content": object{"application/json": object{"schema": s.ofType(t, dir)}}}
 }
 
 func (s *schemas) ofType(t reflect.Type, dir direction) object {
@@ -108,12 +100,15 @@ func (s *schemas) ofType(t reflect.Type, dir direction) object {
 	case reflect.Map:
 		return object{"type": "object", "additionalProperties": s.ofType(t.Elem(), dir)}
 	case reflect.Struct:
-		for name, named := range s.types {
-			if named == t {
-				return s.refer(name, dir)
-			}
+		name, ok := s.names[t]
+		if !ok {
+			return s.ofStruct(t, dir)
 		}
-		return s.ofStruct(t, dir)
+		if s.named[name] == nil {
+			s.named[name] = object{} // a type may contain itself
+			s.named[name] = s.ofStruct(t, dir)
+		}
+		return ref("schemas", name)
 	}
 	s.err = cmp.Or(s.err, fmt.Errorf("api: the type %s has no schema", t))
 	return object{}
@@ -135,11 +130,10 @@ func (s *schemas) ofStruct(t reflect.Type, dir direction) object {
 		if shared := f.Tag.Get("ref"); shared != "" {
 			schema = ref("schemas", shared)
 		}
-		var keywords object
-		if err := yaml.Unmarshal([]byte("{"+f.Tag.Get("schema")+"}"), &keywords); err != nil {
+		schema, err := withKeywords(schema, f.Tag.Get("schema"))
+		if err != nil {
 			s.err = cmp.Or(s.err, fmt.Errorf("api: the tag schema of %s.%s: %w", t, f.Name, err))
 		}
-		schema = merge(schema, keywords)
 		if boolTag(f, "nullable", f.Type.Kind() == reflect.Pointer && (dir == inRequest || !omitted)) {
 			schema = orNull(schema)
 		}
@@ -156,6 +150,13 @@ func (s *schemas) ofStruct(t reflect.Type, dir direction) object {
 		out["additionalProperties"] = false
 	}
 	return out
+}
+
+// withKeywords returns a schema with further keywords, which are given in YAML.
+func withKeywords(schema object, text string) (object, error) {
+	var keywords object
+	err := yaml.Unmarshal([]byte("{"+text+"}"), &keywords)
+	return merge(schema, keywords), err
 }
 
 // boolTag returns the value of a tag, or usual if the field lacks the tag.

@@ -10,12 +10,16 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz"
 )
 
 // Route is one operation. The tables of routes are the only place to add one: they
 // define the path and the right that it requires.
 type Route struct {
+	// Declaration is set by Bind. It is nil for the Iceberg protocol, which has its own description.
+	Declaration *management.Declaration
+
 	Method string
 	// Path has its parameters in braces, as in OpenAPI.
 	Path string
@@ -58,6 +62,17 @@ type Route struct {
 	// Timeout overrides Options.RequestTimeout if it is longer.
 	Timeout time.Duration
 	Handle  Handler
+}
+
+// Bind completes a route by the declaration of its operation.
+func Bind[Request, Response any](op management.Operation[Request, Response], r Route) Route {
+	d := &op.Declaration
+	r.Method, r.Path, r.Action, r.Body = d.Method, d.Path, authz.Action(d.Permission), d.Request != nil
+	r.Change, r.Operation, r.Declaration = d.Change != "", d.Change, d
+	for _, p := range d.Query {
+		r.Query = append(r.Query, p.Name)
+	}
+	return r
 }
 
 // Check is an authz.Operation for Call.Require, an authz.Action for Call.Authorize, or one of the constants. A read may

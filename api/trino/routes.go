@@ -8,6 +8,10 @@ import (
 	"errors"
 	"net/http"
 
+	"encoding/json"
+	"reflect"
+
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/cluster"
@@ -23,6 +27,12 @@ const (
 	pathRows  = "/trino/v1/rows"
 	pathMasks = "/trino/v1/masks"
 )
+
+var mappingQuery = []management.Parameter{
+	{Name: paramCatalogs, Required: true, Example: "lake=default", Description: "Trino's catalogs as CATALOG=WAREHOUSE, comma-separated."},
+	{Name: paramOthers, Description: "With `allow`, all users may do everything in Trino's other catalogs."},
+	{Name: paramApplies, Description: "Restricted tables are denied without `rows,masks`, which promises that Trino asks for both."},
+}
 
 // Options configure the routes.
 type Options struct {
@@ -43,15 +53,23 @@ type Options struct {
 
 // Routes returns the addresses for Trino.
 func Routes(opts Options) []serve.Route {
-	route := func(path string, answer func(*question) (any, error)) serve.Route {
-		return serve.Route{
-			Method: http.MethodPost, Path: path, Query: []string{paramCatalogs, paramOthers, paramApplies}, Body: true, BodyCost: bodyCost,
-			Action: authz.ActionDecideForUsers, Resource: func(*serve.Call) authz.Resource { return onCluster },
+	route := func(d management.Declaration, answer func(*question) (any, error)) serve.Route {
+		d.Tag, d.Method, d.Permission, d.Query = "trino", http.MethodPost, string(authz.ActionDecideForUsers), mappingQuery
+		d.Request, d.Response = reflect.TypeFor[json.RawMessage](), reflect.TypeFor[json.RawMessage]()
+		d.Returns, d.Errors = "The response.", map[int]string{404: "notFound"}
+		return serve.Bind(management.Operation[json.RawMessage, json.RawMessage]{Declaration: d}, serve.Route{
+			Resource: func(*serve.Call) authz.Resource { return onCluster }, BodyCost: bodyCost,
 			Handle: func(ctx context.Context, c *serve.Call) (*serve.Reply, error) { return opts.handle(ctx, c, answer) },
-		}
+		})
 	}
 	return []serve.Route{
-		route(pathAllow, (*question).allow), route(pathBatch, (*question).batch), route(pathRows, (*question).rows), route(pathMasks, (*question).masks),
+		route(management.Declaration{
+			ID: "trinoAllow", Path: pathAllow, Summary: "Decide whether a user of Trino may do something",
+			Description: "The responses for Trino are always linearizable. A node without `--trino-access-control` answers 404.",
+		}, (*question).allow),
+		route(management.Declaration{ID: "trinoBatch", Path: pathBatch, Summary: "Select the entries of a listing that a user of Trino may see"}, (*question).batch),
+		route(management.Declaration{ID: "trinoRows", Path: pathRows, Summary: "Return the row filters of a table for a user of Trino"}, (*question).rows),
+		route(management.Declaration{ID: "trinoMasks", Path: pathMasks, Summary: "Return the column masks of a table for a user of Trino"}, (*question).masks),
 	}
 }
 

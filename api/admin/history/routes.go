@@ -18,17 +18,17 @@ type API struct {
 // Routes returns the routes of the package.
 func (a *API) Routes() []serve.Route {
 	return []serve.Route{
-		route.Bind(management.OpListDropped, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory, Handle: a.listDropped}),
-		route.Bind(management.OpListReclaimable, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory, Handle: a.listReclaimable}),
-		route.Bind(management.OpUndrop, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.OpRestore), Targets: undropped, Handle: a.undrop}),
-		route.Bind(management.OpPurgeNow, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.OpPurge), Targets: purged, Handle: a.purgeNow}),
-		route.Bind(management.OpPreviewUndo, serve.Route{Resource: route.OnWarehouse, Store: true, Checks: serve.ChecksHistory, Timeout: undoTimeout, Handle: a.previewUndo}),
-		route.Bind(management.OpUndo, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory, Targets: undone, Timeout: undoTimeout, Handle: a.undo}),
-		route.Bind(management.OpTableHistory, serve.Route{Resource: route.OnTable, Handle: a.tableHistory}),
-		route.Bind(management.OpListSnapshots, serve.Route{Resource: route.OnTable, Handle: a.listSnapshots}),
-		route.Bind(management.OpListChanges, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory, Handle: a.listChanges}),
-		route.Bind(management.OpShowHistory, serve.Route{Resource: route.OnCluster, Handle: a.showHistory}),
-		route.Bind(management.OpSetHistory, serve.Route{Resource: route.OnCluster, Handle: a.setHistory}),
-		route.Bind(management.OpForgetHistory, serve.Route{Resource: route.OnCluster, Timeout: undoTimeout, Handle: a.forgetHistory}),
+		serve.Bind(management.OpListDropped, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory, Handle: a.listDropped}),
+		serve.Bind(management.OpListReclaimable, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory, Handle: a.listReclaimable}),
+		serve.Bind(management.OpUndrop, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.OpRestore), Targets: undropped, Handle: a.undrop}),
+		serve.Bind(management.OpPurgeNow, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.OpPurge), Targets: purged, Handle: a.purgeNow}),
+		serve.Bind(management.OpPreviewUndo, serve.Route{Resource: route.OnWarehouse, Store: true, Checks: serve.ChecksHistory, Timeout: undoTimeout, Handle: a.previewUndo}),
+		serve.Bind(management.OpUndo, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory, Targets: undone, Timeout: undoTimeout, Handle: a.undo}),
+		serve.Bind(management.OpTableHistory, serve.Route{Resource: route.OnTable, Handle: a.tableHistory}),
+		serve.Bind(management.OpListSnapshots, serve.Route{Resource: route.OnTable, Handle: a.listSnapshots}),
+		serve.Bind(management.OpListChanges, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory, Handle: a.listChanges}),
+		serve.Bind(management.OpShowHistory, serve.Route{Resource: route.OnCluster, Handle: a.showHistory}),
+		serve.Bind(management.OpSetHistory, serve.Route{Resource: route.OnCluster, Handle: a.setHistory}),
+		serve.Bind(management.OpForgetHistory, serve.Route{Resource: route.OnCluster, Timeout: undoTimeout, Handle: a.forgetHistory}),
 	}
 }

@@ -22,26 +22,26 @@ type API struct {
 // Routes returns the routes of the package.
 func (a *API) Routes() []serve.Route {
 	return []serve.Route{
-		route.Bind(management.OpVerifyTable, serve.Route{Resource: route.OnTable, Store: true, Timeout: route.VerifyTimeout, Handle: a.verifyTable}),
-		route.Bind(management.OpRebuildTable, serve.Route{Resource: route.OnTable, Handle: a.rebuildTable}),
-		route.Bind(management.OpListFolders, serve.Route{Resource: route.OnTable, Handle: a.listFolders}),
+		serve.Bind(management.OpVerifyTable, serve.Route{Resource: route.OnTable, Store: true, Timeout: route.VerifyTimeout, Handle: a.verifyTable}),
+		serve.Bind(management.OpRebuildTable, serve.Route{Resource: route.OnTable, Handle: a.rebuildTable}),
+		serve.Bind(management.OpListFolders, serve.Route{Resource: route.OnTable, Handle: a.listFolders}),
 		// A commit can give the table the same directories, by a property.
-		route.Bind(management.OpAddFolders, serve.Route{Resource: route.OnTable, Needs: authz.OpUpdate, Handle: a.addFolders}),
-		route.Bind(management.OpShowTableOrigin, serve.Route{Resource: route.OnTable, Store: true, Handle: a.showTableOrigin}),
-		route.Bind(management.OpShowViewOrigin, serve.Route{Resource: onView, Store: true, Handle: a.showViewOrigin}),
-		route.Bind(management.OpPreviewRegister, serve.Route{Resource: route.OnNamespace, Store: true, Sensitive: true, Checks: serve.Check(authz.OpRegister), Timeout: registerTimeout, Handle: a.previewRegister}),
-		route.Bind(management.OpRegisterTableWithFolders, serve.Route{Resource: route.OnNamespace, Checks: serve.Check(authz.OpRegister), Targets: registeredTable, Timeout: registerTimeout, Handle: a.registerTable}),
+		serve.Bind(management.OpAddFolders, serve.Route{Resource: route.OnTable, Needs: authz.OpUpdate, Handle: a.addFolders}),
+		serve.Bind(management.OpShowTableOrigin, serve.Route{Resource: route.OnTable, Store: true, Handle: a.showTableOrigin}),
+		serve.Bind(management.OpShowViewOrigin, serve.Route{Resource: onView, Store: true, Handle: a.showViewOrigin}),
+		serve.Bind(management.OpPreviewRegister, serve.Route{Resource: route.OnNamespace, Store: true, Sensitive: true, Checks: serve.Check(authz.OpRegister), Timeout: registerTimeout, Handle: a.previewRegister}),
+		serve.Bind(management.OpRegisterTableWithFolders, serve.Route{Resource: route.OnNamespace, Checks: serve.Check(authz.OpRegister), Targets: registeredTable, Timeout: registerTimeout, Handle: a.registerTable}),
 		// Another table can claim a released directory and read its files, as after a drop.
-		route.Bind(management.OpReleaseFolder, serve.Route{Resource: route.OnTable, Needs: authz.OpDrop, Handle: a.releaseFolder}),
-		route.Bind(management.OpListTables, serve.Route{Resource: route.OnNamespace, Handle: a.listOverviews(authz.KindTable)}),
-		route.Bind(management.OpListViews, serve.Route{Resource: route.OnNamespace, Handle: a.listOverviews(authz.KindView)}),
-		route.Bind(management.OpShowEffectiveProperties, serve.Route{Resource: route.OnTable, Handle: a.showEffectiveProperties}),
-		route.Bind(management.OpPreviewRows, serve.Route{Resource: route.OnTable, Store: true, Handle: a.previewRows}),
-		route.Bind(management.OpListReports, serve.Route{Resource: route.OnTable, Handle: a.listReports}),
-		route.Bind(management.OpGetLabels, serve.Route{Resource: onLabelled, ByBody: true, Handle: a.getLabels}),
-		route.Bind(management.OpChangeLabels, serve.Route{Resource: onLabelled, ByBody: true, Checks: serve.Check(authz.ActionManageLabels), Handle: a.changeLabels}),
-		route.Bind(management.OpRemoveLabels, serve.Route{Resource: onLabelled, ByBody: true, Checks: serve.Check(authz.ActionManageLabels), Handle: a.removeLabels}),
+		serve.Bind(management.OpReleaseFolder, serve.Route{Resource: route.OnTable, Needs: authz.OpDrop, Handle: a.releaseFolder}),
+		serve.Bind(management.OpListTables, serve.Route{Resource: route.OnNamespace, Handle: a.listOverviews(authz.KindTable)}),
+		serve.Bind(management.OpListViews, serve.Route{Resource: route.OnNamespace, Handle: a.listOverviews(authz.KindView)}),
+		serve.Bind(management.OpShowEffectiveProperties, serve.Route{Resource: route.OnTable, Handle: a.showEffectiveProperties}),
+		serve.Bind(management.OpPreviewRows, serve.Route{Resource: route.OnTable, Store: true, Handle: a.previewRows}),
+		serve.Bind(management.OpListReports, serve.Route{Resource: route.OnTable, Handle: a.listReports}),
+		serve.Bind(management.OpGetLabels, serve.Route{Resource: onLabelled, ByBody: true, Handle: a.getLabels}),
+		serve.Bind(management.OpChangeLabels, serve.Route{Resource: onLabelled, ByBody: true, Checks: serve.Check(authz.ActionManageLabels), Handle: a.changeLabels}),
+		serve.Bind(management.OpRemoveLabels, serve.Route{Resource: onLabelled, ByBody: true, Checks: serve.Check(authz.ActionManageLabels), Handle: a.removeLabels}),
 		// Each principal may search. The result only has hits that the principal may load.
-		route.Bind(management.OpSearch, serve.Route{Resource: route.OnCluster, ByBody: true, Handle: a.search}),
+		serve.Bind(management.OpSearch, serve.Route{Resource: route.OnCluster, ByBody: true, Handle: a.search}),
 	}
 }

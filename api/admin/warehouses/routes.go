@@ -24,27 +24,27 @@ type API struct {
 // Routes returns the routes of the package.
 func (a *API) Routes() []serve.Route {
 	return []serve.Route{
-		route.Bind(management.OpListWarehouses, serve.Route{Resource: route.OnCluster, Handle: a.listWarehouses}),
-		route.Bind(management.OpCreateWarehouse, serve.Route{Resource: route.OnCluster, Checks: serve.Check(authz.OpCreate), Targets: createdWarehouse, Handle: a.createWarehouse}),
-		route.Bind(management.OpShowWarehouse, serve.Route{Resource: route.OnWarehouse, Handle: a.showWarehouse}),
-		route.Bind(management.OpUpdateWarehouse, serve.Route{Resource: route.OnWarehouse, Handle: a.updateWarehouse}),
-		route.Bind(management.OpDeleteWarehouse, serve.Route{Resource: route.OnWarehouse, Handle: a.deleteWarehouse}),
+		serve.Bind(management.OpListWarehouses, serve.Route{Resource: route.OnCluster, Handle: a.listWarehouses}),
+		serve.Bind(management.OpCreateWarehouse, serve.Route{Resource: route.OnCluster, Checks: serve.Check(authz.OpCreate), Targets: createdWarehouse, Handle: a.createWarehouse}),
+		serve.Bind(management.OpShowWarehouse, serve.Route{Resource: route.OnWarehouse, Handle: a.showWarehouse}),
+		serve.Bind(management.OpUpdateWarehouse, serve.Route{Resource: route.OnWarehouse, Handle: a.updateWarehouse}),
+		serve.Bind(management.OpDeleteWarehouse, serve.Route{Resource: route.OnWarehouse, Handle: a.deleteWarehouse}),
 		// The response has no location, which would need the permission ShowWarehouse.
-		route.Bind(management.OpShowConnection, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksNothing, Handle: a.showConnection}),
-		route.Bind(management.OpShowWarehouseStatus, serve.Route{Resource: route.OnWarehouse, Handle: a.showWarehouseStatus}),
+		serve.Bind(management.OpShowConnection, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksNothing, Handle: a.showConnection}),
+		serve.Bind(management.OpShowWarehouseStatus, serve.Route{Resource: route.OnWarehouse, Handle: a.showWarehouseStatus}),
 
-		route.Bind(management.OpMaintainTable, serve.Route{Resource: route.OnTable, Handle: a.maintainTable}),
-		route.Bind(management.OpShowMaintenanceTask, serve.Route{Resource: route.OnTable, Handle: a.showMaintenanceTask}),
-		route.Bind(management.OpAdoptTable, serve.Route{Resource: route.OnTable, Handle: a.adoptTable}),
+		serve.Bind(management.OpMaintainTable, serve.Route{Resource: route.OnTable, Handle: a.maintainTable}),
+		serve.Bind(management.OpShowMaintenanceTask, serve.Route{Resource: route.OnTable, Handle: a.showMaintenanceTask}),
+		serve.Bind(management.OpAdoptTable, serve.Route{Resource: route.OnTable, Handle: a.adoptTable}),
 		// The handler checks the permission on each warehouse and on each table.
-		route.Bind(management.OpShowUsage, serve.Route{Resource: route.OnCluster, ByBody: true, Checks: serve.ChecksHistory, Handle: a.showUsage}),
-		route.Bind(management.OpMeasureUsage, serve.Route{Resource: route.OnWarehouse, Handle: a.measureUsage}),
-		route.Bind(management.OpShowMeasurement, serve.Route{Resource: route.OnWarehouse, Handle: a.showMeasurement}),
-		route.Bind(management.OpShowForecast, serve.Route{Resource: route.OnWarehouse, Handle: a.showForecast}),
-		route.Bind(management.OpShowMaintenance, serve.Route{Resource: route.OnCluster, Handle: a.showMaintenance}),
-		route.Bind(management.OpShowOwnMaintenance, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionListTasks), Handle: a.showOwnMaintenance}),
-		route.Bind(management.OpSetMaintenance, serve.Route{Resource: route.OnCluster, Handle: a.setMaintenance}),
+		serve.Bind(management.OpShowUsage, serve.Route{Resource: route.OnCluster, ByBody: true, Checks: serve.ChecksHistory, Handle: a.showUsage}),
+		serve.Bind(management.OpMeasureUsage, serve.Route{Resource: route.OnWarehouse, Handle: a.measureUsage}),
+		serve.Bind(management.OpShowMeasurement, serve.Route{Resource: route.OnWarehouse, Handle: a.showMeasurement}),
+		serve.Bind(management.OpShowForecast, serve.Route{Resource: route.OnWarehouse, Handle: a.showForecast}),
+		serve.Bind(management.OpShowMaintenance, serve.Route{Resource: route.OnCluster, Handle: a.showMaintenance}),
+		serve.Bind(management.OpShowOwnMaintenance, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionListTasks), Handle: a.showOwnMaintenance}),
+		serve.Bind(management.OpSetMaintenance, serve.Route{Resource: route.OnCluster, Handle: a.setMaintenance}),
 		// The changes of a worker are those of a task, which has its own author.
-		route.Bind(management.OpExchangeWithWorker, serve.Route{Resource: route.OnCluster, Store: true, Handle: a.exchangeWithWorker}),
+		serve.Bind(management.OpExchangeWithWorker, serve.Route{Resource: route.OnCluster, Store: true, Handle: a.exchangeWithWorker}),
 	}
 }
