@@ -1,6 +1,3 @@
-// Package client calls a floeberg cluster over HTTP for the command line. It knows
-// several nodes and tries the next one if one does not answer. It never repeats a
-// change that may have been made.
 package client
 
 import (

@@ -35,7 +35,7 @@ type Declaration struct {
 	// Returns describes the response. Its Status is 200 by default, or 204 without a body.
 	Returns string
 	Status  int
-	// Index is true if the response has a log index although the operation works without a leader.
+	// Index is true if an operation on the cluster itself returns a log index. Other operations always may.
 	Index bool
 	// Errors adds or replaces the description of a status, by the name of a component.
 	Errors map[int]string

@@ -133,17 +133,22 @@ func TestHomes(t *testing.T) {
 	}
 }
 
-// TestClient checks that the client of the commands imports no other package of
-// the module than the declarations: it must be able to talk to a server of another version.
+// TestClient checks that a program with the Go API links no server: no Raft, Pebble, Cedar or Gin. The client must also
+// be able to talk to a server of another version.
 func TestClient(t *testing.T) {
 	t.Parallel()
-	p, ok := packages(t)[module+"/api/client"]
-	if !ok {
-		t.Fatal("the package api/client is missing")
-	}
-	for _, dep := range p.Imports {
-		if roomOf(dep) != "" && dep != module+"/api/management" {
-			t.Errorf("the client depends on %s", dep)
+	all := packages(t)
+	own := ours("api/management", "api/jsonbody", "ops/audit", "ops/backup/record")
+	others := append(ours("internal/base"), "github.com/google/uuid", "golang.org/x/oauth2", "golang.org/x/sys")
+	for _, path := range ours("api/client", "api/management") {
+		p, ok := all[path]
+		if !ok {
+			t.Fatalf("the package %s is missing", path)
+		}
+		for _, dep := range p.Deps {
+			if !all[dep].Standard && !slices.Contains(own, dep) && !belowAny(dep, others) {
+				t.Errorf("%s depends on %s", path, dep)
+			}
 		}
 	}
 }
