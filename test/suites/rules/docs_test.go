@@ -7,16 +7,19 @@ import (
 	"testing"
 )
 
-// TestDesignPage checks that the picture in DESIGN.md shows each room, and that the page links to each other DESIGN.md.
+// TestDesignPage checks that the tree in DESIGN.md shows the top-level packages in the order of their imports, and
+// that the page links to each other DESIGN.md.
 func TestDesignPage(t *testing.T) {
 	t.Parallel()
 	page := read(t, "DESIGN.md")
-	_, picture, _ := strings.Cut(page, "```text")
-	picture, _, _ = strings.Cut(picture, "```")
-	for _, r := range rooms {
-		if !regexp.MustCompile(" " + r.name + "[ :.\n]").MatchString(picture) {
-			t.Errorf("DESIGN.md: add the room %s to the picture", r.name)
+	_, tree, _ := strings.Cut(page, "```text")
+	tree, _, _ = strings.Cut(tree, "```")
+	for _, p := range topPackages {
+		at := regexp.MustCompile("\n" + p.name + "[ /]").FindStringIndex(tree)
+		if at == nil {
+			t.Fatalf("DESIGN.md: add the package %s to the tree, in the order of topPackages", p.name)
 		}
+		tree = tree[at[1]:]
 	}
 	for path := range product(t) {
 		design := strings.TrimPrefix(path, module+"/") + "/DESIGN.md"

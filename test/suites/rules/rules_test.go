@@ -67,9 +67,9 @@ const forTests = module + "/test"
 // below reports whether path is the package pkg or below it.
 func below(path, pkg string) bool { return path == pkg || strings.HasPrefix(path, pkg+"/") }
 
-// roomOf returns the room of a package: "test" for packages that only tests use, and "" for other modules. A room is a
-// folder at the top of the module or of internal, with all packages below it.
-func roomOf(path string) string {
+// topPackageOf returns the top-level package of a package: "test" for packages that only tests use, and "" for other
+// modules.
+func topPackageOf(path string) string {
 	path, ours := strings.CutPrefix(path, module+"/")
 	if !ours {
 		return ""
@@ -85,7 +85,7 @@ func roomOf(path string) string {
 func product(t *testing.T) map[string]pkg {
 	t.Helper()
 	all := maps.Clone(packages(t))
-	maps.DeleteFunc(all, func(path string, _ pkg) bool { return roomOf(path) == "" || roomOf(path) == "test" })
+	maps.DeleteFunc(all, func(path string, _ pkg) bool { return topPackageOf(path) == "" || topPackageOf(path) == "test" })
 	return all
 }
 
@@ -159,14 +159,14 @@ func TestFormat(t *testing.T) {
 	t.Parallel()
 	all := packages(t)
 	for path, p := range all {
-		if roomOf(path) != "internal/iceberg" {
+		if topPackageOf(path) != "internal/iceberg" {
 			continue
 		}
 		for _, imported := range p.Imports {
 			codec := belowAny(path, []string{module + "/internal/iceberg/manifest", module + "/internal/iceberg/rows"}) && below(imported, "github.com/klauspost/compress")
 			forRows := belowAny(imported, []string{"github.com/parquet-go", "github.com/RoaringBitmap"}) // TestHomes limits them to one package
 			jsontext := imported == "github.com/go-json-experiment/json/jsontext"
-			if !all[imported].Standard && !codec && !forRows && !jsontext && roomOf(imported) != "internal/iceberg" {
+			if !all[imported].Standard && !codec && !forRows && !jsontext && topPackageOf(imported) != "internal/iceberg" {
 				t.Errorf("%s imports %s: the format needs the standard library only", path, imported)
 			}
 		}

@@ -6,20 +6,21 @@ import (
 	"testing"
 )
 
-// anyRoom stands for all rooms below.
-const anyRoom = "*"
+// anyBelow stands for all top-level packages below.
+const anyBelow = "*"
 
-type room struct {
+// topPackage is a directory at the top of the module or of internal, with all packages below it.
+type topPackage struct {
 	name string
-	// imports has the rooms that its packages import themselves, besides internal/base.
+	// imports has the top-level packages that it imports directly, besides internal/base.
 	imports string
 }
 
-// rooms is the order of the rooms, from the top. A room imports only rooms below it, so there is no circle.
-var rooms = []room{
+// topPackages lists the top-level packages in order. Each imports only those below it, so there is no cycle.
+var topPackages = []topPackage{
 	{"cmd", "internal/app internal/install api internal/config ops authz internal/inherit internal/secret internal/storage internal/iceberg internal/datadir"},
-	{"internal/app", anyRoom},
-	{"internal/install", anyRoom},
+	{"internal/app", anyBelow},
+	{"internal/install", anyBelow},
 	{"ui", "api ops authz"},
 	{"api", "internal/maintenance internal/catalog ops authz internal/tasks internal/warehouse internal/inherit internal/secret internal/ledger cluster fsm internal/storage internal/iceberg"},
 	{"internal/config", "internal/maintenance ops authz internal/secret cluster internal/storage"},
@@ -43,45 +44,47 @@ var rooms = []room{
 	{"deploy", ""},
 }
 
-// TestRooms checks that the imports between rooms are exactly those of the list.
-func TestRooms(t *testing.T) {
+// TestImportOrder checks that the imports between top-level packages are exactly those of the list.
+func TestImportOrder(t *testing.T) {
 	t.Parallel()
-	level := func(name string) int { return slices.IndexFunc(rooms, func(r room) bool { return r.name == name }) }
+	level := func(name string) int {
+		return slices.IndexFunc(topPackages, func(p topPackage) bool { return p.name == name })
+	}
 	used := map[[2]string]bool{}
 	for path, p := range product(t) {
-		from := roomOf(path)
+		from := topPackageOf(path)
 		if level(from) < 0 {
-			t.Errorf("%s is in no room: move it below one, or add %s to rooms", path, from)
+			t.Errorf("%s is in no top-level package: move it below one, or add %s to topPackages", path, from)
 			continue
 		}
 		imports := p.Imports
 		if from == "cluster" { // its tests, too, replicate bytes whose meaning they don't know
 			tests := slices.Concat(p.TestImports, p.XTestImports)
-			imports = append(slices.DeleteFunc(tests, func(path string) bool { return roomOf(path) == "test" }), imports...)
+			imports = append(slices.DeleteFunc(tests, func(path string) bool { return topPackageOf(path) == "test" }), imports...)
 		}
-		allowed := strings.Fields(rooms[level(from)].imports)
+		allowed := strings.Fields(topPackages[level(from)].imports)
 		for _, imported := range imports {
-			to := roomOf(imported)
+			to := topPackageOf(imported)
 			used[[2]string{from, to}] = true
 			switch {
 			case to == "" || to == from || to == "internal/base":
 			case level(to) < level(from):
 				t.Errorf("%s imports %s, which is not below it", path, imported)
-			case !slices.Contains(allowed, to) && !slices.Contains(allowed, anyRoom):
-				t.Errorf("%s imports %s: rooms does not allow %s to import %s", path, imported, from, to)
+			case !slices.Contains(allowed, to) && !slices.Contains(allowed, anyBelow):
+				t.Errorf("%s imports %s: topPackages does not allow %s to import %s", path, imported, from, to)
 			}
 		}
 	}
-	for _, r := range rooms {
-		for to := range strings.FieldsSeq(r.imports) {
-			if to != anyRoom && !used[[2]string{r.name, to}] {
-				t.Errorf("%s does not import %s any more: remove it from rooms", r.name, to)
+	for _, p := range topPackages {
+		for to := range strings.FieldsSeq(p.imports) {
+			if to != anyBelow && !used[[2]string{p.name, to}] {
+				t.Errorf("%s does not import %s any more: remove it from topPackages", p.name, to)
 			}
 		}
 	}
 }
 
-// banned lists the walls inside and between rooms that the list of rooms does not show: the packages in a folder must
+// banned lists the forbidden imports that topPackages does not show: the packages in a directory must
 // not import others themselves.
 var banned = []struct {
 	folder  string
