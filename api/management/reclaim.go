@@ -19,7 +19,7 @@ type Reclaimable struct {
 	AgeSeconds  int64     `json:"age_seconds" doc:"The time since the drop, by the cluster's clock."`
 	By          Author    `json:"by"`
 	Bytes       int64     `json:"bytes" doc:"The size of its files as far as it is known, or 0. A measurement of the warehouse updates it."`
-	Undroppable bool      `json:"undroppable" doc:"True while an undrop can bring it back."`
+	Undroppable bool      `json:"can_undrop" doc:"True while an undrop can bring it back."`
 	Exempt      string    `json:"exempt,omitempty" doc:"Why others may need its files, so that floeberg reclaim leaves it out."`
 }
 

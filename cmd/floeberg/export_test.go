@@ -73,7 +73,7 @@ func TestPurgeOfAnEarlierDropSparesAnUnregisteredTable(t *testing.T) {
 	register("again")
 	n.says(t, exitDone, "table unregister a.again --yes")
 
-	n.says(t, exitFailed, "table drop a.t --purge --now --yes", "unregistered, so another catalog may need its files", "--force")
+	n.says(t, exitFailed, "table drop a.t --purge --now --yes", "it was registered again after this drop")
 	n.says(t, exitDone, "table drop a.other --purge --now --yes")
-	n.says(t, exitDone, "table drop a.t --purge --now --force --yes")
+	n.says(t, exitFailed, "table drop a.t --purge --now --force --yes", "it was registered again after this drop")
 }

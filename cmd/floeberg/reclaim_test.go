@@ -35,7 +35,7 @@ func TestReclaimPurgesDroppedTables(t *testing.T) {
 	var left struct {
 		Tables []struct {
 			Path        []string `json:"path"`
-			Undroppable bool     `json:"undroppable"`
+			Undroppable bool     `json:"can_undrop"`
 		} `json:"tables"`
 	}
 	n.asJSON(t, &left, "reclaim", "--older-than", "0s", "--dry-run")
