@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -91,6 +92,7 @@ func TestShortcutsShowWhatTheFullDecisionShows(t *testing.T) {
 		l.do(200, "POST", "/v1/default/namespaces", client.Object{"namespace": levels(from + ".empty")})
 		l.doAs("ann", 204, "DELETE", "/v1/default/namespaces/"+strings.Join(levels(from+".empty"), "%1F"), nil)
 	}
+	age := regexp.MustCompile(`"age_seconds":\d+`) // grows between two requests
 	shown := func() (all []any) {
 		events, _ := l.feed("ann", "default", client.Object{})
 		all = append(all, fmt.Sprint(typesOf(events)))
@@ -100,7 +102,7 @@ func TestShortcutsShowWhatTheFullDecisionShows(t *testing.T) {
 		for _, path := range []string{
 			ownPath + "/dropped", ownPath + "/reclaimable", ownPath + "/dropped?kind=view", ownPath + "/dropped?kind=namespace", ownPath + "/maintenance", usagePath, "/management/v1/search?q=n",
 		} {
-			all = append(all, l.doAs("ann", 200, "GET", path, nil).Body.String())
+			all = append(all, age.ReplaceAllString(l.doAs("ann", 200, "GET", path, nil).Body.String(), ""))
 		}
 		for _, path := range []string{ownPath + "/changes", usagePath} {
 			viewAs := l.ask("admin", "GET", path, "")

@@ -305,20 +305,18 @@ func TestEventCountLeavesOutHiddenTables(t *testing.T) {
 	}
 }
 
-func TestWaitingPurgeEndsWithItsWarehouse(t *testing.T) {
+func TestWarehouseStaysWhileAPurgeWaits(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)
-	create := client.Object{"name": "w", "root": l.Made() + "/w"}
-	l.do(200, "POST", "/management/v1/warehouses", create)
+	l.do(200, "POST", "/management/v1/warehouses", client.Object{"name": "w", "root": l.Made() + "/w"})
 	l.do(200, "PATCH", "/management/v1/warehouses/w", client.Object{"purge_delay_seconds": 60})
 	l.do(200, "POST", "/v1/w/namespaces", client.Object{"namespace": levels("n")})
 	l.do(200, "POST", "/v1/w/namespaces/n/tables", `{"name":"t","schema":`+column+`}`)
 	l.do(204, "DELETE", "/v1/w/namespaces/n/tables/t?purgeRequested=true", nil)
 	l.do(204, "DELETE", "/v1/w/namespaces/n", nil)
-	l.do(204, "DELETE", "/management/v1/warehouses/w", nil)
-	l.do(200, "POST", "/management/v1/warehouses", create)
-	if l.pass(time.Hour); l.purges() != 0 {
-		t.Error("the files of an earlier warehouse are purged")
+	l.refused(409, "purge", "DELETE", "/management/v1/warehouses/w", nil)
+	if l.pass(time.Hour); l.purges() != 1 {
+		t.Errorf("%d purges, want the one that waited", l.purges())
 	}
 }
 
