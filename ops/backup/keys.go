@@ -66,7 +66,7 @@ func parseKeys(data []byte) (*Keys, error) {
 
 func (k *Keys) add(line string) error {
 	if !strings.HasPrefix(line, "AGE-SECRET-KEY-") {
-		found, err := age.ParseRecipients(strings.NewReader(line))
+		found, err := age.ParseRecipients(strings.NewReader(line)) //nolint:staticcheck // the X25519 recipients of existing key files must keep working
 		if err != nil {
 			return err
 		}
@@ -134,7 +134,7 @@ func (k *Keys) Decrypt(r io.Reader) (io.Reader, error) {
 
 // NewKey generates a key. It returns the content of a key file and the recipient.
 func NewKey() (file, recipient string, err error) {
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateX25519Identity() //nolint:staticcheck // a rotation adds the key to existing X25519 keys, which a post-quantum key can't be combined with
 	if err != nil {
 		return "", "", fmt.Errorf("%w: %w", ErrKey, err)
 	}
