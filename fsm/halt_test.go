@@ -134,7 +134,7 @@ func TestHaltPanicsByDefault(t *testing.T) {
 			t.Errorf("panicked with %q", reason)
 		}
 	}()
-	m.Apply(&raft.Log{Index: 1, Term: 1, Type: raft.LogCommand, Data: []byte{9}})
+	m.Apply(&raft.Log{Index: 1, Term: 1, Type: raft.LogCommand, Data: []byte{byte(newestTested + 1)}})
 	t.Error("went on")
 }
 

@@ -298,7 +298,7 @@ func TestReplay(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer closeMachine(t, m)
-	if err := m.Replay([]fsm.Entry{{Index: 1, Term: 1, Type: entries[0].Type, Data: []byte{9}}}); !errors.Is(err, command.ErrUnknownCommand) {
+	if err := m.Replay([]fsm.Entry{{Index: 1, Term: 1, Type: entries[0].Type, Data: []byte{byte(newestTested + 1)}}}); !errors.Is(err, command.ErrUnknownCommand) {
 		t.Errorf("an entry of another program: %v", err)
 	}
 }
