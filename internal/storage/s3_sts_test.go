@@ -131,8 +131,8 @@ func TestCredentialsAreLimitedToTheGrant(t *testing.T) {
 	if policy := f.asked[1].Get("Policy"); strings.Contains(policy, "Put") || strings.Contains(policy, "Delete") {
 		t.Errorf("who may only read gets %s", policy)
 	}
-	// A policy that is too long is not shortened, and a bucket is no folder.
-	for says, location := range map[string]string{"characters": "s3://lake/" + strings.Repeat("x/", 500) + "t", "a folder": "s3://lake"} {
+	// A policy that is too long is not shortened, and a bucket is not a prefix.
+	for says, location := range map[string]string{"characters": "s3://lake/" + strings.Repeat("x/", 500) + "t", "a prefix": "s3://lake"} {
 		_, err = issuer.Issue(t.Context(), storage.Grant{Locations: []string{location}})
 		if err == nil || !strings.Contains(err.Error(), says) || len(f.asked) != 2 {
 			t.Errorf("got %v after %d requests, want %q", err, len(f.asked), says)
