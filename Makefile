@@ -68,7 +68,9 @@ test: format build ## Run go vet, the unit tests, and three real nodes with a ki
 	$(PROCESS_TEST) ./test/suites/failover -run '$(KILLED)'
 	@echo 'make test passed. make test-all runs all that CI runs (see test/README.md).'
 
+# The linter's cache names files by their absolute paths, so checkouts that shared it would report each other's findings.
 .PHONY: lint
+lint: export GOLANGCI_LINT_CACHE := $(FLOEBERG_TOOLS)/lint-cache/$(firstword $(shell pwd | cksum))
 lint: generated assigned ## Run the linters, and check the generated code and the workflows; needs git and micromamba
 	@linter=$$(test/tools/golangci-lint.sh); "$$linter" run --allow-parallel-runners ./...
 	@linter=$$(test/tools/actionlint.sh); "$$linter" .github/workflows/*.yml
