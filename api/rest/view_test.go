@@ -41,11 +41,11 @@ func newQuery(sql string) string {
 
 func locationOf(t testing.TB, w *httptest.ResponseRecorder) string {
 	t.Helper()
-	location := decode[loaded](t, w).MetadataLocation
-	if location == nil {
-		t.Fatalf("no metadata location: %s", w.Body)
+	if location := decode[loaded](t, w).MetadataLocation; location != nil {
+		return *location
 	}
-	return *location
+	t.Fatalf("no metadata location: %s", w.Body)
+	return ""
 }
 
 func TestViewLifecycle(t *testing.T) {

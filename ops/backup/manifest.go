@@ -13,7 +13,9 @@ import (
 // manifestFormat is increased when older programs could no longer restore by a manifest.
 const manifestFormat = 1
 
-// Manifest and the other types that clients share are declared in package record.
+// The types that clients share are declared in package record.
+//
+//nolint:revive // aliases; record documents each type
 type (
 	Manifest        = record.Manifest
 	Member          = record.Member
