@@ -17,8 +17,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestDropsFromBeforeClaims follows each kind of drop from release 0.5, which had no index of claims, into this version.
-func TestDropsFromBeforeClaims(t *testing.T) {
+// TestUpgradeKeepsEachKindOfDrop follows each kind of drop from release 0.5, which had no index of claims, into this version.
+func TestUpgradeKeepsEachKindOfDrop(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
 	release, err := cluster.FindRelease("0.5")
@@ -233,8 +233,16 @@ func checkConverted(d *oldDrops) {
 
 	d.run("table drop " + d.ns + ".replaced --purge --now --yes")
 	d.awaitPurge("replaced")
+	// Release 0.5 did not record whether a plain drop was Trino's unregister_table, so reclaim only lists these.
 	d.run(reclaim + " --yes")
-	d.awaitPurge("plain")
-	d.awaitPurge("masked")
+	d.wantKept()
+	for _, name := range []string{"plain", "masked"} {
+		asJSON(t, &dropped, d.cluster.Nodes[0].URL, "table", "list", d.ns, "--dropped")
+		if got := management.NewestDropped(dropped, []string{d.ns, name}); got == nil || got.Purge != "none" {
+			t.Errorf("after reclaim, the dropped table %s is %+v, want no purge", name, got)
+		}
+		d.run("table drop " + d.ns + "." + name + " --purge --now --yes")
+		d.awaitPurge(name)
+	}
 	d.wantKept()
 }
