@@ -21,7 +21,7 @@ func allFolders(rec *state.Table) []*state.Folder {
 	return append([]*state.Folder{{Location: rec.Location}}, rec.Folders...)
 }
 
-// describe returns the facts that decide who may read a table. A damaged table has no columns.
+// describe returns a table's name, labels and columns, for permission checks. A damaged table has no columns.
 func (p *plan) describe(warehouse string, o *object) *state.Claim {
 	id := o.path.Identifier()
 	c := &state.Claim{Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name, Labels: o.labels}

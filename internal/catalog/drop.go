@@ -40,8 +40,8 @@ func (p *plan) release(o *object) {
 	p.OnApplied(func(ledger.Result) { p.core.cache.Remove(id) })
 }
 
-// erase deletes what the state has under the id of an object that has ended. Its last name and labels still decide who may
-// see it in the history. keepsUnused leaves the records of a table's unused files to its purge.
+// erase deletes the records under the id of an object that has ended. Its last name and labels still determine its
+// visibility in the history. keepsUnused leaves the records of a table's unused files to its purge.
 func (p *plan) erase(o *object, keepsUnused bool) error {
 	if o.kind == NamespaceObject {
 		return nil

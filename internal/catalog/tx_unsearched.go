@@ -11,7 +11,7 @@ import (
 type Unsearched struct {
 	Name   Identifier
 	Record *state.Table
-	// Revision is that of its record, and Left is true if it is not in the catalog.
+	// Revision is the revision of the table's record. Left is true if the table is not in the catalog.
 	Revision uint64
 	Left     bool
 	// Whole is true if all its snapshots are to be read.

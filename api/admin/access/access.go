@@ -87,7 +87,7 @@ func (a *API) listAccess(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	return serve.JSON(list.Index, out)
 }
 
-// remainingAccess returns the warnings for a revocation. That has succeeded, so an error is a warning too.
+// remainingAccess returns the warnings for a revocation. The revocation has succeeded, so an error also becomes a warning.
 func (a *API) remainingAccess(ctx context.Context, c *serve.Call, on authz.Resource, holder grant.Holder) []string {
 	var (
 		person   *authz.Principal

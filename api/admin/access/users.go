@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/authz/grant"
 )
 
-// listUsers serves forms and completion. So a caller who may give no grant gets an empty list, and no denial in the audit log.
+// listUsers serves forms and completion. Without the permission to grant, the list is empty, and the audit log records no denial.
 func (a *API) listUsers(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	if _, err := a.Catalog.Warehouse(ctx, localState, c.Param("warehouse")); err != nil {
 		return nil, err

@@ -28,7 +28,7 @@ type Histories interface {
 	PurgeDropped(ctx context.Context, change ledger.Change, warehouse string, path catalog.Path, d *catalog.Dropped, force bool) (uint64, error)
 	// Changes returns the changes at and below a name, the newest first.
 	Changes(ctx context.Context, read ledger.Read, warehouse string, q catalog.ListChanges) ([]*catalog.Change, uint64, error)
-	// PlanUndo returns what an undo would do, and Undo does it.
+	// PlanUndo returns the plan of an undo, and Undo applies that plan.
 	PlanUndo(ctx context.Context, warehouse string, u catalog.Undo, preview bool) (*catalog.UndoPlan, error)
 	Undo(ctx context.Context, change ledger.Change, plan *catalog.UndoPlan, unchangedSince uint64, partial bool) (ledger.Result, error)
 	// Status, Configure and Forget show, limit and erase the history of the cluster.

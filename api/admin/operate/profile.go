@@ -22,8 +22,8 @@ const (
 	maxProfileSeconds = 240
 )
 
-// listProfiles and showProfile have the paths and parameters of net/http/pprof. That package would also serve the
-// command line with its secrets.
+// listProfiles and showProfile have the paths and parameters of net/http/pprof. Its handlers are not used,
+// because they also serve the command line, which can contain secrets.
 func listProfiles(context.Context, *serve.Call) (*serve.Reply, error) {
 	names := []string{"profile", "trace"}
 	for _, p := range pprof.Profiles() {

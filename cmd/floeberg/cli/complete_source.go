@@ -166,7 +166,7 @@ func taskIDs(cmd *cobra.Command, _ string) []Choice {
 	})
 }
 
-// HolderNames completes the kind of a holder, and then the names of keys and of the users who have signed in.
+// HolderNames completes the kind of a holder, and then the names of keys and signed-in users.
 func HolderNames(cmd *cobra.Command, typed string) []Choice {
 	switch kind, _, named := strings.Cut(typed, ":"); {
 	case named && kind == "key":

@@ -30,7 +30,7 @@ func Counted[N int | int64](n N, noun string) string {
 	return fmt.Sprint(n, " ", noun)
 }
 
-// YesOrEmpty returns "yes" or "", so that WriteFields leaves out what is false.
+// YesOrEmpty returns "yes" or "", so that WriteFields omits a false value.
 func YesOrEmpty(is bool) string {
 	if is {
 		return "yes"

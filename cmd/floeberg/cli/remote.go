@@ -1,4 +1,4 @@
-// Package cli has what the commands share: the connection to the nodes, flags and arguments, output, prompts and
+// Package cli has the commands' shared code: the connection to the nodes, flags and arguments, output, prompts and
 // completion.
 package cli
 

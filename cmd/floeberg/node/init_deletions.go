@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/inherit"
 )
 
-// deletionFields says in three lines what a warehouse deletes, and when. A restored warehouse can have any settings.
+// deletionFields returns three lines about a warehouse's deletions and their delays. A restored warehouse can have any settings.
 func deletionFields(wh *management.Warehouse, deleteDelaySeconds int64) []cli.Field {
 	after := func(n int64, unit time.Duration) string {
 		return " after " + timetext.FormatDuration(time.Duration(n)*unit)
