@@ -18,12 +18,14 @@ type ChangeRestriction struct {
 	Type   string   `json:"type" schema:"enum: [mask, filter]"`
 	Path   []string `json:"path" schema:"minItems: 1" doc:"The levels of the name of a namespace, table or view."`
 	Kind   string   `json:"kind,omitempty" schema:"enum: ['', namespace, table, view]" doc:"Needed if a namespace and a table or view have this name."`
-	ID     string   `json:"id,omitempty" doc:"Selects the restriction to drop."`
+	ID     string   `json:"id,omitempty" doc:"Selects the restriction to drop, or the one to create again with another allow_definer_views."`
 	Column string   `json:"column,omitempty" doc:"The column's full path with dots, in any letter case. Required without an id."`
 	With   string   `json:"with,omitempty" doc:"The action of a mask, such as show-last-4. Default replace-with-null."`
 	In     []string `json:"in,omitempty" doc:"The values of the rows that a filter shows."`
 	For    []string `json:"for,omitempty" doc:"The restricted holders, written as for grants. Default everyone."`
 	Except []string `json:"except,omitempty" doc:"The exempt holders."`
+
+	AllowDefinerViews bool `json:"allow_definer_views,omitempty" doc:"Views that Trino runs as their creator may read the covered tables, and so can reveal their data. A drop ignores it."`
 }
 
 // Restriction is a column mask or a row filter on a name and on all below it.
@@ -42,6 +44,8 @@ type Restriction struct {
 	CreatedAt time.Time     `json:"created_at"`
 	By        Author        `json:"by"`
 	Coverage  *Coverage     `json:"coverage,omitempty" doc:"Missing after a drop."`
+
+	AllowDefinerViews bool `json:"allow_definer_views" doc:"Views that Trino runs as their creator may read the covered tables. It is true for restrictions from before release 0.6."`
 }
 
 // Coverage is the effect of a restriction on the tables and views that the caller may load.
@@ -99,6 +103,7 @@ func (c *Coverage) Lines() (lines []CoverageLine) {
 type RestrictionChange struct {
 	Restriction Restriction `json:"restriction"`
 	Unchanged   bool        `json:"unchanged" doc:"The restriction existed before."`
+	Updated     bool        `json:"updated,omitempty" doc:"The restriction existed before, and only allow_definer_views was set."`
 	Warnings    []string    `json:"warnings"`
 }
 

@@ -32,21 +32,23 @@ const (
 type Change struct {
 	Type string
 	On   authz.Resource
-	// ID selects the rule to drop.
+	// ID selects the rule to drop, or to create again.
 	ID           string
 	Column, Mask string
 	Values       []string
 	// For and Except have holders as people write them.
 	For, Except []string
+	// AllowDefinerViews lets views that run as their creator read what the rule covers.
+	AllowDefinerViews bool
 }
 
 // Result is the outcome of a change.
 type Result struct {
 	Rule Rule
-	// Unchanged is true if the rule existed before.
-	Unchanged bool
-	Warnings  []string
-	Index     uint64
+	// Unchanged is true if the rule existed before. Updated is true instead if its choice for definer views was set.
+	Unchanged, Updated bool
+	Warnings           []string
+	Index              uint64
 }
 
 func (q *Change) invalid(format string, args ...any) error {
@@ -55,8 +57,8 @@ func (q *Change) invalid(format string, args ...any) error {
 
 func (q *Change) check(creates bool) error {
 	switch {
-	case creates && q.ID != "":
-		return q.invalid("only a drop takes an id")
+	case creates && q.ID != "" && (q.Column+q.Mask != "" || len(q.Values)+len(q.For)+len(q.Except) > 0):
+		return q.invalid("an id selects an existing one, so leave out the column, the values and the holders")
 	case q.Column == "" && q.ID == "":
 		return q.invalid("the column is missing")
 	case len(q.Column) > maxColumnBytes, strings.ContainsFunc(q.Column, unicode.IsControl):
@@ -65,7 +67,7 @@ func (q *Change) check(creates bool) error {
 		return q.invalid(`"with" is for masks, and "in" is for filters`)
 	case q.Mask != "" && !slices.Contains(restriction.ActionNames(), q.Mask):
 		return q.invalid("%q is unknown; use one of %s", ledger.Brief(q.Mask), strings.Join(restriction.ActionNames(), ", "))
-	case creates && q.Type == Filter && len(q.Values) == 0, len(q.Values) > maxValues:
+	case creates && q.ID == "" && q.Type == Filter && len(q.Values) == 0, len(q.Values) > maxValues:
 		return q.invalid("list 1 to %d values of the visible rows", maxValues)
 	case slices.ContainsFunc(q.Values, func(v string) bool { return strings.HasPrefix(v, " ") }):
 		return q.invalid("a value begins with a space; write EU,UK without spaces")
@@ -117,7 +119,8 @@ func noSuchPlace(on authz.Resource) error {
 	return ledger.Refuse(ledger.KindNoSuchNamespace, "No namespace, table or view has the name %s: create it first", ledger.Brief(nameOf(on)))
 }
 
-// Create adds a rule to an object that exists. It never replaces another rule, because that could reveal data.
+// Create adds a rule to an object that exists. It never replaces another rule, because that could reveal data. If the
+// rule exists, only its choice for definer views changes.
 func (s *Rules) Create(ctx context.Context, ch ledger.Change, q Change) (*Result, error) {
 	if err := q.check(true); err != nil {
 		return nil, err
@@ -127,12 +130,9 @@ func (s *Rules) Create(ctx context.Context, ch ledger.Change, q Change) (*Result
 		return nil, err
 	}
 	defer v.Close()
-	wanted, err := s.resolve(v, &q)
+	wanted, err := s.toCreate(v, &q)
 	if err != nil {
 		return nil, err
-	}
-	if !wanted.On.Exists {
-		return nil, noSuchPlace(q.On)
 	}
 	// The report comes first, so that its failure can't hide a successful change.
 	out, survey := &Result{Rule: wanted}, s.newSurvey(v)
@@ -140,11 +140,19 @@ func (s *Rules) Create(ctx context.Context, ch ledger.Change, q Change) (*Result
 	if out.Warnings, err = s.creationWarnings(v, &out.Rule); err != nil || survey.err != nil {
 		return nil, cmp.Or(err, survey.err)
 	}
+	if !q.AllowDefinerViews && !wanted.Record.DeniesDefinerViews() {
+		out.Warnings = append(out.Warnings, "views that run as their creator can still read the covered tables: repeat this command when all nodes run release 0.6")
+	}
 	out.Index, err = s.edit(ctx, ch, q.On, func(_ *state.View, rec *state.Rules) error {
 		i := slices.IndexFunc(rec.Rules, func(r *state.Rule) bool { return idOf(r) == wanted.ID })
-		if out.Unchanged = i >= 0; out.Unchanged {
+		if out.Unchanged, out.Updated = false, false; i >= 0 {
 			out.Rule.Record = rec.Rules[i]
+			out.Updated = setDefinerViews(rec.Rules[i], wanted.Record.DefinerViews)
+			out.Unchanged = !out.Updated
 			return nil
+		}
+		if q.ID != "" {
+			return q.noSuchID()
 		}
 		out.Rule.Record, rec.Rules = wanted.Record, append(rec.Rules, wanted.Record)
 		if len(rec.Rules) > maxRules || proto.Size(rec) > maxRecordBytes {
@@ -199,7 +207,7 @@ func (q *Change) selected(wanted *Rule, rules []*state.Rule) (found []*state.Rul
 	return found
 }
 
-// edit writes the record of a name after change has added or removed a rule, and returns the log index.
+// edit writes the record of a name after change has added, updated or removed a rule, and returns the log index.
 func (s *Rules) edit(ctx context.Context, ch ledger.Change, on authz.Resource, change func(*state.View, *state.Rules) error) (uint64, error) {
 	scope := on.RuleScope()
 	res, err := s.Grants.Ledger.Transact(ctx, ch.In(on.Warehouse).On(scope.Key()), func(_ context.Context, p *ledger.Plan) error {
@@ -218,14 +226,14 @@ func (s *Rules) edit(ctx context.Context, ch ledger.Change, on authz.Resource, c
 			return ledger.Unreadable(err)
 		}
 		p.Require(command.KeyUnchanged(scope.Key(), revision))
-		before := len(rec.Rules)
+		before := proto.Clone(rec)
 		if err := change(p.View, rec); err != nil {
 			return err
 		}
-		switch len(rec.Rules) {
-		case before:
+		switch {
+		case proto.Equal(rec, before):
 			p.Nothing = true
-		case 0:
+		case len(rec.Rules) == 0:
 			p.Write(command.DeleteKey(scope.Key()))
 		default:
 			return cmp.Or(p.Put(state.RulesMarkKey(on.Warehouse), &state.Rules{}), p.Put(scope.Key(), rec))

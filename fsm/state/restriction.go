@@ -65,3 +65,8 @@ func (v *View) RulesOver(s RuleScope) (rules []*Rule, _ error) {
 	}
 	return rules, nil
 }
+
+// DeniesDefinerViews reports whether views that run as their creator may not read what the rule covers.
+func (r *Rule) DeniesDefinerViews() bool {
+	return r.GetDefinerViews() == DefinerViews_DEFINER_VIEWS_DENIED
+}

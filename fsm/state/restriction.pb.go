@@ -23,6 +23,57 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// DefinerViews says whether a view that Trino runs as its creator may read what a rule covers.
+type DefinerViews int32
+
+const (
+	// It may, because the rule is from an older release.
+	DefinerViews_DEFINER_VIEWS_UNSPECIFIED DefinerViews = 0
+	DefinerViews_DEFINER_VIEWS_DENIED      DefinerViews = 1
+	DefinerViews_DEFINER_VIEWS_ALLOWED     DefinerViews = 2
+)
+
+// Enum value maps for DefinerViews.
+var (
+	DefinerViews_name = map[int32]string{
+		0: "DEFINER_VIEWS_UNSPECIFIED",
+		1: "DEFINER_VIEWS_DENIED",
+		2: "DEFINER_VIEWS_ALLOWED",
+	}
+	DefinerViews_value = map[string]int32{
+		"DEFINER_VIEWS_UNSPECIFIED": 0,
+		"DEFINER_VIEWS_DENIED":      1,
+		"DEFINER_VIEWS_ALLOWED":     2,
+	}
+)
+
+func (x DefinerViews) Enum() *DefinerViews {
+	p := new(DefinerViews)
+	*p = x
+	return p
+}
+
+func (x DefinerViews) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (DefinerViews) Descriptor() protoreflect.EnumDescriptor {
+	return file_fsm_state_restriction_proto_enumTypes[0].Descriptor()
+}
+
+func (DefinerViews) Type() protoreflect.EnumType {
+	return &file_fsm_state_restriction_proto_enumTypes[0]
+}
+
+func (x DefinerViews) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use DefinerViews.Descriptor instead.
+func (DefinerViews) EnumDescriptor() ([]byte, []int) {
+	return file_fsm_state_restriction_proto_rawDescGZIP(), []int{0}
+}
+
 // Rules are the masks and filters on one name. The record has at least one.
 type Rules struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -88,7 +139,9 @@ type Rule struct {
 	AuthorId   string `protobuf:"bytes,8,opt,name=author_id,json=authorId,proto3" json:"author_id,omitempty"`
 	AuthorName string `protobuf:"bytes,9,opt,name=author_name,json=authorName,proto3" json:"author_name,omitempty"`
 	// The names of the holders that are API keys.
-	KeyNames      map[string]string `protobuf:"bytes,10,rep,name=key_names,json=keyNames,proto3" json:"key_names,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	KeyNames map[string]string `protobuf:"bytes,10,rep,name=key_names,json=keyNames,proto3" json:"key_names,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// It is set from command version 7 on, and is not part of the rule's id.
+	DefinerViews  DefinerViews `protobuf:"varint,11,opt,name=definer_views,json=definerViews,proto3,enum=floeberg.state.v1.DefinerViews" json:"definer_views,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -193,13 +246,20 @@ func (x *Rule) GetKeyNames() map[string]string {
 	return nil
 }
 
+func (x *Rule) GetDefinerViews() DefinerViews {
+	if x != nil {
+		return x.DefinerViews
+	}
+	return DefinerViews_DEFINER_VIEWS_UNSPECIFIED
+}
+
 var File_fsm_state_restriction_proto protoreflect.FileDescriptor
 
 const file_fsm_state_restriction_proto_rawDesc = "" +
 	"\n" +
 	"\x1bfsm/state/restriction.proto\x12\x11floeberg.state.v1\"6\n" +
 	"\x05Rules\x12-\n" +
-	"\x05rules\x18\x01 \x03(\v2\x17.floeberg.state.v1.RuleR\x05rules\"\xea\x02\n" +
+	"\x05rules\x18\x01 \x03(\v2\x17.floeberg.state.v1.RuleR\x05rules\"\xb0\x03\n" +
 	"\x04Rule\x12\x16\n" +
 	"\x06column\x18\x01 \x01(\tR\x06column\x12\x12\n" +
 	"\x04mask\x18\x02 \x01(\tR\x04mask\x12\x16\n" +
@@ -213,10 +273,15 @@ const file_fsm_state_restriction_proto_rawDesc = "" +
 	"\vauthor_name\x18\t \x01(\tR\n" +
 	"authorName\x12B\n" +
 	"\tkey_names\x18\n" +
-	" \x03(\v2%.floeberg.state.v1.Rule.KeyNamesEntryR\bkeyNames\x1a;\n" +
+	" \x03(\v2%.floeberg.state.v1.Rule.KeyNamesEntryR\bkeyNames\x12D\n" +
+	"\rdefiner_views\x18\v \x01(\x0e2\x1f.floeberg.state.v1.DefinerViewsR\fdefinerViews\x1a;\n" +
 	"\rKeyNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01*b\n" +
+	"\fDefinerViews\x12\x1d\n" +
+	"\x19DEFINER_VIEWS_UNSPECIFIED\x10\x00\x12\x18\n" +
+	"\x14DEFINER_VIEWS_DENIED\x10\x01\x12\x19\n" +
+	"\x15DEFINER_VIEWS_ALLOWED\x10\x02B(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
 
 var (
 	file_fsm_state_restriction_proto_rawDescOnce sync.Once
@@ -230,20 +295,23 @@ func file_fsm_state_restriction_proto_rawDescGZIP() []byte {
 	return file_fsm_state_restriction_proto_rawDescData
 }
 
+var file_fsm_state_restriction_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_fsm_state_restriction_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_fsm_state_restriction_proto_goTypes = []any{
-	(*Rules)(nil), // 0: floeberg.state.v1.Rules
-	(*Rule)(nil),  // 1: floeberg.state.v1.Rule
-	nil,           // 2: floeberg.state.v1.Rule.KeyNamesEntry
+	(DefinerViews)(0), // 0: floeberg.state.v1.DefinerViews
+	(*Rules)(nil),     // 1: floeberg.state.v1.Rules
+	(*Rule)(nil),      // 2: floeberg.state.v1.Rule
+	nil,               // 3: floeberg.state.v1.Rule.KeyNamesEntry
 }
 var file_fsm_state_restriction_proto_depIdxs = []int32{
-	1, // 0: floeberg.state.v1.Rules.rules:type_name -> floeberg.state.v1.Rule
-	2, // 1: floeberg.state.v1.Rule.key_names:type_name -> floeberg.state.v1.Rule.KeyNamesEntry
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	2, // 0: floeberg.state.v1.Rules.rules:type_name -> floeberg.state.v1.Rule
+	3, // 1: floeberg.state.v1.Rule.key_names:type_name -> floeberg.state.v1.Rule.KeyNamesEntry
+	0, // 2: floeberg.state.v1.Rule.definer_views:type_name -> floeberg.state.v1.DefinerViews
+	3, // [3:3] is the sub-list for method output_type
+	3, // [3:3] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_fsm_state_restriction_proto_init() }
@@ -256,13 +324,14 @@ func file_fsm_state_restriction_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_state_restriction_proto_rawDesc), len(file_fsm_state_restriction_proto_rawDesc)),
-			NumEnums:      0,
+			NumEnums:      1,
 			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_fsm_state_restriction_proto_goTypes,
 		DependencyIndexes: file_fsm_state_restriction_proto_depIdxs,
+		EnumInfos:         file_fsm_state_restriction_proto_enumTypes,
 		MessageInfos:      file_fsm_state_restriction_proto_msgTypes,
 	}.Build()
 	File_fsm_state_restriction_proto = out.File

@@ -82,6 +82,7 @@ func (a *API) changeRestriction(drops bool) serve.Handler {
 		}
 		res, err := change(ctx, c.Change(), rule.Change{
 			Type: body.Type, On: on, ID: body.ID, Column: body.Column, Mask: body.With, Values: body.In, For: body.For, Except: body.Except,
+			AllowDefinerViews: body.AllowDefinerViews,
 		})
 		if err != nil {
 			return nil, err
@@ -89,7 +90,7 @@ func (a *API) changeRestriction(drops bool) serve.Handler {
 		// The values of a filter are table data, which the audit log never has.
 		column := res.Rule.Record.Column
 		c.Target().To = &audit.Resource{Kind: audit.KindColumn, Name: column, Rule: strings.TrimPrefix(res.Rule.Summary(false), column+" ")}
-		return serve.JSON(res.Index, management.RestrictionChange{Restriction: shownRestriction(&res.Rule), Unchanged: res.Unchanged, Warnings: append([]string{}, res.Warnings...)})
+		return serve.JSON(res.Index, management.RestrictionChange{Restriction: shownRestriction(&res.Rule), Unchanged: res.Unchanged, Updated: res.Updated, Warnings: append([]string{}, res.Warnings...)})
 	}
 }
 
@@ -142,7 +143,7 @@ func shownRestriction(r *rule.Rule) management.Restriction {
 	out := management.Restriction{
 		ID: r.ID, Type: r.Type, On: grantPlace(r.On.Resource), Missing: !r.On.Exists, Column: rec.Column, With: rec.Mask, In: rec.Values,
 		For: holders(r.For), Except: holders(r.Except), Tenant: rec.Tenant, Summary: r.Summary(true),
-		CreatedAt: state.Time(rec.CreatedMs), By: management.Author{ID: rec.AuthorId, Name: rec.AuthorName},
+		CreatedAt: state.Time(rec.CreatedMs), By: management.Author{ID: rec.AuthorId, Name: rec.AuthorName}, AllowDefinerViews: !rec.DeniesDefinerViews(),
 	}
 	if c := r.Coverage; c != nil {
 		out.Coverage = &management.Coverage{Covered: management.NameSample(c.Covered), Uncovered: management.NameSample(c.Uncovered), Denied: management.NameSample(c.Denied), OwnerViews: management.NameSample(c.OwnerViews), Keys: management.NameSample(c.Keys), Incomplete: c.Incomplete}

@@ -84,11 +84,13 @@ func restrictionCreateCommand(connect cli.Connect, noun, long string) *cobra.Com
 		Long: long + "\n\n" + defaults + "\nTo change a " + noun + ", create the new one and then drop the old one.",
 	}
 	req := restrictionFlags(cmd, noun)
+	cmd.Flags().BoolVar(&req.AllowDefinerViews, "allow-definer-views", false, "let views that Trino runs as their creator read the tables; they can reveal the hidden data")
+	cmd.Flags().StringVar(&req.ID, "id", "", "instead of the other flags: an existing "+noun+", for which definer views are denied or allowed")
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
-		if req.Column == "" {
+		if req.Column == "" && req.ID == "" {
 			return cli.Usagef("--column is missing")
 		}
-		if noun == management.TypeFilter && len(req.In) == 0 {
+		if noun == management.TypeFilter && req.ID == "" && len(req.In) == 0 {
 			return cli.Usagef("--in is missing: list the values of the visible rows")
 		}
 		return changeRestriction(cmd, r, management.OpCreateRestriction, args[0], req, "created ")
@@ -122,6 +124,8 @@ func changeRestriction(cmd *cobra.Command, r *cli.Remote, op management.Operatio
 	}
 	if change.Unchanged {
 		done = "already exists: "
+	} else if change.Updated {
+		done = "updated "
 	}
 	defer r.Warn(change.Warnings)
 	return r.Print(change, func(w io.Writer) error { return writeRestriction(w, done, &change.Restriction) })

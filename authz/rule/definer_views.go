@@ -1,0 +1,52 @@
+package rule
+
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// toCreate returns the rule that a request describes or selects by its id, with the request's choice for definer views.
+// Older members would ignore that choice, so it is left out until they are gone.
+func (s *Rules) toCreate(v *state.View, q *Change) (Rule, error) {
+	r, err := s.resolve(v, q)
+	switch {
+	case err != nil:
+		return r, err
+	case q.ID != "":
+		rec, _, err := v.Rules(q.On.RuleScope())
+		if err != nil {
+			return r, ledger.Unreadable(err)
+		}
+		i := slices.IndexFunc(rec.Rules, func(one *state.Rule) bool { return idOf(one) == q.ID && typeOf(one) == q.Type })
+		if i < 0 {
+			return r, q.noSuchID()
+		}
+		r = s.describe(v, r.On, rec.Rules[i])
+	case !r.On.Exists:
+		return r, noSuchPlace(q.On)
+	}
+	switch {
+	case v.CommandVersion < command.ClaimsVersion:
+	case q.AllowDefinerViews:
+		r.Record.DefinerViews = state.DefinerViews_DEFINER_VIEWS_ALLOWED
+	default:
+		r.Record.DefinerViews = state.DefinerViews_DEFINER_VIEWS_DENIED
+	}
+	return r, nil
+}
+
+// setDefinerViews reports whether it has changed the rule.
+func setDefinerViews(r *state.Rule, choice state.DefinerViews) bool {
+	if choice == r.DefinerViews || choice == state.DefinerViews_DEFINER_VIEWS_UNSPECIFIED {
+		return false
+	}
+	r.DefinerViews = choice
+	return true
+}
+
+func (q *Change) noSuchID() error {
+	return ledger.Refuse(ledger.KindNoSuchGrant, "%s has no %s with this id; floeberg %[2]s list shows the name that each is on", q.On, q.Type)
+}
