@@ -115,6 +115,21 @@ func (s *Set) Restricting() []Ref {
 	return out
 }
 
+// RestrictionsByName returns the policies that can restrict a table or view of this name and these labels for some principal.
+func (s Sets) RestrictionsByName(on authz.Resource) (out []Restricting) {
+	on.Kind = authz.KindTable
+	possible := s.PossiblePermits(authz.ActionLoadTable, on)
+	for _, p := range slices.Concat(s.Cluster.policies, s.Warehouse.policies) {
+		if p.restriction == nil || !slices.Contains(possible, p.Ref) {
+			continue
+		}
+		if r := p.restriction.Resolve(on.Labels); r.Restricts() {
+			out = append(out, Restricting{p.Ref, r})
+		}
+	}
+	return out
+}
+
 // Restrict adds the masks and filters of a state to a decision that allows loading a table or view. It returns the records
 // that they depend on.
 func (s Sets) Restrict(d *Decision, v *state.View, r authz.Request) ([]authz.Evidence, error) {

@@ -20,6 +20,9 @@ type Grants struct {
 	NameClaim string
 	// OtherMembers is true if groups may have members without an API key.
 	OtherMembers bool
+	// SharedTrino is --trino-access-control, and TrinoIssuer is --trino-issuer.
+	SharedTrino bool
+	TrinoIssuer string
 }
 
 // Grant describes a grant.

@@ -2,6 +2,7 @@ package grant
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"strings"
 
@@ -24,6 +25,20 @@ func (g *Grants) CheckHolder(v *state.View, by authz.Principal, h Holder, listsK
 	if h.Kind == KindGroup {
 		return g.checkGroup(v, by, h.ID, listsKeys)
 	}
+	if name, ok := strings.CutPrefix(h.ID, authz.TrinoPrefix); ok && g.TrinoIssuer != "" {
+		return fmt.Sprintf("%s matches nobody, because --trino-issuer makes Trino's users those of %s: write %s instead", h, g.TrinoIssuer, g.trinoUser(name)), nil
+	}
 	warnings, err := g.unseenWarnings(v, by, h)
 	return strings.Join(warnings, "; "), cmp.Or(g.checkNewHolder(v, by, h), err)
+}
+
+// trinoUser returns the holder, as people write it, that a user of Trino is with --trino-issuer.
+func (g *Grants) trinoUser(name string) string {
+	switch {
+	case len(g.Issuers) == 1:
+		return authz.HolderUser + name
+	case authz.IsPersonName(name, g.NameClaim):
+		return authz.HolderUser + authz.NameID(g.TrinoIssuer, name)
+	}
+	return authz.HolderUser + authz.SubjectPrefix + g.TrinoIssuer + "#" + name
 }

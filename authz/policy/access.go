@@ -52,6 +52,8 @@ type candidate struct {
 	stored, position string
 	// key is nil unless the caller sees a valid key of the holder.
 	key *state.APIKey
+	// hiddenKey is set instead if the caller sees only the holder's grants.
+	hiddenKey *state.APIKey
 	// onlyInPolicies is true if no grant or key names the holder.
 	onlyInPolicies bool
 }
@@ -124,23 +126,28 @@ func (s *survey) candidates(v *state.View, nowMs uint64) ([]*candidate, error) {
 			add(stored).Holder = grants[0].Holder
 		}
 	}
+	keys, err := identity.VisibleKeys(v, s.Principal)
+	if err != nil {
+		return nil, err
+	}
+	keys = slices.DeleteFunc(keys, func(key *state.APIKey) bool { return !identity.IsValid(key, nowMs) })
 	if s.SeesKeys {
-		for e, err := range state.All[state.APIKey](v, state.SpaceRange(state.SpaceAPIKey)) {
-			if err != nil {
-				return nil, ledger.Unreadable(err)
-			}
-			if key := e.Record; s.Principal.Knows(key.GetTenant()) && identity.IsValid(key, nowMs) {
-				c := add(authz.HolderUser + key.PrincipalID())
-				c.Holder, c.key = grant.Holder{Kind: grant.KindKey, ID: key.PrincipalID(), KeyName: key.GetName()}, key
-				for _, group := range key.GetGroups() {
-					add(authz.HolderGroup + group)
-				}
+		for _, key := range keys {
+			c := add(authz.HolderUser + key.PrincipalID())
+			c.Holder, c.key = grant.Holder{Kind: grant.KindKey, ID: key.PrincipalID(), KeyName: key.GetName()}, key
+			for _, group := range key.GetGroups() {
+				add(authz.HolderGroup + group)
 			}
 		}
 	}
 	for _, stored := range s.namedByPolicies() {
 		if found[stored] == nil {
 			add(stored).onlyInPolicies = true
+		}
+	}
+	for _, key := range keys {
+		if c := found[authz.HolderUser+key.PrincipalID()]; c != nil && c.key == nil {
+			c.hiddenKey = key
 		}
 	}
 	order := map[string]string{grant.KindGroup: "1", grant.KindUser: "2", grant.KindKey: "3"}

@@ -8,6 +8,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/cedar"
 	"github.com/floeberg/floeberg/authz/grant"
+	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -113,6 +114,10 @@ func (s *survey) accessOf(c *candidate) (Access, bool) {
 		return a, false
 	}
 	a.Holder, a.Grants = c.Holder, s.grants[c.stored]
+	if c.hiddenKey != nil { // its groups decide about masks and filters, even if the caller can't see them
+		actual, _ := s.decide(identity.PrincipalOf(c.hiddenKey))
+		a.Restricted, a.Rules = actual.Restricted, actual.Rules
+	}
 	for _, group := range c.key.GetGroups() {
 		if _, known := s.listedGroups[group]; !known {
 			_, s.listedGroups[group] = s.decide(s.principalOf(&candidate{Holder: grant.Holder{Kind: grant.KindGroup, ID: group}}))
@@ -170,10 +175,19 @@ func (s *survey) decide(p authz.Principal) (a Access, listed bool) {
 	}
 	for _, rule := range s.rules {
 		if a.Level != "" && rule.Reaches(&p) {
-			a.Rules = append(a.Rules, rule.String())
+			a.Rules = append(a.Rules, rule.String()+possibleExemption(rule, &p))
 		}
 	}
 	return a, highest >= 0
+}
+
+// possibleExemption returns the exempt groups of a rule for a user, whose groups are unknown, and otherwise "".
+func possibleExemption(rule authz.Rule, p *authz.Principal) string {
+	groups := slices.DeleteFunc(slices.Clone(rule.GetExcept()), func(holder string) bool { return !strings.HasPrefix(holder, authz.HolderGroup) })
+	if len(groups) == 0 || p.ID == "" || p.Proof == authz.ProofKey {
+		return ""
+	}
+	return " (unless in " + strings.Join(groups, " or ") + ")"
 }
 
 // grantsOver has the grants on and above the resource of a survey, by holder. They also cover all of its tests.

@@ -134,6 +134,7 @@ func (a *App) newGrants() *grant.Grants {
 	c := a.config
 	return &grant.Grants{
 		Ledger: a.ledger, Issuers: c.OIDC.Issuers, NameClaim: c.OIDC.NameClaim, OtherMembers: len(c.OIDC.Issuers) > 0 || c.ClientName != "" || c.Trino.AccessControl,
+		SharedTrino: c.Trino.AccessControl, TrinoIssuer: c.Trino.Issuer,
 	}
 }
 

@@ -132,6 +132,7 @@ func TestMisspelledHoldersWithSingleSignOn(t *testing.T) {
 	s.awaitUser(t, "adam@example.com")
 	wantTexts(t, owner.must(t, 200, "POST", defaultGrants, grantBody("read", "a", "group:analysts")), `"warnings":[]`)
 	wantTexts(t, s.must(t, 200, "POST", defaultGrants, grantBody("read", "a", "group:analyst")), "nobody has signed in", "analysts")
+	wantTexts(t, s.must(t, 200, "POST", defaultGrants, grantBody("read", "a", "user:trino:kim")), "matches nobody, because --trino-issuer", "write user:kim instead")
 	wantTexts(t, owner.must(t, 200, "POST", "/management/v1/warehouses/default/restrictions",
 		`{"type":"mask","path":["a"],"column":"email","for":["group:analyst"]}`), "nobody has signed in with the group analyst")
 	if got := s.must(t, 200, "POST", defaultGrants, grantBody("read", "a", "user:olga@example.com")); strings.Contains(got, "adam") {

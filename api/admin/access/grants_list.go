@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/grant"
+	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
@@ -108,7 +109,22 @@ func (a *API) previewRename(ctx context.Context, c *serve.Call) (*serve.Reply, e
 	}
 	out.Warnings = append(out.Warnings, lifted...)
 	q.ShowsFrom, q.ShowsTo = c.Sees(ctx, authz.ActionShowGrants, q.From), c.Sees(ctx, authz.ActionShowGrants, q.To)
+	if lifted, err = a.liftedPolicies(ctx, c, q, dropped); err != nil {
+		return nil, err
+	}
 	warnings, err := a.Grants.RenameWarnings(ctx, c.Read, q)
-	out.Warnings = append(out.Warnings, warnings...)
+	out.Warnings = append(append(out.Warnings, lifted...), warnings...)
 	return route.JSONReply(out, err)
+}
+
+// liftedPolicies warns about the masks and row filters of policies that a rename ends.
+func (a *API) liftedPolicies(ctx context.Context, c *serve.Call, q grant.Rename, dropped bool) ([]string, error) {
+	move := policy.Rename{
+		From: q.From, To: q.To, Dropped: dropped,
+		ShowsPolicies: q.ShowsFrom || c.Sees(ctx, authz.ActionShowPolicies, authz.Resource{Kind: authz.KindPolicySet, Warehouse: q.From.Warehouse}),
+	}
+	if q.From.Kind == authz.KindView && !dropped {
+		move.ViewColumns, _ = c.Lineage(ctx, q.From) // A damaged view gets all warnings.
+	}
+	return a.Policies.RenameWarnings(ctx, c.Read, move)
 }

@@ -1,0 +1,59 @@
+package policy
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Rename is the move of a table or view to another name of its warehouse.
+type Rename struct {
+	From, To authz.Resource
+	// Dropped is true for an undrop under another name. The labels are then unknown.
+	Dropped bool
+	// ViewColumns is nil for a table, and if the view's schemas are unknown.
+	ViewColumns *types.Lineage
+	// ShowsPolicies is true if the caller may know the names of the policies.
+	ShowsPolicies bool
+}
+
+// RenameWarnings names the policies whose masks or row filters can apply to the old name, but not to the new one.
+func (p *Policies) RenameWarnings(ctx context.Context, read ledger.Read, q Rename) (warnings []string, _ error) {
+	v, err := p.ledger.View(ctx, read)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	var sets cedar.Sets
+	if sets.Cluster, _, err = inForce(v, ""); err != nil {
+		return nil, err
+	}
+	if sets.Warehouse, _, err = inForce(v, q.From.Warehouse); err != nil {
+		return nil, err
+	}
+	if !q.Dropped {
+		if _, err := q.From.ReadLabels(v); err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+	}
+	q.To.Labels = q.From.Labels
+	after := sets.RestrictionsByName(q.To)
+	for _, r := range sets.RestrictionsByName(q.From) {
+		stays := slices.ContainsFunc(after, func(other cedar.Restricting) bool { return other.Ref == r.Ref })
+		if stays || q.ViewColumns != nil && !r.UsesLabels() && !slices.ContainsFunc(r.Columns(), q.ViewColumns.Had) {
+			continue
+		}
+		name := "a policy"
+		if q.ShowsPolicies {
+			name = "policy " + r.Ref.String()
+		}
+		warnings = append(warnings, fmt.Sprintf("the mask or row filter of %s does not apply to the new name, so readers there see the hidden data; "+
+			"extend the policy to that name, or use floeberg mask create or filter create", name))
+	}
+	return slices.Compact(warnings), nil
+}
