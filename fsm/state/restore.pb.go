@@ -108,6 +108,8 @@ type Restore struct {
 	Drill bool `protobuf:"varint,30,opt,name=drill,proto3" json:"drill,omitempty"`
 	// The clusters that were recovered from the restored one, but ended before it.
 	OlderRecoveries []string `protobuf:"bytes,31,rep,name=older_recoveries,json=olderRecoveries,proto3" json:"older_recoveries,omitempty"`
+	// The masks and filters that the store has only for later points.
+	LostRules []string `protobuf:"bytes,32,rep,name=lost_rules,json=lostRules,proto3" json:"lost_rules,omitempty"`
 	// The restored position, known once everything was read.
 	Index    uint64 `protobuf:"varint,14,opt,name=index,proto3" json:"index,omitempty"`
 	Term     uint64 `protobuf:"varint,15,opt,name=term,proto3" json:"term,omitempty"`
@@ -265,6 +267,13 @@ func (x *Restore) GetDrill() bool {
 func (x *Restore) GetOlderRecoveries() []string {
 	if x != nil {
 		return x.OlderRecoveries
+	}
+	return nil
+}
+
+func (x *Restore) GetLostRules() []string {
+	if x != nil {
+		return x.LostRules
 	}
 	return nil
 }
@@ -462,7 +471,7 @@ var File_fsm_state_restore_proto protoreflect.FileDescriptor
 
 const file_fsm_state_restore_proto_rawDesc = "" +
 	"\n" +
-	"\x17fsm/state/restore.proto\x12\x11floeberg.state.v1\"\x9f\a\n" +
+	"\x17fsm/state/restore.proto\x12\x11floeberg.state.v1\"\xbe\a\n" +
 	"\aRestore\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x128\n" +
 	"\x06status\x18\x02 \x01(\x0e2 .floeberg.state.v1.RestoreStatusR\x06status\x12\x1c\n" +
@@ -482,7 +491,9 @@ const file_fsm_state_restore_proto_rawDesc = "" +
 	"\x05to_ms\x18\f \x01(\x04R\x04toMs\x12\x15\n" +
 	"\x06to_end\x18\r \x01(\bR\x05toEnd\x12\x14\n" +
 	"\x05drill\x18\x1e \x01(\bR\x05drill\x12)\n" +
-	"\x10older_recoveries\x18\x1f \x03(\tR\x0folderRecoveries\x12\x14\n" +
+	"\x10older_recoveries\x18\x1f \x03(\tR\x0folderRecoveries\x12\x1d\n" +
+	"\n" +
+	"lost_rules\x18  \x03(\tR\tlostRules\x12\x14\n" +
 	"\x05index\x18\x0e \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x0f \x01(\x04R\x04term\x12\x17\n" +
 	"\atime_ms\x18\x10 \x01(\x04R\x06timeMs\x12\x1a\n" +

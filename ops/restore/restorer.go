@@ -267,12 +267,17 @@ func (r *Restorer) copy(ctx context.Context, p *plan, rec *record) (_ *content, 
 	}
 	defer r.renew(ctx, rec, progress)()
 	out := &pieces{ctx: ctx, record: rec, progress: progress}
-	found, err := p.write(ctx, out, filepath.Join(r.opts.Scratch, "replay"), observer{
+	scratch := filepath.Join(r.opts.Scratch, "replay")
+	found, err := p.write(ctx, out, scratch, observer{
 		read:    func(n int64) { read.Store(uint64(n)) },
 		applied: func(n, last uint64) { entries.Store(n); index.Store(last) },
 	})
 	if err != nil {
 		return nil, err
+	}
+	// Damage after the restored point may be the reason for the restore, and must not fail it.
+	if found.lostRules, err = p.lostRules(ctx, found, scratch); err != nil {
+		r.opts.Logger.Warn("failed to read the masks and filters of later backups", "error", err)
 	}
 	return found, out.flush()
 }
@@ -328,7 +333,7 @@ func (r *Restorer) replaceState(ctx context.Context, rec *record, c *content, dr
 	}, func(s *state.Restore) {
 		s.Status = state.RestoreStatus_RESTORE_STATUS_CHECKING
 		s.Index, s.Term, s.TimeMs, s.Checksum = c.header.Index, c.header.Term, c.header.TimeMs, c.header.Checksum[:]
-		s.Tables = c.tables
+		s.Tables, s.LostRules = c.tables, c.lostRules
 	})
 }
 

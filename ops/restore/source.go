@@ -21,11 +21,13 @@ type content struct {
 	header     fsm.Header
 	cluster    state.Cluster
 	warehouses map[string]*state.Warehouse
-	tables     uint64 // including views
+	tables     uint64                  // including views
+	rules      map[string]*state.Rules // by key
+	lostRules  []string
 }
 
 // contentSpaces are the keyspaces that content summarizes.
-var contentSpaces = []state.Space{state.SpaceCluster, state.SpaceWarehouse, state.SpaceTable, state.SpaceView}
+var contentSpaces = []state.Space{state.SpaceCluster, state.SpaceWarehouse, state.SpaceTable, state.SpaceView, state.SpaceRule}
 
 // addRow is add for any row of a snapshot.
 func (c *content) addRow(key, row []byte) error {
@@ -54,6 +56,9 @@ func (c *content) add(key []byte, value state.Value) error {
 		return state.Decode(value, c.warehouses[name])
 	case state.SpaceTable, state.SpaceView:
 		c.tables++
+	case state.SpaceRule:
+		c.rules[string(key)] = &state.Rules{}
+		return state.Decode(value, c.rules[string(key)])
 	default:
 	}
 	return nil
@@ -70,7 +75,7 @@ type observer struct {
 
 // write writes the requested state as a stream.
 func (p *plan) write(ctx context.Context, w io.Writer, scratch string, observe observer) (*content, error) {
-	c := &content{warehouses: make(map[string]*state.Warehouse)}
+	c := &content{warehouses: make(map[string]*state.Warehouse), rules: make(map[string]*state.Rules)}
 	stream, err := p.backups.Read(ctx, p.snapshot)
 	if err != nil {
 		return nil, err

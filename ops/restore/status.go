@@ -67,7 +67,8 @@ func reportWithSteps(v *state.View, s *state.Restore, nowMs uint64) (r *Restore,
 	if r = report(s, v.Index, nowMs); r.Status == Done {
 		r.LeftToDo, err = todo.List(v, r.ClusterID)
 		if !s.GetDrill() {
-			r.LeftToDo = append(r.LeftToDo, "grants, API keys and policies that were revoked after the restored time are back: revoke them again",
+			r.LeftToDo = append(r.LeftToDo, ruleStep(s.GetLostRules()),
+				"grants, API keys and policies that were revoked after the restored time are back: revoke them again",
 				"this cluster's first admin key stays valid, even if the old cluster had revoked or ignored it: check floeberg key list")
 		}
 		for _, id := range s.GetOlderRecoveries() {

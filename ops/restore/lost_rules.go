@@ -1,0 +1,69 @@
+package restore
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/floeberg/floeberg/fsm/state"
+)
+
+// maxLostRules bounds the masks and filters that a restore names.
+const maxLostRules = 100
+
+// lostRules describes the masks and filters that the restored state lacks, and that the last point in the store has.
+func (p *plan) lostRules(ctx context.Context, restored *content, scratch string) (lost []string, _ error) {
+	last, err := planFrom(ctx, p.place, p.snapshot.ClusterID, Request{ToEnd: true})
+	if err != nil {
+		return nil, err
+	}
+	segments, err := last.archive.List(ctx)
+	if err != nil || (&coverage{segments: segments}).lastFrom(last.snapshot) == restored.header.Index {
+		return nil, err
+	}
+	later, err := last.write(ctx, io.Discard, scratch, observer{read: func(int64) {}, applied: func(_, _ uint64) {}})
+	if err != nil {
+		return nil, err
+	}
+	for _, key := range slices.Sorted(maps.Keys(later.rules)) {
+		for _, r := range later.rules[key].GetRules() {
+			if slices.ContainsFunc(restored.rules[key].GetRules(), func(kept *state.Rule) bool { return proto.Equal(kept, r) }) {
+				continue
+			}
+			scope, err := state.ParseRuleKey([]byte(key))
+			if err != nil {
+				return nil, err
+			}
+			lost = append(lost, describeRule(scope, r))
+		}
+	}
+	if more := len(lost) - maxLostRules; more > 0 {
+		lost = append(lost[:maxLostRules], fmt.Sprintf("%d more", more))
+	}
+	return lost, nil
+}
+
+func describeRule(scope state.RuleScope, r *state.Rule) string {
+	kind, on := "filter", "warehouse "+scope.Warehouse
+	if r.GetMask() != "" {
+		kind = "mask"
+	}
+	if path := strings.Join(scope.Namespace, "."); path != "" {
+		on = strings.TrimSuffix(path+"."+scope.Entry, ".") + " in " + on
+	}
+	return fmt.Sprintf("the %s of column %s on %s", kind, r.GetColumn(), on)
+}
+
+// ruleStep returns the step that restricts readers again.
+func ruleStep(lost []string) string {
+	step := "masks and filters that were created after the restored time are gone, so readers see those values: create them again"
+	if len(lost) > 0 {
+		step += ". Later backups have " + strings.Join(lost, "; ")
+	}
+	return step
+}
