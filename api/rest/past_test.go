@@ -147,6 +147,44 @@ func TestRestrictionsOfBothNamesApplyToThePast(t *testing.T) {
 	load.want(t, h, 403)
 }
 
+func TestReadersSeeThePastOfARebuiltTable(t *testing.T) {
+	t.Parallel()
+	const reads = `permit (principal in Floeberg::Group::"admin", action, resource); permit (principal, action == Floeberg::Action::"GetConfig", resource);
+		permit (principal, action in Floeberg::Action::"Read", resource) when { resource is Floeberg::Namespace || resource == Floeberg::Table::"default/a/t" };`
+	for name, tc := range map[string]struct {
+		lastName, rebuiltWith, policy string
+		status                        int
+	}{
+		"by dbt":              {"t__dbt_backup", oneColumn, "", 200},
+		"by a drop":           {"t", oneColumn, "", 200},
+		"without a column":    {"t__dbt_backup", strings.Replace(oneColumn, `"x"`, `"y"`, 1), "", 404},
+		"only dropped":        {"t__dbt_backup", "", "", 404},
+		"hidden, and dropped": {"secret", oneColumn, "", 404},
+		"forbidden":           {"t", oneColumn, `forbid (principal, action == Floeberg::Action::"LoadDropped", resource);`, 404},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, h, _ := maskedSite(t)
+			s.GiveKey("analyst", "analyst")
+			s.PutPolicies("", reads+tc.policy)
+			past := prefixOfNow(t, h, "default") + "/namespaces/a/tables"
+			if tc.lastName != "t" {
+				body := `{"source":{"namespace":["a"],"name":"t"},"destination":{"namespace":["a"],"name":"` + tc.lastName + `"}}`
+				ask{method: "POST", path: "/v1/default/tables/rename", body: body}.want(t, h, 204)
+			}
+			ask{method: "DELETE", path: tables + "/" + tc.lastName}.want(t, h, 204)
+			if tc.rebuiltWith != "" {
+				ask{method: "POST", path: tables, body: `{"name":"t","schema":` + tc.rebuiltWith + `}`}.want(t, h, 200)
+			}
+			ask{method: "GET", path: past + "/t", as: "analyst"}.want(t, h, tc.status)
+			list := ask{method: "GET", path: past, as: "analyst"}.want(t, h, 200).Body.String()
+			if strings.Contains(list, `"name":"t"`) != (tc.status == 200) {
+				t.Errorf("the listing is %s", list)
+			}
+		})
+	}
+}
+
 // Appends that arrive together share a revision. Each is an event of its own, with the parent that it has got.
 func TestFeedOfRebasedAppends(t *testing.T) {
 	t.Parallel()

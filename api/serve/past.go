@@ -54,7 +54,7 @@ func (c *Call) enterPast(ctx context.Context) error {
 		return err
 	}
 	c.Read.Revision = revision
-	c.authorizer = pastAuthorizer{c.authorizer, opts.Ledger, revision}
+	c.authorizer = pastAuthorizer{c.authorizer, c.server, revision}
 	return nil
 }
 
@@ -92,7 +92,7 @@ func objectOf(r authz.Resource) (catalog.ObjectKind, catalog.Path) {
 }
 
 // authorizeSighting decides a request under each name of an object, and joins the restrictions. An object that is dropped
-// also needs ActionLoadDropped, unless it is the principal's own drop.
+// also needs ActionLoadDropped, unless it is the principal's own drop, or was rebuilt. Then only a policy that forbids the action denies.
 func authorizeSighting(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Sighting, firm bool) (joint authz.Ruling, err error) {
 	actions := []authz.Action{r.Action}
 	own, evidence, err := isOwnDrop(ctx, a, r, s, firm)
@@ -108,7 +108,7 @@ func authorizeSighting(ctx context.Context, a Authorizer, r authz.Request, s *ca
 			r.Action, r.Resource = action, Resource(s.Kind, s.Warehouse, name)
 			one, err := a.Authorize(ctx, r, firm)
 			one.Evidence = slices.Concat(one.Evidence, evidence)
-			if err != nil || !one.Allowed {
+			if waived := j > 0 && s.Rebuilt && one.LacksPermit(); err != nil || !one.Allowed && !waived {
 				if i+j > 0 {
 					one.Missing = &then // The answer must not reveal another name.
 				}
@@ -156,7 +156,7 @@ var createActions = map[catalog.ObjectKind]authz.Action{
 // pastAuthorizer allows only reads, of objects that the principal may see as they were at a revision and as they are.
 type pastAuthorizer struct {
 	Authorizer
-	ledger   Ledger
+	server   *server
 	revision uint64
 }
 
@@ -166,7 +166,7 @@ func (a pastAuthorizer) Authorize(ctx context.Context, r authz.Request, firm boo
 		return authz.Ruling{}, nil
 	}
 	// The node has been current since the call began.
-	then, err := a.ledger.View(ctx, ledger.Read{Consistency: cluster.Local, Revision: a.revision})
+	then, err := a.server.opts.Ledger.View(ctx, ledger.Read{Consistency: cluster.Local, Revision: a.revision})
 	if err != nil {
 		return authz.Ruling{}, err
 	}
@@ -180,6 +180,9 @@ func (a pastAuthorizer) authorizeIn(ctx context.Context, then *state.View, r aut
 		return a.Authorizer.Authorize(ctx, r, firm)
 	}
 	s, err := catalog.Sight(then, r.Resource.Warehouse, kind, path)
+	if s != nil {
+		err = s.NoteRebuild(then.Present(), a.server.lineages)
+	}
 	if err != nil {
 		return authz.Ruling{}, err
 	}

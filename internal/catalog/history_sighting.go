@@ -18,6 +18,8 @@ type Sighting struct {
 	Dropped bool
 	// DroppedBy is the id of the principal that has dropped it, or "" if that is unknown.
 	DroppedBy string
+	// Rebuilt is true if the object is dropped, and counts as an earlier build of another one. See NoteRebuild.
+	Rebuilt bool
 
 	// versions are the object as it was and as it is; nil is none.
 	versions [2]*object

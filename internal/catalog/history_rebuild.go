@@ -1,0 +1,47 @@
+package catalog
+
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/newest"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
+)
+
+// DbtBackupSuffix ends the name under which dbt drops a table that it has rebuilt.
+const DbtBackupSuffix = "__dbt_backup"
+
+// NoteRebuild sets Rebuilt if a dropped table or view has a successor with its name and all its columns. A successor that
+// lacks a column may have been made to get rid of it, and that column's mask may be gone since.
+func (s *Sighting) NoteRebuild(today *state.View, cache *newest.Cache[*types.Lineage]) error {
+	if !s.Dropped || s.Kind == NamespaceObject {
+		return nil
+	}
+	path := s.Names[0].Path
+	successor, err := Sight(today, s.Warehouse, TableObject, path)
+	if successor == nil && err == nil {
+		successor, err = Sight(today, s.Warehouse, ViewObject, path)
+	}
+	if successor == nil {
+		return err
+	}
+	s.Rebuilt = successor.hasColumnsOf(s, today, cache)
+	// A grant on the name alone does not cover the name that dbt gives a table just before the drop.
+	backup := slices.Clone(path)
+	backup[len(backup)-1] += DbtBackupSuffix
+	if last := &s.Names[len(s.Names)-1]; s.Rebuilt && slices.Equal(last.Path, backup) {
+		last.Path = path
+	}
+	return nil
+}
+
+// hasColumnsOf is false if a schema can't be read, so that one damaged table fails no listing.
+func (s *Sighting) hasColumnsOf(other *Sighting, v *state.View, cache *newest.Cache[*types.Lineage]) bool {
+	own, err := s.Lineages(v, cache)
+	if err != nil {
+		return false
+	}
+	others, err := other.Lineages(v, cache)
+	lacks := func(column string) bool { return !own[0].Had(column) }
+	return err == nil && !slices.ContainsFunc(others, func(l *types.Lineage) bool { return slices.ContainsFunc(l.Names(), lacks) })
+}
