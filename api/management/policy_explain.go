@@ -53,6 +53,7 @@ type PolicyExplanation struct {
 	Restrictions       []PolicyRestriction `json:"restrictions" doc:"Restrictions for readers of an allowed table. If --read-restrictions is off, restricted principals can't load the table."`
 	ReadRestrictions   *json.RawMessage    `json:"read_restrictions" doc:"The restrictions that readers must apply, in the format of the Iceberg REST protocol. Null if there are none or the caller may not load the table."`
 	RestrictionProblem *string             `json:"restriction_problem" doc:"Why restricted principals can't load the table."`
+	DefinerViewProblem string              `json:"definer_view_problem,omitempty" doc:"Why Trino denies other users this principal's views that read the table or view."`
 }
 
 // PolicyRef names a policy.

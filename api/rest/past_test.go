@@ -240,3 +240,30 @@ func TestWaitForEventsEndsWhenTheNodeStops(t *testing.T) {
 		t.Error("the request has waited")
 	}
 }
+
+func TestPastViewsFailInTrino(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.Log.RaiseVersion(t)
+	h := s.node("n1")
+	createNamespace(t, h, "a")
+	for _, dialect := range []string{"trino", "spark"} {
+		ask{method: "POST", path: "/v1/default/namespaces/a/views", body: fmt.Sprintf(`{"name":%q,"properties":{},"schema":%s,"view-version":{"version-id":1,
+			"timestamp-ms":1,"schema-id":0,"summary":{},"default-namespace":["a"],"representations":[{"type":"sql","dialect":%[1]q,"sql":"SELECT 1"}]}}`, dialect, oneColumn)}.want(t, h, 200)
+	}
+	past, java := prefixOfNow(t, h, "default"), http.Header{"X-Client-Version": {"Apache Iceberg 1.9.1"}}
+	for _, tc := range []struct {
+		prefix, view string
+		header       http.Header
+		want         string
+	}{
+		{past, "trino", java, `this catalog\" FROM (\nSELECT 1\n)"`},
+		{past, "trino", nil, `"SELECT 1"`},
+		{past, "spark", java, `"SELECT 1"`},
+		{"/v1/default", "trino", java, `"SELECT 1"`},
+	} {
+		if w := (ask{method: "GET", path: tc.prefix + "/namespaces/a/views/" + tc.view, header: tc.header}).want(t, h, 200); !strings.Contains(w.Body.String(), tc.want) {
+			t.Errorf("%+v: %s", tc, w.Body)
+		}
+	}
+}

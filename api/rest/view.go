@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"bytes"
 	"context"
 	"net/http"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 func (a *api) listViews(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
@@ -69,10 +71,26 @@ func (a *api) loadView(ctx context.Context, c *serve.Call) (*serve.Reply, error)
 	if err != nil {
 		return nil, err
 	}
+	if c.Read.Revision != 0 && usesJava(c.Request) {
+		return pastViewReply(c, *v)
+	}
 	if tag := viewTag(c, v); serve.MatchesETag(c.Request.Header, tag) {
 		return &serve.Reply{Status: http.StatusNotModified, ETag: tag, Index: v.Index}, nil
 	}
 	return viewReply(c, v)
+}
+
+// pastViewReply makes the queries of a view of the past fail in Trino, which would read today's tables: its views name the catalog in
+// which they were created. An error response would lose its message, and fail each listing of the catalog's columns.
+func pastViewReply(c *serve.Call, v catalog.View) (*serve.Reply, error) {
+	view, err := iceberg.ParseView(bytes.Join(v.Metadata, nil))
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	if failing := view.FailingIn("trino", "a view of the past would read the current tables: run its query on the tables of this catalog"); failing != nil {
+		v.Metadata = [][]byte{failing}
+	}
+	return viewReply(c, &v)
 }
 
 func viewReply(c *serve.Call, v *catalog.View) (*serve.Reply, error) {

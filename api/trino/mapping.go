@@ -8,6 +8,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
 // The parameters of the addresses. Trino shows them to its users when a request fails.
@@ -53,6 +56,27 @@ func ParseMapping(catalogs []string, others string) (Mapping, error) {
 		m.Warehouses[catalog] = warehouse
 	}
 	return m, nil
+}
+
+// namesMoment reports whether a warehouse has the form NAME@TIME or NAME@REVISION.
+func namesMoment(warehouse string) bool {
+	at := strings.LastIndexByte(warehouse, '@')
+	if at < 0 {
+		return false
+	}
+	_, isRevision := timetext.ParseRevision(warehouse[at+1:])
+	_, err := timetext.ParseMoment(warehouse[at+1:], time.Time{})
+	return isRevision || err == nil
+}
+
+// CheckPresent refuses a catalog of the past, in which all statements would be denied.
+func (m Mapping) CheckPresent() error {
+	for _, catalog := range m.catalogs() {
+		if namesMoment(m.Warehouses[catalog]) {
+			return fmt.Errorf("access control does not work in the past, as in %s=%s: leave this catalog out, and query tables with FOR TIMESTAMP AS OF", catalog, m.Warehouses[catalog])
+		}
+	}
+	return nil
 }
 
 func parseMapping(query url.Values) (Mapping, error) {

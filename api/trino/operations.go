@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
 )
 
 // rule returns nil if the user may do an operation to something in a warehouse, and otherwise a denial or a failure.
@@ -56,7 +57,7 @@ var rules = map[string]rule{
 	// These name no table, although they can read or change any.
 	"ExecuteProcedure":              (*question).actAsEngine,
 	"ExecuteFunction":               (*question).executeFunction,
-	"CreateViewWithExecuteFunction": (*question).executeFunction,
+	"CreateViewWithExecuteFunction": (*question).executeForView,
 }
 
 // unsupported has the operations that Trino can't do in a REST catalog, so they are denied in the warehouses.
@@ -97,6 +98,8 @@ func (q *question) check(operation string, r *resource) error {
 		return q.checkSystem(operation, r)
 	case !served:
 		return q.checkOtherCatalog(n)
+	case q.isPast(n):
+		return deniedPast
 	case strings.HasSuffix(operation, "SelectFromColumns") && q.isTableList(n):
 		return q.need(authz.ActionGetConfig, q.warehouse(n))
 	case n.Schema == informationSchema:
@@ -114,6 +117,16 @@ func (q *question) checkOtherCatalog(n name) error {
 		return err
 	}
 	return deniedCatalog
+}
+
+// isPast reports whether a catalog has a warehouse NAME@TIME. Names and restrictions are only looked up in the present.
+func (q *question) isPast(n name) bool {
+	warehouse := q.mapping.Warehouses[n.Catalog]
+	if !namesMoment(warehouse) {
+		return false
+	}
+	_, exists, _ := q.state.Get(state.WarehouseKey(warehouse))
+	return !exists
 }
 
 func onWarehouse(action authz.Action) rule {

@@ -42,6 +42,9 @@ const (
 	deniedNotApplied denial = "address_lacks_applies"
 	deniedUnfit      denial = "restrictions_do_not_fit"
 	deniedInvoker    denial = "invoker_view_in_definer_view"
+	deniedDefiner    denial = "definer_view_reads_restricted_table"
+	deniedMove       denial = "move_lifts_restriction"
+	deniedPast       denial = "warehouse_of_the_past"
 )
 
 // allowed separates a denial from a failure.

@@ -1,17 +1,11 @@
 package trino
 
 import (
-	"cmp"
-	"errors"
 	"slices"
 	"strings"
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/restriction"
-	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/iceberg"
-	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // isMetadataTable reports whether a name has the form of orders$partitions.
@@ -33,55 +27,6 @@ func (q *question) describe(n name) error {
 func (q *question) read(n name) error {
 	_, err := q.restrictions(n)
 	return err
-}
-
-// readForView is the rule for the tables of a view that runs as its owner. The owner is the user of this question.
-func (q *question) readForView(n name) error {
-	if err := q.read(n); err != nil {
-		return err
-	}
-	o, err := q.relation(n)
-	if err != nil || !o.exists {
-		return err
-	}
-	// Trino asks after it has planned the query, so the name may have had another view then.
-	since, err := q.state.RevisionAt(q.state.TimeMs - min(longestPlanningMs, q.state.TimeMs))
-	if err != nil {
-		return ledger.Unreadable(err)
-	}
-	earlier, err := q.state.ReplacedAfter(state.ViewKey(o.Warehouse, o.Namespace, o.Name), since)
-	if err != nil {
-		return ledger.Unreadable(err)
-	}
-	for _, revision := range earlier {
-		if err := cmp.Or(q.ctx.Err(), checkOwned(q.state.At(max(revision, since)), o)); err != nil {
-			return err
-		}
-	}
-	return checkOwned(q.state, o)
-}
-
-// longestPlanningMs is six times Trino's default limit for planning a query.
-const longestPlanningMs = 60 * 60 * 1000
-
-// checkOwned denies a view without an owner. Inside another view it would run as the owner of that one, and its writers could
-// make it read anything.
-func checkOwned(v *state.View, o object) error {
-	rec, _, isView, err := v.View(o.Warehouse, o.Namespace, o.Name)
-	switch {
-	case errors.As(err, new(*state.ForgottenError)), err == nil && !isView:
-		return nil
-	case err != nil:
-		return ledger.Unreadable(err)
-	}
-	view, err := iceberg.ParseView(rec.GetMetadata())
-	if err != nil {
-		return ledger.Unreadable(err)
-	}
-	if _, owned := view.Property(catalog.ViewOwnerProperty); !owned {
-		return deniedInvoker
-	}
-	return nil
 }
 
 // readMetadataTable is the rule for tables such as orders$files. They have the partitions and the bounds of all rows, and the

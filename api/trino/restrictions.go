@@ -60,29 +60,38 @@ const swapWindowMs = 30_000
 // and its request for filters has no columns that would show this.
 func (q *question) checkNoFilterLost(on authz.Resource, dormant restriction.Set) error {
 	filters := slices.DeleteFunc(slices.Clone(dormant), func(r *restriction.Restriction) bool { return r.Filter == nil })
-	if len(filters) == 0 {
-		return nil
+	lost, err := q.appliedRecently(on, filters)
+	if len(lost) > 0 {
+		return serve.BadRequest("The name %s had a table or view with a row filter a moment ago, run the query again in %d seconds", on.Name, swapWindowMs/1000)
+	}
+	return err
+}
+
+// appliedRecently returns some dormant restrictions that applied to a table or view that had the name within swapWindowMs.
+func (q *question) appliedRecently(on authz.Resource, dormant restriction.Set) (restriction.Set, error) {
+	if len(dormant) == 0 {
+		return nil, nil
 	}
 	nowMs := q.opts.NowIn(q.state)
 	since, err := q.state.RevisionAt(nowMs - min(swapWindowMs, nowMs))
 	if err != nil {
-		return ledger.Unreadable(err)
+		return nil, ledger.Unreadable(err)
 	}
 	for kind, key := range map[authz.Kind][]byte{
 		authz.KindTable: state.TableKey(on.Warehouse, on.Namespace, on.Name), authz.KindView: state.ViewKey(on.Warehouse, on.Namespace, on.Name),
 	} {
 		earlier, err := q.state.ReplacedAfter(key, since)
 		if err != nil {
-			return ledger.Unreadable(err)
+			return nil, ledger.Unreadable(err)
 		}
 		on.Kind = kind
 		for _, revision := range earlier {
-			if applying, _, err := q.user.Split(q.state.At(max(revision, since)), on, filters); err != nil || len(applying) > 0 {
-				return serve.BadRequest("The name %s had a table or view with a row filter a moment ago, run the query again in %d seconds", on.Name, swapWindowMs/1000)
+			if applying, _, err := q.user.Split(q.state.At(max(revision, since)), on, dormant); err != nil || len(applying) > 0 {
+				return applying, err
 			}
 		}
 	}
-	return nil
+	return nil, nil
 }
 
 // lineage returns the schemas of the table or view that has a name in the question's state.

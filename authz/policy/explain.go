@@ -6,6 +6,7 @@ import (
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -19,7 +20,9 @@ type Explanation struct {
 	ClusterVersion, WarehouseVersion *uint64
 	// HandedOut reports whether this node sends restrictions to clients.
 	HandedOut bool
-	Index     uint64
+	// Closed are the masks and filters over a table or view to load that deny definer views, also those for other principals.
+	Closed restriction.Set
+	Index  uint64
 }
 
 // HideUnrelated keeps only the policies that apply to the request or decide it, for a caller who may not read policies.
@@ -68,7 +71,22 @@ func (p *Policies) Explain(ctx context.Context, read ledger.Read, q authz.Reques
 	if _, err := sets.Restrict(&out.Decision, v, q); err != nil {
 		return nil, ledger.Unreadable(err)
 	}
+	if out.Allowed && (q.Action == authz.ActionLoadTable || q.Action == authz.ActionLoadView) {
+		closed, err := authz.ClosedRulesOver(v, q.Resource)
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		out.Closed = closed.Restrictions()
+	}
 	return out, nil
+}
+
+// InForce returns the current policies of the cluster and of a warehouse.
+func InForce(v *state.View, warehouse string) (sets cedar.Sets, err error) {
+	if sets.Cluster, _, err = inForce(v, ""); err == nil {
+		sets.Warehouse, _, err = inForce(v, warehouse)
+	}
+	return sets, err
 }
 
 // inForce returns the current set of a scope and its version.

@@ -26,11 +26,12 @@ func TestTrinoConfig(t *testing.T) {
 		}
 	}
 	for arguments, want := range map[string]string{
-		"--addr http://lake.test":                          "https",
-		"--addr https://ann:secret@lake.test":              "https",
-		"--addr https://lake.test --catalog lake":          "CATALOG=WAREHOUSE",
-		"--addr https://lake.test --catalog a=x,a=y":       "twice",
-		"--addr https://lake.test --other-catalogs always": "allow or deny",
+		"--addr http://lake.test":                                  "https",
+		"--addr https://ann:secret@lake.test":                      "https",
+		"--addr https://lake.test --catalog lake":                  "CATALOG=WAREHOUSE",
+		"--addr https://lake.test --catalog a=x,a=y":               "twice",
+		"--addr https://lake.test --catalog a=x@2026-12-01T06:00Z": "FOR TIMESTAMP AS OF",
+		"--addr https://lake.test --other-catalogs always":         "allow or deny",
 	} {
 		if code, _, stderr := command(t, strings.Fields("trino config "+arguments)...); code != exitUsage || !strings.Contains(stderr, want) {
 			t.Errorf("%s: exit code %d, %q", arguments, code, stderr)

@@ -1,5 +1,7 @@
 package state
 
+import "slices"
+
 // RuleScope is the name that masks and filters are on: a warehouse, a namespace, or a table or view.
 type RuleScope struct {
 	Warehouse string
@@ -69,4 +71,10 @@ func (v *View) RulesOver(s RuleScope) (rules []*Rule, _ error) {
 // DeniesDefinerViews reports whether views that run as their creator may not read what the rule covers.
 func (r *Rule) DeniesDefinerViews() bool {
 	return r.GetDefinerViews() == DefinerViews_DEFINER_VIEWS_DENIED
+}
+
+// RestrictsLike reports whether two rules have the same effect on their columns. Their lists are sorted.
+func (r *Rule) RestrictsLike(other *Rule) bool {
+	return r.Mask == other.Mask && r.Tenant == other.Tenant &&
+		slices.Equal(r.Values, other.Values) && slices.Equal(r.For, other.For) && slices.Equal(r.Except, other.Except)
 }

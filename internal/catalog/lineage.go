@@ -107,7 +107,7 @@ func (p *plan) checkRulesStay(id Identifier, base, next hasLineage) error {
 		}
 		for _, field := range before.IDs(column) {
 			covers := func(other *state.Rule) bool {
-				return restrictAlike(rule, other) && slices.Contains(after.IDs(other.GetColumn()), field)
+				return rule.RestrictsLike(other) && slices.Contains(after.IDs(other.GetColumn()), field)
 			}
 			if name := after.PathOf(field); name != "" && !slices.ContainsFunc(rules, covers) {
 				return ledger.Refuse(ledger.KindInvalid, "Column %q of %s has a mask or filter by its old name %q, and this change would remove the last schema with that name. "+
@@ -116,9 +116,4 @@ func (p *plan) checkRulesStay(id Identifier, base, next hasLineage) error {
 		}
 	}
 	return nil
-}
-
-// restrictAlike reports whether two rules have the same effect on their columns. Their lists are sorted.
-func restrictAlike(a, b *state.Rule) bool {
-	return a.Mask == b.Mask && a.Tenant == b.Tenant && slices.Equal(a.Values, b.Values) && slices.Equal(a.For, b.For) && slices.Equal(a.Except, b.Except)
 }

@@ -31,11 +31,12 @@ func TestDbt(t *testing.T) {
 	c := s.startTrino(javaFlags()...)
 	c.want("root", "CREATE SCHEMA raw", trinoAccepts)
 	c.want("root", "CREATE TABLE raw.people (id int, email varchar, region varchar)", trinoAccepts)
-	page := manual.Blocks(t, "clients.md", "## dbt")
-	s.shell(page[0].Text)
+	page := dbtManual(t)
+	s.shell(page.grants)
 	ann := &dbtAnalyst{trino: c, reads: map[string]int{}}
 	s.check(os.CopyFS(s.at("shop"), os.DirFS("dbt")))
-	s.write("shop/profiles.yml", strings.NewReplacer("trino.example.com", "127.0.0.1", "443", pauseBeforeChanges(s, c, func() { ann.readAll(true) })).Replace(page[1].Text))
+	s.shell("cat >> shop/dbt_project.yml <<'END'\n" + page.project + "\nEND")
+	s.write("shop/profiles.yml", strings.NewReplacer("trino.example.com", "127.0.0.1", "443", pauseBeforeChanges(s, c, func() { ann.readAll(true) })).Replace(page.profiles))
 
 	ctx, stop := context.WithCancel(t.Context())
 	var reader sync.WaitGroup
@@ -70,6 +71,15 @@ func TestDbt(t *testing.T) {
 	c.want("cy", "SELECT * FROM sales.customers", trinoDenies)
 	c.want("dbt", "CREATE SCHEMA IF NOT EXISTS sales_other", "error: Cannot create schema")
 	c.want("dbt", "GRANT SELECT ON sales.customers TO cy", trinoDenies)
+}
+
+// dbtPage has the code blocks of the manual.
+type dbtPage struct{ project, grants, profiles string }
+
+func dbtManual(t *testing.T) dbtPage {
+	t.Helper()
+	blocks := manual.Blocks(t, "clients.md", "## dbt")
+	return dbtPage{blocks[0].Text, blocks[1].Text, blocks[2].Text}
 }
 
 const dbtBuilds = 3

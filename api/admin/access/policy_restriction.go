@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
@@ -18,7 +20,7 @@ import (
 // for the table only if the caller may load it, because that reveals its columns.
 func (a *API) explainRestrictions(ctx context.Context, c *serve.Call, e *policy.Explanation, out *management.PolicyExplanation) error {
 	on := e.Request.Resource
-	sees := len(e.Restrictions) > 0 && c.Sees(ctx, on.Kind.LoadAction(), on)
+	sees := len(e.Restrictions)+len(e.Closed) > 0 && c.Sees(ctx, on.Kind.LoadAction(), on)
 	var lineage *types.Lineage
 	if sees {
 		var err error
@@ -29,6 +31,12 @@ func (a *API) explainRestrictions(ctx context.Context, c *serve.Call, e *policy.
 	if lineage != nil {
 		_, dormant := e.Restricted().Split(lineage)
 		e.Restrictions = slices.DeleteFunc(e.Restrictions, func(r cedar.Restricting) bool { return slices.Contains(dormant, r.Restriction) })
+		e.Closed, _ = e.Closed.Split(lineage)
+	}
+	if len(e.Closed) > 0 {
+		out.DefinerViewProblem = fmt.Sprintf("a view that Trino runs as its creator may not read this %s, because of the %s. "+
+			`Its readers get "View owner does not have sufficient privileges". Recreate the view with SECURITY INVOKER (dbt: view_security: invoker), `+
+			"or create the mask or filter again with --allow-definer-views", strings.ToLower(string(on.Kind)), strings.Join(e.Closed.Policies(), " and the "))
 	}
 	if len(e.Restrictions) == 0 {
 		return nil

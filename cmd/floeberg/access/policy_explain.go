@@ -151,7 +151,11 @@ func writeExplanation(w io.Writer, e *management.PolicyExplanation) error {
 	if err := cli.WriteSection(w, []string{"WAREHOUSE", "POLICY", "LINE", "EFFECT", "DECIDES", "OUTCOME"}, rows); err != nil {
 		return err
 	}
-	return writeRestrictions(w, e)
+	if err := writeRestrictions(w, e); err != nil || e.DefinerViewProblem == "" {
+		return err
+	}
+	_, err := fmt.Fprintf(w, "\n%s\n", cli.Printable(e.DefinerViewProblem))
+	return err
 }
 
 // writeRestrictions prints the row filters and column masks of an allowed load.

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net/url"
@@ -53,7 +54,7 @@ Trino's client certificate.
 			return cli.Usagef("%s: Trino's certificate needs one address with https, such as --addr https://catalog.example.com", source)
 		}
 		mapping, err := trino.ParseMapping(*catalogs, *others)
-		if err != nil {
+		if err = cmp.Or(err, mapping.CheckPresent()); err != nil {
 			return cli.AsUsage(err)
 		}
 		steps := trino.Setup(address, mapping)

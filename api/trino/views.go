@@ -1,0 +1,101 @@
+package trino
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// readForView is the rule for the tables of a view that runs as its owner. The owner is the user of this question.
+func (q *question) readForView(n name) error {
+	if err := q.read(n); err != nil {
+		return err
+	}
+	n.Table, _, _ = strings.Cut(n.Table, "$") // orders$files has the bounds of each column.
+	o, err := q.existing(n)
+	if err != nil {
+		return err
+	}
+	if err := q.checkOpenToViews(o.Resource); err != nil {
+		return err
+	}
+	// Trino asks after it has planned the query, so the name may have had another view then.
+	since, err := q.state.RevisionAt(q.state.TimeMs - min(longestPlanningMs, q.state.TimeMs))
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	earlier, err := q.state.ReplacedAfter(state.ViewKey(o.Warehouse, o.Namespace, o.Name), since)
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	for _, revision := range earlier {
+		if err := cmp.Or(q.ctx.Err(), checkOwned(q.state.At(max(revision, since)), o)); err != nil {
+			return err
+		}
+	}
+	return checkOwned(q.state, o)
+}
+
+// checkOpenToViews denies a table or view that has a mask or filter for anyone, because the view's reader is unknown. It ignores
+// the columns of the question, which Trino does not always name in full.
+func (q *question) checkOpenToViews(on authz.Resource) error {
+	rules, err := authz.ClosedRulesOver(q.state, on)
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	applying, dormant, err := q.user.Split(q.state, on, rules.Restrictions())
+	if err == nil && len(applying) == 0 {
+		applying, err = q.appliedRecently(on, dormant)
+	}
+	if err != nil || len(applying) == 0 {
+		return err
+	}
+	q.decision.Ruling.Restrictions = applying
+	return deniedDefiner
+}
+
+// executeForView is the rule for the functions of a view that runs as its owner. The question about table_changes names no table.
+func (q *question) executeForView(n name) error {
+	if err := q.executeFunction(n); err != nil || q.action.Resource.functionName() != "table_changes" {
+		return err
+	}
+	for e, err := range state.All[state.Rules](q.state, q.warehouse(n).RuleScope().Tree()) {
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		if slices.ContainsFunc(e.Record.Rules, (*state.Rule).DeniesDefinerViews) {
+			return deniedDefiner
+		}
+	}
+	return nil
+}
+
+// longestPlanningMs is six times Trino's default limit for planning a query.
+const longestPlanningMs = 60 * 60 * 1000
+
+// checkOwned denies a view without an owner. Inside another view it would run as the owner of that one, and its writers could
+// make it read anything.
+func checkOwned(v *state.View, o object) error {
+	rec, _, isView, err := v.View(o.Warehouse, o.Namespace, o.Name)
+	switch {
+	case errors.As(err, new(*state.ForgottenError)), err == nil && !isView:
+		return nil
+	case err != nil:
+		return ledger.Unreadable(err)
+	}
+	view, err := iceberg.ParseView(rec.GetMetadata())
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	if _, owned := view.Property(catalog.ViewOwnerProperty); !owned {
+		return deniedInvoker
+	}
+	return nil
+}

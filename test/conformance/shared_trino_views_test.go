@@ -1,0 +1,123 @@
+package conformance_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/long"
+)
+
+// dbtViews are dbt's models in the schema sales. The table customers has a mask and a filter, and raw.people has none.
+var dbtViews = map[string]string{
+	"customers":    `{{ config(materialized='table') }} select * from lake.raw.people`,
+	"whole":        `select * from {{ ref('customers') }}`,
+	"renamed":      `select id, email as contact from {{ ref('customers') }}`,
+	"on_renamed":   `select * from {{ ref('renamed') }}`,
+	"elsewhere":    `{{ config(schema='reports') }} select * from {{ ref('customers') }}`,
+	"counted":      `select count(*) as n from {{ ref('customers') }}`,
+	"unioned":      `select id, region as contact, region from {{ ref('customers') }} where id < 0 union all table {{ ref('customers') }}`,
+	"bounds":       `select json_format(cast(readable_metrics as json)) as metrics from lake.sales."customers$files" -- {{ ref('customers') }}`,
+	"raw_whole":    `{{ config(view_security='definer') }} select * from lake.raw.people`,
+	"raw_ids":      `{{ config(view_security='definer') }} select id from lake.raw.people`,
+	"raw_renamed":  `{{ config(view_security='definer') }} select id, email as contact from lake.raw.people`,
+	"on_raw_whole": `select id, email as contact from {{ ref('raw_whole') }}`,
+}
+
+// TestDbtViews builds views with dbt's defaults and then as docs/clients.md says, and reads each as the analyst ann.
+func TestDbtViews(t *testing.T) {
+	long.Only(t)
+	t.Parallel()
+	dbt := "DO_NOT_TRACK=1 " + filepath.Join(filepath.Dir(tool(t, "python.sh", "dbt/requirements.txt")), "dbt")
+	s := newTrinoSiteOnS3(t, nil)
+	// The connector fixes the moment when it first connects.
+	s.shell("sed 's/warehouse=default/&@0s/' etc/catalog/lake.properties > etc/catalog/past.properties")
+	c := s.startTrino(javaFlags()...)
+	c.want("root", "CREATE SCHEMA raw", trinoAccepts)
+	c.want("root", "CREATE TABLE raw.people AS SELECT * FROM (VALUES (1, 'p1@shop.test', 'EU'), (2, 'p2@shop.test', 'US')) t (id, email, region)", trinoAccepts)
+	page := dbtManual(t)
+	s.shell(page.grants + "\nfloeberg namespace create sales_reports; floeberg grant own sales_reports --to group:sales; floeberg grant read sales_reports --to group:analysts")
+	s.write("shop/profiles.yml", strings.NewReplacer("trino.example.com", "127.0.0.1", "443", c.url[strings.LastIndex(c.url, ":")+1:]).Replace(page.profiles))
+	for name, sql := range dbtViews {
+		s.write("shop/models/"+name+".sql", sql)
+	}
+	project, err := os.ReadFile("dbt/dbt_project.yml")
+	s.check(err)
+
+	const (
+		fails   = "error: View owner does not have sufficient privileges"
+		whole   = `[1,"xn@xxxx.test","EU"]`
+		renamed = `[1,"xn@xxxx.test"]`
+		leaked  = `[1,"p1@shop.test"] [2,"p2@shop.test"]`
+	)
+	views := []struct{ name, asDefiner, asInvoker string }{
+		{"sales.whole", fails, whole},
+		{"sales.renamed", fails, renamed},
+		{"sales.on_renamed", fails, renamed},
+		{"sales_reports.elsewhere", fails, whole},
+		{"sales.counted", fails, "[1]"},
+		{"sales.unioned", fails, whole},
+		{"sales.bounds", fails, trinoDenies},
+		{"sales.raw_whole", whole, whole},
+		{"sales.raw_ids", "[1] [2]", "[1] [2]"},
+		{"sales.raw_renamed", leaked, leaked}, // It reads no restricted table.
+		{"sales.on_raw_whole", fails, renamed},
+	}
+	s.write("shop/dbt_project.yml", string(project))
+	s.shell("cd shop; " + dbt + " build >&2")
+	for _, v := range views {
+		c.want("dbt", "SELECT * FROM "+v.name, trinoAccepts)
+		c.want("ann", "SELECT * FROM "+v.name+" ORDER BY 1", v.asDefiner)
+	}
+	trinoExplainsDeniedViews(s)
+	trinoViewOfChanges(c)
+
+	s.write("shop/dbt_project.yml", string(project)+page.project)
+	s.shell("cd shop; " + dbt + " build >&2")
+	for _, v := range views {
+		c.want("ann", "SELECT * FROM "+v.name+" ORDER BY 1", v.asInvoker)
+	}
+
+	s.shell("floeberg mask create raw --column email --except group:sales --allow-definer-views")
+	c.want("ann", "SELECT * FROM sales.raw_renamed ORDER BY 1", leaked)
+	s.shell("floeberg mask create raw --column email --except group:sales")
+	c.want("ann", "SELECT * FROM sales.raw_renamed", fails)
+
+	c.want("root", "SELECT count(*) FROM past.sales.customers", "[2]")
+	c.want("root", "SELECT * FROM past.sales.whole", "error: a view of the past would read the current tables")
+	c.want("root", "SELECT count(*) FROM past.information_schema.columns WHERE table_name = 'whole'", "[3]")
+	c.want("ann", "SELECT * FROM past.sales.customers", trinoDenies)
+
+	c.want("dbt", "ALTER TABLE sales.customers RENAME TO sales_reports.customers", trinoDenies)
+	for _, user := range []string{"dbt", "ann"} {
+		if rows, err := c.query(user, "SHOW STATS FOR sales.customers"); err != nil || strings.Contains(fmt.Sprint(rows), "2") {
+			t.Errorf("statistics for %s: %s, %v", user, rows, err)
+		}
+	}
+}
+
+func trinoExplainsDeniedViews(s *trinoSite) {
+	for command, want := range map[string]string{
+		"audit list --principal trino:dbt --output json":                                                         "definer_view_reads_restricted_table",
+		"policy explain --principal trino:dbt --group sales --action LoadTable --resource table:sales.customers": "SECURITY INVOKER",
+	} {
+		if got := s.shell("floeberg " + command); !strings.Contains(string(got), want) {
+			s.t.Errorf("%s lacks %s:\n%s", command, want, got)
+		}
+	}
+}
+
+// trinoViewOfChanges tries a view over table_changes, which only an admin can create. Its question names no table.
+func trinoViewOfChanges(c trinoClient) {
+	snapshot := func() string {
+		return c.first(`SELECT max_by(snapshot_id, committed_at) FROM raw."people$snapshots"`)
+	}
+	first := snapshot()
+	c.want("root", "INSERT INTO raw.people SELECT * FROM raw.people WHERE id = 1", trinoAccepts)
+	c.want("root", fmt.Sprintf("CREATE VIEW sales_reports.changes AS SELECT email FROM TABLE(lake.system.table_changes('raw', 'people', %s, %s))", first, snapshot()), trinoAccepts)
+	c.want("root", "SELECT * FROM sales_reports.changes", `["p1@shop.test"]`)
+	c.want("ann", "SELECT * FROM sales_reports.changes", trinoDenies)
+	c.want("root", "ALTER TABLE raw.people EXECUTE rollback_to_snapshot("+first+")", trinoAccepts)
+}
