@@ -28,13 +28,17 @@ func (c *console) restrictions(r *request) (templ.Component, error) {
 		return nil, err
 	}
 	s := &subject{place: at}
+	var preview *management.RestrictionChange
 	if r.Method == http.MethodPost {
-		made, err := r.createRestriction(at)
+		dryRun := r.PostFormValue("preview") != ""
+		made, err := r.createRestriction(at, dryRun)
 		switch {
 		case statusOf(err) == http.StatusUnauthorized:
 			return nil, err
 		case err != nil:
 			s.refusal = messageOf(err)
+		case dryRun:
+			preview = made
 		default:
 			return restrictionCreatedPage(r, made, r.editLink(at, "restrictions")), nil
 		}
@@ -43,16 +47,19 @@ func (c *console) restrictions(r *request) (templ.Component, error) {
 	if err := r.api.Get(r.Context(), warehouseAPI(at, "/restrictions"), r.accessQuery(at, shownScopes), list); err != nil {
 		return nil, err
 	}
-	return restrictionsPage(r, s, list), nil
+	return restrictionsPage(r, s, list, preview), nil
 }
 
-func (r *request) createRestriction(at place) (*management.RestrictionChange, error) {
+func (r *request) createRestriction(at place, dryRun bool) (*management.RestrictionChange, error) {
 	req := management.ChangeRestriction{
 		Type: r.restrictionType(), Path: at.name, Kind: string(r.kind()), Column: strings.TrimSpace(r.PostFormValue("column")), With: r.PostFormValue("with"),
 		In: commaSeparated(r.PostFormValue("values")), For: commaSeparated(r.PostFormValue("for")), Except: commaSeparated(r.PostFormValue("except")),
 	}
-	made := &management.RestrictionChange{}
-	return made, r.api.Post(r.Context(), warehouseAPI(at, "/restrictions"), req, made)
+	made, path := &management.RestrictionChange{}, "/restrictions"
+	if dryRun {
+		path += "/preview"
+	}
+	return made, r.api.Post(r.Context(), warehouseAPI(at, path), req, made)
 }
 
 func (r *request) restrictionType() string {

@@ -1,6 +1,7 @@
 package admin_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -8,6 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
@@ -60,4 +63,116 @@ func TestRenameWarnsAboutTheMasksOfPolicies(t *testing.T) {
 	}
 	m.want(204, "", "DELETE", tableAt("sales.u"), nil)
 	m.has(m.want(200, "", "GET", grants+"/rename?path=sales%1Fu&to=hr%1Fnew&dropped=true", nil), "private")
+}
+
+func (m teams) previewRestriction(as string, body management.ChangeRestriction) management.RestrictionChange {
+	m.t.Helper()
+	return apitest.Decode[management.RestrictionChange](m.t, jsonAsk(m.t, as, "POST", restrictionsPath+"/preview", body).Want(m.t, m.h, 200))
+}
+
+const leadsSchema = `{"type":"struct","fields":[
+	{"id":1,"name":"contact","required":false,"type":{"type":"struct","fields":[{"id":3,"name":"Email","type":"string","required":false}]}},
+	{"id":2,"name":"others","required":false,"type":{"type":"list","element-id":4,"element-required":false,
+		"element":{"type":"struct","fields":[{"id":5,"name":"email","type":"string","required":false}]}}}]}`
+
+func TestOlderMasksMissNestedFieldsUntilCreatedAgain(t *testing.T) {
+	t.Parallel()
+	m := newTeams(t)
+	m.want(200, "", "POST", namespaceAt("sales")+"/tables", json.RawMessage(`{"name":"leads","schema":`+leadsSchema+`}`))
+	m.grant(200, "", "read key:bob sales")
+	m.PutRules("sales", &state.Rule{Column: "email", Mask: "show-last-4", For: []string{"group:others"}})
+	m.want(200, "bob", "GET", tableAt("sales.leads"), nil)
+	id := m.restrictions("", "")[0].ID
+	m.has(m.want(200, "", "GET", restrictionsPath, nil), `"missed_fields":{"count":2,"names":["contact.email in sales.leads","others.element.email in sales.leads"]}`,
+		"floeberg mask create sales --warehouse default --id "+id)
+
+	again := management.ChangeRestriction{Type: "mask", Path: []string{"sales"}, ID: id}
+	preview := m.previewRestriction("", again)
+	m.want(200, "bob", "GET", tableAt("sales.leads"), nil)
+	made := m.restrict("", again)
+	if diff := cmp.Diff(made, preview); diff != "" || !made.Updated {
+		t.Errorf("updated: %v; the preview differs:\n%s", made.Updated, diff)
+	}
+	m.has(fmt.Sprint(made.Restriction.Coverage.Lines()), "nested fields covered contact.email in sales.leads, others.element.email in sales.leads (hides all of others)")
+	m.want(403, "bob", "GET", tableAt("sales.leads"), nil)
+	if got := m.want(200, "", "GET", restrictionsPath, nil); !strings.Contains(got, `"warnings":[]`) {
+		t.Errorf("the list still warns: %s", got)
+	}
+
+	// The same mask of an older release does not protect the table at its new name.
+	m.PutRules("hr", &state.Rule{Column: "email", Mask: "show-last-4", For: []string{"group:others"}})
+	m.has(m.want(200, "", "GET", grants+"/rename?path=sales%1Fleads&to=hr%1Fnew", nil), "mask of column email")
+}
+
+func TestMasksMissNestedFieldsUntilTheUpgradeIsFinal(t *testing.T) {
+	t.Parallel()
+	s := apitest.NewSite(t)
+	s.Log.RaiseVersionTo(t, command.ClaimsVersion-1)
+	m := teams{s, t, node(s, "n1")}
+	m.want(200, "", "POST", "/v1/default/namespaces", client.Object{"namespace": []string{"sales"}})
+	m.want(200, "", "POST", namespaceAt("sales")+"/tables", json.RawMessage(`{"name":"leads","schema":`+leadsSchema+`}`))
+	m.has(m.want(200, "", "POST", restrictionsPath, management.ChangeRestriction{Type: "mask", Path: []string{"sales"}, Column: "email"}),
+		`"nested":false`, "contact.email in sales.leads", "once the upgrade to 0.6 is final")
+}
+
+func TestPreviewNamesTheViewsThatStopWorking(t *testing.T) {
+	t.Parallel()
+	m := newTeams(t)
+	m.grant(200, "", "own key:ann sales")
+	for name, sql := range map[string]string{
+		"sales.short": "SELECT data AS x FROM T", "sales.above": `SELECT x FROM hr."quoted"`, "hr.quoted": `SELECT 1 x FROM "lake"."sales.eu"."u$files"`,
+		"hr.other": "SELECT 'sales.t' x FROM t -- sales.u", "sales.invoker": "SELECT 1 x FROM sales.t",
+	} {
+		namespace, view, _ := strings.Cut(name, ".")
+		properties := client.Object{"trino.run-as-owner": "dbt"}
+		if view == "invoker" {
+			properties = client.Object{}
+		}
+		m.want(200, "", "POST", namespaceAt(namespace)+"/views", client.Object{
+			"name": view, "properties": properties, "schema": json.RawMessage(`{"type":"struct","fields":[{"id":1,"name":"x","type":"string","required":false}]}`),
+			"view-version": client.Object{
+				"version-id": 1, "timestamp-ms": 1, "schema-id": 0, "summary": client.Object{}, "default-namespace": []string{namespace},
+				"representations": []client.Object{{"type": "sql", "dialect": "trino", "sql": sql}},
+			},
+		})
+	}
+	mask := management.ChangeRestriction{Type: "mask", Path: []string{"sales"}, Column: "data"}
+	m.has(fmt.Sprint(m.previewRestriction("", mask)), "SECURITY INVOKER", "--allow-definer-views", "no shared Trino")
+	m.has(fmt.Sprint(m.previewRestriction("", mask).Restriction.Coverage.Lines()), "{views that stop working for readers hr.quoted, sales.above, sales.short}")
+	m.has(fmt.Sprint(m.previewRestriction("ann", mask).Restriction.Coverage.Lines()), "{views that stop working for readers sales.above, sales.short and 1 more}")
+	mask.AllowDefinerViews = true
+	m.has(fmt.Sprint(m.previewRestriction("", mask).Restriction.Coverage.Lines()), "{views that can reveal the data hr.quoted, sales.above, sales.short}")
+	if left := m.restrictions("", ""); len(left) > 0 {
+		t.Errorf("the previews left %+v", left)
+	}
+}
+
+func TestFiltersThatLeaveNoRows(t *testing.T) {
+	t.Parallel()
+	m := newTeams(t)
+	m.GiveKey("both", "eu", "us", "uk")
+	m.GiveKey("no-reader", "eu", "us")
+	m.grant(200, "", "read key:both sales")
+	filter := func(path, values, group string, except ...string) management.ChangeRestriction {
+		return management.ChangeRestriction{Type: "filter", Path: strings.Split(path, "."), Column: "DATA", In: strings.Split(values, ","), For: strings.Fields(group), Except: except}
+	}
+	m.restrict("", filter("sales.eu", "EU,UK", "group:eu"))
+	m.restrict("", filter("sales", "UK,IE", "group:uk"))
+	for _, tc := range []struct {
+		filter management.ChangeRestriction
+		want   string
+	}{
+		{filter("sales", "US", "group:us"), "no rows are left for key:both:"},
+		{filter("sales.eu.t", "EU,IE", "group:us"), "no rows are left for key:both:"},
+		{filter("sales.t", "US", "group:analysts"), "no rows would be left for anyone in both group:analysts and group:uk:"},
+		{filter("sales.t", "US", "", "key:both"), "no rows would be left for group:uk:"},
+		{filter("sales.t", "US", "group:us", "group:uk"), ""},
+		{filter("sales", "UK", "group:us"), ""},
+		{filter("hr", "US", "group:us"), ""},
+	} {
+		got := strings.Join(m.previewRestriction("", tc.filter).Warnings, "\n")
+		if strings.Contains(got, "no rows") != (tc.want != "") || !strings.Contains(got, tc.want) {
+			t.Errorf("%+v: got %s\nwant %q", tc.filter, got, tc.want)
+		}
+	}
 }

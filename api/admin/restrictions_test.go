@@ -35,7 +35,7 @@ func TestOnlyOwnersManageRestrictions(t *testing.T) {
 	own.Path = []string{"sales", "eu"}
 	m.restrict("", above)
 	m.restrict("ann", own)
-	for _, path := range []string{restrictionsPath, restrictionsPath + "/drop"} {
+	for _, path := range []string{restrictionsPath, restrictionsPath + "/preview", restrictionsPath + "/drop"} {
 		m.want(403, "ann", "POST", path, above)
 		m.want(403, "bob", "POST", path, own)
 	}
@@ -72,7 +72,7 @@ func TestCoverageOfRestrictions(t *testing.T) {
 		{Label: "covered", Text: "sales.t, sales.u, sales.same, sales.eu.t, sales.eu.u"},
 		{Label: "not covered (no such column)", Text: "sales.aliased"},
 		{Label: "not covered, and run as their owner", Text: "sales.aliased"},
-		{Label: "keys that lose direct access", Text: "bob and 1 more"},
+		{Label: "keys that lose direct access", Text: "bob, secret-job"},
 	}
 	if diff := cmp.Diff(want, made.Restriction.Coverage.Lines()); diff != "" {
 		t.Errorf("coverage (-want +got):\n%s", diff)

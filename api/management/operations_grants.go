@@ -31,6 +31,13 @@ var (
 		Returns:     "The restriction and its coverage.",
 	})
 
+	OpPreviewRestriction = declare[ChangeRestriction, RestrictionChange](Declaration{
+		ID: "previewRestriction", Tag: "grants", Method: http.MethodPost, Path: pathWarehouse + "/restrictions/preview", Permission: "ManageGrants",
+		Summary:     "Show the effect of a new mask or row filter",
+		Description: "It changes nothing.",
+		Returns:     "The response that a create would have.",
+	})
+
 	OpDropRestriction = declare[ChangeRestriction, RestrictionChange](Declaration{
 		ID: "dropRestriction", Tag: "grants", Method: http.MethodPost, Path: pathWarehouse + "/restrictions/drop", Permission: "ManageGrants", Change: "DropRestriction",
 		Summary:     "Drop a mask or a row filter",

@@ -18,7 +18,7 @@ type ChangeRestriction struct {
 	Type   string   `json:"type" schema:"enum: [mask, filter]"`
 	Path   []string `json:"path" schema:"minItems: 1" doc:"The levels of the name of a namespace, table or view."`
 	Kind   string   `json:"kind,omitempty" schema:"enum: ['', namespace, table, view]" doc:"Needed if a namespace and a table or view have this name."`
-	ID     string   `json:"id,omitempty" doc:"Selects the restriction to drop, or the one to create again with another allow_definer_views."`
+	ID     string   `json:"id,omitempty" doc:"Selects the restriction to drop, or the one to create again. That sets allow_definer_views, and extends an older mask to nested fields."`
 	Column string   `json:"column,omitempty" doc:"The column's full path with dots, in any letter case. Required without an id."`
 	With   string   `json:"with,omitempty" doc:"The action of a mask, such as show-last-4. Default replace-with-null."`
 	In     []string `json:"in,omitempty" doc:"The values of the rows that a filter shows."`
@@ -46,6 +46,7 @@ type Restriction struct {
 	Coverage  *Coverage     `json:"coverage,omitempty" doc:"Missing after a drop."`
 
 	AllowDefinerViews bool `json:"allow_definer_views" doc:"Views that Trino runs as their creator may read the covered tables. It is true for restrictions from before release 0.6."`
+	Nested            bool `json:"nested" doc:"The mask also covers the nested fields whose path ends in the column. It is false for masks from before release 0.6."`
 }
 
 // Coverage is the effect of a restriction on the tables and views that the caller may load.
@@ -54,11 +55,16 @@ type Coverage struct {
 	Uncovered  NameSample `json:"uncovered" doc:"They never had the column."`
 	Denied     NameSample `json:"denied" doc:"The restriction does not fit them, so restricted users can't read them. The cause follows each name."`
 	OwnerViews NameSample `json:"owner_views" doc:"The uncovered views that Trino runs as their owner."`
-	Keys       NameSample `json:"keys" doc:"The API keys that lose direct access. Without the permission ListKeys, only those with grants of their own are named."`
+	Keys       NameSample `json:"keys" doc:"The API keys that lose direct access. Their names need the permission ListKeys, or ShowGrants on the object."`
 	Incomplete bool       `json:"incomplete" doc:"Some objects or keys were not checked."`
+
+	NestedFields   NameSample `json:"nested_fields" doc:"The nested fields that a mask covers, each with its table or view."`
+	MissedFields   NameSample `json:"missed_fields" doc:"The nested fields of the column's name that a mask from before release 0.6 leaves readable."`
+	StoppedViews   NameSample `json:"stopped_views" doc:"The views of the warehouse that run as their creator and whose query names a covered object or such a view. Trino denies them to other users. Only a create and its preview look for them."`
+	BypassingViews NameSample `json:"bypassing_views" doc:"The same views, if the restriction allows them."`
 }
 
-// NameSample counts objects and names up to ten.
+// NameSample counts objects and names up to ten, or up to a hundred for a create.
 type NameSample struct {
 	Count int      `json:"count"`
 	Names []string `json:"names,omitempty"`
@@ -89,9 +95,13 @@ func (c *Coverage) Lines() (lines []CoverageLine) {
 		}
 	}
 	add("covered", c.Covered)
+	add("nested fields covered", c.NestedFields)
+	add("nested fields not covered", c.MissedFields)
 	add("not covered (no such column)", c.Uncovered)
 	add("not covered, and run as their owner", c.OwnerViews)
 	add("unreadable for restricted users", c.Denied)
+	add("views that stop working for readers", c.StoppedViews)
+	add("views that can reveal the data", c.BypassingViews)
 	add("keys that lose direct access", c.Keys)
 	if c.Incomplete {
 		lines = append(lines, CoverageLine{"incomplete", "some objects or keys were not checked; list a smaller namespace or a table"})
@@ -103,7 +113,7 @@ func (c *Coverage) Lines() (lines []CoverageLine) {
 type RestrictionChange struct {
 	Restriction Restriction `json:"restriction"`
 	Unchanged   bool        `json:"unchanged" doc:"The restriction existed before."`
-	Updated     bool        `json:"updated,omitempty" doc:"The restriction existed before, and only allow_definer_views was set."`
+	Updated     bool        `json:"updated,omitempty" doc:"The restriction existed before, and only allow_definer_views or nested was set."`
 	Warnings    []string    `json:"warnings"`
 }
 

@@ -45,7 +45,7 @@ func (p *Policies) RenameWarnings(ctx context.Context, read ledger.Read, q Renam
 	after := sets.RestrictionsByName(q.To)
 	for _, r := range sets.RestrictionsByName(q.From) {
 		stays := slices.ContainsFunc(after, func(other cedar.Restricting) bool { return other.Ref == r.Ref })
-		if stays || q.ViewColumns != nil && !r.UsesLabels() && !slices.ContainsFunc(r.Columns(), q.ViewColumns.Had) {
+		if stays || q.ViewColumns != nil && !r.UsesLabels() && !r.HasColumnIn(q.ViewColumns) {
 			continue
 		}
 		name := "a policy"

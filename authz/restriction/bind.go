@@ -87,6 +87,9 @@ func (s Set) Bind(l *types.Lineage) (*Bound, error) {
 
 // columns returns the columns that a mask is for. One with a label may have been dropped.
 func (m *Mask) columns(l *types.Lineage, ifPresent bool) ([]types.Column, error) {
+	if m.Nested {
+		return m.columnsAnywhere(l)
+	}
 	if m.Label == "" && ifPresent {
 		return l.ColumnsLike(m.Column)
 	}
@@ -98,6 +101,20 @@ func (m *Mask) columns(l *types.Lineage, ifPresent bool) ([]types.Column, error)
 		return nil, err
 	}
 	return []types.Column{*c}, nil
+}
+
+// columnsAnywhere returns the fields of a nested mask. Readers can't mask a part of a list or map, so they get all of it.
+func (m *Mask) columnsAnywhere(l *types.Lineage) (out []types.Column, _ error) {
+	for _, field := range l.IDsAnywhere(m.Column) {
+		for _, id := range l.Maskable(field) {
+			c, err := l.ColumnByID(id)
+			if err != nil {
+				return nil, err
+			}
+			out = append(out, *c)
+		}
+	}
+	return out, nil
 }
 
 // bindError adds the policy to an error, unless the cause is the table's metadata.

@@ -44,6 +44,8 @@ type Mask struct {
 	Label  string
 	Field  int
 	Action Action
+	// Nested adds the nested fields whose path ends in Column. One in a list or map hides all of that.
+	Nested bool
 }
 
 // Parse parses the annotations of a policy; nil is a missing one.
@@ -178,6 +180,9 @@ func (s Set) Digest() string {
 				part([]byte(strconv.Itoa(m.Field)))
 			}
 			part([]byte(m.Action))
+			if m.Nested {
+				all.WriteByte('n')
+			}
 		}
 		part([]byte(r.Policy))
 	}

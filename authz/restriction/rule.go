@@ -15,7 +15,7 @@ func OfRule(name string, rule *state.Rule) *Restriction {
 		out.Filter = types.InTexts(rule.GetColumn(), rule.GetValues())
 		return out
 	}
-	out.Masks = []Mask{{Column: rule.GetColumn(), Action: action}}
+	out.Masks = []Mask{{Column: rule.GetColumn(), Action: action, Nested: rule.GetNested()}}
 	if _, known := nextStricter[action]; !known {
 		out.Unreadable = fmt.Sprintf("this release does not know the mask %q", action)
 	}
@@ -35,6 +35,11 @@ func (r *Restriction) Columns() (names []string) {
 	return names
 }
 
+// HasColumnIn reports whether a table or view ever had one of the masked or filtered columns.
+func (r *Restriction) HasColumnIn(l *types.Lineage) bool {
+	return slices.ContainsFunc(r.Columns(), l.Had) || slices.ContainsFunc(r.Masks, func(m Mask) bool { return m.Nested && l.HadAnywhere(m.Column) })
+}
+
 // DependsOnColumns reports whether Split can find a restriction that does not apply.
 func (s Set) DependsOnColumns() bool {
 	return slices.ContainsFunc(s, func(r *Restriction) bool { return r.IfPresent })
@@ -44,8 +49,7 @@ func (s Set) DependsOnColumns() bool {
 func (s Set) Split(versions ...*types.Lineage) (applying, dormant Set) {
 	for _, r := range s {
 		labelled := slices.ContainsFunc(r.Masks, func(m Mask) bool { return m.Field != 0 })
-		had := func(l *types.Lineage) bool { return slices.ContainsFunc(r.Columns(), l.Had) }
-		if !r.IfPresent || labelled || slices.ContainsFunc(versions, had) {
+		if !r.IfPresent || labelled || slices.ContainsFunc(versions, r.HasColumnIn) {
 			applying = append(applying, r)
 		} else {
 			dormant = append(dormant, r)

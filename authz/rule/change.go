@@ -45,7 +45,7 @@ type Change struct {
 // Result is the outcome of a change.
 type Result struct {
 	Rule Rule
-	// Unchanged is true if the rule existed before. Updated is true instead if its choice for definer views was set.
+	// Unchanged is true if the rule existed before. Updated is true instead if Create has changed it.
 	Unchanged, Updated bool
 	Warnings           []string
 	Index              uint64
@@ -120,47 +120,79 @@ func noSuchPlace(on authz.Resource) error {
 }
 
 // Create adds a rule to an object that exists. It never replaces another rule, because that could reveal data. If the
-// rule exists, only its choice for definer views changes.
+// rule exists, only its choice for definer views changes, and an older mask is extended to nested fields.
 func (s *Rules) Create(ctx context.Context, ch ledger.Change, q Change) (*Result, error) {
-	if err := q.check(true); err != nil {
+	// The report comes first, so that its failure can't hide a successful change.
+	out, wanted, err := s.report(ctx, &q)
+	if err != nil {
 		return nil, err
+	}
+	out.Index, err = s.edit(ctx, ch, q.On, func(_ *state.View, rec *state.Rules) error { return q.addTo(rec, wanted, out) })
+	return out, err
+}
+
+// Preview returns the result that Create would have, and changes nothing.
+func (s *Rules) Preview(ctx context.Context, q Change) (*Result, error) {
+	out, _, err := s.report(ctx, &q)
+	return out, err
+}
+
+// report returns the effect of a create by the current state, and the record that the request describes.
+func (s *Rules) report(ctx context.Context, q *Change) (*Result, *state.Rule, error) {
+	if err := q.check(true); err != nil {
+		return nil, nil, err
 	}
 	v, err := s.Grants.Ledger.View(ctx, ledger.Read{})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer v.Close()
-	wanted, err := s.toCreate(v, &q)
-	if err != nil {
-		return nil, err
+	wanted, err := s.toCreate(v, q)
+	if err = cmp.Or(err, requireRules(v)); err != nil {
+		return nil, nil, err
 	}
-	// The report comes first, so that its failure can't hide a successful change.
-	out, survey := &Result{Rule: wanted}, s.newSurvey(v)
+	// Older members would leave the nested fields readable.
+	wanted.Record.Nested = q.Type == Mask && v.CommandVersion >= command.ClaimsVersion
+	rec, _, err := v.Rules(q.On.RuleScope())
+	if err != nil {
+		return nil, nil, ledger.Unreadable(err)
+	}
+	out, survey := &Result{Rule: wanted, Index: v.Index}, s.newSurvey(v, maxAffected)
+	if err := q.addTo(rec, wanted.Record, out); err != nil {
+		return nil, nil, err
+	}
 	out.Rule.Coverage = survey.cover(ctx, &wanted, q.On)
-	if out.Warnings, err = s.creationWarnings(v, &out.Rule); err != nil || survey.err != nil {
-		return nil, cmp.Or(err, survey.err)
+	survey.addDefinerViews(ctx, &out.Rule)
+	if out.Warnings, err = survey.creationWarnings(ctx, &out.Rule); err != nil || survey.err != nil {
+		return nil, nil, cmp.Or(err, survey.err)
 	}
 	if !q.AllowDefinerViews && !wanted.Record.DeniesDefinerViews() {
 		out.Warnings = append(out.Warnings, "views that run as their creator can still read the covered tables: repeat this command when all nodes run release 0.6")
 	}
-	out.Index, err = s.edit(ctx, ch, q.On, func(_ *state.View, rec *state.Rules) error {
-		i := slices.IndexFunc(rec.Rules, func(r *state.Rule) bool { return idOf(r) == wanted.ID })
-		if out.Unchanged, out.Updated = false, false; i >= 0 {
-			out.Rule.Record = rec.Rules[i]
-			out.Updated = setDefinerViews(rec.Rules[i], wanted.Record.DefinerViews)
-			out.Unchanged = !out.Updated
-			return nil
-		}
-		if q.ID != "" {
-			return q.noSuchID()
-		}
-		out.Rule.Record, rec.Rules = wanted.Record, append(rec.Rules, wanted.Record)
-		if len(rec.Rules) > maxRules || proto.Size(rec) > maxRecordBytes {
-			return q.invalid("%s can have at most %d masks and filters, with %d KiB in all; drop some, or put them on names below it", q.On, maxRules, maxRecordBytes>>10)
-		}
+	return out, wanted.Record, nil
+}
+
+// addTo adds a rule to those of a name, or updates its earlier version. It notes the outcome in the result.
+func (q *Change) addTo(rec *state.Rules, wanted *state.Rule, out *Result) error {
+	out.Unchanged, out.Updated = false, false
+	if i := slices.IndexFunc(rec.Rules, func(r *state.Rule) bool { return idOf(r) == out.Rule.ID }); i >= 0 {
+		r := rec.Rules[i]
+		out.Updated = setDefinerViews(r, wanted.DefinerViews) || wanted.Nested && !r.Nested
+		out.Rule.Record, out.Unchanged, r.Nested = r, !out.Updated, r.Nested || wanted.Nested
 		return nil
-	})
-	return out, err
+	}
+	if q.ID != "" {
+		return q.noSuchID()
+	}
+	out.Rule.Record, rec.Rules = wanted, append(rec.Rules, wanted)
+	if len(rec.Rules) > maxRules || proto.Size(rec) > maxRecordBytes {
+		return q.invalid("%s can have at most %d masks and filters, with %d KiB in all; drop some, or put them on names below it", q.On, maxRules, maxRecordBytes>>10)
+	}
+	return nil
+}
+
+func requireRules(v *state.View) error {
+	return ledger.RequireRelease(v, command.HoldsVersion, "A mask or filter")
 }
 
 // Drop removes the one rule that a request describes. Its object need not exist any more.
@@ -211,7 +243,7 @@ func (q *Change) selected(wanted *Rule, rules []*state.Rule) (found []*state.Rul
 func (s *Rules) edit(ctx context.Context, ch ledger.Change, on authz.Resource, change func(*state.View, *state.Rules) error) (uint64, error) {
 	scope := on.RuleScope()
 	res, err := s.Grants.Ledger.Transact(ctx, ch.In(on.Warehouse).On(scope.Key()), func(_ context.Context, p *ledger.Plan) error {
-		if err := ledger.RequireRelease(p.View, command.HoldsVersion, "A mask or filter"); err != nil {
+		if err := requireRules(p.View); err != nil {
 			return err
 		}
 		generation, err := p.RequireUnchanged(state.WarehouseKey(on.Warehouse))

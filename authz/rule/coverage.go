@@ -10,7 +10,6 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -26,10 +25,17 @@ const (
 type Coverage struct {
 	// Denied have the column, but the rule does not fit it. OwnerViews are the Uncovered views that run as their owner.
 	Covered, Uncovered, Denied, OwnerViews Sample
+	// NestedFields are covered by a mask. MissedFields are not, because the mask is from an older release.
+	NestedFields, MissedFields Sample
+	// StoppedViews and BypassingViews run as their creator and read a restricted object. Only a create looks for them.
+	StoppedViews, BypassingViews Sample
 	// Keys are the API keys that the rule restricts on an object that they may load.
 	Keys Sample
 	// Incomplete is true if some objects or keys were not checked.
 	Incomplete bool
+
+	// restricted are the Covered and Denied objects.
+	restricted []authz.Resource
 }
 
 // Sample counts objects and names the first ones.
@@ -38,8 +44,8 @@ type Sample struct {
 	Names []string
 }
 
-func (s *Sample) add(name string) {
-	if s.Count++; len(s.Names) < maxNamed {
+func (s *Sample) add(name string, limit int) {
+	if s.Count++; len(s.Names) < limit {
 		s.Names = append(s.Names, name)
 	}
 }
@@ -66,8 +72,10 @@ type survey struct {
 	view    *state.View
 	objects map[string]object
 	keys    []*state.APIKey
-	steps   int
-	err     error
+	// named is the number of affected objects or keys that a sample names.
+	named int
+	steps int
+	err   error
 }
 
 // object is a table or view. Its lineage is nil if it could not be read.
@@ -76,8 +84,8 @@ type object struct {
 	runsAsOwner bool
 }
 
-func (s *Rules) newSurvey(v *state.View) *survey {
-	return &survey{Rules: s, view: v, objects: map[string]object{}}
+func (s *Rules) newSurvey(v *state.View, named int) *survey {
+	return &survey{Rules: s, view: v, named: named, objects: map[string]object{}}
 }
 
 // step reports whether the survey may go on.
@@ -89,7 +97,6 @@ func (s *survey) step(ctx context.Context) bool {
 // cover returns the coverage of a rule within parts of its scope.
 func (s *survey) cover(ctx context.Context, r *Rule, within ...authz.Resource) *Coverage {
 	c, rule := &Coverage{}, authz.Rule{Rule: r.Record, On: r.On.Resource}
-	var restricted []authz.Resource
 	visit := func(on authz.Resource) {
 		if !s.May(on.Kind.LoadAction(), on) {
 			return
@@ -99,31 +106,52 @@ func (s *survey) cover(ctx context.Context, r *Rule, within ...authz.Resource) *
 			c.Incomplete = true
 			return
 		}
+		s.addNestedFields(c, r, on, o.lineage)
 		covered, err := rule.Covers(o.lineage)
 		switch {
 		case err != nil:
 			_, cause, _ := strings.Cut(err.Error(), rule.String()+": ")
-			c.Denied.add(fmt.Sprintf("%s (%s)", nameOf(on), cmp.Or(cause, err.Error())))
+			c.Denied.add(fmt.Sprintf("%s (%s)", nameOf(on), cmp.Or(cause, err.Error())), s.named)
 		case covered:
-			c.Covered.add(nameOf(on))
+			c.Covered.add(nameOf(on), s.named)
 		default:
-			if c.Uncovered.add(nameOf(on)); o.runsAsOwner {
-				c.OwnerViews.add(nameOf(on))
+			if c.Uncovered.add(nameOf(on), maxNamed); o.runsAsOwner {
+				c.OwnerViews.add(nameOf(on), s.named)
 			}
 			return
 		}
-		restricted = append(restricted, on)
+		c.restricted = append(c.restricted, on)
 	}
 	for _, part := range within {
-		s.walk(ctx, part, visit)
+		s.walk(ctx, part, true, visit)
 	}
-	c.Keys = s.restrictedKeys(ctx, rule, restricted)
+	c.Keys = s.restrictedKeys(ctx, rule, c.restricted)
 	c.Incomplete = c.Incomplete || s.steps > maxSteps
 	return c
 }
 
-// walk visits the tables and views that have a name or are below it.
-func (s *survey) walk(ctx context.Context, in authz.Resource, visit func(authz.Resource)) {
+// addNestedFields adds the nested fields of an object that have the name of a mask's column.
+func (s *survey) addNestedFields(c *Coverage, r *Rule, on authz.Resource, l *types.Lineage) {
+	if r.Type != Mask {
+		return
+	}
+	for _, path := range l.NestedPaths(r.Record.Column) {
+		text := path + " in " + nameOf(on)
+		if !r.Record.Nested {
+			c.MissedFields.add(text, s.named)
+			continue
+		}
+		if ids := l.IDs(path); len(ids) > 0 {
+			if outer := l.Maskable(ids[0])[0]; outer != ids[0] {
+				text += " (hides all of " + l.PathOf(outer) + ")"
+			}
+		}
+		c.NestedFields.add(text, s.named)
+	}
+}
+
+// walk visits the views, and optionally the tables, that have a name or are below it.
+func (s *survey) walk(ctx context.Context, in authz.Resource, withTables bool, visit func(authz.Resource)) {
 	each := func(all state.KeyRange, do func(name string)) {
 		keys := all
 		if in.Name != "" {
@@ -147,11 +175,13 @@ func (s *survey) walk(ctx context.Context, in authz.Resource, visit func(authz.R
 			visit(authz.Resource{Kind: kind, Warehouse: in.Warehouse, Namespace: in.Namespace, Name: name})
 		}
 	}
-	each(state.TablesOf(in.Warehouse, in.Namespace), entry(authz.KindTable))
+	if withTables {
+		each(state.TablesOf(in.Warehouse, in.Namespace), entry(authz.KindTable))
+	}
 	each(state.ViewsOf(in.Warehouse, in.Namespace), entry(authz.KindView))
 	if in.Name == "" {
 		each(state.ChildNamespaces(in.Warehouse, in.Namespace), func(name string) {
-			s.walk(ctx, authz.Resource{Kind: authz.KindNamespace, Warehouse: in.Warehouse, Namespace: append(slices.Clip(in.Namespace), name)}, visit)
+			s.walk(ctx, authz.Resource{Kind: authz.KindNamespace, Warehouse: in.Warehouse, Namespace: append(slices.Clip(in.Namespace), name)}, withTables, visit)
 		})
 	}
 }
@@ -165,42 +195,47 @@ func (s *survey) load(on authz.Resource) object {
 	}
 	if on.Kind == authz.KindTable {
 		o.lineage, _ = s.TableLineage(on)
-	} else if rec, _, _, err := s.view.View(on.Warehouse, on.Namespace, on.Name); err == nil {
-		if view, err := iceberg.ParseView(rec.GetMetadata()); err == nil {
-			o.lineage, _ = view.Lineage()
-			_, o.runsAsOwner = view.Property(viewOwnerProperty)
-		}
+	} else if view := s.parseView(on); view != nil {
+		o.lineage, _ = view.Lineage()
+		o.runsAsOwner = runsAsOwner(view)
 	}
 	s.objects[key] = o
 	return o
 }
 
-// restrictedKeys counts the keys that a rule restricts on one of the objects. It names those that the caller may know.
-func (s *survey) restrictedKeys(ctx context.Context, rule authz.Rule, objects []authz.Resource) (out Sample) {
+// validKeys returns one record for each valid key of the caller's tenant, sorted by name.
+func (s *survey) validKeys() []*state.APIKey {
 	if s.keys == nil && s.err == nil {
 		s.keys, s.err = identity.VisibleKeys(s.view, s.By)
+		nowMs, seen := max(s.Grants.Ledger.NowMs(), s.view.TimeMs), map[string]bool{}
+		s.keys = slices.DeleteFunc(s.keys, func(key *state.APIKey) bool {
+			if !identity.IsValid(key, nowMs) || seen[key.PrincipalID()] { // a rotated key has two records
+				return true
+			}
+			seen[key.PrincipalID()] = true
+			return false
+		})
 		slices.SortFunc(s.keys, func(a, b *state.APIKey) int { return strings.Compare(a.GetName(), b.GetName()) })
 	}
-	nowMs, listsKeys, seen := max(s.Grants.Ledger.NowMs(), s.view.TimeMs), s.listsKeys(), map[string]bool{}
-	for _, key := range s.keys {
+	return s.keys
+}
+
+// restrictedKeys returns the keys that a rule restricts on one of the objects. An owner learns the names of her readers,
+// because she needs them for --except.
+func (s *survey) restrictedKeys(ctx context.Context, rule authz.Rule, objects []authz.Resource) (out Sample) {
+	listsKeys := s.listsKeys()
+	for _, key := range s.validKeys() {
 		p := identity.PrincipalOf(key)
-		if seen[p.ID] || !identity.IsValid(key, nowMs) || !rule.Reaches(&p) {
+		if !rule.Reaches(&p) {
 			continue
 		}
-		seen[p.ID] = true // a rotated key has two records
 		switch i := slices.IndexFunc(objects, func(on authz.Resource) bool { return s.step(ctx) && s.Loads(p, on) }); {
 		case i < 0:
-		case listsKeys || p.ID == s.By.ID || s.showsGrantOf(p.ID, objects[i]):
-			out.add(p.Name)
+		case listsKeys || p.ID == s.By.ID || s.May(authz.ActionShowGrants, objects[i]):
+			out.add(p.Name, s.named)
 		default:
 			out.Count++
 		}
 	}
 	return out
-}
-
-// showsGrantOf reports whether the caller sees a key in the list of an object's grants.
-func (s *survey) showsGrantOf(principal string, on authz.Resource) bool {
-	reader := authz.GrantReader{View: s.view}
-	return len(slices.Collect(reader.HeldOver(authz.HolderUser+principal, on))) > 0 && s.May(authz.ActionShowGrants, on)
 }

@@ -22,8 +22,8 @@ const (
 	Filter = "filter"
 )
 
-// maxNamed is the number of objects, keys or values that a report names.
-const maxNamed = 10
+// maxNamed is the number of objects, keys or values that a report names. That of a create names maxAffected.
+const maxNamed, maxAffected = 10, 100
 
 // Rules manages the masks and filters of all warehouses for one caller.
 type Rules struct {
@@ -85,7 +85,7 @@ func (r *Rule) Summary(withValues bool) string {
 	} else if withValues {
 		var values Sample
 		for _, value := range r.Record.Values {
-			values.add(fmt.Sprintf("%q", value))
+			values.add(fmt.Sprintf("%q", value), maxNamed)
 		}
 		text += " in " + values.String()
 	}
@@ -106,9 +106,10 @@ func (r *Rule) Summary(withValues bool) string {
 
 // List is a page of rules. The rules on one name count as one entry.
 type List struct {
-	Rules []Rule
-	Next  string // "" on the last page
-	Index uint64
+	Rules    []Rule
+	Warnings []string
+	Next     string // "" on the last page
+	Index    uint64
 }
 
 // List returns the rules of a type, or of both for "", that are on, above or below the meanings of a name. The caller sees those
@@ -150,9 +151,12 @@ func (s *Rules) List(ctx context.Context, read ledger.Read, asked []authz.Resour
 	if err != nil {
 		return nil, err
 	}
-	survey := s.newSurvey(v)
+	survey := s.newSurvey(v, maxNamed)
 	for i := range out.Rules {
-		out.Rules[i].Coverage = survey.cover(ctx, &out.Rules[i], surveyed[i]...)
+		r := &out.Rules[i]
+		if r.Coverage = survey.cover(ctx, r, surveyed[i]...); r.Coverage.MissedFields.Count > 0 {
+			out.Warnings = append(out.Warnings, missedFieldsWarning(v, r))
+		}
 	}
 	return out, survey.err
 }
@@ -185,13 +189,15 @@ func (s *Rules) RenameWarnings(ctx context.Context, read ledger.Read, from, to a
 	if err != nil {
 		return nil, ledger.Unreadable(err)
 	}
-	survey := s.newSurvey(v)
+	survey := s.newSurvey(v, maxNamed)
 	for _, r := range before {
-		id := idOf(r.Rule)
-		if slices.ContainsFunc(after, func(other authz.Rule) bool { return idOf(other.Rule) == id }) {
+		id, l := idOf(r.Rule), survey.load(from).lineage
+		unknown := dropped || l == nil
+		needsNested := r.Nested && (unknown || len(l.NestedPaths(r.Column)) > 0)
+		if slices.ContainsFunc(after, func(other authz.Rule) bool { return idOf(other.Rule) == id && (other.Nested || !needsNested) }) {
 			continue
 		}
-		if l := survey.load(from).lineage; dropped || l == nil || l.Had(r.Column) {
+		if unknown || needsNested || l.Had(r.Column) {
 			warnings = append(warnings, fmt.Sprintf("the %s does not apply to the new name, so readers there see the hidden data; "+
 				"an owner protects it with floeberg %s create", r, typeOf(r.Rule)))
 		}

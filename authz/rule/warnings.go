@@ -1,22 +1,31 @@
 package rule
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/grant"
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // creationWarnings returns the likely mistakes and side effects of a new rule. It refuses a holder that can't exist.
-func (s *Rules) creationWarnings(v *state.View, r *Rule) ([]string, error) {
+func (s *survey) creationWarnings(ctx context.Context, r *Rule) ([]string, error) {
+	v := s.view
 	warnings, err := s.othersOnColumn(v, r)
 	if err != nil {
 		return nil, err
 	}
+	noRows, err := s.noRowsWarnings(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	warnings = append(warnings, noRows...)
 	warnIf := func(applies bool, format string, args ...any) {
 		if applies {
 			warnings = append(warnings, fmt.Sprintf(format, args...))
@@ -32,14 +41,33 @@ func (s *Rules) creationWarnings(v *state.View, r *Rule) ([]string, error) {
 	warnIf(slices.ContainsFunc(r.For, func(h grant.Holder) bool { return h.Kind == grant.KindUser }),
 		"--for user:… misses a person who has another user name in Trino: it is safer to restrict everyone, and to use --except")
 	c := r.Coverage
-	warnIf(c.Covered.Count+c.Denied.Count == 0 && !c.Incomplete, "no table or view here that you may see has the column %q; check its spelling", r.Record.Column)
+	warnIf(c.Covered.Count+c.Denied.Count+c.MissedFields.Count == 0 && !c.Incomplete, "no table or view here that you may see has the column %q; check its spelling", r.Record.Column)
 	warnIf(c.Denied.Count > 0, "restricted users can't read the tables and views that the %s does not fit", r.Type)
-	warnIf(c.OwnerViews.Count > 0, "a view that runs as its owner can show the hidden data under other column names: recreate it with SECURITY INVOKER (dbt: view_security: invoker)")
+	warnIf(!s.Grants.SharedTrino, "there is no shared Trino through which restricted users could read (--trino-access-control is off), "+
+		"and PyIceberg and Spark are refused: set one up with floeberg trino config")
+	warnIf(c.MissedFields.Count > 0, "%s", missedFieldsWarning(v, r))
+	warnIf(c.StoppedViews.Count > 0, "views that run as their creator may not read the covered tables, so they fail for all other users: "+
+		"recreate them with SECURITY INVOKER (dbt: view_security: invoker), or accept that they can reveal the data with --allow-definer-views")
+	warnIf(c.OwnerViews.Count+c.BypassingViews.Count > 0 && c.StoppedViews.Count == 0, "a view that runs as its owner can show the hidden data under other column names: recreate it with SECURITY INVOKER (dbt: view_security: invoker)")
 	warnIf(r.On.Name != "", "a %s on a single %s misses dbt's temporary tables, such as %s__dbt_tmp: with dbt, create it on the namespace", r.Type, kindOf(r.On.Resource), r.On.Name)
 	warnIf(len(r.For)+len(r.Except) == 0, "the %s also restricts you, administrators and writers, whose jobs then fail on the covered tables: exempt writers with --except", r.Type)
 	warnIf(r.Type == Filter, "Trino's table statistics include the hidden rows, so SHOW STATS can reveal their minimum and maximum values; "+
 		"iceberg.table-statistics-enabled=false in Trino's catalog file prevents that, but slows joins for all users")
 	return warnings, nil
+}
+
+// missedFieldsWarning says how to extend a mask to the nested fields.
+func missedFieldsWarning(v *state.View, r *Rule) string {
+	path := r.On.Namespace
+	if r.On.Name != "" {
+		path = append(slices.Clip(path), r.On.Name)
+	}
+	fix := fmt.Sprintf("floeberg mask create %s --warehouse %s --id %s", usertext.ShellWord(usertext.Dotted(path)), usertext.ShellWord(r.On.Warehouse), r.ID)
+	if v.CommandVersion < command.ClaimsVersion {
+		fix += " once the upgrade to 0.6 is final"
+	}
+	return fmt.Sprintf("mask %s leaves nested fields named %s readable, as in release 0.5: cover them with %s; "+
+		"that also denies views that run as their creator, so check it with --dry-run first", r.ID, r.Record.Column, fix)
 }
 
 func (s *Rules) listsKeys() bool {

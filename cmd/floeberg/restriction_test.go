@@ -18,6 +18,8 @@ func TestMasksAndFiltersAtATerminal(t *testing.T) {
 		code       int
 		args, says string
 	}{
+		{exitDone, "mask create sales --column email --dry-run", "would create mask"},
+		{exitDone, "filter create sales --column email --in a --dry-run", "there is no shared Trino"},
 		{exitDone, "mask list", "no masks"},
 		{exitDone, "mask create sales --column email --with show-last-4 --except group:admin",
 			"covered: sales.customers, sales.leads not covered (no such column): sales.products keys that lose direct access: etl"},

@@ -141,7 +141,10 @@ type Rule struct {
 	// The names of the holders that are API keys.
 	KeyNames map[string]string `protobuf:"bytes,10,rep,name=key_names,json=keyNames,proto3" json:"key_names,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// It is set from command version 7 on, and is not part of the rule's id.
-	DefinerViews  DefinerViews `protobuf:"varint,11,opt,name=definer_views,json=definerViews,proto3,enum=floeberg.state.v1.DefinerViews" json:"definer_views,omitempty"`
+	DefinerViews DefinerViews `protobuf:"varint,11,opt,name=definer_views,json=definerViews,proto3,enum=floeberg.state.v1.DefinerViews" json:"definer_views,omitempty"`
+	// A mask also covers the nested fields whose path ends in the column. It is set from command version 7 on, and is not
+	// part of the rule's id.
+	Nested        bool `protobuf:"varint,12,opt,name=nested,proto3" json:"nested,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -253,13 +256,20 @@ func (x *Rule) GetDefinerViews() DefinerViews {
 	return DefinerViews_DEFINER_VIEWS_UNSPECIFIED
 }
 
+func (x *Rule) GetNested() bool {
+	if x != nil {
+		return x.Nested
+	}
+	return false
+}
+
 var File_fsm_state_restriction_proto protoreflect.FileDescriptor
 
 const file_fsm_state_restriction_proto_rawDesc = "" +
 	"\n" +
 	"\x1bfsm/state/restriction.proto\x12\x11floeberg.state.v1\"6\n" +
 	"\x05Rules\x12-\n" +
-	"\x05rules\x18\x01 \x03(\v2\x17.floeberg.state.v1.RuleR\x05rules\"\xb0\x03\n" +
+	"\x05rules\x18\x01 \x03(\v2\x17.floeberg.state.v1.RuleR\x05rules\"\xc8\x03\n" +
 	"\x04Rule\x12\x16\n" +
 	"\x06column\x18\x01 \x01(\tR\x06column\x12\x12\n" +
 	"\x04mask\x18\x02 \x01(\tR\x04mask\x12\x16\n" +
@@ -274,7 +284,8 @@ const file_fsm_state_restriction_proto_rawDesc = "" +
 	"authorName\x12B\n" +
 	"\tkey_names\x18\n" +
 	" \x03(\v2%.floeberg.state.v1.Rule.KeyNamesEntryR\bkeyNames\x12D\n" +
-	"\rdefiner_views\x18\v \x01(\x0e2\x1f.floeberg.state.v1.DefinerViewsR\fdefinerViews\x1a;\n" +
+	"\rdefiner_views\x18\v \x01(\x0e2\x1f.floeberg.state.v1.DefinerViewsR\fdefinerViews\x12\x16\n" +
+	"\x06nested\x18\f \x01(\bR\x06nested\x1a;\n" +
 	"\rKeyNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01*b\n" +

@@ -105,9 +105,9 @@ func (p *plan) checkRulesStay(id Identifier, base, next hasLineage) error {
 			return ledger.Refuse(ledger.KindInvalid, "A filter on the dropped column %q hides all rows of %s, and this change would lift it by removing the last schema with that column. "+
 				"First drop the filter, or drop %[2]s and create it again", column, id)
 		}
-		for _, field := range before.IDs(column) {
+		for _, field := range fieldsOf(rule, before) {
 			covers := func(other *state.Rule) bool {
-				return rule.RestrictsLike(other) && slices.Contains(after.IDs(other.GetColumn()), field)
+				return rule.RestrictsLike(other) && slices.Contains(fieldsOf(other, after), field)
 			}
 			if name := after.PathOf(field); name != "" && !slices.ContainsFunc(rules, covers) {
 				return ledger.Refuse(ledger.KindInvalid, "Column %q of %s has a mask or filter by its old name %q, and this change would remove the last schema with that name. "+
@@ -116,4 +116,12 @@ func (p *plan) checkRulesStay(id Identifier, base, next hasLineage) error {
 		}
 	}
 	return nil
+}
+
+// fieldsOf returns the ids of the fields that a rule names.
+func fieldsOf(rule *state.Rule, l *types.Lineage) []int {
+	if rule.GetNested() {
+		return l.IDsAnywhere(rule.GetColumn())
+	}
+	return l.IDs(rule.GetColumn())
 }

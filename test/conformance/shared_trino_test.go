@@ -37,6 +37,7 @@ func TestSharedTrino(t *testing.T) {
 	if recorder != nil && !t.Failed() {
 		s.check(recorder.save())
 	}
+	trinoNestedFields(s, c)
 	newTrinoModel(s, c, uint64(numberOf(t, "TRINO_SEED", 1))).run(numberOf(t, "TRINO_ROUNDS", 12))
 }
 

@@ -52,46 +52,74 @@ func restrictionTarget(c *serve.Call) []serve.Target {
 	}}
 }
 
+// restrictionRequest returns the change that the body describes. It does not check the caller's permission.
+func (a *API) restrictionRequest(ctx context.Context, c *serve.Call, drops bool) (q rule.Change, _ error) {
+	var body management.ChangeRestriction
+	switch err := jsonbody.Decode(c.Body, &body); {
+	case err != nil:
+		return q, err
+	case !isRestrictionType(body.Type):
+		return q, jsonbody.Fault("type", "must be mask or filter, not %q", ledger.Brief(body.Type))
+	case len(body.Path) == 0:
+		return q, jsonbody.Fault("path", "must name a namespace, table or view")
+	}
+	readings, err := a.readings(ctx, c, ledger.Read{}, body.Path, body.Kind, "")
+	if err == nil && drops {
+		err = a.rules(ctx, c).MarkHeld(ctx, localState, readings)
+	}
+	if err != nil {
+		return q, err
+	}
+	on, err := chooseReading(ctx, c, readings, drops)
+	return rule.Change{
+		Type: body.Type, On: on, ID: body.ID, Column: body.Column, Mask: body.With, Values: body.In, For: body.For, Except: body.Except,
+		AllowDefinerViews: body.AllowDefinerViews,
+	}, err
+}
+
+func restrictionReply(res *rule.Result) (*serve.Reply, error) {
+	return serve.JSON(res.Index, management.RestrictionChange{Restriction: shownRestriction(&res.Rule), Unchanged: res.Unchanged, Updated: res.Updated, Warnings: append([]string{}, res.Warnings...)})
+}
+
 func (a *API) changeRestriction(drops bool) serve.Handler {
 	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-		var body management.ChangeRestriction
-		switch err := jsonbody.Decode(c.Body, &body); {
-		case err != nil:
+		q, err := a.restrictionRequest(ctx, c, drops)
+		if err != nil {
 			return nil, err
-		case !isRestrictionType(body.Type):
-			return nil, jsonbody.Fault("type", "must be mask or filter, not %q", ledger.Brief(body.Type))
-		case len(body.Path) == 0:
-			return nil, jsonbody.Fault("path", "must name a namespace, table or view")
+		}
+		c.Target().Object = c.AuditResource(q.On)
+		if err := c.Authorize(ctx, authz.ActionManageGrants, q.On); err != nil {
+			return nil, err
 		}
 		rules := a.rules(ctx, c)
 		change := rules.Create
-		readings, err := a.readings(ctx, c, ledger.Read{}, body.Path, body.Kind, "")
-		if err == nil && drops {
-			change, err = rules.Drop, rules.MarkHeld(ctx, localState, readings)
+		if drops {
+			change = rules.Drop
 		}
-		if err != nil {
-			return nil, err
-		}
-		on, err := chooseReading(ctx, c, readings, drops)
-		if err != nil {
-			return nil, err
-		}
-		c.Target().Object = c.AuditResource(on)
-		if err := c.Authorize(ctx, authz.ActionManageGrants, on); err != nil {
-			return nil, err
-		}
-		res, err := change(ctx, c.Change(), rule.Change{
-			Type: body.Type, On: on, ID: body.ID, Column: body.Column, Mask: body.With, Values: body.In, For: body.For, Except: body.Except,
-			AllowDefinerViews: body.AllowDefinerViews,
-		})
+		res, err := change(ctx, c.Change(), q)
 		if err != nil {
 			return nil, err
 		}
 		// The values of a filter are table data, which the audit log never has.
 		column := res.Rule.Record.Column
 		c.Target().To = &audit.Resource{Kind: audit.KindColumn, Name: column, Rule: strings.TrimPrefix(res.Rule.Summary(false), column+" ")}
-		return serve.JSON(res.Index, management.RestrictionChange{Restriction: shownRestriction(&res.Rule), Unchanged: res.Unchanged, Updated: res.Updated, Warnings: append([]string{}, res.Warnings...)})
+		return restrictionReply(res)
 	}
+}
+
+func (a *API) previewRestriction(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	q, err := a.restrictionRequest(ctx, c, false)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.Authorize(ctx, authz.ActionManageGrants, q.On); err != nil {
+		return nil, err
+	}
+	res, err := a.rules(ctx, c).Preview(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	return restrictionReply(res)
 }
 
 func (a *API) listRestrictions(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
@@ -127,7 +155,7 @@ func (a *API) listRestrictions(ctx context.Context, c *serve.Call) (*serve.Reply
 	for i := range list.Rules {
 		out.Restrictions = append(out.Restrictions, shownRestriction(&list.Rules[i]))
 	}
-	out.NextPageToken = list.Next
+	out.Warnings, out.NextPageToken = append(out.Warnings, list.Warnings...), list.Next
 	return serve.JSON(list.Index, out)
 }
 
@@ -143,10 +171,15 @@ func shownRestriction(r *rule.Rule) management.Restriction {
 	out := management.Restriction{
 		ID: r.ID, Type: r.Type, On: grantPlace(r.On.Resource), Missing: !r.On.Exists, Column: rec.Column, With: rec.Mask, In: rec.Values,
 		For: holders(r.For), Except: holders(r.Except), Tenant: rec.Tenant, Summary: r.Summary(true),
-		CreatedAt: state.Time(rec.CreatedMs), By: management.Author{ID: rec.AuthorId, Name: rec.AuthorName}, AllowDefinerViews: !rec.DeniesDefinerViews(),
+		CreatedAt: state.Time(rec.CreatedMs), By: management.Author{ID: rec.AuthorId, Name: rec.AuthorName}, AllowDefinerViews: !rec.DeniesDefinerViews(), Nested: rec.Nested,
 	}
 	if c := r.Coverage; c != nil {
-		out.Coverage = &management.Coverage{Covered: management.NameSample(c.Covered), Uncovered: management.NameSample(c.Uncovered), Denied: management.NameSample(c.Denied), OwnerViews: management.NameSample(c.OwnerViews), Keys: management.NameSample(c.Keys), Incomplete: c.Incomplete}
+		out.Coverage = &management.Coverage{
+			Covered: management.NameSample(c.Covered), Uncovered: management.NameSample(c.Uncovered), Denied: management.NameSample(c.Denied), OwnerViews: management.NameSample(c.OwnerViews),
+			NestedFields: management.NameSample(c.NestedFields), MissedFields: management.NameSample(c.MissedFields),
+			StoppedViews: management.NameSample(c.StoppedViews), BypassingViews: management.NameSample(c.BypassingViews),
+			Keys: management.NameSample(c.Keys), Incomplete: c.Incomplete,
+		}
 	}
 	return out
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -23,6 +24,9 @@ with --except. Trino's own key is exempt.`
 // MaskCommand returns "floeberg mask".
 func MaskCommand() *cobra.Command {
 	return restrictionCommand(management.TypeMask, "Hide the values of a column", "A mask replaces the values of a column.\n\n"+restrictionHelp+`
+
+A mask on email also covers nested fields such as contact.email. If the field is in a list
+or map, it hides all of that list or map.
 
   floeberg mask create sales --column email --with show-last-4 --except group:sales`)
 }
@@ -85,7 +89,8 @@ func restrictionCreateCommand(connect cli.Connect, noun, long string) *cobra.Com
 	}
 	req := restrictionFlags(cmd, noun)
 	cmd.Flags().BoolVar(&req.AllowDefinerViews, "allow-definer-views", false, "let views that Trino runs as their creator read the tables; they can reveal the hidden data")
-	cmd.Flags().StringVar(&req.ID, "id", "", "instead of the other flags: an existing "+noun+", for which definer views are denied or allowed")
+	cmd.Flags().StringVar(&req.ID, "id", "", "instead of the other flags: an existing "+noun+" to create again, as this release would")
+	dryRun := cmd.Flags().Bool("dry-run", false, "only show the affected tables, views and keys")
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
 		if req.Column == "" && req.ID == "" {
 			return cli.Usagef("--column is missing")
@@ -93,7 +98,10 @@ func restrictionCreateCommand(connect cli.Connect, noun, long string) *cobra.Com
 		if noun == management.TypeFilter && req.ID == "" && len(req.In) == 0 {
 			return cli.Usagef("--in is missing: list the values of the visible rows")
 		}
-		return changeRestriction(cmd, r, management.OpCreateRestriction, args[0], req, "created ")
+		if *dryRun {
+			return changeRestriction(cmd, r, management.OpPreviewRestriction, args[0], req, "would create ", "would update ")
+		}
+		return changeRestriction(cmd, r, management.OpCreateRestriction, args[0], req, "created ", "updated ")
 	})
 	return cmd
 }
@@ -109,12 +117,12 @@ func restrictionDropCommand(connect cli.Connect, noun string) *cobra.Command {
 		if req.Column == "" && req.ID == "" {
 			return cli.Usagef("--column or --id is missing")
 		}
-		return changeRestriction(cmd, r, management.OpDropRestriction, args[0], req, "dropped ")
+		return changeRestriction(cmd, r, management.OpDropRestriction, args[0], req, "dropped ", "")
 	})
 	return cmd
 }
 
-func changeRestriction(cmd *cobra.Command, r *cli.Remote, op management.Operation[management.ChangeRestriction, management.RestrictionChange], name string, req *management.ChangeRestriction, done string) (err error) {
+func changeRestriction(cmd *cobra.Command, r *cli.Remote, op management.Operation[management.ChangeRestriction, management.RestrictionChange], name string, req *management.ChangeRestriction, done, updated string) (err error) {
 	if req.Path, err = cli.NameArg(name); err != nil {
 		return err
 	}
@@ -125,7 +133,7 @@ func changeRestriction(cmd *cobra.Command, r *cli.Remote, op management.Operatio
 	if change.Unchanged {
 		done = "already exists: "
 	} else if change.Updated {
-		done = "updated "
+		done = updated
 	}
 	defer r.Warn(change.Warnings)
 	return r.Print(change, func(w io.Writer) error { return writeRestriction(w, done, &change.Restriction) })
@@ -145,7 +153,11 @@ func restrictionListCommand(connect cli.Connect, noun string) *cobra.Command {
 		}
 		var warnings []string
 		all, err := cli.AllItems(cmd.Context(), r.Client, management.OpListRestrictions.With(query), func(page *management.RestrictionList) []management.Restriction {
-			warnings = page.Warnings
+			for _, text := range page.Warnings {
+				if !slices.Contains(warnings, text) {
+					warnings = append(warnings, text)
+				}
+			}
 			return page.Restrictions
 		})
 		if err != nil {

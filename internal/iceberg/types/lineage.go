@@ -2,6 +2,7 @@ package types
 
 import (
 	"slices"
+	"sync"
 
 	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
@@ -15,6 +16,9 @@ type Lineage struct {
 	bytes   int
 	// names has the ids of the fields that ever had a path, after FoldName. A column that a view has lost has none.
 	names map[string][]int
+	// dotted has the names with a dot, in order. It is set on first use.
+	dotted     []string
+	findDotted sync.Once
 }
 
 // Column combines a field's definitions in all schemas of a table.

@@ -66,7 +66,7 @@ func (l *Lineage) Had(path string) bool {
 // Names returns the folded paths of all columns that the table has had, in order.
 func (l *Lineage) Names() []string { return slices.Sorted(maps.Keys(l.names)) }
 
-// LineageOfNames returns a lineage without schemas. Only its method Had is useful.
+// LineageOfNames returns a lineage without schemas. Only its methods Had and HadAnywhere are useful.
 func LineageOfNames(folded []string) *Lineage {
 	l := &Lineage{names: make(map[string][]int, len(folded))}
 	for _, name := range folded {

@@ -1,0 +1,69 @@
+package types
+
+import (
+	"slices"
+	"strings"
+)
+
+// NestedPaths returns the folded paths, in order, of the nested fields whose path ever ended in this one. The element of
+// a list and the key and value of a map have no names of their own, so "value" does not match each map.
+func (l *Lineage) NestedPaths(path string) (out []string) {
+	l.findDotted.Do(func() {
+		for name := range l.names {
+			if strings.Contains(name, ".") {
+				l.dotted = append(l.dotted, name)
+			}
+		}
+		slices.Sort(l.dotted)
+	})
+	if len(l.dotted) == 0 {
+		return nil
+	}
+	suffix := "." + FoldName(path)
+	for _, name := range l.dotted {
+		if !strings.HasSuffix(name, suffix) {
+			continue
+		}
+		if ids := l.names[name]; len(ids) == 0 || strings.Contains(path, ".") || slices.ContainsFunc(ids, l.hasOwnName) {
+			out = append(out, name)
+		}
+	}
+	return out
+}
+
+func (l *Lineage) hasOwnName(id int) bool {
+	return slices.ContainsFunc(l.schemas, func(b *SchemaIndex) bool {
+		f := b.FieldByID(id)
+		return f != nil && (f.Parent < 0 || b.Fields[f.Parent].Type.Kind == KindStruct)
+	})
+}
+
+// HadAnywhere is Had, also for nested fields.
+func (l *Lineage) HadAnywhere(path string) bool { return l.Had(path) || len(l.NestedPaths(path)) > 0 }
+
+// IDsAnywhere is IDs, also for nested fields.
+func (l *Lineage) IDsAnywhere(path string) []int {
+	ids := slices.Clone(l.IDs(path))
+	for _, nested := range l.NestedPaths(path) {
+		ids = append(ids, l.names[nested]...)
+	}
+	return ids
+}
+
+// Maskable returns the fields that a reader must mask to hide a field: the field itself, or the outermost list or map
+// around it. There are several only if the field was moved.
+func (l *Lineage) Maskable(id int) (ids []int) {
+	for _, b := range l.schemas {
+		i, ok := b.byID[id]
+		if !ok {
+			continue
+		}
+		for around := b.enclosingCollection(i); around != nil; around = b.enclosingCollection(i) {
+			i = b.byID[around.ID]
+		}
+		if outer := b.Fields[i].ID; !slices.Contains(ids, outer) {
+			ids = append(ids, outer)
+		}
+	}
+	return ids
+}
