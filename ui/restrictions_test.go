@@ -18,6 +18,7 @@ func TestOwnerManagesMasksAndFilters(t *testing.T) {
 		wantText(t, n.submit("olga", masks, url.Values{"column": {"id"}, "for": {"<b>"}}), http.StatusOK, "write group:NAME", `value="&lt;b&gt;"`)
 		mask := url.Values{"column": {"id"}, "for": {"key:ann, group:analysts"}}
 		wantWords(t, n.submit("ann", masks, mask), "ManageGrants")
+		wantWords(t, n.submit("olga", masks, url.Values{"column": {"id"}, "preview": {"yes"}}), "Nothing was changed", "sales.eu.orders", "no shared Trino", "No masks or row filters")
 		wantWords(t, n.submit("olga", masks, mask), "The mask applies", "for group:analysts, key:ann", "sales.eu.orders", "direct access: ann")
 		wantWords(t, n.submit("olga", masks, mask), "already exists")
 		wantWords(t, n.submit("olga", filters, url.Values{"column": {"id"}, "values": {"1, 2"}, "for": {"key:ann"}}), "The filter applies", "SHOW STATS")

@@ -101,7 +101,7 @@ func TestInvalidRestrictions(t *testing.T) {
 		`"type":"hide"`:                            "mask or filter",
 		`"type":"mask"`:                            "column is missing",
 		`"type":"mask","column":"a\n"`:             "control characters",
-		`"type":"mask","column":"a","id":"1"`:      "only a drop",
+		`"type":"mask","column":"a","id":"1"`:      "an id selects",
 		`"type":"mask","column":"a","in":["b"]`:    "is for filters",
 		`"type":"mask","column":"a","for":["ann"]`: "group:NAME",
 		`"type":"filter","column":"a"`:             "values",

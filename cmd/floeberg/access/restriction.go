@@ -89,7 +89,7 @@ func restrictionCreateCommand(connect cli.Connect, noun, long string) *cobra.Com
 	}
 	req := restrictionFlags(cmd, noun)
 	cmd.Flags().BoolVar(&req.AllowDefinerViews, "allow-definer-views", false, "let views that Trino runs as their creator read the tables; they can reveal the hidden data")
-	cmd.Flags().StringVar(&req.ID, "id", "", "instead of the other flags: an existing "+noun+" to create again, as this release would")
+	cmd.Flags().StringVar(&req.ID, "id", "", "instead of the other flags: an existing "+noun+" to create again, with the current defaults")
 	dryRun := cmd.Flags().Bool("dry-run", false, "only show the affected tables, views and keys")
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
 		if req.Column == "" && req.ID == "" {
