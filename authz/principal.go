@@ -10,6 +10,8 @@ type Principal struct {
 	Name string
 	// VerifiedName is the name that the issuer in ID vouches for, after FoldName; "" is none. Grants can name it.
 	VerifiedName string
+	// Email is the address in a provider's token, after FoldName. It may be unverified, so it must never give access.
+	Email string
 	// Tenant is the tenant that it belongs to; "" is none.
 	Tenant string
 	// Groups are the groups that it belongs to.

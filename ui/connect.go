@@ -70,7 +70,11 @@ func loginCommand(target engines.Target) string {
 
 func (c *console) createToken(r *request) (templ.Component, error) {
 	token := &client.LoginToken{}
-	return tokenPage(r, token), r.api.Post(r.Context(), client.LoginTokenPath, nil, token)
+	err := r.api.Post(r.Context(), client.LoginTokenPath, nil, token)
+	if statusOf(err) == http.StatusForbidden {
+		return needsProviderPage(r, "Create a token", connectPath), nil
+	}
+	return tokenPage(r, token), err
 }
 
 func (c *console) ca() []byte {

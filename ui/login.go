@@ -9,14 +9,13 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz"
-	"github.com/floeberg/floeberg/authz/authn"
 )
 
 const loginPath = management.LoginPage
 
 // fromProvider reports whether the user signed in at the identity provider.
 func (r *request) fromProvider() bool {
-	return r.rightsAt(r.here()).caller.Authentication == string(authz.ProofOIDC) && !authn.IsLoginToken(keyOf(r.Request))
+	return r.rightsAt(r.here()).caller.Authentication == string(authz.ProofOIDC)
 }
 
 // login lets the user confirm or deny the code of "floeberg login".
@@ -38,7 +37,7 @@ func (c *console) login(r *request) (page templ.Component, err error) {
 	case http.StatusNotFound:
 		return loginCodeForm(r, messageOf(err)), nil
 	case http.StatusForbidden:
-		return loginNeedsProviderPage(r), nil
+		return needsProviderPage(r, "Log in a terminal", r.URL.RequestURI()), nil
 	}
 	return page, err
 }

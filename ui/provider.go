@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/authz/authn"
 )
 
@@ -18,8 +19,8 @@ type Provider interface {
 	// Begin returns the provider's page. It sends the browser to the redirect address, with the
 	// state and a code.
 	Begin(ctx context.Context, redirect, state, verifier string) (address string, err error)
-	// Finish returns the token for a code, which needs the verifier.
-	Finish(ctx context.Context, redirect, code, verifier string) (token string, err error)
+	// Finish returns the sign-in for a code, which needs the verifier.
+	Finish(ctx context.Context, redirect, code, verifier string) (authn.SignIn, error)
 }
 
 const (
@@ -49,11 +50,15 @@ func (c *console) beginAtProvider(w http.ResponseWriter, r *http.Request) {
 		c.providerFailed(w, r, r.FormValue("next"), err)
 		return
 	}
-	setAttempt(w, r, url.Values{"state": {state}, "verifier": {verifier}, "redirect": {back}, "next": {pageOf(r.FormValue("next"))}})
+	attempt := url.Values{"state": {state}, "verifier": {verifier}, "redirect": {back}, "next": {pageOf(r.FormValue("next"))}}
+	if key := keyOf(r); authn.IsLoginToken(key) { // the browser returns without its strict cookie
+		attempt.Set("replaces", key)
+	}
+	setAttempt(w, r, attempt)
 	http.Redirect(w, r, address, http.StatusSeeOther)
 }
 
-// finishAtProvider exchanges the code with which the browser returned for a token, which is then
+// finishAtProvider exchanges the code with which the browser returned for a login token, which is then
 // the user's key.
 func (c *console) finishAtProvider(w http.ResponseWriter, r *http.Request) {
 	attempt := url.Values{}
@@ -75,23 +80,43 @@ func (c *console) finishAtProvider(w http.ResponseWriter, r *http.Request) {
 		refuse(http.StatusForbidden, why)
 		return
 	}
-	token, err := c.Provider.Finish(r.Context(), attempt.Get("redirect"), r.FormValue("code"), attempt.Get("verifier"))
+	signIn, err := c.Provider.Finish(r.Context(), attempt.Get("redirect"), r.FormValue("code"), attempt.Get("verifier"))
 	if err != nil {
 		c.providerFailed(w, r, next, err)
 		return
 	}
-	switch status, err := c.check(w, r, token); {
+	switch token, err := c.logIn(w, r, signIn); {
 	case err == nil:
+		_ = c.logOut(w, r, attempt.Get("replaces")) // the browser forgets it, and it expires
 		setKey(w, r, token)
 		// The browser sends the strict cookie only if this site leads to the next page, not the
 		// provider's redirect.
 		w.Header().Set("Refresh", "0; url="+public(r.Context(), next))
 		c.render(w, r, http.StatusOK, signedInPage(next))
-	case status == http.StatusUnauthorized:
-		refuse(status, c.Provider.Name()+" signed you in, but this cluster does not accept its token. An administrator finds the reason in the audit log.")
+	case statusOf(err) == http.StatusUnauthorized:
+		refuse(http.StatusUnauthorized, c.Provider.Name()+" signed you in, but this cluster does not accept its token. An administrator finds the reason in the audit log.")
 	default:
-		refuse(status, "Your token could not be checked: "+messageOf(err))
+		refuse(statusOf(err), "Your sign-in could not be completed: "+messageOf(err))
 	}
+}
+
+// logIn returns a login token for a sign-in. That needs a leader, and operators must get in without one. Then it returns the
+// ID token, unless that lacks a part of the person's identity.
+func (c *console) logIn(w http.ResponseWriter, r *http.Request, signIn authn.SignIn) (string, error) {
+	api, err := c.client(w, r, signIn.IDToken, readTimeout)
+	if err != nil {
+		return "", err
+	}
+	ctx, cancel := context.WithTimeout(authn.WithSignIn(r.Context(), signIn), loginTimeout)
+	defer cancel()
+	var token client.LoginToken
+	err = api.Post(ctx, client.LoginTokenPath, nil, &token)
+	if err == nil || statusOf(err) == http.StatusUnauthorized || signIn.UserInfo != nil {
+		return token.Token, err
+	}
+	c.Logger.WarnContext(r.Context(), "console got no login token, so this sign-in ends with its ID token", "error", err)
+	_, err = c.check(w, r, signIn.IDToken)
+	return signIn.IDToken, err
 }
 
 // providerFailed shows why the provider can't sign anybody in. The log has the details, which can

@@ -2,6 +2,7 @@ package ui_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"net/http"
 	"net/http/httptest"
@@ -16,6 +17,7 @@ import (
 // provider is an identity provider that gives a token for the code "good".
 type provider struct {
 	token    string
+	userInfo map[string]json.RawMessage
 	failure  error
 	verifier string
 }
@@ -27,11 +29,11 @@ func (p *provider) Begin(_ context.Context, redirect, state, verifier string) (s
 	return "https://id.test/auth?" + url.Values{"redirect": {redirect}, "state": {state}}.Encode(), p.failure
 }
 
-func (p *provider) Finish(_ context.Context, redirect, code, verifier string) (string, error) {
+func (p *provider) Finish(_ context.Context, redirect, code, verifier string) (authn.SignIn, error) {
 	if code != "good" || verifier != p.verifier || redirect != "http://example.com/ui/sign-in/return" {
-		return "", errors.New("invalid_grant")
+		return authn.SignIn{}, errors.New("invalid_grant")
 	}
-	return p.token, p.failure
+	return authn.SignIn{IDToken: p.token, UserInfo: p.userInfo}, p.failure
 }
 
 func TestSignInAtProvider(t *testing.T) {
@@ -56,6 +58,7 @@ func TestSignInAtProvider(t *testing.T) {
 		return visit{path: "/ui/sign-in/return?" + query, cookies: cookies}.of(t, a, opts)
 	}
 
+	// This API gives no login token, like one without a leader.
 	w := back("code=good&state=" + state)
 	wantText(t, w, http.StatusOK, "Continue")
 	if got := w.Header().Get("Refresh"); got != "0; url=/ui/cluster?x=1" {
@@ -71,6 +74,8 @@ func TestSignInAtProvider(t *testing.T) {
 	wantText(t, back("error=access_denied&error_description=%3Cb%3E&state="+state), http.StatusForbidden, "id.test refused the sign-in: access_denied &lt;b&gt;", next)
 	wantText(t, back("error=invalid_scope&state="+state), http.StatusForbidden, "--oidc-scopes")
 	wantText(t, back("code=bad&state="+state), http.StatusBadGateway, "id.test did not confirm the sign-in", next)
+	at.userInfo = map[string]json.RawMessage{"groups": []byte(`["masked"]`)}
+	wantText(t, back("code=good&state="+state), http.StatusForbidden, "could not be completed", next)
 	at.token = "no.right.token"
 	refused := back("code=good&state=" + state)
 	wantText(t, refused, http.StatusUnauthorized, "does not accept its token", next)

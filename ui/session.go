@@ -6,8 +6,10 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz/authn"
 )
 
 const (
@@ -18,6 +20,8 @@ const (
 	homePath    = "/ui/"
 	signInPath  = "/ui/sign-in"
 	signOutPath = "/ui/sign-out"
+	// loginTimeout limits the wait for a leader at the start and the end of a login. It is enough for an election.
+	loginTimeout = 5 * time.Second
 )
 
 // keyOf returns the API key or token of a signed-in user, or "".
@@ -61,13 +65,13 @@ func setKey(w http.ResponseWriter, r *http.Request, key string) {
 }
 
 // toSignIn sends the browser to the sign-in, and from there back to the page. Refused is true if
-// the user's key is no longer valid.
-func toSignIn(w http.ResponseWriter, r *http.Request, refused bool) {
-	back := homePath
-	if r.Method == http.MethodGet {
-		back = r.URL.RequestURI()
+// the user's key is no longer valid. A form stays in the browser, to be sent again.
+func (c *console) toSignIn(w http.ResponseWriter, r *http.Request, refused bool) {
+	if r.Method == http.MethodPost {
+		c.render(w, r, http.StatusUnauthorized, unsentFormPage(r.URL.RequestURI(), r.PostForm))
+		return
 	}
-	query := url.Values{"next": {back}}
+	query := url.Values{"next": {r.URL.RequestURI()}}
 	if refused {
 		query.Set("refused", "yes")
 	}
@@ -131,10 +135,31 @@ func (c *console) check(w http.ResponseWriter, r *http.Request, key string) (sta
 	return statusOf(err), err
 }
 
+// logOut revokes a key if it is a login token.
+func (c *console) logOut(w http.ResponseWriter, r *http.Request, key string) error {
+	if !authn.IsLoginToken(key) {
+		return nil
+	}
+	api, err := c.client(w, r, key, readTimeout)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), loginTimeout)
+	defer cancel()
+	if err := api.Logout(ctx); statusOf(err) != http.StatusUnauthorized {
+		return err
+	}
+	return nil // it has ended already
+}
+
 func (c *console) signOut(w http.ResponseWriter, r *http.Request) {
 	setKey(w, r, "")
 	if viewedAs(r) != nil { // the next user begins as usual
 		http.SetCookie(w, viewCookie(r, nil))
+	}
+	if err := c.logOut(w, r, keyOf(r)); err != nil {
+		c.render(w, r, statusOf(err), signInPage(c.providerName(), homePath, "This browser is signed out, but its token stays valid until it expires: "+messageOf(err)))
+		return
 	}
 	seeOther(w, r, signInPath)
 }

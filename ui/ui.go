@@ -157,13 +157,13 @@ var errNoPage = errors.New("There is no page at this address.") //nolint:staticc
 func (c *console) page(handle func(*request) (templ.Component, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		key := keyOf(r)
-		if key == "" && c.SignIn && !hasCertificate(r) {
-			toSignIn(w, r, false)
-			return
-		}
 		r.Body = http.MaxBytesReader(w, r.Body, maxForm)
 		page := &request{Request: r, console: c, header: w.Header(), signedIn: key != ""}
 		unparsed := r.ParseForm()
+		if key == "" && c.SignIn && !hasCertificate(r) {
+			c.toSignIn(w, r, false)
+			return
+		}
 		var err error
 		if page.api, err = c.client(w, r, key, readTimeout); err == nil {
 			page.slowAPI, err = c.client(w, r, key, slowReadTimeout)
@@ -184,7 +184,7 @@ func (c *console) page(handle func(*request) (templ.Component, error)) http.Hand
 		case errors.As(err, &to):
 			seeOther(w, r, string(to))
 		case statusOf(err) == http.StatusUnauthorized:
-			toSignIn(w, r, true)
+			c.toSignIn(w, r, true)
 		default:
 			c.render(w, r, statusOf(err), problem(page, err))
 		}

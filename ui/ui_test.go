@@ -2,7 +2,6 @@ package ui_test
 
 import (
 	"bytes"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"log/slog"
@@ -234,9 +233,8 @@ func TestMissingRight(t *testing.T) {
 	wantText(t, visit{path: "/ui/cluster", key: key}.of(t, a, withKeys), http.StatusForbidden,
 		"Permission denied", "no right to &lt;b&gt;this&lt;/b&gt;", "Sign out")
 	wantSeeOther(t, visit{path: "/ui/", key: key}.of(t, a, withKeys), "/ui/catalog")
-	a.key = "eyJhIjoxfQ." + base64.RawURLEncoding.EncodeToString([]byte(`{"iss":"https://id.test","sub":"<7>"}`)) + ".x"
-	wantText(t, visit{path: "/ui/cluster", key: a.key}.of(t, a, withKeys), http.StatusForbidden, "An administrator can give you permissions", "You are <code>oidc:https://id.test#&lt;7&gt;</code>")
-	a.key = key
+	a.answers[whoami] = `{"id":"oidc:https://id.test#<7>","authentication":"oidc"}`
+	wantText(t, visit{path: "/ui/cluster", key: key}.of(t, a, withKeys), http.StatusForbidden, "An administrator can give you permissions", "You are <code>oidc:https://id.test#&lt;7&gt;</code>")
 	wantText(t, visit{path: "/ui/nothing", key: key}.of(t, a, withKeys), http.StatusNotFound, "There is no page")
 	visit{path: "/ui/v1/config", header: map[string]string{"Accept": "application/json"}}.of(t, a, withKeys)
 	if got := a.asked[len(a.asked)-1].URL.Path; got != "/" {

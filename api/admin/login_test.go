@@ -216,6 +216,28 @@ func TestLoginTokenCannotExtendItself(t *testing.T) {
 	s.call(401, token, "GET", "/whoami")
 }
 
+func TestConsoleLoginGetsTokensOnlyAtFirst(t *testing.T) {
+	t.Parallel()
+	s := newLoginSite(t, true)
+	r := httptest.NewRequestWithContext(authn.WithSignIn(t.Context(), authn.SignIn{}), "POST", client.LoginTokenPath, nil)
+	r.Header.Set("Authorization", "Bearer "+s.signIn("ann"))
+	w := httptest.NewRecorder()
+	s.h.ServeHTTP(w, r)
+	console := apitest.Decode[client.LoginToken](t, w).Token
+
+	s.pass(login.CodeLifetime - time.Second)
+	device, code := s.start()
+	s.call(204, console, "POST", code+"/confirm")
+	for _, issued := range []*httptest.ResponseRecorder{pollLogin(device).Want(t, s.h, 200), s.call(200, console, "POST", "/login/token")} {
+		s.call(403, apitest.Decode[client.LoginToken](t, issued).Token, "POST", "/login/token")
+	}
+	s.pass(time.Second)
+	_, code = s.start()
+	s.call(403, console, "POST", code+"/confirm")
+	s.call(403, console, "POST", "/login/token")
+	s.call(200, console, "GET", "/whoami")
+}
+
 func TestLoginTokensAreRevoked(t *testing.T) {
 	t.Parallel()
 	s := newLoginSite(t, true)

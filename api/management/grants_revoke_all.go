@@ -11,5 +11,6 @@ type Revocation struct {
 	Grants        []Grant     `json:"grants" doc:"The revoked grants. A repeat of the request does not list them again."`
 	TokensRevoked bool        `json:"tokens_revoked" doc:"No node accepts the user's login tokens, or the tokens that the identity provider has issued so far."`
 	Unknown       bool        `json:"unknown,omitempty" doc:"The holder may be misspelled: it had no grants, and is neither an API key nor a user who has signed in."`
+	NeverSignedIn bool        `json:"never_signed_in,omitempty" doc:"No known user has this name or id. If the user signed in under another one, that login still works."`
 	Warnings      []string    `json:"warnings" doc:"The access that remains."`
 }

@@ -138,6 +138,15 @@ func (g *Grants) addAllNames(v *state.View, aliases []Holder, p *state.Person) (
 	return aliases, err
 }
 
+// claimsAddress reports whether a user of a holder's issuer gave the holder's name as an address, which need not be verified.
+// Some providers send the address only as the name for display.
+func claimsAddress(p *state.Person, h Holder) bool {
+	issuer, name, _ := h.atProvider()
+	name = authz.FoldName(name)
+	return strings.Contains(name, "@") && strings.HasPrefix(p.GetId(), authz.SubjectPrefix+issuer+"#") &&
+		(p.GetEmail() == name || p.GetVerifiedName() == "" && authz.FoldName(p.GetDisplayName()) == name)
+}
+
 // unseenWarnings warns about a provider's user without a recorded sign-in.
 func (g *Grants) unseenWarnings(v *state.View, by authz.Principal, h Holder) ([]string, error) {
 	_, name, ok := h.atProvider()
@@ -161,6 +170,13 @@ func (g *Grants) unseenWarnings(v *state.View, by authz.Principal, h Holder) ([]
 	}
 	if i := slices.IndexFunc(all, func(p *state.Person) bool { return slices.Contains(p.GetFormerNames(), name) }); i >= 0 {
 		return []string{fmt.Sprintf("the user who had the name %s is now %s: if you mean that user, repeat this with the new name", name, all[i].GetVerifiedName())}, nil
+	}
+	localPart, _, _ := strings.Cut(authz.FoldName(name), "@")
+	for _, p := range all {
+		if p.GetVerifiedName() == "" && (claimsAddress(p, h) || authz.FoldName(p.GetDisplayName()) == localPart) {
+			return []string{fmt.Sprintf("nobody has signed in with the verified name %s so far, and the identity provider has verified no name of the user %s: if you mean that user, write user:%s",
+				name, p.GetDisplayName(), p.GetId())}, err
+		}
 	}
 	kind, advice := "verified email address", "check the spelling; if the provider sends no email_verified, set --oidc-name-claim"
 	switch {

@@ -3,6 +3,8 @@ package grant
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/login"
@@ -37,18 +39,16 @@ func (g *Grants) Holdings(v *state.View, by authz.Principal, holder string, ware
 	if err != nil {
 		return nil, err
 	}
-	var seen []*state.Person
-	if aliases[0].Kind == KindUser {
-		if seen, err = people(v, by, aliases[0].ID); err != nil {
-			return nil, err
-		}
+	seen, warnings, err := g.usersMeant(v, by, aliases[0])
+	if err != nil {
+		return nil, err
 	}
 	for _, p := range seen {
-		if aliases, err = g.addAllNames(v, aliases, p); err != nil {
+		if aliases, err = g.addAllNames(v, g.addUsers(v, aliases, p.GetId()), p); err != nil {
 			return nil, err
 		}
 	}
-	out := &Holdings{Aliases: aliases, Exists: len(seen) > 0 || aliases[0].KeyName != ""}
+	out := &Holdings{Aliases: aliases, Exists: len(seen) > 0 || aliases[0].KeyName != "", Warnings: warnings}
 	for _, h := range aliases {
 		for _, warehouse := range warehouses {
 			if err := out.addGrants(v, h, warehouse); err != nil {
@@ -66,8 +66,31 @@ func (g *Grants) Holdings(v *state.View, by authz.Principal, holder string, ware
 			out.TokenIDs, out.Groups = append(out.TokenIDs, h.ID), append(out.Groups, p.GetGroups()...)
 		}
 	}
-	out.Warnings, err = g.unseenWarnings(v, by, aliases[0])
-	return out, err
+	return out, nil
+}
+
+// usersMeant returns the known users that a holder may stand for. An unverified address counts, because it can only take access away.
+func (g *Grants) usersMeant(v *state.View, by authz.Principal, h Holder) (meant []*state.Person, warnings []string, err error) {
+	if h.Kind != KindUser {
+		return nil, nil, nil
+	}
+	all, err := people(v, by, "")
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, p := range all {
+		switch {
+		case h.ID == p.GetId() || h.ID == nameID(p):
+			meant = append(meant, p)
+		case strings.HasPrefix(h.ID, authz.NamePrefix) && claimsAddress(p, h):
+			meant = append(meant, p)
+			warnings = append(warnings, fmt.Sprintf("this includes the user %s (%s), who signed in with that address, although it is not the user's verified name", p.GetDisplayName(), p.GetId()))
+		}
+	}
+	if len(meant) == 0 {
+		warnings, err = g.unseenWarnings(v, by, h)
+	}
+	return meant, warnings, err
 }
 
 func (h *Holdings) addGrants(v *state.View, holder Holder, warehouse string) error {

@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -35,7 +36,7 @@ func NewPeople(l *ledger.Ledger, logger *slog.Logger) *People {
 // Record has Run store a user. It does not wait.
 func (d *People) Record(p authz.Principal) {
 	select {
-	case d.unstored <- &state.Person{Id: p.ID, DisplayName: p.Name, VerifiedName: p.VerifiedName, Tenant: p.Tenant, Groups: slices.Sorted(slices.Values(p.Groups))}:
+	case d.unstored <- &state.Person{Id: p.ID, DisplayName: p.Name, VerifiedName: p.VerifiedName, Email: p.Email, Tenant: p.Tenant, Groups: slices.Sorted(slices.Values(p.Groups))}:
 	default:
 	}
 }
@@ -61,18 +62,30 @@ func (d *People) store(ctx context.Context, rec *state.Person) error {
 		if err != nil {
 			return ledger.Unreadable(err)
 		}
-		rec.FormerNames = formerNames(old, rec.GetVerifiedName())
-		// Access tokens often lack the name that the ID token has.
-		losesName := rec.GetVerifiedName() == "" && old.GetVerifiedName() != ""
-		if p.Nothing = losesName || proto.Equal(old, rec) || p.View.CommandVersion < command.HoldsVersion; p.Nothing {
+		next := updated(old, rec)
+		if p.View.CommandVersion < command.ClaimsVersion {
+			next.Email = ""
+		}
+		if p.Nothing = proto.Equal(old, next) || p.View.CommandVersion < command.HoldsVersion; p.Nothing {
 			return nil
 		}
 		if _, err := p.RequireUnchanged(key); err != nil {
 			return err
 		}
-		return p.Put(key, rec)
+		return p.Put(key, next)
 	})
 	return err
+}
+
+// updated returns the record of a person after a token. Access tokens often lack the name and the address that the ID token has.
+func updated(old, seen *state.Person) *state.Person {
+	next := proto.CloneOf(seen)
+	next.FormerNames = formerNames(old, seen.GetVerifiedName())
+	if seen.GetVerifiedName() == "" && old.GetVerifiedName() != "" {
+		next = proto.CloneOf(old)
+	}
+	next.Email = cmp.Or(seen.GetEmail(), old.GetEmail())
+	return next
 }
 
 func formerNames(old *state.Person, current string) []string {

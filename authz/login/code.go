@@ -111,7 +111,7 @@ func (l *Logins) readPending(v *state.View, userCode string) (*state.LoginCode, 
 
 // Pending returns a login that the caller can confirm.
 func (l *Logins) Pending(ctx context.Context, read ledger.Read, by authz.Principal, userCode string) (*state.LoginCode, error) {
-	if err := l.requireProviderToken(by); err != nil {
+	if err := l.requirePerson(by); err != nil {
 		return nil, err
 	}
 	v, err := l.Ledger.View(ctx, read)
@@ -119,17 +119,23 @@ func (l *Logins) Pending(ctx context.Context, read ledger.Read, by authz.Princip
 		return nil, err
 	}
 	defer v.Close()
+	if err := l.requireSignIn(v, by); err != nil {
+		return nil, err
+	}
 	rec, _, err := l.readPending(v, userCode)
 	return rec, err
 }
 
 // Decide confirms a login as the caller, or denies it. It returns the log index.
 func (l *Logins) Decide(ctx context.Context, ch ledger.Change, by authz.Principal, userCode string, confirm bool) (uint64, error) {
-	if err := l.requireProviderToken(by); err != nil {
+	if err := l.requirePerson(by); err != nil {
 		return 0, err
 	}
 	key := state.LoginCodeKey(userCode)
 	res, err := l.Ledger.Transact(ctx, ch.On(key), func(_ context.Context, p *ledger.Plan) error {
+		if err := l.requireSignIn(p.View, by); err != nil {
+			return err
+		}
 		rec, revision, err := l.readPending(p.View, userCode)
 		if err != nil {
 			return err
@@ -170,7 +176,7 @@ func (l *Logins) Poll(ctx context.Context, deviceCode string) (token *Token, err
 		}
 		p.Require(command.KeyUnchanged(key, revision))
 		p.Write(command.DeleteKey(key))
-		issued, err := l.issue(p, rec.Person)
+		issued, err := l.issue(p, rec.Person, 0)
 		p.OnApplied(func(ledger.Result) { token = issued })
 		return err
 	})

@@ -46,12 +46,29 @@ func (l *Logins) requireSingleSignOn() error {
 	return nil
 }
 
-// requireProviderToken keeps a login token from extending itself.
-func (l *Logins) requireProviderToken(by authz.Principal) error {
-	if by.Proof != authz.ProofOIDC || by.Type != authz.TypeUser || by.LoginHash != nil {
-		return ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: sign in at the identity provider first; an API key, a service or a login token can't get a login token")
+func signInFirst() error {
+	return ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: sign in at the identity provider first; an API key, a service or a login token can't get a login token")
+}
+
+func (l *Logins) requirePerson(by authz.Principal) error {
+	if by.Proof != authz.ProofOIDC || by.Type != authz.TypeUser {
+		return signInFirst()
 	}
 	return l.requireSingleSignOn()
+}
+
+// requireSignIn keeps a login from extending itself: only a person whom the provider has just vouched for gets a token.
+func (l *Logins) requireSignIn(v *state.View, by authz.Principal) error {
+	if by.LoginHash == nil {
+		return nil
+	}
+	switch rec, _, _, err := v.LoginToken(by.LoginHash); {
+	case err != nil:
+		return ledger.Unreadable(err)
+	case l.Ledger.NowIn(v) >= rec.GetIssuesUntilMs():
+		return signInFirst()
+	}
+	return nil
 }
 
 func requireRelease(v *state.View) error {
@@ -62,17 +79,24 @@ func personOf(p authz.Principal) *state.LoginPerson {
 	return &state.LoginPerson{Id: p.ID, Name: p.Name, VerifiedName: p.VerifiedName, Tenant: p.Tenant, Groups: p.Groups}
 }
 
-// Create issues a token to the caller.
+// Create issues a token to the caller. That of a sign-in to the console can get further tokens for CodeLifetime.
 func (l *Logins) Create(ctx context.Context, ch ledger.Change, by authz.Principal) (token *Token, err error) {
-	if err := l.requireProviderToken(by); err != nil {
+	if err := l.requirePerson(by); err != nil {
 		return nil, err
 	}
+	var issuesFor time.Duration
+	if _, console := authn.SignInOf(ctx); console {
+		issuesFor = CodeLifetime
+	}
 	_, err = l.Ledger.Transact(ctx, ch.On(state.LoginCutoffKey(by.ID)), func(_ context.Context, p *ledger.Plan) (err error) {
+		if err := l.requireSignIn(p.View, by); err != nil {
+			return err
+		}
 		p.Answer = &state.Answer{Outcome: &state.Answer_Failure{Failure: &state.Failure{
 			Kind:    string(ledger.KindAlreadyExists),
 			Message: "An earlier request with this Idempotency-Key created a token, and only its response had the secret: create another one",
 		}}}
-		token, err = l.issue(p, personOf(by))
+		token, err = l.issue(p, personOf(by), issuesFor)
 		return err
 	})
 	if err != nil {
@@ -81,7 +105,7 @@ func (l *Logins) Create(ctx context.Context, ch ledger.Change, by authz.Principa
 	return token, nil
 }
 
-func (l *Logins) issue(p *ledger.Plan, person *state.LoginPerson) (*Token, error) {
+func (l *Logins) issue(p *ledger.Plan, person *state.LoginPerson, issuesFor time.Duration) (*Token, error) {
 	older, err := tokensOf(p.View, person.Id)
 	if err := cmp.Or(err, requireRelease(p.View)); err != nil {
 		return nil, err
@@ -90,6 +114,9 @@ func (l *Logins) issue(p *ledger.Plan, person *state.LoginPerson) (*Token, error
 		p.Write(command.DeleteKey(older[0].Key))
 	}
 	rec := &state.LoginToken{Person: person, ExpiresMs: l.Ledger.NowIn(p.View) + uint64(l.Lifetime.Milliseconds())}
+	if issuesFor > 0 {
+		rec.IssuesUntilMs = l.Ledger.NowIn(p.View) + uint64(issuesFor.Milliseconds())
+	}
 	token := &Token{Text: authn.MintLoginToken(), Person: authn.LoginPrincipal(person), Expires: state.Time(rec.ExpiresMs)}
 	return token, p.PutExpiring(state.LoginTokenKey(authn.HashKey(token.Text)), rec, rec.ExpiresMs)
 }

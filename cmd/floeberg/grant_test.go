@@ -50,3 +50,14 @@ func TestGrantsAtATerminal(t *testing.T) {
 		}
 	}
 }
+
+func TestRevokeAllClaimsNoSuccessForAnUnknownUser(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t, "oidc-issuer", "http://127.0.0.1:1", "oidc-audience", "floeberg")
+	n.run(t, exitDone, "namespace", "create", "hr")
+	n.run(t, exitDone, "grant", "read", "hr", "--to", "user:bea@example.com")
+	stdout, stderr := n.run(t, exitFailed, "revoke", "--all", "--from", "user:bea@example.com")
+	if !strings.Contains(stdout, "revoked read") || strings.Contains(stdout, "tokens") || !strings.Contains(stderr, "no login has ended") {
+		t.Errorf("it printed %s%s", stdout, stderr)
+	}
+}

@@ -199,9 +199,11 @@ func (x *LoginPerson) GetGroups() []string {
 // LoginToken is a person's bearer token. It is invalid if its revision is older than
 // the person's LoginCutoff, or than the last restore or recovery.
 type LoginToken struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Person        *LoginPerson           `protobuf:"bytes,1,opt,name=person,proto3" json:"person,omitempty"`
-	ExpiresMs     uint64                 `protobuf:"varint,2,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Person    *LoginPerson           `protobuf:"bytes,1,opt,name=person,proto3" json:"person,omitempty"`
+	ExpiresMs uint64                 `protobuf:"varint,2,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
+	// Until then, the token of a sign-in to the console can get further tokens. An older node refuses that.
+	IssuesUntilMs uint64 `protobuf:"varint,3,opt,name=issues_until_ms,json=issuesUntilMs,proto3" json:"issues_until_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -246,6 +248,13 @@ func (x *LoginToken) GetPerson() *LoginPerson {
 func (x *LoginToken) GetExpiresMs() uint64 {
 	if x != nil {
 		return x.ExpiresMs
+	}
+	return 0
+}
+
+func (x *LoginToken) GetIssuesUntilMs() uint64 {
+	if x != nil {
+		return x.IssuesUntilMs
 	}
 	return 0
 }
@@ -315,12 +324,13 @@ const file_fsm_state_login_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12#\n" +
 	"\rverified_name\x18\x03 \x01(\tR\fverifiedName\x12\x16\n" +
 	"\x06tenant\x18\x04 \x01(\tR\x06tenant\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\tR\x06groups\"c\n" +
+	"\x06groups\x18\x05 \x03(\tR\x06groups\"\x8b\x01\n" +
 	"\n" +
 	"LoginToken\x126\n" +
 	"\x06person\x18\x01 \x01(\v2\x1e.floeberg.state.v1.LoginPersonR\x06person\x12\x1d\n" +
 	"\n" +
-	"expires_ms\x18\x02 \x01(\x04R\texpiresMs\"&\n" +
+	"expires_ms\x18\x02 \x01(\x04R\texpiresMs\x12&\n" +
+	"\x0fissues_until_ms\x18\x03 \x01(\x04R\rissuesUntilMs\"&\n" +
 	"\vLoginCutoff\x12\x17\n" +
 	"\atime_ms\x18\x01 \x01(\x04R\x06timeMsB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
 

@@ -34,7 +34,9 @@ type Person struct {
 	Tenant       string   `protobuf:"bytes,4,opt,name=tenant,proto3" json:"tenant,omitempty"`
 	Groups       []string `protobuf:"bytes,5,rep,name=groups,proto3" json:"groups,omitempty"`
 	// The latest of the user's earlier verified names.
-	FormerNames   []string `protobuf:"bytes,6,rep,name=former_names,json=formerNames,proto3" json:"former_names,omitempty"`
+	FormerNames []string `protobuf:"bytes,6,rep,name=former_names,json=formerNames,proto3" json:"former_names,omitempty"`
+	// Verified or not. From command version 7 on.
+	Email         string `protobuf:"bytes,7,opt,name=email,proto3" json:"email,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -111,18 +113,26 @@ func (x *Person) GetFormerNames() []string {
 	return nil
 }
 
+func (x *Person) GetEmail() string {
+	if x != nil {
+		return x.Email
+	}
+	return ""
+}
+
 var File_fsm_state_person_proto protoreflect.FileDescriptor
 
 const file_fsm_state_person_proto_rawDesc = "" +
 	"\n" +
-	"\x16fsm/state/person.proto\x12\x11floeberg.state.v1\"\xb3\x01\n" +
+	"\x16fsm/state/person.proto\x12\x11floeberg.state.v1\"\xc9\x01\n" +
 	"\x06Person\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12!\n" +
 	"\fdisplay_name\x18\x02 \x01(\tR\vdisplayName\x12#\n" +
 	"\rverified_name\x18\x03 \x01(\tR\fverifiedName\x12\x16\n" +
 	"\x06tenant\x18\x04 \x01(\tR\x06tenant\x12\x16\n" +
 	"\x06groups\x18\x05 \x03(\tR\x06groups\x12!\n" +
-	"\fformer_names\x18\x06 \x03(\tR\vformerNamesB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
+	"\fformer_names\x18\x06 \x03(\tR\vformerNames\x12\x14\n" +
+	"\x05email\x18\a \x01(\tR\x05emailB(Z&github.com/floeberg/floeberg/fsm/stateb\x06proto3"
 
 var (
 	file_fsm_state_person_proto_rawDescOnce sync.Once

@@ -123,7 +123,7 @@ func (a *App) serveAPI(context.Context) error {
 func (a *App) consoleOptions() ui.Options {
 	opts := ui.Options{SignIn: a.config.Auth, CA: a.clientCA, NodeID: a.config.NodeID, Proxies: a.proxies(), Logger: a.logger.With("component", "ui")}
 	if c := a.config.OIDC; c.ClientID != "" {
-		opts.Provider = &oidc.SignIn{Issuer: c.Issuers[0], ClientID: c.ClientID, ClientSecret: c.ClientSecret, Scopes: c.Scopes, Client: a.issuers}
+		opts.Provider = &oidc.SignIn{Issuer: c.Issuers[0], ClientID: c.ClientID, ClientSecret: c.ClientSecret, Scopes: c.Scopes, Mapping: c.Mapping(), Client: a.issuers}
 	}
 	return opts
 }

@@ -112,12 +112,10 @@ func (a *App) acceptTokens(others authn.Authenticator, keys *authn.Keys) (authn.
 	people := identity.NewPeople(a.ledger, a.logger.With("component", "identity"))
 	a.cleanup.background("recording the users who sign in", a.logger, people.Run)
 	tokens, err := oidc.New(oidc.Options{
-		Verified:  people.Record,
-		Issuers:   c.Issuers,
-		Audiences: audiences,
-		Mapping: oidc.Mapping{
-			Name: c.NameClaim, Tenant: c.TenantClaim, Groups: c.GroupsClaim, Names: c.GroupsMap, Type: c.TypeClaim, Types: c.TypeMap,
-		},
+		Verified:   people.Record,
+		Issuers:    c.Issuers,
+		Audiences:  audiences,
+		Mapping:    c.Mapping(),
 		Client:     a.issuers,
 		CacheBytes: a.config.MemoryShare(128),
 		Logger:     a.logger.With("component", "oidc"),

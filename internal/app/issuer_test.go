@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -20,6 +21,8 @@ type issuer struct {
 	*httptest.Server
 	secret ed25519.PrivateKey
 	more   map[string]any // claims of its tokens
+	// userInfo is the UserInfo response; with a nil map that endpoint fails.
+	userInfo atomic.Pointer[map[string]any]
 }
 
 // newIssuer starts an issuer with a certificate of the authority.
@@ -44,7 +47,22 @@ func newIssuer(t *testing.T, by *authority) *issuer {
 			_ = json.NewEncoder(w).Encode(body())
 		})
 	}
-	answer("/.well-known/openid-configuration", func() any { return map[string]any{"issuer": i.URL, "jwks_uri": i.URL + "/keys"} })
+	answer("/.well-known/openid-configuration", func() any {
+		return map[string]any{
+			"issuer": i.URL, "jwks_uri": i.URL + "/keys", "authorization_endpoint": i.URL + "/auth", "token_endpoint": i.URL + "/token", "userinfo_endpoint": i.URL + "/userinfo",
+		}
+	})
+	mux.HandleFunc("/token", func(w http.ResponseWriter, r *http.Request) { // the code is the ID token
+		w.Header().Set("Content-Type", "application/json")
+		_ = json.NewEncoder(w).Encode(map[string]any{"access_token": "opaque", "token_type": "Bearer", "id_token": r.FormValue("code")})
+	})
+	mux.HandleFunc("/userinfo", func(w http.ResponseWriter, r *http.Request) {
+		info := *i.userInfo.Load()
+		if info == nil || r.Header.Get("Authorization") != "Bearer opaque" {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+		_ = json.NewEncoder(w).Encode(info)
+	})
 	answer("/keys", func() any {
 		return jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: public, KeyID: "k", Use: "sig", Algorithm: string(jose.EdDSA)}}}
 	})
@@ -62,9 +80,11 @@ func (i *issuer) token(t *testing.T, audience, subject string, groups ...string)
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := jwt.Signed(signer).Claims(map[string]any{
-		"iss": i.URL, "aud": audience, "sub": subject, "name": subject, "groups": groups, "exp": time.Now().Add(time.Hour).Unix(),
-	}).Claims(i.more).Serialize()
+	claims := map[string]any{"iss": i.URL, "aud": audience, "sub": subject, "name": subject, "exp": time.Now().Add(time.Hour).Unix()}
+	if groups != nil {
+		claims["groups"] = groups
+	}
+	text, err := jwt.Signed(signer).Claims(claims).Claims(i.more).Serialize()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,6 +32,11 @@ type OIDC struct {
 	GroupsMap map[string][]string
 }
 
+// Mapping returns how claims become a principal.
+func (c OIDC) Mapping() oidc.Mapping {
+	return oidc.Mapping{Name: c.NameClaim, Tenant: c.TenantClaim, Groups: c.GroupsClaim, Names: c.GroupsMap, Type: c.TypeClaim, Types: c.TypeMap}
+}
+
 func oidcSettings() []Setting {
 	return []Setting{
 		{

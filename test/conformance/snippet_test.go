@@ -42,7 +42,7 @@ func withProvider(t *testing.T, engine, text, tokenURL string) string {
 	t.Helper()
 	for _, block := range manual.Blocks(t, "clients.md", "## Identity providers") {
 		if strings.Contains(block.Intro, "For "+engine) {
-			lines := strings.NewReplacer("https://id.example/token", tokenURL, "lake-client", providedID, "…", providedSecret, "openid groups", providedScope).Replace(block.Text)
+			lines := strings.NewReplacer("https://id.example/token", tokenURL, "lake-client", providedID, "…", providedSecret, "openid", providedScope).Replace(block.Text)
 			return regexp.MustCompile(".*"+regexp.QuoteMeta(cluster.Key)+".*\n").ReplaceAllLiteralString(text, lines)
 		}
 	}

@@ -30,7 +30,7 @@ func (a *API) revokeAll(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		return nil, err
 	}
 	holder := held.Aliases[0]
-	out := management.Revocation{Holder: management.GrantHolder(holder), Grants: []management.Grant{}, TokensRevoked: len(held.TokenIDs) > 0, Warnings: append([]string{}, held.Warnings...)}
+	out := management.Revocation{Holder: management.GrantHolder(holder), Grants: []management.Grant{}, TokensRevoked: held.Exists && len(held.TokenIDs) > 0, Warnings: append([]string{}, held.Warnings...)}
 	targets := []serve.Target{{Object: c.AuditResource(route.OnCluster(c)), To: auditHolder(holder)}}
 	for _, g := range held.Grants {
 		out.Grants = append(out.Grants, shownGrant(ctx, c, g))
@@ -41,6 +41,7 @@ func (a *API) revokeAll(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	if err != nil {
 		return nil, err
 	}
+	out.NeverSignedIn = held.IsPerson() && !held.Exists
 	out.Unknown = !held.Exists && len(held.Grants) == 0 && res.Answer == nil
 	if res.Answer != nil {
 		out.Grants = []management.Grant{}

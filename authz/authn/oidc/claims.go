@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -62,6 +64,17 @@ func (c claims) find(name string) (json.RawMessage, bool) {
 	return inner.find(rest)
 }
 
+// with adds the claims of a UserInfo response that a token lacks.
+func (c claims) with(info claims) claims {
+	all := claims{}
+	maps.Copy(all, info)
+	if email := c.name("email"); email != "" && email != info.name("email") {
+		delete(all, "email_verified") // it is about another address
+	}
+	maps.Copy(all, c)
+	return all
+}
+
 // time reads a claim in seconds since 1970; ok is false if the claim is missing.
 func (c claims) time(name string) (at time.Time, ok bool, err error) {
 	raw, ok := c[name]
@@ -88,7 +101,7 @@ func (m Mapping) principal(issuer, subject string, all claims, omit func(group s
 	}
 	// An issuer contains no fragment, so the first # ends it and ids are unique.
 	p := authz.Principal{ID: IDPrefix + issuer + "#" + subject, Name: displayName(subject, all), Proof: authz.ProofOIDC}
-	p.VerifiedName = authz.FoldName(m.verifiedName(subject, all))
+	p.VerifiedName, p.Email = authz.FoldName(m.verifiedName(subject, all)), authz.FoldName(all.name("email"))
 	var err error
 	if p.Tenant, err = m.tenant(all); err != nil {
 		return authz.Principal{}, refusal(wordClaims, "%s: %w", m.Tenant, err)
@@ -103,6 +116,14 @@ func (m Mapping) principal(issuer, subject string, all claims, omit func(group s
 		return authz.Principal{}, refusal(wordClaims, "%s: %w", m.Type, err)
 	}
 	return p, nil
+}
+
+// lacking returns the claims for the groups and the verified name that are absent.
+func (m Mapping) lacking(all claims) []string {
+	return slices.DeleteFunc([]string{m.Groups, cmp.Or(m.Name, "email"), cmp.Or(m.Name, "email_verified")}, func(name string) bool {
+		_, ok := all.find(name)
+		return ok || name == ""
+	})
 }
 
 // serviceAccounts starts the subjects of programs in Kubernetes.

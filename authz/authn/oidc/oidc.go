@@ -165,10 +165,13 @@ func (t *Tokens) Authenticate(ctx context.Context, c authn.Credentials) (authz.P
 	}
 	// The number comes first, because the keys may change while the token is verified.
 	hash, fetched := string(authn.HashKey(c.Key)), t.fetches.done.Load()
-	if p, ok := t.proofs.Get(hash, fetched); ok && t.opts.Now().Before(p.expires) && p.keys.cached() != nil {
+	// A proof from UserInfo is not cached: the token alone proves less.
+	signIn, _ := authn.SignInOf(ctx)
+	alone := signIn.UserInfo == nil || signIn.IDToken != c.Key
+	if p, ok := t.proofs.Get(hash, fetched); ok && alone && t.opts.Now().Before(p.expires) && p.keys.cached() != nil {
 		return p.Principal, nil
 	}
-	name, _, err := subjectOf(c.Key)
+	name, err := issuerOf(c.Key)
 	if err != nil {
 		return authz.Principal{}, err
 	}
@@ -195,17 +198,20 @@ func (t *Tokens) Authenticate(ctx context.Context, c authn.Credentials) (authz.P
 	if err != nil {
 		return authz.Principal{}, err
 	}
+	if !alone {
+		all = all.with(signIn.UserInfo)
+	}
 	p, err := t.opts.Mapping.principal(name, token.Subject, all, func(group string, reason error) {
 		t.warnOnce(name, token.Subject, fmt.Errorf("left out the group %.80q: %w", group, reason))
 	})
 	if errors.Is(err, errOverage) {
 		t.warnOnce(name, token.Subject, errOverage)
 	}
-	if err == nil {
+	if err == nil && alone {
 		t.proofs.Keep(hash, fetched, proof{p, expires, from.keys}, 2*len(c.Key))
-		if t.opts.Verified != nil {
-			t.opts.Verified(p)
-		}
+	}
+	if err == nil && t.opts.Verified != nil {
+		t.opts.Verified(p)
 	}
 	return p, err
 }
@@ -221,7 +227,7 @@ func (t *Tokens) warnOnce(issuer, subject string, problem error) {
 // check checks the times, the audience and the other claims of a token with a valid signature. It returns when
 // the token is no longer accepted.
 func (t *Tokens) check(token *oidc.IDToken, all claims) (expires time.Time, err error) {
-	if !slices.ContainsFunc(token.Audience, func(a string) bool { return slices.Contains(t.opts.Audiences, a) }) {
+	if !slices.ContainsFunc(audiencesOf(token, all), func(a string) bool { return slices.Contains(t.opts.Audiences, a) }) {
 		return expires, refusal(wordAudience, "audience %q is not accepted", token.Audience)
 	}
 	now := t.opts.Now()
@@ -244,32 +250,36 @@ func (t *Tokens) check(token *oidc.IDToken, all claims) (expires time.Time, err 
 	return expires.Add(t.opts.Skew), nil
 }
 
-// subjectOf returns the issuer and the subject in a token without verifying it.
-func subjectOf(raw string) (issuer, subject string, err error) {
-	parts := strings.Split(raw, ".")
-	if len(parts) != 3 {
-		return "", "", refusal(wordMalformed, "%d parts", len(parts))
+// audiencesOf returns the audiences of a token. By default, Keycloak's access tokens name no service but its own account page.
+// Such a token is for the client that got it.
+func audiencesOf(token *oidc.IDToken, all claims) []string {
+	if all.name("typ") == "Bearer" && (len(token.Audience) == 0 || slices.Equal(token.Audience, []string{"account"})) {
+		return append([]string{all.name("azp")}, token.Audience...)
 	}
-	payload, err := base64.RawURLEncoding.DecodeString(parts[1])
-	if err != nil {
-		return "", "", refusal(wordMalformed, "%w", err)
-	}
-	var body struct {
-		Issuer  string `json:"iss"`
-		Subject string `json:"sub"`
-	}
-	if err := json.Unmarshal(payload, &body); err != nil {
-		return "", "", refusal(wordMalformed, "%w", err)
-	}
-	return body.Issuer, body.Subject, nil
+	return token.Audience
 }
 
-// UnverifiedID returns the id of the principal that a provider's token names, or "" for other
-// credentials. It does not verify the token.
-func UnverifiedID(token string) string {
-	issuer, subject, err := subjectOf(token)
-	if err != nil || CheckURL(issuer) != nil {
-		return ""
+// unverifiedClaims returns the claims of a token without verifying it.
+func unverifiedClaims(raw string) (all claims, err error) {
+	parts := strings.Split(raw, ".")
+	if len(parts) != 3 {
+		return nil, refusal(wordMalformed, "%d parts", len(parts))
 	}
-	return IDPrefix + issuer + "#" + subject
+	payload, err := base64.RawURLEncoding.DecodeString(parts[1])
+	if err == nil {
+		err = json.Unmarshal(payload, &all)
+	}
+	if err != nil {
+		return nil, refusal(wordMalformed, "%w", err)
+	}
+	return all, nil
+}
+
+// issuerOf returns the issuer in a token without verifying it.
+func issuerOf(raw string) (issuer string, err error) {
+	all, err := unverifiedClaims(raw)
+	if claim, ok := all["iss"]; ok && json.Unmarshal(claim, &issuer) != nil {
+		return "", refusal(wordMalformed, "iss: %w", errClaimType)
+	}
+	return issuer, err
 }

@@ -66,6 +66,11 @@ func TestClaimsThatAreRefused(t *testing.T) {
 	}{
 		"good":                             {nil, ""},
 		"one of several audiences":         {map[string]any{"aud": []string{"other", audience}}, ""},
+		"Keycloak's default audience":      {map[string]any{"typ": "Bearer", "aud": "account", "azp": audience}, ""},
+		"Keycloak without an audience":     {map[string]any{"typ": "Bearer", "aud": nil, "azp": audience}, ""},
+		"another client of Keycloak":       {map[string]any{"typ": "Bearer", "aud": "account", "azp": "other"}, "token_audience"},
+		"our client, for another service":  {map[string]any{"typ": "Bearer", "aud": []string{"account", "payroll"}, "azp": audience}, "token_audience"},
+		"our client, no access token":      {map[string]any{"aud": "account", "azp": audience}, "token_audience"},
 		"no audience":                      {map[string]any{"aud": nil}, "token_audience"},
 		"an empty list of audiences":       {map[string]any{"aud": []string{}}, "token_audience"},
 		"another audience":                 {map[string]any{"aud": "floeberg2"}, "token_audience"},

@@ -20,6 +20,8 @@ type SignIn struct {
 	// Scopes are requested besides openid. The default is those of defaultScopes that the issuer
 	// publishes.
 	Scopes []string
+	// Mapping names the claims that UserInfo is asked for if the ID token lacks them.
+	Mapping Mapping
 	// Client fetches the issuer's documents; see NewClient.
 	Client *Client
 }
@@ -44,32 +46,63 @@ func (s *SignIn) Begin(ctx context.Context, redirect, state, verifier string) (s
 	return config.AuthCodeURL(state, oauth2.S256ChallengeOption(verifier)), nil
 }
 
-// Finish returns the ID token for a code. Tokens verifies it. The error is authn.ErrUnavailable if
+// Finish returns the sign-in for a code. Tokens verifies it. The error is authn.ErrUnavailable if
 // the issuer does not answer.
-func (s *SignIn) Finish(ctx context.Context, redirect, code, verifier string) (string, error) {
-	ctx, config, err := s.discover(ctx, redirect)
+func (s *SignIn) Finish(ctx context.Context, redirect, code, verifier string) (out authn.SignIn, err error) {
+	provider, config, err := s.discover(ctx, redirect)
 	if err != nil {
-		return "", err
+		return out, err
 	}
+	ctx = oidc.ClientContext(ctx, s.Client.Client)
 	token, err := config.Exchange(ctx, code, oauth2.VerifierOption(verifier))
 	var refusal *oauth2.RetrieveError
 	switch {
 	case errors.As(err, &refusal):
-		return "", err
+		return out, err
 	case err != nil:
-		return "", fmt.Errorf("%w: %w", authn.ErrUnavailable, err)
+		return out, fmt.Errorf("%w: %w", authn.ErrUnavailable, err)
 	}
-	id, ok := token.Extra("id_token").(string)
-	if !ok {
-		return "", errors.New("the response has no id_token")
+	var ok bool
+	if out.IDToken, ok = token.Extra("id_token").(string); !ok {
+		return out, errors.New("the response has no id_token")
 	}
-	return id, nil
+	// A failure ends the sign-in, because without her groups a person would escape their masks.
+	if out.UserInfo, err = s.userInfo(ctx, provider, token, out.IDToken); err != nil {
+		return authn.SignIn{}, fmt.Errorf("UserInfo: %w", err)
+	}
+	return out, nil
+}
+
+// userInfo returns the provider's UserInfo response if it has groups or a name that the ID token lacks, or else nil.
+func (s *SignIn) userInfo(ctx context.Context, provider *oidc.Provider, access *oauth2.Token, idToken string) (claims, error) {
+	if provider.UserInfoEndpoint() == "" {
+		return nil, nil
+	}
+	own, err := unverifiedClaims(idToken)
+	lacking := s.Mapping.lacking(own)
+	if err != nil || len(lacking) == 0 {
+		return nil, err
+	}
+	if err := CheckURL(provider.UserInfoEndpoint()); err != nil {
+		return nil, err
+	}
+	response, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(access))
+	if err != nil {
+		return nil, fmt.Errorf("asking for the claims %q, which the ID token lacks: %w", lacking, err)
+	}
+	if response.Subject != own.name("sub") {
+		return nil, fmt.Errorf("the response is about the subject %.80q, but the ID token about %q", response.Subject, own.name("sub"))
+	}
+	var info claims
+	if err := response.Claims(&info); err != nil || slices.Equal(lacking, s.Mapping.lacking(own.with(info))) {
+		return nil, err
+	}
+	return info, nil
 }
 
 // discover reads the issuer's configuration.
-func (s *SignIn) discover(ctx context.Context, redirect string) (context.Context, *oauth2.Config, error) {
-	ctx = oidc.ClientContext(ctx, s.Client.Client)
-	provider, err := oidc.NewProvider(ctx, s.Issuer)
+func (s *SignIn) discover(ctx context.Context, redirect string) (*oidc.Provider, *oauth2.Config, error) {
+	provider, err := oidc.NewProvider(oidc.ClientContext(ctx, s.Client.Client), s.Issuer)
 	var document struct {
 		Scopes []string `json:"scopes_supported"`
 	}
@@ -77,7 +110,7 @@ func (s *SignIn) discover(ctx context.Context, redirect string) (context.Context
 		err = provider.Claims(&document)
 	}
 	if err != nil {
-		return ctx, nil, fmt.Errorf("%w: %w", authn.ErrUnavailable, err)
+		return nil, nil, fmt.Errorf("%w: %w", authn.ErrUnavailable, err)
 	}
 	config := &oauth2.Config{ClientID: s.ClientID, ClientSecret: s.ClientSecret, RedirectURL: redirect, Endpoint: provider.Endpoint(), Scopes: []string{oidc.ScopeOpenID}}
 	if s.ClientSecret == "" {
@@ -93,5 +126,5 @@ func (s *SignIn) discover(ctx context.Context, redirect string) (context.Context
 			config.Scopes = append(config.Scopes, scope)
 		}
 	}
-	return ctx, config, errors.Join(CheckURL(config.Endpoint.AuthURL), CheckURL(config.Endpoint.TokenURL))
+	return provider, config, errors.Join(CheckURL(config.Endpoint.AuthURL), CheckURL(config.Endpoint.TokenURL))
 }

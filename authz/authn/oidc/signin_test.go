@@ -61,8 +61,8 @@ func TestSignIn(t *testing.T) {
 		}
 	}
 	token, err := s.Finish(t.Context(), "https://lake.example/back", "good", "ver")
-	if err != nil || token != "i.d.t" || got.Get("code_verifier") != "ver" || got.Get("client_id") != "console" || got.Has("basic") {
-		t.Errorf("%q, %v after %v", token, err, got)
+	if err != nil || token.IDToken != "i.d.t" || got.Get("code_verifier") != "ver" || got.Get("client_id") != "console" || got.Has("basic") {
+		t.Errorf("%v, %v after %v", token, err, got)
 	}
 	s.ClientSecret = "hush"
 	if _, err := s.Finish(t.Context(), "https://lake.example/back", "good", "ver"); err != nil || got.Get("basic") != "console:hush" {
@@ -82,4 +82,4 @@ func TestSignIn(t *testing.T) {
 	}
 }
 
-func second(_ string, err error) error { return err }
+func second[T any](_ T, err error) error { return err }

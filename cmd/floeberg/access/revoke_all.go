@@ -49,11 +49,16 @@ func revokeAll(cmd *cobra.Command, r *cli.Remote, _ []string) error {
 			continue
 		}
 		r.Warn(one.Warnings)
-		if one.Unknown {
+		switch {
+		case one.NeverSignedIn:
+			failed = errors.Join(failed, fmt.Errorf("found no sign-in of %s, so no login has ended: if the user has signed in, "+
+				"find the principal's id with floeberg audit list -o json, and repeat this with user:ID", cli.Printable(holder)))
+		case one.Unknown:
 			failed = errors.Join(failed, fmt.Errorf("found no grants of %s: check the spelling with floeberg grants", cli.Printable(holder)))
-			continue
 		}
-		done = append(done, *one)
+		if !one.Unknown {
+			done = append(done, *one)
+		}
 	}
 	if len(done) == 0 {
 		return failed
