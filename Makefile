@@ -188,6 +188,7 @@ engines-tools: test-tools
 .PHONY: long-tools
 long-tools: engines-tools
 	@test/tools/trino.sh
+	@test/tools/keycloak.sh
 	@test/tools/python.sh test/conformance/dbt/requirements.txt
 	@test/tools/rclone.sh
 	@test/tools/python.sh test/conformance/spark/spark3.txt

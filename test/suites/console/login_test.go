@@ -97,21 +97,26 @@ func wantOnEveryNode(t *testing.T, c *cluster.Cluster, status int, tokens []stri
 	t.Helper()
 	for _, n := range c.Nodes {
 		for i, token := range tokens {
-			req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, n.URL+"/v1/namespaces/fleet/tables/ships", nil)
-			if err != nil {
-				t.Fatal(err)
-			}
-			req.Header.Set("Authorization", "Bearer "+token)
-			res, err := http.DefaultClient.Do(req)
-			if err != nil {
-				t.Fatal(err)
-			}
-			res.Body.Close()
-			if res.StatusCode != status {
-				t.Errorf("token %d on %s: status %d, want %d", i, n.ID, res.StatusCode, status)
+			if got := statusOfLoad(t, n, token); got != status {
+				t.Errorf("token %d on %s: status %d, want %d", i, n.ID, got, status)
 			}
 		}
 	}
+}
+
+func statusOfLoad(t *testing.T, n *cluster.Node, token string) int {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, n.URL+"/v1/namespaces/fleet/tables/ships", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	req.Header.Set("Authorization", "Bearer "+token)
+	res, err := http.DefaultClient.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	res.Body.Close()
+	return res.StatusCode
 }
 
 // terminal runs the CLI with its own saved contexts.
