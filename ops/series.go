@@ -52,6 +52,12 @@ var (
 	clusterWarnings         = newSeries("cluster_warnings", "Warnings of \"floeberg cluster status\".")
 )
 
+// The expiry of API keys.
+var (
+	KeysExpiring = newSeries("keys_expiring", "API keys that expire soon and have not been rotated.")
+	KeyExpiry    = newSeries("key_expiry_seconds", "Time until the next active API key expires; +Inf if none does.")
+)
+
 // The Raft log and the queues before it.
 var (
 	RaftEntriesTotal               = newSeries("raft_entries_total", "Log entries that this node proposed as leader.")

@@ -54,6 +54,8 @@ func TestWarningsAboutGrants(t *testing.T) {
 	wantWords(t, done, "The grant was revoked.", "Level | On | Given")
 	wantNoText(t, done, "neighbour")
 
+	wantWords(t, n.open("olga", n.linkTo(done, "Recent readers")), "Readers of “sales”")
+	wantWords(t, n.open("olga", n.linkTo(done, "Revoke own from key:olga")), "key:olga is the last owner of namespace sales")
 	last := n.submit("olga", n.linkTo(done, "Revoke own from key:olga"), url.Values{})
 	wantWords(t, last, "you can no longer open the namespace sales")
 	wantWords(t, n.open("olga", n.linkTo(last, "Continue")), "You have no permissions yet")

@@ -131,7 +131,7 @@ func (r *request) makeKey(form uuid.UUID, path string, body any) (templ.Componen
 var rotateKey = &change{
 	page: keysPath, name: "rotate", button: "Rotate", ask: "Replace %s by a new key?",
 	consequences: []string{
-		"The new key is shown once. It has the same name, groups and principal, so policies continue to apply.",
+		"The new key is shown once. It has the same name, groups and principal, so grants and policies continue to apply.",
 		"The old key stays valid for a day at most. Clients that still use it then fail.",
 		"If somebody else may know the old key, revoke it instead.",
 	},

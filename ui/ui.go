@@ -69,6 +69,7 @@ func New(opts Options) func(api http.Handler) http.Handler {
 			mux.HandleFunc(kind.path+"/drop", c.page(c.drop))
 			mux.HandleFunc(kind.path+"/grant", c.page(c.grant))
 			mux.HandleFunc(kind.path+"/revoke", c.page(c.revoke))
+			mux.HandleFunc(kind.path+"/readers", c.page(c.readers))
 			mux.HandleFunc(kind.path+"/restrictions", c.page(c.restrictions))
 			mux.HandleFunc(kind.path+"/restrictions/drop", c.page(c.dropRestriction))
 			if kind.rename != "" {

@@ -251,7 +251,7 @@ func TestMistakesInAuditFilters(t *testing.T) {
 			"action=DropTable&except_action=DropTable": "the same",
 		},
 		200: {
-			"principal=Writer": `did you mean \"writer\"?`, "principal=key-0123456789abcdef": "no API key has", "action=LoadTable": "if they are denied",
+			"principal=Writer": `did you mean \"writer\"?`, "principal=key-0123456789abcdef": "no API key has", "action=LoadView": "only recorded for tables",
 			"action=CreateKey": "older versions", "resource=default%1Fsales": "not with its warehouse", "warehouse=defualt": "spelled exactly",
 			"since=2999-01-01T00:00:00Z": "in the future",
 		},

@@ -34,6 +34,7 @@ func FuzzRequests(f *testing.F) {
 		{"/warehouses/default/grants/revoke", `{"level":"read","holder":"group:g","path":["a","\u0000"]}`},
 		{"/warehouses/default/access?path=a%1Fb&kind=view&name=x&page_token=MQ", ""},
 		{"/warehouses/default/grants/rename?path=a%1Fb&to=c", ""},
+		{"/warehouses/default/readers?path=a%1Fb", ""},
 		{"/warehouses/default/namespaces/a/tables/t/verify", ""},
 		{"/warehouses/default/namespaces/a/tables/t/snapshots?limit=1", ""},
 		{"/warehouses/default/namespaces/a%1Fb/tables/%2F/rebuild", ""},

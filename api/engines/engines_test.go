@@ -162,7 +162,7 @@ func TestNotesOnTheStore(t *testing.T) {
 func TestSettingsAfterALogin(t *testing.T) {
 	t.Parallel()
 	loggedIn := func(t *engines.Target) { t.TokenCommand, t.LoginToken = []string{"/my tools/floeberg", "token"}, true }
-	want(t, printed(t, "pyiceberg", loggedIn), "import subprocess", `["/my tools/floeberg", "token"]`, "!FLOEBERG_KEY", "!import os")
+	want(t, printed(t, "pyiceberg", loggedIn), "import subprocess", `"auth": {"type": "floeberg-login"}`, `["/my tools/floeberg", "token"]`, "!FLOEBERG_KEY", "!import os")
 	want(t, printed(t, "spark", loggedIn), "$('/my tools/floeberg' token)")
 	for _, id := range []string{"spark", "trino", "flink", "kafka-connect"} {
 		want(t, printed(t, id, loggedIn), "token-refresh-enabled")

@@ -17,6 +17,26 @@ trusted.write(authorities)
 os.environ["REQUESTS_CA_BUNDLE"] = os.environ["SSL_CERT_FILE"] = trusted.name
 `
 
+// pythonLogin is an auth manager, which PyIceberg asks before each request.
+const pythonLogin = `
+class FloebergLogin(AuthManager):
+    """Follows floeberg login, so that a new token needs no restart."""
+
+    asked = float("-inf")
+
+    def auth_header(self):
+        if abs(time.time() - self.asked) > 1:
+            self.token = subprocess.check_output([%s], text=True).strip()
+            self.asked = time.time()
+        return "Bearer " + self.token
+
+
+AuthManagerFactory.register("floeberg-login", FloebergLogin)
+`
+
+// followsLogin reports whether the text gets its token from floeberg login.
+func (d *draft) followsLogin() bool { return d.NeedsKey && d.Key == "" && d.TokenCommand != nil }
+
 func pyiceberg(d *draft) {
 	quote := strconv.QuoteToASCII // Python has all escapes of Go.
 	signing, extras := d.way == management.DelegateSigning, "pyarrow,pyiceberg-core"
@@ -30,6 +50,9 @@ func pyiceberg(d *draft) {
 	d.pythonImports()
 	if d.private() {
 		d.line(pythonTrust, quote(d.Authority))
+	}
+	if d.followsLogin() {
+		d.line(pythonLogin, d.tokenCommand(quote, ", "))
 	}
 	settings := append([]setting{{"type", "rest"}}, d.catalog()...)
 	if signing {
@@ -46,8 +69,10 @@ func pyiceberg(d *draft) {
 	case d.Key != "":
 		d.line(`    "token": %s,`, quote(d.Key))
 	case d.TokenCommand != nil:
-		d.line("    # When the token has expired, run floeberg login, and then this code again.")
-		d.line(`    "token": subprocess.check_output([%s], text=True).strip(),`, d.tokenCommand(quote, ", "))
+		d.line(`    "auth": {"type": "floeberg-login"},`)
+		if signing {
+			d.line(`    "token": FloebergLogin().auth_header().split()[1],  # for the signer of PyIceberg 0.10`)
+		}
 	default:
 		d.line(`    "token": %s,`, d.key("os.environ["+quote(keyVariable)+"]"))
 	}
@@ -59,13 +84,17 @@ func (d *draft) pythonImports() {
 	if d.private() || d.way == management.DelegateSigning || (readsKey && d.TokenCommand == nil) {
 		d.line("import os")
 	}
-	if readsKey && d.TokenCommand != nil {
-		d.line("import subprocess")
+	if d.followsLogin() {
+		d.line("import subprocess\nimport time")
 	}
 	if d.private() {
 		d.line("import ssl\nimport tempfile\nfrom pathlib import Path\n\nimport certifi")
 	} else if d.out.Text != "" {
 		d.line("")
 	}
-	d.line("from pyiceberg.catalog import load_catalog\n")
+	d.line("from pyiceberg.catalog import load_catalog")
+	if d.followsLogin() {
+		d.line("from pyiceberg.catalog.rest.auth import AuthManager, AuthManagerFactory")
+	}
+	d.line("")
 }

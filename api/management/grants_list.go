@@ -11,6 +11,7 @@ type Grant struct {
 	On        GrantPlace  `json:"on"`
 	Tenant    string      `json:"tenant,omitempty" doc:"Only the members of the group in this tenant have the grant, because a member of the tenant gave it."`
 	Missing   bool        `json:"missing" doc:"Nothing that the caller may see has this name now. The grant applies to the next object of that name."`
+	Ended     bool        `json:"ended,omitempty" doc:"The holder is an API key that has expired or was revoked. A new key of that name does not have the grant."`
 	CreatedAt time.Time   `json:"created_at"`
 	By        Author      `json:"by"`
 }

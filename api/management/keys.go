@@ -30,6 +30,8 @@ type Key struct {
 	Status        string     `json:"status" schema:"enum: [active, rotated, expired, revoked]" doc:"A rotated key is valid until it expires."`
 	CreatedAt     time.Time  `json:"created_at"`
 	ExpiresAt     *time.Time `json:"expires_at"`
+	ExpiresSoon   bool       `json:"expires_soon,omitempty" doc:"The key is due for rotation: less than 30 days and a third of its lifetime are left. Never for a lifetime of up to a day."`
+	Renewable     bool       `json:"renewable,omitempty" doc:"The key has expired, and can still be rotated."`
 	RevokedAt     *time.Time `json:"revoked_at"`
 	LastUsedAt    *time.Time `json:"last_used_at" doc:"Updated at most once an hour, up to a minute after the use."`
 	CreatedBy     *string    `json:"created_by" doc:"The principal that created the key, or that rotated the key before it. Null for the first key, for keys of older versions, and if the caller has a tenant and the creator has none."`

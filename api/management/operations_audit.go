@@ -33,6 +33,17 @@ var (
 		Returns: "The records.",
 	})
 
+	OpListReaders = declare[None, ReaderList](Declaration{
+		ID: "listReaders", Tag: "audit", Method: http.MethodGet, Path: pathWarehouse + "/readers", Permission: "GetConfig",
+		Summary:     "List who has read the tables at and below a name",
+		Description: "It needs the permission ManageGrants on the name, which owners have, and shows nothing else of the audit log.",
+		Query: []Parameter{
+			grantPath,
+			{Name: "since", Description: "Only reads from this time on, RFC 3339. Default a week ago."},
+		},
+		Returns: "The readers.",
+	})
+
 	OpListAuditHeads = declare[None, AuditHeads](Declaration{
 		ID: "listAuditHeads", Tag: "audit", Method: http.MethodGet, Path: pathRoot + "/audit/heads", Permission: "ReadAudit",
 		Summary: "List the known ends of the audit logs",

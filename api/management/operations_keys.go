@@ -37,7 +37,7 @@ var (
 	OpRevokeKey = declare[None, Key](Declaration{
 		ID: "revokeKey", Tag: "keys", Method: http.MethodPost, Path: pathRoot + "/keys/{key}/revoke", Permission: "ManageKeys", Change: "RevokeKey",
 		Summary: "Revoke an API key",
-		Description: "No node accepts the key as soon as the request is answered. A key that has ended stays unchanged. Without `force` the\n" +
+		Description: "No node accepts the key as soon as the request is answered. An expired key can then no longer be rotated. Without `force` the\n" +
 			"request fails if it shortens the time for which an admin has a key.\n",
 		Query:   []Parameter{{Name: "force", AllowEmpty: true, Schema: "type: boolean", Description: "Revoke the key even if no admin has a key afterwards."}},
 		Returns: "The changed key.", Errors: map[int]string{409: "keyRefused"},
@@ -47,7 +47,7 @@ var (
 		ID: "rotateKey", Tag: "keys", Method: http.MethodPost, Path: pathRoot + "/keys/{key}/rotate", Permission: "ManageKeys", Change: "RotateKey",
 		Summary: "Replace an API key by a new one",
 		Description: "The new key has the same principal, name, groups and tenant. The old one stays valid for a while. Only this response has the\n" +
-			"secret.\n",
+			"secret. A key can be rotated until 30 days after its expiry.\n",
 		Returns: "The new key.", Errors: map[int]string{409: "keyRefused"},
 	})
 

@@ -86,7 +86,7 @@ var (
 		ID: "tryPolicies", Tag: "policies", Method: http.MethodPost, Path: pathRoot + "/policies/try", Permission: "ShowPolicies",
 		Summary: "Show which recent decisions other policies would change",
 		Description: "Decides the latest requests in the audit log with the active policies, and again with these policies. Nothing is changed.\n" +
-			"The audit log has denials and allowed changes, but no allowed reads. With `warehouse` both the policies and the requests\n" +
+			"The audit log has denials, allowed changes and loads of tables, but no other reads. With `warehouse` both the policies and the requests\n" +
 			"are those of that warehouse. The permission to read the audit log is also required.\n",
 		Query:   []Parameter{policyWarehouse},
 		Returns: "The decisions that would change.", Errors: map[int]string{404: "notFound"},

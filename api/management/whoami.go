@@ -1,5 +1,7 @@
 package management
 
+import "time"
+
 // Caller is the principal of a request, with the actions that it may do.
 type Caller struct {
 	ID             string     `json:"id" doc:"The id by which policies name the caller."`
@@ -7,6 +9,7 @@ type Caller struct {
 	Tenant         string     `json:"tenant,omitempty" doc:"Missing if the caller has none."`
 	Groups         []string   `json:"groups"`
 	Authentication string     `json:"authentication" schema:"enum: [none, key, token, oidc, certificate]"`
+	KeyExpiresAt   *time.Time `json:"key_expires_at,omitempty" doc:"The expiry of the caller's API key. Missing if it has none."`
 	Holder         string     `json:"holder" doc:"The caller as the holder of a grant: key:NAME, user:NAME or user:ID."`
 	Warehouses     []string   `json:"warehouses,omitzero" doc:"The warehouses that the caller may connect to, sorted by name. Missing without the parameter warehouses."`
 	Warehouse      string     `json:"warehouse,omitempty" doc:"Missing if it does not exist or the caller may not see it."`

@@ -92,7 +92,8 @@ func TestWhatIsOnRecord(t *testing.T) {
 	const tables = "/v1/default/namespaces/a/tables"
 	createNamespace(t, h, "a")
 	ask{method: "POST", path: tables, as: "writer", body: createTableBody("t")}.want(t, h, 200)
-	ask{method: "GET", path: tables + "/t", as: "reader"}.want(t, h, 200) // reads that are allowed are not on record
+	ask{method: "GET", path: tables + "/t", as: "reader"}.want(t, h, 200)
+	ask{method: "GET", path: tables + "/t", as: "reader"}.want(t, h, 200) // the first record stands for it
 	ask{method: "GET", path: tables + "/t", as: "auditor"}.want(t, h, 404)
 	ask{method: "DELETE", path: tables + "/t", as: "reader"}.want(t, h, 403)
 	ask{method: "DELETE", path: tables + "/none", as: "writer"}.want(t, h, 404)
@@ -108,6 +109,7 @@ func TestWhatIsOnRecord(t *testing.T) {
 		"decision id-writer LoadTable Table a/t allow", // what it makes
 		"decision id-writer LoadView View a/t allow",
 		"outcome id-writer CreateTable Namespace a/ 200 indexed",
+		"decision id-reader LoadTable Table a/t allow",
 		"decision id-auditor LoadTable Table a/t deny",
 		"decision id-reader DropTable Table a/t deny",
 		"decision id-writer DropTable Table a/none allow",

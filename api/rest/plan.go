@@ -136,6 +136,7 @@ func (a *api) plan(ctx context.Context, c *serve.Call, q *wire.PlanScan, part pl
 	if err != nil {
 		return nil, nil, err
 	}
+	c.RecordRead(ctx, onTable(c))
 	if q.SnapshotID == nil && q.EndSnapshotID == nil && len(s.Snapshots()) == 1 {
 		q.SnapshotID = (*jsonbody.Integer)(&s.Snapshots()[0].ID)
 	}

@@ -106,6 +106,7 @@ func (a *api) loadTable(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	if err != nil {
 		return nil, err
 	}
+	c.RecordRead(ctx, onTable(c))
 	rep := &serve.Reply{Status: http.StatusOK, Index: t.Index}
 	if held != "" {
 		rep.Status, rep.ETag = http.StatusNotModified, held

@@ -30,6 +30,7 @@ type server struct {
 	packer *packer
 	// lineages caches the schemas of tables that were loaded with restrictions.
 	lineages *newest.Cache[*types.Lineage]
+	reads    recordedReads
 }
 
 // New returns the handler of all HTTP paths of this node.
@@ -45,7 +46,7 @@ func New(opts Options, routes []Route) (http.Handler, error) {
 	if err != nil {
 		return nil, fmt.Errorf("serve: cache of schemas: %w", err)
 	}
-	s := &server{opts: opts, shares: newShares(&opts), packer: packer, lineages: lineages}
+	s := &server{opts: opts, shares: newShares(&opts), packer: packer, lineages: lineages, reads: newRecordedReads()}
 	s.bodies = middleware.Bodies{MaxBytes: opts.MaxBodyBytes, Copies: iceberg.BodyCopies}
 
 	gin.SetMode(gin.ReleaseMode)

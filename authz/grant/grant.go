@@ -32,6 +32,8 @@ type Grant struct {
 	On     Place
 	// Tenant limits a grant to a group to the members in that tenant; "" is no limit.
 	Tenant string
+	// Ended is true if the holder is an API key that is no longer valid. Only List sets it.
+	Ended bool
 	// Created is the time at which the author gave it.
 	Created              time.Time
 	AuthorID, AuthorName string

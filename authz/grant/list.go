@@ -3,8 +3,10 @@ package grant
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -46,6 +48,7 @@ func (g *Grants) List(ctx context.Context, read ledger.Read, q Query, page ledge
 		keys = state.GrantName{Warehouse: q.Warehouse, Holder: aliases[0].Stored()}.Tree()
 	}
 	out := &List{Index: v.Index}
+	validKeys := sync.OnceValues(func() (map[string]bool, error) { return identity.ValidPrincipals(v, max(g.Ledger.NowMs(), v.TimeMs)) })
 	out.Next, err = ledger.ScanPage(v, keys, page, func(key []byte, value state.Value) (func(), error) {
 		n, err := state.ParseGrantKey(key)
 		selected := q.Holder == "" || slices.ContainsFunc(aliases, func(h Holder) bool { return h.Stored() == n.Holder })
@@ -62,6 +65,13 @@ func (g *Grants) List(ctx context.Context, read ledger.Read, q Query, page ledge
 		}
 		for i := range grants {
 			grants[i].Holder = g.Named(v, grants[i].Holder)
+			if h := grants[i].Holder; h.Kind == KindKey {
+				valid, err := validKeys()
+				if err != nil {
+					return nil, err
+				}
+				grants[i].Ended = !valid[h.ID]
+			}
 		}
 		return func() { out.Grants = append(out.Grants, grants...) }, nil
 	})

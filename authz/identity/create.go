@@ -41,7 +41,7 @@ func (k *Keys) Create(ctx context.Context, ch ledger.Change, by authz.Principal,
 	if len(groups) == 0 {
 		warnings = append(warnings, "the key has no permissions yet; give it some with: floeberg grant read NAMESPACE --to key:"+plainName(q.Name, secret))
 	}
-	made := &Minted{Secret: secret, Warnings: warnings}
+	made := &Minted{Secret: secret}
 	_, err = k.ledger.Transact(ctx, ch.On(state.KeysChangedKey()), func(_ context.Context, p *ledger.Plan) error {
 		if err := checkGroupless(p.View, groups); err != nil {
 			return err
@@ -50,6 +50,11 @@ func (k *Keys) Create(ctx context.Context, ch ledger.Change, by authz.Principal,
 		rec := &state.APIKey{
 			Id: authn.KeyID(secret), Name: q.Name, Groups: groups, Tenant: q.Tenant, CreatedMs: now, ExpiresMs: endOf(now, q.Lifetime), Creator: creatorRecord(by),
 		}
+		taken, err := nameWarnings(p.View, by, rec, now)
+		if err != nil {
+			return err
+		}
+		made.Warnings = append(taken, warnings...)
 		key, err := add(p, secret, rec)
 		if err != nil {
 			return err
@@ -61,6 +66,26 @@ func (k *Keys) Create(ctx context.Context, ch ledger.Change, by authz.Principal,
 		return nil, err
 	}
 	return made, nil
+}
+
+// nameWarnings returns a warning if another principal's key has the name of a new key. Grants seem to name both, but belong to one.
+func nameWarnings(v *state.View, by authz.Principal, rec *state.APIKey, nowMs uint64) ([]string, error) {
+	all, err := VisibleKeys(v, by)
+	others := matching(all, nowMs, func(k *state.APIKey) bool { return k.Name == rec.Name && k.PrincipalID() != rec.PrincipalID() })
+	if len(others) == 0 {
+		return nil, err
+	}
+	other := others[0]
+	text := fmt.Sprintf("%s has the name %q too, and its grants don't apply to the new key", other.Id, rec.Name)
+	switch {
+	case other.RevokedMs != 0:
+		text = "the revoked key " + text
+	case !IsValid(other, nowMs):
+		text = "the expired key " + text + "; to keep them, revoke the new key and run floeberg key rotate " + other.Id
+	default:
+		text = "the key " + text + "; commands now need an id instead of this name"
+	}
+	return []string{text}, err
 }
 
 // add adds a new key to a plan, and the answer that repeats of the request get.

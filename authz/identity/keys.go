@@ -44,6 +44,10 @@ type Key struct {
 	Creator *Creator
 	// Expires is zero if the key never expires.
 	Expires time.Time
+	// ExpiresSoon is true if the key is due for rotation.
+	ExpiresSoon bool
+	// Renewable is true if the key has expired, and can still be rotated.
+	Renewable bool
 	// Revoked is zero if the key was not revoked.
 	Revoked time.Time
 	// LastUsed is an hour late at most, see Uses. It is zero if the key was never used.
@@ -207,7 +211,7 @@ func (s *stored) describe(by authz.Principal, nowMs, index uint64) Key {
 	k := Key{
 		ID: s.Id, Name: s.Name, Principal: s.PrincipalID(), Groups: slices.Clone(s.Groups), Tenant: s.Tenant,
 		Status: Active, Created: state.Time(s.CreatedMs), Expires: state.Time(s.ExpiresMs), Revoked: state.Time(s.RevokedMs),
-		LastUsed: state.Time(s.use.GetUsedMs()), Index: index,
+		LastUsed: state.Time(s.use.GetUsedMs()), ExpiresSoon: expiresSoon(s.APIKey, nowMs), Index: index,
 	}
 	if c := visibleCreator(s.APIKey, by); c != nil {
 		k.Creator = &Creator{Principal: c.Principal, Name: c.Name, KeyID: c.KeyId}
@@ -216,7 +220,7 @@ func (s *stored) describe(by authz.Principal, nowMs, index uint64) Key {
 	case s.RevokedMs != 0:
 		k.Status = Revoked
 	case !IsValid(s.APIKey, nowMs):
-		k.Status = Expired
+		k.Status, k.Renewable = Expired, s.RotatedMs == 0
 	case s.RotatedMs != 0:
 		k.Status = Rotated
 	}

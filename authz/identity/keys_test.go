@@ -119,7 +119,42 @@ func TestExpiry(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	_, err = v.Rotate(t.Context(), change(), admin, made.ID, identity.Rotation{})
-	checkRefusal(t, err, ledger.KindKeyRefused, "has ended")
+	checkRefusal(t, err, ledger.KindKeyRefused, "was rotated")
+}
+
+func TestExpiryIsAnnouncedAndRotationFollows(t *testing.T) {
+	t.Parallel()
+	const day = 24 * time.Hour
+	v := newHarness(t)
+	made := v.create(identity.NewKey{Name: "etl", Groups: []string{"reader"}, Lifetime: 9 * day})
+	v.create(identity.NewKey{Name: "one run", Groups: []string{"reader"}, Lifetime: day})
+	v.create(identity.NewKey{Name: "unwanted", Groups: []string{"reader"}, Lifetime: day})
+	for _, step := range []struct {
+		at   time.Duration
+		want int
+	}{{day - time.Hour, 0}, {5 * day, 0}, {7 * day, 1}, {10 * day, 0}} {
+		v.clock.by = step.at
+		if got := v.ExpiryWarnings(t.Context()); len(got) != step.want || step.want > 0 && !strings.Contains(got[0], "key rotate "+made.ID) {
+			t.Errorf("after %s: %q", step.at, got)
+		}
+	}
+	next := v.rotate("etl", time.Hour)
+	if p, err := v.authenticate(next.Secret); err != nil || p.ID != made.ID || next.Expires.Sub(next.Created) != 9*day || next.ExpiresSoon {
+		t.Errorf("%+v is %+v, %v", next, p, err)
+	}
+	_, err := v.authenticate(made.Secret)
+	checkError(t, "the overlap of an expired key", err, authn.ErrExpiredKey)
+
+	if _, err := v.Revoke(t.Context(), change(), admin, "unwanted", false); err != nil {
+		t.Fatal(err)
+	}
+	_, err = v.Rotate(t.Context(), change(), admin, "unwanted", identity.Rotation{})
+	checkRefusal(t, err, ledger.KindKeyRefused, "was revoked")
+	for name, want := range map[string]string{"etl": "need an id", "one run": "key rotate key-", "unwanted": "the revoked key"} {
+		if got := v.create(identity.NewKey{Name: name, Groups: []string{"reader"}}).Warnings; len(got) != 1 || !strings.Contains(got[0], want) {
+			t.Errorf("a second key %s: %q, want %q", name, got, want)
+		}
+	}
 }
 
 func TestAdminsAreNotLockedOut(t *testing.T) {
@@ -301,13 +336,13 @@ func TestWhatAKeyCanHave(t *testing.T) {
 	} {
 		_, err := v.Create(t.Context(), change(), admin, identity.NewKey{Name: "k", Groups: []string{slip}})
 		checkRefusal(t, err, ledger.KindInvalid, `"`+meant+`"`)
-		made, err := v.Create(t.Context(), change(), admin, identity.NewKey{Name: "k", Groups: []string{slip}, Force: true})
+		made, err := v.Create(t.Context(), change(), admin, identity.NewKey{Name: slip, Groups: []string{slip}, Force: true})
 		if err != nil || len(made.Warnings) != 1 {
 			t.Errorf("%s, forced: %+v, %v", slip, made, err)
 		}
 	}
 	for _, group := range []string{"finance", "red", "administration", "Data Engineers", "role:ops/eu"} {
-		made, err := v.Create(t.Context(), change(), admin, identity.NewKey{Name: "k", Groups: []string{group, "reader"}})
+		made, err := v.Create(t.Context(), change(), admin, identity.NewKey{Name: group, Groups: []string{group, "reader"}})
 		if err != nil || len(made.Warnings) != 1 || !strings.Contains(made.Warnings[0], group) {
 			t.Errorf("%s: %+v, %v", group, made, err)
 		}

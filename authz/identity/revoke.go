@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Revoke revokes a key: after the response, no node accepts it. A key that has ended stays
-// as it is. Unless forced, Revoke refuses if the last admin key would end earlier. It also refuses
+// Revoke revokes a key: after the response, no node accepts it. An expired key can then
+// no longer be rotated. Unless forced, Revoke refuses if the last admin key would end earlier. It also refuses
 // the name of several valid keys: the caller may mean either key of a rotation.
 func (k *Keys) Revoke(ctx context.Context, ch ledger.Change, by authz.Principal, nameOrID string, force bool) (*Key, error) {
 	var after Key
@@ -28,10 +28,11 @@ func (k *Keys) Revoke(ctx context.Context, ch ledger.Change, by authz.Principal,
 			p.Answer = answerWith(key)
 		}
 		p.OnApplied(func(res ledger.Result) { after = key.describe(by, now, res.Index) })
-		if p.Nothing = !IsValid(key.APIKey, now); p.Nothing {
+		valid := IsValid(key.APIKey, now)
+		if p.Nothing = key.RevokedMs != 0 || !valid && key.RotatedMs != 0; p.Nothing {
 			return nil
 		}
-		if !force {
+		if valid && !force {
 			if err := keepAdmin(p, now, nil, key); err != nil {
 				return err
 			}

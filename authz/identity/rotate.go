@@ -22,7 +22,7 @@ type Rotation struct {
 }
 
 // Rotate creates a new key for a key's principal, with the same rights, and ends the old
-// one after the overlap. Repeats are refused as by Create.
+// one after the overlap. The old one may have expired. Repeats are refused as by Create.
 func (k *Keys) Rotate(ctx context.Context, ch ledger.Change, by authz.Principal, nameOrID string, q Rotation) (*Minted, error) {
 	if q.Overlap < 0 || q.Overlap > maxOverlap {
 		return nil, invalid("the overlap must be 0 to %d days", int(maxOverlap/(24*time.Hour)))
@@ -41,7 +41,7 @@ func (k *Keys) Rotate(ctx context.Context, ch ledger.Change, by authz.Principal,
 			return err
 		}
 		old := keys[0]
-		if err := checkRotation(p, by, old.APIKey, now); err != nil {
+		if err := checkRotation(p, by, old.APIKey); err != nil {
 			return err
 		}
 		next := successor(old.APIKey, secret, now, q.Lifetime)
@@ -49,6 +49,11 @@ func (k *Keys) Rotate(ctx context.Context, ch ledger.Change, by authz.Principal,
 		p.Require(command.KeyUnchanged(state.APIKeyKey(old.hash), old.revision))
 		if !q.Force {
 			if err := keepAdmin(p, now, next, old); err != nil {
+				return err
+			}
+		}
+		if !IsValid(old.APIKey, now) { // Its name may have been reused since.
+			if made.Warnings, err = nameWarnings(p.View, by, next, now); err != nil {
 				return err
 			}
 		}
@@ -72,15 +77,15 @@ func (k *Keys) Rotate(ctx context.Context, ch ledger.Change, by authz.Principal,
 	return made, nil
 }
 
-func checkRotation(p *ledger.Plan, by authz.Principal, rec *state.APIKey, nowMs uint64) error {
+func checkRotation(p *ledger.Plan, by authz.Principal, rec *state.APIKey) error {
 	if err := checkTakeover(p, by, rec); err != nil {
 		return err
 	}
 	switch {
-	case !IsValid(rec, nowMs):
-		return ledger.Refuse(ledger.KindKeyRefused, "Refused: %s has ended at %s; create a new key", rec.Id, state.Time(rec.EndedMs()).Format(time.RFC3339))
 	case rec.RotatedMs != 0:
 		return ledger.Refuse(ledger.KindKeyRefused, "Refused: %s was rotated at %s; rotate the new key", rec.Id, state.Time(rec.RotatedMs).Format(time.RFC3339))
+	case rec.RevokedMs != 0:
+		return ledger.Refuse(ledger.KindKeyRefused, "Refused: %s was revoked at %s; create a new key, and repeat its grants", rec.Id, state.Time(rec.RevokedMs).Format(time.RFC3339))
 	}
 	return nil
 }

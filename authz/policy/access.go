@@ -54,6 +54,8 @@ type candidate struct {
 	key *state.APIKey
 	// hiddenKey is set instead if the caller sees only the holder's grants.
 	hiddenKey *state.APIKey
+	// ended is true for the holder of a grant that is an API key and no longer valid.
+	ended bool
 	// onlyInPolicies is true if no grant or key names the holder.
 	onlyInPolicies bool
 }
@@ -121,9 +123,14 @@ func (s *survey) candidates(v *state.View, nowMs uint64) ([]*candidate, error) {
 		}
 		return found[stored]
 	}
+	valid, err := identity.ValidPrincipals(v, nowMs)
+	if err != nil {
+		return nil, err
+	}
 	for stored, grants := range s.grants {
 		if len(grants) > 0 {
-			add(stored).Holder = grants[0].Holder
+			c, holder := add(stored), grants[0].Holder
+			c.Holder, c.ended = holder, holder.Kind == grant.KindKey && !valid[holder.ID]
 		}
 	}
 	keys, err := identity.VisibleKeys(v, s.Principal)

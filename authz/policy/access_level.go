@@ -106,7 +106,7 @@ func (p *Policies) newSurvey(v *state.View, q AccessQuery) (s *survey, err error
 // accessOf returns the rights of a holder, and reports whether it belongs in the list.
 func (s *survey) accessOf(c *candidate) (Access, bool) {
 	// A caller with a tenant does not see all keys.
-	if c.Kind == grant.KindKey && c.key == nil && s.SeesKeys && s.Principal.Tenant == "" {
+	if c.ended || c.Kind == grant.KindKey && c.key == nil && s.SeesKeys && s.Principal.Tenant == "" {
 		return Access{Holder: c.Holder, Ended: true, Grants: s.grants[c.stored]}, len(s.grants[c.stored]) > 0
 	}
 	a, listed := s.decide(s.principalOf(c))

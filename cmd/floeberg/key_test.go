@@ -85,7 +85,7 @@ func TestKeyCommands(t *testing.T) {
 		`"reader"`:     {"key", "create", "x", "--group", "readers"},
 		"last key":     {"key", "revoke", list[0].ID, "--yes"},
 		"does not exi": {"key", "rotate", "key-0"},
-		"has ended":    {"key", "rotate", made.ID},
+		"was rotated":  {"key", "rotate", made.ID},
 	} {
 		if _, stderr := n.run(t, exitFailed, args...); !strings.Contains(stderr, says) {
 			t.Errorf("%v: %q", args, stderr)

@@ -2,14 +2,17 @@ package main
 
 import (
 	"encoding/pem"
+	"fmt"
 	"io/fs"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
@@ -57,7 +60,12 @@ func TestSavedContexts(t *testing.T) {
 	says(exitDone, "whoami", "key:anna")
 	says(exitDone, "token", anna.Key)
 	says(exitDone, "connect duckdb --with-key", anna.Key)
-	says(exitDone, "connect spark", " token --addr "+secure.URL)
+	says(exitDone, "connect spark", " token --addr "+secure.URL+" --context work")
+	says(exitDone, "token --context admin", testKey)
+	says(exitFailed, "token --context admin --addr "+secure.URL, "no context")
+	says(exitFailed, "token --context=", "no context")
+	says(exitFailed, "login --key "+testKey, "logout --context work")
+	says(exitFailed, "login --name admin", "logout --context admin")
 	says(exitDone, "trino config", secure.URL)
 	says(exitDone, "policy explain --principal anna --action LoadTable --resource table:a.b --key "+testKey, "allowed")
 	var newcomer management.NewKey
@@ -93,7 +101,54 @@ func TestSavedContexts(t *testing.T) {
 	says(exitFailed, "policy show", "has ended: run floeberg login")
 	says(exitDone, "login --key "+anna.Key, "work")
 	says(exitFailed, "context use nowhere", "context list")
+	var rotated management.NewKey
+	n.asJSON(t, &rotated, "key", "rotate", "anna")
+	says(exitDone, "login --key "+rotated.Key, "work")
 	says(exitDone, "context use admin", n.url)
+	says(exitDone, "key revoke "+anna.ID+" --yes", "")
 	says(exitDone, "key revoke anna --yes", "")
-	says(exitFailed, "token --addr "+secure.URL, "revoked")
+	says(exitFailed, "token --addr "+secure.URL, "--name work --key -")
+	says(exitDone, "login --name work --key "+newcomer.Key, secure.URL)
+}
+
+// The cluster is a stub, because it must lose a poll. test/suites/console has a login with a real provider.
+func TestLoginSurvivesFailedPollsAndEndsThePreviousLogin(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	var polls atomic.Int32
+	var ended atomic.Value
+	token := func(poll int32) string { return fmt.Sprintf("fbl_%043d", poll) }
+	stub := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case management.PathLoginCodes:
+			fmt.Fprint(w, `{"device_code":"d","expires_in":60}`)
+		case management.PathLoginPoll:
+			switch poll := polls.Add(1); poll {
+			case 1:
+				panic(http.ErrAbortHandler)
+			case 2:
+				w.WriteHeader(http.StatusBadGateway)
+			default:
+				fmt.Fprintf(w, `{"token":%q}`, token(poll))
+			}
+		case client.LoginTokenPath:
+			ended.Store(r.Header.Get("Authorization"))
+			fallthrough
+		default:
+			fmt.Fprint(w, `{}`)
+		}
+	}))
+	defer stub.Close()
+	for _, line := range []string{"login --name admin --key " + testKey + " " + stub.URL, "login", "login"} {
+		if code, _, stderr := command(t, strings.Fields(line)...); code != exitDone {
+			t.Fatalf("%s: %s", line, stderr)
+		}
+	}
+	if got := ended.Load(); got != "Bearer "+token(3) {
+		t.Errorf("the second login ended %v", got)
+	}
+	for line, want := range map[string]string{"token": token(4), "token --context admin": testKey} {
+		if _, stdout, _ := command(t, strings.Fields(line)...); stdout != want+"\n" {
+			t.Errorf("%s printed %q, want %s", line, stdout, want)
+		}
+	}
 }

@@ -126,6 +126,13 @@ groups:
         annotations:
           summary: "The certificate {{ $labels.use }} of {{ $labels.instance }} has less than 30 days left."
           runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/security.md#renew-certificates
+      - alert: FloebergKeyExpires
+        expr: max by (job) (floeberg_keys_expiring) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "API keys of {{ $labels.job }} expire soon; floeberg cluster status names them."
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/authentication.md#keys-that-expire
       - alert: FloebergAuditLogFails
         expr: floeberg_audit_sink_up == 0
         for: 1m

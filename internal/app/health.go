@@ -5,10 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
 	"github.com/floeberg/floeberg/authz/authn/oidc"
+	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/internal/base/peers"
@@ -56,6 +58,25 @@ func (a *App) healthFigures() func() ops.Figures {
 		})
 		if err == nil {
 			maps.Copy(out, counts)
+		}
+		return out
+	}
+}
+
+// keyFigures returns a source of the figures about the expiry of API keys.
+func keyFigures(keys *identity.Keys) func() ops.Figures {
+	var expiring disk.Figure[[]identity.Key]
+	return func() ops.Figures {
+		list, err := expiring.Get(time.Second, keys.Expiring)
+		if err != nil {
+			return nil
+		}
+		out := ops.Figures{ops.KeysExpiring: 0, ops.KeyExpiry: math.Inf(1)}
+		for _, key := range list {
+			out[ops.KeyExpiry] = min(out[ops.KeyExpiry], time.Until(key.Expires).Seconds())
+			if key.ExpiresSoon {
+				out[ops.KeysExpiring]++
+			}
 		}
 		return out
 	}

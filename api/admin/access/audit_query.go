@@ -144,8 +144,8 @@ func (a *API) emptyReasons(ctx context.Context, c *serve.Call, q *audit.Query) (
 	switch isOperation := slices.Contains(audit.Operations(), q.Action); {
 	case isOperation && authz.Action(q.Action).Class() == authz.ClassNone:
 		out = append(out, "records of older versions have only the action of the policies, such as ManageKeys for CreateKey")
-	case !isOperation && authz.Action(q.Action).Class() == authz.ClassRead:
-		out = append(out, "reads are only recorded if they are denied")
+	case !isOperation && authz.Action(q.Action).Class() == authz.ClassRead && q.Action != string(authz.ActionLoadTable):
+		out = append(out, "allowed reads are only recorded for tables")
 	}
 	if len(q.Resource) > 0 {
 		out = append(out, "the resource must be spelled exactly; the name of a table begins with its namespace, not with its warehouse")

@@ -21,7 +21,8 @@ func seesGranted(ctx context.Context, c *serve.Call, p grant.Place) bool {
 // shownGrant hides the kind of an object that the caller may not see.
 func shownGrant(ctx context.Context, c *serve.Call, g grant.Grant) management.Grant {
 	one := management.Grant{
-		Level: string(g.Level), Holder: management.GrantHolder(g.Holder), On: grantPlace(g.On.Resource), Tenant: g.Tenant, CreatedAt: g.Created, By: management.Author{ID: g.AuthorID, Name: g.AuthorName},
+		Level: string(g.Level), Holder: management.GrantHolder(g.Holder), On: grantPlace(g.On.Resource), Tenant: g.Tenant, Ended: g.Ended,
+		CreatedAt: g.Created, By: management.Author{ID: g.AuthorID, Name: g.AuthorName},
 	}
 	if one.Missing = !seesGranted(ctx, c, g.On); one.Missing {
 		one.On = grantPlace(authz.GrantedOn(g.On.GrantName("")))

@@ -135,7 +135,8 @@ func newKeyReply(m *identity.Minted) (*serve.Reply, error) {
 func keyOf(k *identity.Key) management.Key {
 	out := management.Key{
 		ID: k.ID, Name: k.Name, Principal: k.Principal, Groups: append([]string{}, k.Groups...), Tenant: route.OptionalText(k.Tenant), Status: string(k.Status),
-		CreatedAt: k.Created, ExpiresAt: route.OptionalTime(k.Expires), RevokedAt: route.OptionalTime(k.Revoked), LastUsedAt: route.OptionalTime(k.LastUsed),
+		CreatedAt: k.Created, ExpiresAt: route.OptionalTime(k.Expires), ExpiresSoon: k.ExpiresSoon, Renewable: k.Renewable,
+		RevokedAt: route.OptionalTime(k.Revoked), LastUsedAt: route.OptionalTime(k.LastUsed),
 	}
 	if c := k.Creator; c != nil {
 		out.CreatedBy, out.CreatedByName, out.CreatedWith = &c.Principal, route.OptionalText(c.Name), c.KeyID

@@ -66,6 +66,7 @@ func (a *API) Routes() []serve.Route {
 		serve.Bind(management.OpLogout, serve.Route{Resource: route.OnCluster, ByBody: true, Checks: serve.ChecksNothing, Targets: route.Unnamed(audit.KindLogin), Handle: a.logout}),
 
 		serve.Bind(management.OpListAudit, serve.Route{Resource: route.OnCluster, Operates: true, Handle: a.listAudit}),
+		serve.Bind(management.OpListReaders, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionManageGrants), Store: true, Handle: a.listReaders}),
 		serve.Bind(management.OpListAuditHeads, serve.Route{Resource: route.OnCluster, Operates: true, Handle: a.listAuditHeads}),
 		serve.Bind(management.OpVerifyAudit, serve.Route{Resource: route.OnCluster, Operates: true, Timeout: verifyAuditTimeout, Handle: a.verifyAudit}),
 	}

@@ -33,6 +33,11 @@ func (a *API) showCaller(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 		OnCluster:   allowedActions(ctx, c, route.OnCluster(c), authz.Resource{Kind: authz.KindPolicySet}),
 		OnWarehouse: []string{}, OnLevels: [][]string{},
 	}
+	if p.KeyID != "" {
+		if key, err := a.Keys.Get(ctx, localState, p, p.KeyID); err == nil {
+			out.KeyExpiresAt = route.OptionalTime(key.Expires)
+		}
+	}
 	var err error
 	if out.Warehouses, err = a.connectable(ctx, c); err != nil {
 		return nil, err

@@ -24,7 +24,7 @@ const auditPageSize = 1000
 // AuditCommand returns "floeberg audit".
 func AuditCommand() *cobra.Command {
 	cmd, connect := cli.RemoteCommand("audit", "List audit records, and verify that none is missing or altered", "")
-	cmd.AddCommand(auditListCommand(connect), auditVerifyCommand(connect))
+	cmd.AddCommand(auditListCommand(connect), auditReadersCommand(connect), auditVerifyCommand(connect))
 	return cmd
 }
 

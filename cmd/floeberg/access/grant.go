@@ -40,8 +40,9 @@ with the name when the object is dropped, replaced or renamed. A forbid policy o
 // RevokeCommand returns "floeberg revoke".
 func RevokeCommand() *cobra.Command {
 	cmd, connect := cli.RemoteCommand("revoke read|write|own [NAME] --from HOLDER", "Revoke a grant, on all nodes at once",
-		`It warns if the holder keeps access by another grant, a group, or a policy.
-To revoke an API key, use floeberg key revoke.
+		`It warns if the holder keeps access by another grant, a group, or a policy. At a terminal, it
+asks before it revokes the last owner of a namespace. To revoke an API key, use
+floeberg key revoke.
 
 When someone leaves, --all revokes the user's grants in all warehouses and all tokens issued
 so far. Disable the account at the identity provider first.
@@ -57,6 +58,10 @@ func changeGrantCommand(cmd *cobra.Command, connect cli.Connect, op management.O
 	cmd.Flags().StringArrayVar(&holders, holderFlag, nil, holderUsage+"; can be repeated")
 	cli.CompleteFlag(cmd, holderFlag, cli.HolderNames)
 	cmd.Flags().StringVar(&req.Kind, "kind", "", kindUsage)
+	var confirm func(string) error
+	if op.Declaration.ID == management.OpRevokeGrant.Declaration.ID {
+		confirm = cli.AskAtTerminal(cmd)
+	}
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if err := cli.ExactArgs(min(max(len(args), 1), 2), "a level, and a name or none for the whole warehouse")(cmd, args); err != nil {
 			return err
@@ -81,6 +86,12 @@ func changeGrantCommand(cmd *cobra.Command, connect cli.Connect, op management.O
 		}
 		changes, failed := []management.GrantChange{}, error(nil)
 		for _, req.Holder = range holders {
+			if confirm != nil {
+				if err := confirmLastOwner(cmd, r, warehouse, req, confirm); err != nil {
+					failed = errors.Join(failed, err)
+					continue
+				}
+			}
 			change, err := client.Send(cmd.Context(), r.Client, op.In(warehouse), req)
 			if err != nil {
 				failed = errors.Join(failed, err)
@@ -95,6 +106,15 @@ func changeGrantCommand(cmd *cobra.Command, connect cli.Connect, op management.O
 		return errors.Join(failed, r.Print(changes, func(w io.Writer) error { return writeGrantChanges(w, changes, done, holderFlag) }))
 	})
 	return cmd
+}
+
+func confirmLastOwner(cmd *cobra.Command, r *cli.Remote, warehouse string, req management.ChangeGrant, confirm func(string) error) error {
+	warning := r.LastOwnerWarning(cmd.Context(), warehouse, req)
+	if warning == "" {
+		return nil
+	}
+	r.Warn([]string{warning})
+	return confirm("Revoke it anyway?")
 }
 
 func writeGrantChanges(w io.Writer, changes []management.GrantChange, done, preposition string) error {
@@ -167,6 +187,9 @@ func grantRow(g *management.Grant) []string {
 	holder := g.Holder.String()
 	if g.Tenant != "" {
 		holder += " of tenant " + g.Tenant
+	}
+	if g.Ended {
+		holder += " (has ended)"
 	}
 	return []string{holder, g.Level, on, g.By.String(), cli.TimeText(g.CreatedAt), id}
 }

@@ -66,7 +66,8 @@ func keyRotateCommand(connect cli.Connect) *cobra.Command {
 		Short: "Replace a key by a new one; the old key stays valid for a while",
 		Long: `Replace a key by a new one, and show the new key once. It has the same name, groups,
 tenant and principal, so grants and policies continue to apply. The old key stays valid for
-the time of --overlap, so that clients can switch. Revoke a leaked key instead.`,
+the time of --overlap, so that clients can switch. A key can be rotated until 30 days after
+its expiry. Revoke a leaked key instead.`,
 		Args: cli.OneArg(keyArg),
 	}
 	flags := cmd.Flags()
@@ -139,7 +140,7 @@ func secretLost(err error) error {
 }
 
 func oldKeyText(k *management.Key) string {
-	if k.RevokedAt != nil {
+	if k.Status != "rotated" {
 		return "which has ended"
 	}
 	return "which is valid until " + cli.TimeOr(k.ExpiresAt, "never")
@@ -182,6 +183,11 @@ func keyListCommand(connect cli.Connect) *cobra.Command {
 		}
 		if query.Has("created_by") && slices.ContainsFunc(list, func(k management.Key) bool { return k.CreatedBy == nil }) {
 			return errors.New("--created-by: the node runs an older version, which ignores this filter; ask an upgraded node with --addr")
+		}
+		for _, k := range list {
+			if k.ExpiresSoon {
+				warnings = append(warnings, fmt.Sprintf("key %s expires soon: run floeberg key rotate %s", k.Name, k.ID))
+			}
 		}
 		r.Warn(warnings)
 		slices.SortStableFunc(list, func(a, b management.Key) int { return a.CreatedAt.Compare(b.CreatedAt) })

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"regexp"
 	"strings"
@@ -41,7 +42,8 @@ func LoginCommand() *cobra.Command {
 	cmd := credentialCommand("login [URL]", "Log in to a cluster with single sign-on or an API key",
 		`The command shows a link and a code, which you confirm in a browser on any machine. It saves
 the address, the CA and your token as the current context, in ~/.config/floeberg.
-Without URL, it logs in to the current context again.
+Without URL, it logs in to the current context again. The login that it replaces ends. A saved
+API key is replaced only if it has ended, or by its successor from floeberg key rotate.
 
   floeberg login https://catalog.example.com --ca ca.crt
   floeberg login https://catalog.example.com --key - --name admin`, login)
@@ -75,11 +77,24 @@ func loginTarget(cmd *cobra.Command, args []string) (contexts.Context, error) {
 	if err != nil {
 		return old, err
 	}
-	if _, given := cli.FlagOrEnv(cmd, "addr", cli.AddrEnv); given == "" && old.Name == "" {
+	name := cmd.Flag("name").Value.String()
+	named, err := contexts.Named(name)
+	if err != nil {
+		return old, err
+	}
+	_, given := cli.FlagOrEnv(cmd, "addr", cli.AddrEnv)
+	if named.Name != "" && (given == "" || named.Has(old.Addresses)) {
+		old = named
+	}
+	if given == "" && old.Name == "" {
 		return old, cli.Usagef("expected the cluster's URL, such as floeberg login https://catalog.example.com")
 	}
 	scheme, host, _ := strings.Cut(old.Addresses[0], "://")
-	c := contexts.Context{Name: cmp.Or(cmd.Flag("name").Value.String(), old.Name, notInNames.ReplaceAllString(host, "_")), Addresses: old.Addresses}
+	host = notInNames.ReplaceAllString(host, "_")
+	c := contexts.Context{Name: cmp.Or(name, old.Name, host), Addresses: old.Addresses}
+	if name == "" && hasKey(old) && !cmd.Flags().Changed("key") {
+		c.Name = host + "-sso"
+	}
 	if scheme == "https" {
 		c.CAFile = cmp.Or(cmd.Flag("ca").Value.String(), old.CAFile, os.Getenv(cli.AuthorityEnv))
 	}
@@ -94,16 +109,25 @@ func login(cmd *cobra.Command, p *cli.Printer, args []string) error {
 	if err != nil {
 		return err
 	}
+	old, err := contexts.Named(c.Name)
+	if err != nil {
+		return err
+	}
 	authenticate := loginInBrowser
 	if cmd.Flags().Changed("key") {
 		authenticate = loginWithKey
 	}
-	err = authenticate(cmd, &c)
+	err = authenticate(cmd, &c, old)
 	if errors.As(err, &x509.UnknownAuthorityError{}) {
 		return fmt.Errorf("the certificate of %s is from an unknown CA: get the CA from the console's Connect page or your administrator, and add --ca FILE", c.Addresses[0])
 	}
 	if err != nil {
 		return err
+	}
+	if old.Token != c.Token { // before Save replaces the old context's CA
+		if err := endLogin(cmd, old); err != nil {
+			p.Warn([]string{fmt.Sprintf("copies of your previous token stay valid until %s: %v", cli.TimeOr(old.Expires, "it expires"), err)})
+		}
 	}
 	if err := c.Save(); err != nil {
 		return fmt.Errorf("saving the context: %w", err)
@@ -111,7 +135,40 @@ func login(cmd *cobra.Command, p *cli.Printer, args []string) error {
 	return makeCurrent(p, c)
 }
 
-func loginInBrowser(cmd *cobra.Command, c *contexts.Context) error {
+func hasKey(c contexts.Context) bool { return c.Token != "" && !authn.IsLoginToken(c.Token) }
+
+// keepKey refuses to replace a context whose API key may still work, because it may be the only copy. successor is the
+// principal of the new key, which a rotation keeps.
+func keepKey(cmd *cobra.Command, old contexts.Context, successor string) error {
+	if !hasKey(old) {
+		return nil
+	}
+	if owner, err := callerOf(cmd, old); client.IsUnauthenticated(err) || err == nil && owner.ID == successor {
+		return nil
+	}
+	return fmt.Errorf("context %s has an API key, which this login would delete: choose another context with --name, or first run floeberg logout --context %[1]s", old.Name)
+}
+
+// endLogin revokes the login token of a context, if it has one.
+func endLogin(cmd *cobra.Command, c contexts.Context) error {
+	if !authn.IsLoginToken(c.Token) {
+		return nil
+	}
+	nodes, err := cli.ClientFor(cmd, c)
+	if err != nil {
+		return err
+	}
+	defer nodes.Close()
+	if err := nodes.Logout(cmd.Context()); !client.IsUnauthenticated(err) {
+		return err
+	}
+	return nil
+}
+
+func loginInBrowser(cmd *cobra.Command, c *contexts.Context, old contexts.Context) error {
+	if err := keepKey(cmd, old, ""); err != nil {
+		return err
+	}
 	nodes, err := cli.ClientFor(cmd, *c)
 	if err != nil {
 		return err
@@ -122,7 +179,7 @@ func loginInBrowser(cmd *cobra.Command, c *contexts.Context) error {
 		return err
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "Open this link in a browser:\n\n  %s\n\nand confirm the code %s\n\n", cli.Printable(c.Addresses[0]+pending.VerificationPath), cli.Printable(pending.UserCode))
-	// The cluster refuses a code that has expired.
+	expires := time.Now().Add(time.Duration(pending.ExpiresIn) * time.Second)
 	for {
 		select {
 		case <-cmd.Context().Done():
@@ -130,7 +187,7 @@ func loginInBrowser(cmd *cobra.Command, c *contexts.Context) error {
 		case <-time.After(time.Duration(max(pending.Interval, 1)) * time.Second):
 		}
 		token, err := nodes.PollLogin(cmd.Context(), pending.DeviceCode)
-		if err != nil {
+		if err != nil && (endsPolling(err) || time.Now().After(expires)) {
 			return err
 		}
 		if token != nil {
@@ -140,7 +197,13 @@ func loginInBrowser(cmd *cobra.Command, c *contexts.Context) error {
 	}
 }
 
-func loginWithKey(cmd *cobra.Command, c *contexts.Context) (err error) {
+// endsPolling reports whether the cluster has refused the code. After other errors, the next poll may succeed.
+func endsPolling(err error) bool {
+	var refusal *client.Error
+	return errors.As(err, &refusal) && refusal.Type != "" && refusal.Status < http.StatusInternalServerError && refusal.Status != http.StatusTooManyRequests
+}
+
+func loginWithKey(cmd *cobra.Command, c *contexts.Context, old contexts.Context) (err error) {
 	if c.Token = cmd.Flag("key").Value.String(); c.Token == "-" {
 		if c.Token, err = readKey(cmd); err != nil {
 			return fmt.Errorf("reading the key: %w", err)
@@ -148,10 +211,13 @@ func loginWithKey(cmd *cobra.Command, c *contexts.Context) (err error) {
 	}
 	c.Token = strings.TrimSpace(c.Token)
 	me, err := callerOf(cmd, *c)
-	if err == nil {
-		c.User = cmp.Or(me.Name, me.ID)
+	if err != nil {
+		return err
 	}
-	return err
+	if c.User = cmp.Or(me.Name, me.ID); c.Token == old.Token {
+		return nil
+	}
+	return keepKey(cmd, old, me.ID)
 }
 
 func readKey(cmd *cobra.Command) (string, error) {
@@ -179,8 +245,14 @@ func callerOf(cmd *cobra.Command, c contexts.Context) (*management.Caller, error
 
 // LogoutCommand returns "floeberg logout".
 func LogoutCommand() *cobra.Command {
-	return credentialCommand("logout", "Revoke your token, and delete it from this machine",
-		"The context keeps its address and CA for the next login. A saved API key is deleted, but stays valid.", logout)
+	return withContextFlag(credentialCommand("logout", "Revoke your token, and delete it from this machine",
+		"The context keeps its address and CA for the next login. A saved API key is deleted, but stays valid.", logout))
+}
+
+// withContextFlag adds the flag that cli.SavedContext reads.
+func withContextFlag(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().String("context", "", "name of the context (default the current one)")
+	return cmd
 }
 
 func logout(cmd *cobra.Command, p *cli.Printer, _ []string) error {
@@ -188,7 +260,7 @@ func logout(cmd *cobra.Command, p *cli.Printer, _ []string) error {
 	if err != nil || used.Name == "" {
 		return cmp.Or(err, errNotLoggedIn)
 	}
-	c, err := contexts.Find(used.Addresses) // with all its addresses
+	c, err := contexts.Named(used.Name) // with all its addresses
 	if err != nil {
 		return err
 	}
@@ -196,16 +268,10 @@ func logout(cmd *cobra.Command, p *cli.Printer, _ []string) error {
 	if err := c.Save(); err != nil {
 		return err
 	}
-	if authn.IsLoginToken(used.Token) {
-		nodes, err := cli.ClientFor(cmd, used)
-		if err == nil {
-			defer nodes.Close()
-			err = nodes.Logout(cmd.Context())
-		}
-		if err != nil && !client.IsUnauthenticated(err) {
-			return fmt.Errorf("the token is deleted from this machine, but copies of it stay valid until %s: %w", cli.TimeOr(used.Expires, "it expires"), err)
-		}
-	} else if used.Token != "" {
+	if err := endLogin(cmd, used); err != nil {
+		return fmt.Errorf("the token is deleted from this machine, but copies of it stay valid until %s: %w", cli.TimeOr(used.Expires, "it expires"), err)
+	}
+	if hasKey(used) {
 		p.Warn([]string{"the API key stays valid; see floeberg key revoke"})
 	}
 	return p.Print(withoutToken(c), func(w io.Writer) error {
@@ -216,7 +282,7 @@ func logout(cmd *cobra.Command, p *cli.Printer, _ []string) error {
 
 // TokenCommand returns "floeberg token".
 func TokenCommand() *cobra.Command {
-	return credentialCommand("token", "Print the token or key that floeberg login has saved",
+	return withContextFlag(credentialCommand("token", "Print the token or key that floeberg login has saved",
 		`Engines take it in place of an API key. The command fails if the cluster refuses it.
 
   `+cli.KeyEnv+`=$(floeberg token) spark-sql`, func(cmd *cobra.Command, p *cli.Printer, _ []string) error {
@@ -231,5 +297,5 @@ func TokenCommand() *cobra.Command {
 				_, err := fmt.Fprintln(w, c.Token)
 				return err
 			})
-		})
+		}))
 }

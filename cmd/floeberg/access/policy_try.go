@@ -19,7 +19,7 @@ func policyTryCommand(open openPolicies) *cobra.Command {
 		Short: "Show which recent decisions would change with other policies; - reads standard input",
 		Long: `Show which of the last decisions in the audit log would change with these policies; -
 reads standard input. Nothing is changed. The audit log has all denials and all allowed
-changes, but no allowed reads: the result does not show which reads would be denied.`,
+changes, and one load of each table for each caller and hour, but no other reads.`,
 		Args: cli.OneArg("a file of policies"),
 	}
 	last := cmd.Flags().Int("last", 1000, "number of recent decisions to test")

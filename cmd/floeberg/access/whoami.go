@@ -29,10 +29,14 @@ func WhoamiCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		authentication := cmp.Or(authentications[me.Authentication], me.Authentication)
+		if me.KeyExpiresAt != nil {
+			authentication += ", which expires at " + cli.TimeText(*me.KeyExpiresAt)
+		}
 		return r.Print(me, func(w io.Writer) error {
 			return cli.WriteFields(w, []cli.Field{
 				{"id", me.ID}, {"name", cli.OrDash(me.Name)}, {"groups", cli.OrDash(strings.Join(me.Groups, ", "))}, {"tenant", cli.OrDash(me.Tenant)},
-				{"authentication", cmp.Or(authentications[me.Authentication], me.Authentication)},
+				{"authentication", authentication},
 				{"warehouses", cli.OrDash(strings.Join(me.Warehouses, ", "))}, {"grant to", me.Holder},
 			})
 		})

@@ -13,15 +13,20 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// SavedContext returns the context for the addresses of --addr or its variable, and otherwise the current one. If none is saved, the
-// result has only addresses.
+// SavedContext returns the context of --context, or the one for the addresses of --addr or its variable, or the current one. If none
+// is saved, the result has only addresses.
 func SavedContext(cmd *cobra.Command) (c contexts.Context, err error) {
 	source, text := FlagOrEnv(cmd, "addr", AddrEnv)
 	addresses, err := ParseAddresses(source, text)
 	if err != nil {
 		return c, err
 	}
-	if cmd.Name() != "worker" { // A service must not follow its user's logins.
+	if name := cmd.Flag("context"); name != nil && name.Changed {
+		c, err = contexts.Named(name.Value.String())
+		if err == nil && (c.Name == "" || !c.Has(addresses)) {
+			err = fmt.Errorf("no context %q is saved for this cluster: run floeberg login %s --name %s", name.Value, cmp.Or(text, "URL"), ShellWord(name.Value.String()))
+		}
+	} else if cmd.Name() != "worker" { // A service must not follow its user's logins.
 		c, err = contexts.Find(addresses)
 	}
 	switch {

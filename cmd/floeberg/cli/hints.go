@@ -84,12 +84,16 @@ func (r *Remote) withLoginHint(cmd *cobra.Command, err error) error {
 
 // WithLoginHint replaces the refusal of a context's token by an error that names the fix.
 func WithLoginHint(c contexts.Context, err error) error {
+	target := strings.Join(c.Addresses, ",")
+	if !c.Current {
+		target += " --name " + c.Name
+	}
 	switch {
 	case !client.IsUnauthenticated(err):
 	case c.Name != "" && c.Token != "" && !authn.IsLoginToken(c.Token):
-		return fmt.Errorf("the key of context %s has expired or was revoked: run floeberg login %s --key -", c.Name, strings.Join(c.Addresses, ","))
+		return fmt.Errorf("the key of context %s has expired or was revoked: run floeberg login %s --key -", c.Name, target)
 	case c.Name != "":
-		return fmt.Errorf("your login to %s has ended: run floeberg login %s", c.Name, strings.Join(c.Addresses, ","))
+		return fmt.Errorf("your login to %s has ended: run floeberg login %s", c.Name, target)
 	case authn.IsLoginToken(c.Token):
 		return fmt.Errorf("the token in --key or %s has expired or was revoked: remove it, and run floeberg login", KeyEnv)
 	}

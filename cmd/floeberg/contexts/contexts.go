@@ -106,6 +106,15 @@ func Find(addresses []string) (Context, error) {
 	return Context{}, err
 }
 
+// Named returns the context with a name, or one without a name.
+func Named(name string) (Context, error) {
+	all, err := List()
+	if i := slices.IndexFunc(all, func(c Context) bool { return c.Name == name }); i >= 0 {
+		return all[i], nil
+	}
+	return Context{}, err
+}
+
 // Has reports whether all addresses are those of the context.
 func (c *Context) Has(addresses []string) bool {
 	return !slices.ContainsFunc(addresses, func(a string) bool { return !slices.Contains(c.Addresses, a) })

@@ -61,7 +61,7 @@ error says what else to do. Every key that may connect to the warehouse can run 
 		if *withKey {
 			target.Key = active.Token
 		} else if active.Name != "" {
-			target.TokenCommand = []string{ownCommand(), "token", "--addr", addresses[0]}
+			target.TokenCommand = []string{ownCommand(), "token", "--addr", addresses[0], "--context", active.Name}
 		}
 		target.LoginToken = authn.IsLoginToken(active.Token)
 		if target.Authority, err = engineAuthority(cmd); err != nil {

@@ -235,6 +235,18 @@ tests:
               runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/security.md#renew-certificates
   - interval: 1m
     input_series:
+      - {series: 'floeberg_keys_expiring{job="floeberg",instance="n2"}', values: '0x10 1x20'}
+    alert_rule_test:
+      - {alertname: FloebergKeyExpires, eval_time: 10m}
+      - alertname: FloebergKeyExpires
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: floeberg}
+            exp_annotations:
+              summary: "API keys of floeberg expire soon; floeberg cluster status names them."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/authentication.md#keys-that-expire
+  - interval: 1m
+    input_series:
       - {series: 'floeberg_audit_sink_up{job="floeberg",instance="n2",sink="file"}', values: '1x10 0x10'}
     alert_rule_test:
       - {alertname: FloebergAuditLogFails, eval_time: 10m}

@@ -1,0 +1,47 @@
+package serve
+
+import (
+	"context"
+	"hash/maphash"
+	"strings"
+	"time"
+
+	"github.com/maypok86/otter/v2"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/ops/audit"
+)
+
+const (
+	// readPeriod is how long the record of a read stands for further ones of that caller and table.
+	readPeriod = time.Hour
+	// maxReads limits how many such records a node remembers.
+	maxReads = 100_000
+)
+
+// recordedReads has the time of the last record for the hash of each caller and table.
+type recordedReads struct {
+	seed  maphash.Seed
+	times *otter.Cache[uint64, int64]
+}
+
+func newRecordedReads() recordedReads {
+	return recordedReads{maphash.MakeSeed(), otter.Must(&otter.Options[uint64, int64]{MaximumSize: maxReads})}
+}
+
+// RecordRead writes to the audit log that the caller has read a table, once in readPeriod.
+func (c *Call) RecordRead(ctx context.Context, table authz.Resource) {
+	if c.viewedAs != "" {
+		return // recordAllowed has a record of each such request
+	}
+	reads, now := c.server.reads, time.Now()
+	key := maphash.Comparable(reads.seed, [...]string{c.Principal.ID, c.Principal.KeyID, table.Warehouse, strings.Join(table.Namespace, Separator), table.Name})
+	if last, ok := reads.times.GetIfPresent(key); ok && now.Sub(time.Unix(last, 0)).Abs() < readPeriod {
+		return
+	}
+	reads.times.Set(key, now.Unix())
+	ruling, _ := c.Decide(ctx, authz.ActionLoadTable, table) // only for the names of the policies
+	r := c.decisionRecord(authz.ActionLoadTable, table, ruling)
+	r.Decision = audit.Allow
+	c.server.opts.Audit.Add(r)
+}

@@ -1,0 +1,74 @@
+package identity
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
+)
+
+const (
+	// expiryNotice is the longest time for which a key's expiry is announced.
+	expiryNotice = 30 * 24 * time.Hour
+	// temporaryLifetime is the longest lifetime of a key that is meant to expire, such as that of one CI run.
+	temporaryLifetime = 24 * time.Hour
+)
+
+// expiresSoon reports whether a key is due for rotation. The notice is at most a third of the lifetime, so that a rotation ends it.
+func expiresSoon(rec *state.APIKey, nowMs uint64) bool {
+	lifetime, left := state.Time(rec.ExpiresMs).Sub(state.Time(rec.CreatedMs)), state.Time(rec.ExpiresMs).Sub(state.Time(nowMs))
+	return willExpire(rec, nowMs) && lifetime > temporaryLifetime && left < min(expiryNotice, lifetime/3)
+}
+
+// willExpire reports whether a valid key has an expiry and no successor.
+func willExpire(rec *state.APIKey, nowMs uint64) bool {
+	return rec.ExpiresMs != 0 && rec.RotatedMs == 0 && IsValid(rec, nowMs)
+}
+
+// Expiring returns the active keys that have an expiry by this node's state, the first to expire first.
+func (k *Keys) Expiring() (keys []Key, _ error) {
+	v, err := k.ledger.Local()
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	now := k.now(v)
+	all, err := VisibleKeys(v, authz.Principal{})
+	for _, rec := range all {
+		if willExpire(rec, now) {
+			keys = append(keys, (&stored{APIKey: rec}).describe(authz.Principal{}, now, v.Index))
+		}
+	}
+	slices.SortFunc(keys, func(a, b Key) int { return cmp.Or(a.Expires.Compare(b.Expires), cmp.Compare(a.ID, b.ID)) })
+	return keys, err
+}
+
+// ExpiryWarnings returns the lines of the cluster's status about keys that expire soon.
+func (k *Keys) ExpiryWarnings(context.Context) (warnings []string) {
+	keys, _ := k.Expiring() // the status reports an unreadable state elsewhere
+	keys = slices.DeleteFunc(keys, func(key Key) bool { return !key.ExpiresSoon })
+	for _, key := range keys[:min(len(keys), maxNamed)] {
+		warnings = append(warnings, fmt.Sprintf("API key %s expires at %s: run floeberg key rotate %s, or revoke it if it is no longer needed",
+			key.Name, key.Expires.Format(time.RFC3339), key.ID))
+	}
+	if len(keys) > maxNamed {
+		warnings = append(warnings, fmt.Sprintf("%d more API keys expire soon: see floeberg key list", len(keys)-maxNamed))
+	}
+	return warnings
+}
+
+// ValidPrincipals returns the ids of the principals of all tenants that have a valid key.
+func ValidPrincipals(v *state.View, nowMs uint64) (map[string]bool, error) {
+	all, err := VisibleKeys(v, authz.Principal{})
+	valid := map[string]bool{}
+	for _, rec := range all {
+		if IsValid(rec, nowMs) {
+			valid[rec.PrincipalID()] = true
+		}
+	}
+	return valid, err
+}

@@ -1,0 +1,26 @@
+package ui
+
+import (
+	"github.com/a-h/templ"
+
+	"github.com/floeberg/floeberg/api/management"
+)
+
+// shownReaders keeps the page small.
+const shownReaders = 100
+
+// readers lists who has read the tables of a place.
+func (c *console) readers(r *request) (templ.Component, error) {
+	at, err := r.place(0)
+	if err != nil {
+		return nil, err
+	}
+	list := &management.ReaderList{}
+	if err := r.api.Get(r.Context(), warehouseAPI(at, "/readers"), pathQuery(at), list); err != nil {
+		return nil, err
+	}
+	if len(list.Readers) > shownReaders {
+		list.Readers, list.Warnings = list.Readers[:shownReaders], append(list.Warnings, "these are only the latest reads; floeberg audit readers prints all")
+	}
+	return readersPage(r, &subject{place: at}, list), nil
+}
