@@ -75,6 +75,10 @@ func TestMoveMayNotLiftARestriction(t *testing.T) {
 	move("", "sales/items", "hr/items")
 	l.PutRules("hr", salaryMask(state.DefinerViews_DEFINER_VIEWS_DENIED))
 	move("root", "sales/items", "hr/items")
+	nested := salaryMask(state.DefinerViews_DEFINER_VIEWS_DENIED)
+	nested.Nested = true
+	l.PutRules("sales", nested)
+	move("", "sales/items", "hr/items")
 }
 
 func TestCatalogOfThePastIsDenied(t *testing.T) {

@@ -115,7 +115,7 @@ func (q *question) checkRulesFollow(from, to authz.Resource) error {
 	}
 	lost := slices.DeleteFunc(before, func(r authz.Rule) bool {
 		return slices.ContainsFunc(after, func(other authz.Rule) bool {
-			return strings.EqualFold(r.Column, other.Column) && r.RestrictsLike(other.Rule)
+			return strings.EqualFold(r.Column, other.Column) && r.RestrictsLike(other.Rule) && (other.Nested || !r.Nested)
 		})
 	})
 	lifted, _, err := q.user.Split(q.state, from, lost.Restrictions())
