@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/floeberg/floeberg/authz/restriction"
 )
 
 // Operation is a change that several entry points offer, or that needs several permissions.
@@ -27,6 +29,10 @@ const (
 	OpPurge Operation = "purge"
 	// OpRestore gives a name to an object of the history, by an undrop or an undo.
 	OpRestore Operation = "restore"
+	// OpRevert gives an object its earlier metadata or properties, by an undo.
+	OpRevert Operation = "revert"
+	// OpOperate is any other work on a table that names its files or commits to it, but reads no rows: verify, export, set properties.
+	OpOperate Operation = "operate"
 	// opRestoreAs is OpRestore with another name than the object's last one.
 	opRestoreAs Operation = "restore and rename"
 )
@@ -42,8 +48,8 @@ const (
 	onParentUnlessOwner
 	// onName is any holder of the new name, because a conflict would reveal it.
 	onName
-	// unrestricted refuses a principal that has a row filter or a mask on the object. These apply by name, so the same files
-	// could have none under another name.
+	// unrestricted refuses a principal that has a row filter or a mask on the object, unless it may drop them all (Binding). These
+	// apply by name, so the same files could have none under another name.
 	unrestricted
 	// ifNewOwner is onObject if grants would make the principal the owner by a move to another namespace. It could purge the
 	// object there. A rename within a namespace is exempt, because dbt replaces tables in this way.
@@ -79,6 +85,7 @@ var permissions = map[Kind]map[Operation]needs{
 		OpUpdate:          {{ActionUpdateNamespace, onObject}},
 		OpChangeInherited: {{ActionLoadDropped, onObject}},
 		OpDrop:            {{ActionDropNamespace, onObject}},
+		OpRevert:          {{ActionUpdateNamespace, onObject}},
 		OpRestore:         restoreNamespace,
 		opRestoreAs:       slices.Concat(restoreNamespace, keepOwners),
 	},
@@ -91,7 +98,9 @@ var permissions = map[Kind]map[Operation]needs{
 		OpDrop:          {{ActionDropTable, onObject}, {ActionLoadTable, unrestricted}},
 		OpUnregister:    {{ActionUnregisterTable, onObject}, {ActionLoadTable, unrestricted}},
 		OpPurge:         {{ActionDropTable, onObject}, {ActionLoadDropped, onObject}, {ActionLoadTable, unrestricted}},
-		OpRestore:       restoreTable,
+		OpOperate:       {{ActionLoadTable, unrestricted}},
+		OpRevert:        {{ActionCommitTable, onObject}, {ActionLoadTable, unrestricted}},
+		OpRestore:       slices.Concat(restoreTable, needs{{ActionLoadTable, unrestricted}}),
 		opRestoreAs:     slices.Concat(restoreTable, leaveTable, keepOwners),
 	},
 	KindView: {
@@ -100,7 +109,8 @@ var permissions = map[Kind]map[Operation]needs{
 		OpUpdate:    {{ActionReplaceView, onObject}, {ActionLoadView, unrestricted}},
 		OpRename:    slices.Concat(leaveView, createView, keepOwners),
 		OpDrop:      {{ActionDropView, onObject}, {ActionLoadView, unrestricted}},
-		OpRestore:   restoreView,
+		OpRevert:    {{ActionReplaceView, onObject}, {ActionLoadView, unrestricted}},
+		OpRestore:   slices.Concat(restoreView, needs{{ActionLoadView, unrestricted}}),
 		opRestoreAs: slices.Concat(restoreView, leaveView, keepOwners),
 	},
 }
@@ -111,8 +121,34 @@ type Checker interface {
 	Decide(action Action, on Resource) (Ruling, error)
 	// Require returns an error unless the action is allowed. If hide is false, the error must not say "not found".
 	Require(action Action, on Resource, hide bool) (Ruling, error)
-	// RequireUnrestricted returns an error if the principal has a row filter or a mask on a table or view.
+	// RequireUnrestricted returns an error if the principal has a row filter or a mask on a table or view. An entry point
+	// whose operations return no rows counts only those that are Binding.
 	RequireUnrestricted(table Resource) error
+}
+
+// Binding returns the restrictions of a table or view that the principal may not drop. The others don't keep it from operating the
+// object. A restriction of a policy always binds, and so does a rule on a name above those that the principal owns.
+func Binding(c Checker, object Resource, set restriction.Set) (binding restriction.Set, _ error) {
+	for _, r := range set {
+		var drops Ruling
+		if r.IsRule {
+			on := RuledOn(r.Scope)
+			if on.Kind == KindTable {
+				on.Kind = object.Kind
+			}
+			if on.Is(object) {
+				on = object // A dropped object brings its labels.
+			}
+			var err error
+			if drops, err = c.Decide(ActionManageGrants, on); err != nil {
+				return set, err
+			}
+		}
+		if !drops.Allowed {
+			binding = append(binding, r)
+		}
+	}
+	return binding, nil
 }
 
 // Change is an operation on an object.

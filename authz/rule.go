@@ -91,7 +91,11 @@ func (p *Principal) mayHaveName(holder string) bool {
 }
 
 // Restriction returns the rule's effect on those that it reaches.
-func (r Rule) Restriction() *restriction.Restriction { return restriction.OfRule(r.String(), r.Rule) }
+func (r Rule) Restriction() *restriction.Restriction {
+	out := restriction.OfRule(r.String(), r.Rule)
+	out.Scope = r.On.RuleScope()
+	return out
+}
 
 // Covers reports whether a table or view has, or had, the rule's column. It also returns restriction.ErrUnfit if the rule can't
 // be applied, and so denies reading.

@@ -69,7 +69,7 @@ func entryColumns(kind client.Kind) sortable[management.Overview] {
 	count := func(name string) func(*entry) int64 {
 		return func(e *entry) int64 {
 			n, err := strconv.ParseInt(e.Counts[name], 10, 64)
-			if e.Restricted || err != nil && e.Counts != nil {
+			if e.CountsHidden() || err != nil && e.Counts != nil {
 				return -1
 			}
 			return n

@@ -13,6 +13,8 @@ import (
 const (
 	tablePath = "/ui/catalog/table"
 	viewPath  = "/ui/catalog/view"
+	// hidden stands for what a mask or filter hides.
+	hidden = "hidden"
 )
 
 func (c *console) table(r *request) (templ.Component, error) {

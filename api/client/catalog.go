@@ -233,6 +233,8 @@ type Document[T any] struct {
 	MetadataLocation string       `json:"metadata-location"`
 	Metadata         T            `json:"metadata"`
 	Labels           LoadedLabels `json:"labels"`
+	// Hidden is as in Table.
+	Hidden string `json:"x-hidden,omitempty"`
 }
 
 // Load requests a table or a view.

@@ -193,6 +193,9 @@ func (c *Client) change(ctx context.Context, method, path string, body, into any
 
 func (c *Client) changeOnce(ctx context.Context, key uuid.UUID, method, path string, body, into any) error {
 	r := &request{method: method, path: path, key: key.String()}
+	if _, onlyLocation := into.(*Document[struct{}]); into == nil || onlyLocation {
+		r.header = acceptsOutline
+	}
 	if body != nil {
 		var err error
 		if r.body, err = json.Marshal(body); err != nil {

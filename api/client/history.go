@@ -42,7 +42,7 @@ func (c *Client) History(ctx context.Context, name Name, detailed int64) ([]Hist
 		return nil, err
 	}
 	var all []HistoryEntry
-	err = c.call(ctx, &request{method: http.MethodGet, path: path, stream: func(body io.Reader) (err error) {
+	err = c.call(ctx, &request{method: http.MethodGet, path: path, header: acceptsOutline, stream: func(body io.Reader) (err error) {
 		if all, err = decodeHistory(json.NewDecoder(body), detailed); err == nil {
 			_, err = io.Copy(io.Discard, body) // otherwise the node logs a broken answer
 		}

@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"slices"
 	"time"
+
+	"github.com/floeberg/floeberg/api/management"
 )
 
 // Table is a table in the form for people.
@@ -31,8 +33,14 @@ type Table struct {
 	Refs             []Ref             `json:"refs"`
 	Properties       map[string]string `json:"properties"`
 	Schemas          Schemas           `json:"-"`
+	// Hidden is management.HiddenFiles under a mask, and management.HiddenCounts under a row filter. The table then has no
+	// MetadataLocation, and shorter summaries.
+	Hidden string `json:"hidden,omitempty"`
 	Labels
 }
+
+// acceptsOutline is the header of a request whose caller needs no files or values of a table.
+var acceptsOutline = http.Header{management.OutlineHeader: {"true"}}
 
 // PartitionField is one field that a table is partitioned by.
 type PartitionField struct {
@@ -133,7 +141,7 @@ func (c *Client) loadTable(ctx context.Context, name Name, query url.Values) (*T
 		return nil, err
 	}
 	var doc Document[tableMetadata]
-	if err := c.call(ctx, &request{method: http.MethodGet, path: path, query: query, trim: emptySnapshotLog}, &doc); err != nil {
+	if err := c.call(ctx, &request{method: http.MethodGet, path: path, query: query, header: acceptsOutline, trim: emptySnapshotLog}, &doc); err != nil {
 		return nil, err
 	}
 	m := &doc.Metadata
@@ -156,7 +164,7 @@ func (c *Client) loadTable(ctx context.Context, name Name, query url.Values) (*T
 		SchemaID: m.SchemaID, Columns: current.columns(), Schemas: Schemas{m.Schemas, doc.Labels},
 		PartitionSpecID: m.SpecID, PartitionSpec: make([]PartitionField, len(spec.Fields)),
 		SortOrderID: m.OrderID, SortOrder: make([]SortField, len(order.Fields)),
-		SnapshotCount: len(m.Snapshots), Refs: []Ref{}, Properties: properties(m.Properties),
+		SnapshotCount: len(m.Snapshots), Refs: []Ref{}, Properties: properties(m.Properties), Hidden: doc.Hidden,
 	}
 	names := current.fieldNames()
 	t.Labels = doc.Labels.named(names)

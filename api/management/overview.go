@@ -14,7 +14,11 @@ type OverviewList struct {
 type Overview struct {
 	Name       string            `json:"name"`
 	Labels     map[string]string `json:"labels"`
-	Restricted bool              `json:"restricted" doc:"True if policies hide rows or columns from the caller. The fields below are then null."`
+	Restricted bool              `json:"restricted" doc:"True if policies hide rows or columns from the caller."`
+	Filtered   bool              `json:"filtered,omitempty" doc:"True if a row filter applies to the caller. The counts are then null."`
 	UpdatedAt  *time.Time        `json:"updated_at" doc:"The last change of the metadata."`
 	Counts     map[string]string `json:"counts" nullable:"true" doc:"The numbers whose names begin with total- or added- in the summary of a table's current snapshot. Null if it has none."`
 }
+
+// CountsHidden reports whether the caller may not see the counts. Older nodes hide them, and the time, under any restriction.
+func (o *Overview) CountsHidden() bool { return o.Filtered || o.Restricted && o.UpdatedAt == nil }

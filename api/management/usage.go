@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// Usage is the storage of the tables that the caller may read in full. Each list has one page of its entries.
+// Usage is the storage of the tables that the caller may load. Each list has one page of its entries.
 type Usage struct {
 	Total         UsageFigures       `json:"total"`
 	Warehouses    []UsageEntry       `json:"warehouses"`
@@ -23,6 +23,7 @@ type Usage struct {
 type ReclaimableTotal struct {
 	Warehouse string `json:"warehouse"`
 	TableSizes
+	Filtered int `json:"filtered,omitempty" doc:"Those of the tables whose sizes a row filter hides from the caller."`
 }
 
 // Command returns the command that lists those tables.
@@ -38,6 +39,7 @@ func (r ReclaimableTotal) Command(below []string) string {
 type UsageFigures struct {
 	Tables            int        `json:"tables"`
 	Unmeasured        int        `json:"unmeasured" doc:"Tables without a figure. The sizes lack them."`
+	Filtered          int        `json:"filtered,omitempty" doc:"Tables whose sizes a row filter hides from the caller. The sizes lack them."`
 	MeasuredAt        *time.Time `json:"measured_at" doc:"The time of the oldest figure. Null if there is none."`
 	Files             int64      `json:"files"`
 	TotalBytes        int64      `json:"total_bytes" doc:"The sum of the next four."`
@@ -56,7 +58,7 @@ type UsageEntry struct {
 	Dropped      bool          `json:"dropped,omitempty"`
 	Unregistered bool          `json:"unregistered,omitempty" doc:"Another catalog may have the dropped table, and need its files."`
 	Problem      string        `json:"problem,omitempty" doc:"Why the last measurement of the table has failed."`
-	Unowned      *UnownedFiles `json:"unowned,omitempty" doc:"Only for a warehouse, and only if the caller may manage it and read all its tables in full."`
+	Unowned      *UnownedFiles `json:"unowned,omitempty" doc:"Only for a warehouse, and only if the caller may manage it and read all its tables without a row filter."`
 }
 
 // UnownedFiles are the files below a warehouse's root that are in no directory of a table or a view.

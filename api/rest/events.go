@@ -181,7 +181,7 @@ func feedReply(c *serve.Call, page *catalog.FeedPage, filters wire.EventFilters)
 		event := wire.Event{
 			ID: request + "-" + change.Fingerprint(), RequestID: request, Count: page.InRevision[change.Revision], TimestampMs: change.Time.UnixMilli(),
 			Actor: map[string]string{"id": change.Principal}, Operation: operationOf(change), Revision: change.Revision, Summary: strings.Join(change.Summary, "; "),
-			RowsChanged: append([]string{}, change.RowsChanged...),
+			RowsChanged: append([]string{}, change.RowsChanged...), Hidden: hiddenAt(change.Visibility),
 		}
 		if change.PrincipalName != "" {
 			event.Actor["name"] = change.PrincipalName

@@ -26,12 +26,15 @@ func (a *api) registerTable(ctx context.Context, c *serve.Call) (*serve.Reply, e
 	if err != nil {
 		return nil, err
 	}
+	if visible, ok := reading.Outline(); ok {
+		return outlineReply(t, visible, "")
+	}
 	access, _ := a.accessAfter(ctx, c, tableResource(c, id), t) // the client can load the table for its credentials
 	return tableReply(c, t, reading, access)
 }
 
 func (a *api) unregisterTable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	reading, err := c.Reading(ctx, onTable(c))
+	reading, err := c.ReadingOrOutline(ctx, onTable(c))
 	if err != nil {
 		return nil, err
 	}
@@ -45,6 +48,9 @@ func (a *api) unregisterTable(ctx context.Context, c *serve.Call) (*serve.Reply,
 	t, err := a.Catalog.UnregisterTable(ctx, c.Change(), c.Warehouse, c.Identifier())
 	if err != nil {
 		return nil, err
+	}
+	if visible, ok := reading.Outline(); ok { // Without the file, the table would be lost.
+		return outlineReply(t, visible, t.MetadataLocation)
 	}
 	rep, err := tableReply(c, t, reading, nil)
 	if err == nil {

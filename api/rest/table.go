@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
@@ -65,6 +66,9 @@ func (a *api) createTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 
 // tableReply returns the answer to a change of a table. Access is nil if the client has it already.
 func tableReply(c *serve.Call, t *catalog.Table, reading serve.Reading, access *wire.Access) (*serve.Reply, error) {
+	if visible, ok := reading.Outline(); ok {
+		return outlineReply(t, visible, "")
+	}
 	restrictions, err := reading.RestrictionsAfter(t.Metadata, document(t, false))
 	if err != nil {
 		return nil, err
@@ -83,9 +87,16 @@ func (a *api) loadTable(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	if err != nil {
 		return nil, err
 	}
-	reading, err := c.Reading(ctx, onTable(c))
+	reading, err := c.ReadingOrOutline(ctx, onTable(c))
 	if err != nil {
 		return nil, err
+	}
+	if visible, ok := reading.Outline(); ok {
+		t, err := a.Catalog.LoadTable(ctx, c.Warehouse, c.Identifier(), catalog.LoadOptions{Read: c.Read, RefsOnly: refs})
+		if err != nil {
+			return nil, err
+		}
+		return outlineReply(t, visible, "")
 	}
 	// The access is chosen when the node is as current as the read. Before, it may lack a new grant.
 	chooseFiles := sync.OnceValues(func() (fileAccess, error) {
@@ -133,6 +144,22 @@ func (a *api) loadTable(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	shown := wire.Loaded{MetadataLocation: t.MetadataLocation, Metadata: t.Metadata, Access: access, Restrictions: limits.JSON(), Labels: labelsOf(&t.Labels)}
 	rep.Body, err = shown.Pieces()
 	return rep, err
+}
+
+// outlineReply returns the response with a restricted table's outline. It names a metadata file only if one is given.
+func outlineReply(t *catalog.Table, visible catalog.Visibility, metadataLocation string) (*serve.Reply, error) {
+	outline, err := visible.Outline().Table(t.Metadata)
+	if err != nil {
+		return nil, err
+	}
+	shown := wire.Loaded{MetadataLocation: metadataLocation, Metadata: [][]byte{outline}, Labels: labelsOf(&t.Labels), Hidden: hiddenAt(visible)}
+	body, err := shown.Pieces()
+	return &serve.Reply{Status: http.StatusOK, Index: t.Index, Body: body, CacheControl: "no-store"}, err
+}
+
+// hiddenAt names what a response leaves out of a table, or returns "".
+func hiddenAt(v catalog.Visibility) string {
+	return map[catalog.Visibility]string{catalog.WithoutFiles: management.HiddenFiles, catalog.WithoutCounts: management.HiddenCounts}[v]
 }
 
 func labelsOf(l *catalog.Labels) wire.Labels {
@@ -185,7 +212,7 @@ func checkCommit(ctx context.Context, c *serve.Call, id catalog.Identifier, requ
 		err = c.Require(ctx, authz.OpRemoveSchemas.On(table))
 	}
 	if err == nil {
-		reading, err = c.Reading(ctx, table)
+		reading, err = c.ReadingOrOutline(ctx, table)
 	}
 	return req, reading, err
 }

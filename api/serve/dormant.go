@@ -109,18 +109,18 @@ func (s *server) splitSighting(v *state.View, seen *catalog.Sighting, set restri
 	return set.Split(lineages...)
 }
 
-// restricts reports whether one of the restrictions applies to an object of the history.
-func (s *server) restricts(ctx context.Context, seen *catalog.Sighting, set restriction.Set) (bool, error) {
+// applyingTo returns those of the restrictions that apply to an object of the history.
+func (s *server) applyingTo(ctx context.Context, seen *catalog.Sighting, set restriction.Set) (restriction.Set, error) {
 	if !set.DependsOnColumns() {
-		return len(set) > 0, nil
+		return set, nil
 	}
 	v, err := s.opts.Ledger.View(ctx, ledger.Read{Consistency: cluster.Local})
 	if err != nil {
-		return true, err
+		return set, err
 	}
 	defer v.Close()
 	applying, _ := s.splitSighting(v, seen, set)
-	return len(applying) > 0, nil
+	return applying, nil
 }
 
 // recheckDormant returns authn.ErrChanged if an ignored restriction has applied since. The table's record is no evidence, because

@@ -4,13 +4,26 @@ import (
 	"context"
 
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // Require returns an error unless the principal has all permissions for a change.
 func (c *Call) Require(ctx context.Context, change authz.Change) error {
+	return c.RequireOfDropped(ctx, change, nil)
+}
+
+// RequireOfDropped is Require for a change of a dropped object, or with nil of the one in the catalog.
+func (c *Call) RequireOfDropped(ctx context.Context, change authz.Change, d *catalog.Dropped) error {
 	c.noteCheck(Check(change.Operation))
-	return change.Check(checker{ctx: ctx, call: c, audited: true})
+	return change.Check(checker{ctx: ctx, call: c, audited: true, past: sightingOf(d)})
+}
+
+func sightingOf(d *catalog.Dropped) *catalog.Sighting {
+	if d == nil {
+		return nil
+	}
+	return &d.Sighting
 }
 
 // Preview is Require by this node's state, and without records in the audit log.
@@ -40,6 +53,8 @@ type checker struct {
 	ctx     context.Context
 	call    *Call
 	audited bool
+	// past is the object of the change, if it is from the history. Its name may be free now, or belong to another object.
+	past *catalog.Sighting
 }
 
 func (k checker) Decide(action authz.Action, on authz.Resource) (authz.Ruling, error) {
@@ -65,17 +80,29 @@ func (k checker) RequireUnrestricted(table authz.Resource) error {
 		return nil // it reassigns views, and could create one that runs as any user
 	}
 	for _, access := range []authz.Access{authz.AccessNone, authz.AccessRead} {
-		ruling, err := k.call.consult(k.ctx, table.Kind.LoadAction(), table, access)
+		ruling, err := k.load(table, access)
 		if err != nil {
 			return err
 		}
-		if set := ruling.Restrictions; len(set) > 0 {
+		set, err := authz.Binding(k, table, ruling.Restrictions)
+		if err != nil {
+			return err
+		}
+		if len(set) > 0 {
 			if k.audited {
 				k.call.recordDenial(table.Kind.LoadAction(), table, authz.Ruling{Policies: set.Policies(), Versions: ruling.Versions, Restrictions: set})
 			}
 			return ledger.Refuse(ledger.KindReadRestricted, "Forbidden: %s what you may read of %s, and this change could lift that; "+
-				"ask a writer who has no row filter or mask on it", restrictedBy(set), table)
+				"ask a writer who has no row filter or mask on it, or an owner who may drop them", restrictedBy(set), table)
 		}
 	}
 	return nil
+}
+
+// load returns the ruling about loading the checker's object of the history, or else the object that has a name now.
+func (k checker) load(name authz.Resource, access authz.Access) (authz.Ruling, error) {
+	if k.past != nil {
+		return k.call.consultPast(k.ctx, k.call.authorizer, k.past, access)
+	}
+	return k.call.consult(k.ctx, name.Kind.LoadAction(), name, access)
 }

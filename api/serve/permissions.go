@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -35,7 +36,13 @@ func (p permissions) DropsToUnregister() bool {
 }
 
 func (p permissions) MayTake(claim *state.Claim) (bool, error) {
-	return p.seesAll(p.c.server.opts.Authorizer, catalog.SightingOfClaim(claim), authz.AccessRead)
+	ctx, s := p.c.Request.Context(), catalog.SightingOfClaim(claim)
+	ruling, err := p.c.consultPast(ctx, p.c.server.opts.Authorizer, &s, authz.AccessRead)
+	if err != nil || !ruling.Allowed {
+		return false, err
+	}
+	binding, err := authz.Binding(checker{ctx: ctx, call: p.c}, Resource(s.Kind, s.Warehouse, s.Names[0]), ruling.Restrictions)
+	return len(binding) == 0, err
 }
 
 // MayLocateIn limits only a change that a grant has allowed: principals with policies may choose any free directory.
@@ -66,25 +73,31 @@ func (p permissions) MayManageView(warehouse string, path []string, labels *stat
 	return ruling.Allowed, err
 }
 
-// Sees hides a table with read restrictions, because its changes have no place for them.
-func (p permissions) Sees(s catalog.Sighting) (bool, error) {
-	return p.seesAll(p.c.authorizer, s, authz.AccessNone)
+func (p permissions) Sees(s catalog.Sighting) (catalog.Visibility, error) {
+	ruling, err := p.c.consultPast(p.c.Request.Context(), p.c.authorizer, &s, authz.AccessNone)
+	switch {
+	case err != nil || !ruling.Allowed:
+		return catalog.Invisible, err
+	case s.Kind != catalog.TableObject: // The metadata of a view has no rows.
+		return catalog.Whole, nil
+	}
+	return VisibilityUnder(ruling.Restrictions), nil
 }
 
-func (p permissions) seesAll(a Authorizer, s catalog.Sighting, access authz.Access) (bool, error) {
+// consultPast is consult for loading an object of the history. The restrictions are those of all its names and schemas.
+func (c *Call) consultPast(ctx context.Context, a Authorizer, s *catalog.Sighting, access authz.Access) (authz.Ruling, error) {
 	then := Resource(s.Kind, s.Warehouse, s.Names[0])
-	r := p.c.AuthzRequest(then.Kind.LoadAction(), then)
+	r := c.AuthzRequest(then.Kind.LoadAction(), then)
 	r.Context.Access = access
-	ruling, err := authorizeSighting(p.c.Request.Context(), a, r, &s, false)
-	if err != nil {
-		return false, err
+	ruling, err := authorizeSighting(ctx, a, r, s, false)
+	if err == nil {
+		ruling.Restrictions, err = c.server.applyingTo(ctx, s, ruling.Restrictions)
 	}
-	restricted, err := p.c.server.restricts(p.c.Request.Context(), &s, ruling.Restrictions)
 	if err != nil {
-		return false, err
+		return ruling, err
 	}
 	// Also for a denial: if the permissions change before the response, the call starts over.
-	return ruling.Allowed && !restricted, p.c.addEvidence(ruling.Evidence)
+	return ruling, c.addEvidence(ruling.Evidence)
 }
 
 func (p permissions) Loads(s catalog.Sighting) (bool, error) {
@@ -95,18 +108,18 @@ func (p permissions) Loads(s catalog.Sighting) (bool, error) {
 
 // UndoDenial requires the permissions of the same changes by other requests.
 func (p permissions) UndoDenial(s *catalog.UndoStep) (_ string, err error) {
-	ctx, today := p.c.Request.Context(), Resource(s.Kind, s.Warehouse, s.Names[len(s.Names)-1])
+	may, today := checker{ctx: p.c.Request.Context(), call: p.c, past: &s.Sighting}, Resource(s.Kind, s.Warehouse, s.Names[len(s.Names)-1])
 	switch {
 	case s.Drops():
-		err = p.c.Preview(ctx, authz.OpDrop.On(today))
+		err = authz.OpDrop.On(today).Check(may)
 	case s.Undrops() || s.Renames():
-		err = p.c.Preview(ctx, authz.OpRestore.Move(today, Resource(s.Kind, s.Warehouse, catalog.LabelledName{Path: s.Then})))
+		err = authz.OpRestore.Move(today, Resource(s.Kind, s.Warehouse, catalog.LabelledName{Path: s.Then})).Check(may)
 	}
 	if err == nil && s.Reverts {
-		err = p.c.Preview(ctx, authz.OpUpdate.On(today))
+		err = authz.OpRevert.On(today).Check(may)
 	}
 	if err == nil && s.ChangesInherited {
-		err = p.c.Preview(ctx, authz.OpChangeInherited.On(today))
+		err = authz.OpChangeInherited.On(today).Check(may)
 	}
 	switch {
 	case errors.Is(err, authz.ErrDenied):

@@ -16,5 +16,8 @@ func CheckRegister(ctx context.Context, c *Call, table authz.Resource, overwrite
 	if err := cmp.Or(err, NewName("table name", table.Name)); err != nil {
 		return Reading{}, err
 	}
-	return c.Reading(ctx, table)
+	if !c.Route.Change { // A preview has no outline.
+		return c.Reading(ctx, table)
+	}
+	return c.ReadingOrOutline(ctx, table)
 }

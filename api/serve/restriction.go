@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/internal/base/newest"
+	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -23,7 +24,7 @@ const CapabilitiesHeader = "X-Iceberg-Client-Capabilities"
 const readRestrictions = "read-restrictions"
 
 // Reading is the right to be shown a table's metadata, with the read restrictions that
-// apply. Only Call.Reading creates one, and every function that shows a table or gives
+// apply. Only a Call creates one, and every function that shows a table or gives
 // access to its files requires one. So a reader that does not apply restrictions gets
 // nothing.
 type Reading struct {
@@ -31,6 +32,8 @@ type Reading struct {
 	set      restriction.Set
 	dormant  restriction.Set
 	lineages *newest.Cache[*types.Lineage]
+	// outline is set only by Call.ReadingOrOutline.
+	outline catalog.Visibility
 }
 
 // load has the read restrictions that came with the right to load a table.
@@ -198,11 +201,4 @@ func supportsRestrictions(h http.Header) bool {
 		}
 	}
 	return false
-}
-
-// Restricted reports whether policies hide rows or columns of a table from the principal. Unlike
-// Reading it records no denial in the audit log.
-func (c *Call) Restricted(ctx context.Context, table authz.Resource) bool {
-	set, _, err := c.restrictions(ctx, table)
-	return err != nil || len(set) > 0
 }

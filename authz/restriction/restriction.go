@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
@@ -24,6 +25,8 @@ type Restriction struct {
 	Policy string
 	// IsRule is true for a stored mask or filter, which Policy then describes.
 	IsRule bool
+	// Scope is the name that such a rule is on.
+	Scope state.RuleScope
 	// Filter is the condition that rows must satisfy, or nil.
 	Filter *types.Predicate
 	// Masks are the masked columns, sorted by name.
@@ -162,6 +165,11 @@ func (s Set) Policies() []string {
 		}
 	}
 	return out
+}
+
+// HidesRows reports whether the set has a row filter, or may have one.
+func (s Set) HidesRows() bool {
+	return slices.ContainsFunc(s, func(r *Restriction) bool { return r.Filter != nil || r.Unreadable != "" })
 }
 
 // Digest is equal for equal sets and different for all others.

@@ -38,6 +38,8 @@ type Change struct {
 	// once the change was found visible.
 	UUID  string
 	Today Path
+	// Visibility is set with them, and limits the fields below.
+	Visibility Visibility
 	// Rows are those of the main branch after a change of them, if the snapshot's summary has them. Only History.Changes sets it.
 	Rows *iceberg.RowCount
 	// The fields below are set by describe. Properties are those of a namespace after the change, and Set and Removed the
@@ -161,6 +163,7 @@ func (c *Change) visible(v *state.View, caller viewer) (bool, error) {
 	case c.From != nil || c.Verb == "label":
 		stands = append(stands, stand{c.Revision - 1, c.pathBefore()})
 	}
+	least := Whole
 	for _, at := range stands {
 		then, err := findObject(v.At(at.revision), c.event.Warehouse, c.Kind, at.path)
 		if err != nil || then == nil {
@@ -174,9 +177,11 @@ func (c *Change) visible(v *state.View, caller viewer) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if visible, err := caller.sees(*s); err != nil || !visible {
+		seen, err := caller.sees(*s)
+		if err != nil || seen == Invisible {
 			return false, err
 		}
+		least = min(least, seen)
 		if today != nil && today.dropped == nil {
 			c.Today = today.path
 		}
@@ -184,6 +189,7 @@ func (c *Change) visible(v *state.View, caller viewer) (bool, error) {
 			c.UUID = strings.ToLower(then.record.GetUuid())
 		}
 	}
+	c.Visibility = least
 	return true, nil
 }
 
@@ -206,7 +212,9 @@ func (c *Change) describe(v *state.View) error {
 	case c.Kind == ViewObject:
 		return c.describeView(before, after)
 	case c.Verb == "register" || c.Verb == "undrop" || c.Verb == "rebuild":
-		c.Summary = []string{c.event.MetadataLocation}
+		if c.Visibility == Whole {
+			c.Summary = []string{c.event.MetadataLocation}
+		}
 	default:
 		return c.describeTable(before, after)
 	}
@@ -285,5 +293,8 @@ func (c *Change) describeTable(before, after *state.View) error {
 		c.Delta = iceberg.TableDelta(old, t)
 	}
 	c.Maintenance = c.Verb == "commit" && (c.event.Maintenance || c.OnlyMaintains())
+	if c.Visibility != Whole {
+		return c.Visibility.Outline().Delta(&c.Delta)
+	}
 	return nil
 }

@@ -18,6 +18,8 @@ import (
 // Dropped is a namespace, table or view that can come back.
 type Dropped struct {
 	Sighting
+	// Visibility is how much the caller may see of it.
+	Visibility Visibility
 	// ID tells it from other dropped objects. UUID is the one in its metadata; a namespace has none.
 	ID, UUID                 string
 	Location                 string
@@ -80,10 +82,15 @@ func visibleDropped(v *state.View, key []byte, value state.Value, caller viewer)
 	if created, err := createdAt(v, rec.Warehouse); err != nil || value.Revision < created {
 		return nil, err
 	}
-	if visible, err := caller.sees(SightingOf(rec)); err != nil || !visible {
+	seen, err := caller.sees(SightingOf(rec))
+	if err != nil || seen == Invisible {
 		return nil, err
 	}
-	return describeDropped(v, droppedObject(bytes.Clone(key), value.Revision, rec))
+	d, err := describeDropped(v, droppedObject(bytes.Clone(key), value.Revision, rec))
+	if err == nil {
+		d.Visibility = seen
+	}
+	return d, err
 }
 
 // ListDropped returns one page of the dropped objects of a kind whose paths begin with a path, in the order of their names.

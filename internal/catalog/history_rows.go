@@ -28,7 +28,7 @@ func (c *Change) describeArrival(after *state.View) error {
 
 // countRows sets Rows of a described change.
 func (c *Change) countRows(v *state.View) error {
-	if c.Kind != TableObject || !c.arrives() && !slices.Contains(c.RowsChanged, iceberg.MainBranch) {
+	if c.Kind != TableObject || c.Visibility < WithoutFiles || !c.arrives() && !slices.Contains(c.RowsChanged, iceberg.MainBranch) {
 		return nil
 	}
 	after, id := v.At(c.Revision), c.event.Id

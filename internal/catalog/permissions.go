@@ -5,6 +5,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/claims"
+	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -12,8 +13,8 @@ import (
 // An error ends the request: nothing is left out because of one.
 type Permissions interface {
 	ledger.Permissions
-	// Sees reports whether the caller may see all of an object as it was.
-	Sees(Sighting) (bool, error)
+	// Sees returns how much the caller may see of an object as it was.
+	Sees(Sighting) (Visibility, error)
 	// Prefilter returns one for a single scan of a state that is already open. It does not notice later changes of permissions.
 	Prefilter(warehouse string) Prefilter
 	// Loads reports whether the caller may load an object under its first name today, perhaps with row filters or masks.
@@ -21,6 +22,22 @@ type Permissions interface {
 	// UndoDenial returns why the caller may not make a step of an undo, or "" if it may.
 	UndoDenial(*UndoStep) (string, error)
 }
+
+// Visibility is how much of an object a caller may see. Each level includes the ones before it.
+type Visibility uint8
+
+// The levels. Only a table has the two in the middle.
+const (
+	Invisible Visibility = iota
+	// WithoutCounts is the level under a row filter: the name, the columns and the times of changes.
+	WithoutCounts
+	// WithoutFiles is the level under a mask. It adds the numbers of rows, files and bytes.
+	WithoutFiles
+	Whole
+)
+
+// Outline returns the outline that a restricted table has at this level.
+func (v Visibility) Outline() iceberg.Outline { return iceberg.Outline{Counts: v >= WithoutFiles} }
 
 // Prefilter returns false if the caller can see no object under a name, whatever its labels and its other names. True permits
 // nothing. It costs one decision for each namespace. droppedBy is the principal that has dropped the object, if that is known.
@@ -40,9 +57,9 @@ func newViewer(may Permissions, warehouse string) viewer {
 	return viewer{may, may.Prefilter(warehouse)}
 }
 
-func (v viewer) sees(s Sighting) (bool, error) {
+func (v viewer) sees(s Sighting) (Visibility, error) {
 	if possible, err := v.mightSee(s.Kind, s.Names[0].Path, s.DroppedBy); err != nil || !possible {
-		return false, err
+		return Invisible, err
 	}
 	return v.may.Sees(s)
 }
@@ -57,7 +74,7 @@ func (denied) MayTake(*state.Claim) (bool, error)   { return false, nil }
 func (denied) DropsToUnregister() bool              { return false }
 func (denied) MayLocateIn([]string) bool            { return false }
 func (denied) MayOwnViews(bool) (bool, error)       { return false, nil }
-func (denied) Sees(Sighting) (bool, error)          { return false, nil }
+func (denied) Sees(Sighting) (Visibility, error)    { return Invisible, nil }
 func (denied) Prefilter(string) Prefilter           { return Unfiltered }
 func (denied) Loads(Sighting) (bool, error)         { return false, nil }
 func (denied) UndoDenial(*UndoStep) (string, error) { return "You have no permissions", nil }

@@ -24,4 +24,4 @@ func TestAbsentPermissionsDeny(t *testing.T) {
 
 type onlySees struct{ Permissions }
 
-func (onlySees) Sees(Sighting) (bool, error) { return true, nil }
+func (onlySees) Sees(Sighting) (Visibility, error) { return Whole, nil }

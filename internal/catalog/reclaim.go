@@ -112,8 +112,11 @@ func visibleRemains(v *state.View, key []byte, remains *state.Remains, caller vi
 		return nil, err
 	}
 	d.key, d.columns = bytes.Clone(key), claim.Columns
-	if visible, err := caller.sees(d.Sighting); err != nil || !visible {
+	if d.Visibility, err = caller.sees(d.Sighting); err != nil || d.Visibility == Invisible {
 		return nil, err
+	}
+	if d.Visibility < WithoutFiles {
+		d.Bytes = 0
 	}
 	o, err := findDropped(v, state.DroppedKey(left.Warehouse, state.SpaceTable, left.Path, left.Id))
 	if o != nil {

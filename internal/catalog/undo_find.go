@@ -92,10 +92,12 @@ func (f *finder) add(subject string, t *trail) error {
 		s.Skipped = onlyKept
 	case t.others != 0:
 		s.Skipped, s.Problem, s.last = "Other principals have changed it too", "", t.others
-	case s.Possible():
-		if s.Problem, err = f.Permissions.UndoDenial(s); err != nil {
+	case s.Possible() || s.visibility == WithoutCounts || s.visibility == WithoutFiles: // A problem may name a hidden file.
+		denial, err := f.Permissions.UndoDenial(s)
+		if err != nil {
 			return err
 		}
+		s.Problem = cmp.Or(denial, s.Problem)
 	}
 	if f.steps[subject] = s; !s.Possible() {
 		return nil
@@ -155,8 +157,7 @@ func (f *finder) stepOf(t *trail) (_ *UndoStep, err error) {
 	if s.Sighting = *seen; t.kind == NamespaceObject && s.then != nil && s.today != nil {
 		s.Dropped = s.then.namespace.CreatedMs != s.today.namespace.CreatedMs
 	}
-	visible, err := f.Permissions.Sees(s.Sighting)
-	if err != nil || visible {
+	if s.visibility, err = f.Permissions.Sees(s.Sighting); err != nil || s.visibility != Invisible {
 		return s, err
 	}
 	return f.hiddenStep(s)
@@ -169,7 +170,7 @@ func (f *finder) hiddenStep(s *UndoStep) (_ *UndoStep, err error) {
 		if loads, err := f.Permissions.Loads(today); err != nil || loads {
 			return &UndoStep{
 				Then: s.Today, Today: s.Today, Sighting: today, Reverts: true,
-				Problem: "Its past is hidden from you, for example by a row filter or a mask; ask an administrator",
+				Problem: "Its past is hidden from you; ask an administrator",
 			}, err
 		}
 	}
@@ -216,7 +217,7 @@ func (f *finder) requireObject() error {
 				return err
 			}
 			if s != nil {
-				if visible, err := f.Permissions.Sees(*s); err != nil || visible {
+				if seen, err := f.Permissions.Sees(*s); err != nil || seen != Invisible {
 					return err
 				}
 			}

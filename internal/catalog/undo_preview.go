@@ -36,6 +36,9 @@ func (f *finder) describe(steps []*UndoStep) error {
 
 // countRows adds the rows of a table before and after a step. A damaged table has no count, and can still be dropped.
 func (f *finder) countRows(s *UndoStep) {
+	if s.visibility < WithoutFiles {
+		return
+	}
 	if s.then != nil {
 		if t, err := f.history.cache.Table(f.then, s.then.record.GetId(), s.then.revision); err == nil {
 			s.RowsThen = t.CurrentRows()

@@ -27,6 +27,7 @@ type UndoStep struct {
 	// Problem is why the step is impossible, and Skipped why it is not asked for. Both may be "".
 	Problem, Skipped string
 
+	visibility  Visibility
 	then, today *object // today may be dropped
 	last        uint64  // the revision of the last change that bears on the step
 	bytes       int64   // of its metadata in memory

@@ -22,6 +22,9 @@ type Delta struct {
 	Summary []string
 	// RowsChanged has the branches that may have other rows than before.
 	RowsChanged []string
+
+	// withoutCounts has a shorter form for each entry of Summary that counts rows.
+	withoutCounts map[string]string
 }
 
 // add adds an update. Its members are pairs of a name and JSON.
@@ -281,7 +284,8 @@ func (d *Delta) addSnapshot(raw []byte) {
 		d.say("files rewritten (%s)", cmp.Or(summary[MaintenanceKey], s.Operation))
 		return
 	}
-	text := cmp.Or(summary["operation"], "snapshot")
+	operation := cmp.Or(summary["operation"], "snapshot")
+	text := operation
 	for _, count := range [][2]string{
 		{"added-records", " +%s rows"}, {"deleted-records", " -%s rows"},
 		{"added-position-deletes", ", %s position deletes"}, {"added-equality-deletes", ", %s equality deletes"},
@@ -290,7 +294,10 @@ func (d *Delta) addSnapshot(raw []byte) {
 			text += fmt.Sprintf(count[1], n)
 		}
 	}
-	d.Summary = append(d.Summary, text)
+	if d.withoutCounts == nil {
+		d.withoutCounts = map[string]string{}
+	}
+	d.Summary, d.withoutCounts[text] = append(d.Summary, text), operation
 }
 
 func (d *Delta) setRef(ref namedRef) {

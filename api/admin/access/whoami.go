@@ -104,9 +104,6 @@ func (a *API) actionsOnName(ctx context.Context, c *serve.Call, warehouse string
 			continue
 		}
 		actions = append(actions, allowedActions(ctx, c, entry)...)
-		if kind == authz.KindTable && c.Restricted(ctx, entry) {
-			actions = slices.DeleteFunc(actions, func(action string) bool { return action == string(authz.ActionLoadTable) })
-		}
 	}
 	return actions
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 const defaultChanges, maxChanges = 100, 1000
@@ -28,9 +27,6 @@ func changesOf(changes []*catalog.Change) []management.Change {
 }
 
 func (a *API) tableHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	if c.Restricted(ctx, route.OnTable(c)) {
-		return nil, ledger.Refuse(ledger.KindReadRestricted, "Forbidden: the policies restrict what you may read of %s, and its history has no place for restrictions", route.OnTable(c))
-	}
 	return a.changePage(ctx, c, catalog.ListChanges{Path: c.Identifier().Path(), OnlyTables: true})
 }
 

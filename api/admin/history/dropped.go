@@ -57,7 +57,8 @@ func (a *API) listDropped(ctx context.Context, c *serve.Call) (*serve.Reply, err
 		}
 		maps.Copy(one.Labels, d.Names[0].Labels.GetObject())
 		if d.Hold != "" {
-			one.Purge, one.Hold, one.HoldCode = "held", d.Hold, string(d.HoldCode)
+			one.Purge, one.HoldCode = "held", string(d.HoldCode)
+			one.Hold = c.Diagnostic(ctx, serve.Resource(kind, d.Warehouse, d.Names[0]), d, d.Visibility, d.Hold)
 		} else if d.Purge {
 			one.Purge, one.WaitsForBackups = "waiting", d.WaitsForBackups
 		}
@@ -104,7 +105,7 @@ func (a *API) undrop(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	if req.Dropped == nil {
 		return a.undropNothing(ctx, c, req, on)
 	}
-	if err := c.Require(ctx, authz.OpRestore.Move(on, route.OnNamed(c, kind, req.As))); err != nil {
+	if err := c.RequireOfDropped(ctx, authz.OpRestore.Move(on, route.OnNamed(c, kind, req.As)), req.Dropped); err != nil {
 		return nil, err
 	}
 	return serve.NoContent(a.History.Undrop(ctx, c.Change(), c.Param("warehouse"), req))
@@ -146,7 +147,7 @@ func (a *API) purgeNow(ctx context.Context, c *serve.Call) (*serve.Reply, error)
 		}
 	}
 	if err == nil {
-		err = c.Require(ctx, authz.OpPurge.On(on))
+		err = c.RequireOfDropped(ctx, authz.OpPurge.On(on), d)
 	}
 	switch {
 	case err != nil:

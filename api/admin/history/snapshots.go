@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strconv"
 
@@ -15,9 +16,6 @@ import (
 )
 
 func (a *API) listSnapshots(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	if c.Restricted(ctx, route.OnTable(c)) {
-		return nil, ledger.Refuse(ledger.KindReadRestricted, "Forbidden: you may read only a part of %s, and this list has no place for restrictions; load the table instead", route.OnTable(c))
-	}
 	limit, err := strconv.Atoi(cmp.Or(c.Query.Get("limit"), "100"))
 	if err != nil || limit < 1 || limit > management.MaxSnapshots {
 		return nil, serve.BadRequest("Invalid query: limit must be a number from 1 to %d; load the table to get all snapshots", management.MaxSnapshots)
@@ -31,8 +29,13 @@ func (a *API) listSnapshots(ctx context.Context, c *serve.Call) (*serve.Reply, e
 		return nil, ledger.Unreadable(err)
 	}
 	out := management.SnapshotList{Snapshots: make([]management.ListedSnapshot, len(newest)), Total: t.Decoded.NumSnapshots()}
+	visible := c.Visibility(ctx, route.OnTable(c))
 	for i, s := range slices.Backward(newest) {
-		out.Snapshots[len(newest)-1-i] = management.ListedSnapshot{ID: s.ID, ParentID: s.ParentID, TimestampMs: s.TimestampMs, Summary: t.Decoded.SnapshotSummary(s.ID)}
+		summary := t.Decoded.SnapshotSummary(s.ID)
+		if visible != catalog.Whole {
+			maps.DeleteFunc(summary, func(name, _ string) bool { return visible.Outline().HidesInSummary(name) })
+		}
+		out.Snapshots[len(newest)-1-i] = management.ListedSnapshot{ID: s.ID, ParentID: s.ParentID, TimestampMs: s.TimestampMs, Summary: summary}
 	}
 	return serve.JSON(t.Index, out)
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/folders"
 )
 
-// listFolders shows parts of the metadata, so it requires the same rights as a load.
+// listFolders may show the directories of partitions, whose names have values.
 func (a *API) listFolders(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	if _, err := c.Reading(ctx, route.OnTable(c)); err != nil {
+	if err := c.AuthorizeFileNames(ctx, route.OnTable(c)); err != nil {
 		return nil, err
 	}
 	t, err := a.Catalog.LoadTable(ctx, c.Param("warehouse"), c.Identifier(), catalog.LoadOptions{Read: c.Read})

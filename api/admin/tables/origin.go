@@ -17,7 +17,7 @@ func onView(c *serve.Call) authz.Resource {
 }
 
 func (a *API) showTableOrigin(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	if _, err := c.Reading(ctx, route.OnTable(c)); err != nil {
+	if err := c.AuthorizeFileNames(ctx, route.OnTable(c)); err != nil {
 		return nil, err
 	}
 	return a.originReply(ctx, c, catalog.TableObject)

@@ -38,12 +38,15 @@ func (a *API) listOverviews(kind authz.Kind) serve.Handler {
 		out.NextPageToken, err = list.Each(ctx, func(found catalog.Overview) error {
 			entry := management.Overview{Name: found.Name, Labels: map[string]string{}}
 			maps.Copy(entry.Labels, found.Labels)
-			entry.Restricted = kind == authz.KindTable && c.Restricted(ctx, authz.Resource{Kind: kind, Warehouse: in.Warehouse, Namespace: in.Namespace, Name: found.Name})
-			if !entry.Restricted {
-				updated := time.UnixMilli(found.UpdatedMs).UTC()
-				if entry.Counts = found.Counts; updated.Year() >= 0 && updated.Year() <= 9999 { // JSON has no other years
-					entry.UpdatedAt = &updated
-				}
+			visible := catalog.Whole
+			if kind == authz.KindTable {
+				visible = c.Visibility(ctx, authz.Resource{Kind: kind, Warehouse: in.Warehouse, Namespace: in.Namespace, Name: found.Name})
+			}
+			if entry.Restricted, entry.Filtered = visible != catalog.Whole, visible == catalog.WithoutCounts; !entry.Filtered {
+				entry.Counts = found.Counts
+			}
+			if updated := time.UnixMilli(found.UpdatedMs).UTC(); updated.Year() >= 0 && updated.Year() <= 9999 { // JSON has no other years
+				entry.UpdatedAt = &updated
 			}
 			out.Entries = append(out.Entries, entry)
 			return nil

@@ -9,9 +9,6 @@ import (
 )
 
 func (a *API) showEffectiveProperties(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	if _, err := c.Reading(ctx, route.OnTable(c)); err != nil {
-		return nil, err
-	}
 	settings, index, err := a.Catalog.EffectiveProperties(ctx, c.Read, c.Param("warehouse"), c.Identifier())
 	if err != nil {
 		return nil, err
@@ -20,8 +17,8 @@ func (a *API) showEffectiveProperties(ctx context.Context, c *serve.Call) (*serv
 	if err != nil {
 		return nil, err
 	}
-	if erasure != nil && erasure.BlockedBy != "" && c.Restricted(ctx, route.OnTable(c)) { // Paths have partition values.
-		erasure.BlockedBy = "the reason is shown only to those who may read the whole table"
+	if table := route.OnTable(c); erasure != nil {
+		erasure.BlockedBy = c.Diagnostic(ctx, table, nil, c.Visibility(ctx, table), erasure.BlockedBy)
 	}
 	out := management.EffectiveProperties{Erasure: erasureOf(erasure)}
 	for _, s := range settings {

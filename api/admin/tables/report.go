@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/floeberg/floeberg/api/admin/internal/route"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 )
@@ -11,6 +12,9 @@ import (
 // listReports returns the reports that this node received: they are not replicated.
 // They show what others searched for, so the right to load the table is not enough.
 func (a *API) listReports(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	if err := c.AuthorizeFileNames(ctx, route.OnTable(c)); err != nil {
+		return nil, err
+	}
 	list, err := a.Catalog.TableReports(ctx, c.Read, c.Param("warehouse"), c.Identifier())
 	if err != nil {
 		return nil, err

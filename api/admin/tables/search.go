@@ -29,7 +29,7 @@ func (a *API) search(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	out := management.SearchResult{Hits: []management.SearchHit{}, OnlyNames: found.OnlyNames, NextPageToken: found.Next}
 	for _, h := range found.Hits {
 		hit := management.SearchHit{Kind: string(h.Kind), Warehouse: h.Warehouse, Namespace: h.Namespace, Name: h.Name, Matches: []management.SearchMatch{}}
-		hit.Restricted = h.Kind == search.Table && c.Restricted(ctx, authz.Resource{Kind: authz.KindTable, Warehouse: h.Warehouse, Namespace: h.Namespace, Name: h.Name})
+		hit.Restricted = h.Kind == search.Table && c.Visibility(ctx, authz.Resource{Kind: authz.KindTable, Warehouse: h.Warehouse, Namespace: h.Namespace, Name: h.Name}) != catalog.Whole
 		for _, m := range h.Matches {
 			hit.Matches = append(hit.Matches, management.SearchMatch{In: string(m.Place), Column: m.Column, Text: m.Text})
 		}

@@ -9,9 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 )
 
-// verifyTable shows parts of the metadata, so it requires the same rights as a load.
 func (a *API) verifyTable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	if _, err := c.Reading(ctx, route.OnTable(c)); err != nil {
+	if err := c.AuthorizeFileNames(ctx, route.OnTable(c)); err != nil {
 		return nil, err
 	}
 	files, err := route.BoolParam(c, "files")

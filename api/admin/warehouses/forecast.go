@@ -30,21 +30,25 @@ func (a *API) showForecast(ctx context.Context, c *serve.Call) (*serve.Reply, er
 		Maintenance: worker.FormatParts(parts), FirstRunAt: usage.FirstRun, FirstDeletionAt: usage.FirstDeletion, DefaultDelay: !usage.FixedDelay,
 		Paused: route.OptionalText(usage.Paused), Tables: len(tables), Measuring: usage.Measuring, Affected: []management.TableForecast{}, Skipped: []management.TableForecast{},
 	}
-	if tables, err = visibleTables(ctx, c, c.Permissions(), c.Param("warehouse"), tables); err != nil {
+	visible, err := visibleTables(ctx, c, c.Permissions(), c.Param("warehouse"), tables)
+	if err != nil {
 		return nil, err
 	}
-	for _, t := range tables {
-		addToForecast(out, t, parts)
+	visible = slices.DeleteFunc(visible, visibleTable.filtered)
+	for _, t := range visible {
+		addToForecast(out, t.TableUsage, parts, func(reason string) string {
+			return c.Diagnostic(ctx, t.resource(c.Param("warehouse")), nil, t.visibility, reason)
+		})
 	}
 	slices.SortStableFunc(out.Affected, func(a, b management.TableForecast) int {
 		return cmp.Compare(b.Bytes()+b.WrittenBytes, a.Bytes()+a.WrittenBytes)
 	})
-	out.Hidden, out.AffectedCount, out.SkippedCount = out.Tables-len(tables), len(out.Affected), len(out.Skipped)
+	out.Hidden, out.AffectedCount, out.SkippedCount = out.Tables-len(visible), len(out.Affected), len(out.Skipped)
 	out.Affected, out.Skipped = out.Affected[:min(out.AffectedCount, maxForecastTables)], out.Skipped[:min(out.SkippedCount, maxForecastTables)]
 	return serve.JSON(usage.Index, out)
 }
 
-func addToForecast(f *management.Forecast, t maintenance.TableUsage, parts []worker.Part) {
+func addToForecast(f *management.Forecast, t maintenance.TableUsage, parts []worker.Part, shown func(reason string) string) {
 	r, ok := t.Removal(parts)
 	if !ok {
 		f.Unmeasured++
@@ -58,7 +62,7 @@ func addToForecast(f *management.Forecast, t maintenance.TableUsage, parts []wor
 	f.OrphanBytes += r.OrphanBytes
 	f.WrittenBytes += r.WrittenBytes
 	f.WaitingBytes += t.Figures.WaitingBytes
-	table := management.TableForecast{Path: t.Name.Path(), Removal: management.Removal{Snapshots: r.Snapshots, ExpiredBytes: r.ExpiredBytes, OrphanBytes: r.OrphanBytes, WrittenBytes: r.WrittenBytes}, Reason: r.Skipped}
+	table := management.TableForecast{Path: t.Name.Path(), Removal: management.Removal{Snapshots: r.Snapshots, ExpiredBytes: r.ExpiredBytes, OrphanBytes: r.OrphanBytes, WrittenBytes: r.WrittenBytes}, Reason: shown(r.Skipped)}
 	if table.Removal != (management.Removal{}) {
 		f.Affected = append(f.Affected, table)
 	}

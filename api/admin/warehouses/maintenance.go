@@ -38,7 +38,29 @@ func (a *API) maintainTable(ctx context.Context, c *serve.Call) (*serve.Reply, e
 }
 
 func (a *API) showMaintenanceTask(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	return route.TaskReply(a.Maintenance.Task(ctx, c.Read, c.Param("warehouse"), c.Identifier(), c.Param("task")))
+	task, err := a.Maintenance.Task(ctx, c.Read, c.Param("warehouse"), c.Identifier(), c.Param("task"))
+	if err != nil {
+		return nil, err
+	}
+	out, table := route.TaskOf(task), route.OnTable(c)
+	visible := limitResults(ctx, c, table, out.Results)
+	out.Step, out.LastError = c.Diagnostic(ctx, table, nil, visible, task.Step), route.OptionalText(c.Diagnostic(ctx, table, nil, visible, task.LastError))
+	if visible == catalog.WithoutCounts {
+		out.FilesDeleted, out.FilesKept, out.FilesLeft = 0, 0, 0
+	}
+	return serve.JSON(task.Index, out)
+}
+
+// limitResults removes what the caller's masks and filters hide from the results of a table's maintenance.
+func limitResults(ctx context.Context, c *serve.Call, table authz.Resource, results []management.MaintenanceResult) catalog.Visibility {
+	visible := c.Visibility(ctx, table)
+	for i, r := range results {
+		if visible == catalog.WithoutCounts {
+			results[i] = management.MaintenanceResult{Name: r.Name, Outcome: r.Outcome}
+		}
+		results[i].Message = c.Diagnostic(ctx, table, nil, visible, r.Message)
+	}
+	return visible
 }
 
 // parseMaintenance checks the parts of a warehouse, and returns their stored form.
@@ -71,19 +93,20 @@ func checkEngine(ctx context.Context, c *serve.Call, url *string) error {
 	return c.Authorize(ctx, authz.ActionManageCluster, route.OnCluster(c))
 }
 
-func runsOf(runs []maintenance.TableRun) []management.MaintenanceRun {
+func runsOf(ctx context.Context, c *serve.Call, runs []maintenance.TableRun) []management.MaintenanceRun {
 	out := make([]management.MaintenanceRun, len(runs))
 	for i, r := range runs {
 		out[i] = management.MaintenanceRun{
 			Warehouse: r.Warehouse, Namespace: r.Table.Namespace, Name: r.Table.Name, At: r.At, NextAt: route.OptionalTime(r.Next),
 			Results: append([]management.MaintenanceResult{}, route.ResultsOf(r.Results)...),
 		}
+		limitResults(ctx, c, authz.Resource{Kind: authz.KindTable, Warehouse: r.Warehouse, Namespace: r.Table.Namespace, Name: r.Table.Name}, out[i].Results)
 	}
 	return out
 }
 
 func (a *API) showMaintenance(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	return maintenanceReply(a.Maintenance.Status(ctx, c.Read, nil))
+	return a.maintenanceReply(ctx, c, nil)
 }
 
 // showOwnMaintenance counts and lists only the tables that the caller may maintain, unless it may list all tasks.
@@ -106,17 +129,18 @@ func (a *API) showOwnMaintenance(ctx context.Context, c *serve.Call) (*serve.Rep
 			return may(authz.ActionMaintainTable) && may(authz.ActionLoadTable), nil
 		}
 	}
-	return maintenanceReply(a.Maintenance.Status(ctx, c.Read, only))
+	return a.maintenanceReply(ctx, c, only)
 }
 
-func maintenanceReply(s *maintenance.Status, err error) (*serve.Reply, error) {
+func (a *API) maintenanceReply(ctx context.Context, c *serve.Call, only *maintenance.Selection) (*serve.Reply, error) {
+	s, err := a.Maintenance.Status(ctx, c.Read, only)
 	if err != nil {
 		return nil, err
 	}
 	return serve.JSON(s.Index, management.Maintenance{
 		Paused: route.OptionalText(s.Paused), IntervalSeconds: int64(s.Interval / time.Second), DeleteDelaySeconds: int64(s.DeleteDelay / time.Second),
 		DefaultDelay: !s.FixedDelay, Scheduled: s.Scheduled, Backlog: s.Backlog, Running: s.Running,
-		LastRuns: runsOf(s.Recent), Skipped: runsOf(s.Skipped), SkippedCount: s.SkippedCount,
+		LastRuns: runsOf(ctx, c, s.Recent), Skipped: runsOf(ctx, c, s.Skipped), SkippedCount: s.SkippedCount,
 	})
 }
 

@@ -39,12 +39,15 @@ func rank(f *management.UsageFigures, order string) int64 {
 	return 0
 }
 
-func addTable(f *management.UsageFigures, u *state.TableUsage) {
-	if f.Tables++; u.MeasuredMs == 0 {
+func addTable(f *management.UsageFigures, t *visibleTable) {
+	switch f.Tables++; {
+	case t.filtered():
+		f.Filtered++
+	case t.Figures.MeasuredMs == 0:
 		f.Unmeasured++
-		return
+	default:
+		addSizes(f, t.Figures)
 	}
-	addSizes(f, u)
 }
 
 func addSizes(f *management.UsageFigures, u *state.TableUsage) {
@@ -129,7 +132,7 @@ func (a *API) showUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		addReclaimable(out, warehouse, reclaimable)
 		// The prefixes have the names and sizes of former tables, and no policy can decide about those without a claim.
 		hasUnowned := usage.Unowned.GetFiles() > 0 || usage.Unowned.GetProblem() != ""
-		if hasUnowned && manages && len(visible) == len(usage.Tables) {
+		if hasUnowned && manages && len(visible) == len(usage.Tables) && !slices.ContainsFunc(visible, visibleTable.filtered) {
 			if err := addUnowned(out, usage, may); err != nil {
 				return nil, err
 			}
@@ -164,44 +167,64 @@ func (a *API) usageWarehouses(ctx context.Context, c *serve.Call, below catalog.
 	return names, nil
 }
 
-// visibleTables leaves out the tables that the caller may not load, and those with restrictions: their size reveals hidden rows.
-func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, warehouse string, tables []maintenance.TableUsage) ([]maintenance.TableUsage, error) {
-	visible, byNamespace := tables[:0], c.ByNamespace()
-	for _, t := range tables {
-		var sees bool
+// visibleTable is a table that the caller may load.
+type visibleTable struct {
+	maintenance.TableUsage
+	visibility catalog.Visibility
+	// problem is as much of the last measurement's problem as the caller may see.
+	problem string
+}
+
+// filtered reports whether the table's sizes would reveal hidden rows.
+func (t visibleTable) filtered() bool { return t.visibility == catalog.WithoutCounts }
+
+func (t visibleTable) resource(warehouse string) authz.Resource {
+	return authz.Resource{Kind: authz.KindTable, Warehouse: warehouse, Namespace: t.Name.Namespace, Name: t.Name.Name}
+}
+
+// visibleTables leaves out the tables that the caller may not load.
+func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, warehouse string, tables []maintenance.TableUsage) ([]visibleTable, error) {
+	visible, byNamespace := make([]visibleTable, 0, len(tables)), c.ByNamespace()
+	for _, usage := range tables {
 		var err error
-		table := authz.Resource{Kind: authz.KindTable, Warehouse: warehouse, Namespace: t.Name.Namespace, Name: t.Name.Name}
-		if t.Dropped != nil {
-			if sees = byNamespace.SurelyAllows(table, authz.ActionLoadTable, authz.ActionLoadDropped); !sees {
-				sees, err = may.Sees(t.Dropped.Sighting)
-			}
-		} else if sees = byNamespace.SurelyAllows(table, authz.ActionLoadTable); !sees {
-			// There may be thousands, and the evidence for the warehouse has the policies.
-			var load authz.Ruling
-			if load, err = c.Decide(ctx, authz.ActionLoadTable, table); err == nil {
-				load.Restrictions, err = c.Applying(ctx, table, load.Restrictions)
-			}
-			sees = load.Allowed && len(load.Restrictions) == 0
+		t := visibleTable{TableUsage: usage, visibility: catalog.Whole}
+		table := t.resource(warehouse)
+		switch {
+		case t.Dropped != nil && !byNamespace.SurelyAllows(table, authz.ActionLoadTable, authz.ActionLoadDropped):
+			t.visibility, err = may.Sees(t.Dropped.Sighting)
+		case t.Dropped == nil && !byNamespace.SurelyAllows(table, authz.ActionLoadTable):
+			t.visibility, err = visibilityOf(ctx, c, table)
 		}
 		if err != nil {
 			return nil, err
 		}
-		if sees {
+		if t.visibility != catalog.Invisible {
+			t.problem = c.Diagnostic(ctx, table, t.Dropped, t.visibility, t.Figures.GetProblem())
 			visible = append(visible, t)
 		}
 	}
 	return visible, nil
 }
 
+// visibilityOf keeps no evidence. There may be thousands of tables, and the evidence for the warehouse has the policies.
+func visibilityOf(ctx context.Context, c *serve.Call, table authz.Resource) (catalog.Visibility, error) {
+	load, err := c.Decide(ctx, authz.ActionLoadTable, table)
+	if err != nil || !load.Allowed {
+		return catalog.Invisible, err
+	}
+	set, err := c.Applying(ctx, table, load.Restrictions)
+	return serve.VisibilityUnder(set), err
+}
+
 // addWarehouse adds the tables of a warehouse. depth is the number of levels above the namespaces that are listed.
-func addWarehouse(u *management.Usage, warehouse string, depth int, tables []maintenance.TableUsage) {
+func addWarehouse(u *management.Usage, warehouse string, depth int, tables []visibleTable) {
 	whole, namespaces := management.UsageEntry{Warehouse: warehouse, Path: []string{}}, map[string]int{}
 	u.Tables = slices.Grow(u.Tables, len(tables))
 	for _, t := range tables {
-		entry := management.UsageEntry{Warehouse: warehouse, Path: t.Name.Path(), Dropped: t.Dropped != nil, Unregistered: t.Unregistered, Problem: t.Figures.Problem}
-		addTable(&entry.UsageFigures, t.Figures)
-		addTable(&whole.UsageFigures, t.Figures)
-		addTable(&u.Total, t.Figures)
+		entry := management.UsageEntry{Warehouse: warehouse, Path: t.Name.Path(), Dropped: t.Dropped != nil, Unregistered: t.Unregistered, Problem: t.problem}
+		addTable(&entry.UsageFigures, &t)
+		addTable(&whole.UsageFigures, &t)
+		addTable(&u.Total, &t)
 		u.Tables = append(u.Tables, entry)
 		if len(t.Name.Namespace) == depth {
 			continue
@@ -212,17 +235,21 @@ func addWarehouse(u *management.Usage, warehouse string, depth int, tables []mai
 			namespaces[t.Name.Namespace[depth]] = i
 			u.Namespaces = append(u.Namespaces, management.UsageEntry{Warehouse: warehouse, Path: t.Name.Namespace[:depth+1]})
 		}
-		addTable(&u.Namespaces[i].UsageFigures, t.Figures)
+		addTable(&u.Namespaces[i].UsageFigures, &t)
 	}
 	if depth == 0 {
 		u.Warehouses = append(u.Warehouses, whole)
 	}
 }
 
-func addReclaimable(u *management.Usage, warehouse string, tables []maintenance.TableUsage) {
+func addReclaimable(u *management.Usage, warehouse string, tables []visibleTable) {
 	sum := management.ReclaimableTotal{Warehouse: warehouse}
 	for _, t := range tables {
-		sum.Add(t.Dropped.Bytes)
+		if t.filtered() {
+			sum.Tables, sum.Filtered = sum.Tables+1, sum.Filtered+1
+		} else {
+			sum.Add(t.Dropped.Bytes)
+		}
 	}
 	if sum.Tables > 0 {
 		u.Reclaimable = append(u.Reclaimable, sum)
@@ -238,10 +265,10 @@ func addUnowned(u *management.Usage, usage *maintenance.Usage, may catalog.Permi
 		prefix := management.UnownedPrefix{Location: p.Location, Files: p.Files, Bytes: p.Bytes, Origin: origin.Kind}
 		if origin.Claim != nil {
 			table := catalog.SightingOfClaim(origin.Claim)
-			switch sees, err := may.Sees(table); {
+			switch seen, err := may.Sees(table); {
 			case err != nil:
 				return err
-			case sees:
+			case seen >= catalog.WithoutFiles:
 				prefix.Table = table.Names[0].Path
 			}
 		}

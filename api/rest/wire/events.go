@@ -28,4 +28,6 @@ type Event struct {
 	Summary  string `json:"x-summary,omitempty"`
 	// RowsChanged has the branches that may have other rows under the table's name than before. Maintenance changes none.
 	RowsChanged []string `json:"x-rows-changed"`
+	// Hidden is set if the updates are only an outline.
+	Hidden string `json:"x-hidden,omitempty"`
 }

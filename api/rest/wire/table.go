@@ -127,6 +127,8 @@ type Loaded struct {
 	// Restrictions are the ones that a reader must apply, or nil.
 	Restrictions []byte
 	Labels       Labels
+	// Hidden is set if Metadata is only an outline.
+	Hidden string
 }
 
 // Labels are the labels of a table or view and of its columns.
@@ -162,6 +164,9 @@ func (l *Loaded) Pieces() ([][]byte, error) {
 	}
 	if l.Restrictions != nil {
 		o.raw("read-restrictions", l.Restrictions)
+	}
+	if l.Hidden != "" {
+		o.text("x-hidden", l.Hidden)
 	}
 	if len(l.Labels.Object)+len(l.Labels.Fields) > 0 {
 		labels, err := json.Marshal(l.Labels)

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/cmd/floeberg/tables"
 )
@@ -64,18 +65,31 @@ func (e *export) add(ctx context.Context, c *client.Client, namespace client.Nam
 			if err != nil {
 				return err
 			}
-			switch doc, err := client.Load[struct{}](ctx, c, kind, name); {
+			switch file, err := metadataFile(ctx, c, kind, name); {
 			case client.IsForbidden(err), client.IsNotFound(err):
 				e.Failures = append(e.Failures, fmt.Sprintf("%s is left out: %v", name, err))
 			case err != nil:
 				return fmt.Errorf("%s: %w", name, err)
 			default:
 				_, last := name.Split()
-				e.Entries = append(e.Entries, tables.ExportedEntry{EntryInfo: tables.EntryInfo{Namespace: namespace, Name: last}, Kind: kind, MetadataLocation: doc.MetadataLocation})
+				e.Entries = append(e.Entries, tables.ExportedEntry{EntryInfo: tables.EntryInfo{Namespace: namespace, Name: last}, Kind: kind, MetadataLocation: file})
 			}
 		}
 	}
 	return nil
+}
+
+// metadataFile also works for a table with a mask or filter that the caller may drop, which the caller can't load.
+func metadataFile(ctx context.Context, c *client.Client, kind client.Kind, name client.Name) (string, error) {
+	doc, err := client.Load[struct{}](ctx, c, kind, name)
+	if err == nil {
+		return doc.MetadataLocation, nil
+	}
+	var origin management.ImportState
+	if client.IsForbidden(err) && c.Origin(ctx, kind, name, &origin) == nil {
+		return origin.MetadataLocation, nil
+	}
+	return "", err
 }
 
 func (e *export) writeCSV(w io.Writer) error {

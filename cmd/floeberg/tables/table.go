@@ -3,6 +3,7 @@
 package tables
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
@@ -37,7 +39,7 @@ func writeTableInfo(w io.Writer, name client.Name, t *shownTable) error {
 		{"table", name.String()},
 		{"uuid", t.UUID},
 		{"location", t.Location},
-		{"metadata", t.MetadataLocation},
+		{"metadata", cmp.Or(t.MetadataLocation, hiddenText)},
 		{"format version", strconv.Itoa(t.FormatVersion)},
 		{"updated", cli.TimeText(t.UpdatedAt)},
 		{"rows", t.rowsText},
@@ -46,6 +48,9 @@ func writeTableInfo(w io.Writer, name client.Name, t *shownTable) error {
 		{"sorted by", sortText(t.SortOrder)},
 		{"snapshots", strconv.Itoa(t.SnapshotCount)},
 		{"current snapshot", current},
+	}
+	if t.Hidden != "" {
+		fields = append(fields, cli.Field{"restricted", management.HiddenText(t.Hidden)})
 	}
 	if t.Erasure != nil {
 		fields = append(fields, cli.Field{"erasure", t.Erasure.Summary()})

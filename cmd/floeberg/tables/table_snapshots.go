@@ -58,6 +58,9 @@ func tableSnapshotsCommand(connect cli.Connect) *cobra.Command {
 		for i := range all {
 			s := &all[i]
 			list[i] = snapshotInfo{s.ID, s.ParentID, s.CreatedAt(), s.Summary.Operation, append([]string{}, refs[s.ID]...), totalsOf(&s.Summary)}
+			if table.Hidden == management.HiddenCounts {
+				list[i].totals = hiddenTotals
+			}
 		}
 		return r.Print(list, func(w io.Writer) error {
 			return cli.WriteTable(w, []string{"SNAPSHOT", "TIME", "OPERATION", "ROWS", "SIZE", "REFS"}, cli.RowsOf(list, func(s *snapshotInfo) []string {
@@ -75,7 +78,7 @@ func newestSnapshots(ctx context.Context, r *cli.Remote, name client.Name, limit
 			return newest, total, nil
 		}
 	}
-	// A load also works with an older node, at an earlier moment, and with read restrictions.
+	// A load also works with an older node, and at an earlier point in time.
 	newest, err = r.History(ctx, name, 0)
 	if total = len(newest); limit > 0 {
 		newest = newest[:min(limit, uint(total))]

@@ -40,6 +40,11 @@ func totalsOf(s *client.Summary) totals {
 	return t
 }
 
+// hiddenText stands for what a mask or filter hides.
+const hiddenText = "hidden"
+
+var hiddenTotals = totals{rowsText: hiddenText, sizeText: hiddenText}
+
 // currentTotals returns the totals in the summary of a table's current snapshot, which is nil if there is none.
 func currentTotals(summary map[string]string) totals {
 	if summary == nil {
@@ -62,7 +67,9 @@ func loadShownTable(c *client.Client, ctx context.Context, name client.Name) (*s
 		return nil, err
 	}
 	shown := &shownTable{Table: t, totals: currentTotals(nil)}
-	if t.CurrentSnapshot != nil {
+	if t.Hidden == management.HiddenCounts {
+		shown.totals = hiddenTotals
+	} else if t.CurrentSnapshot != nil {
 		shown.totals = currentTotals(t.CurrentSnapshot.Summary)
 	}
 	effective, err := effectiveProperties(ctx, c, name)
@@ -76,7 +83,7 @@ type listedTable struct {
 	totals
 }
 
-// printTables prints tables with their totals. The node has none for a table that the caller may not read in full.
+// printTables prints tables with their totals.
 func printTables(ctx context.Context, r *cli.Remote, names []client.Name) error {
 	list := make([]listedTable, len(names))
 	byNamespace, namespaces := map[string]map[string]*listedTable{}, map[string]client.Name{}
@@ -114,7 +121,11 @@ func addTotals(ctx context.Context, r *cli.Remote, namespace client.Name, tables
 			return err
 		}
 		for _, found := range page.Entries {
-			if t := tables[found.Name]; t != nil && !found.Restricted {
+			switch t := tables[found.Name]; {
+			case t == nil:
+			case found.CountsHidden():
+				t.totals = hiddenTotals
+			default:
 				t.totals = currentTotals(found.Counts)
 			}
 		}

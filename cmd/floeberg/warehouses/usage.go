@@ -197,6 +197,8 @@ func figureCells(f *management.UsageFigures) []string {
 	switch {
 	case f.Tables == 0 && f.Files == 0:
 		return []string{"-", "-", "-", "-", "-", "no tables"}
+	case f.MeasuredAt == nil && f.Filtered == f.Tables:
+		return []string{"-", "-", "-", "-", "-", "hidden by a row filter"}
 	case f.MeasuredAt == nil:
 		return []string{"-", "-", "-", "-", "-", "never"}
 	}
@@ -243,6 +245,9 @@ func usageNotes(at usageScope, u *management.Usage) (notes []string) {
 			notes = append(notes, fmt.Sprintf("Only the last append of %s holds %s, because streaming readers continue from it. If the table has none, run this in Spark, "+
 				"and the next maintenance expires it: %s", name, cli.SizeText(t.ForReadersBytes), management.ReleaseStatement(t.Path)))
 		}
+	}
+	if u.Total.Filtered > 0 {
+		notes = append(notes, fmt.Sprintf("The sizes lack %d of %s, because a row filter hides them from you.", u.Total.Filtered, cli.Counted(u.Total.Tables, "table")))
 	}
 	switch {
 	case u.Measuring:

@@ -1,0 +1,69 @@
+package serve
+
+import (
+	"context"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/restriction"
+	"github.com/floeberg/floeberg/internal/catalog"
+)
+
+// VisibilityUnder returns how much of a table the restrictions that apply to it leave visible.
+func VisibilityUnder(set restriction.Set) catalog.Visibility {
+	switch {
+	case len(set) == 0:
+		return catalog.Whole
+	case set.HidesRows():
+		return catalog.WithoutCounts
+	}
+	return catalog.WithoutFiles
+}
+
+// Visibility returns how much the caller may see of a table that it may load. It records nothing in the audit log.
+func (c *Call) Visibility(ctx context.Context, table authz.Resource) catalog.Visibility {
+	set, _, err := c.restrictions(ctx, table)
+	if err != nil {
+		return catalog.WithoutCounts
+	}
+	return VisibilityUnder(set)
+}
+
+// ReadingOrOutline is Reading for a response that may have a table's outline instead of its metadata, if the client accepts
+// that. Engines don't, because they would take the outline for the table. A change also needs authz.OpOperate.
+func (c *Call) ReadingOrOutline(ctx context.Context, table authz.Resource) (Reading, error) {
+	if c.Request.Header.Get(management.OutlineHeader) == "true" {
+		if v := c.Visibility(ctx, table); v != catalog.Whole && (!c.Route.Change || c.operates(ctx, table, nil)) {
+			return Reading{outline: v}, nil
+		}
+	}
+	return c.Reading(ctx, table)
+}
+
+// Outline reports whether the response must have the table's outline and no access to files, and how much it may show.
+func (r Reading) Outline() (catalog.Visibility, bool) {
+	return r.outline, r.outline != catalog.Invisible
+}
+
+// AuthorizeFileNames returns an error unless a response may name a table's files, as a verification does.
+func (c *Call) AuthorizeFileNames(ctx context.Context, table authz.Resource) error {
+	if c.Visibility(ctx, table) == catalog.Whole || c.operates(ctx, table, nil) {
+		return nil
+	}
+	_, err := c.Reading(ctx, table)
+	return err
+}
+
+// Diagnostic returns a message about a table, or a substitute if it may have a path or a count that is hidden from the caller.
+// Dropped is nil for a table in the catalog.
+func (c *Call) Diagnostic(ctx context.Context, table authz.Resource, dropped *catalog.Dropped, v catalog.Visibility, text string) string {
+	if text == "" || v == catalog.Whole || v == catalog.WithoutFiles && !strings.Contains(text, "/") || c.operates(ctx, table, dropped) {
+		return text
+	}
+	return "a mask or filter hides the details from you"
+}
+
+func (c *Call) operates(ctx context.Context, table authz.Resource, dropped *catalog.Dropped) bool {
+	return authz.OpOperate.On(table).Check(checker{ctx: ctx, call: c, past: sightingOf(dropped)}) == nil
+}
