@@ -1,9 +1,16 @@
 package ui_test
 
 import (
+	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
+	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/floeberg/floeberg/api/management"
 )
 
 func TestOwnerManagesMasksAndFilters(t *testing.T) {
@@ -30,4 +37,37 @@ func TestOwnerManagesMasksAndFilters(t *testing.T) {
 		}
 		wantWords(t, n.open("olga", masks), "No masks or row filters")
 	}
+}
+
+func TestMaskForEveryoneLeavesAnOwnersPagesAlone(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	n.grant("own", "key:olga", "sales")
+	n.grant("read", "key:ann", "sales")
+	pages := strings.Fields(n.crawl("olga"))
+	// The rest of a page may differ in time, and by what a mask hides or explains.
+	varying := regexp.MustCompile(`(?s)<time.*?</time>|<dt>Metadata file</dt>.*?</dd>|<p class="hint">Restricted:.*?</p>|<span[^>]*>only some rows or columns</span>|\s+`)
+	show := func(path string) string {
+		w := n.open("olga", path)
+		return fmt.Sprint(w.Code, varying.ReplaceAllString(w.Body.String(), ""))
+	}
+	without := map[string]string{}
+	for _, path := range pages {
+		without[path] = show(path)
+	}
+	n.send("/management/v1/warehouses/default/restrictions", management.ChangeRestriction{Type: management.TypeMask, Path: []string{"sales"}, Column: "id"})
+	for _, path := range pages {
+		if regexp.MustCompile(`tab=(preview|access)|/restrictions|/access`).MatchString(path) {
+			continue // These show rows, or the mask itself.
+		}
+		if diff := cmp.Diff(without[path], show(path)); diff != "" {
+			t.Errorf("%s: %s", path, diff)
+		}
+	}
+	for _, path := range pages {
+		if w := n.open("ann", path); strings.Contains(w.Body.String(), "metadata.json") && !strings.Contains(path, "/view") && !strings.Contains(path, "/register") {
+			t.Errorf("%s shows a metadata file to a restricted reader", path)
+		}
+	}
+	wantWords(t, n.open("ann", "/ui/catalog/table?in=sales&in=eu&in=orders&warehouse=default"), "a mask hides", "Columns", "data")
 }

@@ -22,7 +22,7 @@ func TestErasureHidesBlockerFromRestrictedReaders(t *testing.T) {
 	apitest.Ask{Method: "POST", Path: "/v1/default/namespaces/a/tables", Body: people}.Want(t, h, 200)
 	s.PutPolicies("", partlyOpen)
 	s.GiveKey("analyst", "analyst")
-	for as, want := range map[string]string{"": "blocked: the property gc.enabled", "analyst": "blocked: the reason is shown only"} {
+	for as, want := range map[string]string{"": "blocked: the property gc.enabled", "analyst": "blocked: a mask or filter hides the details"} {
 		ask := apitest.Ask{Method: "GET", Path: "/management/v1/warehouses/default/namespaces/a/tables/t/properties", As: as, Header: http.Header{serve.CapabilitiesHeader: {"read-restrictions"}}}
 		if got := apitest.Decode[management.EffectiveProperties](t, ask.Want(t, h, 200)).Erasure.Summary(); !strings.Contains(got, want) {
 			t.Errorf("%q is shown %q, want %q", as, got, want)

@@ -61,7 +61,7 @@ func TestOverviews(t *testing.T) {
 
 	// The number of all rows is not for a principal that may read only some.
 	s.PutPolicies("", `@row_filter("{\"type\":\"eq\",\"term\":\"x\",\"value\":1}") `+readers)
-	if e := list("").Entries[1]; !e.Restricted || e.Counts != nil || e.UpdatedAt != nil || mayLoad("t") {
+	if e := list("").Entries[1]; !e.Restricted || !e.Filtered || e.Counts != nil || e.UpdatedAt == nil || !mayLoad("t") {
 		t.Errorf("a restricted table is listed as %+v, and may be loaded: %t", e, mayLoad("t"))
 	}
 }

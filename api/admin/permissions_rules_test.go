@@ -5,28 +5,37 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Each request is refused under a mask of the object's column, and succeeds under a mask of another column.
+// Each request is refused under a mask that the caller may not drop, and succeeds under a mask of another column. It also succeeds
+// if she may drop the mask, unless it returns the table's metadata.
 func TestRulesCannotBeLifted(t *testing.T) {
 	t.Parallel()
+	const table = "GET " + warehouses + "/default/namespaces/a/tables/t"
 	for name, tc := range map[string]struct{ before, request string }{
 		"load":               {"", "GET /v1/namespaces/a/tables/t"},
+		"load credentials":   {"", "GET /v1/namespaces/a/tables/t/credentials"},
 		"load the past":      {moveT, "GET /v1/default@$START/namespaces/a/tables/t"},
 		"load before a drop": {dropT, "GET /v1/default@$START/namespaces/a/tables/t"},
-		"snapshots":          {"", "GET " + warehouses + "/default/namespaces/a/tables/t/snapshots"},
-		"history":            {"", "GET " + warehouses + "/default/namespaces/a/tables/t/history"},
+		"verify":             {"", table + "/verify"},
+		"directories":        {"", table + "/folders"},
+		"origin":             {"", table + "/origin"},
+		"reports":            {"", table + "/reports"},
 		"commit":             {"", commitT},
 		"transaction":        {"", inTransaction("t", setKey)},
 		"overwrite":          {commitT, inA + `/register {"name":"t","metadata-location":"$TABLE","overwrite":true}`},
+		"register":           {dropT, inA + `/register {"name":"x","metadata-location":"$TABLE"}`},
 		"unregister":         {"", inA + "/tables/t/unregister"},
 		"rename table":       {"", moveT},
 		"drop table":         {"", dropT},
 		"purge dropped":      {dropT, manage + `/purge {"path":["a","t"]}`},
 		"purge by id":        {dropT, manage + `/purge {"path":["a","t"],"id":"$UUID"}`},
+		"undrop table":       {dropT, manage + `/undrop {"kind":"table","path":["a","t"]}`},
 		"undrop table as":    {dropT, undropTAs},
 		"undo commit":        {commitT, undoA},
+		"undo drop table":    {dropT, undoA},
 		"undo rename table":  {moveT, undoA},
 		"replace view":       {"", replaceV},
 		"rename view":        {"", moveV},
@@ -34,24 +43,34 @@ func TestRulesCannotBeLifted(t *testing.T) {
 		"undrop view as":     {dropV, undropVAs},
 		"undo rename view":   {moveV, undoA},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			o := newOperationsTest(t)
-			o.PutPolicies("", permitAll+withholding("DecideForUsers")[0])
-			if tc.before != "" {
-				o.must("admin", tc.before)
-			}
-			ask := o.ask("ann", tc.request)
-			ask.Header = nil
-			o.PutRules("a", &state.Rule{Column: "X", Mask: "replace-with-null"})
-			if w := ask.Of(o.h); w.Code != http.StatusForbidden && w.Code != http.StatusNotFound && !strings.Contains(w.Body.String(), "Nothing was undone") {
-				t.Fatalf("with the mask: %d %s", w.Code, w.Body)
-			}
-			o.PutRules("a", &state.Rule{Column: "other", Mask: "replace-with-null"})
-			if w := ask.Of(o.h); w.Code >= 300 {
-				t.Fatalf("with the mask of another column: %d %s", w.Code, w.Body)
-			}
-		})
+		for _, allowedBy := range []string{"another column", "owning"} {
+			t.Run(name+" by "+allowedBy, func(t *testing.T) {
+				t.Parallel()
+				o := newOperationsTest(t)
+				// She owns all but the namespace that the mask is on.
+				owner := permitAll + withholding("DecideForUsers")[0]
+				o.PutPolicies("", owner+withholding("ManageGrants Namespace a")[0])
+				if tc.before != "" {
+					o.must("admin", tc.before)
+				}
+				ask, loads := o.ask("ann", tc.request), strings.HasPrefix(name, "load")
+				if ask.Header = nil; !loads {
+					ask.Header = http.Header{management.OutlineHeader: {"true"}}
+				}
+				o.PutRules("a", &state.Rule{Column: "X", Mask: "replace-with-null"})
+				if w := ask.Of(o.h); w.Code != http.StatusForbidden && w.Code != http.StatusNotFound && !strings.Contains(w.Body.String(), "Nothing was undone") {
+					t.Fatalf("with the mask: %d %s", w.Code, w.Body)
+				}
+				if allowedBy == "owning" {
+					o.PutPolicies("", owner)
+				} else {
+					o.PutRules("a", &state.Rule{Column: "other", Mask: "replace-with-null"})
+				}
+				if w, refused := ask.Of(o.h), loads && allowedBy == "owning"; (w.Code >= 300) != refused {
+					t.Fatalf("%d %s", w.Code, w.Body)
+				}
+			})
+		}
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 
 const usage = "/management/v1/usage"
 
-func TestUsageHasOnlyTablesThatMayBeReadInFull(t *testing.T) {
+func TestUsageCountsFilteredTablesWithoutSizes(t *testing.T) {
 	t.Parallel()
 	s, h := newNode(t)
 	for _, name := range []string{"hidden", "masked", "t"} {
@@ -24,8 +24,8 @@ func TestUsageHasOnlyTablesThatMayBeReadInFull(t *testing.T) {
 		permit (principal, action == Floeberg::Action::"LoadTable", resource) when { resource.name == "masked" };`)
 	for query, namespace := range map[string]string{"": "a", "?warehouse=default": "a", "?warehouse=default&namespace=a": "a/b.c"} {
 		u := apitest.Decode[management.Usage](t, apitest.Ask{Method: "GET", Path: usage + query, As: "reader"}.Want(t, h, 200))
-		if u.Total != (management.UsageFigures{Tables: 1, Unmeasured: 1}) || len(u.Tables) != 1 || u.Tables[0].Path[2] != "t" ||
-			len(u.Namespaces) != 1 || strings.Join(u.Namespaces[0].Path, "/") != namespace || u.Namespaces[0].Tables != 1 {
+		if u.Total != (management.UsageFigures{Tables: 2, Unmeasured: 1, Filtered: 1}) || len(u.Tables) != 2 || u.Tables[0].Filtered != 1 || u.Tables[1].Path[2] != "t" ||
+			len(u.Namespaces) != 1 || strings.Join(u.Namespaces[0].Path, "/") != namespace || u.Namespaces[0].Tables != 2 {
 			t.Errorf("%q: %+v", query, u)
 		}
 	}

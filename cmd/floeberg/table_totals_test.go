@@ -64,7 +64,7 @@ func TestRowsAndSizeOfTables(t *testing.T) {
 	n.asJSON(t, &key, "key", "create", "reader", "--group", "reader")
 	n.run(t, exitDone, "policy", "update", policies, "-y")
 	for line, want := range map[string]string{
-		"table list": "a.positions - -", "table list -o json": `"size_bytes": null`,
+		"table list": "a.positions hidden hidden", "table list -o json": `"size_bytes": null`,
 		"table show a.positions": "", "table snapshots a.positions": "", "table show a.keys": "", "table snapshots a.keys": "",
 	} {
 		_, stdout, stderr := command(t, append(strings.Fields(line), "--addr", n.url, "--key", key.Key)...)

@@ -77,9 +77,10 @@ func (m *grantsModel) level(holders []string, name string) (level int) {
 	return level
 }
 
-func (m *grantsModel) restricted(holders []string, name string) bool {
-	return slices.ContainsFunc(m.restrictions, func(r heldRestriction) bool {
-		return r.column != "absent" && isWithin(name, r.name) && slices.Contains(holders, r.holder) != r.except
+// restricting returns the restrictions that a principal has on a table or view.
+func (m *grantsModel) restricting(holders []string, name string) []heldRestriction {
+	return slices.DeleteFunc(slices.Clone(m.restrictions), func(r heldRestriction) bool {
+		return r.column == "absent" || !isWithin(name, r.name) || slices.Contains(holders, r.holder) == r.except
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -140,10 +141,14 @@ func (r *grantsRun) may(p grantee, level int, name string) bool {
 	return p.holders == nil || r.model.level(p.holders, name) >= level
 }
 
-// mayRemove reports whether a principal may drop or rename an entry. A restriction on a view does not stop an admin, who reassigns views.
+// operates reports whether a principal may drop all restrictions that it has on an entry.
+func (r *grantsRun) operates(p grantee, name string) bool {
+	return !slices.ContainsFunc(r.model.restricting(p.holders, name), func(one heldRestriction) bool { return !r.may(p, mayOwn, one.name) })
+}
+
+// mayRemove reports whether a principal may drop or rename an entry.
 func (r *grantsRun) mayRemove(p grantee, name string) bool {
-	exempt := p.holders == nil && r.model.entries[name] == "views"
-	return r.may(p, mayWrite, name) && (exempt || !r.model.restricted(p.holders, name))
+	return r.may(p, mayWrite, name) && r.operates(p, name)
 }
 
 // change sends a change to a random node, and reports whether it was made.
@@ -169,7 +174,45 @@ func (r *grantsRun) create(p grantee, name, kind string) {
 	}
 	if r.change(p, r.may(p, mayWrite, parent), "create", "POST", pathOfNamespace(parent)+"/"+kind, body) {
 		r.model.entries[name] = kind
+		if kind == "tables" {
+			r.addRows(name)
+		}
 	}
+}
+
+// addRows gives a table a snapshot with a count and a partition value, if the admin has no restriction on it.
+func (r *grantsRun) addRows(name string) {
+	snapshot := client.Object{
+		"snapshot-id": 1, "sequence-number": 1, "timestamp-ms": time.Now().UnixMilli(),
+		"summary": client.Object{"operation": "append", "added-records": rowCount, "total-records": rowCount, "partitions.data=SECRET": "added-records=1"},
+	}
+	if len(r.model.restricting(nil, name)) == 0 {
+		var loaded struct{ Metadata struct{ Location string } }
+		r.ask(grantsAdmin, 0, true, "GET", r.pathOfEntry(name), nil, &loaded)
+		snapshot["manifest-list"] = loaded.Metadata.Location + "/metadata/snap.avro"
+		updates := []client.Object{{"action": "add-snapshot", "snapshot": snapshot}, client.SetRef("main", 1)}
+		r.ask(grantsAdmin, 0, true, "POST", r.pathOfEntry(name), client.Object{"requirements": []client.Object{}, "updates": updates}, nil)
+	}
+}
+
+const rowCount = "987654321987"
+
+// checkOutline checks that a restricted reader learns of a table, but gets no value, file or credential, and under a filter no count.
+func (r *grantsRun) checkOutline(p grantee, node int, name string) {
+	hidden := []string{"SECRET", ".avro", "metadata.json", "s3.access-key-id"}
+	if slices.ContainsFunc(r.model.restricting(p.holders, name), func(one heldRestriction) bool { return one.kind == "filter" }) {
+		hidden = append(hidden, rowCount)
+	}
+	managed := "/management/v1/warehouses/default" + strings.TrimPrefix(r.pathOfEntry(name), "/v1/default")
+	c := r.cluster.At(node).With(func(o *client.Options) { o.Token = p.key })
+	for _, path := range []string{r.pathOfEntry(name), managed + "/snapshots", managed + "/history", managed + "/properties"} {
+		res, err := c.Do(r.t.Context(), client.Request{Method: "GET", Path: path, Header: http.Header{"Floeberg-Outline": {"true"}}})
+		if err != nil || res.Status != http.StatusOK || slices.ContainsFunc(hidden, func(text string) bool { return strings.Contains(string(res.Body), text) }) {
+			r.fatalf("%s on node %d: %s must succeed without %q: %v %s", p.name, node, path, hidden, err, res)
+		}
+	}
+	r.ask(p, node, r.operates(p, name), "GET", managed+"/origin", nil, nil)
+	r.ask(p, node, false, "GET", managed+"/rows", nil, nil)
 }
 
 func (r *grantsRun) changeGrant(p grantee, g heldGrant, kind, route string) bool {
@@ -311,8 +354,9 @@ func (r *grantsRun) checkLoad(p grantee, node int, name string) {
 		Config   map[string]string
 	}
 	reads, denial := r.may(p, mayRead, name), "hidden table"
-	if reads && r.model.entries[name] == "tables" && r.model.restricted(p.holders, name) {
+	if reads && r.model.entries[name] == "tables" && len(r.model.restricting(p.holders, name)) > 0 {
 		reads, denial = false, "restricted table"
+		r.checkOutline(p, node, name)
 	}
 	r.ask(p, node, reads, "GET", r.pathOfEntry(name), nil, &loaded)
 	if r.model.entries[name] == "views" {
