@@ -147,14 +147,13 @@ func TestShortcutsShowWhatTheFullDecisionShows(t *testing.T) {
 		l.do(200, "POST", ownPath+"/grants/revoke", grant)
 	}
 	l.do(200, "POST", ownPath+"/grants", teamGrant("own", ""))
-	unmasked := l.doAs("ann", 200, "GET", usagePath, nil).Body.Len()
 	for _, name := range []string{"n", "n.sub", "m.pii_gone"} {
-		mask := management.ChangeRestriction{Type: "mask", Path: levels(name), Column: "a", For: []string{"group:other"}}
-		l.do(200, "POST", ownPath+"/restrictions", mask)
-		if compare(mask); l.doAs("ann", 200, "GET", usagePath, nil).Body.Len() >= unmasked {
-			t.Errorf("the mask on %s hides no table", name)
+		filter := management.ChangeRestriction{Type: "filter", Path: levels(name), Column: "a", In: []string{"1"}, For: []string{"group:other"}}
+		l.do(200, "POST", ownPath+"/restrictions", filter)
+		if compare(filter); !strings.Contains(l.doAs("ann", 200, "GET", usagePath, nil).Body.String(), `"filtered"`) {
+			t.Errorf("the filter on %s hides no size", name)
 		}
-		l.do(200, "POST", ownPath+"/restrictions/drop", mask)
+		l.do(200, "POST", ownPath+"/restrictions/drop", filter)
 	}
 }
 

@@ -46,7 +46,7 @@ func TestMaskForEveryoneLeavesAnOwnersPagesAlone(t *testing.T) {
 	n.grant("read", "key:ann", "sales")
 	pages := strings.Fields(n.crawl("olga"))
 	// The rest of a page may differ in time, and by what a mask hides or explains.
-	varying := regexp.MustCompile(`(?s)<time.*?</time>|<dt>Metadata file</dt>.*?</dd>|<p class="hint">Restricted:.*?</p>|<span[^>]*>only some rows or columns</span>|\s+`)
+	varying := regexp.MustCompile(`(?s)<time.*?</time>|<dt>Metadata file</dt>.*?</dd>|<p class="hint">Restricted:.*?</p>|<span[^>]*>only some rows or columns</span>|name="revision" value="\d+"|\s+`)
 	show := func(path string) string {
 		w := n.open("olga", path)
 		return fmt.Sprint(w.Code, varying.ReplaceAllString(w.Body.String(), ""))

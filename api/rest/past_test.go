@@ -140,8 +140,8 @@ func TestRestrictionsOfBothNamesApplyToThePast(t *testing.T) {
 	if got, want := restrictionsOf(t, load.want(t, h, 200)), `{"required-column-projections":`+noSSN+`,"required-row-filter":`+onlyEU+`}`; got != want {
 		t.Errorf("told %s, want %s", got, want)
 	}
-	if w := (ask{method: "POST", path: prefix + "/events", as: "analyst", body: `{}`}).want(t, h, 200); !strings.Contains(w.Body.String(), `"events":[]`) {
-		t.Errorf("the feed has a restricted table: %s", w.Body)
+	if w := (ask{method: "POST", path: prefix + "/events", as: "analyst", body: `{}`}).want(t, h, 200); !strings.Contains(w.Body.String(), `"x-hidden":"counts"`) {
+		t.Errorf("the feed lacks the table, or the filter of its old name: %s", w.Body)
 	}
 	policies("later_column")
 	load.want(t, h, 403)

@@ -35,12 +35,12 @@ func serveWithSecrets(t *testing.T) (n *served, start string) {
 func TestMaskForEveryoneLeavesAnAdminsCommandsAlone(t *testing.T) {
 	t.Parallel()
 	n, start := serveWithSecrets(t)
-	valuesAndFiles := regexp.MustCompile(`(?m)^(metadata |restricted |.*SECRET).*\n`)
+	valuesAndFiles := regexp.MustCompile(`(?m)^(metadata |restricted |.*SECRET|.*--unchanged-since).*\n`)
 	results := func() map[string]string {
 		all := map[string]string{}
 		for _, line := range []string{
 			"table list", "table list --dropped", "table show a.t", "table snapshots a.t", "table snapshots a.t --limit 0", "table history a.t",
-			"table properties a.t", "table folders a.t", "table reports a.t", "table verify --all", "table wait a.t --since 10m --for 5s",
+			"table folders a.t", "table reports a.t", "table verify --all", "table wait a.t --since 10m --for 5s",
 			"table show a.t --warehouse default@" + start, "table maintain a.t --adopt --dry-run", "search email", "usage", "export", "events --since 10m",
 			"undo a --to " + start + " --dry-run", "reclaim --older-than 0s --dry-run",
 		} {
@@ -59,7 +59,7 @@ func TestMaskForEveryoneLeavesAnAdminsCommandsAlone(t *testing.T) {
 	}
 	n.says(t, exitFailed, "table head a.t", "mask of column id")
 	for _, line := range []string{
-		"table undrop a.gone", "table properties a.gone k=v", "table rename a.gone a.back", "table rebuild a.back", "undo a.t --to " + start + " --yes",
+		"table undrop a.gone", "table update a.gone --property k=v", "table rename a.gone a.back", "table rebuild a.back", "undo a.t --to " + start + " --yes",
 	} {
 		n.says(t, exitDone, line)
 	}
@@ -87,10 +87,10 @@ func TestRestrictedUsersSeeTheOutline(t *testing.T) {
 			}
 			for line, want := range map[string]string{
 				"table list": rows, "table show a.t": "email", "table snapshots a.t": rows, "table snapshots a.t --limit 0": rows, "table history a.t": "append",
-				"table properties a.t": "people", "table wait a.t --since 10m --for 5s": "a.t", "events --since 10m": "append", "search email": "a.t", "usage": "a.t",
+				"table show a.t -o json": "people", "table wait a.t --since 10m --for 5s": "a.t", "events --since 10m": "append", "search email": "a.t", "usage": "a.t",
 				"table show a.t --warehouse default@" + start: "email", "undo a.t --to " + start + " --dry-run": "restricts",
 				"table verify a.t": "restricts", "table folders a.t": "restricts", "table head a.t": "restricts", "export": "restricts",
-				"table properties a.t k=v": "restricts", "table unregister a.t --yes": "restricts", "undo a.t --to " + start + " --yes": "restricts",
+				"table update a.t --property k=v": "restricts", "table unregister a.t --yes": "restricts", "undo a.t --to " + start + " --yes": "restricts",
 			} {
 				for _, output := range [][]string{nil, {"-o", "json"}} {
 					_, stdout, stderr := command(t, slices.Concat(strings.Fields(line), output, []string{"--addr", n.url, "--key", key.Key})...)
