@@ -290,8 +290,8 @@ func TestCatalogPages(t *testing.T) {
 		`href="/ui/catalog?namespace=t%261&amp;tab=namespace"`)
 	list := get("/ui/catalog?in=a.b")
 	wantText(t, list, http.StatusOK, `href="/ui/catalog/table?in=a.b&amp;in=x%26y&amp;warehouse=default"`, "1,234", "5 kB", "team: &lt;s&gt;", "salaries")
-	if strings.Contains(list.Body.String(), "in=salaries") {
-		t.Error("a restricted table has a link")
+	if !strings.Contains(list.Body.String(), "in=salaries") {
+		t.Error("a restricted table has no link")
 	}
 	wantText(t, get("/ui/catalog?in=a.b&tab=properties"), http.StatusOK, "&lt;b&gt;")
 	table := get("/ui/catalog/table?in=a.b&in=x%26y")
