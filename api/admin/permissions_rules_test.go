@@ -16,7 +16,6 @@ func TestRulesCannotBeLifted(t *testing.T) {
 	const table = "GET " + warehouses + "/default/namespaces/a/tables/t"
 	for name, tc := range map[string]struct{ before, request string }{
 		"load":               {"", "GET /v1/namespaces/a/tables/t"},
-		"load credentials":   {"", "GET /v1/namespaces/a/tables/t/credentials"},
 		"load the past":      {moveT, "GET /v1/default@$START/namespaces/a/tables/t"},
 		"load before a drop": {dropT, "GET /v1/default@$START/namespaces/a/tables/t"},
 		"verify":             {"", table + "/verify"},

@@ -59,7 +59,7 @@ func TestMaskForEveryoneLeavesAnAdminsCommandsAlone(t *testing.T) {
 	}
 	n.says(t, exitFailed, "table head a.t", "mask of column id")
 	for _, line := range []string{
-		"table undrop a.gone", "table update a.gone --property k=v", "table rename a.gone a.back", "table rebuild a.back", "undo a.t --to " + start + " --yes",
+		"table undrop a.gone", "table update a.gone --property k=v", "table rename a.gone a.back", "table rebuild a.back --yes", "undo a.t --to " + start + " --yes",
 	} {
 		n.says(t, exitDone, line)
 	}
