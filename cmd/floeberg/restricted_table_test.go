@@ -35,7 +35,7 @@ func serveWithSecrets(t *testing.T) (n *served, start string) {
 func TestMaskForEveryoneLeavesAnAdminsCommandsAlone(t *testing.T) {
 	t.Parallel()
 	n, start := serveWithSecrets(t)
-	valuesAndFiles := regexp.MustCompile(`(?m)^(metadata |restricted |.*SECRET|.*--unchanged-since).*\n`)
+	valuesAndFiles := regexp.MustCompile(`(?m)^(metadata |restricted |.*SECRET|.*--unchanged-since|waiting|running).*\n`)
 	results := func() map[string]string {
 		all := map[string]string{}
 		for _, line := range []string{
