@@ -17,7 +17,7 @@ type Forecast struct {
 
 	Tables     int        `json:"tables"`
 	Unmeasured int        `json:"unmeasured" doc:"Tables without a forecast. The sums lack them."`
-	Hidden     int        `json:"hidden" doc:"Tables that the caller may not read in full. The sums lack them."`
+	Hidden     int        `json:"hidden" doc:"Tables that the caller may not load, or has a row filter on. The sums lack them."`
 	MeasuredAt *time.Time `json:"measured_at" doc:"The time of the oldest figure. Null if there is none."`
 	Measuring  bool       `json:"measuring" doc:"True while the warehouse has an unfinished measurement."`
 

@@ -30,7 +30,7 @@ var (
 	OpShowUsage = declare[None, Usage](Declaration{
 		ID: "showUsage", Tag: "maintenance", Method: http.MethodGet, Path: pathRoot + "/usage", Permission: "GetConfig",
 		Summary:     "Show the storage by warehouse, namespace and table",
-		Description: "The figures are those of each table's last measurement. They cover only the tables that the caller may read in full.",
+		Description: "The figures are those of each table's last measurement. They cover only the tables that the caller may load, and lack the sizes that a row filter hides.",
 		Query: []Parameter{
 			{Name: "warehouse", Description: "Only this warehouse. Default all."},
 			{Name: "namespace", Description: "Only the tables below this namespace, with its levels separated by `%1F`. It needs a warehouse."},

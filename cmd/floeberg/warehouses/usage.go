@@ -33,7 +33,7 @@ func UsageCommand() *cobra.Command {
   UNREFERENCED  all other files, also those of tables that were dropped without a purge
 
 A worker measures a table after its maintenance, and with --refresh, also if maintenance is off.
-You see only the tables that you may read in full. If you may read all of them and manage the
+You see only the tables that you may load. If you may read all of them and manage the
 warehouse, you also see the prefixes below its root outside of its tables, with the dropped or
 unregistered table behind each. --refresh without NAMESPACE finds them, and deletes no file.`)
 	cmd.Args = cli.AtMostOneArg
