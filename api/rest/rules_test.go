@@ -111,6 +111,33 @@ func TestRulesGuardTheFilesThatATableLeaves(t *testing.T) {
 	}
 }
 
+func TestRestrictedWriterCreatesNothingThatItCannotUse(t *testing.T) {
+	t.Parallel()
+	s, h, _ := maskedSite(t)
+	elsewhere := ask{method: "POST", path: "/v1/default/namespaces/b/tables", body: `{"name":"t","schema":` + oneColumn + `}`}
+	file := *apitest.Decode[loaded](t, elsewhere.want(t, h, 200)).MetadataLocation
+	ask{method: "POST", path: "/v1/default/namespaces/b/tables/t/unregister"}.want(t, h, 200)
+	version := `{"version-id":1,"schema-id":0,"timestamp-ms":1,"summary":{},"default-namespace":["a"],"representations":[{"type":"sql","sql":"SELECT 1","dialect":"spark"}]}`
+	creates := []ask{
+		{path: tables, body: `{"name":"u","schema":` + oneColumn + `}`},
+		{path: tables, body: `{"name":"v","stage-create":true,"schema":` + oneColumn + `}`},
+		{path: "/v1/namespaces/a/tables", body: `{"name":"w","schema":` + oneColumn + `}`},
+		{path: "/v1/default/namespaces/a/register", body: `{"name":"x","metadata-location":"` + file + `"}`},
+		{path: "/v1/default/namespaces/a/views", body: `{"name":"y","schema":` + oneColumn + `,"view-version":` + version + `,"properties":{}}`},
+	}
+	for _, create := range creates {
+		create.method, create.as = "POST", "member"
+		if w := create.want(t, h, 403); !strings.Contains(w.Body.String(), "--except") {
+			t.Errorf("%s: %s", create.path, w.Body)
+		}
+	}
+	s.PutRules("a", &state.Rule{Column: "other", Mask: "replace-with-null"})
+	for _, create := range creates {
+		create.method, create.as = "POST", "member"
+		create.want(t, h, 200)
+	}
+}
+
 func TestRulesSurviveAnOverwrite(t *testing.T) {
 	t.Parallel()
 	s, h, file := maskedSite(t)

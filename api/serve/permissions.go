@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -43,6 +44,29 @@ func (p permissions) MayTake(claim *state.Claim) (bool, error) {
 	}
 	binding, err := authz.Binding(checker{ctx: ctx, call: p.c}, Resource(s.Kind, s.Warehouse, s.Names[0]), ruling.Restrictions)
 	return len(binding) == 0, err
+}
+
+// RequireUsable looks at the restrictions that the call has ignored, because the name was free.
+func (p permissions) RequireUsable(path []string, view bool, columns func() ([]string, error)) error {
+	c, kind := p.c, catalog.TableObject
+	if view {
+		kind = catalog.ViewObject
+	}
+	on := Resource(kind, c.Warehouse, catalog.LabelledName{Path: path})
+	set := c.dormantOn(on)
+	if len(set) == 0 || !view && c.server.opts.ReadRestrictions && supportsRestrictions(c.Request.Header) {
+		return nil
+	}
+	names, err := columns()
+	if err != nil {
+		return err
+	}
+	set, _ = set.Split(types.LineageOfNames(names))
+	if set, err = authz.Binding(checker{ctx: c.Request.Context(), call: c}, on, set); err != nil || len(set) == 0 {
+		return err
+	}
+	return ledger.Refuse(ledger.KindReadRestricted, "Forbidden: %s what you may read of the new %s, so you could neither change nor drop it; "+
+		"ask an owner to exempt you with --except, or leave out that column", restrictedBy(set), on)
 }
 
 // MayLocateIn limits only a change that a grant has allowed: principals with policies may choose any free directory.

@@ -76,6 +76,17 @@ func (p *plan) rulesOver(id Identifier) ([]*state.Rule, error) {
 	return rules, nil
 }
 
+// requireUsable refuses a new table or view that a mask or filter would keep its creator from filling and dropping.
+func (p *plan) requireUsable(id Identifier, kind ObjectKind, created hasLineage) error {
+	return p.may.RequireUsable(id.Path(), kind == ViewObject, func() ([]string, error) {
+		l, err := created.Lineage()
+		if err != nil {
+			return nil, metadata.Refusal(err)
+		}
+		return l.Names(), nil
+	})
+}
+
 // checkViewRulesStay is checkRulesStay for the versions of a view that expire.
 func (p *plan) checkViewRulesStay(id Identifier, base, next *iceberg.View) error {
 	if unexpired := next.WithSchemasOf(base); unexpired != nil {

@@ -79,6 +79,8 @@ func (denied) Prefilter(string) Prefilter           { return Unfiltered }
 func (denied) Loads(Sighting) (bool, error)         { return false, nil }
 func (denied) UndoDenial(*UndoStep) (string, error) { return "You have no permissions", nil }
 
+func (denied) RequireUsable([]string, bool, func() ([]string, error)) error { return nil }
+
 func (denied) MayManageView(string, []string, *state.Labels) (bool, error) { return false, nil }
 
 // as gives the plan the permissions of its caller.

@@ -119,6 +119,9 @@ func (p *plan) makeStagedFolder(ctx context.Context, folder string) error {
 
 // draftCreate makes the first generation of a table and claims its folders.
 func (p *plan) draftCreate(id Identifier, t *iceberg.Table) (*draft, error) {
+	if err := p.requireUsable(id, TableObject, t); err != nil {
+		return nil, err
+	}
 	entryID, err := p.newID()
 	if err != nil {
 		return nil, err

@@ -113,6 +113,9 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 	if err := r.read(ctx, p); err != nil {
 		return nil, err
 	}
+	if err := p.requireUsable(r.req.Identifier, TableObject, r.table); err != nil {
+		return nil, err
+	}
 	named, err := r.table.Locations()
 	if err != nil {
 		return nil, metadata.Refusal(err)

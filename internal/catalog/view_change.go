@@ -36,7 +36,7 @@ func (c *Catalog) CreateView(ctx context.Context, ch ledger.Change, warehouse st
 		if err != nil {
 			return nil, metadata.Refusal(err)
 		}
-		rec, err := p.newViewRecord(view)
+		rec, err := p.newViewRecord(req.Identifier, view)
 		if err != nil {
 			return nil, err
 		}
@@ -48,7 +48,10 @@ func (c *Catalog) CreateView(ctx context.Context, ch ledger.Change, warehouse st
 }
 
 // newViewRecord makes the record of a new view and claims its location.
-func (p *plan) newViewRecord(view *iceberg.View) (*state.ViewEntry, error) {
+func (p *plan) newViewRecord(name Identifier, view *iceberg.View) (*state.ViewEntry, error) {
+	if err := p.requireUsable(name, ViewObject, view); err != nil {
+		return nil, err
+	}
 	if err := p.checkOwner(view); err != nil {
 		return nil, err
 	}
@@ -96,7 +99,7 @@ func (c *Catalog) RegisterView(ctx context.Context, ch ledger.Change, warehouse 
 		if err := metadata.CheckViewSize(doc); err != nil {
 			return nil, err
 		}
-		rec, err := p.newViewRecord(view)
+		rec, err := p.newViewRecord(req.Identifier, view)
 		if err != nil {
 			return nil, err
 		}

@@ -8,6 +8,8 @@ type Permissions interface {
 	MayWrite(table *state.LocationOwner) bool
 	// MayTake reports whether the caller may read the table of a claim without a mask or filter, and so have its directory.
 	MayTake(claim *state.Claim) (bool, error)
+	// RequireUsable returns an error if a mask or filter would keep the caller from a new table or view with these columns.
+	RequireUsable(path []string, view bool, columns func() ([]string, error)) error
 	// DropsToUnregister reports whether a drop without a purge means that the caller moves the table to another catalog.
 	DropsToUnregister() bool
 	// MayLocateIn reports whether the caller may choose directories in a namespace's location; for nil, anywhere in the warehouse.

@@ -15,6 +15,9 @@ func (w Writer) MayWrite(*state.LocationOwner) bool { return w.Shares }
 // MayTake implements ledger.Permissions.
 func (w Writer) MayTake(*state.Claim) (bool, error) { return !w.Restricted, nil }
 
+// RequireUsable implements ledger.Permissions.
+func (Writer) RequireUsable([]string, bool, func() ([]string, error)) error { return nil }
+
 // MayLocateIn implements ledger.Permissions.
 func (Writer) MayLocateIn([]string) bool { return true }
 
