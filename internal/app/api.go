@@ -192,7 +192,7 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner, joi
 	a.cleanup.background("recording the history of requests", a.logger, requests.Run)
 	opts.Traffic = cluster.ServicePeers{Node: a.node, Service: traffic.Service, MembersOnly: true}
 	figures := []func() ops.Figures{a.maintenanceFigures(), a.historyFigures(), a.healthFigures(), keyFigures(keys)}
-	operated.Warnings = append(operated.Warnings, a.schedule.TableProblems, a.providerProblems, keys.ExpiryWarnings)
+	operated.Warnings = append(operated.Warnings, a.schedule.TableProblems, a.openViews(), a.providerProblems, keys.ExpiryWarnings)
 	if a.backups != nil {
 		opts.Backups, operated.Snapshots = a.backups, a.backups.ClusterStatus
 		operated.Warnings = append(operated.Warnings, a.backups.RevertProblems)

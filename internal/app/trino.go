@@ -1,11 +1,19 @@
 package app
 
 import (
+	"context"
 	"slices"
 
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/api/trino"
+	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn/oidc"
+	"github.com/floeberg/floeberg/authz/rule"
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
+	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // trinoRoutes returns the addresses at which Trino asks about its users.
@@ -21,4 +29,19 @@ func (a *App) trinoRoutes() []serve.Route {
 		}
 	}
 	return trino.Routes(trino.Options{Enabled: c.AccessControl, Users: users, Certificates: &a.trinoCert, Ledger: a.ledger, NowIn: a.ledger.NowIn, Catalog: a.catalog})
+}
+
+// openViews returns the warnings about views that pass by masks and filters. Only a shared Trino lets restricted users read views.
+func (a *App) openViews() func(context.Context) []string {
+	if !a.config.Trino.AccessControl {
+		return func(context.Context) []string { return nil }
+	}
+	return (&rule.OpenViews{Ledger: a.ledger, TableLineage: func(ctx context.Context, on authz.Resource) (*types.Lineage, error) {
+		id := catalog.Identifier{Namespace: on.Namespace, Name: on.Name}
+		t, err := a.catalog.LoadTable(ctx, on.Warehouse, id, catalog.LoadOptions{Read: ledger.Read{Consistency: cluster.Local}, RefsOnly: true})
+		if err != nil {
+			return nil, err
+		}
+		return iceberg.ReadLineage(t.Metadata...)
+	}}).Warnings
 }

@@ -1,0 +1,112 @@
+package admin_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/rule"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
+	"github.com/floeberg/floeberg/test/helpers/client"
+)
+
+// newViewsBeforeUpgrade returns a cluster with a member of release 0.5. The definer views hr.leaks and hr.files read sales.t.
+func newViewsBeforeUpgrade(t *testing.T) teams {
+	t.Helper()
+	s := apitest.NewSite(t)
+	s.Log.RaiseVersionTo(t, command.ClaimsVersion-1)
+	m := teams{s, t, node(s, "n1")}
+	for _, namespace := range []string{"sales", "hr"} {
+		m.want(200, "", "POST", "/v1/default/namespaces", client.Object{"namespace": []string{namespace}})
+		m.createTable(namespace + ".t")
+	}
+	for name, from := range map[string]string{"leaks": `"lake"."sales"."t"`, "files": `sales."t$files"`, "invoker": "sales.t", "harmless": "t"} {
+		properties := client.Object{"trino.run-as-owner": "dbt"}
+		if name == "invoker" {
+			clear(properties)
+		}
+		m.want(200, "", "POST", namespaceAt("hr")+"/views", client.Object{"name": name, "properties": properties, "schema": client.Schema(), "view-version": client.Object{
+			"version-id": 1, "timestamp-ms": 1, "schema-id": 0, "summary": client.Object{}, "default-namespace": []string{"hr"},
+			"representations": []client.Object{{"type": "sql", "dialect": "trino", "sql": "SELECT * FROM " + from}},
+		}})
+	}
+	return m
+}
+
+// wantOpenViews checks the only warning for the cluster's status, or that there is none.
+func (m teams) wantOpenViews(parts ...string) {
+	m.t.Helper()
+	finder := &rule.OpenViews{Ledger: m.Ledger(), TableLineage: func(ctx context.Context, on authz.Resource) (*types.Lineage, error) {
+		t, err := m.Catalog().LoadTable(ctx, on.Warehouse, catalog.Identifier{Namespace: on.Namespace, Name: on.Name}, catalog.LoadOptions{})
+		if err != nil {
+			return nil, err
+		}
+		return iceberg.ReadLineage(t.Metadata...)
+	}}
+	got := finder.Warnings(m.t.Context())
+	if len(got) != min(len(parts), 1) {
+		m.t.Fatalf("warnings %q, want %q", got, parts)
+	}
+	m.has(strings.Join(got, ""), parts...)
+}
+
+func (m teams) definerViewProblem(namespace string) string {
+	m.t.Helper()
+	return apitest.Decode[management.PolicyExplanation](m.t, jsonAsk(m.t, "", "POST", "/management/v1/policies/explain", client.Object{
+		"principal": client.Object{"id": "trino:dbt", "groups": []string{"writer"}}, "action": "LoadTable",
+		"resource": client.Object{"type": "Table", "warehouse": "default", "namespace": []string{namespace}, "name": "t"},
+	}).Want(m.t, m.h, 200)).DefinerViewProblem
+}
+
+func TestOlderRestrictionIsClosedToDefinerViewsInPlace(t *testing.T) {
+	t.Parallel()
+	m := newViewsBeforeUpgrade(t)
+	m.restrict("", management.ChangeRestriction{Type: "mask", Path: []string{"hr"}, Column: "absent"})
+	made := m.restrict("", management.ChangeRestriction{Type: "filter", Path: []string{"sales"}, Column: "data", In: []string{"x"}, For: []string{"group:others"}})
+	m.has(strings.Join(made.Warnings, "\n"), "repeat this command when all nodes run release 0.6")
+	m.wantOpenViews(": hr.files, hr.leaks.", "once the upgrade is final")
+	m.Log.RaiseVersion(t)
+	m.wantOpenViews("such views with floeberg filter create sales --warehouse default --id " + made.Restriction.ID)
+	if problem := m.definerViewProblem("sales"); !made.Restriction.AllowDefinerViews || problem != "" {
+		t.Errorf("the older filter is closed: %+v, %s", made, problem)
+	}
+
+	again := management.ChangeRestriction{Type: "filter", Path: []string{"sales"}, ID: made.Restriction.ID}
+	for _, step := range []struct{ allow, updated bool }{{true, true}, {true, false}, {false, true}, {false, false}} {
+		again.AllowDefinerViews = step.allow
+		got, stored := m.restrict("", again), m.restrictions("", "type=filter")
+		if got.Updated != step.updated || got.Unchanged == step.updated || len(stored) != 1 || stored[0].AllowDefinerViews != step.allow || fmt.Sprint(stored[0].In) != "[x]" {
+			t.Errorf("%+v: got %+v, stored %+v", step, got, stored)
+		}
+		m.wantOpenViews()
+	}
+	m.has(m.definerViewProblem("sales"), "filter of column data on namespace sales", "SECURITY INVOKER")
+	m.restrict("", management.ChangeRestriction{Type: "mask", Path: []string{"hr"}, Column: "absent"})
+	if problem := m.definerViewProblem("hr"); problem != "" {
+		t.Errorf("a mask of a missing column applies: %s", problem)
+	}
+
+	again.Type = "mask"
+	m.want(404, "", "POST", restrictionsPath, again)
+	again.Column = "data"
+	m.want(400, "", "POST", restrictionsPath, again)
+}
+
+func TestStatusNamesViewsThatPassAPolicy(t *testing.T) {
+	t.Parallel()
+	m := newViewsBeforeUpgrade(t)
+	m.Log.RaiseVersion(t)
+	m.wantOpenViews()
+	m.PutPolicies("default", `@id("pii") @column_mask("{\"data\":\"replace-with-null\"}")
+		permit (principal in Floeberg::Group::"analysts", action == Floeberg::Action::"LoadTable", resource in Floeberg::Namespace::"default/sales");`)
+	m.wantOpenViews("policy warehouse/default/pii", ": hr.files, hr.leaks.", "floeberg mask create")
+	m.restrict("", management.ChangeRestriction{Type: "mask", Path: []string{"sales"}, Column: "data", For: []string{"group:analysts"}})
+	m.wantOpenViews()
+}

@@ -1,0 +1,210 @@
+package rule
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/authz/policy"
+	"github.com/floeberg/floeberg/authz/restriction"
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// A result is kept for reusePerHundred for each full hundred of views and policies, so that the search takes little of a node's time.
+const reusePerHundred = 5 * time.Second
+
+// OpenViews finds the definer views that pass by a mask or filter although nobody has chosen that: one from an older release, or
+// one in a policy.
+type OpenViews struct {
+	Ledger *ledger.Ledger
+	// TableLineage returns the schemas of a table.
+	TableLineage func(context.Context, authz.Resource) (*types.Lineage, error)
+
+	mu       sync.Mutex
+	warnings []string
+	until    time.Time
+}
+
+// Warnings returns a line for each such restriction, for the status of the cluster.
+func (o *OpenViews) Warnings(ctx context.Context) []string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if time.Now().Before(o.until) {
+		return o.warnings
+	}
+	// The result is reused, so it must not depend on one caller's deadline.
+	s := &openSearch{ctx: context.WithoutCancel(ctx), lineageOf: o.TableLineage, found: map[bypassed][]string{}}
+	err := s.run(o.Ledger)
+	if o.warnings = s.lines(); err != nil {
+		o.warnings = append(o.warnings, "some views can't be checked against masks and filters: "+ledger.MessageOf(err))
+	}
+	o.until = time.Now().Add(time.Duration(s.cost/100) * reusePerHundred)
+	return o.warnings
+}
+
+// bypassed describes a restriction, and how to close it.
+type bypassed struct{ name, fix string }
+
+type openSearch struct {
+	ctx       context.Context
+	lineageOf func(context.Context, authz.Resource) (*types.Lineage, error)
+	view      *state.View
+	found     map[bypassed][]string
+	cost      int
+}
+
+func (s *openSearch) run(l *ledger.Ledger) (err error) {
+	if s.view, err = l.Local(); err != nil {
+		return err
+	}
+	defer s.view.Close()
+	for wh, failed := range state.All[state.Warehouse](s.view, state.SpaceRange(state.SpaceWarehouse)) {
+		if failed != nil {
+			return failed
+		}
+		err = cmp.Or(err, s.inWarehouse(wh.Record.Name))
+	}
+	return err
+}
+
+func (s *openSearch) inWarehouse(warehouse string) error {
+	namedBy, err := s.definerViews(warehouse)
+	if len(namedBy) == 0 {
+		return err
+	}
+	sets, failed := policy.InForce(s.view, warehouse)
+	if failed != nil {
+		return failed
+	}
+	s.cost += sets.Cluster.Len() + sets.Warehouse.Len()
+	scan := func(kind authz.Kind, keys state.KeyRange, parse func([]byte) (string, []string, string, error)) error {
+		scanned := 0
+		defer func() { s.cost += scanned / 100 }()
+		return s.view.Scan(keys, func(key []byte, _ state.Value) bool {
+			scanned++
+			_, namespace, name, failed := parse(key)
+			on := authz.Resource{Kind: kind, Warehouse: warehouse, Namespace: namespace, Name: name}
+			if views := namedBy[types.FoldName(nameOf(on))]; failed == nil && len(views) > 0 {
+				failed = s.check(on, sets, views)
+			}
+			err = cmp.Or(err, failed)
+			return true
+		})
+	}
+	failed = cmp.Or(scan(authz.KindTable, state.TablesIn(warehouse), state.TableName), scan(authz.KindView, state.ViewsIn(warehouse), state.ViewName))
+	return cmp.Or(failed, err)
+}
+
+// definerViews returns the definer views of a warehouse, by the other names in their queries.
+func (s *openSearch) definerViews(warehouse string) (namedBy map[string][]string, _ error) {
+	namedBy = map[string][]string{}
+	for e, err := range state.All[state.ViewEntry](s.view, state.ViewsIn(warehouse)) {
+		if err != nil {
+			return namedBy, err
+		}
+		s.cost++
+		_, namespace, name, errName := state.ViewName(e.Key)
+		view, errView := iceberg.ParseView(e.Record.Metadata)
+		if err := cmp.Or(errName, errView); err != nil {
+			return namedBy, err
+		}
+		if !runsAsOwner(view) {
+			continue
+		}
+		own := nameOf(authz.Resource{Kind: authz.KindView, Namespace: namespace, Name: name})
+		for _, named := range view.NamesInQuery() {
+			if named != types.FoldName(own) {
+				namedBy[named] = append(namedBy[named], own)
+			}
+		}
+	}
+	return namedBy, nil
+}
+
+// check adds the open restrictions of a table or view that some definer views name.
+func (s *openSearch) check(on authz.Resource, sets cedar.Sets, views []string) error {
+	rules, _, errRules := authz.RulesOver(s.view, on)
+	_, errLabels := on.ReadLabels(s.view)
+	if err := cmp.Or(errRules, errLabels); err != nil {
+		return err
+	}
+	open, closed := map[*restriction.Restriction]bypassed{}, restriction.Set{}
+	for _, r := range rules {
+		switch r.DefinerViews {
+		case state.DefinerViews_DEFINER_VIEWS_UNSPECIFIED:
+			open[r.Restriction()] = bypassed{r.String(), s.closingCommand(r)}
+		case state.DefinerViews_DEFINER_VIEWS_DENIED:
+			closed = append(closed, r.Restriction())
+		case state.DefinerViews_DEFINER_VIEWS_ALLOWED:
+		}
+	}
+	for _, r := range sets.RestrictionsByName(on) {
+		applied := *r.Restriction
+		applied.IfPresent = on.Kind == authz.KindView
+		open[&applied] = bypassed{"mask or filter of policy " + r.Ref.String(),
+			"deny such views by repeating the restriction with floeberg mask create or floeberg filter create"}
+	}
+	if len(open) == 0 {
+		return nil
+	}
+	lineage, err := s.lineage(on)
+	if err != nil {
+		return err
+	}
+	if denying, _ := closed.Split(lineage); len(denying) > 0 {
+		return nil
+	}
+	applying, _ := restriction.Set(slices.Collect(maps.Keys(open))).Split(lineage)
+	for _, r := range applying {
+		b := open[r]
+		b.name += " in warehouse " + on.Warehouse
+		s.found[b] = append(s.found[b], views...)
+	}
+	return nil
+}
+
+func (s *openSearch) lineage(on authz.Resource) (*types.Lineage, error) {
+	if s.cost++; on.Kind == authz.KindTable {
+		return s.lineageOf(s.ctx, on)
+	}
+	rec, _, _, err := s.view.View(on.Warehouse, on.Namespace, on.Name)
+	if err != nil {
+		return nil, err
+	}
+	return iceberg.ReadViewLineage(rec.GetMetadata())
+}
+
+func (s *openSearch) closingCommand(r authz.Rule) string {
+	path, when := r.On.Namespace, ""
+	if r.On.Name != "" {
+		path = append(slices.Clip(path), r.On.Name)
+	}
+	if s.view.CommandVersion < command.ClaimsVersion {
+		when = ", once the upgrade is final,"
+	}
+	return fmt.Sprintf("deny such views%s with floeberg %s create %s --warehouse %s --id %s (or accept them: add --allow-definer-views)",
+		when, typeOf(r.Rule), usertext.ShellWord(usertext.Dotted(path)), usertext.ShellWord(r.On.Warehouse), idOf(r.Rule))
+}
+
+func (s *openSearch) lines() (lines []string) {
+	for b, views := range s.found {
+		views = sortedSet(views)
+		named := Sample{Count: len(views), Names: views[:min(len(views), maxNamed)]}
+		lines = append(lines, fmt.Sprintf("views that run as their creator can reveal what the %s hides: %s. Recreate them with SECURITY INVOKER, and %s", b.name, named, b.fix))
+	}
+	if slices.Sort(lines); len(lines) > maxNamed {
+		lines = append(lines[:maxNamed], fmt.Sprintf("views that run as their creator pass by %d more masks and filters", len(lines)-maxNamed))
+	}
+	return lines
+}
