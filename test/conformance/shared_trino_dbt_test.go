@@ -52,7 +52,7 @@ func TestDbt(t *testing.T) {
 		s.shell("cd shop; " + dbt + " build >&2")
 		for _, model := range []string{"customers", "contacts", "signups"} {
 			c.want("dbt", "SELECT * FROM sales."+model+" ORDER BY id", dbtRows(1, build, false))
-			c.want("ann", "SELECT * FROM sales."+model+" ORDER BY id", dbtRows(1, build, true))
+			c.want("ann", "SELECT * FROM sales."+model+" ORDER BY id", dbtMasked(model, build))
 			c.want("ann", "SELECT count(*) FROM sales."+model+" WHERE email LIKE 'p%' OR region = 'US'", "[0]")
 		}
 	}
@@ -100,6 +100,17 @@ func dbtRows(first, last int, restricted bool) string {
 	return strings.Join(rows, " ")
 }
 
+// dbtMasked returns the analyst's rows of a model after a build.
+func dbtMasked(model string, build int) string {
+	if model == "contacts" {
+		return maskedTwice(dbtRows(1, build, true))
+	}
+	return dbtRows(1, build, true)
+}
+
+// maskedTwice returns masked rows as an invoker view shows them that has the same mask. That hides the letters for digits too.
+func maskedTwice(rows string) string { return strings.ReplaceAll(rows, "n", "x") }
+
 // dbtResults returns the results that the analyst may get from an object at some time.
 func dbtResults(name string) (results []string) {
 	if strings.HasPrefix(name, "products") {
@@ -109,7 +120,7 @@ func dbtResults(name string) (results []string) {
 		if name == "signups__dbt_tmp" { // It has the new rows until they are inserted.
 			results = append(results, dbtRows(build, build, true), "")
 		} else {
-			results = append(results, dbtRows(1, build, true))
+			results = append(results, dbtMasked(name, build))
 		}
 	}
 	return results

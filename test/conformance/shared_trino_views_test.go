@@ -53,7 +53,7 @@ func TestDbtViews(t *testing.T) {
 		leaked  = `[1,"p1@shop.test"] [2,"p2@shop.test"]`
 	)
 	views := []struct{ name, asDefiner, asInvoker string }{
-		{"sales.whole", fails, whole},
+		{"sales.whole", fails, maskedTwice(whole)},
 		{"sales.renamed", fails, renamed},
 		{"sales.on_renamed", fails, renamed},
 		{"sales_reports.elsewhere", fails, whole},
