@@ -59,7 +59,7 @@ func TestDbt(t *testing.T) {
 	stop()
 	reader.Wait()
 	t.Logf("results with rows: %v; queries that failed during a change: %d", ann.reads, ann.failures)
-	for name := range strings.FieldsSeq("customers customers__dbt_tmp customers__dbt_backup contacts signups signups__dbt_tmp products products__dbt_tmp") {
+	for name := range strings.FieldsSeq("customers customers__dbt_tmp customers__dbt_backup contacts signups products products__dbt_tmp") {
 		if ann.reads[name] == 0 {
 			t.Errorf("ann has never read rows of %s", name)
 		}
@@ -117,11 +117,7 @@ func dbtResults(name string) (results []string) {
 		return []string{`[1,"anchor"]`}
 	}
 	for build := 1; build <= dbtBuilds; build++ {
-		if name == "signups__dbt_tmp" { // It has the new rows until they are inserted.
-			results = append(results, dbtRows(build, build, true), "")
-		} else {
-			results = append(results, dbtMasked(name, build))
-		}
+		results = append(results, dbtMasked(name, build))
 	}
 	return results
 }
@@ -148,6 +144,7 @@ func (a *dbtAnalyst) readAll(paused bool) {
 		lacksItsTable := name == "contacts" && !slices.Contains(listed, `["customers"]`)
 		a.mu.Lock()
 		switch {
+		case err != nil && name == "signups__dbt_tmp": // It is an invoker view over a source that she can't read.
 		case err != nil && (!paused || lacksItsTable):
 			a.failures++
 			t.Log(name, err)
