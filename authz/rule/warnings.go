@@ -52,7 +52,7 @@ func (s *survey) creationWarnings(ctx context.Context, r *Rule) ([]string, error
 	warnIf(r.On.Name != "", "a %s on a single %s misses dbt's temporary tables, such as %s__dbt_tmp: with dbt, create it on the namespace", r.Type, kindOf(r.On.Resource), r.On.Name)
 	warnIf(len(r.For)+len(r.Except) == 0, "the %s also restricts you, administrators and writers, whose jobs then fail on the covered tables: exempt writers with --except", r.Type)
 	warnIf(r.Type == Filter, "Trino's table statistics include the hidden rows, so SHOW STATS can reveal their minimum and maximum values; "+
-		"iceberg.table-statistics-enabled=false in Trino's catalog file prevents that, but slows joins for all users")
+		"check that Trino's catalog file has iceberg.table-statistics-enabled=false, which slows joins for all users")
 	return warnings, nil
 }
 
