@@ -343,6 +343,9 @@ components:
     secretsRefused:
       description: Nothing was changed. No secret key is set, some nodes lack it, or some secrets can't be decrypted. The message has the reason and the next step.
       content: *error
+    configRefused:
+      description: Nothing was changed, because a node refuses the settings, or has no secret key. The message names the node and the fix.
+      content: *error
     keyringRefused:
       description: Nothing was changed, because a node does not respond or does not have the key. The message names the node and the next step.
       content: *error

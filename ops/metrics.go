@@ -33,6 +33,7 @@ var (
 // Metrics holds the metrics of one node. Events are counted by its methods, which are fast and safe for concurrent
 // use; values are read at each scrape, through Sources.
 type Metrics struct {
+	watched  atomic.Pointer[[]collector] // see Watch
 	registry registry
 
 	requests           *prometheus.HistogramVec

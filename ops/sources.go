@@ -65,22 +65,23 @@ type CertificateFigure struct {
 // countTimeout limits what counting may add to a scrape.
 const countTimeout = 5 * time.Second
 
-// Watch adds the metrics of sources. It may be called once.
+// Watch adds the metrics of sources. A later call replaces them.
 func (m *Metrics) Watch(s Sources) {
+	var all []collector
 	if s.Raft != nil {
-		m.registry.MustRegister(collector(func(out chan<- prometheus.Metric) { collectRaft(out, s.Raft()) }))
+		all = append(all, func(out chan<- prometheus.Metric) { collectRaft(out, s.Raft()) })
 	}
 	if s.Cluster != nil {
-		m.registry.MustRegister(collector(func(out chan<- prometheus.Metric) { collectCluster(out, s.Cluster()) }))
+		all = append(all, func(out chan<- prometheus.Metric) { collectCluster(out, s.Cluster()) })
 	}
 	if s.Entities != nil {
 		if s.CountEvery == 0 {
 			s.CountEvery = 15 * time.Second
 		}
 		c := &entityCounter{count: s.Entities, every: s.CountEvery}
-		m.registry.MustRegister(collector(c.collect))
+		all = append(all, c.collect)
 	}
-	m.registry.MustRegister(collector(func(out chan<- prometheus.Metric) {
+	all = append(all, func(out chan<- prometheus.Metric) {
 		if s.Certificates != nil {
 			for _, f := range s.Certificates() {
 				out <- certificateExpiry.value(f.Left.Seconds(), f.Use)
@@ -91,6 +92,16 @@ func (m *Metrics) Watch(s Sources) {
 				out <- series.value(value)
 			}
 		}
+	})
+	if m.watched.Swap(&all) != nil {
+		return
+	}
+	m.registry.MustRegister(collector(func(out chan<- prometheus.Metric) {
+		var slow sync.WaitGroup // each may wait for the disk
+		for _, collect := range *m.watched.Load() {
+			slow.Go(func() { collect(out) })
+		}
+		slow.Wait()
 	}))
 }
 

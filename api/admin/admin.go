@@ -47,6 +47,8 @@ type Options struct {
 	Secrets operate.Secrets
 	// JoinTokens may be nil.
 	JoinTokens operate.JoinTokens
+	// Config may be nil.
+	Config operate.Config
 	// Logins refuses all logins if it is zero.
 	Logins login.Logins
 	// Workers answers the messages of remote workers. It is nil if this node has no work for them.
@@ -79,7 +81,7 @@ func allRoutes(o Options) []serve.Route {
 		(&access.API{Catalog: o.Catalog, Keys: o.Keys, Policies: o.Policies, Grants: o.Grants, Warehouses: o.Warehouses, Audit: o.Audit, Logins: o.Logins}).Routes(),
 		(&operate.API{
 			Cluster: o.Cluster, Tasks: o.Tasks, History: o.History, Maintenance: o.Maintenance, Backups: o.Backups,
-			Restores: o.Restores, Secrets: o.Secrets, JoinTokens: o.JoinTokens, Traffic: o.Traffic, Supersede: o.Supersede,
+			Restores: o.Restores, Secrets: o.Secrets, JoinTokens: o.JoinTokens, Config: o.Config, Traffic: o.Traffic, Supersede: o.Supersede,
 		}).Routes(),
 		(&warehouses.API{Warehouses: o.Warehouses, Maintenance: o.Maintenance, Workers: o.Workers, StoreProblems: o.StoreProblems}).Routes(),
 		(&tables.API{Catalog: o.Catalog, Maintenance: o.Maintenance, Search: o.Search, Previews: o.Previews}).Routes(),

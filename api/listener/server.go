@@ -205,7 +205,7 @@ func (s *Server) URL() string {
 	return "http://" + s.Addr()
 }
 
-// Handle passes all requests to h from now on. It is called once.
+// Handle passes all requests to h from now on.
 func (s *Server) Handle(h http.Handler) { s.starting.serve(h) }
 
 // AwaitReady waits until the node is ready and accepts connections then. It gives up waiting

@@ -4,6 +4,7 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
@@ -20,24 +21,25 @@ const maxStartWait = 30 * time.Second
 type startHandler struct {
 	node    string
 	started chan struct{}
-	handler http.Handler // set before started is closed
+	handler atomic.Pointer[http.Handler] // set before started is closed
 }
 
 func newStartHandler(node string) *startHandler {
 	return &startHandler{node: node, started: make(chan struct{})}
 }
 
-// serve passes all requests to h from now on. It is called once.
+// serve passes all requests to h from now on.
 func (s *startHandler) serve(h http.Handler) {
-	s.handler = h
-	close(s.started)
+	if s.handler.Swap(&h) == nil {
+		close(s.started)
+	}
 }
 
 // ServeHTTP implements http.Handler.
 func (s *startHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	select {
 	case <-s.started:
-		s.handler.ServeHTTP(w, r)
+		(*s.handler.Load()).ServeHTTP(w, r)
 		return
 	default:
 	}
@@ -51,7 +53,7 @@ func (s *startHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		defer timer.Stop()
 		select {
 		case <-s.started:
-			s.handler.ServeHTTP(w, r)
+			(*s.handler.Load()).ServeHTTP(w, r)
 			return
 		case <-r.Context().Done():
 		case <-timer.C:

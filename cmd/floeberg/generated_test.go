@@ -49,7 +49,8 @@ Each setting has one name in three forms:
 | environment variable | ` + "`FLOEBERG_HTTP_LISTEN=10.0.0.1:8181`" + ` |
 | key in the TOML file that ` + "`--config`" + ` or ` + "`FLOEBERG_CONFIG`" + ` names | ` + "`http.listen = \"10.0.0.1:8181\"`" + ` |
 
-Flags override the environment, which overrides the file. Lists are comma-separated in flags and variables, and TOML lists of strings
+Settings marked ● can also be [changed for the whole cluster](nodes.md#change-a-setting) with ` + "`floeberg config set`" + `.
+Flags override the environment, which overrides the file, which overrides the cluster. Lists are comma-separated in flags and variables, and TOML lists of strings
 in the file. Durations are written like ` + "`90s`, `1h30m` or `7d`" + `, files and directories as paths or file URLs. An unknown name or an invalid value stops the start.
 
 ` + "`floeberg config example` prints a file with all defaults, and `floeberg config check`" + ` lists all problems without starting a node. A
@@ -92,6 +93,9 @@ func settingsPage() string {
 			}
 			if s.OtherEnv != "" {
 				usage += " (or `" + s.OtherEnv + "` in the environment)"
+			}
+			if s.Cluster {
+				usage = "● " + usage
 			}
 			fmt.Fprintf(&b, "| `--%s` | `%s` | %s | %s |\n", s.Name, s.Key(), value, usage)
 		}

@@ -126,6 +126,8 @@ const (
 	SpaceRemains Space = 0x69
 	// SpaceClaimSearch has the progress of the search for claims, by warehouse.
 	SpaceClaimSearch Space = 0x6A
+	// SpaceSettings has the versions of the cluster settings, the newest first.
+	SpaceSettings Space = 0x70
 )
 
 // DecidesRights reports whether the rights of principals depend on the record under a key.

@@ -43,7 +43,7 @@ const answerLifetime = 30 * time.Minute
 const turnService = "turn"
 
 // serveAPI gives the HTTP listener its routes.
-func (a *App) serveAPI(context.Context) error {
+func (a *services) serveAPI(context.Context) error {
 	cat := a.catalog
 	authenticator, grants, err := a.newAuthenticator()
 	if err != nil {
@@ -83,7 +83,7 @@ func (a *App) serveAPI(context.Context) error {
 	admission := operate.Admission{Admitter: joins, Rates: rates, Audit: a.audit, AuthFailed: a.metrics.AuthFailure}
 	devices := adminaccess.DeviceLogin{Logins: a.logins(), Rates: rates, Audit: a.audit, AuthFailed: a.metrics.AuthFailure}
 	handler, err := serve.New(serve.Options{
-		Proxies:          a.proxies(),
+		Proxies:          a.proxies(a.config),
 		Origins:          a.config.Limits.CORSOrigins,
 		Rates:            rates,
 		Authenticator:    authenticator,
@@ -115,13 +115,12 @@ func (a *App) serveAPI(context.Context) error {
 	if err != nil {
 		return err
 	}
-	a.http.Handle(a.proxies().TrimPublicPath(serve.TrimSlashes(handler)))
-	a.cleanup.add("ending HTTP requests", a.http.Shutdown)
+	a.handle(a.proxies(a.config).TrimPublicPath(serve.TrimSlashes(handler)))
 	return nil
 }
 
-func (a *App) consoleOptions() ui.Options {
-	opts := ui.Options{SignIn: a.config.Auth, CA: a.clientCA, NodeID: a.config.NodeID, Proxies: a.proxies(), Logger: a.logger.With("component", "ui")}
+func (a *services) consoleOptions() ui.Options {
+	opts := ui.Options{SignIn: a.config.Auth, CA: a.clientCA, NodeID: a.config.NodeID, Proxies: a.proxies(a.config), Logger: a.logger.With("component", "ui")}
 	if c := a.config.OIDC; c.ClientID != "" {
 		opts.Provider = &oidc.SignIn{Issuer: c.Issuers[0], ClientID: c.ClientID, ClientSecret: c.ClientSecret, Scopes: c.Scopes, Mapping: c.Mapping(), Client: a.issuers}
 	}
@@ -130,7 +129,7 @@ func (a *App) consoleOptions() ui.Options {
 
 // managementRoutes returns the routes of the management API. It also registers the
 // services and metrics behind them.
-func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner, joins *join.Server) ([]serve.Route, error) {
+func (a *services) managementRoutes(cat *catalog.Catalog, plans *planner.Planner, joins *join.Server) ([]serve.Route, error) {
 	keys, err := identity.NewKeys(a.ledger, authn.MintKey)
 	if err != nil {
 		return nil, err
@@ -187,12 +186,10 @@ func (a *App) managementRoutes(cat *catalog.Catalog, plans *planner.Planner, joi
 	}
 	opts.Supersede = a.supersede
 	opts.Previews = a.previews()
-	requests := traffic.NewHistory(a.metrics.ClientRequests)
-	a.node.HandleService(traffic.Service, requests.Answer)
-	a.cleanup.background("recording the history of requests", a.logger, requests.Run)
+	opts.Config = a.shared
 	opts.Traffic = cluster.ServicePeers{Node: a.node, Service: traffic.Service, MembersOnly: true}
 	figures := []func() ops.Figures{a.maintenanceFigures(), a.historyFigures(), a.healthFigures(), keyFigures(keys)}
-	operated.Warnings = append(operated.Warnings, a.schedule.TableProblems, a.openViews(), a.providerProblems, keys.ExpiryWarnings)
+	operated.Warnings = append(operated.Warnings, a.schedule.TableProblems, a.openViews(), a.providerProblems, keys.ExpiryWarnings, a.shared.Problems)
 	if a.backups != nil {
 		opts.Backups, operated.Snapshots = a.backups, a.backups.ClusterStatus
 		operated.Warnings = append(operated.Warnings, a.backups.RevertProblems)
@@ -229,7 +226,7 @@ func warehouseLocations(c *config.Config) (out warehouse.Places, err error) {
 
 // warnings returns the problems of this node, without names and addresses, because anybody may
 // read them.
-func (a *App) warnings() []string {
+func (a *services) warnings() []string {
 	out := auditWarnings(a.audit, a.config.Audit.OnFailure)
 	if a.backups != nil {
 		out = append(a.backups.Status().Hints, out...)

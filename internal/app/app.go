@@ -8,30 +8,25 @@ import (
 	"io"
 	"log/slog"
 	"net/netip"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/floeberg/floeberg/internal/app/settings"
+
 	"github.com/floeberg/floeberg/api/listener"
 	"github.com/floeberg/floeberg/api/trino"
-	"github.com/floeberg/floeberg/authz/authn/oidc"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm"
-	"github.com/floeberg/floeberg/internal/app/backups"
 	"github.com/floeberg/floeberg/internal/app/bootstrap"
-	"github.com/floeberg/floeberg/internal/app/operator"
 	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/internal/base/trace"
-	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/datadir"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/internal/secret"
-	"github.com/floeberg/floeberg/internal/tasks"
-	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/ops"
 	"github.com/floeberg/floeberg/ops/audit"
-	"github.com/floeberg/floeberg/ops/restore"
 )
 
 // Options configure a node.
@@ -75,28 +70,20 @@ type App struct {
 
 	// The parts of the node, set by the steps of Start in this order. Those that may be needed
 	// before their step are atomic.
-	dir      *datadir.Dir
-	audit    *audit.Log
-	http     *listener.Server
-	machine  *fsm.Machine
-	node     *cluster.Node
-	ledger   *ledger.Ledger
-	secrets  *secret.Encrypter
-	stores   *warehouse.Stores
-	monitor  *warehouse.Monitor
-	setup    atomic.Pointer[bootstrap.Setup]
-	watch    *bootstrap.Watch
-	settings *operator.Settings
-	backups  *backups.Store // nil without a snapshot store
-	restorer *restore.Restorer
-	issuers  *oidc.Client // nil without identity providers
-	tokens   *oidc.Tokens // nil without identity providers
-	tasks    *tasks.Queue
-	catalog  *catalog.Catalog
-	workers  *maintenance.Workers
-	schedule *maintenance.Schedule
+	dir     *datadir.Dir
+	audit   *audit.Log
+	http    *listener.Server
+	machine *fsm.Machine
+	node    *cluster.Node
+	ledger  *ledger.Ledger
+	secrets *secret.Encrypter
+	shared  *settings.Settings
+	setup   atomic.Pointer[bootstrap.Setup]
+	current atomic.Pointer[services]
 
-	successorsChecked chan struct{} // see watchSuccessors; nil without a backup store
+	// closing is set when the node stops its services for good. retiring has those that were replaced.
+	closing  atomic.Bool
+	retiring sync.WaitGroup
 }
 
 // logTailBytes is how much of the log a node keeps in memory for support.
@@ -167,16 +154,8 @@ func (a *App) Start(ctx context.Context) (err error) {
 		a.followMembers,
 		a.openSecrets,
 		a.publishAuditHeads,
-		a.openStores,
-		a.startSnapshots,
-		a.watchSuccessors,
-		a.startRestorer,
-		a.openCatalog,
-		a.startMaintenance,
-		a.serveAPI,
-		// Last, so that it stops first: another node continues the tasks while this one
-		// completes its requests.
-		a.startTasks,
+		a.recordTraffic,
+		a.startServices,
 		a.acceptClients,
 	}
 	for _, step := range steps {
@@ -208,7 +187,12 @@ func (a *App) halt(err error) {
 }
 
 // Ready returns why this node should get no requests now, or nil if it should.
-func (a *App) Ready() error { return a.ready(a.node.Ready) }
+func (a *App) Ready() error {
+	if err := a.ready(a.node.Ready); err != nil {
+		return err
+	}
+	return a.shared.Ready()
+}
 
 // readyForReads returns why this node should get no stale reads now, or nil if it should.
 func (a *App) readyForReads() error { return a.ready(a.node.ReadyForReads) }

@@ -25,7 +25,7 @@ func (a *App) currentView(ctx context.Context) (*state.View, error) {
 	return a.node.View(ctx, cluster.Linearizable, 0)
 }
 
-func (a *App) newAuthorizer() (*judge.Judge, error) {
+func (a *services) newAuthorizer() (*judge.Judge, error) {
 	return judge.New(judge.Options{
 		Local:            a.localView,
 		Proven:           a.node.Proven,
@@ -40,7 +40,7 @@ func (a *App) newAuthorizer() (*judge.Judge, error) {
 // newAuthenticator returns what identifies clients: by API keys, tokens of identity providers
 // and certificates, as configured. The grants exchange API keys for tokens; they are nil if
 // authentication is off.
-func (a *App) newAuthenticator() (out authn.Authenticator, grants *identity.Grants, err error) {
+func (a *services) newAuthenticator() (out authn.Authenticator, grants *identity.Grants, err error) {
 	if a.config.Auth {
 		out, grants, err = a.acceptKeys()
 	} else {
@@ -55,7 +55,7 @@ func (a *App) newAuthenticator() (out authn.Authenticator, grants *identity.Gran
 	return out, grants, err
 }
 
-func (a *App) acceptKeys() (authn.Authenticator, *identity.Grants, error) {
+func (a *services) acceptKeys() (authn.Authenticator, *identity.Grants, error) {
 	uses := identity.NewUses(a.ledger, a.logger.With("component", "identity"))
 	a.cleanup.background("recording when API keys were used", a.logger, uses.Run)
 	keys, err := authn.NewKeys(authn.Options{
@@ -92,13 +92,13 @@ func (a *App) acceptKeys() (authn.Authenticator, *identity.Grants, error) {
 	return out, grants, err
 }
 
-func (a *App) logins() login.Logins {
+func (a *services) logins() login.Logins {
 	return login.Logins{Ledger: a.ledger, Lifetime: a.config.LoginLifetime, SingleSignOn: a.config.OIDC.ClientID != ""}
 }
 
 // acceptTokens adds the tokens of identity providers. A provider is first called when a token
 // comes, so the node also starts without it.
-func (a *App) acceptTokens(others authn.Authenticator, keys *authn.Keys) (authn.Authenticator, error) {
+func (a *services) acceptTokens(others authn.Authenticator, keys *authn.Keys) (authn.Authenticator, error) {
 	c := a.config.OIDC
 	authorities, err := issuerAuthorities(c.CAFile)
 	if err != nil {
@@ -123,12 +123,12 @@ func (a *App) acceptTokens(others authn.Authenticator, keys *authn.Keys) (authn.
 	if err != nil {
 		return nil, err
 	}
-	a.cleanup.add("closing connections to identity providers", func(context.Context) error { tokens.Close(); return nil })
+	a.cleanup.addForRequests("closing connections to identity providers", func(context.Context) error { tokens.Close(); return nil })
 	a.watchProviders(tokens)
 	return authn.WithTokens{Authenticator: others, Tokens: authn.WithCutoffs{Tokens: tokens, Keys: keys}}, nil
 }
 
-func (a *App) newGrants() *grant.Grants {
+func (a *services) newGrants() *grant.Grants {
 	c := a.config
 	return &grant.Grants{
 		Ledger: a.ledger, Issuers: c.OIDC.Issuers, NameClaim: c.OIDC.NameClaim, OtherMembers: len(c.OIDC.Issuers) > 0 || c.ClientName != "" || c.Trino.AccessControl,

@@ -25,7 +25,7 @@ const appendService, oldAppendService = "append/2", "append"
 const purgesService = "purges"
 
 // purgeProblems asks the leader, which knows why a purge is overdue. The leader itself, and a node without a response, use their own state.
-func (a *App) purgeProblems(ctx context.Context) (warnings []string) {
+func (a *services) purgeProblems(ctx context.Context) (warnings []string) {
 	if answer, err := a.node.AskLeader(ctx, purgesService, nil); err == nil && json.Unmarshal(answer, &warnings) == nil {
 		return warnings
 	}
@@ -33,7 +33,7 @@ func (a *App) purgeProblems(ctx context.Context) (warnings []string) {
 }
 
 // openCatalog opens the catalog, and the queue of its tasks.
-func (a *App) openCatalog(context.Context) error {
+func (a *services) openCatalog(context.Context) error {
 	a.tasks = tasks.NewQueue(a.ledger, a.config.NodeID)
 	cat, err := catalog.New(catalog.Options{
 		Ledger:           a.ledger,
@@ -56,7 +56,7 @@ func (a *App) openCatalog(context.Context) error {
 		return err
 	}
 	a.catalog = cat
-	a.cleanup.add("closing the catalog", func(context.Context) error { cat.Close(); return nil })
+	a.cleanup.addForRequests("closing the catalog", func(context.Context) error { cat.Close(); return nil })
 	a.cleanup.background("recording the directories of older tables", a.logger, cat.FolderUpgrade().KeepRunning)
 	a.cleanup.background("limiting history", a.logger, a.afterComparison(cat.History.KeepTrimming))
 	a.node.HandleService(purgesService, func(ctx context.Context, _ []byte) ([]byte, error) { return json.Marshal(cat.History.HeldPurges(ctx)) })
@@ -66,7 +66,7 @@ func (a *App) openCatalog(context.Context) error {
 }
 
 // historyFigures returns a source of the extent of history for metrics. It has none until history begins.
-func (a *App) historyFigures() func() ops.Figures {
+func (a *services) historyFigures() func() ops.Figures {
 	var status disk.Figure[*catalog.HistoryStatus]
 	return func() ops.Figures {
 		s, err := status.Get(time.Second, func() (*catalog.HistoryStatus, error) {
@@ -85,7 +85,7 @@ func (a *App) historyFigures() func() ops.Figures {
 	}
 }
 
-func (a *App) startTasks(context.Context) error {
+func (a *services) startTasks(context.Context) error {
 	runner, err := a.tasks.Start(tasks.Options{
 		After:    a.successorsChecked,
 		Logger:   a.logger.With("component", "tasks"),

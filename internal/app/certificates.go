@@ -51,13 +51,18 @@ func (a *App) watchOtherCertificates() func() []cluster.Certificate {
 
 // watchProxyCertificate returns a source of the certificate in proxy-cert that never waits for the disk, or nil.
 func (a *App) watchProxyCertificate() func() []cluster.Certificate {
-	if a.config.Proxy.Cert == "" {
+	if a.config.Proxy.Cert == "" && a.config.Proxy.Name == "" {
 		return nil
 	}
 	var latest atomic.Pointer[[]cluster.Certificate]
 	latest.Store(new([]cluster.Certificate))
 	a.everySecond("reading proxy-cert", func() error {
-		chain, err := certs.Describe(a.config.Proxy.Cert, time.Now())
+		file := a.effectiveConfig().Proxy.Cert
+		if file == "" {
+			latest.Store(new([]cluster.Certificate))
+			return nil
+		}
+		chain, err := certs.Describe(file, time.Now())
 		if err == nil {
 			latest.Store(&[]cluster.Certificate{{Use: cluster.CertificateProxy, Subject: chain[0].Subject, Expires: chain[0].NotAfter}})
 		}

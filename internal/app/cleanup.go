@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 
 	"github.com/floeberg/floeberg/internal/base/background"
@@ -20,10 +21,17 @@ type cleanup struct {
 type step struct {
 	name string
 	stop func(context.Context) error
+	// forRequests is true if requests need the part, and it does no work of its own.
+	forRequests bool
 }
 
 func (c *cleanup) add(name string, stop func(context.Context) error) {
-	c.steps = append(c.steps, step{name, stop})
+	c.steps = append(c.steps, step{name: name, stop: stop})
+}
+
+// addForRequests adds a step that stopWork leaves out.
+func (c *cleanup) addForRequests(name string, stop func(context.Context) error) {
+	c.steps = append(c.steps, step{name, stop, true})
 }
 
 // background runs f until the cleanup ends its context.
@@ -40,13 +48,21 @@ func (c *cleanup) background(name string, logger *slog.Logger, f func(context.Co
 
 // run takes all steps once, also those after a failed one and after the end of the context.
 // Concurrent calls wait for each other.
-func (c *cleanup) run(ctx context.Context) error {
+func (c *cleanup) run(ctx context.Context) error { return c.take(ctx, true) }
+
+// stopWork is run without the parts that requests need.
+func (c *cleanup) stopWork(ctx context.Context) error { return c.take(ctx, false) }
+
+func (c *cleanup) take(ctx context.Context, all bool) error {
 	c.running.Lock()
 	defer c.running.Unlock()
 	var errs []error
-	for len(c.steps) > 0 {
-		last := c.steps[len(c.steps)-1]
-		c.steps = c.steps[:len(c.steps)-1]
+	for i := len(c.steps) - 1; i >= 0; i-- {
+		last := c.steps[i]
+		if last.forRequests && !all {
+			continue
+		}
+		c.steps = slices.Delete(c.steps, i, i+1)
 		if err := last.stop(ctx); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", last.name, err))
 		}

@@ -24,14 +24,14 @@ const (
 	providerInterval = 15 * time.Second
 )
 
-func (a *App) watchProviders(tokens *oidc.Tokens) {
+func (a *services) watchProviders(tokens *oidc.Tokens) {
 	a.tokens = tokens
 	a.node.HandleService(providerService, func(context.Context, []byte) ([]byte, error) { return json.Marshal(tokens.Unreachable()) })
 	a.cleanup.background("checking the identity providers", a.logger, func(ctx context.Context) { tokens.Watch(ctx, providerInterval) })
 }
 
 // providerProblems returns a line for each identity provider that a node can't reach.
-func (a *App) providerProblems(ctx context.Context) (out []string) {
+func (a *services) providerProblems(ctx context.Context) (out []string) {
 	if a.tokens == nil {
 		return nil
 	}
@@ -45,7 +45,7 @@ func (a *App) providerProblems(ctx context.Context) (out []string) {
 }
 
 // healthFigures returns a source of the numbers of tables, stores and identity providers with problems.
-func (a *App) healthFigures() func() ops.Figures {
+func (a *services) healthFigures() func() ops.Figures {
 	var tables disk.Figure[ops.Figures]
 	return func() ops.Figures {
 		out := ops.Figures{ops.StoresFailing: float64(a.monitor.Failing()), ops.ProvidersUnreachable: 0}

@@ -5,6 +5,8 @@ import (
 	"crypto/tls"
 	"os"
 
+	"github.com/floeberg/floeberg/ops/traffic"
+
 	"github.com/floeberg/floeberg/api/listener"
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/internal/app/metrics"
@@ -23,7 +25,7 @@ func (a *App) listen(ctx context.Context) error {
 		NodeID:    a.config.NodeID,
 		Limits: listener.Limits{
 			Connections: a.config.Limits.MaxConnections, PerAddress: a.config.Limits.MaxConnectionsPerAddress,
-			Proxies: a.proxies(), Refused: a.metrics.ConnectionRefused,
+			Proxies: a.proxies(a.config), Refused: a.metrics.ConnectionRefused,
 		},
 		Logger:    a.logger.With("component", "http"),
 		ConnState: a.metrics.ConnState,
@@ -57,20 +59,28 @@ func (a *App) acceptClients(ctx context.Context) error {
 }
 
 // proxies returns the proxies that are trusted to name the client of a request and the address that it uses.
-func (a *App) proxies() middleware.Proxies {
-	p := middleware.Proxies{Trusted: a.config.Limits.TrustedProxies, Header: middleware.ForwardedFor, PublicURL: a.config.Limits.PublicURL}
-	if a.config.Limits.ForwardedHeader == config.Forwarded {
+func (a *App) proxies(c *config.Config) middleware.Proxies {
+	p := middleware.Proxies{Trusted: c.Limits.TrustedProxies, Header: middleware.ForwardedFor, PublicURL: c.Limits.PublicURL}
+	if c.Limits.ForwardedHeader == config.Forwarded {
 		p.Header = middleware.Forwarded
 	}
-	if a.config.Limits.TrustMembers {
+	if c.Limits.TrustMembers {
 		p.AlsoTrusted = a.isMember
 	}
 	return p
 }
 
+// recordTraffic keeps the recent history of requests.
+func (a *App) recordTraffic(context.Context) error {
+	requests := traffic.NewHistory(a.metrics.ClientRequests)
+	a.node.HandleService(traffic.Service, requests.Answer)
+	a.cleanup.background("recording the history of requests", a.logger, requests.Run)
+	return nil
+}
+
 // rates returns the rate limits. They hold for the whole cluster: each living node enforces its
 // share.
-func (a *App) rates() *middleware.Rates {
+func (a *services) rates() *middleware.Rates {
 	return middleware.NewRates(middleware.RateOptions{
 		PerPrincipal: a.config.Limits.PrincipalRate,
 		PerAddress:   a.config.Limits.AddressRate,

@@ -22,7 +22,7 @@ import (
 )
 
 // startMaintenance registers the kinds of tasks, and starts the schedule.
-func (a *App) startMaintenance(context.Context) error {
+func (a *services) startMaintenance(context.Context) error {
 	purge := maintenance.Purge{
 		Catalog: a.catalog, Ledger: a.ledger,
 		Stores: func(ctx context.Context, warehouse string) (maintenance.Store, error) {
@@ -43,7 +43,7 @@ func (a *App) startMaintenance(context.Context) error {
 }
 
 // afterComparison delays a leader's work that starts deletions until the backup store could show a revert.
-func (a *App) afterComparison(work func(context.Context)) func(context.Context) {
+func (a *services) afterComparison(work func(context.Context)) func(context.Context) {
 	if a.backups == nil {
 		return work
 	}
@@ -57,7 +57,7 @@ func (a *App) afterComparison(work func(context.Context)) func(context.Context) 
 }
 
 // maintain returns the kind of task that maintains tables.
-func (a *App) maintain() maintenance.Maintain {
+func (a *services) maintain() maintenance.Maintain {
 	var local func(context.Context, worker.Node) error
 	if a.config.WorkerMemoryMB > 0 {
 		local = a.localWorker(a.config.WorkerMemoryMB)
@@ -74,20 +74,20 @@ func (a *App) maintain() maintenance.Maintain {
 }
 
 // previews gives the previews of a node as much memory as its worker has. A node without a worker gets the minimum for one preview.
-func (a *App) previews() *maintenance.Previews {
+func (a *services) previews() *maintenance.Previews {
 	memoryMB := max(a.config.WorkerMemoryMB/2, config.LeastWorkerMB)
 	return maintenance.NewPreviews(a.storeAccess, a.localWorker(memoryMB), max(a.config.WorkerMemoryMB/memoryMB, 1))
 }
 
 // localWorker returns a function that runs one worker on this machine.
-func (a *App) localWorker(memoryMB int) func(context.Context, worker.Node) error {
+func (a *services) localWorker(memoryMB int) func(context.Context, worker.Node) error {
 	if a.opts.WorkerArgs == nil {
 		return worker.Run
 	}
 	return worker.Process{Args: a.opts.WorkerArgs, MemoryMB: memoryMB}.Run
 }
 
-func (a *App) storeAccess(ctx context.Context, warehouse string) (*maintenance.Access, error) {
+func (a *services) storeAccess(ctx context.Context, warehouse string) (*maintenance.Access, error) {
 	store, err := a.stores.Of(ctx, warehouse)
 	if err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func (a *App) storeAccess(ctx context.Context, warehouse string) (*maintenance.A
 }
 
 // auditMaintenance implements maintenance.Maintain.Announce. No policy decides here, so the records have no action.
-func (a *App) auditMaintenance(ctx context.Context, task *state.Task) (func(*state.JobResult), error) {
+func (a *services) auditMaintenance(ctx context.Context, task *state.Task) (func(*state.JobResult), error) {
 	r := audit.Record{
 		Event: audit.Decision, Decision: audit.Allow, RequestID: tasks.IDOf(task), Principal: task.Principal, PrincipalName: task.PrincipalName,
 		Operation: "MaintainTable", Object: &audit.Resource{Kind: string(authz.KindTable), Warehouse: task.Warehouse, Namespace: task.Namespace, Name: task.Name},
@@ -112,7 +112,7 @@ func (a *App) auditMaintenance(ctx context.Context, task *state.Task) (func(*sta
 }
 
 // oldestBackup returns the time of the oldest backup, or zero if there is none.
-func (a *App) oldestBackup(ctx context.Context) (time.Time, error) {
+func (a *services) oldestBackup(ctx context.Context) (time.Time, error) {
 	if a.backups == nil {
 		return time.Time{}, nil
 	}
@@ -124,7 +124,7 @@ func (a *App) oldestBackup(ctx context.Context) (time.Time, error) {
 }
 
 // backupSpan implements catalog.Options.BackupSpan.
-func (a *App) backupSpan() time.Duration {
+func (a *services) backupSpan() time.Duration {
 	const century = 100 * 365 * 24 * time.Hour // keeps the multiplication from overflowing
 	c := a.config
 	if c.SnapshotStore == "" {
@@ -138,7 +138,7 @@ func (a *App) backupSpan() time.Duration {
 }
 
 // maintenanceFigures returns a source of the backlog for metrics.
-func (a *App) maintenanceFigures() func() ops.Figures {
+func (a *services) maintenanceFigures() func() ops.Figures {
 	var backlog disk.Figure[int]
 	return func() ops.Figures {
 		n, err := backlog.Get(time.Second, func() (int, error) { return a.schedule.Backlog(context.Background()) })

@@ -16,7 +16,7 @@ func (a *App) followMembers(context.Context) error {
 	if !hasFile && !a.config.Limits.TrustMembers {
 		return nil
 	}
-	notifier := proxy.Notifier{Config: a.config}
+	var notifier proxy.Notifier
 	a.everySecond("writing the members file", func() error {
 		var members []netip.Addr
 		for _, peer := range a.node.Status().Peers {
@@ -28,6 +28,7 @@ func (a *App) followMembers(context.Context) error {
 		if !hasFile {
 			return nil
 		}
+		notifier.Config = a.effectiveConfig()
 		return notifier.Notify(members)
 	})
 	return nil

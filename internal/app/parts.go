@@ -16,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/internal/app/backups"
 	"github.com/floeberg/floeberg/internal/app/bootstrap"
 	"github.com/floeberg/floeberg/internal/app/metrics"
+	"github.com/floeberg/floeberg/internal/app/settings"
 	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/internal/base/trace"
 	"github.com/floeberg/floeberg/internal/datadir"
@@ -204,7 +205,7 @@ func (a *App) openSecrets(context.Context) error {
 			Azure:  identity.AzureToken,
 		},
 		// A rotation of keys only finds the secrets of these.
-		Owners: []secret.Owner{warehouse.Sealed{}},
+		Owners: []secret.Owner{warehouse.Sealed{}, settings.Sealed{}},
 		Peers:  cluster.ServicePeers{Node: a.node, Service: secretService, MembersOnly: true},
 	})
 	if err != nil {
@@ -216,7 +217,7 @@ func (a *App) openSecrets(context.Context) error {
 }
 
 // storageConfig returns the access to object stores, with metrics.
-func (a *App) storageConfig() storage.Config {
+func (a *services) storageConfig() storage.Config {
 	c := a.config.Storage()
 	c.ReadOnly = a.isDrill
 	c.Observe = metrics.StoreCall(a.metrics)
@@ -229,7 +230,7 @@ const storeService = "stores"
 
 // openStores opens the warehouses' stores, and creates the default warehouse and the first admin
 // key of a new cluster in the background.
-func (a *App) openStores(ctx context.Context) (err error) {
+func (a *services) openStores(ctx context.Context) (err error) {
 	a.stores, err = warehouse.NewStores(warehouse.StoresOptions{
 		Latest: a.machine.View, Proven: a.node.Proven, Config: a.storageConfig(), Secrets: a.secrets,
 		Failed: a.metrics.WarehouseStoreFailed,
@@ -237,7 +238,7 @@ func (a *App) openStores(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	a.cleanup.add("closing the object stores", func(context.Context) error { return a.stores.Close() })
+	a.cleanup.addForRequests("closing the object stores", func(context.Context) error { return a.stores.Close() })
 	setup, err := bootstrap.New(bootstrap.Options{
 		Config: a.config, Ledger: a.ledger, Stores: a.stores,
 		Audit: a.audit, SeenKeysFile: a.dir.Join(datadir.SeenKeys),
@@ -245,6 +246,11 @@ func (a *App) openStores(ctx context.Context) (err error) {
 	})
 	if err != nil {
 		return err
+	}
+	if a.setup.Load() != nil { // it replaces another one, and the node must stay ready
+		if err := setup.OpenWarehouse(); err != nil {
+			return err
+		}
 	}
 	a.setup.Store(setup)
 	// This works without a leader if the warehouse is in this node's state.
@@ -263,7 +269,7 @@ func (a *App) openStores(ctx context.Context) (err error) {
 	return nil
 }
 
-func (a *App) startSnapshots(context.Context) (err error) {
+func (a *services) startSnapshots(context.Context) (err error) {
 	if a.config.SnapshotStore == "" {
 		return nil
 	}
@@ -277,7 +283,7 @@ func (a *App) startSnapshots(context.Context) (err error) {
 	return err
 }
 
-func (a *App) startRestorer(context.Context) (err error) {
+func (a *services) startRestorer(context.Context) (err error) {
 	a.restorer, err = restore.New(restore.Options{
 		Ledger: a.ledger,
 		Open:   a.openBackups,
@@ -305,7 +311,7 @@ func (a *App) startRestorer(context.Context) (err error) {
 }
 
 // openBackups opens the backup store at a URL, or this cluster's own for "".
-func (a *App) openBackups(_ context.Context, url string) (*restore.Place, error) {
+func (a *services) openBackups(_ context.Context, url string) (*restore.Place, error) {
 	if url == "" {
 		if a.backups == nil {
 			return nil, fmt.Errorf("%w: name the store of the backups", backup.ErrNoStore)

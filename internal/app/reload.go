@@ -18,7 +18,7 @@ func (a *App) reload() {
 		return
 	}
 	a.level.Set(next.LogLevel)
-	err = errors.Join(a.http.ReloadCertificate(next.TLS), a.reloadIssuers(next.OIDC.CAFile))
+	err = errors.Join(a.http.ReloadCertificate(next.TLS), a.current.Load().reloadIssuers(next.OIDC.CAFile))
 	if next.ClusterTLS.IsSet() {
 		err = errors.Join(err, a.node.ReloadCertificates(next.ClusterTLS))
 	}
@@ -30,7 +30,7 @@ func (a *App) reload() {
 }
 
 // reloadIssuers reads the authorities of identity providers again.
-func (a *App) reloadIssuers(file string) error {
+func (a *services) reloadIssuers(file string) error {
 	if a.issuers == nil || file == "" {
 		return nil
 	}

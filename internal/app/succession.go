@@ -22,7 +22,7 @@ const (
 
 // watchSuccessors stops this cluster if the backup store names a successor. Clients wait briefly for the first check.
 // Tasks, which delete files, wait until it has succeeded.
-func (a *App) watchSuccessors(ctx context.Context) error {
+func (a *services) watchSuccessors(ctx context.Context) error {
 	if a.backups == nil {
 		return nil
 	}
@@ -52,7 +52,7 @@ func (a *App) watchSuccessors(ctx context.Context) error {
 	return nil
 }
 
-func (a *App) checkSuccessors(ctx context.Context) error {
+func (a *services) checkSuccessors(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, successorTimeout)
 	defer cancel()
 	ids, err := backup.Successors(ctx, a.backups.Place.Store, a.backups.Place.Root, a.node.ClusterID())
@@ -63,7 +63,7 @@ func (a *App) checkSuccessors(ctx context.Context) error {
 }
 
 // supersede records this cluster as the successor of those from which it was restored or recovered, in their backup stores.
-func (a *App) supersede(ctx context.Context) error {
+func (a *services) supersede(ctx context.Context) error {
 	v, err := a.node.View(ctx, cluster.Linearizable, 0)
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func (a *App) supersede(ctx context.Context) error {
 	return err
 }
 
-func (a *App) supersedeIn(ctx context.Context, store string, clusters ...string) error {
+func (a *services) supersedeIn(ctx context.Context, store string, clusters ...string) error {
 	ctx, cancel := context.WithTimeout(ctx, successorTimeout)
 	defer cancel()
 	place, err := a.openBackups(ctx, store)

@@ -17,7 +17,7 @@ import (
 )
 
 // trinoRoutes returns the addresses at which Trino asks about its users.
-func (a *App) trinoRoutes() []serve.Route {
+func (a *services) trinoRoutes() []serve.Route {
 	c := a.config.Trino
 	users := trino.Users{Groups: c.GroupsMap}
 	if c.Issuer != "" {
@@ -32,7 +32,7 @@ func (a *App) trinoRoutes() []serve.Route {
 }
 
 // openViews returns the warnings about views that pass by masks and filters. Only a shared Trino lets restricted users read views.
-func (a *App) openViews() func(context.Context) []string {
+func (a *services) openViews() func(context.Context) []string {
 	if !a.config.Trino.AccessControl {
 		return func(context.Context) []string { return nil }
 	}

@@ -22,13 +22,13 @@ func clientSettings() []Setting {
 			parse: parseBool(func(c *Config) *bool { return &c.ClientOptional }),
 		},
 		{
-			Name: "tls-client-name", Note: "certificates don't authenticate", Usage: "part of a client certificate that identifies the principal: cn, dns, email or uri", Shared: true,
+			Name: "tls-client-name", Cluster: true, Note: "certificates don't authenticate", Usage: "part of a client certificate that identifies the principal: cn, dns, email or uri", Shared: true,
 			parse: func(c *Config, value string) error {
 				return oneOf(&c.ClientName, value, ClientCommonName, ClientDNS, ClientEmail, ClientURI)
 			},
 		},
 		{
-			Name: "tls-client-groups", Usage: "groups of the principals that --tls-client-name identifies, such as spark=writer,trino=reader", List: true, Quoted: true, Shared: true,
+			Name: "tls-client-groups", Cluster: true, Usage: "groups of the principals that --tls-client-name identifies, such as spark=writer,trino=reader", List: true, Quoted: true, Shared: true,
 			parse: parseGroups(func(c *Config) *map[string][]string { return &c.ClientGroups }, "spark=writer,trino=reader"),
 		},
 	}

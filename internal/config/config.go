@@ -165,6 +165,10 @@ type Config struct {
 	LogFormat LogFormat
 
 	values map[string]string // the values as given, by setting name
+	// own has the values of this node's flags, variables and file, by setting name.
+	own     map[string]sourced
+	cluster ClusterSettings
+	from    Sources
 }
 
 // HasWarehouse reports whether Warehouse was set, and is not just the default.

@@ -17,6 +17,7 @@ import (
 const (
 	InstalledFile        = "/etc/floeberg/floeberg.toml"
 	InstalledEnvironment = "/etc/floeberg/environment"
+	DefaultDataDir       = "/var/lib/floeberg"
 	ServiceUser          = "floeberg"
 )
 

@@ -70,11 +70,11 @@ func limitSettings() []Setting {
 			},
 		},
 		{
-			Name: "public-url", Note: "the address in the request", Usage: "address at which browsers reach the catalog through a proxy, such as https://tools.example/lake", Shared: true,
+			Name: "public-url", Cluster: true, Note: "the address in the request", Usage: "address at which browsers reach the catalog through a proxy, such as https://tools.example/lake", Shared: true,
 			parse: publicURL,
 		},
 		{
-			Name: "http-cors-origins", Usage: "web origins whose pages may call the node from a browser, such as https://console.example.com, comma-separated", List: true, Shared: true,
+			Name: "http-cors-origins", Cluster: true, Usage: "web origins whose pages may call the node from a browser, such as https://console.example.com, comma-separated", List: true, Shared: true,
 			parse: parseList(func(c *Config) *[]string { return &c.Limits.CORSOrigins }, origin),
 		},
 		{
@@ -90,15 +90,15 @@ func limitSettings() []Setting {
 			parse: func(c *Config, value string) error { return oneOf(&c.Limits.TLSMinVersion, value, TLS12, TLS13) },
 		},
 		{
-			Name: "rate-limit-principal", Default: "0", Usage: "maximum requests per second of one principal, in the whole cluster; 0 disables the limit", Shared: true,
+			Name: "rate-limit-principal", Cluster: true, Default: "0", Usage: "maximum requests per second of one principal, in the whole cluster; 0 disables the limit", Shared: true,
 			parse: parseCount(func(c *Config) *int { return &c.Limits.PrincipalRate }, 0, maxRate),
 		},
 		{
-			Name: "rate-limit-address", Default: "0", Usage: "maximum requests per second from one address, in the whole cluster; 0 disables the limit", Shared: true,
+			Name: "rate-limit-address", Cluster: true, Default: "0", Usage: "maximum requests per second from one address, in the whole cluster; 0 disables the limit", Shared: true,
 			parse: parseCount(func(c *Config) *int { return &c.Limits.AddressRate }, 0, maxRate),
 		},
 		{
-			Name: "rate-limit-failures", Default: "100", Usage: "maximum failed authentications per second from one address, in the whole cluster; 0 disables the limit", Shared: true,
+			Name: "rate-limit-failures", Cluster: true, Default: "100", Usage: "maximum failed authentications per second from one address, in the whole cluster; 0 disables the limit", Shared: true,
 			parse: parseCount(func(c *Config) *int { return &c.Limits.FailureRate }, 0, maxRate),
 		},
 	}

@@ -1,7 +1,9 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -28,11 +30,15 @@ type Sources struct {
 	HostName func() (string, error)
 	// MemoryLimitMB is the default of --memory-mb; see MemoryLimitMB.
 	MemoryLimitMB int
+	// NoCluster ignores the copy of the cluster settings in the data directory.
+	NoCluster bool
 }
 
 // sourced is a value and its source.
 type sourced struct {
 	value, source string
+	// line is the file and the line of a value from the configuration file.
+	line string
 }
 
 // loader collects the values of all sources, and their problems.
@@ -52,20 +58,37 @@ func (l *loader) refuse(p *Problem, lost ...Setting) {
 	}
 }
 
-// Load reads and checks the settings. Flags override the environment, which overrides
-// the file, which overrides the defaults. An error is of type Problems.
+// Load reads and checks the settings. Flags override the environment, which overrides the file, which overrides the
+// cluster settings, which override the defaults. An error is of type Problems.
 func Load(from Sources) (*Config, error) {
 	l := &loader{settings: Settings(), values: make(map[string]sourced)}
-	for _, s := range l.settings {
-		if s.Default != "" {
-			l.values[s.Name] = sourced{s.Default, s.Key()}
-		}
-	}
 	path, source := filePath(from)
 	complete := path == "" || l.readFile(path, source)
 	l.readEnviron(from.Environ)
 	l.readFlags(from.Flags)
-	cfg := &Config{values: make(map[string]string, len(l.values))}
+	var cluster ClusterSettings
+	directory := ClusterDirectory(usertext.Path(cmp.Or(l.values["data-dir"].value, DefaultDataDir)))
+	if !from.NoCluster {
+		cluster = readClusterSettings(directory)
+	}
+	return l.build(from, cluster, directory, complete)
+}
+
+// build makes the configuration from the node's own values, and from cluster settings whose files are in a directory.
+func (l *loader) build(from Sources, cluster ClusterSettings, directory string, complete bool) (*Config, error) {
+	cfg := &Config{values: make(map[string]string), own: maps.Clone(l.values), cluster: cluster, from: from}
+	for _, s := range l.settings {
+		value, shared := cluster.Values[s.Name]
+		switch _, own := l.values[s.Name]; {
+		case own:
+		case shared && s.Cluster && s.File:
+			l.values[s.Name] = sourced{value: clusterFile(directory, s, value), source: s.Name}
+		case shared && s.Cluster:
+			l.values[s.Name] = sourced{value: value, source: s.Name}
+		case s.Default != "":
+			l.values[s.Name] = sourced{value: s.Default, source: s.Key()}
+		}
+	}
 	for _, s := range l.settings {
 		l.apply(cfg, s)
 	}
@@ -100,7 +123,7 @@ func Load(from Sources) (*Config, error) {
 func (l *loader) readFlags(flags map[string]string) {
 	given := make(map[string]sourced)
 	for name, value := range flags {
-		given[name] = sourced{value, "--" + name}
+		given[name] = sourced{value: value, source: "--" + name}
 	}
 	l.override(given)
 }
@@ -233,7 +256,7 @@ func (l *loader) readEnviron(environ []string) {
 			// Other programs share these variables, so a value that is invalid here is ignored.
 			s, known := standard[name]
 			if known && value != "" && s.parse(&Config{}, value) == nil {
-				l.values[s.Name] = sourced{value, name}
+				l.values[s.Name] = sourced{value: value, source: name}
 			}
 			continue
 		}
@@ -248,7 +271,7 @@ func (l *loader) readEnviron(environ []string) {
 		case value == "":
 			// Compose and unit files pass unset variables as empty ones.
 		default:
-			given[setting] = sourced{value, name}
+			given[setting] = sourced{value: value, source: name}
 		}
 	}
 	l.override(given)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/pelletier/go-toml/v2"
+	"github.com/pelletier/go-toml/v2/unstable"
 
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
@@ -21,6 +22,7 @@ func (l *loader) readFile(path, source string) bool {
 		return false
 	}
 	tree, ok := l.parseFile(path, string(data))
+	lines := KeyLines(data)
 	seen, given := make(map[string]string), make(map[string]sourced)
 	eachKey("", tree, func(key string, value any) {
 		name := settingName(key)
@@ -40,10 +42,34 @@ func (l *loader) readFile(path, source string) bool {
 			l.refuse(problem(path, "%s: %v", key, err), s)
 			return
 		}
-		given[name] = sourced{written, path + ": " + key}
+		found := sourced{value: written, source: path + ": " + key}
+		if number, known := lines[key]; known { // not within an inline table
+			found.line = fmt.Sprintf("%s, line %d", path, number)
+		}
+		given[name] = found
 	})
 	l.override(given)
 	return ok
+}
+
+// KeyLines returns the number of the line on which each key of a valid TOML file begins, by its dotted path.
+func KeyLines(text []byte) map[string]int {
+	lines, section := make(map[string]int), ""
+	var parser unstable.Parser
+	for parser.Reset(text); parser.NextExpression(); {
+		expression := parser.Expression()
+		var parts []string
+		line := 0
+		for keys := expression.Key(); keys.Next(); {
+			parts, line = append(parts, string(keys.Node().Data)), parser.Shape(keys.Node().Raw).Start.Line
+		}
+		if key := strings.Join(parts, "."); expression.Kind == unstable.KeyValue {
+			lines[section+key] = line
+		} else {
+			section = key + "."
+		}
+	}
+	return lines
 }
 
 // maxRepairs limits how often a file is parsed again.

@@ -40,53 +40,53 @@ func (c OIDC) Mapping() oidc.Mapping {
 func oidcSettings() []Setting {
 	return []Setting{
 		{
-			Name: "oidc-issuer", Usage: "issuers whose tokens are accepted, spelled as in the tokens, comma-separated", List: true, Shared: true,
+			Name: "oidc-issuer", Cluster: true, Usage: "issuers whose tokens are accepted, spelled as in the tokens, comma-separated", List: true, Shared: true,
 			parse: parseList(func(c *Config) *[]string { return &c.OIDC.Issuers }, oneWord, oidc.CheckURL),
 		},
 		{
-			Name: "oidc-audience", Usage: "accepted audiences, comma-separated; a token must name one of them", List: true, Shared: true,
+			Name: "oidc-audience", Cluster: true, Usage: "accepted audiences, comma-separated; a token must name one of them", List: true, Shared: true,
 			parse: parseList(func(c *Config) *[]string { return &c.OIDC.Audiences }, oneWord),
 		},
 		{
-			Name: "oidc-ca", Note: "the system's", Usage: "CA file for the issuers' certificates", File: true,
+			Name: "oidc-ca", Cluster: true, Note: "the system's", Usage: "CA file for the issuers' certificates", File: true,
 			parse: parsePath(func(c *Config) *string { return &c.OIDC.CAFile }),
 		},
 		{
-			Name: "oidc-client-id", Usage: "client ID with which the web console signs users in at the first issuer; also an accepted audience", Shared: true,
+			Name: "oidc-client-id", Cluster: true, Usage: "client ID with which the web console signs users in at the first issuer; also an accepted audience", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.OIDC.ClientID }, oneWord),
 		},
 		{
-			Name: "oidc-client-secret", Usage: "secret of --oidc-client-id, if the issuer requires one", Secret: true, Shared: true,
+			Name: "oidc-client-secret", Cluster: true, Usage: "secret of --oidc-client-id, if the issuer requires one", Secret: true, Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.OIDC.ClientSecret }, notEmpty),
 		},
 		{
-			Name: "oidc-scopes", Note: "profile, email and groups, if the issuer publishes them", Usage: "scopes that the web console asks for besides openid, comma-separated", List: true, Shared: true,
+			Name: "oidc-scopes", Cluster: true, Note: "profile, email and groups, if the issuer publishes them", Usage: "scopes that the web console asks for besides openid, comma-separated", List: true, Shared: true,
 			parse: func(c *Config, value string) error { // OAuth separates scopes by spaces
 				return parseList(func(c *Config) *[]string { return &c.OIDC.Scopes }, oneWord)(c, strings.ReplaceAll(value, " ", ","))
 			},
 		},
 		{
-			Name: "oidc-name-claim", Note: "email, if email_verified is true", Usage: "claim by which grants name people, as in user:NAME; choose one that is unique and that users can't change, such as upn", Shared: true,
+			Name: "oidc-name-claim", Cluster: true, Note: "email, if email_verified is true", Usage: "claim by which grants name people, as in user:NAME; choose one that is unique and that users can't change, such as upn", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.OIDC.NameClaim }, oneWord),
 		},
 		{
-			Name: "oidc-tenant-claim", Usage: "claim with the tenant; if set, tokens without it are refused", Shared: true,
+			Name: "oidc-tenant-claim", Cluster: true, Usage: "claim with the tenant; if set, tokens without it are refused", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.OIDC.TenantClaim }, oneWord),
 		},
 		{
-			Name: "oidc-groups-claim", Default: "groups", Usage: "claim with the groups; dots select nested fields, as in realm_access.roles", Shared: true,
+			Name: "oidc-groups-claim", Cluster: true, Default: "groups", Usage: "claim with the groups; dots select nested fields, as in realm_access.roles", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.OIDC.GroupsClaim }, oneWord),
 		},
 		{
-			Name: "oidc-groups-map", Usage: "maps the provider's groups or principals to groups of the catalog, such as lake-admins=admin,oidc:https://id.example#42=reader. Put a name with commas in double quotes. A token gets the groups admin, writer, reader, auditor and trusted-engine only through this map", List: true, Quoted: true, Shared: true,
+			Name: "oidc-groups-map", Cluster: true, Usage: "maps the provider's groups or principals to groups of the catalog, such as lake-admins=admin,oidc:https://id.example#42=reader. Put a name with commas in double quotes. A token gets the groups admin, writer, reader, auditor and trusted-engine only through this map", List: true, Quoted: true, Shared: true,
 			parse: parseGroups(func(c *Config) *map[string][]string { return &c.OIDC.GroupsMap }, "lake-admins=admin,analysts=reader"),
 		},
 		{
-			Name: "oidc-type-claim", Usage: "claim with the type of principal, user or service (principal.type in policies); without the claim, only Kubernetes service accounts count as services", Shared: true,
+			Name: "oidc-type-claim", Cluster: true, Usage: "claim with the type of principal, user or service (principal.type in policies); without the claim, only Kubernetes service accounts count as services", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.OIDC.TypeClaim }, oneWord),
 		},
 		{
-			Name: "oidc-type-map", Usage: "maps other values of --oidc-type-claim, such as app=service,person=user; tokens with an unknown value are refused", List: true, Shared: true,
+			Name: "oidc-type-map", Cluster: true, Usage: "maps other values of --oidc-type-claim, such as app=service,person=user; tokens with an unknown value are refused", List: true, Shared: true,
 			parse: parseTypes(func(c *Config) *map[string]authz.PrincipalType { return &c.OIDC.TypeMap }),
 		},
 	}

@@ -34,11 +34,11 @@ func proxySettings() []Setting {
 			parse: parseText(func(c *Config) *string { return &c.Proxy.Interface }, oneWord),
 		},
 		{
-			Name: "proxy-cert", Note: "--tls-cert", Usage: "certificate file that HAProxy presents to clients", File: true,
+			Name: "proxy-cert", Cluster: true, Note: "--tls-cert", Usage: "certificate file that HAProxy presents to clients", File: true,
 			parse: parsePath(func(c *Config) *string { return &c.Proxy.Cert }),
 		},
 		{
-			Name: "proxy-key", Usage: "key file of --proxy-cert", File: true,
+			Name: "proxy-key", Cluster: true, Usage: "key file of --proxy-cert", File: true,
 			parse: parsePath(func(c *Config) *string { return &c.Proxy.Key }),
 		},
 		{

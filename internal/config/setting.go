@@ -19,8 +19,8 @@ import (
 //     Its first word is the section in the file if sections has it.
 //  2. If it is unsafe or has no effect together with another setting, refuse that in
 //     validate. If two nodes with different values answer a request differently, it is Shared.
-//  3. Use the field in internal/app. It needs a restart to change, unless App.reload
-//     applies it.
+//  3. Use the field in internal/app. If only its services read it, and all machines can have
+//     the same value, it is Cluster. Otherwise a change needs a restart.
 //  4. Add it to wants in config_test.go, its default to TestDefaults, and a secret to
 //     TestSecretsAreNotShown.
 //  5. Write a test that a node behaves differently because of it, and name the test in
@@ -52,6 +52,8 @@ type Setting struct {
 	File bool
 	// Shared settings need the same value on all nodes.
 	Shared bool
+	// Cluster settings can be stored in the replicated state. A node's own value overrides that.
+	Cluster bool
 	// VotersOnly lets a replica have its own value of a Shared setting.
 	VotersOnly bool
 
@@ -136,7 +138,7 @@ func nodeSettings() []Setting {
 			parse: parseText(func(c *Config) *string { return &c.NodeID }, oneWord),
 		},
 		{
-			Name: "data-dir", Default: "/var/lib/floeberg", Usage: "directory for the Raft log, the state and Raft snapshots",
+			Name: "data-dir", Default: DefaultDataDir, Usage: "directory for the Raft log, the state and Raft snapshots",
 			parse: parsePath(func(c *Config) *string { return &c.DataDir }),
 		},
 		{
@@ -206,7 +208,7 @@ func membershipSettings() []Setting {
 func snapshotSettings() []Setting {
 	return []Setting{
 		{
-			Name: "backup-store", OldName: "snapshot-store", Usage: "the backup store: a directory or a URL in an object store, for backups and the archived log", Shared: true,
+			Name: "backup-store", Cluster: true, OldName: "snapshot-store", Usage: "the backup store: a directory or a URL in an object store, for backups and the archived log", Shared: true,
 			parse: parseURL(func(c *Config) *string { return &c.SnapshotStore }, location),
 		},
 		{
@@ -214,19 +216,19 @@ func snapshotSettings() []Setting {
 			parse: parsePath(func(c *Config) *string { return &c.SnapshotKey }),
 		},
 		{
-			Name: "backup-upload-interval", OldName: "snapshot-upload-interval", Default: "1h", Usage: "how often the leader writes a backup", Shared: true,
+			Name: "backup-upload-interval", Cluster: true, OldName: "snapshot-upload-interval", Default: "1h", Usage: "how often the leader writes a backup", Shared: true,
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.SnapshotUploadInterval }, time.Second, 30*24*time.Hour),
 		},
 		{
-			Name: "backup-keep", OldName: "snapshot-keep", Default: "24", Usage: "number of backups to keep; 0 keeps all", Shared: true,
+			Name: "backup-keep", Cluster: true, OldName: "snapshot-keep", Default: "24", Usage: "number of backups to keep; 0 keeps all", Shared: true,
 			parse: parseCount(func(c *Config) *int { return &c.SnapshotKeep }, 0, maxSnapshots),
 		},
 		{
-			Name: "backup-max-age", OldName: "snapshot-max-age", Default: "0s", Usage: "delete backups older than this, except the newest; 0s keeps all", Shared: true,
+			Name: "backup-max-age", Cluster: true, OldName: "snapshot-max-age", Default: "0s", Usage: "delete backups older than this, except the newest; 0s keeps all", Shared: true,
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.SnapshotMaxAge }, 0, 100*365*24*time.Hour),
 		},
 		{
-			Name: "log-archive-interval", Default: "5s", Usage: "how often the leader archives new log entries in the backup store; 0s never does", Shared: true,
+			Name: "log-archive-interval", Cluster: true, Default: "5s", Usage: "how often the leader archives new log entries in the backup store; 0s never does", Shared: true,
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.LogArchiveInterval }, 0, time.Hour),
 		},
 		{
@@ -326,7 +328,7 @@ func tlsSettings() []Setting {
 func operationSettings() []Setting {
 	return []Setting{
 		{
-			Name: "read-consistency", Default: cluster.Linearizable.String(), Usage: "default consistency of reads: linearizable, bounded or stale; a replica may have its own",
+			Name: "read-consistency", Cluster: true, Default: cluster.Linearizable.String(), Usage: "default consistency of reads: linearizable, bounded or stale; a replica may have its own",
 			Shared: true, VotersOnly: true,
 			parse: func(c *Config, value string) error {
 				var ok bool
@@ -337,15 +339,15 @@ func operationSettings() []Setting {
 			},
 		},
 		{
-			Name: "token-lifetime", Default: "1h", Usage: "lifetime of tokens that /v1/oauth/tokens issues; they never outlive their API key", Shared: true,
+			Name: "token-lifetime", Cluster: true, Default: "1h", Usage: "lifetime of tokens that /v1/oauth/tokens issues; they never outlive their API key", Shared: true,
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.TokenLifetime }, 2*time.Second, 24*time.Hour),
 		},
 		{
-			Name: "login-lifetime", Default: "12h", Usage: "lifetime of a person's token from floeberg login or the console's Connect page", Shared: true,
+			Name: "login-lifetime", Cluster: true, Default: "12h", Usage: "lifetime of a person's token from floeberg login or the console's Connect page", Shared: true,
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.LoginLifetime }, time.Minute, 7*24*time.Hour),
 		},
 		{
-			Name: "max-staleness", Default: "5s", Usage: "maximum age of the state that a bounded read shows; a replica may have its own",
+			Name: "max-staleness", Cluster: true, Default: "5s", Usage: "maximum age of the state that a bounded read shows; a replica may have its own",
 			Shared: true, VotersOnly: true,
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.MaxStaleness }, time.Millisecond, time.Hour),
 		},
@@ -362,7 +364,7 @@ func operationSettings() []Setting {
 			parse: func(c *Config, value string) error { return oneOf(&c.LogFormat, value, LogText, LogJSON) },
 		},
 		{
-			Name: "slow-request", Default: "1s", Usage: "log each request that takes longer than this, with the cause of the wait; 0s logs none",
+			Name: "slow-request", Cluster: true, Default: "1s", Usage: "log each request that takes longer than this, with the cause of the wait; 0s logs none",
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.SlowRequest }, 0, time.Hour),
 		},
 	}

@@ -34,27 +34,27 @@ func storeSettings() []Setting {
 			},
 		},
 		{
-			Name: "s3-endpoint", Note: "AWS", Usage: "URL of the S3 store", Shared: true,
+			Name: "s3-endpoint", Cluster: true, Note: "AWS", Usage: "URL of the S3 store", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.S3.Endpoint }, httpURL),
 		},
 		{
-			Name: "s3-ca", Usage: "file with the private CA of S3 stores and their STS, trusted in addition to the system's CAs", File: true,
+			Name: "s3-ca", Cluster: true, Usage: "file with the private CA of S3 stores and their STS, trusted in addition to the system's CAs", File: true,
 			parse: parsePath(func(c *Config) *string { return &c.S3CA }),
 		},
 		{
-			Name: "s3-region", Note: "AWS chain", Usage: "region of the S3 store", Shared: true,
+			Name: "s3-region", Cluster: true, Note: "AWS chain", Usage: "region of the S3 store", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.S3.Region }, oneWord, usertext.Lookalike),
 		},
 		{
-			Name: "s3-access-key-id", Note: "AWS chain", Usage: "access key id for the S3 store",
+			Name: "s3-access-key-id", Cluster: true, Note: "AWS chain", Usage: "access key id for the S3 store",
 			parse: parseText(func(c *Config) *string { return &c.S3.AccessKeyID }, oneWord),
 		},
 		{
-			Name: "s3-secret-access-key", Note: "AWS chain", Usage: "secret access key for the S3 store; safer in the environment than as a flag", Secret: true,
+			Name: "s3-secret-access-key", Cluster: true, Note: "AWS chain", Usage: "secret access key for the S3 store; safer in the environment than as a flag", Secret: true,
 			parse: parseText(func(c *Config) *string { return &c.S3.SecretAccessKey }, oneWord),
 		},
 		{
-			Name: "s3-path-style", Note: "false for AWS, true for most other stores", Usage: "put the bucket into the path; false puts it into the host name", Switch: true, Shared: true,
+			Name: "s3-path-style", Cluster: true, Note: "false for AWS, true for most other stores", Usage: "put the bucket into the path; false puts it into the host name", Switch: true, Shared: true,
 			parse: func(c *Config, value string) error {
 				err := parseBool(func(c *Config) *bool { return &c.S3.PathStyle })(c, value)
 				c.S3.HostStyle = !c.S3.PathStyle
@@ -62,49 +62,49 @@ func storeSettings() []Setting {
 			},
 		},
 		{
-			Name: "s3-encryption", Note: "the bucket's", Usage: "encryption that nodes and clients request for new files: AES256, aws:kms or aws:kms:dsse. Trino, DuckDB, ClickHouse and PyIceberg with PyArrow ignore it", Shared: true,
+			Name: "s3-encryption", Cluster: true, Note: "the bucket's", Usage: "encryption that nodes and clients request for new files: AES256, aws:kms or aws:kms:dsse. Trino, DuckDB, ClickHouse and PyIceberg with PyArrow ignore it", Shared: true,
 			parse: func(c *Config, value string) error {
 				return oneOf(&c.S3.Encryption, value, "AES256", "aws:kms", "aws:kms:dsse")
 			},
 		},
 		{
-			Name: "s3-kms-key-id", Note: "the key that AWS manages", Usage: "KMS key for --s3-encryption: its id, ARN or alias", Shared: true,
+			Name: "s3-kms-key-id", Cluster: true, Note: "the key that AWS manages", Usage: "KMS key for --s3-encryption: its id, ARN or alias", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.S3.KMSKeyID }, oneWord, usertext.Lookalike),
 		},
 		{
-			Name: "s3-sts-endpoint", Note: "AWS's, or --s3-endpoint", Usage: "URL of the Security Token Service (STS) that issues vended credentials", Shared: true,
+			Name: "s3-sts-endpoint", Cluster: true, Note: "AWS's, or --s3-endpoint", Usage: "URL of the Security Token Service (STS) that issues vended credentials", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.S3.STS.Endpoint }, httpURL),
 		},
 		{
-			Name: "s3-sts-role", Note: "none", Usage: "ARN of the role for vended credentials; a client gets them for one table at a time", Shared: true,
+			Name: "s3-sts-role", Cluster: true, Note: "none", Usage: "ARN of the role for vended credentials; a client gets them for one table at a time", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.S3.STS.Role }, oneWord, usertext.Lookalike),
 		},
 		{
-			Name: "s3-sts-external-id", Note: "none", Usage: "external id that the role's trust policy requires", Shared: true,
+			Name: "s3-sts-external-id", Cluster: true, Note: "none", Usage: "external id that the role's trust policy requires", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.S3.STS.ExternalID }, oneWord),
 		},
 		{
-			Name: "gcs-endpoint", Note: "Google", Usage: "URL of the Google Cloud Storage API", Shared: true,
+			Name: "gcs-endpoint", Cluster: true, Note: "Google", Usage: "URL of the Google Cloud Storage API", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.GCS.Endpoint }, httpURL),
 		},
 		{
-			Name: "gcs-credentials-file", Note: "Google's default credentials", Usage: "service account key or other credentials file for Google Cloud Storage", File: true,
+			Name: "gcs-credentials-file", Cluster: true, Note: "Google's default credentials", Usage: "service account key or other credentials file for Google Cloud Storage", File: true,
 			parse: parsePath(func(c *Config) *string { return &c.GCS.CredentialsFile }),
 		},
 		{
-			Name: "gcs-no-auth", Default: "false", Usage: "send no credentials to Google Cloud Storage: for emulators", Switch: true,
+			Name: "gcs-no-auth", Cluster: true, Default: "false", Usage: "send no credentials to Google Cloud Storage: for emulators", Switch: true,
 			parse: parseBool(func(c *Config) *bool { return &c.GCS.NoAuth }),
 		},
 		{
-			Name: "azure-endpoint", Note: "the account's", Usage: "URL of the storage account's Blob Service", Shared: true,
+			Name: "azure-endpoint", Cluster: true, Note: "the account's", Usage: "URL of the storage account's Blob Service", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.Azure.Endpoint }, httpURL),
 		},
 		{
-			Name: "azure-account-key", Note: "a token of Entra ID", Usage: "key of the storage account; safer in the environment than as a flag", Secret: true,
+			Name: "azure-account-key", Cluster: true, Note: "a token of Entra ID", Usage: "key of the storage account; safer in the environment than as a flag", Secret: true,
 			parse: parseText(func(c *Config) *string { return &c.Azure.AccountKey }, accountKey),
 		},
 		{
-			Name: "azure-sas-token", Note: "a token of Entra ID", Usage: "shared access signature for the storage account, sv=…&sig=…; safer in the environment than as a flag", Secret: true,
+			Name: "azure-sas-token", Cluster: true, Note: "a token of Entra ID", Usage: "shared access signature for the storage account, sv=…&sig=…; safer in the environment than as a flag", Secret: true,
 			parse: parseText(func(c *Config) *string { return &c.Azure.SASToken }, sasToken),
 		},
 		{
@@ -112,11 +112,11 @@ func storeSettings() []Setting {
 			parse: parseURLs(func(c *Config) *[]string { return &c.AllowLocations }, location),
 		},
 		{
-			Name: "warehouse-locations", Note: "none", Usage: "storage prefixes where warehouse create and update may use the nodes' credentials or directories, comma-separated", List: true, Shared: true,
+			Name: "warehouse-locations", Cluster: true, Note: "none", Usage: "storage prefixes where warehouse create and update may use the nodes' credentials or directories, comma-separated", List: true, Shared: true,
 			parse: parseURLs(func(c *Config) *[]string { return &c.WarehouseLocations }, location),
 		},
 		{
-			Name: "verify-metadata", Default: "off", Usage: "check on each load that the table's metadata file exists", Switch: true, Shared: true,
+			Name: "verify-metadata", Cluster: true, Default: "off", Usage: "check on each load that the table's metadata file exists", Switch: true, Shared: true,
 			parse: parseBool(func(c *Config) *bool { return &c.VerifyMetadata }),
 		},
 		{
@@ -128,11 +128,11 @@ func storeSettings() []Setting {
 			parse: parseWorkerMemory,
 		},
 		{
-			Name: "maintenance-engine-secret", Usage: "token for the Spark, or password for the Trino, of warehouse update --maintenance-engine; it is sent only with TLS", Secret: true, Shared: true,
+			Name: "maintenance-engine-secret", Cluster: true, Usage: "token for the Spark, or password for the Trino, of warehouse update --maintenance-engine; it is sent only with TLS", Secret: true, Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.EngineSecret }, notEmpty),
 		},
 		{
-			Name: "read-restrictions", Default: "off", Usage: "let policies restrict which rows and columns of tables are read (@row_filter, @column_mask)", Switch: true, Shared: true,
+			Name: "read-restrictions", Cluster: true, Default: "off", Usage: "let policies restrict which rows and columns of tables are read (@row_filter, @column_mask)", Switch: true, Shared: true,
 			parse: parseBool(func(c *Config) *bool { return &c.ReadRestrictions }),
 		},
 	}

@@ -13,15 +13,15 @@ type Trino struct {
 func trinoSettings() []Setting {
 	return []Setting{
 		{
-			Name: "trino-access-control", Default: "off", Usage: "check the permissions of Trino's users, as its OPA endpoint; only principals with DecideForUsers can then write views that run as their owner", Switch: true, Shared: true,
+			Name: "trino-access-control", Cluster: true, Default: "off", Usage: "check the permissions of Trino's users, as its OPA endpoint; only principals with DecideForUsers can then write views that run as their owner", Switch: true, Shared: true,
 			parse: parseBool(func(c *Config) *bool { return &c.Trino.AccessControl }),
 		},
 		{
-			Name: "trino-issuer", Note: "principals are trino:NAME", Usage: "an --oidc-issuer whose verified names or subjects are the names of Trino's users, so that both have the same grants; --oidc-groups-map then applies to them too", Shared: true,
+			Name: "trino-issuer", Cluster: true, Note: "principals are trino:NAME", Usage: "an --oidc-issuer whose verified names or subjects are the names of Trino's users, so that both have the same grants; --oidc-groups-map then applies to them too", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.Trino.Issuer }, oneWord),
 		},
 		{
-			Name: "trino-groups-map", Usage: "maps Trino's groups or principals to groups of the catalog, such as lake-admins=admin,trino:superset=trusted-engine. Trino's users get built-in groups only through a map", List: true, Quoted: true, Shared: true,
+			Name: "trino-groups-map", Cluster: true, Usage: "maps Trino's groups or principals to groups of the catalog, such as lake-admins=admin,trino:superset=trusted-engine. Trino's users get built-in groups only through a map", List: true, Quoted: true, Shared: true,
 			parse: parseGroups(func(c *Config) *map[string][]string { return &c.Trino.GroupsMap }, "lake-admins=admin,analysts=reader"),
 		},
 	}

@@ -72,6 +72,8 @@ const (
 	KindMembershipRefused Kind = "membership-refused"
 	// KindKeyringRefused is returned when a change of gossip keys would cut nodes off.
 	KindKeyringRefused Kind = "keyring-refused"
+	// KindSettingsRefused is returned when a node refuses a change of the cluster settings.
+	KindSettingsRefused Kind = "settings-refused"
 	// KindNotFound is returned when a metadata file is missing from the object store, or a dropped object from the catalog.
 	KindNotFound Kind = "not-found"
 	// KindGone is returned when history does not have a moment, or the files of that moment may be deleted.

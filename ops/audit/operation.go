@@ -38,7 +38,7 @@ func Operations() []string {
 		ConfirmLogin DenyLogin CreateLoginToken Logout
 		PutPolicies RollbackPolicies Grant RevokeGrant
 		JoinCluster LeaveCluster RemoveMember PromoteMember DemoteMember TransferLeadership FinishUpgrade SetTime KeepCluster ActivateCluster SetLogLevel
-		InstallGossipKey UseGossipKey RemoveGossipKey RotateSecrets CreateJoinToken RevokeJoinToken
+		InstallGossipKey UseGossipKey RemoveGossipKey RotateSecrets CreateJoinToken RevokeJoinToken ChangeConfig RollbackConfig
 		CreateBackup VerifyBackup RestoreBackup
 		CancelTask`)
 }

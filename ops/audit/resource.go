@@ -25,6 +25,7 @@ const (
 	KindJoinToken = "JoinToken"
 	KindLogin     = "Login"
 	KindDataKey   = "DataKey"
+	KindConfig    = "Config"
 	KindBackup    = "Backup"
 	KindTask      = "Task"
 	KindGroup     = "Group"

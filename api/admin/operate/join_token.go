@@ -30,13 +30,17 @@ type JoinTokens interface {
 func (a *API) guardJoinTokens(handle serve.Handler) serve.Handler {
 	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 		switch {
-		case c.Principal.Tenant != "" || !slices.Contains(c.Principal.Groups, authz.GroupAdmin):
+		case !isClusterAdmin(c):
 			return nil, ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: only members of the group admin without a tenant manage join tokens, because a token yields all secrets of the cluster")
 		case a.JoinTokens == nil:
 			return nil, serve.Unsupported("This node has no join tokens")
 		}
 		return handle(ctx, c)
 	}
+}
+
+func isClusterAdmin(c *serve.Call) bool {
+	return c.Principal.Tenant == "" && slices.Contains(c.Principal.Groups, authz.GroupAdmin)
 }
 
 // joinTokenInPath records only an id: a client may send the token itself by mistake.

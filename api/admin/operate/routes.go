@@ -24,6 +24,7 @@ type API struct {
 	Restores    *restore.Restorer
 	Secrets     Secrets
 	JoinTokens  JoinTokens
+	Config      Config
 	Traffic     peers.Peers
 	Supersede   func(context.Context) error
 }
@@ -70,6 +71,11 @@ func (a *API) Routes() []serve.Route {
 		serve.Bind(management.OpRemoveMember, serve.Route{Resource: route.OnCluster, Operates: true, Targets: member, Handle: a.onMember("removed", a.Cluster.Remove)}),
 		serve.Bind(management.OpPromoteMember, serve.Route{Resource: route.OnCluster, Operates: true, Targets: member, Handle: a.onMember("promoted", a.Cluster.Promote)}),
 		serve.Bind(management.OpDemoteMember, serve.Route{Resource: route.OnCluster, Operates: true, Targets: member, Handle: a.onMember("demoted", a.Cluster.Demote)}),
+
+		serve.Bind(management.OpShowConfig, serve.Route{Resource: route.OnCluster, Handle: a.guardConfig(a.showConfig)}),
+		serve.Bind(management.OpListConfigVersions, serve.Route{Resource: route.OnCluster, Handle: a.guardConfig(a.listConfigVersions)}),
+		serve.Bind(management.OpChangeConfig, serve.Route{Resource: route.OnCluster, Timeout: configTimeout, Targets: route.Unnamed(audit.KindConfig), Handle: a.guardConfig(a.changeConfig)}),
+		serve.Bind(management.OpRollbackConfig, serve.Route{Resource: route.OnCluster, Timeout: configTimeout, Targets: route.Unnamed(audit.KindConfig), Handle: a.guardConfig(a.rollbackConfig)}),
 
 		serve.Bind(management.OpShowSecrets, serve.Route{Resource: route.OnCluster, Operates: true, Handle: a.showSecrets}),
 		serve.Bind(management.OpRotateSecrets, serve.Route{Resource: route.OnCluster, Operates: true, Targets: route.Unnamed(audit.KindDataKey), Handle: a.rotateSecrets}),

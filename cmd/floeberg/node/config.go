@@ -11,11 +11,12 @@ import (
 func ConfigCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "config",
-		Short: "Check the configuration of a node, or print an example",
+		Short: "Show and change the settings of all nodes, or check those of one",
 		Args:  cli.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(configExampleCommand(), configCheckCommand())
+	cmd.AddCommand(configShowCommand(), configSetCommand(), configUnsetCommand(), configHistoryCommand(), configRollbackCommand(),
+		configExampleCommand(), configCheckCommand())
 	return cmd
 }
 

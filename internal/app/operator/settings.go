@@ -34,14 +34,12 @@ type Settings struct {
 	Differ atomic.Bool
 }
 
-// Answer returns this node's settings. A replica leaves out those that only voters share.
+// Answer returns this node's settings, without those from the cluster. A replica leaves out those that only voters share.
 func (s *Settings) Answer(context.Context, []byte) ([]byte, error) {
 	shared := s.Config.Shared()
-	if !s.Votes() {
-		for _, setting := range config.Settings() {
-			if setting.VotersOnly {
-				delete(shared, setting.WireName())
-			}
+	for _, setting := range config.Settings() {
+		if setting.VotersOnly && !s.Votes() || s.Config.Origin(setting) == config.OriginCluster {
+			delete(shared, setting.WireName())
 		}
 	}
 	return json.Marshal(shared)

@@ -52,7 +52,7 @@ func (n *Notifier) Notify(members []netip.Addr) error {
 	state, pair := list, frontendPair(n.Config)
 	for _, path := range []string{pair.Cert, pair.Key, n.Config.ClusterTLS.CA} {
 		if info, err := os.Stat(path); err == nil {
-			state += fmt.Sprintln(info.ModTime().UnixNano(), info.Size())
+			state += fmt.Sprintln(path, info.ModTime().UnixNano(), info.Size())
 		}
 	}
 	if state == n.notified {

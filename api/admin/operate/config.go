@@ -1,0 +1,77 @@
+package operate
+
+import (
+	"context"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/api/admin/internal/route"
+	"github.com/floeberg/floeberg/api/jsonbody"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// configTimeout leaves time for the nodes' online checks.
+const configTimeout = 45 * time.Second
+
+// Config manages the settings that all nodes share.
+type Config interface {
+	// Show returns the settings of each member.
+	Show(ctx context.Context, read ledger.Read) (*management.ConfigState, error)
+	// History returns the versions, the newest first.
+	History(ctx context.Context, read ledger.Read) (*management.ConfigHistory, error)
+	// Change stores a new version that all responding members accept.
+	Change(ctx context.Context, ch ledger.Change, q management.ConfigChange) (*management.ConfigChanged, error)
+	// Rollback is Change to the values of an earlier version.
+	Rollback(ctx context.Context, ch ledger.Change, version uint64) (*management.ConfigChanged, error)
+}
+
+// guardConfig requires the group admin, because the settings decide who is an admin, and where backups go.
+func (a *API) guardConfig(handle serve.Handler) serve.Handler {
+	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+		switch {
+		case c.Route.Change && !isClusterAdmin(c):
+			return nil, ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: only members of the group admin without a tenant change cluster settings, because these decide who is an admin")
+		case a.Config == nil:
+			return nil, serve.Unsupported("This node has no cluster settings")
+		}
+		return handle(ctx, c)
+	}
+}
+
+func (a *API) showConfig(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	return route.JSONReply(a.Config.Show(ctx, c.Read))
+}
+
+func (a *API) listConfigVersions(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	return route.JSONReply(a.Config.History(ctx, c.Read))
+}
+
+func (a *API) changeConfig(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	var q management.ConfigChange
+	if err := jsonbody.Decode(c.Body, &q); err != nil {
+		return nil, err
+	}
+	changed, err := a.Config.Change(ctx, c.Change(), q)
+	return configReply(c, changed, err)
+}
+
+func (a *API) rollbackConfig(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	var q management.ConfigRollback
+	if err := jsonbody.Decode(c.Body, &q); err != nil {
+		return nil, err
+	}
+	changed, err := a.Config.Rollback(ctx, c.Change(), q.Version)
+	return configReply(c, changed, err)
+}
+
+// configReply gives the audit log the version and the changed names. The request's own names may be mistyped secrets.
+func configReply(c *serve.Call, changed *management.ConfigChanged, err error) (*serve.Reply, error) {
+	if err == nil {
+		object := &c.Target().Object
+		object.ID, object.Name = strconv.FormatUint(changed.Version, 10), strings.Join(changed.Changed, ",")
+	}
+	return route.JSONReply(changed, err)
+}

@@ -1,0 +1,174 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/internal/base/backoff"
+	"github.com/floeberg/floeberg/internal/config"
+)
+
+const (
+	// changeTimeout leaves time for the nodes' online checks.
+	changeTimeout = "1m"
+	// rolloutTimeout is how long a command waits for the nodes to apply a change.
+	rolloutTimeout = 5 * time.Minute
+	rolloutPoll    = 200 * time.Millisecond
+)
+
+func configSetCommand() *cobra.Command {
+	cmd, connect := cli.RemoteCommand("set KEY=VALUE...", "Change settings on all nodes",
+		`Each node checks the new values, also against the store and the identity provider. Then the nodes
+apply them one after the other, without a restart. If one can't run with them, the change is
+taken back. KEY=@FILE reads the value from a file, and KEY=@- from standard input: use that for
+secrets and certificates. A value that begins with @ is written @@.`)
+	cmd.Example = `  floeberg config set oidc-issuer=https://sso.example.com oidc-audience=floeberg
+  floeberg config set s3-access-key-id=AKIA… s3-secret-access-key=@secret.txt
+  floeberg config set proxy-cert=@catalog.crt proxy-key=@catalog.key`
+	cmd.RunE = cli.Connected(connect.WithTimeout(changeTimeout), func(cmd *cobra.Command, r *cli.Remote, args []string) error {
+		values, err := parseAssignments(cmd, args)
+		if err != nil {
+			return cli.AsUsage(err)
+		}
+		changed, err := client.Send(cmd.Context(), r.Client, management.OpChangeConfig, management.ConfigChange{Set: values})
+		return reportChange(cmd.Context(), r, changed, err)
+	})
+	return cmd
+}
+
+// parseAssignments returns the values by the names of their settings. Its errors quote no value.
+func parseAssignments(cmd *cobra.Command, args []string) (map[string]string, error) {
+	if len(args) == 0 {
+		return nil, errors.New("name at least one setting, as in rate-limit-principal=100")
+	}
+	values := make(map[string]string)
+	for i, arg := range args {
+		name, value, ok := strings.Cut(arg, "=")
+		if !ok {
+			return nil, fmt.Errorf("argument %d has no equals sign: write KEY=VALUE without spaces around it", i+1)
+		}
+		setting, err := config.ClusterSetting(name)
+		if err != nil {
+			return nil, err
+		}
+		if _, twice := values[setting.Name]; twice {
+			return nil, fmt.Errorf("%s is named twice: separate the items of a list by commas", setting.Name)
+		}
+		if values[setting.Name], err = readValue(cmd, setting, value); err != nil {
+			return nil, fmt.Errorf("%s: %w", setting.Name, err)
+		}
+	}
+	return values, nil
+}
+
+// readValue reads the file of @FILE. A setting that names a file needs no @.
+func readValue(cmd *cobra.Command, setting config.Setting, value string) (string, error) {
+	rest, marked := strings.CutPrefix(value, "@")
+	if value == "" || !setting.File && (!marked || strings.HasPrefix(rest, "@")) {
+		return rest, nil
+	}
+	text, err := cli.ReadText(cmd, rest)
+	switch {
+	case err != nil:
+		return "", err
+	case !utf8.Valid(text):
+		return "", errors.New("the file is not text: certificates and keys must be in PEM")
+	case setting.File:
+		return string(text), nil
+	}
+	return strings.TrimSpace(string(text)), nil
+}
+
+func configUnsetCommand() *cobra.Command {
+	cmd, connect := cli.RemoteCommand("unset KEY...", "Return settings to their defaults on all nodes", "The change is checked and applied as by config set.")
+	cmd.RunE = cli.Connected(connect.WithTimeout(changeTimeout), func(cmd *cobra.Command, r *cli.Remote, args []string) error {
+		if len(args) == 0 {
+			return cli.Usagef("name at least one setting: floeberg config show lists them")
+		}
+		changed, err := client.Send(cmd.Context(), r.Client, management.OpChangeConfig, management.ConfigChange{Unset: args})
+		return reportChange(cmd.Context(), r, changed, err)
+	})
+	return cmd
+}
+
+func configRollbackCommand() *cobra.Command {
+	cmd, connect := cli.RemoteCommand("rollback VERSION", "Return to an earlier version of the cluster settings",
+		"All values of that version become a new version, which is checked and applied as by config set.")
+	cmd.Args = cli.OneArg("a version from floeberg config history")
+	cmd.RunE = cli.Connected(connect.WithTimeout(changeTimeout), func(cmd *cobra.Command, r *cli.Remote, args []string) error {
+		version, err := strconv.ParseUint(args[0], 10, 63)
+		if err != nil {
+			return cli.Usagef("%q is no version: use a number from floeberg config history", args[0])
+		}
+		changed, err := client.Send(cmd.Context(), r.Client, management.OpRollbackConfig, management.ConfigRollback{Version: version})
+		return reportChange(cmd.Context(), r, changed, err)
+	})
+	return cmd
+}
+
+// reportChange waits until a change is in effect, and prints that.
+func reportChange(ctx context.Context, r *cli.Remote, changed *management.ConfigChanged, err error) error {
+	if err != nil {
+		return err
+	}
+	r.Warn(changed.Warnings)
+	nodes, err := awaitSettings(ctx, r.Client, changed.Version)
+	if err != nil {
+		return err
+	}
+	return r.Print(changed, func(w io.Writer) error {
+		what := "nothing has changed"
+		if len(changed.Changed) > 0 {
+			what = "changed " + strings.Join(changed.Changed, ", ")
+		}
+		_, err := fmt.Fprintf(w, "%s: version %d is in effect on %s\n", what, changed.Version, strings.Join(nodes, ", "))
+		return err
+	})
+}
+
+// awaitSettings waits until the members that respond run with the newest cluster settings, and returns their ids.
+// It fails if the version was taken back.
+func awaitSettings(ctx context.Context, c *client.Client, version uint64) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, rolloutTimeout)
+	defer cancel()
+	var waitsFor string
+	for pause := time.Duration(0); backoff.Sleep(ctx, pause); pause = rolloutPoll {
+		state, err := client.Call(ctx, c, management.OpShowConfig)
+		var history *management.ConfigHistory
+		if err == nil {
+			history, err = client.Call(ctx, c, management.OpListConfigVersions)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("version %d is stored, and the nodes apply it by themselves; check that with floeberg config show: %w", version, err)
+		}
+		var current []string
+		waitsFor = ""
+		for _, n := range state.Nodes {
+			if n.Current {
+				current = append(current, n.Node)
+			} else if n.Responds {
+				waitsFor += strings.TrimSuffix(" node "+n.Node+" has version "+strconv.FormatUint(n.Version, 10)+": "+n.Problem, ": ") + ";"
+			}
+		}
+		if waitsFor != "" {
+			continue
+		}
+		if i := slices.IndexFunc(history.Versions, func(v management.ConfigVersion) bool { return v.TakesBack == version && version > 0 }); i >= 0 {
+			return nil, errors.New(history.Versions[i].Note)
+		}
+		return current, nil
+	}
+	return nil, fmt.Errorf("version %d is stored, but%s floeberg config show has the progress", version, waitsFor)
+}

@@ -1,0 +1,223 @@
+package settings
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/peers"
+	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/internal/install/check"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// checkTimeout limits the checks of a change, which call stores and identity providers.
+const checkTimeout = 25 * time.Second
+
+// Change sets and unsets values.
+func (s *Settings) Change(ctx context.Context, ch ledger.Change, q management.ConfigChange) (*management.ConfigChanged, error) {
+	edits := make(map[string]string) // an empty value unsets
+	add := func(name, value string, unset bool) error {
+		setting, err := config.ClusterSetting(name)
+		_, twice := edits[setting.Name]
+		switch {
+		case err != nil:
+			return ledger.Refuse(ledger.KindInvalid, "Nothing was changed: %v", err)
+		case twice:
+			return ledger.Refuse(ledger.KindInvalid, "Nothing was changed: %s is named twice; remove one", setting.Name)
+		case value == "" && !unset:
+			return ledger.Refuse(ledger.KindInvalid, "Nothing was changed: the value of %s is empty; to return to the default, run floeberg config unset %[1]s", setting.Name)
+		}
+		edits[setting.Name] = value
+		return nil
+	}
+	var err error
+	for _, name := range slices.Sorted(maps.Keys(q.Set)) {
+		err = cmp.Or(err, add(name, q.Set[name], false))
+	}
+	for _, name := range q.Unset {
+		err = cmp.Or(err, add(name, "", true))
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.propose(ctx, ch, "", slices.Collect(maps.Keys(edits)), func(values map[string]string) map[string]string {
+		maps.Copy(values, edits)
+		maps.DeleteFunc(values, func(_, value string) bool { return value == "" })
+		return values
+	})
+}
+
+// Rollback makes a new version with the values of an earlier one.
+func (s *Settings) Rollback(ctx context.Context, ch ledger.Change, version uint64) (*management.ConfigChanged, error) {
+	all, err := s.versions(ctx, ledger.Read{}, keptVersions)
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(all, func(v *state.SettingsVersion) bool { return v.GetVersion() == version })
+	if i < 0 {
+		return nil, ledger.Refuse(ledger.KindNotFound, "The cluster settings have no version %d: floeberg config history lists the last %d", version, keptVersions)
+	}
+	values, err := s.open(ctx, all[i].GetSealed())
+	if err != nil {
+		return nil, ledger.Refuse(ledger.KindSettingsRefused, "Nothing was changed: %v", err)
+	}
+	return s.propose(ctx, ch, fmt.Sprintf("rollback to version %d", version), nil, func(map[string]string) map[string]string { return values })
+}
+
+// propose lets all nodes check the edited values, and stores them. named are the settings that the admin expects to take effect.
+func (s *Settings) propose(ctx context.Context, ch ledger.Change, note string, named []string, edit func(map[string]string) map[string]string) (*management.ConfigChanged, error) {
+	base, before, err := s.current(ctx)
+	if err != nil {
+		return nil, err
+	}
+	values := edit(maps.Clone(before))
+	next := &state.SettingsVersion{Changed: differing(before, values), Author: cmp.Or(ch.PrincipalName, ch.Principal), Note: note}
+	result := &management.ConfigChanged{Version: base.GetVersion(), Changed: append([]string{}, next.Changed...), Warnings: []string{}}
+	sealed, err := s.seal(ctx, values)
+	if err != nil {
+		return nil, err
+	}
+	q := question{Check: &proposal{Sealed: sealed, Names: append(named, next.Changed...)}}
+	var refusals messages
+	var warnings messages
+	for _, r := range peers.Ask[answer](ctx, checkTimeout, s.opts.Peers, s.responding(ctx, result), q) {
+		if r.Err != nil {
+			r.Answer.Refusals = []string{"the check failed: " + r.Err.Error()}
+		}
+		refusals.add(r.Node, r.Answer.Refusals)
+		warnings.add(r.Node, r.Answer.Warnings)
+		next.CheckedBy = append(next.CheckedBy, r.Node)
+	}
+	switch {
+	case len(refusals) > 0:
+		return nil, ledger.Refuse(ledger.KindSettingsRefused, "Nothing was changed: %s", strings.Join(refusals.lines(), ". "))
+	case len(next.CheckedBy) == 0:
+		return nil, ledger.Refuse(ledger.KindUnavailable, "Nothing was changed, because no node could check the settings: try again")
+	}
+	result.Warnings = append(result.Warnings, warnings.lines()...)
+	if len(next.Changed) > 0 {
+		err = s.write(ctx, ch, base, next, values)
+		result.Version = next.Version
+	}
+	return result, err
+}
+
+// current returns the newest version, and the values that a change starts from.
+func (s *Settings) current(ctx context.Context) (*state.SettingsVersion, map[string]string, error) {
+	v, err := s.opts.Ledger.View(ctx, ledger.Read{})
+	if err != nil {
+		return nil, nil, err
+	}
+	base, err := newest(v)
+	err = cmp.Or(err, requireWritable(v))
+	v.Close()
+	if err != nil {
+		return nil, nil, err
+	}
+	values, err := s.open(ctx, base.GetSealed())
+	if base.GetClusterId() != s.opts.ClusterID() { // see adopt; values that can't be decrypted are given up
+		return base, s.withOwn(values), nil
+	}
+	if err != nil {
+		return nil, nil, ledger.Refuse(ledger.KindSettingsRefused, "Nothing was changed: node %s %v", s.opts.Config.NodeID, err)
+	}
+	return base, values, nil
+}
+
+// responding returns the members that respond, and warns of the others.
+func (s *Settings) responding(ctx context.Context, result *management.ConfigChanged) (nodes []string) {
+	for _, r := range s.ask(ctx, s.opts.Peers.Nodes()) {
+		if r.Err == nil {
+			nodes = append(nodes, r.Node)
+		} else {
+			result.Warnings = append(result.Warnings, "node "+r.Node+" does not respond, so it has not checked the change; it gets the settings when it returns")
+		}
+	}
+	return nodes
+}
+
+// check reports whether this node could run with a proposal.
+func (s *Settings) check(ctx context.Context, p *proposal) (refusals, warnings []string, _ error) {
+	values, err := s.open(ctx, p.Sealed)
+	if err != nil {
+		return nil, nil, err
+	}
+	for name := range values {
+		if _, err := config.ClusterSetting(name); err != nil {
+			return nil, nil, fmt.Errorf("this node's version has no cluster setting %s: upgrade it first", name)
+		}
+	}
+	if err := os.MkdirAll(s.opts.Scratch, 0o700); err != nil {
+		return nil, nil, err
+	}
+	directory, err := os.MkdirTemp(s.opts.Scratch, "settings")
+	if err != nil {
+		return nil, nil, err
+	}
+	defer func() { _ = os.RemoveAll(directory) }() // the next start deletes it too
+	running := s.running.Load()
+	next, err := running.WithCluster(config.ClusterSettings{Values: values}, directory)
+	if err != nil {
+		return nil, nil, errors.New(withoutFiles(err.Error(), directory))
+	}
+	if refusals, err = overrides(next, p.Names); len(refusals) > 0 || err != nil {
+		return refusals, nil, err
+	}
+	for _, f := range check.Change(ctx, next, differing(running.ClusterSettings().Values, values)) {
+		if text := withoutFiles(f.String(), directory); f.Warning {
+			warnings = append(warnings, text)
+		} else {
+			refusals = append(refusals, text)
+		}
+	}
+	return refusals, warnings, nil
+}
+
+// withoutFiles removes a temporary directory from a message, so that all nodes say the same.
+func withoutFiles(message, directory string) string {
+	return strings.ReplaceAll(message, directory+"/", "")
+}
+
+// overrides returns a line for each of the named settings whose value in the cluster has no effect on this node.
+func overrides(c *config.Config, names []string) (lines []string, _ error) {
+	overridden, err := c.Overridden(names)
+	for _, setting := range overridden {
+		lines = append(lines, fmt.Sprintf("%s overrides the cluster setting %s; remove it there and restart the node, or run floeberg config move on that machine",
+			c.Origin(setting), setting.Name))
+	}
+	return lines, err
+}
+
+// messages collects the lines of several nodes, each line once.
+type messages []message
+
+type message struct {
+	text  string
+	nodes []string
+}
+
+func (m *messages) add(node string, lines []string) {
+	for _, text := range lines {
+		i := slices.IndexFunc(*m, func(known message) bool { return known.text == text })
+		if i < 0 {
+			i, *m = len(*m), append(*m, message{text: text})
+		}
+		(*m)[i].nodes = append((*m)[i].nodes, node)
+	}
+}
+
+func (m messages) lines() (out []string) {
+	for _, one := range m {
+		out = append(out, "on "+strings.Join(one.nodes, ", ")+": "+one.text)
+	}
+	return out
+}

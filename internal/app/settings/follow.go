@@ -1,0 +1,225 @@
+package settings
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+const (
+	// pollInterval is how often a node compares its version with the state, and turnInterval how often it asks for its turn.
+	pollInterval, turnInterval = time.Second, 100 * time.Millisecond
+	// maxTurnWait is how long a node waits for those before it.
+	maxTurnWait = time.Minute
+	// retryInterval is the pause before a node tries a version again with which its services did not start.
+	retryInterval = time.Minute
+)
+
+// errBehind names no setting, because anybody can read it through /ready.
+var errBehind = errors.New("this node does not have the cluster settings yet; if that lasts, floeberg cluster status says why")
+
+// Ready returns an error until the node runs with the cluster's settings, or has tried to and has older ones.
+// The node's state must be current.
+func (s *Settings) Ready() error {
+	if s.settled.Load() {
+		return nil
+	}
+	rec, _, err := s.read(context.Background(), ledger.Read{Consistency: cluster.Local})
+	if err == nil && (rec.GetClusterId() != s.opts.ClusterID() || rec.GetId() == s.running.Load().ClusterSettings().ID) {
+		s.settled.Store(true)
+		return nil
+	}
+	s.kick()
+	return errBehind
+}
+
+func (s *Settings) kick() {
+	select {
+	case s.wake <- struct{}{}:
+	default:
+	}
+}
+
+// read returns the newest version. paused is true if this node must not follow it: a drill would get production's
+// backup store, and new services would interrupt a restore.
+func (s *Settings) read(ctx context.Context, read ledger.Read) (rec *state.SettingsVersion, paused bool, err error) {
+	v, err := s.opts.Ledger.View(ctx, read)
+	if err != nil {
+		return nil, false, err
+	}
+	defer v.Close()
+	if rec, err = newest(v); err != nil || s.runsWith(rec) {
+		return rec, false, err
+	}
+	drill, errDrill := v.IsDrill()
+	restore, _, _, err := v.Restore()
+	return rec, drill || restore.GetLeaseMs() > s.opts.Ledger.NowIn(v), cmp.Or(err, errDrill)
+}
+
+// runsWith reports whether nothing is left to do about the newest version.
+func (s *Settings) runsWith(rec *state.SettingsVersion) bool {
+	running := s.running.Load().ClusterSettings()
+	if rec == nil {
+		return len(running.Values) == 0
+	}
+	return rec.GetId() == running.ID && rec.GetClusterId() == s.opts.ClusterID()
+}
+
+// Run applies each new version until ctx ends.
+func (s *Settings) Run(ctx context.Context) {
+	f := follower{Settings: s}
+	for {
+		pause := f.step(ctx)
+		select {
+		case <-time.After(pause):
+		case <-s.wake:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// follower has what Run remembers about the newest version.
+type follower struct {
+	*Settings
+	id            string
+	seen, retryAt time.Time
+}
+
+// step returns the pause before the next one.
+func (f *follower) step(ctx context.Context) time.Duration {
+	var rec *state.SettingsVersion
+	// The local state can be older than the copy, after a start. So only a current one decides.
+	for _, read := range []ledger.Read{{Consistency: cluster.Local}, {}} {
+		var paused bool
+		var err error
+		if rec, paused, err = f.read(ctx, read); err != nil || paused || f.opts.ClusterID() == "" {
+			return pollInterval
+		}
+		if f.runsWith(rec) {
+			f.problem.Store("")
+			return pollInterval
+		}
+	}
+	if rec.GetId() != f.id {
+		f.id, f.seen, f.retryAt = rec.GetId(), time.Now(), time.Time{}
+		f.problem.Store("")
+	}
+	var err error
+	switch {
+	case time.Now().Before(f.retryAt):
+		return pollInterval
+	case rec.GetClusterId() != f.opts.ClusterID():
+		err = f.adopt(ctx, rec)
+	case f.settled.Load() && time.Since(f.seen) < maxTurnWait && !f.hasTurn(ctx, rec):
+		return turnInterval
+	default:
+		err = f.apply(ctx, rec)
+	}
+	if err != nil && ctx.Err() == nil {
+		f.retryAt = cmp.Or(f.retryAt, time.Now().Add(pollInterval))
+		if problem := ledger.MessageOf(err); f.problem.Swap(problem) != problem {
+			f.opts.Logger.Error("this node does not run with the newest cluster settings", "version", rec.GetVersion(), "error", err)
+		}
+	}
+	return pollInterval
+}
+
+// withOwn returns values with those of this node's copy on top.
+func (s *Settings) withOwn(values map[string]string) map[string]string {
+	all := maps.Collect(maps.All(values))
+	maps.Copy(all, s.running.Load().ClusterSettings().Values)
+	return all
+}
+
+// adopt writes this cluster's first version after an installation, a restore or a recovery. The node's copy wins over the
+// restored values, because it has the credentials that work today.
+func (f *follower) adopt(ctx context.Context, restored *state.SettingsVersion) error {
+	f.retryAt = time.Time{}
+	before, err := f.open(ctx, restored.GetSealed())
+	if err != nil {
+		return err
+	}
+	values := f.withOwn(before)
+	next := &state.SettingsVersion{Changed: differing(before, values), Author: f.opts.Config.NodeID, Note: "the first settings of this cluster"}
+	if err := f.write(ctx, ledger.Change{}, restored, next, values); ledger.KindOf(err) != ledger.KindSettingsRefused {
+		return err
+	}
+	return nil // another node was first
+}
+
+// hasTurn reports whether each member with a smaller id has the version, has failed with it, or does not respond.
+func (f *follower) hasTurn(ctx context.Context, rec *state.SettingsVersion) bool {
+	earlier := slices.DeleteFunc(f.opts.Peers.Nodes(), func(id string) bool { return id >= f.opts.Config.NodeID })
+	for _, r := range f.ask(ctx, earlier) {
+		// A node that has checked the version takes it back when it fails.
+		gaveUp := r.Answer.Problem != "" && !slices.Contains(rec.GetCheckedBy(), r.Node)
+		if r.Err == nil && r.Answer.ID != rec.GetId() && !gaveUp {
+			return false
+		}
+	}
+	return true
+}
+
+// apply makes this node run with a version, or takes the version back.
+func (f *follower) apply(ctx context.Context, rec *state.SettingsVersion) error {
+	f.retryAt = time.Time{}
+	running := f.running.Load()
+	own := running.ClusterSettings()
+	directory := config.ClusterDirectory(running.DataDir)
+	values, err := f.open(ctx, rec.GetSealed())
+	var next *config.Config
+	if err == nil {
+		next, err = running.WithCluster(config.ClusterSettings{ID: rec.GetId(), Version: rec.GetVersion(), Values: values}, directory)
+	}
+	if err == nil && !maps.Equal(own.Values, values) {
+		if err = f.opts.Apply(ctx, next); err != nil {
+			f.retryAt = time.Now().Add(retryInterval)
+		}
+	}
+	if err != nil {
+		if own.ID != "" || len(own.Values) > 0 {
+			f.settled.Store(true)
+		}
+		return errors.Join(err, f.takeBack(ctx, rec, err))
+	}
+	// Without the copy, the next start would only apply the version later.
+	if err := next.ClusterSettings().Save(directory); err != nil {
+		f.opts.Logger.Error("failed to save the copy of the cluster settings", "error", err)
+	}
+	f.running.Store(next)
+	f.problem.Store("")
+	f.settled.Store(true)
+	f.opts.Logger.Info("cluster settings applied", "version", rec.GetVersion(), "changed", differing(own.Values, values))
+	return nil
+}
+
+// takeBack returns all nodes to the values before a version. Only a node that has accepted the version may do that:
+// one that returns after a week must not change what works for the others.
+func (f *follower) takeBack(ctx context.Context, rec *state.SettingsVersion, reason error) error {
+	fresh := time.Duration(f.opts.Ledger.NowMs()-rec.GetCreatedMs())*time.Millisecond < 10*maxTurnWait
+	if !fresh || ctx.Err() != nil || !slices.Contains(rec.GetCheckedBy(), f.opts.Config.NodeID) {
+		return nil
+	}
+	last, err := f.versions(ctx, ledger.Read{}, 2)
+	if err != nil {
+		return err
+	}
+	values, err := f.open(ctx, append(last, nil, nil)[1].GetSealed())
+	if err != nil {
+		return err
+	}
+	return f.write(ctx, ledger.Change{}, rec, &state.SettingsVersion{
+		Changed: rec.GetChanged(), Author: f.opts.Config.NodeID, TakesBack: rec.GetVersion(),
+		Note: fmt.Sprintf("version %d was taken back, because node %s could not run with it: %.500s", rec.GetVersion(), f.opts.Config.NodeID, reason),
+	}, values)
+}

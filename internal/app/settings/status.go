@@ -1,0 +1,125 @@
+package settings
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/peers"
+	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// Service is the name of the service that responds with Settings.Answer.
+const Service = "cluster-settings"
+
+const askTimeout = time.Second
+
+// question asks a node for its settings, or to check a proposal.
+type question struct {
+	Check *proposal `json:"check,omitempty"`
+}
+
+type proposal struct {
+	Sealed []byte `json:"sealed"`
+	// Names are the settings that the node must not override.
+	Names []string `json:"names"`
+}
+
+type answer struct {
+	ID       string                   `json:"id"`
+	Version  uint64                   `json:"version"`
+	Problem  string                   `json:"problem"`
+	Settings []management.ConfigValue `json:"settings"`
+	Refusals []string                 `json:"refusals"`
+	Warnings []string                 `json:"warnings"`
+}
+
+// Answer responds to another node.
+func (s *Settings) Answer(ctx context.Context, body []byte) ([]byte, error) {
+	var q question
+	if err := json.Unmarshal(body, &q); err != nil {
+		return nil, err
+	}
+	running := s.running.Load()
+	own := running.ClusterSettings()
+	a := answer{ID: own.ID, Version: own.Version}
+	a.Problem, _ = s.problem.Load().(string)
+	if q.Check != nil {
+		var err error
+		if a.Refusals, a.Warnings, err = s.check(ctx, q.Check); err != nil {
+			a.Refusals = []string{err.Error()}
+		}
+		return json.Marshal(a)
+	}
+	var names []string
+	for _, setting := range config.Settings() {
+		if origin := running.Origin(setting); origin != "" {
+			a.Settings = append(a.Settings, management.ConfigValue{Name: setting.Name, Value: running.Display(setting), Origin: origin})
+		}
+		if _, shared := own.Values[setting.Name]; shared && !setting.VotersOnly { // a replica may have its own
+			names = append(names, setting.Name)
+		}
+	}
+	a.Warnings, _ = overrides(running, names) // a node can run without the files that it has read
+	return json.Marshal(a)
+}
+
+func (s *Settings) ask(ctx context.Context, nodes []string) []peers.Reply[answer] {
+	return peers.Ask[answer](ctx, askTimeout, s.opts.Peers, slices.Sorted(slices.Values(nodes)), question{})
+}
+
+// Show returns the newest version, and the settings of each member.
+func (s *Settings) Show(ctx context.Context, read ledger.Read) (*management.ConfigState, error) {
+	replies := s.ask(ctx, s.opts.Peers.Nodes())
+	last, err := s.versions(ctx, read, 1)
+	if err != nil {
+		return nil, err
+	}
+	rec := append(last, nil)[0]
+	out := &management.ConfigState{Version: rec.GetVersion(), Nodes: []management.NodeConfig{}}
+	for _, r := range replies {
+		node := management.NodeConfig{
+			Node: r.Node, Responds: r.Err == nil, Version: r.Answer.Version, Problem: r.Answer.Problem, Settings: append([]management.ConfigValue{}, r.Answer.Settings...),
+			Current: r.Err == nil && r.Answer.ID == rec.GetId() && (rec == nil || rec.GetClusterId() == s.opts.ClusterID()),
+		}
+		out.Nodes = append(out.Nodes, node)
+	}
+	return out, nil
+}
+
+// History returns the versions, the newest first.
+func (s *Settings) History(ctx context.Context, read ledger.Read) (*management.ConfigHistory, error) {
+	all, err := s.versions(ctx, read, keptVersions)
+	out := &management.ConfigHistory{Versions: []management.ConfigVersion{}}
+	for _, rec := range all {
+		version := management.ConfigVersion{
+			Version: rec.GetVersion(), CreatedAt: state.Time(rec.GetCreatedMs()), CreatedBy: rec.GetAuthor(), Note: rec.GetNote(), TakesBack: rec.GetTakesBack(),
+			Changed: make(map[string]string),
+		}
+		values, closed := s.open(ctx, rec.GetSealed())
+		for _, name := range rec.GetChanged() {
+			if version.Changed[name] = config.DisplayValue(name, values[name]); closed != nil {
+				version.Changed[name] = config.Hidden
+			}
+		}
+		out.Versions = append(out.Versions, version)
+	}
+	return out, err
+}
+
+// Problems returns a line for each member that can't run with the newest version, or overrides a part of it.
+func (s *Settings) Problems(ctx context.Context) []string {
+	var found messages
+	for _, r := range s.ask(ctx, s.opts.Peers.Nodes()) {
+		if r.Answer.Problem != "" {
+			found.add(r.Node, []string{fmt.Sprintf("the newest cluster settings are not in effect: %s", r.Answer.Problem)})
+		}
+		found.add(r.Node, r.Answer.Warnings)
+	}
+	return found.lines()
+}

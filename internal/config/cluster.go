@@ -1,0 +1,190 @@
+package config
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/floeberg/floeberg/internal/base/disk"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+)
+
+// ClusterSettings is a version of the settings in the replicated state. Never log it. Each node keeps a copy of the version
+// that it runs with, because it needs the settings before it has a state or a leader.
+type ClusterSettings struct {
+	// ID and Version are zero in a copy that an installation has written, and that is not in the state yet.
+	ID      string `json:"id"`
+	Version uint64 `json:"version"`
+	// Values are by the name of the setting. The value of a File setting is the text of the file.
+	Values map[string]string `json:"values"`
+}
+
+const clusterCopy = "current.json"
+
+// ClusterDirectory returns the directory with a node's copy of the cluster settings.
+func ClusterDirectory(dataDir string) string { return filepath.Join(dataDir, "settings") }
+
+// readClusterSettings returns no settings if the copy can't be read. A node then gets them from the state.
+func readClusterSettings(directory string) (s ClusterSettings) {
+	data, err := os.ReadFile(filepath.Join(directory, clusterCopy))
+	if err != nil || json.Unmarshal(data, &s) != nil {
+		return ClusterSettings{}
+	}
+	for _, file := range s.files(directory) {
+		if !exists(file) {
+			return ClusterSettings{}
+		}
+	}
+	return s
+}
+
+// clusterFile has the content in its name, so that a new certificate and its key replace the old ones together.
+func clusterFile(directory string, s Setting, text string) string {
+	sum := sha256.Sum256([]byte(text))
+	file, _ := filepath.Abs(filepath.Join(directory, fmt.Sprintf("%s-%x", s.Name, sum[:8]))) // Load reports that error for data-dir
+	return file
+}
+
+// files returns the files of the File settings, by setting name.
+func (s ClusterSettings) files(directory string) map[string]string {
+	files := make(map[string]string)
+	for _, setting := range Settings() {
+		if text, ok := s.Values[setting.Name]; ok && setting.File && setting.Cluster {
+			files[setting.Name] = clusterFile(directory, setting, text)
+		}
+	}
+	return files
+}
+
+func (s ClusterSettings) writeFiles(directory string) error {
+	if err := os.MkdirAll(directory, 0o700); err != nil {
+		return err
+	}
+	for name, file := range s.files(directory) {
+		if !exists(file) {
+			if err := disk.Replace(file, s.Values[name]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// Save makes the settings the copy in a directory, and deletes the files of other versions.
+func (s ClusterSettings) Save(directory string) error {
+	data, err := json.Marshal(s)
+	if err = cmp.Or(err, s.writeFiles(directory)); err != nil {
+		return err
+	}
+	if err := disk.Replace(filepath.Join(directory, clusterCopy), string(data)); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(directory)
+	needed := slices.Collect(maps.Values(s.files(directory)))
+	for _, e := range entries {
+		if file, _ := filepath.Abs(filepath.Join(directory, e.Name())); e.Name() != clusterCopy && !slices.Contains(needed, file) {
+			err = errors.Join(err, os.Remove(file))
+		}
+	}
+	return err
+}
+
+// ClusterSettings returns the cluster settings of this configuration, also those that the node overrides.
+func (c *Config) ClusterSettings() ClusterSettings { return c.cluster }
+
+// WithCluster returns the configuration with other cluster settings, whose files it writes into a directory. It does not
+// read the configuration file again.
+func (c *Config) WithCluster(s ClusterSettings, directory string) (*Config, error) {
+	if err := s.writeFiles(directory); err != nil {
+		return nil, err
+	}
+	l := &loader{settings: Settings(), values: maps.Clone(c.own)}
+	return l.build(c.from, s, directory, true)
+}
+
+// ClusterSetting returns the cluster setting with a name, in any of its spellings. The error has the fix.
+func ClusterSetting(name string) (Setting, error) {
+	l := &loader{settings: Settings()}
+	i := slices.IndexFunc(l.settings, func(s Setting) bool { return slices.Contains(s.names(), settingName(name)) })
+	switch {
+	case i < 0:
+		byName := func(s Setting) string { return s.Name }
+		return Setting{}, fmt.Errorf("%.60q is no setting%s", name, advice(l.nearest(name, byName), byName, "floeberg config example lists them"))
+	case !l.settings[i].Cluster:
+		return Setting{}, fmt.Errorf("%s belongs to each node, which needs it before it can use the cluster settings: change it in the configuration file, and restart the node", name)
+	}
+	return l.settings[i], nil
+}
+
+// OwnValues returns this node's own values of the cluster settings, in the form of ClusterSettings.Values.
+func (c *Config) OwnValues() (map[string]string, error) {
+	values := make(map[string]string)
+	for _, s := range Settings() {
+		own, ok := c.own[s.Name]
+		if !ok || !s.Cluster {
+			continue
+		}
+		values[s.Name] = own.value
+		if s.File && own.value != "" {
+			text, err := usertext.ReadFile(own.value)
+			if err != nil {
+				return nil, unreadable(s.Name, own.value, err)
+			}
+			values[s.Name] = string(text)
+		}
+	}
+	return values, nil
+}
+
+// Overridden returns those of the named settings for which this node has a value of its own that differs from the cluster's.
+func (c *Config) Overridden(names []string) (found []Setting, _ error) {
+	own, err := c.OwnValues()
+	for _, s := range Settings() {
+		if value, ok := own[s.Name]; ok && slices.Contains(names, s.Name) && !s.Means(value, cmp.Or(c.cluster.Values[s.Name], s.Default)) {
+			found = append(found, s)
+		}
+	}
+	return found, err
+}
+
+// OriginCluster is the origin of a value from the cluster settings.
+const OriginCluster = "cluster"
+
+// Origin returns where a setting's value is from: a flag, a variable, a line of the file, OriginCluster, or "" for a default.
+func (c *Config) Origin(s Setting) string {
+	if own, ok := c.own[s.Name]; ok {
+		return cmp.Or(own.line, own.source)
+	}
+	if _, ok := c.cluster.Values[s.Name]; ok && s.Cluster {
+		return OriginCluster
+	}
+	return ""
+}
+
+// Display returns the value of a setting without secrets.
+func (c *Config) Display(s Setting) string {
+	if c.Origin(s) == OriginCluster {
+		return DisplayValue(s.Name, c.cluster.Values[s.Name])
+	}
+	return c.withoutSecrets(s)
+}
+
+// DisplayValue returns a value of ClusterSettings without secrets.
+func DisplayValue(name, value string) string {
+	s, unknown := ClusterSetting(name)
+	switch {
+	case value == "":
+		return ""
+	case unknown != nil:
+		return Hidden
+	case s.File:
+		return fmt.Sprintf("(a file of %d bytes)", len(value))
+	}
+	return (&Config{values: map[string]string{s.Name: value}}).withoutSecrets(s)
+}
