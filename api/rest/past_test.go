@@ -185,6 +185,55 @@ func TestReadersSeeThePastOfARebuiltTable(t *testing.T) {
 	}
 }
 
+func TestEarlierBuildsEscapeNoRestriction(t *testing.T) {
+	t.Parallel()
+	const policies = `permit (principal in Floeberg::Group::"admin", action, resource); permit (principal, action == Floeberg::Action::"GetConfig", resource);
+		permit (principal, action in Floeberg::Action::"Read", resource);
+		forbid (principal in Floeberg::Group::"analyst", action, resource) when { resource has labels && resource.labels.contains("secret") };`
+	wider := strings.Replace(oneColumn, `}]`, `},{"id":2,"name":"y","type":"long","required":false}]`, 1)
+	for name, tc := range map[string]struct {
+		table, rebuiltWith, renamesTo, label string
+		rule                                 *state.Rule
+		status                               int
+	}{
+		"a new column":               {table: "t", rebuiltWith: wider, status: 200},
+		"a mask on both":             {table: "t", rebuiltWith: wider, rule: &state.Rule{Column: "x", Mask: "replace-with-null"}, status: 403},
+		"a filter on a new column":   {table: "t", rebuiltWith: wider, rule: &state.Rule{Column: "y", Values: []string{"1"}}, status: 404},
+		"a mask on a renamed column": {table: "t", rebuiltWith: oneColumn, renamesTo: `"y"`, rule: &state.Rule{Column: "y", Mask: "replace-with-null"}, status: 404},
+		"a later label":              {table: "t", rebuiltWith: oneColumn, label: "secret", status: 404},
+		"dbt's name for a backup":    {table: "t__dbt_backup", rebuiltWith: oneColumn, status: 404},
+		"dbt's name for a build":     {table: "t__dbt_tmp", rebuiltWith: oneColumn, status: 404},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newSite(t)
+			s.Log.RaiseVersion(t)
+			h, path := s.node("n1"), tables+"/"+tc.table
+			createNamespace(t, h, "a")
+			s.GiveKey("analyst", "analyst")
+			s.PutPolicies("", policies)
+			ask{method: "POST", path: tables, body: createTableBody(tc.table)}.want(t, h, 200)
+			past := prefixOfNow(t, h, "default") + "/namespaces/a/tables/" + tc.table
+			ask{method: "DELETE", path: path}.want(t, h, 204)
+			ask{method: "POST", path: tables, body: `{"name":"` + tc.table + `","schema":` + tc.rebuiltWith + `}`}.want(t, h, 200)
+			if tc.renamesTo != "" {
+				ask{method: "POST", path: path, body: `{"requirements":[],"updates":[{"action":"add-schema","schema":` +
+					strings.Replace(oneColumn, `"x"`, tc.renamesTo, 1) + `},{"action":"set-current-schema","schema-id":-1}]}`}.want(t, h, 200)
+			}
+			if tc.label != "" {
+				id, labels := catalog.Identifier{Namespace: []string{"a"}, Name: tc.table}, catalog.LabelsChange{Object: map[string]*string{tc.label: &tc.label}}
+				if _, err := s.Catalog().ChangeLabels(t.Context(), ledger.Change{}, "default", id, false, labels); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if tc.rule != nil {
+				s.PutRules("a", tc.rule)
+			}
+			ask{method: "GET", path: past, as: "analyst"}.want(t, h, tc.status)
+		})
+	}
+}
+
 // Appends that arrive together share a revision. Each is an event of its own, with the parent that it has got.
 func TestFeedOfRebasedAppends(t *testing.T) {
 	t.Parallel()

@@ -180,14 +180,46 @@ func (a pastAuthorizer) authorizeIn(ctx context.Context, then *state.View, r aut
 		return a.Authorizer.Authorize(ctx, r, firm)
 	}
 	s, err := catalog.Sight(then, r.Resource.Warehouse, kind, path)
-	if s != nil {
-		err = s.NoteRebuild(then.Present(), a.server.lineages)
-	}
 	if err != nil {
 		return authz.Ruling{}, err
 	}
 	missing := &catalog.Sighting{Kind: kind, Warehouse: r.Resource.Warehouse, Names: []catalog.LabelledName{{Path: path, Labels: &state.Labels{}}}}
-	return authorizeSighting(ctx, a.Authorizer, r, cmp.Or(s, missing), firm)
+	ruling, err := authorizeSighting(ctx, a.Authorizer, r, cmp.Or(s, missing), firm)
+	if err != nil || ruling.Allowed || s == nil {
+		return ruling, err
+	}
+	build, err := a.authorizeEarlierBuild(ctx, then.Present(), r, s, firm)
+	if build.Allowed {
+		return build, err
+	}
+	return ruling, err
+}
+
+// authorizeEarlierBuild allows a dropped object only to a reader of its successor, and only if it has all restrictions of that.
+// It may escape some, because it has its own labels and lacks the later columns and their later names.
+func (a pastAuthorizer) authorizeEarlierBuild(ctx context.Context, today *state.View, r authz.Request, s *catalog.Sighting, firm bool) (authz.Ruling, error) {
+	successor, err := s.NoteRebuild(today, a.server.lineages)
+	if successor == nil {
+		return authz.Ruling{}, err
+	}
+	earlier, err := authorizeSighting(ctx, a.Authorizer, r, s, firm)
+	if err != nil || !earlier.Allowed {
+		return authz.Ruling{}, err
+	}
+	// Without labels in the request, today's labels become evidence.
+	r.Resource = Resource(successor.Kind, s.Warehouse, catalog.LabelledName{Path: successor.Names[0].Path})
+	r.Action = r.Resource.Kind.LoadAction()
+	current, err := a.Authorizer.Authorize(ctx, r, firm)
+	if err != nil || !current.Allowed {
+		return authz.Ruling{}, err
+	}
+	needed, _ := a.server.splitSighting(today, successor, current.Restrictions)
+	kept, _ := a.server.splitSighting(today, s, earlier.Restrictions)
+	if !kept.Includes(needed) {
+		return authz.Ruling{}, nil
+	}
+	earlier.Evidence, earlier.Contextual = slices.Concat(earlier.Evidence, current.Evidence), earlier.Contextual || current.Contextual
+	return earlier, nil
 }
 
 // Filter implements Authorizer.

@@ -172,6 +172,17 @@ func (s Set) HidesRows() bool {
 	return slices.ContainsFunc(s, func(r *Restriction) bool { return r.Filter != nil || r.Unreadable != "" })
 }
 
+// Includes reports whether the set has each restriction of another one.
+func (s Set) Includes(other Set) bool {
+	for _, wanted := range other {
+		digest := Set{wanted}.Digest()
+		if !slices.ContainsFunc(s, func(r *Restriction) bool { return Set{r}.Digest() == digest }) {
+			return false
+		}
+	}
+	return true
+}
+
 // Digest is equal for equal sets and different for all others.
 func (s Set) Digest() string {
 	var all bytes.Buffer

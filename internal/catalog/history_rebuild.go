@@ -2,37 +2,44 @@ package catalog
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/newest"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// DbtBackupSuffix ends the name under which dbt drops a table that it has rebuilt.
-const DbtBackupSuffix = "__dbt_backup"
+// The suffixes of dbt's names for a table that it builds, and for one that it has replaced and is about to drop.
+const (
+	DbtBuildSuffix  = "__dbt_tmp"
+	DbtBackupSuffix = "__dbt_backup"
+)
 
-// NoteRebuild sets Rebuilt if a dropped table or view has a successor with its name and all its columns. A successor that
-// lacks a column may have been made to get rid of it, and that column's mask may be gone since.
-func (s *Sighting) NoteRebuild(today *state.View, cache *newest.Cache[*types.Lineage]) error {
+// NoteRebuild sets Rebuilt if a dropped table or view has a successor with its name and all its columns, and returns that, or
+// else nil. A successor that lacks a column may have been made to get rid of it, and that column's mask may be gone since.
+func (s *Sighting) NoteRebuild(today *state.View, cache *newest.Cache[*types.Lineage]) (*Sighting, error) {
 	if !s.Dropped || s.Kind == NamespaceObject {
-		return nil
+		return nil, nil
 	}
 	path := s.Names[0].Path
+	// Each run of dbt has these names again, and the masks on the table's own name don't cover them.
+	if name := path[len(path)-1]; strings.HasSuffix(name, DbtBuildSuffix) || strings.HasSuffix(name, DbtBackupSuffix) {
+		return nil, nil
+	}
 	successor, err := Sight(today, s.Warehouse, TableObject, path)
 	if successor == nil && err == nil {
 		successor, err = Sight(today, s.Warehouse, ViewObject, path)
 	}
-	if successor == nil {
-		return err
+	if s.Rebuilt = successor != nil && successor.hasColumnsOf(s, today, cache); !s.Rebuilt {
+		return nil, err
 	}
-	s.Rebuilt = successor.hasColumnsOf(s, today, cache)
 	// A grant on the name alone does not cover the name that dbt gives a table just before the drop.
 	backup := slices.Clone(path)
 	backup[len(backup)-1] += DbtBackupSuffix
-	if last := &s.Names[len(s.Names)-1]; s.Rebuilt && slices.Equal(last.Path, backup) {
+	if last := &s.Names[len(s.Names)-1]; slices.Equal(last.Path, backup) {
 		last.Path = path
 	}
-	return nil
+	return successor, nil
 }
 
 // hasColumnsOf is false if a schema can't be read, so that one damaged table fails no listing.

@@ -106,6 +106,11 @@ func (o Outline) properties(value any) {
 	})
 }
 
+// IsStatistic reports whether a table's property has a count or a bound of its rows.
+func IsStatistic(property string) bool {
+	return countInProperty.MatchString(property) || boundInProperty.MatchString(property)
+}
+
 func isPath(text string) bool {
 	return storagePath.MatchString(text) && !strings.HasPrefix(text, "http://") && !strings.HasPrefix(text, "https://")
 }
