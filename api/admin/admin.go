@@ -77,15 +77,16 @@ func Declared() []serve.Route {
 }
 
 func allRoutes(o Options) []serve.Route {
+	rights := &access.API{Catalog: o.Catalog, Keys: o.Keys, Policies: o.Policies, Grants: o.Grants, Warehouses: o.Warehouses, Audit: o.Audit, Logins: o.Logins}
 	routes := slices.Concat(
-		(&access.API{Catalog: o.Catalog, Keys: o.Keys, Policies: o.Policies, Grants: o.Grants, Warehouses: o.Warehouses, Audit: o.Audit, Logins: o.Logins}).Routes(),
+		rights.Routes(),
 		(&operate.API{
 			Cluster: o.Cluster, Tasks: o.Tasks, History: o.History, Maintenance: o.Maintenance, Backups: o.Backups,
 			Restores: o.Restores, Secrets: o.Secrets, JoinTokens: o.JoinTokens, Config: o.Config, Traffic: o.Traffic, Supersede: o.Supersede,
 		}).Routes(),
 		(&warehouses.API{Warehouses: o.Warehouses, Maintenance: o.Maintenance, Workers: o.Workers, StoreProblems: o.StoreProblems}).Routes(),
 		(&tables.API{Catalog: o.Catalog, Maintenance: o.Maintenance, Search: o.Search, Previews: o.Previews}).Routes(),
-		(&history.API{Catalog: o.Catalog, History: o.History}).Routes(),
+		(&history.API{Catalog: o.Catalog, History: o.History, Lifted: rights.LiftedRestrictions}).Routes(),
 	)
 	for i, r := range routes {
 		if r.Operates && r.Change { // set here so that no route can lack it

@@ -65,6 +65,19 @@ func TestRenameWarnsAboutTheMasksOfPolicies(t *testing.T) {
 	m.has(m.want(200, "", "GET", grants+"/rename?path=sales%1Fu&to=hr%1Fnew&dropped=true", nil), "private")
 }
 
+func TestUndoOfARenameWarnsAboutMasks(t *testing.T) {
+	t.Parallel()
+	m := newTeams(t)
+	m.restrict("", management.ChangeRestriction{Type: "mask", Path: []string{"sales"}, Column: "data"})
+	m.createTable("hr.staged")
+	preview := "/management/v1/warehouses/default/undo?path=sales%1Fstaged&to="
+	before := apitest.Decode[management.UndoPreview](t, jsonAsk(t, "", "GET", strings.Replace(preview, "sales", "hr", 1)+"0s", nil).Want(t, m.h, 200)).Revision
+	m.want(204, "", "POST", "/v1/default/tables/rename", client.Object{
+		"source": client.Object{"namespace": []string{"hr"}, "name": "staged"}, "destination": client.Object{"namespace": []string{"sales"}, "name": "staged"},
+	})
+	m.has(m.want(200, "", "GET", fmt.Sprint(preview, "r", before), nil), "mask of column data", "does not apply to the new name")
+}
+
 func (m teams) previewRestriction(as string, body management.ChangeRestriction) management.RestrictionChange {
 	m.t.Helper()
 	return apitest.Decode[management.RestrictionChange](m.t, jsonAsk(m.t, as, "POST", restrictionsPath+"/preview", body).Want(m.t, m.h, 200))

@@ -115,6 +115,8 @@ var recordedChanges = []struct {
 	{"POST /management/v1/cluster/keyring/install", "", `{"key":"` + gossipSecret + `"}`, 200, "InstallGossipKey gossip key " + gossipID},
 	{"POST /management/v1/cluster/keyring/use", "", `{"key":"` + gossipID + `"}`, 200, "UseGossipKey gossip key " + gossipID},
 	{"POST /management/v1/cluster/keyring/remove", "", `{"key":"` + gossipSecret[1:] + `"}`, 200, "RemoveGossipKey gossip key"},
+	{"POST /management/v1/cluster/config", "", `{}`, 406, "ChangeConfig config"},
+	{"POST /management/v1/cluster/config/rollback", "", `{"version":1}`, 406, "RollbackConfig config"},
 	{"POST /management/v1/cluster/join-tokens", "", `{}`, 406, "CreateJoinToken join token"},
 	{"DELETE /management/v1/cluster/join-tokens/{token}", "", "", 406, "RevokeJoinToken join token 3f9a1c07be42"},
 	{"POST /management/v1/login/codes/{code}/confirm", "", "", 403, "ConfirmLogin login"},

@@ -138,15 +138,16 @@ func TestLoginSurvivesFailedPollsAndEndsThePreviousLogin(t *testing.T) {
 		}
 	}))
 	defer stub.Close()
-	for _, line := range []string{"login --name admin --key " + testKey + " " + stub.URL, "login", "login"} {
+	for _, line := range []string{"login --name admin --key " + testKey + " " + stub.URL, "login", "login", "login --key " + testKey} {
 		if code, _, stderr := command(t, strings.Fields(line)...); code != exitDone {
 			t.Fatalf("%s: %s", line, stderr)
 		}
 	}
+	sso := strings.NewReplacer("http://", "", ":", "_").Replace(stub.URL) + "-sso"
 	if got := ended.Load(); got != "Bearer "+token(3) {
 		t.Errorf("the second login ended %v", got)
 	}
-	for line, want := range map[string]string{"token": token(4), "token --context admin": testKey} {
+	for line, want := range map[string]string{"token": testKey, "token --context " + sso: token(4), "token --context admin": testKey} {
 		if _, stdout, _ := command(t, strings.Fields(line)...); stdout != want+"\n" {
 			t.Errorf("%s printed %q, want %s", line, stdout, want)
 		}

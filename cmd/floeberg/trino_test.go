@@ -20,7 +20,7 @@ func TestTrinoConfig(t *testing.T) {
 		t.Errorf("an explicit port was replaced:\n%s", stdout)
 	}
 	_, stdout, _ = command(t, "trino", "config", "--addr", "https://lake.test", "--catalog", "lake=default,hr=people", "--other-catalogs", "rules")
-	for _, want := range []string{"&other-catalogs=allow\n", "\naccess-control.config-files=", `{"catalog": "hr|lake|system", "allow": "all"}`, "\niceberg.table-statistics"} {
+	for _, want := range []string{"&other-catalogs=allow\n", "\naccess-control.config-files=", `{"catalog": "hr|lake|system", "allow": "all"}`, "\n# iceberg.table-statistics"} {
 		if !strings.Contains(stdout, want) {
 			t.Errorf("no %q in:\n%s", want, stdout)
 		}

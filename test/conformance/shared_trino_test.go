@@ -27,7 +27,6 @@ func TestSharedTrino(t *testing.T) {
 	}
 	s := newTrinoSiteOnS3(t, recorder)
 	s.chainFileRules()
-	s.shell("sed -i /^iceberg.table-statistics-enabled/d etc/catalog/lake.properties")
 	c := s.startTrino(javaFlags()...)
 
 	trinoRestrictions(s, c)

@@ -104,28 +104,29 @@ func (a *API) previewRename(ctx context.Context, c *serve.Call) (*serve.Reply, e
 	if !allowed {
 		return serve.JSON(0, out)
 	}
-	lifted, err := a.rules(ctx, c).RenameWarnings(ctx, c.Read, q.From, q.To, dropped)
+	lifted, err := a.LiftedRestrictions(ctx, c, q.From, q.To, dropped)
 	if err != nil {
 		return nil, err
 	}
-	out.Warnings = append(out.Warnings, lifted...)
 	q.ShowsFrom, q.ShowsTo = c.Sees(ctx, authz.ActionShowGrants, q.From), c.Sees(ctx, authz.ActionShowGrants, q.To)
-	if lifted, err = a.liftedPolicies(ctx, c, q, dropped); err != nil {
-		return nil, err
-	}
 	warnings, err := a.Grants.RenameWarnings(ctx, c.Read, q)
 	out.Warnings = append(append(out.Warnings, lifted...), warnings...)
 	return route.JSONReply(out, err)
 }
 
-// liftedPolicies warns about the masks and row filters of policies that a rename ends.
-func (a *API) liftedPolicies(ctx context.Context, c *serve.Call, q grant.Rename, dropped bool) ([]string, error) {
+// LiftedRestrictions warns about the masks and row filters, also those of policies, that end if a table or view gets another name.
+func (a *API) LiftedRestrictions(ctx context.Context, c *serve.Call, from, to authz.Resource, dropped bool) ([]string, error) {
+	ofRules, err := a.rules(ctx, c).RenameWarnings(ctx, c.Read, from, to, dropped)
+	if err != nil {
+		return nil, err
+	}
 	move := policy.Rename{
-		From: q.From, To: q.To, Dropped: dropped,
-		ShowsPolicies: q.ShowsFrom || c.Sees(ctx, authz.ActionShowPolicies, authz.Resource{Kind: authz.KindPolicySet, Warehouse: q.From.Warehouse}),
+		From: from, To: to, Dropped: dropped,
+		ShowsPolicies: c.Sees(ctx, authz.ActionShowGrants, from) || c.Sees(ctx, authz.ActionShowPolicies, authz.Resource{Kind: authz.KindPolicySet, Warehouse: from.Warehouse}),
 	}
-	if q.From.Kind == authz.KindView && !dropped {
-		move.ViewColumns, _ = c.Lineage(ctx, q.From) // A damaged view gets all warnings.
+	if from.Kind == authz.KindView && !dropped {
+		move.ViewColumns, _ = c.Lineage(ctx, from) // A damaged view gets all warnings.
 	}
-	return a.Policies.RenameWarnings(ctx, c.Read, move)
+	ofPolicies, err := a.Policies.RenameWarnings(ctx, c.Read, move)
+	return append(ofRules, ofPolicies...), err
 }

@@ -2,6 +2,8 @@
 package history
 
 import (
+	"context"
+
 	"github.com/floeberg/floeberg/api/admin/internal/route"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
@@ -13,6 +15,8 @@ import (
 type API struct {
 	Catalog *catalog.Catalog
 	History Histories
+	// Lifted warns about the masks and filters that end if a table or view gets another name.
+	Lifted func(ctx context.Context, c *serve.Call, from, to authz.Resource, dropped bool) ([]string, error)
 }
 
 // Routes returns the routes of the package.

@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/floeberg/floeberg/api/admin/internal/route"
@@ -44,7 +45,15 @@ func (a *API) previewUndo(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	}
 	out := management.UndoPreview{To: plan.To, Revision: plan.Revision, Steps: []management.UndoStep{}, Changes: changesOf(plan.Changes), MoreChanges: plan.MoreChanges, HiddenDrops: plan.HiddenDrops}
 	for _, s := range plan.Steps {
-		out.Steps = append(out.Steps, stepOf(s))
+		step, last := stepOf(s), s.Names[len(s.Names)-1].Path
+		if s.Kind != catalog.NamespaceObject && !s.Drops() && s.Possible() && !slices.Equal(last, s.Then) {
+			lifted, err := a.Lifted(ctx, c, route.OnNamed(c, s.Kind, last), route.OnNamed(c, s.Kind, s.Then), s.Undrops())
+			if err != nil {
+				return nil, err
+			}
+			step.Warnings = append(step.Warnings, lifted...)
+		}
+		out.Steps = append(out.Steps, step)
 	}
 	return serve.JSON(plan.Index, out)
 }

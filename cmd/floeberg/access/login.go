@@ -92,8 +92,13 @@ func loginTarget(cmd *cobra.Command, args []string) (contexts.Context, error) {
 	scheme, host, _ := strings.Cut(old.Addresses[0], "://")
 	host = notInNames.ReplaceAllString(host, "_")
 	c := contexts.Context{Name: cmp.Or(name, old.Name, host), Addresses: old.Addresses}
-	if name == "" && hasKey(old) && !cmd.Flags().Changed("key") {
+	// Running notebooks follow their context, and must not become another principal.
+	switch withKey := cmd.Flags().Changed("key"); {
+	case name != "":
+	case hasKey(old) && !withKey:
 		c.Name = host + "-sso"
+	case authn.IsLoginToken(old.Token) && withKey:
+		c.Name = host + "-key"
 	}
 	if scheme == "https" {
 		c.CAFile = cmp.Or(cmd.Flag("ca").Value.String(), old.CAFile, os.Getenv(cli.AuthorityEnv))
