@@ -156,11 +156,11 @@ func TestReadersSeeThePastOfARebuiltTable(t *testing.T) {
 		status                        int
 	}{
 		"by dbt":              {"t__dbt_backup", oneColumn, "", 200},
-		"by a drop":           {"t", oneColumn, "", 200},
+		"by a drop":           {"t", oneColumn, "", 404},
 		"without a column":    {"t__dbt_backup", strings.Replace(oneColumn, `"x"`, `"y"`, 1), "", 404},
 		"only dropped":        {"t__dbt_backup", "", "", 404},
 		"hidden, and dropped": {"secret", oneColumn, "", 404},
-		"forbidden":           {"t", oneColumn, `forbid (principal, action == Floeberg::Action::"LoadDropped", resource);`, 404},
+		"forbidden":           {"t__dbt_backup", oneColumn, `forbid (principal, action == Floeberg::Action::"LoadDropped", resource);`, 404},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -214,7 +214,13 @@ func TestEarlierBuildsEscapeNoRestriction(t *testing.T) {
 			s.PutPolicies("", policies)
 			ask{method: "POST", path: tables, body: createTableBody(tc.table)}.want(t, h, 200)
 			past := prefixOfNow(t, h, "default") + "/namespaces/a/tables/" + tc.table
-			ask{method: "DELETE", path: path}.want(t, h, 204)
+			if tc.table == "t" {
+				body := `{"source":{"namespace":["a"],"name":"t"},"destination":{"namespace":["a"],"name":"t__dbt_backup"}}`
+				ask{method: "POST", path: "/v1/default/tables/rename", body: body}.want(t, h, 204)
+				ask{method: "DELETE", path: path + "__dbt_backup"}.want(t, h, 204)
+			} else {
+				ask{method: "DELETE", path: path}.want(t, h, 204)
+			}
 			ask{method: "POST", path: tables, body: `{"name":"` + tc.table + `","schema":` + tc.rebuiltWith + `}`}.want(t, h, 200)
 			if tc.renamesTo != "" {
 				ask{method: "POST", path: path, body: `{"requirements":[],"updates":[{"action":"add-schema","schema":` +

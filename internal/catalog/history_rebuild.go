@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/newest"
@@ -15,15 +14,17 @@ const (
 	DbtBackupSuffix = "__dbt_backup"
 )
 
-// NoteRebuild sets Rebuilt if a dropped table or view has a successor with its name and all its columns, and returns that, or
+// NoteRebuild sets Rebuilt if dbt has replaced a table or view by one with its name and all its columns, and returns that, or
 // else nil. A successor that lacks a column may have been made to get rid of it, and that column's mask may be gone since.
 func (s *Sighting) NoteRebuild(today *state.View, cache *newest.Cache[*types.Lineage]) (*Sighting, error) {
 	if !s.Dropped || s.Kind == NamespaceObject {
 		return nil, nil
 	}
 	path := s.Names[0].Path
-	// Each run of dbt has these names again, and the masks on the table's own name don't cover them.
-	if name := path[len(path)-1]; strings.HasSuffix(name, DbtBuildSuffix) || strings.HasSuffix(name, DbtBackupSuffix) {
+	backup, last := slices.Clone(path), &s.Names[len(s.Names)-1]
+	backup[len(backup)-1] += DbtBackupSuffix
+	// People drop and create a table to get rid of its rows, so only dbt's way counts.
+	if !slices.Equal(last.Path, backup) {
 		return nil, nil
 	}
 	successor, err := Sight(today, s.Warehouse, TableObject, path)
@@ -34,11 +35,7 @@ func (s *Sighting) NoteRebuild(today *state.View, cache *newest.Cache[*types.Lin
 		return nil, err
 	}
 	// A grant on the name alone does not cover the name that dbt gives a table just before the drop.
-	backup := slices.Clone(path)
-	backup[len(backup)-1] += DbtBackupSuffix
-	if last := &s.Names[len(s.Names)-1]; slices.Equal(last.Path, backup) {
-		last.Path = path
-	}
+	last.Path = path
 	return successor, nil
 }
 
