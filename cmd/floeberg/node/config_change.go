@@ -37,6 +37,7 @@ secrets and certificates. A value that begins with @ is written @@.`)
 	cmd.Example = `  floeberg config set oidc-issuer=https://sso.example.com oidc-audience=floeberg
   floeberg config set s3-access-key-id=AKIA… s3-secret-access-key=@secret.txt
   floeberg config set proxy-cert=@catalog.crt proxy-key=@catalog.key`
+	cmd.Args = cobra.ArbitraryArgs
 	cmd.RunE = cli.Connected(connect.WithTimeout(changeTimeout), func(cmd *cobra.Command, r *cli.Remote, args []string) error {
 		values, err := parseAssignments(cmd, args)
 		if err != nil {
@@ -93,6 +94,7 @@ func readValue(cmd *cobra.Command, setting config.Setting, value string) (string
 
 func configUnsetCommand() *cobra.Command {
 	cmd, connect := cli.RemoteCommand("unset KEY...", "Return settings to their defaults on all nodes", "The change is checked and applied as by config set.")
+	cmd.Args = cobra.ArbitraryArgs
 	cmd.RunE = cli.Connected(connect.WithTimeout(changeTimeout), func(cmd *cobra.Command, r *cli.Remote, args []string) error {
 		if len(args) == 0 {
 			return cli.Usagef("name at least one setting: floeberg config show lists them")
