@@ -88,7 +88,7 @@ func TestRestrictedUsersSeeTheOutline(t *testing.T) {
 			for line, want := range map[string]string{
 				"table list": rows, "table show a.t": "email", "table snapshots a.t": rows, "table snapshots a.t --limit 0": rows, "table history a.t": "append",
 				"table show a.t -o json": "people", "table wait a.t --since 10m --for 5s": "a.t", "events --since 10m": "append", "search email": "a.t", "usage": "a.t",
-				"search colStats": "", "search numRows": "",
+				"search colStats": "", "search numRows": "", "search metadata_location": "",
 				"table show a.t --warehouse default@" + start: "email", "undo a.t --to " + start + " --dry-run": "restricts",
 				"table verify a.t": "restricts", "table folders a.t": "restricts", "table head a.t": "restricts", "export": "restricts",
 				"table update a.t --property k=v": "restricts", "table unregister a.t --yes": "restricts", "undo a.t --to " + start + " --yes": "restricts",

@@ -89,7 +89,7 @@ func (d *description) texts(labels state.Value) ([]Match, error) {
 
 func pairs(in Place, column string, of map[string]string) (out []Match) {
 	for _, key := range slices.Sorted(maps.Keys(of)) {
-		if in == InProperty && iceberg.IsStatistic(key) {
+		if in == InProperty && (iceberg.IsStatistic(key) || strings.HasSuffix(key, "metadata_location")) {
 			continue // All readers share the index, and a mask or filter hides these from some.
 		}
 		if in == InProperty && key == "comment" { // where engines store COMMENT

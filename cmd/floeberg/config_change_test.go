@@ -1,0 +1,43 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/internal/secret"
+)
+
+func TestClusterSettingCommands(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	key, _ := secret.NewKey()
+	for name, text := range map[string]string{"key": key, "windows.txt": "\ufeffplanted\r\n"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.Symlink(filepath.Join(dir, "absent", "directory"), filepath.Join(dir, "broken")); err != nil {
+		t.Fatal(err)
+	}
+	n, _ := serveAsProcess(t, "--secret-key", filepath.Join(dir, "key"), "--slow-request", "5s")
+	n.says(t, exitDone, "config set token-lifetime=2h maintenance-engine-secret=@"+dir+"/windows.txt", "changed maintenance-engine-secret, token-lifetime: version 1 is in effect")
+	n.says(t, exitDone, "config set maintenance-engine-secret=planted", "nothing has changed")
+	n.says(t, exitDone, "config unset token-lifetime", "version 2")
+	n.says(t, exitDone, "config rollback 1", "changed token-lifetime: version 3")
+	n.says(t, exitFailed, "config set backup-store="+dir+"/broken", "version 4 was taken back", "backup-store")
+	n.says(t, exitFailed, "config set slow-request=2s", "--slow-request overrides")
+	n.says(t, exitFailed, "config rollback 9", "no version 9")
+	for line, want := range map[string]string{
+		"config set": "at least one", "config set token-lifetime 2h": "no equals sign", "config set data-dir=/x": "belongs to each node",
+		"config set oidc-ca=" + dir + "/absent": "oidc-ca", "config rollback last": "config history",
+	} {
+		n.says(t, exitUsage, line, want)
+	}
+	for line, want := range map[string]string{"config show": "token-lifetime all cluster 2h", "config history": "token-lifetime=(default)"} {
+		if stdout, _ := n.run(t, exitDone, strings.Fields(line)...); !strings.Contains(squeezed(stdout), want) || strings.Contains(stdout, "planted") {
+			t.Errorf("%s lacks %q, or shows a secret:\n%s", line, want, stdout)
+		}
+	}
+}
