@@ -40,7 +40,8 @@ func TestUnregisterNeedsPermissionToRead(t *testing.T) {
 	var writer struct{ Key string }
 	l.asJSON(t, &writer, "key", "create", "etl", "--group", "writer")
 	const forbid = `forbid (principal in Floeberg::Group::"writer", action == Floeberg::Action::"LoadTable", resource == Floeberg::Table::"default/sales/%s") %s;`
-	policies := "permit (principal, action, resource);" + fmt.Sprintf(forbid, "hidden", "") + fmt.Sprintf(forbid, "no_files", `when { context.access == "read" }`)
+	const permit = `permit (principal, action, resource); forbid (principal in Floeberg::Group::"writer", action == Floeberg::Action::"ManageGrants", resource);`
+	policies := permit + fmt.Sprintf(forbid, "hidden", "") + fmt.Sprintf(forbid, "no_files", `when { context.access == "read" }`)
 	l.says(t, exitDone, "policy update --yes "+usertext.Path(l.write(l.dir+"/policies.cedar", []byte(policies))))
 	l.says(t, exitDone, "filter create sales.masked --column id --in 1 --for group:writer")
 	asWriter := []string{"--addr", l.url, "--key", writer.Key}

@@ -13,7 +13,9 @@ var ownVerbs = map[string][]string{
 	"status": {"cluster", "maintenance", "secret"}, // the health of something that runs
 	"remove": {"cluster", "keyring"},               // takes a member out
 	"revoke": {"floeberg", "key", "token"},         // ends a right
-	"cancel": {"task"},                             // stops work
+	"set":    {"config"},                           // as in git config and kubectl config
+	"unset":  {"config"},
+	"cancel": {"task"}, // stops work
 }
 
 func TestOneVerbForEachMeaning(t *testing.T) {
