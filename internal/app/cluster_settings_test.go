@@ -2,6 +2,7 @@ package app_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -12,10 +13,13 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/datadir"
 	"github.com/floeberg/floeberg/internal/secret"
 	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
 const configPath = "/management/v1/cluster/config"
@@ -129,7 +133,9 @@ func TestClusterSettingsChangeWithoutAFailedRequest(t *testing.T) {
 	if err := os.Symlink("/nowhere/at/all", broken); err != nil {
 		t.Fatal(err)
 	}
-	nodes[2].changeConfig(t, 200, "", `{"set":{"backup-store":"`+broken+`"}}`)
+	if answer := nodes[2].changeConfig(t, 200, "", `{"set":{"backup-store":"`+broken+`"}}`); !strings.Contains(answer, "recovery-file") {
+		t.Errorf("no warning about the old backups in %s", answer)
+	}
 	wantValues(t, nodes[0].awaitConfig(t, 3, 5, "backup-store"), "cluster: "+backups)
 	history := nodes[1].must(t, 200, "GET", configPath+"/history", "")
 	if !strings.Contains(history, "version 4 was taken back, because node n1 could not run with it: backup-store") {
@@ -167,6 +173,30 @@ func TestNodeThatWasOffGetsTheClusterSettings(t *testing.T) {
 	}
 }
 
+func TestResetNodeBringsNoSettingsToAnotherCluster(t *testing.T) {
+	t.Parallel()
+	const origin = "https://tools.example"
+	set := withSecretKey(t, flags{"warehouse": "file://" + t.TempDir(), "gossip-listen": port.Address(t)})
+	other := startReady(t, t.TempDir(), set)
+	set = maps.Clone(set)
+	seed := set["gossip-listen"]
+	set["node-id"], set["gossip-listen"] = "n2", port.Address(t)
+	n := startReady(t, t.TempDir(), set)
+	n.changeConfig(t, 200, "", `{"set":{"http-cors-origins":"`+origin+`"}}`)
+	n.awaitConfig(t, 1, 1, "")
+	n.stop(t)
+	reset, err := datadir.OpenReset(n.dir, "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err = reset.Run(false, time.Now()); errors.Join(err, reset.Close()) != nil {
+		t.Fatal("the reset failed:", err)
+	}
+	set["join"], set["bootstrap-expect"] = seed, "0"
+	startReady(t, n.dir, set)
+	wantValues(t, other.awaitConfig(t, 2, 0, "http-cors-origins"), "default")
+}
+
 func TestClusterSettingsAreChecked(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "floeberg.toml")
@@ -179,6 +209,11 @@ func TestClusterSettingsAreChecked(t *testing.T) {
 		`{"set":{"auth":"off"}}`:                                           "400 belongs to each node",
 		`{"set":{"slow-request":""}}`:                                      "400 config unset slow-request",
 		`{"set":{"slow-request":"1s"},"unset":["slow_request"]}`:           "400 named twice",
+		`{"unset":["oidc-client-secret=planted"]}`:                         "400 without a value",
+		`{"set":{"backup-store":"./backups"}}`:                             "409 use an absolute path",
+		`{"set":{"warehouse-locations":"/a, ../b"}}`:                       "409 use an absolute path",
+		`{"set":{"backup-store":"` + n.dir + `/warehouse/b"}}`:             "409 overlaps the warehouse",
+		`{"set":{"backup-store":"` + n.dir + `"}}`:                         "409 overlaps the warehouse",
 		`{"set":{"slow-request":"soon"}}`:                                  "409 on n1: slow-request: ",
 		`{"set":{"oidc-issuer":"https://127.0.0.1:1"}}`:                    "409 oidc-audience: is required",
 		`{"set":{"oidc-issuer":"http://127.0.0.1:1","oidc-audience":"a"}}`: "409 oidc-issuer http://127.0.0.1:1: ",
@@ -192,6 +227,9 @@ func TestClusterSettingsAreChecked(t *testing.T) {
 		if answer := n.changeConfig(t, status, "", body); !strings.Contains(answer, want[4:]) {
 			t.Errorf("%s: got %s, want %q", body, answer, want)
 		}
+	}
+	if strings.Contains(n.log.String(), "planted") {
+		t.Error("the log has a secret")
 	}
 	n.changeConfig(t, 404, "/rollback", `{"version":1}`)
 	n.changeConfig(t, 200, "", `{"set":{"token-lifetime":"120m"}}`)

@@ -56,8 +56,8 @@ type services struct {
 func (a *App) startServices(ctx context.Context) error {
 	a.shared = settings.New(settings.Options{
 		Config: a.config, Ledger: a.ledger, Secrets: a.secrets, ClusterID: a.node.ClusterID, Apply: a.replaceServices,
-		Peers:   cluster.ServicePeers{Node: a.node, Service: settings.Service, MembersOnly: true},
-		Scratch: a.dir.Join(datadir.Scratch), Logger: a.logger.With("component", "settings"),
+		Peers:    cluster.ServicePeers{Node: a.node, Service: settings.Service, MembersOnly: true},
+		WasReset: !a.dir.MayBootstrap(), Scratch: a.dir.Join(datadir.Scratch), Logger: a.logger.With("component", "settings"),
 	})
 	a.cleanup.add("stopping the services", func(ctx context.Context) (err error) {
 		a.closing.Store(true)

@@ -29,6 +29,8 @@ func (s *Settings) Change(ctx context.Context, ch ledger.Change, q management.Co
 		setting, err := config.ClusterSetting(name)
 		_, twice := edits[setting.Name]
 		switch {
+		case strings.ContainsAny(name, "=: "): // The refusal is logged, and the rest may be a secret.
+			return ledger.Refuse(ledger.KindInvalid, "Nothing was changed: write the name of a setting without a value")
 		case err != nil:
 			return ledger.Refuse(ledger.KindInvalid, "Nothing was changed: %v", err)
 		case twice:
@@ -172,14 +174,22 @@ func (s *Settings) check(ctx context.Context, p *proposal) (refusals, warnings [
 	if refusals, err = overrides(next, p.Names); len(refusals) > 0 || err != nil {
 		return refusals, nil, err
 	}
-	for _, f := range check.Change(ctx, next, differing(running.ClusterSettings().Values, values)) {
+	changed := differing(running.ClusterSettings().Values, values)
+	if refusals = relativePaths(values, changed); len(refusals) > 0 {
+		return refusals, nil, nil
+	}
+	for _, f := range check.Change(ctx, next, changed) {
 		if text := withoutFiles(f.String(), directory); f.Warning {
 			warnings = append(warnings, text)
 		} else {
 			refusals = append(refusals, text)
 		}
 	}
-	return refusals, warnings, nil
+	if len(refusals) > 0 {
+		return refusals, nil, nil
+	}
+	refusals, more, err := s.checkStores(ctx, running, next)
+	return refusals, append(warnings, more...), err
 }
 
 // withoutFiles removes a temporary directory from a message, so that all nodes say the same.

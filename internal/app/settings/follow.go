@@ -118,6 +118,8 @@ func (f *follower) step(ctx context.Context) time.Duration {
 	switch {
 	case time.Now().Before(f.retryAt):
 		return pollInterval
+	case rec == nil && f.opts.WasReset && f.running.Load().ClusterSettings().ID != "":
+		err = f.apply(ctx, nil) // The copy is another cluster's.
 	case rec.GetClusterId() != f.opts.ClusterID():
 		err = f.adopt(ctx, rec)
 	case f.settled.Load() && time.Since(f.seen) < maxTurnWait && !f.hasTurn(ctx, rec):

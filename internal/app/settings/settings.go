@@ -42,6 +42,8 @@ type Options struct {
 	Peers peers.Peers
 	// Apply makes the node run with a configuration. After an error, it runs with the one before.
 	Apply func(context.Context, *config.Config) error
+	// WasReset is true if the node was reset to join a running cluster, which may be another one than that of its copy.
+	WasReset bool
 	// Scratch is a directory for temporary files.
 	Scratch string
 	Logger  *slog.Logger
