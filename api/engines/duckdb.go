@@ -28,6 +28,11 @@ func duckdb(d *draft) {
 			d.duckdbStore()
 		}
 	}
+	if d.way == management.DelegateCredentials {
+		// If a table has a commit from after the start of the transaction, DuckDB 1.5 reads an older metadata file before it uses
+		// the table's credentials, and so asks AWS. With this setting, it takes the older snapshot from the catalog's response.
+		d.line("SET GLOBAL iceberg_use_metadata_log = false;")
+	}
 	// A notebook runs these lines again. ATTACH OR REPLACE would keep the old key.
 	d.line("DETACH DATABASE IF EXISTS floeberg;")
 	// By default, DuckDB 1.5 deletes the files of a commit after any error, even if the commit was made.

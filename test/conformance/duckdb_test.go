@@ -2,6 +2,8 @@ package conformance_test
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -27,6 +29,28 @@ func TestDuckDB(t *testing.T) {
 	steps := readSteps(t, out)
 	compare(t, steps["theirs"], steps["floeberg"], duckDBDifferences())
 	c.AllServed(t, rotation)
+}
+
+// TestDuckDBBesideAWriter runs transactions that begin before another client's commit, on a store with and without STS.
+func TestDuckDBBesideAWriter(t *testing.T) {
+	t.Parallel()
+	python := environment(t, "duckdb")
+	for name, flags := range map[string][]string{"vended credentials": nil, "without STS": {"--own-credentials"}} {
+		t.Run(name, func(t *testing.T) {
+			elsewhere := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				t.Errorf("DuckDB asks its default store for %s", r.URL)
+				w.WriteHeader(http.StatusForbidden)
+			}))
+			defer elsewhere.Close()
+			options := onMinIO(t, 1)
+			if flags != nil {
+				options.Args = nil
+			}
+			attach := snippet(t, "DuckDB", cluster.Start(t, options).Nodes[0].URL, cluster.Key, flags...)
+			attach = strings.NewReplacer("ACCESS_KEY_ID", options.S3.AccessKey, "SECRET_ACCESS_KEY", options.S3.SecretKey).Replace(attach)
+			runJob(t, python, "duckdb/beside_writer.py", map[string]any{"attach": attach, "elsewhere": elsewhere.Listener.Addr().String()})
+		})
+	}
 }
 
 // duckDBDifferences are the steps in which floeberg differs on purpose.

@@ -11,14 +11,14 @@ import (
 )
 
 // snippet returns the settings that floeberg connect prints for an engine, so that the test runs what users copy.
-func snippet(t *testing.T, engine, url, key string) string {
+func snippet(t *testing.T, engine, url, key string, flags ...string) string {
 	t.Helper()
 	program, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
 	var notes strings.Builder
-	cmd := exec.CommandContext(t.Context(), program, "connect", engine, "--addr", url, "--key", key, "--with-key")
+	cmd := exec.CommandContext(t.Context(), program, append([]string{"connect", engine, "--addr", url, "--key", key, "--with-key"}, flags...)...)
 	cmd.Stderr = &notes
 	text, err := cmd.Output()
 	if err != nil {
