@@ -18,7 +18,9 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/access"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
+	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
@@ -112,9 +114,13 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 		return nil, err
 	}
 	maps.Copy(out.Config, issued.Settings)
-	if !issued.Expires.IsZero() && t.Revision != 0 {
+	if !issued.Expires.IsZero() {
+		endpoint := tablePath(t, table) + "/credentials"
+		if t.Revision == 0 {
+			endpoint += stagedQuery(folders)
+		}
 		scheme, _, _ := strings.Cut(f.offer.Store.Root, ":")
-		out.Config[refreshSettings[scheme]] = tablePath(t, table) + "/credentials"
+		out.Config[refreshSettings[scheme]] = endpoint
 	}
 	for _, prefix := range credentialPrefixes(c.Request, all[0].Spelling, issued.Locations) {
 		out.StorageCredentials = append(out.StorageCredentials, wire.StorageCredential{Prefix: prefix, Config: issued.Settings})
@@ -195,13 +201,29 @@ func tablePath(t *catalog.Table, table authz.Resource) string {
 	return "v1/" + escape(prefixOf(t.Warehouse, t.Moment)) + "/namespaces/" + escape(strings.Join(table.Namespace, serve.Separator)) + "/tables/" + escape(table.Name)
 }
 
+// tableForCredentials loads the table of a request. If the request names a staged location, that is the
+// staged table until its commit. Another table that has taken the name meanwhile is a conflict.
+func (a *api) tableForCredentials(ctx context.Context, c *serve.Call) (*catalog.Table, error) {
+	staged := stagedPaths(c, nil)
+	if staged == nil || c.Read.Revision != 0 {
+		return a.Catalog.LoadTable(ctx, c.Warehouse, c.Identifier(), catalog.LoadOptions{Read: c.Read})
+	}
+	c.Read = ledger.Read{} // In an older state, another table's directory may be free.
+	t, err := a.Catalog.LoadTable(ctx, c.Warehouse, c.Identifier(), catalog.LoadOptions{})
+	location, _ := storepath.Canonical(staged[0])
+	if ledger.KindOf(err) == ledger.KindNoSuchTable || err == nil && t.Location != location {
+		return a.stagedTable(ctx, c, c.Read, staged)
+	}
+	return t, err
+}
+
 // loadCredentials returns new credentials for the files of a table.
 func (a *api) loadCredentials(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	table := onTable(c)
 	if _, err := c.Reading(ctx, table); err != nil {
 		return nil, err
 	}
-	t, err := a.Catalog.LoadTable(ctx, c.Warehouse, c.Identifier(), catalog.LoadOptions{Read: c.Read})
+	t, err := a.tableForCredentials(ctx, c)
 	if err != nil {
 		return nil, err
 	}

@@ -1,11 +1,9 @@
 package rest
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
-	"net/url"
 	"strings"
 	"time"
 
@@ -28,11 +26,6 @@ const (
 	signingPeriod = 15 * time.Minute
 	// maxSignings limits how many such records a node remembers.
 	maxSignings = 10_000
-	// stagedLocation is the parameter and the property in which clients send back the
-	// location of a staged table. The catalog does not remember such tables.
-	stagedLocation = "location"
-	// stagedFolders is the same for the table's other folders, one on each line.
-	stagedFolders = "folders"
 )
 
 // signingRead is the consistency of the state that signatures depend on. With it, a node asks
@@ -48,15 +41,8 @@ func (a *api) allowSigning(ctx context.Context, c *serve.Call, out *wire.Access,
 		if err != nil {
 			return err
 		}
-		out.Signing.Properties = map[string]string{stagedLocation: t.Location}
-		if more := folders.Own()[1:]; len(more) > 0 {
-			out.Signing.Properties[stagedFolders] = strings.Join(more.Locations(), "\n")
-		}
-		query := url.Values{}
-		for name, value := range out.Signing.Properties {
-			query.Set(name, value)
-		}
-		endpoint += "?" + query.Encode()
+		out.Signing.Properties = stagedProperties(folders.Own())
+		endpoint += stagedQuery(folders.Own())
 	}
 	maps.Copy(out.Config, map[string]string{
 		"s3.remote-signing-enabled": "true", "s3.signer": "S3V4RestSigner", "s3.signer.endpoint": endpoint, "signer.endpoint": endpoint,
@@ -126,12 +112,8 @@ func (a *api) sign(ctx context.Context, c *serve.Call, req *access.SignRequest, 
 	t, err := a.Catalog.FindTable(ctx, c.Warehouse, c.Identifier(), catalog.LoadOptions{
 		Read: read, Unless: func(*catalog.Table) bool { return !everywhere },
 	})
-	staged := cmp.Or(req.Properties[stagedLocation], c.Query.Get(stagedLocation))
-	if staged != "" && ledger.KindOf(err) == ledger.KindNoSuchTable {
-		if err = c.Require(ctx, authz.OpCreate.On(onTable(c))); err == nil {
-			more := strings.FieldsFunc(cmp.Or(req.Properties[stagedFolders], c.Query.Get(stagedFolders)), func(r rune) bool { return r == '\n' })
-			t, err = a.Catalog.StagedTable(ctx, read, c.Warehouse, append([]string{staged}, more...), c.Permissions())
-		}
+	if staged := stagedPaths(c, req.Properties); staged != nil && ledger.KindOf(err) == ledger.KindNoSuchTable {
+		t, err = a.stagedTable(ctx, c, read, staged)
 	}
 	if err != nil {
 		return nil, err

@@ -228,7 +228,7 @@ func TestStagedTableHasItsFolders(t *testing.T) {
 		f.wantOwnOf(staged, want...)
 	}
 	// A client that signs its requests may name any folders.
-	staged, err := f.c.StagedTable(t.Context(), ledger.Read{}, "", []string{f.root + "/s", f.root + "/a/data", f.root + "/data/x", f.root + "/ns", "file:///etc"}, nil)
+	staged, err := f.c.StagedTable(t.Context(), ledger.Read{}, "", f.request("s", "s", "").Identifier, []string{f.root + "/s", f.root + "/a/data", f.root + "/data/x", f.root + "/ns", "file:///etc"}, nil)
 	f.must(err)
 	f.wantOwnOf(staged, "s")
 	f.wantOwn("a", "a", "data")

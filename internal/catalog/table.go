@@ -52,8 +52,8 @@ func (c *Catalog) FindTable(ctx context.Context, warehouse string, id Identifier
 }
 
 // StagedTable returns a table that was staged with these paths: its location, then those of its
-// properties. It is only good for Folders, which refuses a location that the commit would refuse.
-func (c *Catalog) StagedTable(ctx context.Context, read ledger.Read, warehouse string, paths []string, may Permissions) (*Table, error) {
+// properties. It is only good for Folders. Together they refuse a name or a location that the commit would refuse.
+func (c *Catalog) StagedTable(ctx context.Context, read ledger.Read, warehouse string, id Identifier, paths []string, may Permissions) (*Table, error) {
 	v, wh, err := c.view(ctx, read, warehouse)
 	if err != nil {
 		return nil, err
@@ -62,12 +62,18 @@ func (c *Catalog) StagedTable(ctx context.Context, read ledger.Read, warehouse s
 	if len(paths) == 0 || len(paths) > iceberg.MaxPaths {
 		return nil, ledger.Refuse(ledger.KindInvalid, "Invalid staged table: it has %d directories, 1 to %d are possible", len(paths), iceberg.MaxPaths)
 	}
-	t := &Table{Warehouse: wh.Name}
-	index := c.trial(v, wh).as(may).folders
+	if err := wh.requireWritable(v); err != nil {
+		return nil, err
+	}
+	p := c.trial(v, wh).as(may)
+	if _, err := p.requireFree(id, takenFor(heldByTable, id)); err != nil {
+		return nil, err
+	}
+	t := &Table{Warehouse: wh.Name, Index: v.Index}
 	for _, path := range paths {
 		// Folders leaves out a path that is not in the warehouse.
 		if folder, outside := wh.ConfineFile(path); outside == nil {
-			if err := index.RequireInArea(folder); err != nil {
+			if err := p.folders.RequireInArea(folder); err != nil {
 				return nil, err
 			}
 		}

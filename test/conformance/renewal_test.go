@@ -7,11 +7,39 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/servers/minioserver"
 	"github.com/floeberg/floeberg/test/servers/storeproxy"
 )
 
 var renewing = flag.Duration("renewing", 0, "how long the engines of TestCredentialsOfAMinute work")
+
+// startWithShortCredentials starts a cluster whose store refuses vended credentials after a short life.
+func startWithShortCredentials(t *testing.T, nodes int, life time.Duration) (*cluster.Cluster, *storeproxy.Proxy) {
+	t.Helper()
+	server := minioserver.Start(t, "lake")
+	store := storeproxy.Start(t, server.Endpoint)
+	store.Expire(life)
+	return cluster.Start(t, cluster.Options{
+		Nodes: nodes, Warehouse: "s3://lake/warehouse",
+		S3:   &cluster.S3{Endpoint: store.Endpoint, Region: server.Region, AccessKey: server.AccessKey, SecretKey: server.SecretKey},
+		Args: []string{"--s3-sts-endpoint", store.Endpoint},
+	}), store
+}
+
+// TestCreateTableAsOutlastsItsCredentials lets Spark stage tables, and commit them after their first credentials have expired.
+func TestCreateTableAsOutlastsItsCredentials(t *testing.T) {
+	long.Only(t)
+	t.Parallel()
+	const life = 30 * time.Second
+	spark := newSparkTools(t)
+	c, store := startWithShortCredentials(t, 1, life)
+	conf := properties(t, snippet(t, "Spark", c.Nodes[0].URL, cluster.Key))
+	runJob(t, spark.python, "spark/long_create.py", map[string]any{"session": spark.session(t, conf), "millis": (life + 5*time.Second).Milliseconds()})
+	if store.Expired() == 0 {
+		t.Error("no credentials have expired")
+	}
+}
 
 // TestCredentialsOfAMinute runs engines for much longer than their temporary credentials are valid.
 func TestCredentialsOfAMinute(t *testing.T) {
@@ -20,14 +48,7 @@ func TestCredentialsOfAMinute(t *testing.T) {
 	}
 	pyiceberg, duckdb, clickhouse := environment(t, "pyiceberg"), environment(t, "duckdb"), environment(t, "clickhouse")
 	spark, trino := newSparkTools(t), newTrinoTools(t)
-	server := minioserver.Start(t, "lake")
-	store := storeproxy.Start(t, server.Endpoint)
-	store.Expire(time.Minute)
-	c := cluster.Start(t, cluster.Options{
-		Warehouse: "s3://lake/warehouse",
-		S3:        &cluster.S3{Endpoint: store.Endpoint, Region: server.Region, AccessKey: server.AccessKey, SecretKey: server.SecretKey},
-		Args:      []string{"--s3-sts-endpoint", store.Endpoint},
-	})
+	c, store := startWithShortCredentials(t, 3, time.Minute)
 	jobs := &jobs{proxy: balance(t, c), pause: 10 * time.Second, meanwhile: func(ctx context.Context) error {
 		wait(ctx, *renewing)
 		return nil

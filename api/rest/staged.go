@@ -1,0 +1,61 @@
+package rest
+
+import (
+	"cmp"
+	"context"
+	"net/url"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/folders"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// The catalog does not remember a staged table. So its endpoints for signatures and for new credentials
+// name its directories, and each request is checked like a new staged create with them.
+const (
+	// stagedLocation is the parameter and the signing property with the table's location.
+	stagedLocation = "location"
+	// stagedFolders is the same for the table's other directories, one on each line.
+	stagedFolders = "folders"
+)
+
+// stagedProperties returns the values that the client of a staged table sends back.
+func stagedProperties(own folders.Folders) map[string]string {
+	// Clients choose a credential by its prefix, so the spelling must stay.
+	out := map[string]string{stagedLocation: own[0].Spelling}
+	if len(own) > 1 {
+		out[stagedFolders] = strings.Join(own[1:].Locations(), "\n")
+	}
+	return out
+}
+
+// stagedQuery returns stagedProperties as the end of a URL.
+func stagedQuery(own folders.Folders) string {
+	query := url.Values{}
+	for name, value := range stagedProperties(own) {
+		query.Set(name, value)
+	}
+	return "?" + query.Encode()
+}
+
+// stagedPaths returns the directories that a request names in its properties or its query, the location first.
+// It returns nil if the request names no location.
+func stagedPaths(c *serve.Call, properties map[string]string) []string {
+	location := cmp.Or(properties[stagedLocation], c.Query.Get(stagedLocation))
+	if location == "" {
+		return nil
+	}
+	more := cmp.Or(properties[stagedFolders], c.Query.Get(stagedFolders))
+	return append([]string{location}, strings.FieldsFunc(more, func(r rune) bool { return r == '\n' })...)
+}
+
+// stagedTable returns the table of a request as a staged one with these directories, if the caller may create it now.
+func (a *api) stagedTable(ctx context.Context, c *serve.Call, read ledger.Read, paths []string) (*catalog.Table, error) {
+	if err := c.Require(ctx, authz.OpCreate.On(onTable(c))); err != nil {
+		return nil, err
+	}
+	return a.Catalog.StagedTable(ctx, read, c.Warehouse, c.Identifier(), paths, c.Permissions())
+}
