@@ -27,8 +27,12 @@ contents:
   - {src: completion/floeberg.zsh, dst: /usr/share/zsh/vendor-completions/_floeberg, packager: deb}
   - {src: completion/floeberg.zsh, dst: /usr/share/zsh/site-functions/_floeberg, packager: rpm}
   - {dst: /etc/floeberg, type: dir, file_info: {mode: 0750, group: floeberg}}
-  - {src: floeberg.toml, dst: /etc/floeberg/floeberg.toml, type: config|noreplace, file_info: {mode: 0640, group: floeberg}}
-  - {src: environment, dst: /etc/floeberg/environment, type: config|noreplace, file_info: {mode: 0600}}
+  # floeberg init rewrites these files, so dpkg would ask about them at upgrades. The deb's scripts copy and purge them.
+  - {src: floeberg.toml, dst: /usr/share/floeberg/floeberg.toml}
+  - {src: environment, dst: /usr/share/floeberg/environment}
+  # rpm never asks, and would rename a file that leaves the package.
+  - {src: floeberg.toml, dst: /etc/floeberg/floeberg.toml, packager: rpm, type: config|noreplace, file_info: {mode: 0640, group: floeberg}}
+  - {src: environment, dst: /etc/floeberg/environment, packager: rpm, type: config|noreplace, file_info: {mode: 0600}}
   - {dst: /var/lib/floeberg, type: dir, file_info: {mode: 0700, owner: floeberg, group: floeberg}}
 scripts:
   preinstall: ../../deploy/package/preinstall.sh

@@ -8,6 +8,8 @@ if [ "$1" = configure ] && [ -z "$2" ]; then
 		find /etc/floeberg/ -nogroup -exec chgrp -h floeberg {} +
 	fi
 	[ "$(stat -L -c %U /var/lib/floeberg)" != root ] || chown -R floeberg:floeberg /var/lib/floeberg/
+	[ -e /etc/floeberg/floeberg.toml ] || install -m 0640 -g floeberg /usr/share/floeberg/floeberg.toml /etc/floeberg/
+	[ -e /etc/floeberg/environment ] || install -m 0600 /usr/share/floeberg/environment /etc/floeberg/
 fi
 
 # Restarts the node and the worker after an upgrade if they are running. Nothing starts them after an installation.
