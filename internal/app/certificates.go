@@ -21,8 +21,12 @@ func (a *App) startRenewal(context.Context) error {
 		if path == "" {
 			continue
 		}
+		var hosts []string
+		if path == c.TLS.Cert {
+			hosts = []string{c.Proxy.Name, c.Proxy.VirtualIP}
+		}
 		a.everySecond("renewing the certificate", func() error {
-			renewed, err := certs.Renew(path, c.ClusterTLS.CA, c.ClusterCAKey, time.Now())
+			renewed, err := certs.Renew(path, c.ClusterTLS.CA, c.ClusterCAKey, time.Now(), hosts...)
 			if renewed {
 				a.logger.Info("certificate renewed", "file", path)
 			}

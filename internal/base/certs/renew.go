@@ -5,6 +5,8 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net"
+	"slices"
 	"time"
 )
 
@@ -14,17 +16,22 @@ const renewBefore = 90 * 24 * time.Hour
 // ErrOtherIssuer is returned if a certificate is due for renewal, but another CA has signed it.
 var ErrOtherIssuer = errors.New("was signed by another CA")
 
-// Renew replaces the certificate at path if it expires soon, has expired or is not valid yet, and reports whether it
-// did. The names and the key stay, so one rename does it. caFile may hold several CAs.
+// Renew replaces the certificate at path if it expires soon, has expired, is not valid yet or lacks one of hosts, and
+// reports whether it did. The old names and the key stay, so one rename does it. caFile may hold several CAs.
 //
 // The validity only grows, and starts with the CA's. So a renewal by a wrong clock does no harm.
-func Renew(path, caFile, caKeyFile string, now time.Time) (bool, error) {
+func Renew(path, caFile, caKeyFile string, now time.Time, hosts ...string) (bool, error) {
 	chain, err := readCertificates(path)
 	if err != nil {
 		return false, err
 	}
 	old := chain[0]
-	if !now.Before(old.NotBefore) && old.NotAfter.Sub(now) > renewBefore {
+	missing := slices.DeleteFunc(slices.Clone(hosts), func(host string) bool {
+		invalid := !hostName(host) && net.ParseIP(host) == nil // it must not prevent a renewal
+		return invalid || old.VerifyHostname(host) == nil
+	})
+	usable := !now.Before(old.NotBefore) && len(missing) == 0
+	if usable && old.NotAfter.Sub(now) > renewBefore {
 		return false, nil
 	}
 	ca, err := authorityWithKey(caFile, caKeyFile)
@@ -44,9 +51,16 @@ func Renew(path, caFile, caKeyFile string, now time.Time) (bool, error) {
 	}
 	next := *old
 	next.SerialNumber, next.NotBefore = nil, ca.cert.NotBefore
+	if len(missing) > 0 {
+		names, addresses, err := splitHosts(missing)
+		if err != nil {
+			return false, err
+		}
+		next.DNSNames, next.IPAddresses = slices.Concat(old.DNSNames, names), slices.Concat(old.IPAddresses, addresses)
+	}
 	if end.After(old.NotAfter) {
 		next.NotAfter = end
-	} else if !now.Before(old.NotBefore) {
+	} else if usable {
 		return false, nil // it already ends with the CA
 	}
 	der, err := x509.CreateCertificate(rand.Reader, &next, ca.cert, old.PublicKey, ca.key)

@@ -63,3 +63,31 @@ func TestSelfRenewal(t *testing.T) {
 		}
 	}
 }
+
+func TestRenewalAddsHosts(t *testing.T) {
+	t.Parallel()
+	dir, now := t.TempDir(), time.Now()
+	_, errMake := certs.MakeAuthority(certs.AuthorityOptions{Dir: dir, Now: now})
+	ca, err := certs.OpenAuthority(dir, now)
+	if err != nil {
+		t.Fatal(errMake, err)
+	}
+	files, err := ca.Issue(certs.NodeOptions{Dir: dir, ID: "n", Hosts: []string{"10.0.0.1"}, Now: now})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []bool{true, false} {
+		if got, err := certs.Renew(files.Certificate, dir+"/ca.crt", dir+"/ca.key", now, "new.example.com", "", "10.0.0.20"); got != want || err != nil {
+			t.Errorf("renewed %t, want %t; error %v", got, want, err)
+		}
+	}
+	pair, err := tls.LoadX509KeyPair(files.Certificate, files.Key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, host := range []string{"10.0.0.1", "new.example.com", "10.0.0.20"} {
+		if err := pair.Leaf.VerifyHostname(host); err != nil {
+			t.Error(err)
+		}
+	}
+}
