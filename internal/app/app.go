@@ -43,6 +43,8 @@ type Options struct {
 	Terminal bool
 	// Reload reads the settings again, for SIGHUP. Optional.
 	Reload func() (*config.Config, error)
+	// Started is called by Run when the node accepts clients. Optional.
+	Started func()
 	// WorkerArgs make this program call RunWorkerProcess, with the limit of memory as one more argument. Without them,
 	// maintenance runs within the node's process.
 	WorkerArgs []string

@@ -45,6 +45,9 @@ func (a *App) Run(ctx context.Context, signals <-chan os.Signal) error {
 	if done, err := a.begin(ctx, signals); done {
 		return err
 	}
+	if a.opts.Started != nil {
+		a.opts.Started()
+	}
 	for {
 		select {
 		case err := <-a.Halted():

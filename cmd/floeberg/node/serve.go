@@ -22,7 +22,12 @@ const ServeName = "serve"
 func ServeCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: ServeName, Short: "Run a node", Args: cli.NoArgs}
 	load := cli.SettingFlags(cmd)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
+		defer func() {
+			if err != nil { // for systemctl status
+				notifySystemd("STATUS=" + cli.Printable(err.Error()))
+			}
+		}()
 		cfg, err := load()
 		if err != nil {
 			return err
@@ -39,6 +44,7 @@ func ServeCommand() *cobra.Command {
 			Out:        cmd.OutOrStdout(),
 			Terminal:   cli.IsTerminal(cmd.OutOrStdout()),
 			WorkerArgs: warehouses.WorkerArgs,
+			Started:    func() { notifySystemd("READY=1") },
 			// Reads the same sources again; a running node applies only some settings.
 			Reload: func() (*config.Config, error) { return load() },
 		}, signals)
