@@ -90,6 +90,10 @@ paths:
           in: query
           description: With reads, check only that the node can answer stale reads. They need no leader.
           schema: { type: string, enum: [reads] }
+        - name: member
+          in: query
+          description: Also check that a member of the cluster has this IP address. A machine's proxy asks this before it takes the virtual IP.
+          schema: { type: string }
       responses:
         "200":
           description: The node should get requests.

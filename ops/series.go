@@ -47,9 +47,17 @@ var (
 // The cluster as "floeberg cluster status" shows it.
 var (
 	clusterVoter            = newSeries("cluster_voter", "1 if this node is a voter.")
-	clusterFailureTolerance = newSeries("cluster_failure_tolerance", "Voters that can still fail before writes stop.")
+	clusterFailureTolerance = newSeries("cluster_failure_tolerance", "Machines that can still fail before writes stop. It counts voters and proxies.")
 	clusterMembers          = newSeries("cluster_members", "Members of the cluster.", "health")
 	clusterWarnings         = newSeries("cluster_warnings", "Warnings of \"floeberg cluster status\".")
+)
+
+// The proxies, if floeberg configures them.
+var (
+	ProxyProblems          = newSeries("proxy_problems", "Warnings about HAProxy and keepalived on this machine.")
+	ProxyCertificateExpiry = newSeries("proxy_certificate_expiry_seconds", "Time until the certificate on this machine's port 443 expires.")
+	VirtualIPHeld          = newSeries("virtual_ip_held", "1 if this machine holds the virtual IP.")
+	VirtualIPHolders       = newSeries("virtual_ip_holders", "Machines that hold the virtual IP.")
 )
 
 // The expiry of API keys.

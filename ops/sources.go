@@ -45,6 +45,8 @@ type ClusterFigures struct {
 	Voter int
 	// Members is the number of members by health.
 	Members map[string]int
+	// Proxies is empty without proxies.
+	Proxies Figures
 }
 
 // EntityFigures are the numbers of objects in the catalog.
@@ -129,6 +131,9 @@ func collectCluster(out chan<- prometheus.Metric, f ClusterFigures) {
 	out <- clusterVoter.value(float64(f.Voter))
 	out <- clusterFailureTolerance.value(float64(f.FailureTolerance))
 	out <- clusterWarnings.value(float64(f.Warnings))
+	for series, value := range f.Proxies {
+		out <- series.value(value)
+	}
 	for health, n := range f.Members {
 		out <- clusterMembers.value(float64(n), health)
 	}

@@ -95,6 +95,8 @@ func summaryOf(s *management.ClusterStatus) string {
 	switch {
 	case s.Leader == nil:
 		return "No leader: the cluster accepts no changes"
+	case hasNoHolder(s):
+		return "No machine holds the virtual IP: clients can't connect"
 	case len(s.Members) == 1:
 		return "Working on a single node, without high availability"
 	case s.FailureTolerance == 0:
@@ -107,12 +109,19 @@ func summaryOf(s *management.ClusterStatus) string {
 
 func healthOf(s *management.ClusterStatus) string {
 	switch {
-	case s.Leader == nil:
+	case s.Leader == nil, hasNoHolder(s):
 		return "unreachable"
 	case s.FailureTolerance == 0:
 		return "unhealthy"
 	}
 	return "healthy"
 }
+
+func hasNoHolder(s *management.ClusterStatus) bool {
+	return s.VirtualIP != nil && len(s.VirtualIP.Holders) == 0 && !s.VirtualIP.HeldByUnknown
+}
+
+// proxyHealth has the class for each state of a proxy.
+var proxyHealth = map[string]string{management.ProxyServing: "healthy", management.ProxyFailing: "unhealthy", management.ProxyStopped: "unreachable"}
 
 func clock() string { return time.Now().UTC().Format("15:04:05 UTC") }

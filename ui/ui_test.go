@@ -336,3 +336,11 @@ func TestConnectPage(t *testing.T) {
 		t.Errorf("an example is not for this cluster:\n%s", body)
 	}
 }
+
+func TestClusterPageShowsProxies(t *testing.T) {
+	t.Parallel()
+	a := newAPI()
+	a.answers["GET /management/v1/cluster"] = strings.Replace(status, "{", `{"virtual_ip":{"address":"10.0.0.10","holders":[]},"proxies":[{"node":"n1","state":"stopped"},
+		{"node":"n2","state":"serving","certificate":{"subject":"CN=catalog","expires_at":"2031-01-02T03:04:05Z"}}],`, 1)
+	wantText(t, visit{path: "/ui/cluster", key: key}.of(t, a, withKeys), http.StatusOK, "No machine holds the virtual IP", ">stopped<", "CN=catalog", "2031-01-02")
+}

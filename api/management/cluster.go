@@ -10,12 +10,14 @@ type ClusterStatus struct {
 	Leader             *string      `json:"leader" doc:"The leader's id. Null if there is none."`
 	Term               uint64       `json:"term"`
 	CommitIndex        uint64       `json:"commit_index"`
-	FailureTolerance   int          `json:"failure_tolerance" schema:"minimum: 0" doc:"Number of voters that can still fail before writes stop. 0 without a leader."`
+	FailureTolerance   int          `json:"failure_tolerance" schema:"minimum: 0" doc:"Number of machines that can still fail before writes stop: the smaller of the spare voters and the spare proxies. 0 without a leader."`
 	Successor          string       `json:"successor,omitempty" doc:"The cluster that was restored or recovered from this one, which takes no changes therefore. Missing if there is none."`
 	Drill              bool         `json:"drill,omitempty" doc:"True if the cluster is a restore drill, which is read only. Missing otherwise."`
 	SnapshotAgeSeconds *float64     `json:"snapshot_age_seconds" doc:"Age of the newest backup. Null if none is known."`
 	Warnings           []string     `json:"warnings" doc:"Problems that an operator should fix, one line each."`
 	Members            []Member     `json:"members"`
+	Proxies            []Proxy      `json:"proxies,omitempty" doc:"The proxies of the members that respond. Missing unless floeberg configures them."`
+	VirtualIP          *VirtualIP   `json:"virtual_ip,omitempty" doc:"Missing if the proxies have none."`
 	Leaders            []Leadership `json:"leaders" doc:"The last leaders that the answering node has known since its start, the latest first."`
 	History            *History     `json:"history" doc:"As the answering node knows it. Null until all members keep history."`
 }

@@ -44,6 +44,8 @@ type Options struct {
 	Ready func() error
 	// ReadyForReads is the same for stale reads. Default: Ready.
 	ReadyForReads func() error
+	// HasMember reports whether a member of the cluster has an IP address. Without it, none has.
+	HasMember func(ip string) bool
 	// Warnings returns problems of a ready node, in words that anybody may read.
 	// Optional.
 	Warnings func() []string

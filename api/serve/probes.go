@@ -61,5 +61,9 @@ func (s *server) ready(g *gin.Context) {
 		middleware.Fail(g, fmt.Errorf("%w: %w", errNotReady, err))
 		return
 	}
+	if ip, given := g.GetQuery("member"); given && (s.opts.HasMember == nil || !s.opts.HasMember(ip)) {
+		middleware.Fail(g, fmt.Errorf("%w: the address in the parameter member belongs to no member of the cluster", errNotReady))
+		return
+	}
 	WriteJSON(g, http.StatusOK, status{Status: "ready", Warnings: s.opts.Warnings()})
 }

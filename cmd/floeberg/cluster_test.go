@@ -80,3 +80,14 @@ func answering(t *testing.T, answers map[string]any) string {
 	t.Cleanup(server.Close)
 	return server.URL
 }
+
+func TestReadyFindsTheScheme(t *testing.T) {
+	t.Parallel()
+	ready := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(`{"status":"ready"}`)) })
+	for server, want := range map[*httptest.Server]string{httptest.NewServer(ready): "ready\n", httptest.NewTLSServer(ready): "unknown authority"} {
+		t.Cleanup(server.Close)
+		if _, stdout, stderr := command(t, "cluster", "ready", "--addr", server.Listener.Addr().String()); !strings.Contains(stdout+stderr, want) {
+			t.Errorf("%s: got %q, want %q", server.URL, stdout+stderr, want)
+		}
+	}
+}

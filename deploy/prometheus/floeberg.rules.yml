@@ -57,6 +57,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is down, or Prometheus can't reach it."
           runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#one-node-is-down
+      - alert: FloebergProxyFails
+        expr: floeberg_proxy_problems > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The proxy of {{ $labels.instance }} is stopped, has a wrong certificate, or is not updated."
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#a-proxy-fails
+      - alert: FloebergVirtualIPLost
+        expr: max by (job) (floeberg_virtual_ip_holders) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No machine of {{ $labels.job }} holds the virtual IP: clients can't connect."
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#a-proxy-fails
+      - alert: FloebergVirtualIPShared
+        expr: max by (job) (floeberg_virtual_ip_holders) > 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Several machines of {{ $labels.job }} hold the virtual IP."
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#a-proxy-fails
       - alert: FloebergNodeBehind
         expr: floeberg_raft_applied_index < on (job) group_left () max by (job) (floeberg_raft_commit_index offset 1m)
         for: 5m

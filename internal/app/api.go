@@ -93,6 +93,7 @@ func (a *services) serveAPI(context.Context) error {
 		Events:           metrics.APIEvents(a.metrics),
 		Ready:            a.Ready,
 		ReadyForReads:    a.readyForReads,
+		HasMember:        a.hasMember,
 		Ledger:           a.ledger,
 		FindPerson:       a.newGrants().FindPerson,
 		Moments:          cat.History,
@@ -179,6 +180,7 @@ func (a *services) managementRoutes(cat *catalog.Catalog, plans *planner.Planner
 		Support: support, Drill: a.drill.Load, TimeRepair: repair, LogLevel: a.level, Logger: a.logger,
 		Warnings: []func(context.Context) []string{audited.Problems, a.secrets.Problems, a.monitor.Problems, a.settings.Problems, a.watch.Problems, cat.SharedFolders, a.purgeProblems, cat.History.ReclaimWarning(), a.schedule.Problems},
 	}
+	operated.Proxies = a.serveProxyProbes()
 	a.node.HandleService(operator.LogLevelService, operated.AnswerLogLevel)
 	opts := admin.Options{
 		Catalog: cat, History: cat.History, Maintenance: a.schedule, Keys: keys, Policies: policies, Warehouses: warehouses, Restores: a.restorer, Cluster: operated, Audit: audited, Secrets: a.secrets, StoreProblems: a.monitor.ProblemsOf,

@@ -63,6 +63,8 @@ func TestMembersAreListedAndTrusted(t *testing.T) {
 		})
 	}
 	awaitText(file, "127.0.0.1\n")
+	n.must(t, 200, "GET", "/ready?member=127.0.0.1", "")
+	n.must(t, 503, "GET", "/ready?member=127.0.0.11", "")
 	req, err := http.NewRequestWithContext(t.Context(), "POST", n.URL()+namespaces, strings.NewReader(`{"namespace":["a"]}`))
 	if err != nil {
 		t.Fatal(err)

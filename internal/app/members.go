@@ -3,10 +3,15 @@ package app
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/base/peers"
 	"github.com/floeberg/floeberg/internal/install/proxy"
 )
 
@@ -54,6 +59,21 @@ func (a *App) gossipSeeds() []string {
 func (a *App) isMember(ip netip.Addr) bool {
 	members := a.members.Load()
 	return members != nil && slices.Contains(*members, ip)
+}
+
+// hasMember reports whether a member has an IP address, for other nodes or for clients.
+func (a *App) hasMember(ip string) bool {
+	return slices.ContainsFunc(a.node.Status().Peers, func(p cluster.Peer) bool {
+		return p.Member && (strings.HasPrefix(p.Cluster, net.JoinHostPort(ip, "")) || strings.HasPrefix(p.HTTP, net.JoinHostPort(ip, "")))
+	})
+}
+
+// serveProxyProbes lets nodes ask each other for the state of their machines' proxies.
+func (a *services) serveProxyProbes() peers.Peers {
+	a.node.HandleService(proxy.Service, func(ctx context.Context, _ []byte) ([]byte, error) {
+		return json.Marshal(proxy.Machine{}.Probe(ctx, a.config))
+	})
+	return cluster.ServicePeers{Node: a.node, Service: proxy.Service, MembersOnly: true}
 }
 
 // everySecond calls do now, and then in the background until the node stops. It logs at most one failure an hour.

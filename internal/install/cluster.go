@@ -1,7 +1,6 @@
 package install
 
 import (
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"maps"
@@ -17,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/certs"
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/install/bundle"
+	"github.com/floeberg/floeberg/internal/install/proxy"
 	"github.com/floeberg/floeberg/internal/secret"
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 	"github.com/floeberg/floeberg/ops/backup"
@@ -111,15 +111,8 @@ func checkCompanyCertificate(name string, cert, key []byte) error {
 	if cert == nil && key == nil {
 		return nil
 	}
-	pair, err := tls.X509KeyPair(cert, key)
-	if err != nil {
-		return fmt.Errorf("--tls-cert and --tls-key: expected a certificate and its unencrypted key, both in PEM: %w", err)
-	}
-	if time.Now().After(pair.Leaf.NotAfter) {
-		return fmt.Errorf("the certificate for clients expired on %s: name a valid one with --tls-cert and --tls-key", pair.Leaf.NotAfter.Format(time.DateOnly))
-	}
-	if err := pair.Leaf.VerifyHostname(name); err != nil {
-		return fmt.Errorf("--tls-cert does not match --name: %w", err)
+	if err := proxy.CheckPair(name, cert, key); err != nil {
+		return fmt.Errorf("--tls-cert and --tls-key: %w; name a valid certificate for %s", err, name)
 	}
 	return nil
 }

@@ -246,3 +246,15 @@ func TestStepAfterReset(t *testing.T) {
 		}
 	}
 }
+
+func TestStartCorrectsTheAdminsAddress(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	in := s.plan()
+	s.must(in.Write())
+	want := s.read(install.AdminFile)
+	s.write(install.AdminFile, strings.Replace(want, "127.0.0.1", "192.0.2.9", 1))
+	if in.Start(t.Context()) == nil || s.read(install.AdminFile) != want {
+		t.Errorf("the start was not interrupted, or the file has:\n%s", s.read(install.AdminFile))
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -108,19 +109,40 @@ func (in *Installation) Write() error {
 // Start starts the node, and waits until it is ready.
 func (in *Installation) Start(ctx context.Context) error {
 	in.machine.logf("starting the node")
-	if in.Configured() {
-		return in.startNode(ctx, "start")
-	}
-	if in.Kind != Join && in.Step < started {
+	err := in.updateAdminFile()
+	switch {
+	case err != nil:
+	case in.Configured():
+		err = in.startNode(ctx, "start")
+	case in.Kind != Join && in.Step < started:
 		// Only this start may bootstrap. Otherwise a lost data directory would become a second cluster.
-		if err := in.restartWith(ctx, fmt.Sprintf("%sEXPECT=1\n%[1]sKEY=%s\n", bootstrapVariables, in.Bundle.AdminKey)); err != nil {
+		if err = in.restartWith(ctx, fmt.Sprintf("%sEXPECT=1\n%[1]sKEY=%s\n", bootstrapVariables, in.Bundle.AdminKey)); err != nil {
 			return err
 		}
+		fallthrough
+	default:
+		err = in.restartWith(ctx, "")
 	}
-	if err := in.restartWith(ctx, ""); err != nil || in.Kind == Drill {
+	if err != nil || in.Kind == Drill {
 		return err
 	}
 	return in.machine.Proxy.Systemctl(ctx, "enable", "floeberg")
+}
+
+// adminAddressLine matches the address of a node in AdminFile, but no name that the operator has put there.
+var adminAddressLine = regexp.MustCompile(`(?m)^export FLOEBERG_ADDR=https://([\d.]+|\[[\da-f:]+\]):` + httpPort + `$`)
+
+// updateAdminFile corrects the address in the file that a machine keeps when it joins again.
+func (in *Installation) updateAdminFile() error {
+	old, _ := os.ReadFile(in.machine.Root + AdminFile) // the operator may have locked it away
+	next := adminAddressLine.ReplaceAllLiteral(old, []byte("export FLOEBERG_ADDR="+in.NodeURL()))
+	if bytes.Equal(old, next) {
+		return nil
+	}
+	if slices.Contains(in.Generated, checksum(old)) {
+		in.Generated = append(in.Generated, checksum(next))
+	}
+	return errors.Join(in.reach(written), in.machine.write(AdminFile, next))
 }
 
 // restartWith restarts the node with other bootstrap variables.
@@ -140,7 +162,7 @@ func (in *Installation) restartWith(ctx context.Context, variables string) error
 
 func (in *Installation) startNode(ctx context.Context, verb string) error {
 	if err := in.machine.Proxy.Systemctl(ctx, verb, "floeberg"); err != nil {
-		return err
+		return fmt.Errorf("the node did not start: fix the cause that journalctl -u floeberg shows (%w)", err)
 	}
 	return in.awaitNode(ctx)
 }
@@ -163,9 +185,9 @@ func (in *Installation) NewRestoreID() error {
 // Configured reports whether an earlier run has called Finish, so that clients may have used the catalog.
 func (in *Installation) Configured() bool { return in.Step >= configured }
 
-// Finish starts the proxies, which lets clients in.
+// Finish starts the proxies, which lets clients in. A rerun does so too, because the package may have been removed since.
 func (in *Installation) Finish(ctx context.Context) error {
-	if err := in.reach(configured); err != nil || in.Finished() {
+	if err := in.reach(configured); err != nil {
 		return err
 	}
 	if in.hasProxy() {
@@ -177,11 +199,14 @@ func (in *Installation) Finish(ctx context.Context) error {
 		if _, err := in.machine.Proxy.Update(ctx, cfg); err != nil {
 			return err
 		}
+		if err := in.machine.Proxy.Enable(ctx, cfg); err != nil {
+			return err
+		}
 		if err := in.awaitProxy(ctx); err != nil {
 			return err
 		}
 	}
-	if in.request.Recovery != nil {
+	if in.request.Recovery != nil && !in.Finished() {
 		in.reportSecretKey(ctx)
 	}
 	return in.reach(finished)

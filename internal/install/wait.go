@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/install/bundle"
+	"github.com/floeberg/floeberg/internal/install/join"
 )
 
 const (
@@ -25,6 +26,8 @@ const (
 
 	pollInterval = 250 * time.Millisecond
 	waitTimeout  = 90 * time.Second
+	// takenInterval is the time between two calls of checkTaken. Each leaves an audit record.
+	takenInterval = 10 * time.Second
 )
 
 // NodeURL returns the URL of this machine's node.
@@ -47,6 +50,7 @@ func (in *Installation) get(ctx context.Context, address, name, path string) (st
 	}
 	transport := Transport(in.Bundle)
 	transport.TLSClientConfig.ServerName = name
+	transport.TLSClientConfig.RootCAs.AppendCertsFromPEM([]byte(in.Config.ClusterSettings().Values["proxy-cert"])) // a restored one
 	response, err := (&http.Client{Transport: transport, Timeout: 3 * dialTimeout}).Do(request)
 	if err != nil {
 		return "", err
@@ -91,16 +95,25 @@ func (in *Installation) awaitReady(ctx context.Context, host string) error {
 
 func (in *Installation) awaitNode(ctx context.Context) error {
 	var exited bool
+	var taken error
+	nextCheck := time.Now().Add(takenInterval)
 	err := poll(ctx, waitTimeout, func() error {
 		_, err := in.get(ctx, net.JoinHostPort(in.Node.Address, httpPort), "", "/ready")
 		if exited = errors.Is(err, syscall.ECONNREFUSED) && in.machine.Proxy.Systemctl(ctx, "is-active", "floeberg") != nil; exited {
 			return nil
+		}
+		if err != nil && in.Kind == Join && in.Step < started && time.Now().After(nextCheck) {
+			if taken, nextCheck = in.checkTaken(ctx), time.Now().Add(takenInterval); taken != nil {
+				return nil
+			}
 		}
 		return err
 	})
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
+	case taken != nil:
+		return taken
 	case exited:
 		return errors.New("the node has exited: fix the cause that journalctl -u floeberg shows")
 	case err == nil:
@@ -109,6 +122,16 @@ func (in *Installation) awaitNode(ctx context.Context) error {
 		return fmt.Errorf("the node has not joined: %w; %s, and see journalctl -u floeberg", err, openPorts)
 	}
 	return fmt.Errorf("the node is not ready: %w; see journalctl -u floeberg", err)
+}
+
+// checkTaken stops the node and returns an error if another machine has joined with its id since the checks.
+func (in *Installation) checkTaken(ctx context.Context) error {
+	_, err := join.Fetch(ctx, in.request.Token, join.Request{NodeID: in.Node.ID, IP: in.Node.Address, DryRun: true})
+	if _, taken := errors.AsType[join.ConflictError](err); !taken {
+		return nil
+	}
+	err = fmt.Errorf("%w; before you join with other options, run: %s", err, resetCommand(Join))
+	return errors.Join(err, in.machine.Proxy.Systemctl(ctx, "stop", "floeberg"))
 }
 
 // awaitProxy waits for this machine's HAProxy and for the virtual IP.

@@ -42,6 +42,9 @@ func completeInit(ctx context.Context, cmd *cobra.Command, in *install.Installat
 			in.NodeURL(), install.AdminFile, install.RemoveDrill)
 		return nil
 	}
+	if status, err = client.Call(ctx, r.Client, management.OpShowCluster); err != nil { // the proxies count now
+		return err
+	}
 	return reportInit(ctx, r, in, status.FailureTolerance, recoveryFile)
 }
 

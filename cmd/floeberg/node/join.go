@@ -46,7 +46,7 @@ services, and waits until the node is a voter. It is safe to run again.`,
 			}
 			next := "connect your engines: see floeberg connect --help"
 			if tolerance == 0 {
-				next = "the loss of one machine stops the catalog until three have joined: join a third machine unless it is joining now, or remove a lost one with floeberg cluster remove"
+				next = "the loss of one machine stops the catalog until three have joined: join a third machine unless it is joining now, or fix the lost node or stopped proxies that floeberg cluster status names"
 			}
 			return writeInstalled(cmd.OutOrStdout(), in, tolerance, cli.Field{"node", in.Node.ID + " is a voter"}, cli.Field{"next", next})
 		})

@@ -58,9 +58,9 @@ cluster can't accept changes or a voter is not healthy.`,
 func clusterStatusCommand(connect cli.Connect) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
-		Short: "Show leader, term, failure tolerance, members and warnings",
-		Long: `Show leader, term, failure tolerance, members and warnings. The exit code is 1 if the
-cluster can't accept changes or a voter is not healthy.`,
+		Short: "Show leader, term, failure tolerance, members, proxies and warnings",
+		Long: `Show leader, term, failure tolerance, members, proxies and warnings. The exit code is 1 if
+the cluster can't accept changes or a voter is not healthy.`,
 		Args: cli.NoArgs,
 		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
 			status, err := client.Call(cmd.Context(), r.Client, management.OpShowCluster)
@@ -207,7 +207,27 @@ func writeClusterStatus(w io.Writer, s *management.ClusterStatus) error {
 	if err := writeMembers(w, s.Members); err != nil {
 		return err
 	}
+	if err := cli.WriteSection(w, []string{"PROXY", "STATE", "VIRTUAL IP", "CERTIFICATE", "EXPIRES", "SHA-256"}, proxyRows(s)); err != nil {
+		return err
+	}
 	return cli.WriteSection(w, []string{"WARNINGS"}, cli.RowsOf(s.Warnings, func(warning *string) []string { return []string{*warning} }))
+}
+
+func proxyRows(s *management.ClusterStatus) [][]string {
+	rows := cli.RowsOf(s.Proxies, func(p *management.Proxy) []string {
+		row := []string{p.Node, p.State, "-", "-", "-", "-"}
+		if p.HoldsVirtualIP {
+			row[2] = "holds " + p.VirtualIP
+		}
+		if c := p.Certificate; c != nil {
+			row[3], row[4], row[5] = cli.OrDash(c.Subject), c.ExpiresAt.Format(time.DateOnly), fmt.Sprintf("%.16s", c.SHA256)
+		}
+		return row
+	})
+	if v := s.VirtualIP; v != nil && v.HeldByUnknown {
+		rows = append(rows, []string{"(unknown)", "-", "holds " + v.Address, "-", "-", "-"})
+	}
+	return rows
 }
 
 func agoText(ms *int64) string {

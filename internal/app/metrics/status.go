@@ -60,13 +60,36 @@ func (s *ClusterStatus) figures() ops.ClusterFigures {
 
 func summarize(self string, s *management.ClusterStatus) *ops.ClusterFigures {
 	out := &ops.ClusterFigures{
-		FailureTolerance: s.FailureTolerance, Warnings: len(s.Warnings),
+		FailureTolerance: s.FailureTolerance, Warnings: len(s.Warnings), Proxies: proxyFigures(self, s),
 		Members: map[string]int{cluster.HealthHealthy: 0, cluster.HealthUnhealthy: 0, cluster.HealthUnreachable: 0},
 	}
 	for i := range s.Members {
 		out.Members[s.Members[i].Health]++
 		if s.Members[i].ID == self && s.Members[i].Role != "nonvoter" {
 			out.Voter = 1
+		}
+	}
+	return out
+}
+
+func proxyFigures(self string, s *management.ClusterStatus) ops.Figures {
+	out := ops.Figures{}
+	for _, p := range s.Proxies {
+		if p.Node != self {
+			continue
+		}
+		out[ops.ProxyProblems], out[ops.VirtualIPHeld] = float64(len(p.Problems)), 0
+		if p.HoldsVirtualIP {
+			out[ops.VirtualIPHeld] = 1
+		}
+		if p.Certificate != nil {
+			out[ops.ProxyCertificateExpiry] = time.Until(p.Certificate.ExpiresAt).Seconds()
+		}
+	}
+	if v := s.VirtualIP; v != nil {
+		out[ops.VirtualIPHolders] = float64(len(v.Holders))
+		if v.HeldByUnknown {
+			out[ops.VirtualIPHolders] = 1
 		}
 	}
 	return out

@@ -13,6 +13,8 @@ import (
 	"github.com/floeberg/floeberg/api/admin/operate"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/base/peers"
+	"github.com/floeberg/floeberg/internal/install/proxy"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/ledger/timerepair"
 	"github.com/floeberg/floeberg/ops/backup"
@@ -30,6 +32,8 @@ type Cluster struct {
 	// LogLevel is the log level of this node, which AnswerLogLevel changes.
 	LogLevel *slog.LevelVar
 	Logger   *slog.Logger
+	// Proxies reaches proxy.Service.
+	Proxies peers.Peers
 	// Warnings return further warnings for the status of the cluster, one per line. They may
 	// ask other nodes.
 	Warnings []func(context.Context) []string
@@ -62,6 +66,7 @@ func (c *Cluster) Status(ctx context.Context) (*management.ClusterStatus, error)
 	for i := range o.Members {
 		status.Members = append(status.Members, memberOf(&o.Members[i]))
 	}
+	proxy.Machine{}.AddToStatus(ctx, c.Proxies, status)
 	switch {
 	case status.Drill:
 		status.Warnings = append(status.Warnings, todo.Drill)

@@ -2,16 +2,14 @@ package check
 
 import (
 	"context"
-	"crypto/tls"
-	"fmt"
-	"os"
+	"errors"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/floeberg/floeberg/authz/authn/oidc"
 	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/internal/install/proxy"
 )
 
 // Change makes the checks that concern some changed settings. So an outage of the store prevents no change of the sign-on.
@@ -31,7 +29,7 @@ func Change(ctx context.Context, cfg *config.Config, changed []string) (found []
 		found = append(found, checkIssuers(ctx, cfg.OIDC)...)
 	}
 	if concerns("proxy-") && cfg.Proxy.Cert != "" {
-		if err := checkProxyPair(cfg.Proxy); err != nil {
+		if err := checkProxyPair(cfg); err != nil {
 			found = append(found, Finding{Subject: "proxy-cert", Problem: err.Error()})
 		}
 	}
@@ -55,24 +53,10 @@ func checkIssuers(ctx context.Context, c config.OIDC) (found []Finding) {
 	return found
 }
 
-func checkProxyPair(c config.Proxy) error {
-	if c.Name == "" {
-		return fmt.Errorf("it has no effect without the HAProxy of floeberg init: use tls-cert in the configuration file")
+func checkProxyPair(cfg *config.Config) error {
+	if cfg.Proxy.Name == "" {
+		return errors.New("it has no effect without the HAProxy of floeberg init: use tls-cert in the configuration file")
 	}
-	cert, err := os.ReadFile(c.Cert)
-	if err != nil {
-		return err
-	}
-	key, err := os.ReadFile(c.Key)
-	if err != nil {
-		return err
-	}
-	pair, err := tls.X509KeyPair(cert, key)
-	if err != nil {
-		return fmt.Errorf("expected a certificate and its unencrypted key, both in PEM: %w", err)
-	}
-	if time.Now().After(pair.Leaf.NotAfter) {
-		return fmt.Errorf("it expired on %s", pair.Leaf.NotAfter.Format(time.DateOnly))
-	}
-	return pair.Leaf.VerifyHostname(c.Name)
+	_, _, err := proxy.Machine{}.ReadPair(cfg)
+	return err
 }

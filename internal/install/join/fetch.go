@@ -28,8 +28,13 @@ const (
 	maxResponse    = 16 << 20
 )
 
-// finalStatuses are the refusals that all members would repeat.
-var finalStatuses = []int{http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, http.StatusConflict}
+// finalStatuses are the other refusals that all members would repeat.
+var finalStatuses = []int{http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden}
+
+// ConflictError is the refusal of a machine that doesn't fit the cluster, such as one with a member's id or address.
+type ConflictError string
+
+func (e ConflictError) Error() string { return string(e) }
 
 // Request describes the machine that joins.
 type Request struct {
@@ -58,6 +63,8 @@ func Fetch(ctx context.Context, t Token, q Request) (*bundle.Bundle, error) {
 			return b, nil
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
+		case responded && refusal.Status == http.StatusConflict:
+			return nil, ConflictError(refusal.Message)
 		case responded && slices.Contains(finalStatuses, refusal.Status):
 			return nil, errors.New(refusal.Message)
 		case responded:

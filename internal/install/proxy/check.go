@@ -18,15 +18,19 @@ import (
 
 var oldHAProxy = regexp.MustCompile(`Proxy version (1\.\d+|2\.[0-3])\.`)
 
-// Check returns all reasons why Update would fail, each with its fix. It changes nothing, and reads none of the
+// Check returns all reasons why the proxies can't be set up, each with its fix. It changes nothing, and reads none of the
 // files that the settings name.
 func (m Machine) Check(ctx context.Context, cfg *config.Config) error {
+	return m.check(ctx, cfg, false)
+}
+
+func (m Machine) check(ctx context.Context, cfg *config.Config, keepEdits bool) error {
 	if _, err := Files(cfg, nil); err != nil {
 		return err
 	}
 	var problems []error
 	for _, s := range services(cfg) {
-		problems = append(problems, m.checkInstalled(ctx, s.name, "-v"), m.checkUnedited(ctx, s))
+		problems = append(problems, m.checkInstalled(ctx, s.name, "-v"), m.checkUnedited(ctx, s, keepEdits))
 	}
 	if cfg.Proxy.VirtualIP != "" {
 		problems = append(problems, m.checkInstalled(ctx, "curl", "--version"))
@@ -49,12 +53,12 @@ func (m Machine) checkInstalled(ctx context.Context, name, versionFlag string) e
 }
 
 // checkUnedited accepts a file that is missing, generated, or has the checksum that its package lists.
-func (m Machine) checkUnedited(ctx context.Context, s service) error {
+func (m Machine) checkUnedited(ctx context.Context, s service, keepEdits bool) error {
 	content, err := os.ReadFile(m.path(s.file))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if len(content) == 0 || isGenerated(content) {
+	if len(content) == 0 || isGenerated(content) || (keepEdits && isEdited(content)) {
 		return nil
 	}
 	// A machine has only one of these commands.
@@ -99,5 +103,5 @@ func checkSubnet(p config.Proxy) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("the virtual IP %s is outside the subnets of %s %v: choose an unused address in the machines' subnet, or another interface", p.VirtualIP, p.Interface, addresses)
+	return fmt.Errorf("the virtual IP %s is outside the subnets of %s %v: choose an unused address in the machines' subnet, or name another interface with --interface (the setting proxy-interface)", p.VirtualIP, p.Interface, addresses)
 }

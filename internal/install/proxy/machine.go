@@ -3,6 +3,7 @@ package proxy
 import (
 	"context"
 	"fmt"
+	"net"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -16,6 +17,8 @@ type Machine struct {
 	Root string
 	// Run runs a command and returns its output.
 	Run func(ctx context.Context, name string, args ...string) ([]byte, error)
+	// Dial opens the connections of probes. With Root, probes require it.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // service is one of the proxies. Its binary, package and unit have the same name.
@@ -43,6 +46,16 @@ func (m Machine) output(ctx context.Context, name string, args ...string) ([]byt
 		return nil, fmt.Errorf("commands can't run below %s", m.Root)
 	}
 	return exec.CommandContext(ctx, name, args...).CombinedOutput()
+}
+
+func (m Machine) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	switch {
+	case m.Dial != nil:
+		return m.Dial(ctx, network, address)
+	case m.Root != "":
+		return nil, fmt.Errorf("there is no network below %s", m.Root)
+	}
+	return new(net.Dialer).DialContext(ctx, network, address)
 }
 
 func (m Machine) run(ctx context.Context, name string, args ...string) error {

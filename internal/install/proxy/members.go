@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/internal/base/disk"
-	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 	"github.com/floeberg/floeberg/internal/config"
 )
 
@@ -69,14 +68,6 @@ func (n *Notifier) Notify(members []netip.Addr) error {
 	}
 	n.notified = state
 	return nil
-}
-
-// frontendPair returns the files of the certificate that clients see on port 443.
-func frontendPair(cfg *config.Config) tlsfiles.Files {
-	if cfg.Proxy.Cert != "" {
-		return tlsfiles.Files{Cert: cfg.Proxy.Cert, Key: cfg.Proxy.Key}
-	}
-	return cfg.TLS
 }
 
 func sorted(members []netip.Addr) []netip.Addr {

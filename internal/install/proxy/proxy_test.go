@@ -65,8 +65,8 @@ func (h *host) check(errs ...error) {
 	}
 }
 
-func (h *host) issue(dir string) *certs.Files {
-	files, err := h.ca.Issue(certs.NodeOptions{Dir: dir, ID: "n", Hosts: []string{"192.0.2.1"}, Now: time.Now()})
+func (h *host) issue(dir string, hosts ...string) *certs.Files {
+	files, err := h.ca.Issue(certs.NodeOptions{Dir: dir, ID: "n", Hosts: append(hosts, "node"), Now: time.Now()})
 	h.check(err)
 	return files
 }
@@ -107,7 +107,7 @@ func TestUpdate(t *testing.T) {
 	h.want(h.update(), "[haproxy keepalived] <nil>")
 	files := h.read(proxy.HAProxyFile) + h.read(proxy.KeepalivedFile)
 	h.want(files, " setenv HTTPS", " 192.0.2.1:8181 tcp-ut", " 192.0.2.2:8181 tcp-ut", "interface ens3", "192.0.2.77/32", "virtual_router_id 77",
-		"priority 82", "{\n        192.0.2.2\n    }", " setenv VIRTUAL_IP 192.0.2.77\n", " 192.0.2.2:8181 track nodes/192.0.2.2\n")
+		"priority 82", "{\n        192.0.2.2\n    }", " setenv VIRTUAL_IP 192.0.2.77\n", " setenv OWN_IP 192.0.2.1\n", " 192.0.2.2:8181 check\n", " 192.0.2.2:8181 track nodes/192.0.2.2\n")
 	if strings.Contains(files, "10.0.0.") || strings.Contains(files, "/etc/floeberg") {
 		t.Errorf("an example is left in:\n%s", files)
 	}
@@ -123,7 +123,6 @@ func TestUpdate(t *testing.T) {
 func TestRefusalsKeepTheConfiguration(t *testing.T) {
 	t.Parallel()
 	for want, spoil := range map[string]func(*host){
-		"haproxy.cfg was edited":     func(h *host) { h.update(); h.write(proxy.HAProxyFile, h.read(proxy.HAProxyFile)+"# mine\n") },
 		"keepalived.conf was edited": func(h *host) { h.write(proxy.KeepalivedFile, "mine") },
 		"line 2 is not an IP":        func(h *host) { h.write(h.cfg.Proxy.MembersFile, "192.0.2.2\nfe80::1%a b\n") },
 		"apt install keepalived":     func(h *host) { h.failing = "keepalived" },

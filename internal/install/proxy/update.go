@@ -2,18 +2,20 @@ package proxy
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
+	"time"
 
+	"github.com/floeberg/floeberg/internal/base/backoff"
 	"github.com/floeberg/floeberg/internal/base/disk"
-	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 	"github.com/floeberg/floeberg/internal/config"
 )
 
@@ -22,10 +24,16 @@ const (
 	// loadedSuffix names the file with the checksum of all that a service has loaded. It is written last, so the next
 	// update completes one that was interrupted.
 	loadedSuffix = ".loaded"
+	// failureFile has the error of the last update, for Probe.
+	failureFile = "/run/floeberg-proxy.failure"
+	// handoverPause is the time that a removed machine needs to fail its health check. If its peers ignored it earlier,
+	// it would claim the virtual IP.
+	handoverPause = 10 * time.Second
 )
 
 // Update writes the files for the members in the members file, and enables the proxies and floeberg-proxy.path. It
 // returns the services that it started or reloaded: those that were stopped, or whose files have changed.
+// A refused certificate or an edited file is an error that stops no other part of the update.
 func (m Machine) Update(ctx context.Context, cfg *config.Config) (updated []string, err error) {
 	if cfg.Proxy.MembersFile == "" {
 		return nil, errors.New("proxy-members-file is not set, so the members are unknown: see docs/security.md")
@@ -35,7 +43,15 @@ func (m Machine) Update(ctx context.Context, cfg *config.Config) (updated []stri
 		return nil, err
 	}
 	defer lock.Close()
-	if err := m.Check(ctx, cfg); err != nil {
+	if updated, err = m.update(ctx, cfg); err != nil {
+		path := m.path(failureFile)
+		return updated, errors.Join(err, disk.Replace(path, strings.Join(strings.Fields(err.Error()), " ")), os.Chmod(path, 0o644))
+	}
+	return updated, os.RemoveAll(m.path(failureFile))
+}
+
+func (m Machine) update(ctx context.Context, cfg *config.Config) (updated []string, err error) {
+	if err := m.check(ctx, cfg, true); err != nil {
 		return nil, err
 	}
 	members, err := ReadMembers(m.path(cfg.Proxy.MembersFile))
@@ -46,24 +62,48 @@ func (m Machine) Update(ctx context.Context, cfg *config.Config) (updated []stri
 	if err != nil {
 		return nil, err
 	}
-	certificates, err := m.copyPair(cfg)
-	if err != nil {
-		return nil, err
+	problems := m.copyPair(cfg)
+	pair, errPair := os.ReadFile(m.path(pairFile))
+	ca, errCA := os.ReadFile(m.path(cfg.ClusterTLS.CA))
+	if err := cmp.Or(errPair, errCA); err != nil {
+		return nil, cmp.Or(problems, err)
 	}
-	otherInput := map[service][]byte{haproxy: certificates}
+	otherInput := map[service][]byte{haproxy: slices.Concat(pair, ca)}
 	for _, s := range services(cfg) {
-		changed, err := m.updateService(ctx, s, files[s.file], otherInput[s])
+		content := files[s.file]
+		if old, _ := os.ReadFile(m.path(s.file)); isEdited(old) {
+			if missing := addressesOnlyIn(content, old); len(missing) > 0 {
+				problems = errors.Join(problems, fmt.Errorf("%s was edited, and lacks the addresses %v: add them, or move the file away", s.file, missing))
+			}
+			content = old
+		}
+		changed, err := m.updateService(ctx, s, content, otherInput[s])
 		if err != nil {
-			return updated, err
+			return updated, errors.Join(problems, err)
 		}
 		if changed {
 			updated = append(updated, s.name)
 		}
 	}
-	if m.isActive(ctx, pathUnit) {
-		return updated, nil
+	if old, _ := os.ReadFile(m.path(KeepalivedFile)); cfg.Proxy.VirtualIP == "" && isGenerated(old) { // the virtual IP was given up
+		if err := m.Systemctl(ctx, "disable", "--now", keepalived.name); err != nil {
+			return updated, errors.Join(problems, err)
+		}
+		problems = errors.Join(problems, os.Remove(m.path(KeepalivedFile)))
 	}
-	return updated, m.Systemctl(ctx, "enable", "--now", pathUnit)
+	if !m.isActive(ctx, pathUnit) {
+		problems = errors.Join(problems, m.Systemctl(ctx, "enable", "--now", pathUnit))
+	}
+	return updated, problems
+}
+
+// Enable makes the proxies and their updates start at boot.
+func (m Machine) Enable(ctx context.Context, cfg *config.Config) error {
+	args := []string{"enable", pathUnit}
+	for _, s := range services(cfg) {
+		args = append(args, s.name)
+	}
+	return m.Systemctl(ctx, args...)
 }
 
 // lock waits for other updates: systemd may start one while a user runs another.
@@ -82,22 +122,17 @@ func (m Machine) lock() (*os.File, error) {
 	return file, nil
 }
 
-// copyPair writes pairFile, and returns all certificates that HAProxy reads.
-func (m Machine) copyPair(cfg *config.Config) ([]byte, error) {
-	pair := frontendPair(cfg)
-	cert, errCert := tlsfiles.ReadPEM(m.path(pair.Cert))
-	key, errKey := tlsfiles.ReadPEM(m.path(pair.Key))
-	ca, errCA := os.ReadFile(m.path(cfg.ClusterTLS.CA))
-	if err := errors.Join(errCert, errKey, errCA); err != nil {
-		return nil, err
-	}
-	if _, err := tls.X509KeyPair(cert, key); err != nil {
-		return nil, fmt.Errorf("%s and %s are not a certificate and its key (%w): replace both; nothing was changed", pair.Cert, pair.Key, err)
+// copyPair writes pairFile, unless clients would refuse the certificate.
+func (m Machine) copyPair(cfg *config.Config) error {
+	cert, key, err := m.ReadPair(cfg)
+	if err != nil {
+		pair := frontendPair(cfg)
+		return fmt.Errorf("HAProxy does not get %s and %s (%w): replace both", pair.Cert, pair.Key, err)
 	}
 	if err := os.MkdirAll(filepath.Dir(m.path(pairFile)), 0o755); err != nil {
-		return nil, err
+		return err
 	}
-	return slices.Concat(cert, ca), disk.Replace(m.path(pairFile), string(cert)+"\n"+string(key))
+	return disk.Replace(m.path(pairFile), string(cert)+"\n"+string(key))
 }
 
 func (m Machine) updateService(ctx context.Context, s service, content, otherInput []byte) (changed bool, err error) {
@@ -109,6 +144,9 @@ func (m Machine) updateService(ctx context.Context, s service, content, otherInp
 	running := len(loaded) > 0 && m.isActive(ctx, s.name)
 	if running && string(loaded) == sum && bytes.Equal(old, content) {
 		return false, nil
+	}
+	if running && s == keepalived && m.Root == "" && len(addressesOnlyIn(old, content)) > 0 && !backoff.Sleep(ctx, handoverPause) {
+		return false, ctx.Err()
 	}
 	if err := m.writeValid(ctx, s, content); err != nil {
 		return false, err
@@ -139,6 +177,9 @@ func (m Machine) writeValid(ctx context.Context, s service, content []byte) erro
 		if err := m.run(ctx, s.name, "-c", "-f", next); err != nil {
 			return errors.Join(err, os.Remove(next))
 		}
+	}
+	if isEdited(content) { // the operator's file keeps its mode, and any later edit
+		return os.Remove(next)
 	}
 	return disk.Rename(next, path)
 }

@@ -33,6 +33,7 @@ type Proxy struct {
 	URL string
 
 	printed output.Buffer
+	process *os.Process
 }
 
 // Start runs HAProxy in front of three nodes, given as host:port, until the test ends. It adds
@@ -57,6 +58,7 @@ func Start(t testing.TB, nodes [3]string, frontend ...string) *Proxy {
 	if err := process.Start(cmd); err != nil {
 		t.Fatalf("starting HAProxy: %v", err)
 	}
+	p.process = cmd.Process
 	exited := make(chan struct{})
 	go func() {
 		defer close(exited)
@@ -95,6 +97,9 @@ func Start(t testing.TB, nodes [3]string, frontend ...string) *Proxy {
 	}
 	return p
 }
+
+// Retire sends the signal that the old process gets at a reload: it finishes its connections, and accepts no more.
+func (p *Proxy) Retire() error { return p.process.Signal(syscall.SIGUSR1) }
 
 // Served counts the requests that each node answered, by its name in the configuration.
 // Requests that no node answered count for "<NOSRV>".

@@ -320,3 +320,26 @@ func TestMetricsAreHidden(t *testing.T) {
 		}
 	}
 }
+
+func TestRequestDuringAReload(t *testing.T) {
+	t.Parallel()
+	proxy := haproxy.Start(t, startLostNodes(t, reset).addresses)
+	address := strings.TrimPrefix(proxy.URL, "http://")
+	conn, err := net.Dial("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	send(t, once, proxy, http.MethodGet, "/", nil, false) // HAProxy accepts connections in their order
+	if err := proxy.Retire(); err != nil {
+		t.Fatal(err)
+	}
+	await.True(t, "HAProxy to stop listening", func() bool {
+		other, err := net.Dial("tcp", address)
+		return err != nil || other.Close() != nil
+	})
+	fmt.Fprint(conn, "GET / HTTP/1.1\r\nHost: catalog\r\nConnection: close\r\n\r\n")
+	if response, err := io.ReadAll(conn); !bytes.HasPrefix(response, []byte("HTTP/1.1 200")) {
+		t.Errorf("got %q, %v", response, err)
+	}
+}

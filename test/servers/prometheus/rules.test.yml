@@ -52,6 +52,42 @@ tests:
         exp_alerts: [{exp_labels: {severity: critical, job: floeberg}, exp_annotations: *no-nodes}]
   - interval: 1m
     input_series:
+      - {series: 'floeberg_proxy_problems{job="floeberg",instance="n1"}', values: '0x10 1x20'}
+    alert_rule_test:
+      - {alertname: FloebergProxyFails, eval_time: 10m}
+      - alertname: FloebergProxyFails
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: floeberg, instance: n1}
+            exp_annotations:
+              summary: "The proxy of n1 is stopped, has a wrong certificate, or is not updated."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#a-proxy-fails
+  - interval: 1m
+    input_series:
+      - {series: 'floeberg_virtual_ip_holders{job="floeberg",instance="n1"}', values: '1x10 0x20'}
+    alert_rule_test:
+      - {alertname: FloebergVirtualIPLost, eval_time: 10m}
+      - alertname: FloebergVirtualIPLost
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: floeberg}
+            exp_annotations:
+              summary: "No machine of floeberg holds the virtual IP: clients can't connect."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#a-proxy-fails
+  - interval: 1m
+    input_series:
+      - {series: 'floeberg_virtual_ip_holders{job="floeberg",instance="n1"}', values: '1x10 2x20'}
+    alert_rule_test:
+      - {alertname: FloebergVirtualIPShared, eval_time: 10m}
+      - alertname: FloebergVirtualIPShared
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: floeberg}
+            exp_annotations:
+              summary: "Several machines of floeberg hold the virtual IP."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#a-proxy-fails
+  - interval: 1m
+    input_series:
       - {series: 'floeberg_cluster_failure_tolerance{job="floeberg",instance="n1"}', values: '1x10 0x20'}
       - {series: 'floeberg_cluster_members{job="floeberg",instance="n1",health="healthy"}', values: '3x10 2x20'}
       - {series: 'floeberg_cluster_members{job="floeberg",instance="n1",health="unreachable"}', values: '0x10 1x20'}

@@ -16,6 +16,8 @@ import (
 
 // absent are the series that a healthy cluster does not have.
 var absent = map[string]string{
+	"floeberg_proxy_":      "the machines have no proxies",
+	"floeberg_virtual_ip_": "the machines have no proxies",
 	`floeberg_request_duration_seconds_count{status=~"5..",route!="/ready"}`: "no request has failed",
 	`floeberg:failed_requests:ratio_rate`:                                    "no request has failed",
 	`ALERTS{`:                                                                "no alert fires",

@@ -63,6 +63,9 @@ var causes = map[string]cause{
 	"FloebergMaintenanceStuck":     never,
 	"FloebergErasureOverdue":       never,
 	"FloebergIdentityProviderDown": never,
+	"FloebergProxyFails":           never,
+	"FloebergVirtualIPLost":        never,
+	"FloebergVirtualIPShared":      never,
 	// A new leader counts the entries as not archived until it has read the archive.
 	"FloebergLogNotArchived":  election,
 	"FloebergNoLeader":        anyFault,

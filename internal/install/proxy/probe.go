@@ -1,0 +1,105 @@
+package proxy
+
+import (
+	"context"
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/config"
+)
+
+const (
+	probeTimeout = 1500 * time.Millisecond
+	// monitorURL is the health check that keepalived calls.
+	monitorURL = "http://127.0.0.1:8180/"
+)
+
+// vrrpSocket matches a raw socket for IP protocol 112 in /proc/net/raw. The node's user can see neither keepalived's
+// process nor, without D-Bus, its unit.
+var vrrpSocket = regexp.MustCompile(`(?m)^\s*\d+: [0-9A-F]+:0070 `)
+
+// Probe tests the proxies as a client would, and needs no permissions. It returns nil if Update has never run here.
+func (m Machine) Probe(ctx context.Context, cfg *config.Config) *management.Proxy {
+	self, invalid := ownAddress(cfg)
+	if _, absent := os.Stat(m.path(pairFile)); absent != nil || invalid != nil || cfg.Proxy.MembersFile == "" {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	p := &management.Proxy{Node: cfg.NodeID, State: management.ProxyServing, VirtualIP: cfg.Proxy.VirtualIP, Problems: []string{}}
+	p.HoldsVirtualIP = hasAddress(p.VirtualIP)
+	fail := func(state, format string, args ...any) {
+		p.State, p.Problems = state, append(p.Problems, fmt.Sprintf(format, args...))
+	}
+	if sockets, err := os.ReadFile(m.path("/proc/net/raw")); err == nil && p.VirtualIP != "" && !vrrpSocket.Match(sockets) {
+		fail(management.ProxyStopped, "keepalived is stopped, so this machine can't take the virtual IP: run systemctl start keepalived")
+	}
+	if leaf, err := m.servedCertificate(ctx, self.Addr().String()); err != nil {
+		fail(management.ProxyStopped, "HAProxy does not respond on port 443 (%v): run systemctl start haproxy", err)
+	} else {
+		p.Certificate = &management.ServedCertificate{
+			Subject: leaf.Subject.String(), Issuer: leaf.Issuer.String(), ExpiresAt: leaf.NotAfter.UTC(), SHA256: fmt.Sprintf("%x", sha256.Sum256(leaf.Raw)),
+		}
+		if m.reachesNoNode(ctx) {
+			fail(management.ProxyFailing, "HAProxy reaches no ready node: see journalctl -u haproxy")
+		}
+		if err := checkLeaf(cfg.Proxy.Name, leaf); err != nil {
+			fail(management.ProxyFailing, "clients refuse the certificate on port 443 (%v): see Renew certificates in docs/security.md", err)
+		} else if pair, err := frontendPair(cfg).ReadPair(); err == nil && !pair.Leaf.Equal(leaf) {
+			fail(p.State, "port 443 serves another certificate than the configured one, and it expires on %s: run floeberg proxy update",
+				leaf.NotAfter.UTC().Format(time.DateOnly))
+		}
+	}
+	if text, err := os.ReadFile(m.path(failureFile)); err == nil {
+		fail(p.State, "floeberg proxy update fails: %.600s", text)
+	}
+	return p
+}
+
+// Responds reports whether port 443 of a host completes a TLS handshake.
+func (m Machine) Responds(ctx context.Context, host string) bool {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	_, err := m.servedCertificate(ctx, host)
+	return err == nil
+}
+
+func (m Machine) servedCertificate(ctx context.Context, host string) (*x509.Certificate, error) {
+	raw, err := m.dial(ctx, "tcp", net.JoinHostPort(host, "443"))
+	if err != nil {
+		return nil, err
+	}
+	conn := tls.Client(raw, &tls.Config{InsecureSkipVerify: true}) // It sends nothing, and must also see a wrong certificate.
+	defer conn.Close()
+	if err := conn.HandshakeContext(ctx); err != nil {
+		return nil, err
+	}
+	return conn.ConnectionState().PeerCertificates[0], nil
+}
+
+func (m Machine) reachesNoNode(ctx context.Context) bool {
+	request, _ := http.NewRequestWithContext(ctx, http.MethodGet, monitorURL, nil) // the URL is valid
+	response, err := (&http.Transport{DialContext: m.dial, DisableKeepAlives: true}).RoundTrip(request)
+	if err != nil {
+		return false // an edited configuration may lack this port
+	}
+	defer response.Body.Close()
+	return response.StatusCode == http.StatusServiceUnavailable
+}
+
+func hasAddress(ip string) bool {
+	addresses, _ := net.InterfaceAddrs() // an error counts as not found
+	return slices.ContainsFunc(addresses, func(a net.Addr) bool {
+		subnet, ok := a.(*net.IPNet)
+		return ok && subnet.IP.Equal(net.ParseIP(ip))
+	})
+}

@@ -1,0 +1,145 @@
+package proxy_test
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/install/proxy"
+)
+
+// serve stands in for HAProxy, with the certificate that it has now and the status of its health check.
+func (h *host) serve(health int) (frontend *httptest.Server) {
+	pair, err := tls.LoadX509KeyPair(h.Root+"/etc/haproxy/floeberg.pem", h.Root+"/etc/haproxy/floeberg.pem")
+	h.check(err)
+	handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(health) })
+	monitor := httptest.NewServer(handler)
+	frontend = httptest.NewUnstartedServer(handler)
+	frontend.TLS = &tls.Config{Certificates: []tls.Certificate{pair}}
+	frontend.StartTLS()
+	h.t.Cleanup(func() { frontend.Close(); monitor.Close() })
+	h.Dial = func(_ context.Context, network, address string) (net.Conn, error) {
+		if strings.HasSuffix(address, ":443") {
+			return net.Dial(network, frontend.Listener.Addr().String())
+		}
+		return net.Dial(network, monitor.Listener.Addr().String())
+	}
+	return frontend
+}
+
+func (h *host) probe() string {
+	p := h.Probe(h.t.Context(), h.cfg)
+	return fmt.Sprint(p.State, " ", p.Problems)
+}
+
+func TestProbe(t *testing.T) {
+	t.Parallel()
+	h := newHost(t)
+	if p := h.Probe(t.Context(), h.cfg); p != nil {
+		t.Errorf("a machine without proxies has %v", p)
+	}
+	h.update()
+	h.serve(http.StatusOK)
+	h.write("/proc/net/raw", "  sl  local_address\n 112: 010200C0:0070 00000000:0000 07\n")
+	h.want(h.probe(), "serving []")
+
+	h.issueCompany("192.0.2.1")
+	h.want(h.probe(), "serving [port 443 serves another certificate")
+	h.cfg.Proxy.Name = "catalog.example.com"
+	h.update()
+	h.want(h.probe(), "failing [clients refuse the certificate", "proxy update fails: HAProxy does not get")
+	h.issueCompany(h.cfg.Proxy.Name)
+	h.update()
+	frontend := h.serve(http.StatusServiceUnavailable)
+	h.want(h.probe(), "failing [HAProxy reaches no ready node: see journalctl -u haproxy]")
+
+	frontend.Close()
+	h.write("/proc/net/raw", "  sl  local_address\n")
+	h.want(h.probe(), "stopped [keepalived is stopped", "HAProxy does not respond on port 443")
+}
+
+// issueCompany replaces the company's certificate.
+func (h *host) issueCompany(name string) {
+	next := h.issue(h.t.TempDir(), name)
+	h.check(os.Rename(next.Certificate, h.cfg.Proxy.Cert), os.Rename(next.Key, h.cfg.Proxy.Key))
+}
+
+// machines has the state of each node's proxy, with a star for a holder of the virtual IP.
+type machines map[string]string
+
+func (machines) Nodes() []string { return nil }
+
+func (m machines) Ask(_ context.Context, node string, _ []byte) ([]byte, error) {
+	state, holds := strings.CutSuffix(m[node], "*")
+	switch state {
+	case "old":
+		return nil, errors.New("unknown service")
+	case "none":
+		return []byte("null"), nil
+	}
+	return json.Marshal(management.Proxy{Node: node, State: state, VirtualIP: "192.0.2.77", HoldsVirtualIP: holds})
+}
+
+func TestStatus(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		states   string
+		responds bool
+		want     string
+	}{
+		{"none none none", false, "1 []"},
+		{"serving* serving stopped", false, "1 []"},
+		{"serving* failing stopped", false, "0 []"},
+		{"serving old old", true, "1 []"},
+		{"serving serving down", true, "1 []"},
+		{"serving serving serving", false, "0 [no machine holds"},
+		{"serving serving serving", true, "1 [a machine that is not a member"},
+		{"serving* serving serving*", true, "1 [several machines hold the virtual IP 192.0.2.77 (n0, n2)"},
+	} {
+		h, all, s := newHost(t), machines{}, &management.ClusterStatus{FailureTolerance: 1}
+		for i, state := range strings.Fields(c.states) {
+			m := management.Member{ID: fmt.Sprint("n", i)}
+			if all[m.ID] = state; state == "down" {
+				m.Health = "unreachable"
+			}
+			s.Members = append(s.Members, m)
+		}
+		if c.responds {
+			h.update()
+			h.serve(http.StatusOK)
+		}
+		h.AddToStatus(t.Context(), all, s)
+		h.want(fmt.Sprint(c.states, ": ", s.FailureTolerance, s.Warnings), c.states+": "+c.want)
+	}
+}
+
+func TestUpdateKeepsEditsAndWorkingCertificates(t *testing.T) {
+	t.Parallel()
+	h := newHost(t)
+	h.update()
+	h.write(proxy.HAProxyFile, h.read(proxy.HAProxyFile)+"# mine\n")
+	h.cfg.Proxy.Name = "192.0.2.1"
+	h.issueCompany("192.0.2.1")
+	h.want(h.update(), "[haproxy] <nil>")
+	working := h.read(h.cfg.Proxy.Cert)
+
+	h.issueCompany("wiki.example.com")
+	h.write(h.cfg.Proxy.MembersFile, "192.0.2.2\n")
+	h.want(h.update(), "[keepalived] HAProxy does not get", "lacks the addresses [192.0.2.2]")
+	h.want(h.read("/etc/haproxy/floeberg.pem"), working)
+	h.want(h.read(proxy.HAProxyFile), "# mine")
+	h.want(fmt.Sprint(h.Check(t.Context(), h.cfg)), "haproxy.cfg was edited")
+
+	h.cfg.Proxy.VirtualIP = ""
+	h.update()
+	h.want(h.calls, "disable --now keepalived")
+}
