@@ -75,7 +75,7 @@ func (c *console) finishAtProvider(w http.ResponseWriter, r *http.Request) {
 	case r.FormValue("error") != "":
 		why := c.Provider.Name() + " refused the sign-in: " + r.FormValue("error") + " " + r.FormValue("error_description")
 		if r.FormValue("error") == "invalid_scope" {
-			why += " (an administrator can set the scopes with --oidc-scopes)"
+			why += " (an administrator can set the scopes with floeberg config set oidc-scopes=LIST)"
 		}
 		refuse(http.StatusForbidden, why)
 		return

@@ -72,7 +72,7 @@ func TestSignInAtProvider(t *testing.T) {
 	wantText(t, back("code=good&state=other"), http.StatusBadRequest, "This browser did not start this sign-in", next)
 	wantText(t, visit{path: "/ui/sign-in/return?code=good&state="}.of(t, a, opts), http.StatusBadRequest, "This browser did not start this sign-in")
 	wantText(t, back("error=access_denied&error_description=%3Cb%3E&state="+state), http.StatusForbidden, "id.test refused the sign-in: access_denied &lt;b&gt;", next)
-	wantText(t, back("error=invalid_scope&state="+state), http.StatusForbidden, "--oidc-scopes")
+	wantText(t, back("error=invalid_scope&state="+state), http.StatusForbidden, "config set oidc-scopes")
 	wantText(t, back("code=bad&state="+state), http.StatusBadGateway, "id.test did not confirm the sign-in", next)
 	at.userInfo = map[string]json.RawMessage{"groups": []byte(`["masked"]`)}
 	wantText(t, back("code=good&state="+state), http.StatusForbidden, "could not be completed", next)

@@ -77,12 +77,12 @@ func TestPoliciesThatRestrictWhereNobodyIsTold(t *testing.T) {
 	c := s.Catalog()
 	off := handler(s, s.Options("n2"), c, policy.Options{})
 	put := putPolicies(t, management.PutPolicies{Text: partlyOpen})
-	if e := put.WantError(t, off, 400, "IllegalArgumentException"); !strings.Contains(e.Error.Message, `policy "eu", line 2`) || !strings.Contains(e.Error.Message, "--read-restrictions") {
+	if e := put.WantError(t, off, 400, "IllegalArgumentException"); !strings.Contains(e.Error.Message, `policy "eu", line 2`) || !strings.Contains(e.Error.Message, "config set read-restrictions") {
 		t.Errorf("got %s", e.Error.Message)
 	}
 	validate := apitest.Ask{Method: "POST", Path: policiesPath + "/validate", Body: put.Body}
 	v := apitest.Decode[management.PolicyVerdict](t, validate.Want(t, off, 200))
-	if v.Valid || len(v.Problems) != 1 || *v.Problems[0].Policy != "eu" || *v.Problems[0].Line != 2 || !strings.Contains(v.Problems[0].Message, "start every node with --read-restrictions") {
+	if v.Valid || len(v.Problems) != 1 || *v.Problems[0].Policy != "eu" || *v.Problems[0].Line != 2 || !strings.Contains(v.Problems[0].Message, "config set read-restrictions") {
 		t.Errorf("got %+v", v)
 	}
 	if v := apitest.Decode[management.PolicyVerdict](t, validate.Want(t, on, 200)); !v.Valid {
@@ -95,7 +95,7 @@ func TestPoliciesThatRestrictWhereNobodyIsTold(t *testing.T) {
 		t.Errorf("got %s", e.Error.Message)
 	}
 	e := apitest.Decode[management.PolicyExplanation](t, apitest.Ask{Method: "POST", Path: policiesPath + "/explain", Body: strings.Replace(askAnalyst, "NAME", "t", 1)}.Want(t, off, 200))
-	if e.RestrictionProblem == nil || !strings.Contains(*e.RestrictionProblem, "--read-restrictions") {
+	if e.RestrictionProblem == nil || !strings.Contains(*e.RestrictionProblem, "config set read-restrictions") {
 		t.Errorf("got %+v", e)
 	}
 }

@@ -80,7 +80,7 @@ func bodyCost(body []byte) int64 {
 
 func (o *Options) handle(ctx context.Context, c *serve.Call, answer func(*question) (any, error)) (*serve.Reply, error) {
 	if !o.Enabled {
-		return nil, ledger.Refuse(ledger.KindNotFound, "This node does not serve access control for Trino: start all nodes with --trino-access-control")
+		return nil, ledger.Refuse(ledger.KindNotFound, "This node does not serve access control for Trino: run floeberg config set trino-access-control=on")
 	}
 	o.Certificates.Observe(c.Request.TLS)
 	mapping, errMapping := parseMapping(c.Query)

@@ -26,12 +26,14 @@ func Setup(address string, m Mapping) []Step {
 floeberg cert node --ca trino-ca --id trino --host trino --days 3600 --out trino-cert
 (umask 077; cat trino-cert/node.crt trino-cert/node.key > floeberg-client.pem)
 `},
-		{Title: "Lines for /etc/floeberg/environment on all nodes, which must serve HTTPS. Copy trino-ca/ca.crt to that path with mode 0644, and restart one node at a time. If they demand client certificates already, add it to that file instead, and leave out OPTIONAL", Text: `FLOEBERG_TRINO_ACCESS_CONTROL=on
-FLOEBERG_TLS_CLIENT_CA=/etc/floeberg/trino-ca.crt
+		{Title: "Lines for /etc/floeberg/environment on all nodes, which must serve HTTPS. Copy trino-ca/ca.crt to that path with mode 0644, restart one node at a time, and renew the recovery file. If they demand client certificates already, add it to that file instead, and leave out OPTIONAL", Text: `FLOEBERG_TLS_CLIENT_CA=/etc/floeberg/trino-ca.crt
 FLOEBERG_TLS_CLIENT_OPTIONAL=on
-FLOEBERG_TLS_CLIENT_NAME=cn
-FLOEBERG_TLS_CLIENT_GROUPS=trino=` + authz.GroupTrustedEngine + "\n"},
-		{Title: "Command that makes Trino's key. Set it as FLOEBERG_KEY in Trino's environment", Text: "floeberg key create trino --group writer," + authz.GroupTrustedEngine + "\n"},
+`},
+		{
+			Title: "Commands that turn access control on, and make Trino's key. Set the key as FLOEBERG_KEY in Trino's environment",
+			Text: "floeberg config set trino-access-control=on tls-client-name=cn tls-client-groups=trino=" + authz.GroupTrustedEngine +
+				"\nfloeberg key create trino --group writer," + authz.GroupTrustedEngine + "\n",
+		},
 		file("etc/access-control.properties", fmt.Sprintf(`access-control.name=opa
 opa.policy.uri=%s
 opa.policy.batched-uri=%s

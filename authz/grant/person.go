@@ -178,7 +178,7 @@ func (g *Grants) unseenWarnings(v *state.View, by authz.Principal, h Holder) ([]
 				name, p.GetDisplayName(), p.GetId())}, err
 		}
 	}
-	kind, advice := "verified email address", "check the spelling; if the provider sends no email_verified, set --oidc-name-claim"
+	kind, advice := "verified email address", "check the spelling; if the provider sends no email_verified, run floeberg config set oidc-name-claim=CLAIM"
 	switch {
 	case strings.HasPrefix(h.ID, authz.SubjectPrefix):
 		kind, advice = "subject", "floeberg whoami shows each user's id and name"

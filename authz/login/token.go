@@ -41,7 +41,7 @@ type Token struct {
 func (l *Logins) requireSingleSignOn() error {
 	if !l.SingleSignOn {
 		return ledger.Refuse(ledger.KindUnsupported,
-			"This cluster has no single sign-on: use an API key with floeberg login URL --key, or ask an admin to set --oidc-issuer and --oidc-client-id")
+			"This cluster has no single sign-on: use an API key with floeberg login URL --key, or ask an admin to run floeberg config set oidc-issuer=URL oidc-client-id=ID")
 	}
 	return nil
 }

@@ -109,7 +109,7 @@ func (p *Policies) accept(text, scope string) (*cedar.Set, error) {
 	var wrong cedar.PolicyErrors
 	for _, ref := range set.Restricting() {
 		wrong = append(wrong, &cedar.PolicyError{Policy: ref.Policy, Line: ref.Line, Message: "it restricts reads of tables, and this node does not send restrictions to clients: " +
-			"start every node with --read-restrictions or --trino-access-control first, or remove @row_filter and @column_mask"})
+			"first run floeberg config set read-restrictions=on or trino-access-control=on, or remove @row_filter and @column_mask"})
 	}
 	if len(wrong) > 0 {
 		return nil, wrong

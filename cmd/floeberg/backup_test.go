@@ -142,7 +142,7 @@ func TestBackupWithoutAStore(t *testing.T) {
 	n := serveInProcess(t)
 	for _, args := range [][]string{{"create"}, {"list"}, {"show", "newest"}, {"verify"}} {
 		code, _, stderr := n.command(t, append([]string{"backup"}, args...)...)
-		if code != exitFailed || !strings.Contains(stderr, "--backup-store") {
+		if code != exitFailed || !strings.Contains(stderr, "backup-store") {
 			t.Errorf("%v: exit code %d, %q", args, code, stderr)
 		}
 	}

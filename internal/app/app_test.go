@@ -292,7 +292,7 @@ func TestReadRestrictions(t *testing.T) {
 	}
 	on.stop(t)
 	off := startReady(t, dir, flags{"bootstrap-key": adminKey})
-	if got := off.must(t, 400, "PUT", "/management/v1/policies", string(policies)); !strings.Contains(got, "--read-restrictions") {
+	if got := off.must(t, 400, "PUT", "/management/v1/policies", string(policies)); !strings.Contains(got, "config set read-restrictions") {
 		t.Error(got)
 	}
 	if got := off.must(t, 403, "GET", namespaces+"/a/tables/floes", ""); !strings.Contains(got, "--read-restrictions is off") {

@@ -134,7 +134,7 @@ func TestNoSecretKey(t *testing.T) {
 		t.Errorf("%s", body)
 	}
 	w := strings.Join(read[management.ClusterStatus](t, n, "/management/v1/cluster").Warnings, "\n")
-	if strings.Contains(w, "secret") || !strings.Contains(w, "--backup-store") {
+	if strings.Contains(w, "secret") || !strings.Contains(w, "backup-store") {
 		t.Errorf("warnings %q", w)
 	}
 }

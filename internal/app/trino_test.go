@@ -120,7 +120,7 @@ func TestViewsWithOwnersWithoutTrinoAccessControl(t *testing.T) {
 	writer.must(t, 200, "POST", namespaces, `{"namespace":["a"]}`)
 	writer.must(t, 200, "POST", viewsOfA, newView("v", ownedByAnn))
 	writer.must(t, 200, "POST", viewsOfA+"/v", newQuery("SELECT 2", ""))
-	if got := n.must(t, 404, "POST", trinoAllow, trinoQuestion("ann", "x")); !strings.Contains(got, "--trino-access-control") {
+	if got := n.must(t, 404, "POST", trinoAllow, trinoQuestion("ann", "x")); !strings.Contains(got, "config set trino-access-control") {
 		t.Error(got)
 	}
 }

@@ -38,6 +38,9 @@ const (
 	// journalFile has the newest entries of the Raft log while a node runs, and after a crash.
 	journalFile = Raft + "/journal"
 
+	// settingsCopy is the copy of the cluster settings, which an installation writes before the first start.
+	settingsCopy = "settings/current.json"
+
 	lockFile   = "lock"
 	nodeIDFile = "node-id"
 )

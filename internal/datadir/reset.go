@@ -41,7 +41,7 @@ func OpenReset(path, version string) (*Reset, error) {
 		return nil, fmt.Errorf("data-dir: %w", err)
 	}
 	// Other programs also have a folder named like the state.
-	if isForeign(names, lockFile, formatFile, nodeIDFile, Raft, resetFolder) {
+	if isForeign(names, lockFile, formatFile, nodeIDFile, Raft, resetFolder) && !exists(filepath.Join(path, settingsCopy)) {
 		return nil, fmt.Errorf("data-dir: %w: %s has only files that are not floeberg's", ErrNoDataFolder, path)
 	}
 	d, err := lockFolder(path)
@@ -59,7 +59,8 @@ func OpenReset(path, version string) (*Reset, error) {
 func (r *Reset) Close() error { return r.dir.Close() }
 
 // Run moves the node's data into a new folder inside the data folder, and returns it, or "" if there was no data. Other
-// files stay, such as the audit log, the gossip keys and a warehouse. Unless mayBootstrap is set, the node only joins a
+// files stay, such as the audit log, the gossip keys, the copy of the cluster settings and a warehouse.
+// Unless mayBootstrap is set, the node only joins a
 // cluster afterwards. After an interruption, Open refuses the folder until another Run has completed.
 func (r *Reset) Run(mayBootstrap bool, now time.Time) (kept string, err error) {
 	marker := r.dir.Join(NoBootstrap)

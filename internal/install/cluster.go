@@ -50,11 +50,12 @@ var dnsName = regexp.MustCompile(`^(?i)[a-z0-9-]+(\.[a-z0-9-]+)*$`)
 func (in *Installation) withFlags(message string) string {
 	var flags []string
 	for setting, flag := range flagOf {
-		if setting != "warehouse" && strings.Contains(message, setting) && !strings.Contains(message, flag) {
+		accepted := in.Kind == Init || in.Kind != Join && (flag == "--credentials" || givenFiles[setting] != "")
+		if accepted && setting != "warehouse" && strings.Contains(message, setting) && !strings.Contains(message, flag) {
 			flags = append(flags, flag)
 		}
 	}
-	if flags == nil || in.Kind != Init {
+	if flags == nil {
 		return message
 	}
 	slices.Sort(flags)
@@ -117,18 +118,33 @@ func checkCompanyCertificate(name string, cert, key []byte) error {
 	return nil
 }
 
-// AddTo copies the settings and files into a bundle.
+// AddTo copies the settings and files into a bundle. If that has cluster settings, new ones become such too.
 func (c Cluster) AddTo(b *bundle.Bundle) {
-	maps.Copy(b.Settings, c.Settings)
-	for setting, data := range c.Files {
-		b.Settings[setting], b.Files[givenFiles[setting]] = givenFiles[setting], data
+	for _, s := range config.Settings() {
+		name := s.WireName()
+		data, isFile := c.Files[name]
+		if (isFile || c.Settings[name] != "") && s.Cluster && len(b.Cluster) > 0 && b.Settings[name] == "" && !b.InCluster(s) {
+			b.Cluster = append(b.Cluster, name)
+		}
+		if isFile {
+			if b.InCluster(s) {
+				delete(b.Files, b.Settings[name])
+			}
+			b.Settings[name], b.Files[givenFiles[name]] = givenFiles[name], data
+		}
 	}
+	maps.Copy(b.Settings, c.Settings)
 }
 
 // newBundle generates the keys of a new cluster.
 func (c Cluster) newBundle(scratch string) (*bundle.Bundle, error) {
 	b := &bundle.Bundle{Format: bundle.Format, Settings: map[string]string{}, Files: map[string][]byte{}, AdminKey: authn.MintKey()}
 	add := func(setting, path string, data []byte) { b.Settings[setting], b.Files[path] = path, data }
+	for _, s := range config.Settings() {
+		if s.Cluster {
+			b.Cluster = append(b.Cluster, s.WireName())
+		}
+	}
 	c.AddTo(b)
 	if _, err := certs.MakeAuthority(certs.AuthorityOptions{Dir: scratch, Now: time.Now()}); err != nil {
 		return nil, err

@@ -52,8 +52,9 @@ func (in *Installation) settings() map[string]string {
 		return s
 	}
 	s["cluster-listen"], s["gossip-listen"] = net.JoinHostPort(in.Node.Address, clusterPort), net.JoinHostPort(in.Node.Address, gossipPort)
-	s["proxy-members-file"] = membersFile
-	if s["proxy-virtual-ip"] != "" {
+	if s["proxy-members-file"] = membersFile; in.Node.Nonvoter {
+		s["proxy-members-file"], s["nonvoter"] = "", "true"
+	} else if s["proxy-virtual-ip"] != "" {
 		s["proxy-interface"] = in.Node.Interface
 	}
 	var seeds []string
@@ -78,7 +79,6 @@ func (in *Installation) render() (err error) {
 			in.files[membersFile] = fmt.Appendln(in.files[membersFile], ip)
 		}
 	}
-	in.files[configFile], in.files[environmentFile] = renderSettings(below(in.machine.Root, settings))
 	// The node's own address works before DNS does, and presents the cluster's CA also with a company certificate.
 	admin := fmt.Appendf(nil, "export FLOEBERG_ADDR=%s\nexport SSL_CERT_FILE=%s\n", in.NodeURL(), CAFile)
 	if in.Kind != Join {
@@ -94,8 +94,9 @@ func (in *Installation) render() (err error) {
 			return err
 		}
 	}
+	in.files[configFile], in.files[environmentFile] = renderSettings(below(in.machine.Root, in.omitClusterSettings(settings)))
 	settings["warehouse"], settings["snapshot-store"] = in.Bundle.Settings["warehouse"], in.Bundle.Settings["snapshot-store"] // a drill reads them
-	in.Config, err = config.Load(config.Sources{Flags: below(in.scratch, settings)})
+	in.Config, err = config.Load(config.Sources{Flags: below(in.scratch, settings), NoCluster: true})
 	if err != nil {
 		return errors.New(in.withFlags(err.Error()))
 	}
@@ -169,6 +170,7 @@ func renderSettings(values map[string]string) (toml, environment []byte) {
 		}
 	}
 	toml = []byte("# The configuration of this node. After a change, run: systemctl restart floeberg\n" +
+		"# Settings of all nodes are changed with \"floeberg config set\". A line here overrides them.\n" +
 		"# \"floeberg config example\" prints all settings. Secrets are in " + environmentFile + ".\n")
 	toml = append(toml, config.FormatFile(public, func(s config.Setting, key string) string {
 		quoted, _ := json.Marshal(values[s.WireName()]) // a string of JSON is also one of TOML
@@ -191,6 +193,9 @@ func (in *Installation) Print(w io.Writer) error {
 		if shown, err = proxy.Files(in.Config, in.memberAddresses()); err != nil {
 			return err
 		}
+	}
+	if text := in.describeClusterSettings(); text != nil {
+		shown["cluster settings"] = text
 	}
 	for path, data := range in.files {
 		switch path {

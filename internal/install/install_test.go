@@ -75,6 +75,7 @@ func (s *site) config() *config.Config {
 	s.Helper()
 	sources, err := config.Installed(s.Root)
 	s.must(err)
+	sources.Flags["data-dir"] = s.Root + config.DefaultDataDir
 	cfg, err := config.Load(sources)
 	s.must(err)
 	return cfg
@@ -161,7 +162,7 @@ func TestDryRunHidesSecrets(t *testing.T) {
 			t.Errorf("the output has %q", hidden)
 		}
 	}
-	for _, shown := range []string{`warehouse = "s3://lake/warehouse"`, "FLOEBERG_GOSSIP_KEY=(hidden)", "backend nodes"} {
+	for _, shown := range []string{`warehouse = "s3://lake/warehouse"`, "backup-store = s3://lake-backups", "FLOEBERG_GOSSIP_KEY=(hidden)", "backend nodes"} {
 		if !strings.Contains(out.String(), shown) {
 			t.Errorf("the output lacks %q", shown)
 		}

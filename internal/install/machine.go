@@ -64,7 +64,7 @@ func Local(log io.Writer) (m *Machine, _ io.Closer, err error) {
 		return nil, nil, errors.New("this machine does not run systemd: configure the node by hand, as in docs/install-manual.md")
 	}
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		return nil, nil, errors.Join(errors.New("another floeberg init or join is running on this machine: wait for its end"), lock.Close())
+		return nil, nil, errors.Join(errors.New("another floeberg init, join or config move is running on this machine: wait for its end"), lock.Close())
 	}
 	m = &Machine{Log: log}
 	m.UID, _ = strconv.Atoi(service.Uid) // ids are numbers on Unix

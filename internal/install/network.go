@@ -25,6 +25,8 @@ type Node struct {
 	ID        string `json:"id"`
 	Address   string `json:"address"`
 	Interface string `json:"interface"`
+	// Nonvoter is a read replica. It has no proxies, because it is usually at another site.
+	Nonvoter bool `json:"nonvoter,omitempty"`
 }
 
 // complete fills in the host name, and the address and the interface of the route to a host. Without a host, it

@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"time"
 
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/internal/config"
@@ -29,6 +30,8 @@ type Request struct {
 	// Recovery is the recovery file for Restore and Drill. ClusterID selects the backups, if it is set.
 	Recovery  *bundle.Bundle
 	ClusterID string
+	// ToTime is the point in time to restore, or zero for the latest state.
+	ToTime time.Time
 	// RecoveryFile is written for the new cluster, if it is set.
 	RecoveryFile string
 }
@@ -181,7 +184,7 @@ func (in *Installation) resume(ctx context.Context) (err error) {
 		}
 	}
 	if flag := in.changedFlag(); flag != "" {
-		return fmt.Errorf("floeberg %s has already run here with a different %s: repeat the first options, and change settings in %s; %s", in.Kind, flag, configFile, startOver)
+		return fmt.Errorf("floeberg %s has already run here with a different %s: repeat the first options, and change settings with floeberg config set or in %s; %s", in.Kind, flag, configFile, startOver)
 	}
 	if in.Kind != Join {
 		return nil
@@ -209,8 +212,12 @@ func (in *Installation) changedFlag() string {
 		return "--address"
 	case differs(r.Node.Interface, in.Node.Interface):
 		return "--interface"
+	case r.Node.Nonvoter && !in.Node.Nonvoter:
+		return "--nonvoter"
 	case differs(r.ClusterID, in.Source):
 		return "--cluster-id"
+	case in.Finished() && !r.ToTime.Equal(in.ToTime): // before that, a failed restore can get another time
+		return "--to-time"
 	case r.Recovery != nil && !sameCA(r.Recovery, in.Bundle):
 		return "recovery file"
 	case r.Recovery != nil && !in.Finished() && !sameContent(r.Recovery, in.Bundle):

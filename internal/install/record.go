@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"time"
 
 	"github.com/floeberg/floeberg/internal/install/bundle"
 )
@@ -46,6 +47,8 @@ type record struct {
 	Source string `json:"source,omitempty"`
 	// RestoreID identifies the restore, once it was requested.
 	RestoreID string `json:"restore_id,omitempty"`
+	// ToTime is the point in time of that restore, or zero for the latest state.
+	ToTime time.Time `json:"to_time,omitzero"`
 	// Bundle has the keys. It is removed at the end.
 	Bundle *bundle.Bundle `json:"bundle,omitempty"`
 }

@@ -25,6 +25,9 @@ func (m *Machine) config() (*config.Config, error) {
 	if err != nil {
 		return nil, err
 	}
+	if m.Root != "" {
+		sources.Flags["data-dir"] = m.Root + dataDir
+	}
 	return config.Load(sources)
 }
 
@@ -74,12 +77,13 @@ func checkRecoveryFile(path string, b *bundle.Bundle) error {
 	return nil
 }
 
-// WriteRecoveryFile writes a recovery file durably. It replaces only one of the same cluster.
+// WriteRecoveryFile writes a recovery file durably. It replaces only one of the same cluster. It omits the cluster
+// settings that a restore can take from the backup, where they are current.
 func WriteRecoveryFile(path string, b *bundle.Bundle) error {
 	if err := checkRecoveryFile(path, b); err != nil {
 		return err
 	}
-	data, err := b.Encode()
+	data, err := b.Without(func(name string) bool { return !bundle.ReachesBackups(name) && !bundle.OnlyForChecks(name) }).Encode()
 	if err != nil {
 		return err
 	}

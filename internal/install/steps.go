@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -18,7 +19,7 @@ import (
 
 const bootstrapVariables = "FLOEBERG_BOOTSTRAP_"
 
-func (in *Installation) hasProxy() bool { return in.Kind != Drill }
+func (in *Installation) hasProxy() bool { return in.Kind != Drill && !in.Node.Nonvoter }
 
 // Check tests the machine, the network and the stores. It leaves nothing behind.
 func (in *Installation) Check(ctx context.Context) error {
@@ -72,10 +73,13 @@ func (in *Installation) report(found []check.Finding) (err error) {
 
 // Write writes the files, unless an earlier run has. The recovery file exists before the node can encrypt anything.
 func (in *Installation) Write() error {
-	if in.Step >= written {
-		return nil
-	}
 	m := in.machine
+	switch {
+	case in.Step >= written && m.hasData():
+		return nil
+	case in.Step >= written: // the data directory may have been emptied
+		return in.writeClusterSettings()
+	}
 	for _, path := range []string{configFile, environmentFile, AdminFile} {
 		in.Generated = append(in.Generated, checksum(in.files[path]))
 	}
@@ -101,6 +105,9 @@ func (in *Installation) Write() error {
 				return err
 			}
 		}
+	}
+	if err := in.writeClusterSettings(); err != nil {
+		return err
 	}
 	m.logf("wrote the configuration and the keys to %s", configDir)
 	return in.reach(written)
@@ -178,8 +185,20 @@ func withoutBootstrap(environment []byte) (rest []byte) {
 
 // NewRestoreID replaces RestoreID durably.
 func (in *Installation) NewRestoreID() error {
-	in.RestoreID = uuid.NewString()
+	in.RestoreID, in.ToTime = uuid.NewString(), in.request.ToTime
 	return in.reach(started)
+}
+
+// CheckRestorePoint refuses to continue a restore of another point in time than the requested one.
+func (in *Installation) CheckRestorePoint() error {
+	if in.ToTime.Equal(in.request.ToTime) {
+		return nil
+	}
+	earlier := "no --to-time"
+	if !in.ToTime.IsZero() {
+		earlier = "--to-time " + in.ToTime.Format(time.RFC3339Nano)
+	}
+	return fmt.Errorf("the restore on this machine began with %s: repeat that; %s", earlier, startOver)
 }
 
 // Configured reports whether an earlier run has called Finish, so that clients may have used the catalog.
@@ -192,11 +211,10 @@ func (in *Installation) Finish(ctx context.Context) error {
 	}
 	if in.hasProxy() {
 		in.machine.logf("starting the proxy")
-		cfg, err := in.machine.config()
-		if err != nil {
+		if err := in.useRunningSettings(); err != nil {
 			return err
 		}
-		if _, err := in.machine.Proxy.Update(ctx, cfg); err != nil {
+		if _, err := in.machine.Proxy.Update(ctx, in.Config); err != nil {
 			return err
 		}
 		if err := in.machine.Proxy.Enable(ctx, cfg); err != nil {

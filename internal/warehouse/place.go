@@ -102,9 +102,9 @@ func (w *Warehouses) checkPlaces(rec *state.Warehouse, roots []string) error {
 			return invalid("%s is a directory and takes no credentials", root)
 		case own || w.opts.Places.allowsNodeCredentials(root):
 		case schemeOf(root) == schemeFile:
-			return invalid("%s is a directory that --warehouse-locations does not allow: add the directory to that setting on all nodes, and restart them", root)
+			return invalid("%s is a directory that --warehouse-locations does not allow: add the directory with floeberg config set warehouse-locations=LIST", root)
 		default:
-			return invalid("%s needs the nodes' credentials, which --warehouse-locations does not allow there: give the warehouse its own credentials, or add the location to that setting on all nodes and restart them", root)
+			return invalid("%s needs the nodes' credentials, which --warehouse-locations does not allow there: give the warehouse its own credentials, or add the location with floeberg config set warehouse-locations=LIST", root)
 		}
 	}
 	return nil

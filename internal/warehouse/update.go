@@ -188,7 +188,7 @@ func updateStore(q Update, next *state.Warehouse) error {
 		return nil
 	}
 	if fromSettings(next) {
-		return ledger.Refuse(ledger.KindWarehouseRefused, "Refused: the store of warehouse %s is configured by the nodes' settings: change those on all nodes", q.Name)
+		return ledger.Refuse(ledger.KindWarehouseRefused, "Refused: the store of warehouse %s is configured by the nodes' settings: change those with floeberg config set", q.Name)
 	}
 	store := next.Store
 	if q.NodeCredentials {

@@ -14,7 +14,7 @@ var (
 	// ErrKey is returned when no key opens a snapshot, or when keys can't be read.
 	ErrKey = errors.New("backup key")
 	// ErrNoStore is returned when a node has no snapshot store.
-	ErrNoStore = errors.New("there is no backup store: start the nodes with --backup-store")
+	ErrNoStore = errors.New("there is no backup store: run floeberg config set backup-store=URL")
 	// ErrNotNow is returned when nothing was started and a retry may succeed.
 	ErrNotNow = errors.New("not now")
 	// ErrKeyReused is returned when an earlier, different request had the same key.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/internal/secret"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 	"github.com/floeberg/floeberg/test/helpers/manual"
 	"github.com/floeberg/floeberg/test/helpers/output"
@@ -40,6 +41,17 @@ func newReader(t *testing.T, c *cluster.Cluster) *reader {
 	)}
 }
 
+// secretKey returns the URL of a new secret key.
+func secretKey(t testing.TB) string {
+	t.Helper()
+	text, _ := secret.NewKey()
+	file := filepath.Join(t.TempDir(), "secret.key")
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return "file://" + file
+}
+
 // paste runs a shell script that must end with an exit code, and returns its standard output.
 func (r *reader) paste(code int, script string, args ...string) string {
 	r.t.Helper()
@@ -69,7 +81,7 @@ func TestImportPage(t *testing.T) {
 	c := cluster.Start(t, cluster.Options{
 		Nodes: 1, Warehouse: "s3://lake/warehouse",
 		S3:   &cluster.S3{Endpoint: store.Endpoint, Region: store.Region, AccessKey: store.AccessKey, SecretKey: store.SecretKey},
-		Args: []string{"--s3-sts-endpoint", store.Endpoint, "--warehouse-locations", "s3://lake/hive"},
+		Args: []string{"--s3-sts-endpoint", store.Endpoint, "--secret-key", secretKey(t)},
 	})
 	old, err := json.Marshal(map[string]string{
 		"type": "hive", "uri": metastore.URL, "py-io-impl": "pyiceberg.io.pyarrow.PyArrowFileIO",
@@ -85,9 +97,6 @@ func TestImportPage(t *testing.T) {
 	for _, b := range manual.Blocks(t, "import.md", "") {
 		if strings.Contains(b.Text, "--list") {
 			break // The other sources have their own tests.
-		}
-		if strings.Contains(b.Intro, "as root") {
-			continue // The node has this setting already. TestFirstRow of test/suites/release runs the block.
 		}
 		code := 0
 		if strings.Contains(b.Text, "--dry-run") {

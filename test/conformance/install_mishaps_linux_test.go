@@ -57,7 +57,8 @@ kill -9 $!`)
 	run(second, join)
 	run(third, join)
 
-	first.Run("systemctl stop floeberg; rm -rf /var/lib/floeberg/*")
+	// The node starts without the store's key, until it has the cluster settings again.
+	first.Run("systemctl set-environment AWS_EC2_METADATA_DISABLED=true; systemctl stop floeberg; rm -rf /var/lib/floeberg/*")
 	s.expectRefusal(first, initialize, "keys of a cluster")
 	eventually(first, "systemctl start floeberg; "+admin+"cluster status | grep 'failure tolerance *1'")
 	first.Run(admin + "cluster remove node3 --yes")

@@ -62,6 +62,7 @@ type installation struct {
 	t        *testing.T
 	dir, deb string
 	network  *network.Network
+	store *minioserver.Server
 	// machines has the machines that are not lost, by host.
 	machines map[int]*machine.Machine
 	// key is the one that the page creates for a client. It is no admin key.
@@ -117,9 +118,16 @@ func (s *installation) read(path string) string {
 func (s *installation) startStore() {
 	s.t.Helper()
 	store := minioserver.Start(s.t, "lake", "lake-backups")
+	s.store = store
 	s.write("key.json", fmt.Sprintf(`{"access_key_id": %q, "secret_access_key": %q}`, store.AccessKey, store.SecretKey))
-	listener, errListen := s.network.Host(storeHost).Listen(443)
-	target, errURL := url.Parse(store.Endpoint)
+	s.publish(443, store.Endpoint)
+}
+
+// publish serves a server of the test on a port of s3.example.com, behind the company's certificate.
+func (s *installation) publish(port int, address string) {
+	s.t.Helper()
+	listener, errListen := s.network.Host(storeHost).Listen(port)
+	target, errURL := url.Parse(address)
 	s.check(errListen, errURL)
 	proxy := httputil.NewSingleHostReverseProxy(target)
 	proxy.ErrorLog = log.New(io.Discard, "", 0)
@@ -258,7 +266,7 @@ func (s *installation) awaitHolder(excluded int) (holder int) {
 func (s *installation) client() *client.Client {
 	s.t.Helper()
 	trusted := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
-	trusted.RootCAs.AppendCertsFromPEM([]byte(s.read(s.at("home/ca.crt"))))
+	trusted.RootCAs.AppendCertsFromPEM([]byte(s.read(s.at("home/ca.crt")) + s.read(s.at("company-ca.crt"))))
 	dial := func(ctx context.Context, kind, _ string) (net.Conn, error) {
 		return s.network.Host(workstation).Dial(ctx, kind, virtualIP+":443")
 	}

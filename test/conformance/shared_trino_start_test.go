@@ -52,7 +52,7 @@ func newTrinoSite(t testing.TB, opts cluster.Options, store string, recorder *tr
 	trusted := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
 	trusted.RootCAs.AppendCertsFromPEM(authority)
 
-	opts.Args = []string{"--tls-cert", s.at("https/node.crt"), "--tls-key", s.at("https/node.key"), "--trino-groups-map", "ops=admin"}
+	opts.Args = []string{"--tls-cert", s.at("https/node.crt"), "--tls-key", s.at("https/node.key"), "--secret-key", secretKey(t)}
 	c, err := cluster.Prepare(opts)
 	s.check(err)
 	t.Cleanup(func() { s.check(c.Close()) })
@@ -86,6 +86,7 @@ func newTrinoSite(t testing.TB, opts cluster.Options, store string, recorder *tr
 	}
 	s.admin = s.admin.With(func(o *client.Options) { o.URLs = []string{forAdmin} })
 	s.key = string(regexp.MustCompile(`fb_\S{16,}`).Find(s.shell(steps[2].Text)))
+	s.shell("floeberg config set trino-groups-map=ops=admin")
 	for _, step := range steps[3:] {
 		if strings.HasPrefix(step.File, "etc/catalog/") {
 			step.Text += store

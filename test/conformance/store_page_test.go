@@ -1,15 +1,14 @@
 package conformance_test
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/secret"
+	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 	"github.com/floeberg/floeberg/test/helpers/long"
@@ -31,16 +30,24 @@ type twoStores struct {
 func newTwoStores(t *testing.T) *twoStores {
 	t.Helper()
 	old, next := minioserver.Start(t, "lake", "lake-snapshots"), seaweedfs.Start(t, "lake", "lake-snapshots")
-	text, _ := secret.NewKey()
-	key := filepath.Join(t.TempDir(), "secret.key")
-	if err := os.WriteFile(key, []byte(text), 0o600); err != nil {
+	nodes, err := cluster.Prepare(cluster.Options{
+		Warehouse: "s3://lake/warehouse", Args: []string{"--snapshot-store", "s3://lake-snapshots/floeberg", "--secret-key", secretKey(t)},
+	})
+	if err != nil {
 		t.Fatal(err)
 	}
-	nodes := cluster.Start(t, cluster.Options{
-		Warehouse: "s3://lake/warehouse",
-		S3:        &cluster.S3{Endpoint: old.Endpoint, Region: old.Region, AccessKey: old.AccessKey, SecretKey: old.SecretKey},
-		Args:      []string{"--s3-sts-endpoint", old.Endpoint, "--snapshot-store", "s3://lake-snapshots/floeberg", "--secret-key", "file://" + key},
-	})
+	t.Cleanup(func() { _ = nodes.Close() })
+	installed := config.ClusterSettings{Values: map[string]string{
+		"s3-endpoint": old.Endpoint, "s3-sts-endpoint": old.Endpoint, "s3-region": old.Region, "s3-access-key-id": old.AccessKey, "s3-secret-access-key": old.SecretKey,
+	}}
+	for _, n := range nodes.Nodes {
+		if err := cmp.Or(installed.Save(config.ClusterDirectory(n.Dir)), n.Start()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := nodes.AwaitReady(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 	s := &twoStores{newReader(t, nodes), nodes, old, next}
 	s.env = append(s.env, "RCLONE_CONFIG=rclone.conf", "AWS_CA_BUNDLE=")
 	s.paste(0, `ln -s "$1" rclone`, tool(t, "rclone.sh"))
@@ -91,22 +98,12 @@ func (s *twoStores) follow(blocks ...manual.Block) {
 	}
 }
 
-// switchCatalog passes the page's settings as flags.
 func (s *twoStores) switchCatalog() {
 	s.t.Helper()
 	blocks := s.blocks("## Switch the catalog", 2)
-	flags := []string{"--s3-access-key-id", s.next.AccessKey, "--s3-secret-access-key", s.next.SecretKey}
-	for line := range strings.Lines(strings.TrimPrefix(blocks[0].Text, "[s3]\n")) {
-		name, value, _ := strings.Cut(line, " = ")
-		flags = append(flags, "--s3-"+name, strings.Trim(value, "\"\n"))
-	}
-	for _, n := range s.nodes.Nodes {
-		n.Args = flags
-		if err := errors.Join(n.Term(await.Patience), n.Start(), s.nodes.AwaitReady(s.t.Context())); err != nil {
-			s.t.Fatal(err)
-		}
-	}
-	s.follow(blocks[1])
+	blocks[0].Text = strings.Replace(blocks[0].Text, "NEW-ID", s.next.AccessKey, 1)
+	s.paste(0, `echo "$1" > new-secret.txt`, s.next.SecretKey)
+	s.follow(blocks...)
 }
 
 // awaitReport waits until a metric has a value. The status must have a text if, and only if, that is not 0.

@@ -56,7 +56,7 @@ func (a *API) explainRestrictions(ctx context.Context, c *serve.Call, e *policy.
 		out.Restrictions = append(out.Restrictions, shown)
 	}
 	if !e.HandedOut {
-		problem := "read restrictions are off on this node: start it with --read-restrictions for direct readers; a shared Trino needs no such setting"
+		problem := "read restrictions are off on this node: for direct readers, run floeberg config set read-restrictions=on; a shared Trino needs no such setting"
 		out.RestrictionProblem = &problem
 		return nil
 	}

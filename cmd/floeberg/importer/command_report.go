@@ -77,6 +77,6 @@ func writeNeededLocations(w io.Writer, warehouse string, locations []string) {
 	if len(locations) == 0 {
 		return
 	}
-	fmt.Fprintln(w, "\nThe warehouse needs more locations. Add them to --warehouse-locations of the nodes, then run:")
+	fmt.Fprintln(w, "\nThe warehouse needs more locations. Allow them with floeberg config set warehouse-locations=LIST, then run:")
 	fmt.Fprintf(w, "  floeberg warehouse update %s --allow-locations %s\n", usertext.ShellWord(warehouse), cli.Printable(usertext.ShellWord(strings.Join(locations, ","))))
 }

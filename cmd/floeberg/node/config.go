@@ -16,7 +16,7 @@ func ConfigCommand() *cobra.Command {
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(configShowCommand(), configSetCommand(), configUnsetCommand(), configHistoryCommand(), configRollbackCommand(),
-		configExampleCommand(), configCheckCommand())
+		configMoveCommand(), configExampleCommand(), configCheckCommand())
 	return cmd
 }
 

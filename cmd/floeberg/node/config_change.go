@@ -18,6 +18,7 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/internal/base/backoff"
 	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/internal/install/bundle"
 )
 
 const (
@@ -27,6 +28,8 @@ const (
 	rolloutTimeout = 5 * time.Minute
 	rolloutPoll    = 200 * time.Millisecond
 )
+
+var credentialSettings = []string{"s3-access-key-id", "s3-secret-access-key", "gcs-credentials-file", "azure-account-key", "azure-sas-token"}
 
 func configSetCommand() *cobra.Command {
 	cmd, connect := cli.RemoteCommand("set KEY=VALUE...", "Change settings on all nodes",
@@ -129,6 +132,12 @@ func reportChange(ctx context.Context, r *cli.Remote, changed *management.Config
 	nodes, err := awaitSettings(ctx, r.Client, changed.Version)
 	if err != nil {
 		return err
+	}
+	// init --restore has flags for new credentials, and the nodes warn of another backup-store.
+	if slices.ContainsFunc(changed.Changed, func(name string) bool {
+		return bundle.ReachesBackups(name) && name != "backup-store" && !slices.Contains(credentialSettings, name)
+	}) {
+		r.Warn([]string{"the way to the backups has changed; if you have a recovery file, renew it, as root on a node: floeberg cluster recovery-file --out FILE"})
 	}
 	return r.Print(changed, func(w io.Writer) error {
 		what := "nothing has changed"

@@ -48,6 +48,7 @@ backups, and --restore with --drill starts a read-only copy on a spare machine.`
 	restore := flags.String("restore", "", "rebuild the cluster of this recovery file from its latest archived state")
 	drill := flags.Bool("drill", false, "with --restore, start a read-only copy that can't affect production")
 	flags.StringVar(&request.ClusterID, "cluster-id", "", "with --restore, the cluster whose backups to use (default the file's, or its latest successor)")
+	toTime := cli.MomentFlag(flags, "to-time", "with --restore, the point in time to return to: "+cli.MomentForms)
 	confirm := cli.AskAtTerminal(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		switch {
@@ -57,9 +58,10 @@ backups, and --restore with --drill starts a read-only copy on a spare machine.`
 			if request.Kind = install.Restore; *drill {
 				request.Kind = install.Drill
 			}
+			request.ToTime = *toTime
 			request.Recovery, err = readRecoveryFile(cmd, *restore)
-		case *drill, request.ClusterID != "":
-			err = errors.New("--drill and --cluster-id need --restore FILE")
+		case *drill, request.ClusterID != "", !toTime.IsZero():
+			err = errors.New("--drill, --to-time and --cluster-id need --restore FILE")
 		default:
 			request.Kind, request.RecoveryFile = install.Init, usertext.Path(cmp.Or(request.RecoveryFile, defaultRecoveryFile))
 			request.Cluster, err = describeCluster(cmd)

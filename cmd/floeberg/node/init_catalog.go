@@ -50,11 +50,14 @@ func completeInit(ctx context.Context, cmd *cobra.Command, in *install.Installat
 
 func fillCatalog(ctx context.Context, r *cli.Remote, in *install.Installation, clusterID string) (err error) {
 	if in.Kind != install.Init {
-		err = restoreLatest(ctx, r, in)
+		err = restoreCatalog(ctx, r, in)
 	} else if !in.Configured() {
 		err = setUpWarehouse(ctx, r, in.Config.WarehouseName)
 	}
 	if err != nil || in.Kind == install.Drill {
+		return err
+	}
+	if err := awaitFirstSettings(ctx, r, in); err != nil {
 		return err
 	}
 	// After a restore, this backup also records that the old cluster has a successor.
@@ -79,8 +82,8 @@ func setUpWarehouse(ctx context.Context, r *cli.Remote, name string) error {
 	return err
 }
 
-// restoreLatest continues the restore of an earlier run, or starts one.
-func restoreLatest(ctx context.Context, r *cli.Remote, in *install.Installation) error {
+// restoreCatalog continues the restore of an earlier run, or starts one.
+func restoreCatalog(ctx context.Context, r *cli.Remote, in *install.Installation) error {
 	failed := false
 	if in.RestoreID != "" {
 		earlier, err := client.Call(ctx, r.Client, management.OpShowRestore.At(in.RestoreID))
@@ -94,10 +97,17 @@ func restoreLatest(ctx context.Context, r *cli.Remote, in *install.Installation)
 			return err
 		}
 	}
+	if err := in.CheckRestorePoint(); err != nil {
+		return err
+	}
 	bar := cli.NewProgress(r.Err)
-	done, err := operate.RunRestore(ctx, r, &management.RestoreRequest{
-		ID: in.RestoreID, From: in.Config.SnapshotStore, ClusterID: in.Source, ToEnd: true, Drill: in.Kind == install.Drill,
-	}, bar)
+	request := &management.RestoreRequest{
+		ID: in.RestoreID, From: in.Config.SnapshotStore, ClusterID: in.Source, ToEnd: in.ToTime.IsZero(), Drill: in.Kind == install.Drill,
+	}
+	if !request.ToEnd {
+		request.ToTime = &in.ToTime
+	}
+	done, err := operate.RunRestore(ctx, r, request, bar)
 	bar.End()
 	if err != nil {
 		return err

@@ -26,6 +26,7 @@ services, and waits until the node is a voter. It is safe to run again.`,
 	}
 	request := install.Request{Kind: install.Join}
 	machineFlags(cmd, &request)
+	cmd.Flags().BoolVar(&request.Node.Nonvoter, "nonvoter", false, "install a read replica without HAProxy and keepalived, as for a second site")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		token := []byte(strings.Join(args, ""))
 		if args[0] == "-" {
@@ -39,6 +40,9 @@ services, and waits until the node is a voter. It is safe to run again.`,
 		return runInstallation(cmd, request, func(ctx context.Context, in *install.Installation) error {
 			if err := in.Finish(ctx); err != nil {
 				return err
+			}
+			if in.Node.Nonvoter {
+				return cli.WriteFields(cmd.OutOrStdout(), []cli.Field{{"node", in.Node.ID + " is a read replica"}, {"address", in.NodeURL()}, {"CA for clients", install.CAFile}})
 			}
 			tolerance, err := in.AwaitVote(ctx)
 			if err != nil {

@@ -23,11 +23,11 @@ var errNoAdminKey = errors.New("the recovery file needs a key of the group admin
 func clusterRecoveryFileCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "recovery-file --out FILE",
-		Short: "Write the recovery file again, after a change of keys or settings",
-		Long: `Write the recovery file again, after a change of keys or settings. Run it as root on a machine
-that "floeberg init" or "floeberg join" has installed. The file gets that machine's configuration
-and keys, and the admin key of this call: --key, FLOEBERG_KEY, or the one in
-/etc/floeberg/admin.env. Keep it off the machines.`,
+		Short: "Write the recovery file again, after a change of keys or of the backup store",
+		Long: `Write the recovery file again, after a change of keys or of the backup store. Run it as root on
+a machine that "floeberg init" or "floeberg join" has installed. The file gets the keys and
+settings in /etc/floeberg, the way to the backups, and the admin key of this call: --key,
+FLOEBERG_KEY, or the one in /etc/floeberg/admin.env. Keep it off the machines.`,
 		Args: cli.NoArgs,
 	}
 	cli.HideFlags(cmd, "addr", "timeout", "warehouse")

@@ -39,7 +39,7 @@ type Cluster struct {
 	Warnings []func(context.Context) []string
 }
 
-const noSnapshots = "no backups are made, so the catalog is lost if all nodes lose their disks: set --backup-store"
+const noSnapshots = "no backups are made, so the catalog is lost if all nodes lose their disks: run floeberg config set backup-store=URL"
 
 // warningsTimeout is how long a status waits for nodes that do not answer.
 const warningsTimeout = 2 * time.Second

@@ -33,6 +33,8 @@ type proposal struct {
 type answer struct {
 	ID       string                   `json:"id"`
 	Version  uint64                   `json:"version"`
+	// Unstored is true while the node runs with a copy that an installation has written.
+	Unstored bool `json:"unstored"`
 	Problem  string                   `json:"problem"`
 	Settings []management.ConfigValue `json:"settings"`
 	Refusals []string                 `json:"refusals"`
@@ -47,7 +49,7 @@ func (s *Settings) Answer(ctx context.Context, body []byte) ([]byte, error) {
 	}
 	running := s.running.Load()
 	own := running.ClusterSettings()
-	a := answer{ID: own.ID, Version: own.Version}
+	a := answer{ID: own.ID, Version: own.Version, Unstored: own.ID == "" && len(own.Values) > 0}
 	a.Problem, _ = s.problem.Load().(string)
 	if q.Check != nil {
 		var err error
@@ -85,7 +87,7 @@ func (s *Settings) Show(ctx context.Context, read ledger.Read) (*management.Conf
 	for _, r := range replies {
 		node := management.NodeConfig{
 			Node: r.Node, Responds: r.Err == nil, Version: r.Answer.Version, Problem: r.Answer.Problem, Settings: append([]management.ConfigValue{}, r.Answer.Settings...),
-			Current: r.Err == nil && r.Answer.ID == rec.GetId() && (rec == nil || rec.GetClusterId() == s.opts.ClusterID()),
+			Current: r.Err == nil && !r.Answer.Unstored && r.Answer.ID == rec.GetId() && (rec == nil || rec.GetClusterId() == s.opts.ClusterID()),
 		}
 		out.Nodes = append(out.Nodes, node)
 	}

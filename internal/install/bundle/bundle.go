@@ -30,7 +30,9 @@ type Bundle struct {
 	// Settings has the values that differ from the defaults, by WireName, without those of one machine.
 	Settings map[string]string `json:"settings"`
 	// Files has the files below Dir that Settings name, by absolute path.
-	Files   map[string][]byte `json:"files"`
+	Files map[string][]byte `json:"files"`
+	// Cluster has the WireNames of the cluster settings. A machine writes neither them nor their files into Dir.
+	Cluster []string `json:"cluster,omitempty"`
 	Members []Member          `json:"members,omitempty"`
 	// Warnings name the files and variables that the settings need and the bundle lacks. Show them to the user.
 	Warnings []string `json:"warnings,omitempty"`

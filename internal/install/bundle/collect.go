@@ -32,6 +32,13 @@ func Of(cfg *config.Config) (*Bundle, error) {
 	for _, s := range config.Settings() {
 		switch value, ok := settings[s.WireName()]; {
 		case !ok:
+		case cfg.Origin(s) == config.OriginCluster:
+			if c.Cluster = append(c.Cluster, s.WireName()); s.File {
+				file := Dir + "/cluster-" + s.Name // only a drill writes it
+				settings[s.WireName()], c.Files[file] = file, []byte(cfg.ClusterSettings().Values[s.Name])
+			}
+		case s.VotersOnly && cfg.Nonvoter:
+			delete(settings, s.WireName())
 		case s.File, s.Name == "proxy-members-file" && strings.HasPrefix(value, c.root+Dir+"/node/"):
 			settings[s.WireName()] = c.addFile(s.Name, usertext.Path(value))
 		case s.Name == "secret-key":

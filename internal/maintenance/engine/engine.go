@@ -52,7 +52,7 @@ func Parse(text string) (*Engine, error) {
 		return nil, errors.New(forms)
 	}
 	if _, given := u.User.Password(); given || strings.Contains(u.Path, ";token=") {
-		return nil, errors.New("the URL is shown to others, so it must have no secret; set --maintenance-engine-secret on the nodes")
+		return nil, errors.New("the URL is shown to others, so it must have no secret; run floeberg config set maintenance-engine-secret=@FILE")
 	}
 	e := &Engine{base: url.URL{Host: u.Host}, user: cmp.Or(u.User.Username(), defaultName), catalog: defaultName}
 	switch path := strings.Trim(u.Path, "/"); u.Scheme {

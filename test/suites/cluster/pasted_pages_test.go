@@ -93,10 +93,10 @@ func example(t *testing.T, page, language string) string {
 }
 
 // settingsFile saves the TOML block of a page, and returns its path.
-func settingsFile(t *testing.T, page string, words ...string) string {
+func settingsFile(t *testing.T, page string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "floeberg.toml")
-	if err := os.WriteFile(path, []byte(strings.NewReplacer(words...).Replace(example(t, page, "toml"))), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte(example(t, page, "toml")), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return path
@@ -106,7 +106,7 @@ func settingsFile(t *testing.T, page string, words ...string) string {
 func TestPastedPages(t *testing.T) {
 	t.Parallel()
 	const gossipKey = "ERAPDg0MCwoJCAcGBQQDAg=="
-	address := startWithOrders(t, cluster.Options{Args: []string{"--gossip-key", gossipKey}}).URL
+	address := startWithOrders(t, cluster.Options{Args: []string{"--gossip-key", gossipKey, "--secret-key", "file://" + secretKey(t)}}).URL
 	for _, p := range []pastedPage{
 		{name: "grants.md", exceptHeading: teamsHeading},
 		{
@@ -243,7 +243,7 @@ func TestSignOnPage(t *testing.T) {
 		return []byte(strings.NewReplacer("5556", strconv.Itoa(port), "http://127.0.0.1:8181", node.URL).Replace(example(t, "authentication.md", "yaml")))
 	})
 	issuer := []string{"http://127.0.0.1:5556/dex", provider.Issuer}
-	node.Args = []string{"--config", settingsFile(t, "authentication.md", issuer...)}
+	node.Args = []string{"--secret-key", "file://" + secretKey(t)}
 	if err := node.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -251,7 +251,7 @@ func TestSignOnPage(t *testing.T) {
 	c := nodes.Client()
 	must.Do(t, c, http.StatusOK, client.NamespaceRequest(c, nil, "sales"))
 	must.Do(t, c, http.StatusOK, client.CreateTableRequest(c, "sales", "orders"))
-	pastedPage{name: "authentication.md", heading: ssoHeading, words: issuer}.paste(t, node.URL)
+	pastedPage{name: "authentication.md", heading: ssoHeading, except: []string{"id.example"}, words: issuer}.paste(t, node.URL)
 
 	if page := signIn(t, node.URL); !strings.HasPrefix(page, node.URL+"/ui/") || strings.Contains(page, "sign-in") {
 		t.Errorf("the sign-in has ended at %s", page)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/internal/secret"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 	"github.com/floeberg/floeberg/test/helpers/long"
@@ -23,11 +24,12 @@ func TestKeycloak(t *testing.T) {
 	provider := keycloak.Start(t)
 	blocks := manual.Blocks(t, "authentication.md", "### Keycloak")
 	consoleClient, jobClient, settings := blocks[0].Text, blocks[1].Text, blocks[2].Text
-	file := filepath.Join(t.TempDir(), "floeberg.toml")
-	if err := os.WriteFile(file, []byte(strings.ReplaceAll(settings, "https://id.example", provider.URL)), 0o600); err != nil {
+	file := filepath.Join(t.TempDir(), "secret.key")
+	key, _ := secret.NewKey()
+	if err := os.WriteFile(file, []byte(key), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c := start(t, cluster.Options{Nodes: 1, Args: []string{"--config", file}})
+	c := start(t, cluster.Options{Nodes: 1, Args: []string{"--secret-key", "file://" + file}})
 	addTable(t, c)
 	// Under this name, the console is another site than Keycloak.
 	node := c.Nodes[0].URL
@@ -40,6 +42,7 @@ func TestKeycloak(t *testing.T) {
 		"enabled":true,"groups":["analysts"],"credentials":[{"type":"password","value":"fram"}]}`)
 	provider.JoinAsService(t, "lake", "lake-client", "analysts")
 	admin, person := newTerminal(t, "FLOEBERG_ADDR="+node, "FLOEBERG_KEY="+cluster.Key), newTerminal(t)
+	admin.run(strings.Fields(strings.ReplaceAll(settings, "https://id.example", provider.URL))[1:]...)
 	admin.run("grant", "write", "fleet", "--to", "group:analysts")
 
 	b := newBrowser(t, true)

@@ -118,7 +118,9 @@ func newLoneMachine(t *testing.T, store *s3server.Server) *loneMachine {
 	})
 	m.paste(fmt.Sprintf(`mkdir bin etc
 ln -s %s bin/floeberg
+floeberg secret keygen --out etc/secret.key
 cat >etc/environment <<EOF
+FLOEBERG_SECRET_KEY=file:///etc/floeberg/secret.key
 FLOEBERG_S3_ACCESS_KEY_ID=%s
 FLOEBERG_S3_SECRET_ACCESS_KEY=%s
 FLOEBERG_S3_ENDPOINT=%s

@@ -1,0 +1,57 @@
+package bundle
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/config"
+)
+
+// InCluster reports whether a setting's value belongs to the cluster settings, and not into a machine's files.
+func (b *Bundle) InCluster(s config.Setting) bool {
+	return s.Cluster && slices.Contains(b.Cluster, s.WireName())
+}
+
+// ClusterValues returns the cluster settings in the form of config.ClusterSettings.Values.
+func (b *Bundle) ClusterValues() map[string]string {
+	values := map[string]string{}
+	for _, s := range config.Settings() {
+		if value := b.Settings[s.WireName()]; value != "" && b.InCluster(s) {
+			if values[s.Name] = value; s.File {
+				values[s.Name] = string(b.Files[value])
+			}
+		}
+	}
+	return values
+}
+
+// Without returns a copy that lacks some of the cluster settings, and their files.
+func (b *Bundle) Without(omit func(name string) bool) *Bundle {
+	rest := *b
+	rest.Settings, rest.Files, rest.Cluster = maps.Clone(b.Settings), maps.Clone(b.Files), nil
+	for _, s := range config.Settings() {
+		switch value, set := b.Settings[s.WireName()]; {
+		case !set || !b.InCluster(s):
+		case !omit(s.Name):
+			rest.Cluster = append(rest.Cluster, s.WireName())
+		default:
+			if delete(rest.Settings, s.WireName()); s.File {
+				delete(rest.Files, value)
+			}
+		}
+	}
+	return &rest
+}
+
+// ReachesBackups reports whether a restore needs a cluster setting before it can read the others from a backup.
+func ReachesBackups(name string) bool {
+	store, _, _ := strings.Cut(name, "-")
+	return name == "backup-store" || slices.Contains([]string{"s3", "gcs", "azure"}, store) && !strings.HasPrefix(name, "s3-sts-")
+}
+
+// OnlyForChecks reports whether a recovery file has a cluster setting that a restore takes from the backup anyway. A drill
+// vends credentials, and a restore must know how often a live cluster archives.
+func OnlyForChecks(name string) bool {
+	return strings.HasPrefix(name, "s3-sts-") || name == "log-archive-interval"
+}

@@ -1,0 +1,117 @@
+package install
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/internal/base/disk"
+	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/internal/install/bundle"
+)
+
+// clusterValues returns the node's first copy of the cluster settings. A drill follows none, and has all in its files.
+func (in *Installation) clusterValues() map[string]string {
+	switch in.Kind {
+	case Drill:
+		return nil
+	case Restore:
+		return in.Bundle.Without(bundle.OnlyForChecks).ClusterValues()
+	}
+	return in.Bundle.ClusterValues()
+}
+
+// omitClusterSettings removes the cluster settings from the planned files, and returns the other settings.
+func (in *Installation) omitClusterSettings(settings map[string]string) map[string]string {
+	own := maps.Clone(settings)
+	for _, s := range config.Settings() {
+		if in.Kind != Drill && in.Bundle.InCluster(s) {
+			if delete(own, s.WireName()); s.File {
+				delete(in.files, settings[s.WireName()])
+			}
+		}
+	}
+	return own
+}
+
+// writeClusterSettings replaces the copy in the data directory, where a reset leaves that of the earlier cluster.
+func (in *Installation) writeClusterSettings() error {
+	m, staged := in.machine, config.ClusterDirectory(in.scratch)
+	if err := (config.ClusterSettings{Values: in.clusterValues()}).Save(staged); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(staged)
+	if err = errors.Join(err, os.MkdirAll(m.Root+dataDir, 0o700)); err != nil {
+		return err
+	}
+	// The service's user can put links into its directory. None may lead root out of it.
+	root, err := os.OpenRoot(m.Root + dataDir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	dir := filepath.Base(staged)
+	err = errors.Join(root.Lchown(".", m.UID, m.GID), root.Chmod(".", 0o700), root.RemoveAll(dir), root.Mkdir(dir, 0o700), root.Lchown(dir, m.UID, m.GID))
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		data, err := os.ReadFile(filepath.Join(staged, e.Name()))
+		if err != nil {
+			return err
+		}
+		f, err := root.OpenFile(filepath.Join(dir, e.Name()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		if err != nil {
+			return err
+		}
+		_, err = f.Write(data)
+		if err := errors.Join(err, f.Chown(m.UID, m.GID), f.Sync(), f.Close(), disk.SyncParent(f.Name())); err != nil {
+			return err
+		}
+	}
+	return disk.SyncParent(config.ClusterDirectory(m.Root + dataDir))
+}
+
+// describeClusterSettings returns the first cluster settings, without their secrets.
+func (in *Installation) describeClusterSettings() (text []byte) {
+	values := in.clusterValues()
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		text = fmt.Appendf(text, "%s = %s\n", name, config.DisplayValue(name, values[name]))
+	}
+	return text
+}
+
+// useRunningSettings replaces the planned configuration with the node's, which has the restored cluster settings.
+func (in *Installation) useRunningSettings() error {
+	cfg, err := in.machine.config()
+	if err != nil {
+		return err
+	}
+	if in.Config = cfg; in.Kind != Restore {
+		return nil
+	}
+	values := cfg.ClusterSettings().Values
+	overridden, err := cfg.Overridden(slices.Collect(maps.Keys(values)))
+	if err != nil {
+		return err
+	}
+	var names []string
+	for _, s := range overridden {
+		names = append(names, s.Name)
+	}
+	if names != nil {
+		in.machine.logf("warning: the recovery file has put other values for these restored cluster settings into %s, and they win: %s; "+
+			"to use the restored ones, remove them there and restart the node, before other machines join", configDir, strings.Join(names, ", "))
+	}
+	if values["proxy-cert"] == "" || slices.Contains(names, "proxy-cert") {
+		return nil
+	}
+	if checkCompanyCertificate(cfg.Proxy.Name, []byte(values["proxy-cert"]), []byte(values["proxy-key"])) != nil {
+		return fmt.Errorf("the restored certificate for clients has expired, or is not for %s; replace it: . %s && floeberg config set proxy-cert=@FILE proxy-key=@FILE", cfg.Proxy.Name, AdminFile)
+	}
+	return nil
+}
