@@ -54,7 +54,7 @@ func TestRulesCannotBeLifted(t *testing.T) {
 				}
 				ask, loads := o.ask("ann", tc.request), strings.HasPrefix(name, "load")
 				if ask.Header = nil; !loads {
-					ask.Header = http.Header{management.OutlineHeader: {"true"}}
+					ask.Header = http.Header{management.OutlineHeader: {"true"}, management.LiftRestrictionsHeader: {"true"}}
 				}
 				o.PutRules("a", &state.Rule{Column: "X", Mask: "replace-with-null"})
 				if w := ask.Of(o.h); w.Code != http.StatusForbidden && w.Code != http.StatusNotFound && !strings.Contains(w.Body.String(), "Nothing was undone") {

@@ -189,3 +189,35 @@ func TestFiltersThatLeaveNoRows(t *testing.T) {
 		}
 	}
 }
+
+func TestCoverageNamesTablesThatRevealAMaskedColumn(t *testing.T) {
+	t.Parallel()
+	m := newTeams(t)
+	for name, layout := range map[string]string{
+		"parts":  `"partition-spec":{"fields":[{"source-id":3,"name":"p","transform":"truncate[2]"}]}`,
+		"sorted": `"write-order":{"order-id":1,"fields":[{"source-id":3,"transform":"identity","direction":"asc","null-order":"nulls-first"}]}`,
+		"plain":  `"properties":{}`,
+	} {
+		m.want(200, "", "POST", namespaceAt("sales")+"/tables", json.RawMessage(`{"name":"`+name+`","schema":`+leadsSchema+`,`+layout+`}`))
+	}
+	wantNamed := func(r management.Restriction, want ...string) {
+		t.Helper()
+		if diff := cmp.Diff(want, r.Coverage.Revealing.Names); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", r.Summary, diff)
+		}
+	}
+	mask := func(column string) management.ChangeRestriction {
+		return management.ChangeRestriction{Type: "mask", Path: []string{"sales"}, Column: column}
+	}
+	filter := management.ChangeRestriction{Type: "filter", Path: []string{"sales", "plain"}, Column: "contact.email", In: []string{"a"}}
+	wantNamed(m.previewRestriction("", mask("others")).Restriction)
+	wantNamed(m.previewRestriction("", filter).Restriction)
+	wantNamed(m.previewRestriction("", mask("contact")).Restriction, "sales.parts (partitioned)", "sales.sorted (sorted)")
+	m.has(fmt.Sprint(m.restrict("", mask("email")).Warnings), "can infer")
+	wantNamed(m.restrict("", filter).Restriction, "sales.plain (filtered)")
+	for _, r := range m.restrictions("", "") {
+		if r.Type == "mask" {
+			wantNamed(r, "sales.parts (partitioned)", "sales.plain (filtered)", "sales.sorted (sorted)")
+		}
+	}
+}

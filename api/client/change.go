@@ -1,6 +1,14 @@
 package client
 
-import "context"
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+
+	"github.com/google/uuid"
+
+	"github.com/floeberg/floeberg/api/management"
+)
 
 // PostCatalog posts a change to a path in a namespace, or among the top-level namespaces if
 // that is nil.
@@ -34,7 +42,8 @@ func (c *Client) Unregister(ctx context.Context, name Name) (metadataLocation st
 	return last.MetadataLocation, err
 }
 
-// Rename renames a table or a view, or moves it to another namespace of its warehouse.
+// Rename renames a table or a view, or moves it to another namespace of its warehouse. It may lift masks and filters,
+// which management.OpPreviewRename names.
 func (c *Client) Rename(ctx context.Context, kind Kind, from, to Name) error {
 	cfg, err := c.configured(ctx)
 	if err != nil {
@@ -44,7 +53,12 @@ func (c *Client) Rename(ctx context.Context, kind Kind, from, to Name) error {
 		namespace, name := n.Split()
 		return map[string]any{"namespace": namespace, "name": name}
 	}
-	return c.Post(ctx, "/v1"+cfg.prefix+"/"+string(kind)+"s/rename", map[string]any{"source": identifier(from), "destination": identifier(to)}, nil)
+	body, err := json.Marshal(map[string]any{"source": identifier(from), "destination": identifier(to)})
+	if err != nil {
+		return err
+	}
+	header := http.Header{management.LiftRestrictionsHeader: {"true"}}
+	return c.call(ctx, &request{method: http.MethodPost, path: "/v1" + cfg.prefix + "/" + string(kind) + "s/rename", body: body, key: uuid.NewString(), header: header}, nil)
 }
 
 // Drop removes a table, a view or an empty namespace. With purge, the server also deletes the

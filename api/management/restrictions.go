@@ -49,6 +49,9 @@ type Restriction struct {
 	Nested            bool `json:"nested" doc:"The mask also covers the nested fields whose path ends in the column. It is false for masks from before release 0.6."`
 }
 
+// LiftRestrictionsHeader with the value "true" lets a rename take a table or view away from its masks and filters.
+const LiftRestrictionsHeader = "Floeberg-Lift-Restrictions"
+
 // Coverage is the effect of a restriction on the tables and views that the caller may load.
 type Coverage struct {
 	Covered    NameSample `json:"covered" doc:"They have or had the column."`
@@ -62,6 +65,7 @@ type Coverage struct {
 	MissedFields   NameSample `json:"missed_fields" doc:"The nested fields of the column's name that a mask from before release 0.6 leaves readable."`
 	StoppedViews   NameSample `json:"stopped_views" doc:"The views of the warehouse that run as their creator and whose query names a covered object or such a view. Trino denies them to other users. Only a create and its preview look for them."`
 	BypassingViews NameSample `json:"bypassing_views" doc:"The same views, if the restriction allows them."`
+	Revealing      NameSample `json:"revealing" doc:"The covered objects that are partitioned, sorted or filtered by a masked column. The cause follows each name."`
 }
 
 // NameSample counts objects and names up to ten, or up to a hundred for a create.
@@ -100,6 +104,7 @@ func (c *Coverage) Lines() (lines []CoverageLine) {
 	add("not covered (no such column)", c.Uncovered)
 	add("not covered, and run as their owner", c.OwnerViews)
 	add("unreadable for restricted users", c.Denied)
+	add("masked values can be inferred", c.Revealing)
 	add("views that stop working for readers", c.StoppedViews)
 	add("views that can reveal the data", c.BypassingViews)
 	add("keys that lose direct access", c.Keys)

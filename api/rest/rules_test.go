@@ -117,13 +117,12 @@ func TestRestrictedWriterCreatesNothingThatItCannotUse(t *testing.T) {
 	elsewhere := ask{method: "POST", path: "/v1/default/namespaces/b/tables", body: `{"name":"t","schema":` + oneColumn + `}`}
 	file := *apitest.Decode[loaded](t, elsewhere.want(t, h, 200)).MetadataLocation
 	ask{method: "POST", path: "/v1/default/namespaces/b/tables/t/unregister"}.want(t, h, 200)
-	version := `{"version-id":1,"schema-id":0,"timestamp-ms":1,"summary":{},"default-namespace":["a"],"representations":[{"type":"sql","sql":"SELECT 1","dialect":"spark"}]}`
 	creates := []ask{
 		{path: tables, body: `{"name":"u","schema":` + oneColumn + `}`},
 		{path: tables, body: `{"name":"v","stage-create":true,"schema":` + oneColumn + `}`},
 		{path: "/v1/namespaces/a/tables", body: `{"name":"w","schema":` + oneColumn + `}`},
 		{path: "/v1/default/namespaces/a/register", body: `{"name":"x","metadata-location":"` + file + `"}`},
-		{path: "/v1/default/namespaces/a/views", body: `{"name":"y","schema":` + oneColumn + `,"view-version":` + version + `,"properties":{}}`},
+		{path: "/v1/default/namespaces/a/views", body: `{"name":"y","schema":` + oneColumn + `,"view-version":` + oneVersion + `,"properties":{}}`},
 	}
 	for _, create := range creates {
 		create.method, create.as = "POST", "member"
@@ -151,4 +150,62 @@ func TestRulesSurviveAnOverwrite(t *testing.T) {
 	overwrite.want(t, h, 400)
 	s.PutRules("a", mask("y"), mask("x"))
 	overwrite.want(t, h, 200)
+}
+
+const oneVersion = `{"version-id":1,"schema-id":0,"timestamp-ms":1,"summary":{},"default-namespace":["a"],"representations":[{"type":"sql","sql":"SELECT 1","dialect":"spark"}]}`
+
+func TestRestrictedWriterAddsNoColumnThatLocksItOut(t *testing.T) {
+	t.Parallel()
+	_, h, _ := maskedSite(t)
+	named := func(column string) string { return strings.Replace(oneColumn, `"x"`, `"`+column+`"`, 1) }
+	post := func(path, body string) ask {
+		return ask{method: "POST", path: "/v1/default/" + path, as: "member", body: body}
+	}
+	post("namespaces/a/tables", `{"name":"u","schema":`+named("id")+`}`).want(t, h, 200)
+	post("namespaces/a/views", `{"name":"v","schema":`+named("id")+`,"view-version":`+oneVersion+`,"properties":{}}`).want(t, h, 200)
+	for column, status := range map[string]int{"x": 403, "y": 200} {
+		add := `"requirements":[],"updates":[{"action":"add-schema","schema":` + named(column) + `}`
+		post("namespaces/a/tables/u", `{`+add+`]}`).want(t, h, status)
+		version := strings.Replace(oneVersion, `"schema-id":0`, `"schema-id":-1`, 1)
+		post("namespaces/a/views/v", `{`+add+`,{"action":"add-view-version","view-version":`+version+`},{"action":"set-current-view-version","view-version-id":-1}]}`).want(t, h, status)
+		if status == 403 {
+			post("transactions/commit", `{"table-changes":[{"identifier":{"namespace":["a"],"name":"u"},`+add+`]}]}`).want(t, h, status)
+		}
+	}
+	for _, entry := range []string{"tables/u", "views/v"} {
+		ask{method: "DELETE", path: "/v1/default/namespaces/a/" + entry, as: "member"}.want(t, h, 204)
+	}
+}
+
+func TestRenameLiftsNoRuleUnlessAsked(t *testing.T) {
+	t.Parallel()
+	s, h, _ := maskedSite(t)
+	ask{method: "POST", path: "/v1/default/namespaces/a/views", body: `{"name":"v","schema":` + oneColumn + `,"view-version":` + oneVersion + `,"properties":{}}`}.want(t, h, 200)
+	ask{method: "POST", path: tables, body: strings.Replace(createTableBody("plain"), `"x"`, `"y"`, 1)}.want(t, h, 200)
+	rename := func(kind, from, to string) ask {
+		identifier := func(name string) string {
+			return `{"namespace":["` + strings.Replace(name, ".", `"],"name":"`, 1) + `"}`
+		}
+		return ask{method: "POST", path: "/v1/default/" + kind + "s/rename", body: `{"source":` + identifier(from) + `,"destination":` + identifier(to) + `}`}
+	}
+	for kind, from := range map[string]string{"table": "a.t", "view": "a.v"} {
+		if w := rename(kind, from, "b.t__dbt_backup").want(t, h, 400); !strings.Contains(w.Body.String(), "floeberg "+kind+" rename") {
+			t.Errorf("the refusal lacks the fix: %s", w.Body)
+		}
+	}
+	rename("table", "a.plain", "b.plain").want(t, h, 204)
+	rename("table", "a.t", "a.u").want(t, h, 204)
+	s.PutRules("b", &state.Rule{Column: "x", Mask: "replace-with-null", For: []string{"group:guests"}})
+	rename("table", "a.u", "b.t").want(t, h, 400)
+	s.PutRules("b", &state.Rule{Column: "x", Mask: "replace-with-null", For: []string{"group:team"}})
+	rename("table", "a.u", "b.t").want(t, h, 204)
+
+	onTable := state.RuleScope{Warehouse: "default", Namespace: []string{"b"}, Entry: "t"}
+	s.Log.Put(t, onTable.Key(), &state.Rules{Rules: []*state.Rule{{Column: "x", Values: []string{"1"}, For: []string{"group:team"}}}})
+	rename("table", "b.t", "b.old").want(t, h, 400)
+	rename("table", "b.t", "b.t__dbt_backup").want(t, h, 204)
+	rename("table", "b.t__dbt_backup", "b.t").want(t, h, 204)
+	lift := rename("table", "b.t", "b.old")
+	lift.header = http.Header{"Floeberg-Lift-Restrictions": {"true"}}
+	lift.want(t, h, 204)
 }

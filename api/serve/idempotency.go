@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -57,6 +58,7 @@ func (c *Call) Change() ledger.Change {
 		Principal: c.Principal.ID, PrincipalName: c.Principal.Name, Key: c.idempotencyKey,
 		ExpectedUUID: c.Request.Header.Get(ExpectedUUIDHeader), Recorded: c.awaitRecords, Permissions: permissions{c}, LateGuards: c.guards,
 	}
+	change.LiftsRules = c.Request.Header.Get(management.LiftRestrictionsHeader) == "true"
 	change.ExpectedMetadata = c.Request.Header.Get(expectedMetadataHeader)
 	if file, err := url.PathUnescape(change.ExpectedMetadata); err == nil {
 		change.ExpectedMetadata = file

@@ -46,7 +46,7 @@ func (p permissions) MayTake(claim *state.Claim) (bool, error) {
 	return len(binding) == 0, err
 }
 
-// RequireUsable looks at the restrictions that the call has ignored, because the name was free.
+// RequireUsable looks at the restrictions that the call has ignored, because the name was free or lacked their columns.
 func (p permissions) RequireUsable(path []string, view bool, columns func() ([]string, error)) error {
 	c, kind := p.c, catalog.TableObject
 	if view {
@@ -65,7 +65,7 @@ func (p permissions) RequireUsable(path []string, view bool, columns func() ([]s
 	if set, err = authz.Binding(checker{ctx: c.Request.Context(), call: c}, on, set); err != nil || len(set) == 0 {
 		return err
 	}
-	return ledger.Refuse(ledger.KindReadRestricted, "Forbidden: %s what you may read of the new %s, so you could neither change nor drop it; "+
+	return ledger.Refuse(ledger.KindReadRestricted, "Forbidden: %s what you may read of %s with these columns, so you could neither change nor drop it; "+
 		"ask an owner to exempt you with --except, or leave out that column", restrictedBy(set), on)
 }
 

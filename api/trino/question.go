@@ -43,7 +43,6 @@ const (
 	deniedUnfit      denial = "restrictions_do_not_fit"
 	deniedInvoker    denial = "invoker_view_in_definer_view"
 	deniedDefiner    denial = "definer_view_reads_restricted_table"
-	deniedMove       denial = "move_lifts_restriction"
 	deniedPast       denial = "warehouse_of_the_past"
 )
 

@@ -57,30 +57,6 @@ func TestDefinerViewIsDeniedAfterASwapToAnUnrestrictedTable(t *testing.T) {
 		"trino:root", "items", "definer_view_reads_restricted_table", "[mask of column salary on namespace sales]")
 }
 
-func TestMoveMayNotLiftARestriction(t *testing.T) {
-	t.Parallel()
-	l := newLake(t)
-	l.createTable("sales.plain", fieldsOf("name string"))
-	move := func(users, from, to string) {
-		t.Helper()
-		l.only(users, "RenameTable", on("lake/"+from), on("lake/"+to))
-	}
-	l.PutRules("sales", salaryMask(state.DefinerViews_DEFINER_VIEWS_UNSPECIFIED))
-	move("root", "sales/items", "hr/items")
-	l.PutRules("sales", salaryMask(state.DefinerViews_DEFINER_VIEWS_DENIED))
-	move("", "sales/items", "hr/items")
-	move("root", "sales/plain", "hr/plain")
-	move("eve ida root", "sales/items", "sales/items__dbt_backup")
-	l.PutRules("hr", &state.Rule{Column: "salary", Mask: "replace-with-null", For: []string{"group:guests"}})
-	move("", "sales/items", "hr/items")
-	l.PutRules("hr", salaryMask(state.DefinerViews_DEFINER_VIEWS_DENIED))
-	move("root", "sales/items", "hr/items")
-	nested := salaryMask(state.DefinerViews_DEFINER_VIEWS_DENIED)
-	nested.Nested = true
-	l.PutRules("sales", nested)
-	move("", "sales/items", "hr/items")
-}
-
 func TestCatalogOfThePastIsDenied(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)

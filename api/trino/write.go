@@ -7,7 +7,6 @@ import (
 
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
-	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // inOrder returns the first error of checks.
@@ -98,32 +97,8 @@ func rename(kind authz.Kind) rule {
 		case to.exists:
 			return deniedAmbiguous
 		}
-		return inOrder(func() error { return q.claim(authz.OpRename.Move(from, to.as(kind))) }, func() error { return q.checkRulesFollow(from, to.Resource) })
+		return q.claim(authz.OpRename.Move(from, to.as(kind)))
 	})
-}
-
-// checkRulesFollow denies a move to another namespace that lifts a mask or filter, because Trino can show no warning. A rename
-// within a namespace is exempt, because dbt replaces tables in this way.
-func (q *question) checkRulesFollow(from, to authz.Resource) error {
-	if slices.Equal(from.Namespace, to.Namespace) {
-		return nil
-	}
-	before, errBefore := authz.ClosedRulesOver(q.state, from)
-	after, _, errAfter := authz.RulesOver(q.state, to)
-	if err := cmp.Or(errBefore, errAfter); err != nil {
-		return ledger.Unreadable(err)
-	}
-	lost := slices.DeleteFunc(before, func(r authz.Rule) bool {
-		return slices.ContainsFunc(after, func(other authz.Rule) bool {
-			return strings.EqualFold(r.Column, other.Column) && r.RestrictsLike(other.Rule) && (other.Nested || !r.Nested)
-		})
-	})
-	lifted, _, err := q.user.Split(q.state, from, lost.Restrictions())
-	if err != nil || len(lifted) == 0 {
-		return err
-	}
-	q.decision.Ruling.Restrictions = lifted
-	return deniedMove
 }
 
 func (q *question) setProperties(n name) error {

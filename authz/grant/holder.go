@@ -150,8 +150,8 @@ func (g *Grants) checkNewHolder(v *state.View, by authz.Principal, h Holder) err
 	return err
 }
 
-// checkGroup returns a warning if a group has no known member, or "". Keys count, and other groups are
-// suggested, only for a principal that may list keys.
+// checkGroup returns a warning if a group has no known member, or "". Other groups are
+// suggested only to a principal that may list keys.
 func (g *Grants) checkGroup(v *state.View, by authz.Principal, name string, listsKeys bool) (string, error) {
 	users, err := people(v, by, "")
 	if err != nil {
@@ -161,15 +161,15 @@ func (g *Grants) checkGroup(v *state.View, by authz.Principal, name string, list
 	for _, user := range users {
 		known = append(known, user.GetGroups()...)
 	}
+	keys, err := identity.VisibleKeys(v, by)
+	if err != nil {
+		return "", err
+	}
+	for _, key := range keys {
+		known = append(known, key.GetGroups()...)
+	}
 	var suggestion string
 	if listsKeys {
-		keys, err := identity.VisibleKeys(v, by)
-		if err != nil {
-			return "", err
-		}
-		for _, key := range keys {
-			known = append(known, key.GetGroups()...)
-		}
 		suggestion = spelling.Suggest(name, slices.Compact(slices.Sorted(slices.Values(known))))
 	}
 	switch {

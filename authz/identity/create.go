@@ -38,9 +38,6 @@ func (k *Keys) Create(ctx context.Context, ch ledger.Change, by authz.Principal,
 		return nil, err
 	}
 	secret := k.mint()
-	if len(groups) == 0 {
-		warnings = append(warnings, "the key has no permissions yet; give it some with: floeberg grant read NAMESPACE --to key:"+plainName(q.Name, secret))
-	}
 	made := &Minted{Secret: secret}
 	_, err = k.ledger.Transact(ctx, ch.On(state.KeysChangedKey()), func(_ context.Context, p *ledger.Plan) error {
 		if err := checkGroupless(p.View, groups); err != nil {
@@ -54,7 +51,14 @@ func (k *Keys) Create(ctx context.Context, ch ledger.Change, by authz.Principal,
 		if err != nil {
 			return err
 		}
-		made.Warnings = append(taken, warnings...)
+		made.Warnings = slices.Concat(taken, warnings)
+		if len(groups) == 0 {
+			holder := plainName(q.Name, secret)
+			if len(taken) > 0 {
+				holder = rec.Id
+			}
+			made.Warnings = append(made.Warnings, "the key has no permissions yet; give it some with: floeberg grant read NAMESPACE --to key:"+holder)
+		}
 		key, err := add(p, secret, rec)
 		if err != nil {
 			return err

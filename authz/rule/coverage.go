@@ -3,6 +3,7 @@ package rule
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -29,6 +31,8 @@ type Coverage struct {
 	NestedFields, MissedFields Sample
 	// StoppedViews and BypassingViews run as their creator and read a restricted object. Only a create looks for them.
 	StoppedViews, BypassingViews Sample
+	// Revealing are partitioned, sorted or filtered by a masked column.
+	Revealing Sample
 	// Keys are the API keys that the rule restricts on an object that they may load.
 	Keys Sample
 	// Incomplete is true if some objects or keys were not checked.
@@ -81,6 +85,7 @@ type survey struct {
 // object is a table or view. Its lineage is nil if it could not be read.
 type object struct {
 	lineage     *types.Lineage
+	layout      layout
 	runsAsOwner bool
 }
 
@@ -114,6 +119,9 @@ func (s *survey) cover(ctx context.Context, r *Rule, within ...authz.Resource) *
 			c.Denied.add(fmt.Sprintf("%s (%s)", nameOf(on), cmp.Or(cause, err.Error())), s.named)
 		case covered:
 			c.Covered.add(nameOf(on), s.named)
+			if causes := s.revealingUses(r.Record, on, o); len(causes) > 0 {
+				c.Revealing.add(fmt.Sprintf("%s (%s)", nameOf(on), strings.Join(causes, " and ")), s.named)
+			}
 		default:
 			if c.Uncovered.add(nameOf(on), maxNamed); o.runsAsOwner {
 				c.OwnerViews.add(nameOf(on), s.named)
@@ -194,7 +202,9 @@ func (s *survey) load(on authz.Resource) object {
 		return o
 	}
 	if on.Kind == authz.KindTable {
-		o.lineage, _ = s.TableLineage(on)
+		if pieces, err := s.TableMetadata(on); err == nil && json.Unmarshal(slices.Concat(pieces...), &o.layout) == nil {
+			o.lineage, _ = iceberg.ReadLineage(pieces...)
+		}
 	} else if view := s.parseView(on); view != nil {
 		o.lineage, _ = view.Lineage()
 		o.runsAsOwner = runsAsOwner(view)

@@ -33,8 +33,8 @@ type Rules struct {
 	May func(authz.Action, authz.Resource) bool
 	// Loads reports whether the principal of an API key is permitted to load a table or view.
 	Loads func(authz.Principal, authz.Resource) bool
-	// TableLineage returns the schemas of a table.
-	TableLineage func(authz.Resource) (*types.Lineage, error)
+	// TableMetadata returns the pieces of a table's metadata. It may lack old snapshots.
+	TableMetadata func(authz.Resource) ([][]byte, error)
 }
 
 // Rule describes a stored mask or filter.

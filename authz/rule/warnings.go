@@ -43,6 +43,7 @@ func (s *survey) creationWarnings(ctx context.Context, r *Rule) ([]string, error
 	c := r.Coverage
 	warnIf(c.Covered.Count+c.Denied.Count+c.MissedFields.Count == 0 && !c.Incomplete, "no table or view here that you may see has the column %q; check its spelling", r.Record.Column)
 	warnIf(c.Denied.Count > 0, "restricted users can't read the tables and views that the %s does not fit", r.Type)
+	warnIf(c.Revealing.Count > 0, "readers can infer a masked column that partitions, sorts or filters a table, from the order of rows or the filter's values: use another column for that")
 	warnIf(!s.Grants.SharedTrino, "there is no shared Trino through which restricted users could read (--trino-access-control is off), "+
 		"and PyIceberg and Spark are refused: set one up with floeberg trino config")
 	warnIf(c.MissedFields.Count > 0, "%s", missedFieldsWarning(v, r))

@@ -59,3 +59,15 @@ func TestMasksAndFiltersAtATerminal(t *testing.T) {
 	}
 	n.run(t, exitFailed, "filter", "create", "sales", "--column", "region", "--in", "EU, UK")
 }
+
+func TestAdviceForAKeyWithATakenNameWorks(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	n.run(t, exitDone, "namespace", "create", "sales")
+	for range 2 {
+		_, stderr := n.run(t, exitDone, "key", "create", "job")
+		_, advice, _ := strings.Cut(stderr, "floeberg grant read NAMESPACE ")
+		advice, _, _ = strings.Cut(advice, "\n")
+		n.run(t, exitDone, strings.Fields("grant read sales "+advice)...)
+	}
+}

@@ -131,6 +131,8 @@ func TestMisspelledHoldersWithSingleSignOn(t *testing.T) {
 	owner.must(t, 200, "GET", namespaces+"/a", "")
 	s.awaitUser(t, "adam@example.com")
 	wantTexts(t, owner.must(t, 200, "POST", defaultGrants, grantBody("read", "a", "group:analysts")), `"warnings":[]`)
+	s.must(t, 200, "POST", keysPath, `{"name":"job","groups":["eu"]}`)
+	wantTexts(t, owner.must(t, 200, "POST", defaultGrants, grantBody("read", "a", "group:eu")), `"warnings":[]`)
 	wantTexts(t, s.must(t, 200, "POST", defaultGrants, grantBody("read", "a", "group:analyst")), "nobody has signed in", "analysts")
 	wantTexts(t, s.must(t, 200, "POST", defaultGrants, grantBody("read", "a", "user:trino:kim")), "matches nobody, because --trino-issuer", "write user:kim instead")
 	wantTexts(t, owner.must(t, 200, "POST", "/management/v1/warehouses/default/restrictions",

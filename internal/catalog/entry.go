@@ -222,7 +222,10 @@ func (k *kind[R]) rename(ctx context.Context, c *core, ch ledger.Change, warehou
 		o := e.asObject(from)
 		p.vacate(o)
 		p.OnApplied(func(res ledger.Result) { c.cache.Carry(e.record.GetId(), e.revision, res.Revision) })
-		return p.rename(o, to)
+		if err := p.rename(o, to); err != nil || ch.LiftsRules {
+			return err
+		}
+		return p.checkRulesFollow(o, to)
 	})
 	return res.Index, WithoutConflict(from, err)
 }

@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/newest"
@@ -76,10 +77,10 @@ func (p *plan) rulesOver(id Identifier) ([]*state.Rule, error) {
 	return rules, nil
 }
 
-// requireUsable refuses a new table or view that a mask or filter would keep its creator from filling and dropping.
-func (p *plan) requireUsable(id Identifier, kind ObjectKind, created hasLineage) error {
+// requireUsable refuses new columns with which a mask or filter would keep their writer from filling and dropping a table or view.
+func (p *plan) requireUsable(id Identifier, kind ObjectKind, next hasLineage) error {
 	return p.may.RequireUsable(id.Path(), kind == ViewObject, func() ([]string, error) {
-		l, err := created.Lineage()
+		l, err := next.Lineage()
 		if err != nil {
 			return nil, metadata.Refusal(err)
 		}
@@ -124,6 +125,38 @@ func (p *plan) checkRulesStay(id Identifier, base, next hasLineage) error {
 				return ledger.Refuse(ledger.KindInvalid, "Column %q of %s has a mask or filter by its old name %q, and this change would remove the last schema with that name. "+
 					"First create the same mask or filter for column %[1]q", name, id, column)
 			}
+		}
+	}
+	return nil
+}
+
+// checkRulesFollow refuses a rename that lifts a mask or filter, because engines show no warnings. It lets dbt swap tables.
+// Trino would hide the message of a 403.
+func (p *plan) checkRulesFollow(o *object, to Identifier) error {
+	from := o.path.Identifier()
+	if slices.Equal(from.Namespace, to.Namespace) && (strings.HasSuffix(to.Name, DbtBackupSuffix) || strings.HasSuffix(to.Name, "__dbt_tmp")) {
+		return nil
+	}
+	before, err := p.rulesOver(from)
+	if len(before) == 0 {
+		return err
+	}
+	after, err := p.rulesOver(to)
+	if err != nil {
+		return err
+	}
+	l, err := o.lineage(p.View)
+	if err != nil {
+		return metadata.Refusal(err)
+	}
+	for _, rule := range before {
+		column, fields := rule.GetColumn(), len(fieldsOf(rule, l))
+		follows := func(other *state.Rule) bool {
+			return types.FoldName(other.GetColumn()) == types.FoldName(column) && rule.RestrictsLike(other) && len(fieldsOf(other, l)) >= fields
+		}
+		if (fields > 0 || l.Had(column)) && !slices.ContainsFunc(after, follows) {
+			return ledger.Refuse(ledger.KindInvalid, "Column %q of %s has a mask or filter that does not apply to the name %s. "+
+				"First create the same one on the new name's namespace, or lift it with floeberg %s rename", column, from, to, o.kind)
 		}
 	}
 	return nil

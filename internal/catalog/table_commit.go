@@ -92,6 +92,11 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 			return nil, err
 		}
 	}
+	if slices.ContainsFunc(ups, func(u iceberg.Update) bool { return u.Action() == "add-schema" }) {
+		if err := p.requireUsable(req.Identifier, TableObject, t); err != nil {
+			return nil, err
+		}
+	}
 	rec := nextRecord(e, t)
 	if err := p.foldersOf(req.Identifier, rec).Change(base.Paths(), t); err != nil {
 		return nil, err

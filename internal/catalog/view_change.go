@@ -144,6 +144,9 @@ func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse s
 		if err := p.checkViewRulesStay(req.Identifier, base, view); err != nil {
 			return nil, err
 		}
+		if err := p.requireUsable(req.Identifier, ViewObject, view); err != nil {
+			return nil, err
+		}
 		if cost := iceberg.BodyCost(view.Document()); cost > baseCost {
 			if err := metadata.CheckMemory(ctx, "The view's metadata would be too large; keep fewer versions (version.history.num-entries)", cost); err != nil {
 				return nil, err

@@ -30,6 +30,8 @@ type Change struct {
 	ExpectedUUID string
 	// ExpectedMetadata is the metadata file that a table must have to be unregistered or overwritten. Optional.
 	ExpectedMetadata string `json:",omitempty"`
+	// LiftsRules lets a rename take a table or view away from its masks and filters.
+	LiftsRules bool
 	// Fingerprint is the hash of method, path and body that the key is bound to.
 	Fingerprint []byte
 	// Recorded waits until the audit log has the records without which nothing may be

@@ -84,6 +84,14 @@ func (m *grantsModel) restricting(holders []string, name string) []heldRestricti
 	})
 }
 
+// lifts reports whether a rename takes a table or view away from a restriction. Equal restrictions have the same id.
+func (m *grantsModel) lifts(from, to string) bool {
+	return slices.ContainsFunc(m.restrictions, func(r heldRestriction) bool {
+		follows := func(other heldRestriction) bool { return other.id == r.id && isWithin(to, other.name) }
+		return r.column != "absent" && isWithin(from, r.name) && !slices.ContainsFunc(m.restrictions, follows)
+	})
+}
+
 // finds reports whether a principal may list the warehouse or a namespace.
 func (m *grantsModel) finds(holders []string, place string) bool {
 	onTheWay := slices.ContainsFunc(m.grants, func(g heldGrant) bool { return slices.Contains(holders, g.holder) && isWithin(g.name, place) })

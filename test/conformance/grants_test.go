@@ -289,7 +289,14 @@ func (r *grantsRun) rename(p grantee, from, to string) {
 	if earlier, _ := splitName(from); earlier != parent && r.may(p, mayOwn, to) {
 		allowed = allowed && r.may(p, mayOwn, from)
 	}
-	if r.change(p, allowed, "rename", "POST", "/v1/default/"+kind+"/rename", client.Object{"source": identifier(from), "destination": identifier(to)}) {
+	path, body := "/v1/default/"+kind+"/rename", client.Object{"source": identifier(from), "destination": identifier(to)}
+	if allowed && r.model.lifts(from, to) {
+		c := r.cluster.At(r.random.IntN(len(r.cluster.Nodes))).With(func(o *client.Options) { o.Token = p.key })
+		if res, err := c.Do(r.t.Context(), client.Request{Method: "POST", Path: path, Body: body}); err != nil || res.Status != http.StatusBadRequest {
+			r.fatalf("%s: renaming %s to %s lifts a restriction, but got %v %s", p.name, from, to, err, res)
+		}
+		r.counts["lifting rename"]++
+	} else if r.change(p, allowed, "rename", "POST", path, body) {
 		delete(r.model.entries, from)
 		r.model.entries[to] = kind
 	}

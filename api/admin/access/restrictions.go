@@ -14,8 +14,6 @@ import (
 	"github.com/floeberg/floeberg/authz/rule"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/iceberg"
-	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/ops/audit"
 )
@@ -26,12 +24,12 @@ func (a *API) rules(ctx context.Context, c *serve.Call) *rule.Rules {
 		Grants: a.Grants, By: c.Principal,
 		May:   func(action authz.Action, on authz.Resource) bool { return c.May(ctx, action, on) },
 		Loads: func(p authz.Principal, on authz.Resource) bool { return c.OtherMay(ctx, p, on.Kind.LoadAction(), on) },
-		TableLineage: func(on authz.Resource) (*types.Lineage, error) {
+		TableMetadata: func(on authz.Resource) ([][]byte, error) {
 			t, err := a.Catalog.LoadTable(ctx, on.Warehouse, catalog.Identifier{Namespace: on.Namespace, Name: on.Name}, catalog.LoadOptions{Read: localState, RefsOnly: true})
 			if err != nil {
 				return nil, err
 			}
-			return iceberg.ReadLineage(t.Metadata...)
+			return t.Metadata, nil
 		},
 	}
 }
@@ -178,7 +176,7 @@ func shownRestriction(r *rule.Rule) management.Restriction {
 			Covered: management.NameSample(c.Covered), Uncovered: management.NameSample(c.Uncovered), Denied: management.NameSample(c.Denied), OwnerViews: management.NameSample(c.OwnerViews),
 			NestedFields: management.NameSample(c.NestedFields), MissedFields: management.NameSample(c.MissedFields),
 			StoppedViews: management.NameSample(c.StoppedViews), BypassingViews: management.NameSample(c.BypassingViews),
-			Keys: management.NameSample(c.Keys), Incomplete: c.Incomplete,
+			Revealing: management.NameSample(c.Revealing), Keys: management.NameSample(c.Keys), Incomplete: c.Incomplete,
 		}
 	}
 	return out

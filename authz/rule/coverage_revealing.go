@@ -1,0 +1,73 @@
+package rule
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// layout is the part of a table's metadata that orders its rows. Old specs and orders count, because their files may remain.
+type layout struct {
+	Specs  []transforms `json:"partition-specs"`
+	Orders []transforms `json:"sort-orders"`
+}
+
+// transforms is a partition spec or a sort order.
+type transforms struct {
+	Fields []struct {
+		Source    int    `json:"source-id"`
+		Sources   []int  `json:"source-ids"`
+		Transform string `json:"transform"`
+	} `json:"fields"`
+}
+
+func sourcesOf(all []transforms) (ids []int) {
+	for _, one := range all {
+		for _, f := range one.Fields {
+			if f.Transform != "void" {
+				ids = append(append(ids, f.Source), f.Sources...)
+			}
+		}
+	}
+	return ids
+}
+
+// revealingUses returns the uses of a masked column that let readers infer its values. The rule is the mask, or such a filter.
+func (s *survey) revealingUses(r *state.Rule, on authz.Resource, o object) (uses []string) {
+	l := o.lineage
+	hides := func(mask *state.Rule, fields []int) bool {
+		masked := l.IDs(mask.Column)
+		if mask.Nested {
+			masked = l.IDsAnywhere(mask.Column)
+		}
+		return slices.ContainsFunc(fields, func(field int) bool {
+			return slices.ContainsFunc(masked, func(outer int) bool {
+				_, within := l.Within(field, outer)
+				return within || field == outer
+			})
+		})
+	}
+	if typeOf(r) == Mask && hides(r, sourcesOf(o.layout.Specs)) {
+		uses = append(uses, "partitioned")
+	}
+	if typeOf(r) == Mask && hides(r, sourcesOf(o.layout.Orders)) {
+		uses = append(uses, "sorted")
+	}
+	others, err := s.view.RulesOver(on.RuleScope())
+	if err != nil {
+		s.err = cmp.Or(s.err, ledger.Unreadable(err))
+	}
+	if slices.ContainsFunc(others, func(other *state.Rule) bool {
+		mask, filter := r, other
+		if typeOf(r) == Filter {
+			mask, filter = other, r
+		}
+		return typeOf(other) != typeOf(r) && hides(mask, l.IDs(filter.Column))
+	}) {
+		uses = append(uses, "filtered")
+	}
+	return uses
+}
