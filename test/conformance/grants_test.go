@@ -172,7 +172,7 @@ func (r *grantsRun) create(p grantee, name, kind string) {
 			"representations": []client.Object{{"type": "sql", "sql": "select 1", "dialect": "spark"}},
 		}
 	}
-	if r.change(p, r.may(p, mayWrite, parent), "create", "POST", pathOfNamespace(parent)+"/"+kind, body) {
+	if r.change(p, r.may(p, mayWrite, parent) && r.operates(p, name), "create", "POST", pathOfNamespace(parent)+"/"+kind, body) {
 		r.model.entries[name] = kind
 		if kind == "tables" {
 			r.addRows(name)

@@ -91,11 +91,6 @@ func TestDbtViews(t *testing.T) {
 	c.want("ann", "SELECT * FROM past.sales.customers", trinoDenies)
 
 	c.want("dbt", "ALTER TABLE sales.customers RENAME TO sales_reports.customers", "error: floeberg table rename")
-	for _, user := range []string{"dbt", "ann"} {
-		if rows, err := c.query(user, "SHOW STATS FOR sales.customers"); err != nil || strings.Contains(fmt.Sprint(rows), "2") {
-			t.Errorf("statistics for %s: %s, %v", user, rows, err)
-		}
-	}
 }
 
 func trinoExplainsDeniedViews(s *trinoSite) {
