@@ -173,7 +173,7 @@ func awaitSettings(ctx context.Context, c *client.Client, version uint64) ([]str
 				waitsFor += strings.TrimSuffix(" node "+n.Node+" has version "+strconv.FormatUint(n.Version, 10)+": "+n.Problem, ": ") + ";"
 			}
 		}
-		if waitsFor != "" {
+		if waitsFor != "" || state.Version < version { // a stale read can be behind
 			continue
 		}
 		if i := slices.IndexFunc(history.Versions, func(v management.ConfigVersion) bool { return v.TakesBack == version && version > 0 }); i >= 0 {
