@@ -217,7 +217,7 @@ func (in *Installation) Finish(ctx context.Context) error {
 		if _, err := in.machine.Proxy.Update(ctx, in.Config); err != nil {
 			return err
 		}
-		if err := in.machine.Proxy.Enable(ctx, cfg); err != nil {
+		if err := in.machine.Proxy.Enable(ctx, in.Config); err != nil {
 			return err
 		}
 		if err := in.awaitProxy(ctx); err != nil {
