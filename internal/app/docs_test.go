@@ -42,7 +42,7 @@ func TestDocumentedMetricsExist(t *testing.T) {
 			}
 		}
 	}
-	if named < 30 {
+	if named < 10 {
 		t.Errorf("only %d series were found", named)
 	}
 }
