@@ -84,15 +84,16 @@ func TestInstallChangesSettings(t *testing.T) {
 
 	// node3 applies a change last.
 	s.poll("node3 to lead", func() error { _, err := s.try("floeberg cluster transfer node3"); return err })
-	ended := make(chan error)
+	leader, ended := s.machines[2], make(chan error)
 	go func() { _, err := s.try("floeberg config set token-lifetime=3h --timeout 20s"); ended <- err }()
 	await.True(t, "node1 to have the change", func() bool { return strings.Contains(s.copyOf(0), `"3h"`) })
-	s.machines[2].PowerOff()
+	s.lose(2)
 	t.Logf("the change whose leader was killed has ended with: %v", <-ended)
 	s.awaitHolder(2)
 	s.awaitLeader()
 	s.writeRow("the leader was killed")
-	s.machines[2].PowerOn()
+	leader.PowerOn()
+	s.machines[2] = leader
 	s.awaitSetting(`"token-lifetime":"3h"`)
 
 	s.awaitArchive()
