@@ -104,7 +104,7 @@ func (in *Installation) awaitNode(ctx context.Context) error {
 		}
 		if err != nil && in.Kind == Join && in.Step < started && time.Now().After(nextCheck) {
 			if taken, nextCheck = in.checkTaken(ctx), time.Now().Add(takenInterval); taken != nil {
-				return nil
+				return nil //nolint:nilerr // it ends the poll, and taken is returned below
 			}
 		}
 		return err

@@ -62,7 +62,7 @@ type installation struct {
 	t        *testing.T
 	dir, deb string
 	network  *network.Network
-	store *minioserver.Server
+	store    *minioserver.Server
 	// machines has the machines that are not lost, by host.
 	machines map[int]*machine.Machine
 	// key is the one that the page creates for a client. It is no admin key.

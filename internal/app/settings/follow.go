@@ -210,7 +210,7 @@ func (f *follower) apply(ctx context.Context, rec *state.SettingsVersion) error 
 func (f *follower) takeBack(ctx context.Context, rec *state.SettingsVersion, reason error) error {
 	fresh := time.Duration(f.opts.Ledger.NowMs()-rec.GetCreatedMs())*time.Millisecond < 10*maxTurnWait
 	if !fresh || ctx.Err() != nil || !slices.Contains(rec.GetCheckedBy(), f.opts.Config.NodeID) {
-		return nil
+		return ctx.Err()
 	}
 	last, err := f.versions(ctx, ledger.Read{}, 2)
 	if err != nil {

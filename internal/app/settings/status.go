@@ -31,10 +31,10 @@ type proposal struct {
 }
 
 type answer struct {
-	ID       string                   `json:"id"`
-	Version  uint64                   `json:"version"`
+	ID      string `json:"id"`
+	Version uint64 `json:"version"`
 	// Unstored is true while the node runs with a copy that an installation has written.
-	Unstored bool `json:"unstored"`
+	Unstored bool                     `json:"unstored"`
 	Problem  string                   `json:"problem"`
 	Settings []management.ConfigValue `json:"settings"`
 	Refusals []string                 `json:"refusals"`

@@ -33,7 +33,7 @@ type Bundle struct {
 	Files map[string][]byte `json:"files"`
 	// Cluster has the WireNames of the cluster settings. A machine writes neither them nor their files into Dir.
 	Cluster []string `json:"cluster,omitempty"`
-	Members []Member          `json:"members,omitempty"`
+	Members []Member `json:"members,omitempty"`
 	// Warnings name the files and variables that the settings need and the bundle lacks. Show them to the user.
 	Warnings []string `json:"warnings,omitempty"`
 	// AdminKey is set only in a recovery file.
