@@ -172,21 +172,63 @@ func TestPolicyForAWSIsLatin1(t *testing.T) {
 	}
 }
 
-// A store that refuses patterns of actions gets a policy with AWS's names only.
+// A store that refuses patterns of actions gets a policy with AWS's names only, and then gets that first.
 func TestStoreWithoutPatternsOfActions(t *testing.T) {
-	f := &fakeSTS{}
-	f.answer = func(n int) (int, string) {
-		if strings.Contains(f.asked[n-1].Get("Policy"), `"s3:*`) {
-			return http.StatusBadRequest, `<Error><Code>MalformedPolicyDocument</Code><Message>invalid action</Message></Error>`
+	for code, first := range map[string]int{"MalformedPolicyDocument": 2, "InvalidRequest": 2, "InternalError": 3} {
+		f, refusesPatterns := &fakeSTS{}, true
+		f.answer = func(n int) (int, string) {
+			if strings.Contains(f.asked[n-1].Get("Policy"), `"s3:*`) == refusesPatterns {
+				return http.StatusBadRequest, `<Error><Code>` + code + `</Code><Message>invalid action</Message></Error>`
+			}
+			return http.StatusOK, stsAnswer(time.Now().Add(time.Hour))
 		}
-		return http.StatusOK, stsAnswer(time.Now().Add(time.Hour))
+		issuer := openIssuer(t, f, storage.S3Config{Endpoint: "https://s3.example", STS: storage.STSConfig{Role: "r"}})
+		issue := func(write bool, requests int) {
+			t.Helper()
+			f.asked = nil
+			if _, err := issuer.Issue(t.Context(), storage.Grant{Locations: []string{"s3://lake/t"}, Write: write}); err != nil || len(f.asked) != requests {
+				t.Fatalf("%s: got %v after %d requests, want %d", code, err, len(f.asked), requests)
+			}
+		}
+		issue(true, first)
+		issue(false, 1)
+		issue(true, 1)
+		if policy := f.asked[0].Get("Policy"); !strings.Contains(policy, "s3:AbortMultipartUpload") || !strings.Contains(policy, "lake/t/*") {
+			t.Errorf("the second policy is %s", policy)
+		}
+		refusesPatterns = false
+		issue(true, first)
+		issue(true, 1)
 	}
-	issuer := openIssuer(t, f, storage.S3Config{Endpoint: "https://s3.example", STS: storage.STSConfig{Role: "r"}})
-	if _, err := issuer.Issue(t.Context(), storage.Grant{Locations: []string{"s3://lake/t"}, Write: true}); err != nil || len(f.asked) != 2 {
-		t.Fatalf("got %v after %d requests", err, len(f.asked))
-	}
-	if policy := f.asked[1].Get("Policy"); !strings.Contains(policy, "s3:AbortMultipartUpload") || !strings.Contains(policy, "lake/t/*") {
-		t.Errorf("the second policy is %s", policy)
+}
+
+func TestResponsesOfOtherStores(t *testing.T) {
+	const namespace = ` xmlns="https://sts.amazonaws.com/doc/2011-06-15/"`
+	usual := stsAnswer(time.Now().Add(time.Hour))
+	for name, tc := range map[string]struct {
+		status     int
+		body, says string
+	}{
+		"no namespace":      {http.StatusOK, strings.Replace(usual, namespace, "", 1), ""},
+		"prefixes":          {http.StatusOK, strings.NewReplacer(namespace, ` xmlns:ns2="none"`, "</", "</ns2:", "<", "<ns2:").Replace(usual), ""},
+		"a web page":        {http.StatusOK, "<html><br></html>", "responded with 200, but"},
+		"no token":          {http.StatusOK, strings.ReplaceAll(usual, "SessionToken", "Token"), "responded with 200, but"},
+		"an odd expiration": {http.StatusOK, strings.Replace(usual, "<Expiration>", "<Expiration>at ", 1), "responded with 200, but"},
+		"a refusal":         {http.StatusForbidden, "<ErrorResponse><Error><Code>AccessDenied</Code></Error></ErrorResponse>", "must allow sts:AssumeRole"},
+	} {
+		f := &fakeSTS{answer: func(int) (int, string) { return tc.status, tc.body }}
+		issuer := openIssuer(t, f, storage.S3Config{Endpoint: "https://s3.example", STS: storage.STSConfig{Role: "r"}})
+		issued, err := issuer.Issue(t.Context(), storage.Grant{Locations: []string{"s3://lake/t"}})
+		switch {
+		case tc.status == http.StatusOK && len(f.asked) != 1:
+			t.Errorf("%s: %d requests", name, len(f.asked))
+		case tc.says == "":
+			if err != nil || issued.Settings["s3.session-token"] != temporaryToken {
+				t.Errorf("%s: %v", name, err)
+			}
+		case !errors.Is(err, storage.ErrDenied) || !strings.Contains(err.Error(), tc.says) || strings.Contains(err.Error(), temporarySecret):
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }
 

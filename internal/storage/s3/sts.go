@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -34,7 +33,13 @@ type stsIssuer struct {
 	runner    *storage.Runner
 	observe   func(string, time.Duration, error)
 	lifetime  atomic.Int64 // of the last credentials
+	// plainSince has the time at which the store took only the plain policy, for readers and for writers.
+	plainSince struct{ read, write atomic.Int64 }
 }
+
+// plainFor is how long the plain policy comes first after that. It ends, because SeaweedFS takes that policy too, but
+// can't upload in parts with it.
+const plainFor = 10 * time.Minute
 
 func newSTSIssuer(cfg storage.Config) (*stsIssuer, error) {
 	host, secure, err := parseEndpoint(cfg.S3.Endpoint)
@@ -84,25 +89,35 @@ func (s *stsIssuer) Issue(ctx context.Context, g storage.Grant) (storage.Issued,
 		return storage.Issued{}, &storage.Failure{Kind: storage.ErrDenied, Cause: &storage.UnfitLocationError{Location: g.Locations[i], Reason: "credentials can't be limited to a location with a *, ? or ${, " +
 			"which some stores take for wildcards: move the table, or let clients sign their requests (remote-signing)"}}
 	}
-	policy, err := sessionPolicy(s.partition, s.ofAWS, g, nil)
+	plain, err := sessionPolicy(s.partition, s.ofAWS, g, nil)
 	if err != nil {
 		return storage.Issued{}, err
 	}
-	policies := []string{policy}
-	if !s.ofAWS {
-		// The plain policy remains for stores that refuse these actions, and if they make the policy too long.
-		if extended, err := sessionPolicy(s.partition, s.ofAWS, g, seaweedActions(g)); err == nil {
-			policies = []string{extended, policy}
+	policies, plainSince := []string{plain}, &s.plainSince.read
+	if g.Write {
+		plainSince = &s.plainSince.write
+	}
+	// The plain policy remains for stores that refuse these actions, and if they make the policy too long.
+	if extended, err := sessionPolicy(s.partition, s.ofAWS, g, seaweedActions(g)); err == nil && !s.ofAWS {
+		if policies = []string{extended, plain}; time.Since(time.Unix(plainSince.Load(), 0)) < plainFor {
+			slices.Reverse(policies)
 		}
 	}
-	var value credentials.Value
+	var value temporaryKeys
 	wait := trace.Begin(ctx, trace.ObjectStore, "issue")
-	err = s.runner.Retry(ctx, func(int) (err error) {
-		for _, policy := range policies {
-			value, err = storage.Run(ctx, s.runner, 0, func(ctx context.Context, _ *storage.Budget) (credentials.Value, error) {
+	err = s.runner.Retry(ctx, func(attempt int) (err error) {
+		for i, policy := range policies {
+			value, err = storage.Run(ctx, s.runner, 0, func(ctx context.Context, _ *storage.Budget) (temporaryKeys, error) {
 				return s.assumeRole(ctx, policy, g.Session)
 			})
-			if !errors.Is(err, storage.ErrDenied) || storage.Retryable(err) {
+			switch {
+			case err != nil || i == 0:
+			case policy == plain:
+				plainSince.Store(time.Now().Unix())
+			default:
+				plainSince.Store(0)
+			}
+			if !mayRefusePolicy(err, attempt) {
 				break
 			}
 		}
@@ -122,35 +137,13 @@ func (s *stsIssuer) Issue(ctx context.Context, g storage.Grant) (storage.Issued,
 	return issued, nil
 }
 
-func (s *stsIssuer) assumeRole(ctx context.Context, policy, session string) (credentials.Value, error) {
-	own, err := s.own.GetWithContext(&credentials.CredContext{Client: s.client, Context: ctx})
-	if err != nil {
-		return credentials.Value{}, storage.ClassifyTransport(err)
+// mayRefusePolicy reports whether another policy may succeed after an error. Early RustFS responds with InternalError
+// to a policy that it can't parse.
+func mayRefusePolicy(err error, attempt int) bool {
+	if errors.Is(err, errInternal) {
+		return attempt > 1
 	}
-	role := credentials.STSAssumeRole{Client: s.client, STSEndpoint: s.endpoint.String(), Options: credentials.STSAssumeRoleOptions{
-		AccessKey: own.AccessKeyID, SecretKey: own.SecretAccessKey, SessionToken: own.SessionToken,
-		Location: s.region, Policy: policy,
-		RoleARN: s.cfg.Role, ExternalID: s.cfg.ExternalID, RoleSessionName: sessionName(session),
-	}}
-	value, err := role.RetrieveWithCredContext(&credentials.CredContext{Context: ctx})
-	switch {
-	case err != nil:
-		return value, classifySTS(err)
-	case value.AccessKeyID == "" || value.SessionToken == "" || value.Expiration.IsZero():
-		return value, &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("%w; its response has no credentials: check the STS endpoint", storage.ErrNoSTS)}
-	}
-	return value, nil
-}
-
-// sessionName returns a name that AWS accepts for a session.
-func sessionName(session string) string {
-	name := strings.Map(func(r rune) rune {
-		if 'a' <= r|0x20 && r|0x20 <= 'z' || '0' <= r && r <= '9' || strings.ContainsRune("_=,.@-", r) {
-			return r
-		}
-		return '-'
-	}, "floeberg-"+session)
-	return name[:min(len(name), 64)]
+	return errors.Is(err, storage.ErrDenied) && !storage.Retryable(err) && !errors.Is(err, errUnreadable)
 }
 
 // s3Issued returns credentials with the names that Iceberg clients have for them.
@@ -160,43 +153,4 @@ func s3Issued(id, secret, token string) storage.Issued {
 		settings["s3.session-token"] = token
 	}
 	return storage.Issued{ID: id, Settings: settings}
-}
-
-// classifySTS gives an error of the Security Token Service its class, and says what to do about it.
-func classifySTS(err error) error {
-	var answer credentials.ErrorResponse
-	var unanswered *url.Error
-	switch {
-	case errors.As(err, &unanswered):
-		return storage.ClassifyTransport(cmp.Or(explainTLS(err), fmt.Errorf("%w; check the STS endpoint and the way to it", err)))
-	case !errors.As(err, &answer):
-		return &storage.Failure{Kind: storage.ErrUnavailable, Cause: fmt.Errorf("%w: check the STS endpoint", storage.ErrNoSTS), Retry: true}
-	}
-	code, message := answer.STSError.Code, answer.STSError.Message
-	said := strings.TrimSuffix(storage.DescribeResponse(0, code, message), ".")
-	refused := func(remedy string) error {
-		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("it responded with %s; %s", said, remedy)}
-	}
-	switch code {
-	case "AccessDenied", "AccessDeniedException":
-		return refused("the role's trust policy, and the permissions of the catalog's credentials, must allow sts:AssumeRole (--s3-sts-role), " +
-			"and with EKS Pod Identity also sts:TagSession")
-	case "RequestTimeTooSkewed", "RequestExpired":
-		return refused("synchronize the clock of this node")
-	case "SignatureDoesNotMatch", "InvalidClientTokenId", "InvalidAccessKeyId":
-		if strings.Contains(message, "xpired") || strings.Contains(message, "not yet current") {
-			return refused("synchronize the clock of this node")
-		}
-		return refused("correct the catalog's access key id and secret access key")
-	case "PackedPolicyTooLarge", "PackedPolicyTooLargeException":
-		return refused("shorten the location of the table, or let clients sign their requests (remote-signing)")
-	case "MethodNotAllowed", "NotImplemented", "InvalidAction", "InvalidRequest", "AuthorizationHeaderMalformed", "InvalidBucketName", "NoSuchBucket":
-		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("it responded with %s; %w: correct the STS endpoint, or let clients sign their requests (remote-signing)", said, storage.ErrNoSTS)}
-	case "ExpiredToken", "ExpiredTokenException":
-		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("%w: %s", storage.ErrExpired, storage.DescribeResponse(0, code, message)), Retry: true}
-	case "Throttling", "ThrottlingException", "RequestThrottled", "RequestLimitExceeded", "SlowDown",
-		"InternalFailure", "InternalError", "ServiceUnavailable", "STSNotInitialized", "XMinioServerNotInitialized":
-		return &storage.Failure{Kind: storage.ErrUnavailable, Cause: fmt.Errorf("it responded with %s", storage.DescribeResponse(0, code, message)), Retry: true}
-	}
-	return refused("check the STS settings")
 }
