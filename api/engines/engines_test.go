@@ -75,6 +75,8 @@ func TestSettingsFitTheStore(t *testing.T) {
 		want(t, printed(t, id, store("s3")), "set AWS_REGION")
 	}
 	want(t, printed(t, "trino"), "s3.endpoint=http://store.test:9000\ns3.region=north\ns3.path-style-access=true\n", "vended-credentials-enabled=true", "!AWS_REGION")
+	want(t, printed(t, "pyiceberg"), "!CHECKSUM")
+	want(t, printed(t, "pyiceberg", setting("s3.chunked-encoding-enabled", "false")), "import os", `["AWS_REQUEST_CHECKSUM_CALCULATION"] = "when_required"`)
 	want(t, printed(t, "trino", setting("s3.path-style-access", "false")), "!path-style")
 	want(t, printed(t, "trino", setting("s3.endpoint", "")), "leaves the store's address", "!s3.endpoint")
 	want(t, printed(t, "trino", store("gs")), "fs.native-gcs.enabled=true", "version 481", "!s3")

@@ -37,6 +37,9 @@ AuthManagerFactory.register("floeberg-login", FloebergLogin)
 // followsLogin reports whether the text gets its token from floeberg login.
 func (d *draft) followsLogin() bool { return d.NeedsKey && d.Key == "" && d.TokenCommand != nil }
 
+// noTrailers reports whether the warehouse turns checksum trailers off. Only Java clients read that setting.
+func (d *draft) noTrailers() bool { return d.Settings[s3Chunks] == "false" }
+
 func pyiceberg(d *draft) {
 	quote := strconv.QuoteToASCII // Python has all escapes of Go.
 	signing, extras := d.way == management.DelegateSigning, "pyarrow,pyiceberg-core"
@@ -50,6 +53,10 @@ func pyiceberg(d *draft) {
 	d.pythonImports()
 	if d.private() {
 		d.line(pythonTrust, quote(d.Authority))
+	}
+	if d.noTrailers() {
+		d.line("# The store refuses checksum trailers.")
+		d.line(`os.environ["AWS_REQUEST_CHECKSUM_CALCULATION"] = "when_required"` + "\n")
 	}
 	if d.followsLogin() {
 		d.line(pythonLogin, d.tokenCommand(quote, ", "))
@@ -81,7 +88,7 @@ func pyiceberg(d *draft) {
 
 func (d *draft) pythonImports() {
 	readsKey := d.NeedsKey && d.Key == ""
-	if d.private() || d.way == management.DelegateSigning || (readsKey && d.TokenCommand == nil) {
+	if d.private() || d.noTrailers() || d.way == management.DelegateSigning || (readsKey && d.TokenCommand == nil) {
 		d.line("import os")
 	}
 	if d.followsLogin() {

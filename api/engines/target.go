@@ -58,6 +58,7 @@ const (
 	s3Region     = "s3.region"
 	s3PathStyle  = "s3.path-style-access"
 	s3Encryption = "s3.sse.type"
+	s3Chunks     = "s3.chunked-encoding-enabled"
 	gcsEndpoint  = "gcs.service.host"
 )
 

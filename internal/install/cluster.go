@@ -27,6 +27,8 @@ type Cluster struct {
 	Settings map[string]string
 	// Files has the contents for the settings in givenFiles.
 	Files map[string][]byte
+	// RemoteSigning is true if the store's STS must not be tried.
+	RemoteSigning bool
 }
 
 // givenFiles has the paths to which the operator's files are copied.
@@ -42,6 +44,7 @@ var flagOf = map[string]string{
 	"s3-sts-role": "--sts-role", "s3-ca": "--store-ca", "s3-access-key-id": "--credentials", "s3-secret-access-key": "--credentials",
 	"snapshot-store": "--backups", "backup-store": "--backups", // bundles have the first name, messages the second
 	"gcs-credentials-file": "--credentials", "azure-account-key": "--credentials", "azure-sas-token": "--credentials",
+	"remote-signing": "--remote-signing", // no setting, but messages name it
 }
 
 var dnsName = regexp.MustCompile(`^(?i)[a-z0-9-]+(\.[a-z0-9-]+)*$`)
@@ -71,6 +74,9 @@ func (c Cluster) checksums() map[string]string {
 	for name, data := range c.Files {
 		sums[name] = checksum(data)
 	}
+	if c.RemoteSigning {
+		sums["remote-signing"] = "true"
+	}
 	return sums
 }
 
@@ -79,6 +85,12 @@ func (c Cluster) ValidateSettings() error {
 	name := c.Settings["proxy-name"]
 	if !dnsName.MatchString(name) && net.ParseIP(name) == nil {
 		return fmt.Errorf("--name: expected a DNS name such as catalog.example.com, without https:// and a port, not %q", name)
+	}
+	if root, present := c.Settings["warehouse"]; c.RemoteSigning && present && !strings.HasPrefix(strings.ToLower(root), "s3") {
+		return errors.New("--remote-signing needs a warehouse in S3: remove the flag")
+	}
+	if c.RemoteSigning && c.Settings["s3-sts-role"] != "" {
+		return errors.New("--remote-signing uses no STS: remove it or --sts-role")
 	}
 	var roots []string
 	for _, setting := range []string{"warehouse", "snapshot-store"} {
@@ -164,8 +176,8 @@ func (c Cluster) newBundle(scratch string) (*bundle.Bundle, error) {
 	add("snapshot-key", configDir+"/snapshot.key", []byte(backupKey))
 	add("secret-key", configDir+"/secret.key", []byte(secretKey))
 	b.Settings["gossip-key"], b.Settings["http-trusted-proxies"] = config.NewGossipKey(), "members"
-	if endpoint := b.Settings["s3-endpoint"]; strings.Contains(endpoint, "://") && b.Settings["s3-sts-role"] == "" {
-		b.Settings["s3-sts-endpoint"] = endpoint // checkStore removes it if the store has no STS
+	if endpoint := b.Settings["s3-endpoint"]; strings.Contains(endpoint, "://") && b.Settings["s3-sts-role"] == "" && !c.RemoteSigning {
+		b.Settings["s3-sts-endpoint"] = endpoint // checkStore removes it if the store refuses
 	}
 	return b, nil
 }

@@ -101,6 +101,19 @@ func TestBadOptionsNameTheirFlag(t *testing.T) {
 	}
 }
 
+func TestRemoteSigningUsesNoSTS(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.request.Cluster.Settings["s3-endpoint"], s.request.Cluster.RemoteSigning = "https://s3.example.com", true
+	if sts := s.plan().Config.S3.STS; sts.Endpoint != "" {
+		t.Errorf("the node has %+v", sts)
+	}
+	s.request.Cluster.Settings["s3-sts-role"] = "arn:aws:iam:::role/clients"
+	s.expectRefusal("remove it or --sts-role")
+	s.request.Cluster.Settings["warehouse"] = "gs://lake/warehouse"
+	s.expectRefusal("needs a warehouse in S3")
+}
+
 func TestExistingFilesAreKept(t *testing.T) {
 	t.Parallel()
 	for path, reason := range map[string]string{

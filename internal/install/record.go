@@ -49,6 +49,8 @@ type record struct {
 	RestoreID string `json:"restore_id,omitempty"`
 	// ToTime is the point in time of that restore, or zero for the latest state.
 	ToTime time.Time `json:"to_time,omitzero"`
+	// NoTrailers is true if the store refuses uploads with a checksum in a trailer.
+	NoTrailers bool `json:"no_trailers,omitempty"`
 	// Bundle has the keys. It is removed at the end.
 	Bundle *bundle.Bundle `json:"bundle,omitempty"`
 }

@@ -19,6 +19,10 @@ import (
 
 const bootstrapVariables = "FLOEBERG_BOOTSTRAP_"
 
+// SigningCosts says what an installation without vended credentials lacks.
+const SigningCosts = "remote signing: Spark and PyIceberg work, but Trino, DuckDB and ClickHouse need their own keys of the store, " +
+	"and masks and filters are not supported (docs/storage.md)"
+
 func (in *Installation) hasProxy() bool { return in.Kind != Drill && !in.Node.Nonvoter }
 
 // Check tests the machine, the network and the stores. It leaves nothing behind.
@@ -45,18 +49,30 @@ func (in *Installation) checkStore(ctx context.Context) error {
 	if in.Kind == Drill {
 		return in.report(check.Online(ctx, in.Config, check.ReadOnly))
 	}
-	found := check.Online(ctx, in.Config)
-	for i, f := range found {
+	var left []check.Finding
+	for _, f := range check.Online(ctx, in.Config) {
 		switch {
-		case f.Subject != check.SubjectSTS:
 		case in.Kind != Init: // the cluster has these settings anyway
-			found[i].Warning = true
-		case f.NoSTS && in.Config.S3.STS.Role == "":
+			f.Warning = f.Warning || f.Subject == check.SubjectSTS
+		case f.Subject == check.SubjectTrailers:
+			in.NoTrailers = true
+			in.machine.logf("the store refuses checksum trailers, so the warehouse turns them off: take the clients' settings from floeberg connect")
+			continue
+		case f.Subject != check.SubjectSTS || in.Config.S3.STS.Role != "":
+		case !f.NoSTS:
+			f.Fix = "try again, or add --remote-signing to go without STS"
+		default:
+			in.machine.logf("warning: %s", f)
+			in.machine.logf("clients get %s. If the store has an STS with roles, as Ceph and SeaweedFS can, use --sts-role", SigningCosts)
 			delete(in.Bundle.Settings, "s3-sts-endpoint")
-			return errors.Join(in.render(), in.report(slices.Delete(found, i, i+1)))
+			if err := in.render(); err != nil {
+				return err
+			}
+			continue
 		}
+		left = append(left, f)
 	}
-	return in.report(found)
+	return in.report(left)
 }
 
 // report logs the warnings, and returns the other findings.

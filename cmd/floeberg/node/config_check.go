@@ -31,7 +31,8 @@ func configCheckCommand() *cobra.Command {
 		Long: `List all problems in the configuration, without starting a node. Without --config, it checks what
 the installed service reads: /etc/floeberg/floeberg.toml and /etc/floeberg/environment.
 With --online, it also tests the buckets, credentials, STS, the store's certificate, the clock
-and the ports, and asks the hosts in join for their node ids. That writes and deletes small objects.`,
+and the ports, and asks the hosts in join for their node ids. It writes and deletes small objects,
+also in the ways that clients do.`,
 		Args: cli.NoArgs,
 	}
 	given := make(map[string]string)

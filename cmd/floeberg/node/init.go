@@ -43,6 +43,7 @@ backups, and --restore with --drill starts a read-only copy on a spare machine.`
 	for _, f := range clusterFlags {
 		flags.String(f.name, "", f.usage)
 	}
+	remoteSigning := flags.Bool("remote-signing", false, "don't try the store's STS; Trino and DuckDB then need their own keys of the store")
 	machineFlags(cmd, &request)
 	flags.StringVar(&request.RecoveryFile, "recovery-file", "", "where to write the recovery file (default ./"+defaultRecoveryFile+"; none with --restore)")
 	restore := flags.String("restore", "", "rebuild the cluster of this recovery file from its latest archived state")
@@ -54,6 +55,8 @@ backups, and --restore with --drill starts a read-only copy on a spare machine.`
 		switch {
 		case *drill && request.RecoveryFile != "":
 			err = errors.New("a drill has no recovery file of its own: remove --recovery-file")
+		case flags.Changed("restore") && *remoteSigning:
+			err = errors.New("--restore keeps the access that clients had: remove --remote-signing")
 		case flags.Changed("restore"):
 			if request.Kind = install.Restore; *drill {
 				request.Kind = install.Drill
@@ -64,7 +67,7 @@ backups, and --restore with --drill starts a read-only copy on a spare machine.`
 			err = errors.New("--drill, --to-time and --cluster-id need --restore FILE")
 		default:
 			request.Kind, request.RecoveryFile = install.Init, usertext.Path(cmp.Or(request.RecoveryFile, defaultRecoveryFile))
-			request.Cluster, err = describeCluster(cmd)
+			request.Cluster, err = describeCluster(cmd, *remoteSigning)
 		}
 		if err != nil {
 			return cli.AsUsage(err)

@@ -52,7 +52,7 @@ func fillCatalog(ctx context.Context, r *cli.Remote, in *install.Installation, c
 	if in.Kind != install.Init {
 		err = restoreCatalog(ctx, r, in)
 	} else if !in.Configured() {
-		err = setUpWarehouse(ctx, r, in.Config.WarehouseName)
+		err = setUpWarehouse(ctx, r, in.Config.WarehouseName, in.NoTrailers)
 	}
 	if err != nil || in.Kind == install.Drill {
 		return err
@@ -67,16 +67,20 @@ func fillCatalog(ctx context.Context, r *cli.Remote, in *install.Installation, c
 	return in.SaveRecoveryFile(clusterID)
 }
 
-func setUpWarehouse(ctx context.Context, r *cli.Remote, name string) error {
+func setUpWarehouse(ctx context.Context, r *cli.Remote, name string, noTrailers bool) error {
 	now, err := client.Call(ctx, r.Client, management.OpShowWarehouse.In(name))
 	if err != nil {
 		return err
 	}
-	var body management.UpdateWarehouse
+	defaults := map[string]string{}
+	if noTrailers {
+		defaults["s3.chunked-encoding-enabled"] = "false"
+	}
+	body := management.UpdateWarehouse{ClientDefaults: &defaults}
 	warehouses.Recommend(&body, now)
 	if now.ClientAccess != management.AccessTemporary && strings.HasPrefix(now.Root, "s3") {
 		body.Delegation = new(management.DelegateSigning)
-		body.ClientDefaults = &map[string]string{"py-io-impl": "pyiceberg.io.fsspec.FsspecFileIO"}
+		defaults["py-io-impl"] = "pyiceberg.io.fsspec.FsspecFileIO"
 	}
 	_, err = client.Send(ctx, r.Client, management.OpUpdateWarehouse.In(name), body)
 	return err
@@ -136,7 +140,7 @@ func reportInit(ctx context.Context, r *cli.Remote, in *install.Installation, to
 	if wh.ClientAccess == management.AccessTemporary {
 		access = "vended credentials"
 	} else if wh.ClientAccess == management.AccessSigned {
-		access = "remote signing, for lack of STS: Spark and PyIceberg work, but Trino, DuckDB and ClickHouse need their own keys of the store (docs/storage.md)"
+		access = install.SigningCosts
 	}
 	if recoveryFile != "" {
 		recoveryFile += " has all keys: move it to a safe place off the machines"

@@ -38,8 +38,8 @@ var clusterFlags = []clusterFlag{
 }
 
 // describeCluster reads clusterFlags. If a required one is missing, it asks on a terminal.
-func describeCluster(cmd *cobra.Command) (c install.Cluster, err error) {
-	c = install.Cluster{Settings: map[string]string{}, Files: map[string][]byte{}}
+func describeCluster(cmd *cobra.Command, remoteSigning bool) (c install.Cluster, err error) {
+	c = install.Cluster{Settings: map[string]string{}, Files: map[string][]byte{}, RemoteSigning: remoteSigning}
 	var missing []string
 	for _, f := range clusterFlags {
 		if f.required && cmd.Flag(f.name).Value.String() == "" {

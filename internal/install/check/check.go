@@ -12,7 +12,7 @@ type Finding struct {
 	Fix string `json:"fix,omitempty"`
 	// Warning is true if a node can work in spite of the problem.
 	Warning bool `json:"warning,omitempty"`
-	// NoSTS is true if the store works, but has no STS that limits credentials to a table.
+	// NoSTS is true if the store works, but refuses to issue credentials that are limited to a table.
 	NoSTS bool `json:"-"`
 	// InUse is true if another process listens on the address.
 	InUse bool `json:"-"`

@@ -63,6 +63,41 @@ func TestOnline(t *testing.T) {
 	want("host and port", false)
 }
 
+// A store that refuses only the requests of clients gets warnings with the settings that help.
+func TestOnlineTriesWhatClientsDo(t *testing.T) {
+	t.Parallel()
+	server := s3server.Start(t)
+	server.CreateBucket(t, "lake")
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: server.Address()})
+	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.Header.Get("X-Amz-Trailer") != "":
+			w.WriteHeader(http.StatusLengthRequired)
+		case r.URL.Query().Has("delete"):
+			w.WriteHeader(http.StatusForbidden)
+		default:
+			proxy.ServeHTTP(w, r)
+		}
+	}))
+	defer front.Close()
+	cfg := &config.Config{Warehouse: "s3://lake/tables", S3: storage.S3Config{
+		Endpoint: front.URL, Region: server.Region, AccessKeyID: server.AccessKey, SecretAccessKey: server.SecretKey,
+	}}
+	found := check.Online(t.Context(), cfg)
+	if len(found) != 2 || check.Failed(found) || !strings.Contains(found[0].Problem, "411") ||
+		!strings.Contains(found[0].Fix, "AWS_REQUEST_CHECKSUM_CALCULATION=when_required") || found[1].Subject != "batch deletes" {
+		t.Errorf("got %v", found)
+	}
+	store, err := provider.Open("s3://lake", cfg.Storage())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer store.Close()
+	for object, err := range store.List(t.Context(), "s3://lake") {
+		t.Errorf("left behind: %v, %v", object, err)
+	}
+}
+
 func TestPorts(t *testing.T) {
 	t.Parallel()
 	other := httptest.NewServer(nil)

@@ -18,8 +18,11 @@ import (
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
-// SubjectSTS is the subject of findings about vended credentials.
-const SubjectSTS = "STS"
+// The subjects of findings about vended credentials, and about uploads with a checksum in a trailer.
+const (
+	SubjectSTS      = "STS"
+	SubjectTrailers = "checksum trailers"
+)
 
 // S3 refuses requests from a clock that is 15 minutes off.
 const warnSkew, maxSkew = 10 * time.Second, 5 * time.Minute
@@ -30,7 +33,7 @@ type Option func(*storage.Config)
 // ReadOnly is the Option to only list objects. STS is not checked then.
 func ReadOnly(c *storage.Config) { c.ReadOnly = func() bool { return true } }
 
-// Online checks the default warehouse, its STS if one is configured, the backup store, and the clock against S3's.
+// Online checks the default warehouse, its STS if one is configured, what clients do there, the backup store, and the clock against S3's.
 // It deletes the test objects that it writes.
 func Online(ctx context.Context, cfg *config.Config, options ...Option) []Finding {
 	access := cfg.Storage()
@@ -42,7 +45,7 @@ func Online(ctx context.Context, cfg *config.Config, options ...Option) []Findin
 	var checks sync.WaitGroup
 	checks.Go(func() {
 		if tables = checkStore(ctx, cfg.Warehouse, access); tables == nil {
-			tables = checkSTS(ctx, cfg.Warehouse, access)
+			tables = checkAccess(ctx, cfg.Warehouse, access)
 		}
 	})
 	if cfg.SnapshotStore != "" {
@@ -84,18 +87,43 @@ func checkStore(ctx context.Context, location string, access storage.Config) []F
 	return []Finding{found}
 }
 
-func checkSTS(ctx context.Context, location string, access storage.Config) []Finding {
-	if !isS3(location) || access.IsReadOnly() {
-		return nil
-	}
+// checkAccess checks the access of clients to a location that the nodes can use.
+func checkAccess(ctx context.Context, location string, access storage.Config) (found []Finding) {
 	root, err := storepath.Canonical(location)
-	if err == nil {
-		err = warehouse.CheckVending(ctx, root, access)
-	}
-	if err == nil {
+	if err != nil || !isS3(root) || access.IsReadOnly() {
 		return nil
 	}
-	return []Finding{{Subject: SubjectSTS, Problem: err.Error(), NoSTS: errors.Is(err, storage.ErrNoSTS)}}
+	if err := warehouse.CheckVending(ctx, root, access); err != nil {
+		found = []Finding{{Subject: SubjectSTS, Problem: err.Error(), NoSTS: errors.Is(err, storage.ErrNoSTS) || errors.Is(err, storage.ErrDenied)}}
+		access.S3.STS = storage.STSConfig{}
+	}
+	if access.S3.Endpoint == "" { // The clients are made for AWS.
+		return found
+	}
+	return append(found, checkClients(ctx, root, access)...)
+}
+
+func checkClients(ctx context.Context, root string, access storage.Config) (found []Finding) {
+	warn := func(subject, problem, fix string) {
+		found = append(found, Finding{Subject: subject, Problem: problem, Fix: fix, Warning: true})
+	}
+	faults, err := warehouse.CheckClients(ctx, root, access)
+	if faults.Trailer != nil {
+		warn(SubjectTrailers, "the uploads of PyIceberg and Spark fail with their default settings: "+faults.Trailer.Error(),
+			"give the warehouse --client-default s3.chunked-encoding-enabled=false, unless it has that, and run floeberg connect again. "+
+				"Or set AWS_REQUEST_CHECKSUM_CALCULATION=when_required in each client's environment")
+	}
+	if faults.NoBatchDelete {
+		fix := "let the catalog's maintenance delete them"
+		if access.S3.STS != (storage.STSConfig{}) {
+			fix += ", or set header.X-Iceberg-Access-Delegation=remote-signing in Spark"
+		}
+		warn("batch deletes", "the store refuses them to clients, so Spark and Trino can't delete the files of expired snapshots and failed writes", fix)
+	}
+	if err != nil {
+		warn(root, "the requests of clients can't be checked: "+err.Error(), "")
+	}
+	return found
 }
 
 func checkClock(ctx context.Context, access storage.Config) []Finding {

@@ -52,7 +52,7 @@ func Open(cfg storage.Config) (*Backend, error) {
 	// The library would replace a given endpoint of AWS, which may be the only one that a private network reaches.
 	core.SetS3EnableDualstack(cfg.S3.Endpoint == "" || strings.Contains(endpoint, ".dualstack."))
 	d := &dialect{core: core, creds: creds, encryption: encryption{cfg.S3.Encryption, cfg.S3.KMSKeyID}}
-	return &Backend{Bucket: storage.NewBucket(cfg, d, client), dialect: d}, nil
+	return &Backend{Bucket: storage.NewBucket(cfg, d, client), dialect: d, client: client}, nil
 }
 
 // newClient returns the HTTP client for an S3 endpoint or its STS.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 	"time"
 
@@ -85,6 +86,7 @@ func PutMultipart(ctx context.Context, client, owner storage.Store, location str
 type Backend struct {
 	*storage.Bucket
 	dialect *dialect
+	client  *http.Client
 }
 
 // AbortUploads implements storage.Store.AbortUploads for this backend.
