@@ -191,6 +191,8 @@ long-tools: engines-tools
 	@test/tools/keycloak.sh
 	@test/tools/python.sh test/conformance/dbt/requirements.txt
 	@test/tools/rclone.sh
+	@test/tools/ceph.sh
+	@test/tools/garage.sh
 	@test/tools/python.sh test/conformance/spark/spark3.txt
 	@test/tools/maven.sh test/conformance/kafka/pom.xml
 	@test/tools/maven.sh test/conformance/kafka/iceberg.xml

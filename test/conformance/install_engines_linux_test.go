@@ -72,6 +72,7 @@ func (s *installation) startSpark() appender {
 func (s *installation) shareTrino(storeSettings string) (key string) {
 	s.t.Helper()
 	command, _, _ := strings.Cut(s.step("trino.md", "floeberg trino config").Text, "\n")
+	command = strings.Replace(command, "--catalog floeberg=", "--catalog lake=", 1) // trinoClient's
 	var steps []trinoapi.Step
 	s.check(json.Unmarshal([]byte(s.paste(command+" --output json")), &steps))
 	s.paste(steps[0].Text)

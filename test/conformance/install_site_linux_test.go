@@ -57,7 +57,7 @@ mount --bind "$SITE/system.crt" /etc/ssl/certs/ca-certificates.crt
 cd ~
 `
 
-// installation is a company's network with machines, MinIO and a workstation.
+// installation is a company's network with machines, a store and a workstation.
 type installation struct {
 	t        *testing.T
 	dir, deb string
@@ -75,6 +75,18 @@ type installation struct {
 // newInstallation returns a site with three machines that have only the package.
 func newInstallation(t *testing.T) *installation {
 	t.Helper()
+	store := minioserver.Start(t, "lake", "lake-backups")
+	s := newInstallationOn(t, store.Endpoint, store.AccessKey, store.SecretKey)
+	s.store = store
+	for host := range 3 {
+		s.startMachine(host)
+	}
+	return s
+}
+
+// newInstallationOn returns a site without machines. The store must have the buckets of the page.
+func newInstallationOn(t *testing.T, endpoint, accessKey, secretKey string) *installation {
+	t.Helper()
 	s := &installation{t: t, dir: t.TempDir(), machines: map[int]*machine.Machine{}, writers: map[string]appender{}}
 	python := environment(t, "pyiceberg")
 	s.network = network.StartEthernet(t, storeHost+1)
@@ -86,10 +98,8 @@ func newInstallation(t *testing.T) *installation {
 	s.write("hosts", fmt.Sprintf("127.0.0.1 localhost %s\n%s %s\n%s s3.example.com\n", name, virtualIP, catalogName, s.network.Host(storeHost).Address()))
 	s.write("system.crt", "")
 	s.paste(companyCertificates)
-	s.startStore()
-	for host := range 3 {
-		s.startMachine(host)
-	}
+	s.write("key.json", fmt.Sprintf(`{"access_key_id": %q, "secret_access_key": %q}`, accessKey, secretKey))
+	s.publish(443, endpoint)
 	return s
 }
 
@@ -112,15 +122,6 @@ func (s *installation) read(path string) string {
 	text, err := os.ReadFile(path)
 	s.check(err)
 	return string(text)
-}
-
-// startStore starts MinIO with the buckets of the page, behind the company's certificate.
-func (s *installation) startStore() {
-	s.t.Helper()
-	store := minioserver.Start(s.t, "lake", "lake-backups")
-	s.store = store
-	s.write("key.json", fmt.Sprintf(`{"access_key_id": %q, "secret_access_key": %q}`, store.AccessKey, store.SecretKey))
-	s.publish(443, store.Endpoint)
 }
 
 // publish serves a server of the test on a port of s3.example.com, behind the company's certificate.
@@ -232,12 +233,13 @@ func (s *installation) poll(what string, holds func() error) {
 	})
 }
 
-// awaitNodes waits until the cluster can lose a node.
+// awaitNodes waits until the cluster can lose a node, or until the node of a site with one machine is healthy.
 func (s *installation) awaitNodes() {
 	s.t.Helper()
-	s.poll("three healthy nodes", func() error {
+	nodes := min(len(s.machines), 3)
+	s.poll("healthy nodes", func() error {
 		out, err := s.try("floeberg cluster status --output json")
-		if err == nil && (strings.Count(out, `"health": "healthy"`) != 3 || !strings.Contains(out, `"failure_tolerance": 1`)) {
+		if err == nil && (strings.Count(out, `"health": "healthy"`) != nodes || !strings.Contains(out, fmt.Sprint(`"failure_tolerance": `, nodes/2))) {
 			err = errors.New(out)
 		}
 		return err
