@@ -18,7 +18,7 @@ func TestInitAsksAgain(t *testing.T) {
 	cmd, screen := InitCommand(), &output.Buffer{}
 	cmd.SetIn(program)
 	cmd.SetErr(screen)
-	c, err := describeCluster(cmd)
+	c, err := describeCluster(cmd, false)
 	want := map[string]string{"proxy-name": "catalog", "warehouse": "s3://lake/tables", "snapshot-store": "s3://backups", "s3-endpoint": "https://minio"}
 	if err != nil || !maps.Equal(c.Settings, want) || len(c.Files) > 0 || !strings.Contains(screen.String(), "overlap") {
 		t.Errorf("got %v, %v after:\n%s", c, err, screen)
