@@ -243,3 +243,18 @@ func TestClusterSettingsAreChecked(t *testing.T) {
 		return strings.Contains(status, "--token-lifetime overrides the cluster setting")
 	})
 }
+
+func TestBackupStoreThatWasLeftIsMarked(t *testing.T) {
+	t.Parallel()
+	n := startReady(t, t.TempDir(), withSecretKey(t, nil))
+	first, second := t.TempDir(), t.TempDir()
+	for version, step := range []struct{ store, marked string }{{first, ""}, {second, first}, {second + "/", first}, {first, second}} {
+		n.changeConfig(t, 200, "", `{"set":{"backup-store":"`+step.store+`"}}`)
+		n.awaitConfig(t, 1, uint64(version+1), "")
+		for _, store := range []string{first, second} {
+			if marks, err := filepath.Glob(store + "/successors/*/moved"); err != nil || (len(marks) > 0) != (store == step.marked) {
+				t.Errorf("with backups in %s, %s has the marks %q: %v", step.store, store, marks, err)
+			}
+		}
+	}
+}

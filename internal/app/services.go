@@ -104,6 +104,9 @@ func (a *App) replaceServices(ctx context.Context, next *config.Config) error {
 			a.halt(fmt.Errorf("the services start neither with the new nor with the old cluster settings: %w", failed))
 		}
 	}
+	if err == nil && next.SnapshotStore != old.config.SnapshotStore {
+		a.recordMove(ctx, old, a.current.Load())
+	}
 	return err
 }
 

@@ -96,3 +96,23 @@ func (a *services) supersedeIn(ctx context.Context, store string, clusters ...st
 	}
 	return err
 }
+
+// recordMove marks the backup store that the cluster has left, so that an outdated recovery file does not restore from it.
+// It unmarks the new one, to which the cluster may return.
+func (a *App) recordMove(ctx context.Context, from, to *services) {
+	for _, s := range []*services{to, from} {
+		if s.config.SnapshotStore == "" || to.config.SnapshotStore == "" {
+			continue
+		}
+		ctx, cancel := context.WithTimeout(ctx, successorTimeout)
+		place, err := s.openBackups(ctx, s.config.SnapshotStore)
+		if err == nil {
+			sameStore := place.Root == to.backups.Place.Root && s.config.S3.Endpoint == to.config.S3.Endpoint
+			err = errors.Join(backup.SetMoved(ctx, place.Store, place.Root, a.node.ClusterID(), !sameStore), place.Close())
+		}
+		cancel()
+		if err != nil {
+			a.logger.WarnContext(ctx, "failed to record the change of the backup store; renew the recovery file", "store", s.config.SnapshotStore, "error", err)
+		}
+	}
+}

@@ -63,6 +63,10 @@ func (in *Installation) checkBackups(ctx context.Context) error {
 	if source.Encryption != nil && !source.encryptedFor(keys.Recipients()) {
 		return fmt.Errorf("the recovery file lacks the backup key of cluster %s: use the file that was written after the key's rotation", source.ClusterID)
 	}
+	if moved, err := backup.HasMoved(ctx, store, root, source.ClusterID); err != nil || moved && in.request.ClusterID == "" {
+		return cmp.Or(err, fmt.Errorf("cluster %s has changed its backup-store, so %s lacks its later commits: use a newer recovery file, or put the new store "+
+			"into snapshot-store in this one; to restore the older state anyway, add --cluster-id %[1]s", source.ClusterID, root))
+	}
 	in.Source = source.ClusterID
 	in.machine.logf("the source is cluster %s%s, last archived at %s", in.Source, source.Origin(), source.lastWrite.UTC().Format(time.RFC3339))
 	if time.Since(source.lastWrite) > time.Hour {

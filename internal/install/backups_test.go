@@ -2,13 +2,19 @@ package install
 
 import (
 	"errors"
+	"io"
 	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/internal/install/bundle"
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/ops/backup"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
 func TestRestoreSelectsTheLatestCluster(t *testing.T) {
@@ -65,6 +71,41 @@ func TestInitWarnsOfAUsedWarehouse(t *testing.T) {
 		err := errors.Join(os.WriteFile(dir+"/file", []byte(content), 0o600), in.checkBackups(t.Context()))
 		if err != nil || strings.Contains(log.String(), "init --restore") != (content != "") {
 			t.Errorf("with a file %q: %v, %s", content, err, &log)
+		}
+	}
+}
+
+func TestRestoreRefusesAStoreThatTheClusterHasLeft(t *testing.T) {
+	t.Parallel()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	root, key := "file://"+t.TempDir(), t.TempDir()+"/key"
+	text, _, err := backup.NewKey()
+	must(errors.Join(err, os.WriteFile(key, []byte(text), 0o600)))
+	store, err := provider.Open(root, storage.Config{})
+	must(err)
+	defer store.Close()
+	c := clustertest.Start(t, clustertest.Options{Nodes: 1})
+	await.True(t, "the cluster's id", func() bool { return c.Node(0).ClusterID() != "" })
+	id := c.Node(0).ClusterID()
+	repository, err := backup.Open(backup.Options{Store: store, Root: root, ClusterID: id})
+	must(err)
+	_, err = repository.Create(t.Context(), c.Machine(0), backup.About{Node: "n"}, nil)
+	must(err)
+	for _, tc := range []struct {
+		moved   bool
+		flag    string
+		refused bool
+	}{{true, "", true}, {true, id, false}, {false, "", false}} {
+		must(backup.SetMoved(t.Context(), store, root, id, tc.moved))
+		in := &Installation{machine: &Machine{Log: io.Discard}, Config: &config.Config{SnapshotStore: root, SnapshotKey: key}, request: Request{ClusterID: tc.flag}}
+		in.Kind, in.Bundle = Drill, &bundle.Bundle{ClusterID: id}
+		if err := in.checkBackups(t.Context()); (err != nil) != tc.refused || err != nil && !strings.Contains(err.Error(), "newer recovery file") {
+			t.Errorf("%+v: %v", tc, err)
 		}
 	}
 }

@@ -83,11 +83,33 @@ func WriteRecoveryFile(path string, b *bundle.Bundle) error {
 	if err := checkRecoveryFile(path, b); err != nil {
 		return err
 	}
+	if err := checkNotSplit(b); err != nil {
+		return err
+	}
 	data, err := b.Without(func(name string) bool { return !bundle.ReachesBackups(name) && !bundle.OnlyForChecks(name) }).Encode()
 	if err != nil {
 		return err
 	}
 	return replaceFile(path, data, nil)
+}
+
+// checkNotSplit refuses settings that depend on each other, of which a recovery file would have only those of the machine's files.
+func checkNotSplit(b *bundle.Bundle) error {
+	var own, shared string
+	for _, s := range config.Settings() {
+		section, _, _ := strings.Cut(s.Name, "-")
+		switch {
+		case !s.Cluster || b.Settings[s.WireName()] == "" || section != "oidc" && section != "trino":
+		case b.InCluster(s):
+			shared = s.Name
+		default:
+			own = s.Name
+		}
+	}
+	if own != "" && shared != "" {
+		return fmt.Errorf("%s is in this machine's files and %s in the cluster, so a restore could not start: run floeberg config move first", own, shared)
+	}
+	return nil
 }
 
 // SaveRecoveryFile writes the requested recovery file, if there is one. The id is "" before the cluster exists.

@@ -117,3 +117,16 @@ func TestMoveKeepsOtherLines(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestRecoveryFileRefusesSplitSignOn(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.must(s.plan().Write())
+	s.saveCopy(map[string]string{"oidc-issuer": "https://sso.test", "oidc-client-id": "floeberg"})
+	s.write("/etc/floeberg/environment", s.read("/etc/floeberg/environment")+"FLOEBERG_OIDC_CLIENT_SECRET=secret\n")
+	b, err := s.Bundle()
+	s.must(err)
+	if err := install.WriteRecoveryFile(s.request.RecoveryFile, b); err == nil || !strings.Contains(err.Error(), "config move") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -97,6 +97,11 @@ func moveSettings(ctx context.Context, r *cli.Remote, machine *install.Machine) 
 	if result.Copies = append(result.Copies, copies...); err != nil {
 		return nil, err
 	}
+	for _, s := range config.Settings() {
+		if s.File && values[s.Name] != "" {
+			r.Warn([]string{fmt.Sprintf("the node no longer reads the file of %s: from now on, renew it with floeberg config set %[1]s=@FILE, also in scripts", s.Name)})
+		}
+	}
 	fmt.Fprintln(r.Err, "restarting the node")
 	if err := machine.Proxy.Systemctl(ctx, "restart", "floeberg"); err != nil {
 		return nil, err

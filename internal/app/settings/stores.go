@@ -54,8 +54,8 @@ func (s *Settings) checkStores(ctx context.Context, running, next *config.Config
 			}
 		}
 		if running.SnapshotStore != "" {
-			warnings = append(warnings, "the backups in "+running.SnapshotStore+" stay there, but their table files are no longer kept, and a restore from there "+
-				"loses all later commits: if you have a recovery file, renew it with floeberg cluster recovery-file")
+			warnings = append(warnings, "the backups in "+running.SnapshotStore+" stay there, but their table files are no longer kept, and they "+
+				"lack all later commits: if you have a recovery file, renew it with floeberg cluster recovery-file")
 		}
 	}
 	if !newAccess {

@@ -29,6 +29,7 @@ var deletions = map[string]int{
 	"ops/archive/archive.go": 1,
 	"ops/backup/create.go":   1,
 	"ops/backup/line.go":     1,
+	"ops/backup/moved.go":    1,
 	"ops/backup/prune.go":    1,
 }
 

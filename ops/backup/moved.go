@@ -1,0 +1,37 @@
+package backup
+
+import (
+	"context"
+	"errors"
+
+	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
+)
+
+// movedMark is beside the successors, where older versions ignore it.
+func movedMark(root, clusterID string) string {
+	return storepath.Join(successorsOf(root, clusterID), "moved")
+}
+
+// SetMoved records whether a cluster writes its backups to another store than this one.
+func SetMoved(ctx context.Context, store Store, root, clusterID string, moved bool) error {
+	if was, err := HasMoved(ctx, store, root, clusterID); err != nil || was == moved {
+		return err
+	}
+	if !moved {
+		return store.DeleteMany(ctx, []string{movedMark(root, clusterID)})
+	}
+	if err := store.Put(ctx, movedMark(root, clusterID), []byte("\n")); !errors.Is(err, storage.ErrExists) {
+		return err
+	}
+	return nil
+}
+
+// HasMoved reports whether a cluster has left this store for another one, so that its backups here lack later commits.
+func HasMoved(ctx context.Context, store Store, root, clusterID string) (bool, error) {
+	_, err := store.Get(ctx, movedMark(root, clusterID), 16)
+	if errors.Is(err, storage.ErrNotFound) {
+		return false, nil
+	}
+	return err == nil, err
+}
