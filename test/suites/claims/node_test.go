@@ -15,6 +15,7 @@ import (
 
 	adminapi "github.com/floeberg/floeberg/api/admin"
 	"github.com/floeberg/floeberg/api/admin/operate"
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/rest"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/grant"
@@ -141,7 +142,8 @@ func (n *node) settle() {
 }
 
 func (n *node) send(as, method, path string, body any) *httptest.ResponseRecorder {
-	ask := apitest.Ask{As: as, Method: method, Path: path}
+	// Like the CLI, the steps may rename a table away from its mask.
+	ask := apitest.Ask{As: as, Method: method, Path: path, Header: http.Header{management.LiftRestrictionsHeader: {"true"}}}
 	if body != nil {
 		text, err := json.Marshal(body)
 		n.check(err)
