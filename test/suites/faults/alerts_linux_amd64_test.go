@@ -53,6 +53,7 @@ var causes = map[string]cause{
 	"FloebergNoNodes":              never,
 	"FloebergSnapshotOld":          never,
 	"FloebergCertificateExpires":   never,
+	"FloebergKeyExpires":           never,
 	"FloebergStatesDiffer":         never,
 	"FloebergReverted":             never,
 	"FloebergTwoClusters":          never,
