@@ -28,6 +28,6 @@ var (
 	OpRollbackConfig = declare[ConfigRollback, ConfigChanged](Declaration{
 		ID: "rollbackConfig", Tag: "cluster", Method: http.MethodPost, Path: pathCluster + "/config/rollback", Permission: "ManageCluster", Change: "RollbackConfig",
 		Summary: "Return to the values of an earlier version of the cluster settings", Description: changesConfig,
-		Returns: "The change is stored, as a new version.", Errors: map[int]string{409: "configRefused"},
+		Returns: "The change is stored, as a new version.", Errors: map[int]string{404: "notFound", 409: "configRefused"},
 	})
 )
