@@ -24,6 +24,7 @@ func TestOnline(t *testing.T) {
 	server.CreateBucket(t, "lake")
 	var wrote, ahead atomic.Bool
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: server.Address()})
+	proxy.Transport = &http.Transport{DisableKeepAlives: true} // The check closes the connection of its upload, and a proxy would keep it.
 	proxy.ModifyResponse = func(r *http.Response) error {
 		wrote.CompareAndSwap(false, r.Request.Method != http.MethodGet && r.Request.Method != http.MethodHead)
 		if ahead.Load() {

@@ -45,6 +45,7 @@ func PutWithTrailer(ctx context.Context, s storage.Store, location, region strin
 		if request, err = Sign(s, request, region); err != nil {
 			return none, err
 		}
+		request.Close = true // VersityGW leaves the end of the body unread, and takes it for the next request
 		return none, store.send(request)
 	})
 	return err
