@@ -36,7 +36,9 @@ func startPrivateStore(t *testing.T) *privateStore {
 	s := &privateStore{Server: s3server.Start(t)}
 	s.CreateBucket(t, "lake")
 	s.CreateBucket(t, "backups")
-	front := httptest.NewUnstartedServer(httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: s.Address()}))
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: s.Address()})
+	proxy.Transport = &http.Transport{DisableKeepAlives: true} // The online check closes the connection of its upload, and a proxy would keep it.
+	front := httptest.NewUnstartedServer(proxy)
 	front.Config.ErrorLog = log.New(io.Discard, "", 0)
 	front.StartTLS()
 	t.Cleanup(front.Close)
