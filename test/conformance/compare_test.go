@@ -107,7 +107,8 @@ func compare(t *testing.T, reference, floeberg []step, listed map[string]differe
 		if !ok {
 			t.Errorf("%s was reached with floeberg only: %v", s.name, s.got)
 		} else if diff := cmp.Diff(want, s.got); diff != "" {
-			t.Errorf("%s (-want +floeberg):\n%s", s.name, diff)
+			// The summary of CI shows only the first line of a message.
+			t.Errorf("%s: got %.170s, want %.170s\n%s", s.name, fmt.Sprint(s.got), fmt.Sprint(want), diff)
 		}
 	}
 	t.Logf("%d steps, %d of them listed as differences", len(expected), len(listed))

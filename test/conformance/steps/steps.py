@@ -10,8 +10,9 @@ from urllib.parse import unquote, urlparse
 _UUID = re.compile(r"[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}")
 _PATH = re.compile(r"file:[^\s,;'\"\])}]+")
 _URL = re.compile(r"https?://[^\s,;'\"\])}]+")
-_SNAPSHOT = re.compile(r"(?<![0-9])[0-9]{15,19}(?![0-9])")
 _MILLIS = re.compile(r"(?<![0-9])[12][0-9]{12}(?![0-9])")
+# Ids are random, so some are short. One that is missed shifts the numbers of all later ones.
+_SNAPSHOT = re.compile(rf"(?<![0-9])(?!{_MILLIS.pattern})[0-9]{{13,19}}(?![0-9])")
 
 
 class Steps:
