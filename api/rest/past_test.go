@@ -135,7 +135,7 @@ func TestRestrictionsOfBothNamesApplyToThePast(t *testing.T) {
 	}
 	policies("ssn")
 	prefix := prefixOfNow(t, h, "default")
-	ask{method: "POST", path: "/v1/default/tables/rename", body: `{"source":{"namespace":["a"],"name":"t"},"destination":{"namespace":["hr"],"name":"t"}}`}.want(t, h, 204)
+	ask{header: http.Header{"Floeberg-Lift-Restrictions": {"true"}}, method: "POST", path: "/v1/default/tables/rename", body: `{"source":{"namespace":["a"],"name":"t"},"destination":{"namespace":["hr"],"name":"t"}}`}.want(t, h, 204)
 	load := ask{method: "GET", path: prefix + "/namespaces/a/tables/t", as: "analyst", header: keeps}
 	if got, want := restrictionsOf(t, load.want(t, h, 200)), `{"required-column-projections":`+noSSN+`,"required-row-filter":`+onlyEU+`}`; got != want {
 		t.Errorf("told %s, want %s", got, want)

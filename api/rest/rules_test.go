@@ -182,30 +182,71 @@ func TestRenameLiftsNoRuleUnlessAsked(t *testing.T) {
 	s, h, _ := maskedSite(t)
 	ask{method: "POST", path: "/v1/default/namespaces/a/views", body: `{"name":"v","schema":` + oneColumn + `,"view-version":` + oneVersion + `,"properties":{}}`}.want(t, h, 200)
 	ask{method: "POST", path: tables, body: strings.Replace(createTableBody("plain"), `"x"`, `"y"`, 1)}.want(t, h, 200)
-	rename := func(kind, from, to string) ask {
-		identifier := func(name string) string {
-			return `{"namespace":["` + strings.Replace(name, ".", `"],"name":"`, 1) + `"}`
-		}
-		return ask{method: "POST", path: "/v1/default/" + kind + "s/rename", body: `{"source":` + identifier(from) + `,"destination":` + identifier(to) + `}`}
-	}
 	for kind, from := range map[string]string{"table": "a.t", "view": "a.v"} {
-		if w := rename(kind, from, "b.t__dbt_backup").want(t, h, 400); !strings.Contains(w.Body.String(), "floeberg "+kind+" rename") {
+		if w := renameOf(kind, from, "b.t__dbt_backup").want(t, h, 400); !strings.Contains(w.Body.String(), "floeberg "+kind+" rename") {
 			t.Errorf("the refusal lacks the fix: %s", w.Body)
 		}
 	}
-	rename("table", "a.plain", "b.plain").want(t, h, 204)
-	rename("table", "a.t", "a.u").want(t, h, 204)
+	renameOf("table", "a.plain", "b.plain").want(t, h, 204)
+	renameOf("table", "a.t", "a.u").want(t, h, 204)
 	s.PutRules("b", &state.Rule{Column: "x", Mask: "replace-with-null", For: []string{"group:guests"}})
-	rename("table", "a.u", "b.t").want(t, h, 400)
+	renameOf("table", "a.u", "b.t").want(t, h, 400)
 	s.PutRules("b", &state.Rule{Column: "x", Mask: "replace-with-null", For: []string{"group:team"}})
-	rename("table", "a.u", "b.t").want(t, h, 204)
+	renameOf("table", "a.u", "b.t").want(t, h, 204)
 
 	onTable := state.RuleScope{Warehouse: "default", Namespace: []string{"b"}, Entry: "t"}
 	s.Log.Put(t, onTable.Key(), &state.Rules{Rules: []*state.Rule{{Column: "x", Values: []string{"1"}, For: []string{"group:team"}}}})
-	rename("table", "b.t", "b.old").want(t, h, 400)
-	rename("table", "b.t", "b.t__dbt_backup").want(t, h, 204)
-	rename("table", "b.t__dbt_backup", "b.t").want(t, h, 204)
-	lift := rename("table", "b.t", "b.old")
+	renameOf("table", "b.t", "b.old").want(t, h, 400)
+	renameOf("table", "b.t", "b.t__dbt_backup").want(t, h, 204)
+	renameOf("table", "b.t__dbt_backup", "b.t").want(t, h, 204)
+	lift := renameOf("table", "b.t", "b.old")
 	lift.header = http.Header{"Floeberg-Lift-Restrictions": {"true"}}
 	lift.want(t, h, 204)
+}
+
+func renameOf(kind, from, to string) ask {
+	identifier := func(name string) string {
+		return `{"namespace":["` + strings.Replace(name, ".", `"],"name":"`, 1) + `"}`
+	}
+	return ask{method: "POST", path: "/v1/default/" + kind + "s/rename", body: `{"source":` + identifier(from) + `,"destination":` + identifier(to) + `}`}
+}
+
+func TestRestrictionsOfOneTableSurviveRenames(t *testing.T) {
+	t.Parallel()
+	for name, restrict := range map[string]func(*site){
+		"mask": func(s *site) {
+			on := state.RuleScope{Warehouse: "default", Namespace: []string{"b"}, Entry: "t"}
+			s.Log.Put(s.T, on.Key(), &state.Rules{Rules: []*state.Rule{{Column: "x", Mask: "replace-with-null", For: []string{"group:team"}}}})
+		},
+		"policy": func(s *site) {
+			s.PutPolicies("default", `@column_mask("{\"x\":\"replace-with-null\"}")
+				permit (principal in Floeberg::Group::"team", action in Floeberg::Action::"Read", resource == Floeberg::Table::"default/b/t");`)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, h, _ := maskedSite(t)
+			restrict(s)
+			const inB = "/v1/default/namespaces/b/tables"
+			renameOf("table", "b.t", "b.old").want(t, h, 404)
+			ask{method: "POST", path: inB, body: createTableBody("t__dbt_tmp")}.want(t, h, 200)
+			from := "t__dbt_tmp"
+			for _, to := range []string{"t", "t__dbt_backup", "t"} {
+				ask{method: "GET", path: inB + "/" + from, as: "member"}.want(t, h, 403)
+				for _, escape := range []string{"b.old", "b.u__dbt_tmp", "b.t__dbt_tmp__dbt_tmp"} {
+					renameOf("table", "b."+from, escape).want(t, h, 400)
+				}
+				renameOf("table", "b."+from, "b."+to).want(t, h, 204)
+				from = to
+			}
+			lift := renameOf("table", "b.t", "b.old")
+			lift.header = http.Header{"Floeberg-Lift-Restrictions": {"true"}}
+			lift.want(t, h, 204)
+			ask{method: "GET", path: inB + "/old", as: "member"}.want(t, h, 200)
+
+			// A table without the column hides nothing.
+			ask{method: "POST", path: inB, body: strings.Replace(createTableBody("t"), `"x"`, `"y"`, 1)}.want(t, h, 200)
+			renameOf("table", "b.t", "b.plain").want(t, h, 204)
+		})
+	}
 }

@@ -12,7 +12,9 @@ import (
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -28,6 +30,8 @@ type Authorizer interface {
 	// Recheck returns an error if records that earlier decisions depended on have
 	// changed.
 	Recheck(ctx context.Context, evidence []authz.Evidence) error
+	// LiftedByRename returns the masks and filters of policies that can apply to one name, but not to the other.
+	LiftedByRename(v *state.View, from, to authz.Resource) (restriction.Set, error)
 }
 
 // Authorize checks that the principal may do something, and returns an error if it

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
@@ -67,6 +68,22 @@ func (p permissions) RequireUsable(path []string, view bool, columns func() ([]s
 	}
 	return ledger.Refuse(ledger.KindReadRestricted, "Forbidden: %s what you may read of %s with these columns, so you could neither change nor drop it; "+
 		"ask an owner to exempt you with --except, or leave out that column", restrictedBy(set), on)
+}
+
+func (p permissions) LiftsPolicy(v *state.View, from, to []string, labels *state.Labels, columns func() ([]string, error)) (bool, error) {
+	named := func(path []string) authz.Resource {
+		return Resource(catalog.TableObject, p.c.Warehouse, catalog.LabelledName{Path: path, Labels: labels})
+	}
+	lifted, err := p.c.authorizer.LiftedByRename(v, named(from), named(to))
+	if len(lifted) == 0 {
+		return false, err
+	}
+	names, err := columns()
+	if err != nil {
+		return false, err
+	}
+	l := types.LineageOfNames(names)
+	return slices.ContainsFunc(lifted, func(r *restriction.Restriction) bool { return r.UsesLabels() || r.HasColumnIn(l) }), nil
 }
 
 // MayLocateIn limits only a change that a grant has allowed: principals with policies may choose any free directory.

@@ -1,6 +1,7 @@
 package cedar
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -117,17 +118,41 @@ func (s *Set) Restricting() []Ref {
 
 // RestrictionsByName returns the policies that can restrict a table or view of this name and these labels for some principal.
 func (s Sets) RestrictionsByName(on authz.Resource) (out []Restricting) {
-	on.Kind = authz.KindTable
-	possible := s.PossiblePermits(authz.ActionLoadTable, on)
-	for _, p := range slices.Concat(s.Cluster.policies, s.Warehouse.policies) {
-		if p.restriction == nil || !slices.Contains(possible, p.Ref) {
+	var restricting []*policy
+	for _, set := range []*Set{s.Cluster, s.Warehouse} {
+		if set == nil {
 			continue
 		}
-		if r := p.restriction.Resolve(on.Labels); r.Restricts() {
+		for _, p := range set.policies {
+			if p.restriction != nil {
+				restricting = append(restricting, p)
+			}
+		}
+	}
+	if len(restricting) == 0 {
+		return nil
+	}
+	on.Kind = authz.KindTable
+	possible := s.PossiblePermits(authz.ActionLoadTable, on)
+	if on.Name = state.DbtModel(on.Name); on.Name != "" {
+		possible = append(possible, s.PossiblePermits(authz.ActionLoadTable, on)...)
+	}
+	for _, p := range restricting {
+		if r := p.restriction.Resolve(on.Labels); slices.Contains(possible, p.Ref) && r.Restricts() {
 			out = append(out, Restricting{p.Ref, r})
 		}
 	}
 	return out
+}
+
+// LiftedByRename returns the policies that can restrict a table or view under one name, but not under the other.
+func (s Sets) LiftedByRename(from, to authz.Resource) []Restricting {
+	// A policy that exempts a model by its name does not mean to keep dbt from building it.
+	from.Name = cmp.Or(state.DbtModel(from.Name), from.Name)
+	after := s.RestrictionsByName(to)
+	return slices.DeleteFunc(s.RestrictionsByName(from), func(r Restricting) bool {
+		return slices.ContainsFunc(after, func(other Restricting) bool { return other.Ref == r.Ref })
+	})
 }
 
 // Restrict adds the masks and filters of a state to a decision that allows loading a table or view. It returns the records
@@ -137,7 +162,10 @@ func (s Sets) Restrict(d *Decision, v *state.View, r authz.Request) ([]authz.Evi
 		return nil, nil
 	}
 	if r.Action == authz.ActionLoadView {
-		s.restrictView(d, r)
+		s.restrictLike(d, r, r.Resource.Name) // Otherwise a view that runs as its owner would show the columns in clear.
+	}
+	if model := state.DbtModel(r.Resource.Name); model != "" {
+		s.restrictLike(d, r, model)
 	}
 	rules, read, err := authz.RulesOver(v, r.Resource)
 	for _, rule := range rules {
@@ -148,10 +176,10 @@ func (s Sets) Restrict(d *Decision, v *state.View, r authz.Request) ([]authz.Evi
 	return read, err
 }
 
-// restrictView gives a view the restrictions that policies would put on a table of its name, for the columns that it has.
-// Otherwise a view that runs as its owner would show them in clear.
-func (s Sets) restrictView(d *Decision, r authz.Request) {
-	r.Action, r.Resource.Kind = authz.ActionLoadTable, authz.KindTable
+// restrictLike adds the restrictions that policies would put on a table with a name in the resource's namespace, for the columns
+// that the resource has.
+func (s Sets) restrictLike(d *Decision, r authz.Request, name string) {
+	r.Action, r.Resource.Kind, r.Resource.Name = authz.ActionLoadTable, authz.KindTable, name
 	for _, r.Context.Access = range []authz.Access{authz.AccessNone, authz.AccessRead} {
 		q, err := s.newQuestion(&r, r.Resource)
 		if err != nil {
@@ -164,9 +192,9 @@ func (s Sets) restrictView(d *Decision, r authz.Request) {
 			one := q.decide(policyList{p})
 			d.Contextual = d.Contextual || one.Contextual
 			if one.Allowed || len(one.Failures) > 0 {
-				ofView := *p.restriction.Resolve(r.Resource.Labels)
-				ofView.IfPresent = ofView.Unreadable == ""
-				d.Restrictions = append(d.Restrictions, Restricting{p.Ref, &ofView})
+				added := *p.restriction.Resolve(r.Resource.Labels)
+				added.IfPresent = added.Unreadable == ""
+				d.Restrictions = append(d.Restrictions, Restricting{p.Ref, &added})
 			}
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
@@ -115,6 +116,23 @@ func (j *Judge) Recheck(ctx context.Context, evidence []authz.Evidence) error {
 		return authn.ErrChanged
 	}
 	return nil
+}
+
+// LiftedByRename returns the masks and filters of policies that can apply to one name of a warehouse, but not to the other.
+func (j *Judge) LiftedByRename(v *state.View, from, to authz.Resource) (restriction.Set, error) {
+	if from.Warehouse == "" {
+		from.Warehouse = j.opts.DefaultWarehouse()
+	}
+	to.Warehouse = from.Warehouse
+	f, err := j.policySets(v, from.Warehouse)
+	if err != nil {
+		return nil, err
+	}
+	if f.broken {
+		return nil, authn.ErrChanged // They could be read when the rename was allowed.
+	}
+	d := cedar.Decision{Restrictions: f.sets.LiftedByRename(from, to)}
+	return d.Restricted(), nil
 }
 
 func unavailable(err error) error { return fmt.Errorf("%w: %w", authn.ErrUnavailable, err) }

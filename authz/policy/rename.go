@@ -42,10 +42,8 @@ func (p *Policies) RenameWarnings(ctx context.Context, read ledger.Read, q Renam
 		}
 	}
 	q.To.Labels = q.From.Labels
-	after := sets.RestrictionsByName(q.To)
-	for _, r := range sets.RestrictionsByName(q.From) {
-		stays := slices.ContainsFunc(after, func(other cedar.Restricting) bool { return other.Ref == r.Ref })
-		if stays || q.ViewColumns != nil && !r.UsesLabels() && !r.HasColumnIn(q.ViewColumns) {
+	for _, r := range sets.LiftedByRename(q.From, q.To) {
+		if q.ViewColumns != nil && !r.UsesLabels() && !r.HasColumnIn(q.ViewColumns) {
 			continue
 		}
 		name := "a policy"

@@ -50,7 +50,6 @@ func (s *survey) creationWarnings(ctx context.Context, r *Rule) ([]string, error
 	warnIf(c.StoppedViews.Count > 0, "views that run as their creator may not read the covered tables, so they fail for all other users: "+
 		"recreate them with SECURITY INVOKER (dbt: view_security: invoker), or accept that they can reveal the data with --allow-definer-views")
 	warnIf(c.OwnerViews.Count+c.BypassingViews.Count > 0 && c.StoppedViews.Count == 0, "a view that runs as its owner can show the hidden data under other column names: recreate it with SECURITY INVOKER (dbt: view_security: invoker)")
-	warnIf(r.On.Name != "", "a %s on a single %s misses dbt's temporary tables, such as %s__dbt_tmp: with dbt, create it on the namespace", r.Type, kindOf(r.On.Resource), r.On.Name)
 	warnIf(len(r.For)+len(r.Except) == 0, "the %s also restricts you, administrators and writers, whose jobs then fail on the covered tables: exempt writers with --except", r.Type)
 	warnIf(r.Type == Filter, "Trino's table statistics include the hidden rows, so SHOW STATS can reveal their minimum and maximum values; "+
 		"check that Trino's catalog file has iceberg.table-statistics-enabled=false, which slows joins for all users")

@@ -31,7 +31,7 @@ func TestMasksAndFiltersAtATerminal(t *testing.T) {
 		{exitDone, "mask create hr --column emial", "check its spelling"},
 		{exitDone, "mask create sales.products --column name --for group:analyst", "no API key is in the group analyst"},
 		{exitDone, "filter create sales.products --column name --in b,a --for key:etl", "SHOW STATS"},
-		{exitDone, "filter create sales.products --column name --in a,b --for key:etl", "products__dbt_tmp"},
+		{exitDone, "filter create sales.products --column name --in a,b --for key:etl", "already exists"},
 		{exitDone, "table rename sales.customers hr.customers", "the mask of column email on namespace sales does not apply to the new name"},
 		{exitDone, "table drop sales.leads --yes", ""},
 		{exitDone, "table undrop sales.leads --as hr.leads", "the mask of column email on namespace sales does not apply to the new name"},

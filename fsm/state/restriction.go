@@ -25,11 +25,14 @@ func (s RuleScope) Key() []byte {
 // Tree returns the range of the records on the scope and on all below it.
 func (s RuleScope) Tree() KeyRange { return prefixRange(s.Key()) }
 
-// Path returns the scopes from the warehouse down to this one.
+// Path returns the scopes from the warehouse down to this one. dbt's temporary tables are below their model, because they have its rows.
 func (s RuleScope) Path() []RuleScope {
 	out := make([]RuleScope, 0, len(s.Namespace)+2)
 	for depth := range len(s.Namespace) + 1 {
 		out = append(out, RuleScope{Warehouse: s.Warehouse, Namespace: s.Namespace[:depth]})
+	}
+	if model := DbtModel(s.Entry); model != "" {
+		out = append(out, RuleScope{s.Warehouse, s.Namespace, model})
 	}
 	if s.Entry != "" {
 		out = append(out, s)

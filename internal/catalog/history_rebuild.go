@@ -8,12 +8,6 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// The suffixes of dbt's names for a table that it builds, and for one that it has replaced and is about to drop.
-const (
-	DbtBuildSuffix  = "__dbt_tmp"
-	DbtBackupSuffix = "__dbt_backup"
-)
-
 // NoteRebuild sets Rebuilt if dbt has replaced a table or view by one with its name and all its columns, and returns that, or
 // else nil. A successor that lacks a column may have been made to get rid of it, and that column's mask may be gone since.
 func (s *Sighting) NoteRebuild(today *state.View, cache *newest.Cache[*types.Lineage]) (*Sighting, error) {
@@ -22,7 +16,7 @@ func (s *Sighting) NoteRebuild(today *state.View, cache *newest.Cache[*types.Lin
 	}
 	path := s.Names[0].Path
 	backup, last := slices.Clone(path), &s.Names[len(s.Names)-1]
-	backup[len(backup)-1] += DbtBackupSuffix
+	backup[len(backup)-1] += state.DbtBackupSuffix
 	// People drop and create a table to get rid of its rows, so only dbt's way counts.
 	if !slices.Equal(last.Path, backup) {
 		return nil, nil

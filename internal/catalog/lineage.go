@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/newest"
@@ -79,13 +78,18 @@ func (p *plan) rulesOver(id Identifier) ([]*state.Rule, error) {
 
 // requireUsable refuses new columns with which a mask or filter would keep their writer from filling and dropping a table or view.
 func (p *plan) requireUsable(id Identifier, kind ObjectKind, next hasLineage) error {
-	return p.may.RequireUsable(id.Path(), kind == ViewObject, func() ([]string, error) {
-		l, err := next.Lineage()
+	return p.may.RequireUsable(id.Path(), kind == ViewObject, columnsOf(next))
+}
+
+// columnsOf returns a function that reads all names that an object's columns have had.
+func columnsOf(o hasLineage) func() ([]string, error) {
+	return func() ([]string, error) {
+		l, err := o.Lineage()
 		if err != nil {
 			return nil, metadata.Refusal(err)
 		}
 		return l.Names(), nil
-	})
+	}
 }
 
 // checkViewRulesStay is checkRulesStay for the versions of a view that expire.
@@ -130,12 +134,16 @@ func (p *plan) checkRulesStay(id Identifier, base, next hasLineage) error {
 	return nil
 }
 
-// checkRulesFollow refuses a rename that lifts a mask or filter, because engines show no warnings. It lets dbt swap tables.
+// checkRulesFollow refuses a rename that lifts a mask or filter, because engines show no warnings.
 // Trino would hide the message of a 403.
 func (p *plan) checkRulesFollow(o *object, to Identifier) error {
 	from := o.path.Identifier()
-	if slices.Equal(from.Namespace, to.Namespace) && (strings.HasSuffix(to.Name, DbtBackupSuffix) || strings.HasSuffix(to.Name, "__dbt_tmp")) {
-		return nil
+	switch lifts, err := p.may.LiftsPolicy(p.View, from.Path(), to.Path(), o.labels, columnsOf(storedLineage{o, p.View})); {
+	case err != nil:
+		return err
+	case lifts:
+		return ledger.Refuse(ledger.KindInvalid, "A policy puts a mask or filter on %s, but not on the name %s. "+
+			"First extend the policy to that name, or lift it with floeberg %s rename", from, to, o.kind)
 	}
 	before, err := p.rulesOver(from)
 	if len(before) == 0 {

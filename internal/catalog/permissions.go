@@ -81,6 +81,10 @@ func (denied) UndoDenial(*UndoStep) (string, error) { return "You have no permis
 
 func (denied) RequireUsable([]string, bool, func() ([]string, error)) error { return nil }
 
+func (denied) LiftsPolicy(*state.View, []string, []string, *state.Labels, func() ([]string, error)) (bool, error) {
+	return false, nil
+}
+
 func (denied) MayManageView(string, []string, *state.Labels) (bool, error) { return false, nil }
 
 // as gives the plan the permissions of its caller.

@@ -15,7 +15,7 @@ import (
 // wasEarlierBuild reports whether another table has left this table's location, or had its name or one of those that dbt uses while it rebuilds it.
 func (m *maintained) wasEarlierBuild(c claims.Claim) bool {
 	name := m.Name.Name
-	isNamesake := slices.Equal(c.Namespace, m.Name.Namespace) && slices.Contains([]string{name, name + catalog.DbtBackupSuffix, name + catalog.DbtBuildSuffix}, c.Name)
+	isNamesake := slices.Equal(c.Namespace, m.Name.Namespace) && (c.Name == name || state.DbtModel(c.Name) == name)
 	hasLeft := c.Kind == state.ClaimKind_CLAIM_KIND_LEFT && c.Warehouse == m.tx.Warehouse.Name && !bytes.Equal(c.TableID, m.id)
 	return hasLeft && (isNamesake || c.Directory == claims.Indexed(m.Record.Location))
 }

@@ -29,3 +29,8 @@ func (Writer) MayManageView(string, []string, *state.Labels) (bool, error) { ret
 
 // DropsToUnregister implements ledger.Permissions.
 func (Writer) DropsToUnregister() bool { return false }
+
+// LiftsPolicy implements ledger.Permissions.
+func (Writer) LiftsPolicy(*state.View, []string, []string, *state.Labels, func() ([]string, error)) (bool, error) {
+	return false, nil
+}
