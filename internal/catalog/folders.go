@@ -45,9 +45,12 @@ func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table, may P
 	if err != nil || t.Moment == 0 && t.Revision != 0 {
 		return all, err
 	}
-	// The location of then may belong to another table now.
+	// The location of then may belong to another table or to a namespace now.
 	all[0].Shared, err = index.IsShared(t.Location, t.ID)
 	for i := range all {
+		if err == nil && !all[i].Shared {
+			all[i].Shared, err = index.ContainsNamespace(all[i].Location)
+		}
 		if err == nil && !all[i].Shared {
 			var allowed bool
 			allowed, err = index.MayTake(all[i].Location, t.ID)

@@ -325,10 +325,27 @@ func (p *plan) updateProperties(path Namespace, removals []string, updates map[s
 			return nil, err
 		}
 	}
+	if err := p.requireMayRelocate(before, rec); err != nil {
+		return nil, err
+	}
 	key := state.NamespaceKey(p.wh.Name, path)
 	p.Require(command.KeyUnchanged(key, rev))
 	p.sweepIfChanged(before, rec)
 	p.Event(&state.Event{Kind: "namespace.properties", Warehouse: p.wh.Name, Namespace: path})
 	p.Answer = &state.Answer{Outcome: &state.Answer_Properties{Properties: done}}
 	return done, p.Put(key, rec)
+}
+
+// requireMayRelocate refuses a new location for a namespace unless the caller may read the namespace's future tables.
+// The caller may hold vended credentials for that location, from a table that it has staged or dropped there.
+func (p *plan) requireMayRelocate(before, after *state.Namespace) error {
+	if before.Location == after.Location {
+		return nil
+	}
+	// Without columns, the claim has all masks and filters of the namespace.
+	if allowed, err := p.may.MayTake(&state.Claim{Warehouse: p.wh.Name, Namespace: after.Path, Name: "(new table)"}); err != nil || allowed {
+		return err
+	}
+	return ledger.Refuse(ledger.KindForbiddenLocation, "Forbidden: to change the location of namespace %s, "+
+		"you must be allowed to read its new tables without a mask or filter; ask an admin to make this change", Namespace(after.Path))
 }

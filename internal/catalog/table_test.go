@@ -307,14 +307,16 @@ func TestLocationsInNestedRoots(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	c := s.node()
-	data, err := state.Encode(&state.Warehouse{Name: "default", Root: s.root + "/inner", AllowedRoots: []string{s.root}})
+	data, err := state.Encode(&state.Warehouse{Name: "default", Root: s.root + "/main", AllowedRoots: []string{s.root + "/inner", s.root}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.log.Propose(t.Context(), &command.Transaction{Writes: []*command.Write{command.PutValue(state.WarehouseKey("default"), data)}}); err != nil {
 		t.Fatal(err)
 	}
-	mustNamespace(t, c, "ns")
+	if _, err := c.CreateNamespace(t.Context(), ledger.Change{}, "", Namespace{"ns"}, map[string]string{"location": s.root + "/ns"}); err != nil {
+		t.Fatal(err)
+	}
 	create := func(name, location string) error {
 		_, err := c.CreateTable(t.Context(), ledger.Change{}, "", CreateTable{Identifier: ident("ns", name), Location: location, Schema: json.RawMessage(testSchema)})
 		return err
@@ -323,7 +325,7 @@ func TestLocationsInNestedRoots(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantKind(t, create("in it", s.root+"/inner/t"), ledger.KindAlreadyExists)
-	wantKind(t, create("placed by us", ""), ledger.KindAlreadyExists)
+	wantKind(t, create("around new namespaces", s.root+"/main"), ledger.KindAlreadyExists)
 }
 
 func TestStagedCreate(t *testing.T) {

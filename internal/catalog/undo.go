@@ -156,6 +156,9 @@ func (u *undoing) undoNamespace(s *UndoStep) error {
 		return u.restoreNamespace(s.Then, s.then.namespace)
 	}
 	rec, _ := s.revertedNamespace()
+	if err := u.requireMayRelocate(s.today.namespace, rec); err != nil {
+		return err
+	}
 	u.Require(command.KeyUnchanged(s.today.key, s.today.revision))
 	u.sweepIfChanged(s.today.namespace, rec)
 	u.Event(&state.Event{Kind: "namespace.undo", Warehouse: u.wh.Name, Namespace: s.Then})

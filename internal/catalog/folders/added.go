@@ -48,7 +48,7 @@ func (s *Set) checkAddable(folder string) error {
 	if err := x.RequireInArea(folder); err != nil {
 		return err
 	}
-	switch common, err := x.containsNamespace(folder); {
+	switch common, err := x.ContainsNamespace(folder); {
 	case err != nil:
 		return err
 	case common:

@@ -1,6 +1,8 @@
 package folders
 
 import (
+	"slices"
+
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/claims"
@@ -22,7 +24,7 @@ func (x *Index) RequireInArea(folder string) error {
 	if x.anyArea || x.may.MayLocateIn(nil) {
 		return nil
 	}
-	areas, err := state.Cached(x.plan.View.Caches.Namespaces, x.wh.Name, "areas", x.readAreas)
+	areas, err := x.areas()
 	if err != nil {
 		return err
 	}
@@ -47,10 +49,27 @@ func (x *Index) RequireInArea(folder string) error {
 	return outsideArea(folder)
 }
 
+// ContainsNamespace reports whether a namespace has its location at or below a canonical folder. The warehouse's root
+// counts too, because new namespaces are created there.
+func (x *Index) ContainsNamespace(folder string) (bool, error) {
+	areas, err := x.areas()
+	folder = claims.Indexed(folder)
+	return Contains(folder, x.wh.Root) || slices.ContainsFunc(areas, func(a area) bool { return Contains(folder, a.location) }), err
+}
+
+func reservedForNamespace(folder string) error {
+	return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: the new tables of a namespace are created in it; "+
+		"choose a directory for this table alone, or change the location of that namespace", usertext.Excerpt(folder))
+}
+
 // area is the location of a namespace, as the index spells it.
 type area struct {
 	namespace []string
 	location  string
+}
+
+func (x *Index) areas() ([]area, error) {
+	return state.Cached(x.plan.View.Caches.Namespaces, x.wh.Name, "areas", x.readAreas)
 }
 
 func (x *Index) readAreas() (areas []area, _ error) {

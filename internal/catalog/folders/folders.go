@@ -79,7 +79,7 @@ func (x *Index) Of(rec *state.Table, paths []iceberg.NamedLocation) (Folders, er
 		if i := slices.IndexFunc(rec.Folders, func(f *state.Folder) bool { return f.Location == location }); i >= 0 {
 			f.Common = rec.Folders[i].Common
 		} else if !Contains(rec.Location, location) {
-			if f.Common, err = x.containsNamespace(location); err != nil {
+			if f.Common, err = x.ContainsNamespace(location); err != nil {
 				return nil, err
 			}
 		}

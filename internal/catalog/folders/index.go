@@ -4,6 +4,7 @@ package folders
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"strings"
 
@@ -169,7 +170,8 @@ func occupied(location string, n neighbour) error {
 		"Invalid location %q: another table has files at it, below it or around it; choose another one, or let that table release its directory (floeberg table folders)", usertext.Excerpt(location))
 }
 
-// Claim assigns a canonical location to the entry id. It may have no neighbours, now or when the plan applies.
+// Claim assigns a canonical location to the entry id. It may have no neighbours, now or when the plan applies, and may
+// contain no namespace.
 func (x *Index) Claim(canonical string, id []byte) error { return x.claim(canonical, id, id) }
 
 // claim is Claim for an entry that replaces the entry old.
@@ -185,6 +187,10 @@ func (x *Index) claim(canonical string, id, old []byte) error {
 	}
 	if err := x.RequireTakeable(canonical, id); err != nil {
 		return err
+	}
+	// Vended credentials outlast a staged or dropped table, and would reach the namespace's next tables.
+	if common, err := x.ContainsNamespace(canonical); err != nil || common {
+		return cmp.Or(err, reservedForNamespace(canonical))
 	}
 	return x.plan.Put(state.LocationKey(canonical), &state.LocationOwner{Id: id})
 }
@@ -258,18 +264,4 @@ func (x *Index) unindexFolders(id []byte, folders ...*state.Folder) {
 	for _, f := range folders {
 		x.plan.Write(command.DeleteKey(state.FolderKey(claims.Indexed(f.Location), id)), command.DeleteKey(state.SharedFolderKey(claims.Indexed(f.Location), id)))
 	}
-}
-
-// containsNamespace reports whether a namespace has its location at or below a folder.
-func (x *Index) containsNamespace(folder string) (bool, error) {
-	folder = claims.Indexed(folder)
-	for e, err := range state.All[state.Namespace](x.plan.View, state.NamespacesOf(x.wh.Name)) {
-		if err != nil {
-			return false, ledger.Unreadable(err)
-		}
-		if Contains(folder, e.Record.Location) {
-			return true, nil
-		}
-	}
-	return false, nil
 }

@@ -235,11 +235,11 @@ func (s *Set) claim(paths []iceberg.NamedLocation) error {
 // to these folders. Only a registered table may have a folder that contains a namespace: check
 // marks that as common.
 func (s *Set) check(f *state.Folder) (err error) {
-	if f.Common, err = s.index.containsNamespace(f.Location); err != nil {
+	if f.Common, err = s.index.ContainsNamespace(f.Location); err != nil {
 		return err
 	}
 	if f.Common && !s.registered {
-		return ledger.Refuse(ledger.KindAlreadyExists, "Invalid location %q: the new tables of a namespace are created in it; choose a directory for this table alone", usertext.Excerpt(f.Location))
+		return reservedForNamespace(f.Location)
 	}
 	return s.index.eachNeighbour(f.Location, s.own, func(n neighbour) error {
 		switch {
@@ -261,7 +261,7 @@ func (s *Set) adopt(paths []iceberg.NamedLocation) (err error) {
 		if f == nil {
 			continue
 		}
-		if f.Common, err = s.index.containsNamespace(f.Location); err != nil {
+		if f.Common, err = s.index.ContainsNamespace(f.Location); err != nil {
 			return err
 		}
 		if err := s.add(f); err != nil {
