@@ -55,6 +55,7 @@ var tested = map[string]string{
 	"s3-sts-endpoint":           "internal/app TestStorageSettings",
 	"s3-sts-role":               "internal/app TestStorageSettings",
 	"s3-sts-external-id":        "internal/app TestStorageSettings",
+	"s3-sts-allow-any-case":     "test/conformance TestSeaweedFS",
 	"gcs-endpoint":              "test/suites/cluster TestClouds",
 	"gcs-no-auth":               "test/suites/cluster TestClouds",
 	"gcs-credentials-file":      "internal/app TestStorageSettings",

@@ -89,6 +89,7 @@ func wants(t *testing.T) map[string]want {
 		"s3-sts-endpoint":       str("https://sts.example", func(c *config.Config) any { return c.S3.STS.Endpoint }),
 		"s3-sts-role":           str("arn:aws:iam::1:role/lake", func(c *config.Config) any { return c.S3.STS.Role }),
 		"s3-sts-external-id":    str("lake", func(c *config.Config) any { return c.S3.STS.ExternalID }),
+		"s3-sts-allow-any-case": on(func(c *config.Config) any { return c.S3.AllowAnyCase }),
 		"s3-encryption":         str("aws:kms:dsse", func(c *config.Config) any { return c.S3.Encryption }),
 		"s3-kms-key-id":         str("alias/lake", func(c *config.Config) any { return c.S3.KMSKeyID }, "s3-encryption", "aws:kms"),
 		"gcs-endpoint":          str("https://storage.example.com", func(c *config.Config) any { return c.GCS.Endpoint }),

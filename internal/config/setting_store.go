@@ -84,6 +84,11 @@ func storeSettings() []Setting {
 			parse: parseText(func(c *Config) *string { return &c.S3.STS.ExternalID }, oneWord),
 		},
 		{
+			Name: "s3-sts-allow-any-case", Cluster: true, Default: "false", Switch: true,
+			Usage: "accept a store whose vended credentials ignore case, such as SeaweedFS; anybody who may create a table can then reach other tables' files",
+			parse: parseBool(func(c *Config) *bool { return &c.S3.AllowAnyCase }),
+		},
+		{
 			Name: "gcs-endpoint", Cluster: true, Note: "Google", Usage: "URL of the Google Cloud Storage API", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.GCS.Endpoint }, httpURL),
 		},

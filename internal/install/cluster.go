@@ -40,7 +40,7 @@ var givenFiles = map[string]string{
 // flagOf has the flag of init that determines a setting.
 var flagOf = map[string]string{
 	"proxy-name": "--name", "proxy-virtual-ip": "--virtual-ip", "proxy-interface": "--interface", "proxy-cert": "--tls-cert", "proxy-key": "--tls-key",
-	"warehouse": "--warehouse", "s3-endpoint": "--endpoint", "s3-sts-endpoint": "--endpoint", "s3-region": "--region",
+	"warehouse": "--warehouse", "s3-endpoint": "--endpoint", "s3-sts-endpoint": "--endpoint", "s3-region": "--region", "s3-sts-allow-any-case": "--sts-allow-any-case",
 	"s3-sts-role": "--sts-role", "s3-ca": "--store-ca", "s3-access-key-id": "--credentials", "s3-secret-access-key": "--credentials",
 	"snapshot-store": "--backups", "backup-store": "--backups", // bundles have the first name, messages the second
 	"gcs-credentials-file": "--credentials", "azure-account-key": "--credentials", "azure-sas-token": "--credentials",

@@ -109,6 +109,9 @@ type S3Config struct {
 	// STS makes temporary credentials for the clients of the catalog.
 	STS STSConfig
 
+	// AllowAnyCase accepts an STS whose credentials for a prefix also reach that prefix in another case.
+	AllowAnyCase bool
+
 	// Transport replaces the HTTP transport. For tests.
 	Transport http.RoundTripper `json:"-"`
 }

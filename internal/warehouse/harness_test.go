@@ -99,7 +99,7 @@ type fakeS3 struct {
 	refuse  string // a method that is forbidden
 	asked   []string
 	// sts is "" if there is no STS, "limits" if it is as it should be, "no parts" if its
-	// credentials can't continue an upload in parts, and "ignores" if its
+	// credentials can't continue an upload in parts, "any case" if its policies ignore case, and "ignores" if its
 	// credentials may do everything.
 	sts     string
 	granted string // where temporary credentials are valid
@@ -138,8 +138,12 @@ func (f *fakeS3) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	f.asked = append(f.asked, r.Method+" "+r.URL.Path)
 	object, found := f.objects[r.URL.Path]
 	by := r.Header.Get("Authorization")
+	resource := r.URL.Path + r.URL.Query().Get("prefix")
+	if f.sts == "any case" {
+		resource = strings.ToLower(resource)
+	}
 	allowed := strings.Contains(by, "Credential="+f.key+"/") ||
-		f.sts != "" && strings.Contains(by, "Credential=temporary/") && (f.sts == "ignores" || strings.HasPrefix(r.URL.Path+r.URL.Query().Get("prefix"), f.granted))
+		f.sts != "" && strings.Contains(by, "Credential=temporary/") && (f.sts == "ignores" || strings.HasPrefix(resource, f.granted))
 	switch query := r.URL.Query(); {
 	case allowed && query.Has("uploads"):
 		f.objects[r.URL.Path+"?part"] = nil

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -25,6 +26,10 @@ var checkTimeouts = storage.Timeouts{Attempt: 4 * time.Second, Total: 8 * time.S
 
 // probeContent is the content of the test object.
 var probeContent = []byte("floeberg tried whether it can work here. This file can be deleted.\n")
+
+// ErrIgnoresCase is the error for a store that matches session policies without case, as SeaweedFS 4.18 does.
+var ErrIgnoresCase = errors.New("the store's policies ignore case: vended credentials for hr/ also reach HR/, so anybody who may create a table " +
+	"can read and write other tables' files. Remove the STS settings and use remote-signing, or accept that with the setting s3-sts-allow-any-case")
 
 // storeCheck checks that the catalog can write, read and delete in a store, before a change
 // that needs it is proposed. All attempts at one change share one check.
@@ -69,7 +74,7 @@ func CheckVending(ctx context.Context, root string, cfg storage.Config) error {
 	if store.Issuer == nil {
 		return nil
 	}
-	return (&storeCheck{newID: randomID}).probeIssued(ctx, store, root)
+	return (&storeCheck{stores: stores, newID: randomID}).probeIssued(ctx, store, root)
 }
 
 // run checks the store of a record. It repeats the check only if the record has changed. own
@@ -141,12 +146,22 @@ func (t *storeCheck) probeIssued(ctx context.Context, store *Store, root string)
 	if err != nil {
 		return fmt.Errorf("with vended credentials for clients, %w", err)
 	}
-	beside := folder + "-beside"
-	switch err := client.Put(ctx, beside, slices.Clone(probeContent)); {
+	unlimited := fmt.Errorf("vended credentials for one prefix can write to others: the store ignores the policy of the session, so %w that is safe. "+
+		"Remove the STS settings, and let clients sign their requests (remote-signing)", storage.ErrNoSTS)
+	// The nodes' setting also covers warehouses with their own credentials.
+	if err := t.probeDenied(ctx, client, store, folder+"-beside", unlimited); err != nil || t.stores.opts.Config.S3.AllowAnyCase {
+		return err
+	}
+	parent, name := path.Split(folder)
+	return t.probeDenied(ctx, client, store, t.probeName(parent+strings.ToUpper(name)), ErrIgnoresCase)
+}
+
+// probeDenied checks that a client can't write to a location. It returns ifAllowed if the client can.
+func (t *storeCheck) probeDenied(ctx context.Context, client storage.Store, own *Store, location string, ifAllowed error) error {
+	switch err := client.Put(ctx, location, slices.Clone(probeContent)); {
 	case err == nil:
-		t.cleanUp(ctx, store, beside)
-		return fmt.Errorf("vended credentials for one prefix can write to others: the store ignores the policy of the session, so %w that is safe. "+
-			"Remove the STS settings, and let clients sign their requests (remote-signing)", storage.ErrNoSTS)
+		t.cleanUp(ctx, own, location)
+		return ifAllowed
 	case !errors.Is(err, storage.ErrDenied):
 		return fmt.Errorf("can't check whether vended credentials are limited to their prefix: %w", err)
 	}

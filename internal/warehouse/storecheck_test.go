@@ -15,7 +15,7 @@ func TestCreateChecksTemporaryCredentials(t *testing.T) {
 	y, store := newYard(t), newFakeS3(t, "k")
 	q := store.bucket("w", "k")
 	q.STS = storage.STSConfig{Endpoint: store.URL}
-	for sts, says := range map[string]string{"": "no STS", "ignores": "ignores the policy", "no parts": "can't be uploaded in parts"} {
+	for sts, says := range map[string]string{"": "no STS", "ignores": "ignores the policy", "no parts": "can't be uploaded in parts", "any case": "ignore case"} {
 		store.sts = sts
 		_, err := y.Create(t.Context(), by(""), q)
 		refused(t, err, ledger.KindStoreRefused, says)

@@ -33,7 +33,9 @@ func TestStores(t *testing.T) {
 		checkStore(t, onCeph(t), "--sts-role "+ceph.Role, "checksum trailers", "batch deletes")
 	})
 	t.Run("Ceph without a role", func(t *testing.T) { checkStore(t, onCeph(t), "", "checksum trailers") })
-	t.Run("SeaweedFS", func(t *testing.T) { checkStore(t, onSeaweedFS(t), "--sts-role "+seaweedfs.Role, "batch deletes") })
+	t.Run("SeaweedFS", func(t *testing.T) {
+		checkStore(t, onSeaweedFS(t), "--sts-allow-any-case --sts-role "+seaweedfs.Role, "batch deletes")
+	})
 	t.Run("SeaweedFS without a role", func(t *testing.T) { checkStore(t, onSeaweedFS(t), "") })
 	t.Run("Garage", func(t *testing.T) {
 		server := garage.Start(t, "lake", "lake-backups")

@@ -43,7 +43,7 @@ func TestSeaweedFS(t *testing.T) {
 	c := cluster.Start(t, cluster.Options{
 		Warehouse: "s3://lake/warehouse",
 		S3:        &cluster.S3{Endpoint: server.Endpoint, Region: "us-east-1", AccessKey: server.AccessKey, SecretKey: server.SecretKey},
-		Args:      []string{"--s3-sts-role", seaweedfs.Role, "--secret-key", "env://CLUSTER_KEY"},
+		Args:      []string{"--s3-sts-role", seaweedfs.Role, "--s3-sts-allow-any-case", "--secret-key", "env://CLUSTER_KEY"},
 		Env:       []string{"CLUSTER_KEY=" + key},
 	})
 	create := func(role string) *client.Response {

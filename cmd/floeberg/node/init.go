@@ -41,7 +41,11 @@ backups, and --restore with --drill starts a read-only copy on a spare machine.`
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	for _, f := range clusterFlags {
-		flags.String(f.name, "", f.usage)
+		if f.isSwitch {
+			flags.Bool(f.name, false, f.usage)
+		} else {
+			flags.String(f.name, "", f.usage)
+		}
 	}
 	remoteSigning := flags.Bool("remote-signing", false, "don't try the store's STS; Trino and DuckDB then need their own keys of the store")
 	machineFlags(cmd, &request)

@@ -19,6 +19,8 @@ import (
 type clusterFlag struct {
 	name, setting, usage string
 	required, file       bool
+	// isSwitch is true for a flag without a value.
+	isSwitch bool
 	// empty is the meaning of an empty response. The dialog skips an optional flag without it.
 	empty string
 }
@@ -31,6 +33,7 @@ var clusterFlags = []clusterFlag{
 	{name: "endpoint", setting: "s3-endpoint", empty: "a cloud's own store", usage: "URL of the S3 store"},
 	{name: "region", setting: "s3-region", usage: "region of the S3 store"},
 	{name: "sts-role", setting: "s3-sts-role", usage: "ARN of the role for vended credentials; MinIO needs none"},
+	{name: "sts-allow-any-case", setting: "s3-sts-allow-any-case", isSwitch: true, usage: "accept SeaweedFS's STS, with which writers can reach all tables' files"},
 	{name: "credentials", usage: "key file of the store, in JSON or CSV; - reads standard input (default the machine's role)"},
 	{name: "store-ca", setting: "s3-ca", file: true, empty: "a public CA", usage: "file with the private CA of the S3 store"},
 	{name: "tls-cert", setting: "proxy-cert", file: true, usage: "certificate file that clients see (default one from the cluster's CA)"},
@@ -72,7 +75,7 @@ func describeCluster(cmd *cobra.Command, remoteSigning bool) (c install.Cluster,
 // set adds a value to the cluster, and validates it together with the earlier ones.
 func (f clusterFlag) set(cmd *cobra.Command, c install.Cluster, value string) error {
 	switch {
-	case value == "", f.setting == "":
+	case value == "", f.setting == "", f.isSwitch && value == "false":
 		delete(c.Settings, f.setting) // a rejected response
 	case f.file:
 		data, err := cli.ReadText(cmd, value)

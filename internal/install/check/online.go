@@ -94,7 +94,8 @@ func checkAccess(ctx context.Context, location string, access storage.Config) (f
 		return nil
 	}
 	if err := warehouse.CheckVending(ctx, root, access); err != nil {
-		found = []Finding{{Subject: SubjectSTS, Problem: err.Error(), NoSTS: errors.Is(err, storage.ErrNoSTS) || errors.Is(err, storage.ErrDenied)}}
+		noSTS := errors.Is(err, storage.ErrNoSTS) || errors.Is(err, storage.ErrDenied) || errors.Is(err, warehouse.ErrIgnoresCase)
+		found = []Finding{{Subject: SubjectSTS, Problem: err.Error(), NoSTS: noSTS}}
 		access.S3.STS = storage.STSConfig{}
 	}
 	if access.S3.Endpoint == "" { // The clients are made for AWS.
