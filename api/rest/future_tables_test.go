@@ -4,6 +4,8 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+
+	"github.com/floeberg/floeberg/fsm/state"
 )
 
 // Credentials outlast a staged or dropped table, so they would reach the namespace's next tables.
@@ -49,6 +51,9 @@ func TestRestrictedWriterCannotMoveANamespace(t *testing.T) {
 	update("member", "a", move).want(t, h, 403)
 	update("member", "a", `{"updates":{"comment":"x","location":"`+s.Root+`/default/a"}}`).want(t, h, 200)
 	update("member", "b", move).want(t, h, 200)
+	onTable := state.RuleScope{Warehouse: "default", Namespace: []string{"b"}, Entry: "t"}
+	s.Log.Put(t, onTable.Key(), &state.Rules{Rules: []*state.Rule{{Column: "x", Mask: "replace-with-null", For: []string{"group:team"}}}})
+	update("member", "b", `{"removals":["location"]}`).want(t, h, 403)
 	update("writer", "a", move).want(t, h, 200)
 	update("member", "a", `{"removals":["location"]}`).want(t, h, 403)
 }

@@ -243,10 +243,22 @@ func TestRestrictionsOfOneTableSurviveRenames(t *testing.T) {
 			lift.header = http.Header{"Floeberg-Lift-Restrictions": {"true"}}
 			lift.want(t, h, 204)
 			ask{method: "GET", path: inB + "/old", as: "member"}.want(t, h, 200)
-
-			// A table without the column hides nothing.
-			ask{method: "POST", path: inB, body: strings.Replace(createTableBody("t"), `"x"`, `"y"`, 1)}.want(t, h, 200)
-			renameOf("table", "b.t", "b.plain").want(t, h, 204)
 		})
 	}
+}
+
+func TestRenameBetweenPolicies(t *testing.T) {
+	t.Parallel()
+	s, h, _ := maskedSite(t)
+	s.PutRules("a")
+	// The table lacks the column, so the filter hides all of it.
+	filter := func(group, table string) string {
+		return `@row_filter("{\"type\":\"eq\",\"term\":\"region\",\"value\":\"EU\"}")
+			permit (principal in Floeberg::Group::"` + group + `", action in Floeberg::Action::"Read", resource == Floeberg::Table::"default/` + table + `");`
+	}
+	s.PutPolicies("default", filter("team", "a/t")+filter("team", "b/same")+filter("guests", "b/other"))
+	renameOf("table", "a.t", "a.t__dbt_backup").want(t, h, 204)
+	ask{method: "GET", path: table + "__dbt_backup", as: "member"}.want(t, h, 403)
+	renameOf("table", "a.t__dbt_backup", "b.other").want(t, h, 400)
+	renameOf("table", "a.t__dbt_backup", "b.same").want(t, h, 204)
 }

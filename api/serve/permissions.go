@@ -70,15 +70,15 @@ func (p permissions) RequireUsable(path []string, view bool, columns func() ([]s
 		"ask an owner to exempt you with --except, or leave out that column", restrictedBy(set), on)
 }
 
-func (p permissions) LiftsPolicy(v *state.View, from, to []string, labels *state.Labels, columns func() ([]string, error)) (bool, error) {
+func (p permissions) LiftsPolicy(v *state.View, from, to []string, labels *state.Labels, viewColumns func() ([]string, error)) (bool, error) {
 	named := func(path []string) authz.Resource {
 		return Resource(catalog.TableObject, p.c.Warehouse, catalog.LabelledName{Path: path, Labels: labels})
 	}
 	lifted, err := p.c.authorizer.LiftedByRename(v, named(from), named(to))
-	if len(lifted) == 0 {
-		return false, err
+	if len(lifted) == 0 || viewColumns == nil {
+		return len(lifted) > 0, err
 	}
-	names, err := columns()
+	names, err := viewColumns()
 	if err != nil {
 		return false, err
 	}

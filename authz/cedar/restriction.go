@@ -3,6 +3,7 @@ package cedar
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -118,7 +119,13 @@ func (s *Set) Restricting() []Ref {
 
 // RestrictionsByName returns the policies that can restrict a table or view of this name and these labels for some principal.
 func (s Sets) RestrictionsByName(on authz.Resource) (out []Restricting) {
-	var restricting []*policy
+	for _, p := range s.restrictingByName(on) {
+		out = append(out, Restricting{p.Ref, p.restriction.Resolve(on.Labels)})
+	}
+	return out
+}
+
+func (s Sets) restrictingByName(on authz.Resource) (restricting []*policy) {
 	for _, set := range []*Set{s.Cluster, s.Warehouse} {
 		if set == nil {
 			continue
@@ -137,22 +144,31 @@ func (s Sets) RestrictionsByName(on authz.Resource) (out []Restricting) {
 	if on.Name = state.DbtModel(on.Name); on.Name != "" {
 		possible = append(possible, s.PossiblePermits(authz.ActionLoadTable, on)...)
 	}
-	for _, p := range restricting {
-		if r := p.restriction.Resolve(on.Labels); slices.Contains(possible, p.Ref) && r.Restricts() {
-			out = append(out, Restricting{p.Ref, r})
-		}
-	}
-	return out
+	return slices.DeleteFunc(restricting, func(p *policy) bool {
+		return !slices.Contains(possible, p.Ref) || !p.restriction.Resolve(on.Labels).Restricts()
+	})
 }
 
 // LiftedByRename returns the policies that can restrict a table or view under one name, but not under the other.
-func (s Sets) LiftedByRename(from, to authz.Resource) []Restricting {
+func (s Sets) LiftedByRename(from, to authz.Resource) (lifted []Restricting) {
 	// A policy that exempts a model by its name does not mean to keep dbt from building it.
 	from.Name = cmp.Or(state.DbtModel(from.Name), from.Name)
-	after := s.RestrictionsByName(to)
-	return slices.DeleteFunc(s.RestrictionsByName(from), func(r Restricting) bool {
-		return slices.ContainsFunc(after, func(other Restricting) bool { return other.Ref == r.Ref })
-	})
+	after := s.restrictingByName(to)
+	for _, p := range s.restrictingByName(from) {
+		if !slices.ContainsFunc(after, p.restrictsLike) {
+			lifted = append(lifted, Restricting{p.Ref, p.restriction.Resolve(from.Labels)})
+		}
+	}
+	return lifted
+}
+
+// restrictsLike reports whether two policies differ only in their ids, actions and the resources in their heads.
+func (p *policy) restrictsLike(other *policy) bool {
+	parts := func(tree *ast.Policy) []any {
+		filter, masks := restrictingAnnotations(tree)
+		return []any{filter, masks, tree.Principal, tree.Conditions}
+	}
+	return p == other || reflect.DeepEqual(parts(p.syntaxTree()), parts(other.syntaxTree()))
 }
 
 // Restrict adds the masks and filters of a state to a decision that allows loading a table or view. It returns the records
@@ -176,9 +192,10 @@ func (s Sets) Restrict(d *Decision, v *state.View, r authz.Request) ([]authz.Evi
 	return read, err
 }
 
-// restrictLike adds the restrictions that policies would put on a table with a name in the resource's namespace, for the columns
-// that the resource has.
+// restrictLike adds the restrictions that policies would put on a table with a name in the resource's namespace. A view gets only
+// those for its columns.
 func (s Sets) restrictLike(d *Decision, r authz.Request, name string) {
+	isView := r.Action == authz.ActionLoadView
 	r.Action, r.Resource.Kind, r.Resource.Name = authz.ActionLoadTable, authz.KindTable, name
 	for _, r.Context.Access = range []authz.Access{authz.AccessNone, authz.AccessRead} {
 		q, err := s.newQuestion(&r, r.Resource)
@@ -193,7 +210,7 @@ func (s Sets) restrictLike(d *Decision, r authz.Request, name string) {
 			d.Contextual = d.Contextual || one.Contextual
 			if one.Allowed || len(one.Failures) > 0 {
 				added := *p.restriction.Resolve(r.Resource.Labels)
-				added.IfPresent = added.Unreadable == ""
+				added.IfPresent = isView && added.Unreadable == ""
 				d.Restrictions = append(d.Restrictions, Restricting{p.Ref, &added})
 			}
 		}

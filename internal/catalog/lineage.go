@@ -138,7 +138,11 @@ func (p *plan) checkRulesStay(id Identifier, base, next hasLineage) error {
 // Trino would hide the message of a 403.
 func (p *plan) checkRulesFollow(o *object, to Identifier) error {
 	from := o.path.Identifier()
-	switch lifts, err := p.may.LiftsPolicy(p.View, from.Path(), to.Path(), o.labels, columnsOf(storedLineage{o, p.View})); {
+	var viewColumns func() ([]string, error)
+	if o.kind == ViewObject {
+		viewColumns = columnsOf(storedLineage{o, p.View})
+	}
+	switch lifts, err := p.may.LiftsPolicy(p.View, from.Path(), to.Path(), o.labels, viewColumns); {
 	case err != nil:
 		return err
 	case lifts:

@@ -342,10 +342,25 @@ func (p *plan) requireMayRelocate(before, after *state.Namespace) error {
 	if before.Location == after.Location {
 		return nil
 	}
-	// Without columns, the claim has all masks and filters of the namespace.
-	if allowed, err := p.may.MayTake(&state.Claim{Warehouse: p.wh.Name, Namespace: after.Path, Name: "(new table)"}); err != nil || allowed {
-		return err
+	names := []string{"(new table)"}
+	// A rebuild gives a table with rules of its own a new directory.
+	for e, err := range state.All[state.Rules](p.View, state.RuleScope{Warehouse: p.wh.Name, Namespace: after.Path}.Tree()) {
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		if on, err := state.ParseRuleKey(e.Key); err == nil && on.Entry != "" && len(on.Namespace) == len(after.Path) {
+			names = append(names, on.Entry)
+		}
 	}
-	return ledger.Refuse(ledger.KindForbiddenLocation, "Forbidden: to change the location of namespace %s, "+
-		"you must be allowed to read its new tables without a mask or filter; ask an admin to make this change", Namespace(after.Path))
+	for _, name := range names {
+		// Without columns, the claim has all masks and filters of its name.
+		switch allowed, err := p.may.MayTake(&state.Claim{Warehouse: p.wh.Name, Namespace: after.Path, Name: name}); {
+		case err != nil:
+			return err
+		case !allowed:
+			return ledger.Refuse(ledger.KindForbiddenLocation, "Forbidden: to change the location of namespace %s, "+
+				"you must be allowed to read its tables without a mask or filter; ask an admin to make this change", Namespace(after.Path))
+		}
+	}
+	return nil
 }

@@ -10,8 +10,9 @@ type Permissions interface {
 	MayTake(claim *state.Claim) (bool, error)
 	// RequireUsable returns an error if a mask or filter would keep the caller from a new table or view with these columns.
 	RequireUsable(path []string, view bool, columns func() ([]string, error)) error
-	// LiftsPolicy reports whether a policy's mask or filter ends if a table or view with these labels and columns gets another name.
-	LiftsPolicy(v *state.View, from, to []string, labels *state.Labels, columns func() ([]string, error)) (bool, error)
+	// LiftsPolicy reports whether a policy's mask or filter ends if a table or view with these labels gets another name.
+	// viewColumns is nil for a table, which such a policy denies if it lacks the columns.
+	LiftsPolicy(v *state.View, from, to []string, labels *state.Labels, viewColumns func() ([]string, error)) (bool, error)
 	// DropsToUnregister reports whether a drop without a purge means that the caller moves the table to another catalog.
 	DropsToUnregister() bool
 	// MayLocateIn reports whether the caller may choose directories in a namespace's location; for nil, anywhere in the warehouse.

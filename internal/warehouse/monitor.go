@@ -58,6 +58,8 @@ type checkedStore struct {
 	record string
 	at     time.Time // also of the last ping
 	err    error
+	// ignoresCase is true for ErrIgnoresCase, which is no outage.
+	ignoresCase bool
 }
 
 // NewMonitor returns a Monitor. Run starts its work.
@@ -137,7 +139,7 @@ func (m *Monitor) isDue(ctx context.Context, name, record string) bool {
 		return false
 	}
 	m.mu.Lock()
-	m.checked[name] = checkedStore{record: record, at: time.Now()}
+	m.checked[name] = checkedStore{record: record, at: time.Now(), ignoresCase: last.ignoresCase}
 	m.mu.Unlock()
 	return !m.responds(ctx, name)
 }
@@ -165,6 +167,10 @@ func (m *Monitor) check(ctx context.Context, name, record string) error {
 	if ctx.Err() != nil {
 		return nil //nolint:nilerr // the node is stopping, so the result says nothing about the store
 	}
+	ignoresCase := errors.Is(err, ErrIgnoresCase)
+	if ignoresCase {
+		err = nil
+	}
 	m.opts.Stores.writeFailed.Delete(name) // also what the check itself has recorded
 	if err != nil {
 		m.opts.Stores.checkFailed.Store(name, true)
@@ -173,7 +179,7 @@ func (m *Monitor) check(ctx context.Context, name, record string) error {
 	}
 	m.mu.Lock()
 	last := m.checked[name]
-	m.checked[name] = checkedStore{record: record, at: time.Now(), err: err}
+	m.checked[name] = checkedStore{record: record, at: time.Now(), err: err, ignoresCase: ignoresCase}
 	m.mu.Unlock()
 	switch {
 	case err != nil && last.err == nil:
@@ -204,13 +210,20 @@ func (m *Monitor) Failing() int { return len(m.problems()) }
 // Answer answers the Monitor of another node.
 func (m *Monitor) Answer(context.Context, []byte) ([]byte, error) { return json.Marshal(m.problems()) }
 
-// Problems returns a line for each store that a node can't use. It leaves out nodes that do not
+// Problems returns a line for each store that a node can't use, or that is unsafe. It leaves out nodes that do not
 // answer; the cluster's status reports those.
 func (m *Monitor) Problems(ctx context.Context) []string {
 	var out []string
 	for _, reply := range peers.Ask[map[string]string](ctx, problemsTimeout, m.opts.Peers, m.opts.Peers.Nodes(), nil) {
 		for _, name := range slices.Sorted(maps.Keys(reply.Answer)) {
 			out = append(out, fmt.Sprintf("node %s can't use the store of warehouse %s: %s", reply.Node, name, reply.Answer[name]))
+		}
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(m.checked)) {
+		if m.checked[name].ignoresCase {
+			out = append(out, fmt.Sprintf("warehouse %s: %v", name, ErrIgnoresCase))
 		}
 	}
 	return out
