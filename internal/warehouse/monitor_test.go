@@ -2,6 +2,7 @@ package warehouse_test
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"os"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
+	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
 // oneNode is a cluster of one Monitor.
@@ -95,4 +97,30 @@ func TestMonitor(t *testing.T) {
 		cancel()
 		<-ended
 	})
+}
+
+// A cluster that was upgraded on such a store still commits, so the alert for an outage must not fire.
+func TestStoreThatIgnoresCaseIsOnlyAWarning(t *testing.T) {
+	t.Parallel()
+	y, store := newYard(t), newFakeS3(t, "k")
+	q := store.bucket("w", "k")
+	q.STS.Endpoint, store.sts = store.URL, "limits"
+	y.create(q)
+	store.sts = "any case"
+	node := &oneNode{}
+	node.monitor = warehouse.NewMonitor(warehouse.MonitorOptions{
+		Stores: y.site.WarehouseStores(), NewID: func() [16]byte { return uuid.New() }, Peers: node, Logger: slog.New(slog.DiscardHandler),
+	})
+	ended := make(chan struct{})
+	go func() { defer close(ended); node.monitor.Run(t.Context()) }()
+	t.Cleanup(func() { <-ended })
+	await.Success(t, "the warning", func() error {
+		if problems := strings.Join(node.monitor.Problems(t.Context()), "\n"); !strings.Contains(problems, "ignore case") {
+			return fmt.Errorf("the problems are %q", problems)
+		}
+		return nil
+	})
+	if outage := node.monitor.ProblemsOf(t.Context(), "w"); len(outage) > 0 {
+		t.Errorf("an outage is reported: %v", outage)
+	}
 }
