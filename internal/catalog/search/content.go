@@ -3,6 +3,7 @@ package search
 import (
 	"bytes"
 	"context"
+	"strings"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -13,15 +14,23 @@ type content struct {
 	// index and revision are those of the state. They are 0 if the content is not complete.
 	index, revision uint64
 	entries         []entry // sorted by key
-	texts           []Match
+	texts           []text
 	onlyNames       bool
 	// known is only for the next update.
 	known *known
 }
 
+// text is a Match with its folded text.
+type text struct {
+	Match
+	folded string
+}
+
 // entry is a namespace, table or view.
 type entry struct {
 	key string // in the state
+	// path has the folded names, joined by dots.
+	path string
 	// revision and labels are the revisions of its record and of its labels.
 	revision, labels uint64
 	texts            []uint32
@@ -29,11 +38,11 @@ type entry struct {
 }
 
 // The memory of an entry besides its key and texts, of an identity, and of a text besides its bytes, is about this.
-const entryBytes, identityBytes, textBytes = 80, 48, 150
+const entryBytes, identityBytes, textBytes = 96, 48, 166
 
 // known numbers the columns, comments, properties, labels and folders. Many tables share them, so each is in memory once.
 type known struct {
-	texts   []Match
+	texts   []text
 	numbers map[Match]uint32
 	bytes   int64
 }
@@ -42,8 +51,8 @@ func (k *known) add(m Match) uint32 {
 	n, ok := k.numbers[m]
 	if !ok {
 		n = uint32(len(k.texts))
-		k.texts, k.numbers[m] = append(k.texts, m), n
-		k.bytes += int64(len(m.Text)+len(m.Column)) + textBytes
+		k.texts, k.numbers[m] = append(k.texts, text{m, fold(m.Text)}), n
+		k.bytes += int64(2*len(m.Text)+len(m.Column)) + textBytes
 	}
 	return n
 }
@@ -127,14 +136,18 @@ func (u *updater) add(key []byte, value state.Value) error {
 	}
 	e := entry{revision: value.Revision, labels: labels.Revision}
 	if len(u.old) > 0 && u.old[0].key == string(key) {
-		e.key = u.old[0].key
+		e.key, e.path = u.old[0].key, u.old[0].path
 		if u.old[0].revision == e.revision && u.old[0].labels == e.labels && !u.next.onlyNames {
 			e.texts, e.identity = u.old[0].texts, u.old[0].identity
 			u.keep(e)
 			return nil
 		}
 	} else {
-		e.key = string(key)
+		hit, err := parseKey(string(key))
+		if err != nil {
+			return err
+		}
+		e.key, e.path = string(key), fold(strings.Join(hit.Path(), "."))
 	}
 	if !u.next.onlyNames {
 		d, err := describe(u.View, e.key, value)
@@ -157,7 +170,7 @@ func (u *updater) add(key []byte, value state.Value) error {
 
 func (u *updater) keep(e entry) {
 	u.next.entries = append(u.next.entries, e)
-	u.bytes += int64(len(e.key) + 4*len(e.texts) + entryBytes + identityBytes)
+	u.bytes += int64(len(e.key) + len(e.path) + 4*len(e.texts) + entryBytes + identityBytes)
 	if u.bytes+u.next.known.bytes > u.limit {
 		u.dropTexts()
 	}

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"bytes"
 	"encoding/hex"
 	"strings"
 
@@ -10,10 +11,11 @@ import (
 // identity is the UUID and the location of an entry. Both are unique, so as texts they would triple the memory of the
 // index. But most locations have the form FOLDER/NAME-RANDOM, and many entries share the folder.
 type identity struct {
-	uuid    uuid.UUID // zero for a namespace
-	folder  uint32    // the number of the text with which the location begins
-	hasName bool
-	random  [16]byte // zero if the location has no such part
+	uuid   uuid.UUID // zero for a namespace
+	folder uint32    // the number of the text with which the location begins
+	// nameBytes is the length of the folded name, or 0 if the location has no such part.
+	nameBytes uint32
+	random    [16]byte // zero if the location has no such part
 }
 
 func newIdentity(d *description, k *known) *identity {
@@ -25,27 +27,22 @@ func newIdentity(d *description, k *known) *identity {
 	if random, err := hex.DecodeString(folder[strings.LastIndexByte(folder, '-')+1:]); err == nil && len(random) == len(id.random) {
 		id.random = [16]byte(random)
 	}
-	folder, ok := strings.CutSuffix(folder, id.randomText())
+	folder, ok := strings.CutSuffix(folder, string(id.appendRandom(nil)))
 	if !ok { // upper case, or no dash
 		id.random = [16]byte{}
 	}
-	folder, id.hasName = strings.CutSuffix(folder, d.name)
+	if name := fold(d.name); name != "" && strings.HasSuffix(folder, d.name) {
+		folder, id.nameBytes = strings.TrimSuffix(folder, d.name), uint32(len(name))
+	}
 	id.folder = k.add(Match{Place: InLocation, Text: folder})
 	return id
 }
 
-func (id *identity) randomText() string {
+func (id *identity) appendRandom(dst []byte) []byte {
 	if id.random == [16]byte{} {
-		return ""
+		return dst
 	}
-	return "-" + hex.EncodeToString(id.random[:])
-}
-
-func (id *identity) location(texts []Match, name string) string {
-	if !id.hasName {
-		name = ""
-	}
-	return texts[id.folder].Text + name + id.randomText()
+	return hex.AppendEncode(append(dst, '-'), id.random[:])
 }
 
 // identifies reports whether a word is long enough to be searched in locations and UUIDs. A shorter one would be
@@ -57,20 +54,36 @@ func identifies(word string) bool {
 
 func isHex(word string) bool { return strings.Trim(word, "0123456789abcdef-") == "" }
 
-// matchIdentity returns the UUID or the location of an entry if it has a word. The path of a file in the location of
-// a table or a view matches too.
-func (c content) matchIdentity(id *identity, name, word string) (Match, bool) {
+// identityPlace returns InUUID or InLocation if that has a word, and otherwise "". The path of a file in the location of a table
+// or a view matches too. A search calls it for each entry.
+func (c content) identityPlace(e *entry, word string) Place {
+	id := e.identity
 	if id == nil || !identifies(word) {
-		return Match{}, false
+		return ""
 	}
 	hasUUID := id.uuid != uuid.Nil
-	if hasUUID && isHex(word) {
-		if text := id.uuid.String(); strings.Contains(text, word) {
-			return Match{Place: InUUID, Text: text}, true
-		}
+	if hasUUID && isHex(word) && strings.Contains(id.uuid.String(), word) {
+		return InUUID
 	}
-	location := id.location(c.texts, name)
-	folded := fold(location)
-	rest, within := strings.CutPrefix(word, folded)
-	return Match{Place: InLocation, Text: location}, strings.Contains(folded, word) || hasUUID && within && strings.HasPrefix(rest, "/")
+	location := append(make([]byte, 0, 256), c.texts[id.folder].folded...)
+	location = id.appendRandom(append(location, e.path[max(0, len(e.path)-int(id.nameBytes)):]...))
+	namesFile := hasUUID && bytes.HasPrefix([]byte(word), append(location, '/'))
+	if namesFile || bytes.Contains(location, []byte(word)) {
+		return InLocation
+	}
+	return ""
+}
+
+// matchIdentity returns the UUID or the location of an entry if it has a word.
+func (c content) matchIdentity(e *entry, name, word string) (Match, bool) {
+	id, in := e.identity, c.identityPlace(e, word)
+	switch {
+	case in == "":
+		return Match{}, false
+	case in == InUUID:
+		return Match{Place: in, Text: id.uuid.String()}, true
+	case id.nameBytes == 0:
+		name = ""
+	}
+	return Match{Place: in, Text: c.texts[id.folder].Text + name + string(id.appendRandom(nil))}, true
 }

@@ -20,12 +20,11 @@ type found struct {
 }
 
 // find returns the entries that have all words, best first.
-func (c content) find(words []string, warehouse string) []found {
+func (c content) find(words []string) []found {
 	in := make([]uint8, len(c.texts)) // bit i is set if the text has word i; maxWords is 8
 	for n, m := range c.texts {
-		text := fold(m.Text)
 		for i, word := range words {
-			if strings.Contains(text, word) {
+			if strings.Contains(m.folded, word) {
 				in[n] |= 1 << i
 			}
 		}
@@ -33,11 +32,7 @@ func (c content) find(words []string, warehouse string) []found {
 	var out []found
 	for i := range c.entries {
 		e := &c.entries[i]
-		hit, err := parseKey(e.key)
-		if err != nil || warehouse != "" && hit.Warehouse != warehouse {
-			continue
-		}
-		if rank := c.rank(e, hit, words, in); rank > 0 {
+		if rank := c.rank(e, words, in); rank > 0 {
 			out = append(out, found{place{rank, e.key}, e})
 		}
 	}
@@ -45,22 +40,19 @@ func (c content) find(words []string, warehouse string) []found {
 	return out
 }
 
-func foldedPath(hit *Hit) string { return fold(strings.Join(hit.Path(), ".")) }
-
 // rank returns how well an entry fits, or 0 if it lacks a word.
-func (c content) rank(e *entry, hit *Hit, words []string, in []uint8) byte {
-	path, worst, exact := foldedPath(hit), nameHasWords, false
+func (c content) rank(e *entry, words []string, in []uint8) byte {
+	path, worst, exact := e.path, nameHasWords, false
 	for i, word := range words {
 		switch {
 		case strings.Contains(path, word):
-			exact = exact || strings.HasSuffix("."+path, "."+word)
+			exact = exact || path == word || strings.HasSuffix(path, "."+word)
 		case slices.ContainsFunc(e.texts, func(n uint32) bool { return in[n]&(1<<i) != 0 }):
 			worst = max(worst, textsHaveWords)
-		default:
-			if _, ok := c.matchIdentity(e.identity, hit.Name, word); !ok {
-				return 0
-			}
+		case c.identityPlace(e, word) != "":
 			worst = identityHasWord
+		default:
+			return 0
 		}
 	}
 	if exact {
@@ -72,11 +64,10 @@ func (c content) rank(e *entry, hit *Hit, words []string, in []uint8) byte {
 // addMatches gives a hit the texts that have a word. It adds the location or the UUID only for a word that is
 // nowhere else, because a location usually repeats the name.
 func (c content) addMatches(hit *Hit, e *entry, words []string) {
-	path := foldedPath(hit)
-	missing := slices.DeleteFunc(slices.Clone(words), func(word string) bool { return strings.Contains(path, word) })
+	missing := slices.DeleteFunc(slices.Clone(words), func(word string) bool { return strings.Contains(e.path, word) })
 	var first, more []Match // first has a match for each word, so that the limit cuts the others
 	for _, n := range e.texts {
-		m := c.texts[n]
+		m := c.texts[n].Match
 		has := hasWord(m.Text)
 		if !slices.ContainsFunc(words, has) {
 			continue
@@ -91,7 +82,7 @@ func (c content) addMatches(hit *Hit, e *entry, words []string) {
 		}
 	}
 	for _, word := range missing {
-		if m, ok := c.matchIdentity(e.identity, hit.Name, word); ok && !slices.Contains(first, m) {
+		if m, ok := c.matchIdentity(e, hit.Name, word); ok && !slices.Contains(first, m) {
 			first = append(first, m)
 		}
 	}

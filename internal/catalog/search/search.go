@@ -128,7 +128,7 @@ func (x *Index) Find(ctx context.Context, read ledger.Read, q Query, visible fun
 	}
 	out := &Result{Index: c.index, OnlyNames: c.onlyNames}
 	size := min(cmp.Or(q.Size, defaultSize), maxSize)
-	for _, f := range c.find(words, q.Warehouse) {
+	for _, f := range c.find(words) {
 		if f.compare(after) <= 0 {
 			continue
 		}
@@ -139,7 +139,7 @@ func (x *Index) Find(ctx context.Context, read ledger.Read, q Query, visible fun
 		if err != nil {
 			return nil, ledger.Unreadable(err)
 		}
-		if !visible(hit) {
+		if elsewhere := q.Warehouse != "" && hit.Warehouse != q.Warehouse; elsewhere || !visible(hit) {
 			continue
 		}
 		// Only a visible hit may show that there is another page.
