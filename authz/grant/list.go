@@ -17,6 +17,8 @@ type Query struct {
 	// Holder is group:NAME, key:NAME or user:NAME; "" selects all.
 	Holder string
 	By     authz.Principal
+	// Around is a namespace such that all wanted grants are on, above or below its top level. Optional.
+	Around []string
 	// Wanted reports whether the grants of a stored holder on a name belong to the listing.
 	Wanted func(holder string, on authz.Resource) bool
 	// Visible is asked after Wanted, with the kind of the object that has the name.
@@ -44,12 +46,16 @@ func (g *Grants) List(ctx context.Context, read ledger.Read, q Query, page ledge
 			return nil, err
 		}
 	}
+	var parts []state.KeyRange
 	if len(aliases) == 1 {
 		keys = state.GrantName{Warehouse: q.Warehouse, Holder: aliases[0].Stored()}.Tree()
+		parts = append(parts, keys)
+	} else if parts, err = rangesAround(v, q.Warehouse, q.Around); err != nil {
+		return nil, err
 	}
 	out := &List{Index: v.Index}
 	validKeys := sync.OnceValues(func() (map[string]bool, error) { return identity.ValidPrincipals(v, max(g.Ledger.NowMs(), v.TimeMs)) })
-	out.Next, err = ledger.ScanPage(v, keys, page, func(key []byte, value state.Value) (func(), error) {
+	out.Next, err = ledger.ScanPageIn(v, keys, parts, page, func(key []byte, value state.Value) (func(), error) {
 		n, err := state.ParseGrantKey(key)
 		selected := q.Holder == "" || slices.ContainsFunc(aliases, func(h Holder) bool { return h.Stored() == n.Holder })
 		if err != nil || !selected || !q.Wanted(n.Holder, authz.GrantedOn(n)) {

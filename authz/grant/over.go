@@ -11,9 +11,13 @@ import (
 // Over returns the grants on a resource and on all that contains it, from the top. The keys are the holders as
 // authz.Principal.Holders writes them.
 func Over(v *state.View, r authz.Resource, wanted func(holder, tenant string) bool) (map[string][]Grant, error) {
+	parts, err := rangesAround(v, r.Warehouse, r.Namespace)
+	if err != nil {
+		return nil, err
+	}
 	out := map[string][]Grant{}
 	var failed error
-	err := v.Scan(state.GrantsOf(r.Warehouse), func(key []byte, value state.Value) bool {
+	visit := func(key []byte, value state.Value) bool {
 		var n state.GrantName
 		if n, failed = state.ParseGrantKey(key); failed != nil || !authz.GrantedOn(n).Covers(r) {
 			return failed == nil
@@ -30,9 +34,12 @@ func Over(v *state.View, r authz.Resource, wanted func(holder, tenant string) bo
 			}
 		}
 		return failed == nil
-	})
-	if err = errors.Join(err, failed); err != nil {
-		return nil, ledger.Unreadable(err)
+	}
+	for _, part := range parts {
+		err := v.Scan(part, visit)
+		if err = errors.Join(err, failed); err != nil {
+			return nil, ledger.Unreadable(err)
+		}
 	}
 	return out, nil
 }

@@ -122,7 +122,7 @@ func (s *Rules) List(ctx context.Context, read ledger.Read, asked []authz.Resour
 	defer v.Close()
 	out := &List{Index: v.Index}
 	var surveyed [][]authz.Resource
-	out.Next, err = ledger.ScanPage(v, state.RuleScope{Warehouse: asked[0].Warehouse}.Tree(), page, func(key []byte, value state.Value) (func(), error) {
+	out.Next, err = ledger.ScanPageIn(v, state.RuleScope{Warehouse: asked[0].Warehouse}.Tree(), rangesAround(asked), page, func(key []byte, value state.Value) (func(), error) {
 		scope, err := state.ParseRuleKey(key)
 		if err != nil {
 			return nil, err
@@ -159,6 +159,18 @@ func (s *Rules) List(ctx context.Context, read ledger.Read, asked []authz.Resour
 		}
 	}
 	return out, survey.err
+}
+
+// rangesAround returns sorted ranges with the rules on, above and below some names.
+func rangesAround(names []authz.Resource) (ranges []state.KeyRange) {
+	for _, name := range names {
+		ranges = append(ranges, name.RuleScope().Tree())
+		for _, above := range name.RuleScope().Path() {
+			ranges = append(ranges, ledger.OneKey(above.Key()))
+		}
+	}
+	slices.SortFunc(ranges, func(a, b state.KeyRange) int { return slices.Compare(a.Start, b.Start) })
+	return ranges
 }
 
 // shownParts returns the overlaps of a scope with the asked names, if the caller may see their rules.

@@ -96,6 +96,14 @@ func after(key []byte) []byte { return append(bytes.Clone(key), 0) }
 // page, or "" if this is the last. It calls read for each entry; if the entry belongs
 // to the listing, read returns a function that adds it to the page, else nil.
 func ScanPage(v *state.View, all state.KeyRange, page Page, read func(key []byte, value state.Value) (add func(), err error)) (next string, err error) {
+	return ScanPageIn(v, all, []state.KeyRange{all}, page, read)
+}
+
+// OneKey returns the range of a single key.
+func OneKey(key []byte) state.KeyRange { return state.KeyRange{Start: key, End: after(key)} }
+
+// ScanPageIn is ScanPage for a listing whose entries are all in some parts of the range. The parts are sorted by their starts, and may overlap.
+func ScanPageIn(v *state.View, all state.KeyRange, parts []state.KeyRange, page Page, read func(key []byte, value state.Value) (add func(), err error)) (next string, err error) {
 	start, err := pageStart(all, page.Token)
 	if err != nil {
 		return "", err
@@ -103,7 +111,7 @@ func ScanPage(v *state.View, all state.KeyRange, page Page, read func(key []byte
 	var failed error
 	var last []byte
 	added := 0
-	err = v.Scan(state.KeyRange{Start: start, End: all.End}, func(key []byte, value state.Value) bool {
+	visit := func(key []byte, value state.Value) bool {
 		var add func()
 		add, failed = read(key, value)
 		switch {
@@ -119,9 +127,19 @@ func ScanPage(v *state.View, all state.KeyRange, page Page, read func(key []byte
 		added++
 		last = append(last[:0], key...)
 		return true
-	})
-	if err := errors.Join(err, failed); err != nil {
-		return "", Unreadable(err)
+	}
+	for _, part := range parts {
+		if next != "" || bytes.Compare(part.End, start) <= 0 {
+			continue
+		}
+		if bytes.Compare(part.Start, start) < 0 {
+			part.Start = start
+		}
+		err := v.Scan(part, visit)
+		if err = errors.Join(err, failed); err != nil {
+			return "", Unreadable(err)
+		}
+		start = part.End
 	}
 	return next, nil
 }

@@ -58,7 +58,7 @@ func (a *API) listGrants(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 		return nil, &authz.Denial{Action: authz.ActionShowGrants, Resource: authz.GrantedOn(asked[0].GrantName(""))}
 	}
 	list, err := a.Grants.List(ctx, c.Read, grant.Query{
-		Warehouse: c.Param("warehouse"), Holder: holder, By: c.Principal,
+		Warehouse: c.Param("warehouse"), Holder: holder, By: c.Principal, Around: asked[0].Namespace,
 		Wanted: func(holder string, on authz.Resource) bool {
 			related := func(r authz.Resource) bool { return on.Covers(r) || r.Covers(on) }
 			return slices.ContainsFunc(shown, related) || slices.Contains(own, holder) && slices.ContainsFunc(asked, related)
