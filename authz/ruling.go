@@ -55,3 +55,10 @@ type UniformFilter interface {
 	// AllowsAllTables returns true only if each table is allowed without a row filter or a mask, whatever its name and labels.
 	AllowsAllTables(ctx context.Context) bool
 }
+
+// TreeFilter is a Filter for loading the namespaces of a warehouse that can also rule out all that is in them.
+type TreeFilter interface {
+	// TopNamespaces returns, sorted, the top-level namespaces outside of which some actions are denied on each namespace,
+	// table and view. all is true if there is no such limit.
+	TopNamespaces(actions ...Action) (names []string, all bool)
+}

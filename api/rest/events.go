@@ -121,6 +121,9 @@ func parseFeedQuery(c *serve.Call) (q catalog.FeedQuery, filters wire.EventFilte
 	for _, id := range filters.UUIDs {
 		q.UUIDs = append(q.UUIDs, strings.ToLower(id))
 	}
+	for _, name := range filters.Names {
+		q.Names = append(q.Names, name)
+	}
 	q.Wants = func(change *catalog.Change) bool { return wants(&filters, change) }
 	return q, filters, checkFilters(&filters)
 }
@@ -164,10 +167,8 @@ func checkFilters(f *wire.EventFilters) error {
 }
 
 func wants(f *wire.EventFilters, c *catalog.Change) bool {
-	above := func(top []string) bool { return c.Path.Within(top) || c.From != nil && c.From.Within(top) }
 	return (len(f.OperationTypes) == 0 || slices.Contains(f.OperationTypes, operationType(c))) &&
-		(len(f.ObjectTypes) == 0 || slices.Contains(f.ObjectTypes, string(c.Kind))) &&
-		(len(f.Names) == 0 || slices.ContainsFunc(f.Names, above))
+		(len(f.ObjectTypes) == 0 || slices.Contains(f.ObjectTypes, string(c.Kind)))
 }
 
 func feedReply(c *serve.Call, page *catalog.FeedPage, filters wire.EventFilters) (*serve.Reply, error) {

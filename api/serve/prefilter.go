@@ -2,6 +2,7 @@ package serve
 
 import (
 	"encoding/binary"
+	"slices"
 	"sort"
 
 	"github.com/floeberg/floeberg/authz"
@@ -22,12 +23,38 @@ func (p permissions) Prefilter(warehouse string) catalog.Prefilter {
 	}
 }
 
+func (p permissions) TopNamespaces(warehouse string) ([]string, bool, error) {
+	tops, err := p.c.topNamespaces(warehouse, authz.ActionLoadNamespace, authz.ActionLoadTable, authz.ActionLoadView)
+	return tops.names, tops.all, err
+}
+
+// topNamespaces is the result of authz.TreeFilter.
+type topNamespaces struct {
+	names []string
+	all   bool
+}
+
+func (c *Call) topNamespaces(warehouse string, actions ...authz.Action) (topNamespaces, error) {
+	filter, err := c.Filter(c.Request.Context(), authz.ActionLoadNamespace, authz.Resource{Kind: authz.KindWarehouse, Warehouse: warehouse}, authz.KindNamespace)
+	tops := topNamespaces{all: true}
+	if tree, ok := filter.(authz.TreeFilter); ok { // not in the past, or in a view as another principal
+		tops.names, tops.all = tree.TopNamespaces(actions...)
+	}
+	return tops, err
+}
+
 // NamespaceDecisions saves a scan most decisions about single objects: it decides once for each action, kind and namespace.
 // Open the scanned state before the first question, because later changes of permissions are not noticed.
 type NamespaceDecisions struct {
 	c     *Call
 	known map[string]*namespaceDecision
+	tops  map[warehouseAction]topNamespaces
 	key   []byte
+}
+
+type warehouseAction struct {
+	warehouse string
+	action    authz.Action
 }
 
 type namespaceDecision struct {
@@ -40,11 +67,14 @@ type namespaceDecision struct {
 
 // ByNamespace returns the caller's decisions for one scan. The audit log gets no record of them.
 func (c *Call) ByNamespace() *NamespaceDecisions {
-	return &NamespaceDecisions{c: c, known: map[string]*namespaceDecision{}}
+	return &NamespaceDecisions{c: c, known: map[string]*namespaceDecision{}, tops: map[warehouseAction]topNamespaces{}}
 }
 
 // MightAllow returns false only if an action on a namespace, table or view is denied. True permits nothing.
 func (n *NamespaceDecisions) MightAllow(action authz.Action, on authz.Resource) (bool, error) {
+	if reaches, err := n.reaches(action, on); err != nil || !reaches {
+		return false, err
+	}
 	d, err := n.decide(action, on)
 	if err != nil {
 		return false, err
@@ -55,6 +85,23 @@ func (n *NamespaceDecisions) MightAllow(action authz.Action, on authz.Resource) 
 	}
 	i := sort.Search(len(d.ranges), func(i int) bool { return d.ranges[i].To == "" || name < d.ranges[i].To })
 	return i < len(d.ranges) && d.ranges[i].From <= name, nil
+}
+
+// reaches returns false only if an action is denied in the whole top-level namespace of a resource.
+func (n *NamespaceDecisions) reaches(action authz.Action, on authz.Resource) (_ bool, err error) {
+	key := warehouseAction{on.Warehouse, action}
+	tops, known := n.tops[key]
+	if !known {
+		if tops, err = n.c.topNamespaces(on.Warehouse, action); err != nil {
+			return false, err
+		}
+		n.tops[key] = tops
+	}
+	if tops.all || len(on.Namespace) == 0 {
+		return true, nil
+	}
+	_, found := slices.BinarySearch(tops.names, on.Namespace[0])
+	return found, nil
 }
 
 // SurelyAllows returns true only if actions on a table are allowed without a row filter or a mask. False denies nothing: the

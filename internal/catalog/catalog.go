@@ -107,7 +107,7 @@ func New(opts Options) (*Catalog, error) {
 	c.files = metadata.NewFiles(metadata.Options{
 		Stores: opts.Stores, NewUUID: opts.NewUUID, MaxBytes: opts.MaxMetadataBytes, Logger: opts.Logger, OrphanKept: opts.Observer.OrphanKept,
 	})
-	return &Catalog{core: c, History: &History{core: c}, Appends: appends}, nil
+	return &Catalog{core: c, History: &History{core: c, index: newHistoryIndex()}, Appends: appends}, nil
 }
 
 // Close waits briefly for files that are being deleted. Call it once. Requests may

@@ -13,6 +13,7 @@ import (
 // It is safe for concurrent use.
 type History struct {
 	*core
+	index   *historyIndex
 	backups backupHorizon
 	// endFailure is the error of this node's last attempt at the due purges.
 	endFailure atomic.Pointer[error]

@@ -51,14 +51,16 @@ type Change struct {
 	Maintenance bool
 
 	event *state.Event
-	// encoded is the event. It is valid only during the callback of eachRevision.
-	encoded []byte
 	// expired are the keys of the snapshots that the change has removed, or whose parent it has removed.
 	expired [][]byte
 }
 
-// eachRevision calls fn for the timeline entries after a revision with their changes in a warehouse, until it returns false.
-func eachRevision(ctx context.Context, v *state.View, warehouse string, after uint64, skipped skippedEvents, fn func(*state.TimelineEntry, []*Change) (bool, error)) error {
+// maxSkippedEntries is the number of unwanted timeline entries after which a new search is faster than reading on.
+const maxSkippedEntries = 16
+
+// eachRevision calls fn for the timeline entries of ascending revisions with their changes in a warehouse, until it returns false.
+// It skips the revisions that history has forgotten.
+func eachRevision(ctx context.Context, v *state.View, warehouse string, revisions []uint64, fn func(*state.TimelineEntry, []*Change) (bool, error)) error {
 	created, err := createdAt(v, warehouse)
 	if err != nil {
 		return err
@@ -67,32 +69,35 @@ func eachRevision(ctx context.Context, v *state.View, warehouse string, after ui
 		return err
 	}
 	var failed error
-	err = v.Timeline(max(after, created), func(e *state.TimelineEntry) bool {
-		var changes []*Change
-		if changes, failed = changesIn(e, warehouse, skipped); failed != nil {
-			return false
+	for more := true; more && failed == nil && len(revisions) > 0; {
+		more = false
+		err := v.Timeline(max(revisions[0]-1, created), func(e *state.TimelineEntry) bool {
+			passed, wanted := slices.BinarySearch(revisions, e.Revision)
+			revisions, more = revisions[passed:], true
+			if wanted {
+				var changes []*Change
+				if changes, failed = changesIn(e, warehouse); failed == nil {
+					more, failed = fn(e, changes)
+				}
+				revisions, failed = revisions[1:], cmp.Or(failed, ctx.Err())
+			}
+			return more && failed == nil && len(revisions) > 0 && revisions[0]-e.Revision <= maxSkippedEntries
+		})
+		if err != nil {
+			return ledger.Unreadable(err)
 		}
-		more, err := fn(e, changes)
-		failed = cmp.Or(err, ctx.Err())
-		return more && failed == nil
-	})
-	if err != nil {
-		return ledger.Unreadable(err)
 	}
 	return failed
 }
 
-func changesIn(e *state.TimelineEntry, warehouse string, skipped skippedEvents) (changes []*Change, err error) {
+func changesIn(e *state.TimelineEntry, warehouse string) (changes []*Change, err error) {
 	var snapshots map[string][][]byte
 	for i, payload := range e.Events {
-		if skipped.has(payload) {
-			continue
-		}
 		event := &state.Event{}
 		if err := state.Decode(state.Value{Data: payload}, event); err != nil {
 			return nil, ledger.Unreadable(err)
 		}
-		c := &Change{Revision: e.Revision, Transaction: e.ID, Number: i, Time: state.Time(e.TimeMs), encoded: payload}
+		c := &Change{Revision: e.Revision, Transaction: e.ID, Number: i, Time: state.Time(e.TimeMs)}
 		if !c.setEvent(event, warehouse) {
 			continue
 		}
@@ -143,6 +148,9 @@ func (c *Change) pathBefore() Path {
 	}
 	return c.Path
 }
+
+// touches reports whether the object has a name at or below a path, before or after the change.
+func (c *Change) touches(path Path) bool { return c.Path.Within(path) || c.pathBefore().Within(path) }
 
 // ends reports whether the object is not in the catalog after the change.
 func (c *Change) ends() bool { return c.Verb == "drop" || c.Verb == "unregister" }

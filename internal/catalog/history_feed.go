@@ -28,6 +28,8 @@ type FeedQuery struct {
 	After *Position
 	Since time.Time
 	Size  int
+	// Names selects the changes at or below these paths, unless it is empty.
+	Names []Path
 	// Wants selects changes before they are checked and described. UUIDs selects tables and views, unless it is empty.
 	Wants       func(*Change) bool
 	UUIDs       []string
@@ -67,12 +69,20 @@ func (h *History) Feed(ctx context.Context, read ledger.Read, warehouse string, 
 		return nil, err
 	}
 	start, scanned, caller := page.Next, 0, newViewer(q.Permissions, wh.Name)
-	after, skipped := start.Revision, skippedEvents{}
+	after := start.Revision
 	if start.Next != 0 {
 		after--
 	}
-	err = eachRevision(ctx, v, wh.Name, after, skipped, func(e *state.TimelineEntry, changes []*Change) (bool, error) {
-		changes, err := q.selected(v, changes, caller, skipped)
+	keys, err := caller.keysBelow(wh.Name, q.Names...)
+	if err != nil {
+		return nil, err
+	}
+	revisions, err := h.index.since(ctx, v, after, keys...)
+	if err != nil {
+		return nil, err
+	}
+	err = eachRevision(ctx, v, wh.Name, revisions, func(e *state.TimelineEntry, changes []*Change) (bool, error) {
+		changes, err := q.selected(v, changes, caller)
 		if err != nil {
 			return false, err
 		}
@@ -92,7 +102,26 @@ func (h *History) Feed(ctx context.Context, read ledger.Read, warehouse string, 
 		err = page.add(v, changes, q.Size)
 		return page.AtEnd, err
 	})
-	return page, err
+	if err != nil || !page.AtEnd {
+		return page, err
+	}
+	return page, h.advance(ctx, v, &page.Next, after)
+}
+
+// advance moves a position to the newest entry after a revision. Otherwise history would forget the position of a quiet consumer.
+func (h *History) advance(ctx context.Context, v *state.View, p *Position, after uint64) error {
+	all, err := h.index.since(ctx, v, after, everyRevision)
+	if len(all) == 0 {
+		return err
+	}
+	newest, err := v.EntryAfter(all[len(all)-1] - 1)
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	if newest != nil {
+		*p = Position{Revision: newest.Revision, Transaction: newest.ID}
+	}
+	return nil
 }
 
 // add adds the changes of one revision until the page is full.
@@ -113,13 +142,11 @@ func (p *FeedPage) add(v *state.View, changes []*Change, size int) error {
 	return nil
 }
 
-func (q *FeedQuery) selected(v *state.View, changes []*Change, caller viewer, skipped skippedEvents) ([]*Change, error) {
-	changes = slices.DeleteFunc(changes, func(c *Change) bool { return !q.Wants(c) })
-	for _, c := range changes {
-		if possible, err := caller.mightSee(c.Kind, c.Path, ""); err == nil && !possible {
-			skipped.add(c)
-		}
-	}
+func (q *FeedQuery) selected(v *state.View, changes []*Change, caller viewer) ([]*Change, error) {
+	changes = slices.DeleteFunc(changes, func(c *Change) bool {
+		named := len(q.Names) == 0 || slices.ContainsFunc(q.Names, c.touches)
+		return !named || !q.Wants(c)
+	})
 	changes, err := visibleChanges(v, changes, caller)
 	if len(q.UUIDs) > 0 {
 		changes = slices.DeleteFunc(changes, func(c *Change) bool { return !slices.Contains(q.UUIDs, c.UUID) })

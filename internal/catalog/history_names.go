@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"slices"
@@ -10,12 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-const (
-	// firstWindow is the number of revisions that Changes reads first. Windows double until one has fullWindow entries.
-	firstWindow, fullWindow = 128, 1024
-	// A page ends early after this many timeline entries, or hidden changes that the Prefilter has let through.
-	maxPageEntries, maxPageHidden = 30_000, 1000
-)
+// A page ends early after this many timeline entries, or hidden changes that the Prefilter has let through.
+const maxPageEntries, maxPageHidden = 30_000, 1000
 
 // ListChanges asks for the changes at and below a name: those of each object while it had such a name, and before it got it.
 type ListChanges struct {
@@ -42,25 +37,24 @@ func (h *History) Changes(ctx context.Context, read ledger.Read, warehouse strin
 		return nil, 0, err
 	}
 	defer v.Close()
-	w := &nameWalk{ListChanges: q, view: v, caller: newViewer(q.Permissions, wh.Name), warehouse: wh.Name}
-	for _, level := range slices.Concat(q.Path, []string{wh.Name}) {
-		w.levels = append(w.levels, []byte(level))
-	}
+	w := &nameWalk{ListChanges: q, view: v, caller: newViewer(q.Permissions, wh.Name), warehouse: wh.Name, index: h.index, arrived: map[string]bool{}}
 	if err = w.run(ctx); err == nil && q.OnlyTables && q.Before == 0 && w.changes == nil {
 		_, err = tableOrDropped(v, wh.Name, q.Path.Identifier(), q.Permissions)
 	}
 	return w.changes, w.next, err
 }
 
-// nameWalk goes back through the timeline, which has no index by name and can only be scanned forwards.
+// nameWalk goes back through the revisions of a name, and those of each object that has arrived there.
 type nameWalk struct {
 	ListChanges
 	view      *state.View
+	index     *historyIndex
 	caller    viewer
 	warehouse string
-	// levels are parts of each event at or below Path, and arrived has the ids of the objects that had other names before.
-	levels  [][]byte
-	arrived [][]byte
+	// unread has ascending lists of the revisions that are left. None is empty.
+	unread [][]uint64
+	// arrived has the subjects of the objects that had other names before.
+	arrived map[string]bool
 
 	changes []*Change
 	next    uint64
@@ -68,59 +62,51 @@ type nameWalk struct {
 	entries, hidden int
 }
 
-// candidate is a change that belongs to the listing if it is visible.
-type candidate struct {
-	revision uint64
-	kind     ObjectKind
-	path     Path
-}
-
 func (w *nameWalk) run(ctx context.Context) error {
-	end, window := w.view.Revision, uint64(firstWindow)
-	if len(w.Path) == 0 && w.Before != 0 { // Only a name needs the renames of earlier pages.
-		end = min(end, w.Before-1)
+	keys, err := w.caller.keysBelow(w.warehouse, w.Path)
+	if err != nil || keys == nil {
+		return err
 	}
-	for end > w.view.History.Oldest && !w.endsEarly(end) {
-		after, known, entries := end-min(end, window), len(w.arrived), w.entries
-		found, err := w.candidates(after, end)
-		if err = cmp.Or(err, ctx.Err()); err != nil {
+	if err := w.include(ctx, 0, w.newestUnlisted(), keys...); err != nil {
+		return err
+	}
+	if len(w.Path) > 0 { // The objects that arrived on earlier pages may have changes on this one.
+		if err := w.include(ctx, w.newestUnlisted(), w.view.Revision, arrivalsBelow(w.warehouse, w.Path)); err != nil {
 			return err
 		}
-		if w.entries-entries < fullWindow {
-			window *= 2
-		}
-		visited, err := w.visitAll(ctx, found)
-		if err != nil || w.next != 0 {
-			return err
-		}
-		if end = after; len(w.arrived) > known {
-			end, window = visited-1, firstWindow
+	}
+	for len(w.unread) > 0 && w.next == 0 {
+		if revision := w.takeNewest(); !w.endsEarly(revision) {
+			if err := cmp.Or(w.visit(ctx, revision), ctx.Err()); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-// visitAll visits the revisions of candidates, and returns the last one. It stops when an object arrives, because the
-// candidates lack its changes.
-func (w *nameWalk) visitAll(ctx context.Context, found []candidate) (visited uint64, _ error) {
-	known := len(w.arrived)
-	for _, c := range slices.Backward(found) {
-		possible, err := w.caller.mightSee(c.kind, c.path, "")
-		if err != nil {
-			return 0, err
-		}
-		if !possible || c.revision == visited {
-			continue
-		}
-		if w.endsEarly(c.revision) {
-			break
-		}
-		visited = c.revision
-		if err := w.visit(ctx, visited); err != nil || w.next != 0 || len(w.arrived) > known {
-			return visited, err
+// newestUnlisted returns the newest revision that belongs to no earlier page.
+func (w *nameWalk) newestUnlisted() uint64 { return cmp.Or(w.Before, w.view.Revision+1) - 1 }
+
+// include adds the revisions of some keys after one revision and up to another.
+func (w *nameWalk) include(ctx context.Context, after, end uint64, keys ...indexKey) error {
+	lists, err := w.index.lists(ctx, w.view, after, end, keys...)
+	w.unread = append(w.unread, lists...)
+	return err
+}
+
+// takeNewest removes the newest unread revision, and returns it.
+func (w *nameWalk) takeNewest() (newest uint64) {
+	for _, list := range w.unread {
+		newest = max(newest, list[len(list)-1])
+	}
+	for i, list := range w.unread {
+		if list[len(list)-1] == newest {
+			w.unread[i] = list[:len(list)-1]
 		}
 	}
-	return visited, nil
+	w.unread = slices.DeleteFunc(w.unread, func(list []uint64) bool { return len(list) == 0 })
+	return newest
 }
 
 // endsEarly ends a page that has done its share of work. unread is the newest revision that is left. The page of a name
@@ -135,57 +121,20 @@ func (w *nameWalk) endsEarly(unread uint64) bool {
 	return w.next != 0
 }
 
-// candidates returns those of a window. It reads nothing but the timeline.
-func (w *nameWalk) candidates(after, end uint64) (found []candidate, failed error) {
-	event := &state.Event{}
-	err := w.view.Timeline(after, func(e *state.TimelineEntry) bool {
-		if e.Revision > end {
-			return false
-		}
-		w.entries++
-		for _, payload := range e.Events {
-			if !w.mayMatter(e.Revision, payload) {
-				continue
-			}
-			if failed = state.Decode(state.Value{Data: payload}, event); failed != nil {
-				return false
-			}
-			if c := (Change{Revision: e.Revision}); c.setEvent(event, w.warehouse) && w.matters(&c) {
-				found = append(found, candidate{c.Revision, c.Kind, c.Path})
-			}
-		}
-		return true
-	})
-	if err = cmp.Or(err, failed); err != nil {
-		return nil, ledger.Unreadable(err)
-	}
-	return found, nil
-}
-
 // wasListed reports whether a revision belongs to an earlier page.
-func (w *nameWalk) wasListed(revision uint64) bool { return w.Before != 0 && revision >= w.Before }
-
-// mayMatter is true for each encoded event that matters.
-func (w *nameWalk) mayMatter(revision uint64, event []byte) bool {
-	has := func(part []byte) bool { return bytes.Contains(event, part) }
-	named := !slices.ContainsFunc(w.levels, func(level []byte) bool { return !has(level) })
-	if w.wasListed(revision) {
-		return named && (has([]byte(".rename")) || has([]byte(".undrop")))
-	}
-	return named || slices.ContainsFunc(w.arrived, has)
-}
+func (w *nameWalk) wasListed(revision uint64) bool { return revision > w.newestUnlisted() }
 
 func (w *nameWalk) matters(c *Change) bool {
 	if w.wasListed(c.Revision) {
 		return w.isArrival(c)
 	}
-	return w.isNamed(c.Kind, c.Path) || w.isNamed(c.Kind, c.From) || w.hasArrived(c)
+	return w.isNamed(c.Kind, c.Path) || w.isNamed(c.Kind, c.From) || w.arrived[c.subject()]
 }
 
 // isArrival reports whether a change brings a further table or view to Path.
 func (w *nameWalk) isArrival(c *Change) bool {
 	entersPath := len(w.Path) > 0 && w.isNamed(c.Kind, c.Path) && !w.isNamed(c.Kind, c.From)
-	return entersPath && c.arrives() && c.Kind != NamespaceObject && !w.hasArrived(c)
+	return entersPath && c.arrives() && c.Kind != NamespaceObject && !w.arrived[c.subject()]
 }
 
 func (w *nameWalk) isNamed(kind ObjectKind, path Path) bool {
@@ -195,21 +144,28 @@ func (w *nameWalk) isNamed(kind ObjectKind, path Path) bool {
 	return path != nil && path.Within(w.Path)
 }
 
-func (w *nameWalk) hasArrived(c *Change) bool {
-	return slices.ContainsFunc(w.arrived, func(id []byte) bool { return bytes.Equal(id, c.event.Id) })
-}
-
 // visit adds the changes of one revision.
 func (w *nameWalk) visit(ctx context.Context, revision uint64) error {
-	return eachRevision(ctx, w.view, w.warehouse, revision-1, nil, func(e *state.TimelineEntry, all []*Change) (bool, error) {
-		all = slices.DeleteFunc(all, func(c *Change) bool { return e.Revision != revision || !w.matters(c) })
+	w.entries++
+	return eachRevision(ctx, w.view, w.warehouse, []uint64{revision}, func(_ *state.TimelineEntry, all []*Change) (bool, error) {
+		all = slices.DeleteFunc(all, func(c *Change) bool {
+			if !w.matters(c) {
+				return true
+			}
+			possible, err := w.caller.mightSee(c.Kind, c.Path, "")
+			return !possible && err == nil // visibleChanges reports the error.
+		})
 		found, err := visibleChanges(w.view, all, w.caller)
 		if err != nil {
 			return false, err
 		}
 		for _, c := range found {
-			if w.isArrival(c) {
-				w.arrived = append(w.arrived, c.event.Id)
+			if !w.isArrival(c) {
+				continue
+			}
+			w.arrived[c.subject()] = true
+			if err := w.include(ctx, 0, min(revision-1, w.newestUnlisted()), changesOf(c.subject())); err != nil {
+				return false, err
 			}
 		}
 		if w.wasListed(revision) {

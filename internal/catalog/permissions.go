@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/claims"
@@ -17,6 +18,9 @@ type Permissions interface {
 	Sees(Sighting) (Visibility, error)
 	// Prefilter returns one for a single scan of a state that is already open. It does not notice later changes of permissions.
 	Prefilter(warehouse string) Prefilter
+	// TopNamespaces returns, sorted, the top-level namespaces outside of which the Prefilter rules out everything. all is true
+	// if there is no such limit.
+	TopNamespaces(warehouse string) (names []string, all bool, err error)
 	// Loads reports whether the caller may load an object under its first name today, perhaps with row filters or masks.
 	Loads(Sighting) (bool, error)
 	// UndoDenial returns why the caller may not make a step of an undo, or "" if it may.
@@ -64,6 +68,27 @@ func (v viewer) sees(s Sighting) (Visibility, error) {
 	return v.may.Sees(s)
 }
 
+// keysBelow selects the changes at or below some paths that the caller might see. No path means the whole warehouse.
+func (v viewer) keysBelow(warehouse string, paths ...Path) (keys []indexKey, _ error) {
+	tops, all, err := v.may.TopNamespaces(warehouse)
+	if len(paths) == 0 || slices.ContainsFunc(paths, func(p Path) bool { return len(p) == 0 }) {
+		if all {
+			return []indexKey{changesBelow(warehouse, nil)}, err
+		}
+		for _, top := range tops {
+			keys = append(keys, changesBelow(warehouse, Path{top}))
+		}
+		return keys, err
+	}
+	for _, path := range paths {
+		if all || slices.Contains(tops, path[0]) {
+			keys = append(keys, changesBelow(warehouse, path))
+		}
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys), err
+}
+
 func orDenied(may Permissions) Permissions { return cmp.Or[Permissions](may, denied{}) }
 
 // denied stands for absent Permissions.
@@ -78,6 +103,8 @@ func (denied) Sees(Sighting) (Visibility, error)    { return Invisible, nil }
 func (denied) Prefilter(string) Prefilter           { return Unfiltered }
 func (denied) Loads(Sighting) (bool, error)         { return false, nil }
 func (denied) UndoDenial(*UndoStep) (string, error) { return "You have no permissions", nil }
+
+func (denied) TopNamespaces(string) ([]string, bool, error) { return nil, false, nil }
 
 func (denied) RequireUsable([]string, bool, func() ([]string, error)) error { return nil }
 

@@ -38,6 +38,9 @@ type finder struct {
 	// vacated has the names outside of Path that a step would leave empty, and parents the namespaces that a step needs and
 	// that don't exist. The objects that had these names go back too.
 	vacated, parents map[string]bool
+	// unsearched has the covered names whose changes were not read yet, and known the subjects that were found under the others.
+	unsearched []Path
+	known      map[string]bool
 	// hiddenDrops is true if an object that the caller could load has left its name, and its sight.
 	hiddenDrops bool
 }
@@ -50,14 +53,19 @@ func (f *finder) covers(kind ObjectKind, then Path) bool {
 	return then.Within(f.Path) || f.vacated[nameOf(then)]
 }
 
-// find adds a step for each visible object that has changed since a revision.
-func (f *finder) find(ctx context.Context, to uint64) error {
-	trails, err := f.trails(ctx, f.v, f.wh.Name, to)
-	if err != nil {
-		return err
-	}
-	for names := -1; names < len(f.vacated)+len(f.parents); {
-		names = len(f.vacated) + len(f.parents)
+// find adds a step for each visible object that has changed since the point in time.
+func (f *finder) find(ctx context.Context) error {
+	trails := map[string]*trail{}
+	f.unsearched, f.known = []Path{f.Path}, map[string]bool{}
+	for len(f.unsearched) > 0 {
+		subjects, err := f.newSubjects(ctx, f.unsearched)
+		if err != nil {
+			return err
+		}
+		if err := f.addTrails(ctx, trails, subjects); err != nil {
+			return err
+		}
+		f.unsearched = nil
 		for subject, t := range trails {
 			if !t.asked || !f.covers(t.kind, t.first) && !t.path.Within(f.Path) {
 				continue
@@ -108,15 +116,15 @@ func (f *finder) add(subject string, t *trail) error {
 // coverNamesFor extends the undo to the name that a step vacates, and to the namespace that it lacks.
 func (f *finder) coverNamesFor(s *UndoStep) error {
 	if s.vacates() && !s.Today.Within(f.Path) {
-		f.vacated[nameOf(s.Today)] = true
+		f.vacated[nameOf(s.Today)], f.unsearched = true, append(f.unsearched, s.Today)
 	}
 	if len(s.Then) < 2 {
 		return nil
 	}
 	in := s.Then.Identifier().Namespace
 	parent, err := findObject(f.v, f.wh.Name, NamespaceObject, in)
-	if err == nil && parent == nil {
-		f.parents[nameOf(in)] = true
+	if err == nil && parent == nil && !f.parents[nameOf(in)] {
+		f.parents[nameOf(in)], f.unsearched = true, append(f.unsearched, in)
 	}
 	return err
 }

@@ -50,7 +50,7 @@ func (h *History) PlanUndo(ctx context.Context, warehouse string, u Undo, previe
 		return nil, err
 	}
 	f := &finder{Undo: &u, history: h, v: v, then: v.At(plan.To), wh: wh, steps: map[string]*UndoStep{}, vacated: map[string]bool{}, parents: map[string]bool{}}
-	if err := f.find(ctx, plan.To); err != nil {
+	if err := f.find(ctx); err != nil {
 		return nil, err
 	}
 	if len(f.steps) == 0 && preview {
@@ -82,7 +82,7 @@ func (h *History) PlanUndo(ctx context.Context, warehouse string, u Undo, previe
 	if err := f.describe(plan.Steps); err != nil {
 		return nil, err
 	}
-	return plan, plan.listChanges(ctx, v, f.steps, u.Permissions)
+	return plan, f.listChanges(ctx, plan)
 }
 
 // The phases of an undo. Each frees or creates what later ones need.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
@@ -51,30 +50,23 @@ func (f *finder) countRows(s *UndoStep) {
 	}
 }
 
-func (p *UndoPlan) listChanges(ctx context.Context, v *state.View, steps map[string]*UndoStep, may Permissions) error {
-	skipped := skippedEvents{}
-	return eachRevision(ctx, v, p.warehouse, p.To, skipped, func(_ *state.TimelineEntry, changes []*Change) (bool, error) {
-		changes = slices.DeleteFunc(changes, func(c *Change) bool {
-			unrelated := c.Verb == "label" || steps[c.subject()] == nil
-			if unrelated {
-				skipped.add(c)
-			}
-			return unrelated
-		})
+func (f *finder) listChanges(ctx context.Context, p *UndoPlan) error {
+	return f.eachChange(ctx, keysOfSubjects(f.steps), func(changes []*Change) (bool, error) {
+		changes = slices.DeleteFunc(changes, func(c *Change) bool { return f.steps[c.subject()] == nil })
 		if p.MoreChanges = len(changes) > 0 && len(p.Changes) >= maxUndoChanges; p.MoreChanges {
 			return false, nil
 		}
 		for _, c := range changes {
 			const hidden = "It also loses changes that are hidden from you"
-			if visible, err := c.visible(v, viewer{orDenied(may), Unfiltered}); err != nil {
+			if visible, err := c.visible(f.v, viewer{f.Permissions, Unfiltered}); err != nil {
 				return false, err
-			} else if s := steps[c.subject()]; !visible {
+			} else if s := f.steps[c.subject()]; !visible {
 				if !slices.Contains(s.Warnings, hidden) {
 					s.Warnings = append(s.Warnings, hidden)
 				}
 				continue
 			}
-			if err := c.describe(v); err != nil {
+			if err := c.describe(f.v); err != nil {
 				return false, err
 			}
 			c.Updates = nil // a preview shows only the summary

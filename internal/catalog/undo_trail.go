@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"context"
+	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
 )
@@ -27,13 +28,48 @@ type trail struct {
 	authored bool
 }
 
-// trails returns the objects that were changed since a revision, by their subjects. Labels are never undone.
-// Maintenance is no author: it has changed no row that an undo could take from somebody.
-func (u *Undo) trails(ctx context.Context, v *state.View, warehouse string, since uint64) (map[string]*trail, error) {
-	all := map[string]*trail{}
-	return all, eachRevision(ctx, v, warehouse, since, nil, func(_ *state.TimelineEntry, changes []*Change) (bool, error) {
+// eachChange calls fn for the changes in the revisions of some keys since the undo's point in time, until it returns false.
+// Labels are never undone.
+func (f *finder) eachChange(ctx context.Context, keys []indexKey, fn func([]*Change) (bool, error)) error {
+	revisions, err := f.history.index.since(ctx, f.v, f.then.Revision, keys...)
+	if err != nil {
+		return err
+	}
+	return eachRevision(ctx, f.v, f.wh.Name, revisions, func(_ *state.TimelineEntry, changes []*Change) (bool, error) {
+		return fn(slices.DeleteFunc(changes, func(c *Change) bool { return c.Verb == "label" }))
+	})
+}
+
+func keysOfSubjects[T any](subjects map[string]T) (keys []indexKey) {
+	for subject := range subjects {
+		keys = append(keys, changesOf(subject))
+	}
+	return keys
+}
+
+// newSubjects returns the objects that were changed under a covered name at or below some paths, and that no earlier call has returned.
+func (f *finder) newSubjects(ctx context.Context, paths []Path) (map[string]bool, error) {
+	keys, subjects := make([]indexKey, len(paths)), map[string]bool{}
+	for i, path := range paths {
+		keys[i] = changesBelow(f.wh.Name, path)
+	}
+	return subjects, f.eachChange(ctx, keys, func(changes []*Change) (bool, error) {
 		for _, c := range changes {
-			if c.Verb == "label" {
+			covered := f.covers(c.Kind, c.Path) || f.covers(c.Kind, c.pathBefore())
+			if subject := c.subject(); covered && !f.known[subject] {
+				subjects[subject], f.known[subject] = true, true
+			}
+		}
+		return true, nil
+	})
+}
+
+// addTrails adds the trails of some objects, by their subjects.
+// Maintenance is no author: it has changed no row that an undo could take from somebody.
+func (f *finder) addTrails(ctx context.Context, all map[string]*trail, subjects map[string]bool) error {
+	return f.eachChange(ctx, keysOfSubjects(subjects), func(changes []*Change) (bool, error) {
+		for _, c := range changes {
+			if !subjects[c.subject()] {
 				continue
 			}
 			t := all[c.subject()]
@@ -41,7 +77,7 @@ func (u *Undo) trails(ctx context.Context, v *state.View, warehouse string, sinc
 				t = &trail{kind: c.Kind, id: c.event.Id, first: c.pathBefore()}
 				all[c.subject()] = t
 			}
-			asked := u.By == "" || u.By == c.Principal || u.By == c.PrincipalName
+			asked := f.By == "" || f.By == c.Principal || f.By == c.PrincipalName
 			t.path, t.asked = c.Path, t.asked || asked
 			if c.event.Maintenance || c.Principal == MaintenancePrincipal {
 				continue
@@ -50,7 +86,7 @@ func (u *Undo) trails(ctx context.Context, v *state.View, warehouse string, sinc
 			if asked || t.others != 0 {
 				continue
 			}
-			if maintains, err := c.onlyMaintains(v); err != nil {
+			if maintains, err := c.onlyMaintains(f.v); err != nil {
 				return false, err
 			} else if !maintains {
 				t.others = c.Revision

@@ -12,3 +12,4 @@ func (seesAll) Sees(catalog.Sighting) (catalog.Visibility, error) { return catal
 func (seesAll) Prefilter(string) catalog.Prefilter                { return catalog.Unfiltered }
 func (seesAll) Loads(catalog.Sighting) (bool, error)              { return true, nil }
 func (seesAll) UndoDenial(*catalog.UndoStep) (string, error)      { return "", nil }
+func (seesAll) TopNamespaces(string) ([]string, bool, error)      { return nil, true, nil }

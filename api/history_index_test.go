@@ -1,0 +1,122 @@
+package api_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/test/helpers/client"
+)
+
+// scannedRevisions reads the whole timeline, and returns a revision for each event at or below a name. With follow, it adds the
+// earlier events of the objects that arrived there.
+func (l *lake) scannedRevisions(name string, follow bool) (revisions []uint64) {
+	l.t.Helper()
+	v, err := l.Log.State()
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	defer v.Close()
+	type entry struct {
+		revision uint64
+		events   []*state.Event
+	}
+	var all []entry
+	if err := v.Timeline(0, func(e *state.TimelineEntry) bool {
+		one := entry{revision: e.Revision}
+		for _, payload := range e.Events {
+			event := &state.Event{}
+			if err := state.Decode(state.Value{Data: payload}, event); err != nil {
+				l.t.Error(err)
+			}
+			one.events = append(one.events, event)
+		}
+		all = append(all, one)
+		return true
+	}); err != nil {
+		l.t.Fatal(err)
+	}
+	named := func(namespace []string, last string) bool {
+		return catalog.Path(append(slices.Clip(namespace), last)).Within(levels(name))
+	}
+	arrivedAt := map[string]uint64{}
+	for _, one := range slices.Backward(all) {
+		for _, e := range one.events {
+			to, from := named(e.Namespace, e.Name), named(e.FromNamespace, e.FromName)
+			if to || from || arrivedAt[string(e.Id)] > one.revision {
+				revisions = append(revisions, one.revision)
+			}
+			moves := strings.HasSuffix(e.Kind, ".rename") || strings.HasSuffix(e.Kind, ".undrop")
+			if follow && to && !from && moves && e.Name != "" {
+				arrivedAt[string(e.Id)] = max(arrivedAt[string(e.Id)], one.revision)
+			}
+		}
+	}
+	slices.Reverse(revisions)
+	return revisions
+}
+
+// The index is first built in the middle of a history, as after a restart, an upgrade or on a new node.
+func TestIndexedHistoryEqualsAFullScan(t *testing.T) {
+	t.Parallel()
+	l, r := newLake(t), rand.New(rand.NewPCG(1, 80))
+	compared := 0
+	for round := range 9 {
+		before := l.history().NewestRevision
+		for range 50 {
+			l.change(r)
+		}
+		if round > 0 { // The index has the changes before history is rewritten.
+			l.changesAt("admin", "/changes?path=n%1Fx")
+		}
+		switch round % 3 {
+		case 0:
+			l.do(200, "POST", ownPath+"/undo", l.undoOf("n", fmt.Sprint("r", (before+l.history().NewestRevision)/2)))
+		case 1: // A recovery gives the last changes other revisions.
+			if err := l.Log.Machine().SkipRevisions(fmt.Append(nil, "recovery", round), before); err != nil {
+				t.Fatal(err)
+			}
+		case 2:
+			l.do(204, "POST", "/management/v1/history/forget", management.ForgetHistory{Before: fmt.Sprint("r", before)})
+		}
+		for _, name := range slices.Concat(fewNamespaces, fewNames) {
+			var inFeed, inChanges []uint64
+			events, _ := l.feed("admin", "default", client.Object{"page-size": 7, "catalog-objects-by-name": [][]string{levels(name)}})
+			for _, e := range events {
+				inFeed = append(inFeed, e.Revision)
+			}
+			for _, c := range slices.Backward(l.changesAt("admin", "/changes?page_size=7&path="+strings.ReplaceAll(name, ".", "%1F"))) {
+				inChanges = append(inChanges, c.Revision)
+			}
+			if diff := cmp.Diff([][]uint64{l.scannedRevisions(name, false), l.scannedRevisions(name, true)}, [][]uint64{inFeed, inChanges}); diff != "" {
+				t.Fatalf("round %d, feed and changes of %s (-scan +index):\n%s", round, name, diff)
+			}
+			compared += len(inChanges)
+		}
+	}
+	if compared < 300 {
+		t.Errorf("only %d changes were compared", compared)
+	}
+}
+
+func TestQuietConsumerKeepsItsPosition(t *testing.T) {
+	t.Parallel()
+	l, _ := newTeamLake(t)
+	l.do(200, "POST", ownPath+"/grants", teamGrant("read", "n"))
+	l.create("m.first", "")
+	middle := l.now()
+	l.create("m.second", "")
+	_, token := l.feed("ann", "default", client.Object{})
+	l.do(204, "POST", "/management/v1/history/forget", management.ForgetHistory{Before: middle})
+	l.create("n.t", "")
+	if events, _ := l.feed("ann", "default", client.Object{"continuation-token": token}); !slices.Equal(typesOf(events), []string{"create-table"}) {
+		t.Errorf("got the events %v", typesOf(events))
+	}
+}

@@ -1,0 +1,45 @@
+package cedar
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/authz"
+)
+
+// TopNamespaces implements authz.TreeFilter. It reads the heads of the principal's permits, and ignores their conditions.
+func (f *Filter) TopNamespaces(actions ...authz.Action) (names []string, all bool) {
+	q := f.question
+	// Otherwise the filter has not read the grants on and in the top namespaces.
+	if f.allowed || f.denied || q.asked.Action != authz.ActionLoadNamespace || q.asked.Resource.Kind != authz.KindWarehouse {
+		return nil, true
+	}
+	names = slices.Clone(f.granted)
+	for i, set := range q.sets {
+		if set == nil {
+			continue
+		}
+		for at, policies := range set.index.cells {
+			if !slices.Contains(q.lines[i], at.principal) || !anyPermits(policies, actions) {
+				continue
+			}
+			head, _ := headEntity(policies[0].syntaxTree().Resource) // The policies of a cell share it.
+			switch levels := strings.Split(string(head.ID), "/"); {
+			case minNames(head.Type) > 0 && levels[0] != f.entries.parent: // another warehouse
+			case minNames(head.Type) < 2 || len(levels) < 2:
+				return nil, true
+			default:
+				name, _ := unescapeName(levels[1])
+				names = append(names, name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names), false
+}
+
+func anyPermits(policies []*policy, actions []authz.Action) bool {
+	return slices.ContainsFunc(policies, func(p *policy) bool {
+		return !p.Forbid && slices.ContainsFunc(actions, func(a authz.Action) bool { return p.actions.has(vocab().numbers[a]) })
+	})
+}

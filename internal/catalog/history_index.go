@@ -1,0 +1,160 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// indexKey selects revisions of the timeline. It is a hash, so readers must check the changes that they find.
+type indexKey uint64
+
+// everyRevision selects all entries of the timeline, also those without a change.
+const everyRevision indexKey = 0
+
+func (k indexKey) with(names ...string) indexKey {
+	for _, name := range names {
+		k = indexKey(xxh3.HashStringSeed(name, uint64(k)))
+	}
+	return k
+}
+
+// changesBelow selects the changes of objects that had a name at or below a path, before or after the change.
+func changesBelow(warehouse string, path Path) indexKey {
+	return everyRevision.with("changes", warehouse).with(path...)
+}
+
+// arrivalsBelow selects those of these changes that bring an object with an earlier history.
+func arrivalsBelow(warehouse string, path Path) indexKey {
+	return everyRevision.with("arrivals", warehouse).with(path...)
+}
+
+// changesOf selects the changes of one object under all its names.
+func changesOf(subject string) indexKey { return everyRevision.with("object", subject) }
+
+// minIndexEntries is the size below which the index keeps the revisions that history has forgotten.
+const minIndexEntries = 10_000
+
+// historyIndex finds the revisions of the timeline by name and by object. It is in the memory of one node: the first request
+// builds it, and each later one adds the new entries.
+type historyIndex struct {
+	// lock has one slot, so that a request can give up waiting. It guards the other fields.
+	lock chan struct{}
+	// revisions are ascending. Lists only grow, so readers may keep them.
+	revisions map[indexKey][]uint64
+	// through is the last revision that was read, and continued is state.History.Continued of that state.
+	through, continued uint64
+	// builtAt is the log index of the oldest state whose entries are all in the index.
+	builtAt uint64
+	// bytes is the size of the history that was read.
+	bytes uint64
+}
+
+func newHistoryIndex() *historyIndex { return &historyIndex{lock: make(chan struct{}, 1)} }
+
+// lists returns the revisions of each key after one revision and up to another. It omits empty lists. Callers must not change them.
+func (x *historyIndex) lists(ctx context.Context, v *state.View, after, end uint64, keys ...indexKey) (lists [][]uint64, _ error) {
+	select {
+	case x.lock <- struct{}{}:
+		defer func() { <-x.lock }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if err := x.update(ctx, v); err != nil {
+		return nil, err
+	}
+	for _, key := range keys {
+		all := x.revisions[key]
+		first, _ := slices.BinarySearch(all, max(after, v.History.Oldest)+1)
+		if last, _ := slices.BinarySearch(all, min(end, v.Revision)+1); first < last {
+			lists = append(lists, all[first:last:last])
+		}
+	}
+	return lists, nil
+}
+
+// since returns the revisions of all keys after a revision, in order. Callers must not change them.
+func (x *historyIndex) since(ctx context.Context, v *state.View, after uint64, keys ...indexKey) ([]uint64, error) {
+	lists, err := x.lists(ctx, v, after, v.Revision, keys...)
+	if len(lists) == 1 {
+		return lists[0], nil
+	}
+	all := slices.Concat(lists...)
+	slices.Sort(all)
+	return slices.Compact(all), err
+}
+
+// update makes the index cover a state. After an error, the next call continues.
+func (x *historyIndex) update(ctx context.Context, v *state.View) error {
+	// An older state may have entries that the newer one had forgotten. A restore replaces the timeline.
+	if x.revisions == nil || v.Index < x.builtAt || v.History.Continued != x.continued || x.isMostlyForgotten(v) {
+		x.revisions, x.through, x.bytes = map[indexKey][]uint64{}, 0, 0
+		x.continued, x.builtAt = v.History.Continued, v.Index
+	}
+	if v.Revision <= x.through {
+		return nil
+	}
+	if completeAfter, err := v.CompleteAfter(); err != nil {
+		return ledger.Unreadable(err)
+	} else if x.through < completeAfter {
+		x.builtAt = v.Index
+	}
+	cluster := *v
+	cluster.History.Oldest = 0 // The view may have the horizon of one warehouse.
+	var failed error
+	err := cluster.Timeline(x.through, func(e *state.TimelineEntry) bool {
+		if failed = cmp.Or(ctx.Err(), x.addEntry(e)); failed == nil {
+			x.through, x.bytes = e.Revision, x.bytes+e.Bytes()
+		}
+		return failed == nil
+	})
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	if failed == nil {
+		x.through = v.Revision
+	}
+	return failed
+}
+
+// isMostlyForgotten reports whether a new index would be less than half as large. Entries are never removed one by one.
+func (x *historyIndex) isMostlyForgotten(v *state.View) bool {
+	return len(x.revisions[everyRevision]) > minIndexEntries && x.bytes > 2*v.History.Bytes
+}
+
+func (x *historyIndex) addEntry(e *state.TimelineEntry) error {
+	add := func(key indexKey) {
+		if list := x.revisions[key]; len(list) == 0 || list[len(list)-1] != e.Revision {
+			x.revisions[key] = append(list, e.Revision)
+		}
+	}
+	addLevels := func(key indexKey, path Path) {
+		add(key)
+		for _, level := range path {
+			key = key.with(level)
+			add(key)
+		}
+	}
+	add(everyRevision)
+	for _, payload := range e.Events {
+		event, c := &state.Event{}, Change{}
+		if err := state.Decode(state.Value{Data: payload}, event); err != nil {
+			return ledger.Unreadable(err)
+		}
+		if !c.setEvent(event, event.Warehouse) {
+			continue
+		}
+		add(changesOf(c.subject()))
+		addLevels(changesBelow(event.Warehouse, nil), c.Path)
+		addLevels(changesBelow(event.Warehouse, nil), c.From)
+		if c.arrives() {
+			addLevels(arrivalsBelow(event.Warehouse, nil), c.Path)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,59 @@
+package budgets_test
+
+import (
+	"fmt"
+	"net/http"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/must"
+)
+
+// Other teams add namespaces, tables, grants, masks and history. A quiet team's requests must not read them.
+func TestReadsDoNotGrow(t *testing.T) {
+	const warehouse = "/management/v1/warehouses/default"
+	n := startNode(t, nil)
+	user := n.grantee(t)
+	var history struct {
+		Revision uint64 `json:"newest_revision"`
+	}
+	if err := must.Do(t, n.admin, http.StatusOK, client.Get("/management/v1/history")).Decode(&history); err != nil {
+		t.Fatal(err)
+	}
+	must.Do(t, user, http.StatusOK, client.CreateTableRequest(user, namespace, "orders"))
+	must.Do(t, n.admin, http.StatusOK, post(warehouse+"/grants", client.Object{"level": "own", "holder": "group:team00", "path": []string{namespace}}))
+	requests := []client.Request{
+		post("/v1/default/events", client.Object{}),
+		client.Get(warehouse + "/changes"),
+		client.Get(warehouse + "/changes?path=" + namespace),
+		client.Get(warehouse + "/namespaces/" + namespace + "/tables/orders/history"),
+		client.Get(fmt.Sprint(warehouse, "/undo?path=", namespace, "&to=r", history.Revision)),
+		client.Get(warehouse + "/grants?path=" + namespace),
+		client.Get(warehouse + "/access?path=" + namespace),
+		client.Get(warehouse + "/restrictions?path=" + namespace),
+		client.Get("/management/v1/search?q=orders"),
+	}
+	before := make([]cost, len(requests))
+	for round := range 2 {
+		for i := range 20 {
+			other := fmt.Sprint("other", round, "_", i)
+			for _, r := range []client.Request{
+				client.NamespaceRequest(n.admin, nil, other),
+				client.CreateTableRequest(n.admin, other, "orders"),
+				post(warehouse+"/grants", client.Object{"level": "own", "holder": "group:" + other, "path": []string{other}}),
+				post(warehouse+"/restrictions", client.Object{"type": "mask", "column": "email", "path": []string{other}}),
+			} {
+				must.Do(t, n.admin, http.StatusOK, r)
+			}
+		}
+		for i, r := range requests {
+			got := n.measure(t, user, operation{r.Path, func(int) client.Request { return r }})
+			for _, column := range []int{gets, iterators, scanned} {
+				if round > 0 && got[column] > before[i][column] {
+					t.Errorf("%s: %s grew from %d to %d", r.Path, columns[column], before[i][column], got[column])
+				}
+			}
+			before[i] = got
+		}
+	}
+}
