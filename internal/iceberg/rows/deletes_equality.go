@@ -19,6 +19,8 @@ const keyOverhead = 64
 type Sequenced struct {
 	File           *scan.File
 	SequenceNumber int64
+	// Scope is the partition, for a KeyCache. Deletes without one apply to all partitions.
+	Scope string
 }
 
 // Positions is a set of rows in one data file.
@@ -51,7 +53,7 @@ func MatchKeys(ctx context.Context, store Store, t *iceberg.Table, data, deletes
 			return nil, err
 		}
 	}
-	return m.matches, m.search(ctx)
+	return m.matches, m.flush(ctx)
 }
 
 // matcher is the state of MatchKeys. Only the newest deletion of a key matters, so a row costs one look-up for each set of
@@ -67,39 +69,42 @@ type matcher struct {
 	bytes, limit int64
 	keys         keyBuffer
 	buffers      readBuffers
+	// cached has the delete files of a KeyCache whose keys are all in sets.
+	cached map[*scan.File]bool
 }
 
-// keySet has the deleted keys of one set of columns.
+// keySet has the deleted keys of one set of columns in one scope.
 type keySet struct {
+	scope   string
 	ids     []int64
 	columns []*column
 	// deleted has the sequence number of each key's last deletion. newest is the highest one.
 	deleted map[string]int64
 	newest  int64
-	// filter has the same keys during a search.
+	// filter has the same keys during a flush.
 	filter keyFilter
 }
 
-func (m *matcher) keySet(ids []int64) (*keySet, error) {
+func (m *matcher) keySet(scope string, ids []int64) (*keySet, error) {
 	ids = slices.Sorted(slices.Values(ids))
-	if i := slices.IndexFunc(m.sets, func(set *keySet) bool { return slices.Equal(set.ids, ids) }); i >= 0 {
+	if i := slices.IndexFunc(m.sets, func(set *keySet) bool { return set.scope == scope && slices.Equal(set.ids, ids) }); i >= 0 {
 		return m.sets[i], nil
 	}
 	columns, err := keyColumns(m.table, ids)
 	if err != nil {
 		return nil, err
 	}
-	m.sets = append(m.sets, &keySet{ids: ids, columns: columns, deleted: map[string]int64{}})
+	m.sets = append(m.sets, &keySet{scope: scope, ids: ids, columns: columns, deleted: map[string]int64{}})
 	return m.sets[len(m.sets)-1], nil
 }
 
-// addFile adds the keys of a delete file that is not older than those before it.
+// addFile adds the keys of a delete file.
 func (m *matcher) addFile(ctx context.Context, deletes Sequenced, fetch func() (*source, error)) error {
 	src, err := fetch()
 	if err := cmp.Or(checkFormat(deletes.File), err); err != nil {
 		return err
 	}
-	set, err := m.keySet(deletes.File.EqualityIDs)
+	set, err := m.keySet(deletes.Scope, deletes.File.EqualityIDs)
 	if err != nil {
 		return err
 	}
@@ -118,15 +123,18 @@ func (m *matcher) addFile(ctx context.Context, deletes Sequenced, fetch func() (
 			return err
 		}
 		for _, key := range keys {
+			if deletes.SequenceNumber < set.newest && deletes.SequenceNumber < set.deleted[string(key)] {
+				continue
+			}
 			known := len(set.deleted)
 			if set.deleted[string(key)] = deletes.SequenceNumber; len(set.deleted) > known {
 				m.bytes += int64(len(key)) + keyOverhead
 			}
 		}
-		if set.newest = deletes.SequenceNumber; m.bytes < m.limit {
+		if set.newest = max(set.newest, deletes.SequenceNumber); m.bytes < m.limit {
 			return nil
 		}
-		return m.search(ctx)
+		return m.flush(ctx)
 	})
 }
 
@@ -138,16 +146,27 @@ func (m *matcher) refuseOlder(deletes Sequenced, reason error) {
 	}
 }
 
-// search looks for the keys in all data files that are old enough, and then forgets the keys.
+// flush searches for the keys, and then forgets them.
+func (m *matcher) flush(ctx context.Context) error {
+	for _, set := range m.sets {
+		set.filter = newKeyFilter(set.deleted)
+	}
+	err := m.search(ctx)
+	for _, set := range m.sets {
+		set.deleted, set.filter = map[string]int64{}, keyFilter{}
+	}
+	m.bytes = 0
+	clear(m.cached)
+	return err
+}
+
+// search looks for the keys in all data files that are old enough.
 func (m *matcher) search(ctx context.Context) error {
 	var older []int
 	for i, f := range m.data {
 		if m.matches[i].Refused == nil && slices.ContainsFunc(m.sets, func(set *keySet) bool { return set.appliesTo(f) }) {
 			older = append(older, i)
 		}
-	}
-	for _, set := range m.sets {
-		set.filter = newKeyFilter(set.deleted)
 	}
 	for k, fetch := range prefetch(ctx, m.store, len(older), func(k int) *scan.File { return m.data[older[k]].File }) {
 		f, match := m.data[older[k]], &m.matches[older[k]]
@@ -157,19 +176,15 @@ func (m *matcher) search(ctx context.Context) error {
 			return &FileError{f.File, err}
 		}
 	}
-	for _, set := range m.sets {
-		set.deleted = map[string]int64{}
-	}
-	m.bytes = 0
 	return nil
 }
 
 func (s *keySet) appliesTo(data Sequenced) bool {
-	return len(s.deleted) > 0 && s.newest > data.SequenceNumber
+	return len(s.deleted) > 0 && s.newest > data.SequenceNumber && (s.scope == "" || s.scope == data.Scope)
 }
 
 func (s *keySet) removes(key []byte, data Sequenced) bool {
-	if !s.filter.mayHave(key) {
+	if s.filter.words != nil && !s.filter.mayHave(key) {
 		return false
 	}
 	sequence, found := s.deleted[string(key)]

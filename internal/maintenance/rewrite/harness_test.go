@@ -52,11 +52,13 @@ type memoryStore struct {
 	files map[string][]byte
 	// damages makes Put lose the last byte.
 	damages bool
+	reads   int
 }
 
 func (s *memoryStore) Get(_ context.Context, location string, _ int64) ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.reads++
 	if body, ok := s.files[location]; ok {
 		return body, nil
 	}

@@ -47,6 +47,11 @@ func (s *source) fillHead(ctx context.Context, head *rows.Head) error {
 	if err != nil {
 		return refusal(err, "delete files")
 	}
+	keys, err := rows.NewKeyCache(s.store, s.table, keyBytes())
+	if err != nil {
+		return err
+	}
+	equality := sequenceDeletes(doubted.Equality)
 	addManifest := func(l *manifest.Listed, body []byte) error {
 		m, err := readManifest(l, body)
 		if err != nil {
@@ -63,7 +68,7 @@ func (s *source) fillHead(ctx context.Context, head *rows.Head) error {
 			if err := s.checkOtherSpecs(&task.File, others); err != nil {
 				return err
 			}
-			if err := s.addToHead(ctx, head, task); err != nil || head.Full() {
+			if err := s.addToHead(ctx, head, task, keys, equality); err != nil || head.Full() {
 				return err
 			}
 		}
@@ -96,42 +101,44 @@ func (s *source) checkOtherSpecs(data *scan.File, others *positionIndex) error {
 	return f.kept
 }
 
-func (s *source) addToHead(ctx context.Context, head *rows.Head, task scan.Task) (err error) {
+// deleteID identifies a delete file in a partition.
+type deleteID struct {
+	path, partition string
+	specID          int
+}
+
+func deleteIDOf(f *scan.File) deleteID { return deleteID{f.Path, string(f.Partition), f.SpecID} }
+
+// sequenceDeletes returns the sequence numbers and scopes, which the tasks of a scan lack. A file that is listed twice gets the higher number.
+func sequenceDeletes(files []scan.EqualityFile) map[deleteID]rows.Sequenced {
+	all := make(map[deleteID]rows.Sequenced, len(files))
+	for _, f := range files {
+		id := deleteIDOf(f.File)
+		all[id] = rows.Sequenced{File: f.File, SequenceNumber: max(f.Sequence, all[id].SequenceNumber), Scope: f.Scope}
+	}
+	return all
+}
+
+func (s *source) addToHead(ctx context.Context, head *rows.Head, task scan.Task, keys *rows.KeyCache, sequenced map[deleteID]rows.Sequenced) (err error) {
 	if err := s.checkDropped(s.spec(task.File.SpecID)); err != nil {
 		return err
 	}
 	in := rows.Input{Task: scan.Task{File: task.File}}
-	var equality []rows.Sequenced
+	equality := make([]rows.Sequenced, 0, len(task.Deletes))
 	for _, d := range task.Deletes {
 		if d.Content == scan.EqualityDeletes {
-			// The scan has compared the sequence numbers, so any above that of the data file will do.
-			equality = append(equality, rows.Sequenced{File: d, SequenceNumber: in.SequenceNumber + 1})
+			equality = append(equality, sequenced[deleteIDOf(d)])
 		} else {
 			in.Task.Deletes = append(in.Task.Deletes, d)
 		}
 	}
-	if equality != nil {
-		if in.Matched, err = s.matchFile(ctx, &task.File, equality); err != nil {
+	if len(equality) > 0 {
+		if in.Matched, err = keys.Match(ctx, &task.File, equality); err != nil {
 			return err
 		}
 	}
+	if in.Matched != nil && int64(in.Matched.GetCardinality()) == task.File.Records {
+		return nil
+	}
 	return head.Add(ctx, in)
-}
-
-// matchFile returns the rows that equality deletes remove from a data file, or a refusal if clients disagree on them.
-func (s *source) matchFile(ctx context.Context, data *scan.File, deletes []rows.Sequenced) (*rows.Positions, error) {
-	inspector, err := rows.NewInspector(s.store, s.table)
-	if err != nil {
-		return nil, err
-	}
-	for _, d := range deletes {
-		if err := inspector.CheckKeys(d.File.EqualityIDs); err != nil {
-			return nil, err
-		}
-	}
-	matches, err := rows.MatchKeys(ctx, s.store, s.table, []rows.Sequenced{{File: data}}, deletes, keyBytes())
-	if err != nil {
-		return nil, err
-	}
-	return matches[0].Deleted, matches[0].Refused
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
@@ -84,4 +85,28 @@ func TestHeadRefusesDeletesUnderAnotherSpec(t *testing.T) {
 	}
 	_, err := l.head(11)
 	wantRefusal(t, err, "another partition spec")
+}
+
+// In an upsert stream, each delete file applies to all earlier data files of its partition.
+func TestHeadReadsEqualityDeletesOnce(t *testing.T) {
+	t.Parallel()
+	const commits = 40
+	l := newLake(t, 2)
+	last := []file{l.data(0, 2), l.data(1, 2)}
+	l.write(last)
+	for range commits {
+		next := []file{l.data(0, 2), l.data(1, 2)}
+		// Only the keys of last that are in the delete file's partition take effect.
+		keys := slices.Concat(l.keys[last[0].Path], l.keys[last[1].Path], l.keys[next[0].Path])
+		l.write(append(next, l.equalityDeletes(0, keys...), l.equalityDeletes(1, l.keys[last[1].Path][0])))
+		last = next
+	}
+	want := l.rows()
+	for _, order := range []string{"oldest first", "newest first"} {
+		l.store.reads = 0
+		if got := succeeded(l.head(1000)); !slices.Equal(got, want) || l.store.reads > 8*commits {
+			t.Errorf("%s: got %v with %d reads, want %v", order, got, l.store.reads, want)
+		}
+		l.editList(func(list []manifest.Listed) []manifest.Listed { slices.Reverse(list); return list })
+	}
 }

@@ -1,0 +1,56 @@
+package rows
+
+import (
+	"context"
+	"math"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
+)
+
+// KeyCache applies equality deletes to one data file after another. It reads each delete file once, as long as the keys fit its memory.
+type KeyCache struct {
+	matcher   matcher
+	inspector *Inspector
+}
+
+// NewKeyCache returns an empty cache.
+func NewKeyCache(store Store, t *iceberg.Table, memoryBytes int64) (*KeyCache, error) {
+	inspector, err := NewInspector(store, t)
+	if err != nil {
+		return nil, err
+	}
+	return &KeyCache{matcher{store: store, table: t, mapping: inspector.mapping, limit: memoryBytes, cached: map[*scan.File]bool{}}, inspector}, nil
+}
+
+// Match returns the rows that deletes remove from a data file, or a refusal if clients disagree on them. All deletes must apply to
+// the file. After an error, the cache must not be used.
+func (c *KeyCache) Match(ctx context.Context, file *scan.File, deletes []Sequenced) (*Positions, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	m, data := &c.matcher, Sequenced{File: file, SequenceNumber: math.MaxInt64}
+	var unread []Sequenced
+	for _, d := range deletes {
+		// The file is older than each of its deletes, and is in their partition if they have one.
+		data.SequenceNumber, data.Scope = min(data.SequenceNumber, d.SequenceNumber-1), max(data.Scope, d.Scope)
+		if !m.cached[d.File] {
+			unread = append(unread, d)
+		}
+	}
+	m.data, m.matches = []Sequenced{data}, make([]Match, 1)
+	for i, fetch := range prefetch(ctx, m.store, len(unread), func(i int) *scan.File { return unread[i].File }) {
+		d := unread[i]
+		if err := c.inspector.CheckKeys(d.File.EqualityIDs); err != nil {
+			return nil, err
+		}
+		m.cached[d.File] = true // addFile clears this if the memory gets full.
+		if err := m.addFile(ctx, d, fetch); err != nil {
+			return nil, &FileError{d.File, err}
+		}
+	}
+	err := m.search(ctx)
+	if err == nil {
+		err = m.matches[0].Refused
+	}
+	return m.matches[0].Deleted, err
+}
