@@ -18,7 +18,7 @@ type conversion func(dst, value []byte) ([]byte, bool)
 
 // newConversion returns the conversion from a leaf to a column, or nil if they have the same form.
 // It refuses all pairs of types whose meaning is not certain.
-func newConversion(from *format.SchemaElement, c *column) (conversion, error) {
+func (f *file) newConversion(from *format.SchemaElement, c *column) (conversion, error) {
 	physical, kind := from.Type.V, c.field.Type.Kind
 	same := physical == c.element.Type.V && widthOf(from) == c.width
 	integer := physical == format.Int32 || physical == format.Int64
@@ -33,6 +33,8 @@ func newConversion(from *format.SchemaElement, c *column) (conversion, error) {
 			return multiplyBy(1), nil
 		case physical == format.Float && kind == types.KindDouble:
 			return widenFloat, nil
+		case physical == format.Int96 && timestampUnit(kind) > 0:
+			return f.int96Conversion(c)
 		}
 	case *format.IntType:
 		switch {

@@ -70,7 +70,7 @@ func (f *file) project(c *column, identities map[int][]byte) (*projection, error
 	}
 	var err error
 	p.leaf = n
-	p.convert, err = newConversion(&n.SchemaElement, c)
+	p.convert, err = f.newConversion(&n.SchemaElement, c)
 	return p, err
 }
 
@@ -150,6 +150,9 @@ func (p *projection) apply(v *vector, spare *values) error {
 		for i := range v.count() {
 			var ok bool
 			if spare.data, ok = p.convert(spare.data, v.at(i)); !ok {
+				if p.leaf.Type.V == format.Int96 {
+					return refuse(uncertainInt96, c.name, c.field.Type)
+				}
 				return refuse("column %s has a value outside the range of %s", c.name, c.field.Type)
 			}
 		}

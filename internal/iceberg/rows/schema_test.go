@@ -62,7 +62,7 @@ func TestFilesOfOtherWriters(t *testing.T) {
 	f := newFixture(t, required(1, "n", "long"), optional(2, "word", "string"), optional(3, "price", "decimal(12,2)"),
 		optional(4, "at", "timestamp"), optional(5, "even", "boolean"))
 	var want []row
-	for _, name := range []string{"duckdb", "pyarrow", "pyarrow-v2"} {
+	for _, name := range []string{"duckdb", "pyarrow", "pyarrow-v2", "int96"} {
 		f.addFile(testdata(t, name+".parquet"), 300)
 		for i := range int64(300) {
 			r := row{1: i - 100, 3: i - 150, 4: (i - 5) * 1000, 5: i%2 == 0}
@@ -80,8 +80,6 @@ func TestFilesOfOtherWriters(t *testing.T) {
 			}
 		}
 	}
-	f.addFile(testdata(t, "int96.parquet"), 300)
-	f.expectRefusal("INT96")
 }
 
 func TestConversions(t *testing.T) {

@@ -68,8 +68,9 @@ class Job:
     def check_kept_files(self) -> list[str]:
         """A file that the catalog can't read must stay, for a true reason, while the others are compacted."""
         rows, faults = pa.table({"at": pa.array(range(9), pa.timestamp("us", "UTC"))}), []
+        before_1900 = pa.table({"at": [-(2**52)] * len(rows)}, rows.schema)
         for reason, write in {
-            "INT96": lambda path: pq.write_table(rows, path, use_deprecated_int96_timestamps=True),
+            "INT96": lambda path: pq.write_table(before_1900, path, use_deprecated_int96_timestamps=True),
             "LZ4": lambda path: by_spark(rows, path, Options(Random(0), self.engines), "lz4"),
         }.items():
             table = self.catalog.create_table(f"files.with_{reason.lower()}", rows.schema)
