@@ -124,13 +124,13 @@ func serveAsProcess(t *testing.T, flags ...string) (*served, *process) {
 func TestWorkers(t *testing.T) {
 	t.Parallel()
 	for _, memory := range []string{"128", "0"} {
-		n, node := serveAsProcess(t, "--worker-memory-mb", memory)
+		n, node := serveAsProcess(t, "--worker-memory-mb", memory, "--worker-cpus", "2")
 		list := n.agedTable(t)
 		if memory == "0" {
 			if refused := launch(t, "worker", "--addr", n.url, "--key", testKey+"0"); refused.exit(t) != exitFailed {
 				t.Error("a worker goes on with a wrong key")
 			}
-			launch(t, "worker", "--addr", n.url, "--key", testKey)
+			launch(t, "worker", "--addr", n.url, "--key", testKey, "--worker-cpus", "2")
 		}
 		n.says(t, exitDone, "maintenance set --delete-delay 0s")
 		n.says(t, exitDone, "table maintain a.t", "expired 1 snapshot; deleted 1 file")

@@ -45,7 +45,7 @@ type Options struct {
 	Reload func() (*config.Config, error)
 	// Started is called by Run when the node accepts clients. Optional.
 	Started func()
-	// WorkerArgs make this program call RunWorkerProcess, with the limit of memory as one more argument. Without them,
+	// WorkerArgs make this program call RunWorkerProcess, with the limit of memory and --worker-cpus as further arguments. Without them,
 	// maintenance runs within the node's process.
 	WorkerArgs []string
 }

@@ -60,7 +60,7 @@ func (a *services) afterComparison(work func(context.Context)) func(context.Cont
 func (a *services) maintain() maintenance.Maintain {
 	var local func(context.Context, worker.Node) error
 	if a.config.WorkerMemoryMB > 0 {
-		local = a.localWorker(a.config.WorkerMemoryMB)
+		local = a.localWorker(a.config.WorkerMemoryMB, a.config.WorkerCPUs)
 	}
 	a.workers = maintenance.NewWorkers(local, func() bool {
 		return a.node.Leads() && slices.ContainsFunc(a.node.Status().Peers, func(p cluster.Peer) bool { return p.Member && p.ID != a.config.NodeID })
@@ -76,15 +76,15 @@ func (a *services) maintain() maintenance.Maintain {
 // previews gives the previews of a node as much memory as its worker has. A node without a worker gets the minimum for one preview.
 func (a *services) previews() *maintenance.Previews {
 	memoryMB := max(a.config.WorkerMemoryMB/2, config.LeastWorkerMB)
-	return maintenance.NewPreviews(a.storeAccess, a.localWorker(memoryMB), max(a.config.WorkerMemoryMB/memoryMB, 1))
+	return maintenance.NewPreviews(a.storeAccess, a.localWorker(memoryMB, 1), max(a.config.WorkerMemoryMB/memoryMB, 1))
 }
 
 // localWorker returns a function that runs one worker on this machine.
-func (a *services) localWorker(memoryMB int) func(context.Context, worker.Node) error {
+func (a *services) localWorker(memoryMB, cpus int) func(context.Context, worker.Node) error {
 	if a.opts.WorkerArgs == nil {
 		return worker.Run
 	}
-	return worker.Process{Args: a.opts.WorkerArgs, MemoryMB: memoryMB}.Run
+	return worker.Process{Args: a.opts.WorkerArgs, MemoryMB: memoryMB, CPUs: cpus}.Run
 }
 
 func (a *services) storeAccess(ctx context.Context, warehouse string) (*maintenance.Access, error) {
@@ -150,18 +150,18 @@ func (a *services) maintenanceFigures() func() ops.Figures {
 }
 
 // RunWorkerProcess is the process that a node, or RunRemoteWorker, starts for one maintenance run.
-func RunWorkerProcess(ctx context.Context, in io.Reader, out io.Writer, memoryMB int) error {
-	return worker.Serve(ctx, in, out, memoryMB)
+func RunWorkerProcess(ctx context.Context, in io.Reader, out io.Writer, memoryMB, cpus int) error {
+	return worker.Serve(ctx, in, out, memoryMB, cpus)
 }
 
 // RunRemoteWorker does the maintenance runs of a node until the context ends. post sends a body to the node's route for
 // workers, and args are those of Options.WorkerArgs.
-func RunRemoteWorker(ctx context.Context, post func(ctx context.Context, body, answer any) error, args []string, memoryMB int, logger *slog.Logger) {
+func RunRemoteWorker(ctx context.Context, post func(ctx context.Context, body, answer any) error, args []string, memoryMB, cpus int, logger *slog.Logger) {
 	worker.Remote{
 		Exchange: func(ctx context.Context, m *worker.Message) (*worker.Answer, error) {
 			answer := &worker.Answer{}
 			return answer, post(ctx, m, answer)
 		},
-		Work: worker.Process{Args: args, MemoryMB: memoryMB}.Run, Logger: logger,
+		Work: worker.Process{Args: args, MemoryMB: memoryMB, CPUs: cpus}.Run, Logger: logger,
 	}.Serve(ctx)
 }

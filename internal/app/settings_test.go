@@ -41,6 +41,7 @@ var tested = map[string]string{
 	"allow-locations":           "internal/app TestWarehouseSettings",
 	"verify-metadata":           "internal/app TestVerifyMetadata",
 	"plan-cache-mb":             "internal/app TestPlanCache",
+	"worker-cpus":               "cmd/floeberg TestWorkers",
 	"worker-memory-mb":          "cmd/floeberg TestWorkers",
 	"maintenance-engine-secret": "cmd/floeberg TestEngineSecret",
 	"read-restrictions":         "internal/app TestReadRestrictions",

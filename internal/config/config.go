@@ -71,6 +71,8 @@ type Config struct {
 	PlanCacheMB int
 	// WorkerMemoryMB limits the process that maintains a table, in MB. With 0 the node starts none.
 	WorkerMemoryMB int
+	// WorkerCPUs is the number of CPUs for that process.
+	WorkerCPUs int
 	// EngineSecret is the token or password for the engines that compact tables.
 	EngineSecret string
 	// ReadRestrictions lets policies restrict which rows and columns are read.

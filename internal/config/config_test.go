@@ -164,6 +164,7 @@ func wants(t *testing.T) map[string]want {
 		"raft-snapshot-threshold":          {value: "1000", inFile: `1000`, got: func(c *config.Config) any { return c.RaftSnapshotThreshold }, want: 1000},
 		"raft-snapshot-interval":           {value: "10s", inFile: `"10s"`, got: func(c *config.Config) any { return c.RaftSnapshotInterval }, want: 10 * time.Second},
 		"raft-trailing-logs":               {value: "500", inFile: `500`, got: func(c *config.Config) any { return c.RaftTrailingLogs }, want: 500},
+		"worker-cpus":                      {value: "4", inFile: `4`, got: func(c *config.Config) any { return c.WorkerCPUs }, want: 4},
 		"worker-memory-mb":                 {value: "200", inFile: `200`, got: func(c *config.Config) any { return c.WorkerMemoryMB }, want: 200},
 		"maintenance-engine-secret":        str("hush", func(c *config.Config) any { return c.EngineSecret }),
 		"plan-cache-mb":                    {value: "9", inFile: `9`, got: func(c *config.Config) any { return c.PlanCacheMB }, want: 9},
@@ -273,7 +274,7 @@ func TestDefaults(t *testing.T) {
 		BootstrapExpect: 1, StabilizeAfter: 10 * time.Second,
 		Warehouse: "file:///var/lib/floeberg/warehouse", WarehouseName: "default",
 		Auth: true, ReadConsistency: cluster.Linearizable, TokenLifetime: time.Hour, LoginLifetime: 12 * time.Hour, MaxStaleness: 5 * time.Second, SnapshotUploadInterval: time.Hour, SnapshotKeep: 24,
-		RaftHeartbeatTimeout: 350 * time.Millisecond, RaftSnapshotThreshold: 32768, RaftSnapshotInterval: 2 * time.Minute, RaftTrailingLogs: 65536, RaftLogMB: 1024, PlanCacheMB: 64, WorkerMemoryMB: 1024,
+		RaftHeartbeatTimeout: 350 * time.Millisecond, RaftSnapshotThreshold: 32768, RaftSnapshotInterval: 2 * time.Minute, RaftTrailingLogs: 65536, RaftLogMB: 1024, PlanCacheMB: 64, WorkerMemoryMB: 1024, WorkerCPUs: 1,
 		VerifyInterval: 10 * time.Minute, LogArchiveInterval: 5 * time.Second,
 		OIDC: config.OIDC{GroupsClaim: "groups"},
 		Limits: config.Limits{

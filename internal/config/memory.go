@@ -21,6 +21,9 @@ const (
 	LeastWorkerMB   = 128
 )
 
+// MaxWorkerCPUs is the highest value of --worker-cpus.
+const MaxWorkerCPUs = 256
+
 func parseWorkerMemory(c *Config, value string) error {
 	if value == "0" {
 		return nil

@@ -133,6 +133,10 @@ func storeSettings() []Setting {
 			parse: parseWorkerMemory,
 		},
 		{
+			Name: "worker-cpus", Default: "1", Usage: "CPUs for the process that maintains a table; it compacts that many partitions in parallel, but at most one for each 512 MB of --worker-memory-mb",
+			parse: parseCount(func(c *Config) *int { return &c.WorkerCPUs }, 1, MaxWorkerCPUs),
+		},
+		{
 			Name: "maintenance-engine-secret", Cluster: true, Usage: "token for the Spark, or password for the Trino, of warehouse update --maintenance-engine; it is sent only with TLS", Secret: true, Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.EngineSecret }, notEmpty),
 		},

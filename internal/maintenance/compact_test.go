@@ -62,7 +62,7 @@ func (l *lake) manifests() []manifest.Listed {
 	return list
 }
 
-// add commits a snapshot that adds data files or delete files.
+// add commits a snapshot that adds data files or delete files. Files with a partition belong to the second spec.
 func (l *lake) add(files ...*manifest.Record) { l.addAs("overwrite", files...) }
 
 func (l *lake) addAs(operation string, files ...*manifest.Record) {
@@ -74,7 +74,7 @@ func (l *lake) addAs(operation string, files ...*manifest.Record) {
 		parent = fmt.Sprint(id)
 	}
 	h.SequenceNumber, _ = t.Numbers()
-	layout, err := manifest.NewLayout(t, t.PartitionSpecs()[0])
+	layout, err := manifest.NewLayout(t, t.PartitionSpecs()[len(files[0].Partition)])
 	l.check(err)
 	w := layout.NewWriter(files[0].Content != 0, h.SnapshotID, h.SequenceNumber)
 	for _, r := range files {

@@ -34,8 +34,8 @@ type lake struct {
 	location string
 	lastID   int64
 	// before is called ahead of each call of a worker. Its error kills the worker.
-	before atomic.Pointer[func(*worker.Call) error]
-	runs   atomic.Int64
+	before            atomic.Pointer[func(*worker.Call) error]
+	runs, parallelism atomic.Int64
 }
 
 func inLake(t *testing.T, test func(*testing.T, *lake)) {
@@ -58,14 +58,14 @@ func newLake(s *site, properties map[string]string) *lake {
 
 func (l *lake) work(ctx context.Context, node worker.Node) error {
 	l.runs.Add(1)
-	return worker.Run(ctx, func(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
+	return worker.RunParallel(ctx, func(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 		if before := l.before.Load(); before != nil {
 			if err := (*before)(c); err != nil {
 				return nil, fmt.Errorf("%w: %w", worker.ErrDied, err)
 			}
 		}
 		return node(ctx, c)
-	})
+	}, max(int(l.parallelism.Load()), 1))
 }
 
 // once runs a function ahead of the first call that matches.

@@ -33,13 +33,16 @@ AWS_ACCESS_KEY_ID, and gets none from the node.`)
 	cmd.Flag("output").Hidden = true
 	cmd.Flag("addr").Usage = "the node to work for, not a load balancer (default $" + cli.AddrEnv + ", else " + cli.DefaultAddr + ")"
 	memory := cmd.Flags().Int("worker-memory-mb", config.DefaultWorkerMB, "memory in MB that a run may use")
+	cpus := cmd.Flags().Int("worker-cpus", 1, "CPUs that a run may use, to compact one partition for each 512 MB in parallel")
 	child := cmd.Flags().Int(childFlag, 0, "")
 	cmd.Flag(childFlag).Hidden = true
-	serve := cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error { return serveWorker(cmd, r, *memory) })
+	serve := cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error { return serveWorker(cmd, r, *memory, *cpus) })
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
+		case *cpus < 1 || *cpus > config.MaxWorkerCPUs:
+			return cli.Usagef("--worker-cpus: expected a number from 1 to %d", config.MaxWorkerCPUs)
 		case *child > 0:
-			return app.RunWorkerProcess(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout(), *child)
+			return app.RunWorkerProcess(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout(), *child, *cpus)
 		case *memory < config.LeastWorkerMB:
 			return cli.AsUsage(errors.New("--worker-memory-mb: expected at least " + strconv.Itoa(config.LeastWorkerMB)))
 		}
@@ -49,7 +52,7 @@ AWS_ACCESS_KEY_ID, and gets none from the node.`)
 }
 
 // serveWorker works until a signal comes, or until the node refuses the key.
-func serveWorker(cmd *cobra.Command, r *cli.Remote, memoryMB int) error {
+func serveWorker(cmd *cobra.Command, r *cli.Remote, memoryMB, cpus int) error {
 	if len(r.Addresses()) != 1 {
 		return cli.Usagef("--addr: expected one node; start a worker for each")
 	}
@@ -72,7 +75,7 @@ func serveWorker(cmd *cobra.Command, r *cli.Remote, memoryMB int) error {
 			refuse(refusal)
 		}
 		return err
-	}, WorkerArgs, memoryMB, logger)
+	}, WorkerArgs, memoryMB, cpus, logger)
 	if refusal, ok := errors.AsType[*client.Error](context.Cause(ctx)); ok {
 		return refusal
 	}

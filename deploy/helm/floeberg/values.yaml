@@ -64,6 +64,8 @@ workers:
   environmentSecret: floeberg-worker
   # The memory for a run. The pod's limit is 128Mi higher.
   memoryMB: 1024
+  # The partitions that a run compacts in parallel. Each needs 512 of memoryMB.
+  cpus: 1
 
 # For the Prometheus operator: scrape the nodes.
 serviceMonitor: false

@@ -89,7 +89,8 @@ type Compacted struct {
 }
 
 // Compact writes the rows or the deletes of a group into new files in folder. The table must be that of the plan.
-func Compact(ctx context.Context, store Store, t *iceberg.Table, g Group, folder string) (c *Compacted, err error) {
+// parallelism is the number of calls that share the memory and the disk space for sorting.
+func Compact(ctx context.Context, store Store, t *iceberg.Table, g Group, folder string, parallelism int) (c *Compacted, err error) {
 	if err := checkCompactable(t); err != nil {
 		return nil, err
 	}
@@ -110,7 +111,7 @@ func Compact(ctx context.Context, store Store, t *iceberg.Table, g Group, folder
 		}
 		return c, nil
 	}
-	result, err := rows.Rewrite(ctx, store, t, g.rowInputs(), sortSpace(), newPath(".parquet"))
+	result, err := rows.Rewrite(ctx, store, t, g.rowInputs(), sortSpace(int64(parallelism)), newPath(".parquet"))
 	if err != nil {
 		return nil, err
 	}

@@ -181,7 +181,7 @@ func (l *lake) maintain() error {
 // rewritten compacts groups, and reads the new files with the libraries of their formats.
 func (l *lake) rewritten(groups []rewrite.Group) (done []*rewrite.Compacted) {
 	for _, g := range groups {
-		c := succeeded(rewrite.Compact(l.t.Context(), l.store, l.table, g, "s3://lake/t/data"))
+		c := succeeded(rewrite.Compact(l.t.Context(), l.store, l.table, g, "s3://lake/t/data", 1))
 		for _, out := range c.Outputs {
 			type row struct {
 				Key int64 `parquet:"key"`

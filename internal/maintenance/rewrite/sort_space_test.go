@@ -40,7 +40,7 @@ func TestSortUsesTemporaryFolder(t *testing.T) {
 	compact := func(folder string, memoryLimit int64) (*rewrite.Compacted, error) {
 		t.Setenv("TMPDIR", folder)
 		defer debug.SetMemoryLimit(debug.SetMemoryLimit(memoryLimit))
-		return rewrite.Compact(t.Context(), store, table, rewrite.Group{Inputs: []rewrite.Input{{File: file}}}, "s3://lake/t/data")
+		return rewrite.Compact(t.Context(), store, table, rewrite.Group{Inputs: []rewrite.Input{{File: file}}}, "s3://lake/t/data", 1)
 	}
 	inMemory, onDisk := succeeded(compact(temp+"/missing", 1<<40)), succeeded(compact(temp, 3000))
 	if out := onDisk.Outputs[0]; out.SortOrderID != 1 || string(store.files[out.Path]) != string(store.files[inMemory.Paths[0]]) {

@@ -107,11 +107,14 @@ func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, fitForEng
 // compactGroups goes on after a group that is refused or void, and returns the gravest such reason. The groups that keep their
 // files get the last commit together, because equality deletes can apply to all of them.
 func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewrite.Group, made *progress) (gravest error) {
+	pool := w.newCompactPool(t, groups)
+	defer pool.drain(ctx)
+	rewriting, cancel := context.WithCancel(ctx)
+	defer cancel()
 	var done []*rewrite.Compacted
 	var bytes int64
 	for i, g := range groups {
-		w.step(ctx, "compact: group %d of %d, with %s", i+1, len(groups), counted(g.Before.Files, "file"))
-		c, err := w.compactGroup(ctx, t, g)
+		c, err := pool.next(rewriting) // It may be of another group than g, but has the same KeepsFiles.
 		if err != nil && !errors.Is(err, rewrite.ErrRefused) {
 			return cmp.Or(w.replace(ctx, done, made), err)
 		}
@@ -128,24 +131,6 @@ func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []r
 		gravest, done, bytes = rewrite.Gravest(gravest, err), nil, 0
 	}
 	return gravest
-}
-
-// compactGroup begins again without each file that is refused, and returns the gravest reason together with the result.
-// The result is nil if nothing was rewritten.
-func (w *worker) compactGroup(ctx context.Context, t *iceberg.Table, g rewrite.Group) (made *rewrite.Compacted, gravest error) {
-	for more := true; more; {
-		w.store.uploaded = nil
-		made, err := rewrite.Compact(ctx, w.inputs(), t, g, dataFolder(t))
-		if err == nil {
-			return made, gravest
-		}
-		gravest = rewrite.Gravest(gravest, err)
-		if err := w.discard(ctx, w.store.uploaded); err != nil {
-			return nil, err
-		}
-		g, more = g.Without(err)
-	}
-	return nil, gravest
 }
 
 // replace commits the groups that are still valid, and deletes the new files of the others.

@@ -31,11 +31,16 @@ func OutOfMemory(err error) bool {
 
 // Process describes the process that does one run.
 type Process struct {
-	// Args make this program call Serve. The limit of memory is added to them.
+	// Args make this program call Serve. The limit of memory and --worker-cpus are added to them.
 	Args []string
 	// MemoryMB is the memory above which the process ends itself.
 	MemoryMB int
+	// CPUs is the number of CPUs that the process may use.
+	CPUs int
 }
+
+// groupMB is the memory that each of several parallel groups needs: for a sort, a row group, and the garbage of both.
+const groupMB = 512
 
 // maxStderrBytes is how much of a worker's last words is kept.
 const maxStderrBytes = 4096
@@ -48,7 +53,7 @@ func (p Process) Run(ctx context.Context, node Node) error {
 	}
 	ctx, kill := context.WithCancel(ctx)
 	defer kill()
-	cmd := exec.CommandContext(ctx, program, append(append([]string{}, p.Args...), strconv.Itoa(p.MemoryMB))...)
+	cmd := exec.CommandContext(ctx, program, append(append([]string{}, p.Args...), strconv.Itoa(p.MemoryMB), "--worker-cpus", strconv.Itoa(p.CPUs))...)
 	cmd.Args[0] = os.Args[0]
 	stderr := &firstBytes{}
 	cmd.Stderr, cmd.SysProcAttr = stderr, ownGroup()
@@ -99,10 +104,14 @@ func (f *firstBytes) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Serve is the worker's side of Process.Run. It limits the process to one processor, and returns at once if its input ends or
+// Serve is the worker's side of Process.Run. It limits the process to some CPUs, and returns at once if its input ends or
 // its memory exceeds the limit. The process must exit then.
-func Serve(ctx context.Context, in io.Reader, out io.Writer, memoryMB int) error {
-	runtime.GOMAXPROCS(1)
+func Serve(ctx context.Context, in io.Reader, out io.Writer, memoryMB, cpus int) error {
+	runtime.GOMAXPROCS(cpus)
+	parallelism, advice := max(min(cpus, memoryMB/groupMB), 1), ""
+	if parallelism > 1 {
+		advice = "; raise it, or lower --worker-cpus"
+	}
 	limit := int64(memoryMB) << 20
 	debug.SetMemoryLimit(limit / 4 * 3)
 	debug.SetGCPercent(25) // Most of the heap is pages without pointers, so a collection is cheap.
@@ -119,12 +128,12 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, memoryMB int) error
 	}()
 	go func() {
 		encoder := json.NewEncoder(out)
-		ended <- Run(ctx, func(_ context.Context, c *Call) (*Reply, error) {
+		ended <- RunParallel(ctx, func(_ context.Context, c *Call) (*Reply, error) {
 			if err := encoder.Encode(c); err != nil {
 				return nil, err
 			}
 			return <-replies, nil
-		})
+		}, parallelism)
 	}()
 	for check := time.Tick(50 * time.Millisecond); ; {
 		select {
@@ -132,7 +141,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, memoryMB int) error
 			return err
 		case <-check:
 			if usedMemory() > limit {
-				return fmt.Errorf("%s the %d MB of --worker-memory-mb", needsMemory, memoryMB)
+				return fmt.Errorf("%s the %d MB of --worker-memory-mb%s", needsMemory, memoryMB, advice)
 			}
 		}
 	}

@@ -22,6 +22,8 @@ type worker struct {
 	*Order
 	node  Node
 	store *ownStore
+	// parallelism is the number of groups that a compaction rewrites at once.
+	parallelism int
 	// lost is the error of the call that has ended the run.
 	lost error
 	// orphans are the files that the last search has found.
@@ -57,7 +59,10 @@ func codeOf(err error) string {
 }
 
 // Run asks a node for its order and carries it out. A part that fails is a result, not an error.
-func Run(ctx context.Context, node Node) error {
+func Run(ctx context.Context, node Node) error { return RunParallel(ctx, node, 1) }
+
+// RunParallel is Run with compactions that rewrite several groups of files at once. parallelism must be positive.
+func RunParallel(ctx context.Context, node Node, parallelism int) error {
 	begun, err := node(ctx, &Call{Op: OpBegin})
 	if err != nil {
 		return err
@@ -71,7 +76,7 @@ func Run(ctx context.Context, node Node) error {
 	if begun.Order.Brief {
 		store = &manifestCache{Store: store, bodies: map[string][]byte{}}
 	}
-	w := &worker{Order: begun.Order, node: node, store: &ownStore{store: store}}
+	w := &worker{Order: begun.Order, node: node, store: &ownStore{store: store}, parallelism: parallelism}
 	if w.PreviewRows > 0 {
 		return errors.Join(w.sendPreview(ctx), store.Close())
 	}

@@ -44,6 +44,9 @@ spec:
             - worker
             - --addr={{ include "floeberg.scheme" $ }}://{{ $.Release.Name }}-{{ mod $i 3 }}.{{ $.Release.Name }}-nodes.{{ $.Release.Namespace }}.svc:8181
             - --worker-memory-mb={{ int $workers.memoryMB }}
+            {{- if gt (int $workers.cpus) 1 }}
+            - --worker-cpus={{ int $workers.cpus }}
+            {{- end }}
           env:
             - {name: SSL_CERT_DIR, value: "/etc/floeberg:/etc/ssl/certs"}
             - {name: TMPDIR, value: /tmp}

@@ -1,0 +1,84 @@
+package worker
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
+)
+
+// compactPool rewrites groups in parallel. Its goroutines use only the store, so the calls to the node stay sequential.
+type compactPool struct {
+	worker *worker
+	table  *iceberg.Table
+	groups []rewrite.Group
+
+	started, running int
+	// ended has room for as many attempts as may run at once.
+	ended chan groupAttempt
+}
+
+// groupAttempt is one call of rewrite.Compact.
+type groupAttempt struct {
+	group    rewrite.Group
+	made     *rewrite.Compacted
+	uploaded []string
+	// earlier is the gravest error of the group's earlier attempts.
+	err, earlier error
+}
+
+func (w *worker) newCompactPool(t *iceberg.Table, groups []rewrite.Group) *compactPool {
+	return &compactPool{worker: w, table: t, groups: groups, ended: make(chan groupAttempt, min(w.parallelism, len(groups)))}
+}
+
+// next returns the result of the next group that ends, or nil if nothing of it was rewritten. A group begins again without
+// each file that is refused, and the gravest reason is returned together with its result.
+func (p *compactPool) next(ctx context.Context) (*rewrite.Compacted, error) {
+	for ; p.canStart(); p.started++ {
+		g := p.groups[p.started]
+		p.worker.step(ctx, "compact: group %d of %d, with %s", p.started+1, len(p.groups), counted(g.Before.Files, "file"))
+		p.start(ctx, g, nil)
+	}
+	for {
+		a := <-p.ended
+		p.running--
+		if a.err == nil {
+			return a.made, a.earlier
+		}
+		if err := p.worker.discard(ctx, a.uploaded); err != nil {
+			return nil, err
+		}
+		gravest := rewrite.Gravest(a.earlier, a.err)
+		g, more := a.group.Without(a.err)
+		if !more {
+			return nil, gravest
+		}
+		p.start(ctx, g, gravest)
+	}
+}
+
+// canStart never lets groups that keep their files run beside others, because they must not share a commit.
+func (p *compactPool) canStart() bool {
+	if p.started == len(p.groups) || p.running == cap(p.ended) {
+		return false
+	}
+	return p.running == 0 || p.groups[p.started].KeepsFiles == p.groups[p.started-1].KeepsFiles
+}
+
+func (p *compactPool) start(ctx context.Context, g rewrite.Group, earlier error) {
+	// The copy records only this attempt's uploads, and a load of the table does not change it.
+	store := *p.worker.store
+	store.uploaded = nil
+	p.running++
+	go func() {
+		made, err := rewrite.Compact(ctx, inputStore{&store}, p.table, g, dataFolder(p.table), cap(p.ended))
+		p.ended <- groupAttempt{group: g, made: made, uploaded: store.uploaded, err: err, earlier: earlier}
+	}()
+}
+
+// drain waits for the groups that next has not returned, and deletes their new files.
+func (p *compactPool) drain(ctx context.Context) {
+	for ; p.running > 0; p.running-- {
+		_ = p.worker.discard(ctx, (<-p.ended).uploaded) // The search for orphan files finds those that stay.
+	}
+}
