@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"math"
+	"slices"
 
 	"github.com/parquet-go/parquet-go/format"
 )
@@ -64,6 +65,8 @@ func (o order) extremes(v *values) (lower, upper, nans int) {
 		lower, upper = extremeIntegers(v)
 	case o == floatOrder:
 		return extremeFloats(v)
+	case v.width == 1 && o == bytesOrder: // mostly booleans
+		lower, upper = bytes.IndexByte(v.data, slices.Min(v.data)), bytes.IndexByte(v.data, slices.Max(v.data))
 	default:
 		lower, upper = extremeBytes(v, o == decimalOrder)
 	}
@@ -122,6 +125,9 @@ func extremeBytes(v *values, signed bool) (lower, upper int) {
 	for i := range v.count() {
 		value := v.at(i)
 		prefix := prefixOf(value) ^ sign
+		if prefix > leastPrefix && prefix < mostPrefix {
+			continue
+		}
 		if prefix < leastPrefix || prefix == leastPrefix && bytes.Compare(value, least) < 0 {
 			least, leastPrefix, lower = value, prefix, i
 		}

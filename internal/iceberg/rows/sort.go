@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/maphash"
 	"io"
 	"iter"
 )
@@ -33,6 +32,8 @@ const (
 	// leastTempFiles is the least size of a full temporary file, in target sizes of data files. With less, the new files could
 	// be small, and would be compacted again and again.
 	leastTempFiles = 3
+	// sortedBatchBytes lets a batch of records stay in the CPU's cache while each column is read from it.
+	sortedBatchBytes = 256 << 10
 	// tempAdvice ends the messages about temporary files.
 	tempAdvice = "set TMPDIR of the node or worker to a writable directory with enough space"
 )
@@ -52,8 +53,7 @@ type sorter struct {
 }
 
 func newSorter(l *layout, space SortSpace, to *outputs) *sorter {
-	seed := maphash.MakeSeed()
-	return &sorter{layout: l, space: space, to: to, row: make([]cursor, len(l.columns)), in: rowDigest{seed: seed}, out: rowDigest{seed: seed}}
+	return &sorter{layout: l, space: space, to: to, row: make([]cursor, len(l.columns))}
 }
 
 func (s *sorter) add(_ context.Context, i int, v *vector, rows int) error {
@@ -95,7 +95,7 @@ func (s *sorter) spill() error {
 			return s.tooLittleSpace()
 		}
 	}
-	if err := s.runs.add(s.buffer.sorted()); err != nil {
+	if err := s.runs.add(s.buffer.sorted(), s.buffer.size); err != nil {
 		return refuse("sorting needs a temporary file: %v; %s", err, tempAdvice)
 	}
 	return nil
@@ -139,7 +139,7 @@ func (s *sorter) write(ctx context.Context, records iter.Seq2[record, error]) er
 			return errors.New("the sorted rows are out of order")
 		}
 		last = append(last[:0], r.key()...)
-		if batch.add(r); int64(len(batch.next)) >= maxRows || int64(len(batch.data)) >= maxBytes {
+		if batch.add(r); int64(len(batch.next)) >= maxRows || int64(len(batch.data)) >= min(maxBytes, sortedBatchBytes) {
 			if err := s.writeBatch(ctx, &batch); err != nil {
 				return err
 			}

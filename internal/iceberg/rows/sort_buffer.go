@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"iter"
+	"math/bits"
 	"slices"
 )
 
@@ -12,21 +13,22 @@ import (
 type sortBuffer struct {
 	// blocks have whole records. spare has empty blocks of blockBytes from earlier runs.
 	blocks, spare [][]byte
-	entries       []sortEntry
-	size          int64
+	// scratch is the second array of the radix sort.
+	entries, scratch []sortEntry
+	size             int64
 }
 
 // sortEntry is the position of a record. It has no pointer, so the garbage collector skips the entries.
 type sortEntry struct {
-	// high and low have the first 15 bytes of the key, and then 1 if the key is longer.
-	high, low     uint64
+	// prefix has the first 15 bytes of the key, and then 1 if the key is longer.
+	prefix        [2]uint64
 	block, offset uint32
 }
 
 const (
 	blockBytes = 256 << 10
-	// entryBytes is the size of a sortEntry, with room for the growth of the slice.
-	entryBytes = 48
+	// entryBytes is the size of a sortEntry in both arrays, with room for their growth.
+	entryBytes = 56
 )
 
 // add copies a record.
@@ -40,7 +42,7 @@ func (b *sortBuffer) add(r record) {
 	if copy(prefix[:], r.key()) == len(prefix) {
 		prefix[len(prefix)-1] = 1
 	}
-	b.entries = append(b.entries, sortEntry{binary.BigEndian.Uint64(prefix[:]), binary.BigEndian.Uint64(prefix[8:]), uint32(last), uint32(len(b.blocks[last]))})
+	b.entries = append(b.entries, sortEntry{[2]uint64{binary.BigEndian.Uint64(prefix[:]), binary.BigEndian.Uint64(prefix[8:])}, uint32(last), uint32(len(b.blocks[last]))})
 	b.blocks[last] = append(b.blocks[last], r...)
 	b.size += entryBytes + int64(len(r))
 }
@@ -63,7 +65,7 @@ func (b *sortBuffer) reset() {
 			spare = append(spare, block[:0])
 		}
 	}
-	*b = sortBuffer{entries: b.entries[:0], spare: spare}
+	*b = sortBuffer{entries: b.entries[:0], scratch: b.scratch, spare: spare}
 }
 
 func (b *sortBuffer) record(e sortEntry) record {
@@ -71,17 +73,51 @@ func (b *sortBuffer) record(e sortEntry) record {
 	return data[:recordSize(data)]
 }
 
+// sortByPrefix is a stable radix sort. It skips the bits that all prefixes share, as the high bits of most numbers do.
+func (b *sortBuffer) sortByPrefix() {
+	b.scratch = slices.Grow(b.scratch[:0], len(b.entries))[:len(b.entries)]
+	for word := 1; word >= 0; word-- {
+		var varying uint64
+		for i := range b.entries {
+			varying |= b.entries[i].prefix[word] ^ b.entries[0].prefix[word]
+		}
+		for varying != 0 {
+			shift, from, to := bits.TrailingZeros64(varying), b.entries, b.scratch
+			var next [257]int // for each digit, its position in to
+			for i := range from {
+				next[from[i].prefix[word]>>shift&0xFF+1]++
+			}
+			for digit := range 256 {
+				next[digit+1] += next[digit]
+			}
+			for i := range from {
+				digit := from[i].prefix[word] >> shift & 0xFF
+				to[next[digit]] = from[i]
+				next[digit]++
+			}
+			b.entries, b.scratch, varying = to, from, varying&^(0xFF<<shift)
+		}
+	}
+}
+
+// sortLongKeys sorts the entries whose prefixes are equal, but are not the whole keys.
+func (b *sortBuffer) sortLongKeys() {
+	for rest := b.entries; len(rest) > 0; {
+		n := 1
+		for n < len(rest) && rest[n].prefix == rest[0].prefix {
+			n++
+		}
+		if rest[0].prefix[1]&1 == 1 {
+			slices.SortFunc(rest[:n], b.compare)
+		}
+		rest = rest[n:]
+	}
+}
+
 // compare keeps records with equal keys in the order of their arrival.
 func (b *sortBuffer) compare(x, y sortEntry) int {
-	switch {
-	case x.high != y.high:
-		return cmp.Compare(x.high, y.high)
-	case x.low != y.low:
-		return cmp.Compare(x.low, y.low)
-	case x.low&1 == 1:
-		if order := bytes.Compare(b.record(x).key(), b.record(y).key()); order != 0 {
-			return order
-		}
+	if order := bytes.Compare(b.record(x).key(), b.record(y).key()); order != 0 {
+		return order
 	}
 	return cmp.Compare(uint64(x.block)<<32|uint64(x.offset), uint64(y.block)<<32|uint64(y.offset))
 }
@@ -89,7 +125,8 @@ func (b *sortBuffer) compare(x, y sortEntry) int {
 // sorted yields the records in order, without an error, and then empties the buffer.
 func (b *sortBuffer) sorted() iter.Seq2[record, error] {
 	return func(yield func(record, error) bool) {
-		slices.SortFunc(b.entries, b.compare)
+		b.sortByPrefix()
+		b.sortLongKeys()
 		// The records are scattered, so each one misses the cache. In a short loop, the processor fetches many at once.
 		var records [64]record
 		for entries := range slices.Chunk(b.entries, len(records)) {

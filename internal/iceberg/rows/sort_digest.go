@@ -1,17 +1,13 @@
 package rows
 
-import (
-	"encoding/binary"
-	"hash/maphash"
-	"math/bits"
-)
+import "math/bits"
 
 // rowDigest is a hash of whole rows that does not depend on their order. It works on vectors, and shares no code with records.
 type rowDigest struct {
-	seed maphash.Seed
 	// batch has the hash of each row's columns so far.
 	batch []uint64
 	sum   uint64
+	keys  []uint64
 }
 
 // add adds the next column of a batch.
@@ -19,26 +15,31 @@ func (d *rowDigest) add(v *vector, c *column, rows int) {
 	for len(d.batch) < rows {
 		d.batch = append(d.batch, 0)
 	}
-	batch, reps, data, width, maxDef := d.batch, v.rep[:len(v.def)], v.data, v.width, c.maxDef
+	d.keys = v.keys(d.keys)
+	batch, keys, reps, maxDef := d.batch, d.keys, v.rep[:len(v.def)], c.maxDef
+	if c.maxRep == 0 && len(keys) == rows && countLevel(v.def, maxDef) == rows {
+		for row, key := range keys {
+			batch[row] = mixEntry(batch[row], key, 0, maxDef)
+		}
+		return
+	}
 	row, next := -1, 0
 	for i, def := range v.def {
 		if reps[i] == 0 {
 			row++
 		}
-		var value uint64
-		switch {
-		case def != maxDef:
-		case width == 8:
-			value, data = binary.LittleEndian.Uint64(data), data[8:]
-		case width == 4:
-			value, data = uint64(binary.LittleEndian.Uint32(data)), data[4:]
-		default:
-			value, next = maphash.Bytes(d.seed, v.at(next)), next+1
+		var key uint64
+		if def == maxDef {
+			key, next = keys[next], next+1
 		}
-		// The levels choose the odd factor, so no value can stand for a null.
-		high, low := bits.Mul64(batch[row]^value^0xA0761D6478BD642F, 0x9E3779B97F4A7C15+uint64(reps[i])<<9+uint64(def)<<1)
-		batch[row] = high ^ low
+		batch[row] = mixEntry(batch[row], key, reps[i], def)
 	}
+}
+
+// mixEntry extends the hash of a row. The levels choose the odd factor, so no value can stand for a null.
+func mixEntry(hash, key uint64, rep, def byte) uint64 {
+	high, low := bits.Mul64(hash^key^0xA0761D6478BD642F, 0x9E3779B97F4A7C15+uint64(rep)<<9+uint64(def)<<1)
+	return high ^ low
 }
 
 // endBatch is called when all columns have the rows.

@@ -86,6 +86,10 @@ func (b *recordBatch) add(r record) {
 // read replaces the content of v by the next column of all rows.
 func (b *recordBatch) read(v *vector, c *column) {
 	v.reset(c.width)
+	if c.maxRep == 0 && (c.width == 4 || c.width == 8) {
+		b.readNumbers(v, c.maxDef)
+		return
+	}
 	data, reps, defs := b.data, slices.Grow(v.rep, len(b.next)), slices.Grow(v.def, len(b.next))
 	values, offsets := v.data, v.offsets
 	for row, at := range b.next {
@@ -113,4 +117,23 @@ func (b *recordBatch) read(v *vector, c *column) {
 		b.next[row] = at
 	}
 	v.rep, v.def, v.data, v.offsets = reps, defs, values, offsets
+}
+
+// readNumbers is read for the most common columns: those with one entry of 4 or 8 bytes in each row.
+func (b *recordBatch) readNumbers(v *vector, maxDef byte) {
+	data, next, width, end := b.data, b.next, v.width, 0
+	defs, values := appendZeros(v.def, len(next)), appendZeros(v.data, len(next)*width)
+	for row, at := range next {
+		def := data[at]
+		if at++; def == maxDef {
+			if width == 4 {
+				*(*[4]byte)(values[end : end+4]) = [4]byte(data[at : at+4])
+			} else {
+				*(*[8]byte)(values[end : end+8]) = [8]byte(data[at : at+8])
+			}
+			at, end = at+width, end+width
+		}
+		defs[row], next[row] = def, at
+	}
+	v.rep, v.def, v.data = appendZeros(v.rep, len(next)), defs, values[:end]
 }

@@ -15,7 +15,7 @@ import (
 // runBlockBytes is the unit in which a run is compressed and read.
 const runBlockBytes = 64 << 10
 
-// runFile is a temporary file with runs: sequences of sorted records, compressed and with checksums.
+// runFile is a temporary file with runs: sequences of sorted records, with checksums.
 type runFile struct {
 	file TempFile
 	// size must not exceed limit.
@@ -30,9 +30,14 @@ func (f *runFile) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// add appends a run.
-func (f *runFile) add(records iter.Seq2[record, error]) error {
-	w := s2.NewWriter(f, s2.WriterConcurrency(1), s2.WriterBlockSize(runBlockBytes))
+// add appends a run, whose records have at most maxBytes.
+func (f *runFile) add(records iter.Seq2[record, error], maxBytes int64) error {
+	options := []s2.WriterOption{s2.WriterConcurrency(1), s2.WriterBlockSize(runBlockBytes)}
+	// Compression takes a tenth of a sorted rewrite's time, so it begins only when space could get short.
+	if f.size+maxBytes < f.limit/8 {
+		options = append(options, s2.WriterUncompressed())
+	}
+	w := s2.NewWriter(f, options...)
 	for r, err := range records {
 		if err == nil {
 			_, err = w.Write(r)

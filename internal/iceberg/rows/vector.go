@@ -2,6 +2,8 @@ package rows
 
 import (
 	"bytes"
+	"encoding/binary"
+	"hash/maphash"
 	"slices"
 )
 
@@ -36,6 +38,36 @@ func (v *values) at(i int) []byte {
 	return v.data[i*v.width : (i+1)*v.width]
 }
 
+// keys returns a number for each value, in the memory of dst. The key is unique if the column's width is 8, or if the value
+// is shorter than that. Any other key is a hash that ends in hashedKey.
+func (v *values) keys(dst []uint64) []uint64 {
+	dst = slices.Grow(dst[:0], v.count())[:v.count()]
+	switch data := v.data; v.width {
+	case 4:
+		for i := range dst {
+			dst[i] = uint64(binary.LittleEndian.Uint32(data[4*i : 4*i+4]))
+		}
+	case 8:
+		for i := range dst {
+			dst[i] = binary.LittleEndian.Uint64(data[8*i : 8*i+8])
+		}
+	default:
+		for i := range dst {
+			if value := v.at(i); len(value) < 8 {
+				dst[i] = prefixOf(value) | uint64(len(value))
+			} else {
+				dst[i] = maphash.Bytes(keySeed, value) | hashedKey
+			}
+		}
+	}
+	return dst
+}
+
+// hashedKey is the last byte of a hashed key. The key of a short value ends in its length.
+const hashedKey = 0xFF
+
+var keySeed = maphash.MakeSeed()
+
 func (v *values) contains(matches func([]byte) bool) bool {
 	for i := range v.count() {
 		if matches(v.at(i)) {
@@ -60,8 +92,10 @@ func (v *values) addRange(src *values, begin, end int) {
 	}
 	shift := uint32(len(v.data)) - src.offsets[begin]
 	v.data = append(v.data, src.data[src.offsets[begin]:src.offsets[end]]...)
-	for _, offset := range src.offsets[begin+1 : end+1] {
-		v.offsets = append(v.offsets, offset+shift)
+	v.offsets = append(v.offsets, src.offsets[begin+1:end+1]...)
+	added := v.offsets[len(v.offsets)-(end-begin):]
+	for i := range added {
+		added[i] += shift
 	}
 }
 

@@ -109,7 +109,8 @@ func (w *chunkWriter) index() bool {
 	}
 	d, v := &w.dictionary, &w.pending.values
 	before := d.entries.count()
-	d.index(v)
+	w.encoder.keys = v.keys(w.encoder.keys)
+	d.index(v, w.encoder.keys)
 	size := d.entries.plainSize()
 	useless := w.indexedPages == 0 && size+len(d.indexes)*w.indexBits()/8 >= v.plainSize()
 	if w.plain = useless || int64(size) > w.layout.dictionaryBytes; w.plain {

@@ -2,7 +2,6 @@ package rows
 
 import (
 	"bytes"
-	"hash/maphash"
 	"math/bits"
 	"slices"
 )
@@ -15,39 +14,26 @@ type dictionary struct {
 	indexes []int32
 	// slots is a hash table with linear probing, at most half full. Its length is a power of two.
 	slots []slot
-	seed  maphash.Seed
 }
 
 type slot struct {
-	// key is a number itself, or the hash of a byte array.
+	// key is from values.keys.
 	key uint64
 	// entry is the index plus 1, or 0 if the slot is empty.
 	entry int32
 }
 
-// index sets indexes for the values, and adds new ones to the entries.
-func (d *dictionary) index(v *values) {
+// index sets indexes for values and their keys, and adds new ones to the entries.
+func (d *dictionary) index(v *values, keys []uint64) {
 	if d.slots == nil {
-		d.slots, d.seed = make([]slot, 256), maphash.MakeSeed()
+		d.slots = make([]slot, 256)
 	}
-	count, entries := v.count(), int32(d.entries.count())
-	d.indexes = slices.Grow(d.indexes[:0], count)[:count]
-	for i := range d.indexes {
-		value := v.at(i)
-		// A key is exact if only one value has it. A hashed key ends in 0xFF, so it never equals the key of a short value.
-		var key uint64
-		exact := true
-		switch {
-		case v.width > 0:
-			key = uint64(readInteger(value))
-		case len(value) < 8:
-			key = prefixOf(value) | uint64(len(value))
-		default:
-			key, exact = maphash.Bytes(d.seed, value)|0xFF, false
-		}
+	entries := int32(d.entries.count())
+	d.indexes = slices.Grow(d.indexes[:0], len(keys))[:len(keys)]
+	for i, key := range keys {
 		at := d.home(key)
 		s := &d.slots[at]
-		for s.entry != 0 && (s.key != key || !exact && !bytes.Equal(d.entries.at(int(s.entry-1)), value)) {
+		for s.entry != 0 && (s.key != key || byte(key) == hashedKey && !bytes.Equal(d.entries.at(int(s.entry-1)), v.at(i))) {
 			at = (at + 1) & (len(d.slots) - 1)
 			s = &d.slots[at]
 		}
@@ -55,7 +41,7 @@ func (d *dictionary) index(v *values) {
 			d.indexes[i] = s.entry - 1
 			continue
 		}
-		d.entries.add(value)
+		d.entries.add(v.at(i))
 		d.indexes[i] = entries
 		entries++
 		if *s = (slot{key, entries}); 2*int(entries) > len(d.slots) {

@@ -17,6 +17,7 @@ import (
 type pageEncoder struct {
 	codec         compress.Codec
 	body, scratch []byte
+	keys          []uint64 // of the values, while they are indexed
 	err           error
 }
 
