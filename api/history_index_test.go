@@ -10,8 +10,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/test/helpers/apitest"
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
@@ -114,9 +116,12 @@ func TestQuietConsumerKeepsItsPosition(t *testing.T) {
 	middle := l.now()
 	l.create("m.second", "")
 	_, token := l.feed("ann", "default", client.Object{})
-	l.do(204, "POST", "/management/v1/history/forget", management.ForgetHistory{Before: middle})
 	l.create("n.t", "")
-	if events, _ := l.feed("ann", "default", client.Object{"continuation-token": token}); !slices.Equal(typesOf(events), []string{"create-table"}) {
-		t.Errorf("got the events %v", typesOf(events))
+	full := apitest.Decode[wire.Events](t, l.doAs("ann", 200, "POST", "/v1/default/events", client.Object{"page-size": 2}))
+	l.do(204, "POST", "/management/v1/history/forget", management.ForgetHistory{Before: middle})
+	for page, token := range map[string]string{"last": token, "full": full.Token} {
+		if events, _ := l.feed("ann", "default", client.Object{"continuation-token": token}); !slices.Equal(typesOf(events), []string{"create-table"}) {
+			t.Errorf("after the %s page: %v", page, typesOf(events))
+		}
 	}
 }

@@ -93,7 +93,7 @@ func (h *History) Feed(ctx context.Context, read ledger.Read, warehouse string, 
 		// A revision is split only if it does not fit on a page of its own.
 		if scanned++; scanned > maxFeedScan || len(page.Changes) > 0 && (len(page.Changes)+len(changes) > q.Size || page.bytes > maxFeedBytes) {
 			page.AtEnd = false
-			return false, nil
+			return false, h.advance(ctx, v, &page.Next, after, e.Revision-1)
 		}
 		if count > 0 {
 			page.InRevision[e.Revision] = count
@@ -105,20 +105,22 @@ func (h *History) Feed(ctx context.Context, read ledger.Read, warehouse string, 
 	if err != nil || !page.AtEnd {
 		return page, err
 	}
-	return page, h.advance(ctx, v, &page.Next, after)
+	return page, h.advance(ctx, v, &page.Next, after, v.Revision)
 }
 
-// advance moves a position to the newest entry after a revision. Otherwise history would forget the position of a quiet consumer.
-func (h *History) advance(ctx context.Context, v *state.View, p *Position, after uint64) error {
-	all, err := h.index.since(ctx, v, after, everyRevision)
-	if len(all) == 0 {
+// advance moves a position to the newest entry after one revision and up to another. Otherwise history would forget the position
+// of a quiet consumer.
+func (h *History) advance(ctx context.Context, v *state.View, p *Position, after, end uint64) error {
+	lists, err := h.index.lists(ctx, v, after, end, everyRevision)
+	if len(lists) == 0 {
 		return err
 	}
-	newest, err := v.EntryAfter(all[len(all)-1] - 1)
+	revision := lists[0][len(lists[0])-1]
+	newest, err := v.EntryAfter(revision - 1)
 	if err != nil {
 		return ledger.Unreadable(err)
 	}
-	if newest != nil {
+	if newest != nil && newest.Revision == revision { // Another warehouse may have lost the entry.
 		*p = Position{Revision: newest.Revision, Transaction: newest.ID}
 	}
 	return nil
