@@ -35,7 +35,7 @@ const (
 	// sortedBatchBytes lets a batch of records stay in the CPU's cache while each column is read from it.
 	sortedBatchBytes = 256 << 10
 	// tempAdvice ends the messages about temporary files.
-	tempAdvice = "set TMPDIR of the node or worker to a writable directory with enough space"
+	tempAdvice = "set TMPDIR of the node or worker to a writable directory with enough space for each of its --worker-cpus"
 )
 
 // sorter passes rows on in the table's order. It is an external merge sort of records.
