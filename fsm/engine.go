@@ -16,6 +16,10 @@ const engineFormat = pebble.FormatValueSeparation
 // with such a read.
 const bloomBitsPerKey = 10
 
+// baseLevelBytes is the size of the level into which flushes are merged. Each flush spans all keyspaces, so each merge
+// rewrites that whole level. With Pebble's default of 64 MB, that would be the whole state of 20,000 tables.
+const baseLevelBytes = 8 << 20
+
 // engineOptions returns the options for Pebble. Its write-ahead log is off, because the replicated log serves as one
 // and is only truncated after a flush.
 func (m *Machine) engineOptions() *pebble.Options {
@@ -28,6 +32,7 @@ func (m *Machine) engineOptions() *pebble.Options {
 		// Writes wait when this many tables in memory wait to become files. Empty ones are cheap, and a slow disk
 		// should slow down the log as late as possible.
 		MemTableStopWritesThreshold: 4,
+		LBaseMaxBytes:               baseLevelBytes,
 		MaxOpenFiles:                256,
 		Logger:                      engineLogger{m},
 		EventListener:               m.engineEvents(),
