@@ -15,6 +15,9 @@ import (
 // logSizeCheck is how often the size of the log is checked.
 const logSizeCheck = 250 * time.Millisecond
 
+// startShare is the part of LogBytes that a start may have to read: 64 MB by default.
+const startShare = 16
+
 // compaction takes the snapshots and makes the cuts of the log that raft does not.
 type compaction struct {
 	store *raftstore.Store
@@ -44,6 +47,7 @@ func (c *compaction) snapshot() error {
 // number of its entries.
 func (c *compaction) limitLog(ctx context.Context) {
 	log, started := c.store.Log(), false
+	var measured time.Time
 	for pause := logSizeCheck; ; {
 		select {
 		case <-time.After(pause):
@@ -56,6 +60,9 @@ func (c *compaction) limitLog(ctx context.Context) {
 		if !started && c.progress.done.Load() && !c.progress.redelivers() {
 			started = true
 			err = c.replaceOldSnapshot()
+		}
+		if err == nil && started && time.Since(measured) >= c.interval {
+			measured, err = time.Now(), c.snapshotBySize()
 		}
 		if err == nil {
 			err = log.Trim()
@@ -90,6 +97,23 @@ func (c *compaction) replaceOldSnapshot() error {
 		return c.store.Log().DeleteRange(0, min(last, end-c.trailing))
 	}
 	return nil
+}
+
+// snapshotBySize limits the entries since the last snapshot, which a start reads. Raft only counts them, and under load each has
+// many transactions. It waits until they are larger than that snapshot, so that a large state is not written too often.
+func (c *compaction) snapshotBySize() error {
+	snapshots, err := c.store.Snapshots().List()
+	if err != nil || c.progress.redelivers() {
+		return err
+	}
+	last := &raft.SnapshotMeta{}
+	if len(snapshots) > 0 {
+		last = snapshots[0]
+	}
+	if size, err := c.store.Log().BytesAfter(last.Index); err != nil || size < max(c.logBytes/startShare, last.Size) {
+		return err
+	}
+	return c.snapshot()
 }
 
 // cover reports whether a snapshot includes an entry. It takes one if the last one is too old.

@@ -70,3 +70,27 @@ func TestLogIsCutBySize(t *testing.T) {
 		}
 	})
 }
+
+// A start reads all entries since the last snapshot, however few they are.
+func TestFewLargeEntriesCauseASnapshot(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		var snapshots atomic.Int64
+		c := clustertest.Start(t, clustertest.Options{Nodes: 1, Adjust: func(_ int, o *cluster.Options) {
+			o.GossipListen, o.LogBytes, o.SnapshotInterval = "", 32<<20, time.Second
+			o.Events.SnapshotTaken = func(time.Duration, int64) { snapshots.Add(1) }
+		}})
+		for range 10 {
+			mustPropose(t, c.Node(0), put("key", strings.Repeat("x", 300<<10)))
+		}
+		c.Await("a snapshot", func() string {
+			if snapshots.Load() == 0 {
+				return "none yet"
+			}
+			return ""
+		})
+		if _, err := c.Node(0).Committed(1, 1, 1); err != nil {
+			t.Errorf("the log was cut, although other nodes may need it: %v", err)
+		}
+	})
+}

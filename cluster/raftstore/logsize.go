@@ -62,7 +62,7 @@ func (l *Log) Cut(size int64, cover func(last uint64) (bool, error)) error {
 	var last uint64 // to remove
 	err := l.store.guard(func() error {
 		return l.store.db.View(func(tx *bbolt.Tx) error {
-			if tx.Size()-int64(l.store.db.Stats().FreeAlloc) < limit {
+			if l.usedBytes(tx) < limit {
 				return nil
 			}
 			log := tx.Bucket(logBucket)
@@ -86,6 +86,23 @@ func (l *Log) Cut(size int64, cover func(last uint64) (bool, error)) error {
 	}
 	return remove(0, last)
 }
+
+// BytesAfter estimates the size of the entries after an index, from the mean size of all entries.
+func (l *Log) BytesAfter(index uint64) (size int64, _ error) {
+	first, last, err := l.Bounds()
+	if err != nil || index >= last {
+		return 0, err
+	}
+	err = l.store.guard(func() error {
+		return l.store.db.View(func(tx *bbolt.Tx) error {
+			size = l.usedBytes(tx) / int64(last-first+1) * int64(last-max(index, first-1))
+			return nil
+		})
+	})
+	return size, err
+}
+
+func (l *Log) usedBytes(tx *bbolt.Tx) int64 { return tx.Size() - int64(l.store.db.Stats().FreeAlloc) }
 
 // TrimSoon gets a message when Trim should be called.
 func (l *Log) TrimSoon() <-chan struct{} { return l.store.trimSoon }
