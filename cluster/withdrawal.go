@@ -39,6 +39,9 @@ func (c *consensus) checkDisk() error {
 	return nil
 }
 
+// CheckDisk returns ErrDiskHangs while this node refuses requests because its disk hangs.
+func (n *Node) CheckDisk() error { return n.consensus.checkDisk() }
+
 // awaitsSuccessor reports whether this node has withdrawn so recently that the next leader may not be elected yet.
 // A retry at the next leader gets the result of an open proposal.
 func (c *consensus) awaitsSuccessor() bool {

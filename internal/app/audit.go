@@ -24,7 +24,7 @@ func (a *App) openAudit(ctx context.Context) error {
 	}
 	a.audit, err = audit.Open(audit.Options{
 		Node: a.config.NodeID, Sinks: sinks, OnFailure: a.config.Audit.OnFailure, Version: a.opts.Version, NewFolder: newFolder,
-		Disk:     &a.disk,
+		Disk: &a.disk, Withdrawn: func() error { return a.node.CheckDisk() }, // No change begins before the node exists.
 		Logger:   a.logger.With("component", "audit"),
 		Observer: metrics.AuditObserver(a.metrics, func() []audit.SinkStatus { return a.audit.Status() }),
 	})

@@ -162,16 +162,21 @@ func (l *Log) await(ctx context.Context, results <-chan error) error {
 	if len(results) < len(l.writers) {
 		l.Flush()
 	}
-	timer := time.NewTimer(l.opts.Timeout)
-	defer timer.Stop()
-	for range l.writers {
+	began, check := time.Now(), time.NewTicker(min(l.opts.Timeout, 250*time.Millisecond))
+	defer check.Stop()
+	for missing := len(l.writers); missing > 0; {
 		select {
 		case err := <-results:
-			if err != nil {
+			if missing--; err != nil {
 				return l.refuse(err)
 			}
-		case <-timer.C:
-			return l.refuse(errors.New("writing the record takes too long"))
+		case <-check.C:
+			if err := errors.Join(append(l.Problems(), l.opts.Withdrawn())...); err != nil {
+				return l.refuse(err)
+			}
+			if time.Since(began) >= l.opts.Timeout {
+				return l.refuse(errors.New("writing the record takes too long"))
+			}
 		case <-ctx.Done():
 			return l.refuse(ctx.Err())
 		}
@@ -263,7 +268,7 @@ func (l *Log) Problems() []error {
 	var out []error
 	now := time.Now()
 	for _, w := range l.writers {
-		if err := w.checkHealth(now); err != nil {
+		if err := w.checkHealth(now, l.opts.Timeout); err != nil {
 			out = append(out, fmt.Errorf("%s: %w", w.sink.Name(), err))
 		}
 	}
@@ -285,7 +290,7 @@ func (l *Log) Status() []SinkStatus {
 	out := make([]SinkStatus, 0, len(l.writers))
 	now := time.Now()
 	for _, w := range l.writers {
-		s := SinkStatus{Sink: w.sink.Name(), Problem: w.checkHealth(now)}
+		s := SinkStatus{Sink: w.sink.Name(), Problem: w.checkHealth(now, l.opts.Timeout)}
 		w.mu.Lock()
 		s.Waiting, s.Lost = len(w.queue), w.health.lost
 		w.mu.Unlock()

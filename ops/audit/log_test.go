@@ -196,6 +196,25 @@ func TestASinkThatHangs(t *testing.T) {
 	}
 }
 
+func TestSlowDiskRefusesNoChange(t *testing.T) {
+	t.Parallel()
+	for _, withdrawn := range []error{nil, errTrial} {
+		synctest.Test(t, func(t *testing.T) {
+			sink := &testSink{hold: make(chan struct{})}
+			log := open(t, audit.Options{Sinks: []audit.Sink{sink}, OnFailure: audit.Refuse, Withdrawn: func() error { return withdrawn }})
+			time.AfterFunc(8*time.Second, func() { close(sink.hold) })
+			result := make(chan error)
+			time.AfterFunc(2*time.Second, func() { result <- log.AddBefore(t.Context(), audit.Record{Event: audit.Decision}) })
+			if err := <-result; !errors.Is(err, withdrawn) {
+				t.Errorf("got %v, want %v", err, withdrawn)
+			}
+			if err := log.Close(t.Context()); err != nil || !slices.Contains(sink.events(t), audit.Decision) {
+				t.Errorf("closing: %v, with the records %v", err, sink.events(t))
+			}
+		})
+	}
+}
+
 // Who waits for a record gives up with its request.
 func TestEnsureEndsWithItsRequest(t *testing.T) {
 	t.Parallel()

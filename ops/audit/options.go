@@ -64,8 +64,11 @@ type Options struct {
 	Sinks []Sink
 	// OnFailure is the behaviour while a sink fails. Default Count.
 	OnFailure OnFailure
-	// Timeout is how long a change waits for its record. Default 2 s.
+	// Timeout is how long a change waits for its record, and how long a write may take before its sink counts as failed.
+	// Default 10 s, because a busy disk can take seconds for one sync.
 	Timeout time.Duration
+	// Withdrawn ends that wait early if it returns an error: the node has left its work to the others. Optional.
+	Withdrawn func() error
 	// Recent is how many records are kept in memory for queries, in at most 16 MiB. Default 16384, or 2048 if a sink
 	// has older ones.
 	Recent int
@@ -91,7 +94,10 @@ func (o *Options) complete() error {
 		o.OnFailure = Count
 	}
 	if o.Timeout <= 0 {
-		o.Timeout = 2 * time.Second
+		o.Timeout = 10 * time.Second
+	}
+	if o.Withdrawn == nil {
+		o.Withdrawn = func() error { return nil }
 	}
 	if o.Recent <= 0 {
 		o.Recent = 16384

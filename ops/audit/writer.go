@@ -21,8 +21,8 @@ const (
 	keptBytes = 256 << 10
 	// The pause before a failed sink is tried again grows from firstPause to longestPause.
 	firstPause, longestPause = 100 * time.Millisecond, 2 * time.Second
-	// stuckAfter is the duration of a write that indicates a problem with the sink.
-	stuckAfter = time.Second
+	// closeRetries is how long a failing sink is tried again when the log is closed.
+	closeRetries = 2 * time.Second
 	// lazily is how long a record may wait for others if nothing flushes the queue.
 	lazily = 10 * time.Millisecond
 	// syncEvery is how long a line may be only in the machine's memory.
@@ -124,7 +124,7 @@ func (w *writer) signal() {
 }
 
 // checkHealth returns an error if the sink does not work.
-func (w *writer) checkHealth(now time.Time) error {
+func (w *writer) checkHealth(now time.Time, stuckAfter time.Duration) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch {
@@ -282,26 +282,35 @@ func (w *writer) reopenIfRequested() {
 	}
 }
 
-// close ends the writer. It writes the waiting records until ctx ends. A sink that hangs in a write is abandoned.
+// close ends the writer. It writes the waiting records, and abandons a sink that still hangs in a write when ctx has ended.
 func (w *writer) close(ctx context.Context, last entry) error {
 	w.mu.Lock()
 	w.queue = append(w.queue, last)
 	w.closed = true
 	w.mu.Unlock()
 	w.signal()
+	retrying, cancel := context.WithTimeout(ctx, closeRetries)
+	defer cancel()
+	if w.endsBefore(retrying) {
+		w.mu.Lock()
+		err := w.health.err
+		w.mu.Unlock()
+		return errors.Join(err, w.sink.Close())
+	}
+	close(w.givenUp)
+	lastAttempt, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+	defer cancel()
+	if w.endsBefore(lastAttempt) || w.endsBefore(ctx) {
+		return w.sink.Close() // a failure was logged, and the lost records were counted
+	}
+	return fmt.Errorf("audit log: the sink %s does not respond: %w", w.sink.Name(), ctx.Err())
+}
+
+func (w *writer) endsBefore(ctx context.Context) bool {
 	select {
 	case <-w.done:
+		return true
 	case <-ctx.Done():
-		close(w.givenUp)
-		select {
-		case <-w.done:
-			return w.sink.Close() // the failure was logged, and the lost records were counted
-		case <-time.After(stuckAfter):
-			return fmt.Errorf("audit log: the sink %s does not respond: %w", w.sink.Name(), ctx.Err())
-		}
+		return false
 	}
-	w.mu.Lock()
-	err := w.health.err
-	w.mu.Unlock()
-	return errors.Join(err, w.sink.Close())
 }
