@@ -262,3 +262,72 @@ func TestRenameBetweenPolicies(t *testing.T) {
 	renameOf("table", "a.t__dbt_backup", "b.other").want(t, h, 400)
 	renameOf("table", "a.t__dbt_backup", "b.same").want(t, h, 204)
 }
+
+func TestRenameLiftsNoForbid(t *testing.T) {
+	t.Parallel()
+	const team = `principal in Floeberg::Group::"team"`
+	for name, policy := range map[string]string{
+		"head":      `forbid (` + team + `, action, resource == Floeberg::Table::"default/a/t");`,
+		"condition": `forbid (principal, action, resource is Floeberg::Table) when { ` + team + ` && resource.name == "t" };`,
+		"other people under the new name": `forbid (principal, action, resource is Floeberg::Table)
+			when { resource.name == "t" && ` + team + ` || resource.name == "u" && principal in Floeberg::Group::"guests" };`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, h, _ := maskedSite(t)
+			s.PutRules("a")
+			s.PutPolicies("default", policy)
+			ask{method: "POST", path: tables, body: createTableBody("t__dbt_tmp")}.want(t, h, 200)
+			renameOf("table", "a.t", "a.u").want(t, h, 400)
+			renameOf("table", "a.t", "a.t__dbt_backup").want(t, h, 204)
+			for _, suffix := range []string{"__dbt_tmp", "__dbt_backup"} {
+				ask{method: "GET", path: table + suffix, as: "member"}.want(t, h, 404)
+				ask{method: "GET", path: table + suffix, as: "writer"}.want(t, h, 200)
+				renameOf("table", "a.t"+suffix, "a.u").want(t, h, 400)
+			}
+			if w := (ask{method: "GET", path: tables, as: "member"}).want(t, h, 200); strings.Contains(w.Body.String(), "dbt") {
+				t.Errorf("the list has a forbidden table: %s", w.Body)
+			}
+			renameOf("table", "a.t__dbt_tmp", "a.t").want(t, h, 204)
+		})
+	}
+}
+
+func TestForbidsThatLeaveRenamesAlone(t *testing.T) {
+	t.Parallel()
+	s, h, _ := maskedSite(t)
+	s.PutPolicies("default", `
+		forbid (principal in Floeberg::Group::"guests", action, resource in Floeberg::Namespace::"default/a");
+		forbid (principal in Floeberg::Group::"guests", action, resource) unless { context.source_ip.isInRange(ip("10.0.0.0/8")) };
+		forbid (principal in Floeberg::Group::"guests", action, resource is Floeberg::Table) unless { principal.name == resource.top };
+		forbid (principal in Floeberg::Group::"team", action in Floeberg::Action::"Write", resource == Floeberg::Table::"default/a/t");
+		forbid (principal in Floeberg::Group::"team", action, resource is Floeberg::Table) when { resource.name like "*__dbt_tmp" };`)
+	renameOf("table", "a.t", "a.u").want(t, h, 204)
+	renameOf("table", "a.u", "a.u__dbt_tmp").want(t, h, 204)
+	renameOf("table", "a.u__dbt_tmp", "a.v").want(t, h, 400)
+	renameOf("table", "a.u__dbt_tmp", "a.u").want(t, h, 204)
+}
+
+func TestLabelsProtectEachBuildOfAModel(t *testing.T) {
+	t.Parallel()
+	s, h, _ := maskedSite(t)
+	s.PutRules("a")
+	s.PutPolicies("default", `@column_mask("{\"labels\":{\"pii\":\"replace-with-null\"}}")
+		permit (principal in Floeberg::Group::"team", action in Floeberg::Action::"Read", resource);`)
+	s.Log.Put(t, state.LabelsKey("default", []string{"a"}, "t"), &state.Labels{
+		Object: map[string]string{"tier": "gold"}, Fields: map[int32]*state.FieldLabels{1: {Labels: map[string]string{"pii": "yes"}}},
+	})
+	const reordered = `{"type":"struct","fields":[{"id":1,"name":"new","type":"long","required":false},{"id":2,"name":"X","type":"long","required":false}]}`
+	for range 2 {
+		ask{method: "POST", path: tables, body: `{"name":"t__dbt_tmp","schema":` + reordered + `}`}.want(t, h, 200)
+		ask{method: "GET", path: table + "__dbt_tmp", as: "member"}.want(t, h, 403)
+		renameOf("table", "a.t", "a.t__dbt_backup").want(t, h, 204)
+		renameOf("table", "a.t__dbt_tmp", "a.t").want(t, h, 204)
+		ask{method: "DELETE", path: table + "__dbt_backup"}.want(t, h, 204)
+		ask{method: "GET", path: table, as: "member"}.want(t, h, 403)
+		got, err := s.Catalog().Labels(t.Context(), ledger.Read{}, "default", catalog.Identifier{Namespace: []string{"a"}, Name: "t"}, false)
+		if err != nil || got.Object["tier"] != "gold" || len(got.Fields) != 1 || got.Fields[2]["pii"] != "yes" {
+			t.Fatalf("%+v, %v", got, err)
+		}
+	}
+}

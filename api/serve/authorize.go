@@ -12,10 +12,10 @@ import (
 	"github.com/floeberg/floeberg/api/middleware"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
-	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -30,8 +30,8 @@ type Authorizer interface {
 	// Recheck returns an error if records that earlier decisions depended on have
 	// changed.
 	Recheck(ctx context.Context, evidence []authz.Evidence) error
-	// LiftedByRename returns the masks and filters of policies that can apply to one name, but not to the other.
-	LiftedByRename(v *state.View, from, to authz.Resource) (restriction.Set, error)
+	// RenameLiftsPolicy reports whether a policy forbids or restricts reading one name, but not the other.
+	RenameLiftsPolicy(v *state.View, from, to authz.Resource, viewColumns *types.Lineage) (bool, error)
 }
 
 // Authorize checks that the principal may do something, and returns an error if it

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/authz"
-	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
@@ -71,19 +70,17 @@ func (p permissions) RequireUsable(path []string, view bool, columns func() ([]s
 }
 
 func (p permissions) LiftsPolicy(v *state.View, from, to []string, labels *state.Labels, viewColumns func() ([]string, error)) (bool, error) {
+	kind, columns := catalog.TableObject, (*types.Lineage)(nil)
+	if viewColumns != nil {
+		kind = catalog.ViewObject
+		if names, err := viewColumns(); err == nil { // For a damaged view, all policies count.
+			columns = types.LineageOfNames(names)
+		}
+	}
 	named := func(path []string) authz.Resource {
-		return Resource(catalog.TableObject, p.c.Warehouse, catalog.LabelledName{Path: path, Labels: labels})
+		return Resource(kind, p.c.Warehouse, catalog.LabelledName{Path: path, Labels: labels})
 	}
-	lifted, err := p.c.authorizer.LiftedByRename(v, named(from), named(to))
-	if len(lifted) == 0 || viewColumns == nil {
-		return len(lifted) > 0, err
-	}
-	names, err := viewColumns()
-	if err != nil {
-		return false, err
-	}
-	l := types.LineageOfNames(names)
-	return slices.ContainsFunc(lifted, func(r *restriction.Restriction) bool { return r.UsesLabels() || r.HasColumnIn(l) }), nil
+	return p.c.authorizer.RenameLiftsPolicy(v, named(from), named(to), columns)
 }
 
 // MayLocateIn limits only a change that a grant has allowed: principals with policies may choose any free directory.

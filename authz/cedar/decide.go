@@ -12,6 +12,7 @@ import (
 	"github.com/cedar-policy/cedar-go/types"
 
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/fsm/state"
 )
 
 // Ref identifies a policy.
@@ -102,7 +103,25 @@ func (s Sets) Decide(r authz.Request) Decision {
 	if err != nil {
 		return Decision{}
 	}
-	return s.decideWithGrants(q, q.candidates(q.request.Resource), r.Resource)
+	return s.forbidLikeModel(s.decideWithGrants(q, q.candidates(q.request.Resource), r.Resource), &r)
+}
+
+// forbidLikeModel denies reading one of dbt's temporary names if a policy forbids reading its model, because they have the same rows.
+func (s Sets) forbidLikeModel(d Decision, r *authz.Request) Decision {
+	model := r.Resource
+	if model.Name = state.DbtModel(model.Name); model.Name == "" || !d.Allowed || r.Action.Class() != authz.ClassRead {
+		return d
+	}
+	q, err := s.newQuestion(r, model)
+	if err != nil {
+		return Decision{}
+	}
+	denial := q.decide(slices.DeleteFunc(q.candidates(q.request.Resource), func(p *policy) bool { return !p.Forbid }))
+	if len(denial.Policies) > 0 {
+		return denial
+	}
+	d.Contextual = d.Contextual || denial.Contextual
+	return d
 }
 
 // newQuestion prepares a question about a resource.

@@ -52,7 +52,7 @@ func (s Sets) Explain(r authz.Request) Explanation {
 		}
 	}
 	all := slices.AppendSeq(q.candidates(q.request.Resource), s.granted(q, r.Resource))
-	out.Decision = q.decide(all)
+	out.Decision = s.forbidLikeModel(q.decide(all), &r)
 	for _, p := range all {
 		one := Considered{Ref: p.Ref, Outcome: OutcomeConditions}
 		d := q.decide(policyList{p})

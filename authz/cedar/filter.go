@@ -14,6 +14,8 @@ import (
 // in one place. Policies that do not depend on the entry are evaluated once. It is not safe
 // for concurrent use.
 type Filter struct {
+	sets     Sets
+	kind     authz.Kind
 	question *question
 	entries  child
 	// denied is true if a policy forbids all entries.
@@ -52,7 +54,7 @@ func (s Sets) Filter(r authz.Request, kind authz.Kind) *Filter {
 		return &Filter{denied: true}
 	}
 	q.addContext()
-	f := &Filter{question: q, entries: child{kind: q.request.Resource.Type}}
+	f := &Filter{sets: s, kind: kind, question: q, entries: child{kind: q.request.Resource.Type}}
 	f.entries.parent, _ = cutID(string(q.request.Resource.ID))
 	var alike policyList
 	listed := listing{entries: f.entries, env: eval.Env{
@@ -93,6 +95,18 @@ func (s Sets) Filter(r authz.Request, kind authz.Kind) *Filter {
 
 // Allows reports whether the caller may see the entry with this name.
 func (f *Filter) Allows(name string) bool {
+	if allowed := f.allowsName(name); !allowed || state.DbtModel(name) == "" || f.kind == authz.KindNamespace {
+		return allowed
+	}
+	r := *f.question.asked
+	r.Resource.Kind, r.Resource.Name = f.kind, name
+	if f.Labels != nil {
+		r.Resource.Labels = f.Labels(name)
+	}
+	return f.sets.forbidLikeModel(Decision{Allowed: true}, &r).Allowed
+}
+
+func (f *Filter) allowsName(name string) bool {
 	if f.denied {
 		return false
 	}

@@ -1,8 +1,7 @@
 package cedar
 
 import (
-	"github.com/cedar-policy/cedar-go/types"
-	"github.com/cedar-policy/cedar-go/x/exp/eval"
+	"iter"
 
 	"github.com/floeberg/floeberg/authz"
 )
@@ -40,16 +39,24 @@ func (s Sets) PossiblePermits(action authz.Action, on authz.Resource) (refs []Re
 	if err != nil {
 		return nil
 	}
-	g := guess{unknown: []types.String{"principal", "context"}, env: eval.Env{Entities: &q.entities, Action: q.request.Action, Resource: q.request.Resource}}
-	for _, set := range q.sets {
-		if set == nil {
-			continue
-		}
-		for _, p := range set.policies {
-			if !p.Forbid && p.actions.has(q.action) && g.mayApply(p) {
-				refs = append(refs, p.Ref)
+	for p := range q.possible(q.forAnyone(), func(p *policy) bool { return !p.Forbid }) {
+		refs = append(refs, p.Ref)
+	}
+	return refs
+}
+
+// possible returns those of the wanted policies that may apply to a question.
+func (q *question) possible(g guess, wanted func(*policy) bool) iter.Seq[*policy] {
+	return func(yield func(*policy) bool) {
+		for _, set := range q.sets {
+			if set == nil {
+				continue
+			}
+			for _, p := range set.policies {
+				if wanted(p) && p.actions.has(q.action) && g.mayApply(p) && !yield(p) {
+					return
+				}
 			}
 		}
 	}
-	return refs
 }

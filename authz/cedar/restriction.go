@@ -1,9 +1,7 @@
 package cedar
 
 import (
-	"cmp"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -115,60 +113,6 @@ func (s *Set) Restricting() []Ref {
 		}
 	}
 	return out
-}
-
-// RestrictionsByName returns the policies that can restrict a table or view of this name and these labels for some principal.
-func (s Sets) RestrictionsByName(on authz.Resource) (out []Restricting) {
-	for _, p := range s.restrictingByName(on) {
-		out = append(out, Restricting{p.Ref, p.restriction.Resolve(on.Labels)})
-	}
-	return out
-}
-
-func (s Sets) restrictingByName(on authz.Resource) (restricting []*policy) {
-	for _, set := range []*Set{s.Cluster, s.Warehouse} {
-		if set == nil {
-			continue
-		}
-		for _, p := range set.policies {
-			if p.restriction != nil {
-				restricting = append(restricting, p)
-			}
-		}
-	}
-	if len(restricting) == 0 {
-		return nil
-	}
-	on.Kind = authz.KindTable
-	possible := s.PossiblePermits(authz.ActionLoadTable, on)
-	if on.Name = state.DbtModel(on.Name); on.Name != "" {
-		possible = append(possible, s.PossiblePermits(authz.ActionLoadTable, on)...)
-	}
-	return slices.DeleteFunc(restricting, func(p *policy) bool {
-		return !slices.Contains(possible, p.Ref) || !p.restriction.Resolve(on.Labels).Restricts()
-	})
-}
-
-// LiftedByRename returns the policies that can restrict a table or view under one name, but not under the other.
-func (s Sets) LiftedByRename(from, to authz.Resource) (lifted []Restricting) {
-	// A policy that exempts a model by its name does not mean to keep dbt from building it.
-	from.Name = cmp.Or(state.DbtModel(from.Name), from.Name)
-	after := s.restrictingByName(to)
-	for _, p := range s.restrictingByName(from) {
-		if !slices.ContainsFunc(after, p.restrictsLike) {
-			lifted = append(lifted, Restricting{p.Ref, p.restriction.Resolve(from.Labels)})
-		}
-	}
-	return lifted
-}
-
-// restrictsLike reports whether two policies differ only in their ids, actions and the resources in their heads.
-func (p *policy) restrictsLike(other *policy) bool {
-	parts := func(tree *ast.Policy) []any {
-		filter, masks := restrictingAnnotations(tree)
-		return []any{filter, masks, tree.Principal, tree.Conditions}
-	}
-	return p == other || reflect.DeepEqual(parts(p.syntaxTree()), parts(other.syntaxTree()))
 }
 
 // Restrict adds the masks and filters of a state to a decision that allows loading a table or view. It returns the records

@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/cedar"
-	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 // Options configures a Judge.
@@ -118,21 +118,20 @@ func (j *Judge) Recheck(ctx context.Context, evidence []authz.Evidence) error {
 	return nil
 }
 
-// LiftedByRename returns the masks and filters of policies that can apply to one name of a warehouse, but not to the other.
-func (j *Judge) LiftedByRename(v *state.View, from, to authz.Resource) (restriction.Set, error) {
+// RenameLiftsPolicy reports whether a policy limits reading one name of a warehouse, but not the other; see [cedar.Sets.LiftedByRename].
+func (j *Judge) RenameLiftsPolicy(v *state.View, from, to authz.Resource, viewColumns *types.Lineage) (bool, error) {
 	if from.Warehouse == "" {
 		from.Warehouse = j.opts.DefaultWarehouse()
 	}
 	to.Warehouse = from.Warehouse
 	f, err := j.policySets(v, from.Warehouse)
 	if err != nil {
-		return nil, err
+		return false, err
 	}
 	if f.broken {
-		return nil, authn.ErrChanged // They could be read when the rename was allowed.
+		return false, authn.ErrChanged // They could be read when the rename was allowed.
 	}
-	d := cedar.Decision{Restrictions: f.sets.LiftedByRename(from, to)}
-	return d.Restricted(), nil
+	return len(f.sets.LiftedByRename(from, to, viewColumns)) > 0, nil
 }
 
 func unavailable(err error) error { return fmt.Errorf("%w: %w", authn.ErrUnavailable, err) }

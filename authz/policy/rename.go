@@ -22,7 +22,7 @@ type Rename struct {
 	ShowsPolicies bool
 }
 
-// RenameWarnings names the policies whose masks or row filters can apply to the old name, but not to the new one.
+// RenameWarnings names the policies that forbid or restrict reading the old name, but not the new one.
 func (p *Policies) RenameWarnings(ctx context.Context, read ledger.Read, q Rename) (warnings []string, _ error) {
 	v, err := p.ledger.View(ctx, read)
 	if err != nil {
@@ -42,16 +42,16 @@ func (p *Policies) RenameWarnings(ctx context.Context, read ledger.Read, q Renam
 		}
 	}
 	q.To.Labels = q.From.Labels
-	for _, r := range sets.LiftedByRename(q.From, q.To) {
-		if q.ViewColumns != nil && !r.UsesLabels() && !r.HasColumnIn(q.ViewColumns) {
-			continue
-		}
-		name := "a policy"
+	for _, ref := range sets.LiftedByRename(q.From, q.To, q.ViewColumns) {
+		name, limit := "a policy", "mask or row filter"
 		if q.ShowsPolicies {
-			name = "policy " + r.Ref.String()
+			name = "policy " + ref.String()
 		}
-		warnings = append(warnings, fmt.Sprintf("the mask or row filter of %s does not apply to the new name, so readers there see the hidden data; "+
-			"extend the policy to that name, or use floeberg mask create or filter create", name))
+		if ref.Forbid {
+			limit = "forbid"
+		}
+		warnings = append(warnings, fmt.Sprintf("the %s of %s does not apply to the new name, so readers there see the hidden data; "+
+			"extend the policy to that name, or use floeberg mask create or filter create", limit, name))
 	}
 	return slices.Compact(warnings), nil
 }

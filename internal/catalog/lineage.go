@@ -134,7 +134,7 @@ func (p *plan) checkRulesStay(id Identifier, base, next hasLineage) error {
 	return nil
 }
 
-// checkRulesFollow refuses a rename that lifts a mask or filter, because engines show no warnings.
+// checkRulesFollow refuses a rename that lifts a mask, a filter or a forbid of reads, because engines show no warnings.
 // Trino would hide the message of a 403.
 func (p *plan) checkRulesFollow(o *object, to Identifier) error {
 	from := o.path.Identifier()
@@ -146,7 +146,7 @@ func (p *plan) checkRulesFollow(o *object, to Identifier) error {
 	case err != nil:
 		return err
 	case lifts:
-		return ledger.Refuse(ledger.KindInvalid, "A policy puts a mask or filter on %s, but not on the name %s. "+
+		return ledger.Refuse(ledger.KindInvalid, "A policy forbids, masks or filters reads of %s, but does not apply in the same way to the name %s. "+
 			"First extend the policy to that name, or lift it with floeberg %s rename", from, to, o.kind)
 	}
 	before, err := p.rulesOver(from)

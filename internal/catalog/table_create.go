@@ -122,6 +122,9 @@ func (p *plan) draftCreate(id Identifier, t *iceberg.Table) (*draft, error) {
 	if err := p.requireUsable(id, TableObject, t); err != nil {
 		return nil, err
 	}
+	if err := p.inheritLabels(id, t); err != nil {
+		return nil, err
+	}
 	entryID, err := p.newID()
 	if err != nil {
 		return nil, err

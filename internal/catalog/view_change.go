@@ -52,6 +52,9 @@ func (p *plan) newViewRecord(name Identifier, view *iceberg.View) (*state.ViewEn
 	if err := p.requireUsable(name, ViewObject, view); err != nil {
 		return nil, err
 	}
+	if err := p.inheritLabels(name, view); err != nil {
+		return nil, err
+	}
 	if err := p.checkOwner(view); err != nil {
 		return nil, err
 	}

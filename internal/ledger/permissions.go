@@ -10,7 +10,7 @@ type Permissions interface {
 	MayTake(claim *state.Claim) (bool, error)
 	// RequireUsable returns an error if a mask or filter would keep the caller from a new table or view with these columns.
 	RequireUsable(path []string, view bool, columns func() ([]string, error)) error
-	// LiftsPolicy reports whether a policy's mask or filter ends if a table or view with these labels gets another name.
+	// LiftsPolicy reports whether a policy's mask, filter or forbid of reads ends if a table or view with these labels gets another name.
 	// viewColumns is nil for a table, which such a policy denies if it lacks the columns.
 	LiftsPolicy(v *state.View, from, to []string, labels *state.Labels, viewColumns func() ([]string, error)) (bool, error)
 	// DropsToUnregister reports whether a drop without a purge means that the caller moves the table to another catalog.
