@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"slices"
@@ -109,6 +110,21 @@ func graphOf(t *client.Table, all []client.HistoryEntry) *graph {
 	}
 	g.lanes = len(lanes)
 	return g
+}
+
+// firstSnapshots is the number of snapshots that the first page of a long, linear history reads.
+const firstSnapshots = 200
+
+// snapshots returns the snapshots that a page needs, the newest first, and the number of all.
+func (r *request) snapshots(ctx context.Context, at place, t *client.Table, detailed int64) ([]client.HistoryEntry, int, error) {
+	if len(t.Refs) == 1 && t.CurrentSnapshot != nil && !r.Form.Has("snapshot") && !r.Form.Has("snapshots") {
+		newest, total, err := r.api.NewestSnapshots(ctx, at.name, firstSnapshots)
+		if err == nil && len(newest) > 0 && newest[0].ID == t.CurrentSnapshot.ID {
+			return newest, total, nil
+		}
+	}
+	all, err := r.slowAPI.History(ctx, at.name, detailed)
+	return all, len(all), err
 }
 
 // plotsOf returns the plots of the totals in the summaries of the snapshots that led to the current one.

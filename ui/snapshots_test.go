@@ -275,3 +275,12 @@ func TestSnapshotGraph(t *testing.T) {
 		t.Errorf("an expired parent has the lines %q", got)
 	}
 }
+
+func TestFirstPageOfAStreamReadsOnlyItsNewestSnapshots(t *testing.T) {
+	t.Parallel()
+	a := newAPI()
+	a.answers["GET /v1/default/namespaces/a/tables/b"] = tableAnswer(t, []object{snapshot(1, 0, object{"operation": "overwrite"}), snapshot(2, 1, nil)}, 2, object{"main": ref("branch", 2)})
+	a.answers["GET /management/v1/warehouses/default/namespaces/a/tables/b/snapshots"] = `{"total":7200,"snapshots":[{"id":2,"parent_id":1,"timestamp_ms":1}]}`
+	wantWords(t, get(t, a, tablePage+"&tab=snapshots"), "Many snapshots: 7,200", "Show the whole history", "7,200 snapshots")
+	wantWords(t, get(t, a, tablePage+"&tab=snapshots&snapshots=0"), "2 snapshots", "overwrite")
+}

@@ -7,8 +7,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"slices"
 	"time"
+
+	"github.com/floeberg/floeberg/api/management"
 )
 
 // HistoryEntry is a snapshot with a few fields of its summary. It is small, because a table can
@@ -58,6 +61,27 @@ func (c *Client) History(ctx context.Context, name Name, detailed int64) ([]Hist
 		return cmp.Or(cmp.Compare(b.Sequence, a.Sequence), cmp.Compare(b.TimestampMs, a.TimestampMs))
 	})
 	return all, nil
+}
+
+// NewestSnapshots returns the first entries of History, without their Sequence, and the number of all. The limit can be up to
+// management.MaxSnapshots. It fails for a warehouse of the past.
+func (c *Client) NewestSnapshots(ctx context.Context, name Name, limit int) (newest []HistoryEntry, total int, _ error) {
+	list, err := Call(ctx, c, management.OpListSnapshots.Of(name).With(url.Values{"limit": {fmt.Sprint(limit)}}))
+	if err != nil {
+		return nil, 0, err
+	}
+	for _, s := range list.Snapshots {
+		entry := HistoryEntry{ID: s.ID, TimestampMs: s.TimestampMs}
+		if s.ParentID != nil {
+			entry.ParentID = *s.ParentID
+		}
+		summary, _ := json.Marshal(s.Summary) // a map of strings
+		if err := json.Unmarshal(summary, &entry.Summary); err != nil {
+			return nil, 0, err
+		}
+		newest = append(newest, entry)
+	}
+	return newest, list.Total, nil
 }
 
 // decodeHistory reads the answer to a load up to its last snapshot.

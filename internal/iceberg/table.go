@@ -199,10 +199,14 @@ func (t *Table) snapshotJSON(id int64) ([]byte, bool) {
 
 // AllSnapshots yields all snapshots in document order. It yields an error for a damaged
 // snapshot.
-func (t *Table) AllSnapshots() iter.Seq2[Snapshot, error] {
+func (t *Table) AllSnapshots() iter.Seq2[Snapshot, error] { return t.LastSnapshots(t.NumSnapshots()) }
+
+// LastSnapshots is AllSnapshots for the last n of the document.
+func (t *Table) LastSnapshots(n int) iter.Seq2[Snapshot, error] {
 	return func(yield func(Snapshot, error) bool) {
+		left := t.NumSnapshots()
 		for it := range t.lists[Snapshots].all() {
-			if !yield(parseSnapshot(it.raw)) {
+			if left--; left < n && !yield(parseSnapshot(it.raw)) {
 				return
 			}
 		}

@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"context"
+	"iter"
 	"maps"
 	"slices"
 	"strconv"
@@ -42,8 +43,17 @@ func (a *API) listSnapshots(ctx context.Context, c *serve.Call) (*serve.Reply, e
 
 // newestSnapshots returns them oldest first. The metadata of a registered table may have any order. The clocks of writers
 // differ, so the time decides only between snapshots without a sequence number.
-func newestSnapshots(t *iceberg.Table, limit int) (newest []*iceberg.Snapshot, _ error) {
-	for s, err := range t.AllSnapshots() {
+func newestSnapshots(t *iceberg.Table, limit int) ([]*iceberg.Snapshot, error) {
+	last, err := newestAmong(t.LastSnapshots(limit), limit)
+	// Sequence numbers are unique. So if these have the highest possible ones, no other snapshot is newer.
+	if err != nil || t.NumSnapshots() <= limit || last[0].SequenceNumber > max(t.LastSequenceNumber()-int64(limit), 0) {
+		return last, err
+	}
+	return newestAmong(t.AllSnapshots(), limit)
+}
+
+func newestAmong(snapshots iter.Seq2[iceberg.Snapshot, error], limit int) (newest []*iceberg.Snapshot, _ error) {
+	for s, err := range snapshots {
 		if err != nil {
 			return nil, err
 		}

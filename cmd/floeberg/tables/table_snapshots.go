@@ -2,10 +2,8 @@ package tables
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -74,7 +72,7 @@ func tableSnapshotsCommand(connect cli.Connect) *cobra.Command {
 // newestSnapshots returns at most limit snapshots, or all for 0, and the number of all.
 func newestSnapshots(ctx context.Context, r *cli.Remote, name client.Name, limit uint) (newest []client.HistoryEntry, total int, err error) {
 	if limit > 0 && limit <= management.MaxSnapshots {
-		if newest, total, err = listSnapshots(ctx, r, name, limit); err == nil {
+		if newest, total, err = r.NewestSnapshots(ctx, name, int(limit)); err == nil {
 			return newest, total, nil
 		}
 	}
@@ -84,23 +82,4 @@ func newestSnapshots(ctx context.Context, r *cli.Remote, name client.Name, limit
 		newest = newest[:min(limit, uint(total))]
 	}
 	return newest, total, err
-}
-
-func listSnapshots(ctx context.Context, r *cli.Remote, name client.Name, limit uint) (newest []client.HistoryEntry, total int, _ error) {
-	list, err := client.Call(ctx, r.Client, management.OpListSnapshots.Of(name).With(url.Values{"limit": {fmt.Sprint(limit)}}))
-	if err != nil {
-		return nil, 0, err
-	}
-	for _, s := range list.Snapshots {
-		entry := client.HistoryEntry{ID: s.ID, TimestampMs: s.TimestampMs}
-		if s.ParentID != nil {
-			entry.ParentID = *s.ParentID
-		}
-		summary, _ := json.Marshal(s.Summary) // a map of strings
-		if err := json.Unmarshal(summary, &entry.Summary); err != nil {
-			return nil, 0, err
-		}
-		newest = append(newest, entry)
-	}
-	return newest, list.Total, nil
 }
