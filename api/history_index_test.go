@@ -1,13 +1,17 @@
 package api_test
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/hashicorp/raft"
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/rest/wire"
@@ -75,6 +79,9 @@ func TestIndexedHistoryEqualsAFullScan(t *testing.T) {
 		for range 50 {
 			l.change(r)
 		}
+		if round == 4 {
+			l.reloadState()
+		}
 		if round > 0 { // The index has the changes before history is rewritten.
 			l.changesAt("admin", "/changes?path=n%1Fx")
 		}
@@ -125,3 +132,51 @@ func TestQuietConsumerKeepsItsPosition(t *testing.T) {
 		}
 	}
 }
+
+func TestTotalsEqualAFullScan(t *testing.T) {
+	t.Parallel()
+	l, r := newLake(t), rand.New(rand.NewPCG(2, 80))
+	totals := func() string {
+		return l.do(200, "GET", usagePath, nil).Body.String() + l.do(200, "GET", ownPath+"/maintenance", nil).Body.String()
+	}
+	different := map[string]bool{}
+	for round := range 15 {
+		before := l.history().NewestRevision
+		for range 10 {
+			l.change(r)
+			different[totals()] = true
+		}
+		if round%3 == 0 {
+			l.do(200, "POST", ownPath+"/undo", l.undoOf("n", fmt.Sprint("r", (before+l.history().NewestRevision)/2)))
+		}
+		kept := totals()
+		l.reloadState()
+		if diff := cmp.Diff(totals(), kept); diff != "" {
+			t.Fatalf("round %d (-scan +kept):\n%s", round, diff)
+		}
+	}
+	if len(different) < 10 {
+		t.Errorf("only %d different totals were seen", len(different))
+	}
+}
+
+// reloadState replaces the state by its snapshot, as on a new node.
+func (l *lake) reloadState() {
+	l.t.Helper()
+	snapshot, err := l.Log.Machine().Snapshot()
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	defer snapshot.Release()
+	sink := &bufferSink{}
+	if err := errors.Join(snapshot.Persist(sink), l.Log.Machine().Restore(io.NopCloser(&sink.data))); err != nil {
+		l.t.Fatal(err)
+	}
+}
+
+type bufferSink struct {
+	raft.DiscardSnapshotSink
+	data bytes.Buffer
+}
+
+func (s *bufferSink) Write(p []byte) (int, error) { return s.data.Write(p) }

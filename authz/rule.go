@@ -46,6 +46,45 @@ func RulesOver(v *state.View, r Resource) (rules []Rule, read []Evidence, err er
 	return rules, read, nil
 }
 
+// RestrictedTops returns the top-level namespaces in which a rule restricts a principal. "" stands for the whole warehouse.
+func RestrictedTops(v *state.View, warehouse string, p *Principal) (map[string]bool, error) {
+	audiences, err := state.Derive(v, "audiences of "+warehouse, func(v *state.View) (map[string]audience, error) { return readAudiences(v, warehouse) })
+	tops := map[string]bool{}
+	for _, a := range audiences {
+		if a.Reaches(p) {
+			for _, top := range a.tops {
+				tops[top] = true
+			}
+		}
+	}
+	return tops, err
+}
+
+// audience stands for all rules that restrict the same principals.
+type audience struct {
+	Rule
+	tops []string
+}
+
+func readAudiences(v *state.View, warehouse string) (map[string]audience, error) {
+	found := map[string]audience{}
+	for e, err := range state.All[state.Rules](v, state.RuleScope{Warehouse: warehouse}.Tree()) {
+		if err != nil {
+			return nil, err
+		}
+		scope, err := state.ParseRuleKey(e.Key)
+		if err != nil {
+			return nil, err
+		}
+		top := append(scope.Namespace, "")[0]
+		for _, r := range e.Record.Rules {
+			key := fmt.Sprintf("%q %q %q", r.For, r.Except, r.Tenant)
+			found[key] = audience{Rule{Rule: r}, append(found[key].tops, top)}
+		}
+	}
+	return found, nil
+}
+
 // AnyRuleReaches reports whether a rule on, above or below a namespace restricts a principal.
 func AnyRuleReaches(v *state.View, namespace Resource, p *Principal) (bool, error) {
 	reaches := func(r *state.Rule) bool { return Rule{Rule: r}.Reaches(p) }

@@ -61,4 +61,7 @@ type TreeFilter interface {
 	// TopNamespaces returns, sorted, the top-level namespaces outside of which some actions are denied on each namespace,
 	// table and view. all is true if there is no such limit.
 	TopNamespaces(actions ...Action) (names []string, all bool)
+	// AllowsTablesBelow returns a test that is true only if an action is allowed on each table below a top-level namespace,
+	// without a row filter or a mask.
+	AllowsTablesBelow(ctx context.Context, action Action) func(top string) bool
 }

@@ -183,7 +183,7 @@ func (b *batch) remove(key []byte, seen func(raw []byte) error) error {
 }
 
 func (b *batch) invalidate(key []byte) {
-	b.pos.caches.Invalidate(key)
+	b.pos.caches.Invalidate(key, b.pos.index)
 	if state.DecidesRights(key) {
 		b.pos.rights++
 	}

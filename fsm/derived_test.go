@@ -1,6 +1,8 @@
 package fsm_test
 
 import (
+	"fmt"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -43,4 +45,80 @@ func TestCachesEndWithAChangeOfTheirKeyspace(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect("restore", true, true)
+}
+
+// Old and new views ask in any order, between changes, refreshes and restores.
+func TestDerivedValuesEqualAFullScan(t *testing.T) {
+	t.Parallel()
+	m, r := open(t, vfs.NewMem()), rand.New(rand.NewPCG(1, 2))
+	name := func() string { return fmt.Sprint(r.IntN(10), r.IntN(3)) }
+	derivations := 0
+	// A group is a range, and the keys that its values name.
+	readGroup := func(v *state.View, group int) (text string, _ error) {
+		err := v.Scan(state.KeyRange{Start: key(fmt.Sprint(group)), End: key(fmt.Sprint(group, 9))}, func(k []byte, value state.Value) bool {
+			other, _, err := v.Get(key(string(value.Data)))
+			text += fmt.Sprint(k, value.Revision, other.Revision, err)
+			return true
+		})
+		return text, err
+	}
+	var views []*state.View
+	const steps, questions = 400, 20
+	for index := uint64(1); index <= steps; index++ {
+		write := []*command.Write{put(name(), name()), put(name(), name()), del(name()), delRange("3", "4")}[r.IntN(4)]
+		applyTransaction(t, m, index, index, transaction(index, write))
+		if index%150 == 0 {
+			if err := restore(m, dump(t, m)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		views = append(views[max(len(views)-3, 0):], view(t, m))
+		for i := range questions {
+			v, group := views[len(views)-1], r.IntN(10)
+			if index%8 < 3 || i%5 == 0 { // Some changes wait before a view that has them asks.
+				v = views[r.IntN(max(len(views)-1, 1))]
+			}
+			if r.IntN(50) == 0 {
+				v.Caches.Derived.Refresh(t.Context(), v)
+			}
+			got, err := state.Derive(v, fmt.Sprint(group), func(v *state.View) (string, error) { derivations++; return readGroup(v, group) })
+			if want, _ := readGroup(v, group); got != want || err != nil {
+				t.Fatalf("at %d, the view of %d has %q for group %d, want %q: %v", index, v.Index, got, group, want, err)
+			}
+		}
+	}
+	if derivations > steps*questions/2 {
+		t.Errorf("%d of %d values were derived again", derivations, steps*questions)
+	}
+}
+
+func TestDerivedValueIsRefreshed(t *testing.T) {
+	t.Parallel()
+	m, derivations := open(t, vfs.NewMem()), 0
+	revisionOf := func(v *state.View, k []byte) uint64 {
+		revision, _ := state.Derive(v, string(k), func(v *state.View) (uint64, error) {
+			derivations++
+			value, _, err := v.Get(k)
+			return value.Revision, err
+		})
+		return revision
+	}
+	untracked := state.MemberKey("n")
+	for index := uint64(1); index <= 3; index++ {
+		applyTransaction(t, m, index, index, transaction(index, put("a", "1"), command.PutValue(untracked, []byte("1"))))
+		v := view(t, m)
+		if index == 3 { // more changes than are remembered
+			for i := range 60_000 {
+				v.Caches.Invalidate(key(fmt.Sprint(i)), index)
+			}
+		}
+		v.Caches.Derived.Refresh(t.Context(), v)
+		derivations = 0
+		if got := revisionOf(v, key("a")); got != index || index > 1 && derivations > 0 {
+			t.Errorf("revision %d at %d, after %d derivations", got, index, derivations)
+		}
+		if got := revisionOf(v, untracked); got != index {
+			t.Errorf("an untracked key has revision %d at %d", got, index)
+		}
+	}
 }

@@ -35,12 +35,19 @@ type topNamespaces struct {
 }
 
 func (c *Call) topNamespaces(warehouse string, actions ...authz.Action) (topNamespaces, error) {
-	filter, err := c.Filter(c.Request.Context(), authz.ActionLoadNamespace, authz.Resource{Kind: authz.KindWarehouse, Warehouse: warehouse}, authz.KindNamespace)
+	tree, err := c.treeFilter(warehouse)
 	tops := topNamespaces{all: true}
-	if tree, ok := filter.(authz.TreeFilter); ok { // not in the past, or in a view as another principal
+	if tree != nil {
 		tops.names, tops.all = tree.TopNamespaces(actions...)
 	}
 	return tops, err
+}
+
+// treeFilter returns nil in the past, and in a view as another principal.
+func (c *Call) treeFilter(warehouse string) (authz.TreeFilter, error) {
+	filter, err := c.Filter(c.Request.Context(), authz.ActionLoadNamespace, authz.Resource{Kind: authz.KindWarehouse, Warehouse: warehouse}, authz.KindNamespace)
+	tree, _ := filter.(authz.TreeFilter)
+	return tree, err
 }
 
 // NamespaceDecisions saves a scan most decisions about single objects: it decides once for each action, kind and namespace.
@@ -49,6 +56,7 @@ type NamespaceDecisions struct {
 	c     *Call
 	known map[string]*namespaceDecision
 	tops  map[warehouseAction]topNamespaces
+	whole map[warehouseAction]func(top string) bool
 	key   []byte
 }
 
@@ -67,7 +75,9 @@ type namespaceDecision struct {
 
 // ByNamespace returns the caller's decisions for one scan. The audit log gets no record of them.
 func (c *Call) ByNamespace() *NamespaceDecisions {
-	return &NamespaceDecisions{c: c, known: map[string]*namespaceDecision{}, tops: map[warehouseAction]topNamespaces{}}
+	return &NamespaceDecisions{
+		c: c, known: map[string]*namespaceDecision{}, tops: map[warehouseAction]topNamespaces{}, whole: map[warehouseAction]func(string) bool{},
+	}
 }
 
 // MightAllow returns false only if an action on a namespace, table or view is denied. True permits nothing.
@@ -108,6 +118,9 @@ func (n *NamespaceDecisions) reaches(action authz.Action, on authz.Resource) (_ 
 // table needs its own decision, which also reports errors.
 func (n *NamespaceDecisions) SurelyAllows(table authz.Resource, actions ...authz.Action) bool {
 	for _, action := range actions {
+		if n.allowsWholeTop(action, table) {
+			continue
+		}
 		d, err := n.decide(action, table)
 		if err != nil {
 			return false
@@ -120,6 +133,19 @@ func (n *NamespaceDecisions) SurelyAllows(table authz.Resource, actions ...authz
 		}
 	}
 	return true
+}
+
+// allowsWholeTop is SurelyAllows for all tables below a table's top-level namespace. It decides once for the warehouse.
+func (n *NamespaceDecisions) allowsWholeTop(action authz.Action, table authz.Resource) bool {
+	key := warehouseAction{table.Warehouse, action}
+	allows, known := n.whole[key]
+	if !known {
+		if tree, err := n.c.treeFilter(table.Warehouse); err == nil && tree != nil {
+			allows = tree.AllowsTablesBelow(n.c.Request.Context(), action)
+		}
+		n.whole[key] = allows
+	}
+	return allows != nil && len(table.Namespace) > 0 && allows(table.Namespace[0])
 }
 
 func (n *NamespaceDecisions) decide(action authz.Action, on authz.Resource) (*namespaceDecision, error) {

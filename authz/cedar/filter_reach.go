@@ -43,3 +43,27 @@ func anyPermits(policies []*policy, actions []authz.Action) bool {
 		return !p.Forbid && slices.ContainsFunc(actions, func(a authz.Action) bool { return p.actions.has(vocab().numbers[a]) })
 	})
 }
+
+// AllowsAllTablesOf returns true only if a request for a warehouse is allowed on each of its tables, and no policy restricts it.
+func (s Sets) AllowsAllTablesOf(r authz.Request) bool {
+	q, err := s.newQuestion(&r, authz.Resource{Kind: authz.KindTable, Warehouse: r.Resource.Warehouse, Namespace: []string{"?"}, Name: "?"})
+	if err != nil || r.Resource.Kind != authz.KindWarehouse {
+		return false
+	}
+	alike := slices.DeleteFunc(q.candidates(resourceUID(r.Resource)), func(p *policy) bool { return p.ofResource })
+	makesExceptions := func(p *policy) bool {
+		return p.actions.has(q.action) && (p.restriction != nil || p.Forbid && !slices.Contains(alike, p))
+	}
+	for i, set := range q.sets {
+		if set == nil {
+			continue
+		}
+		for at, policies := range set.index.cells {
+			if slices.Contains(q.lines[i], at.principal) && slices.ContainsFunc(policies, makesExceptions) {
+				return false
+			}
+		}
+	}
+	d := q.decide(alike)
+	return d.Allowed || len(d.Policies) == 0 && s.grantedAll(q, r.Resource)
+}

@@ -63,6 +63,28 @@ func (f *filter) AllowsAllTables(ctx context.Context) bool {
 	return err == nil && !reached && v.Rights == f.rights
 }
 
+// AllowsTablesBelow implements authz.TreeFilter.
+func (f *filter) AllowsTablesBelow(ctx context.Context, action authz.Action) func(top string) bool {
+	none := func(string) bool { return false }
+	v, err := f.judge.opts.Local(ctx)
+	if err != nil {
+		return none
+	}
+	defer v.Close()
+	r, sets := f.request, f.sets
+	r.Action, sets.Grants = action, &authz.GrantReader{View: v}
+	if v.Rights != f.rights || !sets.AllowsAllTablesOf(r) {
+		return none
+	}
+	restricted := map[string]bool{}
+	if action == authz.ActionLoadTable {
+		if restricted, err = authz.RestrictedTops(v, r.Resource.Warehouse, &r.Principal); err != nil || restricted[""] {
+			return none
+		}
+	}
+	return func(top string) bool { return !restricted[top] }
+}
+
 // SetState implements ledger.StateFilter.
 func (f *filter) SetState(v *state.View) {
 	if v.Rights == 0 || v.Rights != f.rights {

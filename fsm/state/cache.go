@@ -2,15 +2,24 @@ package state
 
 import "sync"
 
-// Caches has what a node has derived from two keyspaces that are read often and change rarely. All states with the same
-// records in a keyspace share its cache. The zero value caches nothing.
-type Caches struct{ Grants, Namespaces *Cache }
+// Caches has what a node has derived from its state. The zero value caches nothing.
+type Caches struct {
+	// Grants and Namespaces are for two keyspaces that are read often and change rarely. All states with the same records in a
+	// keyspace share its cache.
+	Grants, Namespaces *Cache
+	Derived            *Derived
+}
 
 // NewCaches returns empty caches.
-func NewCaches() Caches { return Caches{Grants: &Cache{}, Namespaces: &Cache{}} }
+func NewCaches() Caches {
+	return Caches{Grants: &Cache{}, Namespaces: &Cache{}, Derived: &Derived{values: map[string]*derivedValue{}}}
+}
 
-// Invalidate replaces the cache that depends on a key. Copies of c keep the old one.
-func (c *Caches) Invalidate(key []byte) {
+// Invalidate must be called when the log entry with an index changes a key, before a view shows that. Copies of c keep their Cache.
+func (c *Caches) Invalidate(key []byte, index uint64) {
+	if c.Derived != nil && isTracked(key) {
+		c.Derived.changes.add(key, index)
+	}
 	switch Space(key[0]) {
 	case SpaceGrant:
 		c.Grants = &Cache{}

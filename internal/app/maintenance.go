@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/backoff"
 	"github.com/floeberg/floeberg/internal/base/disk"
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/maintenance"
@@ -39,7 +40,20 @@ func (a *services) startMaintenance(context.Context) error {
 	a.cleanup.background("checking damaged tables", a.logger, func(ctx context.Context) {
 		a.schedule.KeepReviewing(ctx, a.node.Leads, a.logger.With("component", "catalog"))
 	})
+	a.cleanup.background("refreshing usage figures", a.logger, a.refreshDerived)
 	return nil
+}
+
+// refreshDerived keeps the figures for usage and the overview current, with at most half a percent of a core.
+func (a *services) refreshDerived(ctx context.Context) {
+	for pause := time.Minute; backoff.Sleep(ctx, pause); {
+		began := time.Now()
+		if v, err := a.ledger.Local(); err == nil {
+			v.Caches.Derived.Refresh(ctx, v)
+			v.Close()
+		}
+		pause = max(time.Minute, 200*time.Since(began))
+	}
 }
 
 // afterComparison delays a leader's work that starts deletions until the backup store could show a revert.

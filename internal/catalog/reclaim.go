@@ -70,8 +70,8 @@ func eachRemains(v *state.View, warehouse string, visit func(state.Entry[*state.
 
 // AsReclaimable returns a table of ListReclaimable before the check of permissions, or nil. It is for sums: it does not set Age and
 // Undroppable, and does not read the columns, so each mask or filter on the name hides the table.
-func (tx *Tx) AsReclaimable(remains *state.Remains, below Namespace, wanted Prefilter) (*Dropped, error) {
-	if ok, err := isReclaimableBelow(tx.View, remains, below, wanted); err != nil || !ok {
+func (tx *Tx) AsReclaimable(remains *state.Remains) (*Dropped, error) {
+	if ok, err := IsReclaimable(tx.View, remains); err != nil || !ok {
 		return nil, err
 	}
 	return describeRemains(remains), nil

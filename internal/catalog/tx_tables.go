@@ -21,53 +21,41 @@ func (tx *Tx) CheckNamespace(path Namespace) error {
 	return err
 }
 
-// EachTable visits the tables in a namespace and in all below it. Then it visits the dropped ones whose location no later table
-// has taken. Of a Dropped it sets only Sighting and Purge.
-func (tx *Tx) EachTable(below Namespace, wanted Prefilter, visit func(t *StoredTable, dropped *Dropped) error) error {
-	if err := tx.EachLiveTable(below, wanted, func(t *StoredTable) error { return visit(t, nil) }); err != nil {
-		return err
-	}
-	return tx.eachDropped(below, wanted, visit)
-}
-
-// EachLiveTable is EachTable without the dropped tables.
-func (tx *Tx) EachLiveTable(below Namespace, wanted Prefilter, visit func(*StoredTable) error) (failed error) {
-	one := func(key []byte, value state.Value) error {
-		_, namespace, name, err := state.TableName(key)
-		if err != nil {
-			return ledger.Unreadable(err)
-		}
-		id := Identifier{namespace, name}
-		if ok, err := wanted(TableObject, id.Path(), ""); err != nil || !ok {
+// EachTable visits the tables in a namespace and in all below it, and then those of EachDroppedTable.
+func (tx *Tx) EachTable(below Namespace, visit func(t *StoredTable, dropped *Dropped) error) error {
+	for _, keys := range state.TablesBelow(tx.Warehouse.Name, below, maxNamespaceDepth) {
+		if err := EachTableIn(tx.View, keys, func(t *StoredTable) error { return visit(t, nil) }); err != nil {
 			return err
 		}
-		rec := &state.Table{}
-		if err := state.Decode(value, rec); err != nil {
-			return ledger.Unreadable(err)
-		}
-		return visit(&StoredTable{Name: id, Record: rec, Key: slices.Clone(key), Revision: value.Revision})
 	}
-	for _, keys := range state.TablesBelow(tx.Warehouse.Name, below, maxNamespaceDepth) {
-		err := tx.View.Scan(keys, func(key []byte, value state.Value) bool {
-			failed = one(key, value)
-			return failed == nil
-		})
+	return tx.EachDroppedTable(below, visit)
+}
+
+// EachTableIn visits the tables in a range of keys.
+func EachTableIn(v *state.View, keys state.KeyRange, visit func(*StoredTable) error) error {
+	for e, err := range state.All[state.Table](v, keys) {
 		if err != nil {
 			return ledger.Unreadable(err)
 		}
-		if failed != nil {
-			return failed
+		_, namespace, name, err := state.TableName(e.Key)
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		if err := visit(&StoredTable{Name: Identifier{namespace, name}, Record: e.Record, Key: e.Key, Revision: e.Revision}); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-func (tx *Tx) eachDropped(below Namespace, wanted Prefilter, visit func(*StoredTable, *Dropped) error) error {
+// EachDroppedTable visits the dropped tables below a namespace whose location no later table has taken. Of a Dropped it sets
+// only Sighting and Purge.
+func (tx *Tx) EachDroppedTable(below Namespace, visit func(*StoredTable, *Dropped) error) error {
 	created, err := createdAt(tx.View, tx.Warehouse.Name)
 	if err != nil {
 		return err
 	}
-	last := map[string]*object{} // by location, which an unwanted table can take too
+	last := map[string]*object{} // by location
 	for e, err := range state.All[state.Dropped](tx.View, state.DroppedBelow(tx.Warehouse.Name, state.SpaceTable, below)) {
 		if err != nil {
 			return ledger.Unreadable(err)
@@ -77,14 +65,6 @@ func (tx *Tx) eachDropped(below Namespace, wanted Prefilter, visit func(*StoredT
 		}
 		if location := e.Record.GetTable().GetLocation(); last[location] == nil || last[location].revision < e.Revision {
 			last[location] = droppedObject(e.Key, e.Revision, e.Record)
-		}
-	}
-	for location, o := range last {
-		switch ok, err := wanted(TableObject, o.path, o.dropped.Principal); {
-		case err != nil:
-			return err
-		case !ok:
-			delete(last, location)
 		}
 	}
 	locations := slices.Sorted(maps.Keys(last))

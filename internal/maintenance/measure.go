@@ -62,7 +62,7 @@ func (m Maintain) measure(ctx context.Context, attempt *tasks.Attempt) error {
 
 // findTables leaves out the tables that an earlier attempt has measured.
 func (s *measurement) findTables(m Maintain, tx *catalog.Tx) error {
-	return tx.EachTable(s.attempt.Task.Namespace, catalog.Unfiltered, func(t *catalog.StoredTable, _ *catalog.Dropped) error {
+	return tx.EachTable(s.attempt.Task.Namespace, func(t *catalog.StoredTable, _ *catalog.Dropped) error {
 		table, err := readScheduled(tx.View, t.Record.Id)
 		if err != nil {
 			return err

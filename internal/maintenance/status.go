@@ -37,13 +37,8 @@ type TableRun struct {
 	// Next is zero if only a change makes the table due.
 	At, Next time.Time
 	Results  []*state.JobResult
-}
 
-// Selection is the tables of a warehouse, or below a namespace, for which Wanted returns true.
-type Selection struct {
-	Warehouse string
-	Below     catalog.Namespace
-	Wanted    catalog.Prefilter
+	id []byte
 }
 
 // includes reports whether the table of a task is selected. A nil Selection includes all.
@@ -54,7 +49,7 @@ func (s *Selection) includes(task *state.Task) (bool, error) {
 	if task.GetWarehouse() != s.Warehouse || !catalog.Namespace(task.GetNamespace()).Within(s.Below) {
 		return false, nil
 	}
-	return s.Wanted(catalog.TableObject, catalog.Identifier{Namespace: task.GetNamespace(), Name: task.GetName()}.Path(), "")
+	return s.wants(catalog.Identifier{Namespace: task.GetNamespace(), Name: task.GetName()}.Path(), nil)
 }
 
 // Status describes the selected tables, or for nil those of all warehouses.
@@ -81,79 +76,77 @@ func (s *Schedule) Status(ctx context.Context, read ledger.Read, only *Selection
 	if only == nil {
 		return status, status.addAll(ctx, v, s.Ledger.NowMs())
 	}
-	tx, err := s.Catalog.Begin(&ledger.Plan{View: v}, only.Warehouse)
-	if err != nil {
+	if _, err := s.Catalog.Begin(&ledger.Plan{View: v}, only.Warehouse); err != nil {
 		return nil, err
 	}
-	return status, status.addSelected(ctx, tx, only, s.Ledger.NowMs())
+	if err := status.addSelected(ctx, v, only, s.Ledger.NowMs()); err != nil {
+		return nil, err
+	}
+	return status, status.readResults(v)
 }
 
-// addAll looks up the current names of only the tables that it lists.
 func (s *Status) addAll(ctx context.Context, v *state.View, nowMs uint64) error {
-	for e, err := range state.All[state.TableMaintenance](v, state.MaintainedTables()) {
+	waiting := s.Backlog
+	for e, err := range state.All[state.Warehouse](v, state.SpaceRange(state.SpaceWarehouse)) {
 		if err != nil {
 			return ledger.Unreadable(err)
 		}
-		rec := e.Record
-		if s.count(rec, nowMs); !s.lists(rec) {
-			continue
-		}
-		t, err := catalog.LocateTable(v, rec.Name.Warehouse, state.TableIDIn(e.Key), rec.Name.Path)
-		if err = cmp.Or(err, ctx.Err()); err != nil {
+		if err := s.addSelected(ctx, v, &Selection{Warehouse: e.Record.Name}, nowMs); err != nil {
 			return err
 		}
-		if t != nil && !t.Dropped {
-			s.addRun(t.Name, rec)
-		}
 	}
-	return nil
+	// Like the metric, the cluster's backlog includes dropped tables.
+	due, err := v.Count(ctx, state.MaintenanceDueBy(nowMs))
+	s.Backlog = waiting + due
+	return cmp.Or(err, s.readResults(v))
 }
 
-func (s *Status) addSelected(ctx context.Context, tx *catalog.Tx, only *Selection, nowMs uint64) error {
-	var ids [][]byte
-	var names []catalog.Identifier
-	err := tx.EachLiveTable(only.Below, only.Wanted, func(t *catalog.StoredTable) error {
-		ids, names = append(ids, t.Record.Id), append(names, t.Name)
-		return ctx.Err()
-	})
+func (s *Status) addSelected(ctx context.Context, v *state.View, only *Selection, nowMs uint64) error {
+	included, err := only.namespaces()
 	if err != nil {
 		return err
 	}
-	return eachRecord(tx.View, ids, func(i int, rec *state.TableMaintenance) {
-		if s.count(rec, nowMs); s.lists(rec) {
-			s.addRun(names[i], rec)
+	tables, err := only.liveTables(ctx, v, included)
+	for _, t := range tables {
+		if t.dueMs != 0 {
+			if s.Scheduled++; t.dueMs <= nowMs {
+				s.Backlog++
+			}
 		}
-	})
-}
-
-func (s *Status) count(rec *state.TableMaintenance, nowMs uint64) {
-	if rec.DueMs != 0 {
-		if s.Scheduled++; rec.DueMs <= nowMs {
-			s.Backlog++
+		if t.ranMs == 0 {
+			continue
+		}
+		run := TableRun{Warehouse: only.Warehouse, Table: t.Name, At: state.Time(t.ranMs), Next: state.Time(t.dueMs), id: t.id}
+		if s.Recent = insertRun(s.Recent, run, maxRecentRuns); t.skipped {
+			s.Skipped, s.SkippedCount = insertRun(s.Skipped, run, maxSkippedRuns), s.SkippedCount+1
 		}
 	}
+	return err
 }
 
-// lists reports whether a table's last run belongs in Recent or Skipped.
-func (s *Status) lists(rec *state.TableMaintenance) bool {
-	recent := len(s.Recent) < maxRecentRuns || state.Time(rec.RanMs).After(s.Recent[maxRecentRuns-1].At)
-	return rec.RanMs != 0 && (recent || hasSkippedPart(rec))
+// readResults reads the records of only the listed tables.
+func (s *Status) readResults(v *state.View) error {
+	for _, runs := range [][]TableRun{s.Recent, s.Skipped} {
+		for i := range runs {
+			rec, _, err := v.TableMaintenance(runs[i].id)
+			if err != nil {
+				return ledger.Unreadable(err)
+			}
+			runs[i].Results = rec.Results
+		}
+	}
+	return nil
 }
 
 func hasSkippedPart(rec *state.TableMaintenance) bool {
 	return slices.ContainsFunc(rec.Results, func(r *state.JobResult) bool { return r.Outcome != worker.Done })
 }
 
-func (s *Status) addRun(name catalog.Identifier, rec *state.TableMaintenance) {
-	run := TableRun{Warehouse: rec.Name.GetWarehouse(), Table: name, At: state.Time(rec.RanMs), Next: state.Time(rec.DueMs), Results: rec.Results}
-	s.Recent = insertRun(s.Recent, run, maxRecentRuns)
-	if hasSkippedPart(rec) {
-		s.Skipped, s.SkippedCount = insertRun(s.Skipped, run, maxSkippedRuns), s.SkippedCount+1
-	}
-}
-
 // insertRun adds a run to a list of the newest ones.
 func insertRun(runs []TableRun, run TableRun, most int) []TableRun {
+	if len(runs) == most && !run.At.After(runs[most-1].At) {
+		return runs
+	}
 	i, _ := slices.BinarySearchFunc(runs, run, func(a, b TableRun) int { return b.At.Compare(a.At) })
 	runs = slices.Insert(runs, i, run)
 	return runs[:min(len(runs), most)]

@@ -23,6 +23,17 @@ type ownedTree map[string]bool
 
 // readOwnedTree includes the dropped tables that the catalog still knows.
 func readOwnedTree(tx *catalog.Tx) (ownedTree, error) {
+	tree, err := treeOfViews(tx)
+	if err != nil {
+		return nil, err
+	}
+	return tree, tx.EachTable(nil, func(t *catalog.StoredTable, _ *catalog.Dropped) error {
+		tree.add(directoriesOf(t.Record)...)
+		return nil
+	})
+}
+
+func treeOfViews(tx *catalog.Tx) (ownedTree, error) {
 	tree := ownedTree{}
 	for e, err := range state.All[state.ViewEntry](tx.View, state.ViewsIn(tx.Warehouse.Name)) {
 		if err != nil {
@@ -30,18 +41,22 @@ func readOwnedTree(tx *catalog.Tx) (ownedTree, error) {
 		}
 		tree.add(e.Record.Location)
 	}
-	return tree, tx.EachTable(nil, catalog.Unfiltered, func(t *catalog.StoredTable, _ *catalog.Dropped) error {
-		tree.add(t.Record.Location)
-		for _, f := range t.Record.Folders {
-			tree.add(f.Location)
-		}
-		return nil
-	})
+	return tree, nil
 }
 
-func (tree ownedTree) add(directory string) {
-	tree[directory+"/"] = true
-	tree.addAbove(directory)
+func directoriesOf(t *state.Table) []string {
+	all := []string{t.Location}
+	for _, f := range t.Folders {
+		all = append(all, f.Location)
+	}
+	return all
+}
+
+func (tree ownedTree) add(directories ...string) {
+	for _, directory := range directories {
+		tree[directory+"/"] = true
+		tree.addAbove(directory)
+	}
 }
 
 func (tree ownedTree) addAbove(directory string) {
@@ -190,7 +205,7 @@ func originKind(v *state.View, c claims.Claim) (string, error) {
 }
 
 // readUnowned leaves out the prefixes in which a table has appeared since the listing began, because users delete the reported
-// prefixes. It also leaves out those that a purge has emptied.
+// prefixes. It also leaves out those that a purge has emptied. u must have all tables of the warehouse.
 func (u *Usage) readUnowned(tx *catalog.Tx) error {
 	rec, err := tx.View.UnownedFiles(tx.Warehouse.Name)
 	if err != nil {
@@ -199,7 +214,13 @@ func (u *Usage) readUnowned(tx *catalog.Tx) error {
 	if u.Unowned, u.Origins = rec, map[string]Origin{}; rec.Files == 0 {
 		return nil
 	}
-	tree, err := readOwnedTree(tx)
+	tree, err := treeOfViews(tx)
+	if err != nil {
+		return err
+	}
+	for _, t := range u.Tables {
+		tree.add(t.directories...)
+	}
 	rec.Prefixes = slices.DeleteFunc(rec.Prefixes, func(p *state.UnownedPrefix) bool {
 		if _, inTree := tree[p.Location]; !inTree && tree.unownedPrefix(tx.Warehouse.Root, p.Location) != "" {
 			origin, failed := originOf(tx, p.Location)

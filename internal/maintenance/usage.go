@@ -17,10 +17,10 @@ import (
 
 // Usage has the stored figures of the tables in a warehouse or below a namespace.
 type Usage struct {
-	Tables []TableUsage
+	Tables []*TableUsage
 	// Reclaimable has the tables of History.ListReclaimable, without figures. Tables or Unowned have their files too.
-	Reclaimable []TableUsage
-	// Unowned is nil for a namespace. Origins has the origins of its prefixes, by location.
+	Reclaimable []*TableUsage
+	// Unowned is nil unless Tables has all of the warehouse. Origins has the origins of its prefixes, by location.
 	Unowned *state.UnownedFiles
 	Origins map[string]Origin
 	// Measuring is true while the warehouse has an unfinished measurement.
@@ -33,15 +33,22 @@ type Usage struct {
 	Index      uint64
 }
 
-// TableUsage is the last measurement of a table.
+// TableUsage is the last measurement of a table. Requests share it, so it must not be changed.
 type TableUsage struct {
 	Name catalog.Identifier
+	Path catalog.Path
 	// Dropped is nil unless the table was dropped.
 	Dropped *catalog.Dropped
 	// Unregistered is true if another catalog may have the dropped table.
 	Unregistered bool
 	// Figures are empty if the table has never been measured.
 	Figures *state.TableUsage
+
+	id           []byte
+	directories  []string
+	dueMs, ranMs uint64
+	// skipped is true if its last run has left a part undone.
+	skipped bool
 }
 
 // Usage reads only the state, and no table's metadata. If may is not nil, it leaves out the tables that its Prefilter rules out.
@@ -64,48 +71,34 @@ func (s *Schedule) Usage(ctx context.Context, read ledger.Read, warehouse string
 			Measuring: len(unfinished) > 0, FirstRun: state.Time(firstMs), FirstDeletion: state.Time(firstMs + settings.delayMs),
 			Paused: settings.paused, FixedDelay: settings.fixedDelay, Index: tx.View.Index,
 		}
-		if len(below) == 0 {
-			if err := out.readUnowned(tx); err != nil {
-				return err
-			}
-		}
-		wanted := catalog.Unfiltered
+		only := &Selection{Warehouse: tx.Warehouse.Name, Below: below, May: may}
 		if may != nil {
-			wanted = may.Prefilter(tx.Warehouse.Name)
+			only.Wanted = may.Prefilter(tx.Warehouse.Name)
 		}
-		return out.readTables(ctx, tx, below, wanted)
+		if err := s.addTables(ctx, tx.View, only, out); err != nil || len(below) > 0 || may != nil {
+			return err
+		}
+		return out.readUnowned(tx)
 	})
 }
 
-func (u *Usage) readTables(ctx context.Context, tx *catalog.Tx, below catalog.Namespace, wanted catalog.Prefilter) error {
-	var ids [][]byte
-	unmeasured := &state.TableUsage{}
-	external := map[string]bool{}
-	err := tx.EachRemains(func(e state.Entry[*state.Remains]) error {
-		if e.Record.External {
-			external[string(e.Record.Dropped.Id)] = true
-		}
-		d, err := tx.AsReclaimable(e.Record, below, wanted)
-		if d != nil {
-			u.Reclaimable = append(u.Reclaimable, TableUsage{Name: d.Names[0].Path.Identifier(), Dropped: d})
-		}
-		return cmp.Or(err, ctx.Err())
-	})
+func (s *Schedule) addTables(ctx context.Context, v *state.View, only *Selection, u *Usage) error {
+	former, err := s.formerTables(v, only.Warehouse)
 	if err != nil {
 		return err
 	}
-	err = tx.EachTable(below, wanted, func(t *catalog.StoredTable, dropped *catalog.Dropped) error {
-		u.Tables, ids = append(u.Tables, TableUsage{t.Name, dropped, external[string(t.Record.Id)], unmeasured}), append(ids, t.Record.Id)
-		return ctx.Err()
-	})
+	included, err := only.namespaces()
 	if err != nil {
 		return err
 	}
-	return eachRecord(tx.View, ids, func(i int, rec *state.TableMaintenance) {
-		if rec.Usage != nil {
-			u.Tables[i].setFigures(rec.Usage)
-		}
-	})
+	if u.Tables, err = only.liveTables(ctx, v, included); err != nil {
+		return err
+	}
+	if u.Tables, err = only.appendTo(u.Tables, former.dropped, included); err != nil {
+		return err
+	}
+	u.Reclaimable, err = only.appendTo(nil, former.reclaimable, included)
+	return err
 }
 
 // setFigures counts the files of a dropped table as waiting, or as unreferenced if it has no purge.
@@ -130,7 +123,7 @@ type Removal struct {
 }
 
 // Removal returns the forecast for a setting of the warehouse. ok is false if the table has none.
-func (t TableUsage) Removal(parts []worker.Part) (r Removal, ok bool) {
+func (t *TableUsage) Removal(parts []worker.Part) (r Removal, ok bool) {
 	f := t.Figures.Forecast
 	if f == nil {
 		return Removal{Skipped: t.Figures.Problem}, t.Figures.Problem != ""

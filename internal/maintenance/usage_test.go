@@ -19,18 +19,18 @@ import (
 )
 
 // stored returns the figures by the names of their tables.
-func (l *lake) stored() map[string]maintenance.TableUsage {
+func (l *lake) stored() map[string]*maintenance.TableUsage {
 	l.t.Helper()
 	usage, err := l.schedule.Usage(l.t.Context(), ledger.Read{}, "", nil, nil)
 	l.check(err)
-	tables := map[string]maintenance.TableUsage{}
+	tables := map[string]*maintenance.TableUsage{}
 	for _, t := range usage.Tables {
 		tables[t.Name.Name] = t
 	}
 	return tables
 }
 
-func (l *lake) measure() map[string]maintenance.TableUsage {
+func (l *lake) measure() map[string]*maintenance.TableUsage {
 	l.t.Helper()
 	task, err := l.schedule.Measure(l.t.Context(), ledger.Change{}, "", nil)
 	l.check(err)

@@ -25,7 +25,7 @@ func (a *API) showForecast(ctx context.Context, c *serve.Call) (*serve.Reply, er
 	if err != nil {
 		return nil, err
 	}
-	tables := slices.DeleteFunc(usage.Tables, func(t maintenance.TableUsage) bool { return t.Dropped != nil })
+	tables := slices.DeleteFunc(usage.Tables, func(t *maintenance.TableUsage) bool { return t.Dropped != nil })
 	out := &management.Forecast{
 		Maintenance: worker.FormatParts(parts), FirstRunAt: usage.FirstRun, FirstDeletionAt: usage.FirstDeletion, DefaultDelay: !usage.FixedDelay,
 		Paused: route.OptionalText(usage.Paused), Tables: len(tables), Measuring: usage.Measuring, Affected: []management.TableForecast{}, Skipped: []management.TableForecast{},
@@ -48,7 +48,7 @@ func (a *API) showForecast(ctx context.Context, c *serve.Call) (*serve.Reply, er
 	return serve.JSON(usage.Index, out)
 }
 
-func addToForecast(f *management.Forecast, t maintenance.TableUsage, parts []worker.Part, shown func(reason string) string) {
+func addToForecast(f *management.Forecast, t *maintenance.TableUsage, parts []worker.Part, shown func(reason string) string) {
 	r, ok := t.Removal(parts)
 	if !ok {
 		f.Unmeasured++
@@ -62,7 +62,7 @@ func addToForecast(f *management.Forecast, t maintenance.TableUsage, parts []wor
 	f.OrphanBytes += r.OrphanBytes
 	f.WrittenBytes += r.WrittenBytes
 	f.WaitingBytes += t.Figures.WaitingBytes
-	table := management.TableForecast{Path: t.Name.Path(), Removal: management.Removal{Snapshots: r.Snapshots, ExpiredBytes: r.ExpiredBytes, OrphanBytes: r.OrphanBytes, WrittenBytes: r.WrittenBytes}, Reason: shown(r.Skipped)}
+	table := management.TableForecast{Path: t.Path, Removal: management.Removal{Snapshots: r.Snapshots, ExpiredBytes: r.ExpiredBytes, OrphanBytes: r.OrphanBytes, WrittenBytes: r.WrittenBytes}, Reason: shown(r.Skipped)}
 	if table.Removal != (management.Removal{}) {
 		f.Affected = append(f.Affected, table)
 	}

@@ -115,9 +115,10 @@ func (a *API) showOwnMaintenance(ctx context.Context, c *serve.Call) (*serve.Rep
 	if err := authorizeBelow(ctx, c, warehouse, below); err != nil {
 		return nil, err
 	}
-	only := &maintenance.Selection{Warehouse: warehouse, Below: below, Wanted: catalog.Unfiltered}
+	only := &maintenance.Selection{Warehouse: warehouse, Below: below}
 	if !c.Sees(ctx, authz.ActionListTasks, route.OnCluster(c)) {
 		byNamespace := c.ByNamespace()
+		only.May = c.Permissions()
 		only.Wanted = func(kind catalog.ObjectKind, path catalog.Path, _ string) (bool, error) {
 			table := route.OnNamed(c, kind, path)
 			if possible, err := byNamespace.MightAllow(authz.ActionMaintainTable, table); err != nil || !possible {

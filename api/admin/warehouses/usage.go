@@ -18,27 +18,6 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance"
 )
 
-// rank is greater for the entries that an order puts first.
-func rank(f *management.UsageFigures, order string) int64 {
-	switch order {
-	case "total":
-		return f.TotalBytes
-	case "live":
-		return f.LiveBytes
-	case "held":
-		return f.HeldBytes
-	case "waiting":
-		return f.WaitingBytes
-	case "unreferenced":
-		return f.UnreferencedBytes
-	case "age":
-		if f.MeasuredAt != nil && f.Unmeasured == 0 {
-			return -f.MeasuredAt.UnixMilli()
-		}
-	}
-	return 0
-}
-
 func addTable(f *management.UsageFigures, t *visibleTable) {
 	switch f.Tables++; {
 	case t.filtered():
@@ -63,7 +42,7 @@ func addSizes(f *management.UsageFigures, u *state.TableUsage) {
 	f.ForReadersBytes += u.ForReadersBytes
 }
 
-// The default size of a page of Usage, and the largest. Each page reads the figures of all tables.
+// The default size of a page of Usage, and the largest.
 const usagePageSize, maxUsagePageSize = 1000, 10_000
 
 func (a *API) measureUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
@@ -110,6 +89,7 @@ func (a *API) showUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	if err != nil {
 		return nil, err
 	}
+	page := usagePage{order: order, from: int(from), size: min(cmp.Or(p.Size, usagePageSize), maxUsagePageSize)}
 	out, index, may := &management.Usage{}, uint64(0), c.Permissions()
 	for _, warehouse := range warehouses {
 		manages, prefilter := c.Sees(ctx, authz.ActionManageWarehouse, route.OnWarehouseNamed(warehouse)), may
@@ -124,7 +104,7 @@ func (a *API) showUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		if err != nil {
 			return nil, err
 		}
-		addWarehouse(out, warehouse, len(below), visible)
+		addWarehouse(out, &page, warehouse, len(below), visible)
 		reclaimable, err := visibleTables(ctx, c, may, warehouse, usage.Reclaimable)
 		if err != nil {
 			return nil, err
@@ -139,7 +119,7 @@ func (a *API) showUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		}
 		out.Measuring, index = out.Measuring || usage.Measuring, usage.Index
 	}
-	cutPage(out, order, int(from), min(cmp.Or(p.Size, usagePageSize), maxUsagePageSize))
+	page.cut(out)
 	return serve.JSON(index, out)
 }
 
@@ -169,7 +149,7 @@ func (a *API) usageWarehouses(ctx context.Context, c *serve.Call, below catalog.
 
 // visibleTable is a table that the caller may load.
 type visibleTable struct {
-	maintenance.TableUsage
+	*maintenance.TableUsage
 	visibility catalog.Visibility
 	// problem is as much of the last measurement's problem as the caller may see.
 	problem string
@@ -183,7 +163,7 @@ func (t visibleTable) resource(warehouse string) authz.Resource {
 }
 
 // visibleTables leaves out the tables that the caller may not load.
-func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, warehouse string, tables []maintenance.TableUsage) ([]visibleTable, error) {
+func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, warehouse string, tables []*maintenance.TableUsage) ([]visibleTable, error) {
 	visible, byNamespace := make([]visibleTable, 0, len(tables)), c.ByNamespace()
 	for _, usage := range tables {
 		var err error
@@ -217,15 +197,14 @@ func visibilityOf(ctx context.Context, c *serve.Call, table authz.Resource) (cat
 }
 
 // addWarehouse adds the tables of a warehouse. depth is the number of levels above the namespaces that are listed.
-func addWarehouse(u *management.Usage, warehouse string, depth int, tables []visibleTable) {
+func addWarehouse(u *management.Usage, page *usagePage, warehouse string, depth int, tables []visibleTable) {
 	whole, namespaces := management.UsageEntry{Warehouse: warehouse, Path: []string{}}, map[string]int{}
-	u.Tables = slices.Grow(u.Tables, len(tables))
 	for _, t := range tables {
-		entry := management.UsageEntry{Warehouse: warehouse, Path: t.Name.Path(), Dropped: t.Dropped != nil, Unregistered: t.Unregistered, Problem: t.problem}
+		entry := management.UsageEntry{Warehouse: warehouse, Path: t.Path, Dropped: t.Dropped != nil, Unregistered: t.Unregistered, Problem: t.problem}
 		addTable(&entry.UsageFigures, &t)
 		addTable(&whole.UsageFigures, &t)
 		addTable(&u.Total, &t)
-		u.Tables = append(u.Tables, entry)
+		page.offerTable(u, &entry)
 		if len(t.Name.Namespace) == depth {
 			continue
 		}
@@ -278,37 +257,4 @@ func addUnowned(u *management.Usage, usage *maintenance.Usage, may catalog.Permi
 	addSizes(&whole.UsageFigures, sizes)
 	addSizes(&u.Total, sizes)
 	return nil
-}
-
-// cutPage sorts the lists, and keeps one page of each.
-func cutPage(u *management.Usage, order string, from, size int) {
-	slices.SortStableFunc(u.Reclaimable, func(a, b management.ReclaimableTotal) int { return cmp.Compare(b.Bytes, a.Bytes) })
-	u.Reclaimable = u.Reclaimable[:min(len(u.Reclaimable), size)]
-	for _, list := range []*[]management.UsageEntry{&u.Warehouses, &u.Namespaces, &u.Tables} {
-		all := *list
-		rest := sortedIndexes(all, order)[min(from, len(all)):]
-		if len(rest) > size {
-			rest, u.NextPageToken = rest[:size], strconv.Itoa(from+size)
-		}
-		*list = make([]management.UsageEntry, len(rest))
-		for i, index := range rest {
-			(*list)[i] = all[index]
-		}
-	}
-}
-
-// sortedIndexes is a stable sort that does not move the entries, which are large.
-func sortedIndexes(entries []management.UsageEntry, order string) []int {
-	indexes := make([]int, len(entries))
-	for i := range indexes {
-		indexes[i] = i
-	}
-	slices.SortFunc(indexes, func(i, j int) int {
-		a, b := &entries[i], &entries[j]
-		if byRank := cmp.Compare(rank(&b.UsageFigures, order), rank(&a.UsageFigures, order)); byRank != 0 {
-			return byRank
-		}
-		return cmp.Or(strings.Compare(a.Warehouse, b.Warehouse), slices.Compare(a.Path, b.Path), i-j)
-	})
-	return indexes
 }

@@ -3,13 +3,14 @@ package budgets_test
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"testing"
 
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// Other teams add namespaces, tables, grants, masks and history. A quiet team's requests must not read them.
+// Other teams add namespaces, tables, grants, masks and history. A quiet team's requests and an admin's totals must not read them.
 func TestReadsDoNotGrow(t *testing.T) {
 	const warehouse = "/management/v1/warehouses/default"
 	n := startNode(t, nil)
@@ -32,6 +33,12 @@ func TestReadsDoNotGrow(t *testing.T) {
 		client.Get(warehouse + "/access?path=" + namespace),
 		client.Get(warehouse + "/restrictions?path=" + namespace),
 		client.Get("/management/v1/search?q=orders"),
+		client.Get("/management/v1/usage"),
+		client.Get(warehouse + "/maintenance"),
+	}
+	callers := slices.Repeat([]*client.Client{user}, len(requests))
+	for _, path := range []string{"/management/v1/usage", "/management/v1/maintenance", warehouse + "/forecast"} {
+		requests, callers = append(requests, client.Get(path)), append(callers, n.admin)
 	}
 	before := make([]cost, len(requests))
 	for round := range 2 {
@@ -47,7 +54,7 @@ func TestReadsDoNotGrow(t *testing.T) {
 			}
 		}
 		for i, r := range requests {
-			got := n.measure(t, user, operation{r.Path, func(int) client.Request { return r }})
+			got := n.measure(t, callers[i], operation{r.Path, func(int) client.Request { return r }})
 			for _, column := range []int{gets, iterators, scanned} {
 				if round > 0 && got[column] > before[i][column] {
 					t.Errorf("%s: %s grew from %d to %d", r.Path, columns[column], before[i][column], got[column])

@@ -6,7 +6,6 @@ import (
 
 	"github.com/floeberg/floeberg/fsm"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
@@ -18,6 +17,7 @@ func TestUsageAndStatusOfManyTablesTakeFewReads(t *testing.T) {
 	s := apitest.NewSite(t)
 	schedule := s.Maintenance(s.Catalog())
 	s.Log.RaiseVersion(t)
+	s.Log.Put(t, state.NamespaceKey("default", []string{"n"}), &state.Namespace{Path: []string{"n"}})
 	for i := range tables {
 		id := fmt.Appendf(nil, "%016d", tables-i)
 		s.Log.Put(t, state.TableKey("default", []string{"n"}, fmt.Sprint(i)), &state.Table{Id: id})
@@ -31,6 +31,10 @@ func TestUsageAndStatusOfManyTablesTakeFewReads(t *testing.T) {
 	for _, location := range taken {
 		s.Log.Put(t, state.LocationKey(s.Root+"/default/"+location), &state.LocationOwner{Id: []byte("later")})
 	}
+	if _, err := schedule.Usage(t.Context(), ledger.Read{}, "default", nil, nil); err != nil {
+		t.Fatal(err)
+	}
+	s.Log.Put(t, state.MaintenanceKey([]byte("of another table")), &state.TableMaintenance{})
 	before := fsm.CountAccesses()
 	usage, err := schedule.Usage(t.Context(), ledger.Read{}, "default", nil, nil)
 	if err != nil || len(usage.Tables) != 2*tables-len(taken) {
@@ -41,7 +45,7 @@ func TestUsageAndStatusOfManyTablesTakeFewReads(t *testing.T) {
 			t.Fatalf("table %s has the figures %v", table.Name.Name, table.Figures)
 		}
 	}
-	status, err := schedule.Status(t.Context(), ledger.Read{}, &maintenance.Selection{Warehouse: "default", Wanted: catalog.Unfiltered})
+	status, err := schedule.Status(t.Context(), ledger.Read{}, &maintenance.Selection{Warehouse: "default"})
 	if err != nil || status.Backlog != tables || status.Recent[0].Table.Name != fmt.Sprint(tables-1) {
 		t.Fatalf("%+v: %v", status, err)
 	}

@@ -1,0 +1,205 @@
+package state
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+)
+
+const (
+	// maxDerivedRows limits the memory of Derived: it counts the keys and rows that the kept values have read.
+	maxDerivedRows = 200_000
+	// maxChangedKeys is the number of changed keys at which all values are given up.
+	maxChangedKeys = 50_000
+	// keepUnusedMs is how long Refresh keeps a value that nobody asks for.
+	keepUnusedMs = 7 * 24 * 3600 * 1000
+)
+
+// isTracked reports whether Derived learns of the changes of a key. Other keyspaces change too often.
+func isTracked(key []byte) bool {
+	switch Space(key[0]) {
+	case SpaceWarehouse, SpaceNamespace, SpaceTable, SpaceLocation, SpaceSharedFolder, SpaceTask, SpaceHistory, SpaceDropped,
+		SpaceWaitingPurge, SpaceMaintenance, SpaceRule, SpaceRemains:
+		return true
+	}
+	return false
+}
+
+// Derived keeps the results of Derive until a key that they have read changes. All states of a store share it.
+type Derived struct {
+	changes changedKeys
+
+	mu     sync.Mutex
+	values map[string]*derivedValue
+	// through is the log index up to which all changes have been compared with the values.
+	through uint64
+	rows    int
+}
+
+type derivedValue struct {
+	derive func(*View) (any, error)
+	usedMs uint64
+	// The value holds from the log index from up to Derived.through, unless it is stale.
+	value any
+	from  uint64
+	stale bool
+	reads []keySpan
+	rows  int
+}
+
+// Derive returns the result of derive for a view, from memory if none of the keys that it has read have changed. Callers must not
+// change the result. derive must depend only on its name and on what it reads from its argument, because Refresh calls it again.
+// It may see a value that has expired, until that is deleted.
+func Derive[T any](v *View, name string, derive func(*View) (T, error)) (T, error) {
+	d := v.Caches.Derived
+	if d == nil {
+		return derive(v)
+	}
+	untyped := func(v *View) (any, error) { return derive(v) }
+	if value, ok := d.get(v, name, untyped).(T); ok {
+		return value, nil
+	}
+	value, err := d.compute(v, name, &derivedValue{usedMs: v.TimeMs, derive: untyped})
+	typed, _ := value.(T)
+	return typed, err
+}
+
+func (d *Derived) get(v *View, name string, derive func(*View) (any, error)) any {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.advance(v.Index)
+	found := d.values[name]
+	if found == nil || found.stale || v.Index < found.from {
+		return nil
+	}
+	found.usedMs, found.derive = v.TimeMs, derive // An old function could keep replaced services in memory.
+	return found.value
+}
+
+func (d *Derived) compute(v *View, name string, next *derivedValue) (any, error) {
+	recorded, r := *v, &recorder{Reader: v.Reader}
+	recorded.Reader, recorded.Caches, recorded.release = r, Caches{}, nil // A cache would hide reads.
+	value, err := next.derive(&recorded)
+	next.value, next.from, next.reads, next.rows = value, v.Index, r.reads, r.rows
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if v.Index == d.through { // Otherwise the changes since the view are forgotten.
+		if d.remove(name); err == nil && !r.untracked && d.rows+next.rows <= maxDerivedRows {
+			d.values[name], d.rows = next, d.rows+next.rows
+		}
+	}
+	return value, err
+}
+
+func (d *Derived) remove(name string) {
+	if old := d.values[name]; old != nil {
+		d.rows -= old.rows
+		delete(d.values, name)
+	}
+}
+
+// advance marks the values as stale that the changes up to a log index affect. d.mu is held.
+func (d *Derived) advance(index uint64) {
+	if index <= d.through {
+		return
+	}
+	keys, missed := d.changes.take(index)
+	incomplete := missed > d.through
+	if d.through = max(index, missed); len(keys) == 0 && !incomplete {
+		return
+	}
+	slices.Sort(keys)
+	changed := func(s keySpan) bool {
+		i, _ := slices.BinarySearch(keys, s.start)
+		return i < len(keys) && keys[i] < s.end
+	}
+	for _, value := range d.values {
+		value.stale = value.stale || incomplete || slices.ContainsFunc(value.reads, changed)
+	}
+}
+
+// Refresh derives the stale values again, so that the next request need not, and forgets those that are no longer used.
+func (d *Derived) Refresh(ctx context.Context, v *View) {
+	stale := map[string]*derivedValue{}
+	d.mu.Lock()
+	if len(d.values) > 0 {
+		d.advance(v.Index)
+	}
+	for name, old := range d.values {
+		if old.usedMs+keepUnusedMs < v.TimeMs {
+			d.remove(name)
+		} else if old.stale {
+			stale[name] = &derivedValue{derive: old.derive, usedMs: old.usedMs}
+		}
+	}
+	d.mu.Unlock()
+	for name, next := range stale {
+		if ctx.Err() == nil {
+			_, _ = d.compute(v, name, next) // The next request for the value gets the error.
+		}
+	}
+}
+
+// changedKeys has a lock of its own, so that the state machine never waits for a comparison.
+type changedKeys struct {
+	mu sync.Mutex
+	// last has the log index of each key's last change. It is nil until the first take, and after it has grown too large.
+	last map[string]uint64
+	// missed is the last log index with a change that last lacks.
+	missed uint64
+}
+
+func (c *changedKeys) add(key []byte, index uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.last == nil || len(c.last) >= maxChangedKeys {
+		c.last, c.missed = nil, index
+		return
+	}
+	c.last[string(key)] = index
+}
+
+// take returns all changed keys, and forgets those that have not changed after a log index.
+func (c *changedKeys) take(index uint64) (keys []string, missed uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.last == nil {
+		c.last = map[string]uint64{}
+	}
+	keys = slices.Collect(maps.Keys(c.last))
+	maps.DeleteFunc(c.last, func(_ string, changed uint64) bool { return changed <= index })
+	return keys, c.missed
+}
+
+// keySpan is a KeyRange that needs less memory.
+type keySpan struct{ start, end string }
+
+// recorder notes what is read through it.
+type recorder struct {
+	Reader
+	reads     []keySpan
+	rows      int
+	untracked bool
+}
+
+func (r *recorder) Get(key []byte) (Value, bool, error) {
+	end := string(key) + "\x00"
+	r.note(key, keySpan{end[:len(key)], end})
+	return r.Reader.Get(key)
+}
+
+func (r *recorder) Scan(keys KeyRange, fn func([]byte, Value) bool) error {
+	r.note(keys.Start, keySpan{string(keys.Start), string(keys.End)})
+	return r.Reader.Scan(keys, func(key []byte, v Value) bool {
+		r.rows++
+		return fn(key, v)
+	})
+}
+
+func (r *recorder) note(first []byte, s keySpan) {
+	r.untracked = r.untracked || !isTracked(first)
+	if r.rows++; r.rows <= maxDerivedRows {
+		r.reads = append(r.reads, s)
+	}
+}
