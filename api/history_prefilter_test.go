@@ -147,6 +147,8 @@ func TestShortcutsShowWhatTheFullDecisionShows(t *testing.T) {
 		l.do(200, "POST", ownPath+"/grants/revoke", grant)
 	}
 	l.do(200, "POST", ownPath+"/grants", teamGrant("own", ""))
+	l.do(200, "POST", ownPath+"/restrictions", management.ChangeRestriction{Type: "mask", Path: levels("m"), Column: "a"})
+	compare("a mask for everyone")
 	for _, name := range []string{"n", "n.sub", "m.pii_gone"} {
 		filter := management.ChangeRestriction{Type: "filter", Path: levels(name), Column: "a", In: []string{"1"}, For: []string{"group:other"}}
 		l.do(200, "POST", ownPath+"/restrictions", filter)

@@ -46,8 +46,8 @@ func RulesOver(v *state.View, r Resource) (rules []Rule, read []Evidence, err er
 	return rules, read, nil
 }
 
-// RestrictedTops returns the top-level namespaces in which a rule restricts a principal. "" stands for the whole warehouse.
-func RestrictedTops(v *state.View, warehouse string, p *Principal) (map[string]bool, error) {
+// FilteredTops returns the top-level namespaces in which a row filter restricts a principal. "" stands for the whole warehouse.
+func FilteredTops(v *state.View, warehouse string, p *Principal) (map[string]bool, error) {
 	audiences, err := state.Derive(v, "audiences of "+warehouse, func(v *state.View) (map[string]audience, error) { return readAudiences(v, warehouse) })
 	tops := map[string]bool{}
 	for _, a := range audiences {
@@ -60,7 +60,7 @@ func RestrictedTops(v *state.View, warehouse string, p *Principal) (map[string]b
 	return tops, err
 }
 
-// audience stands for all rules that restrict the same principals.
+// audience stands for all row filters that restrict the same principals.
 type audience struct {
 	Rule
 	tops []string
@@ -77,7 +77,7 @@ func readAudiences(v *state.View, warehouse string) (map[string]audience, error)
 			return nil, err
 		}
 		top := append(scope.Namespace, "")[0]
-		for _, r := range e.Record.Rules {
+		for _, r := range slices.DeleteFunc(e.Record.Rules, func(r *state.Rule) bool { return r.Mask != "" }) {
 			key := fmt.Sprintf("%q %q %q", r.For, r.Except, r.Tenant)
 			found[key] = audience{Rule{Rule: r}, append(found[key].tops, top)}
 		}
@@ -85,9 +85,9 @@ func readAudiences(v *state.View, warehouse string) (map[string]audience, error)
 	return found, nil
 }
 
-// AnyRuleReaches reports whether a rule on, above or below a namespace restricts a principal.
-func AnyRuleReaches(v *state.View, namespace Resource, p *Principal) (bool, error) {
-	reaches := func(r *state.Rule) bool { return Rule{Rule: r}.Reaches(p) }
+// AnyFilterReaches reports whether a row filter on, above or below a namespace restricts a principal.
+func AnyFilterReaches(v *state.View, namespace Resource, p *Principal) (bool, error) {
+	reaches := func(r *state.Rule) bool { return r.Mask == "" && Rule{Rule: r}.Reaches(p) }
 	for e, err := range state.All[state.Rules](v, namespace.RuleScope().Tree()) {
 		if err != nil || slices.ContainsFunc(e.Record.Rules, reaches) {
 			return true, err

@@ -52,7 +52,7 @@ type Filter interface {
 
 // UniformFilter is a Filter that can decide about all entries at once.
 type UniformFilter interface {
-	// AllowsAllTables returns true only if each table is allowed without a row filter or a mask, whatever its name and labels.
+	// AllowsAllTables returns true only if each table is allowed without a row filter, whatever its name and labels.
 	AllowsAllTables(ctx context.Context) bool
 }
 
@@ -62,6 +62,6 @@ type TreeFilter interface {
 	// table and view. all is true if there is no such limit.
 	TopNamespaces(actions ...Action) (names []string, all bool)
 	// AllowsTablesBelow returns a test that is true only if an action is allowed on each table below a top-level namespace,
-	// without a row filter or a mask.
+	// without a row filter.
 	AllowsTablesBelow(ctx context.Context, action Action) func(top string) bool
 }

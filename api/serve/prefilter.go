@@ -114,7 +114,7 @@ func (n *NamespaceDecisions) reaches(action authz.Action, on authz.Resource) (_ 
 	return found, nil
 }
 
-// SurelyAllows returns true only if actions on a table are allowed without a row filter or a mask. False denies nothing: the
+// SurelyAllows returns true only if actions on a table are allowed without a row filter. False denies nothing: the
 // table needs its own decision, which also reports errors.
 func (n *NamespaceDecisions) SurelyAllows(table authz.Resource, actions ...authz.Action) bool {
 	for _, action := range actions {

@@ -59,7 +59,7 @@ func (f *filter) AllowsAllTables(ctx context.Context) bool {
 		return false
 	}
 	defer v.Close()
-	reached, err := authz.AnyRuleReaches(v, f.request.Resource, &f.request.Principal)
+	reached, err := authz.AnyFilterReaches(v, f.request.Resource, &f.request.Principal)
 	return err == nil && !reached && v.Rights == f.rights
 }
 
@@ -76,13 +76,13 @@ func (f *filter) AllowsTablesBelow(ctx context.Context, action authz.Action) fun
 	if v.Rights != f.rights || !sets.AllowsAllTablesOf(r) {
 		return none
 	}
-	restricted := map[string]bool{}
+	filtered := map[string]bool{}
 	if action == authz.ActionLoadTable {
-		if restricted, err = authz.RestrictedTops(v, r.Resource.Warehouse, &r.Principal); err != nil || restricted[""] {
+		if filtered, err = authz.FilteredTops(v, r.Resource.Warehouse, &r.Principal); err != nil || filtered[""] {
 			return none
 		}
 	}
-	return func(top string) bool { return !restricted[top] }
+	return func(top string) bool { return !filtered[top] }
 }
 
 // SetState implements ledger.StateFilter.

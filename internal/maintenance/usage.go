@@ -113,6 +113,12 @@ func (t *TableUsage) setFigures(u *state.TableUsage) {
 	}
 }
 
+// HasMessages reports whether the measurement or the forecast names a problem.
+func (t *TableUsage) HasMessages() bool {
+	f := t.Figures.GetForecast()
+	return t.Figures.GetProblem() != "" || f.GetExpireSkipped() != "" || f.GetOrphansSkipped() != ""
+}
+
 // Removal counts the snapshots and bytes that a table's next run would remove, beside the files that already wait.
 type Removal struct {
 	Snapshots, ExpiredBytes, OrphanBytes int64

@@ -167,12 +167,12 @@ func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, 
 	visible, byNamespace := make([]visibleTable, 0, len(tables)), c.ByNamespace()
 	for _, usage := range tables {
 		var err error
-		t := visibleTable{TableUsage: usage, visibility: catalog.Whole}
+		t := visibleTable{TableUsage: usage, visibility: catalog.WithoutFiles} // A mask matters only for messages, which may name files.
 		table := t.resource(warehouse)
 		switch {
-		case t.Dropped != nil && !byNamespace.SurelyAllows(table, authz.ActionLoadTable, authz.ActionLoadDropped):
+		case t.Dropped != nil && (t.HasMessages() || !byNamespace.SurelyAllows(table, authz.ActionLoadTable, authz.ActionLoadDropped)):
 			t.visibility, err = may.Sees(t.Dropped.Sighting)
-		case t.Dropped == nil && !byNamespace.SurelyAllows(table, authz.ActionLoadTable):
+		case t.Dropped == nil && (t.HasMessages() || !byNamespace.SurelyAllows(table, authz.ActionLoadTable)):
 			t.visibility, err = visibilityOf(ctx, c, table)
 		}
 		if err != nil {
