@@ -15,14 +15,14 @@ const idleRows = 100
 
 type scheduleStatus struct{ Scheduled, Backlog, Running int }
 
-// awaitSchedule polls rarely, because the status reads the whole schedule.
+// awaitSchedule is patient, because a node's first run searches all tables for shared files.
 func (s *site) awaitSchedule(reached func(scheduleStatus) bool) {
 	for began := time.Now(); ; time.Sleep(500 * time.Millisecond) {
 		var status scheduleStatus
 		if s.get(management+"/maintenance", &status); reached(status) {
 			return
 		}
-		if time.Since(began) > 5*time.Minute {
+		if time.Since(began) > time.Hour {
 			s.b.Fatalf("the schedule is stuck: %+v", status)
 		}
 	}
