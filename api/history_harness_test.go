@@ -127,7 +127,13 @@ func renaming(from, to string) client.Object {
 
 func (l *lake) rename(from, to string) {
 	l.t.Helper()
-	l.do(204, "POST", "/v1/default/tables/rename", renaming(from, to))
+	body, err := json.Marshal(renaming(from, to))
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	ask := l.ask("admin", "POST", "/v1/default/tables/rename", string(body))
+	ask.Header = http.Header{management.LiftRestrictionsHeader: {"true"}} // as the CLI does
+	ask.Want(l.t, l, 204)
 }
 
 func labelsAt(name string) string {

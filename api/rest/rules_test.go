@@ -282,6 +282,8 @@ func TestRenameLiftsNoForbid(t *testing.T) {
 			renameOf("table", "a.t", "a.t__dbt_backup").want(t, h, 204)
 			for _, suffix := range []string{"__dbt_tmp", "__dbt_backup"} {
 				ask{method: "GET", path: table + suffix, as: "member"}.want(t, h, 404)
+				ask{method: "POST", path: table + suffix, as: "member", body: `{"requirements":[],"updates":[]}`}.want(t, h, 404)
+				ask{method: "DELETE", path: table + suffix, as: "member"}.want(t, h, 404)
 				ask{method: "GET", path: table + suffix, as: "writer"}.want(t, h, 200)
 				renameOf("table", "a.t"+suffix, "a.u").want(t, h, 400)
 			}
@@ -308,26 +310,29 @@ func TestForbidsThatLeaveRenamesAlone(t *testing.T) {
 	renameOf("table", "a.u__dbt_tmp", "a.u").want(t, h, 204)
 }
 
-func TestLabelsProtectEachBuildOfAModel(t *testing.T) {
+func TestRebuildLiftsNoPolicyByLabel(t *testing.T) {
 	t.Parallel()
-	s, h, _ := maskedSite(t)
-	s.PutRules("a")
-	s.PutPolicies("default", `@column_mask("{\"labels\":{\"pii\":\"replace-with-null\"}}")
-		permit (principal in Floeberg::Group::"team", action in Floeberg::Action::"Read", resource);`)
-	s.Log.Put(t, state.LabelsKey("default", []string{"a"}, "t"), &state.Labels{
-		Object: map[string]string{"tier": "gold"}, Fields: map[int32]*state.FieldLabels{1: {Labels: map[string]string{"pii": "yes"}}},
-	})
-	const reordered = `{"type":"struct","fields":[{"id":1,"name":"new","type":"long","required":false},{"id":2,"name":"X","type":"long","required":false}]}`
-	for range 2 {
-		ask{method: "POST", path: tables, body: `{"name":"t__dbt_tmp","schema":` + reordered + `}`}.want(t, h, 200)
-		ask{method: "GET", path: table + "__dbt_tmp", as: "member"}.want(t, h, 403)
-		renameOf("table", "a.t", "a.t__dbt_backup").want(t, h, 204)
-		renameOf("table", "a.t__dbt_tmp", "a.t").want(t, h, 204)
-		ask{method: "DELETE", path: table + "__dbt_backup"}.want(t, h, 204)
-		ask{method: "GET", path: table, as: "member"}.want(t, h, 403)
-		got, err := s.Catalog().Labels(t.Context(), ledger.Read{}, "default", catalog.Identifier{Namespace: []string{"a"}, Name: "t"}, false)
-		if err != nil || got.Object["tier"] != "gold" || len(got.Fields) != 1 || got.Fields[2]["pii"] != "yes" {
-			t.Fatalf("%+v, %v", got, err)
+	const reads = `(principal in Floeberg::Group::"team", action in Floeberg::Action::"Read", resource is Floeberg::Table)`
+	for policy, refused := range map[string]bool{
+		`@column_mask("{\"labels\":{\"pii\":\"replace-with-null\"}}") permit ` + reads + `;`:                                 true,
+		`@row_filter("false") @column_mask("{\"labels\":{\"pii\":\"replace-with-null\"}}") permit ` + reads + `;`:            true,
+		`forbid ` + reads + ` when { resource.labels.contains("secret") };`:                                                  true,
+		`forbid ` + reads + ` when { resource.labels.contains("secret") || resource.name == "t" };`:                          false,
+		`forbid ` + reads + ` when { resource.labels.contains("other") };`:                                                   false,
+		`forbid (principal, action == Floeberg::Action::"DropTable", resource) when { resource.labels.contains("secret") };`: false,
+	} {
+		s, h, _ := maskedSite(t)
+		s.PutPolicies("default", policy)
+		build := ask{method: "POST", path: tables, body: createTableBody("t__dbt_tmp")}
+		build.want(t, h, 200)
+		s.Log.Put(t, state.LabelsKey("default", []string{"a"}, "t"), &state.Labels{
+			Object: map[string]string{"secret": "yes"}, Fields: map[int32]*state.FieldLabels{1: {Labels: map[string]string{"pii": "yes"}}},
+		})
+		ask{method: "DELETE", path: table + "__dbt_tmp"}.want(t, h, 204)
+		for _, step := range []ask{build, renameOf("table", "a.t", "a.t__dbt_backup")} {
+			if w := step.of(h); refused != (w.Code >= 300) || refused != strings.Contains(w.Body.String(), "on_table_exists") {
+				t.Errorf("%s under %s: %d %s", step.path, policy, w.Code, w.Body)
+			}
 		}
 	}
 }

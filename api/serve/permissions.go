@@ -69,7 +69,7 @@ func (p permissions) RequireUsable(path []string, view bool, columns func() ([]s
 		"ask an owner to exempt you with --except, or leave out that column", restrictedBy(set), on)
 }
 
-func (p permissions) LiftsPolicy(v *state.View, from, to []string, labels *state.Labels, viewColumns func() ([]string, error)) (bool, error) {
+func (p permissions) LiftsPolicy(v *state.View, from, to []string, labels, newLabels *state.Labels, viewColumns func() ([]string, error)) (bool, error) {
 	kind, columns := catalog.TableObject, (*types.Lineage)(nil)
 	if viewColumns != nil {
 		kind = catalog.ViewObject
@@ -77,10 +77,10 @@ func (p permissions) LiftsPolicy(v *state.View, from, to []string, labels *state
 			columns = types.LineageOfNames(names)
 		}
 	}
-	named := func(path []string) authz.Resource {
+	named := func(path []string, labels *state.Labels) authz.Resource {
 		return Resource(kind, p.c.Warehouse, catalog.LabelledName{Path: path, Labels: labels})
 	}
-	return p.c.authorizer.RenameLiftsPolicy(v, named(from), named(to), columns)
+	return p.c.authorizer.RenameLiftsPolicy(v, named(from, labels), named(to, newLabels), columns)
 }
 
 // MayLocateIn limits only a change that a grant has allowed: principals with policies may choose any free directory.

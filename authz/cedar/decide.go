@@ -106,17 +106,19 @@ func (s Sets) Decide(r authz.Request) Decision {
 	return s.forbidLikeModel(s.decideWithGrants(q, q.candidates(q.request.Resource), r.Resource), &r)
 }
 
-// forbidLikeModel denies reading one of dbt's temporary names if a policy forbids reading its model, because they have the same rows.
+// forbidLikeModel applies the forbids of a model to dbt's temporary names, which have the same rows. Those that forbid only changes
+// don't count, because dbt must be able to drop these names.
 func (s Sets) forbidLikeModel(d Decision, r *authz.Request) Decision {
 	model := r.Resource
-	if model.Name = state.DbtModel(model.Name); model.Name == "" || !d.Allowed || r.Action.Class() != authz.ClassRead {
+	if model.Name = state.DbtModel(model.Name); model.Name == "" || !d.Allowed {
 		return d
 	}
 	q, err := s.newQuestion(r, model)
 	if err != nil {
 		return Decision{}
 	}
-	denial := q.decide(slices.DeleteFunc(q.candidates(q.request.Resource), func(p *policy) bool { return !p.Forbid }))
+	reads, load := r.Action.Class() == authz.ClassRead, vocab().numbers[model.Kind.LoadAction()]
+	denial := q.decide(slices.DeleteFunc(q.candidates(q.request.Resource), func(p *policy) bool { return !p.Forbid || !reads && !p.actions.has(load) }))
 	if len(denial.Policies) > 0 {
 		return denial
 	}

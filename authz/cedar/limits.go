@@ -18,14 +18,19 @@ type limit struct {
 	*policy
 	// residual is the policy with the resource filled in, so it says only whom it limits, and in which context.
 	residual *ast.Policy
+	labels   *state.Labels
 }
 
 func (l limit) sameAs(other limit) bool {
-	parts := func(tree *ast.Policy) []any {
-		filter, masks := restrictingAnnotations(tree)
-		return []any{tree.Effect, filter, masks, tree.Principal, tree.Conditions}
+	parts := func(l limit) []any {
+		all := []any{l.Forbid, l.residual.Principal, l.residual.Conditions}
+		if l.Forbid {
+			return all
+		}
+		filter, masks := restrictingAnnotations(l.residual)
+		return append(all, filter, masks, len(l.restriction.Resolve(l.labels).Masks)) // Each labelled column adds a mask.
 	}
-	return reflect.DeepEqual(parts(l.residual), parts(other.residual))
+	return reflect.DeepEqual(parts(l), parts(other))
 }
 
 // limits returns the limits of a table or view. dbt's temporary names also have those of their model.
@@ -50,7 +55,7 @@ func (s Sets) limitsWhere(on authz.Resource, wanted func(*policy) bool) (found [
 	g := q.forAnyone()
 	for p := range q.possible(g, wanted) {
 		if residual, applies := eval.PartialPolicy(g.env, p.syntaxTree()); applies {
-			found = append(found, limit{p, residual})
+			found = append(found, limit{p, residual, on.Labels})
 		}
 	}
 	return found

@@ -1,61 +1,38 @@
 package catalog
 
 import (
-	"maps"
 	"strings"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// inheritLabels gives dbt's new build of a table or view the labels of the one that it will replace. Otherwise each build would
-// lift the policies that depend on labels. Columns are matched by name.
-func (p *plan) inheritLabels(id Identifier, build hasLineage) error {
-	name, isBuild := strings.CutSuffix(id.Name, state.DbtBuildSuffix)
+// checkBuildProtected refuses dbt's temporary copy of a table or view that a policy protects by its labels, because the copy has none.
+func (p *plan) checkBuildProtected(build Identifier) error {
+	name, isBuild := strings.CutSuffix(build.Name, state.DbtBuildSuffix)
 	if !isBuild {
 		return nil
 	}
-	// If a run has failed between its two renames, only the backup is left.
-	model, err := p.firstEntry(id.Namespace, name, name+state.DbtBackupSuffix)
-	if model == nil || model.labelsRevision == 0 {
-		return err
-	}
-	before, err := model.lineage(p.View)
-	if err != nil {
-		return metadata.Refusal(err)
-	}
-	after, err := build.Lineage()
-	if err != nil {
-		return metadata.Refusal(err)
-	}
-	labels := &state.Labels{Object: model.labels.GetObject(), Fields: map[int32]*state.FieldLabels{}}
-	for _, column := range after.Names() {
-		merged := map[string]string{}
-		for _, field := range before.IDs(column) {
-			maps.Copy(merged, model.labels.GetFields()[int32(field)].GetLabels())
-		}
-		for _, field := range after.IDs(column) {
-			if len(merged) > 0 {
-				labels.Fields[int32(field)] = &state.FieldLabels{Labels: merged}
-			}
+	for _, kind := range []ObjectKind{TableObject, ViewObject} {
+		switch model, err := findObject(p.View, p.wh.Name, kind, Identifier{build.Namespace, name}.Path()); {
+		case err != nil:
+			return err
+		case model != nil:
+			return p.checkNeedsNoLabels(model, build)
 		}
 	}
-	if len(labels.Object)+len(labels.Fields) == 0 {
-		return nil
-	}
-	p.Require(command.KeyUnchanged(state.LabelsKey(p.wh.Name, id.Namespace, model.path.Identifier().Name), model.labelsRevision))
-	return p.Put(state.LabelsKey(p.wh.Name, id.Namespace, id.Name), labels)
+	return nil
 }
 
-// firstEntry returns the table or view with the first of some names that exists, or nil.
-func (p *plan) firstEntry(namespace Namespace, names ...string) (*object, error) {
-	for _, name := range names {
-		for _, kind := range []ObjectKind{TableObject, ViewObject} {
-			if o, err := findObject(p.View, p.wh.Name, kind, Identifier{namespace, name}.Path()); err != nil || o != nil {
-				return o, err
-			}
-		}
+// checkNeedsNoLabels refuses to let a table or view without labels have the rows of a model, if that would lift a policy.
+func (p *plan) checkNeedsNoLabels(model *object, successor Identifier) error {
+	if model.labelsRevision == 0 {
+		return nil
 	}
-	return nil, nil
+	lifts, err := p.liftsPolicy(model, successor, &state.Labels{})
+	if lifts {
+		return ledger.Refuse(ledger.KindInvalid, "A policy protects %s by its labels, which dbt's new build would lack. "+
+			"Set on_table_exists: replace for a table model. Or protect it by name, with floeberg mask create or a policy, and remove those labels", model.path.Identifier())
+	}
+	return err
 }

@@ -138,16 +138,17 @@ func (p *plan) checkRulesStay(id Identifier, base, next hasLineage) error {
 // Trino would hide the message of a 403.
 func (p *plan) checkRulesFollow(o *object, to Identifier) error {
 	from := o.path.Identifier()
-	var viewColumns func() ([]string, error)
-	if o.kind == ViewObject {
-		viewColumns = columnsOf(storedLineage{o, p.View})
+	if to.Name == from.Name+state.DbtBackupSuffix {
+		if err := p.checkNeedsNoLabels(o, from); err != nil {
+			return err
+		}
 	}
-	switch lifts, err := p.may.LiftsPolicy(p.View, from.Path(), to.Path(), o.labels, viewColumns); {
+	switch lifts, err := p.liftsPolicy(o, to, o.labels); {
 	case err != nil:
 		return err
 	case lifts:
 		return ledger.Refuse(ledger.KindInvalid, "A policy forbids, masks or filters reads of %s, but does not apply in the same way to the name %s. "+
-			"First extend the policy to that name, or lift it with floeberg %s rename", from, to, o.kind)
+			"First copy the policy for that name, or lift it with floeberg %s rename", from, to, o.kind)
 	}
 	before, err := p.rulesOver(from)
 	if len(before) == 0 {
@@ -172,6 +173,15 @@ func (p *plan) checkRulesFollow(o *object, to Identifier) error {
 		}
 	}
 	return nil
+}
+
+// liftsPolicy reports whether a policy's limit on reading an object ends if its rows get another name or other labels.
+func (p *plan) liftsPolicy(o *object, to Identifier, labels *state.Labels) (bool, error) {
+	var viewColumns func() ([]string, error)
+	if o.kind == ViewObject {
+		viewColumns = columnsOf(storedLineage{o, p.View})
+	}
+	return p.may.LiftsPolicy(p.View, o.path, to.Path(), o.labels, labels, viewColumns)
 }
 
 // fieldsOf returns the ids of the fields that a rule names.

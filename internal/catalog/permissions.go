@@ -108,7 +108,7 @@ func (denied) TopNamespaces(string) ([]string, bool, error) { return nil, false,
 
 func (denied) RequireUsable([]string, bool, func() ([]string, error)) error { return nil }
 
-func (denied) LiftsPolicy(*state.View, []string, []string, *state.Labels, func() ([]string, error)) (bool, error) {
+func (denied) LiftsPolicy(*state.View, []string, []string, *state.Labels, *state.Labels, func() ([]string, error)) (bool, error) {
 	return false, nil
 }
 

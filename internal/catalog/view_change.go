@@ -52,7 +52,7 @@ func (p *plan) newViewRecord(name Identifier, view *iceberg.View) (*state.ViewEn
 	if err := p.requireUsable(name, ViewObject, view); err != nil {
 		return nil, err
 	}
-	if err := p.inheritLabels(name, view); err != nil {
+	if err := p.checkBuildProtected(name); err != nil {
 		return nil, err
 	}
 	if err := p.checkOwner(view); err != nil {

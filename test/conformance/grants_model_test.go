@@ -84,9 +84,12 @@ func (m *grantsModel) restricting(holders []string, name string) []heldRestricti
 	})
 }
 
-// lifts reports whether a rename takes a table or view away from a restriction. Equal restrictions have the same id.
+// lifts reports whether a rename takes a table or view away from a restriction or a forbid. Equal restrictions have the same id.
 func (m *grantsModel) lifts(from, to string) bool {
-	return slices.ContainsFunc(m.restrictions, func(r heldRestriction) bool {
+	unforbids := func(r groupRule) bool {
+		return r.forbid && isWithin(from, r.namespace) && !m.hasRule([]string{r.group}, to, true)
+	}
+	return slices.ContainsFunc(m.rules, unforbids) || slices.ContainsFunc(m.restrictions, func(r heldRestriction) bool {
 		follows := func(other heldRestriction) bool { return other.id == r.id && isWithin(to, other.name) }
 		return r.column != "absent" && isWithin(from, r.name) && !slices.ContainsFunc(m.restrictions, follows)
 	})

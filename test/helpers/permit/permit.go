@@ -31,6 +31,6 @@ func (Writer) MayManageView(string, []string, *state.Labels) (bool, error) { ret
 func (Writer) DropsToUnregister() bool { return false }
 
 // LiftsPolicy implements ledger.Permissions.
-func (Writer) LiftsPolicy(*state.View, []string, []string, *state.Labels, func() ([]string, error)) (bool, error) {
+func (Writer) LiftsPolicy(*state.View, []string, []string, *state.Labels, *state.Labels, func() ([]string, error)) (bool, error) {
 	return false, nil
 }
