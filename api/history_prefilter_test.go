@@ -92,6 +92,9 @@ func TestShortcutsShowWhatTheFullDecisionShows(t *testing.T) {
 		l.do(200, "POST", "/v1/default/namespaces", client.Object{"namespace": levels(from + ".empty")})
 		l.doAs("ann", 204, "DELETE", "/v1/default/namespaces/"+strings.Join(levels(from+".empty"), "%1F"), nil)
 	}
+	for _, name := range []string{"n.sub", "m", "m.plain"} {
+		l.do(200, "POST", ownPath+"/restrictions", management.ChangeRestriction{Type: "mask", Path: levels(name), Column: "a", For: []string{"group:guests"}})
+	}
 	age := regexp.MustCompile(`"age_seconds":\d+`) // grows between two requests
 	shown := func() (all []any) {
 		events, _ := l.feed("ann", "default", client.Object{})
@@ -100,7 +103,7 @@ func TestShortcutsShowWhatTheFullDecisionShows(t *testing.T) {
 			all = append(all, l.changesAt("ann", "/changes?page_size=20&path="+path))
 		}
 		for _, path := range []string{
-			ownPath + "/dropped", ownPath + "/reclaimable", ownPath + "/dropped?kind=view", ownPath + "/dropped?kind=namespace", ownPath + "/maintenance", usagePath, "/management/v1/search?q=n",
+			ownPath + "/dropped", ownPath + "/reclaimable", ownPath + "/dropped?kind=view", ownPath + "/dropped?kind=namespace", ownPath + "/maintenance", ownPath + "/restrictions", usagePath, "/management/v1/search?q=n",
 		} {
 			all = append(all, age.ReplaceAllString(l.doAs("ann", 200, "GET", path, nil).Body.String(), ""))
 		}

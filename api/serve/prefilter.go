@@ -82,7 +82,7 @@ func (c *Call) ByNamespace() *NamespaceDecisions {
 
 // MightAllow returns false only if an action on a namespace, table or view is denied. True permits nothing.
 func (n *NamespaceDecisions) MightAllow(action authz.Action, on authz.Resource) (bool, error) {
-	if reaches, err := n.reaches(action, on); err != nil || !reaches {
+	if reaches, err := n.Reaches(action, on); err != nil || !reaches {
 		return false, err
 	}
 	d, err := n.decide(action, on)
@@ -97,8 +97,8 @@ func (n *NamespaceDecisions) MightAllow(action authz.Action, on authz.Resource) 
 	return i < len(d.ranges) && d.ranges[i].From <= name, nil
 }
 
-// reaches returns false only if an action is denied in the whole top-level namespace of a resource.
-func (n *NamespaceDecisions) reaches(action authz.Action, on authz.Resource) (_ bool, err error) {
+// Reaches returns false only if an action is denied in the whole top-level namespace of a resource.
+func (n *NamespaceDecisions) Reaches(action authz.Action, on authz.Resource) (_ bool, err error) {
 	key := warehouseAction{on.Warehouse, action}
 	tops, known := n.tops[key]
 	if !known {

@@ -31,6 +31,8 @@ type Rules struct {
 	By     authz.Principal
 	// May reports whether the caller has a permission.
 	May func(authz.Action, authz.Resource) bool
+	// Reaches returns false only if the caller lacks a permission in the whole top-level namespace. It is faster than May.
+	Reaches func(authz.Action, authz.Resource) (bool, error)
 	// Loads reports whether the principal of an API key is permitted to load a table or view.
 	Loads func(authz.Principal, authz.Resource) bool
 	// TableMetadata returns the pieces of a table's metadata. It may lack old snapshots.
@@ -129,6 +131,9 @@ func (s *Rules) List(ctx context.Context, read ledger.Read, asked []authz.Resour
 		}
 		name := authz.RuledOn(scope)
 		if !slices.ContainsFunc(asked, func(r authz.Resource) bool { return r.Covers(name) || name.Covers(r) }) {
+			return nil, nil
+		}
+		if possible, err := s.Reaches(authz.ActionShowGrants, name); err == nil && !possible {
 			return nil, nil
 		}
 		on, err := grant.Locate(v, name)

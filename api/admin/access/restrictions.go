@@ -21,7 +21,7 @@ import (
 // rules returns the masks and filters as the caller may see them.
 func (a *API) rules(ctx context.Context, c *serve.Call) *rule.Rules {
 	return &rule.Rules{
-		Grants: a.Grants, By: c.Principal,
+		Grants: a.Grants, By: c.Principal, Reaches: c.ByNamespace().Reaches,
 		May:   func(action authz.Action, on authz.Resource) bool { return c.May(ctx, action, on) },
 		Loads: func(p authz.Principal, on authz.Resource) bool { return c.OtherMay(ctx, p, on.Kind.LoadAction(), on) },
 		TableMetadata: func(on authz.Resource) ([][]byte, error) {
