@@ -49,8 +49,8 @@ help: ## List the targets
 	@sed -nE 's/^([a-z-]+):.*## (.*)/\1\t\2/p' $(MAKEFILE_LIST) | expand -t 16
 
 .PHONY: run
-run: build ## Start three nodes on this machine to try things out; Ctrl-C deletes their tables
-	$(BIN) dev
+run: build ## Start three nodes with sample tables on this machine; Ctrl-C deletes their tables
+	$(BIN) dev --demo
 
 .PHONY: build
 build: ## Build the static, stripped program in bin/

@@ -24,6 +24,10 @@ func DevCommand() *cobra.Command {
 		Short: "Run a cluster on this machine, to try floeberg",
 		Long: `Run a cluster on this machine, to try floeberg. It has the web console and a backup store,
 and allows more warehouses in any directory. Without --dir, Ctrl-C deletes its tables and backups.
+
+--demo fills a new cluster with the tables of a small shop, with four weeks of snapshots, and
+prints the keys of an owner and an analyst. It adds nothing to a cluster that has run before.
+
 To try a restore, run "backup create". Then start a second cluster, paste the export line
 that it prints, and restore. DIR is the absolute path of the first cluster's directory:
 
@@ -43,6 +47,9 @@ The command also takes the flags of serve, except --config, --node-id, --data-di
 			if opts.Port < 1024 || opts.Port > maxDevPort {
 				return cli.Usagef("--port: expected a number from 1024 to %d, not %d", maxDevPort, opts.Port)
 			}
+			if opts.Demo && cmd.Flags().Changed("warehouse") {
+				return cli.Usagef("--demo writes only into the cluster's own directory: remove --warehouse or --demo")
+			}
 			program, err := os.Executable()
 			if err != nil {
 				return fmt.Errorf("finding this binary's file: %w", err)
@@ -57,6 +64,7 @@ The command also takes the flags of serve, except --config, --node-id, --data-di
 			return dev.Run(cmd.Context(), opts, signals)
 		},
 	}
+	cmd.Flags().BoolVar(&opts.Demo, "demo", false, "fill a new cluster with sample tables, keys and grants")
 	cmd.Flags().IntVar(&opts.Nodes, "nodes", 3, "number of nodes")
 	cmd.Flags().StringVar(&opts.Dir, "dir", "", "directory that keeps all data for the next run (default a temporary directory)")
 	cmd.Flags().IntVar(&opts.Port, "port", 8180, "port of the catalog; the nodes' own ports follow it")

@@ -50,6 +50,9 @@ func (c *cluster) banner() error {
 	fmt.Fprintf(&b, "Admin key:  %s\n", c.folder.key)
 	fmt.Fprintf(&b, "Warehouse:  %s\n", settings["warehouse"])
 	fmt.Fprintf(&b, "Backups:    %s\n", cmp.Or(settings["backup-store"], "none"))
+	if c.opts.Demo {
+		c.describeDemo(&b)
+	}
 	b.WriteString("\nTo test a failure, kill a node with its command above and keep using the others. The node\n")
 	fmt.Fprintf(&b, "restarts after a few seconds. In a Python environment with pyiceberg[pyarrow], run\n%s:\n\n", path)
 	b.WriteString(code)

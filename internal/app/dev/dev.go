@@ -24,6 +24,8 @@ type Options struct {
 	Nodes int
 	// Dir is the folder for all data. Default: a temporary folder, which is removed at the end.
 	Dir string
+	// Demo fills a new cluster with sample tables. Settings must not choose the warehouse.
+	Demo bool
 	// Program is the path of floeberg. Required.
 	Program string
 	// Out receives messages for the user. Required.
@@ -85,6 +87,7 @@ func Run(ctx context.Context, opts Options, signals <-chan os.Signal) error {
 	go func() { _ = server.Serve(listener) }() // until Close
 	defer c.stop(signals)
 
+	isNew := folder.isNew()
 	fmt.Fprintf(opts.Out, "Starting %d nodes in %s …\n", len(c.nodes), folder.dir)
 	for _, n := range c.nodes {
 		if err := n.start(); err != nil {
@@ -94,6 +97,11 @@ func Run(ctx context.Context, opts Options, signals <-chan os.Signal) error {
 	}
 	if stopped, err := c.waitReady(ctx, signals); stopped || err != nil {
 		return err
+	}
+	if opts.Demo && isNew { // Any other cluster may have the user's own tables, keys and grants.
+		if stopped, err := c.awaitDemo(ctx, signals); stopped || err != nil {
+			return err
+		}
 	}
 	if err := c.banner(); err != nil {
 		return err

@@ -42,6 +42,7 @@ type addresses struct {
 // The files in the folder.
 const (
 	addressesFile = "cluster.json"
+	demoFile      = "demo.json"
 	keyFile       = "admin.key"
 	secretFile    = "secret.key"
 	snippetFile   = "snippet.py"
@@ -191,6 +192,12 @@ func (f *folder) makeSecretKey() error {
 		return fmt.Errorf("writing the secret key: %w", err)
 	}
 	return nil
+}
+
+// isNew reports whether no node has run in the folder yet.
+func (f *folder) isNew() bool {
+	entries, err := os.ReadDir(f.dir)
+	return err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), "node") })
 }
 
 func (f *folder) secretKey() string { return filepath.Join(f.dir, secretFile) }

@@ -105,7 +105,7 @@ func TestHomes(t *testing.T) {
 		"github.com/cockroachdb/pebble":    {"fsm"},
 		"github.com/cedar-policy":          {"authz/cedar"},
 		"github.com/Azure":                 {"internal/storage/azure"},
-		"github.com/parquet-go":            {"internal/iceberg/rows"},
+		"github.com/parquet-go":            {"internal/iceberg/rows", "internal/app/dev/demo"},
 		"github.com/RoaringBitmap":         {"internal/iceberg/rows"},
 		"github.com/go-json-experiment":    {"internal/iceberg"},
 		"github.com/openbao":               {"internal/secret"},
