@@ -20,12 +20,12 @@ import (
 )
 
 // TestReadme follows the README from "make run" on, runs the program that `floeberg dev` prints,
-// and ends it with Ctrl-C.
+// reads the demo's tables, and ends it with Ctrl-C.
 func TestReadme(t *testing.T) {
 	t.Parallel()
 	python := tool(t, "python.sh", "pyiceberg/requirements.txt", "duckdb/requirements.txt")
 	steps := readmeSteps(t)
-	if made, err := exec.Command("make", "-n", "-C", "../..", "run").Output(); err != nil || steps[0].text != "make run\n" || !bytes.Contains(made, []byte("\nbin/floeberg dev\n")) {
+	if made, err := exec.Command("make", "-n", "-C", "../..", "run").Output(); err != nil || steps[0].text != "make run\n" || !bytes.Contains(made, []byte("\nbin/floeberg dev --demo\n")) {
 		t.Fatalf("the README begins with %q, which runs %s, %v", steps[0].text, made, err)
 	}
 	program, err := cluster.Binary()
@@ -33,7 +33,7 @@ func TestReadme(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out output.Buffer
-	dev := exec.Command(program, "dev", "--port", fmt.Sprint(port.Row(t, 204)))
+	dev := exec.Command(program, "dev", "--demo", "--port", fmt.Sprint(port.Row(t, 204)))
 	dev.Stdout, dev.Stderr = &out, &out
 	if err := dev.Start(); err != nil {
 		t.Fatal(err)
@@ -64,6 +64,12 @@ func TestReadme(t *testing.T) {
 		if got := bytes.Count(printed, []byte("'id'")); got != want {
 			t.Errorf("the snippet printed %d rows, want %d:\n%s", got, want, printed)
 		}
+	}
+	exported := regexp.MustCompile(`FLOEBERG_ADDR=(\S+) FLOEBERG_KEY=(\S+)`).FindStringSubmatch(out.String())
+	reader := exec.CommandContext(t.Context(), python, "duckdb/demo.py", exported[1], exported[2])
+	reader.Env = append(os.Environ(), "PYTHONDONTWRITEBYTECODE=1", "PYTHONPATH=steps")
+	if printed, err := reader.CombinedOutput(); err != nil {
+		t.Errorf("reading the demo's tables: %v\n%s", err, printed)
 	}
 	if err := dev.Process.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)
