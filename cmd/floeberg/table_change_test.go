@@ -55,7 +55,7 @@ func TestChangesAtATerminal(t *testing.T) {
 		{exitDone, "view drop sales.v --yes", "dropped view sales.v"},
 		{exitUsage, "table register sales.orders", "metadata file"},
 		{exitFailed, "table register sales.orders s3://elsewhere/v1.json", "elsewhere"},
-		{exitDone, "table register sales.orders " + made.MetadataLocation, "uuid              " + made.UUID},
+		{exitDone, "table register sales.orders " + made.MetadataLocation, "uuid            " + made.UUID},
 		{exitFailed, "table register sales.orders " + made.MetadataLocation, "already exists"},
 	} {
 		stdout, stderr := n.run(t, step.code, strings.Fields(step.args)...)

@@ -37,13 +37,10 @@ func writeTableInfo(w io.Writer, name client.Name, t *shownTable) error {
 	}
 	fields := []cli.Field{
 		{"table", name.String()},
-		{"uuid", t.UUID},
-		{"location", t.Location},
-		{"metadata", cmp.Or(t.MetadataLocation, hiddenText)},
-		{"format version", strconv.Itoa(t.FormatVersion)},
-		{"updated", cli.TimeText(t.UpdatedAt)},
+		{"description", t.Properties["comment"]},
 		{"rows", t.rowsText},
 		{"size", t.sizeText},
+		{"updated", cli.TimeText(t.UpdatedAt)},
 		{"partitioned by", partitionText(t.PartitionSpec)},
 		{"sorted by", sortText(t.SortOrder)},
 		{"snapshots", strconv.Itoa(t.SnapshotCount)},
@@ -59,6 +56,15 @@ func writeTableInfo(w io.Writer, name client.Name, t *shownTable) error {
 		return err
 	}
 	if err := writeColumns(w, t.Columns); err != nil {
+		return err
+	}
+	fmt.Fprintln(w)
+	if err := cli.WriteFields(w, []cli.Field{
+		{"format version", strconv.Itoa(t.FormatVersion)},
+		{"uuid", t.UUID},
+		{"location", t.Location},
+		{"metadata", cmp.Or(t.MetadataLocation, hiddenText)},
+	}); err != nil {
 		return err
 	}
 	rows := cli.RowsOf(t.Refs, func(ref *client.Ref) []string {
