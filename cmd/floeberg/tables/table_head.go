@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// longestCell limits the characters of a value at a terminal.
+// longestCell limits the characters of a value.
 const longestCell = 100
 
 func tableHeadCommand(connect cli.Connect) *cobra.Command {
@@ -23,7 +23,8 @@ func tableHeadCommand(connect cli.Connect) *cobra.Command {
 Parquet files and applies their deletes. You need permission to read the table without
 a mask or filter.
 
-Long values end with "…". --output json has all values in full, as strings or null.`,
+Long values end with "…". A terminal shows only the columns that fit; a pipe gets all of them.
+--output json has all values in full, as strings or null.`,
 		Args: cli.OneArg("a table"),
 	}
 	limit := cmd.Flags().Int("limit", management.DefaultPreviewRows, fmt.Sprintf("the number of rows, at most %d", management.MaxPreviewRows))
@@ -50,14 +51,18 @@ Long values end with "…". --output json has all values in full, as strings or 
 func writeHead(w io.Writer, head *management.TableRows) error {
 	var header []string
 	for _, column := range head.Columns {
-		header = append(header, column.Name)
+		header = append(header, cli.Printable(column.Name))
 	}
-	return cli.WriteTable(w, header, cli.RowsOf(head.Rows, func(row *[]*string) (cells []string) {
+	rows := cli.RowsOf(head.Rows, func(row *[]*string) (cells []string) {
 		for _, value := range *row {
 			cells = append(cells, cellText(value))
 		}
 		return cells
-	}))
+	})
+	if lineWidth := terminalWidth(w); lineWidth > 0 {
+		return writeFitted(w, append([][]string{header}, rows...), lineWidth)
+	}
+	return cli.WriteTable(w, header, rows)
 }
 
 // cellText quotes a value that would look like another one, or would control the terminal.
