@@ -35,7 +35,10 @@ func keyCreateCommand(connect cli.Connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create NAME [--group G[,G…]]",
 		Short: "Create a key and show it once",
-		Args:  cli.OneArg("a name for the key"),
+		Example: `  floeberg key create dashboards --group reader
+  floeberg key create etl --expires 90d
+  floeberg grant write sales --to key:etl`,
+		Args: cli.OneArg("a name for the key"),
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
