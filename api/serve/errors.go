@@ -142,7 +142,7 @@ var otherErrors = []struct {
 }{
 	{ErrJoinToken, errorResponse{status: http.StatusUnauthorized, errorType: "NotAuthorizedException", message: "Not authorized: the join token is wrong, expired or revoked; create a new one with floeberg cluster token"}},
 	{authn.ErrMissing, errorResponse{status: http.StatusUnauthorized, errorType: "NotAuthorizedException", message: "Not authorized: the request has no API key; send one as Authorization: Bearer <key> or X-API-Key"}},
-	{authn.ErrUnauthenticated, errorResponse{status: http.StatusUnauthorized, errorType: "NotAuthorizedException", message: "Not authorized: the API key or token is wrong, expired or revoked; send a valid one as Authorization: Bearer <key> or X-API-Key"}},
+	{authn.ErrUnauthenticated, errorResponse{status: http.StatusUnauthorized, errorType: "NotAuthorizedException", message: "Not authorized: the API key or token is wrong, expired or revoked; run floeberg login and connect again, or ask an administrator for a new key"}},
 	{authn.ErrUnavailable, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "Credentials can't be verified now; try again", retryAfter: retryUnavailable}},
 	{authn.ErrChanged, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "Permissions changed while the request was in progress; nothing was changed, try again", retryAfter: retryBusy}},
 	{authz.ErrDenied, errorResponse{status: http.StatusForbidden, errorType: "ForbiddenException"}},

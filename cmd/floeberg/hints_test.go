@@ -1,8 +1,16 @@
 package main
 
 import (
+	"net"
+	"net/http"
 	"strings"
+	"syscall"
 	"testing"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
 func TestMissingNameLeadsBack(t *testing.T) {
@@ -45,4 +53,44 @@ func TestWaitFollowsTheRowsOfAName(t *testing.T) {
 	n.write(t, "t", 2, `"operation":"replace"`)
 	n.swap(t, "t")
 	n.says(t, exitDone, "table wait a.t --since "+since, "rename-table", "from a.t__tmp")
+}
+
+func TestErrorsNameTheNextStep(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	n.fill(t)
+	n.fillViews(t)
+	n.says(t, exitFailed, "table show sales.latest", "it is a view", "floeberg view show sales.latest")
+	n.says(t, exitUsage, "namespace create b -y", "asks for no confirmation")
+	n.says(t, exitUsage, "namespace create b --yes", "asks for no confirmation")
+	if _, body := request(t, "fb_expired", http.MethodGet, n.url+"/v1/config", ""); !strings.Contains(body, "floeberg login") {
+		t.Errorf("an engine gets %s", body)
+	}
+
+	var key management.NewKey
+	n.asJSON(t, &key, "key", "create", "etl")
+	etl := &served{url: n.url, key: key.Key}
+	etl.says(t, exitFailed, "table list", "floeberg: you have no access", "ask an owner for a grant")
+	n.says(t, exitDone, "namespace create a")
+	n.says(t, exitDone, "grant write a --to key:etl")
+	if _, stderr := etl.run(t, exitFailed, "table", "show", "sales.latest"); strings.Contains(stderr, "view") {
+		t.Errorf("a hidden view is revealed: %s", stderr)
+	}
+	n.newTable(t, "a", "t")
+	etl.says(t, exitDone, "table drop a.t --purge --yes")
+	etl.says(t, exitFailed, "table undrop a.t", "purged", "ask an owner")
+}
+
+// The failure is made up, because a developer's own node may listen at the default address.
+func TestNoNodeAtTheDefaultAddress(t *testing.T) {
+	t.Parallel()
+	cmd, connect := cli.RemoteCommand("try", "", "")
+	cmd.RunE = cli.Connected(connect, func(*cobra.Command, *cli.Remote, []string) error {
+		return &net.OpError{Op: "dial", Addr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 8181}, Err: syscall.ECONNREFUSED}
+	})
+	cmd.SilenceErrors, cmd.SilenceUsage = true, true
+	cmd.SetArgs([]string{"--addr", cli.DefaultAddr})
+	if err := cmd.Execute(); err == nil || !strings.Contains(err.Error(), "floeberg login URL") {
+		t.Errorf("got %v", err)
+	}
 }

@@ -43,12 +43,16 @@ func FlagError(cmd *cobra.Command, err error) error {
 	hint := ""
 	var unknown *pflag.NotExistError
 	if errors.As(err, &unknown) {
+		name := unknown.GetSpecifiedName()
+		if confirms := name == "y" || name == "yes"; confirms && cmd.Flag("yes") == nil && !cmd.HasSubCommands() {
+			return Usagef("%w; %s asks for no confirmation, so remove the flag", err, cmd.CommandPath())
+		}
 		// Cobra compares only names of commands.
 		flags := &cobra.Command{}
 		cmd.Flags().VisitAll(func(f *pflag.Flag) {
 			flags.AddCommand(&cobra.Command{Use: f.Name, Hidden: f.Hidden, Run: func(*cobra.Command, []string) {}})
 		})
-		hint = DidYouMean(flags, unknown.GetSpecifiedName(), "--")
+		hint = DidYouMean(flags, name, "--")
 	}
 	return Usagef("%w%s (see %s --help)", err, hint, cmd.CommandPath())
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/url"
 	"slices"
 	"strings"
@@ -29,7 +30,7 @@ func CommandOn(cmd *cobra.Command, words string, name client.Name) string {
 	return line
 }
 
-// withWayBack adds the object's rename or drop to an error about a missing name, if the caller may see the object.
+// withWayBack adds the object's rename, drop or kind to an error about a missing name, if the caller may see the object.
 func (r *Remote) withWayBack(cmd *cobra.Command, args []string, err error) error {
 	kind := client.MissingKind(err)
 	if kind == "" || len(args) == 0 {
@@ -43,6 +44,11 @@ func (r *Remote) withWayBack(cmd *cobra.Command, args []string, err error) error
 	defer cancel()
 	if hint := r.wayBack(ctx, cmd, kind, name); hint != "" {
 		return fmt.Errorf("%w; %s", err, Printable(hint))
+	}
+	if kind == client.KindTable && len(name) > 1 {
+		if _, missing := r.View(ctx, name); missing == nil {
+			return fmt.Errorf("%w; it is a view, see: %s", err, Printable(CommandOn(cmd, "view show", name)))
+		}
 	}
 	return err
 }
@@ -70,13 +76,18 @@ func (r *Remote) wayBack(ctx context.Context, cmd *cobra.Command, kind client.Ki
 
 // WithLoginHint is the function of that name for the errors of the nodes. An import's source has other credentials.
 func (r *Remote) withLoginHint(cmd *cobra.Command, err error) error {
+	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" {
+		if fmt.Sprint("http://", failed.Addr) == DefaultAddr && slices.Equal(r.Addresses(), []string{DefaultAddr}) {
+			return fmt.Errorf("no node runs at the default address: run floeberg login URL with your catalog's address, or set %s (%w)", AddrEnv, err)
+		}
+	}
 	var refusal *client.Error
 	if !errors.As(err, &refusal) || !slices.Contains(r.Addresses(), refusal.Address) {
 		return err
 	}
 	// A new user has no grants, so the default warehouse is hidden.
 	if flag := cmd.Flag("warehouse"); refusal.Type == "NoSuchWarehouseException" && flag != nil && !flag.Hidden && !flag.Changed {
-		return fmt.Errorf("%w, or you have no access to it: ask an owner for a grant, or add --warehouse with one that floeberg whoami lists", err)
+		return fmt.Errorf("you have no access to the default warehouse, or there is none: ask an owner for a grant, or add --warehouse with one that floeberg whoami lists (%w)", err)
 	}
 	c, _ := ActiveContext(cmd) // it was read before the command ran
 	return WithLoginHint(c, err)

@@ -92,6 +92,7 @@ func TestFaultyListsNameTheLine(t *testing.T) {
 	for text, says := range map[string]string{
 		"":                                    "no rows",
 		"db,table,file\n":                     "no rows",
+		"{\n  \"items\": []\n}":               "it is JSON",
 		"PK\x03\x04":                          "workbook",
 		"a,t,$1\n\na,t,$2":                    "lines 1 and 3 differ",
 		"a,t,$1\na,\xf6l,$2":                  "line 2 is not UTF-8",

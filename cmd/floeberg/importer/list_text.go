@@ -27,6 +27,8 @@ var (
 	decoration = regexp.MustCompile(`^(?:[-+=|:\x{2500}-\x{257f} \t]*|\(\d+ \pL+\)|(?:\d+|No) rows? (?:in set|selected).*|Empty set.*|Time: [\d.,]+ ms.*)$`)
 	// separatorLine matches the line by which spreadsheets learn the separator.
 	separatorLine = regexp.MustCompile(`(?i)^"?sep=.?"?[,;]*$`)
+	// jsonStart matches the beginning of a JSON object, or of an array of objects.
+	jsonStart = regexp.MustCompile(`^\s*(?:\[\s*)?\{\s*"\w+"\s*:`)
 	// fileLocation matches the beginning of a URL or an absolute path.
 	fileLocation = regexp.MustCompile(`^(?:[a-zA-Z][a-zA-Z0-9+.-]*:)?/`)
 )
@@ -42,6 +44,9 @@ func readRecords(raw []byte) ([]record, error) {
 	text, err := decodeList(raw)
 	if err != nil {
 		return nil, err
+	}
+	if jsonStart.Match(text) {
+		return nil, errors.New("it is JSON, but a list must be CSV: run floeberg export without --output json, or save the list as CSV")
 	}
 	lines := strings.Split(string(text), "\n")
 	for n, line := range lines {
