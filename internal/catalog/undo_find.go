@@ -178,7 +178,7 @@ func (f *finder) hiddenStep(s *UndoStep) (_ *UndoStep, err error) {
 		if loads, err := f.Permissions.Loads(today); err != nil || loads {
 			return &UndoStep{
 				Then: s.Today, Today: s.Today, Sighting: today, Reverts: true,
-				Problem: "Its past is hidden from you; ask an administrator",
+				Problem: "Its past is hidden from you, because you may not read it under an earlier name or labels; ask for that permission, or let its owner run the undo",
 			}, err
 		}
 	}
