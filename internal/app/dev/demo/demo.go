@@ -65,7 +65,7 @@ func (l *loader) createNamespaces(ctx context.Context) error {
 		// A compaction would conflict with the demo's commits, so startTasks switches maintenance on. With the default retention, it
 		// would expire most of the history.
 		retention := fmt.Sprint((90 * oneDay).Milliseconds())
-		properties := object{"comment": comment, "floeberg.maintenance": "off", "history.expire.max-snapshot-age-ms": retention}
+		properties := object{"comment": comment, "owner": "data-platform", "floeberg.maintenance": "off", "history.expire.max-snapshot-age-ms": retention}
 		if err := l.clients[admin].PostCatalog(ctx, object{"namespace": []string{name}, "properties": properties}, nil); err != nil {
 			return err
 		}
