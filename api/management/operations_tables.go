@@ -102,6 +102,7 @@ var (
 		ID: "showEffectiveProperties", Tag: "tables", Method: http.MethodGet, Path: pathTable + "/properties", Permission: "LoadTable",
 		Summary:     "Show the inherited properties of a table",
 		Description: "The values that the catalog acts on in maintenance, drops and metadata files, each with its origin.",
+		Query:       []Parameter{{Name: "status", AllowEmpty: true, Schema: "type: boolean", Description: "Add the table's comment, current snapshot, masks and times of maintenance."}},
 		Returns:     "The properties.",
 	})
 

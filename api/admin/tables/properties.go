@@ -9,6 +9,10 @@ import (
 )
 
 func (a *API) showEffectiveProperties(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	withStatus, err := route.BoolParam(c, "status")
+	if err != nil {
+		return nil, err
+	}
 	settings, index, err := a.Catalog.EffectiveProperties(ctx, c.Read, c.Param("warehouse"), c.Identifier())
 	if err != nil {
 		return nil, err
@@ -21,6 +25,11 @@ func (a *API) showEffectiveProperties(ctx context.Context, c *serve.Call) (*serv
 		erasure.BlockedBy = c.Diagnostic(ctx, table, nil, c.Visibility(ctx, table), erasure.BlockedBy)
 	}
 	out := management.EffectiveProperties{Erasure: erasureOf(erasure)}
+	if withStatus {
+		if out.Status, err = a.tableStatus(ctx, c); err != nil {
+			return nil, err
+		}
+	}
 	for _, s := range settings {
 		out.Properties = append(out.Properties, management.EffectiveProperty{Name: s.Name, Value: s.Value, Origin: string(s.Origin), Namespace: s.Namespace, Ignored: s.Ignored, Exemption: s.Exemption})
 	}

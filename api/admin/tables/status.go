@@ -1,0 +1,38 @@
+package tables
+
+import (
+	"context"
+	"maps"
+
+	"github.com/floeberg/floeberg/api/admin/internal/route"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg"
+)
+
+func (a *API) tableStatus(ctx context.Context, c *serve.Call) (*management.TableStatus, error) {
+	t, err := a.Catalog.FindTable(ctx, c.Param("warehouse"), c.Identifier(), catalog.LoadOptions{Read: c.Read, RefsOnly: true, Decode: true})
+	if err != nil {
+		return nil, err
+	}
+	runs, err := a.Maintenance.TableStatus(ctx, c.Read, c.Param("warehouse"), c.Identifier())
+	if err != nil {
+		return nil, err
+	}
+	visible := c.Visibility(ctx, route.OnTable(c))
+	out := &management.TableStatus{
+		Filtered:    visible == catalog.WithoutCounts,
+		Maintenance: runs.State, LastRunAt: route.OptionalTime(runs.Last), NextRunAt: route.OptionalTime(runs.Next), Incomplete: runs.Incomplete,
+	}
+	out.Comment, _ = t.Decoded.Property("comment")
+	main, hasMain := t.Decoded.Refs()[iceberg.MainBranch]
+	if s, ok := t.Decoded.Snapshot(main.SnapshotID); ok && hasMain {
+		out.Current = &management.ListedSnapshot{ID: s.ID, ParentID: s.ParentID, TimestampMs: s.TimestampMs, Summary: t.Decoded.SnapshotSummary(s.ID)}
+		if visible != catalog.Whole {
+			maps.DeleteFunc(out.Current.Summary, func(name, _ string) bool { return visible.Outline().HidesInSummary(name) })
+		}
+	}
+	out.Columns, err = c.RestrictedColumns(ctx, route.OnTable(c))
+	return out, err
+}

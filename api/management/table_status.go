@@ -1,0 +1,24 @@
+package management
+
+import (
+	"time"
+)
+
+// TableStatus describes a table for people. Unlike a load, it does not count as a read in the audit log.
+type TableStatus struct {
+	Comment  string             `json:"comment"`
+	Current  *ListedSnapshot    `json:"current_snapshot,omitempty"`
+	Filtered bool               `json:"filtered" doc:"A row filter applies to the caller, so the snapshot has no counts."`
+	Columns  []RestrictedColumn `json:"restricted_columns,omitempty" doc:"Those restricted for the caller. With the permission ShowGrants, also those of all masks and filters."`
+
+	Maintenance string     `json:"maintenance" schema:"enum: [unscheduled, enabled, paused, running]"`
+	LastRunAt   *time.Time `json:"last_run_at"`
+	NextRunAt   *time.Time `json:"next_run_at"`
+	Incomplete  bool       `json:"incomplete" doc:"The last result of a part of maintenance is not done."`
+}
+
+// RestrictedColumn is a field that is masked, or by which rows are filtered.
+type RestrictedColumn struct {
+	FieldID int    `json:"field_id"`
+	Mask    string `json:"mask,omitempty" doc:"The action of a mask. Missing for a row filter."`
+}

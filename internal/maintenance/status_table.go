@@ -1,0 +1,55 @@
+package maintenance
+
+import (
+	"context"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// TableStatus describes the maintenance of one table.
+type TableStatus struct {
+	// State is "unscheduled", "enabled", "paused" or "running".
+	State string
+	// Last and Next are zero if there is no such run.
+	Last, Next time.Time
+	// Incomplete is true if the last result of a part is not done.
+	Incomplete bool
+}
+
+// TableStatus reads only the records of one table.
+func (s *Schedule) TableStatus(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (status TableStatus, err error) {
+	err = readIn(ctx, s.Ledger, s.Catalog, read, warehouse, func(tx *catalog.Tx) (err error) {
+		m := &maintained{tx: tx}
+		if m.StoredTable, err = tx.Table(id); err != nil {
+			return err
+		}
+		if m.scheduled, err = readScheduled(tx.View, m.Record.Id); err != nil {
+			return err
+		}
+		status = TableStatus{Last: state.Time(m.schedule.RanMs), Next: state.Time(m.schedule.DueMs), Incomplete: hasSkippedPart(m.schedule)}
+		status.State, err = m.scheduleState()
+		return err
+	})
+	return status, err
+}
+
+func (m *maintained) scheduleState() (string, error) {
+	if task, err := m.running(m.tx.View); err != nil || task != nil {
+		return "running", err
+	}
+	outline, err := metadata.ReadOutline(m.tx.View, m.id, nil)
+	if err != nil {
+		return "", err
+	}
+	if on, err := m.tx.IsMaintained(m.Name.Namespace, outline); err != nil || !on {
+		return "unscheduled", err
+	}
+	if settings, err := readSettings(m.tx.View); err != nil || settings.paused != "" {
+		return "paused", err
+	}
+	return "enabled", nil
+}
