@@ -3,6 +3,7 @@ package ui
 // icons has the outlines of the console's symbols, in a square of 16 units.
 var icons = map[string]string{
 	"warehouse":      "M2 14V6l6-4 6 4v8zM5.5 14V8.5h5V14",
+	"Home":           "M2 8l6-6 6 6M4 6v8h8V6",
 	"namespace":      "M2 13V3h4l1.5 2H14v8z",
 	"table":          "M2 3h12v10H2zM2 6.5h12M6.5 6.5V13",
 	"view":           "M1 8q7-9 14 0-7 9-14 0M8 6.5a1.5 1.5 0 100 3 1.5 1.5 0 100-3",
