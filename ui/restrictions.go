@@ -21,9 +21,17 @@ func otherMasks() []string {
 	return slices.DeleteFunc(restriction.ActionNames(), func(name string) bool { return name == string(restriction.ReplaceWithNull) })
 }
 
-// restrictions lists the masks and filters of a place, and takes the form that creates one.
+// restrictions lists the masks and filters of a place, and takes the form that creates or replaces one.
 func (c *console) restrictions(r *request) (templ.Component, error) {
 	at, err := r.place(1)
+	if err != nil {
+		return nil, err
+	}
+	list := &management.RestrictionList{}
+	if err := r.api.Get(r.Context(), warehouseAPI(at, "/restrictions"), r.accessQuery(at, shownScopes), list); err != nil {
+		return nil, err
+	}
+	old, err := r.editedRestriction(at, list)
 	if err != nil {
 		return nil, err
 	}
@@ -31,7 +39,7 @@ func (c *console) restrictions(r *request) (templ.Component, error) {
 	var preview *management.RestrictionChange
 	if r.Method == http.MethodPost {
 		dryRun := r.PostFormValue("preview") != ""
-		made, err := r.createRestriction(at, dryRun)
+		made, err := r.createRestriction(at, old, dryRun)
 		switch {
 		case statusOf(err) == http.StatusUnauthorized:
 			return nil, err
@@ -43,23 +51,38 @@ func (c *console) restrictions(r *request) (templ.Component, error) {
 			return restrictionCreatedPage(r, made, r.editLink(at, "restrictions")), nil
 		}
 	}
-	list := &management.RestrictionList{}
-	if err := r.api.Get(r.Context(), warehouseAPI(at, "/restrictions"), r.accessQuery(at, shownScopes), list); err != nil {
-		return nil, err
+	if old != nil {
+		list = &management.RestrictionList{Restrictions: []management.Restriction{*old}}
 	}
-	return restrictionsPage(r, s, list, preview), nil
+	return restrictionsPage(r, s, list, old, preview), nil
 }
 
-func (r *request) createRestriction(at place, dryRun bool) (*management.RestrictionChange, error) {
+func (r *request) createRestriction(at place, old *management.Restriction, dryRun bool) (*management.RestrictionChange, error) {
 	req := management.ChangeRestriction{
 		Type: r.restrictionType(), Path: at.name, Kind: string(r.kind()), Column: strings.TrimSpace(r.PostFormValue("column")), With: r.PostFormValue("with"),
 		In: commaSeparated(r.PostFormValue("values")), For: commaSeparated(r.PostFormValue("for")), Except: commaSeparated(r.PostFormValue("except")),
+		AllowDefinerViews: old != nil && old.AllowDefinerViews,
 	}
 	made, path := &management.RestrictionChange{}, "/restrictions"
 	if dryRun {
 		path += "/preview"
 	}
-	return made, r.api.Post(r.Context(), warehouseAPI(at, path), req, made)
+	if err := r.api.Post(r.Context(), warehouseAPI(at, path), req, made); err != nil || dryRun || old == nil {
+		return made, err
+	}
+	return made, r.dropReplaced(at, old, made)
+}
+
+// splitCoverage separates the ways around a restriction from its other effects. It leaves out the objects without the column.
+func splitCoverage(c *management.Coverage) (leaks, effects []management.CoverageLine) {
+	if c == nil {
+		return nil, nil
+	}
+	leaking := management.Coverage{MissedFields: c.MissedFields, OwnerViews: c.OwnerViews, Revealing: c.Revealing, BypassingViews: c.BypassingViews}
+	leaks = leaking.Lines()[1:] // The first line always has the covered objects.
+	rest := *c
+	rest.Uncovered = management.NameSample{}
+	return leaks, slices.DeleteFunc(rest.Lines(), func(line management.CoverageLine) bool { return slices.Contains(leaks, line) })
 }
 
 func (r *request) restrictionType() string {

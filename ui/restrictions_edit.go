@@ -1,0 +1,71 @@
+package ui
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+)
+
+// editRestrictionLink returns the address of the form that replaces a mask or filter. It returns "" if the form would change
+// something that it can't show: the tenant, or a line break in a value.
+func (r *request) editRestrictionLink(one *management.Restriction) string {
+	otherTenant := one.Tenant != "" && one.Tenant != r.rightsAt(r.here()).caller.Tenant
+	if one.Missing || otherTenant || strings.ContainsAny(strings.Join(one.In, ""), "\r\n") {
+		return ""
+	}
+	on, kind := placeOf(one.On)
+	return on.link(kinds[kind].path+"/restrictions", on.name) + "&" + url.Values{"type": {one.Type}, "edit": {one.ID}}.Encode()
+}
+
+// editedRestriction returns the mask or filter in the parameter "edit", or nil without that parameter.
+func (r *request) editedRestriction(at place, list *management.RestrictionList) (*management.Restriction, error) {
+	if r.FormValue("edit") == "" {
+		return nil, nil
+	}
+	for i, one := range list.Restrictions {
+		if one.ID == r.FormValue("edit") && slices.Equal(one.On.Path, at.name) {
+			return &list.Restrictions[i], nil
+		}
+	}
+	return nil, &client.Error{Status: http.StatusConflict, Message: "This " + r.restrictionType() + " was changed or dropped. Open the list of masks and row filters again."}
+}
+
+// restrictionFields returns the values of the form.
+func (r *request) restrictionFields(old *management.Restriction) url.Values {
+	if old == nil || r.Method == http.MethodPost {
+		return r.PostForm
+	}
+	return url.Values{"column": {old.Column}, "with": {old.With}, "values": {commaJoined(old.In)}, "for": {commaJoined(old.For)}, "except": {commaJoined(old.Except)}}
+}
+
+// commaJoined is the inverse of commaSeparated.
+func commaJoined[T any](values []T) string {
+	var fields []string
+	for _, value := range values {
+		text := fmt.Sprint(value)
+		if text == "" || text != strings.TrimSpace(text) || strings.ContainsAny(text, `,"`) {
+			text = quoteIdentifier(text, `"`)
+		}
+		fields = append(fields, text)
+	}
+	return strings.Join(fields, ", ")
+}
+
+// dropReplaced drops a mask or filter after its successor was created, so that the data is never unprotected.
+func (r *request) dropReplaced(at place, old *management.Restriction, made *management.RestrictionChange) error {
+	if made.Restriction.ID == old.ID {
+		return nil
+	}
+	made.Unchanged = false
+	req := management.ChangeRestriction{Type: old.Type, Path: at.name, Kind: string(r.kind()), ID: old.ID}
+	err := r.api.Post(r.Context(), warehouseAPI(at, "/restrictions/drop"), req, nil)
+	if err == nil || statusOf(err) == http.StatusUnauthorized {
+		return err
+	}
+	return fmt.Errorf("the new %s applies, but the old one may too; save again to drop it (%s)", old.Type, messageOf(err))
+}
