@@ -13,7 +13,6 @@ import (
 func TestHomeLeadsToAnAllowedPage(t *testing.T) {
 	t.Parallel()
 	for page, actions := range map[string][]authz.Action{
-		"/ui/catalog": {authz.ActionGetConfig},
 		"/ui/audit":   {authz.ActionListKeys, authz.ActionReadAudit},
 		"/ui/account": nil,
 	} {

@@ -2,8 +2,10 @@ package ui
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
 )
 
 const (
@@ -37,4 +39,22 @@ func snapshotProblems(count int) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("Many snapshots: %s. Each commit writes the list of them, and their files stay in the store.", grouped(uint64(count)))}
+}
+
+// tableHealth sums up a table's files and maintenance. The class is "" if there is nothing to judge.
+func tableHealth(t *client.Table, status *management.TableStatus) (class, text string) {
+	switch problems := fileProblems(t); {
+	case len(problems) > 0:
+		text, _, _ = strings.Cut(problems[0], ":")
+		return "state unhealthy", text
+	case status.Incomplete:
+		return "state unhealthy", "Maintenance incomplete"
+	case t.Hidden == management.HiddenCounts:
+		return "", hidden
+	case t.CurrentSnapshot == nil:
+		return "", "no data yet"
+	case !averageFileSize(t).Known:
+		return "", unknown
+	}
+	return "state", "No problems found"
 }

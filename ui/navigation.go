@@ -49,6 +49,13 @@ func (r *request) currentDestination() (path string) {
 // navigation returns the pages that the user may open.
 func (r *request) navigation() (pages []tab) {
 	current := r.currentDestination()
+	if !r.may(authz.ActionShowCluster) && r.openWarehouse() != "" {
+		home := tab{"Home", homePath, current == homePath}
+		if r.here().warehouse != "" {
+			home.link = place{warehouse: r.openWarehouse()}.link(homePath, nil)
+		}
+		pages = append(pages, home)
+	}
 	for _, d := range destinations {
 		page := tab{name: d.name, link: d.path, current: d.path == current}
 		allowed := r.may(d.action)
@@ -66,10 +73,13 @@ func (r *request) navigation() (pages []tab) {
 	return pages
 }
 
-// home shows the overview, or else leads to the first page that the user may open.
+// home shows the overview or the user's tables, or else leads to the first page that the user may open.
 func (c *console) home(r *request) (templ.Component, error) {
 	if r.may(authz.ActionShowCluster) {
 		return c.overview(r)
+	}
+	if warehouse := r.openWarehouse(); warehouse != "" {
+		return homePage(r, place{warehouse: warehouse}), nil
 	}
 	if pages := r.navigation(); len(pages) > 0 {
 		return nil, redirect(pages[0].link)
@@ -79,6 +89,9 @@ func (c *console) home(r *request) (templ.Component, error) {
 
 // treeWidth limits the warehouses in the tree, and the namespaces of each level. treeSize limits all levels together.
 const treeWidth, treeSize = 25, 75
+
+// treeTables limits the tables in the tree. Only the namespace of the page lists them.
+const treeTables = 15
 
 // usableWarehouses returns the warehouses that the user may connect to. It returns none after an error.
 func (r *request) usableWarehouses() []string {
@@ -123,8 +136,8 @@ type branch struct {
 	icon, name, link string
 	current          bool
 	children         []branch
-	// more is the address of the page with all children, if some are left out.
-	more string
+	// more and moreTables are the address of the page with all children, if namespaces or tables are left out.
+	more, moreTables string
 }
 
 // tree returns the warehouses, with the namespaces on the way to the page's place.
@@ -185,11 +198,17 @@ func (r *request) openBranch(to place, levels, room int) branch {
 	closed := func(name string) branch {
 		return branch{icon: "namespace", name: name, link: at.link(catalogPath, append(at.name[:levels:levels], name))}
 	}
-	if open.icon == "table" || open.icon == "view" { // a namespace can have the same name
-		b.children = append([]branch{open}, branches(names, branch{}, closed)...)
-	} else {
+	if levels == 0 || open.icon == "namespace" {
 		b.children = branches(names, open, closed)
+		return b
 	}
+	tables, more := r.firstTables(at, treeTables)
+	if more {
+		b.moreTables = b.link
+	}
+	b.children = append(branches(tables, open, func(name string) branch {
+		return branch{icon: "table", name: name, link: at.link(tablePath, at.child(name).name)}
+	}), branches(names, branch{}, closed)...)
 	return b
 }
 
@@ -216,4 +235,25 @@ func (r *request) children(at place, limit int) (names []string, more bool) {
 		names = append(names, name[len(name)-1])
 	}
 	return names, page.Next != ""
+}
+
+// firstTables is children for the tables in a namespace.
+func (r *request) firstTables(at place, limit int) (names []string, more bool) {
+	var page struct {
+		Identifiers []struct{ Name string }
+		Next        string `json:"next-page-token"`
+	}
+	path := "/v1/" + client.Segment(at.warehouse) + "/namespaces/" + client.NamespaceSegment(at.name) + "/tables"
+	if len(at.name) == 0 || !r.mayAt(authz.ActionListTables, at) || r.getLocal(path, url.Values{"pageToken": {""}, "pageSize": {strconv.Itoa(limit)}}, &page) != nil {
+		return nil, false
+	}
+	for _, table := range page.Identifiers {
+		names = append(names, table.Name)
+	}
+	return names, page.Next != ""
+}
+
+// breakable is userText for a name that may wrap after its underscores.
+func breakable(name string) templ.Component {
+	return templ.Raw("<bdi>" + strings.Replace(templ.EscapeString(name), "_", "_<wbr>", 8) + "</bdi>")
 }

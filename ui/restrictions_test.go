@@ -46,7 +46,7 @@ func TestMaskForEveryoneLeavesAnOwnersPagesAlone(t *testing.T) {
 	n.grant("read", "key:ann", "sales")
 	pages := strings.Fields(n.crawl("olga"))
 	// The rest of a page may differ in time, and by what a mask hides or explains.
-	varying := regexp.MustCompile(`(?s)<time.*?</time>|<dt>Metadata file</dt>.*?</dd>|<p class="hint">Restricted:.*?</p>|<span[^>]*>only some rows or columns</span>|name="revision" value="\d+"|\s+`)
+	varying := regexp.MustCompile(`(?s)<time.*?</time>|<dt>Metadata file</dt>.*?</dd>|<p class="hint">Restricted:.*?</p>|<span[^>]*>(only some rows or columns|mask: [\w-]+)</span>|<span id="(duckdb|spark|clickhouse|pyiceberg)">.*?</section>|name="revision" value="\d+"|\s+`)
 	show := func(path string) string {
 		w := n.open("olga", path)
 		return fmt.Sprint(w.Code, varying.ReplaceAllString(w.Body.String(), ""))
@@ -70,4 +70,35 @@ func TestMaskForEveryoneLeavesAnOwnersPagesAlone(t *testing.T) {
 		}
 	}
 	wantWords(t, n.open("ann", "/ui/catalog/table?in=sales&in=eu&in=orders&warehouse=default"), "a mask hides", "Columns", "data")
+}
+
+func TestEditReplacesARestriction(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	n.grant("own", "key:olga", "sales")
+	n.restrict(management.ChangeRestriction{Type: management.TypeFilter, Column: "data", In: []string{"EU", "a,b"}, AllowDefinerViews: true})
+	const list = "/ui/catalog/restrictions?in=sales&warehouse=default"
+	edit := n.linkTo(n.open("olga", list), "Edit filter on data")
+	wantText(t, n.open("olga", edit), http.StatusOK, `value="EU, &#34;a,b&#34;"`, `value="key:ann"`)
+	for _, c := range []struct{ values, preview, message, stored string }{
+		{`EU, "a,b"`, "", "already exists", `"EU", "a,b"`},
+		{"", "", "Invalid filter", `"EU", "a,b"`},
+		{"UK", "yes", "Nothing was changed", `"EU", "a,b"`},
+		{"UK", "", "The filter applies", `"UK"`},
+	} {
+		wantWords(t, n.submit("olga", edit, url.Values{"column": {"data"}, "for": {"key:ann"}, "values": {c.values}, "preview": {c.preview}}), c.message)
+		wantWords(t, n.open("olga", list), "data in "+c.stored+" for key:ann, allows definer views")
+	}
+	wantNoText(t, n.open("olga", list), "a,b")
+	wantText(t, n.open("olga", edit), http.StatusConflict, "was changed or dropped")
+}
+
+func TestLeaksComeBeforeTheMasks(t *testing.T) {
+	t.Parallel()
+	a := newAPI()
+	a.answers["GET /management/v1/warehouses/default/restrictions"] = `{"restrictions":[{"type":"mask","column":"email","on":{"kind":"namespace","path":["a"]},
+		"coverage":{"uncovered":{"count":40,"names":["a.plain"]},"revealing":{"count":1,"names":["a.sorted"]}}}]}`
+	w := get(t, a, "/ui/catalog/restrictions?in=a")
+	wantWords(t, w, "The mask on email can leak data", "can be inferred: a.sorted Rule |", "a.plain and 39 more")
+	wantText(t, w, http.StatusOK, "<details><summary>40 without this column")
 }

@@ -127,6 +127,8 @@ func (r *request) snapshots(ctx context.Context, at place, t *client.Table, deta
 	return all, len(all), err
 }
 
+const dataFilesPlot = "Data files"
+
 // plotsOf returns the plots of the totals in the summaries of the snapshots that led to the current one.
 // There is no plot of a number that fewer than two snapshots have.
 func plotsOf(t *client.Table, all []client.HistoryEntry) (out []plot) {
@@ -153,7 +155,7 @@ func plotsOf(t *client.Table, all []client.HistoryEntry) (out []plot) {
 		value func(*client.Summary) client.Count
 	}{
 		{rows, asCount, func(s *client.Summary) client.Count { return s.TotalRecords }},
-		{"Data files", asCount, func(s *client.Summary) client.Count { return s.TotalFiles }},
+		{dataFilesPlot, asCount, func(s *client.Summary) client.Count { return s.TotalFiles }},
 		{"Size", asBytes, func(s *client.Summary) client.Count { return s.TotalSize }},
 	} {
 		var points []point

@@ -29,6 +29,7 @@ func (c *console) table(r *request) (templ.Component, error) {
 	if r.FormValue("tab") == "" && (r.Form.Has("refs") || r.Form.Has("properties")) { // older releases had these lists in the overview
 		r.Form.Set("tab", "details")
 	}
+	r.rememberOpened(at)
 	return tabbed(r, at,
 		[]panel{
 			{"", "Overview", tableOverview(r, at, t)},

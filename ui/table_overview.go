@@ -14,6 +14,8 @@ const (
 	// overviewColumns and overviewOwners limit the lists of a table's overview. Other tabs have the rest.
 	overviewColumns, overviewOwners = 20, 5
 	grantsPerRequest                = 1000
+	// overviewSnapshots limits the snapshots in its plots.
+	overviewSnapshots = 100
 )
 
 // dataUpdate returns the time of the last snapshot that changed the rows of a table's main branch. If that snapshot
@@ -48,15 +50,23 @@ func mayBeEmptyAppend(s *client.Summary) bool {
 	return s.Operation == "append" && s.AddedRecords.N == 0 && s.TotalRecords.Known
 }
 
-// owner is an owner of a table. Its source is "label", "property", or the kind of a grant's holder.
+// growth returns the plots of a table's rows and size in its newest snapshots.
+func (r *request) growth(at place, t *client.Table) ([]plot, error) {
+	newest, _, err := r.api.NewestSnapshots(r.Context(), at.name, overviewSnapshots)
+	return slices.DeleteFunc(plotsOf(t, newest), func(p plot) bool { return p.title == dataFilesPlot }), err
+}
+
+// owner is an owner of a table. Its source is "label", "property", a namespace, or the kind of a grant's holder.
 type owner struct{ name, source string }
 
-// ownersOf returns the owner that a table names. If the user may see grants, it adds the holders of the level own.
+// ownersOf returns the owner that a table or its namespace names. If the user may see grants, it adds the holders of the level own.
 func (r *request) ownersOf(at place, t *client.Table) (owners []owner, _ error) {
 	if name := t.Labels.Labels["owner"]; name != "" {
 		owners = append(owners, owner{name, "label"})
 	} else if name := t.Properties["owner"]; name != "" {
 		owners = append(owners, owner{name, "property"})
+	} else {
+		owners = r.namespaceOwner(at.parent())
 	}
 	query := r.accessQuery(at, grantsPerRequest)
 	for more := r.mayAt(authz.ActionShowGrants, at); more; {
@@ -74,4 +84,14 @@ func (r *request) ownersOf(at place, t *client.Table) (owners []owner, _ error) 
 		more = list.NextPageToken != "" && len(owners) <= overviewOwners
 	}
 	return owners, nil
+}
+
+// namespaceOwner returns the nearest property "owner" in the namespaces that the user may load, or nil.
+func (r *request) namespaceOwner(at place) []owner {
+	for ; len(at.name) > 0 && r.mayAt(authz.ActionLoadNamespace, at); at = at.parent() {
+		if properties, err := r.api.Namespace(r.Context(), at.name); err == nil && properties["owner"] != "" {
+			return []owner{{properties["owner"], "namespace " + shortened(titleOf(at))}}
+		}
+	}
+	return nil
 }

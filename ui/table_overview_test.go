@@ -50,7 +50,10 @@ func TestOwnersOfATable(t *testing.T) {
 	n.grant("own", "key:olga", "sales", "eu")
 	n.grant("own", "group:others", "sales", "eu", "neighbour")
 	wantWords(t, n.open("olga", ordersPage), "Owners: olga (key) Grant access")
-	wantWords(t, n.open("ann", ordersPage), "Owners: not named")
+	wantWords(t, n.open("ann", ordersPage), "Owners: Ask an administrator.")
+	wantNoText(t, n.open("ann", ordersPage), "olga")
+	n.send("/v1/default/namespaces/sales/properties", object{"updates": object{"owner": "Sales team"}})
+	wantWords(t, n.open("ann", ordersPage), "Owners: Sales team (namespace sales)")
 	n.send(ordersAPI, object{"requirements": []any{}, "updates": []client.Object{client.SetProperty("owner", "<shop>")}})
 	wantWords(t, n.open("ann", ordersPage), "Owners: <shop> (property) Partitioned by")
 }

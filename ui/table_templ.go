@@ -279,7 +279,7 @@ func totals(s *client.Summary) templ.Component {
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		if s.HasDeletes() {
+		if s.HasDeletes() || s.TotalDeleteFiles.Known {
 			templ_7745c5c3_Err = stat("Delete files", countText(s.TotalDeleteFiles)).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err

@@ -232,7 +232,7 @@ func TestMissingRight(t *testing.T) {
 	a.answers[whoami] = caller(authz.ActionGetConfig)
 	wantText(t, visit{path: "/ui/cluster", key: key}.of(t, a, withKeys), http.StatusForbidden,
 		"Permission denied", "no right to &lt;b&gt;this&lt;/b&gt;", "Sign out")
-	wantSeeOther(t, visit{path: "/ui/", key: key}.of(t, a, withKeys), "/ui/catalog")
+	wantText(t, visit{path: "/ui/", key: key}.of(t, a, withKeys), http.StatusOK, "Your tables")
 	a.answers[whoami] = `{"id":"oidc:https://id.test#<7>","authentication":"oidc"}`
 	wantText(t, visit{path: "/ui/cluster", key: key}.of(t, a, withKeys), http.StatusForbidden, "An administrator can give you permissions", "You are <code>oidc:https://id.test#&lt;7&gt;</code>")
 	wantText(t, visit{path: "/ui/nothing", key: key}.of(t, a, withKeys), http.StatusNotFound, "There is no page")

@@ -34,3 +34,14 @@ document.addEventListener('click', async (event) => {
 document.getElementById('holder_kind')?.addEventListener('change', (event) => {
   document.getElementById('holder').setAttribute('list', `known-${event.target.value}s`);
 });
+
+// Escape or a click elsewhere closes the menu of actions.
+const dropdown = document.querySelector('.dropdown');
+document.addEventListener('click', (event) => {
+  if (dropdown && !dropdown.contains(event.target)) dropdown.open = false;
+});
+dropdown?.addEventListener('keydown', (event) => {
+  if (event.key !== 'Escape') return;
+  dropdown.open = false;
+  dropdown.firstElementChild.focus();
+});

@@ -45,6 +45,11 @@ func TestConsolePreview(t *testing.T) {
 	for _, user := range []string{"admin", "owner", "reader"} {
 		b.open(page)
 		b.signIn(keys[user])
+		b.follow("Show files by size")
+		b.read("under 100 kB\n1\n")
+		if user == "reader" {
+			b.look("file-sizes")
+		}
 		b.follow("Preview")
 		b.read("9223372036854775807")
 		b.read(hostile)

@@ -24,8 +24,8 @@ func TestConsoleForEachRole(t *testing.T) {
 	b.open(c.Nodes[0].URL + "/ui/")
 	for _, role := range []struct{ name, key, firstPage, owners string }{
 		{"admin", cluster.Key, "1 of 1 node healthy", "shop (group)"},
-		{"owner", newKey(t, all, "olga", "shop"), "Namespaces (1)", "shop (group)"},
-		{"reader", newKey(t, all, "ann", "analysts"), "Namespaces (3)", "shop@example.com (property)"},
+		{"owner", newKey(t, all, "olga", "shop"), "One row for each order", "shop (group)"},
+		{"reader", newKey(t, all, "ann", "analysts"), "48,211,904", "shop@example.com (property)"},
 	} {
 		b.signIn(role.key)
 		b.read(role.firstPage)
@@ -58,7 +58,52 @@ func TestConsoleForEachRole(t *testing.T) {
 		}
 		b.follow("Sign out")
 	}
+	b.useMasks(all)
 	b.checkErrors()
+}
+
+// useMasks edits a mask as an owner, and opens its table as a restricted reader.
+func (b *browser) useMasks(all *client.Client) {
+	b.t.Helper()
+	owner, reader := newKey(b.t, all, "oscar", "shop"), newKey(b.t, all, "rita", "analysts")
+	restrict := func(r management.ChangeRestriction) {
+		r.Path, r.For = []string{"sales"}, []string{"group:analysts"}
+		must.Do(b.t, all, http.StatusOK, client.Request{Method: http.MethodPost, Path: "/management/v1/warehouses/default/restrictions", Body: r})
+	}
+	must.Do(b.t, all, http.StatusOK, client.CreateTableRequest(all, "sales", "regions"))
+	restrict(management.ChangeRestriction{Type: management.TypeMask, Column: "ordered_at"})
+	b.signIn(owner)
+	b.follow("sales")
+	b.follow("Access")
+	b.follow("Masks and row filters")
+	b.read("can leak data")
+	b.look("owner-masks")
+	b.follow("Edit")
+	b.fill("#column", "email")
+	b.fill("#with", "show-last-4")
+	b.follow("Save mask")
+	b.follow("orders")
+	b.await("the menu", `find(".dropdown summary").focus()`, nil)
+	b.do("open the menu", chromedp.KeyEvent(" "))
+	b.read("Edit properties")
+	b.look("owner-menu")
+	b.do("close the menu", chromedp.KeyEvent("\x1b"))
+	b.await("the closed menu", `find(".dropdown:not([open]) :focus")`, nil)
+	b.follow("Sign out")
+
+	b.signIn(reader)
+	b.follow("sales.orders")
+	b.read("string mask: show-last-4")
+	b.look("masked-table")
+	b.await("the health in the first screen", `for (const part of [".stats", ".charts", ".beside dd:nth-of-type(2)", "td .warn"])
+		if (find(part).getBoundingClientRect().bottom + scrollY > 800) throw part`, nil)
+	restrict(management.ChangeRestriction{Type: management.TypeFilter, Column: "id", In: []string{"1"}})
+	b.follow("Home")
+	b.read("Recently opened")
+	b.look("filtered-home")
+	b.follow("sales.orders")
+	b.read("id (row filter)")
+	b.look("filtered-table")
 }
 
 // choose selects an engine, and checks that the page shows no other.
@@ -110,9 +155,14 @@ func addDescribedTable(t *testing.T, all *client.Client) {
 		{"id": 3, "name": "email", "type": "string", "required": false, "doc": "Customer's address"},
 		{"id": 4, "name": "total", "type": "decimal(12, 2)", "required": false, "doc": "Including tax, in EUR"},
 	}}
-	requirements, updates := must.TableOf(t, must.Do(t, all, http.StatusOK, r)).Append("main", client.NewSnapshotID())
-	updates[0]["snapshot"].(client.Object)["summary"] = client.Object{"operation": "append", "total-records": "48211904", "total-files-size": "5790000000", "total-data-files": "46"}
-	must.Do(t, all, http.StatusOK, client.CommitRequest(all, "sales", "orders", requirements, updates))
+	table := must.TableOf(t, must.Do(t, all, http.StatusOK, r))
+	for _, totals := range [][2]string{{"31000000", "3700000000"}, {"48211904", "5790000000"}} {
+		requirements, updates := table.Append("main", client.NewSnapshotID())
+		updates[0]["snapshot"].(client.Object)["summary"] = client.Object{
+			"operation": "append", "total-records": totals[0], "total-files-size": totals[1], "total-data-files": "46", "total-delete-files": "0",
+		}
+		table = must.TableOf(t, must.Do(t, all, http.StatusOK, client.CommitRequest(all, "sales", "orders", requirements, updates)))
+	}
 	must.Do(t, all, http.StatusNoContent, client.Request{Method: http.MethodPatch, Path: "/management/v1/labels?namespace=sales&table=orders", Body: client.Object{
 		"labels": client.Object{"tier": "gold"}, "fields": []client.Object{{"field_id": 3, "labels": client.Object{"pii": ""}}},
 	}})

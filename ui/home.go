@@ -1,0 +1,93 @@
+package ui
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz"
+)
+
+// The home page ranks homeTables tables by the last homeChanges changes. If these name too few, it adds tables of the first
+// homeNamespaces namespaces.
+const homeTables, homeChanges, homeNamespaces = 10, shownChanges, 8
+
+// homeRow is a table on the home page.
+type homeRow struct {
+	place
+	*management.TableStatus
+}
+
+// activeTables returns the tables of a warehouse that changed most often lately.
+func (r *request) activeTables(at place) ([]homeRow, error) {
+	list, err := r.readChanges(warehouseAPI(at, "/changes"), url.Values{}, "", homeChanges)
+	if err != nil && statusOf(err) != http.StatusNotAcceptable { // a cluster without history has tables too
+		return nil, err
+	}
+	var tables []place
+	add := func(table place) {
+		if !slices.ContainsFunc(tables, table.equal) {
+			tables = append(tables, table)
+		}
+	}
+	counts := map[string]int{}
+	for _, c := range list.Changes[:min(len(list.Changes), homeChanges)] {
+		if c.Kind == string(client.KindTable) && len(c.Today) > 1 && !c.Maintenance {
+			add(place{at.warehouse, c.Today})
+			counts[client.Name(c.Today).String()]++
+		}
+	}
+	slices.SortStableFunc(tables, func(a, b place) int { return counts[b.name.String()] - counts[a.name.String()] })
+	for queue, i := []place{at}, 0; i < len(queue) && len(tables) < homeTables; i++ {
+		names, _ := r.children(queue[i], 1+homeNamespaces-len(queue))
+		for _, name := range names {
+			queue = append(queue, queue[i].child(name))
+		}
+		names, _ = r.firstTables(queue[i], homeTables)
+		for _, name := range names {
+			add(queue[i].child(name))
+		}
+	}
+	return r.homeRows(at, tables[:min(len(tables), homeTables)])
+}
+
+// homeRows describes those tables of a warehouse that still exist, and that the user may still load.
+func (r *request) homeRows(at place, tables []place) (rows []homeRow, _ error) {
+	for _, table := range tables {
+		if table.warehouse != at.warehouse || !r.mayAt(authz.ActionLoadTable, table) {
+			continue
+		}
+		switch status, err := r.tableStatus(table); {
+		case err == nil:
+			rows = append(rows, homeRow{table, status})
+		case statusOf(err) != http.StatusNotFound:
+			return nil, err
+		}
+	}
+	return rows, nil
+}
+
+func (h homeRow) snapshot() *client.Snapshot {
+	return &client.Snapshot{ID: h.Current.ID, CreatedAt: time.UnixMilli(h.Current.TimestampMs), Summary: h.Current.Summary}
+}
+
+func (h homeRow) rowCount() string {
+	switch {
+	case h.Filtered:
+		return hidden
+	case h.Current == nil:
+		return "0"
+	}
+	return rowsOf(client.SummaryOf(h.Current.Summary))
+}
+
+func (h homeRow) description() string {
+	const longest = 140
+	if runes := []rune(h.Comment); len(runes) > longest {
+		return string(runes[:longest]) + "…"
+	}
+	return h.Comment
+}

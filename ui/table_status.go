@@ -1,0 +1,56 @@
+package ui
+
+import (
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+)
+
+// tableStatus returns an empty status after an error, so that the page can show the rest.
+func (r *request) tableStatus(at place) (*management.TableStatus, error) {
+	found := management.EffectiveProperties{Status: &management.TableStatus{}}
+	err := r.api.Get(r.Context(), tableAPI(at, "/properties"), url.Values{"status": {"true"}}, &found)
+	return found.Status, err
+}
+
+// restrictionsOf describes the masks and filters on a field.
+func restrictionsOf(f *client.Field, status *management.TableStatus) (texts []string) {
+	for _, c := range status.Columns {
+		switch {
+		case c.FieldID != f.ID:
+		case c.Mask == "":
+			texts = append(texts, "row filter")
+		default:
+			texts = append(texts, "mask: "+c.Mask)
+		}
+	}
+	return texts
+}
+
+// restrictedFields lists the fields that have a mask or filter.
+func restrictedFields(fields []client.Field, status *management.TableStatus) string {
+	var names []string
+	for i := range fields {
+		if texts := restrictionsOf(&fields[i], status); texts != nil {
+			names = append(names, fields[i].FullName()+" ("+strings.Join(texts, ", ")+")")
+		}
+	}
+	return clipped(strings.Join(names, ", "))
+}
+
+func nextMaintenance(status *management.TableStatus) string {
+	switch {
+	case status.Maintenance != "enabled":
+		return status.Maintenance
+	case status.NextRunAt == nil:
+		return "when changes need it"
+	}
+	wait := time.Until(*status.NextRunAt)
+	if wait < time.Minute {
+		return "due now"
+	}
+	return "in " + strings.TrimSuffix(ageOf(new(wait.Seconds())), " ago")
+}
