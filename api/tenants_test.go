@@ -432,12 +432,20 @@ func TestTenantsManageTheirOwn(t *testing.T) {
 			{Method: "POST", Path: "/management/v1/keys/id-NS/rotate", Body: `{}`}, {Method: "POST", Path: "/management/v1/keys/id-NS-manager/revoke"},
 			{Method: "POST", Path: "/management/v1/keys/NS/revoke"}, {Method: "PATCH", Path: "/management/v1/keys/NS-manager", Body: `{"groups":["managers"]}`},
 			// Whose key it is and what that may do.
+			{Method: "GET", Path: "/management/v1/people/access?id=id-NS"},
 			{Method: "POST", Path: "/management/v1/policies/explain?warehouse=" + warehouseOf[me], Body: `{"principal":{"id":"id-NS"},"action":"LoadTable",
 				"resource":{"type":"Table","warehouse":"` + warehouseOf[me] + `","namespace":["x"],"name":"t"}}`},
 		} {
 			s.alike(t, as, me, a.Method, a.Path, a.Body, [2]place{{"any", other}, {"any", "nope"}})
 		}
 		s.ask(as, "POST", "/management/v1/keys", `{"name":"k","groups":["managers"],"tenant":"`+other+`"}`).WantError(t, s, 403, "ForbiddenException")
+		for _, tenant := range []string{me, other} {
+			s.Log.Put(t, state.PersonKey("user-"+tenant), &state.Person{Id: "user-" + tenant, Tenant: tenant})
+		}
+		s.alike(t, as, me, "GET", "/management/v1/people/access?id=user-NS", "", [2]place{{"any", other}, {"any", "nope"}})
+		if list := apitest.Decode[management.PersonList](t, s.ask(as, "GET", "/management/v1/people", "").Want(t, s, 200)); len(list.People) != 1 || list.People[0].Tenant != me {
+			t.Errorf("%s lists %+v", as, list)
+		}
 		keys := apitest.Decode[management.KeyList](t, s.ask(as, "GET", "/management/v1/keys", "").Want(t, s, 200))
 		if len(keys.Keys) != 2 || keys.NextPageToken != "" {
 			t.Errorf("%s lists %+v", as, keys)

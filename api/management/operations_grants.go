@@ -87,6 +87,22 @@ var (
 		Returns:     "The users.",
 	})
 
+	OpListPeople = declare[None, PersonList](Declaration{
+		ID: "listPeople", Tag: "grants", Method: http.MethodGet, Path: pathRoot + "/people", Permission: "ListKeys",
+		Summary:     "List the users who have signed in, with their groups",
+		Description: "Sorted by id. A caller with a tenant sees only its users.",
+		Query:       []Parameter{pageToken, pageSize},
+		Returns:     "One page.",
+	})
+
+	OpShowPersonAccess = declare[None, PersonAccess](Declaration{
+		ID: "showPersonAccess", Tag: "grants", Method: http.MethodGet, Path: pathRoot + "/people/access", Permission: "ListKeys",
+		Summary:     "Show the groups, grants, restrictions and logins of a user or API key",
+		Description: "Each grant, mask and row filter needs the permission ShowGrants on its name. Policies are not considered.",
+		Query:       []Parameter{{Name: "id", Description: "The id of the principal. Default the caller."}},
+		Returns:     "The access in all warehouses.", Errors: map[int]string{404: "notFound"},
+	})
+
 	OpPreviewRename = declare[None, RenamePreview](Declaration{
 		ID: "previewRename", Tag: "grants", Method: http.MethodGet, Path: pathWarehouse + "/grants/rename", Permission: "GetConfig",
 		Summary: "Show who would lose or gain access if a table or view were renamed",

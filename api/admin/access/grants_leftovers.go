@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/api/admin/internal/route"
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/grant"
@@ -30,7 +31,7 @@ func leftovers(ctx context.Context, c *serve.Call, v *state.View, held *grant.Ho
 	case held.IsPerson():
 		warnings = append(warnings, "the user can sign in again until you disable the account at the identity provider")
 	case holder.Kind == grant.KindKey:
-		warnings = append(warnings, "the API key keeps the access of its groups until floeberg key revoke")
+		warnings = append(warnings, management.KeyKeepsGroups)
 	}
 	var errKeys error
 	if c.May(ctx, authz.ActionListKeys, route.OnCluster(c)) && holder.Kind != grant.KindGroup {

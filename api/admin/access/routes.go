@@ -38,6 +38,8 @@ func (a *API) Routes() []serve.Route {
 		serve.Bind(management.OpRevokeGrant, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Targets: granted, Handle: a.revokeGrant}),
 		serve.Bind(management.OpRevokeAll, serve.Route{Resource: route.OnCluster, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Targets: revokedHolder, Handle: a.revokeAll}),
 		serve.Bind(management.OpListUsers, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionManageGrants), Handle: a.listUsers}),
+		serve.Bind(management.OpListPeople, serve.Route{Resource: route.OnCluster, Handle: a.listPeople}),
+		serve.Bind(management.OpShowPersonAccess, serve.Route{Resource: route.OnCluster, Handle: a.showPersonAccess}),
 		serve.Bind(management.OpPreviewRename, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.OpRename), Handle: a.previewRename}),
 		serve.Bind(management.OpListAccess, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionShowGrants), Handle: a.listAccess}),
 
