@@ -70,13 +70,16 @@ var removeNode = &change{
 	request: func(id string) (string, any) { return clusterAPI + "/members/" + client.Segment(id) + "/remove", nil },
 }
 
-// memberColumns returns the heads of the list of nodes.
-func memberColumns(changeable bool) []string {
-	columns := []string{"Node", "Role", "Health", "#Lag", "#Disk free", "Version"}
-	if changeable {
-		columns = append(columns, "Change")
+func lagText(entries *uint64) string {
+	switch {
+	case entries == nil:
+		return unknown
+	case *entries == 0:
+		return "none"
+	case *entries == 1:
+		return "1 log entry"
 	}
-	return columns
+	return grouped(*entries) + " log entries"
 }
 
 // changesOf returns the changes that make sense for a node.

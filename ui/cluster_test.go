@@ -26,3 +26,12 @@ func TestTrafficOnClusterPage(t *testing.T) {
 	delete(a.answers, traffic)
 	wantWords(t, get(t, a, "/ui/cluster"), "The requests can't be shown", "tolerates the loss of one node")
 }
+
+func TestMachinesShowLeaderVirtualIPAndLag(t *testing.T) {
+	t.Parallel()
+	a := newAPI()
+	a.answers["GET /management/v1/cluster"] = `{"leader":"n1","virtual_ip":{"address":"10.0.0.10","holders":["n2"]},"members":[{"id":"n1","role":"leader","health":"healthy","lag":0},
+		{"id":"n2","role":"voter","health":"unhealthy","lag":1200,"version":"v1"},{"id":"n3","role":"voter","health":"unreachable"}]}`
+	wantWords(t, get(t, a, "/ui/cluster"), "n1 leader healthy Lag: none", "n3 voter unreachable Lag: unknown",
+		"n2 voter unhealthy Lag: 1,200 log entries Disk free: – Version: v1 Virtual IP: holds 10.0.0.10")
+}
