@@ -19,6 +19,8 @@ const (
 	usagePath = catalogPath + "/usage"
 	// shownUsage is the number of rows in each list of that page.
 	shownUsage = "20"
+	// shownStacks is the number of bars in its chart.
+	shownStacks = 6
 )
 
 // usage shows the storage at a place. A POST measures it, and the page then follows the figures.
@@ -52,12 +54,53 @@ func (r *request) usageAt(at place) (*management.Usage, error) {
 	return usage, r.slowAPI.Get(r.Context(), "/management/v1/usage", query, usage)
 }
 
-// usageOrders returns the links that sort the lists.
-func (r *request) usageOrders() (all []tab) {
-	for _, order := range management.UsageOrders {
-		all = append(all, tab{name: "By " + order, link: r.with("sort", order, "page", ""), current: order == cmp.Or(r.FormValue("sort"), management.UsageOrders[0])})
+func (r *request) usageOrder() string { return cmp.Or(r.FormValue("sort"), management.UsageOrders[0]) }
+
+// usageSortLinks returns the heads of the lists. The API has one direction for each order.
+func (r *request) usageSortLinks() map[string]sortLink {
+	links := map[string]sortLink{}
+	for column, order := range map[string]string{
+		"Name": "name", "Total": "total", "Live": "live", "Held": "held", "Waiting": "waiting", "Unreferenced": "unreferenced", "Measured": "age",
+	} {
+		direction := "descending"
+		if order != r.usageOrder() {
+			direction = "none"
+		} else if order == "name" {
+			direction = "ascending"
+		}
+		links[column] = sortLink{r.with("sort", order, "page", ""), direction}
 	}
-	return all
+	return links
+}
+
+// usageParts are the parts of a total, each with the class of its colour.
+var usageParts = []struct{ label, class string }{
+	{"Live", "live"}, {"Held by old snapshots", "held"}, {"Waiting for deletion", "waiting"}, {"Unreferenced", "unreferenced"},
+}
+
+// stackSegment is a part of a stacked bar. From and width are percentages.
+type stackSegment struct{ class, text, from, width string }
+
+// stackOf returns the parts that are not empty, for an axis that ends at top.
+func stackOf(f *management.UsageFigures, top int64) (stack []stackSegment) {
+	from := 0.0
+	for i, bytes := range []int64{f.LiveBytes, f.HeldBytes, f.WaitingBytes, f.UnreferencedBytes} {
+		if bytes > 0 {
+			share := float64(bytes) / float64(top)
+			stack = append(stack, stackSegment{usageParts[i].class, usageParts[i].label + ": " + sizeOf(bytes), percent(from), percent(share)})
+			from += share
+		}
+	}
+	return stack
+}
+
+// stackText returns a bar in words.
+func stackText(f *management.UsageFigures) string {
+	var texts []string
+	for _, s := range stackOf(f, f.TotalBytes) {
+		texts = append(texts, s.text)
+	}
+	return orElse(strings.Join(texts, ", "), "No size")
 }
 
 // usageName returns the name of an entry within the page's place.

@@ -144,7 +144,7 @@ func (b *browser) measureAndSwitchMaintenance() {
 	b.followElement(`main th a[href$="usage?warehouse=default"]`)
 	b.follow("Measure now")
 	b.read("just now")
-	b.follow("By held")
+	b.followElement(`[aria-label="Sort by Held"]`)
 	b.read("fleet.ships")
 	b.look("usage")
 	b.follow("Maintenance")

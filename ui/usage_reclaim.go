@@ -1,0 +1,96 @@
+package ui
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/a-h/templ"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+)
+
+const (
+	reclaimPath = usagePath + "/reclaim"
+	// reclaimDays is the age from which the form selects a table, as floeberg reclaim does.
+	reclaimDays = 30
+	// reclaimWord must be typed to confirm.
+	reclaimWord = "delete"
+)
+
+var reclaimColumns = sortable[management.Reclaimable]{
+	texts: map[string]func(*management.Reclaimable) string{
+		"Table": func(t *management.Reclaimable) string { return client.Name(t.Path).String() },
+	},
+	numbers: map[string]func(*management.Reclaimable) int64{
+		"Size":    func(t *management.Reclaimable) int64 { return t.Bytes },
+		"Dropped": func(t *management.Reclaimable) int64 { return timeOrder(&t.DroppedAt) },
+	},
+}
+
+// reclaim lists the tables that were dropped without a purge. A POST purges the selected ones.
+func (c *console) reclaim(r *request) (templ.Component, error) {
+	at, err := r.place(0)
+	if err != nil {
+		return nil, err
+	}
+	s, namespace := &subject{place: at}, strings.Join(at.name, serve.Separator)
+	switch {
+	case r.Method != http.MethodPost:
+	case len(r.PostForm["id"]) == 0:
+		s.refusal = "Nothing was purged: select at least one table."
+	case strings.TrimSpace(r.PostFormValue("confirm")) != reclaimWord:
+		s.refusal = "Nothing was purged: type “" + reclaimWord + "” to confirm."
+	default:
+		purged, problems, err := r.purgeSelected(namespace)
+		return reclaimedPage(r, s, purged, problems), err
+	}
+	tables, next, err := reclaimColumns.pageBy(r, "Size", 40, func(ctx context.Context, token string, size int) ([]management.Reclaimable, string, error) {
+		var page management.ReclaimableList
+		query := pageQuery(token, size)
+		query.Set("namespace", namespace)
+		err := r.api.Get(ctx, warehouseAPI(at, "/reclaimable"), query, &page)
+		return page.Tables, page.NextPageToken, err
+	})
+	return reclaimPage(r, s, tables, next), err
+}
+
+// selectsForPurge reports whether the box of a table is checked.
+func (r *request) selectsForPurge(t *management.Reclaimable) bool {
+	if r.Method == http.MethodPost {
+		return t.Exempt == "" && slices.Contains(r.PostForm["id"], t.ID)
+	}
+	return t.Exempt == "" && time.Duration(t.AgeSeconds)*time.Second >= reclaimDays*day
+}
+
+// purgeSelected reads the list again, because a table may have been restored or become exempt since the form was shown.
+func (r *request) purgeSelected(namespace string) (purged int, problems []string, _ error) {
+	var selected []management.Reclaimable
+	for page, err := range client.List(r.Context(), r.api, management.OpListReclaimable.With(url.Values{"namespace": {namespace}})) {
+		if err != nil {
+			return 0, nil, err
+		}
+		selected = append(selected, slices.DeleteFunc(page.Tables, func(t management.Reclaimable) bool { return !r.selectsForPurge(&t) })...)
+	}
+	if gone := len(r.PostForm["id"]) - len(selected); gone > 0 {
+		problems = append(problems, "Skipped "+counted(gone, "table")+" that can no longer be reclaimed.")
+	}
+	for _, t := range selected {
+		switch _, err := client.Send(r.Context(), r.api, management.OpPurgeNow, management.PurgeNow{Path: t.Path, ID: t.ID}); {
+		case err == nil:
+			purged++
+		case statusOf(err) == http.StatusUnauthorized:
+			return 0, nil, err
+		case statusOf(err) > http.StatusInternalServerError:
+			return purged, append(problems, "Stopped at "+client.Name(t.Path).String()+"; check the list and try again: "+messageOf(err)), nil
+		default:
+			problems = append(problems, client.Name(t.Path).String()+": "+messageOf(err))
+		}
+	}
+	return purged, problems, nil
+}
