@@ -48,6 +48,10 @@ var droppedColumns = sortable[management.Dropped]{
 	},
 }
 
+func keepsFiles(d management.Dropped) bool {
+	return d.Kind == string(client.KindTable) && d.Purge == "none"
+}
+
 // dropped lists the dropped objects of a kind below a place. A POST brings one back.
 func (c *console) dropped(r *request) (templ.Component, error) {
 	at, err := r.place(0)
@@ -88,14 +92,6 @@ func (c *console) dropped(r *request) (templ.Component, error) {
 type changeRow struct {
 	management.Change
 	undo string
-}
-
-// operationWithKind names a change in a list with namespaces, tables and views.
-func operationWithKind(c *management.Change) string {
-	if c.Maintenance {
-		return c.Label()
-	}
-	return c.Operation + "-" + c.Kind
 }
 
 // changePage is a page of the changes of a name.

@@ -485,7 +485,7 @@ func recentChanges(r *request, at place) templ.Component {
 					if templ_7745c5c3_Err != nil {
 						return templ_7745c5c3_Err
 					}
-					templ_7745c5c3_Err = changeCells(&c, operationWithKind(&c)).Render(ctx, templ_7745c5c3_Buffer)
+					templ_7745c5c3_Err = changeCells(at, &c).Render(ctx, templ_7745c5c3_Buffer)
 					if templ_7745c5c3_Err != nil {
 						return templ_7745c5c3_Err
 					}
@@ -496,7 +496,7 @@ func recentChanges(r *request, at place) templ.Component {
 				}
 				return nil
 			})
-			templ_7745c5c3_Err = listed("Recent changes", "Name", "Operation", "Time", "By", "Details").Render(templ.WithChildren(ctx, templ_7745c5c3_Var21), templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = listed("Recent changes", "Who did what", "When").Render(templ.WithChildren(ctx, templ_7745c5c3_Var21), templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

@@ -164,7 +164,7 @@ func undoPage(r *request, s *subject, p *management.UndoPreview) templ.Component
 						if templ_7745c5c3_Err != nil {
 							return templ_7745c5c3_Err
 						}
-						templ_7745c5c3_Err = changeCells(&c, c.Label()).Render(ctx, templ_7745c5c3_Buffer)
+						templ_7745c5c3_Err = changeCells(s.place, &c).Render(ctx, templ_7745c5c3_Buffer)
 						if templ_7745c5c3_Err != nil {
 							return templ_7745c5c3_Err
 						}
@@ -175,7 +175,7 @@ func undoPage(r *request, s *subject, p *management.UndoPreview) templ.Component
 					}
 					return nil
 				})
-				templ_7745c5c3_Err = listed("Removed changes", "Name", "Operation", "Time", "By", "Details").Render(templ.WithChildren(ctx, templ_7745c5c3_Var8), templ_7745c5c3_Buffer)
+				templ_7745c5c3_Err = listed("Removed changes", "Who did what", "When").Render(templ.WithChildren(ctx, templ_7745c5c3_Var8), templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}

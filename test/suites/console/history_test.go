@@ -42,7 +42,7 @@ func (b *browser) undropAndUndo(all *client.Client) {
 	must.Do(b.t, all, http.StatusOK, client.CommitRequest(all, "sales", "regret", nil, []client.Object{client.SetProperty("regrets", "none")}))
 	b.read("set regrets")
 	must.Do(b.t, all, http.StatusNoContent, drop)
-	b.read("drop-table")
+	b.await("the drop as the newest change", `if (!find("tbody th").innerText.includes("dropped the table sales.regret")) throw shown()`, nil)
 	b.look("live changes")
 	b.followElement(`[aria-label^="Undo from here: drop"]`)
 	b.read("comes back")
