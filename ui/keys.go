@@ -41,7 +41,7 @@ var keyColumns = sortable[management.Key]{
 
 func (c *console) keys(r *request) (_ templ.Component, err error) {
 	list := &management.KeyList{}
-	list.Keys, list.NextPageToken, err = keyColumns.page(r, r.FormValue("page"), 40, func(ctx context.Context, token string, size int) ([]management.Key, string, error) {
+	list.Keys, list.NextPageToken, err = keyColumns.pageBy(r, "Name", 40, func(ctx context.Context, token string, size int) ([]management.Key, string, error) {
 		var page management.KeyList
 		query := pageQuery(token, size)
 		if creator := r.FormValue("created_by"); creator != "" {
