@@ -20,6 +20,7 @@ var icons = map[string]string{
 	"Warehouses":     "M2 14V6l6-4 6 4v8zM5.5 14V8.5h5V14",
 	"Audit":          "M3 2h10v12H3zm3 3h4M6 8h4m-4 3h2",
 	"Policies":       "m8 2 5 2v4q0 4-5 6-5-2-5-6V4z",
+	"People":         "M6 3a2.5 2.5 0 100 5 2.5 2.5 0 100-5M1.5 14q.5-4 4.5-4t4.5 4M11 3.3a2.3 2.3 0 010 4.4m1.3 2.7q2 .9 2.2 3.6",
 	"Keys":           "M5 8a3 3 0 100 6 3 3 0 100-6m2.2.8L14 2m-2.5 2.5 2 2",
 	"Backups":        "M2 3h12v3H2zm1 3v7h10V6M6.5 9h3",
 	"Tasks":          "M8 2a6 6 0 100 12A6 6 0 108 2m0 3v3l2 2",

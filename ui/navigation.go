@@ -31,6 +31,7 @@ var destinations = []destination{
 	{"Warehouses", warehousesPath, authz.ActionListWarehouses},
 	{"Audit", auditPath, authz.ActionReadAudit},
 	{"Policies", policiesPath, authz.ActionShowPolicies},
+	{"People", peoplePath, authz.ActionListKeys},
 	{"Keys", keysPath, authz.ActionListKeys},
 	{"Backups", backupsPath, authz.ActionListBackups},
 	{"Tasks", tasksPath, authz.ActionListTasks},

@@ -61,7 +61,7 @@ func TestConsoleFollowsNames(t *testing.T) {
 	n.newTable(t, "a", "t")
 	n.write(t, "t", 1, `"operation":"append","total-records":"54321"`)
 	n.swap(t, "t")
-	n.undoFirst(t, n.consolePage(t, table+"&tab=history", nil, "Other tables have had this name", "dropped ", "54321", "Undo from here"), "<bdi>Undone</bdi>")
+	n.undoFirst(t, n.consolePage(t, table+"&tab=history", nil, "Other tables have had this name", "dropped ", "54,321", "Undo from here"), "<bdi>Undone</bdi>")
 	n.consolePage(t, table, nil, "54,321")
 
 	n.says(t, exitDone, "table drop a.t --yes")

@@ -79,7 +79,7 @@ func TestConsoleWithManyTables(t *testing.T) {
 
 	b.follow("Sign out")
 	b.signIn(auditor)
-	b.wantFrame("otto\nauditor", "Audit\nKeys")
+	b.wantFrame("otto\nauditor", "Audit\nPeople\nKeys")
 	b.click("[name=changes]")
 	b.follow("Filter")
 	b.read("DropNamespace")
