@@ -48,7 +48,7 @@ func (c *console) restrictions(r *request) (templ.Component, error) {
 		case dryRun:
 			preview = made
 		default:
-			return restrictionCreatedPage(r, made, r.editLink(at, "restrictions")), nil
+			return restrictionCreatedPage(r, made, old, r.editLink(at, "restrictions")), nil
 		}
 	}
 	if old != nil {
@@ -63,12 +63,19 @@ func (r *request) createRestriction(at place, old *management.Restriction, dryRu
 		In: commaSeparated(r.PostFormValue("values")), For: commaSeparated(r.PostFormValue("for")), Except: commaSeparated(r.PostFormValue("except")),
 		AllowDefinerViews: old != nil && old.AllowDefinerViews,
 	}
+	if old != nil {
+		req.For, req.Except = withKeyIDs(req.For, old.For), withKeyIDs(req.Except, old.Except)
+	}
 	made, path := &management.RestrictionChange{}, "/restrictions"
 	if dryRun {
 		path += "/preview"
 	}
-	if err := r.api.Post(r.Context(), warehouseAPI(at, path), req, made); err != nil || dryRun || old == nil {
+	if err := r.api.Post(r.Context(), warehouseAPI(at, path), req, made); err != nil || old == nil || releases(old, &made.Restriction) {
 		return made, err
+	}
+	made.Warnings = slices.DeleteFunc(made.Warnings, func(text string) bool { return strings.Contains(text, old.ID) })
+	if dryRun {
+		return made, nil
 	}
 	return made, r.dropReplaced(at, old, made)
 }

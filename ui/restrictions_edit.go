@@ -56,6 +56,25 @@ func commaJoined[T any](values []T) string {
 	return strings.Join(fields, ", ")
 }
 
+// withKeyIDs keeps the keys of an edited rule, whose names other keys may have by now.
+func withKeyIDs(entered []string, old []management.GrantHolder) []string {
+	for _, h := range old {
+		if i := slices.Index(entered, h.String()); i >= 0 && h.Kind == "key" {
+			entered[i] = "key:" + h.ID
+		}
+	}
+	return entered
+}
+
+// releases reports whether an edit would free a column or a holder from a rule. That may be a typo, so the old rule then stays.
+func releases(old, next *management.Restriction) bool {
+	exceeds := func(some, all []management.GrantHolder) bool {
+		return slices.ContainsFunc(some, func(h management.GrantHolder) bool { return !slices.Contains(all, h) })
+	}
+	forFewer := len(next.For) > 0 && (len(old.For) == 0 || exceeds(old.For, next.For))
+	return old.ID != next.ID && (!strings.EqualFold(old.Column, next.Column) || forFewer || exceeds(next.Except, old.Except))
+}
+
 // dropReplaced drops a mask or filter after its successor was created, so that the data is never unprotected.
 func (r *request) dropReplaced(at place, old *management.Restriction, made *management.RestrictionChange) error {
 	if made.Restriction.ID == old.ID {

@@ -93,6 +93,24 @@ func TestEditReplacesARestriction(t *testing.T) {
 	wantText(t, n.open("olga", edit), http.StatusConflict, "was changed or dropped")
 }
 
+func TestTypoInAnEditLiftsNoMask(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	n.grant("own", "key:olga", "sales")
+	n.restrict(management.ChangeRestriction{Type: management.TypeMask, Column: "data"})
+	edit := n.linkTo(n.open("olga", "/ui/catalog/restrictions?in=sales&warehouse=default"), "Edit mask on data")
+	for _, form := range []url.Values{
+		{"column": {"dtaa"}, "for": {"key:ann"}},
+		{"column": {"data"}, "for": {"group:analsyts"}},
+		{"column": {"data"}, "except": {"key:ann"}},
+	} {
+		wantWords(t, n.submit("olga", edit, form), "The old mask applies too", "drop the old one")
+	}
+	w := n.submit("olga", edit, url.Values{"column": {"data"}, "for": {"key:ann"}, "with": {"show-last-4"}})
+	wantNoText(t, w, "replace-with-null for key:ann")
+	wantText(t, n.open("olga", edit), http.StatusConflict, "was changed or dropped")
+}
+
 func TestLeaksComeBeforeTheMasks(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
