@@ -184,7 +184,8 @@ func (r *results) markdown() string {
 	begin("CPU time as a multiple of " + r.servers[0] + "'s, from the best case to the worst")
 	row("reads", func(server string) string { return r.relative(server, false) })
 	row("changes", func(server string) string { return r.relative(server, true) })
-	r.write(b, table{cpuTitle, "%.2f", processorTime, measuredAs})
+	typical := only("table-load", "append", mixed, "table-create")
+	r.write(b, table{cpuTitle, "%.2f", processorTime, func(operation string) string { return typical(measuredAs(operation)) }})
 	r.write(b, table{"Appends to one table per second", "%.0f", perSecond, only("append-shared")})
 	begin("The processes themselves")
 	row("start until the first response, in ms", func(server string) string {
