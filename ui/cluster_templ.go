@@ -154,7 +154,7 @@ func clusterPage(r *request, s *management.ClusterStatus) templ.Component {
 					return templ_7745c5c3_Err
 				}
 				if v := s.VirtualIP; v == nil {
-					templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 11, "<p class=\"hint\">No machine reports a virtual IP.</p>")
+					templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 11, "<p class=\"hint\">No machine reports a virtual IP. That is normal unless you have set one up.</p>")
 					if templ_7745c5c3_Err != nil {
 						return templ_7745c5c3_Err
 					}

@@ -44,6 +44,8 @@ func snapshotProblems(count int) []string {
 // tableHealth sums up a table's files and maintenance. The class is "" if there is nothing to judge.
 func tableHealth(t *client.Table, status *management.TableStatus) (class, text string) {
 	switch problems := fileProblems(t); {
+	case status.CheckFailed:
+		return "state unhealthy", "Last check failed"
 	case len(problems) > 0:
 		text, _, _ = strings.Cut(problems[0], ":")
 		return "state unhealthy", text
@@ -53,7 +55,7 @@ func tableHealth(t *client.Table, status *management.TableStatus) (class, text s
 		return "", hidden
 	case t.CurrentSnapshot == nil:
 		return "", "no data yet"
-	case !averageFileSize(t).Known:
+	case status.Maintenance == "", !client.SummaryOf(t.CurrentSnapshot.Summary).TotalSize.Known:
 		return "", unknown
 	}
 	return "state", "No problems found"

@@ -3,6 +3,7 @@ package ui
 import (
 	"crypto/sha256"
 	"fmt"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -47,6 +48,15 @@ func (r *request) rememberOpened(at place) {
 	cookie := newCookie(r.Request, openedCookie, value, homePath)
 	cookie.MaxAge = openedSeconds
 	r.header.Add("Set-Cookie", cookie.String())
+}
+
+// forgetOpened keeps the names from the next user of the browser.
+func forgetOpened(w http.ResponseWriter, r *http.Request) {
+	if _, err := r.Cookie(openedCookie); err == nil {
+		cookie := newCookie(r, openedCookie, "", homePath)
+		cookie.MaxAge = -1
+		http.SetCookie(w, cookie)
+	}
 }
 
 func (p place) equal(other place) bool {

@@ -154,6 +154,7 @@ func (c *console) logOut(w http.ResponseWriter, r *http.Request, key string) err
 
 func (c *console) signOut(w http.ResponseWriter, r *http.Request) {
 	setKey(w, r, "")
+	forgetOpened(w, r)
 	if viewedAs(r) != nil { // the next user begins as usual
 		http.SetCookie(w, viewCookie(r, nil))
 	}

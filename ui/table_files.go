@@ -37,7 +37,7 @@ func averageFileSize(t *client.Table) client.Count {
 
 // measureFiles plans a scan of a snapshot, which reads its manifests from the store.
 func (r *request) measureFiles(at place, snapshotID int64) (sizes fileSizes, _ error) {
-	ctx, cancel := context.WithTimeout(r.Context(), readTimeout)
+	ctx, cancel := context.WithTimeout(r.Context(), slowReadTimeout)
 	defer cancel()
 	table, err := r.api.CatalogPath(ctx, at.parent().name, "tables", titleOf(at))
 	if err != nil {
@@ -54,7 +54,7 @@ func (r *request) measureFiles(at place, snapshotID int64) (sizes fileSizes, _ e
 				} `json:"data-file"`
 			} `json:"file-scan-tasks"`
 		}
-		if err := r.api.Post(ctx, table+path, body, &plan); err != nil {
+		if err := r.slowAPI.Post(ctx, table+path, body, &plan); err != nil {
 			return sizes, err
 		}
 		for _, task := range plan.Tasks {

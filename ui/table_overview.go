@@ -3,6 +3,7 @@ package ui
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/api/client"
@@ -77,7 +78,8 @@ func (r *request) ownersOf(at place, t *client.Table) (owners []owner, _ error) 
 		for _, g := range list.Grants {
 			holder := owner{cmp.Or(g.Holder.KeyName, g.Holder.Name, g.Holder.ID), g.Holder.Kind}
 			if g.Level == string(authz.LevelOwn) && !slices.Contains(owners, holder) {
-				owners = append(owners, holder)
+				repeats := func(o owner) bool { return o.name == holder.name && strings.HasPrefix(o.source, "namespace ") }
+				owners = append(slices.DeleteFunc(owners, repeats), holder)
 			}
 		}
 		query.Set("page_token", list.NextPageToken)

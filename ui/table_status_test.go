@@ -87,6 +87,8 @@ func TestFileSizesAreMeasuredOnRequest(t *testing.T) {
 	a.answers[tableAPI] = tableAnswer(t, []object{snapshot(1, 0, nil)}, 1, nil)
 	a.answers["GET /management/v1/warehouses/default/namespaces/a/tables/b/snapshots"] = `{}`
 	wantWords(t, get(t, a, tablePage), "Health: unknown", "No trend yet", "Show files by size")
+	a.answers["GET /management/v1/warehouses/default/namespaces/a/tables/b/properties"] = `{"status":{"check_failed":true}}`
+	wantWords(t, get(t, a, tablePage), "Health: Last check failed", "floeberg table verify")
 	for _, r := range a.asked {
 		if r.Method == http.MethodPost {
 			t.Errorf("the overview requests %s", r.URL)

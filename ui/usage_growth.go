@@ -47,6 +47,12 @@ func (r *request) sizeTrends(tables []management.UsageEntry, now time.Time) (tre
 		if err != nil {
 			return nil, err
 		}
+		// A rollback, a branch or a staged commit leaves newer snapshots than the current one.
+		if status, _ := r.tableStatus(place{e.Warehouse, e.Path}); status.Current != nil {
+			for len(list.Snapshots) > 0 && list.Snapshots[0].ID != status.Current.ID {
+				list.Snapshots, list.Total = list.Snapshots[1:], list.Total-1
+			}
+		}
 		if sizes := snapshotSizes(list, now); len(sizes) > 0 {
 			trends = append(trends, sizeTrend{&e, sizes})
 		}
@@ -55,7 +61,7 @@ func (r *request) sizeTrends(tables []management.UsageEntry, now time.Time) (tre
 	return trends, nil
 }
 
-// snapshotSizes follows the ancestors of the newest snapshot, because other branches have other sizes.
+// snapshotSizes follows the ancestors of the first snapshot in a list, because other branches have other sizes.
 func snapshotSizes(list *management.SnapshotList, now time.Time) (sizes []point) {
 	from, at := now.Add(-trendDays*day), now
 	var parent *int64

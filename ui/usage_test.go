@@ -58,6 +58,8 @@ func TestStorageChartsHaveTheFiguresOfTheAPI(t *testing.T) {
 	wantText(t, w, http.StatusOK, "Live: 4 kB, Held by old snapshots: 2 kB, Waiting for deletion: 1.2 kB, Unreferenced: 800 B",
 		`class="held" x="50.0%" width="25.0%"`, `class="unreferenced" x="90.0%" width="10.0%"`, `class="live" x="0.0%" width="12.5%"`, "last 4.4 kB, highest 4.4 kB")
 	wantWords(t, w, "Up to 2 kB from old snapshots", "+900 B since 5 days ago", "+500 B since 30 days ago")
+	a.answers[namespaces+"a/tables/old/properties"] = `{"status":{"current_snapshot":{"id":2}}}`
+	wantWords(t, get(t, a, page), "no change since 30 days ago")
 	wantNoText(t, get(t, a, page+"&sort=name"), "Largest namespaces", "What grew")
 }
 

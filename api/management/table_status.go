@@ -15,6 +15,7 @@ type TableStatus struct {
 	LastRunAt   *time.Time `json:"last_run_at"`
 	NextRunAt   *time.Time `json:"next_run_at"`
 	Incomplete  bool       `json:"incomplete" doc:"The last result of a part of maintenance is not done."`
+	CheckFailed bool       `json:"check_failed" doc:"The table is known to be damaged, or its last measurement has failed."`
 }
 
 // RestrictedColumn is a field that is masked, or by which rows are filtered.

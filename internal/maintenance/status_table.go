@@ -18,6 +18,8 @@ type TableStatus struct {
 	Last, Next time.Time
 	// Incomplete is true if the last result of a part is not done.
 	Incomplete bool
+	// CheckFailed is true if the table is known to be damaged, or its last measurement has failed.
+	CheckFailed bool
 }
 
 // TableStatus reads only the records of one table.
@@ -31,6 +33,11 @@ func (s *Schedule) TableStatus(ctx context.Context, read ledger.Read, warehouse 
 			return err
 		}
 		status = TableStatus{Last: state.Time(m.schedule.RanMs), Next: state.Time(m.schedule.DueMs), Incomplete: hasSkippedPart(m.schedule)}
+		_, damaged, err := tx.View.TableProblem(state.ProblemDamaged, m.Record.Id)
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		status.CheckFailed = damaged != 0 || m.schedule.Usage.GetProblem() != ""
 		status.State, err = m.scheduleState()
 		return err
 	})

@@ -22,7 +22,7 @@ func (a *API) tableStatus(ctx context.Context, c *serve.Call) (*management.Table
 	}
 	visible := c.Visibility(ctx, route.OnTable(c))
 	out := &management.TableStatus{
-		Filtered:    visible == catalog.WithoutCounts,
+		Filtered: visible == catalog.WithoutCounts, CheckFailed: runs.CheckFailed,
 		Maintenance: runs.State, LastRunAt: route.OptionalTime(runs.Last), NextRunAt: route.OptionalTime(runs.Next), Incomplete: runs.Incomplete,
 	}
 	out.Comment, _ = t.Decoded.Property("comment")
