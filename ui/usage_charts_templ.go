@@ -38,7 +38,7 @@ func usageCharts(r *request, at place, u *management.Usage) templ.Component {
 			return templ_7745c5c3_Err
 		}
 		switch {
-		case at.warehouse == "":
+		case len(u.Warehouses) > 1:
 			templ_7745c5c3_Err = usageBars(at, "Largest warehouses", u.Warehouses, false).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
