@@ -15,6 +15,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/rest/wire"
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
@@ -72,12 +73,15 @@ func (l *lake) scannedRevisions(name string, follow bool) (revisions []uint64) {
 // The index is first built in the middle of a history, as after a restart, an upgrade or on a new node.
 func TestIndexedHistoryEqualsAFullScan(t *testing.T) {
 	t.Parallel()
-	l, r := newLake(t), rand.New(rand.NewPCG(1, 80))
+	l, r := newLakeAt(t, command.HoldsVersion), rand.New(rand.NewPCG(1, 80))
 	compared := 0
 	for round := range 9 {
 		before := l.history().NewestRevision
 		for range 50 {
 			l.change(r)
+		}
+		if round == 2 { // The upgrade from 0.5 becomes final.
+			l.Log.RaiseVersion(t)
 		}
 		if round == 4 {
 			l.reloadState()
@@ -135,7 +139,7 @@ func TestQuietConsumerKeepsItsPosition(t *testing.T) {
 
 func TestTotalsEqualAFullScan(t *testing.T) {
 	t.Parallel()
-	l, r := newLake(t), rand.New(rand.NewPCG(2, 80))
+	l, r := newLakeAt(t, command.HoldsVersion), rand.New(rand.NewPCG(2, 80))
 	totals := func() string {
 		return l.do(200, "GET", usagePath, nil).Body.String() + l.do(200, "GET", ownPath+"/maintenance", nil).Body.String()
 	}
@@ -148,6 +152,9 @@ func TestTotalsEqualAFullScan(t *testing.T) {
 		}
 		if round%3 == 0 {
 			l.do(200, "POST", ownPath+"/undo", l.undoOf("n", fmt.Sprint("r", (before+l.history().NewestRevision)/2)))
+		}
+		if round == 5 { // The upgrade from 0.5 becomes final.
+			l.Log.RaiseVersion(t)
 		}
 		kept := totals()
 		l.reloadState()
