@@ -76,10 +76,14 @@ func (s *site) measureSchedule() {
 		s.awaitSchedule(drained)
 		took := time.Since(began)
 		set(object{"paused": true})
-		expired, undone := results(`part="expire"`, `outcome="done"`)-before, results()-results(`outcome="done"`)
-		if expired != hourlyTables || undone > 0 {
-			s.b.Errorf("%.0f expiries for %d tables, and %.0f parts were not done", expired, hourlyTables, undone)
+		// A table can get a second run that finds nothing to expire, so the snapshots decide.
+		runs, undone := results(`part="expire"`, `outcome="done"`)-before, results()-results(`outcome="done"`)
+		for i := range hourlyTables {
+			var list struct{ Total int }
+			if s.get(fmt.Sprint(warehouseAPI, "/namespaces/", namespace, "/tables/table", i, "/snapshots?limit=1"), &list); list.Total != hourlySnapshots || undone > 0 {
+				s.b.Fatalf("table%d has %d snapshots, and %.0f parts were not done", i, list.Total, undone)
+			}
 		}
-		fmt.Printf("- Schedule, run %d of each table: %.0f tables per hour\n", round+1, hourlyTables/took.Hours())
+		fmt.Printf("- Schedule, round %d: %.0f tables per hour, in %.0f runs\n", round+1, hourlyTables/took.Hours(), runs)
 	}
 }
