@@ -31,7 +31,7 @@ var wordings = sync.OnceValue(func() (all []wording) {
 		{`\w+ \+(\d+) rows`, "added $1 rows", "to"},
 		{`\w+ -(\d+) rows`, "deleted $1 rows", "from"},
 		{`\w+ \+(\d+) rows -(\d+) rows`, "replaced $2 rows with $1 rows", "in"},
-		// Delete files don't tell how many rows they hide.
+		// The number of deletes can differ from the number of deleted rows.
 		{`\w+, (\d+ \w+ deletes.*)`, "deleted rows ($1)", "from"},
 		{`\w+ ([+-]\d+ rows.*)`, "changed rows ($1)", "in"},
 		{`append`, "added rows", "to"},

@@ -66,7 +66,7 @@ func withKeyIDs(entered []string, old []management.GrantHolder) []string {
 	return entered
 }
 
-// releases reports whether an edit would free a column or a holder from a rule. That may be a typo, so the old rule then stays.
+// releases reports whether an edit would free a column or a holder from a rule. Such an edit may be a typo, so it keeps the old rule.
 func releases(old, next *management.Restriction) bool {
 	exceeds := func(some, all []management.GrantHolder) bool {
 		return slices.ContainsFunc(some, func(h management.GrantHolder) bool { return !slices.Contains(all, h) })

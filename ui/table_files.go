@@ -23,11 +23,8 @@ type fileSizes struct {
 	partial bool
 }
 
-// averageFileSize includes delete files, because a summary has only one size for all files.
+// averageFileSize includes delete files, because a summary has only one size for all files. The table must have a current snapshot.
 func averageFileSize(t *client.Table) client.Count {
-	if t.CurrentSnapshot == nil {
-		return client.Count{}
-	}
 	s := client.SummaryOf(t.CurrentSnapshot.Summary)
 	if !s.TotalSize.Known || s.TotalFiles.N == 0 {
 		return client.Count{}

@@ -71,13 +71,9 @@ func (c *Client) NewestSnapshots(ctx context.Context, name Name, limit int) (new
 		return nil, 0, err
 	}
 	for _, s := range list.Snapshots {
-		entry := HistoryEntry{ID: s.ID, TimestampMs: s.TimestampMs}
+		entry := HistoryEntry{ID: s.ID, TimestampMs: s.TimestampMs, Summary: *SummaryOf(s.Summary)}
 		if s.ParentID != nil {
 			entry.ParentID = *s.ParentID
-		}
-		summary, _ := json.Marshal(s.Summary) // a map of strings
-		if err := json.Unmarshal(summary, &entry.Summary); err != nil {
-			return nil, 0, err
 		}
 		newest = append(newest, entry)
 	}

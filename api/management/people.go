@@ -2,7 +2,7 @@ package management
 
 import "time"
 
-// PersonList is a page of the users who have signed in at an identity provider.
+// PersonList is a page of the known users of identity providers.
 type PersonList struct {
 	People        []Person `json:"people"`
 	NextPageToken string   `json:"next_page_token,omitempty" doc:"Token of the next page. Missing on the last page."`

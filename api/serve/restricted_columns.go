@@ -30,7 +30,7 @@ func (c *Call) RestrictedColumns(ctx context.Context, table authz.Resource) (out
 		}
 		set = slices.Clip(set)
 		for _, r := range rules {
-			set = append(set, restriction.OfRule(r.String(), r.Rule))
+			set = append(set, r.Restriction())
 		}
 	}
 	if len(set) == 0 {

@@ -2,7 +2,7 @@ package state
 
 import "sync"
 
-// Caches has what a node has derived from its state. The zero value caches nothing.
+// Caches holds values that are computed from a node's state. The zero value caches nothing.
 type Caches struct {
 	// Grants and Namespaces are for two keyspaces that are read often and change rarely. All states with the same records in a
 	// keyspace share its cache.

@@ -49,8 +49,8 @@ type derivedValue struct {
 }
 
 // Derive returns the result of derive for a view, from memory if none of the keys that it has read have changed. Callers must not
-// change the result. derive must depend only on its name and on what it reads from its argument, because Refresh calls it again.
-// It may see a value that has expired, until that is deleted.
+// change the result. The result must depend only on the name and the view, because Refresh calls derive again.
+// A result can include an expired record until the state machine deletes that record.
 func Derive[T any](v *View, name string, derive func(*View) (T, error)) (T, error) {
 	d := v.Caches.Derived
 	if d == nil {
@@ -175,7 +175,7 @@ func (c *changedKeys) take(index uint64) (keys []string, missed uint64) {
 // keySpan is a KeyRange that needs less memory.
 type keySpan struct{ start, end string }
 
-// recorder notes what is read through it.
+// recorder is a Reader that records the keys and ranges of its reads.
 type recorder struct {
 	Reader
 	reads     []keySpan

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"iter"
-	"maps"
 	"slices"
 	"strconv"
 
@@ -32,11 +31,7 @@ func (a *API) listSnapshots(ctx context.Context, c *serve.Call) (*serve.Reply, e
 	out := management.SnapshotList{Snapshots: make([]management.ListedSnapshot, len(newest)), Total: t.Decoded.NumSnapshots()}
 	visible := c.Visibility(ctx, route.OnTable(c))
 	for i, s := range slices.Backward(newest) {
-		summary := t.Decoded.SnapshotSummary(s.ID)
-		if visible != catalog.Whole {
-			maps.DeleteFunc(summary, func(name, _ string) bool { return visible.Outline().HidesInSummary(name) })
-		}
-		out.Snapshots[len(newest)-1-i] = management.ListedSnapshot{ID: s.ID, ParentID: s.ParentID, TimestampMs: s.TimestampMs, Summary: summary}
+		out.Snapshots[len(newest)-1-i] = route.ListedSnapshot(t.Decoded, s, visible)
 	}
 	return serve.JSON(t.Index, out)
 }

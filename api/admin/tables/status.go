@@ -2,7 +2,6 @@ package tables
 
 import (
 	"context"
-	"maps"
 
 	"github.com/floeberg/floeberg/api/admin/internal/route"
 	"github.com/floeberg/floeberg/api/management"
@@ -28,10 +27,7 @@ func (a *API) tableStatus(ctx context.Context, c *serve.Call) (*management.Table
 	out.Comment, _ = t.Decoded.Property("comment")
 	main, hasMain := t.Decoded.Refs()[iceberg.MainBranch]
 	if s, ok := t.Decoded.Snapshot(main.SnapshotID); ok && hasMain {
-		out.Current = &management.ListedSnapshot{ID: s.ID, ParentID: s.ParentID, TimestampMs: s.TimestampMs, Summary: t.Decoded.SnapshotSummary(s.ID)}
-		if visible != catalog.Whole {
-			maps.DeleteFunc(out.Current.Summary, func(name, _ string) bool { return visible.Outline().HidesInSummary(name) })
-		}
+		out.Current = new(route.ListedSnapshot(t.Decoded, &s, visible))
 	}
 	out.Columns, err = c.RestrictedColumns(ctx, route.OnTable(c))
 	return out, err
