@@ -363,7 +363,7 @@ components:
       description: The Idempotency-Key was used for another request.
       content: *error
     noPreview:
-      description: The node can't read the table's first rows. The message has the reason.
+      description: The node can't read the table's files. The message has the reason.
       content: *error
     notAcceptable:
       description: Accept-Encoding allows no supported encoding.
@@ -427,7 +427,7 @@ components:
         from the store; an empty override removes such a setting. None may be a secret.
       maxProperties: 64
       additionalProperties: { type: string }
-    MaintenancePart: { type: string, enum: [compact, manifests, expire, orphans] }
+    MaintenancePart: { type: string, enum: [compact, manifests, expire, orphans, retain] }
     WorkerMessage:
       type: object
       properties:

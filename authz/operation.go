@@ -19,6 +19,8 @@ const (
 	// OpChangeInherited is part of an update of a namespace. A retention or purge on drop deletes the files of all tables below it,
 	// also of hidden ones, so it needs the same permission as OpPurge.
 	OpChangeInherited Operation = "change inherited properties of"
+	// OpChangeRetention is part of a commit or a creation. Its preview has the table's partitions and counts.
+	OpChangeRetention Operation = "change the row retention of"
 	// OpRemoveSchemas is part of a commit. Old schemas keep a renamed column masked.
 	OpRemoveSchemas Operation = "remove schemas of"
 	OpRename        Operation = "rename"
@@ -90,18 +92,19 @@ var permissions = map[Kind]map[Operation]needs{
 		opRestoreAs:       slices.Concat(restoreNamespace, keepOwners),
 	},
 	KindTable: {
-		OpCreate:        createTable,
-		OpRegister:      slices.Concat(needs{{ActionRegisterTable, onParent}}, entryName),
-		OpUpdate:        {{ActionCommitTable, onObject}},
-		OpRemoveSchemas: {{ActionLoadTable, unrestricted}},
-		OpRename:        slices.Concat(leaveTable, createTable, keepOwners),
-		OpDrop:          {{ActionDropTable, onObject}, {ActionLoadTable, unrestricted}},
-		OpUnregister:    {{ActionUnregisterTable, onObject}, {ActionLoadTable, unrestricted}},
-		OpPurge:         {{ActionDropTable, onObject}, {ActionLoadDropped, onObject}, {ActionLoadTable, unrestricted}},
-		OpOperate:       {{ActionLoadTable, unrestricted}},
-		OpRevert:        {{ActionCommitTable, onObject}, {ActionLoadTable, unrestricted}},
-		OpRestore:       slices.Concat(restoreTable, needs{{ActionLoadTable, unrestricted}}),
-		opRestoreAs:     slices.Concat(restoreTable, leaveTable, keepOwners),
+		OpCreate:          createTable,
+		OpRegister:        slices.Concat(needs{{ActionRegisterTable, onParent}}, entryName),
+		OpUpdate:          {{ActionCommitTable, onObject}},
+		OpChangeRetention: {{ActionMaintainTable, onObject}, {ActionLoadTable, unrestricted}},
+		OpRemoveSchemas:   {{ActionLoadTable, unrestricted}},
+		OpRename:          slices.Concat(leaveTable, createTable, keepOwners),
+		OpDrop:            {{ActionDropTable, onObject}, {ActionLoadTable, unrestricted}},
+		OpUnregister:      {{ActionUnregisterTable, onObject}, {ActionLoadTable, unrestricted}},
+		OpPurge:           {{ActionDropTable, onObject}, {ActionLoadDropped, onObject}, {ActionLoadTable, unrestricted}},
+		OpOperate:         {{ActionLoadTable, unrestricted}},
+		OpRevert:          {{ActionCommitTable, onObject}, {ActionLoadTable, unrestricted}},
+		OpRestore:         slices.Concat(restoreTable, needs{{ActionLoadTable, unrestricted}}),
+		opRestoreAs:       slices.Concat(restoreTable, leaveTable, keepOwners),
 	},
 	KindView: {
 		OpCreate:    createView,

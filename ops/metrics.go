@@ -111,7 +111,7 @@ func NewMetrics(version string) *Metrics {
 	for _, operation := range storeOperations {
 		m.objectStore.WithLabelValues(operation)
 	}
-	for _, part := range []string{"compact", "manifests", "expire", "orphans"} {
+	for _, part := range []string{"compact", "manifests", "expire", "orphans", "retain"} {
 		for _, outcome := range []string{"done", "partial", "skipped", "failed"} {
 			m.maintenanceJobs.WithLabelValues(part, outcome)
 		}

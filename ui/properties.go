@@ -29,11 +29,35 @@ func (c *console) properties(r *request) (templ.Component, error) {
 		case value != nil && *value == "" && !fitsField(now):
 			return "", errors.New("Nothing was changed. Enter a new value, or press Remove.") //nolint:staticcheck // shown as a sentence
 		}
-		if err := r.api.ChangeProperties(r.Context(), r.kind(), s.name, s.uuid, map[string]*string{name: value}); err != nil {
+		change := map[string]*string{name: value}
+		if err := r.confirmRetention(s, change); err != nil {
+			return "", err
+		}
+		if err := r.api.ChangeProperties(r.Context(), r.kind(), s.name, s.uuid, change); err != nil {
 			return "", err
 		}
 		return r.afterEdit(s, "properties", done), nil
 	})
+}
+
+// confirmRetention returns errUnconfirmed, and adds warnings, until the user has seen what a new row retention removes.
+func (r *request) confirmRetention(s *subject, change map[string]*string) error {
+	if s.table == nil || r.PostFormValue("confirmed") == r.retentionDigest(s) {
+		return nil
+	}
+	preview, err := r.slowAPI.PreviewRetention(r.Context(), s.name, change)
+	if preview == nil {
+		return err
+	}
+	if s.warnings = preview.Summary; preview.NeedsConfirmation {
+		s.warnings = append(s.warnings, "so large a removal then waits until you run floeberg table maintain --only retain --ignore expired-rows")
+	}
+	return errUnconfirmed
+}
+
+// retentionDigest stands for the entered property and the table's others, so that a confirmation applies to no other rule.
+func (r *request) retentionDigest(s *subject) string {
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", r.PostFormValue("name"), r.PostFormValue("value"), s.properties)))
 }
 
 // propertyDigest stands for a property with its value. A form sends it back.

@@ -25,8 +25,8 @@ func sizeText(c client.Count) string {
 
 func rowsOf(s *client.Summary) string { return s.RowsText(grouped) }
 
-// onlyRewrites reports whether a snapshot rewrites files and keeps the rows, as a compaction does.
-func onlyRewrites(s *client.Summary) bool { return s.Operation == "replace" || s.Maintenance != "" }
+// isMaintenance reports whether a snapshot only rewrites files, or removes expired rows.
+func isMaintenance(s *client.Summary) bool { return s.Operation == "replace" || s.Maintenance != "" }
 
 // rowChange returns how a snapshot changed the number of rows. If delete files make that uncertain,
 // it lists the counts that are certain. The parent is nil if it is unknown.
@@ -35,7 +35,7 @@ func rowChange(s, parent *client.Summary) string {
 	totals := parent != nil && parent.TotalRecords.Known && s.TotalRecords.Known
 	hadDeletes := s.TotalDeleteFiles.N > s.AddedDeleteFiles.N || s.RemovedDeleteFiles.N > 0 || parent != nil && parent.HasDeletes()
 	switch {
-	case onlyRewrites(s):
+	case isMaintenance(s) && s.Operation != "delete":
 		return "0"
 	case client.AnyInvalid(s.AddedRecords, s.DeletedRecords, s.AddedDeleteFiles, s.AddedPositionDeletes, s.AddedEqualityDeletes):
 		return unknown

@@ -19,11 +19,11 @@ const (
 	overviewSnapshots = 100
 )
 
-// dataUpdate returns the time of the last snapshot that changed the rows of a table's main branch. If that snapshot
+// dataUpdate returns the time of the last snapshot in which a writer changed the rows of main. If that snapshot
 // has expired or can't be found, exact is false, and the rows are older than the returned time.
 func (r *request) dataUpdate(at place, current *client.Snapshot) (updated time.Time, exact bool) {
 	summary := client.SummaryOf(current.Summary)
-	if !onlyRewrites(summary) && !mayBeEmptyAppend(summary) {
+	if !isMaintenance(summary) && !mayBeEmptyAppend(summary) {
 		return current.CreatedAt, true
 	}
 	var newest management.SnapshotList
@@ -36,10 +36,10 @@ func (r *request) dataUpdate(at place, current *client.Snapshot) (updated time.T
 		child := summary
 		summary = client.SummaryOf(s.Summary)
 		switch {
-		case !onlyRewrites(child) && child.TotalRecords != summary.TotalRecords: // the child was no empty append
+		case !isMaintenance(child) && child.TotalRecords != summary.TotalRecords: // the child was no empty append
 			return updated, true
-		case s.ParentID == nil, !onlyRewrites(summary) && !mayBeEmptyAppend(summary):
-			return time.UnixMilli(s.TimestampMs), !onlyRewrites(summary)
+		case s.ParentID == nil, !isMaintenance(summary) && !mayBeEmptyAppend(summary):
+			return time.UnixMilli(s.TimestampMs), !isMaintenance(summary)
 		}
 		updated, wanted = time.UnixMilli(s.TimestampMs), *s.ParentID
 	}

@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+
+	"github.com/floeberg/floeberg/api/management"
 )
 
 // PreviewRows parses the management.TableRows of a table into a value.
@@ -20,4 +22,25 @@ func (c *Client) PreviewRows(ctx context.Context, name Name, limit int, into any
 		e.Message = "A preview shows only current rows. Query an earlier point in time with an engine"
 	}
 	return err
+}
+
+// PreviewRetention returns what a change of a table's properties would have maintenance remove. It returns nil if the change
+// sets no rule of row retention.
+func (c *Client) PreviewRetention(ctx context.Context, name Name, change map[string]*string) (*management.RetentionPreview, error) {
+	query := url.Values{}
+	for parameter, property := range map[string]string{"retain_rows": "floeberg.retain-rows", "retain_by": "floeberg.retain-by"} {
+		if value, changes := change[property]; value != nil {
+			query.Set(parameter, *value)
+		} else if changes { // A rule needs both.
+			return nil, nil
+		}
+	}
+	if len(query) == 0 {
+		return nil, nil
+	}
+	preview, err := Call(ctx, c, management.OpPreviewRetention.Of(name).With(query))
+	if err != nil || preview.Retention == nil {
+		return nil, err
+	}
+	return preview, nil
 }

@@ -8,9 +8,9 @@ import (
 
 // MaintainTable is a request for a run.
 type MaintainTable struct {
-	Only    []string `json:"only,omitempty" nullable:"true" schema:"items: {$ref: '#/components/schemas/MaintenancePart'}" doc:"Default is all."`
+	Only    []string `json:"only,omitempty" nullable:"true" schema:"items: {$ref: '#/components/schemas/MaintenancePart'}" doc:"Default is all; retain only if the table has floeberg.retain-rows."`
 	DryRun  bool     `json:"dry_run,omitempty" nullable:"true"`
-	Force   bool     `json:"force,omitempty" nullable:"true" doc:"Ignore all guards but other-table. Prefer ignore."`
+	Force   bool     `json:"force,omitempty" nullable:"true" doc:"Ignore all guards but other-table and expired-rows. Prefer ignore."`
 	Ignore  []string `json:"ignore,omitempty" nullable:"true" doc:"The guards to ignore. The message of a skipped part names its guard."`
 	Adopt   bool     `json:"adopt,omitempty" nullable:"true" doc:"Confirm for good that no other catalog uses a registered table."`
 	Rewrite bool     `json:"rewrite,omitempty" nullable:"true" doc:"Rewrite every file with deleted rows or dropped columns."`
@@ -19,7 +19,7 @@ type MaintainTable struct {
 // MaintenanceGuards returns the names that MaintainTable.Ignore takes.
 func MaintenanceGuards() []string {
 	return []string{
-		"branch-ahead", "equality-deletes", "filter-changes", "flink-checkpoint", "most-files-unused",
+		"branch-ahead", "equality-deletes", "expired-rows", "filter-changes", "flink-checkpoint", "most-files-unused",
 		"older-than-table", "other-catalog", "other-table", "outside-files", "summary-counts",
 	}
 }

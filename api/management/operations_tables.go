@@ -114,6 +114,17 @@ var (
 		Returns:     "Rows of the main branch, in no particular order.", Errors: map[int]string{422: "noPreview"},
 	})
 
+	OpPreviewRetention = declare[None, RetentionPreview](Declaration{
+		ID: "previewRetention", Tag: "tables", Method: http.MethodGet, Path: pathTable + "/retention", Permission: "MaintainTable",
+		Summary:     "Preview what a row retention would remove",
+		Description: "The response is 400 if a commit would refuse the rule.",
+		Query: []Parameter{
+			{Name: "retain_rows", AllowEmpty: true, Schema: "type: string", Description: "A value for floeberg.retain-rows. Default is the table's."},
+			{Name: "retain_by", AllowEmpty: true, Schema: "type: string", Description: "A value for floeberg.retain-by. Default is the table's."},
+		},
+		Returns: "The partitions and rows that a run would remove today.", Errors: map[int]string{422: "noPreview"},
+	})
+
 	OpListReports = declare[None, Reports](Declaration{
 		ID: "listReports", Tag: "tables", Method: http.MethodGet, Path: pathTable + "/reports", Permission: "ListReports",
 		Summary:     "List the clients' reports about scans and commits of a table",

@@ -4,6 +4,7 @@ package management
 type EffectiveProperties struct {
 	Properties []EffectiveProperty `json:"properties"`
 	Erasure    *Erasure            `json:"erasure,omitempty" doc:"Absent if the table has neither floeberg.erase-within nor had a rewrite."`
+	Retention  *Retention          `json:"retention,omitempty" doc:"Absent if the table has no floeberg.retain-rows."`
 	Status     *TableStatus        `json:"status,omitempty" doc:"Only with the parameter status."`
 }
 

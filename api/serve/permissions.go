@@ -3,6 +3,7 @@ package serve
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -111,6 +112,14 @@ func (p permissions) MayManageView(warehouse string, path []string, labels *stat
 	return ruling.Allowed, err
 }
 
+func (p permissions) RequireRetentionChange(warehouse string, path []string) error {
+	err := p.c.Preview(p.c.Request.Context(), authz.OpChangeRetention.On(Resource(catalog.TableObject, warehouse, catalog.LabelledName{Path: path})))
+	if errors.Is(err, authz.ErrDenied) {
+		return fmt.Errorf("%w: to change its row retention, ask an owner, or for the grant own", err)
+	}
+	return err
+}
+
 func (p permissions) Sees(s catalog.Sighting) (catalog.Visibility, error) {
 	ruling, err := p.c.consultPast(p.c.Request.Context(), p.c.authorizer, &s, authz.AccessNone)
 	switch {
@@ -158,6 +167,9 @@ func (p permissions) UndoDenial(s *catalog.UndoStep) (_ string, err error) {
 	}
 	if err == nil && s.ChangesInherited {
 		err = authz.OpChangeInherited.On(today).Check(may)
+	}
+	if err == nil && s.ChangesRetention {
+		err = authz.OpChangeRetention.On(today).Check(may)
 	}
 	switch {
 	case errors.Is(err, authz.ErrDenied):

@@ -51,6 +51,8 @@ const (
 	// ClaimsVersion is the version from which on all members keep a record of each table that has left, and delete no file
 	// that another table reaches.
 	ClaimsVersion uint32 = 7
+	// RetentionVersion is the version from which on all members let only owners change a table's row retention.
+	RetentionVersion = ClaimsVersion
 	// NewestVersion is the newest version that this program supports. fsm/DESIGN.md lists
 	// the changes of each version.
 	NewestVersion = ClaimsVersion + versionsAhead

@@ -267,7 +267,9 @@ type TableMaintenance struct {
 	Lenders   [][]byte    `protobuf:"bytes,21,rep,name=lenders,proto3" json:"lenders,omitempty"`
 	Erasure   *Erasure    `protobuf:"bytes,50,opt,name=erasure,proto3" json:"erasure,omitempty"`
 	// A file outside of its own directories that the table has used at some time. Maintenance deletes no such file.
-	OutsideFile   string `protobuf:"bytes,51,opt,name=outside_file,json=outsideFile,proto3" json:"outside_file,omitempty"`
+	OutsideFile string `protobuf:"bytes,51,opt,name=outside_file,json=outsideFile,proto3" json:"outside_file,omitempty"`
+	// From command version 7 on.
+	Retention     *RowRetention `protobuf:"bytes,52,opt,name=retention,proto3" json:"retention,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -414,6 +416,84 @@ func (x *TableMaintenance) GetOutsideFile() string {
 	return ""
 }
 
+func (x *TableMaintenance) GetRetention() *RowRetention {
+	if x != nil {
+		return x.Retention
+	}
+	return nil
+}
+
+// RowRetention is the rule with which the part "retain" has last run.
+type RowRetention struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Days    int64                  `protobuf:"varint,1,opt,name=days,proto3" json:"days,omitempty"`
+	FieldId int64                  `protobuf:"varint,2,opt,name=field_id,json=fieldId,proto3" json:"field_id,omitempty"`
+	// The first day, counted from 1970, that the last complete run with this rule has kept.
+	CutoffDay *int64 `protobuf:"varint,3,opt,name=cutoff_day,json=cutoffDay,proto3,oneof" json:"cutoff_day,omitempty"`
+	// An owner has confirmed a removal by this rule.
+	Confirmed     bool `protobuf:"varint,4,opt,name=confirmed,proto3" json:"confirmed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RowRetention) Reset() {
+	*x = RowRetention{}
+	mi := &file_fsm_state_maintenance_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RowRetention) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RowRetention) ProtoMessage() {}
+
+func (x *RowRetention) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_state_maintenance_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RowRetention.ProtoReflect.Descriptor instead.
+func (*RowRetention) Descriptor() ([]byte, []int) {
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *RowRetention) GetDays() int64 {
+	if x != nil {
+		return x.Days
+	}
+	return 0
+}
+
+func (x *RowRetention) GetFieldId() int64 {
+	if x != nil {
+		return x.FieldId
+	}
+	return 0
+}
+
+func (x *RowRetention) GetCutoffDay() int64 {
+	if x != nil && x.CutoffDay != nil {
+		return *x.CutoffDay
+	}
+	return 0
+}
+
+func (x *RowRetention) GetConfirmed() bool {
+	if x != nil {
+		return x.Confirmed
+	}
+	return false
+}
+
 // Borrower is a table whose run has found one of its files in another table's folder.
 type Borrower struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -426,7 +506,7 @@ type Borrower struct {
 
 func (x *Borrower) Reset() {
 	*x = Borrower{}
-	mi := &file_fsm_state_maintenance_proto_msgTypes[4]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -438,7 +518,7 @@ func (x *Borrower) String() string {
 func (*Borrower) ProtoMessage() {}
 
 func (x *Borrower) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_maintenance_proto_msgTypes[4]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -451,7 +531,7 @@ func (x *Borrower) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Borrower.ProtoReflect.Descriptor instead.
 func (*Borrower) Descriptor() ([]byte, []int) {
-	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{4}
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Borrower) GetTableId() []byte {
@@ -486,7 +566,7 @@ type MaintenanceSweep struct {
 
 func (x *MaintenanceSweep) Reset() {
 	*x = MaintenanceSweep{}
-	mi := &file_fsm_state_maintenance_proto_msgTypes[5]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -498,7 +578,7 @@ func (x *MaintenanceSweep) String() string {
 func (*MaintenanceSweep) ProtoMessage() {}
 
 func (x *MaintenanceSweep) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_maintenance_proto_msgTypes[5]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -511,7 +591,7 @@ func (x *MaintenanceSweep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaintenanceSweep.ProtoReflect.Descriptor instead.
 func (*MaintenanceSweep) Descriptor() ([]byte, []int) {
-	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{5}
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *MaintenanceSweep) GetNext() []byte {
@@ -539,7 +619,7 @@ type MaintenanceInput struct {
 
 func (x *MaintenanceInput) Reset() {
 	*x = MaintenanceInput{}
-	mi := &file_fsm_state_maintenance_proto_msgTypes[6]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -551,7 +631,7 @@ func (x *MaintenanceInput) String() string {
 func (*MaintenanceInput) ProtoMessage() {}
 
 func (x *MaintenanceInput) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_maintenance_proto_msgTypes[6]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -564,7 +644,7 @@ func (x *MaintenanceInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MaintenanceInput.ProtoReflect.Descriptor instead.
 func (*MaintenanceInput) Descriptor() ([]byte, []int) {
-	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{6}
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *MaintenanceInput) GetTableId() []byte {
@@ -627,7 +707,7 @@ type ExpiredFiles struct {
 
 func (x *ExpiredFiles) Reset() {
 	*x = ExpiredFiles{}
-	mi := &file_fsm_state_maintenance_proto_msgTypes[7]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -639,7 +719,7 @@ func (x *ExpiredFiles) String() string {
 func (*ExpiredFiles) ProtoMessage() {}
 
 func (x *ExpiredFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_maintenance_proto_msgTypes[7]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -652,7 +732,7 @@ func (x *ExpiredFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredFiles.ProtoReflect.Descriptor instead.
 func (*ExpiredFiles) Descriptor() ([]byte, []int) {
-	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{7}
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ExpiredFiles) GetExpiredMs() uint64 {
@@ -711,7 +791,7 @@ type OrphanFiles struct {
 
 func (x *OrphanFiles) Reset() {
 	*x = OrphanFiles{}
-	mi := &file_fsm_state_maintenance_proto_msgTypes[8]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -723,7 +803,7 @@ func (x *OrphanFiles) String() string {
 func (*OrphanFiles) ProtoMessage() {}
 
 func (x *OrphanFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_maintenance_proto_msgTypes[8]
+	mi := &file_fsm_state_maintenance_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -736,7 +816,7 @@ func (x *OrphanFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrphanFiles.ProtoReflect.Descriptor instead.
 func (*OrphanFiles) Descriptor() ([]byte, []int) {
-	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{8}
+	return file_fsm_state_maintenance_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *OrphanFiles) GetFoundMs() uint64 {
@@ -783,7 +863,7 @@ const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"\x04line\x18\x05 \x01(\x04R\x04line\"=\n" +
 	"\tKnownName\x12\x1c\n" +
 	"\twarehouse\x18\x01 \x01(\tR\twarehouse\x12\x12\n" +
-	"\x04path\x18\x02 \x03(\tR\x04path\"\xeb\x04\n" +
+	"\x04path\x18\x02 \x03(\tR\x04path\"\xaa\x05\n" +
 	"\x10TableMaintenance\x120\n" +
 	"\x04name\x18\x01 \x01(\v2\x1c.floeberg.state.v1.KnownNameR\x04name\x12\x15\n" +
 	"\x06due_ms\x18\x02 \x01(\x04R\x05dueMs\x12\x17\n" +
@@ -804,7 +884,15 @@ const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"\tborrowers\x18\x14 \x03(\v2\x1b.floeberg.state.v1.BorrowerR\tborrowers\x12\x18\n" +
 	"\alenders\x18\x15 \x03(\fR\alenders\x124\n" +
 	"\aerasure\x182 \x01(\v2\x1a.floeberg.state.v1.ErasureR\aerasure\x12!\n" +
-	"\foutside_file\x183 \x01(\tR\voutsideFile\"k\n" +
+	"\foutside_file\x183 \x01(\tR\voutsideFile\x12=\n" +
+	"\tretention\x184 \x01(\v2\x1f.floeberg.state.v1.RowRetentionR\tretention\"\x8e\x01\n" +
+	"\fRowRetention\x12\x12\n" +
+	"\x04days\x18\x01 \x01(\x03R\x04days\x12\x19\n" +
+	"\bfield_id\x18\x02 \x01(\x03R\afieldId\x12\"\n" +
+	"\n" +
+	"cutoff_day\x18\x03 \x01(\x03H\x00R\tcutoffDay\x88\x01\x01\x12\x1c\n" +
+	"\tconfirmed\x18\x04 \x01(\bR\tconfirmedB\r\n" +
+	"\v_cutoff_day\"k\n" +
 	"\bBorrower\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\fR\atableId\x120\n" +
 	"\x04name\x18\x02 \x01(\v2\x1c.floeberg.state.v1.KnownNameR\x04name\x12\x12\n" +
@@ -845,34 +933,36 @@ func file_fsm_state_maintenance_proto_rawDescGZIP() []byte {
 	return file_fsm_state_maintenance_proto_rawDescData
 }
 
-var file_fsm_state_maintenance_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_fsm_state_maintenance_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_fsm_state_maintenance_proto_goTypes = []any{
 	(*MaintenanceSettings)(nil), // 0: floeberg.state.v1.MaintenanceSettings
 	(*Revert)(nil),              // 1: floeberg.state.v1.Revert
 	(*KnownName)(nil),           // 2: floeberg.state.v1.KnownName
 	(*TableMaintenance)(nil),    // 3: floeberg.state.v1.TableMaintenance
-	(*Borrower)(nil),            // 4: floeberg.state.v1.Borrower
-	(*MaintenanceSweep)(nil),    // 5: floeberg.state.v1.MaintenanceSweep
-	(*MaintenanceInput)(nil),    // 6: floeberg.state.v1.MaintenanceInput
-	(*ExpiredFiles)(nil),        // 7: floeberg.state.v1.ExpiredFiles
-	(*OrphanFiles)(nil),         // 8: floeberg.state.v1.OrphanFiles
-	(*JobResult)(nil),           // 9: floeberg.state.v1.JobResult
-	(*TableUsage)(nil),          // 10: floeberg.state.v1.TableUsage
-	(*Erasure)(nil),             // 11: floeberg.state.v1.Erasure
+	(*RowRetention)(nil),        // 4: floeberg.state.v1.RowRetention
+	(*Borrower)(nil),            // 5: floeberg.state.v1.Borrower
+	(*MaintenanceSweep)(nil),    // 6: floeberg.state.v1.MaintenanceSweep
+	(*MaintenanceInput)(nil),    // 7: floeberg.state.v1.MaintenanceInput
+	(*ExpiredFiles)(nil),        // 8: floeberg.state.v1.ExpiredFiles
+	(*OrphanFiles)(nil),         // 9: floeberg.state.v1.OrphanFiles
+	(*JobResult)(nil),           // 10: floeberg.state.v1.JobResult
+	(*TableUsage)(nil),          // 11: floeberg.state.v1.TableUsage
+	(*Erasure)(nil),             // 12: floeberg.state.v1.Erasure
 }
 var file_fsm_state_maintenance_proto_depIdxs = []int32{
 	1,  // 0: floeberg.state.v1.MaintenanceSettings.revert:type_name -> floeberg.state.v1.Revert
 	2,  // 1: floeberg.state.v1.TableMaintenance.name:type_name -> floeberg.state.v1.KnownName
-	9,  // 2: floeberg.state.v1.TableMaintenance.results:type_name -> floeberg.state.v1.JobResult
-	10, // 3: floeberg.state.v1.TableMaintenance.usage:type_name -> floeberg.state.v1.TableUsage
-	4,  // 4: floeberg.state.v1.TableMaintenance.borrowers:type_name -> floeberg.state.v1.Borrower
-	11, // 5: floeberg.state.v1.TableMaintenance.erasure:type_name -> floeberg.state.v1.Erasure
-	2,  // 6: floeberg.state.v1.Borrower.name:type_name -> floeberg.state.v1.KnownName
-	7,  // [7:7] is the sub-list for method output_type
-	7,  // [7:7] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	10, // 2: floeberg.state.v1.TableMaintenance.results:type_name -> floeberg.state.v1.JobResult
+	11, // 3: floeberg.state.v1.TableMaintenance.usage:type_name -> floeberg.state.v1.TableUsage
+	5,  // 4: floeberg.state.v1.TableMaintenance.borrowers:type_name -> floeberg.state.v1.Borrower
+	12, // 5: floeberg.state.v1.TableMaintenance.erasure:type_name -> floeberg.state.v1.Erasure
+	4,  // 6: floeberg.state.v1.TableMaintenance.retention:type_name -> floeberg.state.v1.RowRetention
+	2,  // 7: floeberg.state.v1.Borrower.name:type_name -> floeberg.state.v1.KnownName
+	8,  // [8:8] is the sub-list for method output_type
+	8,  // [8:8] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_fsm_state_maintenance_proto_init() }
@@ -884,13 +974,14 @@ func file_fsm_state_maintenance_proto_init() {
 	file_fsm_state_record_proto_init()
 	file_fsm_state_usage_proto_init()
 	file_fsm_state_maintenance_proto_msgTypes[0].OneofWrappers = []any{}
+	file_fsm_state_maintenance_proto_msgTypes[4].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_state_maintenance_proto_rawDesc), len(file_fsm_state_maintenance_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

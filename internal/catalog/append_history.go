@@ -96,7 +96,7 @@ func (a *appendPlan) listOf(ctx context.Context, head, parent int64) (*manifest.
 }
 
 // knownList returns the list of a snapshot if that is the parent, or if the cache has its history since the parent.
-// Otherwise it returns the snapshot, which must be an append.
+// Otherwise it returns the snapshot, which must be an append or the work of row retention.
 func (a *appendPlan) knownList(ctx context.Context, id, parent int64) (list *manifest.List, s iceberg.Snapshot, err error) {
 	s, ok := a.table.Snapshot(id)
 	switch {
@@ -109,7 +109,7 @@ func (a *appendPlan) knownList(ctx context.Context, id, parent int64) (list *man
 		return list, s, nil
 	}
 	if id != parent {
-		if !s.KeepsRows() {
+		if !s.KeepsRows() && !s.IsRetention() {
 			err = errNotCombined
 		}
 		return nil, s, err

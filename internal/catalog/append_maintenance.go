@@ -15,7 +15,7 @@ import (
 )
 
 // aroundMaintenance returns a commit as it is applied. Appends and stream commits don't conflict with the catalog's maintenance,
-// whatever the table's property says. It rebases those that have missed only maintenance, which changes no row. It also rebases
+// whatever the table's property says. It rebases those that have missed only maintenance, which removes at most expired rows. It also rebases
 // maintenance that has missed only those, which would otherwise never get past a steady writer. If that fails, the commit gets its conflict.
 //
 // This is a part of the commit's own change, because that change would store the conflict under the Idempotency-Key.

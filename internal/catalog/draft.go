@@ -25,7 +25,7 @@ type draft struct {
 	changes iceberg.Changes
 	before  int // version of the last metadata file; -1 is none
 
-	// byMaintenance is true for a commit of package maintenance.
+	// byMaintenance is true for a commit of package maintenance that changes no row.
 	byMaintenance bool
 	// emptied is the new snapshot without files of an undo, or nil.
 	emptied *iceberg.Snapshot

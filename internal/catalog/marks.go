@@ -26,7 +26,7 @@ func (p *plan) isMaintained(namespace Namespace, t *iceberg.Table) (bool, error)
 	}
 	c, err := p.chain(namespace, t)
 	isOff := strings.EqualFold(strings.TrimSpace(c.Parts(p.wh.Maintenance)), "off")
-	return err == nil && (!isOff || iceberg.IsDeadline(c.Get(inherit.EraseWithin).Value)), err
+	return err == nil && (!isOff || t.HasRetention() || iceberg.IsDeadline(c.Get(inherit.EraseWithin).Value)), err
 }
 
 // markChanged has a table scheduled if it is maintained. The write has no precondition, so it makes no commit fail.

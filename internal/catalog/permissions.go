@@ -114,6 +114,10 @@ func (denied) LiftsPolicy(*state.View, []string, []string, *state.Labels, *state
 
 func (denied) MayManageView(string, []string, *state.Labels) (bool, error) { return false, nil }
 
+func (denied) RequireRetentionChange(string, []string) error {
+	return ledger.Refuse(ledger.KindInvalid, "You have no permissions")
+}
+
 // as gives the plan the permissions of its caller.
 func (p *plan) as(may ledger.Permissions) *plan {
 	p.may = cmp.Or[ledger.Permissions](may, p.core.opts.DefaultPermissions, denied{})

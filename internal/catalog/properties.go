@@ -54,6 +54,9 @@ func (p *plan) commitEnv(id Identifier, rec *state.Table) (env iceberg.Env, err 
 
 // resolveProperties sets the chain of a draft, and refuses the invalid values that a client sets. An undo may bring back any value.
 func (p *plan) resolveProperties(d *draft) (err error) {
+	if err := p.checkRetention(d); err != nil {
+		return err
+	}
 	if d.properties, err = p.chain(d.id.Namespace, d.table); err != nil || d.event == "table.undo" {
 		return err
 	}
@@ -65,6 +68,9 @@ func (p *plan) passDown(rec *state.Namespace, updates map[string]string) error {
 	set := slices.Sorted(maps.Keys(updates))
 	rec.Inherited = slices.DeleteFunc(rec.Inherited, func(name string) bool { _, stays := rec.Properties[name]; return !stays })
 	for _, name := range set {
+		if name == iceberg.PropRetainRows || name == iceberg.PropRetainBy {
+			return ledger.Refuse(ledger.KindInvalid, "Tables don't inherit %s, because a rename could then delete rows; set it on each table", name)
+		}
 		if !inherit.IsNew(name) || slices.Contains(rec.Inherited, name) {
 			continue
 		}

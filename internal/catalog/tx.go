@@ -70,6 +70,9 @@ func (tx *Tx) Table(name Identifier) (*StoredTable, error) {
 // NowMs returns the replicated time.
 func (tx *Tx) NowMs() uint64 { return tx.plan.nowMs() }
 
+// ClocksMs is NowMs, unless the nodes' clocks are a leap away from it.
+func (tx *Tx) ClocksMs() uint64 { return tx.plan.core.ledger.ClocksMs(tx.NowMs()) }
+
 // Metadata returns the decoded metadata of a table.
 func (tx *Tx) Metadata(t *StoredTable) (*iceberg.Table, error) {
 	return tx.plan.core.cache.Table(tx.View, t.Record.Id, t.Revision)
@@ -95,7 +98,7 @@ func (tx *Tx) Commit(ctx context.Context, req CommitTable) (*iceberg.Table, erro
 		}
 		return nil, err
 	}
-	d.byMaintenance = true
+	d.byMaintenance = !iceberg.AppliesRetention(req.Updates)
 	_, err = tx.plan.storeOne(ctx, d)
 	return d.table, err
 }

@@ -207,7 +207,7 @@ func (f *finder) compare(s *UndoStep) (err error) {
 		var d *draft
 		d, err = u.revertedTable(s, f.then)
 		if s.Reverts = d != nil; s.Reverts {
-			s.bytes = d.base.TextBytes()
+			s.bytes, s.ChangesRetention = d.base.TextBytes(), iceberg.ChangesRetention(d.base, d.table)
 		}
 	}
 	if isProblem(err) {

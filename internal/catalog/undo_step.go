@@ -20,6 +20,8 @@ type UndoStep struct {
 	Reverts bool
 	// ChangesInherited is true if a namespace gets another value of a property for which inherit.IsNew holds.
 	ChangesInherited bool
+	// ChangesRetention is true if a table gets another row retention.
+	ChangesRetention bool
 	// Kept lists the settings that stay, such as "format version 3". Warnings are consequences that users may not expect.
 	Kept, Warnings []string
 	// RowsThen and RowsToday are nil unless the object is a table at that time, with a count. Only a preview has them.

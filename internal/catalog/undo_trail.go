@@ -24,7 +24,7 @@ type trail struct {
 	// asked is true if Undo.By has changed it. Others is the first revision in which somebody else has, or 0.
 	asked  bool
 	others uint64
-	// authored is false if only the catalog's maintenance has changed it.
+	// authored is false if only the catalog's maintenance has changed it, and has removed no row.
 	authored bool
 }
 
@@ -65,7 +65,6 @@ func (f *finder) newSubjects(ctx context.Context, paths []Path) (map[string]bool
 }
 
 // addTrails adds the trails of some objects, by their subjects.
-// Maintenance is no author: it has changed no row that an undo could take from somebody.
 func (f *finder) addTrails(ctx context.Context, all map[string]*trail, subjects map[string]bool) error {
 	return f.eachChange(ctx, keysOfSubjects(subjects), func(changes []*Change) (bool, error) {
 		for _, c := range changes {
@@ -79,21 +78,34 @@ func (f *finder) addTrails(ctx context.Context, all map[string]*trail, subjects 
 			}
 			asked := f.By == "" || f.By == c.Principal || f.By == c.PrincipalName
 			t.path, t.asked = c.Path, t.asked || asked
-			if c.event.Maintenance || c.Principal == MaintenancePrincipal {
-				continue
-			}
-			t.last, t.authored = c.Revision, true
-			if asked || t.others != 0 {
-				continue
-			}
-			if maintains, err := c.onlyMaintains(f.v); err != nil {
+			if err := t.addAuthor(f.v, c, asked); err != nil {
 				return false, err
-			} else if !maintains {
-				t.others = c.Revision
 			}
 		}
 		return true, nil
 	})
+}
+
+// addAuthor counts maintenance only if it has removed expired rows. It is never one of the others: an undo takes no row from it.
+func (t *trail) addAuthor(v *state.View, c *Change, asked bool) error {
+	if c.event.Maintenance {
+		return nil
+	}
+	if c.Principal == MaintenancePrincipal { // Events of older releases lack the mark.
+		maintains, err := c.onlyMaintains(v)
+		if !maintains {
+			t.last, t.authored = c.Revision, true
+		}
+		return err
+	}
+	if t.last, t.authored = c.Revision, true; asked || t.others != 0 {
+		return nil
+	}
+	maintains, err := c.onlyMaintains(v)
+	if !maintains {
+		t.others = c.Revision
+	}
+	return err
 }
 
 // onlyMaintains reports whether a change is an engine's compaction or expiry. A writer can fake one, so this may decide only

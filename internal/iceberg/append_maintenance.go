@@ -78,7 +78,7 @@ func (a *Append) IsLate(t *Table) bool {
 
 // isMaintenance reports whether the catalog's maintenance wrote a summary. It is false for an overwrite that changes data files.
 func isMaintenance(operation string, summary []byte) bool {
-	if operation != "replace" && operation != "overwrite" {
+	if operation != "replace" && operation != "overwrite" && operation != "delete" {
 		return false
 	}
 	work, changesData := "", false
@@ -90,15 +90,20 @@ func isMaintenance(operation string, summary []byte) bool {
 			changesData = changesData || string(c.Value) != `"0"`
 		}
 	}
+	if operation == "delete" {
+		return work == RetainWork
+	}
 	return operation == "replace" && work != "" || work == DeletesWork && !changesData
 }
 
 // ChangesRows reports whether the snapshot may have other rows than its parent.
-func (s *Snapshot) ChangesRows() bool { return s.Operation != "replace" && !s.Maintenance }
+func (s *Snapshot) ChangesRows() bool {
+	return s.Operation != "replace" && !s.Maintenance || s.IsRetention()
+}
 
 // MissedOnlyMaintenance reports whether the append changes rows and is late only because of the catalog's maintenance. Its
-// branch then still has the rows that the client has read. Maintenance moves only main and the branches that equal it, but
-// its sequence number makes appends to other branches late, too.
+// branch then still has the rows that the client has read, except expired ones. Maintenance moves only main and the branches that
+// equal it, but its sequence number makes appends to other branches late, too.
 func (a *Append) MissedOnlyMaintenance(t *Table) bool {
 	// Sequence numbers must fall, which also ends a cycle of parents in damaged metadata.
 	id, before, head := t.currentSnapshotID, t.lastSequenceNumber+1, a.Head(t)

@@ -26,19 +26,27 @@ func (t *Table) Removals(ctx context.Context, snapshots []Snapshot, refs []strin
 	return OwnUpdates(ctx, append(updates, map[string]any{"action": "remove-snapshots", "snapshot-ids": ids})...)
 }
 
-// ReplaceCommit returns the commit that moves the main branch from the parent of a snapshot that changes no row to that
-// snapshot. The branches that equal main move along, so that main can be fast-forwarded to them after their next commit. The
-// snapshot gets the statistics of main, because it has the same rows.
+// ReplaceCommit returns the commit that moves the main branch from the parent of a snapshot of maintenance to that snapshot. If it
+// changes no row, it gets the statistics of main, and the branches that equal main move along, so that main can be fast-forwarded
+// to them after their next commit.
 func (t *Table) ReplaceCommit(ctx context.Context, snapshot []byte) ([]Requirement, []Update, error) {
 	s, err := parseSnapshot(snapshot)
 	if err != nil {
 		return nil, nil, err
 	}
-	if s.ChangesRows() || s.ParentID == nil {
+	if s.ChangesRows() && !s.IsRetention() || s.ParentID == nil {
 		return nil, nil, formaterr.Invalidf("Snapshot %d does not replace files of another snapshot", s.ID)
 	}
+	statistics, err := t.statisticsBySnapshot()
+	if err != nil {
+		return nil, nil, err
+	}
+	branches, carried := t.BranchesAtMain(), carryStatistics(statistics[t.currentSnapshotID], s.ID)
+	if s.IsRetention() {
+		branches, carried = nil, nil
+	}
 	own := []map[string]any{{"action": "add-snapshot", "snapshot": json.RawMessage(snapshot)}}
-	for _, name := range append([]string{MainBranch}, t.BranchesAtMain()...) {
+	for _, name := range append([]string{MainBranch}, branches...) {
 		var ref Ref
 		if i, ok := findRef(t.refs, name); ok {
 			ref = t.refs[i].Ref
@@ -48,11 +56,7 @@ func (t *Table) ReplaceCommit(ctx context.Context, snapshot []byte) ([]Requireme
 			"min-snapshots-to-keep": ref.MinSnapshotsToKeep, "max-snapshot-age-ms": ref.MaxSnapshotAgeMs, "max-ref-age-ms": ref.MaxRefAgeMs,
 		})
 	}
-	statistics, err := t.statisticsBySnapshot()
-	if err != nil {
-		return nil, nil, err
-	}
-	updates, err := OwnUpdates(ctx, append(own, carryStatistics(statistics[t.currentSnapshotID], s.ID)...)...)
+	updates, err := OwnUpdates(ctx, append(own, carried...)...)
 	if err != nil {
 		return nil, nil, err
 	}

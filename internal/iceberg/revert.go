@@ -86,6 +86,7 @@ func (b *reverter) revertProperties() {
 		}
 	}
 	b.Kept = append(b.Kept, KeepSafeguards(properties, b.base.properties)...)
+	b.revertRetention(properties)
 	if !maps.Equal(properties, b.base.properties) {
 		b.properties, b.changed = properties, true
 	}

@@ -20,6 +20,8 @@ type Permissions interface {
 	// MayOwnViews reports whether the caller may write a view that runs as a user. Inherited is true if a new query keeps the
 	// user of the old one.
 	MayOwnViews(inherited bool) (bool, error)
+	// RequireRetentionChange returns an error unless the caller may change the row retention of a table.
+	RequireRetentionChange(warehouse string, path []string) error
 	// MayManageView reports whether the caller may manage the grants of a view with this name and these labels.
 	MayManageView(warehouse string, path []string, labels *state.Labels) (bool, error)
 }

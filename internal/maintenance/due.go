@@ -35,6 +35,8 @@ func (m *maintained) dueTimes(t *iceberg.Table) (map[worker.Part]uint64, error) 
 	due := map[worker.Part]uint64{}
 	for _, part := range parts {
 		switch due[part] = notDue; {
+		case part == worker.Retain:
+			due[part] = m.retentionDue(t)
 		case !t.OwnsFiles():
 		case part == worker.Compact:
 			due[part] = m.rewriteDue(t)

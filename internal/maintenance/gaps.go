@@ -14,7 +14,7 @@ import (
 const gapGrowthShare, maxMissedGaps = 20, 12
 
 // movesMain reports whether a part commits snapshots, which make a running update fail.
-func movesMain(part worker.Part) bool { return part == worker.Compact || part == worker.Manifests }
+func movesMain(part worker.Part) bool { return !isCleanup(part) }
 
 // writeGaps decides when a scheduled run may move main.
 type writeGaps struct {

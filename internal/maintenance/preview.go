@@ -31,6 +31,22 @@ func NewPreviews(stores func(context.Context, string) (*Access, error), work fun
 // Read returns up to limit rows of a table; limit must be positive. It reads only files in the given canonical locations, and
 // checks no permission.
 func (p *Previews) Read(ctx context.Context, t *catalog.Table, locations []string, limit int) (*worker.Preview, error) {
+	return p.read(ctx, t, locations, worker.Order{PreviewRows: limit}, "Query it with an engine instead")
+}
+
+// ReadRetention is like Read, and returns what a rule would remove.
+func (p *Previews) ReadRetention(ctx context.Context, t *catalog.Table, locations []string, order *worker.Retention) (*worker.RetentionPreview, error) {
+	preview, err := p.read(ctx, t, locations, worker.Order{Retention: order}, "To set the rule without a preview, use an engine's ALTER TABLE")
+	if err != nil {
+		return nil, err
+	}
+	return preview.Retention, nil
+}
+
+func (p *Previews) read(ctx context.Context, t *catalog.Table, locations []string, order worker.Order, advice string) (*worker.Preview, error) {
+	noPreview := func(reason string) error {
+		return ledger.Refuse(ledger.KindUnprocessable, "Cannot preview the table: %s. %s", reason, advice)
+	}
 	access, err := p.stores(ctx, t.Warehouse)
 	if err != nil {
 		return nil, err
@@ -49,7 +65,8 @@ func (p *Previews) Read(ctx context.Context, t *catalog.Table, locations []strin
 	err = p.work(limited, func(_ context.Context, c *worker.Call) (*worker.Reply, error) {
 		switch c.Op {
 		case worker.OpBegin:
-			return &worker.Reply{Order: &worker.Order{PreviewRows: limit, Root: access.Root, Storage: access.Config}}, nil
+			order.Root, order.Storage = access.Root, access.Config
+			return &worker.Reply{Order: &order}, nil
 		case worker.OpLoad: // A worker writes nothing in added folders.
 			return &worker.Reply{Table: &worker.Table{Metadata: slices.Concat(t.Metadata...), AddedFolders: locations}}, nil
 		case worker.OpPreview:
@@ -62,9 +79,9 @@ func (p *Previews) Read(ctx context.Context, t *catalog.Table, locations []strin
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case limited.Err() != nil:
-		return nil, noPreview(fmt.Sprintf("its first rows were not read within %s", previewTimeout))
+		return nil, noPreview(fmt.Sprintf("its files were not read within %s", previewTimeout))
 	case worker.OutOfMemory(err):
-		return nil, noPreview("its first rows need more memory than a preview gets, which is half of --worker-memory-mb")
+		return nil, noPreview("it needs more memory than a preview gets, which is half of --worker-memory-mb")
 	case preview == nil:
 		return nil, noPreview(fmt.Sprint(cmp.Or(err, worker.ErrDied)))
 	case preview.StoreFailed:
@@ -73,8 +90,4 @@ func (p *Previews) Read(ctx context.Context, t *catalog.Table, locations []strin
 		return nil, noPreview(preview.Problem)
 	}
 	return preview, nil
-}
-
-func noPreview(reason string) error {
-	return ledger.Refuse(ledger.KindUnprocessable, "Cannot preview the table: %s. Query it with an engine instead", reason)
 }

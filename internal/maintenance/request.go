@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/tasks"
@@ -17,7 +18,7 @@ import (
 // Request is a request for a run.
 type Request struct {
 	catalog.Identifier
-	// Parts are all parts if it is empty.
+	// Parts are all parts if it is empty, with Retain if the table has a rule.
 	Parts []worker.Part
 	// DryRun, Force and Ignore are those of worker.Order.
 	DryRun, Force bool
@@ -30,9 +31,6 @@ type Request struct {
 
 // Start creates the task of a run, whatever the schedule is.
 func (s *Schedule) Start(ctx context.Context, ch ledger.Change, warehouse string, req Request) (*tasks.Info, error) {
-	if len(req.Parts) == 0 {
-		req.Parts = worker.AllParts()
-	}
 	var task *state.Task
 	res, err := s.Catalog.ChangeTable(ctx, ch, warehouse, req.Identifier, recordsQueue, func(_ context.Context, tx *catalog.Tx) error {
 		task = &state.Task{Principal: ch.Principal, PrincipalName: ch.PrincipalName}
@@ -54,6 +52,12 @@ func (s *Schedule) planRequest(tx *catalog.Tx, req Request, task *state.Task) er
 	m, err := requestedTable(tx, req.Identifier)
 	if err != nil {
 		return err
+	}
+	if len(req.Parts) == 0 {
+		req.Parts = worker.AllParts()
+		if t, err := metadata.ReadOutline(tx.View, m.id, nil); err == nil && t.HasRetention() { // The run reports an error.
+			req.Parts = slices.Insert(req.Parts, 0, worker.Retain)
+		}
 	}
 	if req.Rewrite {
 		if !slices.Contains(req.Parts, worker.Compact) {

@@ -157,14 +157,19 @@ func (r *run) work(ctx context.Context) (err error) {
 	return nil
 }
 
-// mayHandOver reports whether the next part may go to an engine. Its worker gets no other part then.
+// mayHandOver reports whether the next part may go to an engine.
 func (r *run) mayHandOver() bool {
 	return r.order.Engine != "" && r.order.Parts[0] == worker.Compact
 }
 
+// takesOnePart reports whether the next worker gets only one part, so that none runs while an engine compacts.
+func (r *run) takesOnePart() bool {
+	return r.order.Engine != "" && slices.Contains(r.order.Parts, worker.Compact)
+}
+
 // startWorker returns when a worker has ended, and at least one more part has a result.
 func (r *run) startWorker(ctx context.Context) error {
-	remote, left, mayHandOver := r.doRemote, len(r.order.Parts), r.mayHandOver()
+	remote, left, mayHandOver, onePart := r.doRemote, len(r.order.Parts), r.mayHandOver(), r.takesOnePart()
 	if r.access.OwnCredentials {
 		remote = nil
 	}
@@ -172,7 +177,7 @@ func (r *run) startWorker(ctx context.Context) error {
 	if err != nil && !errors.Is(err, worker.ErrDied) {
 		return err
 	}
-	if len(r.order.Parts) == 0 || mayHandOver && len(r.order.Parts) < left {
+	if len(r.order.Parts) == 0 || onePart && len(r.order.Parts) < left {
 		return nil
 	}
 	result := cmp.Or(r.forEngine, &state.JobResult{Job: string(r.order.Parts[0]), Outcome: worker.Failed, Code: worker.CodeOther, Message: cmp.Or(err, worker.ErrDied).Error()})

@@ -30,7 +30,7 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 	switch c.Op {
 	case worker.OpBegin:
 		order := r.order
-		if order.Parts = slices.Clone(order.Parts); len(order.Parts) > 0 && r.mayHandOver() {
+		if order.Parts = slices.Clone(order.Parts); r.takesOnePart() {
 			order.Parts, order.Measure = order.Parts[:1], order.Measure && len(order.Parts) == 1
 		}
 		order.MovesBranches, order.ConvertsDeletes, reply.Order = true, true, &order
@@ -101,6 +101,9 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 	readMs := int64(r.Ledger.NowMs())
 	err = r.read(ctx, func(m *maintained) error {
 		t, err := r.admit(m, false)
+		if err == nil {
+			err = r.requireRule(m, t)
+		}
 		if err != nil {
 			return err
 		}

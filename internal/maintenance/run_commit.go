@@ -1,6 +1,7 @@
 package maintenance
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/floeberg/floeberg/internal/catalog"
@@ -27,18 +28,21 @@ func (r *run) see(t *iceberg.Table) {
 	r.seen.basis, r.seen.branchAhead = basis, t.BranchAheadOfMain() != ""
 }
 
-// commit makes a snapshot that changes no rows the head of the main branch. conflict is true if it certainly was not applied.
+// commit makes a worker's snapshot the head of the main branch. conflict is true if it certainly was not applied.
 func (r *run) commit(ctx context.Context, snapshot []byte) (conflict bool, err error) {
 	err = r.changeTable(ctx, func(ctx context.Context, m *maintained, t *iceberg.Table) error {
 		if r.seen.mixed || t.RewriteBasis() != r.seen.basis || !r.seen.branchAhead && t.BranchAheadOfMain() != "" {
 			return ledger.Refuse(ledger.KindCommitFailed, "The schema or a branch has changed since the worker has read the table")
 		}
-		if err := r.requireGap(m); err != nil {
+		if err := cmp.Or(r.requireRule(m, t), r.requireGap(m)); err != nil {
 			return err
 		}
 		requirements, updates, err := t.ReplaceCommit(ctx, snapshot)
 		if err != nil {
 			return metadata.Refusal(err)
+		}
+		if iceberg.AppliesRetention(updates) && r.order.Parts[0] != worker.Retain {
+			return skip("only the part retain may remove rows")
 		}
 		next, err := m.tx.Commit(ctx, catalog.CommitTable{Identifier: m.Name, Requirements: requirements, Updates: updates})
 		m.tx.Nothing = next == nil

@@ -83,9 +83,9 @@ func isUnfinished(result *state.JobResult) bool {
 	if result.Outcome == worker.Done {
 		return false
 	}
-	code, deletes := codeOf(result), isCleanup(worker.Part(result.Job))
+	code, deletes := codeOf(result), isCleanup(worker.Part(result.Job)) || result.Job == string(worker.Retain)
 	stoppedByFile := code == worker.CodeFile || code == string(deletion.NotOwnFile)
-	return result.Outcome == worker.Failed || code == worker.CodeSummaryKeys || needsOperator(result) || (deletes && stoppedByFile)
+	return result.Outcome == worker.Failed || code == worker.CodeSummaryKeys || code == worker.CodeRule || needsOperator(result) || (deletes && stoppedByFile)
 }
 
 func isStuck(p *state.UnfinishedPart) bool {

@@ -150,7 +150,7 @@ func (r *run) interruption(m *maintained) (string, error) {
 	return "", nil
 }
 
-// prepare sets the parts and the order of the run. A scheduled run searches for orphan files only when that is due.
+// prepare sets the parts and the order of the run. A scheduled run searches for orphan files and expired rows only when that is due.
 func (r *run) prepare(m *maintained) error {
 	r.order = worker.Order{DryRun: r.input.DryRun, Force: r.input.Force, Ignore: r.input.Ignore, Engine: m.tx.Warehouse.MaintenanceEngine}
 	if r.attempt.Task.Scheduled {
@@ -176,6 +176,9 @@ func (r *run) prepare(m *maintained) error {
 			at, on := due[part]
 			return !on || part == worker.Orphans && at > m.tx.NowMs() && t.OwnsFiles()
 		})
+		if at, on := due[worker.Retain]; on && at <= m.tx.NowMs() {
+			r.parts = slices.Insert(r.parts, 0, worker.Retain)
+		}
 		unused, err := readUnused(m.tx.View, m.id)
 		if err != nil {
 			return err
@@ -184,6 +187,9 @@ func (r *run) prepare(m *maintained) error {
 		r.order.Brief = r.isBrief(m, unused, due[worker.Expire])
 	}
 	r.prepareErasure(m, t)
+	if rule, err := m.retention(t); err == nil && slices.Contains(r.withoutResult(r.parts), worker.Retain) { // The part reports an error.
+		r.order.Retention = rule.order
+	}
 	r.order.Measure = !r.input.DryRun && !r.order.Brief
 	_, err = r.admit(m, false)
 	return err
@@ -212,6 +218,7 @@ func (r *run) finish(ctx context.Context) error {
 		}
 		r.recordPostponed(m)
 		r.finishErasure(m)
+		r.finishRetention(m)
 		next, err := m.nextRun(r.results, r.interrupted, r.order.Brief)
 		return errors.Join(err, m.save(m.tx.Plan, next))
 	})

@@ -1,6 +1,7 @@
 package maintenance
 
 import (
+	"slices"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
@@ -86,7 +87,10 @@ func partsOf(tx *catalog.Tx, namespace catalog.Namespace, t *iceberg.Table) ([]w
 	if err != nil {
 		return nil, skip("the property %s is invalid: %v", catalog.PropMaintenance, err)
 	}
-	return parts, nil
+	if on, err := isRetentionOn(tx, namespace, t); err != nil || !on {
+		return parts, err
+	}
+	return slices.Insert(parts, 0, worker.Retain), nil
 }
 
 // deletion returns the request for a deletion by maintenance. The worker looks for commits of other catalogs.

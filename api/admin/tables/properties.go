@@ -24,7 +24,11 @@ func (a *API) showEffectiveProperties(ctx context.Context, c *serve.Call) (*serv
 	if table := route.OnTable(c); erasure != nil {
 		erasure.BlockedBy = c.Diagnostic(ctx, table, nil, c.Visibility(ctx, table), erasure.BlockedBy)
 	}
-	out := management.EffectiveProperties{Erasure: erasureOf(erasure)}
+	retention, err := a.Maintenance.Retention(ctx, c.Read, c.Param("warehouse"), c.Identifier(), nil)
+	if err != nil {
+		return nil, err
+	}
+	out := management.EffectiveProperties{Erasure: erasureOf(erasure), Retention: retentionOf(ctx, c, retention)}
 	if withStatus {
 		if out.Status, err = a.tableStatus(ctx, c); err != nil {
 			return nil, err

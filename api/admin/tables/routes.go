@@ -37,6 +37,7 @@ func (a *API) Routes() []serve.Route {
 		serve.Bind(management.OpListViews, serve.Route{Resource: route.OnNamespace, Handle: a.listOverviews(authz.KindView)}),
 		serve.Bind(management.OpShowEffectiveProperties, serve.Route{Resource: route.OnTable, Handle: a.showEffectiveProperties}),
 		serve.Bind(management.OpPreviewRows, serve.Route{Resource: route.OnTable, Store: true, Handle: a.previewRows}),
+		serve.Bind(management.OpPreviewRetention, serve.Route{Resource: route.OnTable, Needs: authz.OpChangeRetention, Store: true, Handle: a.previewRetention}),
 		serve.Bind(management.OpListReports, serve.Route{Resource: route.OnTable, Handle: a.listReports}),
 		serve.Bind(management.OpGetLabels, serve.Route{Resource: onLabelled, ByBody: true, Handle: a.getLabels}),
 		serve.Bind(management.OpChangeLabels, serve.Route{Resource: onLabelled, ByBody: true, Checks: serve.Check(authz.ActionManageLabels), Handle: a.changeLabels}),

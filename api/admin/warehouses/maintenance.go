@@ -28,11 +28,15 @@ func (a *API) maintainTable(ctx context.Context, c *serve.Call) (*serve.Reply, e
 		}
 	}
 	req := maintenance.Request{Identifier: c.Identifier(), DryRun: body.DryRun, Force: body.Force, Ignore: body.Ignore, Adopt: body.Adopt, Rewrite: body.Rewrite}
-	if len(body.Only) > 0 {
+	others := slices.DeleteFunc(slices.Clone(body.Only), func(name string) bool { return name == string(worker.Retain) })
+	if len(others) > 0 {
 		var err error
-		if req.Parts, err = worker.ParseParts(strings.Join(body.Only, ",")); err != nil || req.Parts == nil {
-			return nil, jsonbody.Fault("only", "must have some of compact, manifests, expire and orphans")
+		if req.Parts, err = worker.ParseParts(strings.Join(others, ",")); err != nil || req.Parts == nil {
+			return nil, jsonbody.Fault("only", "must have some of compact, manifests, expire and orphans, or retain")
 		}
+	}
+	if len(others) < len(body.Only) {
+		req.Parts = slices.Insert(req.Parts, 0, worker.Retain)
 	}
 	return route.TaskReply(a.Maintenance.Start(ctx, c.Change(), c.Param("warehouse"), req))
 }

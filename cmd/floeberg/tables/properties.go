@@ -20,6 +20,12 @@ func propertiesCommand(connect cli.Connect, kind client.Kind, argument, example 
 		Args:    cli.OneArg("a " + string(kind)),
 	}
 	given := cmd.Flags().StringArray("property", nil, "KEY=VALUE sets a property, KEY- removes it; may be repeated")
+	changeProperties := func(r *cli.Remote, name client.Name, change map[string]*string) error {
+		return r.ChangeProperties(cmd.Context(), kind, name, "", change)
+	}
+	if kind == client.KindTable {
+		changeProperties = withRetentionPreview(cmd, changeProperties)
+	}
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
 		name, err := objectArg(kind, args[0])
 		if err != nil {
@@ -32,7 +38,7 @@ func propertiesCommand(connect cli.Connect, kind client.Kind, argument, example 
 		if len(change) == 0 {
 			return cli.Usagef("expected --property KEY=VALUE; to see the properties, use: %s", cli.CommandOn(cmd, string(kind)+" show", name))
 		}
-		if err := r.ChangeProperties(cmd.Context(), kind, name, "", change); err != nil {
+		if err := changeProperties(r, name, change); err != nil {
 			return err
 		}
 		properties, err := r.Properties(cmd.Context(), kind, name)
@@ -45,4 +51,31 @@ func propertiesCommand(connect cli.Connect, kind client.Kind, argument, example 
 		})
 	})
 	return cmd
+}
+
+type propertiesChange = func(r *cli.Remote, name client.Name, change map[string]*string) error
+
+// withRetentionPreview adds --yes. A change of a table's row retention then shows its consequences, and asks.
+func withRetentionPreview(cmd *cobra.Command, send propertiesChange) propertiesChange {
+	confirm := cli.YesFlag(cmd)
+	cmd.Example += "\n  floeberg table update logs.events --property floeberg.retain-rows=400d --property floeberg.retain-by=event_time"
+	return func(r *cli.Remote, name client.Name, change map[string]*string) error {
+		preview, err := r.PreviewRetention(cmd.Context(), name, change)
+		if err != nil {
+			return err
+		}
+		if preview == nil {
+			return send(r, name, change)
+		}
+		for _, line := range preview.Summary {
+			fmt.Fprintln(r.Err, cli.Printable(line))
+		}
+		if err := confirm("Remove the older rows of " + cli.Printable(name.String()) + " every day?"); err != nil {
+			return err
+		}
+		if err = send(r, name, change); err == nil && preview.NeedsConfirmation {
+			fmt.Fprintf(r.Err, "the rule is set, but so large a removal waits until you run: %s --only retain --ignore expired-rows\n", cli.CommandOn(cmd, "table maintain", name))
+		}
+		return err
+	}
 }

@@ -49,6 +49,9 @@ func writeTableInfo(w io.Writer, name client.Name, t *shownTable) error {
 	if t.Hidden != "" {
 		fields = append(fields, cli.Field{"restricted", management.HiddenText(t.Hidden)})
 	}
+	if t.Effective != nil {
+		fields = append(fields, cli.Field{"row retention", t.Retention.Summary()})
+	}
 	if t.Erasure != nil {
 		fields = append(fields, cli.Field{"erasure", t.Erasure.Summary()})
 	}

@@ -26,7 +26,7 @@ func tableMaintainCommand(connect cli.Connect) *cobra.Command {
 		Long: `Maintain a table now, whatever its schedule is, and wait for the result. Snapshots expire by
 the table's properties, after five days by default. Unused files are deleted after the delay
 that "maintenance status" shows. The exit code is 1 if a part has failed, but not if it was
-skipped. Ctrl-C ends only the wait.
+skipped. Ctrl-C ends only the wait. A table with floeberg.retain-rows loses its old partitions.
 
 --adopt also takes a namespace with all below it, or with --warehouse and no name a whole
 warehouse. It starts no run then, and the exit code is 1 if a table could not be adopted:
@@ -36,12 +36,12 @@ warehouse. It starts no run then, and the exit code is 1 if a table could not be
 	}
 	var body management.MaintainTable
 	flags := cmd.Flags()
-	flags.StringSliceVar(&body.Only, "only", nil, "some of compact, manifests, expire and orphans, comma-separated")
-	cli.CompleteFlag(cmd, "only", cli.FixedChoices("compact", "manifests", "expire", "orphans"))
+	flags.StringSliceVar(&body.Only, "only", nil, "some of retain, compact, manifests, expire and orphans, comma-separated")
+	cli.CompleteFlag(cmd, "only", cli.FixedChoices("compact", "manifests", "expire", "orphans", "retain"))
 	flags.BoolVar(&body.DryRun, "dry-run", false, "change nothing, and show what each part would do to the table as it is")
 	flags.BoolVar(&body.Rewrite, "rewrite", false, "rewrite every file with deleted rows or dropped columns, so that expiry erases them")
 	flags.BoolVar(&body.Adopt, "adopt", false, "confirm permanently that no other catalog uses this registered or imported table")
-	flags.BoolVar(&body.Force, "force", false, "skip all safety checks but other-table; prefer --ignore")
+	flags.BoolVar(&body.Force, "force", false, "skip all safety checks but other-table and expired-rows; prefer --ignore")
 	flags.StringSliceVar(&body.Ignore, "ignore", nil, "skip the safety check that a message has named: "+strings.Join(management.MaintenanceGuards(), ", "))
 	cli.CompleteFlag(cmd, "ignore", cli.FixedChoices(management.MaintenanceGuards()...))
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
@@ -65,7 +65,7 @@ warehouse. It starts no run then, and the exit code is 1 if a table could not be
 			}
 		}
 		if flags.Changed("only") && len(body.Only) == 0 {
-			return cli.Usagef("--only: expected some of compact, manifests, expire and orphans")
+			return cli.Usagef("--only: expected some of compact, manifests, expire and orphans, or retain")
 		}
 		name, err := cli.EntryArg(args[0])
 		if err != nil {

@@ -59,6 +59,7 @@ type shownTable struct {
 	totals
 	Effective []management.EffectiveProperty `json:"effective_properties,omitempty"`
 	Erasure   *management.Erasure            `json:"erasure,omitempty"`
+	Retention *management.Retention          `json:"retention,omitempty"`
 }
 
 func loadShownTable(c *client.Client, ctx context.Context, name client.Name) (*shownTable, error) {
@@ -73,7 +74,7 @@ func loadShownTable(c *client.Client, ctx context.Context, name client.Name) (*s
 		shown.totals = currentTotals(t.CurrentSnapshot.Summary)
 	}
 	effective, err := effectiveProperties(ctx, c, name)
-	shown.Effective, shown.Erasure = effective.Properties, effective.Erasure
+	shown.Effective, shown.Erasure, shown.Retention = effective.Properties, effective.Erasure, effective.Retention
 	return shown, err
 }
 

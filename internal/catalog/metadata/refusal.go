@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// Refusal turns an error of package iceberg into a refusal.
+// Refusal turns an error of package iceberg into a refusal. Nil stays nil.
 func Refusal(err error) error {
 	switch {
 	case errors.Is(err, formaterr.ErrRequirementFailed), errors.Is(err, formaterr.ErrStale):
@@ -19,7 +19,7 @@ func Refusal(err error) error {
 		return ledger.Unreadable(err)
 	case errors.Is(err, formaterr.ErrUnsupported):
 		return &ledger.Error{Kind: ledger.KindUnsupported, Message: err.Error()}
-	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
+	case err == nil, errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return err
 	default:
 		return &ledger.Error{Kind: ledger.KindInvalid, Message: err.Error()}

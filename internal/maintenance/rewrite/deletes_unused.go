@@ -31,8 +31,20 @@ func newDeleteUses() *deleteUses {
 func (u *deleteUses) visit(m *visited) {
 	u.addDeletes(m)
 	for i := range m.files {
-		u.needPositions(&m.files[i])
-		u.needEquality(m.files[i].Scope, m.files[i].sequence)
+		u.keep(&m.files[i])
+	}
+}
+
+// keep records a data file that stays as it is.
+func (u *deleteUses) keep(f *liveFile) {
+	u.needPositions(f)
+	u.needEquality(f.Scope, f.sequence)
+}
+
+// dropVector records a data file that is removed, or gets another deletion vector.
+func (u *deleteUses) dropVector(f *liveFile) {
+	for _, d := range f.Deletes {
+		u.deletes[keyOf(d)].mustGo = d.Format == "puffin"
 	}
 }
 

@@ -81,6 +81,20 @@ func (d *draft) rewrite(ctx context.Context, groups [][]*manifest.Listed, edit f
 	return nil
 }
 
+// rewriteTouched is rewrite for a set of manifests, to which it adds those of some delete files.
+func (d *draft) rewriteTouched(ctx context.Context, touched map[*manifest.Listed]bool, deletes map[deleteKey]*liveDelete, edit func(*manifest.Record) []*manifest.Record) error {
+	for _, file := range deletes {
+		for _, l := range file.manifests {
+			touched[l] = true
+		}
+	}
+	manifests := d.manifestsIn(touched)
+	if err := d.readHeaders(ctx, manifests); err != nil {
+		return err
+	}
+	return d.rewrite(ctx, d.byKind(manifests), edit)
+}
+
 // add writes an entry to the open manifest of a kind.
 func (d *draft) add(ctx context.Context, kind manifestKind, r *manifest.Record) error {
 	w := d.open[kind]

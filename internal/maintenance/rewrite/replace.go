@@ -72,26 +72,13 @@ func (r *replacement) write(ctx context.Context) (*Change, error) {
 		}
 		clear(r.touched)
 	}
-	for _, d := range r.removed {
-		for _, l := range d.manifests {
-			r.touched[l] = true
-		}
-	}
-	touched := r.touchedManifests()
-	if err := r.source.readHeaders(ctx, touched); err != nil {
-		return nil, err
-	}
-	if err := r.draft.rewrite(ctx, r.source.byKind(touched), r.edit); err != nil {
+	if err := r.draft.rewriteTouched(ctx, r.touched, r.removed, r.edit); err != nil {
 		return nil, err
 	}
 	if err := r.draft.finish(ctx, &r.change, r.operation(), work, r.totals); err != nil {
 		return nil, err
 	}
 	return &r.change, nil
-}
-
-func (r *replacement) touchedManifests() []*manifest.Listed {
-	return slices.DeleteFunc(slices.Clone(r.source.manifests), func(l *manifest.Listed) bool { return !r.touched[l] })
 }
 
 // operation is overwrite if position deletes take the place of equality deletes. An engine's compaction that began before those

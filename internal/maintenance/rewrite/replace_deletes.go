@@ -10,7 +10,7 @@ import (
 // addMergedDeletes writes the entries of the new delete files. It takes their partitions from the entries of their data files.
 func (r *replacement) addMergedDeletes(ctx context.Context) error {
 	partitions := make([][]manifest.PartitionValue, len(r.done))
-	if err := r.source.fetch(ctx, r.touchedManifests(), func(l *manifest.Listed, body []byte) error {
+	if err := r.source.fetch(ctx, r.source.manifestsIn(r.touched), func(l *manifest.Listed, body []byte) error {
 		return r.source.readRecords(l, body, func(e *manifest.Record) error {
 			if in := r.inputs[e.Path]; in != nil {
 				partitions[in.group] = e.Partition

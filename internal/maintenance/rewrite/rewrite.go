@@ -1,4 +1,5 @@
-// Package rewrite merges the manifests and compacts the data files of a table's main branch. It also reads the branch's first rows.
+// Package rewrite merges the manifests, compacts the data files and removes the old partitions of a table's main branch.
+// It also reads the branch's first rows.
 //
 // Its functions write new files and return a snapshot, which the caller commits. They delete nothing and know nothing of the
 // catalog's state, so they can run in a worker process. All exported structs can be sent as JSON.
@@ -44,7 +45,7 @@ type Count struct{ Files, Bytes int64 }
 
 func (c *Count) add(bytes int64) { c.Files, c.Bytes = c.Files+1, c.Bytes+bytes }
 
-// Change is a change of a table that keeps its rows.
+// Change is a change of a table. Only that of Expired.Remove changes rows.
 type Change struct {
 	// The parent of Snapshot is the snapshot of main. It is empty in a dry run.
 	Snapshot json.RawMessage `json:",omitempty"`

@@ -15,6 +15,14 @@ var totals = []string{
 	"total-records", "total-data-files", "total-files-size", "total-delete-files", "total-position-deletes", "total-equality-deletes",
 }
 
+func zeroTotals() counts {
+	c := counts{}
+	for _, name := range totals {
+		c[name] = 0
+	}
+	return c
+}
+
 // totalsOf returns those totals of a snapshot that its summary has.
 func totalsOf(t *iceberg.Table, snapshotID int64) counts {
 	c, summary := counts{}, t.SnapshotSummary(snapshotID)

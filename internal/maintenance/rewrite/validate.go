@@ -49,11 +49,8 @@ type replacedFile struct {
 
 func newValidation(t *iceberg.Table, done []*Compacted) (*validation, error) {
 	v := &validation{
-		done: done, inputs: map[string]*replacedFile{}, outputs: map[string]bool{}, void: map[int]string{}, totals: counts{},
+		done: done, inputs: map[string]*replacedFile{}, outputs: map[string]bool{}, void: map[int]string{}, totals: zeroTotals(),
 		deleteUses: newDeleteUses(), touched: map[*manifest.Listed]bool{},
-	}
-	for _, name := range totals {
-		v.totals[name] = 0
 	}
 	ancestors, basis := map[int64]bool{}, t.RewriteBasis()
 	for i, c := range done {
@@ -117,8 +114,7 @@ func (v *validation) visit(m *visited) error {
 		f := &m.files[i]
 		in := v.inputs[f.File.Path]
 		if in == nil {
-			v.needPositions(f)
-			v.needEquality(f.Scope, f.sequence)
+			v.keep(f)
 			continue
 		}
 		v.compare(in, f)
@@ -129,9 +125,7 @@ func (v *validation) visit(m *visited) error {
 			continue
 		}
 		v.touched[m.listed] = true
-		for _, d := range f.Deletes {
-			v.deletes[keyOf(d)].mustGo = d.Format == "puffin"
-		}
+		v.dropVector(f)
 	}
 	return nil
 }

@@ -97,3 +97,7 @@ func (s *source) walkDeletes(ctx context.Context, visit func(*visited) error) (a
 func (s *source) manifestsOf(deletes bool) []*manifest.Listed {
 	return slices.DeleteFunc(slices.Clone(s.manifests), func(l *manifest.Listed) bool { return l.Deletes != deletes })
 }
+
+func (s *source) manifestsIn(set map[*manifest.Listed]bool) []*manifest.Listed {
+	return slices.DeleteFunc(slices.Clone(s.manifests), func(l *manifest.Listed) bool { return !set[l] })
+}

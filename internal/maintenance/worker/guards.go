@@ -14,6 +14,8 @@ const (
 	GuardBranchAhead Guard = "branch-ahead"
 	// GuardEqualityDeletes keeps data files whose equality deletes some clients apply wrongly.
 	GuardEqualityDeletes Guard = "equality-deletes"
+	// GuardExpiredRows keeps expired rows if they are most of the table, or if many days have expired at once. Order.Force does not include it.
+	GuardExpiredRows Guard = "expired-rows"
 	// GuardFilterChanges obeys Order.KeepFilters.
 	GuardFilterChanges Guard = "filter-changes"
 	// GuardFlinkCheckpoint keeps orphan files while a checkpoint of Flink may need some.
@@ -35,7 +37,7 @@ const (
 // AllGuards returns the names of the guards.
 func AllGuards() []Guard {
 	return []Guard{
-		GuardBranchAhead, GuardEqualityDeletes, GuardFilterChanges, GuardFlinkCheckpoint, GuardMostFilesUnused,
+		GuardBranchAhead, GuardEqualityDeletes, GuardExpiredRows, GuardFilterChanges, GuardFlinkCheckpoint, GuardMostFilesUnused,
 		GuardOlderThanTable, GuardOtherCatalog, GuardOtherTable, GuardOutsideFiles, GuardSummaryCounts,
 	}
 }
@@ -45,7 +47,7 @@ func (g Guard) advice() string { return "run table maintain --ignore " + string(
 
 // ignores reports whether the operator has switched a guard off for this run.
 func (o *Order) ignores(g Guard) bool {
-	return o.Force && g != GuardOtherTable || slices.Contains(o.Ignore, string(g))
+	return o.Force && g != GuardOtherTable && g != GuardExpiredRows || slices.Contains(o.Ignore, string(g))
 }
 
 // IgnoresMoreThan reports whether the order names a guard that is not among some.

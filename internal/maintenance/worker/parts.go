@@ -15,6 +15,8 @@ const (
 	Manifests Part = "manifests"
 	Expire    Part = "expire"
 	Orphans   Part = "orphans"
+	// Retain runs first. It deletes rows, so only a table's own rule turns it on, and it is not among AllParts.
+	Retain Part = "retain"
 )
 
 // AllParts returns the parts in the order in which they run: each leaves work for those after it.
@@ -75,6 +77,8 @@ const (
 	CodeSummaryKeys = "summary-keys"
 	// CodeBackups means that expired files are due, but backups may need them.
 	CodeBackups = "backups"
+	// CodeRule means that the table's row retention is invalid.
+	CodeRule = "rule"
 	// CodeOther is the code of all other results.
 	CodeOther = "other"
 )

@@ -16,7 +16,7 @@ const (
 	previewReadBytes = 256 << 20
 )
 
-var errReadLimit = fmt.Errorf("its first rows need more than %d MiB from the store", previewReadBytes>>20)
+var errReadLimit = fmt.Errorf("it needs more than %d MiB from the store", previewReadBytes>>20)
 
 // Preview has the first rows of a table, or the reason why they can't be read.
 type Preview struct {
@@ -26,6 +26,8 @@ type Preview struct {
 	// Rows and Truncated are those of rows.Head.
 	Rows      [][]*string
 	Truncated bool
+	// Retention replaces the rows in the preview of a rule.
+	Retention *RetentionPreview
 	// Problem is the reason. StoreFailed is true if a retry may succeed.
 	Problem     string
 	StoreFailed bool
@@ -49,6 +51,9 @@ func (w *worker) readPreview(ctx context.Context) (*Preview, error) {
 	t, err := w.load(ctx, OpLoad)
 	if err != nil {
 		return nil, err
+	}
+	if w.Retention != nil {
+		return w.previewRetention(ctx, t.meta)
 	}
 	head, err := rewrite.ReadHead(ctx, w.store, t.meta, w.PreviewRows, previewTextBytes)
 	if err != nil {

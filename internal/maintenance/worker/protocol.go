@@ -98,7 +98,7 @@ const PropAllowFilterChanges = "floeberg.maintenance.allow-filter-changes"
 // Order describes a run.
 type Order struct {
 	Parts []Part `json:"Jobs"` // the name that released workers know
-	// DryRun changes nothing. Force ignores all guards but GuardOtherTable, and Ignore the named ones.
+	// DryRun changes nothing. Force ignores all guards but GuardOtherTable and GuardExpiredRows, and Ignore the named ones.
 	DryRun, Force bool
 	Ignore        []string `json:",omitempty"`
 	// AllowFilterChanges is set if PropAllowFilterChanges is true, and KeepFilters if it has any other value.
@@ -118,6 +118,8 @@ type Order struct {
 	Engine string
 	// Rewrite begins a round of erasure before the compaction. Erases is set while any round is open. Older workers ignore both.
 	Rewrite, Erases bool `json:",omitempty"`
+	// Retention is nil unless the table has a valid rule. Without Parts, it asks only for a preview of the rule.
+	Retention *Retention `json:",omitempty"`
 	// PreviewRows, if positive, asks only for a preview of that many rows. No remote worker gets such an order.
 	PreviewRows int `json:",omitempty"`
 	// Root and Storage open the warehouse's store.

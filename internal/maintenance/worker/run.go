@@ -77,7 +77,7 @@ func RunParallel(ctx context.Context, node Node, parallelism int) error {
 		store = &manifestCache{Store: store, bodies: map[string][]byte{}}
 	}
 	w := &worker{Order: begun.Order, node: node, store: &ownStore{store: store}, parallelism: parallelism}
-	if w.PreviewRows > 0 {
+	if w.PreviewRows > 0 || w.Retention != nil && len(w.Parts) == 0 {
 		return errors.Join(w.sendPreview(ctx), store.Close())
 	}
 	for _, part := range w.Parts {
@@ -93,6 +93,8 @@ func (w *worker) runPart(ctx context.Context, part Part) error {
 	result := &state.JobResult{Job: string(part), Outcome: Done, Code: CodeOther}
 	var err error
 	switch part {
+	case Retain:
+		err = w.retain(ctx, result)
 	case Compact:
 		err = w.compact(ctx, result)
 	case Manifests:

@@ -34,3 +34,6 @@ func (Writer) DropsToUnregister() bool { return false }
 func (Writer) LiftsPolicy(*state.View, []string, []string, *state.Labels, *state.Labels, func() ([]string, error)) (bool, error) {
 	return false, nil
 }
+
+// RequireRetentionChange implements ledger.Permissions.
+func (Writer) RequireRetentionChange(string, []string) error { return nil }

@@ -1,0 +1,63 @@
+package tables
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/floeberg/floeberg/api/admin/internal/route"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/maintenance"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+)
+
+func retentionOf(ctx context.Context, c *serve.Call, r *maintenance.Retention) *management.Retention {
+	if r == nil {
+		return nil
+	}
+	table := route.OnTable(c)
+	visible := c.Visibility(ctx, table)
+	out := &management.Retention{LastRun: c.Diagnostic(ctx, table, nil, visible, r.LastRun), Problem: c.Diagnostic(ctx, table, nil, visible, r.Problem)}
+	if r.Order != nil {
+		out.Days, out.Column, out.KeepsFrom = r.Rule.Days, r.Rule.Column.Path, worker.Date(r.Order.CutoffDay)
+	}
+	return out
+}
+
+func (a *API) previewRetention(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+	proposed := map[string]string{}
+	for parameter, property := range map[string]string{"retain_rows": iceberg.PropRetainRows, "retain_by": iceberg.PropRetainBy} {
+		if c.Query.Has(parameter) {
+			proposed[property] = c.Query.Get(parameter)
+		}
+	}
+	t, err := a.Catalog.LoadTable(ctx, c.Param("warehouse"), c.Identifier(), catalog.LoadOptions{Read: c.Read, RefsOnly: true})
+	if err != nil {
+		return nil, err
+	}
+	status, err := a.Maintenance.Retention(ctx, c.Read, c.Param("warehouse"), c.Identifier(), proposed)
+	switch {
+	case err != nil:
+		return nil, err
+	case status == nil:
+		return serve.JSON(t.Index, management.RetentionPreview{})
+	case status.Order == nil || a.Previews == nil:
+		return nil, serve.Unsupported(cmp.Or(status.Problem, "This node makes no previews"))
+	}
+	all, err := a.Catalog.Folders(ctx, c.Read, t, c.Permissions())
+	if err != nil {
+		return nil, err
+	}
+	found, err := a.Previews.ReadRetention(ctx, t, all.Own().Locations(), status.Order)
+	if err != nil {
+		return nil, err
+	}
+	status.LastRun = ""
+	rule := retentionOf(ctx, c, status)
+	return serve.JSON(t.Index, management.RetentionPreview{
+		Retention: rule, Partitions: found.Partitions, Rows: found.Rows, TotalRows: found.AllRows, NeedsConfirmation: found.NeedsConfirmation,
+		Summary: append([]string{"row retention: " + rule.Summary()}, found.Summary...),
+	})
+}

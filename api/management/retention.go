@@ -1,0 +1,40 @@
+package management
+
+import "fmt"
+
+// Retention is the status of a table's property floeberg.retain-rows.
+type Retention struct {
+	Days      int64  `json:"days,omitempty" doc:"Absent if the rule is invalid."`
+	Column    string `json:"column,omitempty" doc:"The current name of the column in floeberg.retain-by."`
+	KeepsFrom string `json:"keeps_from,omitempty" doc:"The oldest date whose rows all stay today, as YYYY-MM-DD."`
+	LastRun   string `json:"last_run,omitempty" doc:"What the last run with this rule has removed, and kept for lack of proof, for people."`
+	Problem   string `json:"problem,omitempty" doc:"Why no scheduled run removes rows, for people."`
+}
+
+// Summary returns the status in one line. Nil is a table without a rule.
+func (r *Retention) Summary() string {
+	switch {
+	case r == nil:
+		return "none"
+	case r.Days == 0:
+		return "not in force: " + r.Problem
+	}
+	text := fmt.Sprintf("%dd by %s, which today keeps the rows from %s on", r.Days, r.Column, r.KeepsFrom)
+	if r.Problem != "" {
+		text += "; not in force: " + r.Problem
+	}
+	if r.LastRun != "" {
+		text += "; last run: " + r.LastRun
+	}
+	return text
+}
+
+// RetentionPreview says what a rule would remove from a table today.
+type RetentionPreview struct {
+	Retention         *Retention `json:"retention,omitempty" doc:"Absent if the table would have no rule."`
+	Partitions        int        `json:"partitions"`
+	Rows              int64      `json:"rows" doc:"Includes rows that delete files hide, as total_rows does."`
+	TotalRows         int64      `json:"total_rows"`
+	NeedsConfirmation bool       `json:"needs_confirmation" doc:"The removal waits for a run that ignores the guard expired-rows."`
+	Summary           []string   `json:"summary,omitempty" doc:"The consequences, for people."`
+}

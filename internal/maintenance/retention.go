@@ -1,0 +1,102 @@
+package maintenance
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+)
+
+const dayMs = int64(24 * time.Hour / time.Millisecond)
+
+// retention is a table's rule at the present time.
+type retention struct {
+	rule  iceberg.Retention
+	order *worker.Retention
+	// nextMs is when the cutoff advances.
+	nextMs uint64
+}
+
+// retention returns a refusal if the table has no valid rule.
+func (m *maintained) retention(t *iceberg.Table) (*retention, error) {
+	rule, err := t.Retention()
+	if err = cmp.Or(metadata.Refusal(err), ledger.RequireRelease(m.tx.View, command.RetentionVersion, "Row retention")); err != nil {
+		return nil, skipAs(worker.CodeRule, ledger.MessageOf(err))
+	}
+	if rule.Days == 0 {
+		return nil, skip("the table has no property %s", iceberg.PropRetainRows)
+	}
+	ageMs := rule.Days * dayMs
+	if kind := rule.Column.Type.Kind; kind != types.KindTimestamptz && kind != types.KindTimestamptzNs {
+		ageMs += dayMs / 2 // Local time can be 12 hours behind UTC.
+	}
+	// No leap ages a row. If the clocks are behind the cluster's time, they may be right.
+	now := m.tx.NowMs()
+	oldestMs := min(int64(m.tx.View.Calendar.Gaps.Before(now, uint64(ageMs))), int64(m.tx.ClocksMs())-ageMs)
+	cutoffMs := time.UnixMilli(oldestMs).Truncate(24 * time.Hour).UnixMilli()
+	last := m.schedule.Retention
+	if last.GetDays() != rule.Days || last.GetFieldId() != int64(rule.Column.ID) {
+		last = &state.RowRetention{Days: rule.Days, FieldId: int64(rule.Column.ID)}
+	}
+	return &retention{rule, &worker.Retention{CutoffDay: cutoffMs / dayMs, Last: last}, now + uint64(cutoffMs+dayMs-oldestMs)}, nil
+}
+
+// isRetentionOn reports whether scheduled runs follow a table's rule. The warehouse's setting has no effect on that.
+func isRetentionOn(tx *catalog.Tx, namespace catalog.Namespace, t *iceberg.Table) (bool, error) {
+	if !t.HasRetention() {
+		return false, nil
+	}
+	parts, err := tx.NearestProperty(namespace, t, catalog.PropMaintenance, "")
+	return !strings.EqualFold(strings.TrimSpace(parts), "off"), err
+}
+
+// retentionDue gives each cutoff one run, so late rows cause no more than one commit a day.
+func (m *maintained) retentionDue(t *iceberg.Table) uint64 {
+	if r, err := m.retention(t); err == nil && r.order.Last.CutoffDay != nil && *r.order.Last.CutoffDay == r.order.CutoffDay {
+		return r.nextMs
+	}
+	return m.tx.NowMs()
+}
+
+// requireRule refuses to go on with the part Retain if the table now keeps other rows than the order says.
+func (r *run) requireRule(m *maintained, t *iceberg.Table) error {
+	if len(r.order.Parts) == 0 || r.order.Parts[0] != worker.Retain {
+		return nil
+	}
+	now, err := m.retention(t)
+	if err != nil {
+		return err
+	}
+	if was := r.order.Retention; was == nil || was.CutoffDay > now.order.CutoffDay || was.Last.FieldId != now.order.Last.FieldId {
+		return skip("the rule or the cluster's time has changed during the run")
+	}
+	return nil
+}
+
+// finishRetention records the rule that the run has followed.
+func (r *run) finishRetention(m *maintained) {
+	result, order := retainResult(r.results), r.order.Retention
+	if result == nil || order == nil {
+		return
+	}
+	if m.schedule.Retention = order.Last; result.Outcome == worker.Done {
+		order.Last.CutoffDay = &order.CutoffDay
+		order.Last.Confirmed = order.Last.Confirmed || slices.Contains(r.order.Ignore, string(worker.GuardExpiredRows))
+	}
+}
+
+func retainResult(results []*state.JobResult) *state.JobResult {
+	if i := slices.IndexFunc(results, func(r *state.JobResult) bool { return r.Job == string(worker.Retain) }); i >= 0 {
+		return results[i]
+	}
+	return nil
+}

@@ -1,0 +1,69 @@
+package maintenance
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+)
+
+// Retention is the status of a table's row retention.
+type Retention struct {
+	// Rule is zero and Order is nil if the rule is invalid.
+	Rule  iceberg.Retention
+	Order *worker.Retention
+	// LastRun is the result of the last run with this rule. Problem says why no scheduled run follows it. Both may be "".
+	LastRun, Problem string
+}
+
+// Retention reads no file. It returns nil for a table without a rule. proposed may have properties to try; if they are no valid
+// rule, that is an error.
+func (s *Schedule) Retention(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, proposed map[string]string) (status *Retention, err error) {
+	err = readIn(ctx, s.Ledger, s.Catalog, read, warehouse, func(tx *catalog.Tx) (err error) {
+		m := &maintained{tx: tx}
+		if m.StoredTable, err = tx.Table(id); err != nil {
+			return err
+		}
+		t, err := metadata.ReadOutline(tx.View, m.Record.Id, nil)
+		if err == nil && proposed != nil {
+			t = t.WithProperties(proposed)
+			err = metadata.Refusal(t.CheckRetention())
+		}
+		if err != nil || !t.HasRetention() {
+			return err
+		}
+		if m.scheduled, err = readScheduled(tx.View, m.Record.Id); err == nil {
+			status, err = m.retentionStatus(t)
+		}
+		return err
+	})
+	return status, err
+}
+
+func (m *maintained) retentionStatus(t *iceberg.Table) (*Retention, error) {
+	r, refusal := m.retention(t)
+	if refusal != nil {
+		return &Retention{Problem: ledger.MessageOf(refusal)}, nil
+	}
+	status := &Retention{Rule: r.rule, Order: r.order}
+	if r.order.Last == m.schedule.Retention {
+		status.LastRun = retainResult(m.schedule.Results).GetMessage()
+	}
+	settings, errSettings := readSettings(m.tx.View)
+	on, err := isRetentionOn(m.tx, m.Name.Namespace, t)
+	switch exemption := m.exemption(t); {
+	case err != nil || errSettings != nil:
+		return nil, cmp.Or(err, errSettings)
+	case !on:
+		status.Problem = "the property " + catalog.PropMaintenance + " is off"
+	case exemption != nil:
+		status.Problem = ledger.MessageOf(exemption)
+	default:
+		status.Problem = settings.paused
+	}
+	return status, nil
+}

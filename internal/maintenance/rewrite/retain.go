@@ -1,0 +1,152 @@
+package rewrite
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
+)
+
+// Expired describes the data files of main whose partition values prove that all their rows are before a cutoff. Days count from
+// 1970, and rows include those that delete files hide.
+type Expired struct {
+	Count
+	Rows, AllRows int64
+	Partitions    int
+	// The partitions are from FirstDay to LastDay.
+	FirstDay, LastDay int64
+	// HasDeletes is true if the table has delete files.
+	HasDeletes bool
+	// Unproven counts the files that stay whatever their age is, by the reason.
+	Unproven map[string]int
+
+	source        *source
+	column        *types.Field
+	cutoffDay     int64
+	paths         map[string]bool
+	partitions    map[string]bool
+	rowsByLastDay map[int64]int64
+}
+
+// FindExpired reads only the manifests of data files.
+func FindExpired(ctx context.Context, store Store, t *iceberg.Table, fieldID int, cutoffDay int64) (*Expired, error) {
+	typ, _, err := t.FieldType(t.Schema(nil), fieldID)
+	if err = cmp.Or(err, checkTable(t)); err != nil {
+		return nil, err
+	}
+	e := &Expired{
+		FirstDay: math.MaxInt64, LastDay: math.MinInt64, Unproven: map[string]int{},
+		column: &types.Field{ID: fieldID, Type: typ}, cutoffDay: cutoffDay, paths: map[string]bool{}, partitions: map[string]bool{},
+		rowsByLastDay: map[int64]int64{},
+	}
+	if e.source, err = openSource(ctx, store, t); e.source == nil || err != nil {
+		return e, err
+	}
+	err = e.source.fetch(ctx, e.source.manifestsOf(false), e.addManifest)
+	e.Partitions, e.HasDeletes = len(e.partitions), len(e.source.manifestsOf(true)) > 0
+	return e, err
+}
+
+func (e *Expired) addManifest(l *manifest.Listed, body []byte) error {
+	e.AllRows += l.AddedRows + l.ExistingRows
+	if !e.source.hasLayout(l.SpecID) {
+		e.Unproven["of a partitioning that maintenance can't rewrite"] += int(l.Files())
+		return nil
+	}
+	transforms := iceberg.TimeTransforms(e.source.spec(l.SpecID), e.column)
+	if len(transforms) == 0 {
+		e.Unproven["not partitioned by the column's time"] += int(l.Files())
+		return nil
+	}
+	return e.source.readRecords(l, body, func(r *manifest.Record) error {
+		switch first, last, known := e.daysOf(r, transforms); {
+		case !known:
+			e.Unproven["with a null partition value"]++
+		case last >= e.cutoffDay:
+		case e.hasRowsToKeep(r):
+			e.Unproven["whose statistics contradict the partition value"]++
+		default:
+			e.add(r.Size)
+			e.Rows += r.Records
+			e.rowsByLastDay[last] += r.Records
+			e.FirstDay, e.LastDay = min(e.FirstDay, first), max(e.LastDay, last)
+			e.paths[r.Path], e.partitions[fmt.Sprint(l.SpecID, r.Partition)] = true, true
+		}
+		return nil
+	})
+}
+
+// daysOf returns the first and the last day that a file's partition allows.
+func (e *Expired) daysOf(r *manifest.Record, transforms map[int]types.Transform) (first, last int64, known bool) {
+	first, last = math.MinInt64, math.MaxInt64
+	for position, transform := range transforms {
+		if !r.Partition[position].Valid {
+			return 0, 0, false
+		}
+		times := transform.Sources(types.Only(r.Partition[position].Value), false)
+		first, last = max(first, e.column.Type.Day(times.Lower)), min(last, e.column.Type.Day(times.Upper))
+	}
+	return first, last, true
+}
+
+// hasRowsToKeep reports whether a file's statistics show a null or a younger row. PyIceberg can record the number of a month
+// as a day, which puts new rows into a partition of 1971.
+func (e *Expired) hasRowsToKeep(r *manifest.Record) bool {
+	id := int64(e.column.ID)
+	hasNull := func(count manifest.Pair[int64]) bool { return count.ID == id && count.Value > 0 }
+	isYounger := func(bound manifest.Pair[string]) bool {
+		v, ok := e.column.Type.ReadValue(bound.Value)
+		return bound.ID == id && ok && e.column.Type.Day(v) >= e.cutoffDay
+	}
+	return slices.ContainsFunc(r.Counts[manifest.NullCount], hasNull) || slices.ContainsFunc(r.Bounds[1], isYounger)
+}
+
+// RowsBefore returns the rows that an earlier cutoff would remove.
+func (e *Expired) RowsBefore(cutoffDay int64) (rows int64) {
+	for last, n := range e.rowsByLastDay {
+		if last < cutoffDay {
+			rows += n
+		}
+	}
+	return rows
+}
+
+// Remove returns a snapshot without the files, and without the delete files that apply to no others. It writes its manifests into folder.
+func (e *Expired) Remove(ctx context.Context, folder string) (*Change, error) {
+	s, uses, touched, totals, files := e.source, newDeleteUses(), map[*manifest.Listed]bool{}, zeroTotals(), int64(0)
+	err := s.walk(ctx, func(m *visited) error {
+		totals.addManifest(m.manifest)
+		uses.addDeletes(m)
+		for i := range m.files {
+			if f := &m.files[i]; e.paths[f.File.Path] {
+				files, touched[m.listed] = files+1, true
+				uses.dropVector(f)
+			} else {
+				uses.keep(f)
+			}
+		}
+		return nil
+	})
+	if err = cmp.Or(err, s.checkVectors()); err != nil {
+		return nil, err
+	}
+	if files != e.Files {
+		return nil, listedTwice("a data file")
+	}
+	d, c, unused := newDraft(s, folder), &Change{Before: e.Count}, uses.unused(s)
+	if err := d.rewriteTouched(ctx, touched, unused, func(r *manifest.Record) []*manifest.Record {
+		if e.paths[r.Path] || unused[deleteKey{r.Path, r.ContentOffset, r.ContentSize}] != nil {
+			r.Status, r.SnapshotID = manifest.FileDeleted, d.header.SnapshotID
+			totals.removed(r)
+		}
+		return []*manifest.Record{r}
+	}); err != nil {
+		return nil, err
+	}
+	return c, d.finish(ctx, c, "delete", iceberg.RetainWork, totals)
+}

@@ -1,0 +1,111 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
+)
+
+// maxCutoffStep is the number of days by which the cutoff may advance between two runs without a confirmation.
+const maxCutoffStep = 7
+
+// Retention is the order for the part Retain. Days count from 1970.
+type Retention struct {
+	// CutoffDay is the first day whose rows stay.
+	CutoffDay int64
+	// Last has the rule, and the record of its earlier runs.
+	Last *state.RowRetention
+}
+
+// Date formats a day that is counted from 1970.
+func Date(day int64) string { return time.Unix(day*24*60*60, 0).UTC().Format(time.DateOnly) }
+
+// doubt returns why a removal needs a confirmation, or "". With a short retention, each new partition may be most of the table.
+// So one confirmation also covers the partitions that expire later under the same rule.
+func (r *Retention) doubt(e *rewrite.Expired) string {
+	switch last := r.Last; {
+	case e.Files == 0:
+	case last.CutoffDay != nil && r.CutoffDay-*last.CutoffDay > maxCutoffStep:
+		return fmt.Sprintf("the cutoff has advanced by %d days since the last run, so the cluster's time may be wrong", r.CutoffDay-*last.CutoffDay)
+	case !last.Confirmed && e.Rows > e.AllRows/2, e.RowsBefore(last.GetCutoffDay()) > e.AllRows/2:
+		return "that is most of the table"
+	}
+	return ""
+}
+
+// describe has no partition values, because a mask may hide them from those who see a run's result.
+func (r *Retention) describe(verb string, e *rewrite.Expired) string {
+	if e.Files == 0 {
+		return "no partition ends before " + Date(r.CutoffDay)
+	}
+	rows := counted(e.AllRows, "row")
+	if e.HasDeletes {
+		rows += " (counting deleted ones)"
+	}
+	return fmt.Sprintf("%s %s before %s, with %d of %s", verb, counted(e.Partitions, "partition"), Date(r.CutoffDay), e.Rows, rows)
+}
+
+func describeUnproven(e *rewrite.Expired) (clauses []string) {
+	for _, reason := range slices.Sorted(maps.Keys(e.Unproven)) {
+		clauses = append(clauses, fmt.Sprintf("kept for lack of proof: %s %s", counted(e.Unproven[reason], "file"), reason))
+	}
+	return clauses
+}
+
+// retain removes the partitions of main that end before the cutoff.
+func (w *worker) retain(ctx context.Context, result *state.JobResult) error {
+	w.step(ctx, "retain: removing old partitions")
+	var found *rewrite.Expired
+	var branches []string
+	_, err := w.commit(ctx, func(t *iceberg.Table) (_ *rewrite.Change, err error) {
+		if found, err = rewrite.FindExpired(ctx, w.store, t, int(w.Retention.Last.FieldId), w.Retention.CutoffDay); err != nil || found.Files == 0 {
+			return nil, err
+		}
+		if reason := w.Retention.doubt(found); reason != "" {
+			clauses := append(describeUnproven(found), w.Retention.describe("would remove", found), reason)
+			err = w.guarded(GuardExpiredRows, "%s; to confirm,", strings.Join(clauses, "; "))
+		}
+		if err = cmp.Or(err, w.requireNoBranchAhead(t)); err != nil || w.DryRun {
+			return nil, err
+		}
+		branches = t.BranchesAtMain()
+		return found.Remove(ctx, metadataFolder(t))
+	})
+	if err != nil {
+		return err
+	}
+	addCounts(result, found.Count, rewrite.Count{})
+	result.Message = strings.Join(append([]string{w.Retention.describe(w.did("removed", "remove"), found)}, describeUnproven(found)...), "; ")
+	if len(branches) > 0 {
+		report(result, "the branch %.200q keeps the rows, so main can't be fast-forwarded to it until you create it again", branches[0])
+	}
+	return nil
+}
+
+// RetentionPreview says what a run with a new rule would do.
+type RetentionPreview struct {
+	*rewrite.Expired
+	// Summary has clauses for people.
+	Summary           []string
+	NeedsConfirmation bool
+}
+
+func (w *worker) previewRetention(ctx context.Context, t *iceberg.Table) (*Preview, error) {
+	found, err := rewrite.FindExpired(ctx, w.store, t, int(w.Retention.Last.FieldId), w.Retention.CutoffDay)
+	if err != nil {
+		return nil, err
+	}
+	summary := []string{w.Retention.describe("maintenance will remove", found)}
+	if found.Files > 0 {
+		summary = append(summary, fmt.Sprintf("these partitions are from %s to %s", Date(found.FirstDay), Date(found.LastDay)))
+	}
+	return &Preview{Retention: &RetentionPreview{found, append(summary, describeUnproven(found)...), w.Retention.doubt(found) != ""}}, nil
+}
