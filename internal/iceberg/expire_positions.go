@@ -38,7 +38,7 @@ func namesPosition(key string) bool {
 // Only the keys count: each new id of a job would leave an old one behind, which would stop expiry for good.
 //
 //   - The last snapshot with each unknown key stays.
-//   - A branch stays back to such a snapshot if only maintenance follows it, because writers search the ancestors.
+//   - A branch stays back to such a snapshot if only compactions follow it, because writers search the ancestors.
 //   - A branch stays back to the last snapshot with the key of a stream or of a position, whatever follows. Other keys hold no
 //     branch, because one commit with a remark would stop expiry for good.
 func (e *expirer) keepPositions(branches [][]Snapshot, all []Snapshot) {
@@ -60,7 +60,7 @@ func (e *expirer) keepPositions(branches [][]Snapshot, all []Snapshot) {
 				}
 				seen[key] = true
 			}
-			rowsChanged = rowsChanged || s.ChangesRows() && !s.Maintenance
+			rowsChanged = rowsChanged || s.ChangesRows()
 		}
 	}
 	seen := map[string]bool{}

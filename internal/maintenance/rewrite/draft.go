@@ -170,6 +170,12 @@ func (d *draft) finish(ctx context.Context, c *Change, operation, work string, c
 			list = append(list, *l)
 		}
 	}
+	// The specs keep their order. DuckDB takes the type of a field that has become void from the last one, and crashes on another.
+	place := map[int]int{}
+	for i, l := range slices.Backward(d.manifests) {
+		place[l.SpecID] = i
+	}
+	slices.SortStableFunc(list, func(a, b manifest.Listed) int { return place[a.SpecID] - place[b.SpecID] })
 	h := d.header
 	body, addedRows, err := manifest.ListOf(h, list)
 	if err != nil || d.dryRun {
