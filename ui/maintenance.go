@@ -66,7 +66,7 @@ func (c *console) maintain(r *request) (templ.Component, error) {
 	}
 	parts := slices.Clone(maintenanceParts)
 	if effective, _ := effectiveProperties(r, at); effective.Retention != nil {
-		parts = slices.Insert(parts, 0, maintenancePart{"retain", "Old partitions are removed by the table's row retention: " + effective.Retention.Summary()})
+		parts = slices.Insert(parts, 0, maintenancePart{"retain", "Old partitions are removed if the table's row retention is in force: " + effective.Retention.Summary()})
 	}
 	parts = slices.DeleteFunc(parts, func(p maintenancePart) bool { return len(only) > 0 && !slices.Contains(only, p.name) })
 	return maintainPage(r, s, parts), nil

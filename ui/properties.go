@@ -50,7 +50,7 @@ func (r *request) confirmRetention(s *subject, change map[string]*string) error 
 		return err
 	}
 	if s.warnings = preview.Summary; preview.NeedsConfirmation {
-		s.warnings = append(s.warnings, "so large a removal then waits until you run floeberg table maintain --only retain --ignore expired-rows")
+		s.warnings = append(s.warnings, "nothing is removed until you also run floeberg table maintain --only retain --ignore expired-rows")
 	}
 	return errUnconfirmed
 }

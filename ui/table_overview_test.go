@@ -32,6 +32,7 @@ func TestDataUpdatedIgnoresCommitsThatKeepTheRows(t *testing.T) {
 		{6, 5, "main", "operation=append total-records=9", 6},
 		{7, 6, "main", "operation=delete added-position-deletes=1 total-records=9", 7},
 		{8, 7, "main", "operation=replace total-records=8", 7},
+		{9, 8, "main", "operation=delete floeberg.maintenance=retain deleted-records=3 total-records=5", 7},
 	} {
 		s := snapshot(c.id, c.parent, summaryOf(c.summary))
 		s["timestamp-ms"], s["sequence-number"], s["manifest-list"] = timeOf(c.id).UnixMilli(), c.id, fmt.Sprintf("%s/metadata/snap-%d.avro", n.detail("location"), c.id)

@@ -23,7 +23,7 @@ func (r *Retention) Summary() string {
 	if r.Problem != "" {
 		text += "; not in force: " + r.Problem
 	}
-	if r.LastRun != "" {
+	if r.LastRun != "" && r.LastRun != r.Problem {
 		text += "; last run: " + r.LastRun
 	}
 	return text

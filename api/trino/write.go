@@ -112,21 +112,22 @@ var plainProperties = []string{
 	"target_max_file_size",
 }
 
-// checkProperties keeps users from choosing locations: the catalog would check them against the rights of Trino's key.
+// checkProperties keeps users from choosing locations or a row retention: the catalog would check them against the rights of Trino's key.
 func (q *question) checkProperties(n name) error {
 	for property, value := range n.Properties {
-		if !slices.Contains(plainProperties, property) && (property != "extra_properties" || namesLocation(value)) {
+		if !slices.Contains(plainProperties, property) && (property != "extra_properties" || needsPermission(value)) {
 			return q.actAsEngine(n)
 		}
 	}
 	return nil
 }
 
-// namesLocation reports whether Iceberg's own properties may decide where files are.
-func namesLocation(properties any) bool {
+// needsPermission reports whether Iceberg's own properties may decide where files are, or how long rows stay.
+func needsPermission(properties any) bool {
 	all, ok := properties.(map[string]any)
 	for key := range all {
-		if key = strings.ToLower(key); strings.Contains(key, "path") || strings.Contains(key, "location") || strings.Contains(key, "folder") {
+		has := func(word string) bool { return strings.Contains(strings.ToLower(key), word) }
+		if slices.ContainsFunc([]string{"path", "location", "folder", "floeberg.retain-"}, has) {
 			return true
 		}
 	}

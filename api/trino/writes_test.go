@@ -57,6 +57,7 @@ func TestUsersChooseNoLocations(t *testing.T) {
 		{"root", object{"location": "s3://lake/hr/pay"}},
 		{"root", object{"data_location": "s3://lake/hr/pay/data"}},
 		{"root", object{"extra_properties": object{"write.metadata.path": "s3://lake/hr/pay/metadata"}}},
+		{"root", object{"extra_properties": object{"floeberg.retain-rows": "1d"}}},
 		{"root", object{"of_a_later_version": 1}},
 	} {
 		l.only(tc.users, "CreateTable", on("lake/sales/new", "properties", tc.properties))

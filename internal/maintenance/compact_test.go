@@ -67,6 +67,12 @@ func (l *lake) add(files ...*manifest.Record) { l.addAs("overwrite", files...) }
 
 func (l *lake) addAs(operation string, files ...*manifest.Record) {
 	l.t.Helper()
+	l.commit("t", l.prepareAdd(operation, len(files[0].Partition), files...))
+}
+
+// prepareAdd writes the manifests of a snapshot, and returns the updates of its commit.
+func (l *lake) prepareAdd(operation string, spec int, files ...*manifest.Record) string {
+	l.t.Helper()
 	l.lastID++
 	_, t := l.load()
 	h, parent := manifest.ListHeader{Version: t.FormatVersion(), SnapshotID: l.lastID}, "null"
@@ -74,7 +80,7 @@ func (l *lake) addAs(operation string, files ...*manifest.Record) {
 		parent = fmt.Sprint(id)
 	}
 	h.SequenceNumber, _ = t.Numbers()
-	layout, err := manifest.NewLayout(t, t.PartitionSpecs()[len(files[0].Partition)])
+	layout, err := manifest.NewLayout(t, t.PartitionSpecs()[spec])
 	l.check(err)
 	w := layout.NewWriter(files[0].Content != 0, h.SnapshotID, h.SequenceNumber)
 	for _, r := range files {
@@ -85,9 +91,9 @@ func (l *lake) addAs(operation string, files ...*manifest.Record) {
 	l.write(listed.Path, body)
 	body, _, err = manifest.ListOf(h, append(l.manifests(), listed))
 	l.check(err)
-	l.commit("t", fmt.Sprintf(`[{"action":"add-snapshot","snapshot":{"snapshot-id":%d,"parent-snapshot-id":%s,"sequence-number":%d,"timestamp-ms":%d,
-		"manifest-list":%q,"summary":{"operation":%q}}},{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":%[1]d}]`,
-		h.SnapshotID, parent, h.SequenceNumber, l.log.NowMs(), l.write(fmt.Sprintf("%s/metadata/snap-%d.avro", l.location, h.SnapshotID), body), operation))
+	return fmt.Sprintf(`[{"action":"add-snapshot","snapshot":{"snapshot-id":%d,"parent-snapshot-id":%s,"sequence-number":%d,"timestamp-ms":%d,
+		"manifest-list":%q,"summary":{"operation":%q},"schema-id":%d}},{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":%[1]d}]`,
+		h.SnapshotID, parent, h.SequenceNumber, l.log.NowMs(), l.write(fmt.Sprintf("%s/metadata/snap-%d.avro", l.location, h.SnapshotID), body), operation, t.Schema(nil).ID())
 }
 
 // newIDs returns the sorted rows of the files that the last snapshot has added, and the number of all data files.

@@ -128,7 +128,7 @@ func TestErasureWarnsOfEarlierBuilds(t *testing.T) {
 // traces returns those of some files that exist, and the manifests that have any entry for one.
 func (l *lake) traces(files []string) (found []string) {
 	_, t := l.load()
-	layout, err := manifest.NewLayout(t, t.PartitionSpecs()[0])
+	layout, err := manifest.NewLayout(t, t.PartitionSpecs()[len(t.PartitionSpecs())-1])
 	l.check(err)
 	for _, f := range l.files() {
 		if slices.Contains(files, f) {

@@ -9,7 +9,6 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/tasks"
@@ -18,7 +17,7 @@ import (
 // Request is a request for a run.
 type Request struct {
 	catalog.Identifier
-	// Parts are all parts if it is empty, with Retain if the table has a rule.
+	// Parts are all parts if it is empty, with Retain if the table's rule is on.
 	Parts []worker.Part
 	// DryRun, Force and Ignore are those of worker.Order.
 	DryRun, Force bool
@@ -55,7 +54,7 @@ func (s *Schedule) planRequest(tx *catalog.Tx, req Request, task *state.Task) er
 	}
 	if len(req.Parts) == 0 {
 		req.Parts = worker.AllParts()
-		if t, err := metadata.ReadOutline(tx.View, m.id, nil); err == nil && t.HasRetention() { // The run reports an error.
+		if on, _ := m.scheduledParts(); slices.Contains(on, worker.Retain) { // The run reports an error.
 			req.Parts = slices.Insert(req.Parts, 0, worker.Retain)
 		}
 	}

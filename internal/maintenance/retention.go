@@ -47,7 +47,8 @@ func (m *maintained) retention(t *iceberg.Table) (*retention, error) {
 	if last.GetDays() != rule.Days || last.GetFieldId() != int64(rule.Column.ID) {
 		last = &state.RowRetention{Days: rule.Days, FieldId: int64(rule.Column.ID)}
 	}
-	return &retention{rule, &worker.Retention{CutoffDay: cutoffMs / dayMs, Last: last}, now + uint64(cutoffMs+dayMs-oldestMs)}, nil
+	order := &worker.Retention{CutoffDay: cutoffMs / dayMs, Last: last, Registered: wasRegistered(m.Record, t)}
+	return &retention{rule, order, now + uint64(cutoffMs+dayMs-oldestMs)}, nil
 }
 
 // isRetentionOn reports whether scheduled runs follow a table's rule. The warehouse's setting has no effect on that.

@@ -83,9 +83,12 @@ func isUnfinished(result *state.JobResult) bool {
 	if result.Outcome == worker.Done {
 		return false
 	}
-	code, deletes := codeOf(result), isCleanup(worker.Part(result.Job)) || result.Job == string(worker.Retain)
+	code, deletes := codeOf(result), isCleanup(worker.Part(result.Job))
+	if result.Job == string(worker.Retain) && code != worker.CodeOther { // Users rely on it, so a branch must not stop it silently.
+		return true
+	}
 	stoppedByFile := code == worker.CodeFile || code == string(deletion.NotOwnFile)
-	return result.Outcome == worker.Failed || code == worker.CodeSummaryKeys || code == worker.CodeRule || needsOperator(result) || (deletes && stoppedByFile)
+	return result.Outcome == worker.Failed || code == worker.CodeSummaryKeys || needsOperator(result) || (deletes && stoppedByFile)
 }
 
 func isStuck(p *state.UnfinishedPart) bool {

@@ -188,7 +188,7 @@ func (r *run) prepare(m *maintained) error {
 	}
 	r.prepareErasure(m, t)
 	if rule, err := m.retention(t); err == nil && slices.Contains(r.withoutResult(r.parts), worker.Retain) { // The part reports an error.
-		r.order.Retention = rule.order
+		r.order.Retention, rule.order.Scheduled = rule.order, r.attempt.Task.Scheduled
 	}
 	r.order.Measure = !r.input.DryRun && !r.order.Brief
 	_, err = r.admit(m, false)

@@ -74,7 +74,7 @@ func withRetentionPreview(cmd *cobra.Command, send propertiesChange) propertiesC
 			return err
 		}
 		if err = send(r, name, change); err == nil && preview.NeedsConfirmation {
-			fmt.Fprintf(r.Err, "the rule is set, but so large a removal waits until you run: %s --only retain --ignore expired-rows\n", cli.CommandOn(cmd, "table maintain", name))
+			fmt.Fprintf(r.Err, "the rule is set, but it removes nothing until you confirm it: %s --only retain --ignore expired-rows\n", cli.CommandOn(cmd, "table maintain", name))
 		}
 		return err
 	}

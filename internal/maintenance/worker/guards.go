@@ -14,7 +14,7 @@ const (
 	GuardBranchAhead Guard = "branch-ahead"
 	// GuardEqualityDeletes keeps data files whose equality deletes some clients apply wrongly.
 	GuardEqualityDeletes Guard = "equality-deletes"
-	// GuardExpiredRows keeps expired rows if they are most of the table, or if many days have expired at once. Order.Force does not include it.
+	// GuardExpiredRows keeps expired rows until an owner confirms an unusual removal. Order.Force does not include it.
 	GuardExpiredRows Guard = "expired-rows"
 	// GuardFilterChanges obeys Order.KeepFilters.
 	GuardFilterChanges Guard = "filter-changes"

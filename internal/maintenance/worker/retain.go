@@ -23,6 +23,10 @@ type Retention struct {
 	CutoffDay int64
 	// Last has the rule, and the record of its earlier runs.
 	Last *state.RowRetention
+	// Registered is true if the rule may have come with a metadata file, and not from an owner.
+	Registered bool
+	// Scheduled runs also wait for a branch that equals main, because a job may be about to write to it.
+	Scheduled bool
 }
 
 // Date formats a day that is counted from 1970.
@@ -32,6 +36,8 @@ func Date(day int64) string { return time.Unix(day*24*60*60, 0).UTC().Format(tim
 // So one confirmation also covers the partitions that expire later under the same rule.
 func (r *Retention) doubt(e *rewrite.Expired) string {
 	switch last := r.Last; {
+	case r.Registered && !last.Confirmed:
+		return "the table was registered or imported, so the rule may be outdated"
 	case e.Files == 0:
 	case last.CutoffDay != nil && r.CutoffDay-*last.CutoffDay > maxCutoffStep:
 		return fmt.Sprintf("the cutoff has advanced by %d days since the last run, so the cluster's time may be wrong", r.CutoffDay-*last.CutoffDay)
@@ -72,6 +78,9 @@ func (w *worker) retain(ctx context.Context, result *state.JobResult) error {
 		if reason := w.Retention.doubt(found); reason != "" {
 			clauses := append(describeUnproven(found), w.Retention.describe("would remove", found), reason)
 			err = w.guarded(GuardExpiredRows, "%s; to confirm,", strings.Join(clauses, "; "))
+		}
+		if w.Retention.Scheduled {
+			err = cmp.Or(err, w.RequireNoBranchAtMain(t, "row retention"))
 		}
 		if err = cmp.Or(err, w.requireNoBranchAhead(t)); err != nil || w.DryRun {
 			return nil, err

@@ -23,7 +23,7 @@ type Row struct {
 	Data *string `parquet:"data,optional,id(2)"`
 }
 
-// Overwrite writes one Parquet file, and returns the body of a commit that makes it the only file of an unpartitioned table. The
+// Overwrite writes one Parquet file, and returns the body of a commit that makes it the only file of a table, in the partition 0. The
 // file is in a directory, or for "" in the table's location.
 func Overwrite[T any](t testing.TB, table *client.Table, directory string, rows ...T) client.Object {
 	t.Helper()
@@ -48,6 +48,9 @@ func Overwrite[T any](t testing.TB, table *client.Table, directory string, rows 
 	r := manifest.NewRecord()
 	r.Path = fmt.Sprintf("%s/%d.parquet", cmp.Or(directory, table.Metadata.Location), h.SnapshotID)
 	r.Format, r.Records, r.Size = "PARQUET", int64(len(rows)), int64(data.Len())
+	for range meta.PartitionSpecs()[0].Fields {
+		r.Partition = append(r.Partition, manifest.PartitionValue{Valid: true})
+	}
 	write(r.Path, data.Bytes())
 
 	layout, err := manifest.NewLayout(meta, meta.PartitionSpecs()[0])

@@ -1,0 +1,114 @@
+package main
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/rowstest"
+)
+
+const (
+	eventsLayout = `"schema":{"type":"struct","fields":[{"id":1,"name":"id","type":"long","required":true},{"id":3,"name":"at","type":"date","required":false}]},
+		"partition-spec":{"fields":[{"source-id":3,"name":"month","transform":"month"}]}`
+	setRetention = "table update a.t --property floeberg.retain-rows=400d --property floeberg.retain-by=at"
+)
+
+// serveWithEvents returns a node whose table a.t has three rows of January 1970, and the table's UUID.
+func serveWithEvents(t *testing.T) (*served, string) {
+	t.Helper()
+	n := serveInProcess(t)
+	n.says(t, exitDone, "namespace create a")
+	_, created := request(t, testKey, http.MethodPost, n.url+"/v1/default/namespaces/a/tables", `{"name":"t",`+eventsLayout+`}`)
+	var table client.Table
+	if err := json.Unmarshal([]byte(created), &table); err != nil {
+		t.Fatal(err)
+	}
+	body, _ := json.Marshal(rowstest.Overwrite(t, &table, "", make([]rowstest.Row, 3)...))
+	n.post(t, "/v1/default/namespaces/a/tables/t", string(body))
+	return n, table.Metadata.UUID
+}
+
+func TestRowRetentionAsksFirst(t *testing.T) {
+	t.Parallel()
+	n, _ := serveWithEvents(t)
+	wantNoRule := func() {
+		t.Helper()
+		if shown, _ := n.runAs(t, exitDone, "table show a.t"); !regexp.MustCompile(`row retention:? +none`).MatchString(shown) {
+			t.Error(shown)
+		}
+	}
+	n.says(t, exitFailed, "namespace update a --property floeberg.retain-rows=400d", "set it on each table")
+	n.says(t, exitFailed, "warehouse update default --property floeberg.retain-rows=400d", "don't inherit")
+	n.says(t, exitFailed, "warehouse update default --maintenance retain", "expected all, off")
+	n.says(t, exitFailed, "table update a.t --property floeberg.retain-rows=400d", "floeberg.retain-by", "of that kind: at")
+	n.says(t, exitUsage, setRetention, "1 partition", "3 of 3 rows", "from 1970-01-01 to 1970-01-31", "--yes")
+	wantNoRule()
+	n.says(t, exitDone, setRetention+" --yes", "--only retain --ignore expired-rows")
+	n.says(t, exitDone, "table maintain a.t", "most of the table")
+	before := n.newestMoment(t)
+	n.says(t, exitDone, "table maintain a.t --only retain --ignore expired-rows", "removed 1 partition")
+	n.says(t, exitDone, "table show a.t", "400d by at", "last run: removed 1 partition")
+	n.says(t, exitDone, "table history a.t", "delete -3 rows")
+	n.consolePage(t, "/ui/catalog/table?in=a&in=t&tab=snapshots", nil, "−3")
+	n.says(t, exitDone, "undo a.t --dry-run --to "+before, "older than 400 days again")
+	n.swap(t, "t")
+	wantNoRule()
+}
+
+func TestConsoleAsksBeforeRowRetention(t *testing.T) {
+	t.Parallel()
+	n, uuid := serveWithEvents(t)
+	set := func(name, value, confirmed string, texts ...string) string {
+		t.Helper()
+		return n.consolePage(t, "/ui/catalog/table/properties?in=a&in=t", url.Values{"uuid": {uuid}, "name": {name}, "value": {value}, "confirmed": {confirmed}}, texts...)
+	}
+	set("floeberg.retain-by", "at", "", "The change was saved")
+	question := set("floeberg.retain-rows", "400d", "", "Nothing was changed yet", "3 of 3 rows")
+	confirmed := regexp.MustCompile(`name="confirmed" value="(\w+)"`).FindStringSubmatch(question)[1]
+	set("floeberg.retain-rows", "4d", confirmed, "Nothing was changed yet")
+	set("floeberg.retain-rows", "400d", confirmed, "The change was saved")
+	n.consolePage(t, "/ui/catalog/table?in=a&in=t&tab=details", nil, "400d by at")
+	n.consolePage(t, "/ui/catalog/table/maintain?in=a&in=t", nil, "Old partitions are removed")
+}
+
+func TestOnlyOwnersChangeRowRetention(t *testing.T) {
+	t.Parallel()
+	n, _ := serveWithEvents(t)
+	var owner, writer management.NewKey
+	n.asJSON(t, &owner, "key", "create", "olga")
+	n.asJSON(t, &writer, "key", "create", "will")
+	n.says(t, exitDone, "grant own a.t --to key:olga")
+	n.says(t, exitDone, "grant write a --to key:will")
+	before := n.newestMoment(t)
+	n.runAs(t, exitDone, setRetention+" --yes --key "+owner.Key)
+
+	const rule = `{"floeberg.retain-rows":"1d","floeberg.retain-by":"at"}`
+	const commit = `"requirements":[],"updates":[{"action":"set-properties","updates":` + rule + `}]`
+	for body, path := range map[string]string{
+		`{` + commit + `}`: "namespaces/a/tables/t",
+		`{"requirements":[],"updates":[{"action":"remove-properties","removals":["floeberg.retain-rows"]}]}`: "namespaces/a/tables/t",
+		`{"table-changes":[{"identifier":{"namespace":["a"],"name":"t"},` + commit + `}]}`:                   "transactions/commit",
+		`{"name":"new","properties":` + rule + `,` + eventsLayout + `}`:                                      "namespaces/a/tables",
+		`{"name":"new","stage-create":true,"properties":` + rule + `,` + eventsLayout + `}`:                  "namespaces/a/tables",
+	} {
+		if _, got := request(t, writer.Key, http.MethodPost, n.url+"/v1/default/"+path, body); !strings.Contains(got, "ForbiddenException") || !strings.Contains(got, "grant own") {
+			t.Errorf("%s: %s", body, got)
+		}
+	}
+	n.runAs(t, exitFailed, "undo a.t --yes --to "+before+" --key "+writer.Key)
+	n.runAs(t, exitDone, "table update a.t --property k=v --key "+writer.Key)
+
+	n.says(t, exitDone, "table maintain a.t", "3 of 3 rows")
+	n.says(t, exitDone, "filter create a --column id --in 1")
+	for line, code := range map[string]int{"table show a.t": exitDone, setRetention: exitFailed} {
+		if stdout, stderr := n.runAs(t, code, line+" --key "+owner.Key); strings.Contains(stdout+stderr, "3 rows") {
+			t.Errorf("%s reveals a count under a filter: %s%s", line, stdout, stderr)
+		}
+	}
+}

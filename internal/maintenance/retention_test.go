@@ -1,0 +1,366 @@
+package maintenance_test
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
+	"github.com/floeberg/floeberg/test/helpers/permit"
+)
+
+// Each case has the last partition of 1999, and the next one. The files have no bounds.
+func TestRetentionWaitsForTheEndOfAPartition(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		typ, transform string
+		next           int64
+		hours          time.Duration
+	}{
+		{"timestamptz", "year", 30, 48},
+		{"timestamptz", "month", 360, 48},
+		{"timestamptz", "day", today, 48},
+		{"timestamptz", "hour", today * 24, 48},
+		{"timestamptz", "identity", today * microsPerDay, 48},
+		{"timestamp", "day", today, 60},
+		{"date", "month", 360, 60},
+		{"date", "identity", today, 60},
+	} {
+		t.Run(c.transform+" of "+c.typ, func(t *testing.T) {
+			t.Parallel()
+			inLake(t, func(_ *testing.T, l *lake) {
+				l.commit("t", timeColumns(c.typ, "at"))
+				l.partitionBy(c.transform, 3)
+				files := l.appendTo(c.next-1, c.next)
+				l.retain("2d")
+				l.pass(c.hours*time.Hour - 5*time.Minute)
+				l.expect(worker.Retain, "no partition ends before 1999-12-31")
+				l.wantLive(files)
+				l.pass(5 * time.Minute)
+				l.expect(worker.Retain, "removed 1 partition before 2000-01-01, with 1 of 2 rows")
+				l.wantLive(files[1:])
+			})
+		})
+	}
+}
+
+func TestRetentionKeepsFilesWithoutProof(t *testing.T) {
+	t.Parallel()
+	inEvents(t, func(_ *testing.T, l *lake) {
+		unpartitioned, doubtful := l.dataFiles(1), l.filesIn(360, 0, 0)
+		l.add(unpartitioned...)
+		doubtful[0].Bounds[1] = []manifest.Pair[string]{{ID: 3, Value: binaryLong(today * microsPerDay)}}
+		doubtful[1].Counts[manifest.NullCount] = []manifest.Pair[int64]{{ID: 3, Value: 1}}
+		doubtful[2].Partition[0].Valid = false
+		l.appendFiles(append(l.filesIn(today-11), doubtful...))
+		l.retain("10d")
+		l.partitionBy("month", 3)
+		months := l.appendTo(358, 359)
+		l.partitionBy("bucket[4]", 3)
+		bucket := l.appendTo(1)
+		l.partitionBy("void", 3)
+		void := l.appendTo(1)
+		l.partitionBy("day", 4)
+		otherColumn := l.appendTo(1)
+		l.commit("t", timeColumns("timestamptz", "renamed", "born"))
+
+		l.expect(worker.Retain, "removed 2 partitions")
+		l.wantLive(unpartitioned, doubtful, months[1:], bucket, void, otherColumn)
+		l.contains(l.retention().LastRun, "4 files not partitioned", "2 files whose statistics", "1 file with a null")
+		l.contains(l.retention().Rule.Column.Path, "renamed")
+	})
+}
+
+func TestRetentionThatCannotWorkIsRefused(t *testing.T) {
+	t.Parallel()
+	inEvents(t, func(_ *testing.T, l *lake) {
+		for _, age := range []string{"30m", "400", "0d", "-1d", "1.5d", "1d12h", "", "d", "36501d", "99999999999999999999d"} {
+			l.wantRefused(l.request(ruleUpdates(age, "at")), ledger.KindInvalid, "such as 400d")
+		}
+		for _, column := range []string{"born", "id", "p1", "missing", ""} {
+			l.wantRefused(l.request(ruleUpdates("1d", column)), ledger.KindInvalid, "of that kind: at")
+		}
+		l.retain("1d")
+		l.wantRefused(l.request(`[{"action":"remove-properties","removals":["floeberg.retain-by"]}]`), ledger.KindInvalid, "it is not set")
+		l.wantRefused(l.request(timeColumns("timestamptz", "earlier", "at")), ledger.KindInvalid, "would name another column")
+		l.partitionBy("bucket[4]", 3)
+		l.wantRefused(l.request(ruleUpdates("2d", "at")), ledger.KindInvalid, "of that kind: none")
+	})
+}
+
+func TestRetentionWithoutItsColumnRaisesAnAlert(t *testing.T) {
+	t.Parallel()
+	inEvents(t, func(_ *testing.T, l *lake) {
+		files := l.appendTo(1, today)
+		l.retain("1d")
+		l.partitionBy("day", 4)
+		l.commit("t", timeColumns("timestamptz", "", "born"))
+		l.keepScheduling()
+		l.live(4)
+		l.wantLive(files)
+		l.wantProblems(0, 1, "floeberg.retain-by")
+		l.contains(l.retention().Problem, "floeberg.retain-by")
+	})
+}
+
+func TestRetentionWaitsForTheUpgrade(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l := newLake(newSiteOf(t, command.RetentionVersion-1), nil)
+		l.wantRefused(l.request(ruleUpdates("1d", "at")), ledger.KindUnsupported, "upgrade")
+	})
+}
+
+func TestRemovalOfMostRowsNeedsAConfirmation(t *testing.T) {
+	t.Parallel()
+	inEvents(t, func(_ *testing.T, l *lake) {
+		files := l.appendTo(1, 2, 3, 4, today-3, today-3, today-1)
+		l.retain("3d")
+		l.contains(l.maintain(maintenance.Request{Force: true}), "retain skipped", "4 of 7 rows", "--ignore expired-rows")
+		l.wantProblems(0, 1, "--ignore expired-rows")
+		l.contains(l.maintain(maintenance.Request{DryRun: true, Ignore: []string{"expired-rows"}}), "retain done: would remove 4 partitions")
+		l.wantLive(files)
+		before := l.moment()
+		l.confirmRemoval()
+		l.wantLive(files[4:])
+		l.wantProblems(0, 0)
+
+		// A confirmation covers later days, but neither rows that come back nor another rule.
+		l.check(l.undo(before))
+		l.expect(worker.Retain, "retain skipped")
+		l.confirmRemoval()
+		l.pass(day)
+		l.expect(worker.Retain, "retain done", "2 of 3 rows")
+		l.retain("1d")
+		l.expect(worker.Retain, "retain skipped")
+		l.wantLive(files[6:])
+	})
+}
+
+func TestScheduleRemovesRowsOnceADay(t *testing.T) {
+	t.Parallel()
+	inEvents(t, func(t *testing.T, l *lake) {
+		l.keepScheduling()
+		passHours := func(n int) {
+			for range n {
+				settle()
+				l.pass(time.Hour)
+			}
+			settle()
+		}
+		files := l.appendTo(today-6, today-5, today-4, today, today)
+		l.set("floeberg.maintenance", "off")
+		l.retain("5d")
+		passHours(2)
+		l.maintain(maintenance.Request{})
+		l.runs.Store(0)
+		l.wantLive(files)
+		l.contains(l.retention().Problem, "floeberg.maintenance is off")
+		l.commit("t", `[{"action":"remove-properties","removals":["floeberg.maintenance"]}]`)
+		passHours(2)
+		l.wantLive(files[1:])
+
+		late := l.appendTo(1)
+		passHours(18)
+		l.wantLive(files[1:], late)
+		passHours(2)
+		l.wantLive(files[2:])
+		passHours(24)
+		if l.wantLive(files[3:]); l.runs.Load() != 3 {
+			t.Errorf("%d workers have run in three days", l.runs.Load())
+		}
+		l.confirmRemoval()
+		l.live(5)
+		l.wantLive()
+	})
+}
+
+func TestScheduledRetentionLetsABranchBePublished(t *testing.T) {
+	t.Parallel()
+	inEvents(t, func(_ *testing.T, l *lake) {
+		files := l.appendTo(1, today)
+		l.setRef("audit", "branch", 1)
+		l.retain("400d")
+		l.keepScheduling()
+		l.live(4)
+		l.wantLive(files)
+		l.wantProblems(0, 1, "fast-forward", "audit")
+		l.commit("t", `[{"action":"remove-snapshot-ref","ref-name":"audit"}]`)
+		l.live(1)
+		l.wantLive(files[1:])
+	})
+}
+
+func TestRetentionFromAMetadataFileNeedsAConfirmation(t *testing.T) {
+	t.Parallel()
+	inEvents(t, func(_ *testing.T, l *lake) {
+		l.retain("1d")
+		l.confirmRemoval()
+		files := l.appendTo(1, today, today)
+		l.reregister(false)
+		l.contains(l.maintain(maintenance.Request{Adopt: true}), "retain skipped", "the rule may be outdated")
+		l.wantLive(files)
+		l.confirmRemoval()
+		l.wantLive(files[1:])
+	})
+}
+
+func TestWrongClocksRemoveNoYoungerRow(t *testing.T) {
+	t.Parallel()
+	const wrong = 100 * day
+	for name, misset := range map[string]func(*lake){
+		"clocks are ahead":    func(l *lake) { l.log.ClocksAhead.Store(wrong.Milliseconds()) },
+		"the time has leaped": func(l *lake) { l.log.Leap(l.t, wrong) },
+		"after a start": func(l *lake) {
+			_, err := l.log.Propose(l.t.Context(), &command.Transaction{SetTime: &command.SetTime{OffsetMs: wrong.Milliseconds(), AfterStart: true}})
+			l.check(err)
+		},
+		"the time stays ahead of corrected clocks": func(l *lake) {
+			l.pass(6 * day)
+			l.log.ClocksAhead.Store(-6 * day.Milliseconds())
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			inEvents(t, func(_ *testing.T, l *lake) {
+				files := l.appendTo(today-401, today-397, today, today)
+				l.retain("400d")
+				l.expect(worker.Retain, "removed 1 partition")
+				misset(l)
+				l.keepScheduling()
+				l.live(3)
+				l.maintain(only(worker.Retain))
+				l.wantLive(files[1:])
+			})
+		})
+	}
+}
+
+func atRemoval(c *worker.Call) bool { return c.Op == worker.OpCommit }
+
+func TestRuleThatChangesDuringARunRemovesNothing(t *testing.T) {
+	t.Parallel()
+	inEvents(t, func(_ *testing.T, l *lake) {
+		files := l.appendTo(today-5, today)
+		for _, age := range []string{"10d", "off"} {
+			l.retain("1d")
+			l.once(atRemoval, func() error { l.retain(age); return nil })
+			l.expect(worker.Retain, "retain skipped")
+			l.wantLive(files)
+		}
+	})
+}
+
+func TestRetentionConflictsOnlyWithUpdates(t *testing.T) {
+	t.Parallel()
+	inEvents(t, func(_ *testing.T, l *lake) {
+		files, added := l.appendTo(1, today), l.filesIn(2, today, today)
+		l.retain("1d")
+		var missesRemoval, missesBoth, update catalog.CommitTable
+		l.once(atRemoval, func() error {
+			missesBoth = l.request(l.prepareAdd("append", 1, added[2]))
+			l.appendFiles(added[:1])
+			missesRemoval = l.request(l.prepareAdd("append", 1, added[1]))
+			deletes := l.filesIn(1)[0]
+			deletes.Content, deletes.ReferencedFile = 1, files[0].Path
+			update = l.request(l.prepareAdd("overwrite", 1, deletes))
+			return nil
+		})
+		l.expect(worker.Retain, "with 1 of 2 rows")
+		l.wantRefused(update, ledger.KindCommitFailed)
+		l.send(missesRemoval)
+		missesBoth.Rebase = catalog.RebaseAlways
+		l.send(missesBoth)
+		l.wantLive(files[1:], added)
+	})
+}
+
+func TestRetentionIsNoPeriodicJob(t *testing.T) {
+	t.Parallel()
+	inEvents(t, func(t *testing.T, l *lake) {
+		l.appendTo(1, today, today, today, today, today)
+		l.retain("1d")
+		l.nameEngine() // Its worker must get the compaction alone.
+		l.set("floeberg.maintenance", "compact,expire")
+		l.keepScheduling()
+		l.wantRunsAfter(time.Hour, 3)
+		if ids, files := l.newIDs(); len(ids) != 5 || files != 1 {
+			t.Errorf("%d files, with the compacted rows %v", files, ids)
+		}
+	})
+}
+
+func TestRetentionRemovesOnlyUnusedDeleteFiles(t *testing.T) {
+	t.Parallel()
+	inEvents(t, func(_ *testing.T, l *lake) {
+		files, deletes := l.appendTo(1, today), append(l.filesIn(1, today), l.dataFiles(7)...)
+		for _, d := range deletes {
+			d.Content, d.EqualityIDs = 2, []int64{1}
+			l.add(d)
+		}
+		l.retain("1d")
+		l.expect(worker.Retain, "removed 1 partition")
+		l.wantLive(files[1:], deletes[1:])
+	})
+}
+
+func TestUndoBringsExpiredRowsBack(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ then, today, want string }{
+		{"5d", "5d", "5d"}, {"off", "5d", "off"}, {"9d", "5d", "9d"}, {"5d", "9d", "9d"}, {"5d", "off", "off"},
+	} {
+		t.Run(c.then+" then, "+c.today+" today", func(t *testing.T) {
+			t.Parallel()
+			inEvents(t, func(t *testing.T, l *lake) {
+				files := l.appendTo(1, today)
+				l.retain(c.then)
+				before := l.moment()
+				l.retain("5d")
+				l.keepScheduling()
+				l.wantRunsAfter(time.Hour, 1)
+				l.wantLive(files[1:])
+				changes, _, err := l.cat.History.Changes(t.Context(), ledger.Read{}, "", catalog.ListChanges{Size: 1, Permissions: seesAll{permit.Writer{}}})
+				if l.check(err); changes[0].Maintenance || len(changes[0].RowsChanged) != 1 {
+					t.Errorf("the removal must count as a change of rows: %+v", changes[0])
+				}
+				l.retain(c.today)
+
+				plan := l.planUndo(before)
+				l.check(l.carryOut(plan))
+				l.wantLive(files)
+				_, table := l.load()
+				warns := strings.Contains(strings.Join(plan.Steps[0].Warnings, "\n"), "will remove rows")
+				if got, _ := table.Property(iceberg.PropRetainRows); got != c.want || warns != (got != "off") {
+					t.Errorf("the rule is %s, with the warnings %q", got, plan.Steps[0].Warnings)
+				}
+			})
+		})
+	}
+}
+
+func TestErasureCoversExpiredRowsUnlessABranchHasThem(t *testing.T) {
+	t.Parallel()
+	inEvents(t, func(t *testing.T, l *lake) {
+		files := l.appendTo(1, today)
+		l.setRef("audit", "branch", 1)
+		l.set(iceberg.PropEraseWithin, "30d")
+		l.retain("400d")
+		l.expect(worker.Retain, "removed 1 partition", `the branch "audit" keeps the rows`)
+		if l.erasedAfter(30, l.compactAndExpire, []string{files[0].Path}) || l.head("audit") != 1 || !l.exists(files[0].Path) {
+			t.Fatal("the branch has lost its rows")
+		}
+		l.contains(l.erasure().BlockedBy, "audit")
+		l.commit("t", `[{"action":"remove-snapshot-ref","ref-name":"audit"}]`)
+		if !l.erasedAfter(30, l.compactAndExpire, []string{files[0].Path}) {
+			t.Errorf("nothing is erased: %+v", l.erasure())
+		}
+		l.wantLive(files[1:])
+	})
+}
