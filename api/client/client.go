@@ -137,6 +137,13 @@ func (c *Client) Each() map[string]*Client {
 	return each
 }
 
+// InWarehouse returns a client whose catalog paths refer to another warehouse. It shares the connections, and needs no Close.
+func (c *Client) InWarehouse(name string) *Client {
+	other := &Client{opts: c.opts, bases: c.Addresses(), reads: c.reads, changes: c.changes, first: c.nodeOrder()[0]}
+	other.opts.Warehouse = name
+	return other
+}
+
 // Addresses returns the addresses of the nodes, as NewRequest takes them.
 func (c *Client) Addresses() []string { return slices.Clone(c.bases) }
 
