@@ -63,6 +63,20 @@ func (s *Set) Scope() string { return s.scope }
 // Len returns the number of policies in the set.
 func (s *Set) Len() int { return len(s.policies) }
 
+// Without returns the policies that another set lacks. Their order, layout and comments don't count.
+func (s *Set) Without(other *Set) (refs []Ref) {
+	known := map[string]bool{}
+	for _, p := range other.policies {
+		known[string(p.compiled.MarshalCedar())] = true
+	}
+	for _, p := range s.policies {
+		if !known[string(p.compiled.MarshalCedar())] {
+			refs = append(refs, p.Ref)
+		}
+	}
+	return refs
+}
+
 // policy is a compiled policy of a set.
 type policy struct {
 	Ref
