@@ -111,7 +111,7 @@ const commandsIntro = `# Commands
 | --- | --- |
 | 0 | done |
 | 1 | failed, or a verification found a difference |
-| 2 | invalid command line or settings |
+| 2 | invalid command line or settings; [apply](#apply) has its own codes |
 | 78 | invalid command line or settings of ` + "`serve`" + `: restarting the node does not help |
 
 Errors are one line. With ` + "`-o json`" + ` a command prints one JSON value on standard output and nothing else.

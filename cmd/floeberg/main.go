@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/floeberg/floeberg/cmd/floeberg/access"
+	"github.com/floeberg/floeberg/cmd/floeberg/apply"
 	"github.com/floeberg/floeberg/cmd/floeberg/bench"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 	"github.com/floeberg/floeberg/cmd/floeberg/importer"
@@ -53,6 +54,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	var usage *cli.UsageError
 	var problem *config.Problem
 	switch {
+	case cmd.Name() == apply.Name:
+		return apply.ExitCode(err)
 	case !errors.As(err, &usage) && !errors.As(err, &problem):
 		return exitFailed
 	case cmd.Name() == node.ServeName:
@@ -99,7 +102,7 @@ func rootCommand() *cobra.Command {
 	addGroup(root, "Run nodes", node.DevCommand(), node.InitCommand(), node.JoinCommand(), node.ServeCommand(), warehouses.WorkerCommand(), node.ConfigCommand(), node.CertCommand(), node.ProxyCommand())
 	addGroup(root, "Log in", access.LoginCommand(), access.LogoutCommand(), access.TokenCommand(), access.ContextCommand())
 	addGroup(root, "Work with the catalog", tables.ConnectCommand(), tables.SearchCommand(), tables.NamespaceCommand(), tables.TableCommand(), tables.ViewCommand(), tables.UndoCommand(), tables.EventsCommand(), warehouses.WarehouseCommand(), warehouses.UsageCommand(), warehouses.ReclaimCommand(), importer.ImportCommand(), importer.ExportCommand())
-	addGroup(root, "Control access", access.WhoamiCommand(), access.KeyCommand(), access.GrantCommand(), access.RevokeCommand(), access.GrantsCommand(), access.MaskCommand(), access.FilterCommand(), access.PolicyCommand(), access.TrinoCommand(), access.AuditCommand(), operate.SecretCommand())
+	addGroup(root, "Control access", access.WhoamiCommand(), access.KeyCommand(), access.GrantCommand(), access.RevokeCommand(), access.GrantsCommand(), access.MaskCommand(), access.FilterCommand(), access.PolicyCommand(), apply.Command(), access.TrinoCommand(), access.AuditCommand(), operate.SecretCommand())
 	addGroup(root, "Operate a cluster", operate.ClusterCommand(), operate.BackupCommand(), tables.HistoryCommand(), warehouses.MaintenanceCommand(), operate.TaskCommand(), operate.LogLevelCommand(), operate.DebugCommand(), bench.Command())
 	root.SetHelpCommandGroupID(addGroup(root, "Other commands", openapiCommand(), completionCommand(), versionCommand()))
 	cli.AddCompletions(root)

@@ -166,7 +166,7 @@ func TestHelpHasGroupsAndAFirstStep(t *testing.T) {
 	t.Parallel()
 	_, help, _ := command(t, "--help")
 	intro, groups, _ := strings.Cut(help, "Usage:")
-	if !strings.Contains(intro, "\n  floeberg dev\n") || !strings.Contains(groups, "\nControl access:\n  audit ") {
+	if !strings.Contains(intro, "\n  floeberg dev\n") || !strings.Contains(groups, "\nControl access:\n  apply ") {
 		t.Errorf("the help lacks a first step or a group:\n%s", help)
 	}
 	if strings.Contains(groups, "Additional Commands") {

@@ -44,7 +44,11 @@ func TestAllFlagsTakeDaysAndDates(t *testing.T) {
 		}
 		if forms != nil {
 			code, _, stderr := command(t, append(strings.Fields(cmd.CommandPath())[1:], "--"+f.Name, "soon")...)
-			if code != exitUsage || !strings.HasPrefix(stderr, "floeberg: --"+f.Name+": expected a") {
+			want := exitUsage
+			if cmd.Name() == "apply" { // its 2 means a difference
+				want = exitFailed
+			}
+			if code != want || !strings.HasPrefix(stderr, "floeberg: --"+f.Name+": expected a") {
 				t.Errorf("%s --%s soon: exit code %d, %s", cmd.CommandPath(), f.Name, code, stderr)
 			}
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 // synonyms has the words that people try for each verb of the commands. Only status, remove,
-// revoke and cancel also name commands, with meanings of their own.
+// revoke, apply and cancel also name commands, with meanings of their own.
 var synonyms = map[string][]string{
 	"list":   {"ls", "ll"},
 	"show":   {"get", "describe", "desc", "info", "inspect", "cat", "status"},

@@ -15,8 +15,9 @@ var ownVerbs = map[string][]string{
 	"revoke": {"floeberg", "key", "token"},         // ends a right
 	"set":    {"config"},                           // as in git config and kubectl config
 	"unset":  {"config"},
-	"move":   {"config"}, // from the file into the cluster
-	"cancel": {"task"},   // stops work
+	"move":   {"config"},   // from the file into the cluster
+	"apply":  {"floeberg"}, // as in kubectl apply
+	"cancel": {"task"},     // stops work
 }
 
 func TestOneVerbForEachMeaning(t *testing.T) {

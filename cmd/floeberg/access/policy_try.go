@@ -35,7 +35,7 @@ changes, and one load of each table for each caller and hour, but no other reads
 		if err != nil {
 			return err
 		}
-		return p.Print(trial, func(w io.Writer) error { return writeTrial(w, trial) })
+		return p.Print(trial, func(w io.Writer) error { return WriteTrial(w, trial) })
 	})
 	return cmd
 }
@@ -55,7 +55,8 @@ func (p *policySet) try(ctx context.Context, body management.TryPolicies) (*mana
 	return trial, nil
 }
 
-func writeTrial(w io.Writer, trial *management.PolicyTrial) error {
+// WriteTrial prints the decisions that other policies would change.
+func WriteTrial(w io.Writer, trial *management.PolicyTrial) error {
 	if _, err := fmt.Fprintf(w, "%d of the last %d decisions would change\n", len(trial.Changed)+trial.More, trial.Decisions); err != nil {
 		return err
 	}

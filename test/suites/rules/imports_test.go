@@ -93,7 +93,8 @@ var banned = []struct {
 	reason  string
 }{
 	{"cmd", nil, ours("api/rest", "api/serve"), "commands talk to a node through api/client"},
-	{"cmd", ours("cmd/floeberg/importer"), ours("internal/storage"), "commands read a catalog over HTTP, not its files"},
+	{"cmd", ours("cmd/floeberg/importer", "cmd/floeberg/apply"), ours("internal/storage"), "commands read a catalog over HTTP, not its files"},
+	{"cmd/floeberg/apply", nil, ours("internal/storage/provider"), "it compares locations, and opens no store"},
 	{"cmd/floeberg/bench", nil, ours("internal/app", "internal/config", "ops"), "it measures any catalog"},
 	{"authz", ours("authz/grant", "authz/identity", "authz/login", "authz/policy", "authz/rule"), ours("internal/ledger"), "a decision reads the state that it is given"},
 	{"ops", ours("ops/restore", "ops/recovery", "ops/audit/heads"), ours("internal/ledger", "cluster"), "snapshots and logs can be read without a cluster"},

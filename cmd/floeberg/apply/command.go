@@ -1,0 +1,93 @@
+// Package apply has the command that makes warehouses, namespaces and permissions match TOML files. DESIGN.md explains the order
+// of its requests.
+package apply
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+)
+
+// Name is the name of the command.
+const Name = "apply"
+
+var (
+	// errDiffers is returned when a dry run finds a difference.
+	errDiffers = errors.New("the cluster differs from the files; nothing was changed")
+	// errWaiting is returned when only changes that need an absent table or namespace are left.
+	errWaiting = errors.New("some changes are waiting: apply again when their tables exist")
+)
+
+// ExitCode returns the exit code for an error. An invalid command line gets 1, so that no script takes it for a difference.
+func ExitCode(err error) int {
+	switch {
+	case errors.Is(err, errDiffers):
+		return 2
+	case errors.Is(err, errWaiting):
+		return 3
+	}
+	return 1
+}
+
+// Command returns "floeberg apply".
+func Command() *cobra.Command {
+	cmd, connect := cli.RemoteCommand(Name+" FILE...", "Set warehouses, namespaces, grants, masks, filters and policies from TOML files",
+		`It compares the files with the cluster, prints the changes, and makes them in an order that
+is safe to interrupt. It asks before it lifts a restriction or shortens a retention. It never
+drops a table, namespace or warehouse.
+
+  floeberg apply --export > lake.toml
+  floeberg apply lake.toml --dry-run
+  floeberg apply lake.toml --prune
+
+The exit code is 1 for any error, 2 if a dry run finds a difference, and 3 if changes wait
+for a table that does not exist yet.`)
+	exports := cmd.Flags().Bool("export", false, "print the cluster's current state as such a file")
+	dryRun := cmd.Flags().Bool("dry-run", false, "only print the changes")
+	prune := cmd.Flags().Bool("prune", false, "also remove the grants, masks, filters and properties that the files' sections lack")
+	confirm := cli.YesFlag(cmd)
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		switch {
+		case cmd.Flags().Changed("warehouse"):
+			return cli.Usagef("--warehouse: each section of a file names its warehouse; remove the flag")
+		case !*exports:
+			return cli.ExactArgs(max(len(args), 1), "TOML files or --export")(cmd, args)
+		case len(args) > 0 || *dryRun || *prune:
+			return cli.Usagef("--export takes no file, --dry-run or --prune: write floeberg apply --export > lake.toml")
+		}
+		return nil
+	}
+	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
+		ctx := cmd.Context()
+		if *exports {
+			return export(ctx, r)
+		}
+		sections, err := readFiles(cmd, args)
+		if err != nil {
+			return err
+		}
+		p, err := newPlan(ctx, r.Client, sections, *prune)
+		if err != nil {
+			return err
+		}
+		if err := p.tryPolicies(ctx); err != nil {
+			return err
+		}
+		if err := r.Print(p.steps, p.write); err != nil {
+			return err
+		}
+		r.Warn(p.warnings)
+		if !*dryRun {
+			err = p.run(ctx, r.Printer, confirm)
+		} else if len(p.with(pending))+len(p.with(kept)) > 0 {
+			err = errDiffers
+		}
+		if err == nil && len(p.with(waiting)) > 0 {
+			return errWaiting
+		}
+		return err
+	})
+	return cmd
+}

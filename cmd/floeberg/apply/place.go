@@ -1,0 +1,91 @@
+package apply
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+)
+
+// The kinds of places. Tables and views share their names and grants, so kindTable stands for both.
+const (
+	kindCluster   = "cluster"
+	kindWarehouse = "warehouse"
+	kindNamespace = "namespace"
+	kindTable     = "table"
+)
+
+// place is the subject of a section.
+type place struct {
+	kind, warehouse string
+	path            client.Name
+}
+
+func placeOf(on management.GrantPlace) place {
+	if on.Kind == string(client.KindView) {
+		on.Kind = kindTable
+	}
+	return place{on.Kind, on.Warehouse, on.Path}
+}
+
+// String returns the header of the place's section.
+func (p place) String() string {
+	header := p.kind
+	for _, key := range []string{p.warehouse, p.path.String()} {
+		if key != "" {
+			header += "." + formatKey(key)
+		}
+	}
+	return "[" + header + "]"
+}
+
+// compare sorts parents first.
+func (p place) compare(other place) int {
+	return cmp.Or(cmp.Compare(p.warehouse, other.warehouse), slices.Compare(p.path, other.path), cmp.Compare(p.kind, other.kind))
+}
+
+func (p place) is(other place) bool { return p.compare(other) == 0 }
+
+// parent returns the namespace or warehouse that contains a namespace or table.
+func (p place) parent() place {
+	if len(p.path) == 1 {
+		return place{kindWarehouse, p.warehouse, nil}
+	}
+	return place{kindNamespace, p.warehouse, p.path[:len(p.path)-1]}
+}
+
+// covers reports whether the permissions on a place apply to another one.
+func (p place) covers(other place) bool {
+	return p.kind == kindCluster || (p.warehouse == other.warehouse && p.resource().Covers(other.resource()))
+}
+
+// claims reports whether a place's section decides about the grants and restrictions on another one.
+func (p place) claims(other place) bool {
+	return p.is(other) || (p.kind == kindNamespace && p.covers(other))
+}
+
+func (p place) resource() authz.Resource {
+	r := authz.Resource{Kind: authz.KindNamespace, Warehouse: p.warehouse, Namespace: p.path}
+	switch p.kind {
+	case kindCluster:
+		r.Kind = authz.KindPolicySet
+	case kindWarehouse:
+		r.Kind = authz.KindWarehouse
+	case kindTable:
+		r.Kind = authz.KindTable
+		r.Namespace, r.Name = p.path.Split()
+	}
+	return r
+}
+
+// requestKind returns the kind for requests, in which a warehouse has none.
+func (p place) requestKind() string { return strings.TrimPrefix(p.kind, kindWarehouse) }
+
+func (p place) query() url.Values {
+	return url.Values{"path": {cli.PathParam(p.path)}, "kind": {p.requestKind()}}
+}

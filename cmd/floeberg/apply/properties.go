@@ -1,0 +1,150 @@
+package apply
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/base/spelling"
+	"github.com/floeberg/floeberg/internal/base/timetext"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/inherit"
+)
+
+const riskDeletion = "this can delete data sooner"
+
+// maxRank exceeds the depth of any namespace.
+const maxRank = 100
+
+func (p *plan) planProperties(ctx context.Context, s *section) {
+	current := p.properties(ctx, s.place)
+	for _, key := range sortedKeys(s.properties) {
+		v := s.properties[key]
+		if old, isSet := current[key]; (isSet && old == v.text()) || (key == locationProperty && s.kind == kindNamespace) {
+			continue
+		}
+		switch err := checkProperty(key, v.text()); {
+		case err != nil:
+			p.fail(v.errorf("%w", err))
+		case s.kind == kindWarehouse && key == inherit.Maintenance:
+			p.fail(v.errorf("a warehouse has its own key for this: write maintenance = %s", format(v.raw)))
+		case !inherit.Applies(key) && (s.kind == kindWarehouse || strings.HasPrefix(key, "floeberg.")):
+			p.fail(v.errorf("tables don't inherit the property %q%s", key, cmp.Or(spelling.Suggest(key, inherit.Names()), ": remove it")))
+		}
+		p.changeProperty(ctx, s, v, key, new(v.text()))
+	}
+	for _, key := range sortedKeys(current) {
+		if _, listed := s.properties[key]; !listed && key != locationProperty {
+			p.needsPrune(p.changeProperty(ctx, s, s.at, key, nil))
+		}
+	}
+}
+
+// checkProperty has those checks of the nodes that need no state.
+func checkProperty(key, text string) (err error) {
+	if key != inherit.EraseWithin {
+		return inherit.Chain{Warehouse: map[string]string{key: text}}.Check(nil, []string{key})
+	}
+	if iceberg.IsDeadline(text) {
+		_, err = timetext.ParseDuration(text)
+	}
+	return err
+}
+
+// changeProperty sets a property, or removes it for nil.
+func (p *plan) changeProperty(ctx context.Context, s *section, at value, key string, to *string) *step {
+	change, body := p.add(s.place, at, phaseNamespace, "remove property "+key), management.UpdateWarehouse{RemoveProperties: []string{key}}
+	if to != nil {
+		change.Change, body = "set property "+key+" = "+format(*to), management.UpdateWarehouse{Properties: map[string]string{key: *to}}
+	}
+	if old, isSet := p.properties(ctx, s.place)[key]; isSet {
+		change.Change += " (was " + format(old) + ")"
+	}
+	change.send = func(ctx context.Context) ([]string, error) {
+		return nil, p.catalog(s.warehouse).ChangeProperties(ctx, client.KindNamespace, s.path, "", map[string]*string{key: to})
+	}
+	if s.kind == kindWarehouse {
+		p.sendsUpdate(change, body)
+	}
+	if retention(key, "") == nil {
+		return change
+	}
+	before, after := p.inherited(ctx, s.place, key)
+	change.orderByRetention(key, before, after)
+	// Set from the leaves up, and then remove from the root down. Otherwise a table could inherit a third value meanwhile.
+	if to == nil {
+		change.rank += 1 + len(s.path)
+	} else {
+		change.rank -= len(s.path)
+	}
+	if !p.exists(ctx, s.place) {
+		change.Risk = ""
+	} else if to == nil || p.warehouse(ctx, s.warehouse) == nil { // the inherited value may be unknown
+		change.Risk = riskDeletion
+	}
+	return change
+}
+
+// inherited returns the value that the tables in a place inherit now, and by the files.
+func (p *plan) inherited(ctx context.Context, on place, key string) (before, after string) {
+	s := p.section(on)
+	if on.kind == kindNamespace {
+		before, after = p.inherited(ctx, on.parent(), key)
+	} else if wh := p.warehouse(ctx, on.warehouse); wh != nil && key == inherit.Maintenance {
+		return wh.Maintenance, fmt.Sprint(cmp.Or[any](s.settings["maintenance"], wh.Maintenance))
+	}
+	current := p.properties(ctx, on)[key]
+	if s.kind == "" {
+		return cmp.Or(current, before), cmp.Or(current, after)
+	}
+	return cmp.Or(current, before), cmp.Or(s.properties[key].text(), after)
+}
+
+// orderByRetention puts a change that keeps less data after those that keep more.
+func (s *step) orderByRetention(key, from, to string) {
+	s.phase = phaseKeepData
+	for i, before := range retention(key, from) {
+		if retention(key, to)[i] < before {
+			s.phase, s.Risk = phaseDeleteData, riskDeletion
+		}
+	}
+	if key == inherit.EraseWithin { // The nodes refuse a deadline that is shorter than the retention.
+		s.rank = map[phase]int{phaseKeepData: -maxRank, phaseDeleteData: maxRank}[s.phase]
+	}
+}
+
+// retention returns measures that grow with the data that a value keeps, or nil if the property deletes nothing.
+func retention(key, text string) []int64 {
+	text = strings.ToLower(cmp.Or(text, inherit.Chain{}.Get(key).Value))
+	unless := func(deletes ...string) int64 {
+		if slices.ContainsFunc(deletes, func(word string) bool { return strings.Contains(text, word) }) {
+			return 0
+		}
+		return 1
+	}
+	n, err := strconv.ParseInt(text, 10, 64)
+	switch key {
+	case inherit.Maintenance:
+		return []int64{unless("all", "expire"), unless("all", "orphans")}
+	case inherit.GCEnabled, inherit.PurgeOnDrop, inherit.DeleteOldMetadata:
+		return []int64{unless("true")}
+	case inherit.MaxSnapshotAge, inherit.MinSnapshots, inherit.MetadataLogSize:
+		return []int64{n}
+	case inherit.EraseWithin, "purge-delay":
+		d, invalid := timetext.ParseDuration(text)
+		n, err = int64(d), invalid
+	case "history.expire.max-ref-age-ms":
+	default:
+		return nil
+	}
+	if err != nil { // no limit
+		n = math.MaxInt64
+	}
+	return []int64{n}
+}

@@ -1,0 +1,179 @@
+package apply
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz/restriction"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
+)
+
+var ruleTypes = []string{management.TypeMask, management.TypeFilter}
+
+// rule is a mask or a filter as a file has it.
+type rule struct {
+	management.ChangeRestriction
+	at value
+}
+
+func readRestrictions(on place, section value) (rules []rule) {
+	for _, kind := range ruleTypes {
+		for _, v := range section.get(kind + "s").items() {
+			r := rule{at: v, ChangeRestriction: management.ChangeRestriction{
+				Type: kind, Path: on.path, Kind: on.kind, Column: v.get("column").text(), In: v.get("in").set(value.scalar),
+				For: v.get("for").set(readHolder), Except: v.get("except").set(readHolder), AllowDefinerViews: v.get("allow-definer-views").flag(),
+			}}
+			effect := "in"
+			if kind == management.TypeMask {
+				effect, r.With = "with", cmp.Or(v.get("with").text(), string(restriction.ReplaceWithNull))
+			}
+			v.allow("column", effect, "for", "except", "allow-definer-views")
+			switch {
+			case r.Column == "":
+				v.refuse(`the %s has no column: add column = "NAME"`, kind)
+			case kind == management.TypeMask && !slices.Contains(restriction.ActionNames(), r.With):
+				v.get("with").refuse("unknown mask %q: use one of %s", r.With, strings.Join(restriction.ActionNames(), ", "))
+			case kind == management.TypeFilter && len(r.In) == 0:
+				v.refuse(`the filter has no values: list those of the visible rows, as with in = ["EU"]`)
+			case slices.ContainsFunc(r.For, func(holder string) bool { return slices.Contains(r.Except, holder) }):
+				v.refuse("a holder is both restricted and exempt: name it once")
+			case slices.ContainsFunc(rules, r.same):
+				v.refuse("the section has this %s twice: remove one", kind)
+			}
+			rules = append(rules, r)
+		}
+	}
+	return rules
+}
+
+// String returns the rule in TOML.
+func (r rule) String() string {
+	text := "{column = " + format(r.Column)
+	for _, field := range [][2]any{{"with", r.With}, {"in", r.In}, {"for", r.For}, {"except", r.Except}, {"allow-definer-views", r.AllowDefinerViews}} {
+		if !isEmpty(field[1]) {
+			text += fmt.Sprint(", ", field[0], " = ", format(field[1]))
+		}
+	}
+	return text + "}"
+}
+
+func (r rule) sameColumn(other rule) bool {
+	return r.Type == other.Type && types.FoldName(r.Column) == types.FoldName(other.Column)
+}
+
+// same reports whether two rules are written alike, apart from their choice for definer views.
+func (r rule) same(other rule) bool {
+	return r.sameColumn(other) && r.With == other.With && slices.Equal(r.In, other.In) && slices.Equal(r.For, other.For) && slices.Equal(r.Except, other.Except)
+}
+
+func (l *live) ruleOf(ctx context.Context, r management.Restriction) rule {
+	holders := func(all []management.GrantHolder) (texts []string) {
+		for _, h := range all {
+			texts = append(texts, l.portableHolder(ctx, h))
+		}
+		return slices.Sorted(slices.Values(texts))
+	}
+	return rule{ChangeRestriction: management.ChangeRestriction{
+		Type: r.Type, Column: r.Column, With: r.With, In: r.In, For: holders(r.For), Except: holders(r.Except), AllowDefinerViews: r.AllowDefinerViews,
+	}}
+}
+
+// planRestrictions compares the masks and filters that a section claims with it and with the sections below it.
+func (p *plan) planRestrictions(ctx context.Context, top *section, claimed []*section) {
+	if top.kind == kindWarehouse {
+		return
+	}
+	current, listed, added := p.restrictions(ctx, top.place), map[int]bool{}, map[string][]rule{}
+	for _, s := range claimed {
+		for _, r := range s.restrictions {
+			if i := p.findRule(ctx, s.place, r, current); i >= 0 {
+				listed[i] = true
+				p.updateRule(s.place, r, current[i])
+				continue
+			}
+			if plain := usertext.Plain(r.Column); strings.TrimSpace(plain) != r.Column || strings.Contains(plain, ",") {
+				p.fail(r.at.errorf("the column %q has a stray character: write one %s for each column; if that is its name, use the console", r.Column, r.Type))
+			}
+			for _, holder := range slices.Concat(r.For, r.Except) {
+				p.resolveHolder(ctx, top.place, r.at, holder)
+				p.checkKey(ctx, r.at, holder)
+			}
+			create := p.add(s.place, r.at, phaseRestrict, "create "+r.Type+" "+r.String())
+			p.sendsRule(create, management.OpCreateRestriction, r.ChangeRestriction)
+			p.needsPlace(ctx, create)
+			added[s.String()] = append(added[s.String()], r)
+		}
+	}
+	for i, old := range current {
+		on, r := placeOf(old.On), p.ruleOf(ctx, old)
+		if !top.claims(on) {
+			continue
+		}
+		if p.checkTenant(on, old.Tenant, p.caller(ctx).Tenant); listed[i] {
+			continue
+		}
+		drop := p.add(on, top.at, phaseLift, "drop "+r.Type+" "+r.String())
+		drop.Risk = "this can reveal hidden data"
+		p.sendsRule(drop, management.OpDropRestriction, management.ChangeRestriction{Type: old.Type, ID: old.ID})
+		p.needsPrune(drop)
+		if successor := slices.IndexFunc(added[on.String()], r.sameColumn); successor >= 0 { // Two filters together may hide all rows.
+			p.refuseWithoutPrune(added[on.String()][successor].at, drop)
+		}
+	}
+}
+
+// findRule returns the index of a rule among the cluster's, or -1. If in doubt, it lets a node check the rule and compute its id.
+func (p *plan) findRule(ctx context.Context, on place, r rule, current []management.Restriction) int {
+	i := slices.IndexFunc(current, func(old management.Restriction) bool { return on.is(placeOf(old.On)) && r.same(p.ruleOf(ctx, old)) })
+	// Without the list of keys, an equal name may be that of an earlier key.
+	if certain := i >= 0 && p.validKeys(ctx) != nil; certain || !p.exists(ctx, on) || p.err != nil {
+		return i
+	}
+	preview, err := client.Send(ctx, p.client, management.OpPreviewRestriction.In(on.warehouse), r.ChangeRestriction)
+	if err != nil {
+		p.fail(r.at.errorf("%w", err))
+		return -1
+	}
+	if !preview.Unchanged {
+		for _, text := range preview.Warnings {
+			p.warnf("%s: %s", on, text)
+		}
+	}
+	return slices.IndexFunc(current, func(old management.Restriction) bool {
+		return on.is(placeOf(old.On)) && old.ID == preview.Restriction.ID
+	})
+}
+
+// updateRule changes the choice for definer views, and extends a mask of release 0.5 to nested fields.
+func (p *plan) updateRule(on place, r rule, old management.Restriction) {
+	update := func(in phase, change string, allowViews bool) *step {
+		s := p.add(on, r.at, in, change+" "+r.Type+" "+r.String())
+		p.sendsRule(s, management.OpCreateRestriction, management.ChangeRestriction{Type: old.Type, ID: old.ID, AllowDefinerViews: allowViews})
+		return s
+	}
+	if old.AllowDefinerViews && !r.AllowDefinerViews {
+		update(phaseRestrict, "deny definer views for", false)
+	} else if old.Type == management.TypeMask && !old.Nested {
+		update(phaseRestrict, "cover nested fields with", old.AllowDefinerViews)
+	}
+	if r.AllowDefinerViews && !old.AllowDefinerViews {
+		update(phaseLift, "allow definer views for", true).Risk = "views can then reveal hidden data"
+	}
+}
+
+func (p *plan) sendsRule(s *step, op management.Operation[management.ChangeRestriction, management.RestrictionChange], body management.ChangeRestriction) {
+	body.Path, body.Kind, s.rule = s.on.path, s.on.kind, &body
+	s.send = func(ctx context.Context) ([]string, error) {
+		done, err := client.Send(ctx, p.client, op.In(s.on.warehouse), body)
+		if err != nil || s.phase == phaseLift { // A drop only warns that its successor applies.
+			return nil, err
+		}
+		return done.Warnings, nil
+	}
+}

@@ -1,0 +1,144 @@
+package apply
+
+import (
+	"context"
+	"reflect"
+	"slices"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+)
+
+func overlap(a, b *step) bool { return a.on.covers(b.on) || b.on.covers(a.on) }
+
+// holdBack makes the steps wait that would open an absent table before its masks and filters can be created.
+func (p *plan) holdBack(ctx context.Context) {
+	for i, blocker := range p.steps {
+		if blocker.Status != waiting || blocker.phase > phaseSwapPolicies {
+			continue
+		}
+		if blocker.phase == phaseRestrict {
+			p.warnf("%s can't be restricted before it exists, so those who have access above it will see all its data until the next apply: "+
+				"move its masks and filters to its namespace", blocker.on)
+		}
+		for _, s := range p.steps[i+1:] {
+			if s.Status == pending && s.phase >= phaseSwapPolicies && overlap(s, blocker) && !p.spares(ctx, blocker.rule, s.holder) {
+				s.Status, s.WaitsFor = waiting, blocker.String()
+			}
+		}
+	}
+}
+
+// spares reports whether a mask or filter certainly does not restrict a holder. Only the groups of keys are known.
+func (p *plan) spares(ctx context.Context, r *management.ChangeRestriction, holder string) bool {
+	if r == nil {
+		return false
+	}
+	aliases := []string{holder}
+	for _, k := range p.validKeys(ctx) {
+		if holder == "key:"+k.Name {
+			aliases = append(aliases, "key:"+k.ID, "key:"+k.Principal, authz.HolderUser+k.Principal)
+			for _, group := range k.Groups {
+				aliases = append(aliases, authz.HolderGroup+group)
+			}
+		}
+	}
+	isAlias, knowsGroups := func(text string) bool { return slices.Contains(aliases, text) }, len(aliases) > 1
+	return slices.ContainsFunc(r.Except, isAlias) || (knowsGroups && len(r.For) > 0 && !slices.ContainsFunc(r.For, isAlias))
+}
+
+// warnOfHidden warns if the policies may hide grants in a namespace from the caller. Listings leave those out without a sign.
+func (p *plan) warnOfHidden(ctx context.Context, in place) {
+	if in.kind != kindNamespace || !slices.Contains(p.caller(ctx).OnCluster, string(authz.ActionShowPolicies)) {
+		return
+	}
+	cluster, warehouse := p.policies(ctx, ""), p.policies(ctx, in.warehouse)
+	if cluster == nil || warehouse == nil {
+		return
+	}
+	anyTable := place{kindTable, in.warehouse, append(slices.Clone(in.path), "*")}.resource()
+	for _, on := range slices.Concat(cluster.named, warehouse.named, []authz.Resource{anyTable}) {
+		if on.Warehouse != in.warehouse || !in.resource().Covers(on) {
+			continue
+		}
+		if d := p.decide(ctx, cedar.Sets{Cluster: cluster.set, Warehouse: warehouse.set}, authz.ActionShowGrants, on); len(d.Policies) > 0 && d.Policies[0].Forbid {
+			p.warnf("policy %s may hide grants below %s from you, which --prune then misses: check that it exempts your key", d.Policies[0], in)
+		}
+	}
+}
+
+// checkOrder refuses the changes that have no safe order. A warehouse without tables and views has nothing to reveal.
+func (p *plan) checkOrder(ctx context.Context) {
+	steps := p.with(pending)
+	refuse := func(s *step, advice string, conflicts ...phase) {
+		other := find(steps, func(other *step) bool {
+			return other != s && slices.Contains(conflicts, other.phase) && overlap(s, other)
+		})
+		if other == nil || !p.exists(ctx, s.on) {
+			return
+		}
+		if counts := p.counts(ctx, s.on.warehouse); counts.Tables+counts.Views > 0 {
+			p.fail(s.at.errorf("%s and %s have no safe order: use two applies, and %s", s, other, advice))
+		}
+	}
+	for _, s := range steps {
+		if s.phase == phaseSwapPolicies && s.on.kind == kindWarehouse {
+			refuse(s, "first only add forbids and remove permits, or change one set at a time", phaseSwapPolicies)
+		}
+	}
+	for _, s := range p.newLocations {
+		refuse(s, "add the location in the second", phaseRevoke, phaseNarrowPolicies, phaseSwapPolicies)
+	}
+}
+
+// checkKept refuses a change that relies on a removal which needs --prune.
+func (p *plan) checkKept() {
+	left := p.with(kept)
+	for _, s := range p.with(pending) {
+		for _, removal := range left {
+			reveals := removal.phase == phaseRevoke && s.phase >= phaseSwapPolicies
+			deletes := removal.phase == phaseKeepData && s.phase == phaseDeleteData
+			if s.Risk != "" && (reveals || deletes) && overlap(s, removal) {
+				p.refuseWithoutPrune(s.at, removal)
+			}
+		}
+	}
+	if len(left) > 0 {
+		p.warnf("the cluster keeps what the files lack: --prune would make %s more", cli.Counted(len(left), "change"))
+	}
+}
+
+func (p *plan) refuseWithoutPrune(at value, removal *step) {
+	if !p.prune {
+		p.fail(at.errorf("this change also needs a removal (%s): add --prune, or list that item in the file to keep it", removal))
+	}
+}
+
+// checkLockout refuses a plan that takes a section away from the caller, who then could neither finish nor revert it.
+func (p *plan) checkLockout(ctx context.Context) {
+	caller, steps := p.caller(ctx), p.with(pending)
+	for _, s := range p.sections {
+		owns := func(g management.Grant) bool {
+			held := g.Holder.ID == caller.ID || (g.Holder.Kind == "user" && g.Holder.String() == caller.Holder)
+			if g.Holder.Kind == "group" {
+				held = slices.Contains(caller.Groups, g.Holder.ID)
+			}
+			return held && g.Level == string(authz.LevelOwn) && placeOf(g.On).covers(s.place)
+		}
+		if !slices.ContainsFunc(p.revoked, owns) && !slices.ContainsFunc(steps, func(c *step) bool { return c.policies != nil && c.on.covers(s.place) }) {
+			continue
+		}
+		sets, action, staysOwner := cedar.Sets{Cluster: p.policiesAfter(ctx, place{kind: kindCluster})}, authz.ActionManagePolicies, false
+		if s.kind != kindCluster {
+			sets.Warehouse, action = p.policiesAfter(ctx, place{kindWarehouse, s.warehouse, nil}), authz.ActionManageGrants
+			staysOwner = slices.ContainsFunc(p.grants(ctx, p.claimant(s.place).place), func(g management.Grant) bool {
+				return owns(g) && !slices.ContainsFunc(p.revoked, func(r management.Grant) bool { return reflect.DeepEqual(r, g) })
+			})
+		}
+		if d := p.decide(ctx, sets, action, s.resource()); !d.Allowed && (len(d.Policies) > 0 || !staysOwner) {
+			p.fail(s.at.errorf("the files would take away your own permission %s on %s: keep your grant or policy, or apply them with a key that keeps it", action, s))
+		}
+	}
+}

@@ -1,0 +1,109 @@
+package apply
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+)
+
+// maxMistakes is the number of mistakes that one error lists.
+const maxMistakes = 10
+
+// section is the wanted state of a place.
+type section struct {
+	place
+	at           value
+	settings     map[string]any
+	properties   map[string]value
+	grants       []grant
+	restrictions []rule
+	policies     *policies // nil leaves them unchanged
+	// dropped is true for a namespace that is not created. Grants and restrictions outlive their namespace.
+	dropped bool
+}
+
+// readFiles returns the sections of all files, parents first.
+func readFiles(cmd *cobra.Command, names []string) (all []*section, _ error) {
+	for _, name := range names {
+		text, err := cli.ReadText(cmd, name)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		f := &file{name: name, text: strings.ReplaceAll(string(text), "\r\n", "\n"), offsets: map[string]int{}}
+		root, err := f.parse()
+		if err != nil {
+			return nil, err
+		}
+		for _, s := range readSections(cmd, root) {
+			for _, other := range all {
+				if s.is(other.place) || (other.at.file != f && (s.claims(other.place) || other.claims(s.place))) {
+					s.at.refuse("%s overlaps %s at %s:%d: keep a namespace and all below it in one file, once", s, other, other.at.file.name, other.at.line())
+				}
+			}
+			all = append(all, s)
+		}
+		if len(f.mistakes) > 0 {
+			return nil, errors.Join(f.mistakes[:min(len(f.mistakes), maxMistakes)]...)
+		}
+	}
+	slices.SortFunc(all, func(a, b *section) int { return a.compare(b.place) })
+	return all, nil
+}
+
+func readSections(cmd *cobra.Command, root value) (all []*section) {
+	root.allow(kindCluster, kindWarehouse, kindNamespace, kindTable, "end")
+	// Half a file can be valid TOML, with a grant but without its mask.
+	if end := root.get("end"); end.raw == nil {
+		end.offset = len(strings.TrimRight(root.file.text, "\n"))
+		end.refuse("the file may be truncated: if it is complete, add the last line [end]")
+	} else if end.offset < slices.Max(slices.Collect(maps.Values(root.file.offsets))) {
+		end.refuse("the file continues after [end]: move [end] to the last line")
+	}
+	if v := root.get(kindCluster); v.raw != nil {
+		all = append(all, readSection(cmd, place{kind: kindCluster}, v))
+	}
+	for _, kind := range []string{kindWarehouse, kindNamespace, kindTable} {
+		for _, warehouse := range root.get(kind).keys() {
+			v := root.get(kind).get(warehouse)
+			if kind == kindWarehouse && warehouse != "" {
+				all = append(all, readSection(cmd, place{kind, warehouse, nil}, v))
+				continue
+			}
+			if warehouse == "" || len(v.keys()) == 0 {
+				v.refuse("a name is missing: write [warehouse.NAME] or [namespace.WAREHOUSE.NAME]")
+				continue
+			}
+			for _, name := range v.keys() {
+				switch path, err := client.ParseName(name); {
+				case err != nil:
+					v.get(name).refuse("%w", err)
+				case kind == kindTable && len(path) < 2:
+					v.get(name).refuse(`expected a warehouse, and the table's full name in quotes, as in [table.default."sales.orders"]`)
+				default:
+					all = append(all, readSection(cmd, place{kind, warehouse, path}, v.get(name)))
+				}
+			}
+		}
+	}
+	return all
+}
+
+func readSection(cmd *cobra.Command, on place, v value) *section {
+	v.allow(map[string][]string{
+		kindCluster:   {"policies", "policy-file"},
+		kindWarehouse: append([]string{"read", "write", "own", "properties", "policies", "policy-file"}, sortedKeys(settings)...),
+		kindNamespace: {"read", "write", "own", "masks", "filters", "properties", "dropped"},
+		kindTable:     {"read", "write", "own", "masks", "filters"},
+	}[on.kind]...)
+	return &section{
+		place: on, at: v, settings: readSettings(v), properties: v.get("properties").flatten("", map[string]value{}),
+		grants: readGrants(v), restrictions: readRestrictions(on, v), policies: readPolicies(cmd, on, v), dropped: v.get("dropped").flag(),
+	}
+}

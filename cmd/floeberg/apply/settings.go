@@ -1,0 +1,144 @@
+package apply
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/internal/base/timetext"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/inherit"
+	"github.com/floeberg/floeberg/internal/storage/storepath"
+)
+
+// setting describes a key of a warehouse's section. The keys are the flags of "warehouse update".
+type setting struct {
+	// read returns the canonical form of a value.
+	read func(value) any
+	// ofStore is true if the setting fits only a warehouse with the same root.
+	ofStore bool
+}
+
+var settings = map[string]setting{
+	"maintenance":        {readMaintenance, false},
+	"purge-delay":        {readDelay, false},
+	"max-format-version": {readFormatVersion, false},
+	"delegation":         {readDelegation, false},
+	"read-only":          {readFlag, false},
+	"server-planning":    {readFlag, false},
+	"share-credentials":  {readFlag, false},
+	"client-defaults":    {readTable, false},
+	"root":               {func(v value) any { return readLocation(v) }, true},
+	"allow-locations":    {func(v value) any { return v.set(readLocation) }, true},
+	"own-credentials":    {readFlag, true},
+	"endpoint":           {readText, true},
+	"region":             {readText, true},
+	"path-style":         {readFlag, true},
+	"sts-endpoint":       {readText, true},
+	"sts-role":           {readText, true},
+	"sts-external-id":    {readText, true},
+	"client-overrides":   {readTable, true},
+	"maintenance-engine": {readText, true},
+}
+
+func settingsOf(wh *management.Warehouse) map[string]any {
+	all := map[string]any{
+		"maintenance": canonicalParts(wh.Maintenance), "purge-delay": timetext.FormatDuration(time.Duration(wh.PurgeDelaySeconds) * time.Second),
+		"max-format-version": wh.MaxFormatVersion, "delegation": string(wh.Delegation), "read-only": wh.ReadOnly, "server-planning": wh.ServerPlanning,
+		"share-credentials": wh.ShareCredentials, "client-defaults": wh.ClientDefaults, "root": wh.Root, "allow-locations": wh.AllowedRoots,
+		"own-credentials": wh.OwnCredentials, "endpoint": cli.OrEmpty(wh.Endpoint), "region": cli.OrEmpty(wh.Region),
+		"sts-endpoint": cli.OrEmpty(wh.STSEndpoint), "sts-role": cli.OrEmpty(wh.STSRole), "sts-external-id": cli.OrEmpty(wh.STSExternalID),
+		"client-overrides": wh.ClientOverrides, "maintenance-engine": cli.OrEmpty(wh.MaintenanceEngine),
+	}
+	if wh.PathStyle || wh.HostStyle || storepath.Scheme(wh.Root) != storepath.SchemeS3 {
+		all["path-style"] = wh.PathStyle
+	}
+	return all
+}
+
+// settingRequest returns the request that changes one setting.
+func settingRequest(key string, to any) (body management.UpdateWarehouse, _ error) {
+	switch key {
+	case "allow-locations":
+		key = "allowed-roots"
+	case "purge-delay":
+		delay, _ := timetext.ParseDuration(fmt.Sprint(to))
+		key, to = "purge-delay-seconds", int64(delay.Seconds())
+	}
+	raw, err := json.Marshal(map[string]any{strings.ReplaceAll(key, "-", "_"): to})
+	if err == nil {
+		err = json.Unmarshal(raw, &body)
+	}
+	return body, err
+}
+
+func readSettings(section value) map[string]any {
+	given := map[string]any{}
+	for _, key := range sortedKeys(settings) {
+		if v := section.get(key); v.raw != nil {
+			given[key] = settings[key].read(v)
+		}
+	}
+	return given
+}
+
+func readText(v value) any { return v.text() }
+func readFlag(v value) any { return v.flag() }
+
+func readTable(v value) any {
+	texts := map[string]string{}
+	for key, item := range v.flatten("", map[string]value{}) {
+		texts[key] = item.text()
+	}
+	return texts
+}
+
+func readLocation(v value) string {
+	location, err := storepath.Canonical(usertext.Location(v.text()))
+	if err != nil {
+		v.refuse("%w", err)
+	}
+	return location
+}
+
+func readDelay(v value) any {
+	delay, err := timetext.ParseDuration(v.scalar())
+	if err != nil || delay < 0 {
+		v.refuse(`expected a duration such as "7d" or "12h"`)
+	}
+	return timetext.FormatDuration(delay.Truncate(time.Second))
+}
+
+func readFormatVersion(v value) any {
+	version, err := strconv.ParseUint(v.scalar(), 10, 32)
+	if err != nil {
+		v.refuse("expected a format version such as 2, or 0 for any")
+	}
+	return version
+}
+
+func readDelegation(v value) any {
+	if !slices.Contains([]string{"vended-credentials", "remote-signing", "none"}, v.text()) {
+		v.refuse("expected vended-credentials, remote-signing or none")
+	}
+	return v.raw
+}
+
+func readMaintenance(v value) any {
+	parts := v.text()
+	if err := checkProperty(inherit.Maintenance, parts); err != nil {
+		v.refuse("%w", err)
+	}
+	return canonicalParts(parts)
+}
+
+// canonicalParts returns all, off, or a sorted list of the parts of maintenance.
+func canonicalParts(text string) string {
+	parts := slices.Compact(slices.Sorted(strings.FieldsSeq(strings.ReplaceAll(strings.ToLower(text), ",", " "))))
+	return strings.Replace(strings.Join(parts, ","), "compact,expire,manifests,orphans", "all", 1)
+}
