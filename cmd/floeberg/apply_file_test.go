@@ -1,0 +1,81 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestApplyReportsMistakesWithTheirLine(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	n.runAll(t, "key create old", "key revoke old --yes")
+	n = n.unchanging(t)
+	// The mistake is in the last line, or before the mark ¶.
+	for text, cause := range map[string]string{
+		"[namspace.default.hr]":                                     `did you mean "namespace"`,
+		"[namespace.hr]":                                            "a name is missing",
+		"[namespace.default.sales]":                                 "already",
+		"[namespace.default.sales.eu]":                              "needs quotes",
+		"[namespace.default.'hr.eu']":                               "add the section [namespace.default.hr]",
+		"[namespace.lake.hr]":                                       "warehouse lake does not exist",
+		"[table.default.sales.orders]":                              "in quotes",
+		"[warehouse.lake]":                                          "add root",
+		"select = ['group:a']":                                      "expected read, write, own",
+		"read = 'group:a'":                                          "square brackets",
+		"read = []\nread = []":                                      "already",
+		"read = [\n# one\n'group:a',\n'analysts'¶\n]":               "group:NAME",
+		"read = ['group:a, group:b']":                               "its own quotes",
+		"read = ['key:nobody']":                                     "API key does not exist",
+		"read = ['key:old']":                                        "has ended",
+		"read = ['user:ann']":                                       "user:trino:NAME",
+		"read = [“group:a”]":                                        "curly quote",
+		`read = ["group:CORP\team"]`:                                "single quotes",
+		"masks = [{column = 'email,phone'}]":                        "each column",
+		"masks = [{column = 'email\u00a0'}]":                        "no-break space",
+		"mask = []":                                                 `did you mean "masks"`,
+		"masks = [{column = 'a'},\n{column = 'b', with = 'stars'}]": "show-last-4",
+		"masks = [{column = 'a'},\n{column = 'A'}]":                 "twice",
+		"masks = [{column = 'a', for = ['key:nobody']}]":            "API key does not exist",
+		"[[namespace.default.sales.masks]]\ncolumn = 'a'\n[[namespace.default.sales.masks]]\ncolumn = 'b'\nexept = []": `"except"`,
+		"filters = [{column = 'a'}]":                                                                  "no values",
+		"properties.gc.enabled = 'no'":                                                                "true or false",
+		"properties.floeberg.erase-within = '30 days'":                                                "duration",
+		"properties.floeberg.erase-withn = '30d'":                                                     "did you mean",
+		"properties.location = '/elsewhere'":                                                          "outside",
+		warehouseSection + "purge-delay = 7":                                                          "duration",
+		warehouseSection + "maintenance = 'on'":                                                       "all, off",
+		"[warehouse.lake]\nroot = '/lake'\nown-credentials = true":                                    "--credentials",
+		"[cluster]\npolicy-file = \"cedar\\lake.cedar\"":                                              "single quotes",
+		"[cluster]\npolicy-file = \"cedar\\new.cedar\"":                                               "single quotes",
+		inlinePolicies("[cluster]", permitGuests, "permit (principal action, resource);¶"):            "syntax error",
+		inlinePolicies(warehouseSection, `@column_mask("{\"a\":\"show-last-4\"}") `+permitGuests+"¶"): "trino-access-control",
+	} {
+		before, after, _ := strings.Cut(salesSection+text, "¶")
+		n.apply(t, exitFailed, before+after, "--prune --yes", fmt.Sprintf("lake.toml:%d: ", 1+strings.Count(before, "\n")), cause)
+	}
+	for _, line := range []string{"apply", "apply a.toml --dryrun", "apply a.toml --dry-run", "apply a.toml --export", "apply --export --warehouse default"} {
+		n.prints(t, exitFailed, line)
+	}
+}
+
+func TestApplyReadsFilesAsPeopleSaveThem(t *testing.T) {
+	t.Parallel()
+	n, dir := serveInProcess(t), t.TempDir()
+	saveAs(t, dir+"/cedar/new.cedar", "\ufeff// hr\r\n"+forbidAnalysts+"\r\n")
+	file := warehouseSection + `policy-file = 'cedar\new.cedar'` + "\n" + salesSection + "read = ['group:a']\nmasks = [{column = 'email'}]\n[end]\n"
+	apply := func(text string) string { return "apply --prune --yes " + saveAs(t, dir+"/lake.toml", text) }
+	n.prints(t, exitDone, apply(file), `add ["no-hr"]`, "decisions would change")
+	n = n.unchanging(t)
+	for _, text := range []string{file, n.exported(t)} {
+		for _, saved := range []string{"\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"), strings.ReplaceAll(text, "\n", "\r"), strings.TrimSpace(text)} {
+			n.prints(t, exitDone, apply(saved), "no changes")
+		}
+	}
+	n.prints(t, exitFailed, apply("\xff\xfe"+strings.Join(strings.Split(file, ""), "\x00")+"\x00"), "UTF-16")
+	n.prints(t, exitFailed, apply("# M\xfcller\n"+file), "save it as UTF-8")
+	n.prints(t, exitFailed, apply(file+ordersSection), "move [end]")
+	for length := range len(file) - 1 {
+		n.prints(t, exitFailed, apply(file[:length]), "lake.toml:")
+	}
+}
