@@ -56,7 +56,11 @@ func (c *console) maintain(r *request) (templ.Component, error) {
 	}
 	only := r.Form["only"]
 	if r.Method == http.MethodPost {
-		err := r.api.Post(r.Context(), tableAPI(at, "/maintain"), management.MaintainTable{Only: only, DryRun: r.PostForm.Has("dry")}, task)
+		run := management.MaintainTable{Only: only, DryRun: r.PostForm.Has("dry")}
+		if r.PostForm.Has("expired") {
+			run.Only, run.Ignore = []string{"retain"}, []string{"expired-rows"}
+		}
+		err := r.api.Post(r.Context(), tableAPI(at, "/maintain"), run, task)
 		if err == nil {
 			return nil, redirect(at.link(maintainPath, at.name) + "&task=" + task.ID)
 		}
@@ -64,12 +68,13 @@ func (c *console) maintain(r *request) (templ.Component, error) {
 			return nil, err
 		}
 	}
-	parts := slices.Clone(maintenanceParts)
+	parts, confirms := slices.Clone(maintenanceParts), false
 	if effective, _ := effectiveProperties(r, at); effective.Retention != nil {
-		parts = slices.Insert(parts, 0, maintenancePart{"retain", "Old partitions are removed if the table's row retention is in force: " + effective.Retention.Summary()})
+		confirms = effective.Retention.NeedsConfirmation && len(only) == 0
+		parts = slices.Insert(parts, 0, maintenancePart{"retain", "Old partitions are removed by the table's row retention: " + effective.Retention.Summary()})
 	}
 	parts = slices.DeleteFunc(parts, func(p maintenancePart) bool { return len(only) > 0 && !slices.Contains(only, p.name) })
-	return maintainPage(r, s, parts), nil
+	return maintainPage(r, s, parts, confirms), nil
 }
 
 func tableOf(run *management.MaintenanceRun) string {

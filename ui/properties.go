@@ -49,8 +49,8 @@ func (r *request) confirmRetention(s *subject, change map[string]*string) error 
 	if preview == nil {
 		return err
 	}
-	if s.warnings = preview.Summary; preview.NeedsConfirmation {
-		s.warnings = append(s.warnings, "nothing is removed until you also run floeberg table maintain --only retain --ignore expired-rows")
+	if s.warnings = preview.Summary; preview.Retention.NeedsConfirmation {
+		s.warnings = append(s.warnings, "after the first run, the table's page Maintain has a button for that confirmation")
 	}
 	return errUnconfirmed
 }

@@ -9,6 +9,8 @@ type Retention struct {
 	KeepsFrom string `json:"keeps_from,omitempty" doc:"The oldest date whose rows all stay today, as YYYY-MM-DD."`
 	LastRun   string `json:"last_run,omitempty" doc:"What the last run with this rule has removed, and kept for lack of proof, for people."`
 	Problem   string `json:"problem,omitempty" doc:"Why no scheduled run removes rows, for people."`
+
+	NeedsConfirmation bool `json:"needs_confirmation,omitempty" doc:"Removals wait for a run that ignores the guard expired-rows."`
 }
 
 // Summary returns the status in one line. Nil is a table without a rule.
@@ -31,10 +33,9 @@ func (r *Retention) Summary() string {
 
 // RetentionPreview says what a rule would remove from a table today.
 type RetentionPreview struct {
-	Retention         *Retention `json:"retention,omitempty" doc:"Absent if the table would have no rule."`
-	Partitions        int        `json:"partitions"`
-	Rows              int64      `json:"rows" doc:"Includes rows that delete files hide, as total_rows does."`
-	TotalRows         int64      `json:"total_rows"`
-	NeedsConfirmation bool       `json:"needs_confirmation" doc:"The removal waits for a run that ignores the guard expired-rows."`
-	Summary           []string   `json:"summary,omitempty" doc:"The consequences, for people."`
+	Retention  *Retention `json:"retention,omitempty" doc:"Absent if the table would have no rule."`
+	Partitions int        `json:"partitions"`
+	Rows       int64      `json:"rows" doc:"Includes rows that delete files hide, as total_rows does."`
+	TotalRows  int64      `json:"total_rows"`
+	Summary    []string   `json:"summary,omitempty" doc:"The consequences, for people."`
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/rowstest"
 )
@@ -46,7 +47,7 @@ func TestRowRetentionAsksFirst(t *testing.T) {
 	n.says(t, exitFailed, "namespace update a --property floeberg.retain-rows=400d", "set it on each table")
 	n.says(t, exitFailed, "warehouse update default --property floeberg.retain-rows=400d", "don't inherit")
 	n.says(t, exitFailed, "warehouse update default --maintenance retain", "expected all, off")
-	n.says(t, exitFailed, "table update a.t --property floeberg.retain-rows=400d", "floeberg.retain-by", "of that kind: at")
+	n.says(t, exitFailed, "table update a.t --property floeberg.retain-rows=400d", "floeberg.retain-by", "Possible columns: at")
 	n.says(t, exitUsage, setRetention, "1 partition", "3 of 3 rows", "from 1970-01-01 to 1970-01-31", "--yes")
 	wantNoRule()
 	n.says(t, exitDone, setRetention+" --yes", "--only retain --ignore expired-rows")
@@ -75,6 +76,13 @@ func TestConsoleAsksBeforeRowRetention(t *testing.T) {
 	set("floeberg.retain-rows", "400d", confirmed, "The change was saved")
 	n.consolePage(t, "/ui/catalog/table?in=a&in=t&tab=details", nil, "400d by at")
 	n.consolePage(t, "/ui/catalog/table/maintain?in=a&in=t", nil, "Old partitions are removed")
+	n.says(t, exitDone, "table maintain a.t --only retain", "skipped")
+	n.consolePage(t, "/ui/catalog/table/maintain?in=a&in=t", nil, "3 of 3 rows", `name="expired"`)
+	n.consolePage(t, "/ui/catalog/table/maintain?in=a&in=t", url.Values{"expired": {"yes"}})
+	await.True(t, "the removal", func() bool {
+		shown, _ := n.runAs(t, exitDone, "table show a.t")
+		return strings.Contains(shown, "removed 1 partition")
+	})
 }
 
 func TestOnlyOwnersChangeRowRetention(t *testing.T) {

@@ -87,10 +87,10 @@ func (t *Table) retentionColumn() (types.NamedField, error) {
 func (t *Table) invalidRetentionColumn() error {
 	given := "it is not set"
 	if name, isSet := t.properties[PropRetainBy]; isSet {
-		given = fmt.Sprintf("%.100q is none", name)
+		given = fmt.Sprintf("%.100q does not", name)
 	}
 	return formaterr.Invalidf("The property %s must name a date or timestamp column that partitions the table by year, month, day, hour or identity, but %s. "+
-		"The table's columns of that kind: %.300s", PropRetainBy, given, cmp.Or(strings.Join(t.timePartitionColumns(), ", "), "none"))
+		"Possible columns: %.300s", PropRetainBy, given, cmp.Or(strings.Join(t.timePartitionColumns(), ", "), "none"))
 }
 
 func (t *Table) timePartitionColumns() (paths []string) {
@@ -168,6 +168,6 @@ func (b *reverter) revertRetention(properties map[string]string) {
 		b.keep("%s=%s", PropRetainRows, cmp.Or(properties[PropRetainRows], "off"))
 	}
 	if rule.Days > 0 && b.Earlier.currentSnapshotID != b.base.currentSnapshotID {
-		b.warn("Maintenance will remove rows older than %d days again; to keep them, first remove or raise the property %s", rule.Days, PropRetainRows)
+		b.warn("Maintenance will remove rows older than %d days again; if you need those, remove or raise the property %s", rule.Days, PropRetainRows)
 	}
 }

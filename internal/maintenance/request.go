@@ -17,7 +17,7 @@ import (
 // Request is a request for a run.
 type Request struct {
 	catalog.Identifier
-	// Parts are all parts if it is empty, with Retain if the table's rule is on.
+	// Parts are all parts if it is empty, with Retain if the table has a rule.
 	Parts []worker.Part
 	// DryRun, Force and Ignore are those of worker.Order.
 	DryRun, Force bool

@@ -3,12 +3,10 @@ package maintenance
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
@@ -49,15 +47,6 @@ func (m *maintained) retention(t *iceberg.Table) (*retention, error) {
 	}
 	order := &worker.Retention{CutoffDay: cutoffMs / dayMs, Last: last, Registered: wasRegistered(m.Record, t)}
 	return &retention{rule, order, now + uint64(cutoffMs+dayMs-oldestMs)}, nil
-}
-
-// isRetentionOn reports whether scheduled runs follow a table's rule. The warehouse's setting has no effect on that.
-func isRetentionOn(tx *catalog.Tx, namespace catalog.Namespace, t *iceberg.Table) (bool, error) {
-	if !t.HasRetention() {
-		return false, nil
-	}
-	parts, err := tx.NearestProperty(namespace, t, catalog.PropMaintenance, "")
-	return !strings.EqualFold(strings.TrimSpace(parts), "off"), err
 }
 
 // retentionDue gives each cutoff one run, so late rows cause no more than one commit a day.

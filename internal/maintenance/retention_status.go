@@ -1,7 +1,6 @@
 package maintenance
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/floeberg/floeberg/internal/catalog"
@@ -18,6 +17,8 @@ type Retention struct {
 	Order *worker.Retention
 	// LastRun is the result of the last run with this rule. Problem says why no scheduled run follows it. Both may be "".
 	LastRun, Problem string
+	// NeedsConfirmation is true if worker.GuardExpiredRows has stopped that run.
+	NeedsConfirmation bool
 }
 
 // Retention reads no file. It returns nil for a table without a rule. proposed may have properties to try; if they are no valid
@@ -51,19 +52,16 @@ func (m *maintained) retentionStatus(t *iceberg.Table) (*Retention, error) {
 	}
 	status := &Retention{Rule: r.rule, Order: r.order}
 	if r.order.Last == m.schedule.Retention {
-		status.LastRun = retainResult(m.schedule.Results).GetMessage()
+		result := retainResult(m.schedule.Results)
+		status.LastRun, status.NeedsConfirmation = result.GetMessage(), result.GetCode() == string(worker.GuardExpiredRows)
 	}
-	settings, errSettings := readSettings(m.tx.View)
-	on, err := isRetentionOn(m.tx, m.Name.Namespace, t)
-	switch exemption := m.exemption(t); {
-	case err != nil || errSettings != nil:
-		return nil, cmp.Or(err, errSettings)
-	case !on:
-		status.Problem = "the property " + catalog.PropMaintenance + " is off"
-	case exemption != nil:
+	settings, err := readSettings(m.tx.View)
+	if err != nil {
+		return nil, err
+	}
+	status.Problem = settings.paused
+	if exemption := m.exemption(t); exemption != nil {
 		status.Problem = ledger.MessageOf(exemption)
-	default:
-		status.Problem = settings.paused
 	}
 	return status, nil
 }

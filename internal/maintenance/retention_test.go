@@ -85,13 +85,13 @@ func TestRetentionThatCannotWorkIsRefused(t *testing.T) {
 			l.wantRefused(l.request(ruleUpdates(age, "at")), ledger.KindInvalid, "such as 400d")
 		}
 		for _, column := range []string{"born", "id", "p1", "missing", ""} {
-			l.wantRefused(l.request(ruleUpdates("1d", column)), ledger.KindInvalid, "of that kind: at")
+			l.wantRefused(l.request(ruleUpdates("1d", column)), ledger.KindInvalid, "Possible columns: at")
 		}
 		l.retain("1d")
 		l.wantRefused(l.request(`[{"action":"remove-properties","removals":["floeberg.retain-by"]}]`), ledger.KindInvalid, "it is not set")
 		l.wantRefused(l.request(timeColumns("timestamptz", "earlier", "at")), ledger.KindInvalid, "would name another column")
 		l.partitionBy("bucket[4]", 3)
-		l.wantRefused(l.request(ruleUpdates("2d", "at")), ledger.KindInvalid, "of that kind: none")
+		l.wantRefused(l.request(ruleUpdates("2d", "at")), ledger.KindInvalid, "Possible columns: none")
 	})
 }
 
@@ -156,14 +156,13 @@ func TestScheduleRemovesRowsOnceADay(t *testing.T) {
 			settle()
 		}
 		files := l.appendTo(today-6, today-5, today-4, today, today)
-		l.set("floeberg.maintenance", "off")
+		l.setOnNamespace("floeberg.maintenance", "off")
+		l.configure(maintenance.SettingsChange{Paused: new(true)})
 		l.retain("5d")
 		passHours(2)
-		l.maintain(maintenance.Request{})
-		l.runs.Store(0)
 		l.wantLive(files)
-		l.contains(l.retention().Problem, "floeberg.maintenance is off")
-		l.commit("t", `[{"action":"remove-properties","removals":["floeberg.maintenance"]}]`)
+		l.contains(l.retention().Problem, "paused")
+		l.configure(maintenance.SettingsChange{Paused: new(false)})
 		passHours(2)
 		l.wantLive(files[1:])
 

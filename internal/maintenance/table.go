@@ -87,10 +87,10 @@ func partsOf(tx *catalog.Tx, namespace catalog.Namespace, t *iceberg.Table) ([]w
 	if err != nil {
 		return nil, skip("the property %s is invalid: %v", catalog.PropMaintenance, err)
 	}
-	if on, err := isRetentionOn(tx, namespace, t); err != nil || !on {
-		return parts, err
+	if t.HasRetention() { // No inherited value and no writer decides about rows.
+		parts = slices.Insert(parts, 0, worker.Retain)
 	}
-	return slices.Insert(parts, 0, worker.Retain), nil
+	return parts, nil
 }
 
 // deletion returns the request for a deletion by maintenance. The worker looks for commits of other catalogs.

@@ -20,6 +20,7 @@ func retentionOf(ctx context.Context, c *serve.Call, r *maintenance.Retention) *
 	table := route.OnTable(c)
 	visible := c.Visibility(ctx, table)
 	out := &management.Retention{LastRun: c.Diagnostic(ctx, table, nil, visible, r.LastRun), Problem: c.Diagnostic(ctx, table, nil, visible, r.Problem)}
+	out.NeedsConfirmation = r.NeedsConfirmation && out.LastRun == r.LastRun // A filter hides that too.
 	if r.Order != nil {
 		out.Days, out.Column, out.KeepsFrom = r.Rule.Days, r.Rule.Column.Path, worker.Date(r.Order.CutoffDay)
 	}
@@ -56,8 +57,9 @@ func (a *API) previewRetention(ctx context.Context, c *serve.Call) (*serve.Reply
 	}
 	status.LastRun = ""
 	rule := retentionOf(ctx, c, status)
+	rule.NeedsConfirmation = found.NeedsConfirmation
 	return serve.JSON(t.Index, management.RetentionPreview{
-		Retention: rule, Partitions: found.Partitions, Rows: found.Rows, TotalRows: found.AllRows, NeedsConfirmation: found.NeedsConfirmation,
+		Retention: rule, Partitions: found.Partitions, Rows: found.Rows, TotalRows: found.AllRows,
 		Summary: append([]string{"row retention: " + rule.Summary()}, found.Summary...),
 	})
 }

@@ -73,7 +73,7 @@ func withRetentionPreview(cmd *cobra.Command, send propertiesChange) propertiesC
 		if err := confirm("Remove the older rows of " + cli.Printable(name.String()) + " every day?"); err != nil {
 			return err
 		}
-		if err = send(r, name, change); err == nil && preview.NeedsConfirmation {
+		if err = send(r, name, change); err == nil && preview.Retention.NeedsConfirmation {
 			fmt.Fprintf(r.Err, "the rule is set, but it removes nothing until you confirm it: %s --only retain --ignore expired-rows\n", cli.CommandOn(cmd, "table maintain", name))
 		}
 		return err

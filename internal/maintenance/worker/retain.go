@@ -75,9 +75,9 @@ func (w *worker) retain(ctx context.Context, result *state.JobResult) error {
 		if found, err = rewrite.FindExpired(ctx, w.store, t, int(w.Retention.Last.FieldId), w.Retention.CutoffDay); err != nil || found.Files == 0 {
 			return nil, err
 		}
-		if reason := w.Retention.doubt(found); reason != "" {
+		if reason := w.Retention.doubt(found); reason != "" && !w.ignores(GuardExpiredRows) {
 			clauses := append(describeUnproven(found), w.Retention.describe("would remove", found), reason)
-			err = w.guarded(GuardExpiredRows, "%s; to confirm,", strings.Join(clauses, "; "))
+			err = doubtAs(string(GuardExpiredRows), "%s; to confirm, run floeberg table maintain NAME --only retain --ignore %s", strings.Join(clauses, "; "), GuardExpiredRows)
 		}
 		if w.Retention.Scheduled {
 			err = cmp.Or(err, w.RequireNoBranchAtMain(t, "row retention"))
@@ -116,5 +116,9 @@ func (w *worker) previewRetention(ctx context.Context, t *iceberg.Table) (*Previ
 	if found.Files > 0 {
 		summary = append(summary, fmt.Sprintf("these partitions are from %s to %s", Date(found.FirstDay), Date(found.LastDay)))
 	}
-	return &Preview{Retention: &RetentionPreview{found, append(summary, describeUnproven(found)...), w.Retention.doubt(found) != ""}}, nil
+	reason := w.Retention.doubt(found)
+	if reason != "" {
+		summary = append(summary, "the removal will need a second confirmation: "+reason)
+	}
+	return &Preview{Retention: &RetentionPreview{found, append(summary, describeUnproven(found)...), reason != ""}}, nil
 }
