@@ -53,6 +53,7 @@ var (
 			grantPath,
 			grantKind,
 			{Name: "holder", Description: "Only those of this holder: group:NAME, key:NAME or user:NAME. It needs the permission ShowGrants."},
+			{Name: "complete", Schema: "type: boolean", AllowEmpty: true, Description: "Respond with 403 instead of leaving out grants that a policy hides below the name."},
 			pageToken, pageSize,
 		},
 		Returns: "One page.", Errors: map[int]string{409: "keyRefused"},

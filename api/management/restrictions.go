@@ -26,6 +26,7 @@ type ChangeRestriction struct {
 	Except []string `json:"except,omitempty" doc:"The exempt holders."`
 
 	AllowDefinerViews bool `json:"allow_definer_views,omitempty" doc:"Views that Trino runs as their creator may read the covered tables, and so can reveal their data. A drop ignores it."`
+	AllowMissing      bool `json:"allow_missing,omitempty" doc:"Create it even if no object has the name yet. It then applies from the first row. Needs kind."`
 }
 
 // Restriction is a column mask or a row filter on a name and on all below it.

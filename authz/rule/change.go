@@ -40,6 +40,8 @@ type Change struct {
 	For, Except []string
 	// AllowDefinerViews lets views that run as their creator read what the rule covers.
 	AllowDefinerViews bool
+	// AllowMissing accepts a name that no object has yet.
+	AllowMissing bool
 }
 
 // Result is the outcome of a change.
@@ -119,7 +121,7 @@ func noSuchPlace(on authz.Resource) error {
 	return ledger.Refuse(ledger.KindNoSuchNamespace, "No namespace, table or view has the name %s: create it first", ledger.Brief(nameOf(on)))
 }
 
-// Create adds a rule to an object that exists. It never replaces another rule, because that could reveal data. If the
+// Create adds a rule to a name. It never replaces another rule, because that could reveal data. If the
 // rule exists, only its choice for definer views changes, and an older mask is extended to nested fields.
 func (s *Rules) Create(ctx context.Context, ch ledger.Change, q Change) (*Result, error) {
 	// The report comes first, so that its failure can't hide a successful change.

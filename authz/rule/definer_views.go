@@ -25,7 +25,7 @@ func (s *Rules) toCreate(v *state.View, q *Change) (Rule, error) {
 			return r, q.noSuchID()
 		}
 		r = s.describe(v, r.On, rec.Rules[i])
-	case !r.On.Exists:
+	case !r.On.Exists && !q.AllowMissing:
 		return r, noSuchPlace(q.On)
 	}
 	switch {

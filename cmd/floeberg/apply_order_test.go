@@ -121,12 +121,27 @@ func TestApplyOpensNoTableBeforeItsMask(t *testing.T) {
 	file := inlinePolicies(warehouseSection, strings.ReplaceAll(permitGuests, "guests", "analysts")) + salesSection + "read = ['group:analysts', 'key:ann']\nwrite = ['key:dbt']\n" +
 		ordersSection + "masks = [{column = 'email', except = ['group:dbt']}]\nfilters = [{column = 'region', in = ['EU'], for = ['group:analysts']}]"
 	n.runAll(t, "namespace create sales", "mask create sales --column phone")
-	n.apply(t, exitWaiting, file, "--prune", "grant write", "Waiting:", "create mask", "update policies", "grant read", "drop mask")
-	dbt.createContacts(t, "sales", "orders")
-	leaked := readsClearly(t, analyst, "sales")
-	n.apply(t, exitDone, file, "--prune --yes")
-	if leaked || readsClearly(t, analyst, "sales") {
+	n.apply(t, exitDone, file, "--prune --yes", "create mask", "grant read", "drop mask", "update policies", "does not exist")
+	n.unchanging(t).apply(t, exitDone, file, "--prune", "no changes", "does not exist")
+	if dbt.createContacts(t, "sales", "orders"); readsClearly(t, analyst, "sales") {
 		t.Error("the analysts read the new table")
+	}
+}
+
+func TestApplyLiftsNoMaskForATypo(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	n.runAll(t, "namespace create sales")
+	n.createContacts(t, "sales", "orders")
+	still, file := n.unchanging(t), salesSection+ordersSection+"masks = [{column = 'email'}]"
+	still.apply(t, exitFailed, strings.Replace(file, "email", "mail", 1), "", "! no table or view here has this column", "--yes")
+	n.apply(t, exitDone, file, "")
+	for right, wrong := range map[string]string{"email": "mail", "orders": "order"} {
+		still.apply(t, exitFailed, strings.Replace(file, right, wrong, 1), "--prune --yes", "lake.toml:3:", "check the names")
+	}
+	still.apply(t, exitFailed, strings.Replace(file, "[table", "[namespace", 1), "--prune --yes", "a table or view has this name")
+	if _, warnings := n.run(t, exitDone, "apply", "--prune", "--yes", lakeFile(t, strings.Replace(file, "}", ", for = ['group:a']}", 1))); strings.Contains(warnings, "still applies") {
+		t.Errorf("the dropped mask is said to apply: %s", warnings)
 	}
 }
 
@@ -151,7 +166,7 @@ func TestApplyNoticesConcurrentChanges(t *testing.T) {
 		{warehouseSection + "purge-delay = '7d'", "warehouse update default --purge-delay 30d", "generation"},
 		{inlinePolicies(warehouseSection, permitGuests), "policy update --yes --warehouse default " + saveAs(t, t.TempDir()+"/p.cedar", forbidAnalysts), "version 1"},
 		{salesSection + "properties.a = 'b'\nread = ['group:a']\nmasks = [{column = 'email'}]", "mask drop sales --column email", "stopped after 1 of 2"},
-		{salesSection, "grant read sales --to group:b", "changed meanwhile"},
+		{salesSection + "properties = {}", "grant read sales --to group:b", "changed meanwhile"},
 	} {
 		var once sync.Once
 		n.behind(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {

@@ -36,7 +36,7 @@ func TestApplyCopiesThreeTeams(t *testing.T) {
 	file := from.exported(t)
 
 	to.unchanging(t).apply(t, exitDiffers, file, "--dry-run", "[namespace.default.bi] create")
-	to.apply(t, exitWaiting, file, "--prune", "Waiting:", "grant read to key:dashboards")
+	to.apply(t, exitWaiting, file, "--prune", "Waiting", "grant read to key:dashboards")
 	to.unchanging(t).apply(t, exitWaiting, file, "--dry-run")
 	to.createContacts(t, "sales", "orders")
 	to.apply(t, exitDone, file, "--prune", "made 1 change")
@@ -81,8 +81,14 @@ func TestApplyRoundTrip(t *testing.T) {
 		"mask create sales --column Email --allow-definer-views", "filter create hr --column region --in UK,EU --for group:b --except group:a",
 		"policy update --yes "+saveAs(t, dir+"/cluster.cedar", cedar.DefaultText+forbidAnalysts+"\r\n"+permitGuests),
 		"policy update --yes --warehouse default "+saveAs(t, dir+"/default.cedar", "// '''\n"+forbidAnalysts+permitGuests))
+	from.createContacts(t, "hr", "staff")
+	from.runAll(t, "mask create hr.staff --column email --for group:b", "warehouse update default --client-default a.b=c", "namespace update hr --property jdbc.password=hush")
 	file := from.exported(t)
-	to.apply(t, exitDone, file, "--prune")
+	if strings.Contains(file, "hush") {
+		t.Error("the export has a password")
+	}
+	to.unchanging(t).apply(t, exitFailed, file, "--prune", "! no other cluster may use this root", "--yes")
+	to.apply(t, exitDone, file, "--prune --yes")
 	if diff := cmp.Diff(file, to.exported(t)); diff != "" {
 		t.Error(diff)
 	}
@@ -131,14 +137,15 @@ func TestApplyPrunesOnlyClaimedNames(t *testing.T) {
 	still.apply(t, exitDone, "", "--prune", "no changes")
 	still.apply(t, exitDone, warehouseSection, "--prune", "no changes", "no section [namespace.default.hr]")
 	still.apply(t, exitDone, ordersSection+"read = ['group:c']", "--prune", "no changes")
-	still.apply(t, exitDone, salesSection, "", "Not done without --prune", "remove property a", "group:a", "group:b", "group:c", "drop mask", "warning")
+	still.apply(t, exitDone, salesSection+"properties = {}", "", "Not done without --prune", "remove property a", "group:a", "group:b", "group:c", "drop mask", "warning")
 	still.apply(t, exitDiffers, salesSection, "--dry-run -o json", `"status": "kept"`)
 	still.apply(t, exitFailed, salesSection+"read = ['group:a']", "", "lake.toml:2:", "revoke write from group:a", "add --prune")
 	still.apply(t, exitFailed, salesSection+"masks = [{column = 'email', except = ['group:a']}]", "", "lake.toml:2:", "add --prune")
 	still.apply(t, exitFailed, salesSection+"masks = [{column = 'email', allow-definer-views = true}]", "--yes", "revoke write", "add --prune")
 	still.apply(t, exitFailed, salesSection, lakeFile(t, ordersSection), "overlaps")
 	still.apply(t, exitFailed, salesSection, "--prune", "drop mask", "! this can reveal", "--yes")
-	n.apply(t, exitDone, salesSection, lakeFile(t, warehouseSection)+" --prune --yes", "made 5 changes")
+	n.apply(t, exitDone, salesSection, lakeFile(t, warehouseSection)+" --prune --yes", "lists no properties", "made 4 changes")
+	n.apply(t, exitDone, salesSection+"properties = {}", "--prune", "made 1 change")
 	n.prints(t, exitDone, "apply --export", "group:d", salesSection+"\n[namespace.default.\"sales.eu\"]\n\n[end]")
 }
 
@@ -178,7 +185,7 @@ func TestApplyExportsAllOrNothing(t *testing.T) {
 	}
 	n.runAll(t, "namespace create sales", "grant own --to group:sales")
 	n.createContacts(t, "sales", "orders")
-	n.runAll(t, "table label sales.orders pii=yes")
+	n.runAll(t, "table label sales.orders pii=yes", "grant read sales.orders --to group:bi")
 	fails(n.withNewKey(t, "owner", "sales"), "partial")
 	for policy, cause := range map[string]string{
 		`action, resource in Floeberg::Warehouse::"default")`:                                            "partial",
@@ -189,7 +196,7 @@ func TestApplyExportsAllOrNothing(t *testing.T) {
 		n.runAll(t, "policy update --yes "+saveAs(t, t.TempDir()+"/p.cedar", cedar.DefaultText+"forbid (principal, "+policy+";"))
 		fails(n, cause)
 		if !strings.Contains(policy, "resource in") {
-			n.apply(t, exitDone, salesSection, "--prune", "may hide grants")
+			n.apply(t, exitFailed, salesSection, "--prune", "hides some grants")
 		}
 	}
 	n.runAll(t, "policy rollback 0 --yes")
@@ -197,6 +204,7 @@ func TestApplyExportsAllOrNothing(t *testing.T) {
 	n.asJSON(t, &key, "key", "create", "acme", "--group", "sales", "--tenant", "acme")
 	(&served{url: n.url, key: key.Key}).apply(t, exitDone, salesSection+"read = ['group:bi']", "")
 	fails(n, "tenant acme")
+	n.apply(t, exitDone, salesSection, "--prune", "made 2 changes")
 }
 
 func TestApplyAsksBeforeDeletingSooner(t *testing.T) {
@@ -214,9 +222,9 @@ func TestApplyAsksBeforeDeletingSooner(t *testing.T) {
 		still.apply(t, exitFailed, file, "", "! this can delete data sooner", "--yes")
 	}
 	for _, file := range []string{warehouseSection, salesSection} {
-		still.apply(t, exitFailed, file, "--prune", "remove property", "! this can delete data sooner", "--yes")
+		still.apply(t, exitFailed, file+"properties = {}", "--prune", "remove property", "! this can delete data sooner", "--yes")
 	}
 	// The retention moves down and up again, and never lapses in between.
-	n.apply(t, exitDone, warehouseSection+"maintenance = 'all'\n"+salesSection+age+"900000000", "--prune --yes", "sales] set property", "set maintenance", "default] remove property")
-	n.apply(t, exitDone, warehouseSection+age+"900000000\n"+salesSection, "--prune --yes", "default] set property", "sales] remove property")
+	n.apply(t, exitDone, warehouseSection+"maintenance = 'all'\nproperties = {}\n"+salesSection+age+"900000000", "--prune --yes", "sales] set property", "set maintenance", "default] remove property")
+	n.apply(t, exitDone, warehouseSection+age+"900000000\n"+salesSection+"properties = {}", "--prune --yes", "default] set property", "sales] remove property")
 }

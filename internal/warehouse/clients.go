@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
 // Delegation is a way in which clients get access to the files of tables.
@@ -59,7 +60,7 @@ func (c *Clients) record() (*state.WarehouseClients, error) {
 				return nil, invalid("%s has a setting without a name", field)
 			case len(key)+len(settings[key]) > maxClientSettingBytes:
 				return nil, invalid("%s: a setting has more than %d bytes", field, maxClientSettingBytes)
-			case isSecret(key):
+			case usertext.NamesSecret(key):
 				return nil, invalid("%s: %s is a secret, and every client would get it: use delegation or share_credentials", field, key)
 			}
 		}
@@ -72,17 +73,6 @@ func (c *Clients) record() (*state.WarehouseClients, error) {
 		return nil, nil
 	}
 	return out, nil
-}
-
-// isSecret reports whether a client's setting is a credential by its name.
-func isSecret(key string) bool {
-	key = strings.ToLower(key)
-	for _, part := range []string{"secret", "password", "token", "credential", "account-key", "shared-key", "private-key"} {
-		if strings.Contains(key, part) && !strings.HasSuffix(key, "-uri") && !strings.HasSuffix(key, "-enabled") {
-			return true
-		}
-	}
-	return false
 }
 
 func clientsOf(rec *state.WarehouseClients) Clients {

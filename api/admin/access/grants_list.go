@@ -2,6 +2,7 @@ package access
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/floeberg/floeberg/api/admin/internal/route"
@@ -35,6 +36,10 @@ func (a *API) listGrants(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	if err != nil {
 		return nil, err
 	}
+	complete, err := route.BoolParam(c, "complete")
+	if err != nil {
+		return nil, err
+	}
 	readings, err := a.readings(ctx, c, c.Read, serve.SplitNamespace(c.Query.Get("path")), c.Query.Get("kind"), "")
 	if err != nil {
 		return nil, err
@@ -52,7 +57,7 @@ func (a *API) listGrants(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	if !slices.ContainsFunc(readings, func(r grant.Reading) bool { return seesGranted(ctx, c, r.Place) }) {
 		out.Warnings = append(out.Warnings, "no namespace, table or view that you may see has this name")
 	}
-	own, holder := c.Holders(), c.Query.Get("holder")
+	own, holder, hides := c.Holders(), c.Query.Get("holder"), false
 	if out.OnlyOwn = len(shown) == 0; out.OnlyOwn && holder != "" {
 		// The search for a holder would reveal the names of keys.
 		return nil, &authz.Denial{Action: authz.ActionShowGrants, Resource: authz.GrantedOn(asked[0].GrantName(""))}
@@ -64,9 +69,14 @@ func (a *API) listGrants(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 			return slices.ContainsFunc(shown, related) || slices.Contains(own, holder) && slices.ContainsFunc(asked, related)
 		},
 		Visible: func(holder string, on grant.Place) bool {
-			return slices.Contains(own, holder) || slices.ContainsFunc(shown, on.Covers) || c.May(ctx, authz.ActionShowGrants, on.Resource)
+			visible := slices.Contains(own, holder) || slices.ContainsFunc(shown, on.Covers) || c.May(ctx, authz.ActionShowGrants, on.Resource)
+			hides = hides || !visible
+			return visible
 		},
 	}, p)
+	if err == nil && complete && hides {
+		err = fmt.Errorf("%w: a policy hides some grants below %s from you; use a key that it exempts", authz.ErrDenied, shown[0])
+	}
 	if err != nil {
 		return nil, err
 	}

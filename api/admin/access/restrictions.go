@@ -60,6 +60,8 @@ func (a *API) restrictionRequest(ctx context.Context, c *serve.Call, drops bool)
 		return q, jsonbody.Fault("type", "must be mask or filter, not %q", ledger.Brief(body.Type))
 	case len(body.Path) == 0:
 		return q, jsonbody.Fault("path", "must name a namespace, table or view")
+	case body.AllowMissing && body.Kind == "":
+		return q, jsonbody.Fault("kind", "is required with allow_missing")
 	}
 	readings, err := a.readings(ctx, c, ledger.Read{}, body.Path, body.Kind, "")
 	if err == nil && drops {
@@ -71,7 +73,7 @@ func (a *API) restrictionRequest(ctx context.Context, c *serve.Call, drops bool)
 	on, err := chooseReading(ctx, c, readings, drops)
 	return rule.Change{
 		Type: body.Type, On: on, ID: body.ID, Column: body.Column, Mask: body.With, Values: body.In, For: body.For, Except: body.Except,
-		AllowDefinerViews: body.AllowDefinerViews,
+		AllowDefinerViews: body.AllowDefinerViews, AllowMissing: body.AllowMissing,
 	}, err
 }
 

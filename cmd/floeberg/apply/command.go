@@ -16,8 +16,8 @@ const Name = "apply"
 var (
 	// errDiffers is returned when a dry run finds a difference.
 	errDiffers = errors.New("the cluster differs from the files; nothing was changed")
-	// errWaiting is returned when only changes that need an absent table or namespace are left.
-	errWaiting = errors.New("some changes are waiting: apply again when their tables exist")
+	// errWaiting is returned when only grants that need an absent table or namespace are left.
+	errWaiting = errors.New("some grants are waiting: apply again when their tables exist")
 )
 
 // ExitCode returns the exit code for an error. An invalid command line gets 1, so that no script takes it for a difference.
@@ -42,7 +42,7 @@ drops a table, namespace or warehouse.
   floeberg apply lake.toml --dry-run
   floeberg apply lake.toml --prune
 
-The exit code is 1 for any error, 2 if a dry run finds a difference, and 3 if changes wait
+The exit code is 1 for any error, 2 if a dry run finds a difference, and 3 if grants wait
 for a table that does not exist yet.`)
 	exports := cmd.Flags().Bool("export", false, "print the cluster's current state as such a file")
 	dryRun := cmd.Flags().Bool("dry-run", false, "only print the changes")
@@ -78,7 +78,7 @@ for a table that does not exist yet.`)
 		if err := r.Print(p.steps, p.write); err != nil {
 			return err
 		}
-		r.Warn(p.warnings)
+		p.warn(r.Printer, 0)
 		if !*dryRun {
 			err = p.run(ctx, r.Printer, confirm)
 		} else if len(p.with(pending))+len(p.with(kept)) > 0 {

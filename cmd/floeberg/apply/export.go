@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/cedar"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
@@ -70,12 +71,12 @@ func (e *exporter) add(on place, lines ...string) {
 
 func (e *exporter) addSettings(on place, wh *management.Warehouse) {
 	all := settingsOf(wh)
-	maps.DeleteFunc(all, func(key string, v any) bool { return settings[key].ofStore && isEmpty(v) })
+	maps.DeleteFunc(all, func(key string, v any) bool { return ofStore(key, v) && isEmpty(v) })
 	if wh.HostStyle {
 		all["path-style"] = false
 	}
 	// The root keeps other clusters from taking the settings of this store.
-	if wh.FromSettings && !slices.ContainsFunc(sortedKeys(all), func(key string) bool { return settings[key].ofStore && key != "root" }) {
+	if wh.FromSettings && !slices.ContainsFunc(sortedKeys(all), func(key string) bool { return ofStore(key, all[key]) && key != "root" }) {
 		delete(all, "root")
 		e.add(on, "# The root and the store are in the nodes' configuration.")
 	}
@@ -88,6 +89,10 @@ func (e *exporter) addSettings(on place, wh *management.Warehouse) {
 func (e *exporter) addProperties(on place, properties map[string]string) {
 	e.add(on)
 	for _, key := range sortedKeys(properties) {
+		if usertext.NamesSecret(key) {
+			e.out.Warn([]string{fmt.Sprintf("%s: the property %q is left out, because it may be a secret", on, key)})
+			continue
+		}
 		e.add(on, "properties."+formatKey(key)+" = "+format(properties[key]))
 	}
 }
@@ -155,8 +160,8 @@ func (e *exporter) addPolicies(ctx context.Context, on place) {
 // checkSeesWarehouses fails if the cluster's policies hide a warehouse that they name, or all others.
 func (e *exporter) checkSeesWarehouses(ctx context.Context) {
 	current, names := e.policies(ctx, ""), map[string]bool{"*": true}
-	for _, on := range current.named {
-		names[cmp.Or(on.Warehouse, "*")] = true
+	for mention := range current.set.Mentions(current.text) {
+		names[cmp.Or(mention.Resource.Warehouse, "*")] = true
 	}
 	for _, name := range sortedKeys(names) {
 		if !e.decide(ctx, cedar.Sets{Cluster: current.set}, authz.ActionShowWarehouse, place{kindWarehouse, name, nil}.resource()).Allowed {

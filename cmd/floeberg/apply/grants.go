@@ -120,7 +120,9 @@ func (p *plan) planGrants(ctx context.Context, top *section, claimed []*section)
 				p.checkKey(ctx, g.at, g.holder)
 				give := p.add(s.place, g.at, phaseGrant, fmt.Sprintf("grant %s to %s", g.level, g.holder))
 				p.sendsGrant(give, management.OpGrant, string(g.level), g.holder)
-				p.needsPlace(ctx, give)
+				if !p.willExist(ctx, s.place) {
+					give.Status = waiting
+				}
 			}
 		}
 	}
@@ -132,9 +134,9 @@ func (p *plan) planGrants(ctx context.Context, top *section, claimed []*section)
 		if !top.claims(on) || (g.Ended && !p.prune) {
 			continue
 		}
-		p.checkTenant(on, g.Tenant, p.caller(ctx).Tenant)
 		listed := wanted[on.String()+exactHolder(g.Holder)] // from the lowest level
 		if slices.ContainsFunc(listed, func(l grant) bool { return string(l.level) == g.Level }) {
+			p.checkTenant(on, g.Tenant, p.caller(ctx).Tenant)
 			continue
 		}
 		revoke := p.add(on, top.at, phaseRevoke, fmt.Sprintf("revoke %s from %s", g.Level, p.portableHolder(ctx, g.Holder)))

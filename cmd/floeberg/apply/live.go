@@ -92,11 +92,7 @@ func (l *live) policies(ctx context.Context, warehouse string) *policies {
 		if err != nil {
 			return nil, err
 		}
-		current := &policies{text: cli.OrEmpty(v.Text), set: set, version: v.Version}
-		for mention := range set.Mentions(current.text) {
-			current.named = append(current.named, mention.Resource)
-		}
-		return current, nil
+		return &policies{text: cli.OrEmpty(v.Text), set: set, version: v.Version}, nil
 	}, http.StatusNotFound, http.StatusForbidden)
 }
 
@@ -139,15 +135,19 @@ func (l *live) exists(ctx context.Context, on place) bool {
 	return true
 }
 
-// grants returns the grants on, above and below a place. It fails if the caller may see only its own.
+// grants returns the grants on, above and below a place. It fails if the caller may not see all that its section claims.
 func (l *live) grants(ctx context.Context, on place) []management.Grant {
 	if !l.hasWarehouse(ctx, on.warehouse) {
 		return nil
 	}
+	query := on.query()
+	if on.kind == kindNamespace { // Only this section claims the names below it.
+		query.Set("complete", "true")
+	}
 	return cached(l, "grants "+on.String(), func() ([]management.Grant, error) {
-		return cli.AllItems(ctx, l.client, management.OpListGrants.In(on.warehouse).With(on.query()), func(page *management.GrantList) []management.Grant {
+		return cli.AllItems(ctx, l.client, management.OpListGrants.In(on.warehouse).With(query), func(page *management.GrantList) []management.Grant {
 			if page.OnlyOwn {
-				l.fail(fmt.Errorf("you may not see all grants of %s: use a key that has own on it, and that no policy forbids ShowGrants there", on))
+				l.fail(fmt.Errorf("you may not see all grants of %s: check the name, and use a key that has own on it, and that no policy forbids ShowGrants there", on))
 			}
 			return page.Grants
 		})

@@ -22,6 +22,9 @@ func (p *plan) planNamespace(ctx context.Context, s *section) {
 		if !p.willExist(ctx, s.parent()) {
 			p.fail(s.at.errorf("the parent of %s does not exist: add the section %s", s, s.parent()))
 		}
+		if table := (place{kindTable, s.warehouse, s.path}); len(s.path) > 1 && p.exists(ctx, table) {
+			p.fail(s.at.errorf("a table or view has this name: write %s, or create the namespace with floeberg namespace create", table))
+		}
 		body := tables.NamespaceInfo{Namespace: s.path}
 		create := p.add(s.place, s.at, phaseNamespace, "create")
 		if location != "" {

@@ -5,9 +5,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
 // phase orders the steps. Those before phaseSwapPolicies give nobody access, and those after it take none away.
@@ -32,7 +34,7 @@ type status string
 
 const (
 	pending status = "change"
-	waiting status = "waiting" // for an absent table or namespace
+	waiting status = "waiting" // a grant on an absent table or namespace
 	kept    status = "kept"    // a removal without --prune
 )
 
@@ -42,17 +44,15 @@ type step struct {
 	Section string `json:"section"`
 	Change  string `json:"change"`
 	// Risk is the reason to ask for confirmation.
-	Risk     string                  `json:"risk,omitempty"`
-	WaitsFor string                  `json:"waits_for,omitempty"`
-	Trial    *management.PolicyTrial `json:"trial,omitempty"`
+	Risk  string                  `json:"risk,omitempty"`
+	Trial *management.PolicyTrial `json:"trial,omitempty"`
 
 	on    place
 	at    value
 	phase phase
 	rank  int // the order within the phase
-	// At most one of holder, rule and policies is set.
+	// holder is set for a grant, and policies for their update.
 	holder   string
-	rule     *management.ChangeRestriction
 	policies *policies
 	send     func(context.Context) (warnings []string, _ error)
 }
@@ -68,6 +68,9 @@ type plan struct {
 	generations map[string]uint64
 	// revoked has the grants that the steps revoke.
 	revoked []management.Grant
+	// dropped has the masks and filters that the steps drop. idleRules create those that cover no table today.
+	dropped   []management.Restriction
+	idleRules []*step
 	// newLocations has the steps that allow further locations.
 	newLocations []*step
 }
@@ -89,11 +92,10 @@ func newPlan(ctx context.Context, c *client.Client, sections []*section, prune b
 			claimed := slices.DeleteFunc(slices.Clone(sections), func(other *section) bool { return !s.claims(other.place) })
 			p.planGrants(ctx, s, claimed)
 			p.planRestrictions(ctx, s, claimed)
-			p.warnOfHidden(ctx, s.place)
 		}
 	}
 	slices.SortStableFunc(p.steps, func(a, b *step) int { return cmp.Or(cmp.Compare(a.phase, b.phase), cmp.Compare(a.rank, b.rank)) })
-	p.holdBack(ctx)
+	p.checkMisspelt()
 	p.checkOrder(ctx)
 	p.checkKept()
 	p.checkLockout(ctx)
@@ -113,17 +115,17 @@ func (p *plan) needsPrune(s *step) {
 	}
 }
 
-// needsPlace marks a step that the nodes refuse for an absent name.
-func (p *plan) needsPlace(ctx context.Context, s *step) {
-	if !p.willExist(ctx, s.on) {
-		s.Status, s.WaitsFor = waiting, "the "+s.on.kind
-	}
-}
-
 func (p *plan) warnf(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); !slices.Contains(p.warnings, text) {
 		p.warnings = append(p.warnings, text)
 	}
+}
+
+// warn prints the warnings from an index on. It leaves out that a mask still applies, if the plan drops that mask.
+func (p *plan) warn(out *cli.Printer, from int) {
+	out.Warn(slices.DeleteFunc(slices.Clone(p.warnings[from:]), func(text string) bool {
+		return slices.ContainsFunc(p.dropped, func(r management.Restriction) bool { return strings.Contains(text, r.ID) })
+	}))
 }
 
 func (p *plan) with(wanted status) []*step {

@@ -12,7 +12,6 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/cedar"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
@@ -21,9 +20,8 @@ import (
 type policies struct {
 	text string
 	set  *cedar.Set
-	// version and named, the resources in the text, are set for those in the cluster.
+	// version is set for those in the cluster.
 	version uint64
-	named   []authz.Resource
 	// file has the text after linesBefore other lines.
 	file        string
 	linesBefore int

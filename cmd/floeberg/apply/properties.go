@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/internal/base/spelling"
 	"github.com/floeberg/floeberg/internal/base/timetext"
+	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/inherit"
 )
@@ -32,6 +33,8 @@ func (p *plan) planProperties(ctx context.Context, s *section) {
 		switch err := checkProperty(key, v.text()); {
 		case err != nil:
 			p.fail(v.errorf("%w", err))
+		case usertext.NamesSecret(key):
+			p.fail(v.errorf("the property %q may be a secret, so files don't manage it: use floeberg namespace update", key))
 		case s.kind == kindWarehouse && key == inherit.Maintenance:
 			p.fail(v.errorf("a warehouse has its own key for this: write maintenance = %s", format(v.raw)))
 		case !inherit.Applies(key) && (s.kind == kindWarehouse || strings.HasPrefix(key, "floeberg.")):
@@ -40,8 +43,12 @@ func (p *plan) planProperties(ctx context.Context, s *section) {
 		p.changeProperty(ctx, s, v, key, new(v.text()))
 	}
 	for _, key := range sortedKeys(current) {
-		if _, listed := s.properties[key]; !listed && key != locationProperty {
+		switch _, listed := s.properties[key]; {
+		case listed, key == locationProperty, usertext.NamesSecret(key):
+		case s.claimsProperties():
 			p.needsPrune(p.changeProperty(ctx, s, s.at, key, nil))
+		case p.prune:
+			p.warnf("%s lists no properties, so the current ones stay; properties = {} removes them", s)
 		}
 	}
 }
@@ -100,7 +107,7 @@ func (p *plan) inherited(ctx context.Context, on place, key string) (before, aft
 		return wh.Maintenance, fmt.Sprint(cmp.Or[any](s.settings["maintenance"], wh.Maintenance))
 	}
 	current := p.properties(ctx, on)[key]
-	if s.kind == "" {
+	if !s.claimsProperties() {
 		return cmp.Or(current, before), cmp.Or(current, after)
 	}
 	return cmp.Or(current, before), cmp.Or(s.properties[key].text(), after)

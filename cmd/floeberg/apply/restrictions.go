@@ -41,6 +41,8 @@ func readRestrictions(on place, section value) (rules []rule) {
 				v.get("with").refuse("unknown mask %q: use one of %s", r.With, strings.Join(restriction.ActionNames(), ", "))
 			case kind == management.TypeFilter && len(r.In) == 0:
 				v.refuse(`the filter has no values: list those of the visible rows, as with in = ["EU"]`)
+			case slices.ContainsFunc(r.In, func(text string) bool { return strings.HasPrefix(text, " ") }):
+				v.refuse("a value begins with a space: remove it")
 			case slices.ContainsFunc(r.For, func(holder string) bool { return slices.Contains(r.Except, holder) }):
 				v.refuse("a holder is both restricted and exempt: name it once")
 			case slices.ContainsFunc(rules, r.same):
@@ -91,22 +93,19 @@ func (p *plan) planRestrictions(ctx context.Context, top *section, claimed []*se
 	}
 	current, listed, added := p.restrictions(ctx, top.place), map[int]bool{}, map[string][]rule{}
 	for _, s := range claimed {
+		missing := len(s.restrictions) > 0 && !p.willExist(ctx, s.place)
+		if missing {
+			p.warnf("%s does not exist, so its masks and filters protect nothing now: check that it was not renamed", s)
+		}
 		for _, r := range s.restrictions {
-			if i := p.findRule(ctx, s.place, r, current); i >= 0 {
+			i, coverage := p.findRule(ctx, s.place, r, current)
+			if i >= 0 {
 				listed[i] = true
 				p.updateRule(s.place, r, current[i])
 				continue
 			}
-			if plain := usertext.Plain(r.Column); strings.TrimSpace(plain) != r.Column || strings.Contains(plain, ",") {
-				p.fail(r.at.errorf("the column %q has a stray character: write one %s for each column; if that is its name, use the console", r.Column, r.Type))
-			}
-			for _, holder := range slices.Concat(r.For, r.Except) {
-				p.resolveHolder(ctx, top.place, r.at, holder)
-				p.checkKey(ctx, r.at, holder)
-			}
-			create := p.add(s.place, r.at, phaseRestrict, "create "+r.Type+" "+r.String())
-			p.sendsRule(create, management.OpCreateRestriction, r.ChangeRestriction)
-			p.needsPlace(ctx, create)
+			r.AllowMissing = missing
+			p.createRule(ctx, top.place, s.place, r, coverage)
 			added[s.String()] = append(added[s.String()], r)
 		}
 	}
@@ -121,24 +120,51 @@ func (p *plan) planRestrictions(ctx context.Context, top *section, claimed []*se
 		drop := p.add(on, top.at, phaseLift, "drop "+r.Type+" "+r.String())
 		drop.Risk = "this can reveal hidden data"
 		p.sendsRule(drop, management.OpDropRestriction, management.ChangeRestriction{Type: old.Type, ID: old.ID})
-		p.needsPrune(drop)
+		if p.needsPrune(drop); p.prune {
+			p.dropped = append(p.dropped, old)
+		}
 		if successor := slices.IndexFunc(added[on.String()], r.sameColumn); successor >= 0 { // Two filters together may hide all rows.
 			p.refuseWithoutPrune(added[on.String()][successor].at, drop)
 		}
 	}
 }
 
-// findRule returns the index of a rule among the cluster's, or -1. If in doubt, it lets a node check the rule and compute its id.
-func (p *plan) findRule(ctx context.Context, on place, r rule, current []management.Restriction) int {
+func coversTables(c *management.Coverage) bool {
+	return c != nil && (c.Incomplete || c.Covered.Count+c.Denied.Count > 0)
+}
+
+// createRule gets no coverage if the place does not exist.
+func (p *plan) createRule(ctx context.Context, top, on place, r rule, coverage *management.Coverage) {
+	if plain := usertext.Plain(r.Column); strings.TrimSpace(plain) != r.Column || strings.Contains(plain, ",") {
+		p.fail(r.at.errorf("the column %q has a stray character: write one %s for each column; if that is its name, use the console", r.Column, r.Type))
+	}
+	for _, holder := range slices.Concat(r.For, r.Except) {
+		p.resolveHolder(ctx, top, r.at, holder)
+		p.checkKey(ctx, r.at, holder)
+	}
+	create := p.add(on, r.at, phaseRestrict, "create "+r.Type+" "+r.String())
+	p.sendsRule(create, management.OpCreateRestriction, r.ChangeRestriction)
+	if coversTables(coverage) {
+		return
+	}
+	p.idleRules = append(p.idleRules, create)
+	if coverage != nil && coverage.Uncovered.Count > 0 {
+		create.Risk = "no table or view here has this column"
+	}
+}
+
+// findRule returns the index of a rule among the cluster's, or -1. If in doubt, it lets a node check the rule, and compute its id
+// and its coverage.
+func (p *plan) findRule(ctx context.Context, on place, r rule, current []management.Restriction) (int, *management.Coverage) {
 	i := slices.IndexFunc(current, func(old management.Restriction) bool { return on.is(placeOf(old.On)) && r.same(p.ruleOf(ctx, old)) })
 	// Without the list of keys, an equal name may be that of an earlier key.
 	if certain := i >= 0 && p.validKeys(ctx) != nil; certain || !p.exists(ctx, on) || p.err != nil {
-		return i
+		return i, nil
 	}
 	preview, err := client.Send(ctx, p.client, management.OpPreviewRestriction.In(on.warehouse), r.ChangeRestriction)
 	if err != nil {
 		p.fail(r.at.errorf("%w", err))
-		return -1
+		return -1, nil
 	}
 	if !preview.Unchanged {
 		for _, text := range preview.Warnings {
@@ -147,7 +173,7 @@ func (p *plan) findRule(ctx context.Context, on place, r rule, current []managem
 	}
 	return slices.IndexFunc(current, func(old management.Restriction) bool {
 		return on.is(placeOf(old.On)) && old.ID == preview.Restriction.ID
-	})
+	}), preview.Restriction.Coverage
 }
 
 // updateRule changes the choice for definer views, and extends a mask of release 0.5 to nested fields.
@@ -168,7 +194,7 @@ func (p *plan) updateRule(on place, r rule, old management.Restriction) {
 }
 
 func (p *plan) sendsRule(s *step, op management.Operation[management.ChangeRestriction, management.RestrictionChange], body management.ChangeRestriction) {
-	body.Path, body.Kind, s.rule = s.on.path, s.on.kind, &body
+	body.Path, body.Kind = s.on.path, s.on.kind
 	s.send = func(ctx context.Context) ([]string, error) {
 		done, err := client.Send(ctx, p.client, op.In(s.on.warehouse), body)
 		if err != nil || s.phase == phaseLift { // A drop only warns that its successor applies.

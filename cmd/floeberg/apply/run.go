@@ -18,7 +18,7 @@ const (
 	titleChanges  = "Changes"
 	titlePeople   = "Grants to people (check that they have not left; prefer groups)"
 	titlePolicies = "Policies"
-	titleWaiting  = "Waiting"
+	titleWaiting  = "Waiting until the name exists"
 	titleKept     = "Not done without --prune"
 )
 
@@ -49,9 +49,7 @@ func (p *plan) write(w io.Writer) error {
 			}
 			fmt.Fprintf(&text, "%s  %s\n", heading, s)
 			heading = ""
-			if s.Status == waiting {
-				fmt.Fprintf(&text, "    waits for %s\n", s.WaitsFor)
-			} else if s.Risk != "" {
+			if s.Risk != "" {
 				fmt.Fprintf(&text, "    ! %s\n", s.Risk)
 			}
 			if s.Trial != nil {
@@ -90,9 +88,9 @@ func (p *plan) run(ctx context.Context, out *cli.Printer, confirm func(string) e
 		}
 		printed := len(p.warnings)
 		for _, text := range warnings {
-			p.warnf("%s: %s", s.on, text)
+			p.warnf("%s: %s", cmp.Or(s.holder, s.Section), text)
 		}
-		out.Warn(p.warnings[printed:])
+		p.warn(out, printed)
 	}
 	fmt.Fprintln(out.Err, "made "+cli.Counted(len(steps), "change"))
 	if err := p.verify(ctx, phaseLift); err != nil {

@@ -13,58 +13,12 @@ import (
 
 func overlap(a, b *step) bool { return a.on.covers(b.on) || b.on.covers(a.on) }
 
-// holdBack makes the steps wait that would open an absent table before its masks and filters can be created.
-func (p *plan) holdBack(ctx context.Context) {
-	for i, blocker := range p.steps {
-		if blocker.Status != waiting || blocker.phase > phaseSwapPolicies {
-			continue
-		}
-		if blocker.phase == phaseRestrict {
-			p.warnf("%s can't be restricted before it exists, so those who have access above it will see all its data until the next apply: "+
-				"move its masks and filters to its namespace", blocker.on)
-		}
-		for _, s := range p.steps[i+1:] {
-			if s.Status == pending && s.phase >= phaseSwapPolicies && overlap(s, blocker) && !p.spares(ctx, blocker.rule, s.holder) {
-				s.Status, s.WaitsFor = waiting, blocker.String()
-			}
-		}
-	}
-}
-
-// spares reports whether a mask or filter certainly does not restrict a holder. Only the groups of keys are known.
-func (p *plan) spares(ctx context.Context, r *management.ChangeRestriction, holder string) bool {
-	if r == nil {
-		return false
-	}
-	aliases := []string{holder}
-	for _, k := range p.validKeys(ctx) {
-		if holder == "key:"+k.Name {
-			aliases = append(aliases, "key:"+k.ID, "key:"+k.Principal, authz.HolderUser+k.Principal)
-			for _, group := range k.Groups {
-				aliases = append(aliases, authz.HolderGroup+group)
-			}
-		}
-	}
-	isAlias, knowsGroups := func(text string) bool { return slices.Contains(aliases, text) }, len(aliases) > 1
-	return slices.ContainsFunc(r.Except, isAlias) || (knowsGroups && len(r.For) > 0 && !slices.ContainsFunc(r.For, isAlias))
-}
-
-// warnOfHidden warns if the policies may hide grants in a namespace from the caller. Listings leave those out without a sign.
-func (p *plan) warnOfHidden(ctx context.Context, in place) {
-	if in.kind != kindNamespace || !slices.Contains(p.caller(ctx).OnCluster, string(authz.ActionShowPolicies)) {
-		return
-	}
-	cluster, warehouse := p.policies(ctx, ""), p.policies(ctx, in.warehouse)
-	if cluster == nil || warehouse == nil {
-		return
-	}
-	anyTable := place{kindTable, in.warehouse, append(slices.Clone(in.path), "*")}.resource()
-	for _, on := range slices.Concat(cluster.named, warehouse.named, []authz.Resource{anyTable}) {
-		if on.Warehouse != in.warehouse || !in.resource().Covers(on) {
-			continue
-		}
-		if d := p.decide(ctx, cedar.Sets{Cluster: cluster.set, Warehouse: warehouse.set}, authz.ActionShowGrants, on); len(d.Policies) > 0 && d.Policies[0].Forbid {
-			p.warnf("policy %s may hide grants below %s from you, which --prune then misses: check that it exempts your key", d.Policies[0], in)
+// checkMisspelt refuses to drop a working mask or filter while a new one has no effect. CI passes --yes, so a question would not do.
+func (p *plan) checkMisspelt() {
+	for _, old := range p.dropped {
+		if idle := find(p.idleRules, func(s *step) bool { return s.on.warehouse == old.On.Warehouse }); idle != nil && coversTables(old.Coverage) {
+			p.fail(idle.at.errorf("this covers no table or view, and the files also drop the %s of %q in %s: check the names; "+
+				"if they are right, use two applies, and keep the old %[1]s in the first", old.Type, old.Column, placeOf(old.On)))
 		}
 	}
 }

@@ -29,6 +29,9 @@ type section struct {
 	dropped bool
 }
 
+// claimsProperties is false for a section with only permissions, which must not shorten a retention.
+func (s *section) claimsProperties() bool { return s.kind != "" && s.at.get("properties").raw != nil }
+
 // readFiles returns the sections of all files, parents first.
 func readFiles(cmd *cobra.Command, names []string) (all []*section, _ error) {
 	for _, name := range names {
@@ -76,7 +79,7 @@ func readSections(cmd *cobra.Command, root value) (all []*section) {
 				all = append(all, readSection(cmd, place{kind, warehouse, nil}, v))
 				continue
 			}
-			if warehouse == "" || len(v.keys()) == 0 {
+			if warehouse == "" || !slices.ContainsFunc(v.keys(), func(key string) bool { return v.get(key).isTable() }) {
 				v.refuse("a name is missing: write [warehouse.NAME] or [namespace.WAREHOUSE.NAME]")
 				continue
 			}

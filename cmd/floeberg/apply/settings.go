@@ -3,6 +3,7 @@ package apply
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,34 +17,25 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// setting describes a key of a warehouse's section. The keys are the flags of "warehouse update".
-type setting struct {
-	// read returns the canonical form of a value.
-	read func(value) any
-	// ofStore is true if the setting fits only a warehouse with the same root.
-	ofStore bool
+// settings has the keys of a warehouse's section, which are the flags of "warehouse update". Each function returns the canonical
+// form of a value.
+var settings = map[string]func(value) any{
+	"maintenance": readMaintenance, "purge-delay": readDelay, "max-format-version": readFormatVersion, "delegation": readDelegation,
+	"read-only": readFlag, "server-planning": readFlag, "share-credentials": readFlag, "own-credentials": readFlag, "path-style": readFlag,
+	"endpoint": readText, "region": readText, "sts-endpoint": readText, "sts-role": readText, "sts-external-id": readText, "maintenance-engine": readText,
+	"client-defaults": readTable, "client-overrides": readTable,
+	"root": func(v value) any { return readLocation(v) }, "allow-locations": func(v value) any { return v.set(readLocation) },
 }
 
-var settings = map[string]setting{
-	"maintenance":        {readMaintenance, false},
-	"purge-delay":        {readDelay, false},
-	"max-format-version": {readFormatVersion, false},
-	"delegation":         {readDelegation, false},
-	"read-only":          {readFlag, false},
-	"server-planning":    {readFlag, false},
-	"share-credentials":  {readFlag, false},
-	"client-defaults":    {readTable, false},
-	"root":               {func(v value) any { return readLocation(v) }, true},
-	"allow-locations":    {func(v value) any { return v.set(readLocation) }, true},
-	"own-credentials":    {readFlag, true},
-	"endpoint":           {readText, true},
-	"region":             {readText, true},
-	"path-style":         {readFlag, true},
-	"sts-endpoint":       {readText, true},
-	"sts-role":           {readText, true},
-	"sts-external-id":    {readText, true},
-	"client-overrides":   {readTable, true},
-	"maintenance-engine": {readText, true},
+// storeOrAddress matches the client settings that could lead to another cluster's store or services.
+var storeOrAddress = regexp.MustCompile(`"(s3|gcs|adls|client)\.|://`)
+
+// ofStore reports whether a setting fits only a warehouse with the same root.
+func ofStore(key string, v any) bool {
+	if strings.HasPrefix(key, "client-") {
+		return isEmpty(v) || storeOrAddress.MatchString(format(v))
+	}
+	return !slices.Contains([]string{"maintenance", "purge-delay", "max-format-version", "delegation", "read-only", "server-planning", "share-credentials"}, key)
 }
 
 func settingsOf(wh *management.Warehouse) map[string]any {
@@ -81,7 +73,7 @@ func readSettings(section value) map[string]any {
 	given := map[string]any{}
 	for _, key := range sortedKeys(settings) {
 		if v := section.get(key); v.raw != nil {
-			given[key] = settings[key].read(v)
+			given[key] = settings[key](v)
 		}
 	}
 	return given

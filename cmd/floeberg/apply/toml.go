@@ -136,6 +136,11 @@ func (v value) get(key string) value {
 	return v.child(key, table[key])
 }
 
+func (v value) isTable() bool {
+	_, ok := v.raw.(map[string]any)
+	return ok
+}
+
 func (v value) keys() []string {
 	return sortedKeys(as[map[string]any](v, "a section such as [namespace.WAREHOUSE.NAME], or {KEY = VALUE}"))
 }
@@ -147,7 +152,7 @@ func (v value) allow(known ...string) {
 			continue
 		}
 		advice := "; expected " + strings.Join(known, ", ")
-		if _, isSection := v.get(key).raw.(map[string]any); isSection {
+		if v.get(key).isTable() && key != "properties" {
 			advice += `; a name with dots needs quotes, as in [table.default."sales.orders"]`
 		}
 		v.get(key).refuse("unknown key %q%s", key, cmp.Or(spelling.Suggest(key, known), advice))
@@ -175,7 +180,7 @@ func (v value) set(read func(value) string) []string {
 func (v value) flatten(prefix string, into map[string]value) map[string]value {
 	for _, key := range v.keys() {
 		item := v.get(key)
-		if _, nested := item.raw.(map[string]any); nested {
+		if item.isTable() {
 			item.flatten(prefix+key+".", into)
 			continue
 		}

@@ -26,10 +26,10 @@ func (p *plan) planWarehouse(ctx context.Context, s *section) {
 	for _, key := range sortedKeys(s.settings) {
 		switch from, to := current[key], s.settings[key]; {
 		case format(from) == format(to):
-		case settings[key].ofStore && p.hasOtherRoot(ctx, s.warehouse):
+		case ofStore(key, to) && p.hasOtherRoot(ctx, s.warehouse):
 			p.warnf("%s: %s is skipped, because this cluster's warehouse has the root %s, which never changes", s, key, wh.Root)
 		case key == "own-credentials" || key == "endpoint":
-			p.fail(s.at.get(key).errorf("a file can't hold credentials: first set them and the endpoint with floeberg warehouse create or update %s --credentials FILE", s.warehouse))
+			p.fail(s.at.get(key).errorf("this setting needs credentials, which a file can't hold: first set both with floeberg warehouse create or update %s --credentials FILE", s.warehouse))
 		default:
 			if set := p.changeSetting(s, key, from, to); isNew {
 				set.Risk = ""
@@ -55,6 +55,7 @@ func (p *plan) createWarehouse(s *section) *management.Warehouse {
 		body.PathStyle = &style
 	}
 	create := p.add(s.place, s.at, phaseWarehouse, "create at "+body.Root)
+	create.Risk = "no other cluster may use this root; for a test cluster, first create the warehouse with its own"
 	create.rank = -1 // Only this request can test the store, so it precedes all other changes.
 	create.send = func(ctx context.Context) ([]string, error) {
 		return p.noteGeneration(client.Send(ctx, p.client, management.OpCreateWarehouse, body))

@@ -4,6 +4,7 @@ package cli
 
 import (
 	"io"
+	"net/http"
 	"slices"
 	"time"
 
@@ -110,8 +111,11 @@ func ClientFor(cmd *cobra.Command, c contexts.Context) (*client.Client, error) {
 	if warehouse := cmd.Flag("warehouse"); warehouse != nil {
 		opts.Warehouse = warehouse.Value.String()
 	}
-	if cmd.Name() == "worker" { // It runs through upgrades of the nodes, and its protocol allows for their versions.
+	switch cmd.Name() {
+	case "worker": // It runs through upgrades of the nodes, and its protocol allows for their versions.
 		opts.Description = nil
+	case "apply": // It must not rely on a mask that is already dropped.
+		opts.Header = http.Header{"Floeberg-Consistency": {"linearizable"}}
 	}
 	return client.New(opts)
 }

@@ -1,0 +1,14 @@
+package usertext
+
+import "strings"
+
+// NamesSecret reports whether a setting or property is a credential by its name.
+func NamesSecret(key string) bool {
+	key = strings.ToLower(key)
+	for _, part := range []string{"secret", "password", "token", "credential", "account-key", "shared-key", "private-key"} {
+		if strings.Contains(key, part) && !strings.HasSuffix(key, "-uri") && !strings.HasSuffix(key, "-enabled") {
+			return true
+		}
+	}
+	return false
+}
