@@ -33,7 +33,7 @@ def files_below(folder: str) -> Files:
 
 
 def texts(rows: list[Row]) -> list[str]:
-    return sorted(json.dumps(row) for row in rows)
+    return sorted(json.dumps(row, default=str) for row in rows)
 
 
 class Checks:
@@ -66,6 +66,8 @@ class Checks:
             return False
         if metadata.uuid != table.uuid or tuple(c.name for c in metadata.columns) != table.columns:
             raise Fault(f"{what} is {metadata.uuid} with {metadata.columns}, want {table}")
+        if ("floeberg.retain-rows" in metadata.raw.get("properties", {})) != table.has_retention:
+            raise Fault(f"{what} has the properties {metadata.raw.get('properties')}, want {table}")
         if moment:
             moment.snapshots[table.uuid] = metadata.current
         elif metadata.tags != {tag: t.snapshot for tag, t in table.tags.items()}:

@@ -6,6 +6,7 @@ effect. It raises Unfit before any change if it does not fit the tables, and Fau
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
 
 import operations
 import stale
@@ -47,6 +48,7 @@ NEW_ROWS = (*NEW_TABLE, "append by PyIceberg")
 # Spark, kills and restores take ten times as long as other steps, so they are rare.
 KINDS = [
     *by_clients("create", writes.create, NEW_TABLE[:1], PyIceberg=6, DuckDB=5, Spark=1),
+    *by_clients("create dated", partial(writes.create, dated=True), NEW_TABLE[:1], PyIceberg=3, DuckDB=3),
     *by_clients("append", writes.append, PyIceberg=10, DuckDB=10, Spark=1),
     *by_clients("delete", writes.delete, NEW_ROWS, PyIceberg=4, DuckDB=5, Spark=0.7),
     *by_clients("merge", writes.merge, NEW_ROWS, PyIceberg=2, DuckDB=4, Spark=0.4),
@@ -71,6 +73,7 @@ KINDS = [
     Kind("read the past", 0.5, read_past),
     Kind("start maintenance", 2, operations.start_maintenance),
     Kind("compact", 1, operations.compact),
+    Kind("retain rows", 6, operations.retain, after=("drop by PyIceberg", "create dated by DuckDB")),
     Kind("delete unused files", 0.7, operations.delete_unused),
     Kind("kill the leader", 0.4, operations.kill_leader, nests=True),
     Kind("restore", 0.3, operations.restore, nests=True),

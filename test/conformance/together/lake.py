@@ -4,10 +4,11 @@ import itertools
 import random
 import time
 from collections.abc import Callable
+from datetime import date, timedelta
 from typing import TypeVar
 
 from catalog import Catalog, Column, Metadata
-from model import DELETE_DELAY, Model, Moment, Row, Table, Unfit
+from model import DELETE_DELAY, Model, Moment, Row, Table, Unfit, Value
 from python_client import PyIceberg
 from session import start
 from sql_clients import DuckDB, Spark
@@ -17,6 +18,7 @@ Client = PyIceberg | DuckDB | Spark
 # The number of moments that are read after each step.
 MOMENTS = 4
 DONE = "done"
+TODAY = date.today()
 
 
 class Engines:
@@ -84,11 +86,11 @@ class Lake:
     def rows(self, columns: list[Column], ids: list[int]) -> list[Row]:
         """Draws rows. A long needs more than 32 bits, and an optional column has nulls."""
 
-        def value(column: Column) -> int | str | None:
+        def value(column: Column) -> Value:
             if not column.required and self.draw.random() < 0.25:
                 return None
             n = self.draw.randrange(6)
-            return {"int": n, "long": 2**40 + n, "string": f"{n}s"}[column.type]
+            return {"int": n, "long": 2**40 + n, "string": f"{n}s", "date": TODAY - timedelta(days=100 * n)}[column.type]
 
         return [{c.name: i if c.name == "id" else value(c) for c in columns} for i in ids]
 

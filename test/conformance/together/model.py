@@ -2,8 +2,10 @@
 
 import time
 from dataclasses import dataclass, field, replace
+from datetime import date
 
-Row = dict[str, int | str | None]
+Value = int | str | date | None
+Row = dict[str, Value]
 # The seconds for which the files of an expired snapshot wait.
 DELETE_DELAY = 4
 # The seconds by which the cluster's time may lag.
@@ -35,6 +37,7 @@ class Table:
     columns: tuple[str, ...]
     rows: dict[int, Row]
     tags: dict[str, Tag] = field(default_factory=dict)
+    has_retention: bool = False
 
     def with_rows(self, rows: list[Row]) -> "Table":
         return replace(self, rows=self.rows | {row["id"]: row for row in rows})

@@ -4,10 +4,11 @@ import copy
 import os
 import time
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from pathlib import Path
 
 import stale
-from lake import DONE, Lake
+from lake import DONE, TODAY, Lake
 from model import DELETE_DELAY, Fault, Unfit
 from writes import append_to
 
@@ -49,6 +50,32 @@ def compact(lake: Lake) -> str:
     maintain(lake, name, wait=True)
     metadata = lake.catalog.load(name)
     return DONE if metadata.snapshots[metadata.current]["summary"].get("floeberg.maintenance") else "not compacted"
+
+
+def retain(lake: Lake) -> str:
+    """Removes old rows by a rule. The table keeps a rule that is too long to remove more, so later steps meet it."""
+    name, _, metadata = lake.pick()
+    # The model doesn't know the spec of a row's file, so each spec must partition by the date.
+    sources = [{field["source-id"] for field in spec["fields"]} for spec in metadata.raw["partition-specs"]]
+    column = lake.choose([c.name for c in metadata.columns if c.type == "date" and all(c.id in ids for ids in sources)])
+    # Each cutoff is 50 days from the nearest rows, so neither midnight nor the end of a month matters.
+    days = lake.draw.choice([50, 150, 250])
+
+    def set_rule(days: int) -> None:
+        lake.note(f"{name} retains {days} days by {column}")
+        update = {"action": "set-properties", "updates": {"floeberg.retain-rows": f"{days}d", "floeberg.retain-by": column}}
+        lake.catalog.request("POST", f"{lake.catalog.tables(None)}/{name}", {"requirements": [], "updates": [update]})
+
+    while not (expired := [i for i, row in lake.model.tables[name].rows.items() if row[column] and (TODAY - row[column]).days > days]):
+        append_to(lake, lake.client("DuckDB", "writer"), name)
+    lake.remember()
+    set_rule(days)
+    finished = maintain(lake, name, wait=True, only=["retain"], ignore=["expired-rows"]) and not lake.killing
+    set_rule(1000)
+    # An unfinished run has removed all expired rows by now, or must never remove any.
+    removed = finished or all(row["id"] != expired[0] for row in lake.python["admin"].read(lake.path(name), None))
+    lake.model.put(name, replace(lake.model.tables[name], has_retention=True).without_rows(expired if removed else []), "admin")
+    return DONE if removed else "not finished"
 
 
 def delete_unused(lake: Lake) -> str:

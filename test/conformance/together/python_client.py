@@ -10,13 +10,13 @@ from pyiceberg.expressions import In
 from pyiceberg.partitioning import PartitionField, PartitionSpec
 from pyiceberg.schema import Schema
 from pyiceberg.table import Table
-from pyiceberg.transforms import BucketTransform, IdentityTransform, TruncateTransform
-from pyiceberg.types import IntegerType, LongType, NestedField, StringType
+from pyiceberg.transforms import BucketTransform, IdentityTransform, MonthTransform, TruncateTransform
+from pyiceberg.types import DateType, IntegerType, LongType, NestedField, StringType
 from sql_clients import Field
 
-TYPES = {"int": IntegerType(), "long": LongType(), "string": StringType()}
-ARROW_TYPES = {"int": pa.int32(), "long": pa.int64(), "string": pa.string()}
-TRANSFORMS = {"identity": IdentityTransform(), "bucket": BucketTransform(2), "truncate": TruncateTransform(2)}
+TYPES = {"int": IntegerType(), "long": LongType(), "string": StringType(), "date": DateType()}
+ARROW_TYPES = {"int": pa.int32(), "long": pa.int64(), "string": pa.string(), "date": pa.date32()}
+TRANSFORMS = {"identity": IdentityTransform(), "bucket": BucketTransform(2), "truncate": TruncateTransform(2), "month": MonthTransform()}
 
 
 @lru_cache(maxsize=16)

@@ -5,7 +5,7 @@ from collections.abc import Callable
 
 import readers
 from catalog import Column, Metadata, warehouse
-from model import Row
+from model import Row, Value
 from pyspark.sql import SparkSession
 
 # A partition field has a transform and a column.
@@ -16,8 +16,8 @@ class SqlClient:
     types: dict[str, str]
     sql: Callable[[str], list]
 
-    def literal(self, value: int | str | None, column: Column) -> str:
-        return f"CAST({'NULL' if value is None else repr(value)} AS {self.types[column.type]})"
+    def literal(self, value: Value, column: Column) -> str:
+        return f"CAST({'NULL' if value is None else repr(value if isinstance(value, int) else str(value))} AS {self.types[column.type]})"
 
     def values(self, columns: list[Column], rows: list[Row]) -> str:
         tuples = ", ".join("(" + ", ".join(self.literal(row[c.name], c) for c in columns) + ")" for row in rows)
@@ -28,7 +28,7 @@ class SqlClient:
 
     @staticmethod
     def transform(field: Field) -> str:
-        return field[1] if field[0] == "identity" else f"{field[0]}(2, {field[1]})"
+        return {"identity": field[1], "month": f"month({field[1]})"}.get(field[0], f"{field[0]}(2, {field[1]})")
 
     def partitioned(self, field: Field | None) -> str:
         return f"PARTITIONED BY ({self.transform(field)})" if field else ""
@@ -71,7 +71,7 @@ class SqlClient:
 
 
 class Spark(SqlClient):
-    name, key, types = "Spark", "admin", {"int": "INT", "long": "BIGINT", "string": "STRING"}
+    name, key, types = "Spark", "admin", {"int": "INT", "long": "BIGINT", "string": "STRING", "date": "DATE"}
 
     def __init__(self, session: SparkSession, conf: dict[str, str]) -> None:
         self.session, self.conf, self.catalogs = session, conf, set()
@@ -117,7 +117,7 @@ class Spark(SqlClient):
 
 
 class DuckDB(SqlClient):
-    name, types = "DuckDB", {"int": "INT", "long": "BIGINT", "string": "VARCHAR"}
+    name, types = "DuckDB", {"int": "INT", "long": "BIGINT", "string": "VARCHAR", "date": "DATE"}
 
     def __init__(self, config: dict, key: str) -> None:
         self.key, self.uri = key, config["uri"]

@@ -28,6 +28,7 @@ class Undo:
         if self.by:
             self.scope = {uuid for uuid in self.scope if self.by in model.authors(uuid, self.moment)}
         self.shared = {uuid for uuid in self.scope if self.by and model.authors(uuid, self.moment) != {self.by}}
+        self.with_retention = {table.uuid for table in (*self.today.values(), *(d.table for d in model.dropped.values())) if table.has_retention}
 
     def arguments(self) -> list[str]:
         lake, revision = self.lake, self.moment.revision
@@ -44,13 +45,17 @@ class Undo:
     def emptied(self, names: set[str]) -> set[str]:
         return self.then.keys() & self.today.keys() - names
 
+    def is_denied(self, earlier: Table) -> bool:
+        """Reports whether the undo would remove a retention rule without the permission."""
+        return self.key == "writer" and earlier.uuid in self.with_retention and not earlier.has_retention
+
     def promised(self) -> bool:
         """Reports whether nothing is in the way of the whole undo."""
         back = [(name, table) for name, table in self.then.items() if table.uuid in self.scope]
         result = back + [(name, table) for name, table in self.today.items() if table.uuid not in self.scope]
         names, locations = {name for name, _ in result}, {table.location for _, table in result}
         fits = len(names) == len(locations) == len(result) and not self.emptied(names)
-        return fits and not self.shared and all(self.lake.promised(table, self.moment) for _, table in back)
+        return fits and not self.shared and all(self.lake.promised(table, self.moment) and not self.is_denied(table) for _, table in back)
 
     def run(self) -> str:
         lake, arguments = self.lake, self.arguments()
@@ -98,7 +103,11 @@ class Undo:
                 name = step["then"][-1]
                 if name in model.tables:
                     raise Fault(f"the undo gives the name {name} to a second table")
-                model.put(name, self.with_warnings(name) if step["warnings"] else self.then[name], self.key)
+                table = self.with_warnings(name) if step["warnings"] else self.then[name]
+                if self.is_denied(table):
+                    raise Fault(f"a writer has removed the retention rule of {name}")
+                # An undo never turns a rule on.
+                model.put(name, replace(table, has_retention=table.has_retention and table.uuid in self.with_retention), self.key)
 
     def with_warnings(self, name: str) -> Table:
         """Returns a table after an undo that has warned. That may remove later snapshots, and remove or leave tags."""

@@ -48,10 +48,12 @@ def change(lake: Lake, client: Client, name: str, result: Table, statement: str,
 
 def draw_field(lake: Lake, columns: list[Column]) -> Field:
     column = lake.choose(columns)
+    if column.type == "date":
+        return lake.draw.choice(["identity", "month"]), column.name
     return "bucket" if column.name == "id" else lake.draw.choice(["identity", "bucket", "truncate"]), column.name
 
 
-def create_as(lake: Lake, client: Client, name: str) -> None:
+def create_as(lake: Lake, client: Client, name: str, dated: bool = False) -> None:
     draw = lake.draw
     columns = [Column("id", "long"), Column("x", "int", required=True), Column("y", draw.choice(["int", "string"]))]
     brief, mode = draw.random() < 0.6, "copy-on-write" if draw.random() < 0.2 else "merge-on-read"
@@ -59,15 +61,19 @@ def create_as(lake: Lake, client: Client, name: str) -> None:
     properties |= {f"write.{statement}.mode": mode for statement in ("delete", "update", "merge")}
     if brief:
         properties |= {"history.expire.max-snapshot-age-ms": "1", "history.expire.min-snapshots-to-keep": "1"}
-    send(lake, client, "create", name, columns, draw_field(lake, columns) if draw.random() < 0.25 else None, properties)
+    field = draw_field(lake, columns) if draw.random() < 0.25 else None
+    if dated:
+        columns.append(Column("d", "date"))
+        field = draw_field(lake, columns[-1:])
+    send(lake, client, "create", name, columns, field, properties)
     metadata = lake.catalog.load(name)
     lake.model.put(name, Table(metadata.uuid, metadata.folder, brief, 0, tuple(c.name for c in columns), {}), client.key)
 
 
-def create(lake: Lake, client: Client) -> str:
+def create(lake: Lake, client: Client, dated: bool = False) -> str:
     if len(lake.model.tables) >= len(NAMES):
         raise Unfit
-    create_as(lake, client, lake.choose([name for name in NAMES if name not in lake.model.tables]))
+    create_as(lake, client, lake.choose([name for name in NAMES if name not in lake.model.tables]), dated)
     return DONE
 
 
