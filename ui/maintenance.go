@@ -2,6 +2,7 @@ package ui
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -55,9 +56,19 @@ func (c *console) maintain(r *request) (templ.Component, error) {
 		return runPage(r, s, task), err
 	}
 	only := r.Form["only"]
-	if r.Method == http.MethodPost {
+	effective, _ := effectiveProperties(r, at) // Without them, the page offers no confirmation.
+	parts, unconfirmed := slices.Clone(maintenanceParts), ""
+	if rule := effective.Retention; rule != nil {
+		parts = slices.Insert(parts, 0, maintenancePart{"retain", "Old partitions are removed by the table's row retention: " + rule.Summary()})
+		if rule.NeedsConfirmation && len(only) == 0 {
+			unconfirmed = fmt.Sprintf("%dd by %s", rule.Days, rule.Column)
+		}
+	}
+	if confirmed := r.PostFormValue("expired"); confirmed != "" && confirmed != unconfirmed {
+		s.refusal = "Nothing was removed. The row retention has changed since you opened the page."
+	} else if r.Method == http.MethodPost {
 		run := management.MaintainTable{Only: only, DryRun: r.PostForm.Has("dry")}
-		if r.PostForm.Has("expired") {
+		if confirmed != "" {
 			run.Only, run.Ignore = []string{"retain"}, []string{"expired-rows"}
 		}
 		err := r.api.Post(r.Context(), tableAPI(at, "/maintain"), run, task)
@@ -68,13 +79,8 @@ func (c *console) maintain(r *request) (templ.Component, error) {
 			return nil, err
 		}
 	}
-	parts, confirms := slices.Clone(maintenanceParts), false
-	if effective, _ := effectiveProperties(r, at); effective.Retention != nil {
-		confirms = effective.Retention.NeedsConfirmation && len(only) == 0
-		parts = slices.Insert(parts, 0, maintenancePart{"retain", "Old partitions are removed by the table's row retention: " + effective.Retention.Summary()})
-	}
 	parts = slices.DeleteFunc(parts, func(p maintenancePart) bool { return len(only) > 0 && !slices.Contains(only, p.name) })
-	return maintainPage(r, s, parts, confirms), nil
+	return maintainPage(r, s, parts, unconfirmed), nil
 }
 
 func tableOf(run *management.MaintenanceRun) string {

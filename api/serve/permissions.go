@@ -113,7 +113,11 @@ func (p permissions) MayManageView(warehouse string, path []string, labels *stat
 }
 
 func (p permissions) RequireRetentionChange(warehouse string, path []string) error {
-	err := p.c.Preview(p.c.Request.Context(), authz.OpChangeRetention.On(Resource(catalog.TableObject, warehouse, catalog.LabelledName{Path: path})))
+	table := Resource(catalog.TableObject, warehouse, catalog.LabelledName{Path: path})
+	return explainRetention(p.c.Preview(p.c.Request.Context(), authz.OpChangeRetention.On(table)))
+}
+
+func explainRetention(err error) error {
 	if errors.Is(err, authz.ErrDenied) {
 		return fmt.Errorf("%w: to change its row retention, ask an owner, or for the grant own", err)
 	}
@@ -169,7 +173,7 @@ func (p permissions) UndoDenial(s *catalog.UndoStep) (_ string, err error) {
 		err = authz.OpChangeInherited.On(today).Check(may)
 	}
 	if err == nil && s.ChangesRetention {
-		err = authz.OpChangeRetention.On(today).Check(may)
+		err = explainRetention(authz.OpChangeRetention.On(today).Check(may))
 	}
 	switch {
 	case errors.Is(err, authz.ErrDenied):

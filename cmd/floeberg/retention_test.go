@@ -20,7 +20,7 @@ const (
 	setRetention = "table update a.t --property floeberg.retain-rows=400d --property floeberg.retain-by=at"
 )
 
-// serveWithEvents returns a node whose table a.t has three rows of January 1970, and the table's UUID.
+// serveWithEvents returns a node whose table a.t has three rows of January 1980, and the table's UUID.
 func serveWithEvents(t *testing.T) (*served, string) {
 	t.Helper()
 	n := serveInProcess(t)
@@ -48,7 +48,7 @@ func TestRowRetentionAsksFirst(t *testing.T) {
 	n.says(t, exitFailed, "warehouse update default --property floeberg.retain-rows=400d", "don't inherit")
 	n.says(t, exitFailed, "warehouse update default --maintenance retain", "expected all, off")
 	n.says(t, exitFailed, "table update a.t --property floeberg.retain-rows=400d", "floeberg.retain-by", "Possible columns: at")
-	n.says(t, exitUsage, setRetention, "1 partition", "3 of 3 rows", "from 1970-01-01 to 1970-01-31", "--yes")
+	n.says(t, exitUsage, setRetention, "1 partition", "3 of 3 rows", "from 1980-01-01 to 1980-01-31", "--yes")
 	wantNoRule()
 	n.says(t, exitDone, setRetention+" --yes", "--only retain --ignore expired-rows")
 	n.says(t, exitDone, "table maintain a.t", "most of the table")
@@ -77,8 +77,9 @@ func TestConsoleAsksBeforeRowRetention(t *testing.T) {
 	n.consolePage(t, "/ui/catalog/table?in=a&in=t&tab=details", nil, "400d by at")
 	n.consolePage(t, "/ui/catalog/table/maintain?in=a&in=t", nil, "Old partitions are removed")
 	n.says(t, exitDone, "table maintain a.t --only retain", "skipped")
-	n.consolePage(t, "/ui/catalog/table/maintain?in=a&in=t", nil, "3 of 3 rows", `name="expired"`)
-	n.consolePage(t, "/ui/catalog/table/maintain?in=a&in=t", url.Values{"expired": {"yes"}})
+	n.consolePage(t, "/ui/catalog/table/maintain?in=a&in=t", nil, "3 of 3 rows", `name="expired" value="400d by at"`)
+	n.consolePage(t, "/ui/catalog/table/maintain?in=a&in=t", url.Values{"expired": {"900d by at"}}, "Nothing was removed")
+	n.consolePage(t, "/ui/catalog/table/maintain?in=a&in=t", url.Values{"expired": {"400d by at"}})
 	await.True(t, "the removal", func() bool {
 		shown, _ := n.runAs(t, exitDone, "table show a.t")
 		return strings.Contains(shown, "removed 1 partition")

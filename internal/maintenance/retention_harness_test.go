@@ -17,7 +17,7 @@ import (
 )
 
 // A lake's time begins at midnight of today, 2000-01-01.
-const today, microsPerDay = 10957, 86400e6
+const today, longAgo, microsPerDay = 10957, 5000, 86400e6
 
 // inEvents gives t daily partitions by the column at, whose id is 3.
 func inEvents(t *testing.T, test func(*testing.T, *lake)) {

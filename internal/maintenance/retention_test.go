@@ -1,6 +1,7 @@
 package maintenance_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -54,7 +55,7 @@ func TestRetentionWaitsForTheEndOfAPartition(t *testing.T) {
 func TestRetentionKeepsFilesWithoutProof(t *testing.T) {
 	t.Parallel()
 	inEvents(t, func(_ *testing.T, l *lake) {
-		unpartitioned, doubtful := l.dataFiles(1), l.filesIn(360, 0, 0)
+		unpartitioned, doubtful := l.dataFiles(1), l.filesIn(longAgo, longAgo, longAgo, 360)
 		l.add(unpartitioned...)
 		doubtful[0].Bounds[1] = []manifest.Pair[string]{{ID: 3, Value: binaryLong(today * microsPerDay)}}
 		doubtful[1].Counts[manifest.NullCount] = []manifest.Pair[int64]{{ID: 3, Value: 1}}
@@ -66,14 +67,17 @@ func TestRetentionKeepsFilesWithoutProof(t *testing.T) {
 		l.partitionBy("bucket[4]", 3)
 		bucket := l.appendTo(1)
 		l.partitionBy("void", 3)
-		void := l.appendTo(1)
+		void := l.appendTo(longAgo)
 		l.partitionBy("day", 4)
-		otherColumn := l.appendTo(1)
+		otherColumn := l.appendTo(longAgo)
 		l.commit("t", timeColumns("timestamptz", "renamed", "born"))
 
 		l.expect(worker.Retain, "removed 2 partitions")
+		if !slices.IsSortedFunc(l.manifests(), func(a, b manifest.Listed) int { return a.SpecID - b.SpecID }) {
+			l.t.Error("the specs have changed their order in the manifest list")
+		}
 		l.wantLive(unpartitioned, doubtful, months[1:], bucket, void, otherColumn)
-		l.contains(l.retention().LastRun, "4 files not partitioned", "2 files whose statistics", "1 file with a null")
+		l.contains(l.retention().LastRun, "4 files not partitioned", "3 files whose partition value", "1 file with a null")
 		l.contains(l.retention().Rule.Column.Path, "renamed")
 	})
 }
@@ -98,7 +102,7 @@ func TestRetentionThatCannotWorkIsRefused(t *testing.T) {
 func TestRetentionWithoutItsColumnRaisesAnAlert(t *testing.T) {
 	t.Parallel()
 	inEvents(t, func(_ *testing.T, l *lake) {
-		files := l.appendTo(1, today)
+		files := l.appendTo(longAgo, today)
 		l.retain("1d")
 		l.partitionBy("day", 4)
 		l.commit("t", timeColumns("timestamptz", "", "born"))
@@ -121,7 +125,7 @@ func TestRetentionWaitsForTheUpgrade(t *testing.T) {
 func TestRemovalOfMostRowsNeedsAConfirmation(t *testing.T) {
 	t.Parallel()
 	inEvents(t, func(_ *testing.T, l *lake) {
-		files := l.appendTo(1, 2, 3, 4, today-3, today-3, today-1)
+		files := l.appendTo(longAgo, longAgo+1, longAgo+2, longAgo+3, today-3, today-3, today-1)
 		l.retain("3d")
 		l.contains(l.maintain(maintenance.Request{Force: true}), "retain skipped", "4 of 7 rows", "--ignore expired-rows")
 		l.wantProblems(0, 1, "--ignore expired-rows")
@@ -166,7 +170,7 @@ func TestScheduleRemovesRowsOnceADay(t *testing.T) {
 		passHours(2)
 		l.wantLive(files[1:])
 
-		late := l.appendTo(1)
+		late := l.appendTo(longAgo)
 		passHours(18)
 		l.wantLive(files[1:], late)
 		passHours(2)
@@ -184,7 +188,7 @@ func TestScheduleRemovesRowsOnceADay(t *testing.T) {
 func TestScheduledRetentionLetsABranchBePublished(t *testing.T) {
 	t.Parallel()
 	inEvents(t, func(_ *testing.T, l *lake) {
-		files := l.appendTo(1, today)
+		files := l.appendTo(longAgo, today)
 		l.setRef("audit", "branch", 1)
 		l.retain("400d")
 		l.keepScheduling()
@@ -202,7 +206,7 @@ func TestRetentionFromAMetadataFileNeedsAConfirmation(t *testing.T) {
 	inEvents(t, func(_ *testing.T, l *lake) {
 		l.retain("1d")
 		l.confirmRemoval()
-		files := l.appendTo(1, today, today)
+		files := l.appendTo(longAgo, today, today)
 		l.reregister(false)
 		l.contains(l.maintain(maintenance.Request{Adopt: true}), "retain skipped", "the rule may be outdated")
 		l.wantLive(files)
@@ -260,14 +264,14 @@ func TestRuleThatChangesDuringARunRemovesNothing(t *testing.T) {
 func TestRetentionConflictsOnlyWithUpdates(t *testing.T) {
 	t.Parallel()
 	inEvents(t, func(_ *testing.T, l *lake) {
-		files, added := l.appendTo(1, today), l.filesIn(2, today, today)
+		files, added := l.appendTo(longAgo, today), l.filesIn(longAgo, today, today)
 		l.retain("1d")
 		var missesRemoval, missesBoth, update catalog.CommitTable
 		l.once(atRemoval, func() error {
 			missesBoth = l.request(l.prepareAdd("append", 1, added[2]))
 			l.appendFiles(added[:1])
 			missesRemoval = l.request(l.prepareAdd("append", 1, added[1]))
-			deletes := l.filesIn(1)[0]
+			deletes := l.filesIn(longAgo)[0]
 			deletes.Content, deletes.ReferencedFile = 1, files[0].Path
 			update = l.request(l.prepareAdd("overwrite", 1, deletes))
 			return nil
@@ -284,7 +288,7 @@ func TestRetentionConflictsOnlyWithUpdates(t *testing.T) {
 func TestRetentionIsNoPeriodicJob(t *testing.T) {
 	t.Parallel()
 	inEvents(t, func(t *testing.T, l *lake) {
-		l.appendTo(1, today, today, today, today, today)
+		l.appendTo(longAgo, today, today, today, today, today)
 		l.retain("1d")
 		l.nameEngine() // Its worker must get the compaction alone.
 		l.set("floeberg.maintenance", "compact,expire")
@@ -299,7 +303,7 @@ func TestRetentionIsNoPeriodicJob(t *testing.T) {
 func TestRetentionRemovesOnlyUnusedDeleteFiles(t *testing.T) {
 	t.Parallel()
 	inEvents(t, func(_ *testing.T, l *lake) {
-		files, deletes := l.appendTo(1, today), append(l.filesIn(1, today), l.dataFiles(7)...)
+		files, deletes := l.appendTo(longAgo, today), append(l.filesIn(longAgo, today), l.dataFiles(7)...)
 		for _, d := range deletes {
 			d.Content, d.EqualityIDs = 2, []int64{1}
 			l.add(d)
@@ -318,7 +322,7 @@ func TestUndoBringsExpiredRowsBack(t *testing.T) {
 		t.Run(c.then+" then, "+c.today+" today", func(t *testing.T) {
 			t.Parallel()
 			inEvents(t, func(t *testing.T, l *lake) {
-				files := l.appendTo(1, today)
+				files := l.appendTo(longAgo, today)
 				l.retain(c.then)
 				before := l.moment()
 				l.retain("5d")
@@ -347,7 +351,7 @@ func TestUndoBringsExpiredRowsBack(t *testing.T) {
 func TestErasureCoversExpiredRowsUnlessABranchHasThem(t *testing.T) {
 	t.Parallel()
 	inEvents(t, func(t *testing.T, l *lake) {
-		files := l.appendTo(1, today)
+		files := l.appendTo(longAgo, today)
 		l.setRef("audit", "branch", 1)
 		l.set(iceberg.PropEraseWithin, "30d")
 		l.retain("400d")

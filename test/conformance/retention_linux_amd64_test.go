@@ -19,7 +19,7 @@ func TestRetentionWithWrongClocks(t *testing.T) {
 	c := cluster.Start(t, cluster.Options{})
 	duckdb, leader := startDuckDB(t, c.Nodes[0].URL), c.MustLeader(t)
 	duckdb.ask(t, "CREATE SCHEMA floeberg.logs; CREATE TABLE floeberg.logs.events (age VARCHAR, d DATE) PARTITIONED BY (d) "+
-		"WITH ('floeberg.retain-rows' = '30d', 'floeberg.retain-by' = 'd', 'floeberg.maintenance' = 'off')")
+		"WITH ('floeberg.retain-rows' = '30d', 'floeberg.retain-by' = 'd')")
 	var want []string
 	for i := range c.Nodes {
 		node := c.Nodes[(leader+i)%len(c.Nodes)]

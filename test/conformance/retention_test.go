@@ -11,6 +11,7 @@ import (
 
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
 // TestRetention removes old rows by a rule from one copy of a table, and by Spark's DELETE from another. The engines must
@@ -32,7 +33,8 @@ func TestRetention(t *testing.T) {
 	runJob(t, spark.python, "maintenance/retention.py", map[string]any{
 		"uri": url, "token": cluster.Key, "program": program, "session": spark.session(t, conf),
 		"duckdb": environment(t, "duckdb"), "attach": snippet(t, "DuckDB", url, cluster.Key),
-		"cases": long.Size([]string{"v3"}, []string{"v1", "v2", "v2_hours", "v3"}), "removals": long.Size(0, 10),
+		"recipe": manual.Blocks(t, "maintenance.md", "## Keep 400 days of rows")[2].Text,
+		"cases":  long.Size([]string{"v3"}, []string{"v1", "v2", "v2_hours", "v3"}), "removals": long.Size(0, 10),
 	})
 	t.Run("Trino", func(t *testing.T) {
 		long.Only(t)
@@ -60,7 +62,7 @@ func TestRetentionBesideFlink(t *testing.T) {
 	var inserts []string
 	for _, table := range tables {
 		f.batch(t, fmt.Sprintf("CREATE TABLE floeberg.streams.%s (id BIGINT, d DATE, v BIGINT, PRIMARY KEY (id, d) NOT ENFORCED) PARTITIONED BY (d) "+
-			"WITH ('format-version' = '%s', 'write.upsert.enabled' = 'true', 'floeberg.maintenance' = 'off')", table, table[1:]))
+			"WITH ('format-version' = '%s', 'write.upsert.enabled' = 'true')", table, table[1:]))
 		inserts = append(inserts, fmt.Sprintf("INSERT INTO floeberg.streams.%s SELECT id, TIMESTAMPADD(DAY, CAST(MOD(id, 6) * -10 AS INT), DATE '%s'), v FROM changes",
 			table, time.Now().Format(time.DateOnly)))
 	}

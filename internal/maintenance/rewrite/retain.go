@@ -68,8 +68,8 @@ func (e *Expired) addManifest(l *manifest.Listed, body []byte) error {
 		case !known:
 			e.Unproven["with a null partition value"]++
 		case last >= e.cutoffDay:
-		case e.hasRowsToKeep(r):
-			e.Unproven["whose statistics contradict the partition value"]++
+		case e.mayBeMisplaced(r, last):
+			e.Unproven["whose partition value may be wrong"]++
 		default:
 			e.add(r.Size)
 			e.Rows += r.Records
@@ -94,16 +94,20 @@ func (e *Expired) daysOf(r *manifest.Record, transforms map[int]types.Transform)
 	return first, last, true
 }
 
-// hasRowsToKeep reports whether a file's statistics show a null or a younger row. PyIceberg can record the number of a month
-// as a day, which puts new rows into a partition of 1971.
-func (e *Expired) hasRowsToKeep(r *manifest.Record) bool {
+// mayBeMisplaced reports whether a file's statistics show a null or a younger row. After a change of partitioning, PyIceberg can
+// record the number of a month as a day. That puts new rows into the 1970s, so only statistics can confirm such a partition.
+func (e *Expired) mayBeMisplaced(r *manifest.Record, lastDay int64) bool {
+	const firstDayOf1980 = 3652
 	id := int64(e.column.ID)
-	hasNull := func(count manifest.Pair[int64]) bool { return count.ID == id && count.Value > 0 }
-	isYounger := func(bound manifest.Pair[string]) bool {
-		v, ok := e.column.Type.ReadValue(bound.Value)
-		return bound.ID == id && ok && e.column.Type.Day(v) >= e.cutoffDay
+	if slices.ContainsFunc(r.Counts[manifest.NullCount], func(n manifest.Pair[int64]) bool { return n.ID == id && n.Value > 0 }) {
+		return true
 	}
-	return slices.ContainsFunc(r.Counts[manifest.NullCount], hasNull) || slices.ContainsFunc(r.Bounds[1], isYounger)
+	for _, upper := range r.Bounds[1] {
+		if v, ok := e.column.Type.ReadValue(upper.Value); ok && upper.ID == id {
+			return e.column.Type.Day(v) >= e.cutoffDay
+		}
+	}
+	return lastDay < firstDayOf1980
 }
 
 // RowsBefore returns the rows that an earlier cutoff would remove.

@@ -3,7 +3,7 @@
 usage: retention.py CONFIG
 
 CONFIG is a JSON file as for job.py. "cases" names the CASES to run, and "removals" is the number of removals that race with appends.
-Spark's catalog "cached" never loads a table again.
+"recipe" is the manual's statement that inserts removed rows again. Spark's catalog "cached" never loads a table again.
 """
 
 import json
@@ -22,8 +22,6 @@ from readers import ENGINES
 
 DAYS, DAY = 400, timedelta(days=1)
 RULE = {"floeberg.retain-rows": f"{DAYS}d", "floeberg.retain-by": "ts"}
-# A scheduled run would remove rows at a time that the test doesn't know.
-UNSCHEDULED = {"floeberg.maintenance": "off"}
 # A case has a format, a type of Spark, and its first and last partition transform. In between, the table is unpartitioned.
 CASES = {
     "v1": (1, "DATE", "month", "day"),
@@ -75,7 +73,7 @@ class Copies:
 
     def write(self) -> None:
         (first, last), cutoff, mode = self.units, self.cutoff(), "merge-on-read" if self.format > 1 else "copy-on-write"
-        properties = FEW_TASKS | UNSCHEDULED | {"format-version": self.format, "write.delete.mode": mode, "write.update.mode": mode}
+        properties = FEW_TASKS | {"format-version": self.format, "write.delete.mode": mode, "write.update.mode": mode}
         listed = ", ".join(f"'{key}' = '{value}'" for key, value in properties.items())
         edges = [edge - timedelta(microseconds=n) for edge in (round_down(cutoff, first), cutoff, cutoff + DAY) for n in (0, 1)]
         self.sql(f"CREATE TABLE @ (id INT, ts {self.type}, unit STRING) USING iceberg PARTITIONED BY ({first}(ts)) TBLPROPERTIES ({listed})")
@@ -140,12 +138,18 @@ class Copies:
         assert self.ids_in("main") == kept
         assert not RULE.keys() & lake.catalog.load_table(name).properties.keys(), "an undo has turned the rule on"
 
+        removal = next(s for s in lake.catalog.load_table(name).snapshots() if s.summary[MARK] == "retain")
+        recipe = lake.config["recipe"].replace("BEFORE_ID", str(removal.parent_snapshot_id)).replace("DELETE_ID", str(removal.snapshot_id))
+        self.sql(recipe.replace("logs.events", "@"), name)
+        assert self.ids_in("main") == all_ids
+        lake.command("undo", name, "--to", removed, "--yes")
+
 
 def beside_appends(lake: Lake, removals: int, folder: str) -> None:
     """PyIceberg appends without a retry or a refresh. A stream of Spark that skips deletes gets each appended row once."""
     name, ids, stop = "lake.appended", [], threading.Event()
     schema = pa.schema([("id", pa.int64()), ("ts", pa.date32())])
-    table = lake.catalog.create_table(name, schema, properties=FEW_TASKS | UNSCHEDULED | {"commit.retry.num-retries": 0})
+    table = lake.catalog.create_table(name, schema, properties=FEW_TASKS | {"commit.retry.num-retries": 0})
     table.update_spec().add_identity("ts").commit()
     table.transaction().set_properties(RULE).commit_transaction()
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
@@ -23,7 +24,7 @@ type Row struct {
 	Data *string `parquet:"data,optional,id(2)"`
 }
 
-// Overwrite writes one Parquet file, and returns the body of a commit that makes it the only file of a table, in the partition 0. The
+// Overwrite writes one Parquet file, and returns the body of a commit that makes it the only file of a table, in the partition 120. The
 // file is in a directory, or for "" in the table's location.
 func Overwrite[T any](t testing.TB, table *client.Table, directory string, rows ...T) client.Object {
 	t.Helper()
@@ -49,7 +50,8 @@ func Overwrite[T any](t testing.TB, table *client.Table, directory string, rows 
 	r.Path = fmt.Sprintf("%s/%d.parquet", cmp.Or(directory, table.Metadata.Location), h.SnapshotID)
 	r.Format, r.Records, r.Size = "PARQUET", int64(len(rows)), int64(data.Len())
 	for range meta.PartitionSpecs()[0].Fields {
-		r.Partition = append(r.Partition, manifest.PartitionValue{Valid: true})
+		value, _ := (&types.Type{Kind: types.KindInt}).ReadValue(string([]byte{120, 3: 0}))
+		r.Partition = append(r.Partition, manifest.PartitionValue{Value: value, Valid: true})
 	}
 	write(r.Path, data.Bytes())
 
