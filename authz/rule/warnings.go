@@ -41,7 +41,7 @@ func (s *survey) creationWarnings(ctx context.Context, r *Rule) ([]string, error
 	warnIf(slices.ContainsFunc(r.For, func(h grant.Holder) bool { return h.Kind == grant.KindUser }),
 		"--for user:… misses a person who has another user name in Trino: it is safer to restrict everyone, and to use --except")
 	c := r.Coverage
-	warnIf(c.Covered.Count+c.Denied.Count+c.MissedFields.Count == 0 && !c.Incomplete, "no table or view here that you may see has the column %q; check its spelling", r.Record.Column)
+	warnIf(c.Covered.Count+c.Denied.Count+c.MissedFields.Count == 0 && !c.Incomplete && r.On.Exists, "no table or view here that you may see has the column %q; check its spelling", r.Record.Column)
 	warnIf(c.Denied.Count > 0, "restricted users can't read the tables and views that the %s does not fit", r.Type)
 	warnIf(c.Revealing.Count > 0, "readers can infer a masked column that partitions, sorts or filters a table, from the order of rows or the filter's values: use another column for that")
 	warnIf(!s.Grants.SharedTrino, "there is no shared Trino through which restricted users could read (--trino-access-control is off), "+

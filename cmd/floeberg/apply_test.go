@@ -82,7 +82,7 @@ func TestApplyRoundTrip(t *testing.T) {
 		"policy update --yes "+saveAs(t, dir+"/cluster.cedar", cedar.DefaultText+forbidAnalysts+"\r\n"+permitGuests),
 		"policy update --yes --warehouse default "+saveAs(t, dir+"/default.cedar", "// '''\n"+forbidAnalysts+permitGuests))
 	from.createContacts(t, "hr", "staff")
-	from.runAll(t, "mask create hr.staff --column email --for group:b", "warehouse update default --client-default a.b=c", "namespace update hr --property jdbc.password=hush")
+	from.runAll(t, "mask create hr.staff --column email --for group:b", "warehouse update default --client-default a.b=c --client-override header.X-Api-Key=hush", "namespace update hr --property jdbc.password=hush")
 	file := from.exported(t)
 	if strings.Contains(file, "hush") {
 		t.Error("the export has a password")

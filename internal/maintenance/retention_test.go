@@ -59,7 +59,7 @@ func TestRetentionKeepsFilesWithoutProof(t *testing.T) {
 		l.add(unpartitioned...)
 		doubtful[0].Bounds[1] = []manifest.Pair[string]{{ID: 3, Value: binaryLong(today * microsPerDay)}}
 		doubtful[1].Counts[manifest.NullCount] = []manifest.Pair[int64]{{ID: 3, Value: 1}}
-		doubtful[2].Partition[0].Valid = false
+		doubtful[2].Partition[0] = manifest.PartitionValue{}
 		l.appendFiles(append(l.filesIn(today-11), doubtful...))
 		l.retain("10d")
 		l.partitionBy("month", 3)

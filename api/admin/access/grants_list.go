@@ -75,7 +75,7 @@ func (a *API) listGrants(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 		},
 	}, p)
 	if err == nil && complete && hides {
-		err = fmt.Errorf("%w: a policy hides some grants below %s from you; use a key that it exempts", authz.ErrDenied, shown[0])
+		err = fmt.Errorf("%w, for some names below it: a policy hides some grants from you, so use a key that it exempts", &authz.Denial{Action: authz.ActionShowGrants, Resource: shown[0]})
 	}
 	if err != nil {
 		return nil, err

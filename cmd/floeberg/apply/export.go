@@ -14,7 +14,6 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/cedar"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
-	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
@@ -81,6 +80,10 @@ func (e *exporter) addSettings(on place, wh *management.Warehouse) {
 		e.add(on, "# The root and the store are in the nodes' configuration.")
 	}
 	for _, key := range sortedKeys(all) {
+		if table, _ := all[key].(map[string]string); slices.ContainsFunc(sortedKeys(table), namesSecret) {
+			e.out.Warn([]string{fmt.Sprintf("%s: %s is left out, because it may have a secret", on, key)})
+			continue
+		}
 		e.add(on, key+" = "+format(all[key]))
 	}
 	e.addProperties(on, wh.Properties)
@@ -89,7 +92,7 @@ func (e *exporter) addSettings(on place, wh *management.Warehouse) {
 func (e *exporter) addProperties(on place, properties map[string]string) {
 	e.add(on)
 	for _, key := range sortedKeys(properties) {
-		if usertext.NamesSecret(key) {
+		if namesSecret(key) {
 			e.out.Warn([]string{fmt.Sprintf("%s: the property %q is left out, because it may be a secret", on, key)})
 			continue
 		}

@@ -68,9 +68,9 @@ type plan struct {
 	generations map[string]uint64
 	// revoked has the grants that the steps revoke.
 	revoked []management.Grant
-	// dropped has the masks and filters that the steps drop. idleRules create those that cover no table today.
-	dropped   []management.Restriction
-	idleRules []*step
+	// dropped has the masks and filters that the steps drop. listed has those of the files.
+	dropped []management.Restriction
+	listed  []*listedRule
 	// newLocations has the steps that allow further locations.
 	newLocations []*step
 }
@@ -95,7 +95,7 @@ func newPlan(ctx context.Context, c *client.Client, sections []*section, prune b
 		}
 	}
 	slices.SortStableFunc(p.steps, func(a, b *step) int { return cmp.Or(cmp.Compare(a.phase, b.phase), cmp.Compare(a.rank, b.rank)) })
-	p.checkMisspelt()
+	p.checkMisspelt(ctx)
 	p.checkOrder(ctx)
 	p.checkKept()
 	p.checkLockout(ctx)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,7 +34,7 @@ func (p *plan) planProperties(ctx context.Context, s *section) {
 		switch err := checkProperty(key, v.text()); {
 		case err != nil:
 			p.fail(v.errorf("%w", err))
-		case usertext.NamesSecret(key):
+		case namesSecret(key):
 			p.fail(v.errorf("the property %q may be a secret, so files don't manage it: use floeberg namespace update", key))
 		case s.kind == kindWarehouse && key == inherit.Maintenance:
 			p.fail(v.errorf("a warehouse has its own key for this: write maintenance = %s", format(v.raw)))
@@ -44,7 +45,7 @@ func (p *plan) planProperties(ctx context.Context, s *section) {
 	}
 	for _, key := range sortedKeys(current) {
 		switch _, listed := s.properties[key]; {
-		case listed, key == locationProperty, usertext.NamesSecret(key):
+		case listed, key == locationProperty, namesSecret(key):
 		case s.claimsProperties():
 			p.needsPrune(p.changeProperty(ctx, s, s.at, key, nil))
 		case p.prune:
@@ -52,6 +53,11 @@ func (p *plan) planProperties(ctx context.Context, s *section) {
 		}
 	}
 }
+
+var keyName = regexp.MustCompile(`(?i)(api|sse)[-_.]?key`)
+
+// namesSecret reports whether the value of a property or a client setting should stay out of Git.
+func namesSecret(key string) bool { return usertext.NamesSecret(key) || keyName.MatchString(key) }
 
 // checkProperty has those checks of the nodes that need no state.
 func checkProperty(key, text string) (err error) {

@@ -95,17 +95,24 @@ func (p *plan) planRestrictions(ctx context.Context, top *section, claimed []*se
 	for _, s := range claimed {
 		missing := len(s.restrictions) > 0 && !p.willExist(ctx, s.place)
 		if missing {
-			p.warnf("%s does not exist, so its masks and filters protect nothing now: check that it was not renamed", s)
+			p.checkMissing(ctx, s)
 		}
 		for _, r := range s.restrictions {
 			i, coverage := p.findRule(ctx, s.place, r, current)
+			p.listed = append(p.listed, &listedRule{r, s.place, !coversTables(coverage)})
+			lacksColumn := !coversTables(coverage) && coverage != nil && coverage.Uncovered.Count > 0
 			if i >= 0 {
+				if lacksColumn {
+					p.warnf("%v", r.at.errorf("no table or view here has the column %q, so the %s protects nothing", r.Column, r.Type))
+				}
 				listed[i] = true
 				p.updateRule(s.place, r, current[i])
 				continue
 			}
 			r.AllowMissing = missing
-			p.createRule(ctx, top.place, s.place, r, coverage)
+			if create := p.createRule(ctx, top.place, s.place, r); lacksColumn {
+				create.Risk = "no table or view here has this column"
+			}
 			added[s.String()] = append(added[s.String()], r)
 		}
 	}
@@ -129,12 +136,7 @@ func (p *plan) planRestrictions(ctx context.Context, top *section, claimed []*se
 	}
 }
 
-func coversTables(c *management.Coverage) bool {
-	return c != nil && (c.Incomplete || c.Covered.Count+c.Denied.Count > 0)
-}
-
-// createRule gets no coverage if the place does not exist.
-func (p *plan) createRule(ctx context.Context, top, on place, r rule, coverage *management.Coverage) {
+func (p *plan) createRule(ctx context.Context, top, on place, r rule) *step {
 	if plain := usertext.Plain(r.Column); strings.TrimSpace(plain) != r.Column || strings.Contains(plain, ",") {
 		p.fail(r.at.errorf("the column %q has a stray character: write one %s for each column; if that is its name, use the console", r.Column, r.Type))
 	}
@@ -144,13 +146,7 @@ func (p *plan) createRule(ctx context.Context, top, on place, r rule, coverage *
 	}
 	create := p.add(on, r.at, phaseRestrict, "create "+r.Type+" "+r.String())
 	p.sendsRule(create, management.OpCreateRestriction, r.ChangeRestriction)
-	if coversTables(coverage) {
-		return
-	}
-	p.idleRules = append(p.idleRules, create)
-	if coverage != nil && coverage.Uncovered.Count > 0 {
-		create.Risk = "no table or view here has this column"
-	}
+	return create
 }
 
 // findRule returns the index of a rule among the cluster's, or -1. If in doubt, it lets a node check the rule, and compute its id
@@ -158,7 +154,10 @@ func (p *plan) createRule(ctx context.Context, top, on place, r rule, coverage *
 func (p *plan) findRule(ctx context.Context, on place, r rule, current []management.Restriction) (int, *management.Coverage) {
 	i := slices.IndexFunc(current, func(old management.Restriction) bool { return on.is(placeOf(old.On)) && r.same(p.ruleOf(ctx, old)) })
 	// Without the list of keys, an equal name may be that of an earlier key.
-	if certain := i >= 0 && p.validKeys(ctx) != nil; certain || !p.exists(ctx, on) || p.err != nil {
+	if i >= 0 && p.validKeys(ctx) != nil {
+		return i, current[i].Coverage
+	}
+	if !p.exists(ctx, on) || p.err != nil {
 		return i, nil
 	}
 	preview, err := client.Send(ctx, p.client, management.OpPreviewRestriction.In(on.warehouse), r.ChangeRestriction)

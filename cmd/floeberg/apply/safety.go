@@ -13,16 +13,6 @@ import (
 
 func overlap(a, b *step) bool { return a.on.covers(b.on) || b.on.covers(a.on) }
 
-// checkMisspelt refuses to drop a working mask or filter while a new one has no effect. CI passes --yes, so a question would not do.
-func (p *plan) checkMisspelt() {
-	for _, old := range p.dropped {
-		if idle := find(p.idleRules, func(s *step) bool { return s.on.warehouse == old.On.Warehouse }); idle != nil && coversTables(old.Coverage) {
-			p.fail(idle.at.errorf("this covers no table or view, and the files also drop the %s of %q in %s: check the names; "+
-				"if they are right, use two applies, and keep the old %[1]s in the first", old.Type, old.Column, placeOf(old.On)))
-		}
-	}
-}
-
 // checkOrder refuses the changes that have no safe order. A warehouse without tables and views has nothing to reveal.
 func (p *plan) checkOrder(ctx context.Context) {
 	steps := p.with(pending)
