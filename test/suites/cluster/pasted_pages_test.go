@@ -24,7 +24,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
-const ssoHeading = "## Set up SSO with OIDC"
+const ssoHeading, retentionHeading = "## Set up SSO with OIDC", "## Keep 400 days of rows"
 
 // pastedPage is a page of the manual, with all that its reader would supply.
 type pastedPage struct {
@@ -121,10 +121,11 @@ func TestPastedPages(t *testing.T) {
 			setup: "floeberg cert ca --out trino-ca && floeberg cert node --ca trino-ca --id trino --host trino --out trino-cert",
 			words: []string{"email", "data"},
 		},
+		{name: "apply.md"},
 		{name: "audit.md"},
 		{name: "clients.md", heading: "## Server-side scan planning"},
 		{
-			name:  "maintenance.md",
+			name: "maintenance.md", exceptHeading: retentionHeading,
 			setup: "floeberg cert ca --out ca && floeberg cert node --ca ca --id floeberg --host localhost --out node",
 			words: []string{"spark.example.com", "localhost", "trino.example.com", "localhost"},
 		},
@@ -139,6 +140,18 @@ func TestPastedPages(t *testing.T) {
 	} {
 		t.Run(p.name, func(t *testing.T) { p.paste(t, address) })
 	}
+}
+
+// TestRetentionPage follows docs/maintenance.md with a table that is partitioned by day.
+func TestRetentionPage(t *testing.T) {
+	t.Parallel()
+	nodes := start(t, cluster.Options{Nodes: 1})
+	c := nodes.Client()
+	must.Do(t, c, http.StatusOK, client.NamespaceRequest(c, nil, "logs"))
+	must.Do(t, c, http.StatusOK, client.Request{Method: http.MethodPost, Path: c.NamespacePath("logs") + "/tables", Body: `{"name": "events",
+		"schema": {"type": "struct", "fields": [{"id": 1, "name": "event_time", "type": "timestamptz", "required": true}]},
+		"partition-spec": {"fields": [{"source-id": 1, "name": "day", "transform": "day"}]}}`})
+	pastedPage{name: "maintenance.md", heading: retentionHeading, words: []string{"=event_time", "=event_time --yes"}}.paste(t, nodes.Nodes[0].URL)
 }
 
 // TestFoldersPage follows docs/storage.md with a table that has moved, and that shares its data path.
