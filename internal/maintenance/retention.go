@@ -37,9 +37,12 @@ func (m *maintained) retention(t *iceberg.Table) (*retention, error) {
 	if kind := rule.Column.Type.Kind; kind != types.KindTimestamptz && kind != types.KindTimestamptzNs {
 		ageMs += dayMs / 2 // Local time can be 12 hours behind UTC.
 	}
-	// No leap ages a row. If the clocks are behind the cluster's time, they may be right.
-	now := m.tx.NowMs()
-	oldestMs := min(int64(m.tx.View.Calendar.Gaps.Before(now, uint64(ageMs))), int64(m.tx.ClocksMs())-ageMs)
+	// No leap ages a row, not even one at a start. If the clocks are behind the cluster's time, they may be right.
+	now, gaps := m.tx.NowMs(), slices.Clone(m.tx.View.Calendar.Gaps)
+	for i := range gaps {
+		gaps[i].Off = false
+	}
+	oldestMs := min(int64(gaps.Before(now, uint64(ageMs))), int64(m.tx.ClocksMs())-ageMs)
 	cutoffMs := time.UnixMilli(oldestMs).Truncate(24 * time.Hour).UnixMilli()
 	last := m.schedule.Retention
 	if last.GetDays() != rule.Days || last.GetFieldId() != int64(rule.Column.ID) {

@@ -218,13 +218,16 @@ func TestRetentionFromAMetadataFileNeedsAConfirmation(t *testing.T) {
 func TestWrongClocksRemoveNoYoungerRow(t *testing.T) {
 	t.Parallel()
 	const wrong = 100 * day
+	startAhead := func(l *lake, by time.Duration) {
+		_, err := l.log.Propose(l.t.Context(), &command.Transaction{SetTime: &command.SetTime{OffsetMs: by.Milliseconds(), AfterStart: true}})
+		l.check(err)
+	}
 	for name, misset := range map[string]func(*lake){
-		"clocks are ahead":    func(l *lake) { l.log.ClocksAhead.Store(wrong.Milliseconds()) },
-		"the time has leaped": func(l *lake) { l.log.Leap(l.t, wrong) },
-		"after a start": func(l *lake) {
-			_, err := l.log.Propose(l.t.Context(), &command.Transaction{SetTime: &command.SetTime{OffsetMs: wrong.Milliseconds(), AfterStart: true}})
-			l.check(err)
-		},
+		"clocks are ahead":            func(l *lake) { l.log.ClocksAhead.Store(wrong.Milliseconds()) },
+		"the time has leaped":         func(l *lake) { l.log.Leap(l.t, wrong) },
+		"after a start":               func(l *lake) { startAhead(l, wrong) },
+		"a small error after a start": func(l *lake) { startAhead(l, 3*day) },
+		"the leap is forgotten":       func(l *lake) { l.pass(wrong) },
 		"the time stays ahead of corrected clocks": func(l *lake) {
 			l.pass(6 * day)
 			l.log.ClocksAhead.Store(-6 * day.Milliseconds())
