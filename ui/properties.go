@@ -40,7 +40,7 @@ func (c *console) properties(r *request) (templ.Component, error) {
 	})
 }
 
-// confirmRetention returns errUnconfirmed, and adds warnings, until the user has seen what a new row retention removes.
+// confirmRetention returns errUnconfirmed, and adds warnings, until the user has seen the preview of a new row retention.
 func (r *request) confirmRetention(s *subject, change map[string]*string) error {
 	if s.table == nil || r.PostFormValue("confirmed") == r.retentionDigest(s) {
 		return nil

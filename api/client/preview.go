@@ -24,7 +24,7 @@ func (c *Client) PreviewRows(ctx context.Context, name Name, limit int, into any
 	return err
 }
 
-// PreviewRetention returns what a change of a table's properties would have maintenance remove. It returns nil if the change
+// PreviewRetention counts the rows that would expire after a change of a table's properties. It returns nil if the change
 // sets no rule of row retention.
 func (c *Client) PreviewRetention(ctx context.Context, name Name, change map[string]*string) (*management.RetentionPreview, error) {
 	query := url.Values{}

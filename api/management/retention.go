@@ -31,7 +31,7 @@ func (r *Retention) Summary() string {
 	return text
 }
 
-// RetentionPreview says what a rule would remove from a table today.
+// RetentionPreview counts the partitions and rows that a rule would remove today.
 type RetentionPreview struct {
 	Retention  *Retention `json:"retention,omitempty" doc:"Absent if the table would have no rule."`
 	Partitions int        `json:"partitions"`

@@ -95,7 +95,7 @@ func (e *Expired) daysOf(r *manifest.Record, transforms map[int]types.Transform)
 }
 
 // mayBeMisplaced reports whether a file's statistics show a null or a younger row. After a change of partitioning, PyIceberg can
-// record the number of a month as a day. That puts new rows into the 1970s, so only statistics can confirm such a partition.
+// record the number of a month as a day. New rows then land in the 1970s, so a file from those years needs statistics.
 func (e *Expired) mayBeMisplaced(r *manifest.Record, lastDay int64) bool {
 	const firstDayOf1980 = 3652
 	id := int64(e.column.ID)

@@ -99,7 +99,7 @@ func (w *worker) retain(ctx context.Context, result *state.JobResult) error {
 	return nil
 }
 
-// RetentionPreview says what a run with a new rule would do.
+// RetentionPreview is the expected result of a run with a new rule.
 type RetentionPreview struct {
 	*rewrite.Expired
 	// Summary has clauses for people.
