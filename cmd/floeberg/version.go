@@ -15,7 +15,7 @@ import (
 )
 
 // release is the number of the release that this source becomes. The first section of CHANGELOG.md has it too.
-const release = "0.6"
+const release = "0.7"
 
 // version has the commit, its time and the version of the source. The linker sets it if the program
 // is built with make. In an archive of the source, git replaces the placeholders.

@@ -23,8 +23,9 @@ var (
 	SecondRelease = newRelease("0.2", "3241406", 2)
 	ThirdRelease  = newRelease("0.3", "d302c88e", 4)
 	FourthRelease = newRelease("0.4", "97f1e9a3", 5)
-	LastRelease   = newRelease("0.5", "aedcf0fd", 6)
-	Releases      = []Release{FirstRelease, SecondRelease, ThirdRelease, FourthRelease, LastRelease}
+	FifthRelease  = newRelease("0.5", "aedcf0fd", 6)
+	LastRelease   = newRelease("0.6", "ab2034ea", 7)
+	Releases      = []Release{FirstRelease, SecondRelease, ThirdRelease, FourthRelease, FifthRelease, LastRelease}
 )
 
 func newRelease(number, commit string, version uint32) Release {
