@@ -12,3 +12,13 @@ var HAProxy string
 //
 //go:embed keepalived/keepalived.conf
 var Keepalived string
+
+// HAProxyDropIn extends the distribution's haproxy.service.
+//
+//go:embed systemd/haproxy-drop-in.conf
+var HAProxyDropIn string
+
+// KeepalivedDropIn extends the distribution's keepalived.service.
+//
+//go:embed systemd/keepalived-drop-in.conf
+var KeepalivedDropIn string

@@ -40,7 +40,7 @@ for platform; do
 	name=floeberg_${PACKAGE_VERSION}_${os}_$ARCH
 	mkdir "dist/$name"
 	deploy/package/manual.sh "dist/$name"
-	cp deploy/systemd/floeberg{,-worker,-proxy}.service deploy/systemd/floeberg-proxy.path deploy/package/{floeberg.toml,environment} "dist/$name"
+	cp deploy/systemd/floeberg{,-worker,-proxy}.service deploy/systemd/floeberg-proxy.path deploy/systemd/*-drop-in.conf deploy/package/{floeberg.toml,environment} "dist/$name"
 	cp deploy/haproxy/haproxy.cfg deploy/keepalived/keepalived.conf deploy/prometheus/floeberg.rules.yml deploy/grafana/floeberg.json "dist/$name"
 	cp -r "$work"/{man,completion} "dist/$name"
 	[ ! -e LICENSE ] || cp LICENSE "dist/$name"

@@ -18,6 +18,8 @@ contents:
   - {src: floeberg.json, dst: /usr/share/floeberg/floeberg.json}
   - {src: haproxy.cfg, dst: /usr/share/floeberg/haproxy.cfg}
   - {src: keepalived.conf, dst: /usr/share/floeberg/keepalived.conf}
+  - {src: haproxy-drop-in.conf, dst: /usr/share/floeberg/haproxy-drop-in.conf}
+  - {src: keepalived-drop-in.conf, dst: /usr/share/floeberg/keepalived-drop-in.conf}
   - {src: README.md, dst: /usr/share/doc/floeberg/README.md}
   - {src: CHANGELOG.md, dst: /usr/share/doc/floeberg/CHANGELOG.md}
   - {src: docs/*, dst: /usr/share/doc/floeberg/docs/}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/floeberg/floeberg/deploy"
 	"github.com/floeberg/floeberg/internal/config"
 )
 
@@ -22,11 +23,11 @@ type Machine struct {
 }
 
 // service is one of the proxies. Its binary, package and unit have the same name.
-type service struct{ name, file string }
+type service struct{ name, file, dropIn string }
 
 var (
-	haproxy    = service{"haproxy", HAProxyFile}
-	keepalived = service{"keepalived", KeepalivedFile}
+	haproxy    = service{"haproxy", HAProxyFile, deploy.HAProxyDropIn}
+	keepalived = service{"keepalived", KeepalivedFile, deploy.KeepalivedDropIn}
 )
 
 func services(cfg *config.Config) []service {

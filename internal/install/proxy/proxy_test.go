@@ -120,6 +120,21 @@ func TestUpdate(t *testing.T) {
 	h.want(h.read("/etc/haproxy/floeberg.pem"), h.read(h.cfg.Proxy.Cert))
 }
 
+// TestUpdateAddsDropIns begins like a machine of release 0.6, whose proxies run without drop-ins.
+func TestUpdateAddsDropIns(t *testing.T) {
+	t.Parallel()
+	h := newHost(t)
+	h.want(h.update(), "<nil>")
+	h.check(os.RemoveAll(h.Root + "/etc/systemd"))
+	h.failing = "systemctl enable"
+	h.want(h.update(), "failed")
+	h.failing, h.calls = "", ""
+	h.want(h.update(), "[] <nil>")
+	h.want(h.calls, "enable haproxy", "enable keepalived")
+	h.want(h.read("/etc/systemd/system/haproxy.service.d/floeberg.conf"), "After=floeberg.service")
+	h.want(h.read("/etc/systemd/system/keepalived.service.d/floeberg.conf"), "After=haproxy.service")
+}
+
 func TestRefusalsKeepTheConfiguration(t *testing.T) {
 	t.Parallel()
 	for want, spoil := range map[string]func(*host){

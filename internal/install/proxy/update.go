@@ -84,12 +84,13 @@ func (m Machine) update(ctx context.Context, cfg *config.Config) (updated []stri
 		if changed {
 			updated = append(updated, s.name)
 		}
+		problems = errors.Join(problems, m.updateDropIn(ctx, s))
 	}
 	if old, _ := os.ReadFile(m.path(KeepalivedFile)); cfg.Proxy.VirtualIP == "" && isGenerated(old) { // the virtual IP was given up
 		if err := m.Systemctl(ctx, "disable", "--now", keepalived.name); err != nil {
 			return updated, errors.Join(problems, err)
 		}
-		problems = errors.Join(problems, os.Remove(m.path(KeepalivedFile)))
+		problems = errors.Join(problems, os.Remove(m.path(KeepalivedFile)), os.RemoveAll(m.path(keepalived.dropInFile())))
 	}
 	if !m.isActive(ctx, pathUnit) {
 		problems = errors.Join(problems, m.Systemctl(ctx, "enable", "--now", pathUnit))

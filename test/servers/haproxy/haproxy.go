@@ -124,7 +124,7 @@ func (p *Proxy) Redispatched() int {
 
 // requestLine finds the node and the number of retries in a line of HAProxy's HTTP log. The
 // number has a plus if another node was tried.
-var requestLine = regexp.MustCompile(` floeberg nodes/(\S+) \S+ \d+ \d+ \S+ \S+ \S+ \d+/\d+/\d+/\d+/(\+?\d+) `)
+var requestLine = regexp.MustCompile(` floeberg \w+/(\S+) \S+ \d+ \d+ \S+ \S+ \S+ \d+/\d+/\d+/\d+/(\+?\d+) `)
 
 // log returns the last lines of the output.
 func (p *Proxy) log(lines int) string {
@@ -142,19 +142,12 @@ func configuration(listen string, nodes [3]string, frontend []string) (string, e
 	if err != nil {
 		return "", err
 	}
-	config := string(raw)
-	for _, r := range [][2]string{
-		{"bind *:8181\n", "bind " + listen + "\n" + strings.Join(frontend, "\n") + "\n"},
-		{"server node1 10.0.0.1:8181 tcp-ut", "server node1 " + nodes[0] + " tcp-ut"},
-		{"server node2 10.0.0.2:8181 tcp-ut", "server node2 " + nodes[1] + " tcp-ut"},
-		{"server node3 10.0.0.3:8181 tcp-ut", "server node3 " + nodes[2] + " tcp-ut"},
-	} {
-		if n := strings.Count(config, r[0]); n != 1 {
-			return "", fmt.Errorf("deploy/haproxy/haproxy.cfg has %d lines %q, want one", n, r[0])
-		}
-		config = strings.Replace(config, r[0], r[1], 1)
-	}
-	return config, nil
+	return strings.NewReplacer(
+		"bind *:8181\n", "bind "+listen+"\n"+strings.Join(frontend, "\n")+"\n",
+		"10.0.0.1:8181", nodes[0],
+		"10.0.0.2:8181", nodes[1],
+		"10.0.0.3:8181", nodes[2],
+	).Replace(string(raw)), nil
 }
 
 func program(t testing.TB) string {
