@@ -20,7 +20,7 @@ func ProxyCommand() *cobra.Command {
 		Use: "proxy", Short: "Configure HAProxy and keepalived on this machine", Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(proxyUpdateCommand())
+	cmd.AddCommand(proxyUpdateCommand(), staleReadsCommand())
 	return cmd
 }
 
@@ -35,11 +35,7 @@ systemd runs it when the cluster's members or a certificate change.`,
 	}
 	dryRun := cmd.Flags().Bool("dry-run", false, "print the files, and change nothing")
 	cli.RunLocally(cmd, func(cmd *cobra.Command, p *cli.Printer, _ []string) error {
-		sources, err := config.Installed("/")
-		if err != nil {
-			return err
-		}
-		cfg, err := config.Load(sources)
+		cfg, err := loadProxyConfig()
 		if err != nil {
 			return err
 		}
@@ -60,6 +56,14 @@ systemd runs it when the cluster's members or a certificate change.`,
 		})
 	})
 	return cmd
+}
+
+func loadProxyConfig() (*config.Config, error) {
+	sources, err := config.Installed("/")
+	if err != nil {
+		return nil, err
+	}
+	return config.Load(sources)
 }
 
 func printProxyFiles(p *cli.Printer, cfg *config.Config) error {

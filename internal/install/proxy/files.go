@@ -85,6 +85,7 @@ func haproxyText(cfg *config.Config, self netip.AddrPort, members []netip.Addr) 
 	}
 	return strings.NewReplacer(
 		"#setenv HTTPS", "setenv HTTPS",
+		"#setenv OWN_NODE 10.0.0.1:8181", "setenv OWN_NODE "+self.String(),
 		"bind *:443", bind,
 		"/etc/floeberg/node.crt", pairFile,
 		"/etc/floeberg/ca.crt", cfg.ClusterTLS.CA,

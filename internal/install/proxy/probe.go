@@ -49,7 +49,10 @@ func (m Machine) Probe(ctx context.Context, cfg *config.Config) *management.Prox
 		p.Certificate = &management.ServedCertificate{
 			Subject: leaf.Subject.String(), Issuer: leaf.Issuer.String(), ExpiresAt: leaf.NotAfter.UTC(), SHA256: fmt.Sprintf("%x", sha256.Sum256(leaf.Raw)),
 		}
-		if m.reachesNoNode(ctx) {
+		switch m.monitorStatus(ctx) {
+		case http.StatusNonAuthoritativeInfo:
+			fail(management.ProxyFailing, "HAProxy serves stale reads until a quorum is back: to end them now, run floeberg proxy stale-reads off")
+		case http.StatusServiceUnavailable:
 			fail(management.ProxyFailing, "HAProxy reaches no ready node: see journalctl -u haproxy")
 		}
 		if err := checkLeaf(cfg.Proxy.Name, leaf); err != nil {
@@ -86,14 +89,15 @@ func (m Machine) servedCertificate(ctx context.Context, host string) (*x509.Cert
 	return conn.ConnectionState().PeerCertificates[0], nil
 }
 
-func (m Machine) reachesNoNode(ctx context.Context) bool {
+// monitorStatus returns the HTTP status of keepalived's check, or 0 without a response.
+func (m Machine) monitorStatus(ctx context.Context) int {
 	request, _ := http.NewRequestWithContext(ctx, http.MethodGet, monitorURL, nil) // the URL is valid
 	response, err := (&http.Transport{DialContext: m.dial, DisableKeepAlives: true}).RoundTrip(request)
 	if err != nil {
-		return false // an edited configuration may lack this port
+		return 0 // an edited configuration may lack this port
 	}
 	defer response.Body.Close()
-	return response.StatusCode == http.StatusServiceUnavailable
+	return response.StatusCode
 }
 
 func hasAddress(ip string) bool {

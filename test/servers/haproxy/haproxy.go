@@ -31,6 +31,8 @@ const (
 type Proxy struct {
 	// URL is the address for clients.
 	URL string
+	// Socket switches stale reads, which the first node serves.
+	Socket string
 
 	printed output.Buffer
 	process *os.Process
@@ -39,6 +41,26 @@ type Proxy struct {
 // Start runs HAProxy in front of three nodes, given as host:port, until the test ends. It adds
 // lines to the frontend of the configuration.
 func Start(t testing.TB, nodes [3]string, frontend ...string) *Proxy {
+	t.Helper()
+	return StartOn(t, loopback{}, nodes, frontend...)
+}
+
+// Host runs HAProxy. A *network.Host is one.
+type Host interface {
+	Start(cmd *exec.Cmd) error
+	Dial(ctx context.Context, network, address string) (net.Conn, error)
+}
+
+type loopback struct{}
+
+func (loopback) Start(cmd *exec.Cmd) error { return process.Start(cmd) }
+
+func (loopback) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	return new(net.Dialer).DialContext(ctx, network, address)
+}
+
+// StartOn is like Start on another host. Clients must connect with the host's Dial.
+func StartOn(t testing.TB, host Host, nodes [3]string, frontend ...string) *Proxy {
 	t.Helper()
 	program := program(t)
 	listen := port.Address(t)
@@ -50,12 +72,12 @@ func Start(t testing.TB, nodes [3]string, frontend ...string) *Proxy {
 	if err := os.WriteFile(filepath.Join(dir, "haproxy.cfg"), []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p := &Proxy{URL: "http://" + listen}
+	p := &Proxy{URL: "http://" + listen, Socket: filepath.Join(dir, "socket")}
 	cmd := exec.Command("sh", "-c", "exec "+manual.Blocks(t, "security.md", "## Load balancer and virtual IP")[0].Text)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"))
 	cmd.Stdout, cmd.Stderr = &p.printed, &p.printed
-	if err := process.Start(cmd); err != nil {
+	if err := host.Start(cmd); err != nil {
 		t.Fatalf("starting HAProxy: %v", err)
 	}
 	p.process = cmd.Process
@@ -86,7 +108,7 @@ func Start(t testing.TB, nodes [3]string, frontend ...string) *Proxy {
 			return fmt.Errorf("the process exited: %s", p.printed.String())
 		default:
 		}
-		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", listen)
+		conn, err := host.Dial(ctx, "tcp", listen)
 		if err != nil {
 			return err
 		}
@@ -100,6 +122,9 @@ func Start(t testing.TB, nodes [3]string, frontend ...string) *Proxy {
 
 // Retire sends the signal that the old process gets at a reload: it finishes its connections, and accepts no more.
 func (p *Proxy) Retire() error { return p.process.Signal(syscall.SIGUSR1) }
+
+// Logged counts a text in HAProxy's log.
+func (p *Proxy) Logged(text string) int { return strings.Count(p.printed.String(), text) }
 
 // Served counts the requests that each node answered, by its name in the configuration.
 // Requests that no node answered count for "<NOSRV>".
@@ -144,6 +169,8 @@ func configuration(listen string, nodes [3]string, frontend []string) (string, e
 	}
 	return strings.NewReplacer(
 		"bind *:8181\n", "bind "+listen+"\n"+strings.Join(frontend, "\n")+"\n",
+		"#setenv OWN_NODE", "setenv OWN_NODE",
+		"/run/haproxy-floeberg.sock", "unix@socket",
 		"10.0.0.1:8181", nodes[0],
 		"10.0.0.2:8181", nodes[1],
 		"10.0.0.3:8181", nodes[2],

@@ -5,7 +5,6 @@ package haproxy_test
 import (
 	"fmt"
 	"net/http"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -20,10 +19,7 @@ func TestHungNode(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
 	c := cluster.Start(t, cluster.Options{Nodes: 3})
-	var nodes [3]string
-	for i, url := range c.URLs() {
-		nodes[i] = strings.TrimPrefix(url, "http://")
-	}
+	nodes := addressesOf(c)
 	proxy := haproxy.Start(t, nodes)
 	if err := c.Nodes[2].Pause(); err != nil {
 		t.Fatal(err)

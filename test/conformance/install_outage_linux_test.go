@@ -1,0 +1,82 @@
+package conformance_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/helpers/manual"
+)
+
+// readNames reads a table with a new PyIceberg process that has only the address, the CA and a key.
+const readNames = `client/bin/python - <<EOF
+from pyiceberg.catalog import load_catalog
+catalog = load_catalog("c", uri="https://` + catalogName + `", token="%s", ssl={"cabundle": "ca.crt"})
+table = catalog.load_table("first.pyiceberg")
+print(table.scan().to_arrow()["name"].to_pylist())
+try:
+    table.transaction().set_properties(a="b").commit_transaction()
+except Exception as refusal:
+    print(type(refusal).__name__)
+EOF`
+
+// TestInstallOutage stops the services of the machine with the virtual IP during a request, and then serves stale reads
+// from one machine of three.
+func TestInstallOutage(t *testing.T) {
+	long.Only(t)
+	t.Parallel()
+	s := newInstallation(t)
+	s.install()
+	s.writeRow("before the outage")
+
+	s.checkHandover("systemctl restart haproxy")
+	s.checkHandover("systemctl stop keepalived; systemctl start keepalived")
+	s.checkHandover("systemctl stop floeberg haproxy; systemctl start floeberg haproxy")
+
+	survivor := s.machines[2]
+	enable := s.step("operations.md", "stale-reads on")
+	if printed, err := survivor.Try(enable.Text); err == nil {
+		t.Fatalf("with a quorum: %s", printed)
+	}
+	awaitOutage := func() {
+		s.poll("the survivor to refuse clients", func() error {
+			_, err := survivor.Try("! curl --silent --fail http://127.0.0.1:8180/ && ! grep -w " + virtualIP + " /proc/net/fib_trie")
+			return err
+		})
+	}
+	s.machines[0].PowerOff()
+	s.lose(1)
+	awaitOutage()
+	s.follow(survivor.Run, enable)
+	s.follow(s.paste, manual.Block{Text: fmt.Sprintf(readNames, s.key), Prints: "['before the outage']\nServiceUnavailableError\n"})
+	s.follow(s.paste, manual.Block{Text: "floeberg cluster status --addr https://10.0.0.3:8181 || true", Prints: "…serves stale reads…\n"})
+	survivor.Run("floeberg proxy stale-reads off")
+	awaitOutage()
+
+	s.follow(survivor.Run, enable)
+	s.machines[0].PowerOn()
+	s.poll("a change through the virtual IP", func() error { _, err := s.try("floeberg namespace create n$RANDOM"); return err })
+	s.writeRow("the quorum is back")
+	s.lose(0)
+	awaitOutage()
+}
+
+// checkHandover runs a command on the holder of the virtual IP while a request waits there. The request must get its response.
+func (s *installation) checkHandover(command string) {
+	s.t.Helper()
+	holder := s.awaitHolder(nobody)
+	var printed strings.Builder
+	request := s.command(`curl -sSv --fail-with-body --max-time 120 --cacert ca.crt -H "Authorization: Bearer $FLOEBERG_KEY" \
+	--json '{"operation-types": ["drop-view"]}' "$FLOEBERG_ADDR/v1/default/events?wait=10s" 2>sent`)
+	request.Stdout = &printed
+	s.write("home/sent", "")
+	s.check(request.Start())
+	s.poll("the request to be sent", func() error { _, err := s.try("grep '^> POST' sent"); return err })
+	s.machines[holder].Run(command)
+	if err := request.Wait(); err != nil {
+		s.t.Errorf("during %s: %v\n%s%s", command, err, printed.String(), s.read(s.at("home/sent")))
+	}
+	s.awaitHolder(holder)
+	s.awaitNodes()
+}

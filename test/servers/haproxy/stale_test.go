@@ -1,0 +1,131 @@
+//go:build engines
+
+package haproxy_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/internal/install/proxy"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/must"
+	"github.com/floeberg/floeberg/test/servers/haproxy"
+)
+
+func machineOf(p *haproxy.Proxy) proxy.Machine {
+	return proxy.Machine{Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, p.Socket)
+	}}
+}
+
+func addressesOf(c *cluster.Cluster) (nodes [3]string) {
+	for i, url := range c.URLs() {
+		nodes[i] = strings.TrimPrefix(url, "http://")
+	}
+	return nodes
+}
+
+func check(t testing.TB, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// enableStaleReads waits until HAProxy has no ready node, and returns the result of the switch.
+func enableStaleReads(t *testing.T, p *haproxy.Proxy) (err error) {
+	t.Helper()
+	await.True(t, "HAProxy to lose its nodes", func() bool {
+		err = machineOf(p).EnableStaleReads(t.Context(), &config.Config{})
+		return !errors.Is(err, proxy.ErrHasQuorum)
+	})
+	return err
+}
+
+func getToken(t *testing.T, p *haproxy.Proxy) {
+	t.Helper()
+	form := "grant_type=client_credentials&client_secret=" + cluster.Key
+	req := request(t, p, http.MethodPost, "/v1/oauth/tokens", []byte(form), false)
+	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	res, err := once.Do(req)
+	check(t, err)
+	res.Body.Close()
+	if res.StatusCode != http.StatusOK {
+		t.Errorf("a token: %s", res.Status)
+	}
+}
+
+func TestStaleReads(t *testing.T) {
+	t.Parallel()
+	c := cluster.Start(t, cluster.Options{Nodes: 3})
+	survivor := c.At(0)
+	namespace := must.Namespace(t, survivor)
+	table, _ := must.Table(t, survivor, namespace)
+	p := haproxy.Start(t, addressesOf(c))
+	engine := client.New(client.Options{URLs: []string{p.URL}, Token: cluster.Key})
+	load := client.Get(engine.TablePath(namespace, table))
+	wantRefused := func(r client.Request) {
+		t.Helper()
+		must.Refuse(t, engine, http.StatusServiceUnavailable, "ServiceUnavailableException", r)
+	}
+	getToken(t, p) // the first token of a cluster writes its signing key
+	if err := machineOf(p).EnableStaleReads(t.Context(), &config.Config{}); !errors.Is(err, proxy.ErrHasQuorum) {
+		t.Fatalf("with a quorum: %v", err)
+	}
+
+	check(t, c.Nodes[1].Kill9(), c.Nodes[2].Kill9(), enableStaleReads(t, p))
+	must.Do(t, engine, http.StatusOK, load)
+	must.Do(t, engine, http.StatusOK, client.Request{Method: http.MethodPost, Path: load.Path + "/plan", Body: client.Object{}})
+	must.Do(t, client.New(client.Options{URLs: []string{p.URL}}), http.StatusUnauthorized, load)
+	getToken(t, p)
+	for _, name := range []string{table, "plan"} {
+		wantRefused(client.CommitRequest(engine, namespace, name, nil, []client.Object{client.SetProperty("a", "b")}))
+	}
+	wantRefused(client.Request{Method: http.MethodDelete, Path: load.Path})
+	wantRefused(client.Request{Method: http.MethodGet, Path: load.Path, Header: http.Header{"Floeberg-Consistency": {"linearizable"}}})
+
+	check(t, machineOf(p).DisableStaleReads(t.Context()))
+	wantRefused(load)
+
+	// No request passes HAProxy between the two outages.
+	check(t, enableStaleReads(t, p))
+	returns := p.Logged("is UP, reason")
+	check(t, c.Nodes[1].Start())
+	await.True(t, "HAProxy to see a ready node", func() bool { return p.Logged("is UP, reason") > returns })
+	const outage = "backend nodes has no server available"
+	outages := p.Logged(outage)
+	check(t, c.Nodes[1].Kill9())
+	await.True(t, "HAProxy to see the next outage", func() bool { return p.Logged(outage) > outages })
+	wantRefused(load)
+}
+
+func TestStaleReadsNeedTheNode(t *testing.T) {
+	t.Parallel()
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/ready" {
+			http.Error(w, `{"error":{"message":"the node's reason"}}`, http.StatusServiceUnavailable)
+		}
+	}))
+	defer node.Close()
+	address := node.Listener.Addr().String()
+	p := haproxy.Start(t, [3]string{address, address, address})
+	if err := enableStaleReads(t, p); !strings.Contains(fmt.Sprint(err), "the node's reason") {
+		t.Errorf("a node that refuses: %v", err)
+	}
+	if status, _, _ := send(t, once, p, http.MethodGet, "/v1/config", nil, false); status != http.StatusServiceUnavailable {
+		t.Errorf("a read after the refusal: %d", status)
+	}
+	node.Close()
+	if err := enableStaleReads(t, p); !strings.Contains(fmt.Sprint(err), "systemctl start floeberg") {
+		t.Errorf("a stopped node: %v", err)
+	}
+}
