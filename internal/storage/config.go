@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"log/slog"
+	"net"
 	"net/http"
 	"time"
 )
@@ -56,6 +57,13 @@ type Config struct {
 	// operation is "put", "get", "exists", "delete", "delete_many", "ensure_folder", "list", "abort_uploads", "issue",
 	// "upload" for each part or "download" for each block. Observe must be fast and safe for concurrent use.
 	Observe func(operation string, d time.Duration, err error) `json:"-"`
+
+	// AttemptFailed, if set, is called after each attempt that failed with a retryable error, unless the store is only
+	// overloaded. It shows a hanging store long before Observe does. It must be fast and safe for concurrent use.
+	AttemptFailed func() `json:"-"`
+
+	// Resolver replaces the system's DNS resolver. For tests.
+	Resolver *net.Resolver `json:"-"`
 
 	// Logger receives panics. Default: slog.Default().
 	Logger *slog.Logger `json:"-"`

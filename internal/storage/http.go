@@ -26,7 +26,7 @@ func NewHTTPClient(cfg Config, transport http.RoundTripper) *http.Client {
 		transport = NewTransport(cfg)
 	}
 	return &http.Client{
-		Transport:     overloadObserver{transport},
+		Transport:     overloadObserver{&addressObserver{RoundTripper: transport}},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 }
@@ -138,10 +138,10 @@ func ProxyUnlessLocal(r *http.Request) (*url.URL, error) {
 func NewTransport(cfg Config) *http.Transport {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
-	dialer := &net.Dialer{Timeout: cfg.Timeouts.Attempt, KeepAlive: 30 * time.Second}
+	dialer := &failoverDialer{net.Dialer{Timeout: cfg.Timeouts.Attempt, KeepAlive: 30 * time.Second, Resolver: cfg.Resolver}}
 	return &http.Transport{
 		Proxy:                 http.ProxyFromEnvironment,
-		DialContext:           dialer.DialContext,
+		DialContext:           dialer.dial,
 		Protocols:             protocols,
 		MaxIdleConns:          cfg.MaxConcurrent,
 		MaxIdleConnsPerHost:   cfg.MaxConcurrent,

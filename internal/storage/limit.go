@@ -58,7 +58,8 @@ type Budget struct {
 	timer      *time.Timer
 	base       time.Duration
 	throughput int64
-	overload   atomic.Int64 // the pause that an overloaded store asks for, in nanoseconds
+	overload   atomic.Int64           // the pause that an overloaded store asks for, in nanoseconds
+	address    atomic.Pointer[string] // of the connection; nil if there is none
 }
 
 type budgetKey struct{} // of the budget in an attempt's context
@@ -98,14 +99,15 @@ func transferTime(bytes, throughput int64) time.Duration {
 
 // Runner runs attempts in one store, each in a goroutine of its own and within its budget.
 type Runner struct {
-	limiter  *limiter
-	timeouts Timeouts
-	logger   *slog.Logger
+	limiter       *limiter
+	timeouts      Timeouts
+	logger        *slog.Logger
+	attemptFailed func() // may be nil
 }
 
 // NewRunner returns a runner with the limits of cfg.
 func NewRunner(cfg Config) *Runner {
-	return &Runner{limiter: newLimiter(cfg.MaxConcurrent, cfg.MaxQueued), timeouts: cfg.Timeouts, logger: cfg.Logger}
+	return &Runner{limiter: newLimiter(cfg.MaxConcurrent, cfg.MaxQueued), timeouts: cfg.Timeouts, logger: cfg.Logger, attemptFailed: cfg.AttemptFailed}
 }
 
 // Run makes one attempt. When its time is over, run returns even if the attempt hangs in a system call that can't be
@@ -122,6 +124,11 @@ func Run[T any](ctx context.Context, l *Runner, size int64, attempt func(context
 	b := &Budget{base: l.timeouts.Attempt, throughput: l.timeouts.Throughput}
 	b.timer = time.AfterFunc(limit, func() { cancel(late) })
 	ctx = context.WithValue(ctx, budgetKey{}, b)
+	defer func() {
+		if errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
+			b.avoidAddress()
+		}
+	}()
 
 	type outcome struct {
 		value T

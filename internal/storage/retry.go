@@ -21,6 +21,9 @@ func (l *Runner) Retry(ctx context.Context, attempt func(n int) error) error {
 		err := attempt(n)
 		var f *Failure
 		overloaded := errors.As(err, &f) && f.pause > 0
+		if Retryable(err) && !overloaded && l.attemptFailed != nil {
+			l.attemptFailed()
+		}
 		left := t.Total - time.Since(begun)
 		if err == nil || !Retryable(err) || n >= t.Attempts && !overloaded || left <= 0 {
 			return err
