@@ -107,14 +107,13 @@ func (q *Appends) commit(ctx context.Context, ch ledger.Change, warehouse string
 	}
 	// The leader of an older cluster may run a program that rebases what must not be rebased.
 	if !q.opts.Leads() && t.commandVersion >= command.AppendReceiptsVersion {
-		var verdict *cluster.Verdict
 		index, err = q.ledger.Delegate(ctx, ch, func(ch ledger.Change) *cluster.Verdict {
-			verdict = q.askLeader(ctx, ch, warehouse, req)
-			return verdict
+			return q.askLeader(ctx, ch, warehouse, req)
 		})
-		if index != 0 || err != nil || verdict.GetFate() == cluster.Verdict_FATE_DECIDED {
+		if index != 0 || err != nil {
 			return index, err
 		}
+		// The leader may have declined only because it can't read the store.
 		// This node does not wait for the next leader here: its own proposal does that.
 	}
 	return q.ledger.Delegate(ctx, ch, func(ch ledger.Change) *cluster.Verdict {
@@ -122,7 +121,7 @@ func (q *Appends) commit(ctx context.Context, ch ledger.Change, warehouse string
 	})
 }
 
-// declined is the verdict for an append that no node would combine with others.
+// declined is the verdict for an append that this node can't combine with others.
 func declined() *cluster.Verdict {
 	return &cluster.Verdict{Fate: cluster.Verdict_FATE_DECIDED, Outcome: uint32(command.Rejected)}
 }

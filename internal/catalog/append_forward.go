@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -11,6 +12,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
+
+// leaderTimeout limits the wait for the leader. If the leader's store hangs, the request needs time for an attempt on its own node.
+const leaderTimeout = 10 * time.Second
 
 // askLeader sends an append to the leader, once.
 func (q *Appends) askLeader(ctx context.Context, ch ledger.Change, warehouse string, req CommitTable) *cluster.Verdict {
@@ -26,6 +30,8 @@ func (q *Appends) askLeader(ctx context.Context, ch ledger.Change, warehouse str
 	if err != nil {
 		return &cluster.Verdict{Fate: cluster.Verdict_FATE_NOT_PROPOSED}
 	}
+	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
+	defer cancel()
 	verdict := &cluster.Verdict{}
 	switch raw, err = q.opts.AskLeader(ctx, raw); {
 	case errors.Is(err, cluster.ErrUnavailable):
@@ -83,6 +89,9 @@ func (q *Appends) AnswerOld(ctx context.Context, question []byte) ([]byte, error
 
 // combineBody is combine for an append whose commit is still JSON.
 func (q *Appends) combineBody(ctx context.Context, one *pendingAppend, body []byte) *cluster.Verdict {
+	if q.opts.StoreUnusable != nil && q.opts.StoreUnusable(one.warehouse) {
+		return &cluster.Verdict{Fate: cluster.Verdict_FATE_NOT_PROPOSED} // the other node makes the change
+	}
 	var commit struct{ Requirements, Updates json.RawMessage }
 	if json.Unmarshal(body, &commit) != nil {
 		return declined()

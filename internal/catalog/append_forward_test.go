@@ -10,7 +10,9 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/storage"
 )
 
 // follower returns a node that asks its leader with a function.
@@ -75,6 +77,30 @@ func TestLeaderOfAppendsIsLost(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// A late append is rebased although the leader lacks its store. A leader that knows this does not wait for the store.
+func TestLeaderOfAppendsLacksItsStore(t *testing.T) {
+	t.Parallel()
+	for _, known := range []bool{false, true} {
+		s := newSite(t)
+		leader := s.node(func(o *Options) {
+			o.StoreUnusable = func(string) bool { return known }
+			o.Stores = func(context.Context, string) (metadata.Store, error) {
+				if known {
+					t.Error("the leader uses its store")
+				}
+				return nil, storage.ErrUnavailable
+			}
+		})
+		c := s.follower(leader.Appends.Answer)
+		mustNamespace(t, c, "ns")
+		a := s.appendable(c, 2, "t")
+		empty := a.seen(c)
+		a.append(c, empty, 1)
+		a.append(c, empty, 2)
+		a.check(c, 1, 2)
 	}
 }
 

@@ -54,7 +54,9 @@ type Options struct {
 	BackupSpan time.Duration
 	// AskLeader sends a question to Appends.Answer on the leader. After cluster.ErrUnavailable it has not arrived.
 	AskLeader func(ctx context.Context, question []byte) (answer []byte, err error)
-	Observer  Observer
+	// StoreUnusable reports whether this node is known to lack the store of a warehouse. Optional.
+	StoreUnusable func(warehouse string) bool
+	Observer      Observer
 }
 
 func (o *Options) setDefaults() {
