@@ -83,13 +83,17 @@ paths:
       tags: [node]
       operationId: ready
       summary: Check whether this node should get requests
-      description: It should if there is a leader, this node is not far behind it, and it is not stopping.
+      description: It should if there is a leader, this node is not far behind it, and it is not stopping. Without the parameters for and member, a node also fails while it lacks an object store or identity provider that another node has.
       security: []
       parameters:
         - name: for
           in: query
           description: With reads, check only that the node can answer stale reads. They need no leader.
           schema: { type: string, enum: [reads] }
+        - name: vote
+          in: query
+          description: With required, also fail while the node waits for its vote. Nodes that are not meant to vote pass.
+          schema: { type: string, enum: [required] }
         - name: member
           in: query
           description: Also check that a member of the cluster has this IP address. A machine's proxy asks this before it takes the virtual IP.

@@ -44,6 +44,10 @@ type Options struct {
 	Ready func() error
 	// ReadyForReads is the same for stale reads. Default: Ready.
 	ReadyForReads func() error
+	// InRotation returns the reason why a ready node leaves its clients to other nodes; nil if it does not. Optional.
+	InRotation func() error
+	// Promoted returns an error while a ready node waits for its vote. Optional.
+	Promoted func() error
 	// HasMember reports whether a member of the cluster has an IP address. Without it, none has.
 	HasMember func(ip string) bool
 	// Warnings returns problems of a ready node, in words that anybody may read.

@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -49,21 +50,51 @@ type status struct {
 }
 
 func (s *server) ready(g *gin.Context) {
-	ready := s.opts.Ready
-	if purposes, given := g.GetQueryArray("for"); given {
-		if len(purposes) != 1 || purposes[0] != "reads" {
-			middleware.Fail(g, BadRequest("Invalid query: parameter for must be reads, or left out to check for all requests"))
+	checks, err := s.readinessChecks(g)
+	if err != nil {
+		middleware.Fail(g, err)
+		return
+	}
+	for _, check := range checks {
+		if err := check(); err != nil {
+			middleware.Fail(g, fmt.Errorf("%w: %w", errNotReady, err))
 			return
 		}
-		ready = s.opts.ReadyForReads
-	}
-	if err := ready(); err != nil {
-		middleware.Fail(g, fmt.Errorf("%w: %w", errNotReady, err))
-		return
-	}
-	if ip, given := g.GetQuery("member"); given && (s.opts.HasMember == nil || !s.opts.HasMember(ip)) {
-		middleware.Fail(g, fmt.Errorf("%w: the address in the parameter member belongs to no member of the cluster", errNotReady))
-		return
 	}
 	WriteJSON(g, http.StatusOK, status{Status: "ready", Warnings: s.opts.Warnings()})
+}
+
+// readinessChecks returns the checks that the query of /ready selects.
+func (s *server) readinessChecks(g *gin.Context) ([]func() error, error) {
+	purposes, forReads := g.GetQueryArray("for")
+	if forReads && (len(purposes) != 1 || purposes[0] != "reads") {
+		return nil, BadRequest("Invalid query: parameter for must be reads, or left out to check for all requests")
+	}
+	votes, withVote := g.GetQueryArray("vote")
+	if withVote && (len(votes) != 1 || votes[0] != "required") {
+		return nil, BadRequest("Invalid query: parameter vote must be required, or left out")
+	}
+	ip, forMember := g.GetQuery("member")
+
+	checks := []func() error{s.opts.Ready}
+	if forReads {
+		checks[0] = s.opts.ReadyForReads
+	}
+	if forMember {
+		checks = append(checks, func() error { return s.checkMember(ip) })
+	}
+	if !forReads && !forMember && s.opts.InRotation != nil {
+		checks = append(checks, s.opts.InRotation)
+	}
+	if withVote && s.opts.Promoted != nil {
+		checks = append(checks, s.opts.Promoted)
+	}
+	return checks, nil
+}
+
+func (s *server) checkMember(ip string) error {
+	if s.opts.HasMember == nil || !s.opts.HasMember(ip) {
+		return errors.New("the address in the parameter member belongs to no member of the cluster")
+	}
+	return nil
 }

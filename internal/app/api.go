@@ -22,6 +22,7 @@ import (
 	"github.com/floeberg/floeberg/internal/app/bootstrap"
 	"github.com/floeberg/floeberg/internal/app/metrics"
 	"github.com/floeberg/floeberg/internal/app/operator"
+	"github.com/floeberg/floeberg/internal/app/rotation"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/access"
 	"github.com/floeberg/floeberg/internal/catalog/planner"
@@ -49,6 +50,7 @@ func (a *services) serveAPI(context.Context) error {
 	if err != nil {
 		return err
 	}
+	a.startRotation()
 	authorizer, err := a.newAuthorizer()
 	if err != nil {
 		return err
@@ -93,6 +95,8 @@ func (a *services) serveAPI(context.Context) error {
 		Events:           metrics.APIEvents(a.metrics),
 		Ready:            a.Ready,
 		ReadyForReads:    a.readyForReads,
+		InRotation:       a.rotation.Ready,
+		Promoted:         a.node.CheckPromoted,
 		HasMember:        a.hasMember,
 		Ledger:           a.ledger,
 		FindPerson:       a.newGrants().FindPerson,
@@ -176,9 +180,11 @@ func (a *services) managementRoutes(cat *catalog.Catalog, plans *planner.Planner
 		Ledger: a.ledger, Tables: cat.RepairTableTimes, Others: []timerepair.Part{keys.RepairTimes, a.tasks.RepairTimes, a.schedule.RepairTimes}, Logger: a.logger,
 	}
 	a.cleanup.background("repairing times", a.logger, func(ctx context.Context) { repair.KeepRunning(ctx, a.node.Leads) })
+	storeProblems := a.rotation.AddWarnings(rotation.Store, a.monitor.Problems)
+	providerProblems := a.rotation.AddWarnings(rotation.Provider, a.providerProblems)
 	operated := &operator.Cluster{
 		Support: support, Drill: a.drill.Load, TimeRepair: repair, LogLevel: a.level, Logger: a.logger,
-		Warnings: []func(context.Context) []string{audited.Problems, a.secrets.Problems, a.monitor.Problems, a.settings.Problems, a.watch.Problems, cat.SharedFolders, a.purgeProblems, cat.History.ReclaimWarning(), a.schedule.Problems},
+		Warnings: []func(context.Context) []string{audited.Problems, a.secrets.Problems, storeProblems, a.settings.Problems, a.watch.Problems, cat.SharedFolders, a.purgeProblems, cat.History.ReclaimWarning(), a.schedule.Problems},
 	}
 	operated.Proxies = a.serveProxyProbes()
 	a.node.HandleService(operator.LogLevelService, operated.AnswerLogLevel)
@@ -191,7 +197,7 @@ func (a *services) managementRoutes(cat *catalog.Catalog, plans *planner.Planner
 	opts.Config = a.shared
 	opts.Traffic = cluster.ServicePeers{Node: a.node, Service: traffic.Service, MembersOnly: true}
 	figures := []func() ops.Figures{a.maintenanceFigures(), a.historyFigures(), a.healthFigures(), keyFigures(keys)}
-	operated.Warnings = append(operated.Warnings, a.schedule.TableProblems, a.openViews(), a.providerProblems, keys.ExpiryWarnings, a.shared.Problems)
+	operated.Warnings = append(operated.Warnings, a.schedule.TableProblems, a.openViews(), providerProblems, keys.ExpiryWarnings, a.shared.Problems)
 	if a.backups != nil {
 		opts.Backups, operated.Snapshots = a.backups, a.backups.ClusterStatus
 		operated.Warnings = append(operated.Warnings, a.backups.RevertProblems)

@@ -188,7 +188,7 @@ func (a *App) halt(err error) {
 	}
 }
 
-// Ready returns why this node should get no requests now, or nil if it should.
+// Ready returns why this node should get no requests now, or nil if it should. /ready also asks package rotation.
 func (a *App) Ready() error {
 	if err := a.ready(a.node.Ready); err != nil {
 		return err

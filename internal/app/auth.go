@@ -113,6 +113,7 @@ func (a *services) acceptTokens(others authn.Authenticator, keys *authn.Keys) (a
 	a.cleanup.background("recording the users who sign in", a.logger, people.Run)
 	tokens, err := oidc.New(oidc.Options{
 		Verified:   people.Record,
+		Alarm:      a.alarm.Raise,
 		Issuers:    c.Issuers,
 		Audiences:  audiences,
 		Mapping:    c.Mapping(),

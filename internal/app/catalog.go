@@ -44,6 +44,7 @@ func (a *services) openCatalog(context.Context) error {
 		DefaultWarehouse: a.setup.Load().DefaultWarehouse,
 		VerifyMetadata:   a.config.VerifyMetadata,
 		Leads:            a.node.Leads,
+		StoreUnusable:    a.stores.Unusable,
 		OldestBackup:     a.oldestBackup,
 		BackupSpan:       a.backupSpan(),
 		AskLeader: func(ctx context.Context, question []byte) ([]byte, error) {

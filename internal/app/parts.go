@@ -263,6 +263,7 @@ func (a *services) openStores(ctx context.Context) (err error) {
 		Stores: a.stores, NewID: func() [16]byte { return uuid.New() },
 		Peers:  cluster.ServicePeers{Node: a.node, Service: storeService, MembersOnly: true},
 		Logger: a.logger.With("component", "warehouse"),
+		Alarm:  a.alarm.Raise,
 	})
 	a.node.HandleService(storeService, a.monitor.Answer)
 	a.cleanup.background("checking the object stores", a.logger, a.monitor.Run)

@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/app/backups"
 	"github.com/floeberg/floeberg/internal/app/bootstrap"
 	"github.com/floeberg/floeberg/internal/app/operator"
+	"github.com/floeberg/floeberg/internal/app/rotation"
 	"github.com/floeberg/floeberg/internal/app/settings"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/config"
@@ -38,6 +39,8 @@ type services struct {
 
 	stores   *warehouse.Stores
 	monitor  *warehouse.Monitor
+	alarm    rotation.Alarm
+	rotation *rotation.Rotation
 	watch    *bootstrap.Watch
 	settings *operator.Settings
 	backups  *backups.Store // nil without a backup store
@@ -77,7 +80,7 @@ func (a *App) startServices(ctx context.Context) error {
 
 // runServices starts services with a configuration, and gives them all new requests.
 func (a *App) runServices(ctx context.Context, c *config.Config) error {
-	s := &services{App: a, config: c}
+	s := &services{App: a, config: c, alarm: rotation.NewAlarm()}
 	// They stop in the reverse order. So another node continues the tasks while this one completes its requests.
 	for _, step := range []func(context.Context) error{
 		s.openStores, s.startSnapshots, s.watchSuccessors, s.startRestorer, s.openCatalog, s.startMaintenance, s.serveAPI, s.startTasks,

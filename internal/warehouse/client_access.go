@@ -50,7 +50,7 @@ func (w *Warehouses) ClientAccess(ctx context.Context, wh *Info) (access ClientA
 		return AccessNone, "this node can't open the store; floeberg cluster status names the cause"
 	}
 	access, note = store.clientAccess()
-	if _, failed := w.opts.Stores.checkFailed.Load(wh.Name); failed && access != AccessNone {
+	if w.opts.Stores.Unusable(wh.Name) && access != AccessNone {
 		note = "but the store or its STS failed the last check; floeberg cluster status names the cause"
 	}
 	return access, note

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/base/background"
 	"github.com/floeberg/floeberg/internal/base/peers"
 	"github.com/floeberg/floeberg/internal/storage"
 )
@@ -21,19 +21,15 @@ import (
 const (
 	// monitorPoll is how often the Monitor searches the state for warehouses to check.
 	monitorPoll = 2 * time.Second
-	// recheckAfter is the minimum time between two checks of an unchanged warehouse.
-	recheckAfter = 4 * time.Second
-	// recheckRefusedAfter replaces it if the store has refused the last check, which may have left an object behind.
-	recheckRefusedAfter = time.Minute
-	// pingAfter is the time between two pings of a store that works.
-	pingAfter = 10 * time.Second
-	// checksAtOnce limits the concurrent checks.
+	// suspectPoll replaces it between a failed call and the result of the check.
+	suspectPoll = 250 * time.Millisecond
+	// checksAtOnce limits the concurrent checks and pings of working stores, and separately those of failing stores.
 	checksAtOnce = 8
 	// problemsTimeout limits the question to the other nodes.
 	problemsTimeout = time.Second
 )
 
-// MonitorOptions configure a Monitor. All are required.
+// MonitorOptions configure a Monitor. All but Alarm are required.
 type MonitorOptions struct {
 	Stores *Stores
 	// NewID returns a unique id.
@@ -41,59 +37,104 @@ type MonitorOptions struct {
 	// Peers are the Monitors of all nodes, this one included.
 	Peers  peers.Peers
 	Logger *slog.Logger
+	// Alarm is called repeatedly while a store is unusable. It must not block.
+	Alarm func()
 }
 
 // Monitor checks that this node can write, read and delete in the store of each warehouse: once
-// after the start or a change of the warehouse, and again while the check or writes fail. In between it pings
+// after the start or a change of the warehouse, and again while the check or calls fail. In between it pings
 // the store: clients write their files first, so during an outage no commit may reach the catalog.
 type Monitor struct {
 	opts MonitorOptions
 
-	mu      sync.Mutex
-	checked map[string]checkedStore // by warehouse
-}
+	wakeUp chan struct{}
+	// Failing stores have their own slots, so that they don't delay the detection of another failure.
+	workingSlots, failingSlots chan struct{}
+	running                    sync.WaitGroup
 
-// checkedStore is the result of the last check of a warehouse.
-type checkedStore struct {
-	record string
-	at     time.Time // also of the last ping
-	err    error
-	// ignoresCase is true for ErrIgnoresCase, which is no outage.
-	ignoresCase bool
+	mu     sync.Mutex
+	health map[string]*storeHealth // by warehouse
 }
 
 // NewMonitor returns a Monitor. Run starts its work.
 func NewMonitor(opts MonitorOptions) *Monitor {
-	return &Monitor{opts: opts, checked: make(map[string]checkedStore)}
+	m := &Monitor{
+		opts:         opts,
+		wakeUp:       make(chan struct{}, 1),
+		workingSlots: make(chan struct{}, checksAtOnce),
+		failingSlots: make(chan struct{}, checksAtOnce),
+		health:       make(map[string]*storeHealth),
+	}
+	opts.Stores.monitor.Store(m)
+	return m
 }
 
 // Run checks the stores until ctx ends.
 func (m *Monitor) Run(ctx context.Context) {
-	tick := time.NewTicker(monitorPoll)
-	defer tick.Stop()
-	for {
-		if err := m.poll(ctx); err != nil && ctx.Err() == nil {
+	defer m.running.Wait()
+	for ctx.Err() == nil {
+		records, err := m.records()
+		if err != nil {
 			m.opts.Logger.Debug("reading the warehouses from the state failed; retrying", "error", err)
 		}
+		pause := m.startDue(ctx, records)
+		if m.opts.Alarm != nil && m.Failing() > 0 {
+			m.opts.Alarm()
+		}
 		select {
-		case <-tick.C:
+		case <-time.After(pause):
+		case <-m.wakeUp:
 		case <-ctx.Done():
-			return
 		}
 	}
 }
 
-// poll makes all checks that are due.
-func (m *Monitor) poll(ctx context.Context) error {
-	records, err := m.records()
-	if err != nil {
-		return err
+func (m *Monitor) wake() {
+	select {
+	case m.wakeUp <- struct{}{}:
+	default:
 	}
-	return parallel.All(ctx, parallel.AtOnce(checksAtOnce), slices.Collect(maps.Keys(records)), func(ctx context.Context, name string) error {
-		if !m.isDue(ctx, name, records[name]) {
-			return nil
+}
+
+// startDue starts the checks and pings that are due, and returns the pause before the next poll.
+func (m *Monitor) startDue(ctx context.Context, records map[string]string) time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	pause := monitorPoll
+	for name, record := range records {
+		h := m.health[name]
+		if h == nil {
+			h = &storeHealth{}
+			m.health[name] = h
 		}
-		return m.check(ctx, name, records[name])
+		switch {
+		case h.needsCheck(record):
+			h.checking = true
+			m.start(ctx, h, func() { m.check(ctx, name, record, h) })
+		case h.needsPing():
+			h.pinging, h.pinged = true, time.Now()
+			m.start(ctx, h, func() { m.ping(ctx, name, h) })
+		}
+		if h.isSuspect() {
+			pause = suspectPoll
+		}
+	}
+	return pause
+}
+
+// start runs work in the background when a slot is free. The caller holds the mutex.
+func (m *Monitor) start(ctx context.Context, h *storeHealth, work func()) {
+	slots := m.workingSlots
+	if h.last.err != nil {
+		slots = m.failingSlots
+	}
+	m.running.Go(func() {
+		select {
+		case slots <- struct{}{}:
+			background.Run(ctx, m.opts.Logger, func(context.Context) { work() })
+			<-slots
+		case <-ctx.Done():
+		}
 	})
 }
 
@@ -118,30 +159,45 @@ func (m *Monitor) records() (map[string]string, error) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	maps.DeleteFunc(m.checked, func(name string, _ checkedStore) bool { return records[name] == "" })
+	maps.DeleteFunc(m.health, func(name string, _ *storeHealth) bool { return records[name] == "" })
 	return records, nil
 }
 
-// isDue reports whether a warehouse needs a check. It may ping the store to find out.
-func (m *Monitor) isDue(ctx context.Context, name, record string) bool {
+// suspect schedules a check of a store after a failed call.
+func (m *Monitor) suspect(name string) {
 	m.mu.Lock()
-	last := m.checked[name]
-	m.mu.Unlock()
-	_, writeFailed := m.opts.Stores.writeFailed.Load(name)
-	switch age := time.Since(last.at); {
-	case last.record != record:
-		return true
-	case last.err != nil && !errors.Is(last.err, storage.ErrUnavailable):
-		return age >= recheckRefusedAfter
-	case last.err != nil, writeFailed:
-		return age >= recheckAfter
-	case age < pingAfter:
+	defer m.mu.Unlock()
+	if h := m.health[name]; h != nil && h.callFailed.IsZero() {
+		h.callFailed = time.Now()
+		m.wake()
+	}
+}
+
+// CheckedSince reports whether the last complete check of a warehouse began at or after a time. If not, it requests a check.
+func (m *Monitor) CheckedSince(name string, since time.Time) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	h := m.health[name]
+	if h == nil {
 		return false
 	}
+	if !h.last.began.Before(since) {
+		return true
+	}
+	if h.checkBegan.Before(since) {
+		h.requested = true
+		m.wake()
+	}
+	return false
+}
+
+func (m *Monitor) ping(ctx context.Context, name string, h *storeHealth) {
+	if !m.responds(ctx, name) {
+		m.suspect(name)
+	}
 	m.mu.Lock()
-	m.checked[name] = checkedStore{record: record, at: time.Now(), ignoresCase: last.ignoresCase}
-	m.mu.Unlock()
-	return !m.responds(ctx, name)
+	defer m.mu.Unlock()
+	h.pinging = false
 }
 
 // responds pings a store. A refusal is a response: some stores refuse each request for a missing object.
@@ -155,31 +211,33 @@ func (m *Monitor) responds(ctx context.Context, name string) bool {
 	return err == nil || errors.Is(err, storage.ErrDenied)
 }
 
-// check checks the store of a warehouse and records the result. It only fails if the record can't
-// be read.
-func (m *Monitor) check(ctx context.Context, name, record string) error {
+// check checks the store of a warehouse and records the result.
+func (m *Monitor) check(ctx context.Context, name, record string, h *storeHealth) {
+	m.mu.Lock()
+	h.checkBegan, h.requested = time.Now(), false
+	m.mu.Unlock()
 	rec := &state.Warehouse{}
-	if err := state.Decode(state.Value{Data: []byte(record)}, rec); err != nil {
-		return err
+	err := state.Decode(state.Value{Data: []byte(record)}, rec)
+	if err == nil {
+		check := &storeCheck{stores: m.opts.Stores, newID: m.opts.NewID}
+		err = check.try(ctx, rec, nil)
 	}
-	check := &storeCheck{stores: m.opts.Stores, newID: m.opts.NewID}
-	err := check.try(ctx, rec, nil)
 	if ctx.Err() != nil {
-		return nil //nolint:nilerr // the node is stopping, so the result says nothing about the store
+		return // the node is stopping, so the result says nothing about the store
 	}
 	ignoresCase := errors.Is(err, ErrIgnoresCase)
 	if ignoresCase {
 		err = nil
 	}
-	m.opts.Stores.writeFailed.Delete(name) // also what the check itself has recorded
-	if err != nil {
-		m.opts.Stores.checkFailed.Store(name, true)
-	} else {
-		m.opts.Stores.checkFailed.Delete(name)
-	}
 	m.mu.Lock()
-	last := m.checked[name]
-	m.checked[name] = checkedStore{record: record, at: time.Now(), err: err, ignoresCase: ignoresCase}
+	last := h.last
+	h.last = checkResult{record: record, began: h.checkBegan, ended: time.Now(), err: err, ignoresCase: ignoresCase}
+	h.pinged = h.last.ended
+	h.checking, h.checkBegan = false, time.Time{}
+	h.callFailed = time.Time{} // also if a call of the check itself has failed
+	if err != nil || h.requested {
+		m.wake()
+	}
 	m.mu.Unlock()
 	switch {
 	case err != nil && last.err == nil:
@@ -188,27 +246,36 @@ func (m *Monitor) check(ctx context.Context, name, record string) error {
 	case err == nil && last.err != nil:
 		m.opts.Logger.Info("this node can use the store of the warehouse again", "warehouse", name)
 	}
-	return nil
 }
 
-// problems returns the error of each warehouse whose last check failed.
-func (m *Monitor) problems() map[string]string {
+// lacks reports whether this node can't use the store of a warehouse.
+func (m *Monitor) lacks(name string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	h := m.health[name]
+	return h != nil && h.problem() != nil
+}
+
+// Unreachable returns the reason for each warehouse whose store this node can't use.
+func (m *Monitor) Unreachable() map[string]string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	out := make(map[string]string)
-	for name, c := range m.checked {
-		if c.err != nil {
-			out[name] = c.err.Error()
+	for name, h := range m.health {
+		if err := h.problem(); err != nil {
+			out[name] = err.Error()
 		}
 	}
 	return out
 }
 
-// Failing returns the number of warehouses whose last check on this node has failed.
-func (m *Monitor) Failing() int { return len(m.problems()) }
+// Failing returns the number of warehouses whose store this node can't use.
+func (m *Monitor) Failing() int { return len(m.Unreachable()) }
 
 // Answer answers the Monitor of another node.
-func (m *Monitor) Answer(context.Context, []byte) ([]byte, error) { return json.Marshal(m.problems()) }
+func (m *Monitor) Answer(context.Context, []byte) ([]byte, error) {
+	return json.Marshal(m.Unreachable())
+}
 
 // Problems returns a line for each store that a node can't use, or that is unsafe. It leaves out nodes that do not
 // answer; the cluster's status reports those.
@@ -221,8 +288,8 @@ func (m *Monitor) Problems(ctx context.Context) []string {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, name := range slices.Sorted(maps.Keys(m.checked)) {
-		if m.checked[name].ignoresCase {
+	for _, name := range slices.Sorted(maps.Keys(m.health)) {
+		if m.health[name].last.ignoresCase {
 			out = append(out, fmt.Sprintf("warehouse %s: %v", name, ErrIgnoresCase))
 		}
 	}
@@ -243,7 +310,7 @@ func (m *Monitor) ProblemsOf(ctx context.Context, warehouse string) map[string]s
 // Hint describes this node's problems without names and addresses, for unauthenticated callers;
 // "" if there are none.
 func (m *Monitor) Hint() string {
-	if len(m.problems()) == 0 {
+	if len(m.Unreachable()) == 0 {
 		return ""
 	}
 	return "this node can't use the object store of a warehouse: tables can't be changed there"

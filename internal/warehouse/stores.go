@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -50,11 +51,8 @@ type Stores struct {
 	changed uint64          // revision of the last change of warehouses that kept reflects
 	closed  bool
 
-	// writeFailed has the names of the warehouses in whose store a write has failed since the
-	// Monitor last checked it.
-	writeFailed sync.Map
-	// checkFailed has the names of the warehouses whose last check by the Monitor has failed.
-	checkFailed sync.Map
+	// monitor learns of failed calls. It is nil without a Monitor.
+	monitor atomic.Pointer[Monitor]
 }
 
 // kept is an open store and the record that it was opened for. The record is compared by
@@ -227,6 +225,7 @@ func (s *Stores) openWith(rec *state.Warehouse, own *Credentials, timeouts stora
 	cfg := s.opts.Config
 	cfg.AllowLocations = rec.GetAllowedRoots()
 	cfg.Observe = s.observe(rec.GetName())
+	cfg.AttemptFailed = func() { s.suspect(rec.GetName()) }
 	cfg.InPlace = true // the names of metadata files are new, and nothing refers to them before they are complete
 	if timeouts != (storage.Timeouts{}) {
 		cfg.Timeouts = timeouts
@@ -267,13 +266,28 @@ func (s *Stores) observe(name string) func(operation string, took time.Duration,
 		if !errors.Is(err, storage.ErrUnavailable) && !errors.Is(err, storage.ErrDenied) || errors.Is(err, context.Canceled) {
 			return
 		}
-		if operation == "put" || operation == "upload" {
-			s.writeFailed.Store(name, true)
+		// Some stores refuse each read of a missing object.
+		isWrite := operation == "put" || operation == "upload"
+		if isWrite || errors.Is(err, storage.ErrUnavailable) {
+			s.suspect(name)
 		}
 		if s.opts.Failed != nil {
 			s.opts.Failed(name, operation)
 		}
 	}
+}
+
+// suspect has the Monitor check the store of a warehouse.
+func (s *Stores) suspect(name string) {
+	if m := s.monitor.Load(); m != nil {
+		m.suspect(name)
+	}
+}
+
+// Unusable reports whether the Monitor has found that this node can't use the store of a warehouse.
+func (s *Stores) Unusable(name string) bool {
+	m := s.monitor.Load()
+	return m != nil && m.lacks(name)
 }
 
 // Close closes all stores. Of fails from then on.

@@ -10,7 +10,7 @@ const versioningTimeout = time.Second
 
 // StoreWarning asks the store whether deletions free space, and returns a warning if they don't. It returns "" if that is unknown.
 func (w *Warehouses) StoreWarning(ctx context.Context, name string) string {
-	if _, failed := w.opts.Stores.checkFailed.Load(name); failed {
+	if w.opts.Stores.Unusable(name) {
 		return ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, versioningTimeout)

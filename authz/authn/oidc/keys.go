@@ -60,6 +60,8 @@ type keySet struct {
 	issuer  string
 	opts    *Options
 	fetches *fetches
+	// probeRequests wakes Watch.
+	probeRequests chan struct{}
 
 	mu      sync.Mutex
 	keys    []jose.JSONWebKey
@@ -67,6 +69,7 @@ type keySet struct {
 	tried   time.Time // end of the last fetch
 	failure error     // error of the last fetch
 	outage  error     // error of the last fetch or probe
+	probed  time.Time // start of the last complete probe
 	flight  chan struct{}
 }
 
@@ -189,7 +192,8 @@ func (k *keySet) startFetch() (flight <-chan struct{}) {
 		case err != nil && k.failure == nil:
 			k.opts.Logger.Warn("can't fetch the keys of an identity provider; using the cached ones and retrying", "issuer", k.issuer, "error", err)
 		}
-		k.tried, k.failure, k.outage = k.opts.Now(), err, err
+		k.tried, k.failure = k.opts.Now(), err
+		k.setOutage(err)
 		if err == nil {
 			k.keys, k.got = keys, k.tried
 			k.fetches.done.Add(1)

@@ -64,6 +64,8 @@ type Options struct {
 	// Client fetches the issuers' documents; see NewClient. Required.
 	Client *Client
 	Logger *slog.Logger
+	// Alarm is called after each failed contact with an issuer. It must not block or call Tokens. Optional.
+	Alarm func()
 	// Now returns the time. Default time.Now.
 	Now func() time.Time
 	// CacheBytes limits the cache of proofs. A proof takes up to twice its token. Default 8 MiB, for some thousand tokens.
@@ -137,7 +139,7 @@ func New(opts Options) (*Tokens, error) {
 		algorithms[i] = string(a)
 	}
 	for _, name := range opts.Issuers {
-		keys := &keySet{issuer: name, opts: &t.opts, fetches: &t.fetches}
+		keys := &keySet{issuer: name, opts: &t.opts, fetches: &t.fetches, probeRequests: make(chan struct{}, 1)}
 		t.issuers[name] = &issuer{keys: keys, verifier: oidc.NewVerifier(name, keys, &oidc.Config{
 			SupportedSigningAlgs: algorithms,
 			// Tokens.check does both, because it allows several audiences and clock skew.

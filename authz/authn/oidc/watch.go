@@ -2,35 +2,89 @@ package oidc
 
 import (
 	"context"
+	"sync"
 	"time"
-
-	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
+// outageInterval limits the time between two tests of an issuer that has failed.
+const outageInterval = 3 * time.Second
+
 // Watch tests the issuers at an interval until the context ends. Cached keys hide an outage from this node, but clients get no
-// new tokens. It leaves out an issuer until the first of its tokens has arrived.
+// new tokens. It leaves out an issuer until the first of its tokens has arrived, or CheckedSince asks for it.
 func (t *Tokens) Watch(ctx context.Context, interval time.Duration) {
-	for backoff.Sleep(ctx, interval) {
-		for _, issuer := range t.issuers {
-			issuer.keys.probe(ctx)
+	var all sync.WaitGroup
+	for _, issuer := range t.issuers {
+		all.Go(func() { issuer.keys.watch(ctx, interval) })
+	}
+	all.Wait()
+}
+
+func (k *keySet) watch(ctx context.Context, interval time.Duration) {
+	pause := interval
+	for {
+		select {
+		case <-k.probeRequests:
+		case <-time.After(pause):
+			if !k.isUsed() {
+				continue
+			}
+		case <-ctx.Done():
+			return
+		}
+		pause = interval
+		if err := k.probe(ctx); err != nil {
+			pause = min(interval, outageInterval)
 		}
 	}
 }
 
-// probe does not count as a fetch, which would delay the next one for an unknown key.
-func (k *keySet) probe(ctx context.Context) {
-	k.mu.Lock()
-	used := !k.tried.IsZero()
-	k.mu.Unlock()
-	if !used {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
-	defer cancel()
-	_, err := k.fetch(ctx)
+func (k *keySet) isUsed() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+	return !k.tried.IsZero() || !k.probed.IsZero()
+}
+
+// probe does not count as a fetch, which would delay the next one for an unknown key.
+func (k *keySet) probe(ctx context.Context) error {
+	began := time.Now()
+	limited, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	_, err := k.fetch(limited)
+	if ctx.Err() != nil {
+		return ctx.Err() // the result says nothing about the issuer
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.probed = began
+	k.setOutage(err)
+	return err
+}
+
+// setOutage records the result of a fetch or probe. The caller holds the mutex.
+func (k *keySet) setOutage(err error) {
 	k.outage = err
+	if err != nil && k.opts.Alarm != nil {
+		k.opts.Alarm()
+	}
+}
+
+// CheckedSince reports whether the last complete test of an issuer began at or after a time. If not, it asks Watch for a test.
+func (t *Tokens) CheckedSince(name string, since time.Time) bool {
+	issuer, known := t.issuers[name]
+	if !known {
+		return false
+	}
+	k := issuer.keys
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if !k.probed.Before(since) {
+		return true
+	}
+	select {
+	case k.probeRequests <- struct{}{}:
+	default:
+	}
+	return false
 }
 
 // Unreachable returns the error of each issuer that failed at the last contact.

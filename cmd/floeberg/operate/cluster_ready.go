@@ -21,13 +21,14 @@ func clusterReadyCommand(connect cli.Connect) *cobra.Command {
 		Use:   "ready",
 		Short: "Check that a node is ready for requests",
 		Long: `Check that a node is ready for requests. The exit code is 1 if it is not. No key is needed.
+A new node passes only once it votes, unless it is a non-voter by its settings or was demoted.
 If --addr has no scheme, the port defaults to 8181, and HTTPS is used if the node serves it.`,
 		Args: cli.NoArgs,
 		RunE: cli.Connected(withNodeAddress(connect.WithTimeout("5s")), func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
 			var ready struct {
 				Status string `json:"status"`
 			}
-			if err := r.Get(cmd.Context(), "/ready", nil, &ready); err != nil {
+			if err := r.Get(cmd.Context(), "/ready", url.Values{"vote": {"required"}}, &ready); err != nil {
 				return err
 			}
 			return r.Print(ready, func(w io.Writer) error {

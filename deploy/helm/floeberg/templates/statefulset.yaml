@@ -93,8 +93,9 @@ spec:
             httpGet: *health
             timeoutSeconds: 5
           # During an election no node is ready: that takes less than three seconds.
+          # A pod with a new disk must vote before the next pod may stop.
           readinessProbe:
-            httpGet: {path: /ready, port: http, scheme: {{ include "floeberg.scheme" . | upper }}}
+            httpGet: {path: "/ready?vote=required", port: http, scheme: {{ include "floeberg.scheme" . | upper }}}
             periodSeconds: 1
             failureThreshold: 3
           # New connections still arrive until all machines know that the pod stops.

@@ -1,0 +1,33 @@
+package app
+
+import (
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/app/rotation"
+)
+
+// startRotation needs the monitor of the stores and the authenticator.
+func (a *services) startRotation() {
+	checkers := map[rotation.Kind]rotation.Checker{rotation.Store: a.monitor}
+	if a.tokens != nil {
+		checkers[rotation.Provider] = a.tokens
+	}
+	a.rotation = rotation.New(rotation.Options{
+		Node:     a.config.NodeID,
+		Nonvoter: a.config.Nonvoter,
+		Ready:    a.readyWithVote,
+		Checkers: checkers,
+		Alarm:    a.alarm,
+		Peers:    cluster.ServicePeers{Node: a.node, Service: rotation.Service, MembersOnly: true},
+		Logger:   a.logger.With("component", "rotation"),
+	})
+	a.node.HandleService(rotation.Service, a.rotation.Answer)
+	a.cleanup.background("comparing this node's problems with those of others", a.logger, a.rotation.Run)
+}
+
+// readyWithVote returns nil if every kind of load balancer would use this node. Kubernetes waits for the vote.
+func (a *App) readyWithVote() error {
+	if err := a.Ready(); err != nil {
+		return err
+	}
+	return a.node.CheckPromoted()
+}

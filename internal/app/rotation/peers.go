@@ -1,0 +1,127 @@
+package rotation
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/base/peers"
+)
+
+// Service is the name of the service of Answer. Releases before 0.7 don't have it.
+const Service = "rotation"
+
+// askTimeout limits a request to the other nodes.
+const askTimeout = time.Second
+
+// request has the problems of a node.
+type request struct {
+	Node    string
+	Outages []outage
+}
+
+// outage is one problem of a node. ID changes if the problem ends and returns.
+type outage struct {
+	Dependency dependency
+	ID         string
+}
+
+// report is a node's response to a request.
+type report struct {
+	// Ready and Nonvoter are those of Options.
+	Ready, Nonvoter bool
+	// Lacking has all dependencies that the node can't use.
+	Lacking []dependency
+	// Checked has the requested dependencies that the node has checked since it first heard of their outage.
+	Checked []dependency
+	// LeftFor has the dependencies because of which the node is out of the rotation.
+	LeftFor []dependency
+}
+
+// advantages returns the dependencies of lacking that are proven to work on the reporting node.
+// It returns nil if that node has a problem that is not in lacking.
+func (p *report) advantages(lacking []dependency) []dependency {
+	for _, d := range p.Lacking {
+		if !slices.Contains(lacking, d) {
+			return nil
+		}
+	}
+	var out []dependency
+	for _, d := range lacking {
+		if slices.Contains(p.Checked, d) && !slices.Contains(p.Lacking, d) {
+			out = append(out, d)
+		}
+	}
+	return out
+}
+
+// Answer responds to the Rotation of another node.
+func (r *Rotation) Answer(_ context.Context, question []byte) ([]byte, error) {
+	var in request
+	if err := json.Unmarshal(question, &in); err != nil {
+		return nil, err
+	}
+	out := report{Ready: r.opts.Ready() == nil, Nonvoter: r.opts.Nonvoter, LeftFor: r.reasonsToLeave()}
+	for o, heard := range r.recordOutages(in) {
+		checker, known := r.opts.Checkers[o.Dependency.Kind]
+		if known && checker.CheckedSince(o.Dependency.Name, heard) {
+			out.Checked = append(out.Checked, o.Dependency)
+		}
+	}
+	out.Lacking = r.lacking() // last, so that it has the results of those checks
+	return json.Marshal(out)
+}
+
+// recordOutages returns when this node first heard of each outage of a request.
+func (r *Rotation) recordOutages(in request) map[outage]time.Time {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	heard := make(map[outage]time.Time)
+	for _, o := range in.Outages {
+		heard[o] = cmp.Or(r.heard[in.Node][o], time.Now())
+	}
+	r.heard[in.Node] = heard
+	return heard
+}
+
+// findSubstitute returns the report of a node that can serve this node's clients better, or nil.
+func (r *Rotation) findSubstitute(ctx context.Context, outages map[dependency]string) *report {
+	question := request{Node: r.opts.Node}
+	for d, id := range outages {
+		question.Outages = append(question.Outages, outage{d, id})
+	}
+	others := slices.DeleteFunc(r.opts.Peers.Nodes(), func(node string) bool { return node == r.opts.Node })
+	replies := peers.Ask[report](ctx, askTimeout, r.opts.Peers, others, question)
+	lacking := r.lacking()
+	for _, reply := range replies {
+		peer := &reply.Answer
+		takesOurClients := reply.Err == nil && peer.Ready && peer.Nonvoter == r.opts.Nonvoter
+		if takesOurClients && len(peer.advantages(lacking)) > 0 {
+			return peer
+		}
+	}
+	return nil
+}
+
+// AddWarnings extends a source of the cluster's warnings about one kind of dependency by the nodes that have left
+// the rotation for it. It calls no node while the source has no warning.
+func (r *Rotation) AddWarnings(kind Kind, source func(context.Context) []string) func(context.Context) []string {
+	return func(ctx context.Context) []string {
+		warnings := source(ctx)
+		if len(warnings) == 0 {
+			return nil
+		}
+		for _, reply := range peers.Ask[report](ctx, askTimeout, r.opts.Peers, r.opts.Peers.Nodes(), nil) {
+			for _, d := range reply.Answer.LeftFor {
+				if d.Kind == kind {
+					warnings = append(warnings, fmt.Sprintf("node %s has left the load balancer's rotation until it can use %s %s, as another node can: "+
+						"check its DNS, firewall and credentials", reply.Node, d.Kind, d.Name))
+				}
+			}
+		}
+		return warnings
+	}
+}

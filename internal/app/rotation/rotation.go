@@ -1,0 +1,185 @@
+// Package rotation takes a node out of the load balancer's rotation while it lacks an object store or an identity
+// provider that another node has. DESIGN.md shows why the rotation never becomes empty.
+package rotation
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/base/backoff"
+	"github.com/floeberg/floeberg/internal/base/peers"
+)
+
+// A node with a problem compares itself with the others: often at first, because they need a moment for their checks.
+const firstPause, longestPause = 50 * time.Millisecond, time.Second
+
+// errLeft names no dependency, because anybody can read it through /ready.
+var errLeft = errors.New("this node can't use an object store or identity provider that another node can use: see floeberg cluster status")
+
+// Kind is a kind of dependency. Nodes exchange its values.
+type Kind string
+
+// The kinds of dependencies.
+const (
+	Store    Kind = "warehouse"
+	Provider Kind = "identity provider"
+)
+
+// Checker knows the state of this node's dependencies of one kind. Its methods don't wait.
+type Checker interface {
+	// Unreachable returns the reason for each dependency that this node can't use, by name.
+	Unreachable() map[string]string
+	// CheckedSince reports whether the last complete check of a dependency began at or after a time.
+	// If not, it requests a check.
+	CheckedSince(name string, since time.Time) bool
+}
+
+// Options configure a Rotation. All are required.
+type Options struct {
+	Node string
+	// Nonvoter is true if the node is configured never to vote. Such nodes may have a load balancer of their own.
+	Nonvoter bool
+	// Ready returns an error if the node should get no requests for another reason.
+	Ready    func() error
+	Checkers map[Kind]Checker
+	// Alarm must be raised when a Checker finds a problem.
+	Alarm Alarm
+	// Peers reaches Answer on all members.
+	Peers  peers.Peers
+	Logger *slog.Logger
+}
+
+// Alarm wakes a Rotation, which does nothing while its node has no problem.
+type Alarm chan struct{}
+
+// NewAlarm returns an Alarm that is not raised.
+func NewAlarm() Alarm { return make(Alarm, 1) }
+
+// Raise never blocks.
+func (a Alarm) Raise() {
+	select {
+	case a <- struct{}{}:
+	default:
+	}
+}
+
+// Rotation decides whether one node is in the rotation.
+type Rotation struct {
+	opts Options
+	// substitute is the last report of a node that can serve this node's clients better, or nil.
+	substitute atomic.Pointer[report]
+
+	mu sync.Mutex
+	// heard has the outages in the last request of each node, and when this node first heard of them.
+	heard map[string]map[outage]time.Time
+}
+
+// dependency is an object store or an identity provider.
+type dependency struct {
+	Kind Kind
+	Name string
+}
+
+// New returns a Rotation. Run starts its work.
+func New(opts Options) *Rotation {
+	return &Rotation{opts: opts, heard: make(map[string]map[outage]time.Time)}
+}
+
+// Ready returns an error while this node is out of the rotation. It calls no other node.
+func (r *Rotation) Ready() error {
+	if len(r.reasonsToLeave()) > 0 {
+		return errLeft
+	}
+	return nil
+}
+
+// reasonsToLeave uses this node's current problems, so that the node returns as soon as they end.
+func (r *Rotation) reasonsToLeave() []dependency {
+	substitute := r.substitute.Load()
+	if substitute == nil {
+		return nil
+	}
+	return substitute.advantages(r.lacking())
+}
+
+// lacking returns the dependencies that this node can't use, sorted.
+func (r *Rotation) lacking() []dependency {
+	var out []dependency
+	for _, kind := range slices.Sorted(maps.Keys(r.opts.Checkers)) {
+		for _, name := range slices.Sorted(maps.Keys(r.opts.Checkers[kind].Unreachable())) {
+			out = append(out, dependency{kind, name})
+		}
+	}
+	return out
+}
+
+// Run compares this node with the others whenever it has a problem, until ctx ends.
+func (r *Rotation) Run(ctx context.Context) {
+	for {
+		r.followOutage(ctx)
+		select {
+		case <-r.opts.Alarm:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// followOutage returns when this node has no problem, or ctx ends.
+func (r *Rotation) followOutage(ctx context.Context) {
+	outages := make(map[dependency]string) // their ids
+	var pauses backoff.Pauses
+	for lacking := r.lacking(); len(lacking) > 0; lacking = r.lacking() {
+		maps.DeleteFunc(outages, func(d dependency, _ string) bool { return !slices.Contains(lacking, d) })
+		for _, d := range lacking {
+			if outages[d] == "" {
+				outages[d] = rand.Text()
+				pauses = backoff.Pauses{First: firstPause, Longest: longestPause}
+			}
+		}
+		r.compare(ctx, outages)
+		if !backoff.Sleep(ctx, pauses.Next()) {
+			return
+		}
+	}
+	r.rejoin()
+}
+
+// compare asks the other nodes once, and leaves or rejoins the rotation.
+func (r *Rotation) compare(ctx context.Context, outages map[dependency]string) {
+	wasReady := r.opts.Ready() == nil
+	substitute := r.findSubstitute(ctx, outages)
+	if substitute != nil {
+		r.leave(substitute)
+		return
+	}
+	// No node is ready during an election. That is no reason to take clients afterwards.
+	conclusive := wasReady && r.opts.Ready() == nil && ctx.Err() == nil
+	if conclusive {
+		r.rejoin()
+	}
+}
+
+func (r *Rotation) leave(substitute *report) {
+	if r.substitute.Swap(substitute) != nil {
+		return
+	}
+	for _, d := range r.reasonsToLeave() {
+		r.opts.Logger.Warn("this node fails /ready, because it lacks a dependency that another node can use", "kind", d.Kind, "name", d.Name)
+		// The other node may only be the first to notice the end of a common outage.
+		r.opts.Checkers[d.Kind].CheckedSince(d.Name, time.Now())
+	}
+}
+
+func (r *Rotation) rejoin() {
+	if r.substitute.Swap(nil) != nil {
+		r.opts.Logger.Info("this node is back in the load balancer's rotation")
+	}
+}
