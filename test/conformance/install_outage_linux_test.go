@@ -30,8 +30,8 @@ func TestInstallOutage(t *testing.T) {
 	s.install()
 	s.writeRow("before the outage")
 
-	s.checkHandover("systemctl restart haproxy")
 	s.checkHandover("systemctl stop keepalived; systemctl start keepalived")
+	s.checkHandover("systemctl restart haproxy")
 	s.checkHandover("systemctl stop floeberg haproxy; systemctl start floeberg haproxy")
 
 	survivor := s.machines[2]

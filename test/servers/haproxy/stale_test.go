@@ -51,17 +51,13 @@ func enableStaleReads(t *testing.T, p *haproxy.Proxy) (err error) {
 	return err
 }
 
-func getToken(t *testing.T, p *haproxy.Proxy) {
+func getToken(t *testing.T, c *client.Client) {
 	t.Helper()
-	form := "grant_type=client_credentials&client_secret=" + cluster.Key
-	req := request(t, p, http.MethodPost, "/v1/oauth/tokens", []byte(form), false)
-	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	res, err := once.Do(req)
-	check(t, err)
-	res.Body.Close()
-	if res.StatusCode != http.StatusOK {
-		t.Errorf("a token: %s", res.Status)
-	}
+	must.Do(t, c, http.StatusOK, client.Request{
+		Method: http.MethodPost, Path: "/v1/oauth/tokens",
+		Header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}},
+		Body:   "grant_type=client_credentials&client_secret=" + cluster.Key,
+	})
 }
 
 func TestStaleReads(t *testing.T) {
@@ -77,7 +73,7 @@ func TestStaleReads(t *testing.T) {
 		t.Helper()
 		must.Refuse(t, engine, http.StatusServiceUnavailable, "ServiceUnavailableException", r)
 	}
-	getToken(t, p) // the first token of a cluster writes its signing key
+	getToken(t, survivor) // a node needs a quorum to publish its signing key
 	if err := machineOf(p).EnableStaleReads(t.Context(), &config.Config{}); !errors.Is(err, proxy.ErrHasQuorum) {
 		t.Fatalf("with a quorum: %v", err)
 	}
@@ -86,7 +82,7 @@ func TestStaleReads(t *testing.T) {
 	must.Do(t, engine, http.StatusOK, load)
 	must.Do(t, engine, http.StatusOK, client.Request{Method: http.MethodPost, Path: load.Path + "/plan", Body: client.Object{}})
 	must.Do(t, client.New(client.Options{URLs: []string{p.URL}}), http.StatusUnauthorized, load)
-	getToken(t, p)
+	getToken(t, engine)
 	for _, name := range []string{table, "plan"} {
 		wantRefused(client.CommitRequest(engine, namespace, name, nil, []client.Object{client.SetProperty("a", "b")}))
 	}
