@@ -80,6 +80,35 @@ func TestRepeatOnAnotherNode(t *testing.T) {
 	create.wantError(t, two, 401, "NotAuthorizedException")
 }
 
+// After a 401, 403 or 404, Java's client deletes the files of its commit.
+func TestDeniedRetryOfACommitIsUnknown(t *testing.T) {
+	t.Parallel()
+	for path, body := range map[string]string{table: setProperty("k", "v"), transactions: transaction("t")} {
+		s := newSite(t)
+		one, two := s.node("n1"), s.node("n2")
+		createNamespace(t, one, "a")
+		commit := func() ask {
+			return ask{method: "POST", path: path, body: body, header: key(uuid.NewString()), as: "writer"}
+		}
+		refused, applied := commit(), commit()
+		refused.want(t, one, 404)
+		ask{method: "POST", path: tables, body: createTableBody("t"), header: key(uuid.NewString())}.want(t, one, 200)
+		if got := applied.of(one); got.Code >= 300 {
+			t.Fatalf("%s: %d %s", path, got.Code, got.Body)
+		}
+
+		s.giveKey("writer", "reader")
+		applied.wantError(t, two, 500, "CommitStateUnknownException")
+		refused.want(t, two, 403)
+		commit().want(t, two, 403)
+
+		s.revokeKey("writer")
+		applied.wantError(t, two, 500, "CommitStateUnknownException")
+		refused.want(t, two, 401)
+		commit().want(t, two, 401)
+	}
+}
+
 func TestRepeatsOfEveryChange(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -45,7 +45,7 @@ func (s *server) serve(r Route) gin.HandlerFunc {
 		rep, err := s.answerAndRecord(g, c)
 		c.setAge(g.Writer.Header())
 		if err != nil {
-			middleware.Fail(g, err)
+			middleware.Fail(g, c.protectCommittedFiles(g.Request.Context(), err))
 			return
 		}
 		s.write(g, c, rep)

@@ -172,6 +172,28 @@ func (v *View) Answer(principal, key string) (*Answer, bool, error) {
 	return rec, ok, err
 }
 
+// AnswerPrincipals returns the principals that have idempotency records. It reads one key of each.
+func (v *View) AnswerPrincipals() ([]string, error) {
+	var principals []string
+	remaining := SpaceRange(SpaceAnswer)
+	for {
+		var first []byte
+		err := v.Scan(remaining, func(key []byte, _ Value) bool {
+			first = append(first, key...)
+			return false
+		})
+		if err != nil || first == nil {
+			return principals, err
+		}
+		principal, rest, err := cutName(first[1:])
+		if err != nil {
+			return nil, err
+		}
+		principals = append(principals, principal)
+		remaining.Start = prefixRange(first[:len(first)-len(rest)]).End
+	}
+}
+
 // Entry is a record and its key.
 type Entry[P any] struct {
 	Key                 []byte

@@ -1,0 +1,48 @@
+package serve
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// protectCommittedFiles turns the denial of a retried commit into an unknown outcome if an earlier attempt has succeeded.
+// A token can expire, or a permission end, between a lost response and the retry. After a 401, 403 or 404,
+// Iceberg's Java client would then delete files that the table has.
+func (c *Call) protectCommittedFiles(ctx context.Context, refusal error) error {
+	keyedCommit := c.Route.Action == authz.ActionCommitTable && c.idempotencyKey != ""
+	if !keyedCommit || c.server.opts.Ledger == nil {
+		return refusal
+	}
+	status := responseTo(refusal, "").status
+	if status != http.StatusUnauthorized && status != http.StatusForbidden && status != http.StatusNotFound {
+		return refusal
+	}
+	// An unknown caller must cause no work on other nodes. A state with a revocation also has the commits before it.
+	v, err := c.server.opts.Ledger.View(ctx, ledger.Read{Consistency: cluster.Local})
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	principals := []string{c.Principal.ID}
+	if status == http.StatusUnauthorized {
+		principals, err = v.AnswerPrincipals()
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+	}
+	for _, principal := range principals {
+		answer, found, err := v.Answer(principal, c.idempotencyKey)
+		if err != nil {
+			return ledger.Unreadable(err)
+		}
+		if found && answer.GetFailure() == nil {
+			return ledger.Refuse(ledger.KindCommitUnknown, "This retry was refused with status %d, but an earlier attempt may have succeeded; "+
+				"check your credentials and permissions, and load the table before you write again", status)
+		}
+	}
+	return refusal
+}
