@@ -9,13 +9,16 @@ import (
 )
 
 func duckdb(d *draft) {
-	d.line("INSTALL iceberg;\nLOAD iceberg;")
+	d.line("INSTALL iceberg;\nLOAD iceberg;\nINSTALL httpfs;\nLOAD httpfs;")
+	// DuckDB gives up after half a second, before a virtual IP has moved. These pauses add up to half a minute.
+	// It sends no Idempotency-Key, but the catalog recognizes a repeated commit by its snapshot.
+	d.line("SET GLOBAL http_retries = 8;\nSET GLOBAL http_retry_wait_ms = 250;\nSET GLOBAL http_retry_backoff = 2;")
 	if d.private() {
 		// The file replaces the system's authorities, also for the object store.
 		bundle := d.besideAuthority("-trust.pem")
 		d.noteCommands("Make a file with the system's CAs and the catalog's. Red Hat has its own in /etc/pki/tls/certs/ca-bundle.crt:",
 			fmt.Sprintf("cat /etc/ssl/certs/ca-certificates.crt %s > %s", usertext.ShellWord(d.Authority), usertext.ShellWord(bundle)))
-		d.line("INSTALL httpfs;\nLOAD httpfs;\nSET ca_cert_file = %s;", sqlText(bundle))
+		d.line("SET ca_cert_file = %s;", sqlText(bundle))
 	}
 	options := "AUTHORIZATION_TYPE 'none'"
 	if d.NeedsKey {

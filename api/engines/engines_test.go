@@ -71,7 +71,7 @@ func TestSettingsFitTheStore(t *testing.T) {
 		}
 	}
 	for _, id := range engines.IDs() {
-		want(t, printed(t, id, store("file"), withoutSTS), "mount the directory", "!-bundle", "!Delegation", "!error")
+		want(t, printed(t, id, store("file"), withoutSTS), "mount the directory", "!-bundle", "!Delegation", "!error: ")
 		want(t, printed(t, id, store("s3")), "set AWS_REGION")
 	}
 	want(t, printed(t, "trino"), "s3.endpoint=http://store.test:9000\ns3.region=north\ns3.path-style-access=true\n", "vended-credentials-enabled=true", "!AWS_REGION")

@@ -64,10 +64,13 @@ func (d *draft) trustByEnvironment() {
 
 // javaCatalog returns the properties of the catalog with its key. See [draft.key] for the variable.
 func (d *draft) javaCatalog(variable string) []setting {
+	// Iceberg 1.12 retries resets and server errors by default, and no setting makes it retry a timeout. This one ends the wait
+	// for a machine without power after one minute instead of three. HAProxy needs 35 seconds to get past a frozen node.
+	settings := append(d.catalog(), setting{"rest.client.socket-timeout-ms", "60000"})
 	if !d.NeedsKey {
-		return d.catalog()
+		return settings
 	}
-	settings := append(d.catalog(), setting{"token", d.key(variable)})
+	settings = append(settings, setting{"token", d.key(variable)})
 	if d.LoginToken {
 		settings = append(settings, setting{"token-refresh-enabled", "false"})
 	}

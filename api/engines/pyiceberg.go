@@ -34,6 +34,53 @@ class FloebergLogin(AuthManager):
 AuthManagerFactory.register("floeberg-login", FloebergLogin)
 `
 
+// pythonFailover adds the timeouts and retries that PyIceberg 0.12 lacks.
+//
+//   - The first timeout ends the wait for a machine without power. The last one fits the slowest request.
+//     Their sum must stay below the 30 minutes for which the catalog remembers an Idempotency-Key.
+//   - The catalog stores a conflict under the key, so a 409 holds for all attempts. A 401 or 503 holds only for the last one.
+//   - urllib3's Retry would miss a connection that breaks within the body.
+//   - The subclass also covers the first request. A version without _create_session never calls that method.
+const pythonFailover = `
+class Failover(HTTPAdapter):
+    """Retries a request if a machine fails. The key prevents a second commit."""
+
+    def send(self, request, **options):
+        change = request.method not in ("GET", "HEAD")
+        if change:
+            request.headers.setdefault("Idempotency-Key", str(uuid.uuid4()))
+        for attempt, pause in enumerate((0, 0.5, 1, 2, 4, 8, 16)):
+            time.sleep(pause)
+            options["timeout"] = (10, 10 * 2**attempt)
+            try:
+                response = super().send(request, **options)
+                status, body = response.status_code, response.content
+            except OSError as error:
+                problem = error
+                continue
+            problem = RESTError(f"{status}: {body[:2000].decode(errors='replace')}")
+            if status in (408, 429, 500, 502, 503, 504):
+                continue
+            if change and attempt > 0 and not response.ok and status != 409:
+                break  # An earlier attempt may have succeeded.
+            return response
+        if change:
+            raise CommitStateUnknownException(f"The change may have been made: {problem}")
+        raise problem
+
+
+class Floeberg(RestCatalog):
+    def _create_session(self, *args, **kwargs):
+        session = super()._create_session(*args, **kwargs)
+        session.mount(self.properties["uri"], Failover())
+        return session
+
+`
+
+// pythonCatalog reads the user's own configuration too, as load_catalog would.
+const pythonCatalog = `defaults = Config().get_catalog_config("floeberg") or {}  # from .pyiceberg.yaml
+catalog = Floeberg("floeberg", **(defaults | settings))`
+
 // followsLogin reports whether the text gets its token from floeberg login.
 func (d *draft) followsLogin() bool { return d.NeedsKey && d.Key == "" && d.TokenCommand != nil }
 
@@ -67,7 +114,7 @@ func pyiceberg(d *draft) {
 		d.line(`os.environ["PYICEBERG_MAX_WORKERS"] = "1"` + "\n")
 		settings = append(settings, setting{"py-io-impl", "pyiceberg.io.fsspec.FsspecFileIO"})
 	}
-	d.line(`settings = {`)
+	d.line(pythonFailover + "\nsettings = {")
 	for _, s := range settings {
 		d.line("    %s: %s,", quote(s.key), quote(s.value))
 	}
@@ -83,7 +130,7 @@ func pyiceberg(d *draft) {
 	default:
 		d.line(`    "token": %s,`, d.key("os.environ["+quote(keyVariable)+"]"))
 	}
-	d.line("}\n" + `catalog = load_catalog("floeberg", **settings)`)
+	d.line("}\n" + pythonCatalog)
 }
 
 func (d *draft) pythonImports() {
@@ -91,17 +138,23 @@ func (d *draft) pythonImports() {
 	if d.private() || d.noTrailers() || d.way == management.DelegateSigning || (readsKey && d.TokenCommand == nil) {
 		d.line("import os")
 	}
-	if d.followsLogin() {
-		d.line("import subprocess\nimport time")
-	}
 	if d.private() {
-		d.line("import ssl\nimport tempfile\nfrom pathlib import Path\n\nimport certifi")
-	} else if d.out.Text != "" {
+		d.line("import ssl\nimport tempfile")
+	}
+	if d.followsLogin() {
+		d.line("import subprocess")
+	}
+	d.line("import time\nimport uuid")
+	if d.private() {
+		d.line("from pathlib import Path\n\nimport certifi")
+	} else {
 		d.line("")
 	}
-	d.line("from pyiceberg.catalog import load_catalog")
+	d.line("from pyiceberg.catalog.rest import RestCatalog")
 	if d.followsLogin() {
 		d.line("from pyiceberg.catalog.rest.auth import AuthManager, AuthManagerFactory")
 	}
-	d.line("")
+	d.line("from pyiceberg.exceptions import CommitStateUnknownException, RESTError")
+	d.line("from pyiceberg.utils.config import Config")
+	d.line("from requests.adapters import HTTPAdapter\n")
 }

@@ -66,10 +66,10 @@ type errorResponse struct {
 	// errorType is the name by which Iceberg's clients choose their exception.
 	errorType string
 	message   string
-	// retryAfter is in seconds; 0 omits the header. Clients retry any request, also a
-	// change, if the header is there. So it must only be set when nothing was proposed
-	// to the log. Java's client gives up after six attempts: with two seconds it keeps
-	// trying for ten.
+	// retryAfter is in seconds; 0 omits the header. With the header, Iceberg's Java client
+	// retries even a change without an Idempotency-Key, so set it only if nothing was proposed
+	// to the log. Java gives up after six attempts: with two seconds it keeps trying for ten.
+	// DuckDB and PyIceberg ignore the header.
 	retryAfter int
 }
 
@@ -116,8 +116,9 @@ var refusals = map[ledger.Kind]errorResponse{
 	ledger.KindAlreadyExists:       {status: http.StatusConflict, errorType: "AlreadyExistsException"},
 	ledger.KindNotEmpty:            {status: http.StatusConflict, errorType: "NamespaceNotEmptyException"},
 	ledger.KindCommitFailed:        {status: http.StatusConflict, errorType: "CommitFailedException"},
-	// Never 502, 503 or 504: released clients retry those, or delete files that the
-	// commit needs.
+	// Never 502, 503 or 504: older Java clients retry those without an Idempotency-Key, or
+	// delete files that the commit needs. Java 1.12 retries a 500 with its key. DuckDB retries
+	// it without one, and the catalog recognizes the commit by its snapshot.
 	ledger.KindCommitUnknown: {status: http.StatusInternalServerError, errorType: "CommitStateUnknownException"},
 	ledger.KindRevoked:       {status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", retryAfter: retryBusy},
 	ledger.KindUnavailable:   {status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", retryAfter: retryUnavailable},

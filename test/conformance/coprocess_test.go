@@ -55,19 +55,25 @@ func startCoprocess(t *testing.T, name string, cmd *exec.Cmd) *coprocess {
 // ask sends a request and returns the answer. An error fails the test.
 func (p *coprocess) ask(t *testing.T, request any) []string {
 	t.Helper()
+	answer, err := p.try(request)
+	if err != nil {
+		t.Fatalf("%s: %.200v: %v", p.name, request, err)
+	}
+	return answer
+}
+
+// try sends a request and returns the answer.
+func (p *coprocess) try(request any) (answer []string, err error) {
 	var raw json.RawMessage
 	if err := errors.Join(p.requests.Encode(request), p.answers.Decode(&raw)); err != nil {
-		t.Fatalf("%s: %v", p.name, err)
+		return nil, err
 	}
 	var failure string
 	if json.Unmarshal(raw, &failure) == nil {
-		t.Fatalf("%s: %.200v: %s", p.name, request, failure)
+		return nil, errors.New(failure)
 	}
-	var answer []string
-	if err := json.Unmarshal(raw, &answer); err != nil {
-		t.Fatalf("%s: %v", p.name, err)
-	}
-	return answer
+	err = json.Unmarshal(raw, &answer)
+	return answer, err
 }
 
 func startPython(t *testing.T, name, python string, args ...string) *coprocess {

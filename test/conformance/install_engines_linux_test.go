@@ -14,16 +14,18 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/machine"
 )
 
-// appender adds a row to an engine's table, and returns all rows of it.
-type appender func(t *testing.T, row string) []string
-
 // writeRow lets each engine append a row, and compares its table with the model. No engine repeats a statement.
 func (s *installation) writeRow(row string) {
 	s.t.Helper()
 	s.rows = append(s.rows, row)
 	subtests := map[string]func(*testing.T){}
-	for engine, add := range s.writers {
-		subtests[row+"/"+engine] = func(t *testing.T) { expectRows(t, engine, add(t, row), s.rows) }
+	for engine, w := range s.writers {
+		subtests[row+"/"+engine] = func(t *testing.T) {
+			if err := w.appendRow(row); err != nil {
+				t.Fatal(err)
+			}
+			expectRows(t, engine, w.readRows(t), s.rows)
+		}
 	}
 	if together(s.t, subtests); s.t.Failed() {
 		s.t.FailNow()
@@ -54,8 +56,7 @@ func (s *installation) startWriter(engine, python, settings string) appender {
 	cmd := s.command(`unset SSL_CERT_FILE FLOEBERG_KEY REQUESTS_CA_BUNDLE; exec "$@"`,
 		python, here+"/install/writer.py", engine, settings)
 	cmd.Env = append(cmd.Env, "PYTHONPATH="+here+"/duckdb:"+here+"/steps", "SPARK_CONF_DIR="+s.at("spark"), "SPARK_LOCAL_IP=127.0.0.1")
-	writer := startCoprocess(s.t, engine, cmd)
-	return func(t *testing.T, row string) []string { t.Helper(); return writer.ask(t, row) }
+	return pythonAppender{startCoprocess(s.t, engine, cmd)}
 }
 
 // startSpark starts a Spark of its own. Its host reaches no Maven repository, so the packages come from files.
@@ -141,10 +142,12 @@ func (c trinoClient) names(t *testing.T, table string) []string {
 	return rows
 }
 
-func (c trinoClient) appendName(t *testing.T, row string) []string {
+func (c trinoClient) appendRow(row string) error {
+	_, err := c.query("root", "INSERT INTO first.trino VALUES ('"+row+"')")
+	return err
+}
+
+func (c trinoClient) readRows(t *testing.T) []string {
 	t.Helper()
-	if _, err := c.query("root", "INSERT INTO first.trino VALUES ('"+row+"')"); err != nil {
-		t.Fatal(err)
-	}
 	return c.names(t, "first.trino")
 }

@@ -28,7 +28,7 @@ func TestInstallFailover(t *testing.T) {
 	s.checkKeptConnections()
 	s.writers["duckdb"] = s.startWriter("duckdb", environment(t, "duckdb"), s.connect("duckdb").Text)
 	trino := s.startTrino()
-	s.writers["trino"] = trino.appendName
+	s.writers["trino"] = trino
 	s.writers["spark"] = s.startSpark()
 	s.writeRow("all machines run")
 

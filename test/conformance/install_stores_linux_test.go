@@ -73,7 +73,7 @@ floeberg namespace create first`, m.Path("/etc/floeberg/ca.crt"), catalogName, a
 	var trino trinoClient
 	if vends {
 		trino = s.startTrino()
-		s.writers["trino"] = trino.appendName
+		s.writers["trino"] = trino
 		s.writers["duckdb"] = s.startWriter("duckdb", environment(t, "duckdb"), s.connect("duckdb").Text)
 	}
 	s.writers["spark"] = s.startSpark()

@@ -21,6 +21,7 @@ import (
 const writeAndRead = `
 import sys
 import pyarrow
+from pyiceberg.catalog import load_catalog
 rows = pyarrow.table({"ship": ["Fram", "Maud"]})
 admin = load_catalog("admin", uri=sys.argv[1], token=sys.argv[2])
 admin.create_table("fleet.voyages", rows.schema).append(rows)
