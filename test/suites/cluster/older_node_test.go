@@ -28,6 +28,7 @@ func TestOlderNodesIgnoreNoInput(t *testing.T) {
 		{"key list --created-by reader", "created_by", 4},
 		{"audit list --changes", "changes", 4},
 		{"audit list --principal somebody", "", 1},
+		{"cluster ready", "", 1},
 	}
 	for _, release := range cluster.Releases {
 		t.Run(release.Number, func(t *testing.T) {
