@@ -2,6 +2,7 @@ package transport
 
 import (
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -17,7 +18,7 @@ import (
 // does not get the response.
 //
 // An announcement is safe because raft's own next request would have the same content:
-//   - The previous entry is the last one sent on this pipeline, so the follower accepts
+//   - The previous entry is the last one sent to it, so the follower accepts
 //     the request only if its log equals the leader's up to there.
 //   - The commit index is at most that entry: later entries in the follower's log might
 //     come from another leader.
@@ -39,14 +40,23 @@ type pipeline struct {
 	// request can wait for a timeout, and virtual time stands still while a goroutine waits for a mutex.
 	sending chan struct{}
 
-	mu        sync.Mutex
-	underWay  []flight
-	last      *raft.AppendEntriesRequest // header and term of the last request
-	prev      position                   // last entry that was sent
-	announced uint64                     // highest commit index that was sent
+	mu       sync.Mutex
+	underWay []flight
+	// last is the end of the last request, as endOf returns it; nil if there is none, or after an error.
+	last *raft.AppendEntriesRequest
+	// confirmed is when the follower accepted a request; zero after a refusal or an error.
+	confirmed time.Time
 }
 
-type position struct{ index, term uint64 }
+// endOf returns the request without entries that would follow a request.
+func endOf(args *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
+	end := *args
+	if n := len(args.Entries); n > 0 {
+		end.PrevLogEntry, end.PrevLogTerm = args.Entries[n-1].Index, args.Entries[n-1].Term
+	}
+	end.Entries = nil
+	return &end
+}
 
 // flight is a request without a response yet. Responses arrive in the order of requests.
 type flight struct {
@@ -57,9 +67,13 @@ type flight struct {
 // outRoom is more than a pipeline can have under way.
 const outRoom = 64
 
-func newPipeline(inner raft.AppendPipeline, peer raft.ServerID, t *Transport) *pipeline {
+// repeatInterval is how often an idle pipeline repeats its last request, to find a broken stream.
+const repeatInterval = time.Second / 2
+
+// newPipeline returns a pipeline that continues after last, which may be nil.
+func newPipeline(inner raft.AppendPipeline, peer raft.ServerID, last *raft.AppendEntriesRequest, t *Transport) *pipeline {
 	p := &pipeline{
-		inner: inner, peer: peer, transport: t,
+		inner: inner, peer: peer, last: last, transport: t,
 		out:     make(chan raft.AppendFuture, outRoom),
 		kick:    make(chan struct{}, 1),
 		sending: make(chan struct{}, 1),
@@ -75,6 +89,9 @@ func newPipeline(inner raft.AppendPipeline, peer raft.ServerID, t *Transport) *p
 func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	p.sending <- struct{}{}
 	defer func() { <-p.sending }()
+	if p.isRedundant(args) {
+		return nil, nil //nolint:nilnil // raft takes all futures from Consumer
+	}
 	for part := *args; ; {
 		entries, err := p.transport.opts.Load(part.Entries, 0)
 		if err != nil {
@@ -92,6 +109,18 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 		last := entries[len(entries)-1]
 		part.PrevLogEntry, part.PrevLogTerm, part.Entries = last.Index, last.Term, rest
 	}
+}
+
+// isRedundant reports whether a request tells the follower nothing new. Raft makes one after each CommitTimeout.
+func (p *pipeline) isRedundant(args *raft.AppendEntriesRequest) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	// A transfer of leadership repeats its request without a pause until the open ones have a response. Only sending slows it down.
+	idle := len(p.underWay) == 0 && time.Since(p.confirmed) < repeatInterval
+	if !idle || p.last == nil || len(args.Entries) > 0 {
+		return false
+	}
+	return args.LeaderCommitIndex <= p.last.LeaderCommitIndex
 }
 
 // send sends one request. The caller holds p.sending.
@@ -113,12 +142,7 @@ func (p *pipeline) send(args *raft.AppendEntriesRequest, resp *raft.AppendEntrie
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.announced = max(p.announced, args.LeaderCommitIndex)
-	p.prev = position{args.PrevLogEntry, args.PrevLogTerm}
-	if n := len(args.Entries); n > 0 {
-		p.prev = position{args.Entries[n-1].Index, args.Entries[n-1].Term}
-	}
-	p.last = &raft.AppendEntriesRequest{RPCHeader: args.RPCHeader, Term: args.Term}
+	p.last = endOf(args)
 	return future, nil
 }
 
@@ -145,13 +169,21 @@ func (p *pipeline) relay() {
 		}
 		failed := future.Error() != nil
 		req, resp := future.Request(), future.Response()
+		accepted := !failed && resp.Success && resp.Term == req.Term
 		p.mu.Lock()
+		p.confirmed = time.Time{}
+		if accepted {
+			p.confirmed = time.Now()
+		}
 		was := p.underWay[0]
 		p.underWay = p.underWay[1:]
 		idle := len(p.underWay) == 0
 		p.mu.Unlock()
-		if !failed && resp.Success && resp.Term == req.Term {
+		if accepted {
 			p.transport.acks.accepted(p.peer, req.Term, was.sent)
+		}
+		if idle {
+			p.wake() // entries may have been committed meanwhile
 		}
 		if was.own {
 			continue // after a refusal, raft's own next request is refused too
@@ -160,9 +192,6 @@ func (p *pipeline) relay() {
 		case p.out <- future:
 		case <-p.closed:
 			return
-		}
-		if idle {
-			p.wake() // entries may have been committed meanwhile
 		}
 	}
 }
@@ -186,18 +215,18 @@ func (p *pipeline) announce() {
 	p.sending <- struct{}{}
 	defer func() { <-p.sending }()
 	p.mu.Lock()
-	last, prev, announced, busy := p.last, p.prev, p.announced, len(p.underWay) > 0
+	last, busy := p.last, len(p.underWay) > 0
 	p.mu.Unlock()
 	if last == nil || busy {
 		return
 	}
 	commit, ok := p.transport.opts.Committed(last.Term)
-	commit = min(commit, prev.index)
-	if !ok || commit <= announced {
+	commit = min(commit, last.PrevLogEntry)
+	if !ok || commit <= last.LeaderCommitIndex {
 		return
 	}
 	req := *last
-	req.PrevLogEntry, req.PrevLogTerm, req.LeaderCommitIndex = prev.index, prev.term, commit
+	req.LeaderCommitIndex = commit
 	// Raft's own next request gets the same error, and raft closes the pipeline then.
 	_, _ = p.send(&req, new(raft.AppendEntriesResponse), true)
 }

@@ -81,7 +81,7 @@ func newStage(t *testing.T) *stage {
 		defer s.mu.Unlock()
 		return s.commit, term == s.term
 	}}}
-	s.p = newPipeline(s.wire, "peer", tr)
+	s.p = newPipeline(s.wire, "peer", nil, tr)
 	t.Cleanup(func() {
 		if err := s.p.Close(); err != nil {
 			t.Error(err)

@@ -42,6 +42,9 @@ type Transport struct {
 
 	mu        sync.Mutex
 	pipelines map[*pipeline]struct{}
+	// ends has the end of the last request that each peer has accepted outside a pipeline. Its next pipeline
+	// continues there, and so announces the first commit of a term too.
+	ends map[raft.ServerID]*raft.AppendEntriesRequest
 }
 
 var (
@@ -82,7 +85,10 @@ func New(opts Options) (*Transport, error) {
 	if err != nil {
 		return nil, errors.Join(err, network.Close())
 	}
-	return &Transport{NetworkTransport: network, opts: opts, mainLoop: mainLoop, acks: newAcks(), pipelines: make(map[*pipeline]struct{})}, nil
+	return &Transport{
+		NetworkTransport: network, opts: opts, mainLoop: mainLoop, acks: newAcks(),
+		pipelines: make(map[*pipeline]struct{}), ends: make(map[raft.ServerID]*raft.AppendEntriesRequest),
+	}, nil
 }
 
 // sendingEnd returns the channel of requests to raft's main loop, which is a private field of its transport. The
@@ -218,8 +224,14 @@ func (t *Transport) appendEntries(id raft.ServerID, target raft.ServerAddress, a
 	if err := t.NetworkTransport.AppendEntries(id, withID(id, target), args, resp); err != nil {
 		return err
 	}
-	if resp.Success && resp.Term == args.Term {
-		t.acks.accepted(id, args.Term, sent)
+	if !resp.Success || resp.Term != args.Term {
+		return nil
+	}
+	t.acks.accepted(id, args.Term, sent)
+	if !isHeartbeat(args) {
+		t.mu.Lock()
+		t.ends[id] = endOf(args)
+		t.mu.Unlock()
 	}
 	return nil
 }
@@ -230,10 +242,12 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAd
 	if err != nil {
 		return nil, err
 	}
-	p := newPipeline(inner, id, t)
 	t.mu.Lock()
+	defer t.mu.Unlock()
+	p := newPipeline(inner, id, t.ends[id], t)
+	delete(t.ends, id)
 	t.pipelines[p] = struct{}{}
-	t.mu.Unlock()
+	p.wake()
 	return p, nil
 }
 
