@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
-// maxElectionDoublings limits the election timeout to 16 times the configured one.
-const maxElectionDoublings = 4
+// maxElectionDoublings limits the election timeout to 8 times the configured one.
+const maxElectionDoublings = 3
 
 // elections doubles the election timeout while terms pass without a leader. Candidate and voters write the term and the vote,
 // eight syncs in a row. On slow disks that takes longer than the timeout, and no election would ever end.

@@ -58,6 +58,6 @@ func mostEntries(members []memberStatus) string {
 		if !byLog {
 			return cmp.Compare(a.status.GetAppliedIndex(), b.status.GetAppliedIndex())
 		}
-		return cmp.Or(cmp.Compare(a.status.GetLastTerm(), b.status.GetLastTerm()), cmp.Compare(a.status.GetLastIndex(), b.status.GetLastIndex()))
+		return compareLogs(a.status, b.status)
 	}).server.ID)
 }

@@ -75,6 +75,8 @@ type Node struct {
 	upgrades    *upgrades
 	compaction  *compaction
 	diskGuard   *diskGuard
+	detector    *failureDetector
+	takeover    *takeover
 
 	services      sync.Map // the Service for each name; see HandleService
 	leaderChanges atomic.Uint64

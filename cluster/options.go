@@ -60,18 +60,14 @@ type Options struct {
 	// ClusterName separates clusters that share a network. Default: none.
 	ClusterName string
 
-	// HeartbeatTimeout is how long a follower waits for its leader before it starts an
-	// election. An election takes up to three times this plus three syncs. Default: 350 ms, so
-	// that a dead leader is usually replaced in under a second.
+	// HeartbeatTimeout is how long a leader may be silent before the followers replace it. A crashed leader is replaced at once.
+	// Default: 350 ms, longer than the usual stalls of a busy virtual machine.
 	HeartbeatTimeout time.Duration
-	// ElectionTimeout is how long a candidate waits before it tries again.
+	// ElectionTimeout is how long a candidate waits before it tries again. It waits for twice the HeartbeatTimeout at least.
 	// Default: HeartbeatTimeout.
 	ElectionTimeout time.Duration
-	// LeaderLease is how long a leader stays one without hearing from a quorum.
-	// It must not exceed HeartbeatTimeout. Default: 5/7 of it.
-	LeaderLease time.Duration
-	// CommitTimeout is how often an idle leader repeats the commit index. If the
-	// announcement of a commit fails, followers learn of it that much later. Default: 50 ms.
+	// CommitTimeout is how often an idle leader looks for entries or a commit index that a follower lacks. It
+	// limits the speed of catching up. Default: 50 ms.
 	CommitTimeout time.Duration
 	// SnapshotThreshold is the number of entries after which a snapshot is taken and the log
 	// is cut. Snapshots serve only that, because the state machine is durable. Default: 32768.
@@ -155,6 +151,11 @@ func (o *Options) expects() uint32 {
 	return uint32(o.BootstrapExpect)
 }
 
+// raftElectionTimeout returns the election timeout for raft, which refuses one below its heartbeat timeout.
+func (o *Options) raftElectionTimeout() time.Duration {
+	return max(o.ElectionTimeout, fallbackFactor*o.HeartbeatTimeout)
+}
+
 const (
 	defaultHeartbeat     = 350 * time.Millisecond
 	defaultCommitTimeout = 50 * time.Millisecond
@@ -185,7 +186,6 @@ func (o Options) withDefaults() (Options, error) {
 	orDefault(&o.BootstrapExpect, 1)
 	orDefault(&o.HeartbeatTimeout, defaultHeartbeat)
 	orDefault(&o.ElectionTimeout, o.HeartbeatTimeout)
-	orDefault(&o.LeaderLease, o.HeartbeatTimeout*5/7)
 	orDefault(&o.CommitTimeout, defaultCommitTimeout)
 	orDefault(&o.SnapshotThreshold, defaultThreshold)
 	orDefault(&o.SnapshotInterval, defaultInterval)
@@ -229,7 +229,6 @@ func (o Options) validate() error {
 	check(o.BootstrapExpect >= NeverBootstrap, "bootstrap-expect is negative")
 	check(o.bootstraps() || o.GossipListen != "", "a node that does not bootstrap a cluster needs a gossip address, to find one")
 	check(o.RemoveDeadAfter >= 0, "remove-dead-after is negative")
-	check(o.LeaderLease <= o.HeartbeatTimeout, "the leader's lease is longer than the heartbeat timeout")
 	check(o.ElectionTimeout >= o.HeartbeatTimeout, "the election timeout is shorter than the heartbeat timeout")
 	check(o.GossipListen != "" || o.BootstrapExpect <= 1, "bootstrap-expect above 1 needs a gossip address")
 	check(o.GossipListen != "" || len(o.Join) == 0, "addresses to join need a gossip address")

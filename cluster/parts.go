@@ -53,6 +53,7 @@ func (n *Node) makeParts(streams *raftStreams) {
 		self: o.ID, dir: o.Dir, hangAfter: max(minHang, hangHeartbeats*o.HeartbeatTimeout), watch: o.Disk, consensus: n.consensus,
 		setCandidacy: n.transport.SetCandidacy, logFails: n.store.Writes().Failing, status: n.survey.status, logger: n.logger,
 	}
+	n.makeFailover(streams)
 	n.makeReads(streams)
 	n.makeProposals()
 	n.makeMembership()
@@ -67,6 +68,17 @@ func (n *Node) makeParts(streams *raftStreams) {
 	n.KeyRotation = &KeyRotation{
 		belonging: n.belonging, self: o.ID, timeout: o.ProposeTimeout, consensus: n.consensus, keyring: n.gossip.Keys(),
 		list: n.peers.list, caller: n.caller, logger: n.logger,
+	}
+}
+
+func (n *Node) makeFailover(streams *raftStreams) {
+	n.takeover = &takeover{
+		self: n.opts.ID, timeout: n.opts.HeartbeatTimeout, raft: n.raft, transport: n.transport, servers: n.consensus.servers,
+		statuses: n.survey.statuses, canLead: n.canLead, logger: n.logger,
+	}
+	n.detector = &failureDetector{
+		timeout: n.opts.HeartbeatTimeout, raft: n.raft, nextChange: n.consensus.nextChange, streamEnded: streams.ended,
+		status: n.survey.status, longestWait: n.caller.LongestWait, replace: n.takeover.replace, logger: n.logger,
 	}
 }
 

@@ -128,7 +128,6 @@ func TestInvalidOptions(t *testing.T) {
 		"no address":                func(o *cluster.Options) { o.Listen = "" },
 		"address without a port":    func(o *cluster.Options) { o.Listen = "localhost" },
 		"advertises nowhere":        func(o *cluster.Options) { o.Listen = "0.0.0.0:8182" },
-		"a lease too long":          func(o *cluster.Options) { o.LeaderLease = time.Hour },
 		"a short gossip key":        func(o *cluster.Options) { o.GossipKey = []byte("short") },
 		"joins without gossip":      func(o *cluster.Options) { o.Join = []string{"127.0.0.1:1"} },
 		"expects others, no gossip": func(o *cluster.Options) { o.BootstrapExpect = 3 },

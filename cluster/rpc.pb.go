@@ -816,6 +816,8 @@ type StatusResponse struct {
 	Abstains bool `protobuf:"varint,43,opt,name=abstains,proto3" json:"abstains,omitempty"`
 	// It lacks an entry that another member has committed.
 	LacksCommitted bool `protobuf:"varint,44,opt,name=lacks_committed,json=lacksCommitted,proto3" json:"lacks_committed,omitempty"`
+	// It has lost the leader of its term, and starts an election if no other voter with this offer has a newer log.
+	OffersTakeover bool `protobuf:"varint,45,opt,name=offers_takeover,json=offersTakeover,proto3" json:"offers_takeover,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1039,6 +1041,13 @@ func (x *StatusResponse) GetLacksCommitted() bool {
 	return false
 }
 
+func (x *StatusResponse) GetOffersTakeover() bool {
+	if x != nil {
+		return x.OffersTakeover
+	}
+	return false
+}
+
 var File_cluster_rpc_proto protoreflect.FileDescriptor
 
 const file_cluster_rpc_proto_rawDesc = "" +
@@ -1104,7 +1113,7 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\vmajority_ms\x18\x02 \x01(\x04R\n" +
 	"majorityMs\x12\x15\n" +
 	"\x06now_ms\x18\x03 \x01(\x04R\x05nowMs\x12\x17\n" +
-	"\aleap_ms\x18\x04 \x01(\x04R\x06leapMs\"\xf0\x06\n" +
+	"\aleap_ms\x18\x04 \x01(\x04R\x06leapMs\"\x99\a\n" +
 	"\x0eStatusResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
@@ -1136,7 +1145,8 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"last_index\x18) \x01(\x04R\tlastIndex\x12\x1b\n" +
 	"\tlast_term\x18* \x01(\x04R\blastTerm\x12\x1a\n" +
 	"\babstains\x18+ \x01(\bR\babstains\x12'\n" +
-	"\x0flacks_committed\x18, \x01(\bR\x0elacksCommittedB&Z$github.com/floeberg/floeberg/clusterb\x06proto3"
+	"\x0flacks_committed\x18, \x01(\bR\x0elacksCommitted\x12'\n" +
+	"\x0foffers_takeover\x18- \x01(\bR\x0eoffersTakeoverB&Z$github.com/floeberg/floeberg/clusterb\x06proto3"
 
 var (
 	file_cluster_rpc_proto_rawDescOnce sync.Once

@@ -120,8 +120,10 @@ func (n *Node) openPort(found *atomic.Pointer[gossip.Gossip]) (_ *raftStreams, e
 	if err := n.makeHandshakes(); err != nil {
 		return nil, err
 	}
+	ended := make(chan struct{}, 1)
 	return &raftStreams{
-		Listener: n.admission.guard(servedListener{n.port.Raft()}), self: n.opts.ID, clusterID: n.clusterID, dial: n.port.Dial, locate: n.greeter.locate,
+		Listener: n.admission.guard(servedListener{n.port.Raft(), ended}), ended: ended,
+		self: n.opts.ID, clusterID: n.clusterID, dial: n.port.Dial, locate: n.greeter.locate,
 		addresses: func(node, configured string) []string { return found.Load().Addresses(node, configured) },
 		handshake: n.handshakes.exchange, leadingTerm: n.handshakes.leadingTerm, takesPart: n.admission.takesPart,
 	}, nil
@@ -182,7 +184,8 @@ func (n *Node) runParts() {
 		n.catchUp.run(ctx, n.readIndexes.readIndex, n.life.isRemoved, n.opts.ReadyLag)
 	})
 	n.goRun(n.probe.run)
-	n.goRun((&elections{timeout: n.opts.ElectionTimeout, raft: n.raft, logger: n.logger}).run)
+	n.goRun(n.detector.run)
+	n.goRun((&elections{timeout: n.opts.raftElectionTimeout(), raft: n.raft, logger: n.logger}).run)
 	n.goRun(n.compaction.replaceDamaged)
 	n.goRun(n.compaction.limitLog)
 	n.goRun(n.diskGuard.runProbes)
@@ -229,9 +232,9 @@ func (n *Node) observe(ctx context.Context, seen <-chan raft.Observation) {
 func (n *Node) raftConfig(logger *logging.Raft) *raft.Config {
 	conf := raft.DefaultConfig()
 	conf.LocalID = raft.ServerID(n.opts.ID)
-	conf.HeartbeatTimeout = n.opts.HeartbeatTimeout
-	conf.ElectionTimeout = n.opts.ElectionTimeout
-	conf.LeaderLeaseTimeout = n.opts.LeaderLease
+	conf.HeartbeatTimeout = fallbackFactor * n.opts.HeartbeatTimeout
+	conf.ElectionTimeout = n.opts.raftElectionTimeout()
+	conf.LeaderLeaseTimeout = conf.HeartbeatTimeout
 	conf.CommitTimeout = n.opts.CommitTimeout
 	conf.MaxAppendEntries = maxAppendEntries
 	conf.SnapshotInterval = n.opts.SnapshotInterval

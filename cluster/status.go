@@ -141,6 +141,7 @@ func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusRespo
 	if s.LeaderID == "" {
 		resp.LastIndex = n.raft.LastIndex()
 		resp.LastTerm = n.lastTerm()
+		resp.OffersTakeover = n.takeover.isOffered(s.Term)
 	}
 	if text := n.store.Writes().Warning(); text != "" {
 		resp.Warnings = append(resp.Warnings, text)
@@ -157,6 +158,12 @@ func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusRespo
 			`; if one was recovered from a node of the other, stop one of them: see "Two clusters after a recovery" in the manual`)
 	}
 	return resp, nil
+}
+
+// canLead reports whether this node would be a working leader.
+func (n *Node) canLead() bool {
+	stopping := n.draining.Load() || n.broken.Load()
+	return !stopping && !n.store.Writes().Failing()
 }
 
 // lastTerm returns the term of the last entry, in the log or in a snapshot. It does not wait for the disk.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/cluster/internal/wake"
 	"github.com/floeberg/floeberg/cluster/port"
 	"github.com/floeberg/floeberg/cluster/transport"
 )
@@ -28,6 +29,8 @@ type raftStreams struct {
 	takesPart func() error
 	// leadingTerm returns the term in which this node leads; 0 if it does not.
 	leadingTerm func() uint64
+	// ended gets a message when an accepted stream ends.
+	ended <-chan struct{}
 }
 
 var _ raft.StreamLayer = (*raftStreams)(nil)
@@ -104,7 +107,10 @@ func (l *checkedListener) Accept() (net.Conn, error) {
 }
 
 // servedListener accepts the streams of Raft.
-type servedListener struct{ net.Listener }
+type servedListener struct {
+	net.Listener
+	ended chan<- struct{}
+}
 
 // Accept implements net.Listener.
 func (l servedListener) Accept() (net.Conn, error) {
@@ -112,7 +118,7 @@ func (l servedListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &servedConn{Conn: conn}, nil
+	return &servedConn{Conn: conn, ended: l.ended}, nil
 }
 
 // servedConn is an accepted stream that ends if a request stalls. Raft reads a snapshot in its main loop, and gives no vote meanwhile.
@@ -121,6 +127,7 @@ type servedConn struct {
 	net.Conn
 	// inRequest is set from the first byte of a request until its answer.
 	inRequest atomic.Bool
+	ended     chan<- struct{}
 }
 
 // Read implements net.Conn.
@@ -138,4 +145,10 @@ func (c *servedConn) Read(p []byte) (int, error) {
 func (c *servedConn) Write(p []byte) (int, error) {
 	c.inRequest.Store(false)
 	return c.Conn.Write(p)
+}
+
+// Close implements net.Conn. Raft closes a stream after it has handled the last request.
+func (c *servedConn) Close() error {
+	wake.One(c.ended)
+	return c.Conn.Close()
 }

@@ -69,6 +69,7 @@ type Caller struct {
 // leaderCall is a call that makes sense only while its target leads.
 type leaderCall struct {
 	target string
+	began  time.Time
 	cancel context.CancelCauseFunc
 }
 
@@ -160,7 +161,7 @@ func Ask[Q, A proto.Message](ctx context.Context, c *Caller, id, address, path s
 // the leader. Otherwise callers would wait for a leader that is paused.
 func (c *Caller) WhileLeading(ctx context.Context, target string) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	call := &leaderCall{target: target, cancel: cancel}
+	call := &leaderCall{target: target, began: time.Now(), cancel: cancel}
 	c.mu.Lock()
 	c.toLeader[call] = struct{}{}
 	c.mu.Unlock()
@@ -170,6 +171,18 @@ func (c *Caller) WhileLeading(ctx context.Context, target string) (context.Conte
 		c.mu.Unlock()
 		cancel(nil)
 	}
+}
+
+// LongestWait returns the age of the oldest open context of WhileLeading with this target; 0 if there is none.
+func (c *Caller) LongestWait(target string) (longest time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for call := range c.toLeader {
+		if call.target == target {
+			longest = max(longest, time.Since(call.began))
+		}
+	}
+	return longest
 }
 
 // LeaderIs cancels the calls that went to a former leader.

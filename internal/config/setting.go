@@ -233,11 +233,11 @@ func snapshotSettings() []Setting {
 		},
 		{
 			Name: "raft-heartbeat-timeout", Default: "350ms", Shared: true,
-			Usage: "how long a follower waits for its leader before it starts an election; at least five times the round trip between voters",
+			Usage: "how long a leader may be silent before the followers replace it; at least five times the round trip between voters",
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.RaftHeartbeatTimeout }, minRaftTimeout, maxRaftTimeout),
 		},
 		{
-			Name: "raft-election-timeout", Note: "the heartbeat timeout", Usage: "how long a candidate waits for votes before it tries again", Shared: true,
+			Name: "raft-election-timeout", Note: "twice the heartbeat timeout", Usage: "how long a candidate waits for votes before it tries again; never less than the default", Shared: true,
 			parse: parseDuration(func(c *Config) *time.Duration { return &c.RaftElectionTimeout }, minRaftTimeout, maxRaftTimeout),
 		},
 		{

@@ -98,7 +98,7 @@ func (c *conn) Write(p []byte) (int, error) {
 
 func (c *conn) receive(data []byte) {
 	if !c.closed {
-		c.incoming = append(c.incoming, segment{data, time.Now().Add(latency)})
+		c.incoming = append(c.incoming, segment{data, time.Now().Add(latency + c.network.delay)})
 		c.changed.Broadcast()
 	}
 }

@@ -3,6 +3,7 @@ package clustertest
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net"
 	"sync"
 	"syscall"
@@ -26,7 +27,11 @@ type Network struct {
 	listeners map[string]*listener
 	conns     map[*conn]struct{}
 	cut       map[route]bool
-	healed    chan struct{} // closed and replaced by Heal
+	// rejected has the routes on which dials are refused.
+	rejected map[route]bool
+	healed   chan struct{} // closed and replaced by Heal
+	// delay is added to the latency of the data on connections.
+	delay time.Duration
 }
 
 // route is the way from the side that dials, or sends a packet, to the other side.
@@ -35,7 +40,7 @@ type route struct{ from, to string }
 func newNetwork() *Network {
 	return &Network{
 		listeners: make(map[string]*listener), conns: make(map[*conn]struct{}),
-		cut: make(map[route]bool), healed: make(chan struct{}),
+		cut: make(map[route]bool), rejected: make(map[route]bool), healed: make(chan struct{}),
 	}
 }
 
@@ -56,16 +61,40 @@ func (n *Network) Cut(from, to string) {
 	n.cut[route{from, to}] = true
 }
 
-// Heal ends all cuts from and to an address. As with TCP, connections then deliver the data that
+// Reject is Cut for a firewall that responds with resets: connections end, and dials are refused.
+func (n *Network) Reject(from, to string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.rejected[route{from, to}] = true
+	for c := range n.conns {
+		if n.rejected[c.route] {
+			c.close()
+		}
+	}
+}
+
+// Reset ends all connections of an address. New ones work.
+func (n *Network) Reset(address string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.closeConns(address)
+}
+
+// Delay makes the data on all connections take longer in each direction.
+func (n *Network) Delay(d time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.delay = d
+}
+
+// Heal ends all cuts and rejections from and to an address. As with TCP, connections then deliver the data that
 // was written meanwhile.
 func (n *Network) Heal(address string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for r := range n.cut {
-		if r.from == address || r.to == address {
-			delete(n.cut, r)
-		}
-	}
+	touches := func(r route, _ bool) bool { return r.from == address || r.to == address }
+	maps.DeleteFunc(n.cut, touches)
+	maps.DeleteFunc(n.rejected, touches)
 	close(n.healed)
 	n.healed = make(chan struct{})
 	for c := range n.conns {
@@ -80,6 +109,11 @@ func (n *Network) disconnect(address string) {
 	if l := n.listeners[address]; l != nil {
 		l.close()
 	}
+	n.closeConns(address)
+}
+
+// closeConns closes an address's ends of all connections. The caller holds n.mu.
+func (n *Network) closeConns(address string) {
 	for c := range n.conns {
 		if c.local == addr(address) {
 			c.close()
@@ -122,7 +156,7 @@ func (n *Network) connect(r route) (net.Conn, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	l := n.listeners[r.to]
-	if l == nil || len(l.conns) == backlog {
+	if l == nil || n.rejected[r] || len(l.conns) == backlog {
 		return nil, syscall.ECONNREFUSED
 	}
 	client, server := n.newConn(r, r.from), n.newConn(r, r.to)

@@ -1,0 +1,125 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"syscall"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/internal/base/backoff"
+)
+
+// fallbackFactor stretches the timers of raft and the leader's lease. They matter only if no takeover succeeds.
+const fallbackFactor = 2
+
+// The evidence that a leader is lost.
+var (
+	errLeaderRefuses     = errors.New("its machine refuses connections")
+	errLeaderSteppedDown = errors.New("it has stepped down")
+	errLeaderSilent      = errors.New("it did not respond within the heartbeat timeout")
+)
+
+// failureDetector finds out that this follower has lost its leader, before the timers of raft do.
+// The section "Failover" of DESIGN.md has the reasons.
+type failureDetector struct {
+	// timeout is Options.HeartbeatTimeout.
+	timeout time.Duration
+	raft    interface {
+		State() raft.RaftState
+		CurrentTerm() uint64
+		LeaderWithID() (raft.ServerAddress, raft.ServerID)
+		LastContact() time.Time
+	}
+	// nextChange signals a new leader or role, and streamEnded the end of an incoming Raft stream.
+	nextChange  func() <-chan struct{}
+	streamEnded <-chan struct{}
+	status      func(ctx context.Context, id, address string) (*StatusResponse, error)
+	// longestWait returns how long the oldest open request to the leader has waited.
+	longestWait func(leader string) time.Duration
+	replace     func(ctx context.Context, leader raft.ServerID, term uint64)
+	logger      *slog.Logger
+
+	// checked is the end of the last check.
+	checked time.Time
+}
+
+func (d *failureDetector) run(ctx context.Context) {
+	for ctx.Err() == nil {
+		changed := d.nextChange()
+		term := d.raft.CurrentTerm() // first, so that the leader is not one of an earlier term
+		address, id := d.raft.LeaderWithID()
+		if id == "" || d.raft.State() != raft.Follower {
+			select {
+			case <-changed:
+			case <-ctx.Done():
+			}
+			continue
+		}
+		if !d.awaitSuspicion(ctx, changed) {
+			continue
+		}
+		evidence := d.check(ctx, string(id), string(address))
+		if evidence != nil && ctx.Err() == nil && d.raft.CurrentTerm() == term {
+			d.logger.Info("the leader is lost", "leader", id, "term", term, "because", evidence)
+			d.replace(ctx, id, term)
+		}
+		d.checked = time.Now()
+	}
+}
+
+// silence returns the time since the last message of the leader, or since the last check.
+func (d *failureDetector) silence() time.Duration {
+	return min(time.Since(d.raft.LastContact()), time.Since(d.checked))
+}
+
+// awaitSuspicion waits until a stream ends or a heartbeat is missing. It returns false if the leader changes or the context ends first.
+func (d *failureDetector) awaitSuspicion(ctx context.Context, changed <-chan struct{}) bool {
+	for d.silence() < d.timeout/2 {
+		select {
+		case <-time.After(d.timeout/2 - d.silence()):
+		case <-d.streamEnded:
+			return true
+		case <-changed:
+			return false
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return true
+}
+
+// check calls the leader. It returns the evidence if the leader is lost, and nil otherwise.
+func (d *failureDetector) check(ctx context.Context, id, address string) error {
+	began := time.Now()
+	// The leader gets half of the timeout in any case, because this node may be the one that has stalled.
+	ctx, cancel := context.WithTimeout(ctx, max(d.timeout-d.overdue(id), d.timeout/2))
+	defer cancel()
+	for pauses := leaderPauses(); ctx.Err() == nil; {
+		status, err := d.status(ctx, id, address)
+		switch {
+		case errors.Is(err, syscall.ECONNREFUSED):
+			return errLeaderRefuses
+		case err != nil:
+			backoff.Sleep(ctx, pauses.Next()) // A broken connection proves nothing, so dial again.
+		case status.GetState() != raft.Leader.String():
+			return errLeaderSteppedDown
+		default:
+			return nil
+		}
+	}
+	if d.raft.LastContact().After(began) {
+		return nil
+	}
+	return errLeaderSilent
+}
+
+// overdue returns how long the leader has owed this node a heartbeat or a response.
+func (d *failureDetector) overdue(leader string) time.Duration {
+	heartbeatPause := fallbackFactor * d.timeout / 5 // the longest that raft makes
+	heartbeat := d.silence() - heartbeatPause
+	response := min(d.silence(), d.longestWait(leader))
+	return max(heartbeat, response)
+}

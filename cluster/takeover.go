@@ -1,0 +1,144 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/floeberg/floeberg/internal/base/backoff"
+)
+
+// firstTakeoverPause is the pause after the first poll of the voters. After a crash, they all notice at about the same time.
+const firstTakeoverPause = 2 * time.Millisecond
+
+// takeover starts an election as soon as a quorum has lost the leader. The votes are raft's, so a wrong decision costs only
+// an election. The section "Failover" of DESIGN.md has the reasons.
+type takeover struct {
+	self string
+	// timeout is Options.HeartbeatTimeout.
+	timeout time.Duration
+	raft    interface {
+		State() raft.RaftState
+		CurrentTerm() uint64
+		LeaderWithID() (raft.ServerAddress, raft.ServerID)
+	}
+	transport interface {
+		ForgetLeader(term uint64)
+		Campaign()
+	}
+	servers  func() ([]raft.Server, error)
+	statuses func(context.Context, []raft.Server) []memberStatus
+	// canLead reports whether this node would be a working leader.
+	canLead func() bool
+	logger  *slog.Logger
+
+	// lostTerm is the term whose leader this node tries to replace; 0 if there is none.
+	lostTerm atomic.Uint64
+}
+
+// isOffered reports whether this node offers to replace the leader of a term.
+func (t *takeover) isOffered(term uint64) bool {
+	return term > 0 && t.lostTerm.Load() == term && t.canLead()
+}
+
+// replace gives up the leader of a term, and starts an election if the voters' status makes this node the successor.
+func (t *takeover) replace(ctx context.Context, leader raft.ServerID, term uint64) {
+	t.lostTerm.Store(term)
+	t.transport.ForgetLeader(term)
+	if !t.awaitQuorum(ctx, leader, term) {
+		t.lostTerm.Store(0)
+		return
+	}
+	// The offer stays, so that no other voter starts an election while this node writes its new term.
+	t.logger.Warn("a quorum has lost the leader; starting an election", "leader", leader, "term", term)
+	t.transport.Campaign()
+}
+
+// awaitQuorum polls the voters until a quorum would elect this node. It returns false if a leader or an election comes first.
+func (t *takeover) awaitQuorum(ctx context.Context, leader raft.ServerID, term uint64) bool {
+	servers, err := t.servers()
+	if err != nil || !slices.Contains(votersOf(servers), t.self) {
+		return false
+	}
+	needed := quorum(len(votersOf(servers)))
+	voters := slices.DeleteFunc(slices.Clone(servers), func(s raft.Server) bool { return !isVoter(s) || s.ID == leader })
+	pauses := backoff.Pauses{First: firstTakeoverPause, Longest: t.timeout / 10}
+	waitedForRival := false
+	for ctx.Err() == nil && t.isLeaderless(term) {
+		statuses := t.poll(ctx, voters)
+		switch {
+		case successorAmong(statuses, term, needed) != t.self:
+			pauses.Wait(ctx)
+		case !waitedForRival && slices.ContainsFunc(statuses, mayBeRival):
+			waitedForRival = true
+			backoff.Sleep(ctx, pauses.Longest)
+		default:
+			return t.isLeaderless(term)
+		}
+	}
+	return false
+}
+
+// isLeaderless reports whether this node is a follower without a leader in the term.
+func (t *takeover) isLeaderless(term uint64) bool {
+	_, leader := t.raft.LeaderWithID()
+	return leader == "" && t.raft.State() == raft.Follower && t.raft.CurrentTerm() == term
+}
+
+// poll returns the status of the voters that respond.
+func (t *takeover) poll(ctx context.Context, voters []raft.Server) (statuses []*StatusResponse) {
+	ctx, cancel := context.WithTimeout(ctx, t.timeout/2)
+	defer cancel()
+	for _, member := range t.statuses(ctx, voters) {
+		if member.err == nil {
+			statuses = append(statuses, member.status)
+		}
+	}
+	return statuses
+}
+
+// mayBeRival reports whether a voter could start an election at the same time as the successor: it has yet to lose the
+// leader and make its offer, or the timer of its raft has fired.
+func mayBeRival(s *StatusResponse) bool {
+	return s.GetLeaderId() != "" || s.GetState() == raft.Candidate.String()
+}
+
+// successorAmong returns the voter that is to start the election: of those that offer it, the one with the newest log, and then
+// the smallest id. It returns "" if that voter would not get the needed votes, or if a later term has begun.
+func successorAmong(statuses []*StatusResponse, term uint64, needed int) string {
+	var leaderless, offers []*StatusResponse
+	for _, s := range statuses {
+		if s.GetTerm() > term {
+			return ""
+		}
+		canVote := !s.GetAbstains() && s.GetDiskProblem() == "" && s.GetState() != raft.Shutdown.String()
+		if s.GetLeaderId() != "" || !canVote {
+			continue
+		}
+		leaderless = append(leaderless, s)
+		if s.GetOffersTakeover() {
+			offers = append(offers, s)
+		}
+	}
+	if len(offers) == 0 {
+		return ""
+	}
+	successor := slices.MaxFunc(offers, func(a, b *StatusResponse) int {
+		return cmp.Or(compareLogs(a, b), cmp.Compare(b.GetId(), a.GetId()))
+	})
+	votes := slices.DeleteFunc(leaderless, func(s *StatusResponse) bool { return compareLogs(s, successor) > 0 })
+	if len(votes) < needed {
+		return ""
+	}
+	return successor.GetId()
+}
+
+// compareLogs orders nodes without a leader by the ends of their logs, as an election does.
+func compareLogs(a, b *StatusResponse) int {
+	return cmp.Or(cmp.Compare(a.GetLastTerm(), b.GetLastTerm()), cmp.Compare(a.GetLastIndex(), b.GetLastIndex()))
+}

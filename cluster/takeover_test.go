@@ -1,0 +1,169 @@
+package cluster_test
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/test/helpers/clustertest"
+)
+
+// failOver injects a fault, and writes and reads through a follower. That must end within a limit of virtual time, after one election.
+func failOver(t *testing.T, c *clustertest.Cluster, limit time.Duration, fault func(leader int)) {
+	t.Helper()
+	leader, follower := c.Leader(), c.Node(c.Follower())
+	term := follower.Status().Term
+	mustPropose(t, follower, put("before", fmt.Sprint(term)))
+	began := time.Now()
+	var injected sync.WaitGroup
+	defer injected.Wait()
+	injected.Go(func() { fault(leader) }) // a kill also waits until the node has stopped
+	time.Sleep(time.Microsecond)
+	mustPropose(t, follower, put("after", "1"))
+	if got := mustRead(t, follower, "before"); got != fmt.Sprint(term) {
+		t.Errorf("the last write of term %d is lost: read %q", term, got)
+	}
+	took, elections := time.Since(began), follower.Status().Term-term
+	t.Logf("the failover took %v", took)
+	if took > limit || elections != 1 {
+		t.Errorf("%d elections in %v, want one within %v", elections, took, limit)
+	}
+}
+
+// The later rounds meet idle streams to processes that have ended.
+func TestTakeoverAfterACrash(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		name                 string
+		nodes                int
+		write, delay, within time.Duration
+	}{
+		{"three nodes", 3, 0, 0, 50 * time.Millisecond},
+		{"five nodes", 5, 0, 0, 100 * time.Millisecond},
+		{"slow disks", 3, 100 * time.Millisecond, 0, 2 * time.Second},
+		{"distant sites", 3, 0, 34 * time.Millisecond, 1500 * time.Millisecond},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
+			clustertest.Run(t, func(t *testing.T) {
+				c := clustertest.Start(t, clustertest.Options{Nodes: test.nodes})
+				c.Network.Delay(test.delay)
+				for range 4 {
+					for i := range c.Len() {
+						c.SlowDisk(i, test.write)
+					}
+					time.Sleep(3 * time.Second)
+					failOver(t, c, test.within, c.KillNode)
+					c.StartAll()
+					c.WaitReady()
+				}
+			})
+		})
+	}
+}
+
+func TestTakeoverAfterSilence(t *testing.T) {
+	t.Parallel()
+	for _, nodes := range []int{3, 5} {
+		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
+			t.Parallel()
+			clustertest.Run(t, func(t *testing.T) {
+				c := clustertest.Start(t, clustertest.Options{Nodes: nodes})
+				failOver(t, c, 650*time.Millisecond, c.Isolate)
+			})
+		})
+	}
+}
+
+// With equal logs, the follower with the smallest id would lead.
+func TestTakeoverPassesOverAnUnfitFollower(t *testing.T) {
+	t.Parallel()
+	for name, spoil := range map[string]func(c *clustertest.Cluster, leader, follower int){
+		"short log": func(c *clustertest.Cluster, leader, follower int) {
+			c.Network.Reject(c.Address(leader), c.Address(follower))
+		},
+		"stopping": func(c *clustertest.Cluster, _, follower int) { c.Node(follower).HandOver(context.Background()) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			clustertest.Run(t, func(t *testing.T) {
+				c := clustertest.Start(t, clustertest.Options{})
+				leader, unfit := c.Leader(), c.Follower()
+				spoil(c, leader, unfit)
+				failOver(t, c, 300*time.Millisecond, c.KillNode)
+				if c.Node(unfit).Status().State == "Leader" {
+					t.Error("the unfit follower leads")
+				}
+			})
+		})
+	}
+}
+
+func TestNoElectionWithoutEvidence(t *testing.T) {
+	t.Parallel()
+	for name, fault := range map[string]func(c *clustertest.Cluster, leader, follower int){
+		"stall": func(c *clustertest.Cluster, leader, _ int) {
+			c.Isolate(leader)
+			time.Sleep(300 * time.Millisecond)
+		},
+		"reset": func(c *clustertest.Cluster, leader, _ int) { c.Network.Reset(c.Address(leader)) },
+		"firewall that rejects": func(c *clustertest.Cluster, leader, follower int) {
+			c.Network.Reject(c.Address(leader), c.Address(follower))
+			c.Network.Reject(c.Address(follower), c.Address(leader))
+			time.Sleep(2 * time.Second)
+		},
+		"firewall that drops": func(c *clustertest.Cluster, leader, follower int) {
+			c.Cut(leader, follower)
+			c.Cut(follower, leader)
+			time.Sleep(2 * time.Second)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			clustertest.Run(t, func(t *testing.T) {
+				c := clustertest.Start(t, clustertest.Options{})
+				leader, follower := c.Leader(), c.Follower()
+				term := c.Node(leader).Status().Term
+				for round := range 10 {
+					var readers sync.WaitGroup
+					for i := range c.Len() * (round % 2) { // each second fault hits an idle cluster
+						readers.Go(func() {
+							if _, _, err := read(within(t, time.Minute), c.Node(i), cluster.Linearizable, "k"); err != nil {
+								t.Error(err)
+							}
+						})
+					}
+					fault(c, leader, follower)
+					c.Heal(leader)
+					readers.Wait()
+					time.Sleep(time.Second)
+					if s := c.Node(leader).Status(); s.Term != term || s.State != "Leader" {
+						t.Fatalf("round %d: the leader of term %d is a %s in term %d", round, term, s.State, s.Term)
+					}
+				}
+			})
+		})
+	}
+}
+
+// A transfer ends the old leader's streams, which must not start a second election.
+func TestTransferNeedsOneElection(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Nodes: 5})
+		for range c.Len() {
+			leader := c.Leader()
+			to, term := (leader+1)%c.Len(), c.Node(leader).Status().Term
+			if err := c.Node(leader).Transfer(within(t, 5*time.Second), clustertest.ID(to)); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+			if s := c.Node(to).Status(); s.State != "Leader" || s.Term != term+1 {
+				t.Fatalf("after a transfer in term %d, the successor is a %s in term %d", term, s.State, s.Term)
+			}
+		}
+	})
+}

@@ -1,0 +1,32 @@
+package transport
+
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// localHeader is the header of a request to this node's own raft. It names no sender.
+var localHeader = raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}
+
+// ForgetLeader makes this node a follower without a leader, so that it gives its vote to other candidates. The leader's next message
+// undoes that. ForgetLeader has no effect after the term. It returns when raft has also written the entries that came before.
+func (t *Transport) ForgetLeader(term uint64) {
+	t.callSelf(&raft.AppendEntriesRequest{RPCHeader: localHeader, Term: term})
+}
+
+// Campaign starts an election without a pre-vote, as a transfer of leadership does.
+func (t *Transport) Campaign() {
+	t.callSelf(&raft.TimeoutNowRequest{RPCHeader: localHeader})
+}
+
+// callSelf gives a request to this node's raft, and waits until that has handled it or is too slow.
+func (t *Transport) callSelf(request any) {
+	handled := make(chan raft.RPCResponse, 1)
+	t.toMainLoop(raft.RPC{Command: request, RespChan: handled})
+	select {
+	case <-handled:
+	case <-t.opts.Closed:
+	case <-time.After(Timeout):
+	}
+}
