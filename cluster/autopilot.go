@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
 // autopilot changes the membership without an operator while this node leads: it
@@ -44,11 +45,11 @@ type memberHealth struct {
 
 func (a *autopilot) run(ctx context.Context) {
 	a.seen = make(map[string]*memberHealth)
-	ticker := time.NewTicker(a.interval)
-	defer ticker.Stop()
+	due := tick.After(a.interval)
 	for {
 		select {
-		case <-ticker.C:
+		case <-due:
+			due = tick.After(a.interval)
 		case <-ctx.Done():
 			return
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/floeberg/floeberg/cluster/raftstore"
+	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
 // logSizeCheck is how often the size of the log is checked.
@@ -50,7 +51,7 @@ func (c *compaction) limitLog(ctx context.Context) {
 	var measured time.Time
 	for pause := logSizeCheck; ; {
 		select {
-		case <-time.After(pause):
+		case <-tick.After(pause):
 		case <-log.TrimSoon():
 		case <-ctx.Done():
 			return

@@ -12,8 +12,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/internal/base/backoff"
 	"github.com/floeberg/floeberg/internal/base/disk"
+	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
 // DiskWatch knows the accesses to a node's disk that are under way; *disk.Watch implements it.
@@ -55,6 +57,7 @@ type diskGuard struct {
 	}
 	setCandidacy func(may bool)
 	logFails     func() bool
+	lastSync     func() *raftstore.Sync
 	status       func(ctx context.Context, id, address string) (*StatusResponse, error)
 	logger       *slog.Logger
 
@@ -87,14 +90,22 @@ func (g *diskGuard) runProbes(ctx context.Context) {
 	probe := &disk.Probe{Folder: g.dir}
 	defer probe.Close()
 	for ctx.Err() == nil {
-		began := time.Now()
-		if err := g.watch.Do(disk.Access{Part: disk.DataFolder}, probe.Write); err != nil {
-			g.logger.Debug("probing the disk failed", "error", err) // the writes to the log show a disk that fails
-		}
-		took := time.Since(began)
-		g.probed.Store(int64(took))
-		backoff.Sleep(ctx, diskProbeInterval-took)
+		pause, began := tick.Next(diskProbeInterval), time.Now()
+		g.probed.Store(int64(g.measure(probe)))
+		backoff.Sleep(ctx, pause-time.Since(began))
 	}
+}
+
+// measure returns how long a small write takes with its sync. It needs no probe if the log has just made one.
+func (g *diskGuard) measure(probe *disk.Probe) time.Duration {
+	if last := g.lastSync(); last != nil && time.Since(last.Began) < diskProbeInterval {
+		return last.Took
+	}
+	began := time.Now()
+	if err := g.watch.Do(disk.Access{Part: disk.DataFolder}, probe.Write); err != nil {
+		g.logger.Debug("probing the disk failed", "error", err) // the writes to the log show a disk that fails
+	}
+	return time.Since(began)
 }
 
 // waiting returns the access that has been waiting longest.
@@ -149,7 +160,7 @@ func (g *diskGuard) hangsFor() time.Duration {
 
 func (g *diskGuard) run(ctx context.Context) {
 	suspect := false
-	for backoff.Sleep(ctx, diskCheckInterval) {
+	for backoff.Sleep(ctx, tick.Next(diskCheckInterval)) {
 		if g.hang.Load() == nil {
 			// Two checks in a row, because each access seems to hang after a pause of the process.
 			was := suspect

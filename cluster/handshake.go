@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/cluster/internal/wake"
 	"github.com/floeberg/floeberg/cluster/port"
 	"github.com/floeberg/floeberg/cluster/raftstore"
+	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
 // handshakeInterval is how often a node compares itself with each member, and writes down the result.
@@ -188,11 +189,11 @@ func (h *handshakes) checkOwnMark(peer *Introduction) {
 // run makes a handshake with each member at an interval. A leader stops the members whose committed entries it
 // lacks, after it has proven its leadership with confirm.
 func (h *handshakes) run(ctx context.Context, members func() ([]raft.Server, error), confirm func(context.Context) (uint64, error)) {
-	ticker := time.NewTicker(handshakeInterval)
-	defer ticker.Stop()
+	due := tick.After(handshakeInterval)
 	for {
 		select {
-		case <-ticker.C:
+		case <-due:
+			due = tick.After(handshakeInterval)
 		case <-h.roundSoon:
 		case <-ctx.Done():
 			return

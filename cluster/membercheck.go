@@ -11,6 +11,7 @@ import (
 
 	"github.com/floeberg/floeberg/cluster/calls"
 	"github.com/floeberg/floeberg/cluster/raftstore"
+	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
 const (
@@ -51,12 +52,10 @@ type memberCheck struct {
 }
 
 func (m *memberCheck) run(ctx context.Context) {
-	ticker := time.NewTicker(memberCheckInterval)
-	defer ticker.Stop()
 	logged := ""
 	for {
 		select {
-		case <-ticker.C:
+		case <-tick.After(memberCheckInterval):
 		case <-ctx.Done():
 			return
 		}

@@ -5,9 +5,10 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"time"
 
 	"google.golang.org/protobuf/proto"
+
+	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
 // The notes of memory.
@@ -53,11 +54,11 @@ func (m *memory) load() error {
 
 // run saves at an interval, and when asked.
 func (m *memory) run(ctx context.Context) {
-	ticker := time.NewTicker(handshakeInterval)
-	defer ticker.Stop()
+	due := tick.After(handshakeInterval)
 	for {
 		select {
-		case <-ticker.C:
+		case <-due:
+			due = tick.After(handshakeInterval)
 		case <-m.saveSoon:
 		case <-ctx.Done():
 			return

@@ -51,7 +51,8 @@ func (n *Node) makeParts(streams *raftStreams) {
 	n.survey = &survey{consensus: n.consensus, clock: n.clock, machine: n.machine, caller: n.caller, ownStatus: n.answerStatus}
 	n.diskGuard = &diskGuard{
 		self: o.ID, dir: o.Dir, hangAfter: max(minHang, hangHeartbeats*o.HeartbeatTimeout), watch: o.Disk, consensus: n.consensus,
-		setCandidacy: n.transport.SetCandidacy, logFails: n.store.Writes().Failing, status: n.survey.status, logger: n.logger,
+		setCandidacy: n.transport.SetCandidacy, logFails: n.store.Writes().Failing, lastSync: n.store.LastSync,
+		status: n.survey.status, logger: n.logger,
 	}
 	n.makeFailover(streams)
 	n.makeReads(streams)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/cluster/calls"
+	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
 // probeInterval is the pause between two probes.
@@ -46,7 +47,7 @@ func (p *probe) run(ctx context.Context) {
 			}
 		}
 		p.began.Store(nil)
-		if p.life.pause(ctx, nil, probeInterval) != nil {
+		if p.life.pause(ctx, nil, tick.Next(probeInterval)) != nil {
 			return
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/cluster/internal/wake"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
 const (
@@ -133,8 +134,6 @@ func supersededWarning(by *state.Successor) string {
 // writes a successor into the state, so that all nodes know it, also after a restart.
 func (n *Node) watchSuccession(ctx context.Context) {
 	s := n.succession
-	ticker := time.NewTicker(successionInterval)
-	defer ticker.Stop()
 	for {
 		if s.successor() == nil {
 			for id, address := range n.gossip.ForeignAddresses() {
@@ -146,7 +145,7 @@ func (n *Node) watchSuccession(ctx context.Context) {
 			}
 		}
 		select {
-		case <-ticker.C:
+		case <-tick.After(successionInterval):
 		case <-s.recordSoon:
 		case <-ctx.Done():
 			return

@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/cluster/gossip"
 	"github.com/floeberg/floeberg/cluster/raftstore"
 	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
 // upgradePoll is how often a leader checks whether all members know a newer version.
@@ -69,7 +70,7 @@ func (u *upgrades) run(ctx context.Context) {
 		select {
 		case <-members:
 		case <-leader:
-		case <-time.After(upgradePoll):
+		case <-tick.After(upgradePoll):
 		case <-ctx.Done():
 			return
 		}

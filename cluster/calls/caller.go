@@ -29,8 +29,8 @@ const (
 	// DialTimeout bounds a new connection with its handshake.
 	DialTimeout = 2 * time.Second
 	// pingAfter is how long a connection may be silent before it gets a ping, and
-	// pingTimeout how long the answer may take.
-	pingAfter   = time.Second
+	// pingTimeout how long the answer may take. The calls of each second arrive just before, and save the ping.
+	pingAfter   = 1100 * time.Millisecond
 	pingTimeout = time.Second
 
 	headerCluster = "Floeberg-Cluster"

@@ -89,7 +89,17 @@ type acknowledged struct {
 	committed atomic.Uint64
 	// unsynced gets a message after a write.
 	unsynced chan struct{}
+	lastSync atomic.Pointer[Sync]
 }
+
+// Sync is a successful write of one sector, with its sync.
+type Sync struct {
+	Began time.Time
+	Took  time.Duration
+}
+
+// LastSync returns the last sync of the marks, which follows each change of the log; nil if there was none.
+func (s *Store) LastSync() *Sync { return s.acknowledged.lastSync.Load() }
 
 // open writes the first marks.
 func (a *acknowledged) open(path string, first marks) (err error) {
@@ -154,7 +164,15 @@ func (s *Store) syncMarks() {
 		case <-s.closed:
 			return
 		}
+		select {
+		case <-a.unsynced: // this sync includes the changes during the delay
+		default:
+		}
+		began := time.Now()
 		err := s.opts.Watch(valueWrite, a.sync)
+		if err == nil {
+			a.lastSync.Store(&Sync{Began: began, Took: time.Since(began)})
+		}
 		if err != nil && !failing {
 			s.logger.Error("recording the commit index failed; retrying", "error", err)
 		}

@@ -28,7 +28,11 @@ import (
 const journalFile = "journal"
 
 // moveInterval is how long entries stay in the journal at most, unless bolt can't be written.
-const moveInterval = time.Second
+// They are durable there, and each move costs two syncs.
+const moveInterval = 10 * time.Second
+
+// moveRetry is the pause after a move has failed.
+const moveRetry = time.Second
 
 // keyJournal has the position up to which the journal has moved. There is no such key if there is no journal.
 var keyJournal = []byte("floeberg.journal")
@@ -194,12 +198,14 @@ func (s *Store) runJournal() {
 		if errors.Is(err, ErrDamaged) {
 			return
 		}
+		pause := moveInterval
 		if err != nil {
+			pause = moveRetry
 			s.logger.Error("moving entries from the Raft log's journal to its database failed; retrying", "error", err)
 		}
 		select {
 		case <-s.moveSoon:
-		case <-time.After(moveInterval):
+		case <-time.After(pause):
 		case <-s.closed:
 			return
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/base/peers"
+	"github.com/floeberg/floeberg/internal/base/tick"
 	"github.com/floeberg/floeberg/internal/install/proxy"
 )
 
@@ -89,7 +90,7 @@ func (a *App) everySecond(name string, do func() error) {
 	a.cleanup.background(name, a.logger, func(ctx context.Context) {
 		for {
 			select {
-			case <-time.After(time.Second):
+			case <-tick.After(time.Second):
 				attempt()
 			case <-ctx.Done():
 				return

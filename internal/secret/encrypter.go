@@ -19,6 +19,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/background"
 	"github.com/floeberg/floeberg/internal/base/backoff"
 	"github.com/floeberg/floeberg/internal/base/peers"
+	"github.com/floeberg/floeberg/internal/base/tick"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -278,7 +279,7 @@ func (b *Encrypter) loop(ctx context.Context) {
 		close(b.polled)
 		b.polled = make(chan struct{})
 		b.mu.Unlock()
-		if !b.pause(minPollPause, nil) || !b.pause(b.opts.Poll, b.kick) {
+		if !b.pause(minPollPause, nil) || !b.pause(tick.Next(b.opts.Poll), b.kick) {
 			return
 		}
 	}

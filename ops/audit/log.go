@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
 // ErrUnavailable is returned when a change must not be made because its audit record can't be written.
@@ -239,11 +241,9 @@ func (l *Log) ownRecord(r Record) []byte {
 // writeFailures writes the combined authentication failures from time to time.
 func (l *Log) writeFailures() {
 	defer close(l.ended)
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
 	for {
 		select {
-		case <-tick.C:
+		case <-tick.After(time.Second):
 			for _, r := range l.failed.takeExpired(l.opts.Now()) {
 				l.Add(r)
 			}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/base/backoff"
+	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
 const (
@@ -139,8 +140,7 @@ func (w *writer) checkHealth(now time.Time, stuckAfter time.Duration) error {
 // run writes until the log is closed and the queue is empty or given up.
 func (w *writer) run(c *chain) {
 	defer close(w.done)
-	sync := time.NewTicker(syncEvery)
-	defer sync.Stop()
+	syncDue := tick.After(syncEvery)
 	dirty := false
 	for {
 		w.reopenIfRequested()
@@ -156,7 +156,8 @@ func (w *writer) run(c *chain) {
 		}
 		select {
 		case <-w.wake:
-		case <-sync.C:
+		case <-syncDue:
+			syncDue = tick.After(syncEvery)
 			if dirty {
 				dirty = !w.sync()
 			}

@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/internal/base/background"
 	"github.com/floeberg/floeberg/internal/base/backoff"
+	"github.com/floeberg/floeberg/internal/base/tick"
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
@@ -127,12 +128,10 @@ func StartKeeper(opts KeeperOptions) (*Keeper, error) {
 func (k *Keeper) Stop(ctx context.Context) error { return k.ops.close(ctx) }
 
 func (k *Keeper) run(ctx context.Context) {
-	tick := time.NewTicker(k.opts.PollInterval)
-	defer tick.Stop()
 	for {
 		k.poll(ctx)
 		select {
-		case <-tick.C:
+		case <-tick.After(k.opts.PollInterval):
 		case <-ctx.Done():
 			return
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/backoff"
 	"github.com/floeberg/floeberg/internal/base/peers"
+	"github.com/floeberg/floeberg/internal/base/tick"
 	"github.com/floeberg/floeberg/internal/install/check"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/warehouse"
@@ -55,7 +56,7 @@ func (w *Watch) Run(ctx context.Context) {
 		before = problem
 		w.misplaced.Store(problem)
 		w.Setup.moving.Store(false)
-		if !backoff.Sleep(ctx, watchInterval) {
+		if !backoff.Sleep(ctx, tick.Next(watchInterval)) {
 			return
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/tick"
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -80,7 +81,7 @@ func (s *Settings) Run(ctx context.Context) {
 	for {
 		pause := f.step(ctx)
 		select {
-		case <-time.After(pause):
+		case <-tick.After(pause):
 		case <-s.wake:
 		case <-ctx.Done():
 			return

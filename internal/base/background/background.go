@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/base/backoff"
+	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
 // The pause before work is restarted doubles with each panic, from firstPause to longestPause.
@@ -62,7 +63,7 @@ const leaderPoll, leaderRetry = time.Second, 30 * time.Second
 
 // WhileLeading repeats work while this node leads, until the context ends. It logs the warning if the work fails.
 func WhileLeading(ctx context.Context, leads func() bool, logger *slog.Logger, work func(context.Context) error, warning string) {
-	for pause := leaderPoll; backoff.Sleep(ctx, pause); {
+	for pause := leaderPoll; backoff.Sleep(ctx, tick.Next(pause)); {
 		if pause = leaderPoll; !leads() {
 			continue
 		}

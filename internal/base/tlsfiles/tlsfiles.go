@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
 // Files are PEM files that belong together.
@@ -77,11 +79,9 @@ func (r *Reloader[T]) Reload(files Files) error {
 // Watch reloads the files when they change, until the context ends. It calls polled after
 // each check.
 func (r *Reloader[T]) Watch(ctx context.Context, polled func()) {
-	ticker := time.NewTicker(pollInterval)
-	defer ticker.Stop()
 	for {
 		select {
-		case <-ticker.C:
+		case <-tick.After(pollInterval):
 			r.Poll()
 			polled()
 		case <-ctx.Done():

@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/backoff"
 	"github.com/floeberg/floeberg/internal/base/parallel"
+	"github.com/floeberg/floeberg/internal/base/tick"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -40,7 +41,7 @@ type Upgrade struct {
 
 // KeepRunning calls Run while this node leads, until the context ends.
 func (u *Upgrade) KeepRunning(ctx context.Context) {
-	for pause := upgradePoll; backoff.Sleep(ctx, pause); {
+	for pause := upgradePoll; backoff.Sleep(ctx, tick.Next(pause)); {
 		if upgrade, err := u.upgradeState(); err == nil && upgrade.finished {
 			pause = upgradedPoll
 			continue

@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/internal/base/tick"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/ops/audit"
 )
@@ -70,13 +71,11 @@ func (p *Publisher) Close(ctx context.Context) error {
 }
 
 func (p *Publisher) run(ctx context.Context) {
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case now := <-tick.C:
+		case now := <-tick.After(pollInterval):
 			if marks := p.Log.Marks(); p.due(marks, now) {
 				p.publish(ctx, publishTimeout, marks)
 			}

@@ -1,0 +1,14 @@
+// Package tick wakes the polling loops of a process at the same time. Waking an idle process takes more CPU time than most polls do.
+package tick
+
+import "time"
+
+// Next returns the pause before the next poll: between a half and one and a half intervals, up to a multiple of the interval on the clock.
+// A loop with little work thus runs once per interval. Intervals should be multiples or simple fractions of a second.
+func Next(interval time.Duration) time.Duration {
+	now := time.Now()
+	return now.Add(interval).Round(interval).Sub(now)
+}
+
+// After is time.After with the pause of Next.
+func After(interval time.Duration) <-chan time.Time { return time.After(Next(interval)) }
