@@ -247,6 +247,11 @@ rival: build ## Measure beside rustberg and write the tables into docs/benchmark
 	FLOEBERG_BIN=$(CURDIR)/$(BIN) go run ./test/suites/compare -rustberg "$$rustberg" -page docs/benchmarks.md -minio "$$minio" $(ON_STORE) $(COMPARE); \
 	FLOEBERG_BIN=$(CURDIR)/$(BIN) go run ./test/suites/compare -rustberg "$$rustberg" -page docs/benchmarks.md $(COMPARE)
 
+.PHONY: failover
+failover: build ## Measure failovers and idle CPU time beside etcd, and draw docs/failover.svg; needs Linux and micromamba
+	@test/tools/etcd.sh
+	$(PROCESS_TEST) ./test/suites/failover -run '^$$' -bench BesideEtcd -benchtime 1x -chart $(CURDIR)/docs/failover.svg
+
 PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 
 .PHONY: release

@@ -1,0 +1,37 @@
+package failover
+
+import (
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/load"
+	"github.com/floeberg/floeberg/test/helpers/trial"
+)
+
+// startMixed starts a cluster in which only the first node still runs the last release.
+func startMixed(t testing.TB) *cluster.Cluster {
+	c := cluster.Start(t, cluster.Options{Program: cluster.LastRelease.Program(t)})
+	for _, node := range c.Nodes[1:] {
+		must(t, node.Term(time.Minute))
+		node.Program = ""
+		must(t, node.Start())
+		must(t, c.AwaitReady(trial.Context(t)))
+	}
+	return c
+}
+
+func TestMixedClusterReplacesItsLeader(t *testing.T) {
+	parallel(t)
+	c := startMixed(t)
+	tr := trial.New(t, c, c.Client(), load.Options{})
+	tr.Go(c.Client(), trial.Workers)
+	for range 4 {
+		must(t, c.AwaitReady(trial.Context(t)))
+		victim := c.Nodes[c.MustLeader(t)]
+		tr.Inject(victim.Kill9)
+		tr.AwaitProgress()
+		must(t, victim.Start())
+	}
+	tr.Verify(trial.NoFailure)
+}
