@@ -150,3 +150,20 @@ func TestRefusalsComeFromCurrentState(t *testing.T) {
 		}
 	}
 }
+
+// A client deletes its files after a 409, so no other copy of its request may commit later.
+func TestRefusalAfterManyConflictsIsStored(t *testing.T) {
+	t.Parallel()
+	l := New(&failingLog{Log: fsmtest.NewLog(t)}, Options{})
+	ch, key := Change{Principal: "writer", Key: "once", Fingerprint: []byte("request")}, state.KeysChangedKey()
+	for _, precondition := range []*command.Precondition{command.KeyPresent(key), command.KeyAbsent(key)} {
+		_, err := l.Transact(t.Context(), ch, func(_ context.Context, p *Plan) error {
+			p.Require(precondition)
+			p.Write(command.PutValue(key, nil))
+			return nil
+		})
+		if KindOf(err) != KindCommitFailed {
+			t.Errorf("with the precondition %v: %v", precondition, err)
+		}
+	}
+}

@@ -137,7 +137,10 @@ func (l *Ledger) transactInQueue(ctx context.Context, ch Change, attempt func(co
 func (l *Ledger) attemptUntilDecided(ctx context.Context, ch Change, held *heldTurns, attempt func(context.Context, *Plan) error) (Result, error) {
 	read, proven := local, false // proven: the state is newer than the request
 	last := conflict
-	for tries := range maxAttempts {
+	for tries := 0; ; tries++ {
+		if tries == maxAttempts {
+			attempt = giveUp
+		}
 		if last == conflict && held.take(ctx) {
 			read, proven = Read{}, true // the last turn's change may not have reached this node yet
 		}
@@ -162,7 +165,12 @@ func (l *Ledger) attemptUntilDecided(ctx context.Context, ch Change, held *heldT
 		}
 		proven, last = true, next
 	}
-	return Result{}, Refuse(KindCommitFailed, "Commit failed: other changes of the same entity came first %d times; refresh and try again", maxAttempts)
+}
+
+// giveUp is the last attempt. Its refusal is stored under the Idempotency-Key like any other, so a copy of the request that still
+// runs on another node can't commit after the client has deleted its files.
+func giveUp(context.Context, *Plan) error {
+	return Refuse(KindCommitFailed, "Commit failed: other changes of the same entity came first %d times; refresh and try again", maxAttempts)
 }
 
 // latestOwn returns a state that contains all changes that this node proposed.
