@@ -98,7 +98,8 @@ func (in *Installation) awaitNode(ctx context.Context) error {
 	var taken error
 	nextCheck := time.Now().Add(takenInterval)
 	err := poll(ctx, waitTimeout, func() error {
-		_, err := in.get(ctx, net.JoinHostPort(in.Node.Address, httpPort), "", "/ready")
+		// With "member", the node also passes if it has left the rotation: one team's store may not allow this machine yet.
+		_, err := in.get(ctx, net.JoinHostPort(in.Node.Address, httpPort), "", "/ready?member="+in.Node.Address)
 		if exited = errors.Is(err, syscall.ECONNREFUSED) && in.machine.Proxy.Systemctl(ctx, "is-active", "floeberg") != nil; exited {
 			return nil
 		}
