@@ -84,6 +84,9 @@ func TestOldCopyAbstains(t *testing.T) {
 			if err := c.Node(old).Ready(); err == nil || !strings.Contains(err.Error(), "old copy") {
 				t.Fatalf("the old copy is ready: %v", err)
 			}
+			if err := c.Node(old).ReadyForReads(); err == nil {
+				t.Error("the old copy is ready for stale reads")
+			}
 			if leader := c.Node(witness).LeaderID(); leader != "" {
 				t.Fatalf("%s was elected", leader)
 			}

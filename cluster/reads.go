@@ -116,7 +116,7 @@ func (r *reads) provenView(ctx context.Context) (*state.View, error) {
 // ReadyForReads returns nil if this node can answer stale reads, else ErrNotReady with the reason.
 // Anybody can read the reason, so it must not contain paths.
 func (n *Node) ReadyForReads() error {
-	if n.draining.Load() || n.broken.Load() || n.life.isRemoved() || !n.InCluster() {
+	if n.draining.Load() || n.broken.Load() || n.life.isRemoved() || n.admission.oldCopy.Load() || !n.InCluster() {
 		return n.Ready()
 	}
 	view, err := n.reads.view(n.life.ctx, Stale, 0)

@@ -45,6 +45,10 @@ func (a *api) chooseAccess(ctx context.Context, c *serve.Call, table authz.Resou
 	if f.offer.Way != warehouse.DelegateNothing {
 		f.rights, err = c.FileAccess(ctx, table)
 	}
+	if f.rights == authz.AccessWrite && c.MayBeOutdated() {
+		// An engine removes orphan files without a commit, and would delete the files of the commits that this node lacks.
+		f.rights = authz.AccessRead
+	}
 	return f, err
 }
 

@@ -95,6 +95,26 @@ type withAccess struct {
 
 var vended = http.Header{"X-Iceberg-Access-Delegation": {"vended-credentials"}}
 
+func TestOutdatedNodeVendsOnlyReadAccess(t *testing.T) {
+	t.Parallel()
+	for age, wantWrite := range map[time.Duration]bool{time.Second: true, time.Hour: false} {
+		s, f := newSite(t), newFakeStore()
+		h, _, _ := audited(t, s, func(o *nodeOptions) {
+			f.gives(t)(o)
+			o.ProvenAt = func() time.Time { return time.Now().Add(-age) }
+		})
+		createNamespace(t, h, "a")
+		none := http.Header{"X-Iceberg-Access-Delegation": {"none"}}
+		ask{method: "POST", path: tables, as: "writer", header: none, body: createTableBody("t")}.want(t, h, 200)
+		for _, path := range []string{table, table + "/credentials"} {
+			ask{method: "GET", path: path, as: "writer", header: http.Header{"Floeberg-Consistency": {"stale"}}}.want(t, h, 200)
+		}
+		if got := f.grants(); len(got) != 1 || got[0].Write != wantWrite {
+			t.Errorf("a state that is %v old vends %+v", age, got)
+		}
+	}
+}
+
 func TestVendedCredentials(t *testing.T) {
 	t.Parallel()
 	s, f := newSite(t), newFakeStore()

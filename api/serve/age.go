@@ -66,6 +66,14 @@ func (s *server) renewProof(ctx context.Context, c *Call) error {
 	return nil
 }
 
+// outdatedAfter is much longer than an election, and much shorter than the age from which engines delete orphan files.
+const outdatedAfter = time.Minute
+
+// MayBeOutdated reports whether this is a stale read on a node that has long been without a leader.
+func (c *Call) MayBeOutdated() bool {
+	return c.acceptsOldState() && c.Read.Consistency == cluster.Stale && time.Since(c.provenAt) > outdatedAfter
+}
+
 // setAge sets the age of a bounded or stale answer, rounded up to milliseconds. Errors have it too,
 // because a 404 may be out of date.
 func (c *Call) setAge(h http.Header) {

@@ -10,7 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/install/proxy"
 )
 
-const staleReadsEffects = `Clients may read outdated tables, and revoked keys and grants may still work.
+const staleReadsEffects = `Clients see the catalog as of this node's last contact with a quorum.
+Later commits, revocations, masks and row filters are missing.
 Commits, remote signing, the console and a shared Trino stay unavailable.
 If the other machines are only cut off from this one, two machines now hold the virtual IP.
 Stale reads end when a quorum is back, or when HAProxy reloads or restarts.`

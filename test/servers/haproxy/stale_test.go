@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/config"
@@ -102,6 +103,29 @@ func TestStaleReads(t *testing.T) {
 	check(t, c.Nodes[1].Kill9())
 	await.True(t, "HAProxy to see the next outage", func() bool { return p.Logged(outage) > outages })
 	wantRefused(load)
+}
+
+// A node refuses stale reads in /ready once a restored cluster has replaced its own.
+func TestStaleReadsEndWhenTheNodeRefuses(t *testing.T) {
+	t.Parallel()
+	var replaced atomic.Bool
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		passes := r.URL.Query().Has("for") && !replaced.Load()
+		if r.URL.Path == "/ready" && !passes {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+	}))
+	defer node.Close()
+	address := node.Listener.Addr().String()
+	p := haproxy.Start(t, [3]string{address, address, address})
+	check(t, enableStaleReads(t, p))
+	for _, want := range []int{http.StatusOK, http.StatusServiceUnavailable} {
+		await.True(t, fmt.Sprint("a read to get ", want), func() bool {
+			status, _, _ := send(t, once, p, http.MethodGet, "/v1/config", nil, false)
+			return status == want
+		})
+		replaced.Store(true)
+	}
 }
 
 func TestStaleReadsNeedTheNode(t *testing.T) {
