@@ -124,7 +124,11 @@ func (h *hangingFiles) hang(t *testing.T, pattern string) (outcome string) {
 	}
 	// A node writes its audit log only for its own requests. The change may hang or be refused.
 	_ = succeeds(t.Context(), h.At(0), client.NamespaceRequest(h.At(0), nil, client.NewName("audited")))
-	for began := time.Now(); h.disk.Met() == met && time.Since(began) < h.writesWithin; {
+	within := h.writesWithin
+	if pattern == "raft/raft.db" {
+		within += 10 * time.Second // the journal moves there only so often
+	}
+	for began := time.Now(); h.disk.Met() == met && time.Since(began) < within; {
 		hold(50 * time.Millisecond)
 	}
 	outcome = "unwritten"

@@ -91,7 +91,7 @@ func (h history) record(t *testing.T, lagging bool) *recording {
 		}
 		r.write(t, c, h.snapshots)
 		r.write(t, c, false)
-		time.Sleep(1100 * time.Millisecond) // the entries move out of the journal
+		time.Sleep(10100 * time.Millisecond) // the entries move out of the journal
 		r.copyFolders(t, c, r.syncedDir)
 		r.write(t, c, false)
 		if h.stopped {
