@@ -37,10 +37,12 @@ type failureDetector struct {
 	nextChange  func() <-chan struct{}
 	streamEnded <-chan struct{}
 	status      func(ctx context.Context, id, address string) (*StatusResponse, error)
-	// longestWait returns how long the oldest open request to the leader has waited.
+	// longestWait returns how long the oldest read or proposal has waited for the leader.
 	longestWait func(leader string) time.Duration
-	replace     func(ctx context.Context, leader raft.ServerID, term uint64)
-	logger      *slog.Logger
+	// votes reports whether this node is a voter. Others have no part in a takeover, and may be far away.
+	votes   func() bool
+	replace func(ctx context.Context, leader raft.ServerID, term uint64)
+	logger  *slog.Logger
 
 	// checked is the end of the last check.
 	checked time.Time
@@ -61,7 +63,10 @@ func (d *failureDetector) run(ctx context.Context) {
 		if !d.awaitSuspicion(ctx, changed) {
 			continue
 		}
-		evidence := d.check(ctx, string(id), string(address))
+		var evidence error
+		if d.votes() {
+			evidence = d.check(ctx, string(id), string(address))
+		}
 		if evidence != nil && ctx.Err() == nil && d.raft.CurrentTerm() == term {
 			d.logger.Info("the leader is lost", "leader", id, "term", term, "because", evidence)
 			d.replace(ctx, id, term)

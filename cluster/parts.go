@@ -79,7 +79,7 @@ func (n *Node) makeFailover(streams *raftStreams) {
 	}
 	n.detector = &failureDetector{
 		timeout: n.opts.HeartbeatTimeout, raft: n.raft, nextChange: n.consensus.nextChange, streamEnded: streams.ended,
-		status: n.survey.status, longestWait: n.caller.LongestWait, replace: n.takeover.replace, logger: n.logger,
+		status: n.survey.status, longestWait: n.caller.LongestWait, votes: n.takeover.votes, replace: n.takeover.replace, logger: n.logger,
 	}
 }
 

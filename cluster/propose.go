@@ -232,7 +232,7 @@ func (q *proposals) forward(batch []*proposal) {
 	}
 	ctx, cancel := calls.Within(q.life.ctx, longest-now+uint64(roundTimeout.Milliseconds()))
 	defer cancel()
-	ctx, end := q.caller.WhileLeading(ctx, id)
+	ctx, end := q.caller.WhileLeadingTimed(ctx, id)
 	defer end()
 	req.TimeoutMs = calls.RemainingMs(ctx)
 	resp := &ProposeResponse{}

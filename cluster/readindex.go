@@ -90,7 +90,7 @@ func (r *readIndexes) askLeader(ctx context.Context) (uint64, error) {
 	case r.self:
 		return 0, errTermNotOpen
 	}
-	ctx, end := r.caller.WhileLeading(ctx, id)
+	ctx, end := r.caller.WhileLeadingTimed(ctx, id)
 	defer end()
 	if r.knowTermStreams() {
 		answer, err := r.toLeader.ask(ctx, id, address, r.consensus.term())

@@ -46,6 +46,12 @@ func (t *takeover) isOffered(term uint64) bool {
 	return term > 0 && t.lostTerm.Load() == term && t.canLead()
 }
 
+// votes reports whether this node is a voter.
+func (t *takeover) votes() bool {
+	servers, err := t.servers()
+	return err == nil && slices.Contains(votersOf(servers), t.self)
+}
+
 // replace gives up the leader of a term, and starts an election if the voters' status makes this node the successor.
 func (t *takeover) replace(ctx context.Context, leader raft.ServerID, term uint64) {
 	t.lostTerm.Store(term)
@@ -62,7 +68,7 @@ func (t *takeover) replace(ctx context.Context, leader raft.ServerID, term uint6
 // awaitQuorum polls the voters until a quorum would elect this node. It returns false if a leader or an election comes first.
 func (t *takeover) awaitQuorum(ctx context.Context, leader raft.ServerID, term uint64) bool {
 	servers, err := t.servers()
-	if err != nil || !slices.Contains(votersOf(servers), t.self) {
+	if err != nil {
 		return false
 	}
 	needed := quorum(len(votersOf(servers)))

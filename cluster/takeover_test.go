@@ -109,6 +109,18 @@ func TestNoElectionWithoutEvidence(t *testing.T) {
 			c.Isolate(leader)
 			time.Sleep(300 * time.Millisecond)
 		},
+		"stall during slow calls": func(c *clustertest.Cluster, leader, _ int) {
+			c.Node(leader).HandleService("slow", func(context.Context, []byte) ([]byte, error) {
+				time.Sleep(time.Second)
+				return nil, nil
+			})
+			for i := range c.Len() {
+				go func() { _, _ = c.Node(i).AskLeader(context.Background(), "slow", nil) }() // only the wait matters
+			}
+			time.Sleep(500 * time.Millisecond)
+			c.Isolate(leader)
+			time.Sleep(300 * time.Millisecond)
+		},
 		"reset": func(c *clustertest.Cluster, leader, _ int) { c.Network.Reset(c.Address(leader)) },
 		"firewall that rejects": func(c *clustertest.Cluster, leader, follower int) {
 			c.Network.Reject(c.Address(leader), c.Address(follower))
@@ -164,6 +176,26 @@ func TestTransferNeedsOneElection(t *testing.T) {
 			if s := c.Node(to).Status(); s.State != "Leader" || s.Term != term+1 {
 				t.Fatalf("after a transfer in term %d, the successor is a %s in term %d", term, s.State, s.Term)
 			}
+		}
+	})
+}
+
+func TestDistantNonvoterKeepsItsLeader(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Nodes: 2, Adjust: func(i int, o *cluster.Options) {
+			o.BootstrapExpect, o.Nonvoter = 1, i == 1
+			if i == 0 {
+				o.Join = nil
+			}
+		}})
+		before := len(c.Node(1).Leaders())
+		c.Network.Delay(150 * time.Millisecond)
+		for range 50 {
+			mustRead(t, c.Node(1), "k")
+		}
+		if got := c.Node(1).Leaders(); len(got) != before {
+			t.Errorf("the nonvoter has lost its leader: %v", got)
 		}
 	})
 }

@@ -69,6 +69,7 @@ type Caller struct {
 // leaderCall is a call that makes sense only while its target leads.
 type leaderCall struct {
 	target string
+	// began is zero unless the leader responds at once.
 	began  time.Time
 	cancel context.CancelCauseFunc
 }
@@ -160,8 +161,17 @@ func Ask[Q, A proto.Message](ctx context.Context, c *Caller, id, address, path s
 // WhileLeading returns a context that also ends when a node other than target becomes
 // the leader. Otherwise callers would wait for a leader that is paused.
 func (c *Caller) WhileLeading(ctx context.Context, target string) (context.Context, func()) {
+	return c.register(ctx, &leaderCall{target: target})
+}
+
+// WhileLeadingTimed is WhileLeading for a call to which a working leader reacts at once. It counts for LongestWait.
+func (c *Caller) WhileLeadingTimed(ctx context.Context, target string) (context.Context, func()) {
+	return c.register(ctx, &leaderCall{target: target, began: time.Now()})
+}
+
+func (c *Caller) register(ctx context.Context, call *leaderCall) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	call := &leaderCall{target: target, began: time.Now(), cancel: cancel}
+	call.cancel = cancel
 	c.mu.Lock()
 	c.toLeader[call] = struct{}{}
 	c.mu.Unlock()
@@ -173,12 +183,12 @@ func (c *Caller) WhileLeading(ctx context.Context, target string) (context.Conte
 	}
 }
 
-// LongestWait returns the age of the oldest open context of WhileLeading with this target; 0 if there is none.
+// LongestWait returns the age of the oldest open context of WhileLeadingTimed with this target; 0 if there is none.
 func (c *Caller) LongestWait(target string) (longest time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for call := range c.toLeader {
-		if call.target == target {
+		if call.target == target && !call.began.IsZero() {
 			longest = max(longest, time.Since(call.began))
 		}
 	}
