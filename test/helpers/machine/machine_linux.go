@@ -111,6 +111,21 @@ func (m *Machine) PowerOff() {
 	m.check(exec.Command("nsenter", "--net="+m.host.Namespace(), "unshare", "--root", m.base, "/bin/sh", "-ec", dropAddresses, m.host.Address()).Run())
 }
 
+// BeginReboot runs reboot, and waits until the machine is down. PowerOn completes the reboot.
+func (m *Machine) BeginReboot() {
+	m.t.Helper()
+	root := m.Path("/")
+	// The shutdown may kill the command, so its error matters only if the machine stays up.
+	_, errReboot := m.Try("reboot")
+	await.Success(m.t, m.Name+" to shut down", func() error {
+		if _, err := os.Stat(root); errors.Is(err, os.ErrNotExist) {
+			return nil
+		}
+		return errors.Join(errors.New("systemd still runs"), errReboot)
+	})
+	m.PowerOff()
+}
+
 // Path returns the path at which the test reaches a file of the running machine.
 func (m *Machine) Path(path string) string {
 	m.t.Helper()

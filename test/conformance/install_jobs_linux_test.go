@@ -1,0 +1,130 @@
+package conformance_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/helpers/network"
+)
+
+// TestInstallJobsDuringFaults lets PyIceberg, DuckDB and Spark append through the virtual IP while machines fail.
+// They have only the settings of floeberg connect, and repeat no statement. The test logs what each of them saw.
+func TestInstallJobsDuringFaults(t *testing.T) {
+	long.Only(t)
+	s := newInstallation(t)
+	s.install()
+	s.writers["duckdb"] = s.startWriter("duckdb", environment(t, "duckdb"), s.connect("duckdb").Text)
+	s.writers["spark"] = s.startSpark()
+	s.writeRow("all engines have started")
+	jobs := newAppendJobs(t, s.writers, s.rows)
+	defer func() { t.Log("\n" + jobs.report) }()
+
+	jobs.during("none", noFailure, jobs.awaitAppends)
+
+	leader := s.leader()
+	jobs.during("killed process: "+s.role(leader), noFailure, func() {
+		s.machines[leader].Run("systemctl kill --signal KILL floeberg")
+		jobs.awaitAppends()
+		s.awaitNodes()
+	})
+
+	holder := s.awaitHolder(nobody)
+	jobs.during("reboot: "+s.role(holder), noFailure, func() {
+		s.machines[holder].BeginReboot()
+		s.keepOff(holder, jobs)
+	})
+
+	for _, host := range s.hosts() {
+		tolerated := noFailure
+		if host == s.awaitHolder(nobody) {
+			tolerated = javaCannotRetry
+		}
+		jobs.during("power loss: "+s.role(host), tolerated, func() { s.keepOff(host, jobs) })
+	}
+
+	leader = s.leader()
+	jobs.during("no store: "+s.role(leader), noFailure, func() {
+		s.network.Between(leader, storeHost, network.Link{Down: true})
+		s.awaitReadyStatus(leader, "503")
+		jobs.awaitAppends()
+		s.network.Heal()
+		s.awaitReadyStatus(leader, "200")
+	})
+
+	for _, job := range jobs.jobs {
+		job.checkRows(t)
+	}
+}
+
+func noFailure(error) bool { return false }
+
+// javaCannotRetry reports whether an error of install/writer.py has a cause that Iceberg's Java client never retries.
+func javaCannotRetry(err error) bool {
+	types, _, _ := strings.Cut(err.Error(), ":")
+	return slices.ContainsFunc(strings.Fields(types), func(name string) bool {
+		return slices.Contains([]string{"SocketTimeoutException", "ConnectTimeoutException", "NoRouteToHostException"}, name)
+	})
+}
+
+// keepOff cuts the power of a machine until all jobs append again. The network goes first, because the kernel would close
+// the connections of killed processes.
+func (s *installation) keepOff(host int, jobs *appendJobs) {
+	s.t.Helper()
+	s.network.Isolate(host)
+	s.machines[host].PowerOff()
+	jobs.awaitAppends()
+	s.network.Heal()
+	s.machines[host].PowerOn()
+	s.awaitNodes()
+}
+
+// leader returns the host of the leader.
+func (s *installation) leader() int {
+	s.t.Helper()
+	leader := nobody
+	s.poll("a leader", func() error {
+		var status management.ClusterStatus
+		out, err := s.try("floeberg cluster status --output json")
+		if err := errors.Join(err, json.Unmarshal([]byte(out), &status)); err != nil {
+			return err
+		}
+		for host, m := range s.machines {
+			if status.Leader != nil && *status.Leader == m.Name {
+				leader = host
+				return nil
+			}
+		}
+		return errors.New(out)
+	})
+	return leader
+}
+
+func (s *installation) role(host int) string {
+	s.t.Helper()
+	role := "follower"
+	if host == s.leader() {
+		role = "leader"
+	}
+	if host == s.awaitHolder(nobody) {
+		role += " with the virtual IP"
+	}
+	return role
+}
+
+// awaitReadyStatus waits until a node responds to HAProxy's check with a status.
+func (s *installation) awaitReadyStatus(host int, want string) {
+	s.t.Helper()
+	s.poll("/ready to return "+want, func() error {
+		got, err := s.machines[host].Try("curl -sS -o /dev/null -w '%{http_code}' --cacert /etc/floeberg/ca.crt https://127.0.0.1:8181/ready")
+		if err == nil && got != want {
+			return fmt.Errorf("it returns %s", got)
+		}
+		return err
+	})
+}
