@@ -106,6 +106,11 @@ func TestDeniedRetryOfACommitIsUnknown(t *testing.T) {
 		applied.wantError(t, two, 500, "CommitStateUnknownException")
 		refused.want(t, two, 401)
 		commit().want(t, two, 401)
+
+		// The first attempt may still run on another node.
+		java := commit()
+		java.header.Set("X-Client-Version", "Apache Iceberg 1.12.0")
+		java.wantError(t, two, 500, "CommitStateUnknownException")
 	}
 }
 

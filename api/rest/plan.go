@@ -175,7 +175,7 @@ func (a *api) scan(ctx context.Context, c *serve.Call, q *wire.PlanScan, reading
 		return nil, nil, err
 	}
 	request := q.Request()
-	switch request.Java = usesJava(c.Request); {
+	switch request.Java = c.UsesJava(); {
 	case request.Java && iceberg.HasRowLineage(t.Metadata):
 		return nil, nil, serve.Unsupported("A plan has no sequence numbers, so Iceberg's Java library would lose the row lineage of this table of format version 3. Load the table again: the client then plans its scans")
 	case request.Java && q.Unfiltered:
@@ -197,11 +197,6 @@ func planningModeOf(t *catalog.Table) string {
 		return "server"
 	}
 	return ""
-}
-
-// usesJava reports whether the client uses Iceberg's Java library.
-func usesJava(r *http.Request) bool {
-	return strings.HasPrefix(r.Header.Get("X-Client-Version"), "Apache Iceberg")
 }
 
 // maxPlanID limits the length of a plan id, because proxies limit paths.

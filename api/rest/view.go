@@ -71,7 +71,7 @@ func (a *api) loadView(ctx context.Context, c *serve.Call) (*serve.Reply, error)
 	if err != nil {
 		return nil, err
 	}
-	if c.Read.Revision != 0 && usesJava(c.Request) {
+	if c.Read.Revision != 0 && c.UsesJava() {
 		return pastViewReply(c, *v)
 	}
 	if tag := viewTag(c, v); serve.MatchesETag(c.Request.Header, tag) {

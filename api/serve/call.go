@@ -195,3 +195,8 @@ func (s *server) consistency(h http.Header) (ledger.Read, error) {
 	}
 	return read, nil
 }
+
+// UsesJava reports whether the client uses Iceberg's Java library.
+func (c *Call) UsesJava() bool {
+	return strings.HasPrefix(c.Request.Header.Get("X-Client-Version"), "Apache Iceberg")
+}

@@ -21,6 +21,12 @@ func (c *Call) protectCommittedFiles(ctx context.Context, refusal error) error {
 	if status != http.StatusUnauthorized && status != http.StatusForbidden && status != http.StatusNotFound {
 		return refusal
 	}
+	unknown := ledger.Refuse(ledger.KindCommitUnknown, "This commit was refused with status %d, but an earlier attempt may have succeeded; "+
+		"check your credentials and permissions, and load the table before you write again", status)
+	if status == http.StatusUnauthorized && c.UsesJava() {
+		// The expiry of a token does not stop an attempt that still runs. Other clients need the 401 to renew their token.
+		return unknown
+	}
 	// An unknown caller must cause no work on other nodes. A state with a revocation also has the commits before it.
 	v, err := c.server.opts.Ledger.View(ctx, ledger.Read{Consistency: cluster.Local})
 	if err != nil {
@@ -40,8 +46,7 @@ func (c *Call) protectCommittedFiles(ctx context.Context, refusal error) error {
 			return ledger.Unreadable(err)
 		}
 		if found && answer.GetFailure() == nil {
-			return ledger.Refuse(ledger.KindCommitUnknown, "This retry was refused with status %d, but an earlier attempt may have succeeded; "+
-				"check your credentials and permissions, and load the table before you write again", status)
+			return unknown
 		}
 	}
 	return refusal
