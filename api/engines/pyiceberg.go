@@ -56,6 +56,8 @@ class Failover(HTTPAdapter):
                 response = super().send(request, **options)
                 status, body = response.status_code, response.content
             except OSError as error:
+                if isinstance(error, SSLError) and attempt > 1 and not change:
+                    raise  # No retry fixes a wrong CA.
                 problem = error
                 continue
             problem = RESTError(f"{status}: {body[:2000].decode(errors='replace')}")
@@ -156,5 +158,6 @@ func (d *draft) pythonImports() {
 	}
 	d.line("from pyiceberg.exceptions import CommitStateUnknownException, RESTError")
 	d.line("from pyiceberg.utils.config import Config")
-	d.line("from requests.adapters import HTTPAdapter\n")
+	d.line("from requests.adapters import HTTPAdapter")
+	d.line("from requests.exceptions import SSLError\n")
 }
