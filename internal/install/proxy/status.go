@@ -67,7 +67,8 @@ func (m Machine) addVirtualIP(ctx context.Context, s *management.ClusterStatus) 
 	case len(v.Holders) == 1:
 	case !v.HeldByUnknown:
 		s.FailureTolerance = 0
-		warn("no machine holds the virtual IP %s, so clients can't connect: see journalctl -u keepalived -u haproxy", v.Address)
+		warn("no machine holds the virtual IP %s, so clients can't connect: see journalctl -u keepalived -u haproxy; "+
+			`if most machines are down, see "Serve reads without a quorum" in the manual`, v.Address)
 	case len(s.Proxies) == len(s.Members):
 		warn("a machine that is not a member holds the virtual IP %s: stop keepalived there", v.Address)
 	}
