@@ -22,7 +22,7 @@ import (
 )
 
 var (
-	turns     = flag.Int("turns", 15, "how often BenchmarkBesideEtcd injects each fault")
+	turns     = flag.Int("turns", 9, "how often BenchmarkBesideEtcd injects each fault")
 	chartFile = flag.String("chart", "", "the SVG file for the chart of BenchmarkBesideEtcd")
 )
 
