@@ -111,7 +111,7 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 	}
 }
 
-// isRedundant reports whether a request tells the follower nothing new. Raft makes one after each CommitTimeout.
+// isRedundant reports whether a request only repeats the last one. Raft makes one after each CommitTimeout.
 func (p *pipeline) isRedundant(args *raft.AppendEntriesRequest) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -160,7 +160,7 @@ func (r *Rotation) compare(ctx context.Context, outages map[dependency]string) {
 		r.leave(substitute)
 		return
 	}
-	// No node is ready during an election. That is no reason to take clients afterwards.
+	// No node is ready during an election. A comparison at that time must not return this node to the rotation.
 	conclusive := wasReady && r.opts.Ready() == nil && ctx.Err() == nil
 	if conclusive {
 		r.rejoin()
