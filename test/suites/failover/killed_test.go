@@ -24,7 +24,18 @@ func BenchmarkLimitLeaderKilled(b *testing.B) { trial.LimitGaps(b, killLeader) }
 func killLeader(t testing.TB) load.Gaps {
 	c, tr := trial.Start(t, cluster.Options{})
 	verifyFeed := tr.Follow()
-	for range *kills {
+	killLeaders(t, c, tr, *kills)
+	tr.Verify(trial.NoFailure)
+	verifyFeed()
+	if tr.Load.Report().Repeated == 0 {
+		t.Error("no kill interrupted a change")
+	}
+	return tr.Gaps()
+}
+
+// killLeaders kills and restarts one leader after the other.
+func killLeaders(t testing.TB, c *cluster.Cluster, tr *trial.Trial, count int) {
+	for range count {
 		// Wait for the last node that was killed: the cluster needs a majority.
 		must(t, c.AwaitReady(trial.Context(t)))
 		victim := c.Nodes[c.MustLeader(t)]
@@ -32,10 +43,4 @@ func killLeader(t testing.TB) load.Gaps {
 		tr.AwaitProgress()
 		must(t, victim.Start())
 	}
-	tr.Verify(trial.NoFailure)
-	verifyFeed()
-	if tr.Load.Report().Repeated == 0 {
-		t.Error("no kill interrupted a change")
-	}
-	return tr.Gaps()
 }

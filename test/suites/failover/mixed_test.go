@@ -26,12 +26,6 @@ func TestMixedClusterReplacesItsLeader(t *testing.T) {
 	c := startMixed(t)
 	tr := trial.New(t, c, c.Client(), load.Options{})
 	tr.Go(c.Client(), trial.Workers)
-	for range 4 {
-		must(t, c.AwaitReady(trial.Context(t)))
-		victim := c.Nodes[c.MustLeader(t)]
-		tr.Inject(victim.Kill9)
-		tr.AwaitProgress()
-		must(t, victim.Start())
-	}
+	killLeaders(t, c, tr, 4)
 	tr.Verify(trial.NoFailure)
 }
