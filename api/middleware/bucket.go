@@ -7,6 +7,8 @@ import (
 
 	"github.com/maypok86/otter/v2"
 	"golang.org/x/time/rate"
+
+	"github.com/floeberg/floeberg/internal/base/bounded"
 )
 
 // share is the number of nodes that a limit is divided among. It is refreshed once a
@@ -30,7 +32,7 @@ func (s *share) of(now time.Time) int {
 type buckets[K comparable] struct {
 	perSecond int
 	share     *share
-	kept      *otter.Cache[K, *rate.Limiter]
+	kept      bounded.Cache[K, *rate.Limiter]
 }
 
 // newBuckets returns buckets that fill with perSecond tokens a second across all nodes;

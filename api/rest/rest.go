@@ -11,6 +11,7 @@ import (
 	"github.com/maypok86/otter/v2"
 
 	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/internal/base/bounded"
 	"github.com/floeberg/floeberg/internal/catalog/access"
 	"github.com/floeberg/floeberg/internal/catalog/planner"
 )
@@ -36,7 +37,7 @@ type api struct {
 	Options
 	endpoints []string
 	// signings has when the audit log got the last record of each caller, table and right.
-	signings *otter.Cache[string, time.Time]
+	signings bounded.Cache[string, time.Time]
 }
 
 // Routes returns the operations of the protocol.

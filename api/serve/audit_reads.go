@@ -9,6 +9,7 @@ import (
 	"github.com/maypok86/otter/v2"
 
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/base/bounded"
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
@@ -22,7 +23,7 @@ const (
 // recordedReads has the time of the last record for the hash of each caller and table.
 type recordedReads struct {
 	seed  maphash.Seed
-	times *otter.Cache[uint64, int64]
+	times bounded.Cache[uint64, int64]
 }
 
 func newRecordedReads() recordedReads {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/bounded"
 )
 
 const (
@@ -19,7 +20,7 @@ const (
 // decisions caches decisions that depend on nothing but the principal, the action, the resource and
 // the records that state.DecidesRights names. Their change ends the use of all of them.
 type decisions struct {
-	entries *otter.Cache[string, authz.Ruling]
+	entries bounded.Cache[string, authz.Ruling]
 }
 
 func newDecisions() (decisions, error) {

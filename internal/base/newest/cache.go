@@ -4,12 +4,14 @@ package newest
 
 import (
 	"github.com/maypok86/otter/v2"
+
+	"github.com/floeberg/floeberg/internal/base/bounded"
 )
 
 // Cache keeps one generation of each object. A generation never changes, so no entry needs
 // invalidation. A newer generation replaces the older one, which is rarely used again.
 type Cache[T any] struct {
-	generations *otter.Cache[string, generation]
+	generations bounded.Cache[string, generation]
 }
 
 // generation has a value of any type: a type parameter would add the code of otter to the program

@@ -11,6 +11,7 @@ import (
 	"github.com/maypok86/otter/v2"
 	"golang.org/x/sync/singleflight"
 
+	"github.com/floeberg/floeberg/internal/base/bounded"
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
@@ -29,7 +30,7 @@ type Access struct {
 	defaultWarehouse func() string
 
 	// issued has the credentials of the current periods.
-	issued  *otter.Cache[string, cached]
+	issued  bounded.Cache[string, cached]
 	issuing singleflight.Group
 }
 

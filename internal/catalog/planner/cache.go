@@ -8,13 +8,14 @@ import (
 	"github.com/maypok86/otter/v2"
 	"golang.org/x/sync/singleflight"
 
+	"github.com/floeberg/floeberg/internal/base/bounded"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // cache has the parsed content of files, which never change. Concurrent calls for a file share
 // one read.
 type cache struct {
-	entries      *otter.Cache[string, entry]
+	entries      bounded.Cache[string, entry]
 	reading      singleflight.Group
 	hits, misses atomic.Uint64
 }
