@@ -137,6 +137,21 @@ func TestSignInTakesClaimsFromUserInfo(t *testing.T) {
 	}
 }
 
+// AD FS and Entra ID send no email_verified, and their UserInfo endpoints are often out of reach.
+func TestSignInSurvivesFailingUserInfo(t *testing.T) {
+	t.Parallel()
+	s := newPeopleSite(t, 1, nil)
+	s.must(t, 200, "POST", defaultGrants, grantBody("read", "a", "group:crew"))
+	s.must(t, 200, "POST", defaultGrants, grantBody("read", "b", "user:ann@example.com"))
+	ofAnotherSubject := map[string]any{"sub": "s2", "email": "ann@example.com", "email_verified": true}
+	for _, info := range []map[string]any{nil, ofAnotherSubject} {
+		for _, claims := range []map[string]any{{"groups": "crew", "email": "ann@example.com"}, {"groups": "crew"}} {
+			wantTexts(t, s.browser(t).signIn(200, claims, info).must(t, 200, "GET", namespaces, ""), `[["a"]]`)
+		}
+		s.browser(t).signIn(502, map[string]any{"email": "ann@example.com", "email_verified": true}, info) // her groups are unknown
+	}
+}
+
 func TestRevokeAllFindsAnUnverifiedAddress(t *testing.T) {
 	t.Parallel()
 	for name, claims := range map[string]map[string]any{

@@ -120,8 +120,13 @@ func (m Mapping) principal(issuer, subject string, all claims, omit func(group s
 
 // lacking returns the claims for the groups and the verified name that are absent.
 func (m Mapping) lacking(all claims) []string {
-	return slices.DeleteFunc([]string{m.Groups, cmp.Or(m.Name, "email"), cmp.Or(m.Name, "email_verified")}, func(name string) bool {
-		_, ok := all.find(name)
+	return all.lacking(m.Groups, cmp.Or(m.Name, "email"), cmp.Or(m.Name, "email_verified"))
+}
+
+// lacking returns those of the claims that are absent. It ignores empty names.
+func (c claims) lacking(names ...string) []string {
+	return slices.DeleteFunc(names, func(name string) bool {
+		_, ok := c.find(name)
 		return ok || name == ""
 	})
 }

@@ -1,9 +1,11 @@
 package oidc
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/url"
 	"slices"
 
@@ -24,6 +26,8 @@ type SignIn struct {
 	Mapping Mapping
 	// Client fetches the issuer's documents; see NewClient.
 	Client *Client
+	// Logger receives the failures that don't end a sign-in. Default: slog.Default().
+	Logger *slog.Logger
 }
 
 var defaultScopes = []string{"profile", "email", "groups"}
@@ -66,22 +70,30 @@ func (s *SignIn) Finish(ctx context.Context, redirect, code, verifier string) (o
 	if out.IDToken, ok = token.Extra("id_token").(string); !ok {
 		return out, errors.New("the response has no id_token")
 	}
-	// A failure ends the sign-in, because without her groups a person would escape their masks.
-	if out.UserInfo, err = s.userInfo(ctx, provider, token, out.IDToken); err != nil {
-		return authn.SignIn{}, fmt.Errorf("UserInfo: %w", err)
+	if provider.UserInfoEndpoint() == "" {
+		return out, nil
+	}
+	own, err := unverifiedClaims(out.IDToken)
+	if err != nil {
+		return authn.SignIn{}, fmt.Errorf("reading the ID token: %w", err)
+	}
+	if out.UserInfo, err = s.userInfo(ctx, provider, token, own); err != nil {
+		// Without her groups, a person would escape their masks. Without a verified address, she only lacks the grants to it.
+		if required := own.lacking(s.Mapping.Groups, s.Mapping.Name); len(required) > 0 {
+			return authn.SignIn{}, fmt.Errorf("UserInfo: %w; let the nodes call that endpoint, or make the provider put %q into the ID token", err, required)
+		}
+		logger := cmp.Or(s.Logger, slog.Default())
+		logger.WarnContext(ctx, "UserInfo failed, so this sign-in has no verified email address; for grants to people, set oidc-name-claim to a claim of the ID token",
+			"issuer", s.Issuer, "error", err)
 	}
 	return out, nil
 }
 
-// userInfo returns the provider's UserInfo response if it has groups or a name that the ID token lacks, or else nil.
-func (s *SignIn) userInfo(ctx context.Context, provider *oidc.Provider, access *oauth2.Token, idToken string) (claims, error) {
-	if provider.UserInfoEndpoint() == "" {
-		return nil, nil
-	}
-	own, err := unverifiedClaims(idToken)
+// userInfo returns the provider's UserInfo response if it has groups or a name that the ID token's own claims lack, or else nil.
+func (s *SignIn) userInfo(ctx context.Context, provider *oidc.Provider, access *oauth2.Token, own claims) (claims, error) {
 	lacking := s.Mapping.lacking(own)
-	if err != nil || len(lacking) == 0 {
-		return nil, err
+	if len(lacking) == 0 {
+		return nil, nil
 	}
 	if err := CheckURL(provider.UserInfoEndpoint()); err != nil {
 		return nil, err
