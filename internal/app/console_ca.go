@@ -7,10 +7,15 @@ import (
 	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 )
 
-// clientCA returns the certificates of the cluster's CA as PEM, or nil unless it signed this node's HTTPS certificate.
+// clientCA returns the certificates of the cluster's CA as PEM, or nil unless it signed the certificate that clients
+// see: the proxy's if that has its own, or else this node's.
 func (a *App) clientCA() (certificates []byte) {
+	presented := a.config.TLS
+	if proxy := a.effectiveConfig().Proxy; proxy.Cert != "" {
+		presented.Cert, presented.Key = proxy.Cert, proxy.Key
+	}
 	text, errCA := tlsfiles.ReadPEM(a.config.ClusterTLS.CA)
-	pair, errPair := a.config.TLS.ReadPair()
+	pair, errPair := presented.ReadPair()
 	if errCA != nil || errPair != nil {
 		return nil
 	}

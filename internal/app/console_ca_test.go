@@ -18,13 +18,20 @@ func TestConsoleOffersCA(t *testing.T) {
 		t.Fatal(err)
 	}
 	write(t, dir+"/ca.crt", slices.Concat(ours.pem, key))
-	for _, signer := range []*authority{ours, company} {
-		signer.issue(t, dir+"/https.crt", dir+"/https.key", "n1")
-		n := start(t, t.TempDir(), flags{
+	for _, c := range []struct{ node, proxy *authority }{{ours, nil}, {company, nil}, {ours, company}} {
+		c.node.issue(t, dir+"/https.crt", dir+"/https.key", "n1")
+		settings := flags{
 			"auth": "off", "node-id": "n1", "tls-cert": dir + "/https.crt", "tls-key": dir + "/https.key", "gossip-key": strings.Repeat("A", 32),
 			"cluster-ca": dir + "/ca.crt", "cluster-cert": dir + "/node.crt", "cluster-key": dir + "/node.key",
-		})
-		n.client = withTLS(&tls.Config{RootCAs: signer.pool()})
+		}
+		signer := c.node
+		if c.proxy != nil {
+			signer = c.proxy
+			settings["proxy-cert"], settings["proxy-key"] = dir+"/proxy.crt", dir+"/proxy.key"
+			signer.issue(t, dir+"/proxy.crt", dir+"/proxy.key", "catalog")
+		}
+		n := start(t, t.TempDir(), settings)
+		n.client = withTLS(&tls.Config{RootCAs: c.node.pool()})
 		n.awaitReady(t)
 		if offered := strings.Contains(n.must(t, 200, "GET", "/ui/connect", ""), "/ui/connect/ca.crt"); offered != (signer == ours) {
 			t.Errorf("the page offers the CA: %v", offered)
