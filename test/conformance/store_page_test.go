@@ -155,7 +155,7 @@ func TestFallBackToACopyOfTheBucket(t *testing.T) {
 	s := newTwoStores(t)
 	s.python(`append("compacted", 1); append("compacted", 2); append("compacted", 3); append("compacted", 4); append("compacted", 5)`)
 	s.follow(s.blocks("## Copy the bucket every night", 1)...)
-	s.python(`append("orders", 3); append("orders", 4); append("young", 1)`)
+	s.python(`append("orders", 3); append("orders", 4); append("young", 1); append("theirs", 8, team.catalog)`)
 	if printed := s.paste(0, `floeberg table update sales.idle --property owner=me
 		floeberg table update sales.compacted --property history.expire.max-snapshot-age-ms=0 --property history.expire.min-snapshots-to-keep=1
 		floeberg table maintain sales.compacted`); !strings.Contains(printed, "expired 5 snapshots") {
@@ -169,7 +169,7 @@ func TestFallBackToACopyOfTheBucket(t *testing.T) {
 	s.switchCatalog()
 	s.awaitReport("floeberg_warehouse_stores_failing", 0, "can't use the store")
 	s.follow(steps[1])
-	s.awaitReport("floeberg_damaged_tables", 4, "sales.orders in warehouse default is damaged")
+	s.awaitReport("floeberg_damaged_tables", 5, "sales.orders in warehouse default is damaged")
 	s.follow(steps[2:]...)
 	s.awaitReport("floeberg_damaged_tables", 0, "damaged")
 	s.python(`want("orders", [1, 2]); want("idle", [1]); want("young", []); want("compacted", [1, 2, 3, 4, 5]); want("theirs", [7], team.catalog)

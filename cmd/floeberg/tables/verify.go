@@ -19,6 +19,8 @@ import (
 
 // Verification is the comparison of a table with its metadata file.
 type Verification struct {
+	// Warehouse is set with --all-warehouses.
+	Warehouse string `json:"warehouse,omitempty"`
 	EntryInfo
 	management.Verification
 }
@@ -65,7 +67,7 @@ func tableVerifyCommand(connect cli.Connect) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verify [NAMESPACE.TABLE]",
 		Short: "Check the metadata and the files of tables",
-		Long: `Check one table, a namespace or the whole warehouse. The exit code is 1 if a table:
+		Long: `Check one table, a namespace, a warehouse or all warehouses. The exit code is 1 if a table:
 
 - is damaged: a file of the head of a branch or tag is missing or has the wrong size.
 - differs from its metadata file, or that file can't be read. "table rebuild" repairs a difference.
@@ -76,25 +78,29 @@ older snapshots is only a warning. "cluster status" reports a damaged table unti
 		Args: cli.AtMostOneArg,
 	}
 	in := cmd.Flags().String("namespace", "", "verify all tables of this namespace")
-	all := cmd.Flags().Bool("all", false, "verify all tables of the warehouse")
+	all := cmd.Flags().Bool("all", false, "verify all tables of one warehouse, and name the warehouses that were left out")
+	allWarehouses := cmd.Flags().Bool("all-warehouses", false, "verify all tables of each warehouse that you may see")
 	files := cmd.Flags().Bool("files", true, "look for each file in the store; --files=false is faster, and works with nodes before 0.5")
 	cmd.RunE = cli.Connected(connect.WithTimeout(RegisterTimeout), func(cmd *cobra.Command, node *cli.Remote, args []string) error {
 		r, given := verifier{node, *files}, len(args)
 		if *in != "" {
 			given++
 		}
-		if *all {
+		if *all || *allWarehouses {
 			given++
 		}
 		if given != 1 {
-			return cli.Usagef("expected exactly one of: a table, --namespace, --all")
+			return cli.Usagef("expected exactly one of: a table, --namespace, --all, --all-warehouses")
 		}
 		switch {
+		case *allWarehouses:
+			return verifyWarehouses(cmd, r)
 		case *all:
 			names, err := allTables(cmd.Context(), node)
 			if err != nil {
 				return err
 			}
+			defer warnOfOtherWarehouses(cmd.Context(), node)
 			return verifyMany(cmd, r, names)
 		case *in != "":
 			namespace, err := cli.NameArg(*in)
@@ -164,12 +170,15 @@ func writeVerification(w io.Writer, v *Verification) error {
 
 func verifyMany(cmd *cobra.Command, r verifier, names []client.Name) error {
 	found, stopped := r.verifyAll(cmd.Context(), names)
-	rows := make([][]string, len(found))
+	return reportVerifications(cmd, r, found, stopped)
+}
+
+// reportVerifications prints the results, and returns their problems. stopped is why some tables were not verified.
+func reportVerifications(cmd *cobra.Command, r verifier, found []*Verification, stopped error) error {
 	damaged, wrong, outside := 0, 0, 0
-	for i, v := range found {
-		rows[i] = []string{v.name().String(), v.result()}
+	for _, v := range found {
 		if note := v.note(); note != "" {
-			fmt.Fprintf(r.Err, "warning: %s: %s\n", v.name(), cli.Printable(note))
+			fmt.Fprintf(r.Err, "warning: %s: %s\n", cli.Printable(v.fullName()), cli.Printable(note))
 		}
 		switch {
 		case len(v.damaged()) > 0:
@@ -182,7 +191,7 @@ func verifyMany(cmd *cobra.Command, r verifier, names []client.Name) error {
 	}
 	if err := r.Print(found, func(w io.Writer) error {
 		defer writeRepairs(w, cmd, found...)
-		return cli.WriteTable(w, []string{"TABLE", "RESULT"}, rows)
+		return writeResults(w, found)
 	}); err != nil {
 		return err
 	}

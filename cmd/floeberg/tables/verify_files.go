@@ -40,20 +40,20 @@ func (v *Verification) repair(cmd *cobra.Command) string {
 	switch {
 	case v.damaged()[0].Location == v.MetadataLocation:
 		return fmt.Sprintf("%s --property replaced-metadata-file=%s  # any commit writes a new metadata file; no row is lost",
-			cli.CommandOn(cmd, "table update", v.name()), cli.ShellWord(path.Base(v.MetadataLocation)))
+			v.command(cmd, "table update"), cli.ShellWord(path.Base(v.MetadataLocation)))
 	case len(v.Files.Refs) > 0 && !slices.Contains(v.Files.Refs, "main"):
-		line := fmt.Sprintf("# %s: main is intact; drop these branches or tags with an engine: %s", v.name(), strings.Join(v.Files.Refs, ", "))
+		line := fmt.Sprintf("# %s: main is intact; drop these branches or tags with an engine: %s", v.fullName(), strings.Join(v.Files.Refs, ", "))
 		if intact != nil {
-			line += fmt.Sprintf(". Or remove the commits after %s, on main too: %s --to r%d", cli.TimeText(intact.Updated), cli.CommandOn(cmd, "undo", v.name()), intact.Revision)
+			line += fmt.Sprintf(". Or remove the commits after %s, on main too: %s --to r%d", cli.TimeText(intact.Updated), v.command(cmd, "undo"), intact.Revision)
 		}
 		return line
 	case intact == nil:
 		return fmt.Sprintf("# %s: no intact state since its last rename is in the history; rebuild the table, or choose an earlier change from: %s",
-			v.name(), cli.CommandOn(cmd, "undo", v.name()))
+			v.fullName(), v.command(cmd, "undo"))
 	case intact.Empty:
-		return fmt.Sprintf("%s --to r%d  # removes ALL rows", cli.CommandOn(cmd, "undo", v.name()), intact.Revision)
+		return fmt.Sprintf("%s --to r%d  # removes ALL rows", v.command(cmd, "undo"), intact.Revision)
 	}
-	return fmt.Sprintf("%s --to r%d  # removes the commits after %s", cli.CommandOn(cmd, "undo", v.name()), intact.Revision, cli.TimeText(intact.Updated))
+	return fmt.Sprintf("%s --to r%d  # removes the commits after %s", v.command(cmd, "undo"), intact.Revision, cli.TimeText(intact.Updated))
 }
 
 // writeRepairs prints the repair of each damaged table.
