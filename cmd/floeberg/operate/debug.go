@@ -40,15 +40,29 @@ func debugBundleCommand(connect cli.Connect) *cobra.Command {
 		Long: `Write diagnostics of all nodes into one archive, without secrets: version, settings,
 cluster, metrics, the last log lines, goroutine and heap profiles, and the names and sizes
 of the files in the data directory. The log lines can contain names of namespaces, tables and
-principals. missing.txt lists what could not be collected.`,
+principals. missing.txt lists what could not be collected.
+
+As root on an installed machine, it adds that machine's journal: the node's log from before a
+crash, and the logs of HAProxy and keepalived, with the addresses of clients. If no node
+responds, the archive has only the journal, and the exit code is 1.`,
 		Args: cli.NoArgs,
 	}
 	file := cmd.Flags().String("out", "", "file to create (default floeberg-debug-TIME.tar.gz); an existing file is not overwritten")
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
-		bundle, err := client.Call(cmd.Context(), r.Client, management.OpGatherSupport)
-		if err != nil {
-			return err
+		bundle, errNodes := client.Call(cmd.Context(), r.Client, management.OpGatherSupport)
+		journal := localJournal(cmd.Context())
+		if errNodes != nil {
+			if len(journal.Files) == 0 {
+				return errNodes
+			}
+			nodes := management.NodeSupport{Node: "all", Missing: []management.MissingSupport{{Reason: errNodes.Error()}}}
+			bundle = &management.SupportBundle{GatheredAt: time.Now(), Nodes: []management.NodeSupport{nodes}}
+			errNodes = fmt.Errorf("the archive has only this machine's journal: %w", errNodes)
 		}
+		if len(journal.Files) > 0 && len(bundle.Nodes) > 1 {
+			r.Warn([]string{"the archive has the journal of this machine only: if another machine had the problem, run the command there too"})
+		}
+		bundle.Nodes = append(bundle.Nodes, journal)
 		info := BundleInfo{File: usertext.Path(*file), Missing: []bundleMissing{}}
 		if info.File == "" {
 			info.File = "floeberg-debug-" + bundle.GatheredAt.UTC().Format("20060102T150405Z") + ".tar.gz"
@@ -56,12 +70,13 @@ principals. missing.txt lists what could not be collected.`,
 		if err := writeBundle(&info, bundle); err != nil {
 			return err
 		}
-		return r.Print(info, func(w io.Writer) error {
+		err := r.Print(info, func(w io.Writer) error {
 			fmt.Fprintf(w, "%s: %d files\n", info.File, info.Files)
 			return cli.WriteSection(w, []string{"NODE", "MISSING", "REASON"}, cli.RowsOf(info.Missing, func(m *bundleMissing) []string {
 				return []string{m.Node, cli.OrDash(m.Name), m.Reason}
 			}))
 		})
+		return errors.Join(err, errNodes)
 	})
 	return cmd
 }
