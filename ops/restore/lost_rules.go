@@ -16,8 +16,8 @@ import (
 // maxLostRules bounds the masks and filters that a restore names.
 const maxLostRules = 100
 
-// lostRules describes the masks and filters that the restored state lacks, and that the last point in the store has.
-func (p *plan) lostRules(ctx context.Context, restored *content, scratch string) (lost []string, _ error) {
+// lostChanges describes the masks, filters and settings that the restored state lacks, and that the last point in the store has.
+func (p *plan) lostChanges(ctx context.Context, restored *content, scratch string) ([]string, error) {
 	last, err := planFrom(ctx, p.place, p.snapshot.ClusterID, Request{ToEnd: true})
 	if err != nil {
 		return nil, err
@@ -30,6 +30,15 @@ func (p *plan) lostRules(ctx context.Context, restored *content, scratch string)
 	if err != nil {
 		return nil, err
 	}
+	lost, err := lostRules(restored, later)
+	for _, name := range lostSettings(restored.settings, later.settings) {
+		lost = append(lost, settingTag+name)
+	}
+	return lost, err
+}
+
+// lostRules describes the masks and filters that only the later state has.
+func lostRules(restored, later *content) (lost []string, _ error) {
 	for _, key := range slices.Sorted(maps.Keys(later.rules)) {
 		for _, r := range later.rules[key].GetRules() {
 			if slices.ContainsFunc(restored.rules[key].GetRules(), func(kept *state.Rule) bool { return proto.Equal(kept, r) }) {

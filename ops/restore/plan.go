@@ -44,8 +44,10 @@ type plan struct {
 	// line has the snapshots of its line, the newest first, if the request is for a point in time.
 	line    []*backup.Manifest
 	request Request
-	// olderRecoveries are the clusters that were recovered from the restored one, but ended before it.
+	// olderRecoveries are the successors of the restored cluster that ended before it.
 	olderRecoveries []string
+	// activated are the clusters that were activated as its replacement. copies were restored from it, and not activated.
+	activated, copies []string
 }
 
 // newPlan finds the snapshot to begin with. It refuses impossible requests now, since the

@@ -19,6 +19,7 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -204,7 +205,8 @@ func (r *Restorer) describe(s *state.Restore, p *plan) {
 	s.Id, s.Status, s.Principal = q.ID, state.RestoreStatus_RESTORE_STATUS_COPYING, q.Principal
 	s.StartedMs, s.Node = r.opts.Ledger.NowMs(), r.opts.Node
 	s.Store, s.ClusterId, s.Snapshot = p.place.Root, p.snapshot.ClusterID, p.snapshot.ID
-	s.ToIndex, s.ToEnd, s.Drill, s.OlderRecoveries = q.ToIndex, q.ToEnd, q.Drill, p.olderRecoveries
+	s.ToIndex, s.ToEnd, s.Drill = q.ToIndex, q.ToEnd, q.Drill
+	s.OlderRecoveries = slices.Concat(p.olderRecoveries, p.copies)
 	if !q.ToTime.IsZero() {
 		s.ToMs = uint64(q.ToTime.UnixMilli())
 	}
@@ -276,8 +278,8 @@ func (r *Restorer) copy(ctx context.Context, p *plan, rec *record) (_ *content, 
 		return nil, err
 	}
 	// Damage after the restored point may be the reason for the restore, and must not fail it.
-	if found.lostRules, err = p.lostRules(ctx, found, scratch); err != nil {
-		r.opts.Logger.Warn("failed to read the masks and filters of later backups", "error", err)
+	if found.lost, err = p.lostChanges(ctx, found, scratch); err != nil {
+		r.opts.Logger.Warn("failed to read the masks, filters and settings of later backups", "error", err)
 	}
 	return found, out.flush()
 }
@@ -333,7 +335,7 @@ func (r *Restorer) replaceState(ctx context.Context, rec *record, c *content, dr
 	}, func(s *state.Restore) {
 		s.Status = state.RestoreStatus_RESTORE_STATUS_CHECKING
 		s.Index, s.Term, s.TimeMs, s.Checksum = c.header.Index, c.header.Term, c.header.TimeMs, c.header.Checksum[:]
-		s.Tables, s.LostRules = c.tables, c.lostRules
+		s.Tables, s.LostRules = c.tables, c.lost
 	})
 }
 

@@ -21,13 +21,14 @@ type content struct {
 	header     fsm.Header
 	cluster    state.Cluster
 	warehouses map[string]*state.Warehouse
-	tables     uint64                  // including views
-	rules      map[string]*state.Rules // by key
-	lostRules  []string
+	tables     uint64                   // including views
+	rules      map[string]*state.Rules  // by key
+	settings   []*state.SettingsVersion // the newest first
+	lost       []string                 // the result of lostChanges
 }
 
 // contentSpaces are the keyspaces that content summarizes.
-var contentSpaces = []state.Space{state.SpaceCluster, state.SpaceWarehouse, state.SpaceTable, state.SpaceView, state.SpaceRule}
+var contentSpaces = []state.Space{state.SpaceCluster, state.SpaceWarehouse, state.SpaceTable, state.SpaceView, state.SpaceRule, state.SpaceSettings}
 
 // addRow is add for any row of a snapshot.
 func (c *content) addRow(key, row []byte) error {
@@ -59,6 +60,13 @@ func (c *content) add(key []byte, value state.Value) error {
 	case state.SpaceRule:
 		c.rules[string(key)] = &state.Rules{}
 		return state.Decode(value, c.rules[string(key)])
+	case state.SpaceSettings:
+		version := &state.SettingsVersion{}
+		if err := state.Decode(value, version); err != nil {
+			return err
+		}
+		version.Sealed = nil // the values can be large, and only the names matter
+		c.settings = append(c.settings, version)
 	default:
 	}
 	return nil

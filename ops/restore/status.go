@@ -67,12 +67,13 @@ func reportWithSteps(v *state.View, s *state.Restore, nowMs uint64) (r *Restore,
 	if r = report(s, v.Index, nowMs); r.Status == Done {
 		r.LeftToDo, err = todo.List(v, r.ClusterID)
 		if !s.GetDrill() {
-			r.LeftToDo = append(r.LeftToDo, ruleStep(s.GetLostRules()),
+			rules, settings := splitLost(s.GetLostRules())
+			r.LeftToDo = append(r.LeftToDo, ruleStep(rules), settingsStep(settings),
 				"grants, API keys and policies that were revoked after the restored time are back: revoke them again",
 				"this cluster's first admin key stays valid, even if the old cluster had revoked or ignored it: check floeberg key list")
 		}
 		for _, id := range s.GetOlderRecoveries() {
-			r.LeftToDo = append(r.LeftToDo, "cluster "+id+" was recovered from the restored one, but ended earlier: unless that was a rehearsal, its changes are missing here")
+			r.LeftToDo = append(r.LeftToDo, "cluster "+id+" was restored or recovered from the same source: unless that was a rehearsal or an abandoned attempt, its changes are missing here")
 		}
 	}
 	return r, err

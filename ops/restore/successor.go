@@ -11,14 +11,19 @@ import (
 	"github.com/floeberg/floeberg/ops/backup"
 )
 
-// checkNoSuccessor refuses the newest state of a cluster if one of clusters was recovered from it, because that
-// state lacks all changes since the recovery. A recovery that ended before that state counts as a rehearsal, unless
-// checkNotSuperseded finds otherwise. A request that names a backup, an index or a time means the past.
+// checkNoSuccessor refuses the newest state of a cluster if one of clusters was recovered from it, or was activated as its
+// replacement, because that state lacks all changes since. A successor that ended before that state counts as a rehearsal,
+// unless checkNotSuperseded finds otherwise. A request that names a backup, an index or a time means the past.
 func (p *plan) checkNoSuccessor(ctx context.Context, clusters []string) error {
 	if q := p.request; q.Snapshot != "" || q.ToIndex > 0 || !q.ToTime.IsZero() {
 		return nil
 	}
 	source := p.backups.ClusterID()
+	activated, err := backup.Successors(ctx, p.place.Store, p.place.Root, source)
+	if err != nil {
+		return err
+	}
+	p.activated = activated
 	var choices []string
 	for _, id := range clusters {
 		if id == source {
@@ -32,25 +37,36 @@ func (p *plan) checkNoSuccessor(ctx context.Context, clusters []string) error {
 		if err != nil {
 			return err
 		}
+		if len(l.Snapshots) == 0 {
+			continue
+		}
+		newest := l.Snapshots[0]
+		successor := slices.Contains(newest.Predecessors, source) || slices.Contains(activated, id)
 		switch {
-		case len(l.Snapshots) == 0 || !slices.Contains(l.Snapshots[0].Predecessors, source):
-		case p.outlasts(ctx, id):
+		case successor && p.outlasts(ctx, id):
 			p.olderRecoveries = append(p.olderRecoveries, id)
-		default:
-			choices = append(choices, choice(id, l.Snapshots[0].Summary()))
+		case successor:
+			choices = append(choices, choice(id, newest.Summary()))
+		case newest.RestoredFrom == source:
+			p.copies = append(p.copies, id)
 		}
 	}
 	return p.offerSuccessors(choices)
 }
 
 // checkNotSuperseded refuses a state that outlasted a recovery only because its machines came back and met their successor.
+// It also refuses a state with an activated successor, unless "cluster keep" has dismissed that one.
 func (p *plan) checkNotSuperseded(restored *state.Cluster) error {
-	if restored.GetSuccessor() == nil {
-		return nil
-	}
 	var choices []string
+	for _, id := range p.activated {
+		if !slices.Contains(restored.GetDismissedSuccessors(), id) {
+			choices = append(choices, choice(id, "activated as its replacement; its backups may be in another store"))
+		}
+	}
 	for _, id := range p.olderRecoveries {
-		choices = append(choices, choice(id, "recovered from it"))
+		if restored.GetSuccessor() != nil && !slices.Contains(p.activated, id) {
+			choices = append(choices, choice(id, "recovered from it"))
+		}
 	}
 	return p.offerSuccessors(choices)
 }
@@ -60,7 +76,7 @@ func (p *plan) offerSuccessors(choices []string) error {
 	if len(choices) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w: cluster %s lacks the changes since its recovery; use %s; if that recovery was only a rehearsal, repeat the command with the backup %s (of %s) as its argument",
+	return fmt.Errorf("%w: cluster %s lacks the changes of its successor; use %s; if that was only a rehearsal, repeat the command with the backup %s (of %s) as its argument",
 		ErrForeign, p.backups.ClusterID(), strings.Join(choices, " or "), p.snapshot.ID, format(p.snapshot.Time))
 }
 

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/uuid"
+
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/ops/backup"
@@ -102,5 +104,38 @@ func TestRecoveryThatEndedEarlier(t *testing.T) {
 		checkError(t, "the later archive of a superseded cluster", try(true), restore.ErrForeign)
 		o.snapshot()
 		checkError(t, "the later backup of a superseded cluster", try(false), restore.ErrForeign)
+	})
+}
+
+// An operator may have kept only the id from before a restore.
+func TestIDFromBeforeAnActivatedRestore(t *testing.T) {
+	t.Parallel()
+	clustertest.Run(t, func(t *testing.T) {
+		o := newSource(t, nil)
+		old, first := o.clusterID(), o.snapshot()
+		try := func(snapshot string) error {
+			q := restore.Request{ClusterID: old, Snapshot: snapshot, ToEnd: true}
+			_, err := restore.Write(t.Context(), o.place(), &state.Cluster{Id: "new"}, q, filepath.Join(t.TempDir(), "replay"), io.Discard)
+			return err
+		}
+		activate := func(id string) {
+			checkError(t, "an activation", backup.Supersede(t.Context(), o.store, o.root, id, []string{old}), nil)
+		}
+		c := single(t)
+		successor := c.Node(0).ClusterID()
+		repository, err := backup.Open(backup.Options{Store: o.store, Root: o.root, ClusterID: successor, FullSpeed: true})
+		checkError(t, "opening the store", err, nil)
+		_, err = repository.Create(t.Context(), c.Machine(0), backup.About{Node: "n", RestoredFrom: old}, nil)
+		checkError(t, "a backup of the successor", err, nil)
+		activate(successor)
+		checkError(t, "the latest state", try(""), restore.ErrForeign)
+		checkError(t, "a named backup", try(first.ID), nil)
+
+		write(t, o.c.Node(0), putRecord(t, state.ClusterKey(), &state.Cluster{Id: old, DismissedSuccessors: []string{successor}}))
+		o.snapshot()
+		checkError(t, "after cluster keep", try(""), nil)
+
+		activate(uuid.NewString())
+		checkError(t, "a successor with another store", try(""), restore.ErrForeign)
 	})
 }

@@ -1,0 +1,51 @@
+package restore
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/fsm/state"
+)
+
+// settingTag begins the entries of a record's LostRules that are settings. Release 0.6 prints them among the masks and filters.
+const settingTag = "another value of "
+
+// lostSettings returns the names of the settings that were changed after the restored version. Both lists have the newest version first.
+func lostSettings(restored, later []*state.SettingsVersion) (names []string) {
+	complete := true
+	for _, version := range later {
+		if slices.ContainsFunc(restored, func(kept *state.SettingsVersion) bool { return kept.GetId() == version.GetId() }) {
+			complete = true
+			break
+		}
+		names = append(names, version.GetChanged()...)
+		complete = version.GetVersion() == 1 // a state keeps only the newest versions
+	}
+	slices.Sort(names)
+	names = slices.Compact(names)
+	if !complete {
+		names = append(names, "possibly others")
+	}
+	return names
+}
+
+// splitLost separates the result of lostChanges.
+func splitLost(lost []string) (rules, settings []string) {
+	for _, entry := range lost {
+		if name, isSetting := strings.CutPrefix(entry, settingTag); isSetting {
+			settings = append(settings, name)
+		} else {
+			rules = append(rules, entry)
+		}
+	}
+	return rules, settings
+}
+
+// settingsStep returns the step that repeats the lost changes of settings.
+func settingsStep(lost []string) string {
+	step := "settings that were changed after the restored time went back, which can let former admins in: check floeberg config show, and set them again"
+	if len(lost) > 0 {
+		step += ". Later backups have changes of " + strings.Join(lost, ", ")
+	}
+	return step
+}
