@@ -3,7 +3,6 @@ package install
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -16,17 +15,6 @@ import (
 )
 
 const splitBrain = "two clusters on one warehouse destroy each other's tables: stop the old nodes first, or rehearse with --drill"
-
-// storedCluster is a cluster in the backup store, with its newest backup.
-type storedCluster struct {
-	*backup.Manifest
-	repository *backup.Repository
-	lastWrite  time.Time
-}
-
-func (c storedCluster) descendsFrom(other storedCluster) bool {
-	return c.RestoredFrom == other.ClusterID || slices.Contains(c.Predecessors, other.ClusterID)
-}
 
 // checkBackups refuses a new cluster over an old one's backups. For a restore, it selects the cluster.
 func (in *Installation) checkBackups(ctx context.Context) error {
@@ -56,7 +44,7 @@ func (in *Installation) checkBackups(ctx context.Context) error {
 	}
 	chosen := cmp.Or(in.Source, in.request.ClusterID)
 	related := relatives(clusters, []string{in.Bundle.ClusterID, chosen}, keys.Recipients())
-	source, err := selectSource(related, chosen)
+	source, err := selectSource(related, chosen, in.request.ToTime)
 	if err != nil {
 		return fmt.Errorf("%s: %w", root, err)
 	}
@@ -68,7 +56,8 @@ func (in *Installation) checkBackups(ctx context.Context) error {
 			"into snapshot-store in this one; to restore the older state anyway, add --cluster-id %[1]s", source.ClusterID, root))
 	}
 	in.Source = source.ClusterID
-	in.machine.logf("the source is cluster %s%s, last archived at %s", in.Source, source.Origin(), source.lastWrite.UTC().Format(time.RFC3339))
+	in.machine.logf("the source is cluster %s", source.describe())
+	in.acceptSuccessors(source, related)
 	if time.Since(source.lastWrite) > time.Hour {
 		in.machine.logf("warning: %s has nothing newer: if the cluster took changes after that time, its backup-store may have changed, and you need a newer recovery file", root)
 	}
@@ -112,73 +101,21 @@ func (in *Installation) reportUsedWarehouse(ctx context.Context) error {
 	return nil
 }
 
-func storedClusters(ctx context.Context, store backup.Store, root string) (all []storedCluster, _ error) {
-	ids, err := backup.Clusters(ctx, store, root)
-	if err != nil {
-		return nil, err
-	}
-	for _, id := range ids {
-		repository, err := backup.Open(backup.Options{Store: store, Root: root, ClusterID: id})
-		if err != nil {
-			return nil, err
-		}
-		listing, err := repository.List(ctx)
-		if err != nil {
-			return nil, err
-		}
-		if len(listing.Snapshots) == 0 {
-			if len(listing.Damaged) > 0 { // it may be the latest cluster
-				return nil, fmt.Errorf("cluster %s has no usable backup (%w): move its prefix away to continue without it", id, listing.Damaged[0].Err)
-			}
-			continue
-		}
-		last, err := repository.LastWrite(ctx)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, storedCluster{listing.Snapshots[0], repository, last})
-	}
-	return all, nil
-}
-
-func (c storedCluster) encryptedFor(recipients []string) bool {
-	return c.Encryption != nil && slices.ContainsFunc(c.Encryption.Recipients, func(r string) bool { return slices.Contains(recipients, r) })
-}
-
-// relatives returns the clusters with one of the ids, and all that were restored or recovered from them. The backup key
-// identifies those whose ancestors' backups were deleted. The empty cluster of a failed restore is no relative.
-func relatives(all []storedCluster, ids, recipients []string) (found []storedCluster) {
-	known := func(id string) bool { return id != "" && slices.Contains(ids, id) }
-	for i, c := range all {
-		sameKey := c.encryptedFor(recipients) && (c.Origin() != "" || ids[0] == "")
-		if sameKey || known(c.ClusterID) || known(c.RestoredFrom) || slices.ContainsFunc(c.Predecessors, known) {
-			return append(relatives(slices.Concat(all[:i], all[i+1:]), append(ids, c.ClusterID), recipients), c)
-		}
-	}
-	return nil
-}
-
-// selectSource returns the cluster with an id. Without an id, it returns the last in the chain of restores and
-// recoveries, if that one also wrote last.
-func selectSource(related []storedCluster, id string) (storedCluster, error) {
-	if len(related) == 0 {
-		return storedCluster{}, errors.New("there is no backup of the recovery file's cluster: check that the file is the right one")
-	}
-	var last []storedCluster
-	var choices []string
+// acceptSuccessors lets the restore of a replaced cluster go on, which only --cluster-id can select. The node refuses
+// the latest state of such a cluster unless the request names a backup.
+func (in *Installation) acceptSuccessors(source storedCluster, related []storedCluster) {
+	successors := slices.Clone(source.successors)
 	for _, c := range related {
-		if c.ClusterID == id {
-			return c, nil
+		if slices.Contains(c.Predecessors, source.ClusterID) && !slices.Contains(successors, c.ClusterID) {
+			successors = append(successors, c.ClusterID)
 		}
-		if !slices.ContainsFunc(related, func(other storedCluster) bool { return other.ClusterID != c.ClusterID && other.descendsFrom(c) }) {
-			last = append(last, c)
-		}
-		choices = append(choices, fmt.Sprintf("--cluster-id %s (last archived at %s%s)", c.ClusterID, c.lastWrite.UTC().Format(time.RFC3339), c.Origin()))
 	}
-	if id == "" && len(last) == 1 && !slices.ContainsFunc(related, func(c storedCluster) bool { return c.lastWrite.After(last[0].lastWrite) }) {
-		return last[0], nil
+	in.Backup = ""
+	if len(successors) == 0 || in.request.ClusterID == "" || source.Abandoned {
+		return
 	}
-	return storedCluster{}, fmt.Errorf("name the cluster that was in production: %s", strings.Join(choices, " or "))
+	in.Backup = source.ID
+	in.machine.logf("warning: the restore will lack all changes of these successors of the source: %s", strings.Join(successors, ", "))
 }
 
 // checkStopped refuses a restore while one of the clusters answers or archives.

@@ -17,38 +17,63 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-func TestRestoreSelectsTheLatestCluster(t *testing.T) {
+func TestRestoreSelectsTheClusterInProduction(t *testing.T) {
 	t.Parallel()
+	// A cluster has backups of the five seconds before it wrote last.
 	stored := func(id, restoredFrom, key string, wrote int64, predecessors ...string) storedCluster {
-		return storedCluster{lastWrite: time.Unix(wrote, 0), Manifest: &backup.Manifest{
-			ClusterID: id, RestoredFrom: restoredFrom, Predecessors: predecessors, Encryption: &backup.Encryption{Recipients: []string{key}},
+		return storedCluster{firstBackup: time.Unix(wrote-5, 0), lastWrite: time.Unix(wrote, 0), Manifest: &backup.Manifest{
+			ClusterID: id, RestoredFrom: restoredFrom, Predecessors: predecessors, CreatedAt: time.Unix(wrote, 0), Encryption: &backup.Encryption{Recipients: []string{key}},
 		}}
 	}
-	a, b := stored("A", "", "ours", 10), stored("B", "A", "ours", 20)
-	for name, c := range map[string]struct {
-		clusters         []storedCluster
-		file, flag, want string
+	attempt := func(c storedCluster) storedCluster { c.unactivated = true; return c }
+	replaced := func(c storedCluster, by ...string) storedCluster { c.successors = by; return c }
+	copied := func(c storedCluster) storedCluster { c.lastWrite = time.Unix(1000, 0); return c }
+	a, b, c := stored("A", "", "ours", 10), stored("B", "A", "ours", 20), stored("C", "A", "ours", 30)
+	type list = []storedCluster
+	const asks = "name the cluster"
+	for name, tc := range map[string]struct {
+		clusters   list
+		file, flag string
+		toTime     int64
+		want       string
 	}{
-		"beside another catalog": {[]storedCluster{a, stored("X", "Y", "theirs", 99)}, "A", "", "A"},
-		"after a failed restore": {[]storedCluster{a, stored("E", "", "ours", 99)}, "A", "", "A"},
-		"file without an id":     {[]storedCluster{a}, "", "", "A"},
-		"second disaster":        {[]storedCluster{a, b}, "A", "", "B"},
-		"recovered, new key":     {[]storedCluster{stored("C", "", "new", 30, "B"), b, a}, "A", "", "C"},
-		"ancestors deleted":      {[]storedCluster{stored("C", "B", "ours", 30)}, "A", "", "C"},
-		"two successors":         {[]storedCluster{a, b, stored("C", "A", "ours", 30)}, "A", "", "name the cluster"},
-		"ancestor wrote later":   {[]storedCluster{a, stored("B", "A", "ours", 5)}, "A", "", "name the cluster"},
-		"named":                  {[]storedCluster{a, b}, "A", "A", "A"},
-		"unknown name":           {[]storedCluster{a}, "A", "Z", "name the cluster"},
-		"wrong file":             {[]storedCluster{stored("X", "", "theirs", 1)}, "A", "", "there is no backup"},
+		"beside another catalog":       {list{a, stored("X", "Y", "theirs", 99)}, "A", "", 0, "source A"},
+		"after a failed restore":       {list{a, stored("E", "", "ours", 99)}, "A", "", 0, "source A"},
+		"file without an id":           {list{a}, "", "", 0, "source A"},
+		"second disaster":              {list{replaced(a, "B"), b}, "A", "", 0, "source B"},
+		"recovered, new key":           {list{stored("C", "", "new", 30, "B"), b, a}, "A", "", 0, "source C"},
+		"ancestors deleted":            {list{attempt(c)}, "A", "", 0, "source C"},
+		"middle cluster deleted":       {list{replaced(a, "B", "C"), stored("C", "B", "new", 30)}, "A", "", 0, "source C"},
+		"two successors":               {list{a, b, c}, "A", "", 0, asks},
+		"ancestor wrote later":         {list{a, stored("B", "A", "ours", 5)}, "A", "", 0, asks},
+		"the same in a copied bucket":  {list{copied(a), copied(stored("B", "A", "ours", 5))}, "A", "", 0, asks},
+		"restore not activated":        {list{a, attempt(b)}, "A", "", 0, asks},
+		"recovery not activated":       {list{a, attempt(stored("R", "", "ours", 20, "A"))}, "A", "", 0, asks},
+		"the attempt's recovery file":  {list{a, attempt(b)}, "B", "", 0, asks},
+		"second attempt activated":     {list{replaced(a, "C"), attempt(b), c}, "A", "", 0, "source C"},
+		"attempt after an activation":  {list{replaced(a, "B"), b, attempt(c)}, "A", "", 0, asks},
+		"successor in another store":   {list{replaced(a, "B")}, "A", "", 0, asks},
+		"time before the attempts":     {list{a, attempt(b), attempt(c)}, "A", "", 8, "source A"},
+		"time during an attempt":       {list{a, attempt(b)}, "A", "", 18, asks},
+		"time before the successor":    {list{replaced(a, "B"), b}, "A", "", 8, asks},
+		"time during the successor":    {list{replaced(a, "B"), b}, "A", "", 18, "source B"},
+		"named":                        {list{a, b}, "A", "A", 0, "source A"},
+		"named although not activated": {list{a, attempt(b)}, "A", "B", 0, "source B"},
+		"unknown name":                 {list{a}, "A", "Z", 0, asks},
+		"wrong file":                   {list{stored("X", "", "theirs", 1)}, "A", "", 0, "there is no backup"},
 	} {
+		var toTime time.Time
+		if tc.toTime > 0 {
+			toTime = time.Unix(tc.toTime, 0)
+		}
 		var got string
-		if source, err := selectSource(relatives(c.clusters, []string{c.file, c.flag}, []string{"ours"}), c.flag); err != nil {
+		if source, err := selectSource(relatives(tc.clusters, []string{tc.file, tc.flag}, []string{"ours"}), tc.flag, toTime); err != nil {
 			got = err.Error()
 		} else {
-			got = source.ClusterID
+			got = "source " + source.ClusterID
 		}
-		if !strings.HasPrefix(got, c.want) {
-			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		if !strings.Contains(got, tc.want) {
+			t.Errorf("%s: got %s, want %s", name, got, tc.want)
 		}
 	}
 }

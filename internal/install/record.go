@@ -45,6 +45,8 @@ type record struct {
 	Generated []string `json:"generated,omitempty"`
 	// Source is the id of the cluster that is joined or restored.
 	Source string `json:"source,omitempty"`
+	// Backup is the backup that a restore of the latest state must name. It is "" unless Source has a successor.
+	Backup string `json:"backup,omitempty"`
 	// RestoreID identifies the restore, once it was requested.
 	RestoreID string `json:"restore_id,omitempty"`
 	// ToTime is the point in time of that restore, or zero for the latest state.

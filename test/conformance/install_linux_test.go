@@ -280,6 +280,7 @@ func (s *installation) restoreOn(hosts ...int) {
 	s.awaitNodes()
 	s.awaitHolder(nobody)
 	s.follow(first.Run, steps[1])
+	first.Run(asAdmin + "floeberg cluster activate --yes")
 }
 
 // checkCompanyCertificate checks that each machine serves clients that trust only the company's CA.

@@ -38,7 +38,7 @@ func completeInit(ctx context.Context, cmd *cobra.Command, in *install.Installat
 		return err
 	}
 	if in.Kind == install.Drill {
-		fmt.Fprintf(r.Out, "\nThe drill is a read-only copy at %s. To check it, run:\n\n  . %s && floeberg table verify --all\n\nTo remove it, run:\n\n  %s\n",
+		fmt.Fprintf(r.Out, "\nThe drill is a read-only copy at %s. To check it, run:\n\n  . %s && floeberg table verify --all-warehouses\n\nTo remove it, run:\n\n  %s\n",
 			in.NodeURL(), install.AdminFile, install.RemoveDrill)
 		return nil
 	}
@@ -60,7 +60,7 @@ func fillCatalog(ctx context.Context, r *cli.Remote, in *install.Installation, c
 	if err := awaitFirstSettings(ctx, r, in); err != nil {
 		return err
 	}
-	// After a restore, this backup also records that the old cluster has a successor.
+	// After a restore, this backup also records the cluster from which this one was restored.
 	if _, err := operate.RunBackupWork(ctx, r, management.OpCreateBackup, func(string, int64, int64) {}); err != nil {
 		return fmt.Errorf("writing the first backup: %w", err)
 	}
@@ -108,7 +108,9 @@ func restoreCatalog(ctx context.Context, r *cli.Remote, in *install.Installation
 	request := &management.RestoreRequest{
 		ID: in.RestoreID, From: in.Config.SnapshotStore, ClusterID: in.Source, ToEnd: in.ToTime.IsZero(), Drill: in.Kind == install.Drill,
 	}
-	if !request.ToEnd {
+	if request.ToEnd {
+		request.Snapshot = in.Backup
+	} else {
 		request.ToTime = &in.ToTime
 	}
 	done, err := operate.RunRestore(ctx, r, request, bar)
