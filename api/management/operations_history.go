@@ -21,7 +21,7 @@ var (
 	OpListReclaimable = declare[None, ReclaimableList](Declaration{
 		ID: "listReclaimable", Tag: "history", Method: http.MethodGet, Path: pathWarehouse + "/reclaimable", Permission: "GetConfig",
 		Summary:     "List the tables that were dropped without a purge and still have files",
-		Description: "Those that the caller may see, in no useful order, also if they can no longer come back. Unregistered tables are never listed.",
+		Description: "Those that the caller may see, in no useful order, also if they can no longer come back. Unregistered tables are not listed, but a drop that may have been Trino's unregister_table is listed as exempt.",
 		Query: []Parameter{
 			{Name: "namespace", Description: "Only below this namespace, which may be dropped. Its levels are separated by `%1F`."},
 			pageToken, pageSize,

@@ -22,6 +22,7 @@ type Reclaimable struct {
 	Filtered    bool      `json:"filtered,omitempty" doc:"A row filter hides its size from the caller, so bytes is 0."`
 	Undroppable bool      `json:"can_undrop" doc:"True while an undrop can bring it back."`
 	Exempt      string    `json:"exempt,omitempty" doc:"Why others may need its files, so that floeberg reclaim leaves it out."`
+	NeedsForce  bool      `json:"needs_force,omitempty" doc:"Another catalog may have the table, so its purge needs force."`
 }
 
 // TableSizes is a number of tables, and the sum of their sizes.

@@ -106,3 +106,22 @@ func TestReclaimGoesOnAfterARefusal(t *testing.T) {
 	n.url = older.URL
 	n.says(t, exitFailed, "reclaim --warehouse default", "upgrade all nodes")
 }
+
+func TestReclaimListsTheDropsOfATrinoKeyAsExempt(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	n.says(t, exitDone, "namespace create a")
+	n.newTable(t, "a", "dropped")
+	n.newTable(t, "a", "moved")
+	trino := n.withNewKey(t, "spark-and-trino", "admin")
+	trino.says(t, exitDone, "table drop a.dropped --yes")
+	trino.says(t, exitDone, "table unregister a.moved --yes")
+	n.says(t, exitDone, "reclaim --older-than 0s --yes", "nothing to purge", "exempt: 1 table", "a.dropped", "trino in its name")
+
+	var plan struct{ Exempt []struct{ Command string } }
+	n.asJSON(t, &plan, "reclaim", "--older-than", "0s")
+	n.says(t, exitDone, strings.TrimPrefix(plan.Exempt[0].Command, "floeberg ")+" --yes")
+	if n.asJSON(t, &plan, "reclaim", "--older-than", "0s"); len(plan.Exempt) > 0 {
+		t.Errorf("after its purge, the table is still listed: %+v", plan)
+	}
+}

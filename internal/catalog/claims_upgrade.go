@@ -7,7 +7,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -101,7 +100,7 @@ func (p *plan) converted(o *object) (*state.Remains, error) {
 		return nil, err
 	}
 	left := remains.Dropped
-	byTrino := strings.Contains(strings.ToLower(left.PrincipalName), "trino") // Its plain drop is an unregister_table.
+	byTrino := isNamedTrino(left.PrincipalName) // Its plain drop is an unregister_table.
 	if spared := left.PurgeImplied && (byTrino || remains.Sharing != state.Sharing_SHARING_NONE); spared || !waits {
 		left.PurgeFolders, remains.Sharing = nil, cmp.Or(remains.Sharing, state.Sharing_SHARING_OLDER_DROP)
 		remains.External = remains.External || byTrino || hold != nil

@@ -37,6 +37,8 @@ type Dropped struct {
 	Age         time.Duration
 	Undroppable bool
 	Exempt      string
+	// NeedsForce is true for an exempt table that another catalog may have.
+	NeedsForce bool
 	// Several is set by FindDropped if it has found older ones too.
 	Several bool
 

@@ -16,7 +16,7 @@ import (
 )
 
 // ListReclaimable returns one page of the tables below a namespace that were dropped without a purge and still have files, in no useful
-// order. It has those that history has forgotten too, but none that another catalog may have.
+// order. It has those that history has forgotten too, but none that is known to have moved to another catalog.
 func (h *History) ListReclaimable(ctx context.Context, read ledger.Read, warehouse string, below Path, page ledger.Page, may Permissions) (list []*Dropped, next string, err error) {
 	v, wh, err := h.viewOf(ctx, read, warehouse)
 	if err != nil {
@@ -68,7 +68,7 @@ func eachRemains(v *state.View, warehouse string, visit func(state.Entry[*state.
 	return nil
 }
 
-// AsReclaimable returns a table of ListReclaimable before the check of permissions, or nil. It is for sums: it does not set Age and
+// AsReclaimable returns a reclaimable table before the check of permissions, or nil. It is for sums: it does not set Age and
 // Undroppable, and does not read the columns, so each mask or filter on the name hides the table.
 func (tx *Tx) AsReclaimable(remains *state.Remains) (*Dropped, error) {
 	if ok, err := IsReclaimable(tx.View, remains); err != nil || !ok {
@@ -85,7 +85,21 @@ func isReclaimableBelow(v *state.View, remains *state.Remains, below Path, wante
 	if ok, err := wanted(TableObject, path, remains.Dropped.Principal); err != nil || !ok {
 		return false, err
 	}
+	if IsTrinoDrop(remains) {
+		return true, nil
+	}
 	return IsReclaimable(v, remains)
+}
+
+// IsTrinoDrop reports whether a table counts as unregistered because of the name of the principal that has dropped it.
+func IsTrinoDrop(remains *state.Remains) bool {
+	left := remains.Dropped
+	wasDropped := left.UntilMs > left.DroppedMs // An unregister leaves no time for an undrop.
+	return remains.External && wasDropped && len(left.PurgeFolders) == 0 && isNamedTrino(left.PrincipalName)
+}
+
+func isNamedTrino(principal string) bool {
+	return strings.Contains(strings.ToLower(principal), "trino")
 }
 
 // IsReclaimable reports whether the files of a table that has left stay until somebody purges them, and no other catalog is known to have it.
@@ -99,6 +113,10 @@ func describeRemains(remains *state.Remains) *Dropped {
 	d := &Dropped{
 		Sighting: SightingOf(left), ID: idText(left.Id), UUID: left.GetTable().GetUuid(), Location: left.GetTable().GetLocation(),
 		At: state.Time(left.DroppedMs), Principal: left.Principal, PrincipalName: left.PrincipalName, Bytes: remains.Bytes, Exempt: sharingReasons[remains.Sharing],
+	}
+	if IsTrinoDrop(remains) {
+		d.Exempt = "a key with trino in its name has dropped it, and Trino's unregister_table sends the same request, so another catalog may have the table"
+		d.NeedsForce = true
 	}
 	d.versions = [2]*object{} // The state may lack its metadata.
 	return d

@@ -30,8 +30,9 @@ func ReclaimCommand() *cobra.Command {
 	cmd, connect := cli.RemoteCommand("reclaim [NAMESPACE]", "Delete the files of tables that were dropped without a purge",
 		`It lists the dropped tables of a warehouse or below a namespace, also those that can no longer be
 undropped, and purges them after a confirmation. Files that another table of this catalog needs stay.
-It never lists an unregistered table. A table that has taken in files of others is exempt: you get
-the command that purges it. A purge needs the role own on the namespace, or an admin.
+It omits unregistered tables. A table is exempt if it has taken in files of others, or if a key with
+trino in its name has dropped it: you get the reason, and the command that purges it.
+A purge needs the role own on the namespace, or an admin.
 
 A table that was moved to another catalog by a plain drop would lose its files, so read the list.`)
 	cmd.Args = cli.AtMostOneArg
@@ -116,7 +117,11 @@ func (c *reclaim) find(cmd *cobra.Command, r *cli.Remote, below client.Name) err
 		case time.Duration(t.AgeSeconds)*time.Second < c.olderThan:
 			c.Younger.Add(t.Bytes)
 		case t.Exempt != "":
-			c.Exempt = append(c.Exempt, reclaimed{Reclaimable: t, Command: cli.CommandOn(cmd, "table drop", t.Path) + " --purge --now --id " + cli.ShellWord(t.ID)})
+			command := cli.CommandOn(cmd, "table drop", t.Path) + " --purge --now --id " + cli.ShellWord(t.ID)
+			if t.NeedsForce {
+				command += " --force"
+			}
+			c.Exempt = append(c.Exempt, reclaimed{Reclaimable: t, Command: command})
 		default:
 			c.Tables = append(c.Tables, reclaimed{Reclaimable: t})
 		}

@@ -460,6 +460,7 @@ func (w *world) reclaim(oneIn int) (purgedAny bool) {
 		}
 		list = slices.Delete(list, i, i+1)
 	}
+	list = slices.DeleteFunc(list, func(r management.Reclaimable) bool { return r.By.Name == trino && r.Exempt != "" && r.NeedsForce })
 	if len(list) > 0 {
 		w.T.Fatalf("these tables must not be reclaimable: %+v", list)
 	}
