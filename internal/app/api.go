@@ -184,7 +184,7 @@ func (a *services) managementRoutes(cat *catalog.Catalog, plans *planner.Planner
 	providerProblems := a.rotation.AddWarnings(rotation.Provider, a.providerProblems)
 	operated := &operator.Cluster{
 		Support: support, Drill: a.drill.Load, TimeRepair: repair, LogLevel: a.level, Logger: a.logger,
-		Warnings: []func(context.Context) []string{audited.Problems, a.secrets.Problems, storeProblems, a.settings.Problems, a.watch.Problems, cat.SharedFolders, a.purgeProblems, cat.History.ReclaimWarning(), a.schedule.Problems},
+		Warnings: []func(context.Context) []string{audited.Problems, a.secrets.Problems, storeProblems, a.settings.Problems, a.watch.Problems, cat.SharedFolders, a.purgeProblems, cat.History.ReclaimWarning()},
 	}
 	operated.Proxies = a.serveProxyProbes()
 	a.node.HandleService(operator.LogLevelService, operated.AnswerLogLevel)
@@ -197,7 +197,7 @@ func (a *services) managementRoutes(cat *catalog.Catalog, plans *planner.Planner
 	opts.Config = a.shared
 	opts.Traffic = cluster.ServicePeers{Node: a.node, Service: traffic.Service, MembersOnly: true}
 	figures := []func() ops.Figures{a.maintenanceFigures(), a.historyFigures(), a.healthFigures(), keyFigures(keys)}
-	operated.Warnings = append(operated.Warnings, a.schedule.TableProblems, a.openViews(), providerProblems, keys.ExpiryWarnings, a.shared.Problems)
+	operated.Warnings = append(operated.Warnings, a.maintenanceWarnings, a.openViews(), providerProblems, keys.ExpiryWarnings, a.shared.Problems)
 	if a.backups != nil {
 		opts.Backups, operated.Snapshots = a.backups, a.backups.ClusterStatus
 		operated.Warnings = append(operated.Warnings, a.backups.RevertProblems)

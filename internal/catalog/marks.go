@@ -69,6 +69,13 @@ func (p *plan) forgetMaintenance(tableID []byte, keepsUnused bool) error {
 	}
 	if unused := state.UnusedFilesOf(tableID); !keepsUnused {
 		p.Write(command.DeleteKeys(unused.Start, unused.End))
+		return nil
 	}
-	return nil
+	erasure := rec.GetErasure()
+	if erasure.GetWithinMs() == 0 {
+		return nil
+	}
+	// The erasure deadline lasts as long as the files. No delete from before SinceMs waits for it.
+	deadline := &state.Erasure{WithinMs: erasure.WithinMs, ThroughMs: max(erasure.SinceMs, erasure.ThroughMs)}
+	return p.Put(state.MaintenanceKey(tableID), &state.TableMaintenance{Erasure: deadline})
 }

@@ -125,10 +125,11 @@ func (p *plan) takeBack(tableID []byte, rec *state.Table) error {
 	return err
 }
 
-// ForgetRemains deletes the remains of a table that has ended, and the records of its unused files. Its claims stay.
+// ForgetRemains deletes the remains of a table that has ended, and its last maintenance records. Its claims stay.
 func (tx *Tx) ForgetRemains(tableID []byte) {
 	unused := state.UnusedFilesOf(tableID)
 	tx.Write(command.DeleteKey(state.RemainsKey(tx.Warehouse.Name, tableID)), command.DeleteKeys(unused.Start, unused.End))
+	tx.Write(command.DeleteKey(state.MaintenanceKey(tableID)), command.DeleteKey(state.UnsearchedKey(tx.Warehouse.Name, tableID)))
 }
 
 // hasEnded reports whether an object is a table of findLeft that can't be undropped. The state lacks its metadata.
@@ -148,4 +149,13 @@ func findLeft(v *state.View, key []byte) (*object, error) {
 		return nil, nil
 	}
 	return droppedObject(key, value.Revision, rec.Dropped), nil
+}
+
+// PurgeCommand returns the command that purges a table that has left.
+func PurgeCommand(remains *state.Remains) string {
+	line := "floeberg table drop " + droppedArgs(remains.Dropped) + " --purge --now"
+	if remains.External {
+		line += " --force"
+	}
+	return line
 }

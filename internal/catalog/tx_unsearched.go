@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -11,11 +12,14 @@ import (
 type Unsearched struct {
 	Name   Identifier
 	Record *state.Table
-	// Revision is the revision of the table's record. Left is true if the table is not in the catalog.
+	// Revision is the revision of the table's record. Left is nil if the table is in the catalog.
 	Revision uint64
-	Left     bool
+	Left     *state.Dropped
 	// Whole is true if all its snapshots are to be read.
 	Whole bool
+	// KeyRevision is the revision of its state.UnsearchedKey, or 0. Unreadable is true if that key records a failure.
+	KeyRevision uint64
+	Unreadable  bool
 }
 
 // UnsearchedTables returns the revision of the warehouse's last search, and the tables that have changed since. With retry, it adds
@@ -23,6 +27,7 @@ type Unsearched struct {
 func (tx *Tx) UnsearchedTables(retry bool) (since uint64, found []*Unsearched, failed error) {
 	v, warehouse := tx.View, tx.Warehouse.Name
 	search, whole, prefix := &state.ClaimSearch{}, map[string]bool{}, state.ClaimSearchKey(warehouse)
+	keyRevisions, unreadable := map[string]uint64{}, map[string]bool{}
 	scan := func(r state.KeyRange, visit func(key []byte, value state.Value) error) {
 		err := v.Scan(r, func(key []byte, value state.Value) bool {
 			failed = cmp.Or(failed, visit(key, value))
@@ -34,8 +39,10 @@ func (tx *Tx) UnsearchedTables(retry bool) (since uint64, found []*Unsearched, f
 		if len(key) == len(prefix) {
 			return state.Decode(value, search)
 		}
-		if retry || len(value.Data) == 0 {
-			whole[string(key[len(prefix):])] = true
+		id := string(key[len(prefix):])
+		keyRevisions[id], unreadable[id] = value.Revision, len(value.Data) > 0
+		if retry || !unreadable[id] {
+			whole[id] = true
 		}
 		return nil
 	})
@@ -50,6 +57,7 @@ func (tx *Tx) UnsearchedTables(retry bool) (since uint64, found []*Unsearched, f
 				return err
 			}
 			id := string(t.Record.GetId())
+			t.KeyRevision, t.Unreadable = keyRevisions[id], unreadable[id]
 			if t.Revision, t.Whole = value.Revision, whole[id]; !seen[id] && (t.Whole || t.Revision > search.Revision) {
 				seen[id], found = true, append(found, t)
 			}
@@ -57,7 +65,7 @@ func (tx *Tx) UnsearchedTables(retry bool) (since uint64, found []*Unsearched, f
 		})
 	}
 	left := func(rec *state.Dropped) *Unsearched {
-		return &Unsearched{Name: Path(rec.Path).Identifier(), Record: rec.GetTable(), Left: true}
+		return &Unsearched{Name: Path(rec.Path).Identifier(), Record: rec.GetTable(), Left: rec}
 	}
 	each(state.TablesIn(warehouse), func(key []byte, value state.Value) (*Unsearched, error) {
 		_, namespace, name, err := state.TableName(key)
@@ -82,4 +90,21 @@ func (tx *Tx) UnsearchedTables(retry bool) (since uint64, found []*Unsearched, f
 		return 0, nil, ledger.Unreadable(failed)
 	}
 	return search.Revision, found, nil
+}
+
+// UnreadableTables returns the tables that the search for claims has failed to read. It reads no table's record if there are none.
+func (tx *Tx) UnreadableTables() ([]*Unsearched, error) {
+	prefix, exist := state.ClaimSearchKey(tx.Warehouse.Name), false
+	err := tx.View.Scan(state.ClaimSearchOf(tx.Warehouse.Name), func(key []byte, value state.Value) bool {
+		exist = len(key) > len(prefix) && len(value.Data) > 0
+		return !exist
+	})
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	if !exist {
+		return nil, nil
+	}
+	_, found, err := tx.UnsearchedTables(true)
+	return slices.DeleteFunc(found, func(t *Unsearched) bool { return !t.Unreadable }), err
 }

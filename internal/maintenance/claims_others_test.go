@@ -64,7 +64,8 @@ func (l *lake) inWarehouse(warehouse, root, location, file string) {
 	body := manifesttest.Manifest(1, []manifesttest.Entry{{Path: file}})
 	list := l.write(location+"/metadata/b-snap.avro", manifesttest.List(1, []manifesttest.File{{Path: l.write(location+"/metadata/b-m0.avro", body), Length: int64(len(body))}}))
 	ups, err := iceberg.ParseUpdates(ctx, fmt.Appendf(nil, `[{"action":"add-snapshot","snapshot":{"snapshot-id":1,"sequence-number":1,"timestamp-ms":%d,"manifest-list":%q,"summary":{"operation":"append"}}},
-		{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":1}]`, l.log.NowMs(), list))
+		{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":1},
+		{"action":"set-properties","updates":{"schema.name-mapping.default":"[]"}}]`, l.log.NowMs(), list))
 	l.check(err)
 	l.try(l.cat.CommitTable(ctx, ledger.Change{}, warehouse, catalog.CommitTable{Identifier: ident("b"), Updates: ups}))
 }
@@ -119,7 +120,12 @@ func TestPurgeWaitsForTheSearchOfAnotherWarehouse(t *testing.T) {
 			}
 			return nil
 		}}
-		l.purgeLender(lent)
+		unused := l.overwrite("")
+		l.drop("t")
+		l.trimAfter(0)
+		if l.trimAfter(day); !l.exists(lent.data) || l.exists(unused.data) {
+			t.Errorf("the purge has left %v", l.files())
+		}
 	})
 }
 
@@ -306,7 +312,7 @@ func TestUndropWhileAnEarlierPurgeWaits(t *testing.T) {
 	inLake(t, func(t *testing.T, l *lake) {
 		l.setOnWarehouse(inherit.PurgeOnDrop, "true")
 		l.overwrite("")
-		l.withOther()(func() { l.write(l.overwrite("").list, []byte("damaged")) })
+		l.withOther()(func() { l.set(iceberg.PropNameMapping, "[]"); l.write(l.overwrite("").list, []byte("damaged")) })
 		l.recreate()
 		l.overwrite("")
 		l.trimAfter(8 * day)

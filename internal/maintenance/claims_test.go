@@ -13,6 +13,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/inherit"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
@@ -248,7 +249,7 @@ func TestSearchReadsOnlyNewManifests(t *testing.T) {
 		l.setOnWarehouse(inherit.PurgeOnDrop, "true")
 		var old snapshot
 		asOther := l.withOther()
-		asOther(func() { old = l.overwrite(""); l.overwrite("") })
+		asOther(func() { l.set(iceberg.PropNameMapping, "[]"); old = l.overwrite(""); l.overwrite("") })
 		l.drop("t")
 		l.awaitDone()
 		// A search that read this manifest would hold the next purge.

@@ -103,7 +103,11 @@ func (m *maintained) nextRun(results []*state.JobResult, interrupted, brief bool
 	if m.schedule.ChangedMs != 0 && m.schedule.DueMs != 0 {
 		soon = min(soon, m.schedule.DueMs)
 	}
-	if interrupted || slices.ContainsFunc(results, func(r *state.JobResult) bool { return r.Outcome == worker.Failed }) {
+	// Snapshots must expire on schedule while another table holds the deletion of their files.
+	waitsForOther := func(r *state.JobResult) bool {
+		return r.Job == string(worker.Expire) && r.Code == worker.CodeUnreadableTable
+	}
+	if interrupted || slices.ContainsFunc(results, hasFailed) || slices.ContainsFunc(results, waitsForOther) {
 		return soon, nil
 	}
 	_, compacts := due[worker.Compact]

@@ -1,66 +1,125 @@
 package maintenance
 
 import (
-	"bytes"
 	"cmp"
 	"slices"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/health"
+	"github.com/floeberg/floeberg/internal/base/timetext"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/claims"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/inherit"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// wasEarlierBuild reports whether another table has left this table's location, or had its name or one of those that dbt uses while it rebuilds it.
-func (m *maintained) wasEarlierBuild(c claims.Claim) bool {
-	name := m.Name.Name
-	isNamesake := slices.Equal(c.Namespace, m.Name.Namespace) && (c.Name == name || state.DbtModel(c.Name) == name)
-	hasLeft := c.Kind == state.ClaimKind_CLAIM_KIND_LEFT && c.Warehouse == m.tx.Warehouse.Name && !bytes.Equal(c.TableID, m.id)
-	return hasLeft && (isNamesake || c.Directory == claims.Indexed(m.Record.Location))
+// droppedFiles describes the tables that have left a warehouse and still have files.
+type droppedFiles struct {
+	// namespaces has the keys of their namespaces.
+	namespaces map[string]bool
+	// deadlines has those with an erasure deadline, the earliest first.
+	deadlines []droppedDeadline
 }
 
-// earlierBuildCaveats returns a caveat for each fate of the earlier builds that still have files. They name no table, which may be
-// hidden from the caller.
-func (m *maintained) earlierBuildCaveats() (caveats []string, failed error) {
-	var untilMs uint64
-	add := func(fate string) {
-		caveats = append(caveats, "deleted rows may still be in the files of a dropped table that had this name or location, or was a dbt build of it; "+fate)
-	}
-	name, location := []byte(m.Name.Name), []byte(claims.Indexed(m.Record.Location))
-	err := m.tx.View.Scan(state.SpaceRange(state.SpaceClaim), func(key []byte, value state.Value) bool {
-		if !bytes.Contains(value.Data, name) && !bytes.Contains(key, location) { // saves decoding thousands of records
-			return true
+type droppedDeadline struct {
+	remains *state.Remains
+	dueMs   uint64
+}
+
+func (s *Schedule) droppedFiles(v *state.View, warehouse string) (*droppedFiles, error) {
+	return state.Derive(v, "dropped files of "+warehouse, func(v *state.View) (*droppedFiles, error) {
+		tx, err := s.Catalog.Begin(&ledger.Plan{View: v}, warehouse)
+		if err != nil {
+			return nil, err
 		}
-		c := claims.Claim{Claim: &state.Claim{}}
-		c.Directory, c.TableID = state.LocationIn(key)
-		if failed = state.Decode(value, c.Claim); failed != nil || !m.wasEarlierBuild(c) {
-			return failed == nil
-		}
-		var remains *state.Remains
-		if remains, _, failed = m.tx.View.Remains(c.Warehouse, c.TableID); remains == nil {
-			add("no purge deletes them; floeberg usage --refresh names their directory")
-			return failed == nil
-		}
-		var reclaimable bool
-		switch reclaimable, failed = catalog.IsReclaimable(m.tx.View, remains); {
-		case remains.External:
-			add("another catalog may have that table, so its files stay until you delete them there, or with floeberg table drop NAME --purge --now --id ITS-UUID --force")
-		case reclaimable:
-			add("they stay until it is purged; floeberg reclaim --older-than 0s --dry-run lists it")
-		case len(remains.Dropped.PurgeFolders) > 0 && remains.Dropped.UntilMs > m.tx.NowMs():
-			untilMs = max(untilMs, remains.Dropped.UntilMs)
-		default:
-			add("its purge has not finished (see floeberg cluster status and floeberg task list)")
-		}
-		return failed == nil
+		found := &droppedFiles{namespaces: map[string]bool{}}
+		err = tx.EachRemains(func(e state.Entry[*state.Remains]) error {
+			left := e.Record.Dropped
+			namespace := catalog.Path(left.Path).Identifier().Namespace
+			found.namespaces[string(state.NamespaceKey(warehouse, namespace))] = true
+			if hasMoved := e.Record.External && !catalog.IsTrinoDrop(e.Record); hasMoved {
+				return nil
+			}
+			dueMs, err := erasureDue(tx, namespace, left)
+			if dueMs != notDue {
+				found.deadlines = append(found.deadlines, droppedDeadline{e.Record, dueMs})
+			}
+			return err
+		})
+		slices.SortStableFunc(found.deadlines, func(a, b droppedDeadline) int { return cmp.Compare(a.dueMs, b.dueMs) })
+		return found, err
 	})
-	if err = cmp.Or(err, failed); err != nil {
-		return nil, ledger.Unreadable(err)
+}
+
+// erasureDue returns when the files of a dropped table must be gone, or notDue. A drop does not extend the deadline of earlier deletes.
+func erasureDue(tx *catalog.Tx, namespace catalog.Namespace, left *state.Dropped) (uint64, error) {
+	table, err := readScheduled(tx.View, left.Id)
+	if err != nil {
+		return notDue, err
 	}
-	if untilMs != 0 {
-		add("they stay at least until " + state.Time(untilMs).UTC().Format(time.RFC3339) + ", unless you run floeberg table drop NAME --purge --now --id ID (see floeberg table list --dropped)")
+	if e := table.schedule.Erasure; e.GetWithinMs() != 0 {
+		return min(left.DroppedMs, max(e.SinceMs, e.ThroughMs)) + e.WithinMs, nil
 	}
-	slices.Sort(caveats)
-	return slices.Compact(caveats), nil
+	text, err := tx.NearestProperty(namespace, nil, inherit.EraseWithin, "")
+	if err != nil || !iceberg.IsDeadline(text) {
+		return notDue, err
+	}
+	// The table's own value, such as off, is known only while an undrop is possible.
+	if outline, err := metadata.ReadOutline(tx.View, left.Id, nil); err == nil {
+		own, _ := outline.Property(inherit.EraseWithin)
+		text = cmp.Or(own, text)
+	}
+	if within, err := timetext.ParseDuration(text); err == nil && within > 0 {
+		return left.DroppedMs + uint64(within.Milliseconds()), nil
+	}
+	return notDue, nil
+}
+
+func (s *Schedule) checkDroppedErasure(v *state.View) (problems []health.Problem, _ error) {
+	names, err := warehouseNames(v)
+	if err != nil {
+		return nil, err
+	}
+	now, overdue := s.Ledger.NowIn(v), 0
+	for _, warehouse := range names {
+		dropped, err := s.droppedFiles(v, warehouse)
+		if err != nil {
+			return nil, err
+		}
+		for _, d := range dropped.deadlines {
+			if d.dueMs >= now {
+				break
+			}
+			overdue++
+			if overdue <= maxNamed {
+				problems = append(problems, d.problem())
+			}
+		}
+	}
+	if overdue > maxNamed {
+		problems = append(problems, kindDroppedNotErased.Problemf("%d dropped tables have files beyond their erasure deadline: purge them with floeberg reclaim", overdue))
+	}
+	return problems, nil
+}
+
+func (d droppedDeadline) problem() health.Problem {
+	fix := "if no other catalog uses it, run " + catalog.PurgeCommand(d.remains)
+	if len(d.remains.TaskId) > 0 {
+		fix = "its purge has not finished, see floeberg task list"
+	}
+	left := d.remains.Dropped
+	return kindDroppedNotErased.Problemf("the dropped table %s in warehouse %s still has files, although its erasure deadline was %s; %s",
+		catalog.Path(left.Path), left.Warehouse, state.Time(d.dueMs).UTC().Format(time.RFC3339), fix)
+}
+
+// droppedCaveats returns a caveat if dropped tables of a namespace have files. It names no table, which may be hidden from the caller.
+func (s *Schedule) droppedCaveats(tx *catalog.Tx, namespace catalog.Namespace) ([]string, error) {
+	dropped, err := s.droppedFiles(tx.View, tx.Warehouse.Name)
+	if err != nil || !dropped.namespaces[string(state.NamespaceKey(tx.Warehouse.Name, namespace))] {
+		return nil, err
+	}
+	return []string{"dropped or unregistered tables of this namespace still have files, so an earlier build may have the deleted rows; " +
+		"see floeberg table list --dropped and floeberg reclaim --older-than 0s --dry-run"}, nil
 }

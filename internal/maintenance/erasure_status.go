@@ -54,7 +54,7 @@ func (s *Schedule) Erasure(ctx context.Context, read ledger.Read, warehouse stri
 		if status, err = m.erasureStatus(); err != nil {
 			return err
 		}
-		earlier, err := m.earlierBuildCaveats()
+		earlier, err := s.droppedCaveats(tx, id.Namespace)
 		status.Caveats = append(earlier, status.Caveats...)
 		return err
 	})

@@ -77,52 +77,20 @@ func (l *lake) erasure() *maintenance.Erasure {
 
 func TestErasureWarnsOfEarlierBuilds(t *testing.T) {
 	t.Parallel()
-	rename := func(to string) func(*lake) string {
-		return func(l *lake) string {
-			_, err := l.cat.RenameTable(l.t.Context(), ledger.Change{}, "", ident("t"), ident(to))
-			l.check(err)
-			return to
+	inLake(t, func(t *testing.T, l *lake) {
+		l.overwrite("")
+		l.rename("t", "secret")
+		l.try(l.cat.DropTable(t.Context(), ledger.Change{}, "", ident("secret"), false))
+		l.create("t", map[string]string{inherit.EraseWithin: "30d"})
+		got := strings.Join(l.erasure().Caveats, "; ")
+		if l.contains(got, "earlier build", "floeberg reclaim"); strings.Contains(got, "secret") {
+			t.Errorf("the caveats are %q", got)
 		}
-	}
-	for name, tc := range map[string]struct {
-		rename       func(*lake) string
-		purge        bool
-		sameLocation bool
-		caveat       string
-	}{
-		"same name":     {func(*lake) string { return "t" }, false, false, "floeberg reclaim"},
-		"waiting purge": {func(*lake) string { return "t" }, true, false, "at least until 2000-01-08"},
-		"dbt":           {rename("t__dbt_backup"), true, false, "at least until 2000-01-08"},
-		"same location": {rename("secret"), false, true, "floeberg reclaim"},
-		"other table":   {rename("t2"), false, false, ""},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			inLake(t, func(t *testing.T, l *lake) {
-				l.changeWarehouse(func(w *state.Warehouse) { w.PurgeDelayMs = uint64((7 * day).Milliseconds()) })
-				l.overwrite("")
-				old := ident(tc.rename(l))
-				l.try(l.cat.DropTable(t.Context(), ledger.Change{}, "", old, tc.purge))
-				next := catalog.CreateTable{Identifier: ident("t"), Location: l.location + "-new", Schema: []byte(`{"type":"struct","fields":[]}`)}
-				if tc.sameLocation {
-					next.Location = l.location
-				}
-				_, err := l.cat.CreateTable(t.Context(), ledger.Change{}, "", next)
-				l.check(err)
-				l.set(inherit.EraseWithin, "30d")
-				got := strings.Join(l.erasure().Caveats, "; ")
-				if l.contains(got, tc.caveat); strings.Contains(got, "secret") || (got == "") != (tc.caveat == "") {
-					t.Errorf("the caveats are %q", got)
-				}
-				dropped, err := l.cat.History.FindDropped(t.Context(), "", catalog.TableObject, old.Path(), "", seesAll{})
-				l.check(err)
-				l.try(l.cat.History.PurgeDropped(t.Context(), ledger.Change{}, "", old.Path(), dropped, false))
-				if settle(); l.erasure().Caveats != nil {
-					t.Errorf("after the purge, the caveats are %q", l.erasure().Caveats)
-				}
-			})
-		})
-	}
+		l.reclaimAll()
+		if got := l.erasure().Caveats; got != nil {
+			t.Errorf("after the purge, the caveats are %q", got)
+		}
+	})
 }
 
 // traces returns those of some files that exist, and the manifests that have any entry for one.

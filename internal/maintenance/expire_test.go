@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
@@ -263,7 +264,7 @@ func TestNextAttemptKeepsTheJobsThatAreDone(t *testing.T) {
 		var failed atomic.Bool
 		l.node.deleting = func(_ *node, locations []string) error {
 			if locations[0] == orphan && !failed.Swap(true) {
-				return errors.New("the store is down")
+				return cluster.ErrUnavailable
 			}
 			return nil
 		}

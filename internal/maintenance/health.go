@@ -7,7 +7,9 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
 // maxCounted and maxNamed bound the cost of a status, even if all tables have a problem.
@@ -31,42 +33,78 @@ func countProblems(v *state.View, kind state.ProblemKind) (n int, err error) {
 	return n, err
 }
 
-// TableProblems returns warnings about damaged tables, missed deadlines and stuck maintenance, by this node's state.
-func (s *Schedule) TableProblems(context.Context) []string {
-	v, err := s.Ledger.Local()
-	if err != nil {
-		return nil // the status of the cluster reports an unreadable state by itself
+// Checks returns the health checks of maintenance by name. They read only the replicated state.
+func (s *Schedule) Checks() map[string]health.Check {
+	return map[string]health.Check{
+		"maintenance pause":         s.onLocalState(checkPaused),
+		"damaged tables":            s.onLocalState(checkDamaged),
+		"erasure":                   s.onLocalState(checkErasure),
+		"stuck maintenance":         s.onLocalState(checkStuck),
+		"workers":                   s.onLocalState(s.checkWorkers),
+		"unreadable tables":         s.onLocalState(s.checkHolders),
+		"erasure of dropped tables": s.onLocalState(s.checkDroppedErasure),
 	}
-	defer v.Close()
-	damaged := describeProblems(v, state.ProblemDamaged, "tables are damaged: floeberg table verify --all lists them", func(table string, p *state.TableProblem) string {
-		return fmt.Sprintf("%s is damaged: %s; floeberg table verify shows the repair", table, p.Damage)
-	})
-	overdue := describeProblems(v, state.ProblemErasure, "tables have missed their erasure deadline", func(table string, p *state.TableProblem) string {
-		return fmt.Sprintf("%s has missed its erasure deadline: %s", table, p.ErasureBlocker)
-	})
-	return slices.Concat(damaged, overdue, describeProblems(v, state.ProblemStuck, "tables have stuck maintenance: floeberg maintenance status lists them", func(table string, p *state.TableProblem) string {
-		part := p.Parts[max(0, slices.IndexFunc(p.Parts, isStuck))]
-		return fmt.Sprintf("maintenance of %s is stuck (%s %s): %s", table, part.Job, part.Outcome, part.Message)
-	}))
 }
 
-// describeProblems returns a line for each of the first problems of a kind, and their number with a summary if there are more.
-func describeProblems(v *state.View, kind state.ProblemKind, summary string, describe func(table string, p *state.TableProblem) string) (lines []string) {
+func (s *Schedule) onLocalState(check func(*state.View) ([]health.Problem, error)) health.Check {
+	return func(context.Context) ([]health.Problem, error) {
+		v, err := s.Ledger.Local()
+		if err != nil {
+			return nil, err
+		}
+		defer v.Close()
+		return check(v)
+	}
+}
+
+func checkDamaged(v *state.View) ([]health.Problem, error) {
+	summary := kindDamaged.Problemf("tables are damaged: floeberg table verify --all lists them")
+	return describeProblems(v, state.ProblemDamaged, summary, func(table string, p *state.TableProblem) health.Problem {
+		return kindDamaged.Problemf("%s is damaged: %s; floeberg table verify shows the repair", table, p.Damage)
+	})
+}
+
+func checkErasure(v *state.View) ([]health.Problem, error) {
+	summary := kindErasureOverdue.Problemf("tables have missed their erasure deadline")
+	return describeProblems(v, state.ProblemErasure, summary, func(table string, p *state.TableProblem) health.Problem {
+		return kindErasureOverdue.Problemf("%s has missed its erasure deadline: %s", table, p.ErasureBlocker)
+	})
+}
+
+func checkStuck(v *state.View) ([]health.Problem, error) {
+	summary := kindStuck.Problemf("tables have stuck maintenance: floeberg maintenance status lists them")
+	return describeProblems(v, state.ProblemStuck, summary, func(table string, p *state.TableProblem) health.Problem {
+		part := p.Parts[max(0, slices.IndexFunc(p.Parts, isStuck))]
+		kind := kindStuck
+		if part.Job == string(worker.Retain) && part.Outcome != worker.Failed {
+			kind = kindRetentionBlocked
+		}
+		return kind.Problemf("maintenance of %s is stuck (%s %s): %s", table, part.Job, part.Outcome, part.Message)
+	})
+}
+
+// describeProblems returns the first problems of a kind. If there are more, it adds the summary with their number in front.
+func describeProblems(v *state.View, kind state.ProblemKind, summary health.Problem, describe func(table string, p *state.TableProblem) health.Problem) ([]health.Problem, error) {
+	var problems []health.Problem
 	for e, err := range state.All[state.TableProblem](v, state.TableProblems(kind)) {
-		if err != nil || len(lines) == maxNamed {
+		if err != nil {
+			return nil, err
+		}
+		if len(problems) == maxNamed {
 			break
 		}
 		warehouse, path := e.Record.Name.Warehouse, catalog.Path(e.Record.Name.Path)
 		if table, _ := catalog.LocateTable(v, warehouse, state.TableIDInProblem(e.Key), path); table != nil {
 			path = table.Name.Path()
 		}
-		lines = append(lines, describe(fmt.Sprintf("table %s in warehouse %s", path, warehouse), e.Record))
+		problems = append(problems, describe(fmt.Sprintf("table %s in warehouse %s", path, warehouse), e.Record))
 	}
-	switch n, _ := countProblems(v, kind); {
+	n, err := countProblems(v, kind)
+	switch {
 	case n == maxCounted:
-		lines = append(lines, fmt.Sprintf("at least %d %s", n, summary))
+		problems = append(problems, summary.Kind.Problemf("at least %d %s", n, summary.Message))
 	case n > maxNamed:
-		lines = append(lines, fmt.Sprintf("%d %s", n, summary))
+		problems = append(problems, summary.Kind.Problemf("%d %s", n, summary.Message))
 	}
-	return lines
+	return problems, err
 }

@@ -22,11 +22,17 @@ const reviewPauseFactor = 4
 // KeepReviewing deletes the records of problems that have ended, while this node leads and until the context ends. A repair can
 // be any commit, so the leader checks a damaged table again after each change.
 func (s *Schedule) KeepReviewing(ctx context.Context, leads func() bool, logger *slog.Logger) {
-	background.WhileLeading(ctx, leads, logger, (&reviewer{Schedule: s}).poll, "failed to check whether damaged tables are repaired; retrying")
+	r := &reviewer{Schedule: s, search: newSearch(s.Catalog, s.Ledger), logger: logger}
+	poll := func(ctx context.Context) error { return errors.Join(r.poll(ctx), r.retryHolders(ctx)) }
+	background.WhileLeading(ctx, leads, logger, poll, "failed to check whether damaged tables are repaired; retrying")
 }
 
 type reviewer struct {
 	*Schedule
+	search *search
+	logger *slog.Logger
+	// holdersRetried is the end of the last retry of the tables that hold deletions.
+	holdersRetried time.Time
 	// index is the log index at the last complete review, and next the earliest time for another one.
 	index uint64
 	next  time.Time

@@ -21,14 +21,43 @@ import (
 func inReviewedLake(t *testing.T, test func(*testing.T, *lake)) {
 	t.Helper()
 	inLakeWith(t, map[string]string{catalog.PropMaintenance: "all"}, func(t *testing.T, l *lake) {
-		stopped := make(chan struct{})
-		go func() {
-			l.schedule.KeepReviewing(t.Context(), func() bool { return true }, slog.Default())
-			close(stopped)
-		}()
-		t.Cleanup(func() { <-stopped })
+		l.keepReviewing()
 		test(t, l)
 	})
+}
+
+func (l *lake) keepReviewing() {
+	stopped := make(chan struct{})
+	go func() {
+		l.schedule.KeepReviewing(l.t.Context(), func() bool { return true }, slog.Default())
+		close(stopped)
+	}()
+	l.t.Cleanup(func() { <-stopped })
+}
+
+// problems returns "CODE: MESSAGE" for each problem.
+func (l *lake) problems() (lines []string) {
+	l.t.Helper()
+	for _, check := range l.schedule.Checks() {
+		problems, err := check(l.t.Context())
+		l.check(err)
+		for _, p := range problems {
+			lines = append(lines, p.Kind.Code+": "+p.Message)
+		}
+	}
+	return lines
+}
+
+func (l *lake) wantProblem(code string, texts ...string) {
+	l.t.Helper()
+	l.contains(strings.Join(l.problems(), "\n"), append(texts, code+": ")...)
+}
+
+func (l *lake) wantHealthy() {
+	l.t.Helper()
+	if problems := l.problems(); len(problems) > 0 {
+		l.t.Fatalf("unexpected problems: %q", problems)
+	}
 }
 
 // intact is overwrite with a data file of the size that its manifest has.
@@ -49,7 +78,7 @@ func (l *lake) verify() *maintenance.FileReport {
 func (l *lake) wantProblems(damaged, stuck int, texts ...string) {
 	l.t.Helper()
 	<-time.After(2 * time.Second)
-	warnings := l.schedule.TableProblems(l.t.Context())
+	warnings := l.problems()
 	if d, s, _, err := l.schedule.CountProblems(); err != nil || d != damaged || s != stuck {
 		l.t.Fatalf("%d damaged and %d stuck, want %d and %d: %q, %v", d, s, damaged, stuck, warnings, err)
 	}
@@ -83,7 +112,7 @@ func TestVerifyFindsEachDefect(t *testing.T) {
 						t.Fatalf("got %+v, want %s and revision %d", r, lost, want)
 					}
 					l.set("a", "c")
-					l.wantProblems(1, 0, "table ns.t in warehouse default is damaged: "+lost)
+					l.wantProblems(1, 0, "table-damaged: table ns.t in warehouse default is damaged: "+lost)
 					l.check(os.WriteFile(path(lost), body, 0o600))
 					if r := l.verify(); len(r.Defects)+len(r.Warnings) > 0 {
 						t.Fatalf("with the file back: %+v", r)
@@ -188,7 +217,7 @@ func TestMaintenanceThatKeepsFailingIsReported(t *testing.T) {
 				l.expect(worker.Orphans, "failed")
 			}
 			l.expect(worker.Expire, "done")
-			l.wantProblems(0, 1, "ns.t in warehouse default is stuck (orphans failed)", "out of luck")
+			l.wantProblems(0, 1, "maintenance-stuck: maintenance of table ns.t in warehouse default is stuck (orphans failed)", "out of luck")
 			end()
 			l.wantProblems(0, 0)
 		}
@@ -250,7 +279,7 @@ func TestStatusReadsABoundedNumberOfProblems(t *testing.T) {
 		_, err = l.log.Propose(t.Context(), tx)
 		l.check(err)
 		l.wantProblems(1000, 0, "at least 1000 tables are damaged")
-		if lines := l.schedule.TableProblems(t.Context()); len(lines) != 6 {
+		if lines := l.problems(); len(lines) != 6 {
 			t.Errorf("%d warnings", len(lines))
 		}
 	})

@@ -34,19 +34,22 @@ func readIn(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, read ledg
 	return fn(tx)
 }
 
-// changeIn changes records of a warehouse under the lease of a task, also if it is read only.
+// changeIn is transactIn under the lease of a task.
 func changeIn(ctx context.Context, attempt *tasks.Attempt, l *ledger.Ledger, c *catalog.Catalog, warehouse string, plan func(*catalog.Tx) error) error {
-	return attempt.Guard(ctx, func(ctx context.Context) error {
-		_, err := l.Transact(ctx, ledger.Change{}, func(_ context.Context, p *ledger.Plan) error {
-			tx, err := c.Begin(p, warehouse)
-			if err != nil {
-				return err
-			}
-			err = plan(tx)
-			p.Nothing = len(p.Writes) == 0
-			p.Require(command.KeyPresent(state.WarehouseKey(warehouse)))
+	return attempt.Guard(ctx, func(ctx context.Context) error { return transactIn(ctx, l, c, warehouse, plan) })
+}
+
+// transactIn changes records of a warehouse, also if it is read only.
+func transactIn(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, warehouse string, plan func(*catalog.Tx) error) error {
+	_, err := l.Transact(ctx, ledger.Change{}, func(_ context.Context, p *ledger.Plan) error {
+		tx, err := c.Begin(p, warehouse)
+		if err != nil {
 			return err
-		})
+		}
+		err = plan(tx)
+		p.Nothing = len(p.Writes) == 0
+		p.Require(command.KeyPresent(state.WarehouseKey(warehouse)))
 		return err
 	})
+	return err
 }

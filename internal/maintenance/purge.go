@@ -116,8 +116,8 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) (err error) {
 	if err == nil {
 		err = g.finish(ctx)
 	}
-	if errors.Is(err, errUnsearched) && g.work.HasRemains { // A task that fails would keep other tables from returning to its directories.
-		return g.end(ctx, catalog.PurgeResult{Problem: errUnsearched.Error()}, (*clusterSettings).soonMs)
+	if errors.Is(err, errDeletionHeld) && g.work.HasRemains { // A task that fails would keep other tables from returning to its directories.
+		return g.end(ctx, catalog.PurgeResult{Problem: errDeletionHeld.Error()}, (*clusterSettings).soonMs)
 	}
 	return err
 }
@@ -156,7 +156,7 @@ func (g *purging) allow(_ context.Context, files []string) error {
 // refreshClaimants searches before the first batch, and before each one of data files.
 func (g *purging) refreshClaimants(ctx context.Context, isData bool) error {
 	if isData || g.others.walked == nil {
-		if err := g.search.run(ctx, g.attempt); err != nil {
+		if err := g.search.beforeDeletion(ctx, g.attempt); err != nil {
 			return err
 		}
 	}

@@ -1,7 +1,9 @@
 package maintenance
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
@@ -59,9 +61,25 @@ func (m *maintained) retentionStatus(t *iceberg.Table) (*Retention, error) {
 	if err != nil {
 		return nil, err
 	}
-	status.Problem = settings.paused
-	if exemption := m.exemption(t); exemption != nil {
-		status.Problem = ledger.MessageOf(exemption)
-	}
+	status.Problem = cmp.Or(m.retentionBlocker(t), settings.paused)
 	return status, nil
+}
+
+// retentionBlocker returns why a table's row retention can't work, or "".
+func (m *maintained) retentionBlocker(t *iceberg.Table) string {
+	if !t.HasRetention() {
+		return ""
+	}
+	if exemption := m.exemption(t); exemption != nil {
+		return ledger.MessageOf(exemption)
+	}
+	rule, err := t.Retention()
+	if err != nil {
+		return ledger.MessageOf(metadata.Refusal(err))
+	}
+	if t.CheckRetention() != nil {
+		return fmt.Sprintf("the table is no longer partitioned by the time of %.100q, so row retention can never remove new rows; restore that partitioning, or remove the property %s",
+			rule.Column.Path, iceberg.PropRetainRows)
+	}
+	return ""
 }

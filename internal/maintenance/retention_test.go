@@ -128,7 +128,7 @@ func TestRemovalOfMostRowsNeedsAConfirmation(t *testing.T) {
 		files := l.appendTo(longAgo, longAgo+1, longAgo+2, longAgo+3, today-3, today-3, today-1)
 		l.retain("3d")
 		l.contains(l.maintain(maintenance.Request{Force: true}), "retain skipped", "4 of 7 rows", "--ignore expired-rows")
-		l.wantProblems(0, 1, "--ignore expired-rows")
+		l.wantProblems(0, 1, "row-retention-blocked", "--ignore expired-rows")
 		l.contains(l.maintain(maintenance.Request{DryRun: true, Ignore: []string{"expired-rows"}}), "retain done: would remove 4 partitions")
 		l.wantLive(files)
 		before := l.moment()

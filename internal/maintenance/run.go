@@ -48,12 +48,14 @@ type Maintain struct {
 	Ended   func(*state.JobResult)
 	Deleted func(n int)
 
-	search *search
+	search  *search
+	outages *outages
 }
 
 // Kind returns the kind of task.
 func (m Maintain) Kind() tasks.Kind {
 	m.search = newSearch(m.Catalog, m.Ledger)
+	m.outages = &outages{}
 	return tasks.Kind{Name: state.TaskKindMaintain, Run: m.run, Takes: m.Workers.takes}
 }
 
@@ -113,15 +115,12 @@ func (m Maintain) run(ctx context.Context, attempt *tasks.Attempt) error {
 		for _, name := range r.order.Parts {
 			r.end(&state.JobResult{Job: string(name), Outcome: worker.Skipped, Code: refusalCode(unprepared), Message: refused})
 		}
+		r.recordHealth(ctx, nil)
 		return attempt.Guard(ctx, r.finish)
 	}
 	if err := r.work(ctx); err != nil {
-		if len(r.order.Parts) > 0 {
-			failure := &state.JobResult{Job: string(r.order.Parts[0]), Outcome: worker.Failed, Code: worker.CodeOther, Message: tasks.Shorten(err.Error(), maxMessageBytes)}
-			if r.announced != nil {
-				r.announced(failure)
-			}
-			r.recordHealth(ctx, append(r.results, failure))
+		if r.announced != nil {
+			r.announced(r.failure(err))
 		}
 		return err
 	}
@@ -135,27 +134,72 @@ func (r *run) withoutResult(parts []worker.Part) []worker.Part {
 	})
 }
 
-// work has workers do the parts of the order. The death of one fails its part, and the next worker does the others.
-func (r *run) work(ctx context.Context) (err error) {
+// work has workers do the parts of the order. A failure ends only its part, and the schedule retries it. work returns an error only if
+// the attempt was interrupted, so that this node or another one continues the task.
+func (r *run) work(ctx context.Context) error {
 	if len(r.order.Parts) == 0 {
 		return nil
+	}
+	if err := r.openStore(ctx); err != nil {
+		if isInterruption(ctx, err) {
+			return err
+		}
+		for len(r.order.Parts) > 0 {
+			r.end(r.failure(err))
+		}
+		return nil
+	}
+	for len(r.order.Parts) > 0 {
+		switch err := r.startWorker(ctx); {
+		case err == nil:
+		case isInterruption(ctx, err):
+			return err
+		case len(r.order.Parts) == 0:
+			r.attempt.Logger.Warn("failed to measure a table or to prove its erasure; a later run retries", "table", r.name.String(), "error", err)
+		default:
+			r.end(r.failure(err))
+		}
+	}
+	if slices.ContainsFunc(r.results, hasFailed) {
+		r.checkForOutage(ctx)
+	}
+	return nil
+}
+
+// openStore completes the order with the warehouse's store.
+func (r *run) openStore(ctx context.Context) (err error) {
+	if err := r.outages.recent(r.attempt.Task.Warehouse); err != nil && r.attempt.Task.Scheduled {
+		return err
 	}
 	if r.access, err = r.Stores(ctx, r.attempt.Task.Warehouse); err != nil {
 		return err
 	}
 	r.order.Root, r.order.Storage = r.access.Root, r.access.Config
 	if r.order.Erases && !r.order.DryRun { // Files outside of the table's directories block the proof.
-		if err := r.search.run(ctx, r.attempt); err != nil {
-			return err
-		}
-	}
-	for len(r.order.Parts) > 0 {
-		if err := r.startWorker(ctx); err != nil {
+		if _, err := r.search.ownWarehouse(ctx, r.attempt); err != nil {
+			r.checkForOutage(ctx)
 			return err
 		}
 	}
 	return nil
 }
+
+func (r *run) checkForOutage(ctx context.Context) {
+	warehouse := r.attempt.Task.Warehouse
+	r.outages.record(warehouse, probeStore(ctx, r.Ledger, r.Catalog, warehouse))
+}
+
+// isInterruption reports whether an error would have stopped the run of any other table too.
+func isInterruption(ctx context.Context, err error) bool {
+	return ctx.Err() != nil || tasks.IsInterruption(err) || errors.Is(err, errNoFreeWorker)
+}
+
+// failure returns the result of the next part after an error.
+func (r *run) failure(err error) *state.JobResult {
+	return &state.JobResult{Job: string(r.order.Parts[0]), Outcome: worker.Failed, Code: worker.CodeOther, Message: tasks.Shorten(err.Error(), maxMessageBytes)}
+}
+
+func hasFailed(result *state.JobResult) bool { return result.Outcome == worker.Failed }
 
 // mayHandOver reports whether the next part may go to an engine.
 func (r *run) mayHandOver() bool {
@@ -180,13 +224,12 @@ func (r *run) startWorker(ctx context.Context) error {
 	if len(r.order.Parts) == 0 || onePart && len(r.order.Parts) < left {
 		return nil
 	}
-	result := cmp.Or(r.forEngine, &state.JobResult{Job: string(r.order.Parts[0]), Outcome: worker.Failed, Code: worker.CodeOther, Message: cmp.Or(err, worker.ErrDied).Error()})
+	result := cmp.Or(r.forEngine, r.failure(cmp.Or(err, worker.ErrDied)))
 	if mayHandOver && (r.forEngine != nil || r.fitForEngine && worker.OutOfMemory(err)) {
 		if err := r.handOver(ctx, result); err != nil {
 			return err
 		}
 	}
-	r.forEngine = nil
 	r.end(result)
 	return nil
 }
@@ -206,6 +249,7 @@ func (r *run) announce(ctx context.Context) (err error) {
 func (r *run) end(result *state.JobResult) {
 	result.Message = tasks.Shorten(result.Message, maxMessageBytes)
 	r.results = append(r.results, result)
+	r.forEngine = nil
 	r.order.Parts, r.seen = r.withoutResult(r.order.Parts), seenTable{}
 	r.attempt.Progress(func(p *state.TaskProgress) { p.Step, p.Results = "", slices.Clone(r.results) })
 	log := r.attempt.Logger.Info

@@ -147,9 +147,8 @@ func (r *run) closeToUndo(ctx context.Context, due []*state.ExpiredFiles) error 
 	})
 }
 
-// expire searches first, because the search does not read expired snapshots.
 func (r *run) expire(ctx context.Context) (expired int, err error) {
-	if err := r.search.run(ctx, r.attempt); err != nil {
+	if err := r.search.beforeExpiry(ctx, r.attempt, r.input.TableId); err != nil {
 		return 0, err
 	}
 	err = r.changeTable(ctx, func(ctx context.Context, m *maintained, t *iceberg.Table) (err error) {
@@ -183,8 +182,13 @@ func (r *run) refreshClaimants(ctx context.Context) error {
 		directories, err = m.soleFolders()
 		return err
 	})
-	if err == nil && !r.input.DryRun {
-		err = r.search.run(ctx, r.attempt)
+	// A rewrite deletes only its own new files, after a refused commit.
+	rewrites := len(r.order.Parts) > 0 && !isCleanup(r.order.Parts[0])
+	if err == nil && !r.input.DryRun && !rewrites {
+		err = r.search.beforeDeletion(ctx, r.attempt)
+	}
+	if errors.Is(err, errDeletionHeld) {
+		return skipAs(worker.CodeUnreadableTable, "no files are deleted: "+err.Error())
 	}
 	if err != nil {
 		return err

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
@@ -95,6 +97,9 @@ func isStuck(p *state.UnfinishedPart) bool {
 	return p.Runs >= stuckAfterRuns || needsOperator(p)
 }
 
+// isRetentionBlocker reports whether a part follows from the table's state, and not from a run. So it ends with the fix.
+func isRetentionBlocker(p *state.UnfinishedPart) bool { return p.Code == worker.CodeRetentionBlocked }
+
 // changeUnfinished plans a change of the table's unfinished parts. It keeps only scheduled ones, because no run would clear the others.
 func (m *maintained) changeUnfinished(change func([]*state.UnfinishedPart) []*state.UnfinishedPart) error {
 	var before []*state.UnfinishedPart
@@ -118,8 +123,12 @@ func (m *maintained) changeUnfinished(change func([]*state.UnfinishedPart) []*st
 	if _, err := refusalOf(err); err != nil {
 		return err
 	}
-	parts := slices.DeleteFunc(change(slices.Clone(before)), func(p *state.UnfinishedPart) bool { return !slices.Contains(on, worker.Part(p.Job)) })
-	if slices.Equal(parts, before) {
+	parts := change(slices.DeleteFunc(slices.Clone(before), isRetentionBlocker))
+	parts = slices.DeleteFunc(parts, func(p *state.UnfinishedPart) bool { return !slices.Contains(on, worker.Part(p.Job)) })
+	if reason := m.retentionBlocker(outline); reason != "" {
+		parts = append(parts, &state.UnfinishedPart{Job: string(worker.Retain), Runs: stuckAfterRuns, Outcome: worker.Skipped, Code: worker.CodeRetentionBlocked, Message: reason})
+	}
+	if slices.EqualFunc(parts, before, func(a, b *state.UnfinishedPart) bool { return proto.Equal(a, b) }) {
 		return nil
 	}
 	if recorded != nil {

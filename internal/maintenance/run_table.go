@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// refusalOf returns the reason why a table is skipped, or an error after which the task is retried.
+// refusalOf returns the reason why a table is skipped, or else the error.
 func refusalOf(err error) (string, error) {
 	if errors.Is(err, formaterr.ErrCorrupt) {
 		return "the table's metadata is damaged; run floeberg table verify", nil

@@ -1,36 +1,30 @@
 package maintenance
 
 import (
-	"cmp"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"strings"
+	"log/slog"
+	"slices"
+	"sync"
 	"time"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/claims"
-	"github.com/floeberg/floeberg/internal/iceberg/formaterr"
 	"github.com/floeberg/floeberg/internal/ledger"
-	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
 const (
-	// maxUsedDirectories bounds the claims that one search adds for a table.
-	maxUsedDirectories = 100
 	// maxSearchLag is the number of revisions after which a search without changes stores its own. Later ones then decode fewer records.
 	maxSearchLag = 200
-	// retryUnreadable is how often a node reads the unreadable tables again, and tries a warehouse with its own store after a failure.
-	retryUnreadable = time.Hour
+	// Unreadable tables are read again after retryPauseFactor times the duration of the last attempt, within two limits.
+	retryPauseFactor, minRetryPause, maxRetryPause = 50, time.Minute, time.Hour
+	// searchWriteTimeout limits each transaction of a search.
+	searchWriteTimeout = 15 * time.Second
 )
-
-// errUnsearched does not name the table, which may be hidden from the reader of the task.
-var errUnsearched = errors.New("the manifests of a table can't be read, and it may use these files after add_files; " +
-	"the node's log names the table and the cause; repair or drop it")
 
 // search stores a claim for each directory in which a table uses files without owning it, as after add_files. A commit must not read
 // manifests, so each deletion runs it first. It is safe for concurrent use.
@@ -38,223 +32,249 @@ type search struct {
 	catalog *catalog.Catalog
 	ledger  *ledger.Ledger
 
-	busy chan struct{} // is full during a search
-	// done has the revisions of the tables that an unfinished search has read, by id.
-	done map[string]uint64
-	// retried and failed have the times of the last retry of a warehouse's unreadable tables, and of its last failed search.
-	retried, failed map[string]time.Time
-	// covered has the start of each warehouse's last complete search. The tasks that were waiting for their turn by then need no other.
-	covered map[string]time.Time
+	mu         sync.Mutex
+	warehouses map[string]*warehouseSearch
 }
 
 func newSearch(c *catalog.Catalog, l *ledger.Ledger) *search {
-	return &search{
-		catalog: c, ledger: l, busy: make(chan struct{}, 1), done: map[string]uint64{},
-		retried: map[string]time.Time{}, failed: map[string]time.Time{}, covered: map[string]time.Time{},
-	}
+	return &search{catalog: c, ledger: l, warehouses: map[string]*warehouseSearch{}}
 }
 
-// run covers all commits so far, in all warehouses. A table that can't be read keeps its claims, and stops only a purge that no client has requested.
-func (s *search) run(ctx context.Context, attempt *tasks.Attempt) error {
-	asked, isImplied := time.Now(), attempt.Task.GetPurge().GetImplied()
-	select {
-	case s.busy <- struct{}{}:
-		defer func() { <-s.busy }()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	all, err := warehousesOf(attempt)
+// beforeDeletion covers all commits so far, in all warehouses. It returns errDeletionHeld if an unreadable table may need any file.
+func (s *search) beforeDeletion(ctx context.Context, attempt *tasks.Attempt) error {
+	v, err := attempt.View()
 	if err != nil {
 		return err
 	}
-	for _, wh := range all {
-		isOwn := wh.Name == attempt.Task.Warehouse
-		// The owner of such a warehouse has chosen its store, and must not be able to stop the deletions of others.
-		isOptional := !isOwn && len(wh.GetStore().GetCredentials()) > 0
-		if (isOptional && time.Since(s.failed[wh.Name]) < retryUnreadable) || (!isImplied && s.covered[wh.Name].After(asked)) {
+	names, err := warehouseNames(v)
+	v.Close()
+	if err != nil {
+		return err
+	}
+	holders, err := s.ownWarehouse(ctx, attempt)
+	if err != nil {
+		return err
+	}
+	held := len(holders) > 0
+	for _, name := range names {
+		if name == attempt.Task.Warehouse {
 			continue
 		}
-		began := time.Now()
-		switch damaged, err := s.warehouse(ctx, attempt, wh.Name); {
-		case damaged && isOwn && isImplied:
-			return errUnsearched
-		case err == nil:
-			s.covered[wh.Name] = began
-		case isOwn || ctx.Err() != nil:
-			return fmt.Errorf("searching for tables that use these files: %w", err)
-		default:
-			attempt.Logger.Warn("failed to search another warehouse for tables that use these files", "other_warehouse", wh.Name, "error", err)
-			if s.failed[wh.Name] = time.Now(); !isOptional {
-				return errors.New("another warehouse can't be searched for tables that use these files; the node's log has the cause")
-			}
+		holders, err := s.in(name).run(ctx, attempt.Logger, false)
+		if tasks.IsInterruption(err) {
+			return err
 		}
+		if err != nil && ledger.KindOf(err) != ledger.KindNoSuchWarehouse {
+			attempt.Logger.Warn("failed to search another warehouse for tables that use these files", "other_warehouse", name, "error", err)
+			return errors.New("another warehouse can't be searched for tables that use these files; the node's log has the cause")
+		}
+		held = held || len(holders) > 0
+	}
+	if held {
+		return errDeletionHeld
 	}
 	return nil
 }
 
-func warehousesOf(attempt *tasks.Attempt) (all []*state.Warehouse, _ error) {
-	v, err := attempt.View()
+// beforeExpiry searches a table's snapshots before its expiry hides them, because an undo can bring them back. Lost or damaged
+// snapshots may expire: that is their repair.
+func (s *search) beforeExpiry(ctx context.Context, attempt *tasks.Attempt, tableID []byte) error {
+	holders, err := s.ownWarehouse(ctx, attempt)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(holders, func(h holder) bool { return bytes.Equal(h.Record.Id, tableID) })
+	if i < 0 {
+		return nil
+	}
+	found := newUsedFiles(holders[i].Unsearched, attempt.Task.Warehouse, 0)
+	if err := s.read(ctx, found); err != nil {
+		return err
+	}
+	if errors.Is(found.failure, storage.ErrUnavailable) {
+		return found.failure
+	}
+	return s.in(found.warehouse).change(ctx, found.store)
+}
+
+// ownWarehouse covers all commits so far in the warehouse of a task, and returns its tables that hold deletions.
+func (s *search) ownWarehouse(ctx context.Context, attempt *tasks.Attempt) ([]holder, error) {
+	holders, err := s.in(attempt.Task.Warehouse).run(ctx, attempt.Logger, true)
+	if err != nil {
+		return nil, fmt.Errorf("searching for tables that use these files: %w", err)
+	}
+	return holders, nil
+}
+
+func (s *search) in(warehouse string) *warehouseSearch {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.warehouses[warehouse] == nil {
+		s.warehouses[warehouse] = &warehouseSearch{search: s, name: warehouse, busy: make(chan struct{}, 1), done: map[string]uint64{}}
+	}
+	return s.warehouses[warehouse]
+}
+
+func warehouseNames(v *state.View) (names []string, _ error) {
+	for e, err := range state.All[state.Warehouse](v, state.SpaceRange(state.SpaceWarehouse)) {
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		names = append(names, e.Record.Name)
+	}
+	return names, nil
+}
+
+// warehouseSearch has its own lock, so that a store that hangs delays no expiry in other warehouses.
+type warehouseSearch struct {
+	*search
+	name string
+
+	busy chan struct{} // is full during a search
+	// done has, by id, the revisions of the tables that were searched beyond the stored revision. It is valid until the next restore.
+	done    map[string]uint64
+	restore uint64
+	// nextRetry is the time from which unreadable tables are read again.
+	nextRetry time.Time
+	// covered is the start of the last complete search, and holders its result. The tasks that were waiting by then need no other.
+	covered time.Time
+	holders []holder
+}
+
+// run returns the tables that hold deletions. With needsStore it fails if the store is down, because the caller could not work anyway.
+func (w *warehouseSearch) run(ctx context.Context, logger *slog.Logger, needsStore bool) ([]holder, error) {
+	asked := time.Now()
+	select {
+	case w.busy <- struct{}{}:
+		defer func() { <-w.busy }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if w.covered.After(asked) {
+		return w.holders, nil
+	}
+	began := time.Now()
+	retry := !began.Before(w.nextRetry)
+	holders, err := w.searchChanged(ctx, logger, retry, needsStore)
 	if err != nil {
 		return nil, err
 	}
-	defer v.Close()
-	for e, err := range state.All[state.Warehouse](v, state.SpaceRange(state.SpaceWarehouse)) {
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, e.Record)
+	if retry {
+		pause := min(max(retryPauseFactor*time.Since(began), minRetryPause), maxRetryPause)
+		w.nextRetry = time.Now().Add(pause)
 	}
-	return all, nil
+	w.covered, w.holders = began, holders
+	return holders, nil
 }
 
-// warehouse searches the tables of a warehouse that have changed, and reports whether one in the catalog is damaged.
-func (s *search) warehouse(ctx context.Context, attempt *tasks.Attempt, warehouse string) (damaged bool, _ error) {
-	retry := attempt.Task.GetPurge().GetImplied() || time.Since(s.retried[warehouse]) > retryUnreadable
+func (w *warehouseSearch) searchChanged(ctx context.Context, logger *slog.Logger, retry, needsStore bool) (holders []holder, _ error) {
 	var since, now uint64
-	var changed []*catalog.Unsearched
-	err := readIn(ctx, s.ledger, s.catalog, ledger.Read{}, warehouse, func(tx *catalog.Tx) (err error) {
+	var changed, unreadable []*catalog.Unsearched
+	err := readIn(ctx, w.ledger, w.catalog, ledger.Read{}, w.name, func(tx *catalog.Tx) (err error) {
+		if w.restore != tx.View.History.Continued {
+			w.restore = tx.View.History.Continued
+			clear(w.done)
+		}
 		now = tx.View.Revision
 		since, changed, err = tx.UnsearchedTables(retry)
-		return err
-	})
-	if err != nil || (len(changed) == 0 && now-since < maxSearchLag) {
-		return false, err
-	}
-	if retry {
-		s.retried[warehouse] = time.Now()
-	}
-	for _, t := range changed {
-		if s.done[string(t.Record.Id)] == t.Revision && !t.Whole {
-			continue
-		}
-		found := &usedFiles{Unsearched: t, warehouse: warehouse, directories: map[string]bool{}}
-		if err := cmp.Or(s.read(ctx, found, since), ctx.Err()); err != nil {
-			return false, err
-		}
-		if found.damage != nil && !t.Left {
-			attempt.Logger.Warn("failed to search a table for files from other directories", "other_table", t.Name.String(), "error", found.damage)
-			damaged = true
-		}
-		if err := s.change(ctx, attempt, warehouse, found.isNews(), found.store); err != nil {
-			return false, err
-		}
-		s.done[string(t.Record.Id)] = t.Revision
-	}
-	for _, t := range changed {
-		delete(s.done, string(t.Record.Id))
-	}
-	return damaged, s.change(ctx, attempt, warehouse, true, func(tx *catalog.Tx) error {
-		// Another node's search may have ended meanwhile. An older revision only has some snapshots read again.
-		return tx.Put(state.ClaimSearchKey(warehouse), &state.ClaimSearch{Revision: now})
-	})
-}
-
-// change also works in a warehouse that is read only.
-func (s *search) change(ctx context.Context, attempt *tasks.Attempt, warehouse string, needed bool, plan func(*catalog.Tx) error) error {
-	if !needed {
-		return nil
-	}
-	return changeIn(ctx, attempt, s.ledger, s.catalog, warehouse, plan)
-}
-
-// read finds the files that a table has taken after a revision. Only a store that is unavailable makes it fail.
-func (s *search) read(ctx context.Context, found *usedFiles, since uint64) error {
-	if found.Whole {
-		since = 0
-	}
-	t, err := openTable(ctx, s.ledger, s.catalog, found.warehouse, found.Record, since)
-	if err == nil {
-		err = t.walk(ctx, reach.Known{}, found.visitor(t.walker.Folders))
-	}
-	switch {
-	case errors.Is(err, storage.ErrUnavailable), ledger.KindOf(err) == ledger.KindUnavailable && !errors.Is(err, formaterr.ErrCorrupt):
-		return err
-	case errors.Is(err, storage.ErrNotFound):
-	case err != nil:
-		found.damage, found.incomplete = err, true
-	}
-	return nil
-}
-
-// usedFiles are the files of one table outside of its own directories.
-type usedFiles struct {
-	*catalog.Unsearched
-	warehouse string
-	// directories is true for those that stand for all below them.
-	directories map[string]bool
-	example     string
-	incomplete  bool
-	damage      error
-}
-
-func (u *usedFiles) visitor(own []string) func(reach.File) {
-	return func(f reach.File) {
-		if u.incomplete = u.incomplete || f.Missing || f.Damage != nil; f.Damage != nil {
-			u.damage = f.Damage
-		}
-		if file, err := canonicalUse(f.Location); err == nil && !reach.Inside(own, file) {
-			u.example = cmp.Or(u.example, file)
-			u.add(claims.DirectoryOf(file))
-		}
-	}
-}
-
-// add replaces all directories by their parents while they are too many. Some layouts have a directory for each file.
-func (u *usedFiles) add(directory string) {
-	for known, below := range u.directories {
-		if known == directory || (below && strings.HasPrefix(directory, known+"/")) {
-			return
-		}
-	}
-	u.directories[directory] = false
-	for rose := true; rose && len(u.directories) > maxUsedDirectories; {
-		parents := map[string]bool{}
-		rose = false
-		for directory := range u.directories {
-			if end := strings.LastIndexByte(directory, '/'); end > strings.Index(directory, "://")+len("://") {
-				directory, rose = directory[:end], true
-			}
-			parents[directory] = true
-		}
-		u.directories = parents
-	}
-}
-
-func (u *usedFiles) isNews() bool { return len(u.directories) > 0 || u.incomplete || u.Whole }
-
-// store plans the claims of the table. They are never too few: a claim that is no longer needed only has the table read.
-func (u *usedFiles) store(tx *catalog.Tx) error {
-	id := u.Record.Id
-	for directory, below := range u.directories {
-		claim, old := &state.Claim{Warehouse: u.warehouse, Namespace: u.Name.Namespace, Name: u.Name.Name, Kind: state.ClaimKind_CLAIM_KIND_USES}, &state.Claim{}
-		if below {
-			claim.Kind = state.ClaimKind_CLAIM_KIND_USES_BELOW
-		}
-		key := claims.Key(directory, id)
-		value, exists, err := tx.View.Get(key)
-		if err = cmp.Or(err, state.Decode(value, old)); err == nil && (!exists || (below && old.Kind == state.ClaimKind_CLAIM_KIND_USES)) {
-			tx.Require(command.KeyUnchanged(key, value.Revision))
-			err = tx.Put(key, claim)
-		}
 		if err != nil {
 			return err
 		}
-	}
-	table, err := catalog.LocateTable(tx.View, u.warehouse, id, u.Name.Path())
-	switch key := state.UnsearchedKey(u.warehouse, id); {
-	case err != nil:
+		unreadable, err = tx.UnreadableTables()
 		return err
-	case u.incomplete && table != nil && !table.Dropped: // Its files may be restored without a commit.
-		tx.Require(command.KeyPresent(table.Key))
-		tx.Write(command.PutValue(key, []byte{1}))
-	case u.Whole:
-		tx.Write(command.DeleteKey(key))
+	})
+	if err != nil {
+		return nil, err
 	}
-	s, err := readScheduled(tx.View, id)
-	if err != nil || table == nil || u.example == "" || s.schedule.OutsideFile != "" {
+	failed, err := w.searchTables(ctx, logger, changed, since, needsStore)
+	if err != nil {
+		return nil, err
+	}
+	var replaced bool
+	err = readIn(ctx, w.ledger, w.catalog, ledger.Read{}, w.name, func(tx *catalog.Tx) (err error) {
+		replaced, err = anyHasEnded(tx, slices.Concat(unreadable, failed))
+		if err != nil {
+			return err
+		}
+		holders, err = findHolders(tx)
 		return err
+	})
+	if err != nil {
+		return nil, err
 	}
-	s.schedule.OutsideFile = tasks.Shorten(u.example, maxMessageBytes)
-	tx.Require(command.KeyPresent(table.Key))
-	return s.save(tx.Plan, s.schedule.DueMs)
+	if replaced { // Its remains or its successor may need the same files.
+		return w.searchChanged(ctx, logger, false, needsStore)
+	}
+	// Release 0.6 does not know the hold. With the old revision, its nodes read the table themselves, and stop if the store fails.
+	if len(holders) > 0 {
+		return holders, nil
+	}
+	if len(changed) == 0 && now-since < maxSearchLag {
+		return nil, nil
+	}
+	clear(w.done)
+	return nil, w.change(ctx, func(tx *catalog.Tx) error {
+		// Another node's search may have ended meanwhile. An older revision only has some snapshots read again.
+		return tx.Put(state.ClaimSearchKey(w.name), &state.ClaimSearch{Revision: now})
+	})
+}
+
+// anyHasEnded reports whether one of some tables has been unregistered or overwritten since it was listed.
+func anyHasEnded(tx *catalog.Tx, tables []*catalog.Unsearched) (bool, error) {
+	for _, t := range tables {
+		table, err := catalog.LocateTable(tx.View, tx.Warehouse.Name, t.Record.Id, t.Name.Path())
+		if err != nil {
+			return false, err
+		}
+		if table == nil && t.Left == nil {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// searchTables returns the unreadable tables. Once the store is down, all further ones count as that: each would wait for all retries.
+func (w *warehouseSearch) searchTables(ctx context.Context, logger *slog.Logger, tables []*catalog.Unsearched, since uint64, needsStore bool) (failed []*catalog.Unsearched, _ error) {
+	var outage error
+	for _, t := range tables {
+		id := string(t.Record.Id)
+		isKnown := w.done[id] == t.Revision || (t.Left != nil && t.Unreadable)
+		if isKnown && !t.Whole {
+			continue
+		}
+		found := newUsedFiles(t, w.name, max(since, w.done[id]))
+		if outage != nil {
+			found.fail(outage)
+		} else if err := w.read(ctx, found); err != nil {
+			return nil, err
+		}
+		if outage == nil && errors.Is(found.failure, storage.ErrUnavailable) {
+			outage = probeStore(ctx, w.ledger, w.catalog, w.name)
+		}
+		if outage != nil && needsStore {
+			return nil, outage
+		}
+		if found.failure != nil && !t.Unreadable {
+			logger.Warn("failed to search a table for files from other directories", "other_warehouse", w.name, "other_table", t.Name.String(), "error", found.failure)
+		}
+		if found.isNews() {
+			if err := w.change(ctx, found.store); err != nil {
+				return nil, err
+			}
+		}
+		if found.failure != nil {
+			failed = append(failed, t)
+		}
+		if found.failure == nil || t.Left == nil { // The end of a dropped table deletes the record of the failure.
+			w.done[id] = t.Revision
+		}
+	}
+	return failed, nil
+}
+
+// change needs no lease, because searches may overlap.
+func (w *warehouseSearch) change(ctx context.Context, plan func(*catalog.Tx) error) error {
+	ctx, cancel := context.WithTimeout(ctx, searchWriteTimeout)
+	defer cancel()
+	return transactIn(ctx, w.ledger, w.catalog, w.name, plan)
 }

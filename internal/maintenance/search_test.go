@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/inherit"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
@@ -70,7 +71,7 @@ func TestPurgeOnDropWaitsForADamagedTable(t *testing.T) {
 		l.setOnWarehouse(inherit.PurgeOnDrop, "true")
 		staged := l.overwrite("")
 		var list string
-		l.withOther()(func() { list = path(l.overwrite("").list) })
+		l.withOther()(func() { l.set(iceberg.PropNameMapping, "[]"); list = path(l.overwrite("").list) })
 		l.check(os.Rename(list, list+".good"))
 		l.check(os.WriteFile(list, []byte("damaged"), 0o600))
 		l.dropPlainly()

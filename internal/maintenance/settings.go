@@ -7,6 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/internal/inherit"
@@ -43,21 +44,17 @@ func readSettings(v *state.View) (*clusterSettings, error) {
 	return s, err
 }
 
-// Problems returns a warning if maintenance is paused although tables need it, by this node's state.
-func (s *Schedule) Problems(context.Context) []string {
-	v, err := s.Ledger.Local()
-	if err != nil {
-		return nil // the status of the cluster reports an unreadable state by itself
-	}
-	defer v.Close()
+// checkPaused reports a pause if tables need maintenance.
+func checkPaused(v *state.View) ([]health.Problem, error) {
 	settings, err := readSettings(v)
 	if err != nil || settings.paused == "" {
-		return nil
+		return nil, err
 	}
-	if used, _ := v.UsesMaintenance(); !used {
-		return nil
+	used, err := v.UsesMaintenance()
+	if err != nil || !used {
+		return nil, err
 	}
-	return []string{settings.paused}
+	return []health.Problem{kindPaused.Problemf("%s", settings.paused)}, nil
 }
 
 // requireMaintenance refuses a request if not all members of the cluster know maintenance.

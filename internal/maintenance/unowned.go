@@ -104,7 +104,7 @@ func (m Maintain) measureUnowned(ctx context.Context, attempt *tasks.Attempt, ac
 
 // listUnowned also leaves out the directories from which tables have added files.
 func (m Maintain) listUnowned(ctx context.Context, attempt *tasks.Attempt, access *Access) (_ *state.UnownedFiles, left *claimListing, err error) {
-	if err := m.search.run(ctx, attempt); err != nil {
+	if err := m.search.beforeDeletion(ctx, attempt); err != nil {
 		return nil, nil, err
 	}
 	var tree ownedTree

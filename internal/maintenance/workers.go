@@ -24,6 +24,8 @@ const (
 	longestSilence = 20 * worker.PollEvery
 )
 
+var errNoFreeWorker = errors.New("no worker of this node is free")
+
 // Workers are the workers of one node: its own, and those on other machines that ask it for work. It is safe for concurrent use.
 type Workers struct {
 	local  func(context.Context, worker.Node) error
@@ -77,7 +79,7 @@ func (w *Workers) work(ctx context.Context, local, remote worker.Node) error {
 			return ctx.Err()
 		}
 	}
-	return errors.New("no worker of this node is free")
+	return errNoFreeWorker
 }
 
 // session is a run on a remote worker.

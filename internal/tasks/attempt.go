@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/google/uuid"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 )
@@ -23,6 +25,12 @@ const leaseMargin = 2 * time.Second
 // errLost is returned when a task is no longer leased by this worker, or may not be in a
 // moment. Nothing may be changed for it then.
 var errLost = errors.New("this node has lost the task")
+
+// IsInterruption reports whether an error comes from the lease or the cluster, as during an election, and not from the task's work.
+func IsInterruption(err error) bool {
+	causes := []error{errLost, cluster.ErrUnavailable, cluster.ErrUnknown, cluster.ErrBusy, cluster.ErrDisk, cluster.ErrUnsettled, cluster.ErrRemoved, cluster.ErrClosed}
+	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
+}
 
 // Attempt is the work on a task by the node that has its lease. It is safe for concurrent use.
 type Attempt struct {

@@ -33,7 +33,7 @@ func TestRetention(t *testing.T) {
 	runJob(t, spark.python, "maintenance/retention.py", map[string]any{
 		"uri": url, "token": cluster.Key, "program": program, "session": spark.session(t, conf),
 		"duckdb": environment(t, "duckdb"), "attach": snippet(t, "DuckDB", url, cluster.Key),
-		"recipe": manual.Blocks(t, "maintenance.md", "## Keep 400 days of rows")[2].Text,
+		"recipe": manual.Blocks(t, "maintenance.md", "## Keep 400 days of rows")[1].Text,
 		"cases":  long.Size([]string{"v3"}, []string{"v1", "v2", "v2_hours", "v3"}), "removals": long.Size(0, 10),
 	})
 	t.Run("Trino", func(t *testing.T) {

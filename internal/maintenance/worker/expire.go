@@ -13,22 +13,39 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// expire removes the snapshots that have expired, and deletes the files whose delay is over.
+// expire deletes the files whose delay is over, and removes the snapshots that have expired. The deletion comes first, because it
+// needs no write and so frees a full bucket. Its failure does not stop the expiry.
 func (w *worker) expire(ctx context.Context, result *state.JobResult) error {
 	t, err := w.loadOwner(ctx)
 	if err != nil {
 		return err
 	}
+	deleted := &state.JobResult{Job: result.Job}
+	defer func() { result.FilesBefore, result.BytesBefore = deleted.FilesBefore, deleted.BytesBefore }()
+	var errDelete error
+	if t.Due > 0 {
+		errDelete = w.deleteExpired(ctx, t, deleted)
+		if t, err = w.loadOwner(ctx); err != nil {
+			return err
+		}
+	}
+	recordsBefore := len(t.Expired)
 	if err := w.expireSnapshots(ctx, t, result); err != nil {
 		return err
 	}
 	if t, err = w.loadOwner(ctx); err != nil {
 		return err
 	}
-	if t.Due > 0 {
-		if err := w.deleteExpired(ctx, t, result); err != nil {
-			return err
-		}
+	// Without a delay, the new files are due at once. The expiry may also have removed a snapshot that has stopped the deletion.
+	if t.Due > 0 && len(t.Expired) > recordsBefore {
+		deleted.Message = ""
+		errDelete = w.deleteExpired(ctx, t, deleted)
+	}
+	if deleted.Message != "" {
+		report(result, "%s", deleted.Message)
+	}
+	if errDelete != nil {
+		return errDelete
 	}
 	if t.Due < len(t.Expired) {
 		report(result, "unused files wait %s", t.ExpiredWait)

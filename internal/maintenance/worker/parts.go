@@ -79,6 +79,10 @@ const (
 	CodeBackups = "backups"
 	// CodeRule means that the table's row retention is invalid.
 	CodeRule = "rule"
+	// CodeRetentionBlocked means that row retention can't work until the table or its warehouse changes.
+	CodeRetentionBlocked = "retention-blocked"
+	// CodeUnreadableTable means that an unreadable table holds the deletion of files.
+	CodeUnreadableTable = "unreadable-table"
 	// CodeOther is the code of all other results.
 	CodeOther = "other"
 )

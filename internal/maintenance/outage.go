@@ -1,0 +1,60 @@
+package maintenance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/storage"
+)
+
+// outageLasts is how long scheduled runs fail at once after a store was found down.
+const outageLasts = 30 * time.Second
+
+// probeStore returns an error if a warehouse's store is down. It reads a missing object, because a store can also respond with 503
+// for a single damaged one.
+func probeStore(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, warehouse string) error {
+	var store metadata.Store
+	var root string
+	err := readIn(ctx, l, c, ledger.Read{}, warehouse, func(tx *catalog.Tx) (err error) {
+		root = tx.Warehouse.Root
+		store, err = tx.Store(ctx)
+		return err
+	})
+	if err == nil {
+		_, err = store.Get(ctx, root+"/.floeberg-missing", 1)
+	}
+	if errors.Is(err, storage.ErrUnavailable) {
+		return fmt.Errorf("the warehouse's store is down: %w", err)
+	}
+	return nil
+}
+
+// outages keeps the tables of a dead store from occupying the workers with timeouts. It is safe for concurrent use.
+type outages struct {
+	byWarehouse sync.Map
+}
+
+type outage struct {
+	err  error
+	seen time.Time
+}
+
+// record stores a result of probeStore.
+func (o *outages) record(warehouse string, err error) {
+	o.byWarehouse.Store(warehouse, outage{err, time.Now()})
+}
+
+// recent returns the error of a probe that has just failed, or nil.
+func (o *outages) recent(warehouse string) error {
+	value, _ := o.byWarehouse.Load(warehouse)
+	if last, ok := value.(outage); ok && time.Since(last.seen) < outageLasts {
+		return last.err
+	}
+	return nil
+}

@@ -1,0 +1,155 @@
+package maintenance
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/health"
+	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/claims"
+	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// errDeletionHeld does not name the table, which may be hidden from the reader of the task.
+var errDeletionHeld = errors.New("the manifests of a table can't be read, and it may use these files after add_files; floeberg cluster status names the table")
+
+// holder is an unreadable table that may have taken files of other tables. It holds all deletions.
+type holder struct {
+	*catalog.Unsearched
+	warehouse string
+	// reason says why it may have such files.
+	reason string
+	// remains are nil for a table in the catalog.
+	remains *state.Remains
+}
+
+func findHolders(tx *catalog.Tx) (holders []holder, _ error) {
+	unreadable, err := tx.UnreadableTables()
+	if err != nil || len(unreadable) == 0 {
+		return nil, err
+	}
+	users, err := usersOfOtherDirectories(tx.View)
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range unreadable {
+		remains, _, err := tx.View.Remains(tx.Warehouse.Name, t.Record.Id)
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		if registeredAgain := t.Left.GetHasRemains() && remains == nil; registeredAgain {
+			continue
+		}
+		reason := whyForeignFiles(tx.View, t.Record, remains)
+		if users[string(t.Record.Id)] {
+			reason = "it has used files from other directories"
+		}
+		if reason != "" {
+			holders = append(holders, holder{t, tx.Warehouse.Name, reason, remains})
+		}
+	}
+	return holders, nil
+}
+
+// usersOfOtherDirectories returns the ids of the tables with a claim of use.
+func usersOfOtherDirectories(v *state.View) (map[string]bool, error) {
+	return state.Derive(v, "users of other directories", func(v *state.View) (map[string]bool, error) {
+		all, err := claims.In(v, state.SpaceRange(state.SpaceClaim))
+		users := map[string]bool{}
+		for _, c := range all {
+			if c.Kind != state.ClaimKind_CLAIM_KIND_LEFT {
+				users[string(c.TableID)] = true
+			}
+		}
+		return users, err
+	})
+}
+
+// whyForeignFiles returns why a table may have files that it has not written, or "". Engines set a name mapping with add_files.
+func whyForeignFiles(v *state.View, rec *state.Table, remains *state.Remains) string {
+	if rec.Origin != state.TableOrigin_TABLE_ORIGIN_CREATED {
+		return "it was registered, or its origin is unknown"
+	}
+	if remains != nil {
+		if remains.Sharing == state.Sharing_SHARING_NONE {
+			return ""
+		}
+		return "it may have a name mapping"
+	}
+	outline, err := metadata.ReadOutline(v, rec.Id, nil)
+	if err != nil {
+		return "its metadata is damaged"
+	}
+	if _, mapped := outline.Property(iceberg.PropNameMapping); mapped {
+		return "it has a name mapping"
+	}
+	return ""
+}
+
+func (s *Schedule) allHolders(v *state.View) (all []holder, _ error) {
+	names, err := warehouseNames(v)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		tx, err := s.Catalog.Begin(&ledger.Plan{View: v}, name)
+		if err != nil {
+			return nil, err
+		}
+		holders, err := findHolders(tx)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, holders...)
+	}
+	return all, nil
+}
+
+func (s *Schedule) checkHolders(v *state.View) (problems []health.Problem, _ error) {
+	holders, err := s.allHolders(v)
+	if err != nil {
+		return nil, err
+	}
+	for _, h := range holders[:min(len(holders), maxNamed)] {
+		fix := "floeberg table verify shows the cause"
+		if h.remains != nil {
+			fix = "it has left the catalog, so restore its files, or if nobody needs it, run " + catalog.PurgeCommand(h.remains)
+		}
+		problems = append(problems, kindDeletionHeld.Problemf("purges and maintenance delete no files: the manifests of table %s in warehouse %s can't be read, "+
+			"and it may need files of other tables because %s; %s", h.Name.Path(), h.warehouse, h.reason, fix))
+	}
+	if len(holders) > maxNamed {
+		problems = append(problems, kindDeletionHeld.Problemf("%d unreadable tables hold the deletion of files", len(holders)))
+	}
+	return problems, nil
+}
+
+// retryHolders notices a repair even if no task tries to delete files.
+func (r *reviewer) retryHolders(ctx context.Context) (failed error) {
+	if time.Since(r.holdersRetried) < minRetryPause {
+		return nil
+	}
+	defer func() { r.holdersRetried = time.Now() }()
+	v, err := r.Ledger.Local()
+	if err != nil {
+		return err
+	}
+	holders, err := r.allHolders(v)
+	v.Close()
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, backgroundCheckTime)
+	defer cancel()
+	for _, h := range slices.CompactFunc(holders, func(a, b holder) bool { return a.warehouse == b.warehouse }) {
+		_, err := r.search.in(h.warehouse).run(ctx, r.logger, false)
+		failed = cmp.Or(failed, err)
+	}
+	return failed
+}
