@@ -120,7 +120,7 @@ func TestReclaimListsTheDropsOfATrinoKeyAsExempt(t *testing.T) {
 
 	var plan struct{ Exempt []struct{ Command string } }
 	n.asJSON(t, &plan, "reclaim", "--older-than", "0s")
-	n.says(t, exitDone, strings.TrimPrefix(plan.Exempt[0].Command, "floeberg ")+" --yes")
+	n.says(t, exitDone, strings.NewReplacer("floeberg ", "", "'", "").Replace(plan.Exempt[0].Command)+" --yes")
 	if n.asJSON(t, &plan, "reclaim", "--older-than", "0s"); len(plan.Exempt) > 0 {
 		t.Errorf("after its purge, the table is still listed: %+v", plan)
 	}
