@@ -8,6 +8,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/healthtest"
 )
 
 func (l *lake) reclaimable(as string) []management.Reclaimable {
@@ -51,10 +52,9 @@ func TestStatusWarnsOfLargeOldDrops(t *testing.T) {
 	updates[0]["snapshot"].(client.Object)["summary"] = client.Object{"operation": "append", "total-files-size": "12000000000"}
 	l.do(200, "POST", tableAt("n.t"), commitOf(updates...))
 	l.do(204, "DELETE", tableAt("n.t"), nil)
-	warning := l.catalog.History.ReclaimWarning()
 	want := func(warns bool) {
 		t.Helper()
-		if got := warning(t.Context()); strings.Contains(strings.Join(got, ""), "12 GB in warehouse default") != warns {
+		if got := healthtest.Lines(t, l.catalog.History.ForgottenTables); strings.Contains(strings.Join(got, ""), "storage-unreclaimed: tables that were dropped over 45 days ago still hold 12 GB in warehouse default") != warns {
 			t.Errorf("got %q, want a warning: %t", got, warns)
 		}
 	}

@@ -109,6 +109,9 @@ func TestWrongClock(t *testing.T) {
 		c.StartAll()
 		c.WaitReady()
 		check("restart of all nodes")
+		awaitProblems(t, c, 0, "clock-wrong")
+		off.set(wrong, 0)
+		awaitProblems(t, c, 0, "-clock-wrong")
 	})
 }
 

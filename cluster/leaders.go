@@ -4,10 +4,15 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/floeberg/floeberg/internal/base/health"
 )
 
 // maxLeaders is how many changes of the leader a node remembers.
 const maxLeaders = 20
+
+// So many elections within electionWindow are a problem. A node sees fewer during a rolling restart of seven voters.
+const frequentElections, electionWindow = 7, 30 * time.Minute
 
 // Leadership is the time from which on a node knew a leader. ID is "" if it knew none.
 type Leadership struct {
@@ -36,4 +41,27 @@ func (n *Node) Leaders() []Leadership {
 	n.lastLeaders.mu.Lock()
 	defer n.lastLeaders.mu.Unlock()
 	return slices.Clone(n.lastLeaders.known)
+}
+
+// ElectionProblems returns a problem if this node has seen many elections lately.
+func (n *Node) ElectionProblems() []health.Problem { return electionProblems(n.Leaders(), time.Now()) }
+
+func electionProblems(known []Leadership, now time.Time) []health.Problem {
+	count := 0
+	var previous Leadership
+	for _, l := range slices.Backward(known) {
+		if l.ID == "" {
+			continue
+		}
+		elected := previous.ID != "" && l.Term != previous.Term
+		if elected && now.Sub(l.Since) < electionWindow {
+			count++
+		}
+		previous = l
+	}
+	if count < frequentElections {
+		return nil
+	}
+	return []health.Problem{kindFrequentElections.Problemf("there were at least %d elections in the last %.0f minutes, and each pauses writes: "+
+		"check the network, the disks and the CPU load of the voters", count, electionWindow.Minutes())}
 }

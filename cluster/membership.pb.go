@@ -486,8 +486,10 @@ type OverviewResponse struct {
 	FailureTolerance uint32         `protobuf:"varint,4,opt,name=failure_tolerance,json=failureTolerance,proto3" json:"failure_tolerance,omitempty"`
 	Warnings         []string       `protobuf:"bytes,5,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	Members          []*MemberState `protobuf:"bytes,6,rep,name=members,proto3" json:"members,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// As in StatusResponse.
+	Problems      []byte `protobuf:"bytes,7,opt,name=problems,proto3" json:"problems,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OverviewResponse) Reset() {
@@ -558,6 +560,13 @@ func (x *OverviewResponse) GetWarnings() []string {
 func (x *OverviewResponse) GetMembers() []*MemberState {
 	if x != nil {
 		return x.Members
+	}
+	return nil
+}
+
+func (x *OverviewResponse) GetProblems() []byte {
+	if x != nil {
+		return x.Problems
 	}
 	return nil
 }
@@ -749,14 +758,15 @@ const file_cluster_membership_proto_rawDesc = "" +
 	"\x05lacks\x18\x04 \x01(\x04R\x05lacks\"0\n" +
 	"\x0fOverviewRequest\x12\x1d\n" +
 	"\n" +
-	"timeout_ms\x18\x01 \x01(\x04R\ttimeoutMs\"\xe4\x01\n" +
+	"timeout_ms\x18\x01 \x01(\x04R\ttimeoutMs\"\x80\x02\n" +
 	"\x10OverviewResponse\x12\x14\n" +
 	"\x05leads\x18\x01 \x01(\bR\x05leads\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12!\n" +
 	"\fcommit_index\x18\x03 \x01(\x04R\vcommitIndex\x12+\n" +
 	"\x11failure_tolerance\x18\x04 \x01(\rR\x10failureTolerance\x12\x1a\n" +
 	"\bwarnings\x18\x05 \x03(\tR\bwarnings\x12:\n" +
-	"\amembers\x18\x06 \x03(\v2 .floeberg.cluster.v1.MemberStateR\amembers\"\x8b\x03\n" +
+	"\amembers\x18\x06 \x03(\v2 .floeberg.cluster.v1.MemberStateR\amembers\x12\x1a\n" +
+	"\bproblems\x18\a \x01(\fR\bproblems\"\x8b\x03\n" +
 	"\vMemberState\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x16\n" +

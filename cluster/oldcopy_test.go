@@ -210,6 +210,7 @@ func TestNodeWithLostChangesStops(t *testing.T) {
 				if text := warningsOf(t, c.Node(behind)); !strings.Contains(text, "ACKNOWLEDGED CHANGES WERE LOST: "+clustertest.ID(whole)) {
 					t.Errorf("warnings after a restart of the leader: %s", text)
 				}
+				awaitProblems(t, c, behind, "changes-lost")
 				if err := os.Remove(filepath.Join(c.Dir(whole), "raft", raftstore.StoppedFile)); err != nil {
 					t.Fatal(err)
 				}
@@ -218,6 +219,7 @@ func TestNodeWithLostChangesStops(t *testing.T) {
 				if got := mustRead(t, c.Node(whole), "gold"); got != "10" {
 					t.Errorf("gold is %q in the stopped node's folder, want 10", got)
 				}
+				awaitProblems(t, c, whole, "-changes-lost")
 			})
 		})
 	}

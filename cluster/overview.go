@@ -3,14 +3,13 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/floeberg/floeberg/cluster/calls"
+	"github.com/floeberg/floeberg/internal/base/health"
 )
 
 // The roles of members.
@@ -41,7 +40,8 @@ type Overview struct {
 	FailureTolerance int
 	// Successor is the cluster because of which this one takes no changes; "" if there is none.
 	Successor string
-	// Warnings are for operators, one line each.
+	// Problems are those of the quorum and the members, and Warnings their messages.
+	Problems []health.Problem
 	Warnings []string
 	Members  []MemberInfo
 }
@@ -70,8 +70,10 @@ func (n *Node) Overview(ctx context.Context) (Overview, error) {
 	}
 	o, err := n.bestOverview(ctx)
 	if s := n.knownSuccessor(); s != nil {
-		o.Successor, o.Warnings = s.GetId(), append([]string{supersededWarning(s)}, o.Warnings...)
+		o.Successor = s.GetId()
+		o.Problems = append(kindSuperseded.Problems(supersededWarning(s)), o.Problems...)
 	}
+	o.Warnings = health.Messages(o.Problems)
 	return o, err
 }
 
@@ -118,8 +120,9 @@ func (n *Node) answerOverview(ctx context.Context, req *OverviewRequest) (*Overv
 	o, _ := n.overview(ctx)
 	resp := &OverviewResponse{
 		Leads: o.Leader == n.opts.ID, Term: o.Term, CommitIndex: o.CommitIndex,
-		FailureTolerance: uint32(o.FailureTolerance), Warnings: o.Warnings,
+		FailureTolerance: uint32(o.FailureTolerance),
 	}
+	resp.Problems, resp.Warnings = encodeProblems(o.Problems)
 	for _, m := range o.Members {
 		s := &MemberState{
 			Id: m.ID, Role: m.Role, Health: m.Health, Reason: m.Reason, HttpAddress: m.HTTP, ClusterAddress: m.Cluster,
@@ -136,7 +139,7 @@ func (n *Node) answerOverview(ctx context.Context, req *OverviewRequest) (*Overv
 func fromOverviewResponse(clusterID, leader string, resp *OverviewResponse) Overview {
 	o := Overview{
 		ClusterID: clusterID, Leader: leader, Term: resp.GetTerm(), CommitIndex: resp.GetCommitIndex(),
-		FailureTolerance: int(resp.GetFailureTolerance()), Warnings: resp.GetWarnings(),
+		FailureTolerance: int(resp.GetFailureTolerance()), Problems: decodeProblems(resp.GetProblems(), resp.GetWarnings()),
 	}
 	for _, s := range resp.GetMembers() {
 		m := MemberInfo{
@@ -171,9 +174,11 @@ func (n *Node) overview(ctx context.Context) (Overview, []memberStatus) {
 		}
 	}
 	voters, answering := 0, 0
+	var ofMembers []health.Problem
 	for _, m := range members {
 		info := n.memberInfo(m, o.Leader, o.CommitIndex)
 		o.Members = append(o.Members, info)
+		ofMembers = append(ofMembers, memberProblems(info, m.status)...)
 		if isVoter(m.server) {
 			voters++
 			if info.Health == HealthHealthy || o.Leader == "" && m.err == nil {
@@ -186,12 +191,7 @@ func (n *Node) overview(ctx context.Context) (Overview, []memberStatus) {
 		o.FailureTolerance = tolerance(voters, answering)
 	}
 	n.clock.compare(members)
-	o.Warnings = append(n.warnings(o, members, voters, answering), n.timekeeper.warnings()...)
-	for _, m := range members {
-		for _, text := range m.status.GetWarnings() {
-			o.Warnings = append(o.Warnings, string(m.server.ID)+": "+text)
-		}
-	}
+	o.Problems = slices.Concat(n.quorumProblems(o, members, voters, answering), n.joinProblems(o), n.timekeeper.problems(), ofMembers)
 	return o, members
 }
 
@@ -244,51 +244,4 @@ func (n *Node) lastContact(s memberStatus, leader string) *time.Duration {
 		ago = time.Since(at)
 	}
 	return &ago
-}
-
-func (n *Node) warnings(o Overview, members []memberStatus, voters, answering int) []string {
-	var out []string
-	warn := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
-	switch heard := n.LeaderID(); {
-	case o.Leader == "" && heard != "" && heard != n.opts.ID && n.consensus.hearsLeader():
-		warn("%s is the leader, but does not respond to this node: ask another node for the leader's view", heard)
-	case o.Leader == "" && voters > 0:
-		warn("there is no leader: %s, %s from here, and %d are needed", counted(voters, "voter"), answer(answering), quorum(voters))
-		// A cluster with a successor needs no second recovery.
-		if advice := leaderlessAdvice(members); advice != "" && n.knownSuccessor() == nil {
-			warn("%s", advice)
-		}
-	case answering < quorum(voters) && voters > 1:
-		warn("writes may wait or fail: only %d of %d voters are healthy, and %d are needed", answering, voters, quorum(voters))
-	case voters > 1 && o.FailureTolerance == 0:
-		warn("the loss of one more voter stops all writes: %s, %s, and %d are needed", counted(voters, "voter"), answer(answering), quorum(voters))
-	case voters == 1 && n.joining.wasRecovered():
-		warn("the cluster was recovered and has 1 voter, whose loss stops everything: add nodes")
-	}
-	if v := n.Verified(); len(v.Different()) > 0 {
-		warn("the states of nodes differ at entry %d: %s; see \"Verify\" in the manual", v.Index, strings.Join(v.Different(), ", "))
-	}
-	if !n.InCluster() {
-		warn("this node belongs to no cluster yet: %s", n.joining.why())
-	}
-	if problem := n.startedAlone(); problem != "" {
-		warn("%s", problem)
-	}
-	if voters > 2 && voters%2 == 0 {
-		warn("%d voters tolerate the loss of %d, as %d do: use an odd number", voters, voters-quorum(voters), voters-1)
-	}
-	for _, m := range o.Members {
-		if m.Health != HealthHealthy {
-			warn("%s is %s: %s", m.ID, m.Health, m.Reason)
-		}
-	}
-	if reason := n.upgrades.why(); reason != "" && n.consensus.leads() {
-		warn("the cluster stays at command version %d: %s", commandVersion(n.machine), reason)
-	}
-	for _, m := range n.gossip.Members() {
-		if m.GetId() != n.opts.ID && !slices.ContainsFunc(o.Members, func(i MemberInfo) bool { return i.ID == m.GetId() }) {
-			warn("%s at %s is seen and is not a member", m.GetId(), m.GetClusterAddress())
-		}
-	}
-	return out
 }

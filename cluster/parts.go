@@ -157,7 +157,7 @@ func (n *Node) makeMembership() {
 		change: changer.change, confirm: n.readIndexes.confirming.join, spans: n.handshakes.lineage.list, stop: n.stopForLoss, logger: n.logger,
 	}
 	n.upgrades = &upgrades{
-		consensus: n.consensus, machine: n.machine, gossip: n.gossip, changes: changer,
+		began: time.Now(), consensus: n.consensus, machine: n.machine, gossip: n.gossip, changes: changer,
 		statuses: n.survey.statuses, write: n.leaderLog.write, logger: n.logger,
 	}
 }

@@ -53,8 +53,10 @@ func TestFollowerCannotCallLeader(t *testing.T) {
 		if now := c.Node(leader).Status().Term; now != term {
 			t.Errorf("one follower caused %d elections", now-term)
 		}
+		awaitProblems(t, c, follower, "leader-unreachable")
 		c.Heal(follower)
 		c.WaitReady()
+		awaitProblems(t, c, follower, "-leader-unreachable")
 	})
 }
 

@@ -795,6 +795,8 @@ type StatusResponse struct {
 	NewestCommand uint32 `protobuf:"varint,15,opt,name=newest_command,json=newestCommand,proto3" json:"newest_command,omitempty"`
 	// What operators should know of the node, a line each.
 	Warnings []string `protobuf:"bytes,16,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The warnings with their kinds, as a JSON list of health.Problem. Empty before release 0.7.
+	Problems []byte `protobuf:"bytes,50,opt,name=problems,proto3" json:"problems,omitempty"`
 	// What the node's clock shows, which may be wrong; 0 from an older program.
 	ClockMs uint64 `protobuf:"varint,17,opt,name=clock_ms,json=clockMs,proto3" json:"clock_ms,omitempty"`
 	// Space that is left for its data; 0 if unknown.
@@ -964,6 +966,13 @@ func (x *StatusResponse) GetWarnings() []string {
 	return nil
 }
 
+func (x *StatusResponse) GetProblems() []byte {
+	if x != nil {
+		return x.Problems
+	}
+	return nil
+}
+
 func (x *StatusResponse) GetClockMs() uint64 {
 	if x != nil {
 		return x.ClockMs
@@ -1113,7 +1122,7 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\vmajority_ms\x18\x02 \x01(\x04R\n" +
 	"majorityMs\x12\x15\n" +
 	"\x06now_ms\x18\x03 \x01(\x04R\x05nowMs\x12\x17\n" +
-	"\aleap_ms\x18\x04 \x01(\x04R\x06leapMs\"\x99\a\n" +
+	"\aleap_ms\x18\x04 \x01(\x04R\x06leapMs\"\xb5\a\n" +
 	"\x0eStatusResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
@@ -1132,7 +1141,8 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\x0egossip_address\x18\r \x01(\tR\rgossipAddress\x12\x1a\n" +
 	"\bnonvoter\x18\x0e \x01(\bR\bnonvoter\x12%\n" +
 	"\x0enewest_command\x18\x0f \x01(\rR\rnewestCommand\x12\x1a\n" +
-	"\bwarnings\x18\x10 \x03(\tR\bwarnings\x12\x19\n" +
+	"\bwarnings\x18\x10 \x03(\tR\bwarnings\x12\x1a\n" +
+	"\bproblems\x182 \x01(\fR\bproblems\x12\x19\n" +
 	"\bclock_ms\x18\x11 \x01(\x04R\aclockMs\x12&\n" +
 	"\x0fdisk_free_bytes\x18\x12 \x01(\x04R\rdiskFreeBytes\x12 \n" +
 	"\fdisk_sync_ms\x18\x14 \x01(\rR\n" +

@@ -3,8 +3,8 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -129,9 +129,10 @@ func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusRespo
 		CommitIndex: s.CommitIndex, AppliedIndex: s.AppliedIndex, Version: s.Version,
 		HttpAddress: n.opts.HTTPAdvertise, NotReady: s.NotReady,
 		ClusterAddress: n.port.Address(), GossipAddress: n.gossip.Address(), Nonvoter: n.opts.Nonvoter,
-		ClockMs: n.clock.read(), NowMs: n.clock.known(), Warnings: n.clock.agree(req.GetMajorityMs()),
+		ClockMs: n.clock.read(), NowMs: n.clock.known(),
 		CannotCallLeader: s.LeaderID != "" && s.LeaderID != s.ID && n.probe.failing(),
 	}
+	wrongClock := kindClockWrong.Problems(n.clock.agree(req.GetMajorityMs())...)
 	resp.DiskFreeBytes, resp.DiskSyncMs, resp.DiskProblem = n.diskGuard.freeBytes(), n.diskGuard.syncMs(), n.diskGuard.problem()
 	resp.NewestCommand, resp.HeldCommand = advertisedVersions(n.machine, n.opts.ManualUpgrade)
 	if s.State != raft.Leader.String() && !s.LastContact.IsZero() {
@@ -143,20 +144,9 @@ func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusRespo
 		resp.LastTerm = n.lastTerm()
 		resp.OffersTakeover = n.takeover.isOffered(s.Term)
 	}
-	if text := n.store.Writes().Warning(); text != "" {
-		resp.Warnings = append(resp.Warnings, text)
-	}
-	lost := n.handshakes.witness.warnings()
-	resp.Warnings, resp.LacksCommitted = append(resp.Warnings, lost...), len(lost) > 0
-	for _, c := range n.Certificates() {
-		if text := c.Warning(time.Now()); text != "" {
-			resp.Warnings = append(resp.Warnings, text)
-		}
-	}
-	if foreign := n.ForeignNodes(); len(foreign) > 0 {
-		resp.Warnings = append(resp.Warnings, "another cluster responds here: "+strings.Join(foreign, ", ")+
-			`; if one was recovered from a node of the other, stop one of them: see "Two clusters after a recovery" in the manual`)
-	}
+	lost := kindChangesLost.Problems(n.handshakes.witness.warnings()...)
+	resp.LacksCommitted = len(lost) > 0
+	resp.Problems, resp.Warnings = encodeProblems(slices.Concat(wrongClock, lost, n.machineProblems()))
 	return resp, nil
 }
 

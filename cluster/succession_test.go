@@ -86,6 +86,8 @@ func TestPredecessorStopsTakingChanges(t *testing.T) {
 		if text := warningsOf(t, c.Node(far)); !strings.Contains(text, "another cluster responds here: cluster "+oldID) {
 			t.Errorf("the warnings of the successor: %s", text)
 		}
+		awaitProblems(t, c, far, "other-cluster")
+		awaitProblems(t, c, 0, "cluster-superseded")
 
 		time.Sleep(5 * time.Second)
 		c.KillNodes(0, 1, far)
@@ -103,6 +105,7 @@ func TestPredecessorStopsTakingChanges(t *testing.T) {
 
 		c.KillNodes(old...)
 		time.Sleep(2 * time.Minute)
+		awaitProblems(t, c, far, "-other-cluster")
 		if hosts := c.Node(far).Predecessors(); len(hosts) > 0 {
 			t.Errorf("the successor still warns of %q", hosts)
 		}

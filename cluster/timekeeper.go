@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
@@ -150,19 +151,20 @@ func (k *timekeeper) set(clocks reading, afterStart bool) error {
 	return nil
 }
 
-// warnings returns a warning while replicated time and the clocks differ, and for a day after it has followed a leap ahead.
-func (k *timekeeper) warnings() []string {
+// problems returns a problem while replicated time and the clocks differ, and for a day after it has followed a leap ahead.
+func (k *timekeeper) problems() []health.Problem {
 	if clocks := k.clock.leap(); clocks > 0 {
-		return []string{k.leapWarning(clocks)}
+		return kindTimeWrong.Problems(k.leapWarning(clocks))
 	}
-	warnings, dates := k.clock.stepWarnings(), k.clock.calendar()
+	problems := kindClockWrong.Problems(k.clock.stepWarnings()...)
+	dates := k.clock.calendar()
 	for _, g := range slices.Backward(dates.Gaps) {
 		if !g.Off && dates.Time(k.clock.now()) < dates.Gaps.TrustedFrom(g) {
-			return append(warnings, fmt.Sprintf("the cluster's time has followed a leap of the clocks by %s, which purges, history, expiry and backups don't count: "+
+			return append(problems, kindTimeLeaped.Problemf("the cluster's time has followed a leap of the clocks by %s, which purges, history, expiry and backups don't count: "+
 				"check that the clocks are right", leapText(state.Time(g.ToMs).Sub(state.Time(g.FromMs)))))
 		}
 	}
-	return warnings
+	return problems
 }
 
 func (k *timekeeper) leapWarning(clocksMs uint64) string {

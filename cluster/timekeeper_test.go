@@ -82,8 +82,10 @@ func TestTimeFollowsOnlyALeapThatLasts(t *testing.T) {
 		c.leap(2, month)
 		c.wantAfter(leapAfter+3*time.Second, month, 1)
 		awaitWarning(t, c.Cluster, "has followed a leap of the clocks by 30d")
+		awaitProblems(t, c.Cluster, 0, "time-leaped")
 		c.leap(2, 0)
 		c.wantAfter(15*time.Second, 0, 0)
+		awaitProblems(t, c.Cluster, 0, "-time-leaped")
 	})
 }
 
@@ -114,6 +116,7 @@ func TestTimeGoesBackOnlyOnAnOperatorsWord(t *testing.T) {
 		c.leap(3, -month)
 		c.wantAfter(2*leapAfter, 0, 0)
 		awaitWarning(t, c.Cluster, "the cluster's time is 30d", "floeberg cluster time update")
+		awaitProblems(t, c.Cluster, 0, "time-wrong")
 		if f, err := c.Node(1).Figures(); err != nil || (f.TimeAhead-month).Abs() > time.Minute {
 			t.Errorf("the metric is %v, %v", f.TimeAhead, err)
 		}
@@ -123,6 +126,7 @@ func TestTimeGoesBackOnlyOnAnOperatorsWord(t *testing.T) {
 			}
 			c.wantAfter(0, -month, 0)
 		}
+		awaitProblems(t, c.Cluster, 0, "-time-wrong")
 		c.restart(3)
 		c.wantAfter(0, -month, 0)
 	})

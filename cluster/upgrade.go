@@ -43,6 +43,8 @@ type upgrades struct {
 	statuses func(context.Context, []raft.Server) []memberStatus
 	write    func(*command.Command) error
 	logger   *slog.Logger
+	// began is the start of this node.
+	began time.Time
 
 	// blocked is why the leader does not raise the version, a string.
 	blocked atomic.Value

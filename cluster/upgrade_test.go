@@ -228,6 +228,7 @@ func TestManualUpgrade(t *testing.T) {
 				t.Fatalf("FinishUpgrade: version %d, %v", version, err)
 			}
 		}
+		awaitProblems(t, c, 0, "upgrade-pending")
 		finish(c.Follower())
 		if text := warnings(t, c.Node(0)); strings.Contains(text, "command version") {
 			t.Errorf("after the upgrade: %s", text)

@@ -151,6 +151,7 @@ func TestLeaderWithAWrongState(t *testing.T) {
 			}
 			return ""
 		})
+		awaitProblems(t, c, odd, "states-differ")
 		if c.Halted(odd) != nil || c.Halted(3-odd-others) != nil {
 			t.Error("one of two was stopped, though nobody knows which is right")
 		}
@@ -158,6 +159,7 @@ func TestLeaderWithAWrongState(t *testing.T) {
 		c.Await("the odd node to be stopped", halted(c, odd))
 		c.StopNode(odd)
 		mustPropose(t, c.Node(others), put("a", "3"))
+		awaitProblems(t, c, others, "-states-differ")
 	})
 }
 

@@ -50,6 +50,8 @@ var (
 	clusterFailureTolerance = newSeries("cluster_failure_tolerance", "Machines that can still fail before writes stop. It counts voters and proxies.")
 	clusterMembers          = newSeries("cluster_members", "Members of the cluster.", "health")
 	clusterWarnings         = newSeries("cluster_warnings", "Warnings of \"floeberg cluster status\".")
+	healthProblems          = newSeries("health_problems", "Problems in \"floeberg cluster status\".", "code", "severity")
+	healthAlertInfo         = newSeries("health_alert_info", "1 for each code of a problem that has an alert of its own.", "code", "alertname")
 )
 
 // The proxies, if floeberg configures them.

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/floeberg/floeberg/internal/base/health"
 )
 
 // Sources are read at each scrape, so each must answer at once from memory. A nil source is left out.
@@ -47,7 +49,12 @@ type ClusterFigures struct {
 	Members map[string]int
 	// Proxies is empty without proxies.
 	Proxies Figures
+	// Problems is the number of health problems of each kind.
+	Problems map[ProblemLabels]int
 }
+
+// ProblemLabels identify a kind of health problem.
+type ProblemLabels struct{ Code, Severity string }
 
 // EntityFigures are the numbers of objects in the catalog.
 type EntityFigures struct {
@@ -134,8 +141,16 @@ func collectCluster(out chan<- prometheus.Metric, f ClusterFigures) {
 	for series, value := range f.Proxies {
 		out <- series.value(value)
 	}
-	for health, n := range f.Members {
-		out <- clusterMembers.value(float64(n), health)
+	for label, n := range f.Members {
+		out <- clusterMembers.value(float64(n), label)
+	}
+	for labels, n := range f.Problems {
+		out <- healthProblems.value(float64(n), labels.Code, labels.Severity)
+	}
+	for _, kind := range health.Kinds() {
+		if kind.Alert != "" {
+			out <- healthAlertInfo.value(1, kind.Code, kind.Alert)
+		}
 	}
 }
 

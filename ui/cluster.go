@@ -100,6 +100,8 @@ func summaryOf(s *management.ClusterStatus) string {
 		return "No leader: the cluster accepts no changes"
 	case hasNoHolder(s):
 		return "No machine holds the virtual IP: clients can't connect"
+	case hasCriticalProblem(s):
+		return s.WorstProblem().Summary
 	case len(s.Members) == 1:
 		return "Working on a single node, without high availability"
 	case s.FailureTolerance == 0:
@@ -112,13 +114,28 @@ func summaryOf(s *management.ClusterStatus) string {
 
 func healthOf(s *management.ClusterStatus) string {
 	switch {
-	case s.Leader == nil, hasNoHolder(s):
+	case s.Leader == nil, hasNoHolder(s), hasCriticalProblem(s):
 		return "unreachable"
-	case s.FailureTolerance == 0:
+	case s.FailureTolerance == 0, s.WorstProblem() != nil:
 		return "unhealthy"
 	}
 	return "healthy"
 }
+
+func hasCriticalProblem(s *management.ClusterStatus) bool {
+	worst := s.WorstProblem()
+	return worst != nil && worst.Severity == management.SeverityCritical
+}
+
+// memberClass returns the class for the health of a member.
+func memberClass(m *management.Member) string {
+	if m.HealthText() != m.Health {
+		return "unhealthy"
+	}
+	return m.Health
+}
+
+var severityLabels = map[string]string{management.SeverityInfo: "Info", management.SeverityWarning: "Warning", management.SeverityCritical: "Critical"}
 
 func hasNoHolder(s *management.ClusterStatus) bool {
 	return s.VirtualIP != nil && len(s.VirtualIP.Holders) == 0 && !s.VirtualIP.HeldByUnknown

@@ -2,7 +2,6 @@ package ui
 
 import (
 	"fmt"
-	"net/url"
 
 	"github.com/a-h/templ"
 
@@ -30,37 +29,11 @@ func (c *console) overview(r *request) (templ.Component, error) {
 func healthyNodes(s *management.ClusterStatus) string {
 	healthy := 0
 	for i := range s.Members {
-		if s.Members[i].Health == "healthy" {
+		if s.Members[i].HealthText() == "healthy" {
 			healthy++
 		}
 	}
 	return fmt.Sprintf("%d of %s healthy", healthy, counted(len(s.Members), "node"))
-}
-
-// workProblem is a problem of background work, with a link to its details.
-type workProblem struct{ text, label, link string }
-
-// workProblems returns the problems of maintenance and tasks.
-func (r *request) workProblems() (problems []workProblem, _ error) {
-	var m management.Maintenance
-	if err := r.api.Get(r.Context(), maintenanceAPI, nil, &m); err != nil {
-		return nil, err
-	}
-	if m.Paused != nil {
-		problems = append(problems, workProblem{"Maintenance is not running: " + *m.Paused + ".", "Show maintenance", maintenancePath})
-	}
-	if m.SkippedCount > 0 {
-		problems = append(problems, workProblem{"Maintenance did not finish on " + counted(m.SkippedCount, "table") + ".", "Show the reasons", maintenancePath})
-	}
-	var waiting management.TaskList
-	err := r.api.Get(r.Context(), tasksAPI, url.Values{"status": {"waiting"}}, &waiting)
-	for _, t := range waiting.Tasks {
-		if t.LastError != nil {
-			text := fmt.Sprintf("The %s task for %s is waiting: %s", t.Kind, subjectOf(&t), clipped(*t.LastError))
-			return append(problems, workProblem{text, "Show all waiting tasks", tasksPath + "?status=waiting"}), nil
-		}
-	}
-	return problems, err
 }
 
 // totalUsage returns the storage of all warehouses.

@@ -52,7 +52,8 @@ func refuse(w http.ResponseWriter, status int, kind, text string) {
 	fmt.Fprintf(w, `{"error":{"message":%q,"type":%q,"code":%d}}`, text, kind, status)
 }
 
-const status = `{"leader":"n1","term":2,"commit_index":7,"failure_tolerance":1,"warnings":["disk of <i>n2</i> is slow"],"members":[
+const status = `{"leader":"n1","term":2,"commit_index":7,"failure_tolerance":1,
+	"problems":[{"code":"slow","severity":"warning","message":"disk of <i>n2</i> is slow","runbook":"#slow"}],"members":[
 	{"id":"n1","role":"leader","health":"healthy","http":"10.0.0.1:8181","version":"v1","applied_index":7,"lag":0,"disk_free_bytes":40200000000},
 	{"id":"n2\"><script>alert(1)</script>","role":"voter","health":"healthy","http":"10.0.0.2:8181; script-src *","version":"v1"}],
 	"leaders":[{"leader":"n1","term":2,"since":"2026-01-02T03:04:05Z"},{"leader":null,"term":1,"since":"2026-01-02T03:04:04Z"}]}`

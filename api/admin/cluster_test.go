@@ -112,6 +112,7 @@ func TestClusterStatusIsShownWhole(t *testing.T) {
 	t.Parallel()
 	f := &fakeCluster{status: management.ClusterStatus{
 		ClusterID: number("c"), Leader: number("n2"), Term: 3, CommitIndex: 9, FailureTolerance: 1, Warnings: []string{"w"},
+		Problems: []management.HealthProblem{{Code: "c", Severity: "info", Summary: "s", Message: "w", Runbook: "r"}},
 		Members: []management.Member{
 			{
 				ID: "n1", Role: "voter", Health: "healthy", HTTP: "h", Cluster: "c", Gossip: "g", Version: "v",
@@ -124,7 +125,8 @@ func TestClusterStatusIsShownWhole(t *testing.T) {
 	members := `[{"id":"n1","role":"voter","health":"healthy","http":"h","cluster":"c","gossip":"g","version":"v","applied_index":7,"lag":2,"last_contact_ms":5,"disk_free_bytes":9},` +
 		`{"id":"n2","role":"leader","health":"unreachable","http":"","cluster":"","gossip":"","version":"","applied_index":null,"lag":null,"last_contact_ms":null,"disk_free_bytes":null}]`
 	for path, want := range map[string]string{
-		"/cluster": `{"cluster_id":"c","leader":"n2","term":3,"commit_index":9,"failure_tolerance":1,"snapshot_age_seconds":null,"warnings":["w"],"members":` + members + `,"leaders":[{"leader":"n2","term":3,"since":"1970-01-01T00:00:00Z"}],` +
+		"/cluster": `{"cluster_id":"c","leader":"n2","term":3,"commit_index":9,"failure_tolerance":1,"snapshot_age_seconds":null,"warnings":["w"],` +
+			`"problems":[{"code":"c","severity":"info","node":"","summary":"s","message":"w","runbook":"r"}],"members":` + members + `,"leaders":[{"leader":"n2","term":3,"since":"1970-01-01T00:00:00Z"}],` +
 			`"history":{"oldest_revision":4,"oldest_at":"1970-01-01T00:00:00Z","newest_revision":8,"bytes":1,"max_bytes":2,"max_age_seconds":60,"purges_on_hold":false,"reach_seconds":0,"cut_by_size":false}}`,
 		"/members": `{"members":` + members + `}`,
 	} {

@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/healthtest"
 )
 
 // newViewsBeforeUpgrade returns a cluster with a member of release 0.5. The definer views hr.leaks and hr.files read sales.t.
@@ -50,7 +51,7 @@ func (m teams) wantOpenViews(parts ...string) {
 		}
 		return iceberg.ReadLineage(t.Metadata...)
 	}}
-	got := finder.Warnings(m.t.Context())
+	got := healthtest.Lines(m.t, finder.Problems)
 	if len(got) != min(len(parts), 1) {
 		m.t.Fatalf("warnings %q, want %q", got, parts)
 	}
@@ -106,7 +107,7 @@ func TestStatusNamesViewsThatPassAPolicy(t *testing.T) {
 	m.wantOpenViews()
 	m.PutPolicies("default", `@id("pii") @column_mask("{\"data\":\"replace-with-null\"}")
 		permit (principal in Floeberg::Group::"analysts", action == Floeberg::Action::"LoadTable", resource in Floeberg::Namespace::"default/sales");`)
-	m.wantOpenViews("policy warehouse/default/pii", ": hr.files, hr.leaks.", "floeberg mask create")
+	m.wantOpenViews("view-bypasses-restriction: ", "policy warehouse/default/pii", ": hr.files, hr.leaks.", "floeberg mask create")
 	m.restrict("", management.ChangeRestriction{Type: "mask", Path: []string{"sales"}, Column: "data", For: []string{"group:analysts"}})
 	m.wantOpenViews()
 }

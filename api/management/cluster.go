@@ -6,20 +6,21 @@ import (
 
 // ClusterStatus is the state of a cluster.
 type ClusterStatus struct {
-	ClusterID          *string      `json:"cluster_id" doc:"Null until the first election."`
-	Leader             *string      `json:"leader" doc:"The leader's id. Null if there is none."`
-	Term               uint64       `json:"term"`
-	CommitIndex        uint64       `json:"commit_index"`
-	FailureTolerance   int          `json:"failure_tolerance" schema:"minimum: 0" doc:"Number of machines that can still fail before writes stop: the smaller of the spare voters and the spare proxies. 0 without a leader."`
-	Successor          string       `json:"successor,omitempty" doc:"The cluster that was restored or recovered from this one, which takes no changes therefore. Missing if there is none."`
-	Drill              bool         `json:"drill,omitempty" doc:"True if the cluster is a restore drill, which is read only. Missing otherwise."`
-	SnapshotAgeSeconds *float64     `json:"snapshot_age_seconds" doc:"Age of the newest backup. Null if none is known."`
-	Warnings           []string     `json:"warnings" doc:"Problems that an operator should fix, one line each."`
-	Members            []Member     `json:"members"`
-	Proxies            []Proxy      `json:"proxies,omitempty" doc:"The proxies of the members that respond. Missing unless floeberg configures them."`
-	VirtualIP          *VirtualIP   `json:"virtual_ip,omitempty" doc:"Missing if the proxies have none."`
-	Leaders            []Leadership `json:"leaders" doc:"The last leaders that the answering node has known since its start, the latest first."`
-	History            *History     `json:"history" doc:"As the answering node knows it. Null until all members keep history."`
+	ClusterID          *string         `json:"cluster_id" doc:"Null until the first election."`
+	Leader             *string         `json:"leader" doc:"The leader's id. Null if there is none."`
+	Term               uint64          `json:"term"`
+	CommitIndex        uint64          `json:"commit_index"`
+	FailureTolerance   int             `json:"failure_tolerance" schema:"minimum: 0" doc:"Number of machines that can still fail before writes stop: the smaller of the spare voters and the spare proxies. 0 without a leader."`
+	Successor          string          `json:"successor,omitempty" doc:"The cluster that was restored or recovered from this one, which takes no changes therefore. Missing if there is none."`
+	Drill              bool            `json:"drill,omitempty" doc:"True if the cluster is a restore drill, which is read only. Missing otherwise."`
+	SnapshotAgeSeconds *float64        `json:"snapshot_age_seconds" doc:"Age of the newest backup. Null if none is known."`
+	Warnings           []string        `json:"warnings" doc:"The messages of the problems."`
+	Problems           []HealthProblem `json:"problems" doc:"The worst first."`
+	Members            []Member        `json:"members"`
+	Proxies            []Proxy         `json:"proxies,omitempty" doc:"The proxies of the members that respond. Missing unless floeberg configures them."`
+	VirtualIP          *VirtualIP      `json:"virtual_ip,omitempty" doc:"Missing if the proxies have none."`
+	Leaders            []Leadership    `json:"leaders" doc:"The last leaders that the answering node has known since its start, the latest first."`
+	History            *History        `json:"history" doc:"As the answering node knows it. Null until all members keep history."`
 }
 
 // Leadership is the time from which on a node knew a leader.
@@ -34,6 +35,7 @@ type Member struct {
 	ID            string  `json:"id"`
 	Role          string  `json:"role" schema:"enum: [leader, voter, nonvoter]"`
 	Health        string  `json:"health" schema:"enum: [healthy, unhealthy, unreachable]" doc:"An unhealthy node answers, but is behind or has no contact to the leader. The warnings have the reason."`
+	DegradedBy    string  `json:"degraded_by,omitempty" doc:"The code of a problem of this node that is critical, or has taken it out of the rotation. Missing if it has none."`
 	HTTP          string  `json:"http" doc:"Address for clients."`
 	Cluster       string  `json:"cluster" doc:"Address for other nodes."`
 	Gossip        string  `json:"gossip"`

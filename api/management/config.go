@@ -1,6 +1,8 @@
 package management
 
-import "time"
+import (
+	"time"
+)
 
 // ConfigChange sets and unsets cluster settings.
 type ConfigChange struct {
@@ -28,12 +30,14 @@ type ConfigState struct {
 
 // NodeConfig has the settings of one member.
 type NodeConfig struct {
-	Node     string        `json:"node" doc:"The id."`
-	Responds bool          `json:"responds"`
-	Version  uint64        `json:"version" doc:"The version of the cluster settings that it runs with."`
-	Current  bool          `json:"current" doc:"It runs with the newest version."`
-	Problem  string        `json:"problem" doc:"Why it can't run with the newest version, or empty."`
-	Settings []ConfigValue `json:"settings" doc:"All that are not left at their defaults."`
+	Node     string `json:"node" doc:"The id."`
+	Responds bool   `json:"responds"`
+	Version  uint64 `json:"version" doc:"The version of the cluster settings that it runs with."`
+	Current  bool   `json:"current" doc:"It runs with the newest version."`
+	Problem  string `json:"problem" doc:"Why it can't run with the newest version, or empty."`
+
+	CannotDecrypt bool          `json:"cannot_decrypt,omitempty" doc:"True if the problem is a missing or wrong secret key."`
+	Settings      []ConfigValue `json:"settings" doc:"All that are not left at their defaults."`
 }
 
 // ConfigValue is a setting of a node.

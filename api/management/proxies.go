@@ -1,6 +1,8 @@
 package management
 
-import "time"
+import (
+	"time"
+)
 
 // The states of a Proxy.
 const (
@@ -13,10 +15,19 @@ const (
 type Proxy struct {
 	Node           string             `json:"node"`
 	State          string             `json:"state" schema:"enum: [serving, failing, stopped]" doc:"A failing proxy runs, but reaches no node or has a certificate that clients refuse."`
+	StaleReads     bool               `json:"stale_reads,omitempty" doc:"True while it serves only stale reads, without a quorum."`
 	VirtualIP      string             `json:"virtual_ip,omitempty" doc:"Missing if the machine has none configured."`
 	HoldsVirtualIP bool               `json:"holds_virtual_ip"`
 	Certificate    *ServedCertificate `json:"certificate,omitempty" doc:"The certificate that port 443 serves. Missing if the port does not respond."`
 	Problems       []string           `json:"problems" doc:"The cluster's warnings have these too."`
+}
+
+// StateText returns State for people.
+func (p *Proxy) StateText() string {
+	if p.State == ProxyServing && p.StaleReads {
+		return "serving stale reads"
+	}
+	return p.State
 }
 
 // ServedCertificate is a certificate that clients see.

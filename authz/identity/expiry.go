@@ -3,12 +3,12 @@ package identity
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/health"
 )
 
 const (
@@ -47,18 +47,28 @@ func (k *Keys) Expiring() (keys []Key, _ error) {
 	return keys, err
 }
 
-// ExpiryWarnings returns the lines of the cluster's status about keys that expire soon.
-func (k *Keys) ExpiryWarnings(context.Context) (warnings []string) {
-	keys, _ := k.Expiring() // the status reports an unreadable state elsewhere
+var kindKeyExpires = health.Register(health.Kind{
+	Code: "key-expires", Severity: health.Warning, Alert: "FloebergKeyExpires",
+	Summary: "An API key expires soon",
+	Runbook: "authentication.md#keys-that-expire",
+})
+
+// ExpiryProblems is a health.Check for keys that expire soon.
+func (k *Keys) ExpiryProblems(context.Context) ([]health.Problem, error) {
+	keys, err := k.Expiring()
+	if err != nil {
+		return nil, err
+	}
 	keys = slices.DeleteFunc(keys, func(key Key) bool { return !key.ExpiresSoon })
+	var problems []health.Problem
 	for _, key := range keys[:min(len(keys), maxNamed)] {
-		warnings = append(warnings, fmt.Sprintf("API key %s expires at %s: run floeberg key rotate %s, or revoke it if it is no longer needed",
+		problems = append(problems, kindKeyExpires.Problemf("API key %s expires at %s: run floeberg key rotate %s, or revoke it if it is no longer needed",
 			key.Name, key.Expires.Format(time.RFC3339), key.ID))
 	}
 	if len(keys) > maxNamed {
-		warnings = append(warnings, fmt.Sprintf("%d more API keys expire soon: see floeberg key list", len(keys)-maxNamed))
+		problems = append(problems, kindKeyExpires.Problemf("%d more API keys expire soon: see floeberg key list", len(keys)-maxNamed))
 	}
-	return warnings
+	return problems, nil
 }
 
 // ValidPrincipals returns the ids of the principals of all tenants that have a valid key.

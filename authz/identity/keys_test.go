@@ -2,6 +2,7 @@ package identity_test
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/test/helpers/healthtest"
 )
 
 func TestLifeOfAKey(t *testing.T) {
@@ -134,7 +136,7 @@ func TestExpiryIsAnnouncedAndRotationFollows(t *testing.T) {
 		want int
 	}{{day - time.Hour, 0}, {5 * day, 0}, {7 * day, 1}, {10 * day, 0}} {
 		v.clock.by = step.at
-		if got := v.ExpiryWarnings(t.Context()); len(got) != step.want || step.want > 0 && !strings.Contains(got[0], "key rotate "+made.ID) {
+		if got := healthtest.Lines(t, v.ExpiryProblems); len(got) != step.want || step.want > 0 && !regexp.MustCompile("^key-expires: .*key rotate "+made.ID).MatchString(got[0]) {
 			t.Errorf("after %s: %q", step.at, got)
 		}
 	}

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
-	"time"
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/cedar"
@@ -15,14 +13,18 @@ import (
 	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// A result is kept for reusePerHundred for each full hundred of views and policies, so that the search takes little of a node's time.
-const reusePerHundred = 5 * time.Second
+var kindBypassed = health.Register(health.Kind{
+	Code: "view-bypasses-restriction", Severity: health.Critical,
+	Summary: "A view may reveal data that a mask or filter hides",
+	Runbook: "trino.md#views",
+})
 
 // OpenViews finds the definer views that pass by a mask or filter although nobody has chosen that: one from an older release, or
 // one in a policy.
@@ -30,27 +32,13 @@ type OpenViews struct {
 	Ledger *ledger.Ledger
 	// TableLineage returns the schemas of a table.
 	TableLineage func(context.Context, authz.Resource) (*types.Lineage, error)
-
-	mu       sync.Mutex
-	warnings []string
-	until    time.Time
 }
 
-// Warnings returns a line for each such restriction, for the status of the cluster.
-func (o *OpenViews) Warnings(ctx context.Context) []string {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if time.Now().Before(o.until) {
-		return o.warnings
-	}
-	// The result is reused, so it must not depend on one caller's deadline.
-	s := &openSearch{ctx: context.WithoutCancel(ctx), lineageOf: o.TableLineage, found: map[bypassed][]string{}}
+// Problems is a health.Check with a problem for each such restriction. It reads all views.
+func (o *OpenViews) Problems(ctx context.Context) ([]health.Problem, error) {
+	s := &openSearch{ctx: ctx, lineageOf: o.TableLineage, found: map[bypassed][]string{}}
 	err := s.run(o.Ledger)
-	if o.warnings = s.lines(); err != nil {
-		o.warnings = append(o.warnings, "some views can't be checked against masks and filters: "+ledger.MessageOf(err))
-	}
-	o.until = time.Now().Add(time.Duration(s.cost/100) * reusePerHundred)
-	return o.warnings
+	return kindBypassed.Problems(s.lines()...), err
 }
 
 // bypassed describes a restriction, and how to close it.
@@ -61,7 +49,6 @@ type openSearch struct {
 	lineageOf func(context.Context, authz.Resource) (*types.Lineage, error)
 	view      *state.View
 	found     map[bypassed][]string
-	cost      int
 }
 
 func (s *openSearch) run(l *ledger.Ledger) (err error) {
@@ -87,12 +74,8 @@ func (s *openSearch) inWarehouse(warehouse string) error {
 	if failed != nil {
 		return failed
 	}
-	s.cost += sets.Cluster.Len() + sets.Warehouse.Len()
 	scan := func(kind authz.Kind, keys state.KeyRange, parse func([]byte) (string, []string, string, error)) error {
-		scanned := 0
-		defer func() { s.cost += scanned / 100 }()
 		return s.view.Scan(keys, func(key []byte, _ state.Value) bool {
-			scanned++
 			_, namespace, name, failed := parse(key)
 			on := authz.Resource{Kind: kind, Warehouse: warehouse, Namespace: namespace, Name: name}
 			if views := namedBy[types.FoldName(nameOf(on))]; failed == nil && len(views) > 0 {
@@ -113,7 +96,6 @@ func (s *openSearch) definerViews(warehouse string) (namedBy map[string][]string
 		if err != nil {
 			return namedBy, err
 		}
-		s.cost++
 		_, namespace, name, errName := state.ViewName(e.Key)
 		view, errView := iceberg.ParseView(e.Record.Metadata)
 		if err := cmp.Or(errName, errView); err != nil {
@@ -175,7 +157,7 @@ func (s *openSearch) check(on authz.Resource, sets cedar.Sets, views []string) e
 }
 
 func (s *openSearch) lineage(on authz.Resource) (*types.Lineage, error) {
-	if s.cost++; on.Kind == authz.KindTable {
+	if on.Kind == authz.KindTable {
 		return s.lineageOf(s.ctx, on)
 	}
 	rec, _, _, err := s.view.View(on.Warehouse, on.Namespace, on.Name)

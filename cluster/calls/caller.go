@@ -52,6 +52,9 @@ var ErrNotDialled = errors.New("no connection")
 // ErrUnknownCall is returned when the other node's program is too old for a call.
 var ErrUnknownCall = errors.New("404 Not Found")
 
+// ErrRefused is returned when the other node has responded with an error, such as for a service that it lacks.
+var ErrRefused = errors.New("503 Service Unavailable")
+
 // Caller makes calls to other nodes. It keeps one connection to each.
 type Caller struct {
 	// MetSuccessor is called if a node answers that its cluster was recovered from this one. Set it before the first call.
@@ -137,6 +140,8 @@ func (c *Caller) Call(ctx context.Context, address, path string, in, out proto.M
 		return nil
 	case http.StatusNotFound:
 		return fmt.Errorf("response from %s: %w", address, ErrUnknownCall)
+	case http.StatusServiceUnavailable:
+		return fmt.Errorf("response from %s: %w: %s", address, ErrRefused, bytes.TrimSpace(data))
 	case http.StatusMisdirectedRequest:
 		if id := resp.Header.Get(headerSuccessor); id != "" && c.MetSuccessor != nil {
 			c.MetSuccessor(id, address)

@@ -18,11 +18,11 @@ import (
 
 var update = flag.Bool("update", false, "write the generated pages below docs")
 
-// TestGeneratedPages fails if docs/settings.md or docs/commands.md is out of date;
+// TestGeneratedPages fails if docs/settings.md, commands.md or problems.md is out of date;
 // "make generate" writes them.
 func TestGeneratedPages(t *testing.T) {
 	t.Parallel()
-	for name, page := range map[string]string{"settings.md": settingsPage(), "commands.md": commandsPage()} {
+	for name, page := range map[string]string{"settings.md": settingsPage(), "commands.md": commandsPage(), "problems.md": problemsPage()} {
 		path := filepath.Join("..", "..", "docs", name)
 		if *update {
 			if err := os.WriteFile(path, []byte(page), 0o644); err != nil {

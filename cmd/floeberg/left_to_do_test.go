@@ -3,6 +3,7 @@ package main
 import (
 	"net/http"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -39,11 +40,14 @@ func TestRecoverySaysWhatIsLeft(t *testing.T) {
 	}
 	stdout := recoverNode()
 	wantActivation(t, stdout, true)
-	if id := strings.Fields(cli("cluster", "status"))[1]; !strings.Contains(stdout, "new cluster id "+id) || !strings.Contains(stdout, "tokens") {
+	if id := regexp.MustCompile(`(?m)^cluster +(\S+)`).FindStringSubmatch(cli("cluster", "status"))[1]; !strings.Contains(stdout, "new cluster id "+id) || !strings.Contains(stdout, "tokens") {
 		t.Errorf("the id %s or the tokens are missing in:\n%s", id, stdout)
 	}
 
 	wantActivation(t, cli("cluster", "status"), true) // although no purge waits
+	if status := cli("cluster", "status"); !strings.Contains(status, "purges-paused") {
+		t.Errorf("the code is missing in:\n%s", status)
+	}
 	n.want(t, http.StatusOK, "PATCH", "/management/v1/warehouses/default", `{"maintenance":"all"}`)
 	cli("cluster", "activate", "--dry-run")
 	wantActivation(t, cli("maintenance", "status"), true)

@@ -271,3 +271,23 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.job }} fail."
           runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#requests-fail
+      # These two report each problem of "floeberg cluster status", unless a rule above already reports its cause.
+      # Keep them last, because they read the state of the other alerts.
+      - alert: FloebergCriticalProblem
+        expr: |
+          max by (job, code) (floeberg_health_problems{severity="critical"}) > 0
+          unless on (job, code) (floeberg_health_alert_info and on (job, alertname) ALERTS{job=~"floeberg.*"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has the problem {{ $labels.code }}: floeberg cluster status shows the details and the fix."
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/problems.md#codes
+      - alert: FloebergProblem
+        expr: |
+          max by (job, code) (floeberg_health_problems{severity="warning"}) > 0
+          unless on (job, code) (floeberg_health_alert_info and on (job, alertname) ALERTS{job=~"floeberg.*"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has the problem {{ $labels.code }}: floeberg cluster status shows the details and the fix."
+          runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/problems.md#codes

@@ -22,7 +22,6 @@ import (
 	"github.com/floeberg/floeberg/internal/app/bootstrap"
 	"github.com/floeberg/floeberg/internal/app/metrics"
 	"github.com/floeberg/floeberg/internal/app/operator"
-	"github.com/floeberg/floeberg/internal/app/rotation"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/access"
 	"github.com/floeberg/floeberg/internal/catalog/planner"
@@ -104,7 +103,7 @@ func (a *services) serveAPI(context.Context) error {
 		ProvenAt:         a.node.ProvenAt,
 		Audit:            a.audit,
 		DefaultWarehouse: a.setup.Load().DefaultWarehouse,
-		Warnings:         a.warnings,
+		Warnings:         a.collector.Public,
 		Metrics:          a.metrics.Handler(),
 		Console:          ui.New(a.consoleOptions()),
 		Open:             slices.Concat(rest.Open(open), api.Open(), admission.Routes(), devices.Routes()),
@@ -180,13 +179,8 @@ func (a *services) managementRoutes(cat *catalog.Catalog, plans *planner.Planner
 		Ledger: a.ledger, Tables: cat.RepairTableTimes, Others: []timerepair.Part{keys.RepairTimes, a.tasks.RepairTimes, a.schedule.RepairTimes}, Logger: a.logger,
 	}
 	a.cleanup.background("repairing times", a.logger, func(ctx context.Context) { repair.KeepRunning(ctx, a.node.Leads) })
-	storeProblems := a.rotation.AddWarnings(rotation.Store, a.monitor.Problems)
-	providerProblems := a.rotation.AddWarnings(rotation.Provider, a.providerProblems)
-	operated := &operator.Cluster{
-		Support: support, Drill: a.drill.Load, TimeRepair: repair, LogLevel: a.level, Logger: a.logger,
-		Warnings: []func(context.Context) []string{audited.Problems, a.secrets.Problems, storeProblems, a.settings.Problems, a.watch.Problems, cat.SharedFolders, a.purgeProblems, cat.History.ReclaimWarning()},
-	}
-	operated.Proxies = a.serveProxyProbes()
+	a.startCollector(keys)
+	operated := &operator.Cluster{Support: support, Drill: a.drill.Load, TimeRepair: repair, LogLevel: a.level, Logger: a.logger, Health: a.collector}
 	a.node.HandleService(operator.LogLevelService, operated.AnswerLogLevel)
 	opts := admin.Options{
 		Catalog: cat, History: cat.History, Maintenance: a.schedule, Keys: keys, Policies: policies, Warehouses: warehouses, Restores: a.restorer, Cluster: operated, Audit: audited, Secrets: a.secrets, StoreProblems: a.monitor.ProblemsOf,
@@ -197,10 +191,8 @@ func (a *services) managementRoutes(cat *catalog.Catalog, plans *planner.Planner
 	opts.Config = a.shared
 	opts.Traffic = cluster.ServicePeers{Node: a.node, Service: traffic.Service, MembersOnly: true}
 	figures := []func() ops.Figures{a.maintenanceFigures(), a.historyFigures(), a.healthFigures(), keyFigures(keys)}
-	operated.Warnings = append(operated.Warnings, a.maintenanceWarnings, a.openViews(), providerProblems, keys.ExpiryWarnings, a.shared.Problems)
 	if a.backups != nil {
-		opts.Backups, operated.Snapshots = a.backups, a.backups.ClusterStatus
-		operated.Warnings = append(operated.Warnings, a.backups.RevertProblems)
+		opts.Backups = a.backups
 		figures = append(figures, a.backups.Figures)
 	}
 	status := metrics.NewClusterStatus(a.config.NodeID, operated.Status)
@@ -230,31 +222,4 @@ func warehouseLocations(c *config.Config) (out warehouse.Places, err error) {
 	out.Allowed = canonical("warehouse-locations", c.WarehouseLocations...)
 	out.Kept = append(canonical("data-dir", "file://"+c.DataDir), canonical("backup-store", c.SnapshotStore)...)
 	return out, err
-}
-
-// warnings returns the problems of this node, without names and addresses, because anybody may
-// read them.
-func (a *services) warnings() []string {
-	out := auditWarnings(a.audit, a.config.Audit.OnFailure)
-	if a.backups != nil {
-		out = append(a.backups.Status().Hints, out...)
-	}
-	for _, hint := range []string{a.secrets.Hint(), a.monitor.Hint()} {
-		if hint != "" {
-			out = append(out, hint)
-		}
-	}
-	if a.watch.Misplaced() != "" {
-		out = append(out, "the default warehouse is not at --warehouse: floeberg cluster status says why")
-	}
-	if a.settings.Differ.Load() {
-		out = append(out, "settings differ between nodes: floeberg cluster status names them")
-	}
-	if a.drill.Load() {
-		out = append(out, "this cluster is a restore drill")
-	}
-	if len(a.node.ForeignNodes()) > 0 {
-		out = append(out, "nodes of another cluster respond in this cluster's network")
-	}
-	return out
 }

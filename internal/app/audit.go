@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/app/metrics"
+	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/ops/audit"
 	"github.com/floeberg/floeberg/ops/audit/heads"
@@ -77,17 +78,23 @@ func (a *App) publishAuditHeads(context.Context) error {
 	return nil
 }
 
-// auditWarnings returns a warning for each sink that can't be written, without paths and
-// addresses, because anybody may read it.
-func auditWarnings(log *audit.Log, onFailure audit.OnFailure) []string {
+var kindAuditFails = health.Register(health.Kind{
+	Code: "audit-log-fails", Severity: health.Critical, Alert: "FloebergAuditLogFails",
+	Summary: "A node can't write its audit log",
+	Runbook: "troubleshooting.md#the-audit-log-fails",
+})
+
+// auditProblems returns a problem for each sink that can't be written.
+func (a *App) auditProblems() []health.Problem {
 	consequence := "records may be lost"
-	if onFailure == audit.Refuse {
+	if a.config.Audit.OnFailure == audit.Refuse {
 		consequence = "this node refuses changes"
 	}
-	var out []string
-	for _, s := range log.Status() {
+	var out []health.Problem
+	for _, s := range a.audit.Status() {
 		if s.Problem != nil {
-			out = append(out, fmt.Sprintf("the audit log (%s) can't be written: %s", s.Sink, consequence))
+			problem := kindAuditFails.Problemf("node %s can't write its audit log: %s: %v", a.config.NodeID, s.Sink, s.Problem)
+			out = append(out, problem.WithPublic(fmt.Sprintf("the audit log (%s) can't be written: %s", s.Sink, consequence)))
 		}
 	}
 	return out

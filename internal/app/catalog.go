@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"encoding/json"
 	"time"
 
 	"github.com/google/uuid"
@@ -20,17 +19,6 @@ import (
 // appendService is the name of the service by which the leader combines the appends to a table. Programs that know command
 // versions up to 2 call oldAppendService.
 const appendService, oldAppendService = "append/2", "append"
-
-// purgesService returns the leader's warnings about purges.
-const purgesService = "purges"
-
-// purgeProblems asks the leader, which knows why a purge is overdue. The leader itself, and a node without a response, use their own state.
-func (a *services) purgeProblems(ctx context.Context) (warnings []string) {
-	if answer, err := a.node.AskLeader(ctx, purgesService, nil); err == nil && json.Unmarshal(answer, &warnings) == nil {
-		return warnings
-	}
-	return a.catalog.History.HeldPurges(ctx)
-}
 
 // openCatalog opens the catalog, and the queue of its tasks.
 func (a *services) openCatalog(context.Context) error {
@@ -60,7 +48,6 @@ func (a *services) openCatalog(context.Context) error {
 	a.cleanup.addForRequests("closing the catalog", func(context.Context) error { cat.Close(); return nil })
 	a.cleanup.background("recording the directories of older tables", a.logger, cat.FolderUpgrade().KeepRunning)
 	a.cleanup.background("limiting history", a.logger, a.afterComparison(cat.History.KeepTrimming))
-	a.node.HandleService(purgesService, func(ctx context.Context, _ []byte) ([]byte, error) { return json.Marshal(cat.History.HeldPurges(ctx)) })
 	a.node.HandleService(appendService, cat.Appends.Answer)
 	a.node.HandleService(oldAppendService, cat.Appends.AnswerOld)
 	return nil

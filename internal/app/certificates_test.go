@@ -45,6 +45,8 @@ func TestNodeRenewsItsCertificate(t *testing.T) {
 	if status := n.must(t, 200, "GET", "/management/v1/cluster", ""); !strings.Contains(status, "--proxy-cert has expired") {
 		t.Errorf("no warning in %s", status)
 	}
+	n.awaitProblems(t, "certificate-expires")
+	n.restartWith(t, flags{"proxy-cert": files.Certificate}).awaitProblems(t, "-certificate-expires")
 }
 
 func TestMembersAreListedAndTrusted(t *testing.T) {

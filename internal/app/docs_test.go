@@ -8,11 +8,13 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/floeberg/floeberg/internal/base/health"
 )
 
-// Every documented metric must be checked by a test.
-func TestDocumentedMetricsExist(t *testing.T) {
-	t.Parallel()
+// allTests returns the source of all tests of the module.
+func allTests(t *testing.T) []byte {
+	t.Helper()
 	var tests bytes.Buffer
 	err := filepath.WalkDir("../..", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !strings.HasSuffix(path, "_test.go") {
@@ -25,6 +27,23 @@ func TestDocumentedMetricsExist(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return tests.Bytes()
+}
+
+func TestEveryKindOfProblemHasATest(t *testing.T) {
+	t.Parallel()
+	tests := allTests(t)
+	for _, kind := range health.Kinds() {
+		if !bytes.Contains(tests, []byte(`"`+kind.Code)) && !bytes.Contains(tests, []byte(kind.Code+": ")) {
+			t.Errorf("no test expects the problem %s", kind.Code)
+		}
+	}
+}
+
+// Every documented metric must be checked by a test.
+func TestDocumentedMetricsExist(t *testing.T) {
+	t.Parallel()
+	tests := allTests(t)
 	pages, err := filepath.Glob("../../docs/*.md")
 	if err != nil {
 		t.Fatal(err)
@@ -37,7 +56,7 @@ func TestDocumentedMetricsExist(t *testing.T) {
 		}
 		for _, m := range regexp.MustCompile("`(floeberg_[a-z_]*[a-z])[`{_]").FindAllSubmatch(text, -1) {
 			named++
-			if !bytes.Contains(tests.Bytes(), m[1]) {
+			if !bytes.Contains(tests, m[1]) {
 				t.Errorf("%s names %s, which no test looks at", filepath.Base(page), m[1])
 			}
 		}

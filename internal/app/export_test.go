@@ -1,6 +1,11 @@
 package app
 
-import "time"
+import (
+	"time"
+
+	"github.com/floeberg/floeberg/internal/app/collector"
+	"github.com/floeberg/floeberg/internal/base/health"
+)
 
 // Halt reports a fatal error, as the parts of a node do.
 func (a *App) Halt(err error) { a.halt(err) }
@@ -10,3 +15,13 @@ func (a *App) SetHaltGrace(d time.Duration) { a.haltGrace = d }
 
 // Snapshot takes a snapshot of the state now.
 func (a *App) Snapshot() error { return a.node.Snapshot() }
+
+// SetProblems replaces the node's health checks with one that finds some problems.
+func (a *App) SetProblems(problems []health.Problem) {
+	s := a.current.Load()
+	replaced := collector.New(collector.Options{
+		Node: a.config.NodeID, Logger: a.logger, Proxy: s.probeProxy, BackupAge: s.backupAge, Settings: s.settings.Values,
+		ClusterChecks: collector.Checks{"a test": health.Infallible(func() []health.Problem { return problems })},
+	})
+	a.node.HandleService(collector.Service, replaced.Answer)
+}

@@ -47,6 +47,9 @@ func TestFirstWarehouseMovesOnlyWhileEmpty(t *testing.T) {
 	stays()
 	n.must(t, 204, "DELETE", tables+"/floes?purgeRequested=true", "")
 	stays() // only history has the table
+	n.awaitProblems(t, "warehouse-misplaced")
+	restart(root)
+	n.awaitProblems(t, "-warehouse-misplaced")
 }
 
 func TestFirstWarehouseMovesWhenAllMembersAgree(t *testing.T) {

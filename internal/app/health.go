@@ -3,7 +3,6 @@ package app
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -11,18 +10,23 @@ import (
 
 	"github.com/floeberg/floeberg/authz/authn/oidc"
 	"github.com/floeberg/floeberg/authz/identity"
-	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/base/disk"
-	"github.com/floeberg/floeberg/internal/base/peers"
+	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/ops"
 )
 
 const (
-	// providerService is the name of the service by which nodes ask each other which identity providers they can't reach.
+	// providerService is the name of the service by which nodes before release 0.7 ask for the unreachable identity providers.
 	providerService = "providers"
 	// providerInterval is the time between two tests of an identity provider.
 	providerInterval = 15 * time.Second
 )
+
+var kindProviderDown = health.Register(health.Kind{
+	Code: "identity-provider-down", Severity: health.Warning, Alert: "FloebergIdentityProviderDown",
+	Summary: "A node can't reach an identity provider, so logins may fail",
+	Runbook: "troubleshooting.md#an-identity-provider-is-down",
+})
 
 func (a *services) watchProviders(tokens *oidc.Tokens) {
 	a.tokens = tokens
@@ -30,16 +34,15 @@ func (a *services) watchProviders(tokens *oidc.Tokens) {
 	a.cleanup.background("checking the identity providers", a.logger, func(ctx context.Context) { tokens.Watch(ctx, providerInterval) })
 }
 
-// providerProblems returns a line for each identity provider that a node can't reach.
-func (a *services) providerProblems(ctx context.Context) (out []string) {
+// providerProblems returns a problem for each identity provider that this node can't reach.
+func (a *services) providerProblems() []health.Problem {
 	if a.tokens == nil {
 		return nil
 	}
-	nodes := cluster.ServicePeers{Node: a.node, Service: providerService, MembersOnly: true}
-	for _, reply := range peers.Ask[map[string]string](ctx, time.Second, nodes, nodes.Nodes(), nil) {
-		for _, issuer := range slices.Sorted(maps.Keys(reply.Answer)) {
-			out = append(out, fmt.Sprintf("node %s can't reach the identity provider %s: %.300s", reply.Node, issuer, reply.Answer[issuer]))
-		}
+	var out []health.Problem
+	reasons := a.tokens.Unreachable()
+	for _, issuer := range slices.Sorted(maps.Keys(reasons)) {
+		out = append(out, kindProviderDown.Problemf("node %s can't reach the identity provider %s: %.300s", a.config.NodeID, issuer, reasons[issuer]))
 	}
 	return out
 }
@@ -48,7 +51,7 @@ func (a *services) providerProblems(ctx context.Context) (out []string) {
 func (a *services) healthFigures() func() ops.Figures {
 	var tables disk.Figure[ops.Figures]
 	return func() ops.Figures {
-		out := ops.Figures{ops.StoresFailing: float64(a.monitor.Failing()), ops.ProvidersUnreachable: 0}
+		out := ops.Figures{ops.StoresFailing: float64(len(a.monitor.Unreachable())), ops.ProvidersUnreachable: 0}
 		if a.tokens != nil {
 			out[ops.ProvidersUnreachable] = float64(len(a.tokens.Unreachable()))
 		}

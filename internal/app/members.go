@@ -3,7 +3,6 @@ package app
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"net"
 	"net/netip"
 	"slices"
@@ -11,7 +10,6 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/cluster"
-	"github.com/floeberg/floeberg/internal/base/peers"
 	"github.com/floeberg/floeberg/internal/base/tick"
 	"github.com/floeberg/floeberg/internal/install/proxy"
 )
@@ -67,14 +65,6 @@ func (a *App) hasMember(ip string) bool {
 	return slices.ContainsFunc(a.node.Status().Peers, func(p cluster.Peer) bool {
 		return p.Member && (strings.HasPrefix(p.Cluster, net.JoinHostPort(ip, "")) || strings.HasPrefix(p.HTTP, net.JoinHostPort(ip, "")))
 	})
-}
-
-// serveProxyProbes lets nodes ask each other for the state of their machines' proxies.
-func (a *services) serveProxyProbes() peers.Peers {
-	a.node.HandleService(proxy.Service, func(ctx context.Context, _ []byte) ([]byte, error) {
-		return json.Marshal(proxy.Machine{}.Probe(ctx, a.config))
-	})
-	return cluster.ServicePeers{Node: a.node, Service: proxy.Service, MembersOnly: true}
 }
 
 // everySecond calls do now, and then in the background until the node stops. It logs at most one failure an hour.

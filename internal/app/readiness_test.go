@@ -45,6 +45,13 @@ func TestNodeWithoutProviderLeavesTheRotation(t *testing.T) {
 	n.awaitResponse(t, "/ready?for=reads", 200, "")
 	n.awaitResponse(t, "/ready?member=127.0.0.1", 200, "")
 	nodes[0].awaitResponse(t, "/management/v1/cluster", 200, "node n3 has left the load balancer's rotation until it can use identity provider "+provider.URL)
+	status := nodes[0].awaitProblems(t, "node-left-rotation", "identity-provider-down")
+	if m := status.Members[2]; m.HealthText() == "healthy" {
+		t.Errorf("a node outside the rotation is healthy: %+v", m)
+	}
+	n = n.restartWith(t, flags{"oidc-ca": right})
+	n.awaitReady(t)
+	n.awaitProblems(t, "-node-left-rotation", "-identity-provider-down")
 }
 
 func TestReadinessWaitsForTheVote(t *testing.T) {

@@ -37,7 +37,7 @@ func (n *node) awaitArchived(t *testing.T, line uint64) []*management.Backup {
 
 func (n *node) warnsOfRevert(t *testing.T) bool {
 	t.Helper()
-	return strings.Contains(n.must(t, http.StatusOK, "GET", "/management/v1/cluster", ""), "the cluster was reverted")
+	return strings.Contains(n.must(t, http.StatusOK, "GET", "/management/v1/cluster", ""), `"code":"cluster-reverted"`)
 }
 
 // restoredNamespaces restores into a new node, and returns its list of namespaces.

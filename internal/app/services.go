@@ -13,6 +13,7 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/app/backups"
 	"github.com/floeberg/floeberg/internal/app/bootstrap"
+	"github.com/floeberg/floeberg/internal/app/collector"
 	"github.com/floeberg/floeberg/internal/app/operator"
 	"github.com/floeberg/floeberg/internal/app/rotation"
 	"github.com/floeberg/floeberg/internal/app/settings"
@@ -51,6 +52,8 @@ type services struct {
 	catalog  *catalog.Catalog
 	workers  *maintenance.Workers
 	schedule *maintenance.Schedule
+
+	collector *collector.Collector
 
 	successorsChecked chan struct{} // see watchSuccessors; nil without a backup store
 }

@@ -35,7 +35,7 @@ func TestSettingsThatDiffer(t *testing.T) {
 		t.Helper()
 		for i := range nodes {
 			await.True(t, fmt.Sprintf("%s to find differences: %v", nodes[i].dir, differ), func() bool {
-				return strings.Contains(get(i, "/ready"), "settings differ") == differ && strings.Contains(status(i), " differs ") == differ
+				return strings.Contains(get(i, "/ready"), "settings differ") == differ && strings.Contains(status(i), `"code":"settings-differ"`) == differ
 			})
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/authz/authn/oidc"
 	"github.com/floeberg/floeberg/authz/rule"
 	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
@@ -31,11 +32,8 @@ func (a *services) trinoRoutes() []serve.Route {
 	return trino.Routes(trino.Options{Enabled: c.AccessControl, Users: users, Certificates: &a.trinoCert, Ledger: a.ledger, NowIn: a.ledger.NowIn, Catalog: a.catalog})
 }
 
-// openViews returns the warnings about views that pass by masks and filters. Only a shared Trino lets restricted users read views.
-func (a *services) openViews() func(context.Context) []string {
-	if !a.config.Trino.AccessControl {
-		return func(context.Context) []string { return nil }
-	}
+// openViews returns the check for views that bypass masks and filters.
+func (a *services) openViews() health.Check {
 	return (&rule.OpenViews{Ledger: a.ledger, TableLineage: func(ctx context.Context, on authz.Resource) (*types.Lineage, error) {
 		id := catalog.Identifier{Namespace: on.Namespace, Name: on.Name}
 		t, err := a.catalog.LoadTable(ctx, on.Warehouse, id, catalog.LoadOptions{Read: ledger.Read{Consistency: cluster.Local}, RefsOnly: true})
@@ -43,5 +41,5 @@ func (a *services) openViews() func(context.Context) []string {
 			return nil, err
 		}
 		return iceberg.ReadLineage(t.Metadata...)
-	}}).Warnings
+	}}).Problems
 }

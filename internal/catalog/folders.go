@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
@@ -60,14 +61,14 @@ func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table, may P
 	return all, err
 }
 
-// SharedFolders returns a warning for each folder that tables share, by this node's state.
-func (c *Catalog) SharedFolders(ctx context.Context) []string {
+// SharedFolders is a health.Check for directories that tables share.
+func (c *Catalog) SharedFolders(ctx context.Context) ([]health.Problem, error) {
 	v, err := c.ledger.Local()
 	if err != nil {
-		return nil // the status of the cluster reports an unreadable state by itself
+		return nil, err
 	}
 	defer v.Close()
-	return folders.Warnings(ctx, v)
+	return folders.Problems(ctx, v)
 }
 
 // AddFolders gives a table folders in which it has files, and returns the log index of that. It writes no metadata file, so a table

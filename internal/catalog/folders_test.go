@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/inherit"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
+	"github.com/floeberg/floeberg/test/helpers/healthtest"
 	"github.com/floeberg/floeberg/test/helpers/permit"
 )
 
@@ -115,12 +116,12 @@ func (f *foldersTest) wantOwnOf(table *Table, want ...string) {
 // wantWarnings checks that there is one warning for each list of words.
 func (f *foldersTest) wantWarnings(want ...[]string) {
 	f.t.Helper()
-	got := f.c.SharedFolders(f.t.Context())
+	got := healthtest.Lines(f.t, f.c.SharedFolders)
 	if len(got) != len(want) {
 		f.t.Fatalf("warnings: %q, want %q", got, want)
 	}
 	for i, words := range want {
-		for _, word := range words {
+		for _, word := range append(words, "directory-shared: ") {
 			if !strings.Contains(got[i], word) {
 				f.t.Errorf("the warning %q lacks %s", got[i], word)
 			}

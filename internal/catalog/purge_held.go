@@ -2,13 +2,16 @@ package catalog
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 	"github.com/floeberg/floeberg/internal/claims"
 	"github.com/floeberg/floeberg/internal/deletion"
@@ -96,39 +99,95 @@ const (
 	failingAfter = 5
 )
 
-// HeldPurges returns warnings about the purges that are on hold, overdue or failing. Only the leader knows why one is overdue.
-func (h *History) HeldPurges(context.Context) (warnings []string) {
+var (
+	kindPurgesPaused = health.Register(health.Kind{
+		Code: "purges-paused", Severity: health.Warning,
+		Summary: "All purges are on hold until the cluster is activated",
+		Runbook: "backup.md#after-a-restore",
+	})
+	kindPurgeHeld = health.Register(health.Kind{
+		Code: "purge-held", Severity: health.Warning,
+		Summary: "A purge is held, because someone else may need the files",
+		Runbook: "history.md#held-purges",
+	})
+	kindPurgeOverdue = health.Register(health.Kind{
+		Code: "purge-overdue", Severity: health.Warning,
+		Summary: "A purge is due, but has not begun",
+		Runbook: "troubleshooting.md#files-of-dropped-tables-remain",
+	})
+	kindPurgeFails = health.Register(health.Kind{
+		Code: "purge-fails", Severity: health.Warning,
+		Summary: "A purge keeps failing",
+		Runbook: "troubleshooting.md#files-of-dropped-tables-remain",
+	})
+)
+
+// PausedPurges is a health.Check for a restored cluster that nobody has activated. A drill is never activated.
+func (h *History) PausedPurges(context.Context) ([]health.Problem, error) {
 	v, err := h.ledger.Local()
 	if err != nil {
-		return nil // the status of the cluster reports an unreadable state by itself
+		return nil, err
 	}
 	defer v.Close()
+	held, err := v.HoldsPurges()
+	if err != nil || !held {
+		return nil, err
+	}
+	drill, err := v.IsDrill()
+	if err != nil || drill {
+		return nil, err
+	}
+	return kindPurgesPaused.Problems("all purges are on hold since a restore, recovery or revert: " +
+		"if this cluster is production and not a copy, run floeberg cluster activate"), nil
+}
+
+// HeldPurges is a health.Check for purges that are on hold, overdue or failing. Only the leader knows why one is overdue.
+func (h *History) HeldPurges(context.Context) ([]health.Problem, error) {
+	v, err := h.ledger.Local()
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	drill, err := v.IsDrill()
+	if err != nil || drill { // a drill purges nothing
+		return nil, err
+	}
+	late, errLate := h.latePurges(v)
+	failing, errFailing := failingPurges(v)
+	return append(late, kindPurgeFails.Problems(failing...)...), errors.Join(errLate, errFailing)
+}
+
+func (h *History) latePurges(v *state.View) (problems []health.Problem, _ error) {
+	var unreadable error
 	now := state.Time(max(h.ledger.NowIn(v), v.TimeMs))
 	notDue := state.DroppedDueKey(uint64(now.UnixMilli())+1, nil)
-	_ = v.Scan(state.SpaceRange(state.SpaceDroppedDue), func(key []byte, entry state.Value) bool {
+	err := v.Scan(state.SpaceRange(state.SpaceDroppedDue), func(key []byte, entry state.Value) bool {
 		if len(entry.Data) == 0 && bytes.Compare(key, notDue) >= 0 {
 			return true
 		}
-		o, _ := findDropped(v, state.DroppedKeyIn(key))
+		o, err := findDropped(v, state.DroppedKeyIn(key))
 		if o == nil {
+			unreadable = cmp.Or(unreadable, err)
 			return true
 		}
 		subject := fmt.Sprintf("the purge of table %q in warehouse %s", o.path, o.dropped.Warehouse)
 		switch d, err := describeDropped(v, o); {
-		case err != nil || !d.Purge:
+		case err != nil:
+			unreadable = err
+		case !d.Purge:
 		case d.Hold != "":
-			warnings = append(warnings, subject+" is on hold: "+d.Hold)
+			problems = append(problems, kindPurgeHeld.Problemf("%s is on hold: %s", subject, d.Hold))
 		case now.Sub(d.Until) > searchTimeout:
 			if reason := h.whyOverdue(v, o.dropped, now.Sub(d.Until)); reason != "" {
-				warnings = append(warnings, subject+" is overdue: "+ledger.Brief(strings.ReplaceAll(reason, "\n", "; ")))
+				problems = append(problems, kindPurgeOverdue.Problemf("%s is overdue: %s", subject, ledger.Brief(strings.ReplaceAll(reason, "\n", "; "))))
 			}
 		}
-		return len(warnings) <= maxHeldShown
+		return len(problems) <= maxHeldShown
 	})
-	if len(warnings) > maxHeldShown {
-		warnings[maxHeldShown] = "more purges are on hold or overdue; floeberg table list --dropped shows them"
+	if len(problems) > maxHeldShown {
+		problems[maxHeldShown].Message = "more purges are on hold or overdue; floeberg table list --dropped shows them"
 	}
-	return append(warnings, failingPurges(v)...)
+	return problems, errors.Join(err, unreadable)
 }
 
 // whyOverdue returns why a late purge has not begun, or "" if it waits for backups as usual.
@@ -146,9 +205,9 @@ func (h *History) whyOverdue(v *state.View, rec *state.Dropped, late time.Durati
 }
 
 // failingPurges returns warnings about the tasks of purges that keep failing, or that have taken over a problem.
-func failingPurges(v *state.View) (warnings []string) {
+func failingPurges(v *state.View) (warnings []string, _ error) {
 	read := 0
-	_ = v.Scan(state.TasksDue(state.TaskKindPurge), func(key []byte, _ state.Value) bool {
+	err := v.Scan(state.TasksDue(state.TaskKindPurge), func(key []byte, _ state.Value) bool {
 		_, _, id, _ := state.TaskDue(key)
 		if task, _, _, _ := v.Task(id); task.GetFailures() >= failingAfter || (task.GetFailures() == 0 && task.GetLastError() != "") {
 			warnings = append(warnings, fmt.Sprintf("the purge of table %q in warehouse %s keeps failing (task %s): %s",
@@ -160,5 +219,5 @@ func failingPurges(v *state.View) (warnings []string) {
 	if len(warnings) > maxHeldShown {
 		warnings[maxHeldShown] = "more purges keep failing; floeberg task list --status waiting shows them"
 	}
-	return warnings
+	return warnings, err
 }

@@ -2,63 +2,49 @@ package catalog
 
 import (
 	"context"
-	"fmt"
-	"sync"
-	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/health"
 )
 
-const (
-	// A warehouse is reported if tables that were dropped at least forgottenDays ago have forgottenBytes. The age leaves a weekly
-	// reclaim with its default of 30 days room for one failure.
-	forgottenDays, forgottenBytes = 45, 10_000_000_000
-	// A result is kept for reusePerThousand for each full thousand of remains, so that the scan takes little of a node's time.
-	reusePerThousand = 3 * time.Second
-)
+// A warehouse is reported if tables that were dropped at least forgottenDays ago have forgottenBytes. The age leaves a weekly
+// reclaim with its default of 30 days room for one failure.
+const forgottenDays, forgottenBytes = 45, 10_000_000_000
 
-// ReclaimWarning returns a function for the status of the cluster. It warns of the warehouse in which reclaim would free the most.
-func (h *History) ReclaimWarning() func(context.Context) []string {
-	var mu sync.Mutex
-	var warnings []string
-	var until time.Time
-	return func(context.Context) []string {
-		mu.Lock()
-		defer mu.Unlock()
-		if !time.Now().Before(until) {
-			var read int
-			warnings, read = h.forgottenTables()
-			until = time.Now().Add(time.Duration(read/1000) * reusePerThousand)
-		}
-		return warnings
-	}
-}
+var kindUnreclaimed = health.Register(health.Kind{
+	Code: "storage-unreclaimed", Severity: health.Warning,
+	Summary: "Tables that were dropped long ago hold much storage",
+	Runbook: "history.md#free-the-storage-of-dropped-tables",
+})
 
-// forgottenTables ignores errors, because the status of the cluster reports an unreadable state by itself.
-func (h *History) forgottenTables() (warnings []string, read int) {
+// ForgottenTables is a health.Check that names the warehouse in which reclaim would free the most. It reads all dropped tables.
+func (h *History) ForgottenTables(context.Context) (problems []health.Problem, _ error) {
 	v, err := h.ledger.Local()
 	if err != nil {
-		return nil, 0
+		return nil, err
 	}
 	defer v.Close()
 	before, most := state.Time(h.ledger.NowIn(v)).AddDate(0, 0, -forgottenDays), int64(forgottenBytes)
 	for wh, err := range state.All[state.Warehouse](v, state.SpaceRange(state.SpaceWarehouse)) {
 		if err != nil {
-			break
+			return problems, err
 		}
 		var size int64
-		_ = eachRemains(v, wh.Record.Name, func(e state.Entry[*state.Remains]) error {
-			read++
+		err = eachRemains(v, wh.Record.Name, func(e state.Entry[*state.Remains]) error {
 			reclaimable, err := IsReclaimable(v, e.Record)
 			if reclaimable && e.Record.Sharing == state.Sharing_SHARING_NONE && state.Time(e.Record.Dropped.DroppedMs).Before(before) {
 				size += e.Record.Bytes
 			}
 			return err
 		})
+		if err != nil {
+			return problems, err
+		}
 		if size >= most {
-			most, warnings = size, []string{fmt.Sprintf("tables that were dropped over %d days ago still hold %d GB in warehouse %s: "+
+			most = size
+			problems = []health.Problem{kindUnreclaimed.Problemf("tables that were dropped over %d days ago still hold %d GB in warehouse %s: "+
 				"list and purge them with floeberg reclaim --warehouse %[3]s", forgottenDays, size/1e9, wh.Record.Name)}
 		}
 	}
-	return warnings, read
+	return problems, nil
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/warehouse"
+	"github.com/floeberg/floeberg/test/helpers/healthtest"
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 	"github.com/floeberg/floeberg/test/helpers/permit"
 )
@@ -285,7 +286,7 @@ func TestPurgeThatKeepsAllFilesIsAWarning(t *testing.T) {
 		if l.trimAfter(30 * day); !l.exists(s.data) {
 			t.Error("a file was deleted that the damaged table may need")
 		}
-		l.contains(fmt.Sprint(l.cat.History.HeldPurges(t.Context())), `"ns.t"`, "unregistered or damaged")
+		l.contains(fmt.Sprint(healthtest.Lines(t, l.cat.History.HeldPurges)), `"ns.t"`, "unregistered or damaged")
 	})
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/tasks"
+	"github.com/floeberg/floeberg/test/helpers/healthtest"
 )
 
 // heldLake is a lake whose table t is to lose some files.
@@ -227,10 +228,10 @@ func TestEachHoldStopsEachDeletion(t *testing.T) {
 					_, err := l.cat.TableExists(t.Context(), ledger.Read{}, "", ident("t"))
 					noPurgeWaits := how == "purge of a dropped table" || (how == "purge on drop" && why == "import")
 					if isDropped := err != nil; isDropped && !noPurgeWaits {
-						l.contains(strings.Join(l.cat.History.HeldPurges(t.Context()), "\n"), `"ns.t"`, hold.warning)
+						l.contains(strings.Join(healthtest.Lines(t, l.cat.History.HeldPurges), "\n"), "purge-held: ", `"ns.t"`, hold.warning)
 					}
 					hold.release(l)
-					if left, warnings := l.left(way.attempt), l.cat.History.HeldPurges(t.Context()); left != 0 || warnings != nil {
+					if left, warnings := l.left(way.attempt), healthtest.Lines(t, l.cat.History.HeldPurges); left != 0 || warnings != nil {
 						t.Errorf("after the release, %d files are left, and the warnings are %q", left, warnings)
 					}
 				})
@@ -336,7 +337,7 @@ func TestPurgeWaitsUntilTheStoreCanBeListed(t *testing.T) {
 			t.Error("the leader reports no error")
 		}
 		l.wantFiles(all)
-		l.contains(l.purgeWarnings(), "overdue", storage.ErrUnavailable.Error())
+		l.contains(l.purgeWarnings(), "purge-overdue: ", storage.ErrUnavailable.Error())
 		l.store = store
 		l.check(l.cat.History.Trim(t.Context()))
 		l.awaitDone()
@@ -345,7 +346,7 @@ func TestPurgeWaitsUntilTheStoreCanBeListed(t *testing.T) {
 }
 
 func (l *lake) purgeWarnings() string {
-	return strings.Join(l.cat.History.HeldPurges(l.t.Context()), "\n")
+	return strings.Join(healthtest.Lines(l.t, l.cat.History.HeldPurges), "\n")
 }
 
 func TestPurgeThatKeepsFailingIsAWarning(t *testing.T) {
@@ -359,7 +360,7 @@ func TestPurgeThatKeepsFailingIsAWarning(t *testing.T) {
 			t.Errorf("after one failure: %q", got)
 		}
 		<-time.After(10 * time.Minute)
-		l.contains(l.purgeWarnings(), `"ns.t"`, manifest, l.task().ID)
+		l.contains(l.purgeWarnings(), "purge-fails: ", `"ns.t"`, manifest, l.task().ID)
 		l.check(os.Remove(path(manifest)))
 		l.pass(time.Hour)
 		if l.awaitDone(); l.purgeWarnings() != "" {
@@ -377,7 +378,7 @@ func TestUnreleasedPurgeOfAnImportIsCancelled(t *testing.T) {
 		for _, warnings := range []int{1, 0} {
 			l.pass(4 * day)
 			l.check(l.cat.History.Trim(t.Context()))
-			if got := l.cat.History.HeldPurges(t.Context()); len(got) != warnings {
+			if got := healthtest.Lines(t, l.cat.History.HeldPurges); len(got) != warnings {
 				t.Errorf("got the warnings %q, want %d", got, warnings)
 			}
 		}

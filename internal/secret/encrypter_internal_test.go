@@ -10,6 +10,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/healthtest"
 )
 
 func TestSealAndOpen(t *testing.T) {
@@ -37,7 +38,7 @@ func TestSealAndOpen(t *testing.T) {
 	if len(s.Nodes) != 1 || s.Nodes[0].ClusterKey != name || s.Nodes[0].Open != 1 || s.Nodes[0].Closed != 0 || s.Nodes[0].Problem != "" {
 		t.Errorf("nodes %+v", s.Nodes)
 	}
-	if hint, problems := b.Hint(), b.Problems(t.Context()); hint != "" || len(problems) != 0 {
+	if hint, problems := healthtest.Public(b.Problems()), b.Problems(); hint != "" || len(problems) != 0 {
 		t.Errorf("hint %q, problems %q", hint, problems)
 	}
 	_, err = b.Seal(t.Context(), "other/a", nil)
@@ -76,7 +77,7 @@ func TestWithoutKey(t *testing.T) {
 		is(t, "to seal", err, ErrNoKey)
 		_, err = none.Rotate(t.Context(), true)
 		is(t, "to rotate", err, ErrNoKey)
-		if hint, problems := none.Hint(), none.Problems(t.Context()); hint != "" || len(problems) != 0 {
+		if hint, problems := healthtest.Public(none.Problems()), none.Problems(); hint != "" || len(problems) != 0 {
 			t.Errorf("a cluster without secrets needs none: %q %q", hint, problems)
 		}
 		key, _ := newKey(t)
@@ -86,8 +87,8 @@ func TestWithoutKey(t *testing.T) {
 		}
 		_, err = ownNotes.read(t.Context(), none, log, "a")
 		is(t, "to open", err, ErrNoKey)
-		await.True(t, "the node to say what it lacks", func() bool { return none.Hint() != "" })
-		if problems := none.Problems(t.Context()); len(problems) != 1 || !strings.Contains(problems[0], "node n1") || !strings.Contains(problems[0], "--secret-key") {
+		await.True(t, "the node to say what it lacks", func() bool { return healthtest.Public(none.Problems()) != "" })
+		if problems := none.Problems(); len(problems) != 1 || !strings.Contains(problems[0].Message, "node n1") || !strings.Contains(problems[0].Message, "--secret-key") {
 			t.Errorf("problems %q", problems)
 		}
 	})
@@ -114,7 +115,7 @@ func TestWrongKey(t *testing.T) {
 	is(t, "to seal", err, ErrWrongKey)
 	_, err = wrong.Rotate(t.Context(), false)
 	is(t, "to rotate", err, ErrRefused)
-	if hint := wrong.Hint(); !strings.Contains(hint, "differs from the cluster's") || strings.Contains(hint, "local:") {
+	if hint := healthtest.Public(wrong.Problems()); !strings.Contains(hint, "differs from the cluster's") || strings.Contains(hint, "local:") {
 		t.Errorf("hint %q", hint)
 	}
 	if after, _ := log.Machine().Checksum(); after != before {
@@ -175,18 +176,18 @@ func TestServiceIsDown(t *testing.T) {
 		s := &farKeeper{keeper: local}
 		s.down.Store(true)
 		b := startWith(t, log, s)
-		await.True(t, "the first attempt", func() bool { return b.Hint() != "" })
+		await.True(t, "the first attempt", func() bool { return healthtest.Public(b.Problems()) != "" })
 		_, err = b.Seal(t.Context(), "note/a", []byte("x"))
 		is(t, "to seal", err, ErrUnavailable)
 		is(t, "its reason", err, errDown)
-		if problems := b.Problems(t.Context()); len(problems) != 1 || !strings.Contains(problems[0], errDown.Error()) {
+		if problems := b.Problems(); len(problems) != 1 || !strings.Contains(problems[0].Message, errDown.Error()) {
 			t.Errorf("problems %q", problems)
 		}
-		if strings.Contains(b.Hint(), errDown.Error()) {
-			t.Errorf("everybody is told too much: %q", b.Hint())
+		if strings.Contains(healthtest.Public(b.Problems()), errDown.Error()) {
+			t.Errorf("everybody is told too much: %q", healthtest.Public(b.Problems()))
 		}
 		s.down.Store(false)
-		await.True(t, "another attempt", func() bool { return b.Hint() == "" })
+		await.True(t, "another attempt", func() bool { return healthtest.Public(b.Problems()) == "" })
 		if err := ownNotes.keep(t.Context(), b, log, "a", "the secret"); err != nil {
 			t.Fatal(err)
 		}
@@ -195,11 +196,11 @@ func TestServiceIsDown(t *testing.T) {
 		later := &farKeeper{keeper: local}
 		later.down.Store(true)
 		second := startWith(t, log, later)
-		await.True(t, "the attempt to open", func() bool { return second.Hint() != "" })
+		await.True(t, "the attempt to open", func() bool { return healthtest.Public(second.Problems()) != "" })
 		_, err = ownNotes.read(t.Context(), second, log, "a")
 		is(t, "to open", err, ErrUnavailable)
 		later.down.Store(false)
-		await.True(t, "another attempt to open", func() bool { return second.Hint() == "" })
+		await.True(t, "another attempt to open", func() bool { return healthtest.Public(second.Problems()) == "" })
 		before := later.asked.Load()
 		for range 100 {
 			if got, err := ownNotes.read(t.Context(), second, log, "a"); err != nil || got != "the secret" {

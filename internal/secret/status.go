@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/floeberg/floeberg/internal/base/health"
 )
 
 // Status describes the cluster's data keys and which nodes can use them.
@@ -139,29 +141,25 @@ func (b *Encrypter) problem() error {
 	return nil
 }
 
-// Problems returns a line for each node that can't read the cluster's secrets. It leaves
-// out nodes that do not answer; the cluster's status reports those.
-func (b *Encrypter) Problems(ctx context.Context) []string {
-	var out []string
-	for _, a := range b.askAll(ctx, question{Status: true}) {
-		if a.Answer.Status != nil && a.Answer.Status.Problem != "" {
-			out = append(out, fmt.Sprintf("node %s can't use the cluster's secrets: %s", a.Node, a.Answer.Status.Problem))
-		}
-	}
-	return out
-}
+var kindLocked = health.Register(health.Kind{
+	Code: "secrets-locked", Severity: health.Critical, Alert: "FloebergSecretsLocked",
+	Summary: "A node can't decrypt the cluster's secrets",
+	Runbook: "troubleshooting.md#the-secret-key-is-missing",
+})
 
-// Hint describes this node's problem without names and addresses, for unauthenticated
-// callers; "" if there is none.
-func (b *Encrypter) Hint() string {
+// Problems returns a problem if this node can't read the cluster's secrets.
+func (b *Encrypter) Problems() []health.Problem {
 	err := b.problem()
-	switch {
-	case err == nil:
-		return ""
-	case errors.Is(err, ErrNoKey):
-		return "this node has no secret key: it can't read the cluster's secrets"
-	case errors.Is(err, ErrWrongKey):
-		return "this node's secret key differs from the cluster's: it can't read the cluster's secrets"
+	if err == nil {
+		return nil
 	}
-	return "this node can't use the secret key now: it can't read the cluster's secrets"
+	cause := "this node can't use the secret key now"
+	switch {
+	case errors.Is(err, ErrNoKey):
+		cause = "this node has no secret key"
+	case errors.Is(err, ErrWrongKey):
+		cause = "this node's secret key differs from the cluster's"
+	}
+	problem := kindLocked.Problemf("node %s can't use the cluster's secrets: %v", b.opts.Node, err)
+	return []health.Problem{problem.WithPublic(cause + ": it can't read the cluster's secrets")}
 }

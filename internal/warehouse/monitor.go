@@ -4,10 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"log/slog"
 	"maps"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -78,7 +76,7 @@ func (m *Monitor) Run(ctx context.Context) {
 			m.opts.Logger.Debug("reading the warehouses from the state failed; retrying", "error", err)
 		}
 		pause := m.startDue(ctx, records)
-		if m.opts.Alarm != nil && m.Failing() > 0 {
+		if m.opts.Alarm != nil && len(m.Unreachable()) > 0 {
 			m.opts.Alarm()
 		}
 		select {
@@ -269,31 +267,9 @@ func (m *Monitor) Unreachable() map[string]string {
 	return out
 }
 
-// Failing returns the number of warehouses whose store this node can't use.
-func (m *Monitor) Failing() int { return len(m.Unreachable()) }
-
 // Answer answers the Monitor of another node.
 func (m *Monitor) Answer(context.Context, []byte) ([]byte, error) {
 	return json.Marshal(m.Unreachable())
-}
-
-// Problems returns a line for each store that a node can't use, or that is unsafe. It leaves out nodes that do not
-// answer; the cluster's status reports those.
-func (m *Monitor) Problems(ctx context.Context) []string {
-	var out []string
-	for _, reply := range peers.Ask[map[string]string](ctx, problemsTimeout, m.opts.Peers, m.opts.Peers.Nodes(), nil) {
-		for _, name := range slices.Sorted(maps.Keys(reply.Answer)) {
-			out = append(out, fmt.Sprintf("node %s can't use the store of warehouse %s: %s", reply.Node, name, reply.Answer[name]))
-		}
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, name := range slices.Sorted(maps.Keys(m.health)) {
-		if m.health[name].last.ignoresCase {
-			out = append(out, fmt.Sprintf("warehouse %s: %v", name, ErrIgnoresCase))
-		}
-	}
-	return out
 }
 
 // ProblemsOf returns for each node that can't use the store of a warehouse the reason.
@@ -305,13 +281,4 @@ func (m *Monitor) ProblemsOf(ctx context.Context, warehouse string) map[string]s
 		}
 	}
 	return out
-}
-
-// Hint describes this node's problems without names and addresses, for unauthenticated callers;
-// "" if there are none.
-func (m *Monitor) Hint() string {
-	if len(m.Unreachable()) == 0 {
-		return ""
-	}
-	return "this node can't use the object store of a warehouse: tables can't be changed there"
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/internal/warehouse"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/healthtest"
 )
 
 // oneNode is a cluster of one Monitor.
@@ -58,8 +59,9 @@ func TestMonitor(t *testing.T) {
 			t.Helper()
 			time.Sleep(d)
 			synctest.Wait()
-			problems, hint := strings.Join(node.monitor.Problems(t.Context()), "\n"), node.monitor.Hint()
-			if strings.Contains(problems, "node n1 can't use the store of warehouse x: ") != reported || (hint != "") != reported {
+			outages := node.monitor.Outages("n1")
+			problems, hint := fmt.Sprint(outages), healthtest.Public(outages)
+			if strings.Contains(problems, "store-fails: node n1 can't use the store of warehouse x: ") != reported || (hint != "") != reported {
 				t.Errorf("after %s: problems %q, hint %q; want some: %v", d, problems, hint, reported)
 			}
 			if of := node.monitor.ProblemsOf(t.Context(), "x"); (of["n1"] != "") != reported || len(node.monitor.ProblemsOf(t.Context(), "y")) > 0 {
@@ -115,7 +117,7 @@ func TestStoreThatIgnoresCaseIsOnlyAWarning(t *testing.T) {
 	go func() { defer close(ended); node.monitor.Run(t.Context()) }()
 	t.Cleanup(func() { <-ended })
 	await.Success(t, "the warning", func() error {
-		if problems := strings.Join(node.monitor.Problems(t.Context()), "\n"); !strings.Contains(problems, "ignore case") {
+		if problems := fmt.Sprint(node.monitor.UnsafeStores()); !strings.Contains(problems, "store-ignores-case: warehouse w") {
 			return fmt.Errorf("the problems are %q", problems)
 		}
 		return nil
@@ -123,4 +125,9 @@ func TestStoreThatIgnoresCaseIsOnlyAWarning(t *testing.T) {
 	if outage := node.monitor.ProblemsOf(t.Context(), "w"); len(outage) > 0 {
 		t.Errorf("an outage is reported: %v", outage)
 	}
+	store.mu.Lock()
+	store.sts = "limits"
+	store.mu.Unlock()
+	fixed := time.Now()
+	await.True(t, "the warning to end", func() bool { return node.monitor.CheckedSince("w", fixed) && len(node.monitor.UnsafeStores()) == 0 })
 }

@@ -134,18 +134,6 @@ func (t *Trail) Decisions(ctx context.Context, most int) (*Page, error) {
 	return t.Find(ctx, Query{Event: Decision}, Position{}, most)
 }
 
-// Problems returns a line for each sink of any node that does not work. It leaves out nodes that don't answer, which
-// are reported elsewhere.
-func (t *Trail) Problems(ctx context.Context) []string {
-	var out []string
-	for _, a := range t.ask(ctx, t.timeout(), "", question{Trouble: true}) {
-		for _, trouble := range a.Answer.Trouble {
-			out = append(out, fmt.Sprintf("node %s can't write its audit log: %s", a.Node, trouble))
-		}
-	}
-	return out
-}
-
 func (t *Trail) timeout() time.Duration {
 	if t.Timeout > 0 {
 		return t.Timeout

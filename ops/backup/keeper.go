@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/internal/base/background"
 	"github.com/floeberg/floeberg/internal/base/backoff"
+	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/internal/base/tick"
 	"github.com/floeberg/floeberg/internal/storage"
 )
@@ -53,9 +54,8 @@ type KeeperOptions struct {
 	// Room returns the free bytes in Scratch. Verify refuses a test restore that could fill the disk, because the
 	// node needs it for its log. If Room is nil, there is no such check.
 	Room func() (int64, error)
-	// ExtraWarnings returns warnings from related parts for the status. They must be free of names and addresses,
-	// because anybody may read them. It may be nil.
-	ExtraWarnings func() []string
+	// ExtraProblems returns the problems of related parts, for the status. It may be nil.
+	ExtraProblems func() []health.Problem
 	// Logger receives what operators should see. Required.
 	Logger *slog.Logger
 	// Observer receives events.

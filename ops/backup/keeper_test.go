@@ -3,6 +3,7 @@ package backup_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/floeberg/floeberg/ops/backup"
 	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/healthtest"
 )
 
 // crew is the keepers of some nodes over one state and one store.
@@ -203,18 +205,14 @@ func TestStoreAwayAndBack(t *testing.T) {
 		if s.Failures == 0 || s.LastError == nil || *s.AgeSeconds < 7000 || s.Newest.ID != first.ID {
 			t.Errorf("status %+v", s)
 		}
-		warned := strings.Join(s.Warnings, "; ")
-		for _, want := range []string{"backups can't be written", "the test says so", "h0m"} {
+		warned := fmt.Sprint(s.Problems)
+		for _, want := range []string{"backups-fail: backups can't be written", "backup-overdue: ", "the test says so", "h0m"} {
 			if !strings.Contains(warned, want) {
 				t.Errorf("warnings %q say nothing of %q", warned, want)
 			}
 		}
-		if hints := strings.Join(s.Hints, "; "); hints == "" || strings.Contains(hints, c.root) || strings.Contains(hints, "the test says") {
+		if hints := healthtest.Public(s.Problems); hints == "" || strings.Contains(hints, c.root) || strings.Contains(hints, "the test says") {
 			t.Errorf("hints %q", hints)
-		}
-		// Whichever node is asked, it tells what the leader knows.
-		if got := c.keepers["b"].ClusterStatus(t.Context()); got.Failures == 0 || len(got.Warnings) == 0 {
-			t.Errorf("from another node: %+v", got)
 		}
 		// A job of an operator's fails with what the store says.
 		op, err := c.keepers["b"].Create(t.Context(), "")
@@ -324,9 +322,6 @@ func TestOperations(t *testing.T) {
 		}
 		if _, err := c.keepers["b"].Operation(t.Context(), made.ID); !errors.Is(err, backup.ErrNotNow) {
 			t.Errorf("of a node that is gone: %v", err)
-		}
-		if s := c.keepers["b"].ClusterStatus(t.Context()); s.Store == "" {
-			t.Errorf("status %+v", s)
 		}
 	})
 }
@@ -498,7 +493,7 @@ func TestFailuresEnd(t *testing.T) {
 		c.pass(2 * time.Hour)
 		c.start("c")
 		await.True(t, "a failed snapshot", func() bool { return c.keepers["a"].Status().Failures > 0 })
-		reported := func(node string) string { return strings.Join(c.keepers[node].Status().Hints, "; ") }
+		reported := func(node string) string { return healthtest.Public(c.keepers[node].Status().Problems) }
 		await.True(t, "a failed listing", func() bool { return strings.Contains(reported("c"), "can't be read") })
 		c.elect("b")
 		await.True(t, "the former leader to report nothing of its own", func() bool { return !strings.Contains(reported("a"), "can't be written") })

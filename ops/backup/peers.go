@@ -246,16 +246,3 @@ func (k *Keeper) List(ctx context.Context) (*Listing, error) {
 
 // statusTimeout is how long to wait for what other nodes report about their work.
 const statusTimeout = 2 * time.Second
-
-// ClusterStatus returns the leader's status, because the leader writes the snapshots. If the leader does not answer,
-// it returns this node's.
-func (k *Keeper) ClusterStatus(ctx context.Context) Status {
-	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
-	defer cancel()
-	if leader := k.opts.LeaderID(); leader != "" && leader != k.ops.node {
-		if a, err := k.callNode(ctx, leader, question{Do: askStatus}); err == nil && a.Status != nil {
-			return *a.Status
-		}
-	}
-	return k.Status()
-}

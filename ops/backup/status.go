@@ -3,6 +3,21 @@ package backup
 import (
 	"fmt"
 	"time"
+
+	"github.com/floeberg/floeberg/internal/base/health"
+)
+
+var (
+	kindFails = health.Register(health.Kind{
+		Code: "backups-fail", Severity: health.Warning, Alert: "FloebergSnapshotsFail",
+		Summary: "The backup store can't be written or read",
+		Runbook: "troubleshooting.md#backups-fail",
+	})
+	kindOld = health.Register(health.Kind{
+		Code: "backup-overdue", Severity: health.Warning, Alert: "FloebergSnapshotOld",
+		Summary: "The newest backup is too old, or there is none yet",
+		Runbook: "troubleshooting.md#backups-fail",
+	})
 )
 
 // Status is one node's view of the cluster's snapshots.
@@ -18,10 +33,9 @@ type Status struct {
 	// Failures is the number of consecutive failed uploads of this node, LastError the error of the last one.
 	Failures  int     `json:"failures"`
 	LastError *string `json:"last_error"`
-	// Warnings are problems that operators should look into.
-	Warnings []string `json:"warnings"`
-	// Hints are the same without names and addresses, for unauthenticated readers.
-	Hints []string `json:"-"`
+	// Problems are those that this node sees. Warnings has their messages, for nodes before release 0.7.
+	Problems []health.Problem `json:"-"`
+	Warnings []string         `json:"warnings"`
 }
 
 // overdue is the age from which a snapshot is too old. It exceeds the interval, because the next snapshot has to be
@@ -34,18 +48,17 @@ func (k *Keeper) overdue() time.Duration {
 func (k *Keeper) Status() Status {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	s := Status{Store: k.opts.Root, Newest: k.newest, Writing: k.writing, Failures: k.failures, Warnings: []string{}}
-	warn := func(hint, detail string) {
-		s.Hints = append(s.Hints, hint)
-		s.Warnings = append(s.Warnings, hint+detail)
+	s := Status{Store: k.opts.Root, Newest: k.newest, Writing: k.writing, Failures: k.failures}
+	warn := func(kind *health.Kind, public, detail string) {
+		s.Problems = append(s.Problems, kind.Problemf("%s%s", public, detail).WithPublic(public))
 	}
 	if k.failed != nil {
 		text := k.failed.Error()
 		s.LastError = &text
-		warn("backups can't be written to the backup store", fmt.Sprintf(" (%d attempts): %s", k.failures, text))
+		warn(kindFails, "backups can't be written to the backup store", fmt.Sprintf(" (%d attempts): %s", k.failures, text))
 	}
 	if k.listFailed != nil {
-		warn("the backup store can't be read", ": "+k.listFailed.Error())
+		warn(kindFails, "the backup store can't be read", ": "+k.listFailed.Error())
 	}
 	switch {
 	case k.newest != nil:
@@ -56,15 +69,14 @@ func (k *Keeper) Status() Status {
 		seconds := age.Seconds()
 		s.AgeSeconds = &seconds
 		if age > k.overdue() {
-			warn(fmt.Sprintf("the newest backup is %s old", age.Round(time.Second)), "")
+			warn(kindOld, fmt.Sprintf("the newest backup is %s old", age.Round(time.Second)), "")
 		}
 	case k.listFailed == nil && !k.listed.IsZero() && !k.writing && time.Since(k.started) > time.Minute:
-		warn("there is no backup of this cluster in the backup store yet", "")
+		warn(kindOld, "there is no backup of this cluster in the backup store yet", "")
 	}
-	if k.opts.ExtraWarnings != nil {
-		for _, hint := range k.opts.ExtraWarnings() {
-			warn(hint, "")
-		}
+	if k.opts.ExtraProblems != nil {
+		s.Problems = append(s.Problems, k.opts.ExtraProblems()...)
 	}
+	s.Warnings = health.Messages(s.Problems)
 	return s
 }

@@ -56,9 +56,7 @@ func (a *API) clusterStatus(ctx context.Context, _ *serve.Call) (*serve.Reply, e
 		return nil, err
 	}
 	if s, err := a.History.Status(ctx, ledger.Read{Consistency: cluster.Local}); err == nil { // the status matters most if the state is unreadable
-		if status.History = history.Extent(s); s.PurgesOnHold && !status.Drill {
-			status.Warnings = append(status.Warnings, "all purges are on hold since a restore, recovery or revert: if this cluster is production and not a copy, run floeberg cluster activate")
-		}
+		status.History = history.Extent(s)
 	}
 	return serve.JSON(0, status)
 }

@@ -34,7 +34,7 @@ func awaitFirstSettings(ctx context.Context, r *cli.Remote, in *install.Installa
 		case n.Current:
 			return reportReplaced(ctx, r, in)
 		case n.Problem == "" || time.Since(began) < problemPatience:
-		case strings.Contains(n.Problem, "can't decrypt"): // the key may be lost for good, and the tables don't need it
+		case n.CannotDecrypt: // the key may be lost for good, and the tables don't need it
 			r.Warn([]string{"the restored cluster settings, such as single sign-on and the company's certificate, are not in effect: " + n.Problem})
 			return nil
 		default:

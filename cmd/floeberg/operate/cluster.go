@@ -40,7 +40,7 @@ func clusterMembersCommand(connect cli.Connect) *cobra.Command {
 		Use:   "members",
 		Short: "List the nodes with role, health, addresses, version and lag",
 		Long: `List the nodes with role, health, addresses, version and lag. The exit code is 1 if the
-cluster can't accept changes or a voter is not healthy.`,
+cluster can't accept changes, or a voter is unhealthy or unreachable.`,
 		Args: cli.NoArgs,
 		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
 			list, err := client.Call(cmd.Context(), r.Client, management.OpListMembers)
@@ -58,9 +58,10 @@ cluster can't accept changes or a voter is not healthy.`,
 func clusterStatusCommand(connect cli.Connect) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
-		Short: "Show leader, term, failure tolerance, members, proxies and warnings",
-		Long: `Show leader, term, failure tolerance, members, proxies and warnings. The exit code is 1 if
-the cluster can't accept changes or a voter is not healthy.`,
+		Short: "Show the problems, leader, failure tolerance, members and proxies",
+		Long: `Show the worst problem with its runbook, then leader, term, failure tolerance, members,
+proxies and all problems. The exit code is 1 if the cluster can't accept changes, or a
+voter is unhealthy or unreachable. Other problems, and a degraded voter, don't change it.`,
 		Args: cli.NoArgs,
 		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
 			status, err := client.Call(cmd.Context(), r.Client, management.OpShowCluster)
@@ -184,13 +185,14 @@ func writeMembershipChange(w io.Writer, done *management.MembershipChange) error
 func writeMembers(w io.Writer, members []management.Member) error {
 	return cli.WriteTable(w, []string{"ID", "ROLE", "HEALTH", "HTTP", "CLUSTER", "GOSSIP", "VERSION", "APPLIED", "LAG", "LAST CONTACT"}, cli.RowsOf(members, func(m *management.Member) []string {
 		return []string{
-			m.ID, m.Role, m.Health, cli.OrDash(m.HTTP), m.Cluster, cli.OrDash(m.Gossip), cli.OrDash(m.Version),
+			m.ID, m.Role, m.HealthText(), cli.OrDash(m.HTTP), m.Cluster, cli.OrDash(m.Gossip), cli.OrDash(m.Version),
 			cli.NumberText(m.AppliedIndex), cli.NumberText(m.Lag), agoText(m.LastContactMs),
 		}
 	}))
 }
 
 func writeClusterStatus(w io.Writer, s *management.ClusterStatus) error {
+	writeWorstProblem(w, s)
 	age := "-"
 	if s.SnapshotAgeSeconds != nil {
 		age = time.Duration(*s.SnapshotAgeSeconds * float64(time.Second)).Round(time.Second).String()
@@ -210,12 +212,12 @@ func writeClusterStatus(w io.Writer, s *management.ClusterStatus) error {
 	if err := cli.WriteSection(w, []string{"PROXY", "STATE", "VIRTUAL IP", "CERTIFICATE", "EXPIRES", "SHA-256"}, proxyRows(s)); err != nil {
 		return err
 	}
-	return cli.WriteSection(w, []string{"WARNINGS"}, cli.RowsOf(s.Warnings, func(warning *string) []string { return []string{*warning} }))
+	return writeProblems(w, s)
 }
 
 func proxyRows(s *management.ClusterStatus) [][]string {
 	rows := cli.RowsOf(s.Proxies, func(p *management.Proxy) []string {
-		row := []string{p.Node, p.State, "-", "-", "-", "-"}
+		row := []string{p.Node, p.StateText(), "-", "-", "-", "-"}
 		if p.HoldsVirtualIP {
 			row[2] = "holds " + p.VirtualIP
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/ops"
 	"github.com/floeberg/floeberg/ops/archive"
 	"github.com/floeberg/floeberg/ops/backup"
@@ -111,20 +112,25 @@ func (s *Store) archiveFigures() ops.Figures {
 	return out
 }
 
-// archiveWarnings returns the problems of the archive, without names and addresses, because
-// anybody may read them.
-func (s *Store) archiveWarnings() []string {
+var kindNotArchived = health.Register(health.Kind{
+	Code: "log-not-archived", Severity: health.Warning, Alert: "FloebergLogNotArchived",
+	Summary: "The latest changes are in no backup",
+	Runbook: "troubleshooting.md#backups-fail",
+})
+
+func (s *Store) archiveProblems() []health.Problem {
 	archiver := s.archiver.Load()
 	if archiver == nil {
 		return nil
 	}
-	var out []string
+	var out []health.Problem
+	add := func(text string) { out = append(out, kindNotArchived.Problemf("%s", text).WithPublic(text)) }
 	status := archiver.Status()
 	if status.Failures > 0 {
-		out = append(out, "the log can't be archived to the backup store")
+		add("the log can't be archived to the backup store")
 	}
 	if status.Gap != nil {
-		out = append(out, "entries are missing in the log archive until the next backup")
+		add("entries are missing in the log archive until the next backup")
 	}
 	return out
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/ops/backup"
 )
 
@@ -93,18 +94,25 @@ func (s *Store) keepsAbandoned() bool {
 	return revert != nil || err != nil
 }
 
-// knownRevert is revert for the status and the metrics, which must not wait for the disk.
+// knownRevert is revert for the metrics, which must not wait for the disk.
 func (s *Store) knownRevert() *state.Revert {
-	revert, _ := s.lastRevert.Get(time.Second, s.revert) // other warnings report a state that can't be read
+	revert, _ := s.lastRevert.Get(time.Second, s.revert) // RevertProblems reports a state that can't be read
 	return revert
 }
 
-// RevertProblems returns the warning about a revert for the status of the cluster.
-func (s *Store) RevertProblems(context.Context) []string {
-	if revert := s.knownRevert(); revert != nil {
-		return []string{revertWarning(revert)}
+var kindReverted = health.Register(health.Kind{
+	Code: "cluster-reverted", Severity: health.Critical, Alert: "FloebergReverted",
+	Summary: "The cluster was reverted to an earlier state, and lacks changes",
+	Runbook: "operations.md#all-machines-were-reverted",
+})
+
+// RevertProblems is a health.Check for a revert that no operator has accepted yet.
+func (s *Store) RevertProblems(context.Context) ([]health.Problem, error) {
+	revert, err := s.revert()
+	if revert == nil {
+		return nil, err
 	}
-	return nil
+	return kindReverted.Problems(revertWarning(revert)), err
 }
 
 func revertWarning(r *state.Revert) string {

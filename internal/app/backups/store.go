@@ -101,7 +101,7 @@ func Start(opts Options) (_ *Store, err error) {
 		Interval:       c.SnapshotUploadInterval,
 		Retention:      backup.Retention{Keep: c.SnapshotKeep, MaxAge: c.SnapshotMaxAge},
 		Scratch:        opts.Scratch,
-		ExtraWarnings:  s.archiveWarnings,
+		ExtraProblems:  s.archiveProblems,
 		Room:           func() (int64, error) { return disk.Free(opts.Scratch) },
 		Logger:         opts.Logger.With("component", "backup"),
 		Observer:       backup.Observer{Uploaded: opts.Metrics.SnapshotUploaded, UploadFailed: opts.Metrics.SnapshotUploadFailed},

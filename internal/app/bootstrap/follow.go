@@ -9,6 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/backoff"
+	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/internal/base/peers"
 	"github.com/floeberg/floeberg/internal/base/tick"
 	"github.com/floeberg/floeberg/internal/install/check"
@@ -22,7 +23,6 @@ const WatchService = "setup"
 const (
 	watchInterval = 2 * time.Second
 	moveTimeout   = 3 * time.Second
-	askTimeout    = 500 * time.Millisecond
 )
 
 // Watch reports settings that don't have the intended effect, and moves an empty default warehouse to a corrected
@@ -37,7 +37,8 @@ type Watch struct {
 
 type watchAnswer struct {
 	// Root is empty if the node has no --warehouse.
-	Root     string
+	Root string
+	// Problems is for nodes before release 0.7.
 	Problems []string
 }
 
@@ -118,12 +119,34 @@ func (w *Watch) Answer(context.Context, []byte) ([]byte, error) {
 	return json.Marshal(answer)
 }
 
-// Problems returns a line for each problem of each member that responds.
-func (w *Watch) Problems(ctx context.Context) (out []string) {
-	for _, reply := range peers.Ask[watchAnswer](ctx, askTimeout, w.Peers, w.Peers.Nodes(), nil) {
-		for _, problem := range reply.Answer.Problems {
-			out = append(out, reply.Node+": "+problem)
-		}
+var (
+	kindMisplaced = health.Register(health.Kind{
+		Code: "warehouse-misplaced", Severity: health.Warning,
+		Summary: "The default warehouse is not at its configured location",
+		Runbook: "storage.md#correct-the-first-warehouse",
+	})
+	kindCertificate = health.Register(health.Kind{
+		Code: "certificate-wrong-ca", Severity: health.Warning,
+		Summary: "The proxies refuse a node, because another CA has signed its certificate",
+		Runbook: "security.md#use-your-companys-certificate",
+	})
+)
+
+// WarehouseProblems returns a problem if the default warehouse is not at this node's --warehouse.
+func (w *Watch) WarehouseProblems() []health.Problem {
+	reason := w.Misplaced()
+	if reason == "" {
+		return nil
 	}
-	return out
+	problem := kindMisplaced.Problemf("%s: %s", w.Setup.Config.NodeID, reason)
+	return []health.Problem{problem.WithPublic("the default warehouse is not at --warehouse: floeberg cluster status says why")}
+}
+
+// CertificateProblems is a health.Check for the certificate that this node shows to clients.
+func (w *Watch) CertificateProblems(context.Context) ([]health.Problem, error) {
+	found := check.Certificate(w.Setup.Config, check.HAProxyFile)
+	if !check.Failed(found) {
+		return nil, nil
+	}
+	return kindCertificate.Problems(w.Setup.Config.NodeID + ": " + found[0].String()), nil
 }

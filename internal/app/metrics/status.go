@@ -7,6 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cluster"
+	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/ops"
 )
 
@@ -14,7 +15,7 @@ import (
 const statusPause = 2 * time.Second
 
 // ClusterStatus summarizes the status of the cluster for scrapes. To read the status, a node asks all members, which
-// takes seconds if one does not answer. So a scrape gets the last summary and starts the next read.
+// takes a second if one does not answer. So a scrape gets the last summary and starts the next read.
 type ClusterStatus struct {
 	self   string
 	read   func(context.Context) (*management.ClusterStatus, error)
@@ -60,7 +61,7 @@ func (s *ClusterStatus) figures() ops.ClusterFigures {
 
 func summarize(self string, s *management.ClusterStatus) *ops.ClusterFigures {
 	out := &ops.ClusterFigures{
-		FailureTolerance: s.FailureTolerance, Warnings: len(s.Warnings), Proxies: proxyFigures(self, s),
+		FailureTolerance: s.FailureTolerance, Warnings: len(s.Warnings), Proxies: proxyFigures(self, s), Problems: countProblems(s),
 		Members: map[string]int{cluster.HealthHealthy: 0, cluster.HealthUnhealthy: 0, cluster.HealthUnreachable: 0},
 	}
 	for i := range s.Members {
@@ -70,6 +71,18 @@ func summarize(self string, s *management.ClusterStatus) *ops.ClusterFigures {
 		}
 	}
 	return out
+}
+
+// countProblems includes the kinds without a problem, so that their series exist.
+func countProblems(s *management.ClusterStatus) map[ops.ProblemLabels]int {
+	counts := make(map[ops.ProblemLabels]int)
+	for _, kind := range health.Kinds() {
+		counts[ops.ProblemLabels{Code: kind.Code, Severity: string(kind.Severity)}] = 0
+	}
+	for _, p := range s.Problems {
+		counts[ops.ProblemLabels{Code: p.Code, Severity: p.Severity}]++
+	}
+	return counts
 }
 
 func proxyFigures(self string, s *management.ClusterStatus) ops.Figures {

@@ -8,41 +8,26 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"time"
 
 	"github.com/floeberg/floeberg/api/admin/operate"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cluster"
-	"github.com/floeberg/floeberg/internal/base/peers"
-	"github.com/floeberg/floeberg/internal/install/proxy"
+	"github.com/floeberg/floeberg/internal/app/collector"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/ledger/timerepair"
-	"github.com/floeberg/floeberg/ops/backup"
-	"github.com/floeberg/floeberg/ops/todo"
 )
 
 // Cluster implements operate.Cluster.
 type Cluster struct {
 	*Support
-	// Snapshots returns the state of the snapshot store; nil without a store.
-	Snapshots func(context.Context) backup.Status
 	// Drill reports whether the cluster is a restore drill.
 	Drill      func() bool
 	TimeRepair *timerepair.Repair
 	// LogLevel is the log level of this node, which AnswerLogLevel changes.
 	LogLevel *slog.LevelVar
 	Logger   *slog.Logger
-	// Proxies reaches proxy.Service.
-	Proxies peers.Peers
-	// Warnings return further warnings for the status of the cluster, one per line. They may
-	// ask other nodes.
-	Warnings []func(context.Context) []string
+	Health   *collector.Collector
 }
-
-const noSnapshots = "no backups are made, so the catalog is lost if all nodes lose their disks: run floeberg config set backup-store=URL"
-
-// warningsTimeout is how long a status waits for nodes that do not answer.
-const warningsTimeout = 2 * time.Second
 
 var _ operate.Cluster = (*Cluster)(nil)
 
@@ -57,7 +42,7 @@ func (c *Cluster) Status(ctx context.Context) (*management.ClusterStatus, error)
 	}
 	status := &management.ClusterStatus{
 		ClusterID: optional(o.ClusterID), Leader: optional(o.Leader), Term: o.Term, CommitIndex: o.CommitIndex,
-		FailureTolerance: o.FailureTolerance, Successor: o.Successor, Drill: c.Drill(), Warnings: append([]string{}, o.Warnings...),
+		FailureTolerance: o.FailureTolerance, Successor: o.Successor, Drill: c.Drill(),
 		Members: make([]management.Member, 0, len(o.Members)), Leaders: []management.Leadership{},
 	}
 	for _, l := range c.Node.Leaders() {
@@ -66,21 +51,7 @@ func (c *Cluster) Status(ctx context.Context) (*management.ClusterStatus, error)
 	for i := range o.Members {
 		status.Members = append(status.Members, memberOf(&o.Members[i]))
 	}
-	proxy.Machine{}.AddToStatus(ctx, c.Proxies, status)
-	switch {
-	case status.Drill:
-		status.Warnings = append(status.Warnings, todo.Drill)
-	case c.Snapshots != nil:
-		s := c.Snapshots(ctx)
-		status.Warnings, status.SnapshotAgeSeconds = append(status.Warnings, s.Warnings...), s.AgeSeconds
-	default:
-		status.Warnings = append(status.Warnings, noSnapshots)
-	}
-	for _, warnings := range c.Warnings {
-		ctx, cancel := context.WithTimeout(ctx, warningsTimeout)
-		status.Warnings = append(status.Warnings, warnings(ctx)...)
-		cancel()
-	}
+	c.Health.Complete(ctx, status, o.Problems)
 	return status, nil
 }
 

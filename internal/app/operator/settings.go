@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/internal/base/peers"
 	"github.com/floeberg/floeberg/internal/config"
 )
@@ -21,6 +21,12 @@ const SettingsService = "settings"
 // settingsPoll is how often a node compares its settings with those of the others.
 const settingsPoll = 5 * time.Second
 
+var kindDiffer = health.Register(health.Kind{
+	Code: "settings-differ", Severity: health.Warning,
+	Summary: "A setting that must be the same differs between nodes",
+	Runbook: "nodes.md#change-a-setting",
+})
+
 // Settings compares the settings that need the same value on all nodes.
 type Settings struct {
 	Config *config.Config
@@ -30,27 +36,29 @@ type Settings struct {
 	Votes  func() bool
 	Peers  peers.Peers
 	Logger *slog.Logger
-	// Differ is the result of the last comparison by Run.
-	Differ atomic.Bool
+
+	last atomic.Value // the []health.Problem of the last comparison by Run
 }
 
-// Answer returns this node's settings, without those from the cluster. A replica leaves out those that only voters share.
-func (s *Settings) Answer(context.Context, []byte) ([]byte, error) {
+// Answer responds with the Values.
+func (s *Settings) Answer(context.Context, []byte) ([]byte, error) { return json.Marshal(s.Values()) }
+
+// Values returns this node's settings, without those from the cluster. A replica leaves out those that only voters share.
+func (s *Settings) Values() map[string]string {
 	shared := s.Config.Shared()
 	for _, setting := range config.Settings() {
 		if setting.VotersOnly && !s.Votes() || s.Config.Origin(setting) == config.OriginCluster {
 			delete(shared, setting.WireName())
 		}
 	}
-	return json.Marshal(shared)
+	return shared
 }
 
-// Problems returns a line for each setting that differs. It leaves out nodes that do not answer, and
-// settings that a node of another version does not have.
-func (s *Settings) Problems(ctx context.Context) []string {
-	replies := peers.Ask[map[string]string](ctx, warningsTimeout/2, s.Peers, s.Peers.Nodes(), nil)
+// Compare returns a problem for each setting that differs between the Values of nodes. It leaves out settings that a
+// node of another version does not have.
+func (s *Settings) Compare(replies []peers.Reply[map[string]string]) []health.Problem {
 	replies = append(replies, peers.Reply[map[string]string]{Node: "fixed in the cluster", Answer: map[string]string{"warehouse-name": s.Warehouse()}})
-	var out []string
+	var out []health.Problem
 	for _, setting := range config.Settings() {
 		var values []string
 		first, differ := "", false
@@ -66,24 +74,29 @@ func (s *Settings) Problems(ctx context.Context) []string {
 			if setting.VotersOnly {
 				nodes = "voters"
 			}
-			out = append(out, fmt.Sprintf("--%s differs (%s): give all %s the same value", setting.Name, strings.Join(values, "; "), nodes))
+			problem := kindDiffer.Problemf("--%s differs (%s): give all %s the same value", setting.Name, strings.Join(values, "; "), nodes)
+			out = append(out, problem.WithPublic("settings differ between nodes: floeberg cluster status names them"))
 		}
 	}
 	return out
 }
 
+// LastProblems returns the differences that Run has found last.
+func (s *Settings) LastProblems() []health.Problem {
+	problems, _ := s.last.Load().([]health.Problem)
+	return problems
+}
+
 // Run logs new differences until ctx ends.
 func (s *Settings) Run(ctx context.Context) {
-	var before []string
 	for tick := time.Tick(settingsPoll); ctx.Err() == nil; {
-		found := s.Problems(ctx)
-		for _, line := range found {
-			if !slices.Contains(before, line) {
-				s.Logger.Warn("a setting differs between nodes", "difference", line)
+		found := s.Compare(peers.Ask[map[string]string](ctx, time.Second, s.Peers, s.Peers.Nodes(), nil))
+		for _, problem := range found {
+			if !slices.Contains(s.LastProblems(), problem) {
+				s.Logger.Warn("a setting differs between nodes", "difference", problem.Message)
 			}
 		}
-		before = found
-		s.Differ.Store(len(found) > 0)
+		s.last.Store(found)
 		select {
 		case <-tick:
 		case <-ctx.Done():

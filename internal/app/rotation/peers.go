@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"time"
 
@@ -37,8 +36,6 @@ type report struct {
 	Lacking []dependency
 	// Checked has the requested dependencies that the node has checked since it first heard of their outage.
 	Checked []dependency
-	// LeftFor has the dependencies because of which the node is out of the rotation.
-	LeftFor []dependency
 }
 
 // advantages returns the dependencies of lacking that are proven to work on the reporting node.
@@ -64,7 +61,7 @@ func (r *Rotation) Answer(_ context.Context, question []byte) ([]byte, error) {
 	if err := json.Unmarshal(question, &in); err != nil {
 		return nil, err
 	}
-	out := report{Ready: r.opts.Ready() == nil, Nonvoter: r.opts.Nonvoter, LeftFor: r.reasonsToLeave()}
+	out := report{Ready: r.opts.Ready() == nil, Nonvoter: r.opts.Nonvoter}
 	for o, heard := range r.recordOutages(in) {
 		checker, known := r.opts.Checkers[o.Dependency.Kind]
 		if known && checker.CheckedSince(o.Dependency.Name, heard) {
@@ -104,24 +101,4 @@ func (r *Rotation) findSubstitute(ctx context.Context, outages map[dependency]st
 		}
 	}
 	return nil
-}
-
-// AddWarnings extends a source of the cluster's warnings about one kind of dependency by the nodes that have left
-// the rotation for it. It calls no node while the source has no warning.
-func (r *Rotation) AddWarnings(kind Kind, source func(context.Context) []string) func(context.Context) []string {
-	return func(ctx context.Context) []string {
-		warnings := source(ctx)
-		if len(warnings) == 0 {
-			return nil
-		}
-		for _, reply := range peers.Ask[report](ctx, askTimeout, r.opts.Peers, r.opts.Peers.Nodes(), nil) {
-			for _, d := range reply.Answer.LeftFor {
-				if d.Kind == kind {
-					warnings = append(warnings, fmt.Sprintf("node %s has left the load balancer's rotation until it can use %s %s, as another node can: "+
-						"check its DNS, firewall and credentials", reply.Node, d.Kind, d.Name))
-				}
-			}
-		}
-		return warnings
-	}
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/internal/base/backoff"
+	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/internal/base/peers"
 )
 
@@ -98,6 +99,23 @@ func (r *Rotation) Ready() error {
 		return errLeft
 	}
 	return nil
+}
+
+// Left is the kind of the problems of a Rotation.
+var Left = health.Register(health.Kind{
+	Code: "node-left-rotation", Severity: health.Warning,
+	Summary: "A node has left the load balancer's rotation, and gets no requests",
+	Runbook: "troubleshooting.md#a-node-has-left-the-rotation",
+})
+
+// Problems returns a problem for each dependency because of which this node is out of the rotation.
+func (r *Rotation) Problems() []health.Problem {
+	var out []health.Problem
+	for _, d := range r.reasonsToLeave() {
+		out = append(out, Left.Problemf("node %s has left the load balancer's rotation until it can use %s %s, as another node can: "+
+			"check its DNS, firewall and credentials", r.opts.Node, d.Kind, d.Name))
+	}
+	return out
 }
 
 // reasonsToLeave uses this node's current problems, so that the node returns as soon as they end.

@@ -139,7 +139,9 @@ func TestWhichNodesLeave(t *testing.T) {
 				g.wantOut(t, 0, "")
 				g.calls.Store(0)
 				g.wantOut(t, time.Hour, "")
-				g.nodes["1"].AddWarnings(rotation.Store, func(context.Context) []string { return nil })(t.Context())
+				if problems := g.nodes["1"].Problems(); len(problems) > 0 {
+					t.Errorf("a healthy node has %v", problems)
+				}
 				if calls := g.calls.Load(); calls > 0 {
 					t.Errorf("healthy nodes made %d calls", calls)
 				}

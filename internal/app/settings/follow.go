@@ -130,6 +130,7 @@ func (f *follower) step(ctx context.Context) time.Duration {
 	}
 	if err != nil && ctx.Err() == nil {
 		f.retryAt = cmp.Or(f.retryAt, time.Now().Add(pollInterval))
+		f.cannotDecrypt.Store(errors.Is(err, errDecrypt))
 		if problem := ledger.MessageOf(err); f.problem.Swap(problem) != problem {
 			f.opts.Logger.Error("this node does not run with the newest cluster settings", "version", rec.GetVersion(), "error", err)
 		}

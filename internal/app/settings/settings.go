@@ -56,6 +56,8 @@ type Settings struct {
 	running atomic.Pointer[config.Config]
 	// problem is why the node does not run with the newest version, a string.
 	problem atomic.Value
+	// cannotDecrypt is true if the last problem was errDecrypt.
+	cannotDecrypt atomic.Bool
 	// settled is set once the node has run with the newest version, or has an older one to fall back on.
 	settled atomic.Bool
 	wake    chan struct{}
@@ -107,7 +109,7 @@ func (s *Settings) open(ctx context.Context, sealed []byte) (map[string]string, 
 	}
 	plain, err := s.opts.Secrets.Open(ctx, purpose, sealed)
 	if err != nil {
-		return nil, fmt.Errorf("can't decrypt the cluster settings: %w", err)
+		return nil, fmt.Errorf("%w: %w", errDecrypt, err)
 	}
 	return values, json.Unmarshal(plain, &values)
 }

@@ -3,7 +3,6 @@ package settings
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"time"
 
@@ -39,6 +38,8 @@ type answer struct {
 	Settings []management.ConfigValue `json:"settings"`
 	Refusals []string                 `json:"refusals"`
 	Warnings []string                 `json:"warnings"`
+	// CannotDecrypt classifies Problem.
+	CannotDecrypt bool `json:"cannot_decrypt"`
 }
 
 // Answer responds to another node.
@@ -51,6 +52,7 @@ func (s *Settings) Answer(ctx context.Context, body []byte) ([]byte, error) {
 	own := running.ClusterSettings()
 	a := answer{ID: own.ID, Version: own.Version, Unstored: own.ID == "" && len(own.Values) > 0}
 	a.Problem, _ = s.problem.Load().(string)
+	a.CannotDecrypt = a.Problem != "" && s.cannotDecrypt.Load()
 	if q.Check != nil {
 		var err error
 		if a.Refusals, a.Warnings, err = s.check(ctx, q.Check); err != nil {
@@ -58,16 +60,12 @@ func (s *Settings) Answer(ctx context.Context, body []byte) ([]byte, error) {
 		}
 		return json.Marshal(a)
 	}
-	var names []string
 	for _, setting := range config.Settings() {
 		if origin := running.Origin(setting); origin != "" {
 			a.Settings = append(a.Settings, management.ConfigValue{Name: setting.Name, Value: running.Display(setting), Origin: origin})
 		}
-		if _, shared := own.Values[setting.Name]; shared && !setting.VotersOnly { // a replica may have its own
-			names = append(names, setting.Name)
-		}
 	}
-	a.Warnings, _ = overrides(running, names) // a node can run without the files that it has read
+	a.Warnings = ownOverrides(running)
 	return json.Marshal(a)
 }
 
@@ -89,6 +87,7 @@ func (s *Settings) Show(ctx context.Context, read ledger.Read) (*management.Conf
 			Node: r.Node, Responds: r.Err == nil, Version: r.Answer.Version, Problem: r.Answer.Problem, Settings: append([]management.ConfigValue{}, r.Answer.Settings...),
 			Current: r.Err == nil && !r.Answer.Unstored && r.Answer.ID == rec.GetId() && (rec == nil || rec.GetClusterId() == s.opts.ClusterID()),
 		}
+		node.CannotDecrypt = r.Answer.CannotDecrypt
 		out.Nodes = append(out.Nodes, node)
 	}
 	return out, nil
@@ -112,16 +111,4 @@ func (s *Settings) History(ctx context.Context, read ledger.Read) (*management.C
 		out.Versions = append(out.Versions, version)
 	}
 	return out, err
-}
-
-// Problems returns a line for each member that can't run with the newest version, or overrides a part of it.
-func (s *Settings) Problems(ctx context.Context) []string {
-	var found messages
-	for _, r := range s.ask(ctx, s.opts.Peers.Nodes()) {
-		if r.Answer.Problem != "" {
-			found.add(r.Node, []string{fmt.Sprintf("the newest cluster settings are not in effect: %s", r.Answer.Problem)})
-		}
-		found.add(r.Node, r.Answer.Warnings)
-	}
-	return found.lines()
 }

@@ -4,7 +4,10 @@
 package health
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -27,10 +30,12 @@ type Kind struct {
 	// Code is a stable name, such as "purge-overdue".
 	Code     string
 	Severity Severity
-	// Summary has no names or addresses.
+	// Summary is one sentence with a capital letter, and without names, addresses or a full stop.
 	Summary string
 	// Runbook is a heading of the manual, such as "maintenance.md#workers".
 	Runbook string
+	// Alert names a Prometheus rule for the same cause, if there is one. The rule for the severity is silent while that one is active.
+	Alert string
 }
 
 // Problem is one occurrence of a kind.
@@ -40,6 +45,8 @@ type Problem struct {
 	Node string
 	// Message says what is wrong, and how to fix it.
 	Message string
+	// Public is the message for callers without a key, without names or addresses. If it is empty, they don't see the problem.
+	Public string `json:"-"`
 }
 
 // Check finds problems. It reads only this node.
@@ -68,4 +75,70 @@ func Kinds() []*Kind {
 // Problemf returns a problem of this kind with a formatted message.
 func (k *Kind) Problemf(format string, args ...any) Problem {
 	return Problem{Kind: k, Message: fmt.Sprintf(format, args...)}
+}
+
+// Problems returns a problem of this kind for each message.
+func (k *Kind) Problems(messages ...string) []Problem {
+	var problems []Problem
+	for _, message := range messages {
+		problems = append(problems, Problem{Kind: k, Message: message})
+	}
+	return problems
+}
+
+// RunbookURL returns the address of the runbook in the published manual.
+func (k *Kind) RunbookURL() string {
+	return "https://github.com/floeberg/floeberg/blob/main/docs/" + k.Runbook
+}
+
+// On returns the problem as one of a node.
+func (p Problem) On(node string) Problem {
+	p.Node = node
+	return p
+}
+
+// WithPublic returns the problem with a message for callers without a key.
+func (p Problem) WithPublic(message string) Problem {
+	p.Public = message
+	return p
+}
+
+// String returns the code and the message.
+func (p Problem) String() string { return p.Kind.Code + ": " + p.Message }
+
+// UnmarshalJSON decodes a problem from another node. It keeps the sender's kind only if this version doesn't know the code.
+func (p *Problem) UnmarshalJSON(data []byte) error {
+	type plain Problem
+	var decoded plain
+	if err := json.Unmarshal(data, &decoded); err != nil {
+		return err
+	}
+	if decoded.Kind == nil {
+		return errors.New("a health problem has no kind")
+	}
+	decoded.Kind = cmp.Or(kinds[decoded.Kind.Code], decoded.Kind)
+	*p = Problem(decoded)
+	return nil
+}
+
+// Sort moves the worst problems to the front. Problems of one severity keep their order.
+func Sort(problems []Problem) {
+	order := []Severity{Critical, Warning, Info}
+	slices.SortStableFunc(problems, func(a, b Problem) int {
+		return slices.Index(order, a.Kind.Severity) - slices.Index(order, b.Kind.Severity)
+	})
+}
+
+// Messages returns the message of each problem.
+func Messages(problems []Problem) []string {
+	messages := make([]string, 0, len(problems))
+	for _, p := range problems {
+		messages = append(messages, p.Message)
+	}
+	return messages
+}
+
+// Infallible returns a check that can't fail, because it reads only memory.
+func Infallible(find func() []Problem) Check {
+	return func(context.Context) ([]Problem, error) { return find(), nil }
 }

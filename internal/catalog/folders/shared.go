@@ -6,14 +6,21 @@ import (
 	"fmt"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
 // maxSharedFolders bounds the warnings about shared folders.
 const maxSharedFolders = 10
 
-// Warnings returns a warning for each folder that tables share in a state.
-func Warnings(ctx context.Context, v *state.View) []string {
+var kindShared = health.Register(health.Kind{
+	Code: "directory-shared", Severity: health.Warning,
+	Summary: "Tables share a directory, so clients get no access to it",
+	Runbook: "storage.md#shared-directories",
+})
+
+// Problems returns a problem for each directory that tables share in a state.
+func Problems(ctx context.Context, v *state.View) ([]health.Problem, error) {
 	var warnings []string
 	var failed error
 	reported := ""
@@ -33,10 +40,7 @@ func Warnings(ctx context.Context, v *state.View) []string {
 		}
 		return failed == nil && ctx.Err() == nil
 	})
-	if err = errors.Join(err, failed); err != nil {
-		warnings = append(warnings, "the directories that tables share can't be read: "+ledger.MessageOf(err))
-	}
-	return warnings
+	return kindShared.Problems(warnings...), errors.Join(err, failed, ctx.Err())
 }
 
 // sharedFolder returns the warning about a folder of a table, or "" if it is not shared any more.

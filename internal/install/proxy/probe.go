@@ -51,7 +51,7 @@ func (m Machine) Probe(ctx context.Context, cfg *config.Config) *management.Prox
 		}
 		switch m.monitorStatus(ctx) {
 		case http.StatusNonAuthoritativeInfo:
-			fail(management.ProxyFailing, "HAProxy serves stale reads until a quorum is back: to end them now, run floeberg proxy stale-reads off")
+			p.StaleReads = true
 		case http.StatusServiceUnavailable:
 			fail(management.ProxyFailing, "HAProxy reaches no ready node: see journalctl -u haproxy")
 		}

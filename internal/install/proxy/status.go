@@ -2,59 +2,88 @@ package proxy
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/base/health"
 	"github.com/floeberg/floeberg/internal/base/peers"
 )
 
-// Service is the name of the service at which a node responds with the result of Probe.
+// Service is the name of the service at which nodes before release 0.7 ask for the result of Probe.
 const Service = "proxy"
 
-// AddToStatus asks the members for their proxies, and adds them to the cluster's status, with their warnings and their
-// effect on the failure tolerance.
-func (m Machine) AddToStatus(ctx context.Context, members peers.Peers, s *management.ClusterStatus) {
-	var reachable []string
-	for i := range s.Members {
-		if s.Members[i].Health != "unreachable" {
-			reachable = append(reachable, s.Members[i].ID)
-		}
-	}
-	slices.Sort(reachable)
+var (
+	kindFails = health.Register(health.Kind{
+		Code: "proxy-fails", Severity: health.Warning, Alert: "FloebergProxyFails",
+		Summary: "A proxy is stopped, reaches no node, has a wrong certificate, or is not updated",
+		Runbook: "troubleshooting.md#a-proxy-fails",
+	})
+	kindStaleReads = health.Register(health.Kind{
+		Code: "proxy-stale-reads", Severity: health.Info,
+		Summary: "A proxy serves stale reads until a quorum is back",
+		Runbook: "operations.md#serve-reads-without-a-quorum",
+	})
+	kindIPLost = health.Register(health.Kind{
+		Code: "virtual-ip-lost", Severity: health.Critical, Alert: "FloebergVirtualIPLost",
+		Summary: "No machine holds the virtual IP, so clients can't connect",
+		Runbook: "troubleshooting.md#a-proxy-fails",
+	})
+	kindIPConflict = health.Register(health.Kind{
+		Code: "virtual-ip-conflict", Severity: health.Warning, Alert: "FloebergVirtualIPShared",
+		Summary: "The machines disagree on the virtual IP or its holder",
+		Runbook: "troubleshooting.md#a-proxy-fails",
+	})
+)
+
+// AddToStatus adds the results of Probe on the reachable members to the cluster's status, with their effect on the failure
+// tolerance. It returns their problems.
+func (m Machine) AddToStatus(ctx context.Context, probes []peers.Reply[*management.Proxy], s *management.ClusterStatus) []health.Problem {
+	var problems []health.Problem
 	serving := 0
-	for _, reply := range peers.Ask[*management.Proxy](ctx, probeTimeout+time.Second, members, reachable, nil) {
+	for _, reply := range probes {
 		switch p := reply.Answer; {
 		case reply.Err != nil: // an older version, whose proxy gets the benefit of the doubt
 			serving++
 		case p != nil:
 			s.Proxies = append(s.Proxies, *p)
-			for _, problem := range p.Problems {
-				s.Warnings = append(s.Warnings, p.Node+": "+problem)
-			}
+			problems = append(problems, problemsOf(p)...)
 			if p.State == management.ProxyServing {
 				serving++
 			}
 		}
 	}
-	if len(s.Proxies) > 0 {
-		s.FailureTolerance = max(0, min(s.FailureTolerance, serving-1))
-		m.addVirtualIP(ctx, s)
+	if len(s.Proxies) == 0 {
+		return nil
 	}
+	s.FailureTolerance = max(0, min(s.FailureTolerance, serving-1))
+	return append(problems, m.addVirtualIP(ctx, s)...)
 }
 
-func (m Machine) addVirtualIP(ctx context.Context, s *management.ClusterStatus) {
+func problemsOf(p *management.Proxy) []health.Problem {
+	var problems []health.Problem
+	for _, text := range p.Problems {
+		problems = append(problems, kindFails.Problemf("%s: %s", p.Node, text).On(p.Node))
+	}
+	if p.StaleReads {
+		problem := kindStaleReads.Problemf("%s: HAProxy serves stale reads until a quorum is back: to end them now, run floeberg proxy stale-reads off", p.Node)
+		problems = append(problems, problem.On(p.Node))
+	}
+	return problems
+}
+
+func (m Machine) addVirtualIP(ctx context.Context, s *management.ClusterStatus) (problems []health.Problem) {
 	first := slices.IndexFunc(s.Proxies, func(p management.Proxy) bool { return p.VirtualIP != "" })
 	if first < 0 {
-		return
+		return nil
 	}
 	v := &management.VirtualIP{Address: s.Proxies[first].VirtualIP, Holders: []string{}}
-	warn := func(format string, args ...any) { s.Warnings = append(s.Warnings, fmt.Sprintf(format, args...)) }
+	warn := func(kind *health.Kind, format string, args ...any) {
+		problems = append(problems, kind.Problemf(format, args...))
+	}
 	for _, p := range s.Proxies {
 		if p.VirtualIP != v.Address && p.VirtualIP != "" {
-			warn("%s has the virtual IP %s, and %s has %s: give all machines the same proxy-virtual-ip", s.Proxies[first].Node, v.Address, p.Node, p.VirtualIP)
+			warn(kindIPConflict, "%s has the virtual IP %s, and %s has %s: give all machines the same proxy-virtual-ip", s.Proxies[first].Node, v.Address, p.Node, p.VirtualIP)
 		} else if p.HoldsVirtualIP {
 			v.Holders = append(v.Holders, p.Node)
 		}
@@ -63,14 +92,15 @@ func (m Machine) addVirtualIP(ctx context.Context, s *management.ClusterStatus) 
 	v.HeldByUnknown = len(v.Holders) == 0 && m.Responds(ctx, v.Address)
 	switch {
 	case len(v.Holders) > 1:
-		warn("several machines hold the virtual IP %s (%s): allow VRRP (IP protocol 112) between them, and see journalctl -u keepalived", v.Address, strings.Join(v.Holders, ", "))
+		warn(kindIPConflict, "several machines hold the virtual IP %s (%s): allow VRRP (IP protocol 112) between them, and see journalctl -u keepalived", v.Address, strings.Join(v.Holders, ", "))
 	case len(v.Holders) == 1:
 	case !v.HeldByUnknown:
 		s.FailureTolerance = 0
-		warn("no machine holds the virtual IP %s, so clients can't connect: see journalctl -u keepalived -u haproxy; "+
+		warn(kindIPLost, "no machine holds the virtual IP %s, so clients can't connect: see journalctl -u keepalived -u haproxy; "+
 			`if most machines are down, see "Serve reads without a quorum" in the manual`, v.Address)
 	case len(s.Proxies) == len(s.Members):
-		warn("a machine that is not a member holds the virtual IP %s: stop keepalived there", v.Address)
+		warn(kindIPConflict, "a machine that is not a member holds the virtual IP %s: stop keepalived there", v.Address)
 	}
 	s.VirtualIP = v
+	return problems
 }

@@ -3,7 +3,6 @@ package proxy_test
 import (
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -14,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/base/peers"
 	"github.com/floeberg/floeberg/internal/install/proxy"
 )
 
@@ -67,26 +67,43 @@ func TestProbe(t *testing.T) {
 	h.want(h.probe(), "stopped [keepalived is stopped", "HAProxy does not respond on port 443")
 }
 
+func TestProblemsOfAProxy(t *testing.T) {
+	t.Parallel()
+	h := newHost(t)
+	h.cfg.Proxy.VirtualIP = ""
+	h.update()
+	for _, step := range []struct {
+		status int
+		want   string
+	}{
+		{http.StatusServiceUnavailable, "failing [proxy-fails: "},
+		{http.StatusNonAuthoritativeInfo, "serving stale reads [proxy-stale-reads: "},
+		{http.StatusOK, "serving []"},
+	} {
+		h.serve(step.status)
+		p := h.Probe(t.Context(), h.cfg)
+		problems := h.AddToStatus(t.Context(), []peers.Reply[*management.Proxy]{{Answer: p}}, &management.ClusterStatus{})
+		h.want(fmt.Sprint(p.StateText(), " ", problems), step.want)
+	}
+}
+
 // issueCompany replaces the company's certificate.
 func (h *host) issueCompany(name string) {
 	next := h.issue(h.t.TempDir(), name)
 	h.check(os.Rename(next.Certificate, h.cfg.Proxy.Cert), os.Rename(next.Key, h.cfg.Proxy.Key))
 }
 
-// machines has the state of each node's proxy, with a star for a holder of the virtual IP.
-type machines map[string]string
-
-func (machines) Nodes() []string { return nil }
-
-func (m machines) Ask(_ context.Context, node string, _ []byte) ([]byte, error) {
-	state, holds := strings.CutSuffix(m[node], "*")
-	switch state {
+// probeOf returns the result of a node's probe. A star after the state marks a holder of the virtual IP.
+func probeOf(node, state string) peers.Reply[*management.Proxy] {
+	reply := peers.Reply[*management.Proxy]{Node: node}
+	switch state, holds := strings.CutSuffix(state, "*"); state {
 	case "old":
-		return nil, errors.New("unknown service")
+		reply.Err = errors.New("unknown service")
 	case "none":
-		return []byte("null"), nil
+	default:
+		reply.Answer = &management.Proxy{Node: node, State: state, VirtualIP: "192.0.2.77", HoldsVirtualIP: holds}
 	}
-	return json.Marshal(management.Proxy{Node: node, State: state, VirtualIP: "192.0.2.77", HoldsVirtualIP: holds})
+	return reply
 }
 
 func TestStatus(t *testing.T) {
@@ -101,24 +118,25 @@ func TestStatus(t *testing.T) {
 		{"serving* failing stopped", false, "0 []"},
 		{"serving old old", true, "1 []"},
 		{"serving serving down", true, "1 []"},
-		{"serving serving serving", false, "0 [no machine holds"},
-		{"serving serving serving", true, "1 [a machine that is not a member"},
-		{"serving* serving serving*", true, "1 [several machines hold the virtual IP 192.0.2.77 (n0, n2)"},
+		{"serving serving serving", false, "0 [virtual-ip-lost: no machine holds"},
+		{"serving serving serving", true, "1 [virtual-ip-conflict: a machine that is not a member"},
+		{"serving* serving serving*", true, "1 [virtual-ip-conflict: several machines hold the virtual IP 192.0.2.77 (n0, n2)"},
 	} {
-		h, all, s := newHost(t), machines{}, &management.ClusterStatus{FailureTolerance: 1}
+		h, s := newHost(t), &management.ClusterStatus{FailureTolerance: 1}
+		var all []peers.Reply[*management.Proxy]
 		for i, state := range strings.Fields(c.states) {
 			m := management.Member{ID: fmt.Sprint("n", i)}
-			if all[m.ID] = state; state == "down" {
-				m.Health = "unreachable"
-			}
 			s.Members = append(s.Members, m)
+			if state != "down" {
+				all = append(all, probeOf(m.ID, state))
+			}
 		}
 		if c.responds {
 			h.update()
 			h.serve(http.StatusOK)
 		}
-		h.AddToStatus(t.Context(), all, s)
-		h.want(fmt.Sprint(c.states, ": ", s.FailureTolerance, s.Warnings), c.states+": "+c.want)
+		problems := h.AddToStatus(t.Context(), all, s)
+		h.want(fmt.Sprint(c.states, ": ", s.FailureTolerance, problems), c.states+": "+c.want)
 	}
 }
 

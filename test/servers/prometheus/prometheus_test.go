@@ -41,10 +41,10 @@ func TestAlerts(t *testing.T) {
 			}
 		}
 	}
-	manual := prometheus.File(t, "docs/metrics.md")
+	manual := prometheus.File(t, "docs/metrics.md") + prometheus.File(t, "docs/problems.md")
 	for _, r := range prometheus.Rules(t) {
 		if !strings.Contains(manual, "`"+r.Alert+"`") && r.Alert != "" {
-			t.Errorf("docs/metrics.md does not name %s", r.Alert)
+			t.Errorf("the manual does not name %s", r.Alert)
 		}
 		if severity := r.Labels["severity"]; r.Alert != "" && (!silent[r.Alert] || !fires[r.Alert+severity]) {
 			t.Errorf("%s (%s): is there a test in which it is silent: %v, and one in which it fires: %v", r.Alert, severity, silent[r.Alert], fires[r.Alert+severity])

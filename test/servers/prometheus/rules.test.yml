@@ -465,3 +465,27 @@ tests:
               summary: "Tables of floeberg that may store deleted data beyond their deadline: 2."
               runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/maintenance.md#blockers
       - {alertname: FloebergErasureOverdue, eval_time: 25m}
+  - interval: 1m
+    input_series:
+      - {series: 'floeberg_health_problems{job="floeberg",instance="n1",code="changes-lost",severity="critical"}', values: '0x4 1x30'}
+    alert_rule_test:
+      - {alertname: FloebergCriticalProblem, eval_time: 6m}
+      - alertname: FloebergCriticalProblem
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: floeberg, code: changes-lost}
+            exp_annotations:
+              summary: "floeberg has the problem changes-lost: floeberg cluster status shows the details and the fix."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/problems.md#codes
+  - interval: 1m
+    input_series:
+      - {series: 'floeberg_health_problems{job="floeberg",instance="n1",code="no-backups",severity="warning"}', values: '0x4 1x30'}
+    alert_rule_test:
+      - {alertname: FloebergProblem, eval_time: 19m}
+      - alertname: FloebergProblem
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: floeberg, code: no-backups}
+            exp_annotations:
+              summary: "floeberg has the problem no-backups: floeberg cluster status shows the details and the fix."
+              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/problems.md#codes

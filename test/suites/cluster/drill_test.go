@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"net/http"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -46,7 +47,7 @@ func outputOf(t *testing.T, n *cluster.Node, line string) string {
 func backUpForDrill(t *testing.T, production *cluster.Node) string {
 	t.Helper()
 	outputOf(t, production, "backup create")
-	return "backup restore --drill --yes --cluster-id " + strings.Fields(outputOf(t, production, "cluster status"))[1]
+	return "backup restore --drill --yes --cluster-id " + clusterIDLine.FindStringSubmatch(outputOf(t, production, "cluster status"))[1]
 }
 
 // TestDrillChangesNothing uses a drill that has production's backup store: after the restore, a restart and a recovery.
@@ -100,7 +101,7 @@ func TestDrillChangesNothing(t *testing.T) {
 			}
 		}
 		status := outputOf(t, node, "cluster status")
-		if !strings.Contains(status, "is a restore drill") || strings.Contains(status, "activate") || strings.Contains(status, "can't use the store") {
+		if !strings.Contains(status, "restore-drill") || strings.Contains(status, "activate") || strings.Contains(status, "can't use the store") {
 			t.Errorf("after the %s, the status is:\n%s", after, status)
 		}
 		// Any other leader would archive this change when it stops.
@@ -136,3 +137,5 @@ func TestDrillNeedsFinalUpgrade(t *testing.T) {
 	awaitNode(t, node)
 	refusedRun(t, node, "needs this release on all nodes", "backup", "restore", "--drill", "--yes")
 }
+
+var clusterIDLine = regexp.MustCompile(`(?m)^cluster +(\S+)`)

@@ -40,7 +40,7 @@ func TestActivationStopsOldClusters(t *testing.T) {
 	}
 	production := start(t, cluster.Options{Nodes: 1, Args: []string{"--snapshot-store", backups}})
 	c, old := production.Client(), production.Nodes[0]
-	ns, oldID := must.Namespace(t, c), strings.Fields(outputOf(t, old, "cluster status"))[1]
+	ns, oldID := must.Namespace(t, c), clusterIDLine.FindStringSubmatch(outputOf(t, old, "cluster status"))[1]
 	commitsAfterRestart := func() {
 		t.Helper()
 		check(old.Kill9())

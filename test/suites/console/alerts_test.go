@@ -82,7 +82,7 @@ func TestAlerts(t *testing.T) {
 		t.Helper()
 		await.Success(t, fmt.Sprintf("the alerts %v", want), func() error {
 			// The speed of a busy machine is not tested.
-			found, err := server.Query(t.Context(), `ALERTS{alertname!="FloebergCommitsSlow"}`)
+			found, err := server.Query(t.Context(), `ALERTS{alertname!="FloebergCommitsSlow",code!="disk-slow"}`)
 			var got []string
 			for _, a := range found {
 				got = append(got, strings.TrimSpace(a["alertname"]+" "+a["alertstate"]+" "+a["instance"]))

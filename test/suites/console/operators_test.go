@@ -159,6 +159,7 @@ func (b *browser) measureAndSwitchMaintenance() {
 	b.look("overview")
 	b.followElement(`[aria-label="Warehouses"] [href$="team"]`)
 	b.read("No recent changes")
+	b.follow("Tasks")
 	b.followElement(`[href="/ui/tasks/maintenance"]`)
 	b.look("maintenance")
 }

@@ -2,10 +2,12 @@ package failover
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
@@ -72,6 +74,7 @@ func upgrade(t testing.TB, older, newer string, raised float64) load.Gaps {
 		for i := range c.Nodes {
 			must(t, uses(t.Context(), c, i, old))
 		}
+		awaitNoFalseAlarm(t, c, i)
 	}
 	if old < float64(command.HistoryVersion) {
 		res, err := c.At(order[0]).Do(trial.Context(t), client.Get("/v1/config?warehouse=default@0s"))
@@ -128,4 +131,27 @@ func uses(ctx context.Context, c *cluster.Cluster, i int, version float64) error
 		return fmt.Errorf("%s uses command version %v, not %v", c.Nodes[i].ID, got, version)
 	}
 	return nil
+}
+
+// awaitNoFalseAlarm waits until the status of a node has no problem above info that an upgrade could cause.
+func awaitNoFalseAlarm(t testing.TB, c *cluster.Cluster, node int) {
+	t.Helper()
+	await.Success(t, "a status without a false alarm", func() error {
+		res, err := c.At(node).Do(trial.Context(t), client.Get("/management/v1/cluster"))
+		if err != nil {
+			return err
+		}
+		var status management.ClusterStatus
+		if err := json.Unmarshal(res.Body, &status); err != nil || status.Leader == nil {
+			return fmt.Errorf("got %s", res)
+		}
+		for _, p := range status.Problems {
+			// Older nodes report a slow disk without its code.
+			busyMachine := p.Code == "frequent-elections" || strings.Contains(p.Message, "slow disk")
+			if p.Severity != management.SeverityInfo && p.Code != "no-backups" && !busyMachine {
+				return fmt.Errorf("got %+v", p)
+			}
+		}
+		return nil
+	})
 }

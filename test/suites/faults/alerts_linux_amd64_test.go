@@ -43,6 +43,8 @@ const (
 	failedBackups  cause = "backups that met a failing disk"
 	slowRequests   cause = "slow requests"
 	conflicts      cause = "conflicts"
+	// earlierFaults cause frequent elections.
+	earlierFaults cause = "earlier faults"
 )
 
 // faultCauses are the causes that have ended when all nodes are ready.
@@ -83,6 +85,8 @@ var causes = map[string]cause{
 	"FloebergRequestsFail":    failedRequests,
 	"FloebergCommitsSlow":     slowRequests,
 	"FloebergCommitConflicts": conflicts,
+	"FloebergCriticalProblem": anyFault,
+	"FloebergProblem":         earlierFaults,
 }
 
 // period is a time in which a cause was present. Its end is zero while it lasts.

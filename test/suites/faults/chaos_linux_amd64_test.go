@@ -191,7 +191,7 @@ func (c *chaos) inject(l *load.Load, f fault, patient bool) {
 		cancel()
 	}
 	c.t.Logf("%s: %s, %s, for %s", time.Now().Format(clockTime), f.name, c.Nodes[node].ID, lasts)
-	c.alerts.begin(time.Now(), anyFault)
+	c.alerts.begin(time.Now(), anyFault, earlierFaults)
 	must(c.t, f.begin(c.t.Context(), node))
 	endBurst()
 	hold(lasts)

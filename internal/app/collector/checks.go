@@ -1,0 +1,97 @@
+package collector
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/base/background"
+	"github.com/floeberg/floeberg/internal/base/disk"
+	"github.com/floeberg/floeberg/internal/base/health"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+const (
+	// checkWait is how long a reader waits for a check. Then it gets the previous result, and the check continues.
+	checkWait = 1500 * time.Millisecond
+	// checkTimeout is the time after which a check has failed.
+	checkTimeout = 2 * time.Minute
+)
+
+var (
+	kindFailed = health.Register(health.Kind{
+		Code: "check-failed", Severity: health.Warning,
+		Summary: "A health check has failed, so problems may be hidden",
+		Runbook: "troubleshooting.md#a-health-check-fails-or-is-missing",
+	})
+	kindMissing = health.Register(health.Kind{
+		Code: "checks-missing", Severity: health.Info,
+		Summary: "A node is starting or runs an older release, so its checks are missing",
+		Runbook: "troubleshooting.md#a-health-check-fails-or-is-missing",
+	})
+)
+
+// Checks are health checks by their subject, such as "the API keys".
+type Checks map[string]health.Check
+
+// runner runs one check, at most once at a time.
+type runner struct {
+	node, subject string
+	check         health.Check
+	logger        *slog.Logger
+
+	result disk.Figure[[]health.Problem]
+	// began is nil between runs.
+	began atomic.Pointer[time.Time]
+}
+
+func (o *Options) runners(checks Checks) []*runner {
+	var out []*runner
+	for _, subject := range slices.Sorted(maps.Keys(checks)) {
+		out = append(out, &runner{node: o.Node, subject: subject, check: checks[subject], logger: o.Logger})
+	}
+	return out
+}
+
+// run calls the check. Several readers may share the result, so no reader's context ends it.
+func (r *runner) run() (_ []health.Problem, err error) {
+	defer background.Recover(r.logger, &err)
+	now := time.Now()
+	r.began.Store(&now)
+	defer r.began.Store(nil)
+	ctx, cancel := context.WithTimeout(context.Background(), checkTimeout)
+	defer cancel()
+	return r.check(ctx)
+}
+
+// problems returns the result of the check, and its failure as a further problem.
+func (r *runner) problems() []health.Problem {
+	problems, err := r.result.Get(checkWait, r.run)
+	if began := r.began.Load(); began != nil && time.Since(*began) > checkTimeout {
+		err = errors.New("the check hangs")
+	}
+	switch {
+	case errors.Is(err, disk.ErrNoFigure):
+		return []health.Problem{kindMissing.Problemf("node %s is still checking %s", r.node, r.subject).On(r.node)}
+	case err != nil:
+		failure := kindFailed.Problemf("node %s can't check %s: %s", r.node, r.subject, ledger.MessageOf(err))
+		return append(slices.Clip(problems), failure.On(r.node))
+	}
+	return problems
+}
+
+// runAll runs checks concurrently.
+func runAll(runners []*runner) []health.Problem {
+	found := make([][]health.Problem, len(runners))
+	var all sync.WaitGroup
+	for i, r := range runners {
+		all.Go(func() { found[i] = r.problems() })
+	}
+	all.Wait()
+	return slices.Concat(found...)
+}

@@ -1,0 +1,38 @@
+package collector
+
+import (
+	"context"
+	"time"
+
+	"github.com/floeberg/floeberg/internal/base/health"
+)
+
+const (
+	// cheapCheck is the duration up to which a result is never reused.
+	cheapCheck = 20 * time.Millisecond
+	// A result is reused for reuseFactor times the duration of its check, up to maxReuse.
+	reuseFactor, maxReuse = 500, 10 * time.Minute
+)
+
+// Throttle reuses the result of a check whose cost grows with the catalog, so that it takes little CPU time.
+// The returned check must not run concurrently, which a Collector ensures.
+func Throttle(check health.Check) health.Check {
+	var problems []health.Problem
+	var err error
+	var previous time.Duration
+	var until time.Time
+	return func(ctx context.Context) ([]health.Problem, error) {
+		began := time.Now()
+		if began.Before(until) {
+			return problems, err
+		}
+		problems, err = check(ctx)
+		took := time.Since(began)
+		// One slow run may only show that the machine was busy.
+		if cost := min(took, previous); cost > cheapCheck {
+			until = time.Now().Add(min(reuseFactor*cost, maxReuse))
+		}
+		previous = took
+		return problems, err
+	}
+}
