@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 	"encoding/json"
+	"maps"
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz/identity"
@@ -52,6 +53,7 @@ func (a *services) clusterChecks(keys *identity.Keys) collector.Checks {
 		"the stores' policies":    health.Infallible(a.monitor.UnsafeStores),
 		"the tables' directories": a.catalog.SharedFolders,
 	}
+	maps.Copy(checks, a.schedule.Checks())
 	if a.backups != nil {
 		checks["for a revert"] = a.backups.RevertProblems
 	}

@@ -10,12 +10,14 @@ var (
 		Severity: health.Critical,
 		Summary:  "A table has lost or damaged files",
 		Runbook:  "second-site.md#repair-a-damaged-table",
+		Alert:    "FloebergTablesDamaged",
 	})
 	kindStuck = health.Register(health.Kind{
 		Code:     "maintenance-stuck",
 		Severity: health.Warning,
 		Summary:  "Maintenance of a table keeps failing, or needs a decision",
 		Runbook:  "troubleshooting.md#maintenance-is-stuck",
+		Alert:    "FloebergMaintenanceStuck",
 	})
 	kindPaused = health.Register(health.Kind{
 		Code:     "maintenance-paused",
@@ -40,12 +42,14 @@ var (
 		Severity: health.Warning,
 		Summary:  "Row retention of a table waits, or can't work",
 		Runbook:  "maintenance.md#row-retention-is-blocked",
+		Alert:    "FloebergMaintenanceStuck",
 	})
 	kindErasureOverdue = health.Register(health.Kind{
 		Code:     "erasure-overdue",
 		Severity: health.Warning,
 		Summary:  "A table has missed its erasure deadline",
 		Runbook:  "maintenance.md#blockers",
+		Alert:    "FloebergErasureOverdue",
 	})
 	kindDroppedNotErased = health.Register(health.Kind{
 		Code:     "dropped-table-not-erased",

@@ -117,6 +117,6 @@ func (s *Store) RevertProblems(context.Context) ([]health.Problem, error) {
 
 func revertWarning(r *state.Revert) string {
 	return fmt.Sprintf(`the cluster was reverted to an earlier state: at %s the backup store had entry %d, which the cluster lacks; `+
-		`backups continue in line %d, and deletions are paused; check "floeberg table verify --all" and "floeberg key list", `+
+		`backups continue in line %d, and deletions are paused; check "floeberg table verify --all-warehouses" and "floeberg key list", `+
 		`then end this warning with "floeberg cluster activate"`, state.Time(r.GetFoundMs()).Format(time.RFC3339), r.GetIndex(), r.GetLine())
 }
