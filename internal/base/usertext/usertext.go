@@ -9,8 +9,11 @@ import (
 )
 
 // Decode returns text without the byte-order mark that editors on Windows write, and with "\n" in place of the "\r"
-// that ends a line on old Macs. It may change raw. It refuses UTF-16, which PowerShell writes.
+// that ends a line on old Macs. It may change raw. It refuses UTF-16, which PowerShell writes, and binary certificates and keys.
 func Decode(raw []byte) ([]byte, error) {
+	if err := refuseDER(raw); err != nil {
+		return nil, err
+	}
 	text := bytes.TrimLeft(raw, "\ufeff")
 	if len(text) >= 2 && (text[0] == 0 || text[1] == 0 || text[0] == 0xfe && text[1] == 0xff || text[0] == 0xff && text[1] == 0xfe) {
 		return nil, errors.New("the text is UTF-16: save it as UTF-8")
