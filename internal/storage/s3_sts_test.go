@@ -25,6 +25,7 @@ type fakeSTS struct {
 	mu     sync.Mutex
 	answer func(n int) (status int, body string) // nil answers with credentials
 	hosts  []string
+	paths  []string
 	asked  []url.Values
 	signed []string
 }
@@ -41,6 +42,7 @@ func (f *fakeSTS) RoundTrip(r *http.Request) (*http.Response, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.hosts, f.asked, f.signed = append(f.hosts, r.URL.Scheme+"://"+r.URL.Host), append(f.asked, form), append(f.signed, r.Header.Get("Authorization"))
+	f.paths = append(f.paths, r.URL.Path)
 	status, text := http.StatusOK, stsAnswer(time.Now().Add(time.Hour))
 	if f.answer != nil {
 		status, text = f.answer(len(f.asked))
@@ -341,5 +343,33 @@ func TestOpenIssuer(t *testing.T) {
 	want := map[string]string{"s3.access-key-id": "k", "s3.secret-access-key": "s"}
 	if diff := cmp.Diff(want, issued.Settings); err != nil || diff != "" || !issued.Expires.IsZero() {
 		t.Errorf("%v, %s", err, diff)
+	}
+}
+
+func TestSTSEndpointWithAPath(t *testing.T) {
+	for endpoint, want := range map[string]string{"https://ecs.example:4443/sts": "/sts", "ecs.example:4443/sts/": "/sts/", "https://ecs.example:4443": "/"} {
+		f := &fakeSTS{}
+		issuer := openIssuer(t, f, storage.S3Config{Endpoint: "https://ecs.example", STS: storage.STSConfig{Endpoint: endpoint}})
+		if _, err := issuer.Issue(t.Context(), storage.Grant{Locations: []string{"s3://lake/wh/t"}}); err != nil {
+			t.Fatal(err)
+		}
+		if got := f.hosts[0] + f.paths[0]; got != "https://ecs.example:4443"+want {
+			t.Errorf("%s: the request went to %s", endpoint, got)
+		}
+	}
+}
+
+// After ErrNoSTS or ErrDenied, "init" would install the cluster without vended credentials.
+func TestBusySTSIsNotMissing(t *testing.T) {
+	for status, wantMissing := range map[int]bool{408: false, 429: false, 500: false, 503: false, 404: true, 501: true} {
+		for _, body := range []string{"<html>Sorry</html>", "<Error><Code>OfThisVendor</Code></Error>"} {
+			f := &fakeSTS{answer: func(int) (int, string) { return status, body }}
+			issuer := openIssuer(t, f, storage.S3Config{Endpoint: "https://ecs.example", STS: storage.STSConfig{Role: "lake"}})
+			_, err := issuer.Issue(t.Context(), storage.Grant{Locations: []string{"s3://lake/wh/t"}})
+			missing := errors.Is(err, storage.ErrNoSTS) || errors.Is(err, storage.ErrDenied)
+			if err == nil || missing != wantMissing {
+				t.Errorf("%d %s: %v", status, body, err)
+			}
+		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -52,26 +53,46 @@ func newSTSIssuer(cfg storage.Config) (*stsIssuer, error) {
 	if ofAWS {
 		partition = aws.PartitionOf(region).Name
 	}
+	endpoint := endpointURL(host, secure)
 	switch {
 	case cfg.S3.STS.Endpoint != "":
-		if host, secure, err = parseEndpoint(cfg.S3.STS.Endpoint); err != nil {
-			return nil, fmt.Errorf("STS: %w", err)
+		if endpoint, err = parseSTSEndpoint(cfg.S3.STS.Endpoint); err != nil {
+			return nil, err
 		}
 	case ofAWS: // other stores have their service at the endpoint for objects
-		host, secure = aws.Host("sts", region), true
+		endpoint = endpointURL(aws.Host("sts", region), true)
 	}
+	endpoint.Path = cmp.Or(endpoint.Path, "/")
 	own, err := newCredentials(cfg.S3, cfg.Timeouts)
 	if err != nil {
 		return nil, err
 	}
 	cfg.Timeouts.Total = min(cfg.Timeouts.Total, storage.IssueTime)
 	s := &stsIssuer{
-		endpoint: endpointURL(host, secure), region: region, partition: partition, ofAWS: ofAWS, cfg: cfg.S3.STS, own: own,
+		endpoint: endpoint, region: region, partition: partition, ofAWS: ofAWS, cfg: cfg.S3.STS, own: own,
 		client: newClient(cfg), observe: cfg.Observe,
 		runner: storage.NewRunner(cfg),
 	}
 	s.lifetime.Store(int64(storage.UsualLifetime))
 	return s, nil
+}
+
+// parseSTSEndpoint accepts a path, which the STS of Dell ECS has. Its error does not quote the endpoint, which may contain a password.
+func parseSTSEndpoint(endpoint string) (url.URL, error) {
+	if !strings.Contains(endpoint, "://") {
+		endpoint = "https://" + endpoint
+	}
+	invalid := fmt.Errorf("%w: the STS endpoint is not of the form https://host:port or https://host:port/path", storage.ErrConfig)
+	u, err := url.Parse(endpoint)
+	if err != nil {
+		return url.URL{}, invalid
+	}
+	isHTTP := u.Scheme == "http" || u.Scheme == "https"
+	hasOtherParts := u.User != nil || u.RawQuery != "" || u.Fragment != ""
+	if !isHTTP || u.Hostname() == "" || hasOtherParts {
+		return url.URL{}, invalid
+	}
+	return *u, nil
 }
 
 // Lifetime implements Issuer.

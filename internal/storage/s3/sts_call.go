@@ -47,7 +47,7 @@ func (s *stsIssuer) assumeRole(ctx context.Context, policy, session string) (tem
 	}
 	maps.DeleteFunc(form, func(_ string, values []string) bool { return values[0] == "" })
 	body := form.Encode()
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.endpoint.String()+"/", strings.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.endpoint.String(), strings.NewReader(body))
 	if err != nil {
 		return temporaryKeys{}, err
 	}
@@ -79,8 +79,8 @@ func parseSTS(status int, text []byte) (temporaryKeys, error) {
 	keys, code := parsed.Keys, cmp.Or(parsed.Error.Code, parsed.Code)
 	switch {
 	case code != "":
-		return temporaryKeys{}, classifySTS(code, cmp.Or(parsed.Error.Message, parsed.Message))
-	case status >= http.StatusBadGateway:
+		return temporaryKeys{}, classifySTS(status, code, cmp.Or(parsed.Error.Message, parsed.Message))
+	case isTransient(status):
 		return temporaryKeys{}, &storage.Failure{Kind: storage.ErrUnavailable, Cause: fmt.Errorf("it responded with %d", status), Retry: true}
 	case status != http.StatusOK:
 		return temporaryKeys{}, &storage.Failure{Kind: storage.ErrUnavailable, Cause: fmt.Errorf("it responded with %d; %w: check the STS endpoint", status, storage.ErrNoSTS), Retry: true}
@@ -102,7 +102,7 @@ func sessionName(session string) string {
 }
 
 // classifySTS gives an error of the Security Token Service its class, and says what to do about it.
-func classifySTS(code, message string) error {
+func classifySTS(status int, code, message string) error {
 	said := strings.TrimSuffix(storage.DescribeResponse(0, code, message), ".")
 	refused := func(remedy string) error {
 		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("it responded with %s; %s", said, remedy)}
@@ -130,5 +130,17 @@ func classifySTS(code, message string) error {
 		"InternalFailure", "ServiceUnavailable", "STSNotInitialized", "XMinioServerNotInitialized":
 		return &storage.Failure{Kind: storage.ErrUnavailable, Cause: fmt.Errorf("it responded with %s", storage.DescribeResponse(0, code, message)), Retry: true}
 	}
+	if status == http.StatusInternalServerError {
+		return &storage.Failure{Kind: errInternal, Cause: fmt.Errorf("it responded with %s", said), Retry: true}
+	}
+	if isTransient(status) {
+		return &storage.Failure{Kind: storage.ErrUnavailable, Cause: fmt.Errorf("it responded with %s", said), Retry: true}
+	}
 	return refused("check the STS settings")
+}
+
+// isTransient reports whether an HTTP status means overload or an outage. Such a status does not show that the store has no STS.
+func isTransient(status int) bool {
+	isServerError := status >= http.StatusInternalServerError && status != http.StatusNotImplemented
+	return isServerError || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout
 }
