@@ -124,6 +124,9 @@ func (a *services) acceptTokens(others authn.Authenticator, keys *authn.Keys) (a
 	if err != nil {
 		return nil, err
 	}
+	if previous := a.current.Load(); previous != nil && previous.tokens != nil {
+		tokens.InheritKeys(previous.tokens)
+	}
 	a.cleanup.addForRequests("closing connections to identity providers", func(context.Context) error { tokens.Close(); return nil })
 	a.watchProviders(tokens)
 	return authn.WithTokens{Authenticator: others, Tokens: authn.WithCutoffs{Tokens: tokens, Keys: keys}}, nil
