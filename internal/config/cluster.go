@@ -31,11 +31,8 @@ const clusterCopy = "current.json"
 func ClusterDirectory(dataDir string) string { return filepath.Join(dataDir, "settings") }
 
 // readClusterSettings returns no settings if the copy can't be read. A node then gets them from the state.
-func readClusterSettings(directory string) (s ClusterSettings) {
-	data, err := os.ReadFile(filepath.Join(directory, clusterCopy))
-	if err != nil || json.Unmarshal(data, &s) != nil {
-		return ClusterSettings{}
-	}
+func readClusterSettings(directory string, secretKeys []string) ClusterSettings {
+	s := readCopy(directory).decrypt(secretKeys...)
 	for _, file := range s.files(directory) {
 		if !exists(file) {
 			return ClusterSettings{}
@@ -76,8 +73,13 @@ func (s ClusterSettings) writeFiles(directory string) error {
 	return nil
 }
 
-// Save makes the settings the copy in a directory, and deletes the files of other versions.
+// Save makes the settings the copy in a directory, unencrypted. The node encrypts it with SaveCluster.
 func (s ClusterSettings) Save(directory string) error {
+	return storedCopy{ClusterSettings: s}.write(directory)
+}
+
+// write replaces the copy in a directory, and deletes the files of other versions.
+func (s storedCopy) write(directory string) error {
 	data, err := json.Marshal(s)
 	if err = cmp.Or(err, s.writeFiles(directory)); err != nil {
 		return err

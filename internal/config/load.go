@@ -69,7 +69,7 @@ func Load(from Sources) (*Config, error) {
 	var cluster ClusterSettings
 	directory := ClusterDirectory(usertext.Path(cmp.Or(l.values["data-dir"].value, DefaultDataDir)))
 	if !from.NoCluster {
-		cluster = readClusterSettings(directory)
+		cluster = readClusterSettings(directory, l.secretKeys())
 	}
 	return l.build(from, cluster, directory, complete)
 }

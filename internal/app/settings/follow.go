@@ -94,6 +94,8 @@ type follower struct {
 	*Settings
 	id            string
 	seen, retryAt time.Time
+	// copySaved is false after a start: the copy may be unencrypted, or encrypted with the previous secret key.
+	copySaved bool
 }
 
 // step returns the pause before the next one.
@@ -107,6 +109,9 @@ func (f *follower) step(ctx context.Context) time.Duration {
 			return pollInterval
 		}
 		if f.runsWith(rec) {
+			if rec != nil && !f.copySaved {
+				f.saveCopy(f.running.Load())
+			}
 			f.problem.Store("")
 			return pollInterval
 		}
@@ -196,15 +201,20 @@ func (f *follower) apply(ctx context.Context, rec *state.SettingsVersion) error 
 		}
 		return errors.Join(err, f.takeBack(ctx, rec, err))
 	}
-	// Without the copy, the next start would only apply the version later.
-	if err := next.ClusterSettings().Save(directory); err != nil {
-		f.opts.Logger.Error("failed to save the copy of the cluster settings", "error", err)
-	}
+	f.saveCopy(next)
 	f.running.Store(next)
 	f.problem.Store("")
 	f.settled.Store(true)
 	f.opts.Logger.Info("cluster settings applied", "version", rec.GetVersion(), "changed", differing(own.Values, values))
 	return nil
+}
+
+// saveCopy only logs a failure. Without the copy, the next start applies the version later.
+func (f *follower) saveCopy(c *config.Config) {
+	f.copySaved = true
+	if err := c.SaveCluster(); err != nil {
+		f.opts.Logger.Error("failed to save the copy of the cluster settings", "error", err)
+	}
 }
 
 // takeBack returns all nodes to the values before a version. Only a node that has accepted the version may do that:

@@ -1,0 +1,100 @@
+package config
+
+import (
+	"encoding/json"
+	"maps"
+	"os"
+	"path/filepath"
+
+	"github.com/floeberg/floeberg/internal/secret"
+)
+
+// incompleteID matches no version in the state. So a node that has only the plain values of a copy gets the others from there.
+const incompleteID = "without-secrets"
+
+// storedCopy is the format of a node's copy of the cluster settings.
+type storedCopy struct {
+	// ClusterSettings lacks the secrets if Encrypted is set. Release 0.6 reads only this part, and so does a node with another key.
+	ClusterSettings
+	// Encrypted has the complete ClusterSettings.
+	Encrypted []byte `json:"encrypted,omitempty"`
+}
+
+// readCopy returns an empty copy if the file can't be read.
+func readCopy(directory string) (stored storedCopy) {
+	data, err := os.ReadFile(filepath.Join(directory, clusterCopy))
+	if err != nil || json.Unmarshal(data, &stored) != nil {
+		return storedCopy{}
+	}
+	return stored
+}
+
+// decrypt returns the complete settings, or only the plain ones if none of the secret keys fits.
+func (s storedCopy) decrypt(keys ...string) ClusterSettings {
+	for _, key := range keys {
+		var complete ClusterSettings
+		plain, err := secret.OpenLocal(key, s.Encrypted)
+		if err == nil && json.Unmarshal(plain, &complete) == nil {
+			return complete
+		}
+	}
+	return s.ClusterSettings
+}
+
+// secretKeys returns the node's secret keys before the other settings are parsed.
+func (l *loader) secretKeys() []string {
+	var early Config
+	for _, s := range l.settings {
+		given := l.values[s.Name].value
+		if given != "" && (s.Name == "secret-key" || s.Name == "secret-key-previous") {
+			_ = s.parse(&early, given) // build reports an invalid key
+		}
+	}
+	return append([]string{early.SecretKey}, early.SecretKeysPrevious...)
+}
+
+// plainValues returns the values that need no encryption. Those of files stay, because their readers need plain files anyway.
+func (s ClusterSettings) plainValues() map[string]string {
+	values := maps.Clone(s.Values)
+	for _, setting := range Settings() {
+		if setting.Secret && !setting.File {
+			delete(values, setting.Name)
+		}
+	}
+	// Load can refuse these settings without their secrets.
+	for name, needs := range map[string]string{"s3-access-key-id": "s3-secret-access-key", "azure-endpoint": "azure-account-key"} {
+		if s.Values[needs] != "" {
+			delete(values, name)
+		}
+	}
+	return values
+}
+
+// SaveCluster writes the node's copy of its cluster settings, unless the file is up to date. It encrypts the secrets if the
+// next start has the secret key without a network, and if the operator has not planned for a downgrade.
+func (c *Config) SaveCluster() error {
+	directory := ClusterDirectory(c.DataDir)
+	plain := c.cluster.plainValues()
+	hasSecrets := len(plain) < len(c.cluster.Values)
+	encrypts := hasSecrets && secret.IsLocal(c.SecretKey) && !c.ManualUpgrade
+
+	stored := readCopy(directory)
+	saved := stored.decrypt(c.SecretKey)
+	isEncrypted := stored.Encrypted != nil
+	if isEncrypted == encrypts && saved.ID == c.cluster.ID && maps.Equal(saved.Values, c.cluster.Values) {
+		return nil
+	}
+	if !encrypts {
+		return c.cluster.Save(directory)
+	}
+	complete, err := json.Marshal(c.cluster)
+	if err != nil {
+		return err
+	}
+	encrypted, err := secret.SealLocal(c.SecretKey, complete)
+	if err != nil {
+		return err
+	}
+	readable := ClusterSettings{ID: incompleteID, Version: c.cluster.Version, Values: plain}
+	return storedCopy{ClusterSettings: readable, Encrypted: encrypted}.write(directory)
+}

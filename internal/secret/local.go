@@ -1,0 +1,51 @@
+package secret
+
+import (
+	"crypto/cipher"
+	"crypto/rand"
+	"strings"
+)
+
+// localFilePurpose is the associated data: it separates this use of a secret key from the wrapping of data keys.
+const localFilePurpose = "floeberg local file\x00\x01"
+
+// IsLocal reports whether a secret key is in a file or a variable, so that a node has it without a network.
+func IsLocal(keyURL string) bool {
+	return strings.HasPrefix(keyURL, schemeFile+":") || strings.HasPrefix(keyURL, schemeEnv+":")
+}
+
+// SealLocal encrypts data that a node needs before it has the state with the data keys. The secret key must be local.
+func SealLocal(keyURL string, plain []byte) ([]byte, error) {
+	aead, err := localCipher(keyURL)
+	if err != nil {
+		return nil, err
+	}
+	nonce := make([]byte, aead.NonceSize())
+	_, _ = rand.Read(nonce) // never fails
+	return aead.Seal(nonce, nonce, plain, []byte(localFilePurpose)), nil
+}
+
+// OpenLocal decrypts the result of SealLocal.
+func OpenLocal(keyURL string, sealed []byte) ([]byte, error) {
+	aead, err := localCipher(keyURL)
+	if err != nil {
+		return nil, err
+	}
+	size := aead.NonceSize()
+	if len(sealed) < size {
+		return nil, ErrDamaged
+	}
+	return aead.Open(nil, sealed[:size], sealed[size:], []byte(localFilePurpose))
+}
+
+func localCipher(keyURL string) (cipher.AEAD, error) {
+	key, err := parseURL(keyURL, Cloud{})
+	if err != nil {
+		return nil, err
+	}
+	local, ok := key.keeper.(localKeeper)
+	if !ok {
+		return nil, ErrNoKey
+	}
+	return local.key, nil
+}
