@@ -352,7 +352,7 @@ components:
       description: Nothing was changed. No secret key is set, some nodes lack it, or some secrets can't be decrypted. The message has the reason and the next step.
       content: *error
     configRefused:
-      description: Nothing was changed, because a node refuses the settings, or has no secret key. The message names the node and the fix.
+      description: Nothing was changed, because a node refuses the settings or has no secret key, or because the change would break clients and is not forced. The message names the node and the fix.
       content: *error
     keyringRefused:
       description: Nothing was changed, because a node does not respond or does not have the key. The message names the node and the next step.

@@ -8,18 +8,29 @@ import (
 type ConfigChange struct {
 	Set   map[string]string `json:"set" required:"false" nullable:"true" doc:"The values by name. For a setting that names a file, the value is the text of the file."`
 	Unset []string          `json:"unset" required:"false" nullable:"true" doc:"The settings that return to their defaults."`
+	Force bool              `json:"force,omitempty" doc:"Make the change even if it breaks clients. The warnings then say how."`
 }
 
 // ConfigRollback names an earlier version of the cluster settings.
 type ConfigRollback struct {
-	Version uint64 `json:"version"`
+	Version uint64 `json:"version" required:"false" doc:"The version to return to."`
+	Undo    uint64 `json:"undo,omitempty" doc:"Instead of version: the newest version, whose change is undone."`
+	Force   bool   `json:"force,omitempty" doc:"Make the change even if it breaks clients. The warnings then say how."`
 }
 
 // ConfigChanged is a stored change of the cluster settings. The nodes apply it afterwards.
 type ConfigChanged struct {
-	Version  uint64   `json:"version" doc:"The new version, or the current one if nothing has changed."`
-	Changed  []string `json:"changed" doc:"The names whose values have changed."`
-	Warnings []string `json:"warnings"`
+	Version     uint64             `json:"version" doc:"The new version, or the current one if nothing has changed."`
+	Changed     []string           `json:"changed" doc:"The names whose values have changed."`
+	Warnings    []string           `json:"warnings"`
+	Differences []ConfigDifference `json:"differences,omitempty"`
+}
+
+// ConfigDifference is the change of one cluster setting. Secrets and the text of files are hidden.
+type ConfigDifference struct {
+	Name   string `json:"name"`
+	Before string `json:"before" doc:"Empty for the default."`
+	After  string `json:"after" doc:"Empty for the default."`
 }
 
 // ConfigState has the settings that the members run with.

@@ -109,6 +109,7 @@ var refusals = map[ledger.Kind]errorResponse{
 	ledger.KindNoSuchNode:          {status: http.StatusNotFound, errorType: "NoSuchNodeException"},
 	ledger.KindMembershipRefused:   {status: http.StatusConflict, errorType: "MembershipRefusedException"},
 	ledger.KindSettingsRefused:     {status: http.StatusConflict, errorType: "ConfigRefusedException"},
+	ledger.KindSettingsBreaking:    {status: http.StatusConflict, errorType: "ConfigBreaksClientsException"},
 	ledger.KindKeyringRefused:      {status: http.StatusConflict, errorType: "KeyringRefusedException"},
 	ledger.KindNotFound:            {status: http.StatusNotFound, errorType: "NotFoundException"},
 	ledger.KindGone:                {status: http.StatusGone, errorType: "GoneException"},

@@ -77,6 +77,7 @@ func TestEveryKindHasAnAnswer(t *testing.T) {
 		ledger.KindNoSuchNode:          "404 NoSuchNodeException",
 		ledger.KindMembershipRefused:   "409 MembershipRefusedException",
 		ledger.KindKeyringRefused:      "409 KeyringRefusedException",
+		ledger.KindSettingsBreaking:    "409 ConfigBreaksClientsException",
 		ledger.KindSettingsRefused:     "409 ConfigRefusedException",
 		ledger.KindNotFound:            "404 NotFoundException",
 		ledger.KindGone:                "410 GoneException",

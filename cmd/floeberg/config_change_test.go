@@ -22,13 +22,23 @@ func TestClusterSettingCommands(t *testing.T) {
 		t.Fatal(err)
 	}
 	n, _ := serveAsProcess(t, "--secret-key", filepath.Join(dir, "key"), "--slow-request", "5s")
+	n.says(t, exitFailed, "config rollback", "nothing to undo")
 	n.says(t, exitDone, "config set token-lifetime=2h maintenance-engine-secret=@"+dir+"/windows.txt", "changed maintenance-engine-secret, token-lifetime: version 1 is in effect")
 	n.says(t, exitDone, "config set maintenance-engine-secret=planted", "nothing has changed")
-	n.says(t, exitDone, "config unset token-lifetime", "version 2")
-	n.says(t, exitDone, "config rollback 1", "changed token-lifetime: version 3")
+	n.says(t, exitDone, "config rollback", "version 2", "BEFORE", "2h", "(default)")
+	n.says(t, exitDone, "config rollback 1", "token-lifetime: version 3")
 	n.says(t, exitFailed, "config set backup-store="+dir+"/broken", "version 4 was taken back", "backup-store")
 	n.says(t, exitFailed, "config set slow-request=2s", "--slow-request overrides")
 	n.says(t, exitFailed, "config rollback 9", "no version 9")
+	n.says(t, exitFailed, "config rollback", "taken back already")
+	n.says(t, exitDone, "config set http-cors-origins=https://a.example", "version 6")
+	for _, line := range []string{"config set http-cors-origins=https://b.example", "config unset http-cors-origins", "config rollback", "config rollback 1"} {
+		n.says(t, exitFailed, line, "loses https://a.example", "add --yes")
+	}
+	n.says(t, exitDone, "config unset http-cors-origins --yes", "version 7")
+	if stdout, _ := n.run(t, exitDone, "config", "show"); strings.Index(stdout, "token-lifetime") > strings.Index(stdout, "slow-request") {
+		t.Errorf("config show does not start with the cluster's settings:\n%s", stdout)
+	}
 	for line, want := range map[string]string{
 		"config set": "at least one", "config set token-lifetime 2h": "no equals sign", "config set data-dir=/x": "belongs to each node",
 		"config set oidc-ca=" + dir + "/absent": "oidc-ca", "config rollback last": "config history",

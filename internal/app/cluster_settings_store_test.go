@@ -10,13 +10,15 @@ import (
 	"time"
 )
 
-// bucket serves objects as S3 does, and lists none.
+// bucket serves objects as S3 does, and lists none. The access key "limited" can't write below team/.
 func bucket(t *testing.T, objects *sync.Map) string {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch object, ok := objects.Load(r.URL.Path); {
 		case r.URL.Query().Has("list-type"):
 			_, _ = io.WriteString(w, "<ListBucketResult></ListBucketResult>")
+		case r.Method == http.MethodPut && strings.Contains(r.Header.Get("Authorization"), "=limited/") && strings.HasPrefix(r.URL.Path, "/lake/team/"):
+			http.Error(w, "<Error><Code>AccessDenied</Code></Error>", http.StatusForbidden)
 		case r.Method == http.MethodPut:
 			body, _ := io.ReadAll(r.Body)
 			objects.Store(r.URL.Path, string(body))

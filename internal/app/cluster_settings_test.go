@@ -119,7 +119,7 @@ func TestClusterSettingsChangeWithoutAFailedRequest(t *testing.T) {
 	nodes[1].changeConfig(t, 200, "", `{"set":{"http.cors-origins":"`+origin+`","backup-store":"`+backups+`","maintenance-engine-secret":"planted"}}`)
 	wantValues(t, nodes[0].awaitConfig(t, 3, 1, "http-cors-origins"), "cluster: "+origin)
 	nodes[2].must(t, 200, "GET", "/management/v1/backups", "")
-	nodes[2].changeConfig(t, 200, "", `{"unset":["http-cors-origins"]}`)
+	nodes[2].changeConfig(t, 200, "", `{"unset":["http-cors-origins"],"force":true}`)
 	wantValues(t, nodes[0].awaitConfig(t, 3, 2, "http-cors-origins"), "default")
 	if nodes[0].allowsOrigin(t, origin) {
 		t.Error("an unset value is still in effect")

@@ -74,6 +74,8 @@ const (
 	KindKeyringRefused Kind = "keyring-refused"
 	// KindSettingsRefused is returned when a node refuses a change of the cluster settings.
 	KindSettingsRefused Kind = "settings-refused"
+	// KindSettingsBreaking is returned when a change of the cluster settings would break clients, and is not forced.
+	KindSettingsBreaking Kind = "settings-breaking"
 	// KindNotFound is returned when a metadata file is missing from the object store, or a dropped object from the catalog.
 	KindNotFound Kind = "not-found"
 	// KindGone is returned when history does not have a moment, or the files of that moment may be deleted.

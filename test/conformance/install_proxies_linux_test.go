@@ -48,7 +48,7 @@ func TestInstallSecondDay(t *testing.T) {
 	if _, err := s.try(`floeberg config set proxy-cert=@"$SITE/s3.crt" proxy-key=@"$SITE/s3.key"`); err == nil || !strings.Contains(err.Error(), "not "+catalogName) {
 		t.Errorf("a certificate for another name: %v", err)
 	}
-	s.paste(`floeberg config set proxy-cert=@"$SITE/catalog.crt" proxy-key=@"$SITE/catalog.key"`)
+	s.paste(`floeberg config set --yes proxy-cert=@"$SITE/catalog.crt" proxy-key=@"$SITE/catalog.key"`)
 	s.awaitStatus(`(?s)CN=catalog .*CN=catalog .*CN=catalog `, "WARNINGS.*(port 443|proxy)")
 	s.checkCompanyCertificate()
 	second.Run("grep 'frontend stats' /etc/haproxy/haproxy.cfg; rm /etc/haproxy/haproxy.cfg; floeberg proxy update")

@@ -36,19 +36,20 @@ func TestInstallChangesSettings(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
 	s := newInstallation(t)
+	s.paste(chainedCertificates)
 	s.addStoreKey("first")
 	s.install(certificateFlags)
 	s.awaitNodes()
-	s.startProvider()
+	provider := s.startProvider()
+	s.addStoreKeyWith("limited", "no-team")
 	s.addStoreKey("second")
-	s.paste(`cd "$SITE"; openssl req -x509 -newkey rsa:2048 -nodes -days 90 -keyout renewed.key -out renewed.crt -subj /CN=renewed \
-	-CA company-ca.crt -CAkey company-ca.key -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:` + catalogName)
 	files := map[int]string{}
 	for host, m := range s.machines {
 		files[host] = m.Run(listFiles)
 	}
 
-	c := s.client()
+	// Each request verifies the certificate again.
+	c := s.clientWith(&http.Transport{DisableKeepAlives: true}, s.read(s.at("company-ca.crt")))
 	commits, err := load.New(t.Context(), c, load.Options{Pause: 50 * time.Millisecond})
 	s.check(err)
 	working, stop := context.WithCancel(t.Context())
@@ -58,11 +59,15 @@ func TestInstallChangesSettings(t *testing.T) {
 		t.Fatalf("a wrong key: %v", err)
 	}
 	s.check(s.whileWriting(rotateKey))
-	s.administerStore(http.MethodDelete, "remove-user?accessKey=first", nil)
 	s.check(s.whileWriting(`floeberg config set oidc-issuer=` + issuer + ` oidc-client-id=floeberg oidc-client-secret=change-me \
-	oidc-groups-map=analysts=reader oidc-ca=@"$SITE/company-ca.crt"`))
+	oidc-groups-map=analysts=admin oidc-ca=@"$SITE/company-ca.crt"`))
 	s.check(s.whileWriting(`floeberg config set proxy-cert=@"$SITE/renewed.crt" proxy-key=@"$SITE/renewed.key"`))
 	s.poll("the new certificate and the sign-on", func() error { return s.whileWriting(s.checkChanges()) })
+	s.expectBreaking("floeberg config rollback 1", "single sign-on would end")
+	s.administerStore(http.MethodDelete, "remove-user?accessKey=first", nil)
+	s.tryWrongCertificates()
+	s.changeSignOn(provider)
+	s.changeStoreAccess()
 	stop()
 	commits.Wait()
 	if report := commits.Report(); len(report.Failed)+len(report.Wrong) > 0 {
@@ -75,6 +80,8 @@ func TestInstallChangesSettings(t *testing.T) {
 			t.Errorf("%s has other files, or has restarted:\n%s\n%s", m.Name, files[host], now)
 		}
 	}
+
+	s.changeCAAndProvider()
 
 	s.machines[1].Run("systemctl stop floeberg")
 	s.awaitLeader()
@@ -169,19 +176,20 @@ func (s *installation) whileWriting(script string) error {
 
 // checkChanges returns a script that checks the renewed certificate and the sign-on on each machine.
 func (s *installation) checkChanges() string {
-	script := `token=$(curl -sS --fail --cacert "$SITE/company-ca.crt" -u floeberg:change-me ` + issuer + `/token \
-	-d grant_type=password -d username=ann@example.com -d password=fram -d 'scope=openid email groups' | jq -r .access_token)`
+	script := fetchToken
 	for host := range s.machines {
 		script += fmt.Sprintf(`
 openssl s_client -connect %[1]s:443 </dev/null 2>&1 | grep 'subject=.*renewed'
-SSL_CERT_FILE=~/ca.crt floeberg table list --addr https://%[1]s:8181 --key "$token"`, s.network.Host(host).Address())
+SSL_CERT_FILE=~/ca.crt floeberg table list --addr https://%[1]s:8181 --key "$TOKEN"`, s.network.Host(host).Address())
 	}
 	return script
 }
 
+// copyOf returns the unencrypted part of a machine's copy of the settings.
 func (s *installation) copyOf(host int) string {
 	s.t.Helper()
-	return s.read(s.machines[host].Path("/var/lib/floeberg/settings/current.json"))
+	plain, _, _ := strings.Cut(s.read(s.machines[host].Path("/var/lib/floeberg/settings/current.json")), `"encrypted"`)
+	return plain
 }
 
 // awaitSetting waits until all machines are healthy and have the same cluster settings, with a text.
@@ -193,29 +201,44 @@ func (s *installation) awaitSetting(text string) {
 			if saved := s.copyOf(host); saved != s.copyOf(s.hosts()[0]) || !strings.Contains(saved, text) {
 				return fmt.Errorf("host %d has others", host)
 			}
+			if strings.Contains(s.copyOf(host), "second-secret") {
+				return fmt.Errorf("host %d has an unencrypted secret", host)
+			}
 		}
 		return nil
 	})
 }
 
 // startProvider runs the Dex of docs/authentication.md as the company's issuer.
-func (s *installation) startProvider() {
+func (s *installation) startProvider() *dexserver.Server {
 	s.t.Helper()
 	provider := dexserver.StartWith(s.t, func(_ string, port int) []byte {
 		return []byte(strings.NewReplacer("http://127.0.0.1:5556/dex", issuer, "5556", strconv.Itoa(port)).Replace(s.step("authentication.md", "staticClients").Text))
 	})
 	s.publish(8443, "http://"+provider.Address())
+	return provider
 }
 
 // addStoreKey creates a user in MinIO, and writes its key to key.json.
 func (s *installation) addStoreKey(name string) {
 	s.t.Helper()
+	s.addStoreKeyWith(name, "readwrite")
+}
+
+// addStoreKeyWith gives the user one of MinIO's policies, or no-team, which forbids writes below team/.
+func (s *installation) addStoreKeyWith(name, policy string) {
+	s.t.Helper()
 	var archive bytes.Buffer
 	w := zip.NewWriter(&archive)
-	for file, entry := range map[string]string{"users": `"secretKey": "` + name + `-secret", "status": "enabled"`, "user_mappings": `"version": 1, "policy": "readwrite"`} {
+	for file, text := range map[string]string{
+		"users":         fmt.Sprintf(`{"%s": {"secretKey": "%[1]s-secret", "status": "enabled"}}`, name),
+		"user_mappings": fmt.Sprintf(`{%q: {"version": 1, "policy": %q}}`, name, policy),
+		"policies": `{"no-team": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": ["s3:*"], "Resource": ["arn:aws:s3:::*"]},
+			{"Effect": "Deny", "Action": ["s3:PutObject"], "Resource": ["arn:aws:s3:::lake/team/*"]}]}}`,
+	} {
 		f, err := w.Create("iam-assets/" + file + ".json")
 		s.check(err)
-		_, err = fmt.Fprintf(f, "{%q: {%s}}", name, entry)
+		_, err = io.WriteString(f, text)
 		s.check(err)
 	}
 	s.check(w.Close())

@@ -267,12 +267,18 @@ func (s *installation) awaitHolder(excluded int) (holder int) {
 // client returns a client of the virtual IP, on the workstation.
 func (s *installation) client() *client.Client {
 	s.t.Helper()
+	return s.clientWith(&http.Transport{}, s.read(s.at("home/ca.crt"))+s.read(s.at("company-ca.crt")))
+}
+
+// clientWith returns a client that trusts only the CAs in a PEM text.
+func (s *installation) clientWith(transport *http.Transport, cas string) *client.Client {
 	trusted := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
-	trusted.RootCAs.AppendCertsFromPEM([]byte(s.read(s.at("home/ca.crt")) + s.read(s.at("company-ca.crt"))))
-	dial := func(ctx context.Context, kind, _ string) (net.Conn, error) {
+	trusted.RootCAs.AppendCertsFromPEM([]byte(cas))
+	transport.TLSClientConfig = trusted
+	transport.DialContext = func(ctx context.Context, kind, _ string) (net.Conn, error) {
 		return s.network.Host(workstation).Dial(ctx, kind, virtualIP+":443")
 	}
 	return client.New(client.Options{
-		URLs: []string{"https://" + catalogName}, Token: s.key, HTTP: &http.Client{Transport: &http.Transport{DialContext: dial, TLSClientConfig: trusted}},
+		URLs: []string{"https://" + catalogName}, Token: s.key, HTTP: &http.Client{Transport: transport},
 	})
 }

@@ -25,7 +25,7 @@ type Config interface {
 	// Change stores a new version that all responding members accept.
 	Change(ctx context.Context, ch ledger.Change, q management.ConfigChange) (*management.ConfigChanged, error)
 	// Rollback is Change to the values of an earlier version.
-	Rollback(ctx context.Context, ch ledger.Change, version uint64) (*management.ConfigChanged, error)
+	Rollback(ctx context.Context, ch ledger.Change, q management.ConfigRollback) (*management.ConfigChanged, error)
 }
 
 // guardConfig requires the group admin, because the settings decide who is an admin, and where backups go.
@@ -63,7 +63,7 @@ func (a *API) rollbackConfig(ctx context.Context, c *serve.Call) (*serve.Reply, 
 	if err := jsonbody.Decode(c.Body, &q); err != nil {
 		return nil, err
 	}
-	changed, err := a.Config.Rollback(ctx, c.Change(), q.Version)
+	changed, err := a.Config.Rollback(ctx, c.Change(), q)
 	return configReply(c, changed, err)
 }
 

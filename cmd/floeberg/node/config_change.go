@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -36,17 +35,21 @@ func configSetCommand() *cobra.Command {
 		`Each node checks the new values, also against the store and the identity provider. Then the nodes
 apply them one after the other, without a restart. If one can't run with them, the change is
 taken back. KEY=@FILE reads the value from a file, and KEY=@- from standard input: use that for
-secrets and certificates. A value that begins with @ is written @@.`)
+secrets and certificates. A value that begins with @ is written @@. A value replaces the whole list;
+a file may have one item on each line. A change that would break clients needs a confirmation.`)
 	cmd.Example = `  floeberg config set oidc-issuer=https://sso.example.com oidc-audience=floeberg
   floeberg config set s3-access-key-id=AKIA… s3-secret-access-key=@secret.txt
   floeberg config set proxy-cert=@catalog.crt proxy-key=@catalog.key`
 	cmd.Args = cobra.ArbitraryArgs
+	send := confirmBreakingChanges(cmd)
 	cmd.RunE = cli.Connected(connect.WithTimeout(changeTimeout), func(cmd *cobra.Command, r *cli.Remote, args []string) error {
 		values, err := parseAssignments(cmd, args)
 		if err != nil {
 			return cli.AsUsage(err)
 		}
-		changed, err := client.Send(cmd.Context(), r.Client, management.OpChangeConfig, management.ConfigChange{Set: values})
+		changed, err := send(func(force bool) (*management.ConfigChanged, error) {
+			return client.Send(cmd.Context(), r.Client, management.OpChangeConfig, management.ConfigChange{Set: values, Force: force})
+		})
 		return reportChange(cmd.Context(), r, changed, err)
 	})
 	return cmd
@@ -87,8 +90,6 @@ func readValue(cmd *cobra.Command, setting config.Setting, value string) (string
 	switch {
 	case err != nil:
 		return "", err
-	case !utf8.Valid(text):
-		return "", errors.New("the file is not text: certificates and keys must be in PEM")
 	case setting.File:
 		return string(text), nil
 	}
@@ -98,26 +99,14 @@ func readValue(cmd *cobra.Command, setting config.Setting, value string) (string
 func configUnsetCommand() *cobra.Command {
 	cmd, connect := cli.RemoteCommand("unset KEY...", "Return settings to their defaults on all nodes", "The change is checked and applied as by config set.")
 	cmd.Args = cobra.ArbitraryArgs
+	send := confirmBreakingChanges(cmd)
 	cmd.RunE = cli.Connected(connect.WithTimeout(changeTimeout), func(cmd *cobra.Command, r *cli.Remote, args []string) error {
 		if len(args) == 0 {
 			return cli.Usagef("name at least one setting: floeberg config show lists them")
 		}
-		changed, err := client.Send(cmd.Context(), r.Client, management.OpChangeConfig, management.ConfigChange{Unset: args})
-		return reportChange(cmd.Context(), r, changed, err)
-	})
-	return cmd
-}
-
-func configRollbackCommand() *cobra.Command {
-	cmd, connect := cli.RemoteCommand("rollback VERSION", "Return to an earlier version of the cluster settings",
-		"All values of that version become a new version, which is checked and applied as by config set.")
-	cmd.Args = cli.OneArg("a version from floeberg config history")
-	cmd.RunE = cli.Connected(connect.WithTimeout(changeTimeout), func(cmd *cobra.Command, r *cli.Remote, args []string) error {
-		version, err := strconv.ParseUint(args[0], 10, 63)
-		if err != nil {
-			return cli.Usagef("%q is no version: use a number from floeberg config history", args[0])
-		}
-		changed, err := client.Send(cmd.Context(), r.Client, management.OpRollbackConfig, management.ConfigRollback{Version: version})
+		changed, err := send(func(force bool) (*management.ConfigChanged, error) {
+			return client.Send(cmd.Context(), r.Client, management.OpChangeConfig, management.ConfigChange{Unset: args, Force: force})
+		})
 		return reportChange(cmd.Context(), r, changed, err)
 	})
 	return cmd
@@ -145,7 +134,10 @@ func reportChange(ctx context.Context, r *cli.Remote, changed *management.Config
 			what = "changed " + strings.Join(changed.Changed, ", ")
 		}
 		_, err := fmt.Fprintf(w, "%s: version %d is in effect on %s\n", what, changed.Version, strings.Join(nodes, ", "))
-		return err
+		if err != nil {
+			return err
+		}
+		return writeDifferences(w, changed.Differences)
 	})
 }
 

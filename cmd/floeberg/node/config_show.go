@@ -12,11 +12,12 @@ import (
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/internal/config"
 )
 
 func configShowCommand() *cobra.Command {
 	cmd, connect := cli.RemoteCommand("show", "Show the settings of the running nodes, with their origins",
-		`The origin is the cluster, or the flag, variable or line of a node that overrides it. Defaults
+		`The cluster's settings come first, and then those from a node's flags, variables or file. Defaults
 and secrets are not shown.`)
 	cmd.Args = cli.NoArgs
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
@@ -38,19 +39,26 @@ func writeConfig(w io.Writer, state *management.ConfigState) error {
 			behind = append(behind, []string{n.Node, fmt.Sprint(n.Version), cmp.Or(n.Problem, "waits for its turn")})
 		}
 	}
-	var rows [][]string
+	var shared, own [][]string
 	for value, nodes := range nodesOf {
 		if len(nodes) == len(state.Nodes) {
 			nodes = []string{"all"}
 		}
-		rows = append(rows, []string{value.Name, strings.Join(nodes, ","), value.Origin, value.Value})
+		row := []string{value.Name, strings.Join(nodes, ","), value.Origin, value.Value}
+		if value.Origin == config.OriginCluster {
+			shared = append(shared, row)
+		} else {
+			own = append(own, row)
+		}
 	}
-	slices.SortFunc(rows, slices.Compare)
 	if _, err := fmt.Fprintf(w, "version %d of the cluster settings\n", state.Version); err != nil {
 		return err
 	}
-	if err := cli.WriteSection(w, []string{"SETTING", "NODES", "ORIGIN", "VALUE"}, rows); err != nil {
-		return err
+	for _, rows := range [][][]string{shared, own} {
+		slices.SortFunc(rows, slices.Compare)
+		if err := cli.WriteSection(w, []string{"SETTING", "NODES", "ORIGIN", "VALUE"}, rows); err != nil {
+			return err
+		}
 	}
 	return cli.WriteSection(w, []string{"NODE", "VERSION", "PROBLEM"}, behind)
 }

@@ -17,10 +17,14 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/install/check"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/secret"
 )
 
 // checkTimeout limits the checks of a change, which call stores and identity providers.
 const checkTimeout = 25 * time.Second
+
+// probeTimeout ends the probes for clients earlier, so that an admin can still confirm a change if a store hangs.
+const probeTimeout = checkTimeout - 3*time.Second
 
 // Change sets and unsets values.
 func (s *Settings) Change(ctx context.Context, ch ledger.Change, q management.ConfigChange) (*management.ConfigChanged, error) {
@@ -38,6 +42,9 @@ func (s *Settings) Change(ctx context.Context, ch ledger.Change, q management.Co
 		case value == "" && !unset:
 			return ledger.Refuse(ledger.KindInvalid, "Nothing was changed: the value of %s is empty; to return to the default, run floeberg config unset %[1]s", setting.Name)
 		}
+		if setting.List {
+			value = joinLines(value)
+		}
 		edits[setting.Name] = value
 		return nil
 	}
@@ -51,44 +58,40 @@ func (s *Settings) Change(ctx context.Context, ch ledger.Change, q management.Co
 	if err != nil {
 		return nil, err
 	}
-	return s.propose(ctx, ch, "", slices.Collect(maps.Keys(edits)), func(values map[string]string) map[string]string {
-		maps.Copy(values, edits)
-		maps.DeleteFunc(values, func(_, value string) bool { return value == "" })
-		return values
-	})
-}
-
-// Rollback makes a new version with the values of an earlier one.
-func (s *Settings) Rollback(ctx context.Context, ch ledger.Change, version uint64) (*management.ConfigChanged, error) {
-	all, err := s.versions(ctx, ledger.Read{}, keptVersions)
-	if err != nil {
-		return nil, err
-	}
-	i := slices.IndexFunc(all, func(v *state.SettingsVersion) bool { return v.GetVersion() == version })
-	if i < 0 {
-		return nil, ledger.Refuse(ledger.KindNotFound, "The cluster settings have no version %d: floeberg config history lists the last %d", version, keptVersions)
-	}
-	values, err := s.open(ctx, all[i].GetSealed())
-	if err != nil {
-		return nil, ledger.Refuse(ledger.KindSettingsRefused, "Nothing was changed: %v", err)
-	}
-	return s.propose(ctx, ch, fmt.Sprintf("rollback to version %d", version), nil, func(map[string]string) map[string]string { return values })
-}
-
-// propose lets all nodes check the edited values, and stores them. named are the settings that the admin expects to take effect.
-func (s *Settings) propose(ctx context.Context, ch ledger.Change, note string, named []string, edit func(map[string]string) map[string]string) (*management.ConfigChanged, error) {
 	base, before, err := s.current(ctx)
 	if err != nil {
 		return nil, err
 	}
-	values := edit(maps.Clone(before))
-	next := &state.SettingsVersion{Changed: differing(before, values), Author: cmp.Or(ch.PrincipalName, ch.Principal), Note: note}
-	result := &management.ConfigChanged{Version: base.GetVersion(), Changed: append([]string{}, next.Changed...), Warnings: []string{}}
-	sealed, err := s.seal(ctx, values)
+	return s.propose(ctx, ch, draft{base: base, before: before, values: applyEdits(before, edits), named: slices.Collect(maps.Keys(edits)), force: q.Force})
+}
+
+// draft is a change that the nodes have not checked yet.
+type draft struct {
+	// base and before are the results of Settings.current.
+	base           *state.SettingsVersion
+	before, values map[string]string
+	// named has the settings that the admin expects to take effect.
+	named []string
+	note  string
+	// force accepts breakages.
+	force bool
+}
+
+// propose lets all nodes check a draft, and stores it.
+func (s *Settings) propose(ctx context.Context, ch ledger.Change, d draft) (*management.ConfigChanged, error) {
+	next := &state.SettingsVersion{Changed: differing(d.before, d.values), Author: cmp.Or(ch.PrincipalName, ch.Principal), Note: d.note}
+	result := &management.ConfigChanged{Version: d.base.GetVersion(), Changed: append([]string{}, next.Changed...), Warnings: []string{}}
+	for _, name := range next.Changed {
+		result.Differences = append(result.Differences, management.ConfigDifference{
+			Name: name, Before: config.DisplayValue(name, d.before[name]), After: config.DisplayValue(name, d.values[name]),
+		})
+	}
+	sealed, err := s.seal(ctx, d.values)
 	if err != nil {
 		return nil, err
 	}
-	q := question{Check: &proposal{Sealed: sealed, Names: append(named, next.Changed...)}}
+	q := question{Check: &proposal{Sealed: sealed, Names: slices.Concat(d.named, next.Changed), Author: ch.Principal, ReadsBreakages: true}}
+	var breakages []breakage
 	var refusals messages
 	var warnings messages
 	for _, r := range peers.Ask[answer](ctx, checkTimeout, s.opts.Peers, s.responding(ctx, result), q) {
@@ -97,6 +100,7 @@ func (s *Settings) propose(ctx context.Context, ch ledger.Change, note string, n
 		}
 		refusals.add(r.Node, r.Answer.Refusals)
 		warnings.add(r.Node, r.Answer.Warnings)
+		breakages = append(breakages, r.Answer.Breakages...)
 		next.CheckedBy = append(next.CheckedBy, r.Node)
 	}
 	switch {
@@ -106,10 +110,16 @@ func (s *Settings) propose(ctx context.Context, ch ledger.Change, note string, n
 		return nil, ledger.Refuse(ledger.KindUnavailable, "Nothing was changed, because no node could check the settings: try again")
 	}
 	result.Warnings = append(result.Warnings, warnings.lines()...)
-	if len(next.Changed) > 0 {
-		err = s.write(ctx, ch, base, next, values)
-		result.Version = next.Version
+	if len(next.Changed) == 0 {
+		return result, nil
 	}
+	accepted, err := requireForce(breakages, next.Changed, d.force)
+	if err != nil {
+		return nil, err
+	}
+	result.Warnings = append(result.Warnings, accepted...)
+	err = s.write(ctx, ch, d.base, next, d.values)
+	result.Version = next.Version
 	return result, err
 }
 
@@ -129,6 +139,11 @@ func (s *Settings) current(ctx context.Context) (*state.SettingsVersion, map[str
 	if base.GetClusterId() != s.opts.ClusterID() { // see adopt; values that can't be decrypted are given up
 		return base, s.withOwn(values), nil
 	}
+	// After the loss of the secret key, only the copy is left. A node that merely has a wrong key can't encrypt the change.
+	hasNewestCopy := s.running.Load().ClusterSettings().Version == base.GetVersion()
+	if errors.Is(err, secret.ErrWrongKey) && hasNewestCopy {
+		return base, s.withOwn(nil), nil
+	}
 	if err != nil {
 		return nil, nil, ledger.Refuse(ledger.KindSettingsRefused, "Nothing was changed: node %s %v", s.opts.Config.NodeID, err)
 	}
@@ -147,35 +162,58 @@ func (s *Settings) responding(ctx context.Context, result *management.ConfigChan
 	return nodes
 }
 
-// check reports whether this node could run with a proposal.
-func (s *Settings) check(ctx context.Context, p *proposal) (refusals, warnings []string, _ error) {
+// check records in the response whether this node could run with a proposal, and how clients would fare.
+func (s *Settings) check(ctx context.Context, p *proposal, a *answer) error {
+	probeCtx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
 	values, err := s.open(ctx, p.Sealed)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
 	for name := range values {
 		if _, err := config.ClusterSetting(name); err != nil {
-			return nil, nil, fmt.Errorf("this node's version has no cluster setting %s: upgrade it first", name)
+			return fmt.Errorf("this node's version has no cluster setting %s: upgrade it first", name)
 		}
 	}
 	if err := os.MkdirAll(s.opts.Scratch, 0o700); err != nil {
-		return nil, nil, err
+		return err
 	}
 	directory, err := os.MkdirTemp(s.opts.Scratch, "settings")
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
 	defer func() { _ = os.RemoveAll(directory) }() // the next start deletes it too
 	running := s.running.Load()
 	next, err := running.WithCluster(config.ClusterSettings{Values: values}, directory)
 	if err != nil {
-		return nil, nil, errors.New(withoutFiles(err.Error(), directory))
+		return errors.New(withoutFiles(err.Error(), directory))
 	}
-	if refusals, err = overrides(next, p.Names); len(refusals) > 0 || err != nil {
-		return refusals, nil, err
+	a.Refusals, err = overrides(next, p.Names)
+	if err != nil || len(a.Refusals) > 0 {
+		return err
 	}
 	changed := differing(running.ClusterSettings().Values, values)
-	if refusals = relativePaths(values, changed); len(refusals) > 0 {
+	a.Refusals, a.Warnings, err = s.checkNode(ctx, running, next, changed, directory)
+	if err != nil || len(a.Refusals) > 0 {
+		return err
+	}
+	clients := &impact{running: running, next: next, changed: changed}
+	if err := s.assess(probeCtx, clients, p.Author); err != nil {
+		return err
+	}
+	a.Breakages = clients.breakages
+	a.Warnings = append(a.Warnings, clients.warnings...)
+	if !p.ReadsBreakages {
+		for _, b := range clients.breakages {
+			a.Warnings = append(a.Warnings, b.String())
+		}
+	}
+	return nil
+}
+
+// checkNode reports whether this node could run with the next configuration, whose files are in a directory.
+func (s *Settings) checkNode(ctx context.Context, running, next *config.Config, changed []string, directory string) (refusals, warnings []string, _ error) {
+	if refusals = relativePaths(next.ClusterSettings().Values, changed); len(refusals) > 0 {
 		return refusals, nil, nil
 	}
 	for _, f := range check.Change(ctx, next, changed) {

@@ -27,6 +27,10 @@ type proposal struct {
 	Sealed []byte `json:"sealed"`
 	// Names are the settings that the node must not override.
 	Names []string `json:"names"`
+	// Author is the ID of the principal that makes the change.
+	Author string `json:"author"`
+	// ReadsBreakages is false if the asking node has release 0.6. It then gets them as warnings.
+	ReadsBreakages bool `json:"reads_breakages"`
 }
 
 type answer struct {
@@ -40,6 +44,8 @@ type answer struct {
 	Warnings []string                 `json:"warnings"`
 	// CannotDecrypt classifies Problem.
 	CannotDecrypt bool `json:"cannot_decrypt"`
+
+	Breakages []breakage `json:"breakages,omitempty"`
 }
 
 // Answer responds to another node.
@@ -54,8 +60,7 @@ func (s *Settings) Answer(ctx context.Context, body []byte) ([]byte, error) {
 	a.Problem, _ = s.problem.Load().(string)
 	a.CannotDecrypt = a.Problem != "" && s.cannotDecrypt.Load()
 	if q.Check != nil {
-		var err error
-		if a.Refusals, a.Warnings, err = s.check(ctx, q.Check); err != nil {
+		if err := s.check(ctx, q.Check, &a); err != nil {
 			a.Refusals = []string{err.Error()}
 		}
 		return json.Marshal(a)

@@ -104,12 +104,17 @@ func (s *Settings) warehouses(ctx context.Context) (roots []string, samples map[
 	return roots, samples, nil
 }
 
-// unreachable returns, by warehouse, why a configuration does not find the sample.
-func (s *Settings) unreachable(ctx context.Context, c *config.Config, samples map[string]string) (map[string]error, error) {
-	stores, err := warehouse.NewStores(warehouse.StoresOptions{
+// openStores returns the warehouses' stores as a configuration reaches them. The caller closes them.
+func (s *Settings) openStores(c *config.Config) (*warehouse.Stores, error) {
+	return warehouse.NewStores(warehouse.StoresOptions{
 		Latest: s.opts.Ledger.Local, Config: c.Storage(), Secrets: s.opts.Secrets,
 		Proven: func(ctx context.Context) (*state.View, error) { return s.opts.Ledger.View(ctx, ledger.Read{}) },
 	})
+}
+
+// unreachable returns, by warehouse, why a configuration does not find the sample.
+func (s *Settings) unreachable(ctx context.Context, c *config.Config, samples map[string]string) (map[string]error, error) {
+	stores, err := s.openStores(c)
 	if err != nil {
 		return nil, err
 	}

@@ -36,14 +36,31 @@ func Change(ctx context.Context, cfg *config.Config, changed []string) (found []
 	return found
 }
 
+func providerClient(c config.OIDC) (*oidc.Client, error) {
+	if c.CAFile == "" {
+		return oidc.NewClient(nil), nil
+	}
+	authorities, err := tlsfiles.ReadAuthorities(c.CAFile)
+	if err != nil {
+		return nil, err
+	}
+	return oidc.NewClient(authorities), nil
+}
+
+// SignIn asks the first issuer whether it accepts the console's client ID and secret; see oidc.SignIn.CheckClient.
+func SignIn(ctx context.Context, c config.OIDC) error {
+	client, err := providerClient(c)
+	if err != nil {
+		return err
+	}
+	signIn := &oidc.SignIn{Issuer: c.Issuers[0], ClientID: c.ClientID, ClientSecret: c.ClientSecret, Client: client}
+	return signIn.CheckClient(ctx)
+}
+
 func checkIssuers(ctx context.Context, c config.OIDC) (found []Finding) {
-	client := oidc.NewClient(nil)
-	if c.CAFile != "" {
-		authorities, err := tlsfiles.ReadAuthorities(c.CAFile)
-		if err != nil {
-			return []Finding{{Subject: "oidc-ca", Problem: err.Error()}}
-		}
-		client.Trust(authorities)
+	client, err := providerClient(c)
+	if err != nil {
+		return []Finding{{Subject: "oidc-ca", Problem: err.Error()}}
 	}
 	for _, issuer := range c.Issuers {
 		if err := oidc.CheckIssuer(ctx, client, issuer); err != nil {
