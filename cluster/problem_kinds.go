@@ -8,7 +8,7 @@ import (
 var (
 	kindNoLeader = health.Register(health.Kind{
 		Code: "no-leader", Severity: health.Critical, Alert: "FloebergNoLeader",
-		Summary: "The cluster has no leader, so all writes fail",
+		Summary: "There is no leader, so all writes fail",
 		Runbook: "operations.md#quorum-is-lost",
 	})
 	kindLeaderUnreachable = health.Register(health.Kind{
@@ -28,7 +28,7 @@ var (
 	})
 	kindRecoveredAlone = health.Register(health.Kind{
 		Code: "recovered-alone", Severity: health.Warning,
-		Summary: "A recovered cluster still has only one voter",
+		Summary: "There is still only one voter after a recovery",
 		Runbook: "nodes.md#add-a-node",
 	})
 	kindEvenVoters = health.Register(health.Kind{
@@ -48,7 +48,7 @@ var (
 	})
 	kindNotJoined = health.Register(health.Kind{
 		Code: "node-not-joined", Severity: health.Warning,
-		Summary: "A node runs, but is not a member of the intended cluster",
+		Summary: "A node runs, but has not joined the others",
 		Runbook: "troubleshooting.md#a-node-does-not-join",
 	})
 	kindFrequentElections = health.Register(health.Kind{
@@ -72,12 +72,12 @@ var (
 	})
 	kindSuperseded = health.Register(health.Kind{
 		Code: "cluster-superseded", Severity: health.Critical, Alert: "FloebergTwoClusters",
-		Summary: "Another cluster has replaced this one, which refuses changes",
+		Summary: "A successor has replaced this cluster, which refuses changes",
 		Runbook: "operations.md#two-clusters-after-a-recovery",
 	})
 	kindOtherCluster = health.Register(health.Kind{
 		Code: "other-cluster", Severity: health.Warning, Alert: "FloebergTwoClusters",
-		Summary: "Nodes of another cluster respond in this cluster's network",
+		Summary: "Two clusters respond in one network",
 		Runbook: "operations.md#two-clusters-after-a-recovery",
 	})
 )

@@ -102,7 +102,7 @@ const (
 var (
 	kindPurgesPaused = health.Register(health.Kind{
 		Code: "purges-paused", Severity: health.Warning,
-		Summary: "All purges are on hold until the cluster is activated",
+		Summary: "All purges are on hold until you activate the cluster",
 		Runbook: "backup.md#after-a-restore",
 	})
 	kindPurgeHeld = health.Register(health.Kind{

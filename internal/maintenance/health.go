@@ -58,7 +58,7 @@ func (s *Schedule) onLocalState(check func(*state.View) ([]health.Problem, error
 }
 
 func checkDamaged(v *state.View) ([]health.Problem, error) {
-	summary := kindDamaged.Problemf("tables are damaged: floeberg table verify --all lists them")
+	summary := kindDamaged.Problemf("tables are damaged: floeberg table verify --all-warehouses lists them")
 	return describeProblems(v, state.ProblemDamaged, summary, func(table string, p *state.TableProblem) health.Problem {
 		return kindDamaged.Problemf("%s is damaged: %s; floeberg table verify shows the repair", table, p.Damage)
 	})

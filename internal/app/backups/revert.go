@@ -102,7 +102,7 @@ func (s *Store) knownRevert() *state.Revert {
 
 var kindReverted = health.Register(health.Kind{
 	Code: "cluster-reverted", Severity: health.Critical, Alert: "FloebergReverted",
-	Summary: "The cluster was reverted to an earlier state, and lacks changes",
+	Summary: "The catalog was reverted to an earlier state, and lacks changes",
 	Runbook: "operations.md#all-machines-were-reverted",
 })
 

@@ -13,12 +13,12 @@ var errDecrypt = errors.New("can't decrypt the cluster settings")
 var (
 	kindNotApplied = health.Register(health.Kind{
 		Code: "settings-not-applied", Severity: health.Warning,
-		Summary: "The newest cluster settings are not in effect on a node",
+		Summary: "The newest shared settings are not in effect on a node",
 		Runbook: "nodes.md#change-a-setting",
 	})
 	kindOverridden = health.Register(health.Kind{
 		Code: "setting-overridden", Severity: health.Warning,
-		Summary: "A node's own configuration overrides a cluster setting",
+		Summary: "A node's own configuration overrides a shared setting",
 		Runbook: "nodes.md#change-a-setting",
 	})
 )
