@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net/url"
@@ -66,15 +67,17 @@ type listing struct {
 func entryColumns(kind client.Kind) sortable[management.Overview] {
 	type entry = management.Overview
 	// A count sorts as 0 without a snapshot, and below that if it is unknown or hidden.
-	count := func(name string) func(*entry) int64 {
+	count := func(of func(*client.Summary) client.Count) func(*entry) int64 {
 		return func(e *entry) int64 {
-			n, err := strconv.ParseInt(e.Counts[name], 10, 64)
-			if e.CountsHidden() || err != nil && e.Counts != nil {
+			n := of(client.SummaryOf(e.Counts))
+			if e.CountsHidden() || !n.Known && e.Counts != nil {
 				return -1
 			}
-			return n
+			return int64(n.N)
 		}
 	}
+	rows := func(s *client.Summary) client.Count { return cmp.Or(estimatedRows(s), s.TotalRecords) }
+	size := func(s *client.Summary) client.Count { return s.TotalSize }
 	return sortable[entry]{
 		texts: map[string]func(*entry) string{
 			kinds[kind].columns[0]: func(e *entry) string { return e.Name },
@@ -86,7 +89,7 @@ func entryColumns(kind client.Kind) sortable[management.Overview] {
 			},
 		},
 		numbers: map[string]func(*entry) int64{
-			"Rows": count("total-records"), "Size": count("total-files-size"), "Changed": func(e *entry) int64 { return timeOrder(e.UpdatedAt) },
+			"Rows": count(rows), "Size": count(size), "Changed": func(e *entry) int64 { return timeOrder(e.UpdatedAt) },
 		},
 	}
 }

@@ -34,26 +34,28 @@ func TestChangesFollowEmptyPages(t *testing.T) {
 
 func TestChangesAreSentences(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct{ operation, summary, want string }{
-		{"commit", "append +1200 rows", "added 1,200 rows to"},
-		{"commit", "append", "added rows to"},
-		{"commit", "delete -1 rows", "deleted 1 row from"},
-		{"commit", "overwrite +5 rows -7 rows", "replaced 7 rows with 5 rows in"},
-		{"commit", "delete, 1000 position deletes", "deleted rows (1,000 position deletes) from"},
-		{"commit", "overwrite +2 rows, 2 equality deletes", "changed rows (+2 rows, 2 equality deletes) in"},
-		{"commit", "append +2 rows; branch audit at snapshot 7", "added 2 rows and set the branch audit in"},
-		{"commit", "schema 1 (+<b>)", "added the column <b> to"},
-		{"commit", "schema 2 (+b, -a); sort order 1; set x; unset y", "changed the schema (+b, -a), changed the sort order, set x and made 1 more change in"},
-		{"commit", "files rewritten (compact)", "compacted files of"},
-		{"commit", "of a later release", "made a change (of a later release) to"},
+	for _, c := range []struct{ operation, details, want string }{
+		{"commit", `{"type":"snapshot","added_rows":1200}`, "added 1,200 rows to"},
+		{"commit", `{"type":"snapshot","operation":"append"}`, "added rows to"},
+		{"commit", `{"type":"snapshot","deleted_rows":1}`, "deleted 1 row from"},
+		{"commit", `{"type":"snapshot","added_rows":5,"deleted_rows":7}`, "replaced 7 rows with 5 rows in"},
+		{"commit", `{"type":"snapshot","position_deletes":1000}`, "deleted rows (1,000 position deletes) from"},
+		{"commit", `{"type":"snapshot","added_rows":2,"equality_deletes":2}`, "changed rows (+2 rows, 2 equality deletes) in"},
+		{"commit", `{"type":"snapshot","added_rows":2},{"type":"set-ref","ref":"audit","ref_type":"branch"}`, "added 2 rows and set the branch audit in"},
+		{"commit", `{"type":"schema","added_columns":["<b>; a, b"],"count":1}`, "added the column <b>; a, b to"},
+		{
+			"commit", `{"type":"schema","added_columns":["b"],"dropped_columns":["a"],"count":2},{"type":"sort-order"},{"type":"set-properties","properties":["x"]},{}`,
+			"changed the schema (+b, -a), changed the sort order, set x and made 1 more change in",
+		},
+		{"commit", `{"type":"rewrite","operation":"compact"}`, "compacted files of"},
+		{"commit", `{"type":"later"}`, "made a change (later) to"},
 		{"commit", "", "changed the table"},
-		{"create", "format version 2 at s3://b/t", "created the table"},
-		{"rename", "from a.old", "renamed the table a.old to"},
-		{"drop", "with purge", "dropped and purged the table"},
+		{"create", "", "created the table"},
+		{"rename", "", "renamed the table a.old to"},
 	} {
 		a := newAPI()
 		a.answers["GET /management/v1/warehouses/default/changes"] = fmt.Sprintf(`{"changes":[{"kind":"table","by":{"name":"airflow"},"time":"2020-01-02T03:04:05Z",
-			"path":["a","t"],"from":["a","old"],"today":["a","now"],"operation":%q,"summary":%q}]}`, c.operation, c.summary)
+			"path":["a","t"],"from":["a","old"],"today":["a","now"],"operation":%q,"details":[%s]}]}`, c.operation, c.details)
 		w := get(t, a, "/ui/catalog/changes")
 		wantWords(t, w, "airflow "+c.want+" a.t |", "days ago")
 		wantText(t, w, http.StatusOK, `href="/ui/catalog/table?in=a&amp;in=now&amp;warehouse=default"`)

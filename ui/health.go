@@ -46,6 +46,8 @@ func tableHealth(t *client.Table, status *management.TableStatus) (class, text s
 	switch problems := fileProblems(t); {
 	case status.CheckFailed:
 		return "state unhealthy", "Last check failed"
+	case status.MisplacedRows:
+		return "state unhealthy", "Misplaced rows"
 	case len(problems) > 0:
 		text, _, _ = strings.Cut(problems[0], ":")
 		return "state unhealthy", text

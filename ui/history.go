@@ -127,7 +127,7 @@ func (r *request) readChanges(route string, query url.Values, token string, size
 // changesOf returns a page of changes from a route of the API.
 func (r *request) changesOf(at place, route string, query url.Values, mayUndo bool) (*changePage, error) {
 	var older management.ChangeList
-	list, err := r.readChanges(route, query, r.FormValue("page"), shownChanges)
+	list, err := r.readWholeBuilds(route, query, r.FormValue("page"), shownChanges)
 	if err == nil && mayUndo && list.NextPageToken != "" { // A swap may begin on the next page.
 		older, err = r.readChanges(route, query, list.NextPageToken, shownChanges)
 	}
@@ -139,10 +139,12 @@ func (r *request) changesOf(at place, route string, query url.Values, mayUndo bo
 		offered[offer.Before] = mayUndo
 	}
 	page := &changePage{next: list.NextPageToken, mayUndo: mayUndo}
-	for _, c := range list.Changes[:min(len(list.Changes), 2*shownChanges)] { // The API does not split a large transaction.
-		row := changeRow{Change: c}
-		if offered[c.Revision] {
-			row.undo, offered[c.Revision] = fmt.Sprintf("%s&to=r%d", at.link(kinds[r.kind()].path+"/undo", at.name), c.Revision-1), false
+	groups := management.GroupChanges(list.Changes)
+	for i, c := range groups[:min(len(groups), 2*shownChanges)] { // The API does not split a large transaction.
+		row := changeRow{Change: c.Change}
+		if first := firstUndoneStep(groups[i:], offered); first != 0 {
+			row.undo = fmt.Sprintf("%s&to=r%d", at.link(kinds[r.kind()].path+"/undo", at.name), first-1)
+			offered[first] = false
 		}
 		page.rows = append(page.rows, row)
 		page.severalTables = page.severalTables || !slices.Equal(c.Today, at.name)

@@ -1,11 +1,8 @@
 package ui
 
 import (
-	"regexp"
-	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
@@ -14,104 +11,152 @@ import (
 // maxPhrases limits the parts of a commit that its sentence names.
 const maxPhrases = 3
 
-// operationVerbs has the operations whose summary only has technical details.
+// operationVerbs has the operations whose sentence names no details.
 var operationVerbs = map[string]string{
 	"create": "created", "register": "registered", "unregister": "unregistered", "rebuild": "rebuilt", "drop": "dropped",
-	"undrop": "restored", "undo": "undid changes of", "label": "changed the labels of",
+	"undrop": "restored", "undo": "undid changes of", "label": "changed the labels of", management.OperationBuild: "ran dbt to build",
 }
-
-// wording rewrites a part of a change's summary. The preposition leads to the name of the object.
-type wording struct {
-	pattern             *regexp.Regexp
-	phrase, preposition string
-}
-
-var wordings = sync.OnceValue(func() (all []wording) {
-	for _, w := range [][3]string{
-		{`\w+ \+(\d+) rows`, "added $1 rows", "to"},
-		{`\w+ -(\d+) rows`, "deleted $1 rows", "from"},
-		{`\w+ \+(\d+) rows -(\d+) rows`, "replaced $2 rows with $1 rows", "in"},
-		// The number of deletes can differ from the number of deleted rows.
-		{`\w+, (\d+ \w+ deletes.*)`, "deleted rows ($1)", "from"},
-		{`\w+ ([+-]\d+ rows.*)`, "changed rows ($1)", "in"},
-		{`append`, "added rows", "to"},
-		{`delete`, "deleted rows", "from"},
-		{`overwrite|snapshot`, "changed rows", "in"},
-		{`files rewritten \(compact\w*\)`, "compacted files", "of"},
-		{`files rewritten \(.*\)`, "rewrote files", "of"},
-		{`snapshots expired: (\d+)`, "expired $1 snapshots", "of"},
-		{`schema \d+ \(\+([^,]+)\)`, "added the column $1", "to"},
-		{`schema \d+ \(-([^,]+)\)`, "dropped the column $1", "from"},
-		{`schema \d+ \(~([^,]+)\)`, "changed the column $1", "of"},
-		{`schema \d+(.*)`, "changed the schema$1", "of"},
-		{`partition spec \d+`, "changed the partitioning", "of"},
-		{`sort order \d+`, "changed the sort order", "of"},
-		{`format version (\d+)`, "set format version $1", "on"},
-		{`version \d+`, "changed the definition", "of"},
-		{`location .*`, "changed the location", "of"},
-		{`(set|unset) (.*)`, "$1 $2", "on"},
-		{`branch main at snapshot .*`, "changed the current snapshot", "of"},
-		{`(branch|tag) (.*) at snapshot .*`, "set the $1 $2", "on"},
-		{`no (branch|tag) (.*)`, "removed the $1 $2", "from"},
-		{`(partition-)?statistics of .*`, "updated the statistics", "of"},
-	} {
-		all = append(all, wording{regexp.MustCompile(`^(?:` + w[0] + `)$`), w[1], w[2]})
-	}
-	return all
-})
-
-var countInPhrase = regexp.MustCompile(`\b\d{1,18} (row|snapshot|\w+ delete)s\b`)
 
 // predicateOf returns the words between the author of a change and the name of its object, such as "added 1,200 rows to".
-// It uses only the summary, from which the API has removed the counts that the user may not see.
 func predicateOf(c *management.Change) string {
 	switch verb := operationVerbs[c.Operation]; {
 	case c.Operation == "rename":
 		return "renamed the " + c.Kind + " " + clipped(client.Name(c.From).String()) + " to"
-	case c.Operation == "drop" && c.Summary == "with purge":
-		return "dropped and purged the " + c.Kind
+	case c.Purge:
+		return "dropped, and asked to purge, the " + c.Kind
 	case verb != "":
 		return verb + " the " + c.Kind
-	case c.Summary == "":
+	case len(c.Details) == 0:
 		return "changed the " + c.Kind
-	}
-	parts := strings.Split(c.Summary, "; ")
-	if len(parts) == 1 {
-		phrase, preposition := phraseOf(parts[0])
-		return phrase + " " + preposition
+	case len(c.Details) == 1:
+		phrase, preposition := phraseOf(&c.Details[0])
+		return shortened(phrase) + " " + preposition
 	}
 	var phrases []string
-	for _, part := range parts[:min(len(parts), maxPhrases)] {
-		phrase, _ := phraseOf(part)
-		phrases = append(phrases, phrase)
+	for i := range min(len(c.Details), maxPhrases) {
+		phrase, _ := phraseOf(&c.Details[i])
+		phrases = append(phrases, shortened(phrase))
 	}
-	if len(parts) > maxPhrases {
-		phrases = append(phrases, "made "+counted(len(parts)-maxPhrases, "more change"))
+	if len(c.Details) > maxPhrases {
+		phrases = append(phrases, "made "+counted(len(c.Details)-maxPhrases, "more change"))
 	}
 	last := len(phrases) - 1
 	return strings.Join(phrases[:last], ", ") + " and " + phrases[last] + " in"
 }
 
-func phraseOf(part string) (phrase, preposition string) {
-	i := slices.IndexFunc(wordings(), func(w wording) bool { return w.pattern.MatchString(part) })
-	if i < 0 {
-		return "made a change (" + shortened(part) + ")", "to"
+// phraseOf describes a part of a change. The preposition leads to the name of the object.
+func phraseOf(d *management.ChangeDetail) (phrase, preposition string) {
+	switch d.Type {
+	case management.DetailSnapshot:
+		return snapshotPhrase(d)
+	case management.DetailRewrite:
+		if d.Operation == "compact" {
+			return "compacted files", "of"
+		}
+		return "rewrote files", "of"
+	case management.DetailExpiry:
+		return "expired " + counted(d.Count, "snapshot"), "of"
+	case management.DetailRestore:
+		return "restored " + counted(d.Count, "snapshot"), "of"
+	case management.DetailSchema:
+		return schemaPhrase(d)
+	case management.DetailPartitioning:
+		return "changed the partitioning", "of"
+	case management.DetailSortOrder:
+		return "changed the sort order", "of"
+	case management.DetailFormatVersion:
+		return "set format version " + strconv.Itoa(d.FormatVersion), "on"
+	case management.DetailViewVersion:
+		return "changed the definition", "of"
+	case management.DetailLocation:
+		return "changed the location", "of"
+	case management.DetailSetProperties:
+		return "set " + orElse(firstNames(d.Properties, d.Count), "properties"), "on"
+	case management.DetailRemoveProperties:
+		return "unset " + orElse(firstNames(d.Properties, d.Count), "properties"), "on"
+	case management.DetailSetRef:
+		if d.Ref == "main" {
+			return "changed the current snapshot", "of"
+		}
+		return "set the " + d.RefType + " " + d.Ref, "on"
+	case management.DetailRemoveRef:
+		return "removed the " + d.RefType + " " + d.Ref, "from"
+	case management.DetailStatistics:
+		return "updated the statistics", "of"
 	}
-	w := wordings()[i]
-	return shortened(countInPhrase.ReplaceAllStringFunc(w.pattern.ReplaceAllString(part, w.phrase), func(count string) string {
-		digits, nouns, _ := strings.Cut(count, " ")
-		n, _ := strconv.ParseUint(digits, 10, 64) // the pattern allows only a number
-		return counted(n, strings.TrimSuffix(nouns, "s"))
-	})), w.preposition
+	return "made a change (" + d.Type + ")", "to"
+}
+
+func snapshotPhrase(d *management.ChangeDetail) (phrase, preposition string) {
+	hasDeletes := d.PositionDeletes > 0 || d.EqualityDeletes > 0
+	switch {
+	case hasDeletes && d.AddedRows == 0:
+		return "deleted rows (" + snapshotCounts(d) + ")", "from"
+	case hasDeletes:
+		return "changed rows (" + snapshotCounts(d) + ")", "in"
+	case d.AddedRows > 0 && d.DeletedRows > 0:
+		return "replaced " + counted(d.DeletedRows, "row") + " with " + counted(d.AddedRows, "row"), "in"
+	case d.AddedRows > 0:
+		return "added " + counted(d.AddedRows, "row"), "to"
+	case d.DeletedRows > 0:
+		return "deleted " + counted(d.DeletedRows, "row"), "from"
+	case d.Operation == "append":
+		return "added rows", "to"
+	case d.Operation == "delete":
+		return "deleted rows", "from"
+	}
+	return "changed rows", "in"
+}
+
+// snapshotCounts lists the counts separately, because the number of deletes can differ from that of the deleted rows.
+func snapshotCounts(d *management.ChangeDetail) string {
+	var counts []string
+	add := func(sign string, n uint64, noun string) {
+		if n > 0 {
+			counts = append(counts, sign+counted(n, noun))
+		}
+	}
+	add("+", d.AddedRows, "row")
+	add("-", d.DeletedRows, "row")
+	add("", d.PositionDeletes, "position delete")
+	add("", d.EqualityDeletes, "equality delete")
+	return strings.Join(counts, ", ")
+}
+
+func schemaPhrase(d *management.ChangeDetail) (phrase, preposition string) {
+	var names []string
+	for _, change := range []struct {
+		columns                 []string
+		sign, verb, preposition string
+	}{
+		{d.AddedColumns, "+", "added", "to"}, {d.ChangedColumns, "~", "changed", "of"}, {d.DroppedColumns, "-", "dropped", "from"},
+	} {
+		for _, column := range change.columns {
+			if d.Count == 1 {
+				return change.verb + " the column " + column, change.preposition
+			}
+			names = append(names, change.sign+column)
+		}
+	}
+	if names == nil {
+		return "changed the schema", "of"
+	}
+	return "changed the schema (" + firstNames(names, d.Count) + ")", "of"
+}
+
+// firstNames lists the first of a number of names.
+func firstNames(names []string, all int) string {
+	text := strings.Join(names, ", ")
+	if all > len(names) {
+		text += " and " + strconv.Itoa(all-len(names)) + " more"
+	}
+	return text
 }
 
 // rowsAfter returns the number of rows after a change, or "" if it has none.
 func rowsAfter(c *management.Change) string {
-	switch {
-	case c.Rows == nil:
+	if c.Rows == nil {
 		return ""
-	case c.Rows.Exact:
-		return grouped(uint64(c.Rows.Count))
 	}
-	return "about " + grouped(uint64(c.Rows.Count))
+	return c.Rows.Text(grouped)
 }

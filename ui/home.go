@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"context"
 	"net/http"
 	"net/url"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/base/parallel"
 )
 
 // The home page ranks homeTables tables by the last homeChanges changes. If these name too few, it adds tables of the first
@@ -55,19 +57,22 @@ func (r *request) activeTables(at place) ([]homeRow, error) {
 }
 
 // homeRows describes those tables of a warehouse that still exist, and that the user may still load.
-func (r *request) homeRows(at place, tables []place) (rows []homeRow, _ error) {
-	for _, table := range tables {
-		if table.warehouse != at.warehouse || !r.mayAt(authz.ActionLoadTable, table) {
-			continue
+// It asks for all at once, because each status may wait for a slow store.
+func (r *request) homeRows(at place, tables []place) ([]homeRow, error) {
+	tables = slices.DeleteFunc(slices.Clone(tables), func(table place) bool {
+		return table.warehouse != at.warehouse || !r.mayAt(authz.ActionLoadTable, table)
+	})
+	rows, err := parallel.Map(r.Context(), parallel.AtOnce(homeTables), tables, func(_ context.Context, table place) (homeRow, error) {
+		status, err := r.tableStatus(table)
+		if err != nil && statusOf(err) == http.StatusNotFound {
+			return homeRow{}, nil
 		}
-		switch status, err := r.tableStatus(table); {
-		case err == nil:
-			rows = append(rows, homeRow{table, status})
-		case statusOf(err) != http.StatusNotFound:
-			return nil, err
-		}
+		return homeRow{table, status}, err
+	})
+	if err != nil {
+		return nil, err
 	}
-	return rows, nil
+	return slices.DeleteFunc(rows, func(row homeRow) bool { return row.TableStatus == nil }), nil
 }
 
 func (h homeRow) snapshot() *client.Snapshot {

@@ -136,6 +136,11 @@ func plotsOf(t *client.Table, all []client.HistoryEntry) (out []plot) {
 	if len(history) < 2 {
 		return nil
 	}
+	if counted := client.SummaryOf(t.CurrentSnapshot.Summary); counted.TotalSize.Known && !history[0].Summary.TotalSize.Known {
+		newest := *history[0]
+		newest.Summary = *counted
+		history[0] = &newest
+	}
 	slices.Reverse(history)
 	times := make([]time.Time, len(history))
 	for i, s := range history {
@@ -147,14 +152,14 @@ func plotsOf(t *client.Table, all []client.HistoryEntry) (out []plot) {
 	to = to.Add(max(to.Sub(from)/25, time.Second)) // room for the newest value
 	rows := "Rows"
 	if slices.ContainsFunc(history, func(s *client.HistoryEntry) bool { return s.Summary.HasDeletes() }) {
-		rows = "Rows before delete files apply"
+		rows = "Estimated rows"
 	}
 	for _, p := range []struct {
 		title string
 		unit  unit
 		value func(*client.Summary) client.Count
 	}{
-		{rows, asCount, func(s *client.Summary) client.Count { return s.TotalRecords }},
+		{rows, asCount, estimatedRows},
 		{dataFilesPlot, asCount, func(s *client.Summary) client.Count { return s.TotalFiles }},
 		{"Size", asBytes, func(s *client.Summary) client.Count { return s.TotalSize }},
 	} {
@@ -173,6 +178,15 @@ func plotsOf(t *client.Table, all []client.HistoryEntry) (out []plot) {
 		}
 	}
 	return out
+}
+
+// estimatedRows is unknown if there is only an upper bound, whose plot would fall at each compaction.
+func estimatedRows(s *client.Summary) client.Count {
+	rows := s.Rows()
+	if rows == nil || rows.AtMost {
+		return client.Count{}
+	}
+	return client.Count{N: uint64(rows.Count), Known: true}
 }
 
 // indexOf returns the snapshots by their ids.

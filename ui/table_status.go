@@ -16,6 +16,13 @@ func (r *request) tableStatus(at place) (*management.TableStatus, error) {
 	return found.Status, err
 }
 
+// completeTotals gives a table's current snapshot the totals that its writer has left out.
+func completeTotals(t *client.Table, status *management.TableStatus) {
+	if t.CurrentSnapshot != nil {
+		t.CurrentSnapshot.Summary = t.CurrentSnapshot.CompleteSummary(status)
+	}
+}
+
 // restrictionsOf describes the masks and filters on a field.
 func restrictionsOf(f *client.Field, status *management.TableStatus) (texts []string) {
 	for _, c := range status.Columns {

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
@@ -22,6 +23,7 @@ const key = "fb_right"
 
 // api answers paths with fixed bodies, and records the requests.
 type api struct {
+	mu      sync.Mutex // for the concurrent requests of a page
 	answers map[string]string
 	// refusals are the types of errors with status 409.
 	refusals map[string]string
@@ -32,7 +34,9 @@ type api struct {
 func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	// The frame of each page reads from the node's own state, as does the sign-in, which has no query.
 	if r.Header.Get("Floeberg-Consistency") != "stale" || r.URL.RawQuery == "" {
+		a.mu.Lock()
 		a.asked = append(a.asked, r)
+		a.mu.Unlock()
 	}
 	body, known := a.answers[r.Method+" "+r.URL.EscapedPath()]
 	switch {

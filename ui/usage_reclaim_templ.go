@@ -370,7 +370,7 @@ func reclaimedPage(r *request, s *subject, purged int, problems []string) templ.
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = editLayout(r, s, "Purged "+counted(purged, "table")).Render(templ.WithChildren(ctx, templ_7745c5c3_Var15), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = editLayout(r, s, "Purging "+counted(purged, "table")).Render(templ.WithChildren(ctx, templ_7745c5c3_Var15), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

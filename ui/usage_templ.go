@@ -238,7 +238,7 @@ func usagePanel(r *request, at place) templ.Component {
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}
-				templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 9, "<p class=\"hint\">Live is the current snapshot. Old snapshots, tags, other branches and the metadata log hold further files. Expired files, recorded orphan files and purged tables wait for their deletion. All other files are unreferenced, also those of tables that were dropped without a purge. You see the tables that you may read in full.</p>")
+				templ_7745c5c3_Err = templruntime.WriteString(templ_7745c5c3_Buffer, 9, "<p class=\"hint\">Live is the current snapshot. Old snapshots, tags, other branches and the metadata log hold further files. Expired files, recorded orphan files and tables that were dropped with a purge wait for their deletion. All other files are unreferenced, also those of tables that were dropped without a purge. You see the tables that you may read in full.</p>")
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
 				}

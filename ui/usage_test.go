@@ -73,15 +73,15 @@ func TestReclaimPurgesOnlyConfirmedTables(t *testing.T) {
 	wantText(t, get(t, a, page), http.StatusOK, `value="young">`, `value="old" checked>`, `value="exempt" disabled>`, "5 kB", "it was imported", "floeberg reclaim --warehouse default")
 	wantText(t, post(t, a, page, url.Values{"id": {"young"}}), http.StatusOK, "Nothing was purged", `value="young" checked>`, `value="old">`)
 	wantWords(t, post(t, a, page, url.Values{"confirm": {"delete"}}), "Nothing was purged")
-	wantWords(t, post(t, a, page, url.Values{"id": {"", "exempt", "restored"}, "confirm": {"delete"}}), "Purged 0 tables", "Skipped 3 tables")
+	wantWords(t, post(t, a, page, url.Values{"id": {"", "exempt", "restored"}, "confirm": {"delete"}}), "Purging 0 tables", "Skipped 3 tables")
 	for _, r := range a.asked {
 		if r.Method != http.MethodGet {
 			t.Errorf("the API got %s %s", r.Method, r.URL)
 		}
 	}
 	form := url.Values{"id": {"young"}, "confirm": {"delete"}}
-	wantWords(t, post(t, a, page, form), "Purged 1 table")
+	wantWords(t, post(t, a, page, form), "Purging 1 table")
 	wantSent(t, a, "POST", `{"path":["a","t"],"id":"young"}`)
 	delete(a.answers, "POST "+api+"/purge")
-	wantWords(t, post(t, a, page, form), "Purged 0 tables", "a.t: no right")
+	wantWords(t, post(t, a, page, form), "Purging 0 tables", "a.t: no right")
 }

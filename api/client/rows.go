@@ -1,6 +1,12 @@
 package client
 
-import "slices"
+import (
+	"slices"
+	"strconv"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/base/rowcount"
+)
 
 // AnyInvalid reports whether one of the counts is negative or no number.
 func AnyInvalid(counts ...Count) bool {
@@ -18,22 +24,50 @@ func (s *Summary) HasDeletes() bool {
 		AnyInvalid(s.TotalDeleteFiles, s.TotalPositionDeletes, s.TotalEqualityDeletes)
 }
 
-// RowsAreExact reports whether a query of a snapshot finds TotalRecords rows.
-func (s *Summary) RowsAreExact() bool {
-	return s.TotalRecords.Known && (s.TotalRecords.N == 0 || !s.HasDeletes())
+// Rows estimates the rows that a query of a snapshot finds. It returns nil if the summary does not count them.
+func (s *Summary) Rows() *management.Rows {
+	return (*management.Rows)(rowcount.Of(map[string]string{
+		"total-records":          s.TotalRecords.text(),
+		"total-delete-files":     s.TotalDeleteFiles.text(),
+		"added-delete-files":     s.AddedDeleteFiles.text(),
+		"total-position-deletes": s.TotalPositionDeletes.text(),
+		"added-position-deletes": s.AddedPositionDeletes.text(),
+		"total-equality-deletes": s.TotalEqualityDeletes.text(),
+		"added-equality-deletes": s.AddedEqualityDeletes.text(),
+	}))
 }
 
-// RowsText returns the number of rows that a query of a snapshot finds, or its limits. A position
-// delete hides one row, or none if it is repeated or its file is gone. An equality delete hides any number.
-func (s *Summary) RowsText(number func(uint64) string) string {
-	total, positions := s.TotalRecords, s.TotalPositionDeletes.N
+// text returns a count as a summary has it.
+func (c Count) text() string {
 	switch {
-	case !total.Known:
-		return "unknown"
-	case s.RowsAreExact():
-		return number(total.N)
-	case s.TotalEqualityDeletes == Count{Known: true} && positions > 0 && positions < total.N:
-		return number(total.N-positions) + " to " + number(total.N)
+	case c.Invalid:
+		return "-1"
+	case !c.Known:
+		return ""
 	}
-	return "at most " + number(total.N)
+	return strconv.FormatUint(c.N, 10)
+}
+
+// RowsAreExact reports whether a query of a snapshot finds TotalRecords rows.
+func (s *Summary) RowsAreExact() bool {
+	rows := s.Rows()
+	return rows != nil && rows.Exact
+}
+
+// RowsText returns the result of Rows in words.
+func (s *Summary) RowsText(number func(uint64) string) string {
+	rows := s.Rows()
+	if rows == nil {
+		return "unknown"
+	}
+	return rows.Text(number)
+}
+
+// CompleteSummary returns the summary with the totals that the node has counted, if a status is about the same snapshot.
+// The status may be nil.
+func (s *Snapshot) CompleteSummary(status *management.TableStatus) map[string]string {
+	if status == nil || status.Current == nil || status.Current.ID != s.ID {
+		return s.Summary
+	}
+	return status.Current.Summary
 }

@@ -13,6 +13,9 @@ func duckdb(d *draft) {
 	// DuckDB gives up after half a second, before a virtual IP has moved. These pauses add up to half a minute.
 	// It sends no Idempotency-Key, but the catalog recognizes a repeated commit by its snapshot.
 	d.line("SET GLOBAL http_retries = 8;\nSET GLOBAL http_retry_wait_ms = 250;\nSET GLOBAL http_retry_backoff = 2;")
+	// In another zone, DuckDB 1.5 writes rows into the partition of their local time, and filters then miss them.
+	// The session may have its own zone, and further sessions get the global one.
+	d.line("SET GLOBAL TimeZone = 'UTC';\nSET TimeZone = 'UTC';")
 	if d.private() {
 		// The file replaces the system's authorities, also for the object store.
 		bundle := d.besideAuthority("-trust.pem")

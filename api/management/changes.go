@@ -27,7 +27,11 @@ type Change struct {
 	Operation   string `json:"operation" doc:"Such as create, commit, rename, label, drop, undrop or undo."`
 	Maintenance bool   `json:"maintenance" doc:"The commit only rewrites files, expires snapshots or changes statistics."`
 	Rows        *Rows  `json:"rows" doc:"Those of the main branch after a change of them, if the snapshot's summary has them. Null in the preview of an undo."`
-	Summary     string `json:"summary" doc:"For people."`
+	Summary     string `json:"summary" doc:"For people. Programs use the next fields."`
+
+	Details []ChangeDetail `json:"details,omitempty" doc:"The parts of a commit, an undo, or a change of a view or of properties."`
+	Purge   bool           `json:"purge,omitempty" doc:"The drop has requested a purge. The files may still exist."`
+	Dbt     *DbtStep       `json:"dbt,omitempty" doc:"Set if the change involves one of dbt's temporary names."`
 }
 
 // Label returns the operation for people.

@@ -17,7 +17,7 @@ type Overview struct {
 	Restricted bool              `json:"restricted" doc:"True if policies hide rows or columns from the caller."`
 	Filtered   bool              `json:"filtered,omitempty" doc:"True if a row filter applies to the caller. The counts are then null."`
 	UpdatedAt  *time.Time        `json:"updated_at" doc:"The last change of the metadata."`
-	Counts     map[string]string `json:"counts" nullable:"true" doc:"The numbers whose names begin with total- or added- in the summary of a table's current snapshot. Null if it has none."`
+	Counts     map[string]string `json:"counts" nullable:"true" doc:"The numbers whose names begin with total- or added- in the summary of a table's current snapshot. Null if it has none. If the summary has no size, the totals are counted from the manifests."`
 }
 
 // CountsHidden reports whether the caller may not see the counts. Older nodes hide them, and the time, under any restriction.

@@ -10,7 +10,17 @@ type FileCheck struct {
 	More     bool          `json:"more,omitempty" doc:"There are further damaged files."`
 	Refs     []string      `json:"refs,omitempty" doc:"The damaged branches and tags."`
 	Intact   *IntactState  `json:"intact,omitempty" doc:"The newest intact state to which an undo can return, if a head is damaged."`
-	Warnings []string      `json:"warnings,omitempty" doc:"Damage in older snapshots, and checks that were left out."`
+	Warnings []string      `json:"warnings,omitempty" doc:"Damage in older snapshots, misplaced rows, and checks that were left out."`
+
+	Misplaced *MisplacedRows `json:"misplaced,omitempty" doc:"The data files of main with rows outside of their partition. They are no damage, but filters can miss those rows."`
+}
+
+// MisplacedRows describes the data files whose bounds contradict their partition values.
+type MisplacedRows struct {
+	Files   int               `json:"files"`
+	File    string            `json:"file" doc:"One of the files."`
+	Column  string            `json:"column" doc:"The source column of its wrong partition value."`
+	Repairs map[string]string `json:"repairs" doc:"SQL that rewrites the rows, for spark, trino and, if it is safe, duckdb. Run one of them, and then compact the table."`
 }
 
 // DamagedFile is a file that is missing, has the wrong size, or can't be read.

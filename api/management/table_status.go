@@ -7,7 +7,7 @@ import (
 // TableStatus describes a table for people. Unlike a load, it does not count as a read in the audit log.
 type TableStatus struct {
 	Comment  string             `json:"comment"`
-	Current  *ListedSnapshot    `json:"current_snapshot,omitempty"`
+	Current  *ListedSnapshot    `json:"current_snapshot,omitempty" doc:"If its summary has no size, the totals are counted from the manifests."`
 	Filtered bool               `json:"filtered" doc:"A row filter applies to the caller, so the snapshot has no counts."`
 	Columns  []RestrictedColumn `json:"restricted_columns,omitempty" doc:"Those restricted for the caller. With the permission ShowGrants, also those of all masks and filters."`
 
@@ -16,6 +16,8 @@ type TableStatus struct {
 	NextRunAt   *time.Time `json:"next_run_at"`
 	Incomplete  bool       `json:"incomplete" doc:"The last result of a part of maintenance is not done."`
 	CheckFailed bool       `json:"check_failed" doc:"The table is known to be damaged, or its last measurement has failed."`
+
+	MisplacedRows bool `json:"misplaced_rows,omitempty" doc:"The last compaction has found rows in the wrong partition."`
 }
 
 // RestrictedColumn is a field that is masked, or by which rows are filtered.

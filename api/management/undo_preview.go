@@ -36,8 +36,9 @@ type UndoStep struct {
 
 // Rows is the number of rows of a table.
 type Rows struct {
-	Count int64 `json:"count" schema:"minimum: 0"`
-	Exact bool  `json:"exact" doc:"False if the table has delete files."`
+	Count  int64 `json:"count" schema:"minimum: 0"`
+	Exact  bool  `json:"exact" doc:"False if the table has delete files."`
+	AtMost bool  `json:"at_most,omitempty" doc:"The count is only an upper bound, as with equality deletes."`
 }
 
 // Path returns the name of then, or else that of today.

@@ -18,13 +18,22 @@ func (s *UndoStep) LeftOut() bool { return !s.Possible() && len(s.Actions) > 0 }
 
 // String returns the number, which may be an estimate, or a question mark.
 func (r *Rows) String() string {
-	switch {
-	case r == nil:
+	if r == nil {
 		return "?"
-	case !r.Exact:
-		return "about " + strconv.FormatInt(r.Count, 10)
 	}
-	return strconv.FormatInt(r.Count, 10)
+	return r.Text(func(n uint64) string { return strconv.FormatUint(n, 10) })
+}
+
+// Text returns the count in a number format, and says if it is not exact.
+func (r *Rows) Text(number func(uint64) string) string {
+	count := number(uint64(r.Count))
+	switch {
+	case r.Exact:
+		return count
+	case r.AtMost:
+		return "at most " + count
+	}
+	return "about " + count
 }
 
 // RowsByName returns a function for the rows behind the name of a step, now and after the undo. They may be those of two

@@ -38,6 +38,7 @@ func (r ReclaimableTotal) Command(below []string) string {
 // UsageFigures is the storage of one table, or the sum of several.
 type UsageFigures struct {
 	Tables            int        `json:"tables"`
+	DroppedTables     int        `json:"dropped_tables,omitempty" doc:"Those of the tables that were dropped, and whose files remain."`
 	Unmeasured        int        `json:"unmeasured" doc:"Tables without a figure. The sizes lack them."`
 	Filtered          int        `json:"filtered,omitempty" doc:"Tables whose sizes a row filter hides from the caller. The sizes lack them."`
 	MeasuredAt        *time.Time `json:"measured_at" doc:"The time of the oldest figure. Null if there is none."`

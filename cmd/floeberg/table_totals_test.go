@@ -33,11 +33,12 @@ func TestRowsAndSizeOfTables(t *testing.T) {
 	}
 	n.newTable(t, "a", "empty")
 	stdout, stderr := n.run(t, exitDone, "table", "list")
-	want := "TABLE ROWS SIZE\na.empty 0 0 B\na.exact 54321 2.5 MB\na.keys at most 54321 2.5 MB\na.positions 54300 to 54321 2.5 MB\na.uncounted unknown unknown\n"
+	want := "TABLE ROWS SIZE\na.empty 0 0 B\na.exact 54321 2.5 MB\na.keys at most 54321 2.5 MB\na.positions about 54300 2.5 MB\na.uncounted unknown unknown\n"
 	if diff := cmp.Diff(want, squeezed(stdout+stderr)); diff != "" {
 		t.Error(diff)
 	}
-	n.says(t, exitDone, "table show a.positions", "54300 to 54321", "2.5 MB")
+	n.says(t, exitDone, "table show a.positions", "about 54300", "2.5 MB")
+	n.says(t, exitDone, "table show a.positions -o json", `"rows": null`, `"estimated_rows": 54300`)
 	n.says(t, exitDone, "table show a.exact -o json", `"rows": 54321`, `"size_bytes": 2500000`, `"uuid"`)
 	n.says(t, exitDone, "table show a.keys -o json", `"rows": null`, `"max_rows": 54321`)
 

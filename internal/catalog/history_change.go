@@ -13,6 +13,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/rowcount"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -41,7 +42,7 @@ type Change struct {
 	// Visibility is set with them, and limits the fields below.
 	Visibility Visibility
 	// Rows are those of the main branch after a change of them, if the snapshot's summary has them. Only History.Changes sets it.
-	Rows *iceberg.RowCount
+	Rows *rowcount.Estimate
 	// The fields below are set by describe. Properties are those of a namespace after the change, and Set and Removed the
 	// names of those that it has changed.
 	iceberg.Delta
@@ -242,7 +243,8 @@ func (c *Change) describeNamespace(before, after *state.View) error {
 	}
 	c.Properties = properties[1]
 	c.Set, c.Removed = iceberg.ChangedProperties(properties[0], properties[1])
-	c.Summary = iceberg.PropertiesDelta(properties[0], properties[1]).Summary
+	delta := iceberg.PropertiesDelta(properties[0], properties[1])
+	c.Summary, c.Details = delta.Summary, delta.Details
 	return nil
 }
 

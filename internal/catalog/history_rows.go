@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/rowcount"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
@@ -38,7 +39,7 @@ func (c *Change) countRows(v *state.View) error {
 	}
 	snapshot, ok := t.CurrentSnapshotID()
 	if !ok {
-		c.Rows = t.CurrentRows()
+		c.Rows = currentRows(t)
 		return nil
 	}
 	if c.event.Branch != "" {
@@ -51,9 +52,18 @@ func (c *Change) countRows(v *state.View) error {
 			return err
 		}
 		if _, found := t.Snapshot(snapshot); found {
-			c.Rows = t.RowsAt(snapshot)
+			c.Rows = rowcount.Of(t.SnapshotSummary(snapshot))
 			break
 		}
 	}
 	return nil
+}
+
+// currentRows returns the rows of the main branch, or nil if the summary of its snapshot has no count.
+func currentRows(t *iceberg.Table) *rowcount.Estimate {
+	id, ok := t.CurrentSnapshotID()
+	if !ok {
+		return &rowcount.Estimate{Exact: true}
+	}
+	return rowcount.Of(t.SnapshotSummary(id))
 }

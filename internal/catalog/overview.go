@@ -16,6 +16,8 @@ type Overview struct {
 	Labels    map[string]string
 	// Counts are from the summary of a table's current snapshot. They are nil if it has none.
 	Counts map[string]string
+	// ManifestList belongs to that snapshot.
+	ManifestList string
 }
 
 // ListOverviews returns the tables, or the views, of a namespace in byte order. It reads only the
@@ -64,8 +66,8 @@ func describeTable(v *state.View, rec *state.Table, out *Overview) error {
 		if err != nil {
 			return err
 		}
-		if id, counts, err := iceberg.SnapshotCounts(part); err != nil || id == head.CurrentSnapshotID {
-			out.Counts = counts
+		if id, list, counts, err := iceberg.SnapshotCounts(part); err != nil || id == head.CurrentSnapshotID {
+			out.Counts, out.ManifestList = counts, list
 			return err
 		}
 	}

@@ -40,12 +40,12 @@ func (f *finder) countRows(s *UndoStep) {
 	}
 	if s.then != nil {
 		if t, err := f.history.cache.Table(f.then, s.then.record.GetId(), s.then.revision); err == nil {
-			s.RowsThen = t.CurrentRows()
+			s.RowsThen = currentRows(t)
 		}
 	}
 	if s.Today != nil && s.today != nil {
 		if t, err := f.history.cache.Table(f.v, s.today.record.GetId(), s.today.revision); err == nil {
-			s.RowsToday = t.CurrentRows()
+			s.RowsToday = currentRows(t)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/rowcount"
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
@@ -25,7 +26,7 @@ type UndoStep struct {
 	// Kept lists the settings that stay, such as "format version 3". Warnings are consequences that users may not expect.
 	Kept, Warnings []string
 	// RowsThen and RowsToday are nil unless the object is a table at that time, with a count. Only a preview has them.
-	RowsThen, RowsToday *iceberg.RowCount
+	RowsThen, RowsToday *rowcount.Estimate
 	// Problem is why the step is impossible, and Skipped why it is not asked for. Both may be "".
 	Problem, Skipped string
 

@@ -20,11 +20,10 @@ type Delta struct {
 	Updates []json.RawMessage
 	// Summary has the same in a few words for people.
 	Summary []string
+	// Details has an element for each of Summary. It is nil for a new table.
+	Details []Detail
 	// RowsChanged has the branches that may have other rows than before.
 	RowsChanged []string
-
-	// withoutCounts has a shorter form for each entry of Summary that counts rows.
-	withoutCounts map[string]string
 }
 
 // add adds an update. Its members are pairs of a name and JSON.
@@ -36,7 +35,8 @@ func (d *Delta) add(action string, members ...jsonread.Member) {
 	d.Updates = append(d.Updates, append(dst, '}'))
 }
 
-func (d *Delta) say(format string, args ...any) {
+func (d *Delta) describe(detail Detail, format string, args ...any) {
+	d.Details = append(d.Details, detail)
 	d.Summary = append(d.Summary, fmt.Sprintf(format, args...))
 }
 
@@ -52,6 +52,7 @@ func TableDelta(before, after *Table) Delta {
 	if before == nil {
 		d := TableDelta(&Table{head: head{currentSchemaID: lastAdded, defaultSpecID: lastAdded, defaultSortOrderID: lastAdded, currentSnapshotID: noSnapshot}}, after)
 		d.Summary = []string{fmt.Sprintf("format version %d at %s", after.formatVersion, after.location)}
+		d.Details = nil
 		return d
 	}
 	var d Delta
@@ -72,7 +73,7 @@ func (d *Delta) identity(uuidBefore, uuid string, versionBefore, version int) {
 	}
 	if version != versionBefore {
 		d.add("upgrade-format-version", valued("format-version", version))
-		d.say("format version %d", version)
+		d.describe(Detail{Type: DetailFormatVersion, FormatVersion: version}, "format version %d", version)
 	}
 }
 
@@ -96,62 +97,70 @@ func (d *Delta) definitions(before, after *head) {
 	}
 	if after.currentSchemaID != before.currentSchemaID {
 		d.add("set-current-schema", valued("schema-id", after.currentSchemaID))
-		d.say("schema %d%s", after.currentSchemaID, columnChanges(before.currentSchema(), after.currentSchema()))
+		detail, columns := columnChanges(before.currentSchema(), after.currentSchema())
+		d.describe(detail, "schema %d%s", after.currentSchemaID, columns)
 	}
 	for _, s := range onlyIn(after.specs, before.specs, rawSpec) {
 		d.add("add-spec", jsonread.Member{Name: "spec", Raw: s.JSON()})
 	}
 	if after.defaultSpecID != before.defaultSpecID {
 		d.add("set-default-spec", valued("spec-id", after.defaultSpecID))
-		d.say("partition spec %d", after.defaultSpecID)
+		d.describe(Detail{Type: DetailPartitioning}, "partition spec %d", after.defaultSpecID)
 	}
 	for _, o := range onlyIn(after.sortOrders, before.sortOrders, func(o *types.SortOrder) []byte { return o.JSON() }) {
 		d.add("add-sort-order", jsonread.Member{Name: "sort-order", Raw: o.JSON()})
 	}
 	if after.defaultSortOrderID != before.defaultSortOrderID {
 		d.add("set-default-sort-order", valued("sort-order-id", after.defaultSortOrderID))
-		d.say("sort order %d", after.defaultSortOrderID)
+		d.describe(Detail{Type: DetailSortOrder}, "sort order %d", after.defaultSortOrderID)
 	}
 	for _, k := range onlyIn(after.encryptionKeys, before.encryptionKeys, rawKey) {
 		d.add("add-encryption-key", jsonread.Member{Name: "encryption-key", Raw: k.raw})
 	}
 }
 
-// columnChanges names the columns that were added, dropped or changed, in brackets.
-func columnChanges(before, after *types.Schema) string {
+// columnChanges names the columns that were added, dropped or changed. The text has them in brackets.
+func columnChanges(before, after *types.Schema) (Detail, string) {
+	detail := Detail{Type: DetailSchema}
 	if before == nil {
-		return ""
+		return detail, ""
 	}
 	old, errOld := before.Index()
 	current, err := after.Index()
 	if errOld != nil || err != nil {
-		return ""
+		return detail, ""
 	}
 	var names []string
+	add := func(list *[]string, sign, path string) {
+		names = append(names, sign+path)
+		detail.Count++
+		if detail.Count <= maxNames {
+			*list = append(*list, path)
+		}
+	}
 	for i := range current.Fields {
 		switch f, was := &current.Fields[i], old.FieldByID(current.Fields[i].ID); {
 		case was == nil:
-			names = append(names, "+"+f.Path)
+			add(&detail.AddedColumns, "+", f.Path)
 		case was.Name != f.Name || was.Required != f.Required || f.Type.Kind < types.KindStruct && was.Type.Text != f.Type.Text:
-			names = append(names, "~"+f.Path)
+			add(&detail.ChangedColumns, "~", f.Path)
 		}
 	}
 	for i := range old.Fields {
 		if current.FieldByID(old.Fields[i].ID) == nil {
-			names = append(names, "-"+old.Fields[i].Path)
+			add(&detail.DroppedColumns, "-", old.Fields[i].Path)
 		}
 	}
 	if len(names) == 0 {
-		return ""
+		return detail, ""
 	}
-	return " (" + someOf(names) + ")"
+	return detail, " (" + someOf(names) + ")"
 }
 
 // someOf lists the first names.
 func someOf(names []string) string {
-	const most = 5
-	if len(names) > most {
-		return strings.Join(names[:most], ", ") + " and " + strconv.Itoa(len(names)-most) + " more"
+	if len(names) > maxNames {
+		return strings.Join(names[:maxNames], ", ") + " and " + strconv.Itoa(len(names)-maxNames) + " more"
 	}
 	return strings.Join(names, ", ")
 }
@@ -178,7 +187,7 @@ func (d *Delta) removedDefinitions(before, after *head) {
 func (d *Delta) location(before, after string) {
 	if before != after {
 		d.add("set-location", valued("location", after))
-		d.say("location %s", after)
+		d.describe(Detail{Type: DetailLocation}, "location %s", after)
 	}
 }
 
@@ -211,11 +220,11 @@ func (d *Delta) properties(before, after map[string]string) {
 			updates[name] = after[name]
 		}
 		d.add("set-properties", valued("updates", updates))
-		d.say("set %s", someOf(set))
+		d.describe(propertiesDetail(DetailSetProperties, set), "set %s", someOf(set))
 	}
 	if removed != nil {
 		d.add("remove-properties", valued("removals", removed))
-		d.say("unset %s", someOf(removed))
+		d.describe(propertiesDetail(DetailRemoveProperties, removed), "unset %s", someOf(removed))
 	}
 }
 
@@ -239,7 +248,7 @@ func (d *Delta) snapshots(before, after *Table) {
 		added[it.id] = true
 	}
 	if returned > 0 {
-		d.say("snapshots back: %d", returned)
+		d.describe(Detail{Type: DetailRestore, Count: returned}, "snapshots back: %d", returned)
 	}
 	refsBefore, refs := before.allRefs(), after.allRefs()
 	for _, ref := range refs {
@@ -248,7 +257,7 @@ func (d *Delta) snapshots(before, after *Table) {
 			continue
 		}
 		if d.setRef(ref); ref.name != MainBranch || !added[ref.SnapshotID] {
-			d.say("%s %s at snapshot %d", ref.Type, ref.name, ref.SnapshotID)
+			d.describe(Detail{Type: DetailSetRef, Ref: ref.name, RefType: string(ref.Type)}, "%s %s at snapshot %d", ref.Type, ref.name, ref.SnapshotID)
 		}
 		if ref.Type == Branch && (!had || !after.onlyRewrites(refsBefore[i].SnapshotID, ref.SnapshotID)) {
 			d.RowsChanged = append(d.RowsChanged, ref.name)
@@ -257,7 +266,7 @@ func (d *Delta) snapshots(before, after *Table) {
 	for _, ref := range refsBefore {
 		if _, has := findRef(refs, ref.name); !has {
 			d.add("remove-snapshot-ref", valued("ref-name", ref.name))
-			d.say("no %s %s", ref.Type, ref.name)
+			d.describe(Detail{Type: DetailRemoveRef, Ref: ref.name, RefType: string(ref.Type)}, "no %s %s", ref.Type, ref.name)
 			if ref.name == MainBranch {
 				d.RowsChanged = append(d.RowsChanged, MainBranch)
 			}
@@ -273,7 +282,7 @@ func (d *Delta) expired(before, after *Table) {
 	}
 	if removed != nil {
 		d.add("remove-snapshots", valued("snapshot-ids", removed))
-		d.say("snapshots expired: %d", len(removed))
+		d.describe(Detail{Type: DetailExpiry, Count: len(removed)}, "snapshots expired: %d", len(removed))
 	}
 }
 
@@ -281,7 +290,8 @@ func (d *Delta) addSnapshot(raw []byte) {
 	d.add("add-snapshot", jsonread.Member{Name: "snapshot", Raw: raw})
 	summary := summaryOf(raw)
 	if s, err := parseSnapshot(raw); err == nil && !s.ChangesRows() {
-		d.say("files rewritten (%s)", cmp.Or(summary[MaintenanceKey], s.Operation))
+		work := cmp.Or(summary[MaintenanceKey], s.Operation)
+		d.describe(Detail{Type: DetailRewrite, Operation: work}, "files rewritten (%s)", work)
 		return
 	}
 	operation := cmp.Or(summary["operation"], "snapshot")
@@ -294,10 +304,14 @@ func (d *Delta) addSnapshot(raw []byte) {
 			text += fmt.Sprintf(count[1], n)
 		}
 	}
-	if d.withoutCounts == nil {
-		d.withoutCounts = map[string]string{}
+	count := func(name string) uint64 {
+		n, _ := strconv.ParseUint(summary[name], 10, 63) // 0 if it is unknown
+		return n
 	}
-	d.Summary, d.withoutCounts[text] = append(d.Summary, text), operation
+	d.describe(Detail{
+		Type: DetailSnapshot, Operation: operation, AddedRows: count("added-records"), DeletedRows: count("deleted-records"),
+		PositionDeletes: count("added-position-deletes"), EqualityDeletes: count("added-equality-deletes"),
+	}, "%s", text)
 }
 
 func (d *Delta) setRef(ref namedRef) {
@@ -311,7 +325,7 @@ func (d *Delta) statistics(before, after *Table, l List, name string) {
 		id, _ := storedLong(it.raw, "snapshot-id") // it was checked before it was stored
 		set[id] = true
 		d.add("set-"+name, jsonread.Member{Name: name, Raw: it.raw})
-		d.say("%s of snapshot %d", name, id)
+		d.describe(Detail{Type: DetailStatistics}, "%s of snapshot %d", name, id)
 	}
 	for _, it := range onlyIn(old, current, rawItem) {
 		if id, _ := storedLong(it.raw, "snapshot-id"); !set[id] {
@@ -358,7 +372,7 @@ func ViewDelta(before, after *View) Delta {
 	}
 	if after.currentVersionID != before.currentVersionID {
 		d.add("set-current-view-version", valued("view-version-id", after.currentVersionID))
-		d.say("version %d", after.currentVersionID)
+		d.describe(Detail{Type: DetailViewVersion}, "version %d", after.currentVersionID)
 	}
 	d.location(before.location, after.location)
 	d.properties(before.properties, after.properties)

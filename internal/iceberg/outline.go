@@ -76,13 +76,7 @@ func (o Outline) Delta(d *Delta) error {
 		updates = append(updates, raw)
 	}
 	d.Updates = updates
-	for i, text := range d.Summary {
-		if short, ok := d.withoutCounts[text]; ok && !o.Counts {
-			d.Summary[i] = short
-		} else if verb, names, _ := strings.Cut(text, " "); (verb == "set" || verb == "unset") && strings.Contains(names, "/") {
-			d.Summary[i] = verb + " properties"
-		}
-	}
+	o.reduceDetails(d)
 	return nil
 }
 

@@ -28,10 +28,11 @@ func ReadHeadOverview(head []byte) (HeadOverview, error) {
 	return o, err
 }
 
-// SnapshotCounts returns the id of a stored snapshot, and the totals and additions in its summary.
-func SnapshotCounts(part []byte) (id int64, counts map[string]string, err error) {
+// SnapshotCounts returns the id and the manifest list of a stored snapshot, and the totals and additions in its summary.
+func SnapshotCounts(part []byte) (id int64, manifestList string, counts map[string]string, err error) {
 	var s struct {
 		ID      int64                      `json:"snapshot-id"`
+		List    string                     `json:"manifest-list"`
 		Summary map[string]json.RawMessage `json:"summary"`
 	}
 	err = json.Unmarshal(part, &s)
@@ -42,7 +43,7 @@ func SnapshotCounts(part []byte) (id int64, counts map[string]string, err error)
 			counts[name] = value
 		}
 	}
-	return s.ID, counts, err
+	return s.ID, s.List, counts, err
 }
 
 // CurrentTimestampMs returns when the view's current version was created.

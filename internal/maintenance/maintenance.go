@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/ledger"
+	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
@@ -18,6 +19,8 @@ type Schedule struct {
 	Catalog *catalog.Catalog
 	Ledger  *ledger.Ledger
 	Tasks   *tasks.Queue
+
+	counter reach.Counter
 }
 
 // readIn calls fn with a state of a warehouse.

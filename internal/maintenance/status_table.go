@@ -20,6 +20,8 @@ type TableStatus struct {
 	Incomplete bool
 	// CheckFailed is true if the table is known to be damaged, or its last measurement has failed.
 	CheckFailed bool
+	// MisplacedRows is true if the last compaction has found rows in the wrong partition.
+	MisplacedRows bool
 }
 
 // TableStatus reads only the records of one table.
@@ -38,6 +40,7 @@ func (s *Schedule) TableStatus(ctx context.Context, read ledger.Read, warehouse 
 			return ledger.Unreadable(err)
 		}
 		status.CheckFailed = damaged != 0 || m.schedule.Usage.GetProblem() != ""
+		status.MisplacedRows = hasMisplacedRows(m.schedule)
 		status.State, err = m.scheduleState()
 		return err
 	})

@@ -34,7 +34,9 @@ type FileReport struct {
 	Refs []string
 	// Intact is the newest state without defects. It is nil if the heads are intact, or if there is none.
 	Intact *catalog.EarlierState
-	// Warnings are about older snapshots, and about checks that were left out.
+	// Misplaced is nil unless some rows are in the wrong partition.
+	Misplaced *MisplacedRows
+	// Warnings are about older snapshots, misplaced rows, and checks that were left out.
 	Warnings []string
 }
 
@@ -66,6 +68,7 @@ func (s *Schedule) VerifyFiles(ctx context.Context, read ledger.Read, warehouse 
 		} else if c.Unchecked != "" {
 			warn("files outside of the table's own directories were not checked, such as %s", c.Unchecked)
 		}
+		c.addMisplaced(ctx, report)
 		ctx, cancel := context.WithTimeout(ctx, pastSearchTime)
 		defer cancel()
 		if c.headsDamaged {

@@ -81,4 +81,5 @@ func TestFlink(t *testing.T) {
 	if !f.caughtUp(t) {
 		t.Error("the job does not run any more")
 	}
+	checkFlinkPartitions(t, f, duckdb)
 }

@@ -101,12 +101,13 @@ func (j *jobs) spark(t *testing.T, spark sparkTools, delegation string) {
 	j.run(t, spark.python, "spark/without_credentials.py", map[string]any{"session": spark.session(t, conf), "catalog": "floeberg"})
 }
 
-// trino runs Trino. Two more catalogs show that it knows the manual's settings for tokens.
-func (j *jobs) trino(t *testing.T, tools trinoTools, python string) {
+// trino runs Trino. Two more catalogs show that it knows the manual's settings for tokens. It returns Trino's address.
+func (j *jobs) trino(t *testing.T, tools trinoTools, python string) string {
 	t.Helper()
 	printed := snippet(t, "Trino", j.proxy.URL, cluster.Key)
 	provided := withProvider(t, "Trino", printed, j.proxy.URL+"/v1/oauth/tokens")
 	provided = strings.Replace(provided, "iceberg.rest-catalog.oauth2.token-exchange-enabled=false\n", "", 1) // Trino knows it since version 479
 	url := tools.start(t, map[string]string{"floeberg": printed, "keyed": withCredential(t, printed), "provided": provided})
 	j.run(t, python, "trino/job.py", map[string]any{"url": url})
+	return url
 }

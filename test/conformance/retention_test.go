@@ -18,7 +18,8 @@ import (
 // read the rows of a model in both. maintenance/retention.py has the cases.
 func TestRetention(t *testing.T) {
 	t.Parallel()
-	spark, url := newSparkTools(t), cluster.Start(t, cluster.Options{Nodes: 1}).Nodes[0].URL
+	spark, c := newSparkTools(t), cluster.Start(t, cluster.Options{Nodes: 1})
+	url := c.Nodes[0].URL
 	program, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
@@ -35,7 +36,9 @@ func TestRetention(t *testing.T) {
 		"duckdb": environment(t, "duckdb"), "attach": snippet(t, "DuckDB", url, cluster.Key),
 		"recipe": manual.Blocks(t, "maintenance.md", "## Keep 400 days of rows")[1].Text,
 		"cases":  long.Size([]string{"v3"}, []string{"v1", "v2", "v2_hours", "v3"}), "removals": long.Size(0, 10),
+		"statements": sparkPartitions,
 	})
+	wantRowsInPlace(t, c, "edges.spark")
 	t.Run("Trino", func(t *testing.T) {
 		long.Only(t)
 		trino := trinoClient{t: t, http: http.DefaultClient, url: newTrinoTools(t).start(t, map[string]string{"lake": snippet(t, "Trino", url, cluster.Key)})}

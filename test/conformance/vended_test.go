@@ -21,16 +21,20 @@ func TestVendedCredentials(t *testing.T) {
 	pyiceberg, duckdb, clickhouse := environment(t, "pyiceberg"), environment(t, "duckdb"), environment(t, "clickhouse")
 	spark, trino := newSparkTools(t), newTrinoTools(t)
 	server := minioserver.Start(t, "lake")
-	jobs := newJobs(t, withGzip(t, cluster.Start(t, cluster.Options{
+	c := withGzip(t, cluster.Start(t, cluster.Options{
 		Warehouse: "s3://lake/warehouse",
 		S3:        &cluster.S3{Endpoint: server.Endpoint, Region: server.Region, AccessKey: server.AccessKey, SecretKey: server.SecretKey},
 		Args:      []string{"--s3-sts-endpoint", server.Endpoint},
-	})))
+	}))
+	jobs := newJobs(t, c)
 	t.Run("PyIceberg", func(t *testing.T) { jobs.pyiceberg(t, pyiceberg) })
 	t.Run("DuckDB", func(t *testing.T) { jobs.duckdb(t, duckdb) })
 	t.Run("ClickHouse", func(t *testing.T) { jobs.clickhouse(t, clickhouse, pyiceberg) })
 	t.Run("Spark", func(t *testing.T) { jobs.spark(t, spark, "vended-credentials") })
-	t.Run("Trino", func(t *testing.T) { jobs.trino(t, trino, pyiceberg) })
+	t.Run("Trino", func(t *testing.T) {
+		url := jobs.trino(t, trino, pyiceberg)
+		checkTrinoPartitions(t, c, url, jobs.proxy.URL)
+	})
 }
 
 // TestSeaweedFS lets PyIceberg write and read rows with temporary credentials of SeaweedFS. A

@@ -3,12 +3,14 @@ package history
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/floeberg/floeberg/api/admin/internal/route"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
@@ -20,10 +22,40 @@ func changesOf(changes []*catalog.Change) []management.Change {
 		out[i] = management.Change{
 			Revision: c.Revision, Time: c.Time, By: management.Author{ID: c.Principal, Name: c.PrincipalName}, Kind: string(c.Kind), UUID: route.OptionalText(c.UUID),
 			Path: c.Path, From: c.From, Today: c.Today, Operation: c.Verb, Maintenance: c.Maintenance, Rows: rowsOf(c.Rows),
-			Summary: strings.Join(c.Summary, "; "),
+			Summary: strings.Join(c.Summary, "; "), Purge: c.Purge, Dbt: dbtStepOf(c),
+		}
+		for _, detail := range c.Details {
+			out[i].Details = append(out[i].Details, management.ChangeDetail(detail))
 		}
 	}
 	return out
+}
+
+// dbtStepOf returns nil for a change that dbt would not make, such as the rename of another table to a temporary name.
+func dbtStepOf(c *catalog.Change) *management.DbtStep {
+	if c.Kind == catalog.NamespaceObject || !slices.Contains([]string{"create", "commit", "replace", "rename", "drop"}, c.Verb) {
+		return nil
+	}
+	staged, backedUp := withoutSuffix(c.Path, state.DbtBuildSuffix), withoutSuffix(c.Path, state.DbtBackupSuffix)
+	switch {
+	case c.From != nil && slices.Equal(withoutSuffix(c.From, state.DbtBuildSuffix), c.Path):
+		return &management.DbtStep{Model: c.Path, Step: management.DbtPublish}
+	case staged != nil && c.From == nil:
+		return &management.DbtStep{Model: staged, Step: management.DbtStage}
+	case backedUp != nil && (c.Verb == "drop" || slices.Equal(c.From, backedUp)):
+		return &management.DbtStep{Model: backedUp, Step: management.DbtBackup}
+	}
+	return nil
+}
+
+// withoutSuffix returns nil if the last name of a path lacks the suffix.
+func withoutSuffix(path catalog.Path, suffix string) catalog.Path {
+	last := len(path) - 1
+	name, found := strings.CutSuffix(path[last], suffix)
+	if !found {
+		return nil
+	}
+	return append(slices.Clone(path[:last]), name)
 }
 
 func (a *API) tableHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {

@@ -5,8 +5,8 @@ import (
 
 	"github.com/floeberg/floeberg/api/admin/internal/route"
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/internal/base/rowcount"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
 func stepOf(s *catalog.UndoStep) management.UndoStep {
@@ -26,9 +26,4 @@ func stepOf(s *catalog.UndoStep) management.UndoStep {
 	return step
 }
 
-func rowsOf(c *iceberg.RowCount) *management.Rows {
-	if c == nil {
-		return nil
-	}
-	return &management.Rows{Count: c.Rows, Exact: c.Exact}
-}
+func rowsOf(e *rowcount.Estimate) *management.Rows { return (*management.Rows)(e) }

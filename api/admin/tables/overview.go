@@ -10,6 +10,7 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/internal/catalog"
+	"github.com/floeberg/floeberg/internal/maintenance"
 )
 
 // maxOverviews limits the work and the memory of one page.
@@ -35,6 +36,7 @@ func (a *API) listOverviews(kind authz.Kind) serve.Handler {
 		}
 		defer list.Close()
 		out := management.OverviewList{Entries: []management.Overview{}}
+		var summaries []maintenance.SnapshotSummary
 		out.NextPageToken, err = list.Each(ctx, func(found catalog.Overview) error {
 			entry := management.Overview{Name: found.Name, Labels: map[string]string{}}
 			maps.Copy(entry.Labels, found.Labels)
@@ -44,6 +46,8 @@ func (a *API) listOverviews(kind authz.Kind) serve.Handler {
 			}
 			if entry.Restricted, entry.Filtered = visible != catalog.Whole, visible == catalog.WithoutCounts; !entry.Filtered {
 				entry.Counts = found.Counts
+				table := catalog.Identifier{Namespace: in.Namespace, Name: found.Name}
+				summaries = append(summaries, maintenance.SnapshotSummary{Table: table, ManifestList: found.ManifestList, Summary: entry.Counts})
 			}
 			if updated := time.UnixMilli(found.UpdatedMs).UTC(); updated.Year() >= 0 && updated.Year() <= 9999 { // JSON has no other years
 				entry.UpdatedAt = &updated
@@ -54,6 +58,7 @@ func (a *API) listOverviews(kind authz.Kind) serve.Handler {
 		if err != nil {
 			return nil, err
 		}
+		a.Maintenance.CompleteTotals(ctx, c.Read, in.Warehouse, summaries...)
 		return serve.JSON(list.Index, out)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/maintenance"
 )
 
 func (a *API) tableStatus(ctx context.Context, c *serve.Call) (*management.TableStatus, error) {
@@ -21,13 +22,17 @@ func (a *API) tableStatus(ctx context.Context, c *serve.Call) (*management.Table
 	}
 	visible := c.Visibility(ctx, route.OnTable(c))
 	out := &management.TableStatus{
-		Filtered: visible == catalog.WithoutCounts, CheckFailed: runs.CheckFailed,
+		Filtered: visible == catalog.WithoutCounts, CheckFailed: runs.CheckFailed, MisplacedRows: runs.MisplacedRows,
 		Maintenance: runs.State, LastRunAt: route.OptionalTime(runs.Last), NextRunAt: route.OptionalTime(runs.Next), Incomplete: runs.Incomplete,
 	}
 	out.Comment, _ = t.Decoded.Property("comment")
 	main, hasMain := t.Decoded.Refs()[iceberg.MainBranch]
 	if s, ok := t.Decoded.Snapshot(main.SnapshotID); ok && hasMain {
 		out.Current = new(route.ListedSnapshot(t.Decoded, &s, visible))
+		if !out.Filtered {
+			current := maintenance.SnapshotSummary{Table: c.Identifier(), ManifestList: s.ManifestList, Summary: out.Current.Summary}
+			a.Maintenance.CompleteTotals(ctx, c.Read, c.Param("warehouse"), current)
+		}
 	}
 	out.Columns, err = c.RestrictedColumns(ctx, route.OnTable(c))
 	return out, err

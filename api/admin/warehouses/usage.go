@@ -19,6 +19,9 @@ import (
 )
 
 func addTable(f *management.UsageFigures, t *visibleTable) {
+	if t.Dropped != nil {
+		f.DroppedTables++
+	}
 	switch f.Tables++; {
 	case t.filtered():
 		f.Filtered++

@@ -23,7 +23,8 @@ func tableHistoryCommand(connect cli.Connect) *cobra.Command {
 		Short: "List the changes of a table with time, revision and principal, the newest first",
 		Long: `List the changes of a table with time, revision and principal, the newest first. If other tables
 have had the name, their changes are listed too, and the column TABLE tells them apart. ROWS is
-the number of rows after a change, as the engine has written it into the snapshot.`,
+the number of rows after a change, as the engine has written it into the snapshot. A dbt build
+is one line; --output json has its steps.`,
 		Args: cli.OneArg("a table"),
 	}
 	limit := cmd.Flags().Uint("limit", 100, "list at most this many; 0 is all")
@@ -61,11 +62,12 @@ func writeChanges(w io.Writer, changes []management.Change) error {
 
 func writeTableHistory(w io.Writer, name client.Name, changes []management.Change) error {
 	header := []string{"TIME", "REVISION", "BY", "NAME", "CHANGE", "ROWS", "DETAILS"}
-	several := slices.ContainsFunc(changes, func(c management.Change) bool { return !slices.Equal(c.Today, name) })
+	groups := management.GroupChanges(changes)
+	several := slices.ContainsFunc(groups, func(c management.ChangeGroup) bool { return !slices.Equal(c.Today, name) })
 	if several {
 		header = slices.Insert(header, 3, "TABLE")
 	}
-	return cli.WriteTable(w, header, cli.RowsOf(changes, func(c *management.Change) []string {
+	return cli.WriteTable(w, header, cli.RowsOf(groups, func(c *management.ChangeGroup) []string {
 		row := []string{cli.TimeText(c.Time), fmt.Sprint("r", c.Revision), c.By.String(), client.Name(c.Path).String(), c.Label(), c.RowsText(), c.Summary}
 		if several {
 			row = slices.Insert(row, 3, c.Holder(name))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net/url"
 	"strconv"
 
 	"golang.org/x/sync/errgroup"
@@ -22,6 +23,8 @@ type totals struct {
 	Rows      *uint64 `json:"rows"`
 	MaxRows   *uint64 `json:"max_rows"`
 	SizeBytes *uint64 `json:"size_bytes"`
+	// EstimatedRows is set if only position deletes make Rows unknown.
+	EstimatedRows *uint64 `json:"estimated_rows,omitempty"`
 
 	rowsText, sizeText string
 }
@@ -31,8 +34,10 @@ func totalsOf(s *client.Summary) totals {
 	if s.TotalRecords.Known {
 		t.MaxRows = &s.TotalRecords.N
 	}
-	if s.RowsAreExact() {
+	if rows := s.Rows(); rows != nil && rows.Exact {
 		t.Rows = t.MaxRows
+	} else if rows != nil && !rows.AtMost {
+		t.EstimatedRows = new(uint64(rows.Count))
 	}
 	if s.TotalSize.Known {
 		t.SizeBytes, t.sizeText = &s.TotalSize.N, cli.SizeText(int64(s.TotalSize.N))
@@ -71,11 +76,23 @@ func loadShownTable(c *client.Client, ctx context.Context, name client.Name) (*s
 	if t.Hidden == management.HiddenCounts {
 		shown.totals = hiddenTotals
 	} else if t.CurrentSnapshot != nil {
-		shown.totals = currentTotals(t.CurrentSnapshot.Summary)
+		shown.totals = currentTotals(completeSummary(ctx, c, name, t.CurrentSnapshot))
 	}
 	effective, err := effectiveProperties(ctx, c, name)
 	shown.Effective, shown.Erasure, shown.Retention = effective.Properties, effective.Erasure, effective.Retention
 	return shown, err
+}
+
+// completeSummary returns the summary of the current snapshot. If that has no size, it asks the node for the totals.
+func completeSummary(ctx context.Context, c *client.Client, name client.Name, current *client.Snapshot) map[string]string {
+	if client.SummaryOf(current.Summary).TotalSize.Known {
+		return current.Summary
+	}
+	found, err := client.Call(ctx, c, management.OpShowEffectiveProperties.Of(name).With(url.Values{"status": {"true"}}))
+	if err != nil { // Other catalogs have no status. The size is then shown as unknown.
+		return current.Summary
+	}
+	return current.CompleteSummary(found.Status)
 }
 
 // listedTable is a table in a listing, in the form of --output json.

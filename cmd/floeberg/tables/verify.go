@@ -36,6 +36,8 @@ func (v *Verification) result() string {
 		return v.damage()
 	case v.Problem != nil:
 		return *v.Problem
+	case v.Matches && v.misplaced() != nil:
+		return "has misplaced rows in " + cli.Counted(v.misplaced().Files, "data file")
 	case v.Matches:
 		return "matches"
 	case len(v.OutsideFolders) > 0:
@@ -74,7 +76,8 @@ func tableVerifyCommand(connect cli.Connect) *cobra.Command {
 - has files outside of its directories, to which clients get no access.
 
 For a damaged table, the output has the undo command for the newest intact state. Damage in
-older snapshots is only a warning. "cluster status" reports a damaged table until it is repaired.`,
+older snapshots is only a warning. "cluster status" reports a damaged table until it is repaired.
+Rows in the wrong partition are a warning too, with the statement that moves them.`,
 		Args: cli.AtMostOneArg,
 	}
 	in := cmd.Flags().String("namespace", "", "verify all tables of this namespace")

@@ -56,7 +56,7 @@ func (v *Verification) repair(cmd *cobra.Command) string {
 	return fmt.Sprintf("%s --to r%d  # removes the commits after %s", v.command(cmd, "undo"), intact.Revision, cli.TimeText(intact.Updated))
 }
 
-// writeRepairs prints the repair of each damaged table.
+// writeRepairs prints the repair of each table that is damaged or has misplaced rows.
 func writeRepairs(w io.Writer, cmd *cobra.Command, found ...*Verification) {
 	intro := "\nCopy the files back, and verify again. If they are permanently lost, run:\n"
 	for _, v := range found {
@@ -64,5 +64,8 @@ func writeRepairs(w io.Writer, cmd *cobra.Command, found ...*Verification) {
 			fmt.Fprintf(w, "%s  %s\n", intro, cli.Printable(v.repair(cmd)))
 			intro = ""
 		}
+	}
+	for _, v := range found {
+		writeMisplacedRepair(w, cmd, v)
 	}
 }

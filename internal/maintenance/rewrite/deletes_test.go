@@ -169,7 +169,7 @@ func TestReplaceTakesTheEvidenceOfThePlan(t *testing.T) {
 	l := newLake(t, 2)
 	deletes := l.positionDeletes(0, l.appendFiles(0, 5)...)
 	l.write([]file{deletes})
-	done := l.rewritten(succeeded(rewrite.PlanCompaction(t.Context(), l.store, l.table, false)))
+	done := l.rewritten(succeeded(rewrite.PlanCompaction(t.Context(), l.store, l.table, false, nil)))
 	delete(l.store.files, deletes.Path)
 	l.commitKeepingRows(succeeded(rewrite.Replace(t.Context(), l.store, l.table, done, folder)))
 }

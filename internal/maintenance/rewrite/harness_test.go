@@ -272,7 +272,7 @@ func (l *lake) merge() (*rewrite.Change, error) {
 }
 
 func (l *lake) plan() ([]rewrite.Group, error) {
-	return rewrite.PlanCompaction(l.t.Context(), l.store, l.table, false)
+	return rewrite.PlanCompaction(l.t.Context(), l.store, l.table, false, nil)
 }
 
 func (l *lake) replace(done []*rewrite.Compacted) (*rewrite.Change, error) {

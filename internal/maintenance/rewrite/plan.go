@@ -14,8 +14,8 @@ import (
 
 // PlanCompaction returns the groups of data files in main that are worth rewriting, and after them those that keep their files.
 // It reads the key columns of all files to which equality deletes apply. It leaves out files that can't be rewritten, and returns
-// the gravest such error together with the groups. anyEqualityKey turns ErrEqualityKey off.
-func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, anyEqualityKey bool) ([]Group, error) {
+// the gravest such error together with the groups. anyEqualityKey turns ErrEqualityKey off. observe gets each manifest, and may be nil.
+func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, anyEqualityKey bool, observe func(*manifest.Manifest)) ([]Group, error) {
 	if err := checkCompactable(t); err != nil {
 		return nil, err
 	}
@@ -26,6 +26,9 @@ func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, anyEqual
 	p.inspector.AnyEqualityKey = anyEqualityKey
 	uses := newDeleteUses()
 	if err := p.walk(ctx, func(v *visited) error {
+		if observe != nil {
+			observe(v.manifest)
+		}
 		uses.visit(v)
 		return p.visit(v)
 	}); err != nil {

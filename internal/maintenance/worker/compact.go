@@ -9,6 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
@@ -68,7 +69,12 @@ func (w *worker) requireStableFilters(t *iceberg.Table) error {
 }
 
 func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, fitForEngine bool, alreadyCounted map[string]bool, result *state.JobResult) error {
-	groups, err := rewrite.PlanCompaction(ctx, w.inputs(), t, w.ignores(GuardEqualityDeletes))
+	misplaced, err := scan.NewMisplaced(t)
+	if err != nil {
+		return err
+	}
+	defer w.reportMisplaced(ctx, misplaced, result)
+	groups, err := rewrite.PlanCompaction(ctx, w.inputs(), t, w.ignores(GuardEqualityDeletes), misplaced.Add)
 	if !w.ConvertsDeletes {
 		groups = slices.DeleteFunc(groups, func(g rewrite.Group) bool { return g.KeepsFiles })
 	}

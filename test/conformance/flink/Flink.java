@@ -103,6 +103,10 @@ public class Flink {
     List<String> column = new ArrayList<>();
     for (String statement : statements) {
       column.clear();
+      if (statement.startsWith("INSERT")) { // Closing its result would cancel a job whose cluster has ended.
+        tables.executeSql(statement).await();
+        continue;
+      }
       try (var rows = tables.executeSql(statement).collect()) {
         rows.forEachRemaining(row -> column.add(String.valueOf(row.getField(0))));
       }

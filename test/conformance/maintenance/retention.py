@@ -4,6 +4,7 @@ usage: retention.py CONFIG
 
 CONFIG is a JSON file as for job.py. "cases" names the CASES to run, and "removals" is the number of removals that race with appends.
 "recipe" is the manual's statement that inserts removed rows again. Spark's catalog "cached" never loads a table again.
+Spark runs the "statements" last.
 """
 
 import json
@@ -198,6 +199,8 @@ def main() -> None:
         copies.check()
     with tempfile.TemporaryDirectory() as folder:
         beside_appends(lake, lake.config["removals"], folder)
+    for statement in lake.config["statements"]:
+        lake.spark.sql(statement)
 
 
 if __name__ == "__main__":

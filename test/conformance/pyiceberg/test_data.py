@@ -199,6 +199,11 @@ def test_partition_evolution(catalog, namespace):
     assert by_id(loaded) == list(range(200))
     assert {task.file.spec_id for task in loaded.scan().plan_files()} == {0, 1}
     assert loaded.scan(row_filter=EqualTo("id", 150)).to_arrow().num_rows == 1
+    if not REFERENCE:
+        edges = [{"id": -1, "at": datetime.datetime(1969, 12, 31, 23, 59, 59, 999999)}, {"id": None, "at": None}]
+        table.append(pa.Table.from_pylist(edges, rows(0, 0).schema))
+        url = f"{properties()['uri']}/management/v1/warehouses/default/namespaces/{namespace}/tables/t/verify?files=true"
+        assert catalog._session.get(url).json()["files"] == {"damaged": []}, "no rows are misplaced"
 
 
 def test_branches_and_tags(catalog, namespace):

@@ -37,7 +37,7 @@ func TestStorageChangesAndPeople(t *testing.T) {
 	b.click("[name=id]")
 	b.fill("#confirm", "delete")
 	b.follow("Delete the files")
-	b.read("Purged 1 table")
+	b.read("Purging 1 table")
 	b.follow("Continue")
 	b.read("No dropped table to reclaim")
 	b.follow("Sign out")

@@ -1,0 +1,133 @@
+package management
+
+import (
+	"fmt"
+	"slices"
+)
+
+// The steps of a dbt build.
+const (
+	// DbtStage is a change of the table or view with the model's new content.
+	DbtStage = "stage"
+	// DbtPublish is its rename to the model's name.
+	DbtPublish = "publish"
+	// DbtBackup is the rename of the model's previous build to a temporary name, or its drop.
+	DbtBackup = "backup"
+)
+
+// OperationBuild is the operation of a ChangeGroup in which dbt has created or replaced a model.
+const OperationBuild = "build"
+
+// DbtStep is the role of a change in a dbt build.
+type DbtStep struct {
+	Model []string `json:"model" doc:"The name for which the temporary name stands."`
+	Step  string   `json:"step" schema:"enum: [stage, publish, backup]"`
+}
+
+// ChangeGroup is a change as people see it.
+type ChangeGroup struct {
+	Change
+	// Steps are the changes for which it stands, the newest first.
+	Steps []Change
+}
+
+// GroupChanges joins the steps of each dbt build in a list of changes, the newest first. The steps of a build that has not
+// changed its model stay separate, and so do those of different principals.
+func GroupChanges(changes []Change) (groups []ChangeGroup) {
+	// mainOf maps the index of a step to that of the change which stands for its build.
+	mainOf := map[int]int{}
+	for _, indexes := range changesByModel(changes) {
+		for len(indexes) > 0 {
+			length, main := newestBuild(changes, indexes)
+			for _, i := range indexes[:length] {
+				if main >= 0 && changes[i].Dbt != nil {
+					mainOf[i] = main
+				}
+			}
+			indexes = indexes[length:]
+		}
+	}
+	steps := make([][]Change, len(changes))
+	for i, c := range changes {
+		main, joined := mainOf[i]
+		if !joined {
+			main = i
+		}
+		steps[main] = append(steps[main], c)
+	}
+	for i, c := range changes {
+		if c.isDbt(DbtPublish, "rename") {
+			c.Operation, c.From, c.Summary = OperationBuild, nil, "by dbt"
+		}
+		if steps[i] != nil {
+			groups = append(groups, ChangeGroup{c, steps[i]})
+		}
+	}
+	return groups
+}
+
+// OpenBuilds counts the dbt builds in a list of changes whose first step is older than the list.
+func OpenBuilds(changes []Change) int {
+	open := map[string]bool{}
+	for _, c := range changes {
+		if c.isDbt(DbtStage, "create") {
+			delete(open, c.modelKey())
+		} else if c.Dbt != nil {
+			open[c.modelKey()] = true
+		}
+	}
+	return len(open)
+}
+
+// changesByModel returns the indexes of each principal's changes of a name and of its temporary names.
+func changesByModel(changes []Change) map[string][]int {
+	indexes := map[string][]int{}
+	for i, c := range changes {
+		if c.Kind != "namespace" && !c.Maintenance {
+			key := c.modelKey()
+			indexes[key] = append(indexes[key], i)
+		}
+	}
+	return indexes
+}
+
+func (c *Change) modelKey() string {
+	model := c.Path
+	if c.Dbt != nil {
+		model = c.Dbt.Model
+	}
+	return fmt.Sprintf("%q %q", c.By.ID, model)
+}
+
+func (c *Change) isDbt(step, operation string) bool {
+	return c.Dbt != nil && c.Dbt.Step == step && c.Operation == operation
+}
+
+// newestBuild returns how many of a model's newest changes belong together, and the index of the one that has changed the
+// model. That is -1 if they are no build.
+func newestBuild(changes []Change, indexes []int) (length, main int) {
+	last := &changes[indexes[0]]
+	// An incremental build merges the staged rows into the model, and then drops them.
+	incremental := last.isDbt(DbtStage, "drop")
+	if !incremental && !last.isDbt(DbtBackup, "drop") && !last.isDbt(DbtPublish, "rename") {
+		return 1, -1
+	}
+	main = -1
+	for _, i := range indexes {
+		c := &changes[i]
+		publishes := c.isDbt(DbtPublish, "rename")
+		endsEarlierBuild := length > 0 && c.Dbt != nil && c.Operation == "drop" || publishes && (incremental || main >= 0)
+		if endsEarlierBuild {
+			break
+		}
+		merges := incremental && c.Dbt == nil && slices.ContainsFunc(c.Details, func(d ChangeDetail) bool { return d.Type == DetailSnapshot })
+		if main < 0 && (publishes || merges) {
+			main = i
+		}
+		length++
+		if c.isDbt(DbtStage, "create") {
+			break
+		}
+	}
+	return length, main
+}

@@ -1,0 +1,37 @@
+// Package rowcount estimates the rows of an Iceberg snapshot from its summary. The node and its clients share it.
+package rowcount
+
+import "strconv"
+
+// Estimate is the number of rows that a query of a snapshot finds.
+type Estimate struct {
+	Count int64
+	// Exact is false if there are delete files. A position delete hides no row if it is repeated, or if its data file is gone.
+	Exact bool
+	// AtMost is true if the summary gives only an upper bound. An equality delete hides any number of rows.
+	AtMost bool
+}
+
+// Of returns the estimate for a summary, or nil if that has no valid number of records.
+func Of(summary map[string]string) *Estimate {
+	records, err := strconv.ParseInt(summary["total-records"], 10, 64)
+	if err != nil || records < 0 {
+		return nil
+	}
+	has := func(name string) bool { return isPresent(summary["total-"+name]) || isPresent(summary["added-"+name]) }
+	hasDeletes := has("delete-files") || has("position-deletes") || has("equality-deletes")
+	positions, _ := strconv.ParseInt(summary["total-position-deletes"], 10, 64) // 0 if it is unknown
+	deletedAll := summary["added-position-deletes"] == summary["total-records"]
+	switch {
+	case records == 0 || !hasDeletes:
+		return &Estimate{Count: records, Exact: true}
+	case deletedAll:
+		return &Estimate{}
+	case has("equality-deletes"), positions <= 0, positions > records: // The last case proves that some deletes hide no row.
+		return &Estimate{Count: records, AtMost: true}
+	}
+	return &Estimate{Count: records - positions}
+}
+
+// isPresent is also true for an invalid count.
+func isPresent(count string) bool { return count != "" && count != "0" }

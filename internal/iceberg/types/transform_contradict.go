@@ -1,0 +1,29 @@
+package types
+
+// Checkable reports whether the bounds of a file's column can contradict its partition value. Only the bounds of integers,
+// dates and timestamps are values of rows: writers shorten those of strings. Readers take an identity column from the partition.
+func (t Transform) Checkable() bool {
+	switch {
+	case t.Identity():
+		return false
+	case t.source.Kind == KindInt, t.source.Kind == KindLong:
+		return true
+	}
+	// ORC rounds the bounds of timestamps to milliseconds, which changes their bucket, but not their hour.
+	return t.source.HasDate() && !t.IsBucket()
+}
+
+// Contradicts reports whether a bound of a file's column belongs to another partition. The transform must be Checkable.
+func (t Transform) Contradicts(partition, bound Value) bool {
+	expected := t.apply(bound)
+	switch {
+	case expected == partition:
+		return false
+	case bound.high >= 0 || t.IsBucket():
+		return true
+	case t.source.HasDate(): // Iceberg 0.10 rounded times before 1970 up, and readers allow for that.
+		return partition.high != expected.high+1
+	}
+	// The truncation of the least integers wraps around, depending on the writer and on the column's type at that time.
+	return partition.high <= 0 && expected.high <= 0
+}

@@ -1,0 +1,33 @@
+package worker
+
+import (
+	"context"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg/scan"
+)
+
+// CodeMisplaced means that a compaction is done, and that the table has rows in the wrong partition.
+const CodeMisplaced = "misplaced-rows"
+
+// reportMisplaced adds the files that the planning of a compaction has found to its result. It never changes the outcome.
+func (w *worker) reportMisplaced(ctx context.Context, found *scan.Misplaced, result *state.JobResult) {
+	if found.Files > 0 && result.FilesBefore > 0 && !w.DryRun {
+		// A compaction is the last step of the repair. After an error, the earlier finding stands.
+		if remaining, err := w.findMisplaced(ctx); err == nil {
+			found = remaining
+		}
+	}
+	if found.Files > 0 {
+		result.Code = CodeMisplaced
+		report(result, "found misplaced rows in %s, which filters can miss: floeberg table verify prints the repair", counted(found.Files, "data file"))
+	}
+}
+
+func (w *worker) findMisplaced(ctx context.Context) (*scan.Misplaced, error) {
+	t, err := w.load(ctx, OpLoad)
+	if err != nil {
+		return nil, err
+	}
+	return w.newWalk(nil).Misplaced(ctx, t.meta)
+}

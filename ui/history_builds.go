@@ -1,0 +1,51 @@
+package ui
+
+import (
+	"net/url"
+
+	"github.com/floeberg/floeberg/api/management"
+)
+
+// stepsOfABuild is the usual number of changes in a dbt build.
+const stepsOfABuild = 4
+
+// readWholeBuilds is readChanges, but reads up to twice as many changes so that the page does not end within a dbt build.
+func (r *request) readWholeBuilds(route string, query url.Values, token string, size int) (management.ChangeList, error) {
+	list, err := r.readChanges(route, query, token, size)
+	if err != nil {
+		return list, err
+	}
+	for range 2 * stepsOfABuild {
+		wanted := min(management.OpenBuilds(list.Changes), 2*size-len(list.Changes))
+		if wanted <= 0 || list.NextPageToken == "" {
+			break
+		}
+		older, err := r.readChanges(route, query, list.NextPageToken, wanted)
+		if err != nil {
+			return list, err
+		}
+		list.Changes = append(list.Changes, older.Changes...)
+		list.NextPageToken = older.NextPageToken
+	}
+	return list, nil
+}
+
+// newestChanges returns the changes of a warehouse for the overview.
+func (r *request) newestChanges(at place) ([]management.ChangeGroup, error) {
+	list, err := r.readWholeBuilds(warehouseAPI(at, "/changes"), url.Values{}, "", overviewChanges*stepsOfABuild)
+	groups := management.GroupChanges(list.Changes)
+	return groups[:min(len(groups), overviewChanges)], err
+}
+
+// firstUndoneStep returns the revision of the oldest step that an undo of the first group removes, or 0 if none is offered.
+// The undo leaves the staging of a dbt build if it would otherwise also remove the next group.
+func firstUndoneStep(groups []management.ChangeGroup, offered map[uint64]bool) (revision uint64) {
+	for _, step := range groups[0].Steps {
+		undoesGroup := offered[step.Revision] && step.Revision <= groups[0].Revision
+		keepsNext := len(groups) == 1 || step.Revision > groups[1].Steps[0].Revision
+		if undoesGroup && (revision == 0 || keepsNext) {
+			revision = step.Revision
+		}
+	}
+	return revision
+}
