@@ -130,7 +130,7 @@ var (
 	})
 	kindOlderNode = health.Register(health.Kind{
 		Code: "older-node-warns", Severity: health.Warning,
-		Summary: "A node of an older release reports a problem without a code",
+		Summary: "A node that is not upgraded yet reports a problem without a code",
 		Runbook: "troubleshooting.md#a-health-check-fails-or-is-missing",
 	})
 )

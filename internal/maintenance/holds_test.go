@@ -227,7 +227,11 @@ func TestEachHoldStopsEachDeletion(t *testing.T) {
 					}
 					_, err := l.cat.TableExists(t.Context(), ledger.Read{}, "", ident("t"))
 					noPurgeWaits := how == "purge of a dropped table" || (how == "purge on drop" && why == "import")
-					if isDropped := err != nil; isDropped && !noPurgeWaits {
+					if why == "drill" { // a drill never purges, so its holds must raise no alert
+						if got := l.purgeWarnings(); got != "" {
+							t.Errorf("a drill reports %q", got)
+						}
+					} else if isDropped := err != nil; isDropped && !noPurgeWaits {
 						l.contains(strings.Join(healthtest.Lines(t, l.cat.History.HeldPurges), "\n"), "purge-held: ", `"ns.t"`, hold.warning)
 					}
 					hold.release(l)
