@@ -224,6 +224,32 @@ func TestHoldStopsNeitherCompactionNorTheSchedule(t *testing.T) {
 	})
 }
 
+func TestHoldEndsSoonAfterAnOutage(t *testing.T) {
+	t.Parallel()
+	inLake(t, func(_ *testing.T, l *lake) {
+		root := l.root + "/second"
+		l.inWarehouse("second", root, root+"/ns/b", l.overwrite("").data)
+		var recovered atomic.Bool
+		l.store = hooked{l.store, func(location string) error {
+			if recovered.Load() || !strings.HasPrefix(location, root) {
+				return nil
+			}
+			<-time.After(20 * time.Second) // the timeout of a store that hangs
+			return storage.ErrUnavailable
+		}}
+		l.drop("t")
+		settle()
+		l.keepReviewing()
+		settle()
+		l.wantProblem("deletion-held", "ns.b")
+
+		recovered.Store(true)
+		settle()
+		settle()
+		l.wantHealthy()
+	})
+}
+
 func TestHoldOutlastsTheEntryOfTheTable(t *testing.T) {
 	t.Parallel()
 	unregister := func(l *lake) { l.try(l.cat.UnregisterTable(l.t.Context(), ledger.Change{}, "", ident("copy"))) }

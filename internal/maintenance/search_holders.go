@@ -148,6 +148,10 @@ func (r *reviewer) retryHolders(ctx context.Context) (failed error) {
 	ctx, cancel := context.WithTimeout(ctx, backgroundCheckTime)
 	defer cancel()
 	for _, h := range slices.CompactFunc(holders, func(a, b holder) bool { return a.warehouse == b.warehouse }) {
+		// The timeouts of a dead store would count as work, and the long pause after them would outlast the outage.
+		if isDown := probeStore(ctx, r.Ledger, r.Catalog, h.warehouse) != nil; isDown {
+			continue
+		}
 		_, err := r.search.in(h.warehouse).run(ctx, r.logger, false)
 		failed = cmp.Or(failed, err)
 	}
