@@ -280,6 +280,9 @@ func TestHoldOutlastsTheEntryOfTheTable(t *testing.T) {
 					}
 				}
 				l.wantProblem("deletion-held", "floeberg table drop ns.copy")
+				if name == "unregistered" {
+					l.wantProblem("deletion-held", "only if no other catalog uses it")
+				}
 			})
 		})
 	}

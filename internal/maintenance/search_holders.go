@@ -29,6 +29,17 @@ type holder struct {
 	remains *state.Remains
 }
 
+// advice says how to end the hold.
+func (h holder) advice() string {
+	switch {
+	case h.remains == nil:
+		return "floeberg table verify shows the cause"
+	case h.remains.External:
+		return "it may belong to another catalog now, so make its manifests readable; only if no other catalog uses it, delete its data with " + catalog.PurgeCommand(h.remains)
+	}
+	return "it has left the catalog, so restore its files, or if nobody needs it, run " + catalog.PurgeCommand(h.remains)
+}
+
 func findHolders(tx *catalog.Tx) (holders []holder, _ error) {
 	unreadable, err := tx.UnreadableTables()
 	if err != nil || len(unreadable) == 0 {
@@ -117,12 +128,8 @@ func (s *Schedule) checkHolders(v *state.View) (problems []health.Problem, _ err
 		return nil, err
 	}
 	for _, h := range holders[:min(len(holders), maxNamed)] {
-		fix := "floeberg table verify shows the cause"
-		if h.remains != nil {
-			fix = "it has left the catalog, so restore its files, or if nobody needs it, run " + catalog.PurgeCommand(h.remains)
-		}
 		problems = append(problems, kindDeletionHeld.Problemf("purges and maintenance delete no files: the manifests of table %s in warehouse %s can't be read, "+
-			"and it may need files of other tables because %s; %s", h.Name.Path(), h.warehouse, h.reason, fix))
+			"and it may need files of other tables because %s; %s", h.Name.Path(), h.warehouse, h.reason, h.advice()))
 	}
 	if len(holders) > maxNamed {
 		problems = append(problems, kindDeletionHeld.Problemf("%d unreadable tables hold the deletion of files", len(holders)))
