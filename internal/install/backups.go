@@ -48,6 +48,9 @@ func (in *Installation) checkBackups(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", root, err)
 	}
+	if err := in.checkEarlierSource(related); err != nil {
+		return err
+	}
 	if source.Encryption != nil && !source.encryptedFor(keys.Recipients()) {
 		return fmt.Errorf("the recovery file lacks the backup key of cluster %s: use the file that was written after the key's rotation", source.ClusterID)
 	}
@@ -65,6 +68,20 @@ func (in *Installation) checkBackups(ctx context.Context) error {
 		return source.checkNotMember(in.Node.Address)
 	}
 	return in.checkStopped(ctx, related)
+}
+
+// checkEarlierSource refuses the source that an earlier run has selected, if this run's point in time may need another.
+func (in *Installation) checkEarlierSource(related []storedCluster) error {
+	continues := in.RestoreID != "" && !in.HasOtherTime()
+	if in.Source == "" || in.request.ClusterID != "" || continues {
+		return nil
+	}
+	production, doubt := findProduction(related, in.request.ToTime)
+	if doubt == nil && production.ClusterID == in.Source {
+		return nil
+	}
+	doubt = cmp.Or(doubt, fmt.Errorf("cluster %s was in production", production.ClusterID))
+	return fmt.Errorf("this machine began to restore cluster %s, but %w; to keep the source, add --cluster-id %s; %s", in.Source, doubt, in.Source, startOver)
 }
 
 // checkNotMember refuses a drill at an address to which production's proxies send requests.

@@ -78,6 +78,29 @@ func TestRestoreSelectsTheClusterInProduction(t *testing.T) {
 	}
 }
 
+func TestRestoreChecksItsSourceForAnotherTime(t *testing.T) {
+	t.Parallel()
+	related := []storedCluster{
+		{firstBackup: time.Unix(10, 0), Manifest: &backup.Manifest{ClusterID: "A"}},
+		{firstBackup: time.Unix(20, 0), Manifest: &backup.Manifest{ClusterID: "B", RestoredFrom: "A"}, unactivated: true},
+	}
+	for name, tc := range map[string]struct {
+		request Request
+		refused bool
+	}{
+		"the same time":             {Request{ToTime: time.Unix(5, 0)}, false},
+		"a time before the other":   {Request{ToTime: time.Unix(15, 0)}, false},
+		"the latest state":          {Request{}, true},
+		"the named cluster's state": {Request{ClusterID: "A"}, false},
+	} {
+		in := &Installation{request: tc.request}
+		in.Source, in.RestoreID, in.ToTime = "A", "failed", time.Unix(5, 0)
+		if err := in.checkEarlierSource(related); (err != nil) != tc.refused {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
 func TestDrillRefusesAMembersAddress(t *testing.T) {
 	t.Parallel()
 	c := storedCluster{Manifest: &backup.Manifest{Members: []backup.Member{{ID: "a", Address: "10.0.0.12:8182"}}}}

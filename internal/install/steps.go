@@ -28,7 +28,8 @@ func (in *Installation) hasProxy() bool { return in.Kind != Drill && !in.Node.No
 // Check tests the machine, the network and the stores. It leaves nothing behind.
 func (in *Installation) Check(ctx context.Context) error {
 	if in.Step >= written {
-		if in.Kind == Restore && !in.Configured() { // the old cluster may have come back
+		restores := in.Kind == Restore || in.Kind == Drill
+		if restores && !in.Configured() { // the old cluster may have come back, and --to-time may have changed
 			return in.checkBackups(ctx)
 		}
 		return nil
@@ -205,9 +206,12 @@ func (in *Installation) NewRestoreID() error {
 	return in.reach(started)
 }
 
+// HasOtherTime reports whether the request is for another point in time than the recorded restore.
+func (in *Installation) HasOtherTime() bool { return !in.ToTime.Equal(in.request.ToTime) }
+
 // CheckRestorePoint refuses to continue a restore of another point in time than the requested one.
 func (in *Installation) CheckRestorePoint() error {
-	if in.ToTime.Equal(in.request.ToTime) {
+	if !in.HasOtherTime() {
 		return nil
 	}
 	earlier := "no --to-time"

@@ -65,6 +65,12 @@ curl -sS --fail --cacert /etc/floeberg/ca.crt -H "Authorization: Bearer $FLOEBER
 	discard()
 	s.expectRefusal(m, command, "--cluster-id "+production)
 	s.expectRefusal(m, command+" --drill", "--cluster-id "+production)
+	if _, err := m.Try(command + " --to-time 2020-01-01T00:00:00Z"); err == nil {
+		t.Fatal("a time before the oldest backup was restored")
+	}
+	if _, err := m.Try(command); err == nil {
+		t.Fatal("the latest state was restored from the source of an earlier time")
+	}
 	restore(" --to-time "+second, "commit1 commit2")
 
 	discard()

@@ -94,7 +94,11 @@ func restoreCatalog(ctx context.Context, r *cli.Remote, in *install.Installation
 		if err != nil && !client.IsNotFound(err) {
 			return err
 		}
-		failed = err == nil && earlier.Error != nil
+		if err == nil {
+			failed = earlier.Error != nil
+		} else { // The node keeps no record of a request that it refuses, such as for a time that the backups don't cover.
+			failed = in.HasOtherTime()
+		}
 	}
 	if in.RestoreID == "" || failed {
 		if err := in.NewRestoreID(); err != nil {
