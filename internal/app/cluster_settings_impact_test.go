@@ -62,6 +62,20 @@ func TestClusterSettingsKeepTokensWorking(t *testing.T) {
 	admin.must(t, 403, "GET", configPath, "")
 }
 
+func TestClusterSettingsKeepTheSignOnWorking(t *testing.T) {
+	t.Parallel()
+	ca := newAuthority(t)
+	provider, file := newIssuer(t, ca), filepath.Join(t.TempDir(), "ca")
+	write(t, file, ca.pem)
+	n := startReady(t, t.TempDir(), withSecretKey(t, flags{
+		"oidc-ca": file, "oidc-issuer": provider.URL, "oidc-audience": "lake", "oidc-client-id": "console", "oidc-groups-map": "platform=admin",
+	}))
+	admin := &node{App: n.App, client: n.client, key: provider.token(t, "lake", "ann", "platform")}
+	admin.wantBreaking(t, "", `{"set":{"public-url":"https://tools.example/lake"}}`, "public-url changes")
+	admin.wantBreaking(t, "", `{"set":{"oidc-scopes":"roles"}}`, "oidc-scopes loses profile, email, groups")
+	admin.applyConfig(t, 1, `{"set":{"oidc-scopes":"profile,email,groups,roles"}}`)
+}
+
 func TestClusterSettingsTryTheClientSecret(t *testing.T) {
 	t.Parallel()
 	// This provider takes the secret only in the header.

@@ -19,7 +19,7 @@ import (
 // between Begin and Finish, so that another node can finish.
 type SignIn struct {
 	Issuer, ClientID, ClientSecret string
-	// Scopes are requested besides openid. The default is those of defaultScopes that the issuer
+	// Scopes are requested besides openid. The default is those of DefaultScopes that the issuer
 	// publishes.
 	Scopes []string
 	// Mapping names the claims that UserInfo is asked for if the ID token lacks them.
@@ -30,7 +30,8 @@ type SignIn struct {
 	Logger *slog.Logger
 }
 
-var defaultScopes = []string{"profile", "email", "groups"}
+// DefaultScopes returns the scopes that a SignIn without Scopes asks for, if the issuer publishes them.
+func DefaultScopes() []string { return []string{"profile", "email", "groups"} }
 
 // Name returns the issuer's name for people.
 func (s *SignIn) Name() string {
@@ -131,7 +132,7 @@ func (s *SignIn) discover(ctx context.Context, redirect string) (*oidc.Provider,
 	wanted := s.Scopes
 	if len(wanted) == 0 {
 		// Some issuers refuse scopes that they don't know.
-		wanted = slices.DeleteFunc(slices.Clone(defaultScopes), func(scope string) bool { return !slices.Contains(document.Scopes, scope) })
+		wanted = slices.DeleteFunc(DefaultScopes(), func(scope string) bool { return !slices.Contains(document.Scopes, scope) })
 	}
 	for _, scope := range wanted {
 		if !slices.Contains(config.Scopes, scope) {

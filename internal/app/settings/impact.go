@@ -46,6 +46,7 @@ func (i *impact) changes(prefixes ...string) bool {
 func (s *Settings) assess(ctx context.Context, i *impact, author string) error {
 	i.compareCertificates()
 	i.compareProviders()
+	i.comparePublicURL()
 	i.compareOtherAccess()
 	i.compareSTSHost()
 	tokensUsed, err := s.tokensUsed(author)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -63,7 +64,30 @@ func (i *impact) compareClaims() {
 	i.compareValues("oidc-tenant-claim", before.TenantClaim, after.TenantClaim, "tokens would get another tenant, or be refused")
 	i.compareValues("oidc-type-claim", before.TypeClaim, after.TypeClaim, "tokens can get another type of principal, or be refused")
 	i.compareLists("oidc-type-map", slices.Sorted(maps.Keys(before.TypeMap)), slices.Sorted(maps.Keys(after.TypeMap)), "tokens of an unmapped type would be refused")
-	i.compareLists("oidc-scopes", before.Scopes, after.Scopes, "sign-ins can lack claims")
+	i.compareLists("oidc-scopes", scopes(before), scopes(after), "sign-ins can lack claims, and users without their groups escape the masks for those")
+}
+
+// scopes returns the scopes that the console may ask for.
+func scopes(c config.OIDC) []string {
+	if len(c.Scopes) == 0 && c.ClientID != "" {
+		return oidc.DefaultScopes()
+	}
+	return c.Scopes
+}
+
+// comparePublicURL finds a move of the console. Its address is also in the redirect URI that the identity provider knows.
+func (i *impact) comparePublicURL() {
+	before, after := urlText(i.running.Limits.PublicURL), urlText(i.next.Limits.PublicURL)
+	if before != "" || i.running.OIDC.ClientID != "" {
+		i.compareValues("public-url", before, after, "the console and its sign-on would work only if browsers and the identity provider use the new address")
+	}
+}
+
+func urlText(u *url.URL) string {
+	if u == nil {
+		return ""
+	}
+	return u.String()
 }
 
 // compareOtherAccess covers client certificates, Trino, browsers and restricted tables.
