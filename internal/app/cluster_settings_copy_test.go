@@ -44,7 +44,9 @@ func TestClusterSettingsCopyIsEncrypted(t *testing.T) {
 		t.Error("a node with a wrong key has changed the settings")
 	}
 	n.must(t, 200, "POST", "/management/v1/secrets/rotate?force=true", "")
-	n.applyConfig(t, 3, change)
+	if response := n.applyConfig(t, 3, change); !strings.Contains(response, "this version lacks them") {
+		t.Errorf("no warning of the lost secrets in %s", response)
+	}
 	awaitCopy("after the loss of the key", false)
 	wantValues(t, n.awaitConfig(t, 1, 3, "token-lifetime"), "cluster: 2h")
 }

@@ -118,6 +118,10 @@ func (s *Settings) propose(ctx context.Context, ch ledger.Change, d draft) (*man
 		return nil, err
 	}
 	result.Warnings = append(result.Warnings, accepted...)
+	if s.hasLostSecrets(ctx, d.base) {
+		result.Warnings = append(result.Warnings, "the earlier secret settings can't be decrypted, so this version lacks them: "+
+			"unless this change has them, set the store's credentials, oidc-client-secret and maintenance-engine-secret again")
+	}
 	err = s.write(ctx, ch, d.base, next, d.values)
 	result.Version = next.Version
 	return result, err
@@ -148,6 +152,15 @@ func (s *Settings) current(ctx context.Context) (*state.SettingsVersion, map[str
 		return nil, nil, ledger.Refuse(ledger.KindSettingsRefused, "Nothing was changed: node %s %v", s.opts.Config.NodeID, err)
 	}
 	return base, values, nil
+}
+
+// hasLostSecrets reports whether this node can read the secrets of a version neither in the state nor in its copy.
+func (s *Settings) hasLostSecrets(ctx context.Context, version *state.SettingsVersion) bool {
+	if s.running.Load().ClusterSettings().ID == version.GetId() {
+		return false
+	}
+	_, err := s.open(ctx, version.GetSealed())
+	return errors.Is(err, secret.ErrWrongKey)
 }
 
 // responding returns the members that respond, and warns of the others.
