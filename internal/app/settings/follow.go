@@ -143,11 +143,10 @@ func (f *follower) step(ctx context.Context) time.Duration {
 	return pollInterval
 }
 
-// withOwn returns values with those of this node's copy on top.
+// withOwn returns values with those of this node's copy on top. After a restore, the copy names the store, but no STS.
 func (s *Settings) withOwn(values map[string]string) map[string]string {
 	all := maps.Collect(maps.All(values))
-	maps.Copy(all, s.running.Load().ClusterSettings().Values)
-	return all
+	return applyEdits(all, s.running.Load().ClusterSettings().Values)
 }
 
 // adopt writes this cluster's first version after an installation, a restore or a recovery. The node's copy wins over the
