@@ -104,7 +104,7 @@ func (c *Change) isDbt(step, operation string) bool {
 }
 
 // newestBuild returns how many of a model's newest changes belong together, and the index of the one that has changed the
-// model. That is -1 if they are no build.
+// model. The index is -1 if the changes are not a build.
 func newestBuild(changes []Change, indexes []int) (length, main int) {
 	last := &changes[indexes[0]]
 	// An incremental build merges the staged rows into the model, and then drops them.

@@ -43,7 +43,7 @@ type Problem struct {
 	Kind *Kind
 	// Node is empty for a problem of the whole cluster.
 	Node string
-	// Message says what is wrong, and how to fix it.
+	// Message has the cause and the fix.
 	Message string
 	// Public is the message for callers without a key, without names or addresses. If it is empty, they don't see the problem.
 	Public string `json:"-"`
