@@ -28,9 +28,35 @@ func (s *Schedule) CountProblems() (damaged, stuck, overdue int, err error) {
 	return damaged, stuck, overdue, cmp.Or(errDamaged, errStuck, err)
 }
 
-func countProblems(v *state.View, kind state.ProblemKind) (n int, err error) {
-	err = v.Scan(state.TableProblems(kind), func([]byte, state.Value) bool { n++; return n < maxCounted })
-	return n, err
+func countProblems(v *state.View, kind state.ProblemKind) (int, error) {
+	records, err := readProblems(v, kind)
+	return len(records), err
+}
+
+// readProblems returns up to maxCounted records of a kind, with the current names of their tables. It omits dropped tables.
+func readProblems(v *state.View, kind state.ProblemKind) ([]*state.TableProblem, error) {
+	var records []*state.TableProblem
+	for e, err := range state.All[state.TableProblem](v, state.TableProblems(kind)) {
+		if err != nil {
+			return nil, err
+		}
+		name := e.Record.Name
+		table, err := catalog.LocateTable(v, name.Warehouse, state.TableIDInProblem(e.Key), name.Path)
+		if err != nil {
+			return nil, err
+		}
+		if table != nil {
+			if table.Dropped {
+				continue
+			}
+			name.Path = table.Name.Path()
+		}
+		records = append(records, e.Record)
+		if len(records) == maxCounted {
+			break
+		}
+	}
+	return records, nil
 }
 
 // Checks returns the health checks of maintenance by name. They read only the replicated state.
@@ -85,26 +111,21 @@ func checkStuck(v *state.View) ([]health.Problem, error) {
 
 // describeProblems returns the first problems of a kind. If there are more, it adds the summary with their number in front.
 func describeProblems(v *state.View, kind state.ProblemKind, summary health.Problem, describe func(table string, p *state.TableProblem) health.Problem) ([]health.Problem, error) {
-	var problems []health.Problem
-	for e, err := range state.All[state.TableProblem](v, state.TableProblems(kind)) {
-		if err != nil {
-			return nil, err
-		}
-		if len(problems) == maxNamed {
-			break
-		}
-		warehouse, path := e.Record.Name.Warehouse, catalog.Path(e.Record.Name.Path)
-		if table, _ := catalog.LocateTable(v, warehouse, state.TableIDInProblem(e.Key), path); table != nil {
-			path = table.Name.Path()
-		}
-		problems = append(problems, describe(fmt.Sprintf("table %s in warehouse %s", path, warehouse), e.Record))
+	records, err := readProblems(v, kind)
+	if err != nil {
+		return nil, err
 	}
-	n, err := countProblems(v, kind)
+	n := len(records)
+	var problems []health.Problem
+	for _, rec := range records[:min(n, maxNamed)] {
+		table := fmt.Sprintf("table %s in warehouse %s", catalog.Path(rec.Name.Path), rec.Name.Warehouse)
+		problems = append(problems, describe(table, rec))
+	}
 	switch {
 	case n == maxCounted:
 		problems = append(problems, summary.Kind.Problemf("at least %d %s", n, summary.Message))
 	case n > maxNamed:
 		problems = append(problems, summary.Kind.Problemf("%d %s", n, summary.Message))
 	}
-	return problems, err
+	return problems, nil
 }

@@ -79,6 +79,9 @@ func (r *reviewer) review(ctx context.Context, p *ledger.Plan, e state.Entry[*st
 	if err != nil {
 		return err
 	}
+	if table != nil && table.Dropped && e.Record.Damage != "" {
+		return nil // After an undrop, the record must still keep the snapshots that can repair the table.
+	}
 	if table == nil || table.Dropped {
 		p.Require(command.KeyUnchanged(e.Key, e.Revision))
 		p.Write(command.DeleteKey(e.Key))

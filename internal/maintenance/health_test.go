@@ -284,3 +284,24 @@ func TestStatusReadsABoundedNumberOfProblems(t *testing.T) {
 		}
 	})
 }
+
+func TestDamageReturnsWithAnUndrop(t *testing.T) {
+	t.Parallel()
+	inReviewedLake(t, func(t *testing.T, l *lake) {
+		l.intact()
+		l.check(os.Remove(path(l.intact().data)))
+		l.verify()
+		l.wantProblems(1, 0)
+
+		l.dropPlainly()
+		l.wantProblems(0, 0)
+
+		name := catalog.Path{"ns", "t"}
+		dropped, err := l.cat.History.FindDropped(t.Context(), "", catalog.TableObject, name, "", seesAll{})
+		l.check(err)
+		_, err = l.cat.History.Undrop(t.Context(), ledger.Change{}, "", catalog.Undrop{Kind: catalog.TableObject, Path: name, Dropped: dropped, As: name})
+		l.check(err)
+		l.wantProblems(1, 0, "table-damaged: table ns.t")
+		l.expect(worker.Expire, "skipped")
+	})
+}

@@ -48,7 +48,7 @@ func (v *Verification) repair(cmd *cobra.Command) string {
 		}
 		return line
 	case intact == nil:
-		return fmt.Sprintf("# %s: no intact state since its last rename is in the history; rebuild the table, or choose an earlier change from: %s",
+		return fmt.Sprintf("# %s: no intact state since its last rename or undrop is in the history; rebuild the table, or choose an earlier change from: %s",
 			v.fullName(), v.command(cmd, "undo"))
 	case intact.Empty:
 		return fmt.Sprintf("%s --to r%d  # removes ALL rows", v.command(cmd, "undo"), intact.Revision)
