@@ -37,7 +37,7 @@ func TestDropSaysThatErasureEnds(t *testing.T) {
 	n.post(t, "/v1/default/namespaces/a/properties", `{"updates":{"floeberg.erase-within":"30d"}}`)
 	n.says(t, exitDone, "warehouse update default --purge-delay 40d")
 	n.says(t, exitDone, "table show a.t", "purge delay of 40d")
-	n.says(t, exitDone, "table drop a.t --yes", "erasure deadline no longer applies", "--purge --now --id")
+	n.says(t, exitDone, "table drop a.t --yes", "only a purge can meet the erasure deadline", "--purge --now --id")
 }
 
 func TestRestoreBringsBackTheDateOfErasure(t *testing.T) {

@@ -94,3 +94,14 @@ func TestNoNodeAtTheDefaultAddress(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestPrintedCommandsKeepTheWarehouse(t *testing.T) {
+	t.Parallel()
+	lake := "file://" + t.TempDir()
+	n := serveInProcess(t, "warehouse-locations", lake)
+	n.runAll(t, "warehouse create finance --root "+lake+"/finance", "namespace create a --warehouse finance")
+	n.post(t, "/v1/finance/namespaces/a/tables", `{"name":"t","schema":`+ordersSchema+`}`)
+	before := n.newestMoment(t)
+	n.says(t, exitDone, "table drop a.t --warehouse finance --yes", "floeberg table undrop a.t --warehouse finance")
+	n.says(t, exitDone, "undo a.t --warehouse finance --yes --to "+before, "floeberg undo a.t --warehouse finance --to r")
+}

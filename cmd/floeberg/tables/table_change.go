@@ -107,7 +107,7 @@ func dropCommand(connect cli.Connect, kind client.Kind, use, short string) *cobr
 		}
 		ctx := cmd.Context()
 		before, errBefore := r.Dropped(ctx, kind, name)
-		endsDeadline := kind == client.KindTable && !now && errBefore == nil && hasErasureDeadline(ctx, r, name)
+		hasDeadline := kind == client.KindTable && !now && errBefore == nil && hasErasureDeadline(ctx, r, name)
 		if now {
 			_, err = client.Send(ctx, r.Client, management.OpPurgeNow, management.PurgeNow{Path: name, ID: id, Force: force})
 		} else {
@@ -120,8 +120,8 @@ func dropCommand(connect cli.Connect, kind client.Kind, use, short string) *cobr
 		if errBefore == nil { // other catalogs have no such list
 			kept = newlyDropped(ctx, r, kind, name, before)
 		}
-		if endsDeadline && kept.ID != "" {
-			fmt.Fprintf(r.Err, "the erasure deadline no longer applies; to delete the files now: floeberg table drop %s --purge --now --id %s\n", cli.ShellWord(name.String()), kept.ID)
+		if hasDeadline && kept.ID != "" {
+			fmt.Fprintf(r.Err, "only a purge can meet the erasure deadline; to delete the files now: %s --purge --now --id %s\n", cli.CommandOn(cmd, "table drop", name), kept.ID)
 		}
 		return r.Print(struct {
 			Dropped client.Name `json:"dropped"`
@@ -133,7 +133,7 @@ func dropCommand(connect cli.Connect, kind client.Kind, use, short string) *cobr
 			} else if kept.Purge == "waiting" && kept.Until.Equal(kept.DroppedAt) {
 				fmt.Fprintln(r.Err, "its purge waits until the object store can be listed")
 			} else if kept.ID != "" {
-				fmt.Fprintf(r.Err, "until %s it comes back with: floeberg %s undrop %s\n", cli.TimeText(kept.Until), kind, cli.ShellWord(name.String()))
+				fmt.Fprintf(r.Err, "until %s it comes back with: %s\n", cli.TimeText(kept.Until), cli.CommandOn(cmd, string(kind)+" undrop", name))
 			}
 			if !purge && kept.Purge == "waiting" {
 				fmt.Fprintln(r.Err, "then its files are deleted, because of the property floeberg.purge-on-drop")

@@ -101,7 +101,7 @@ preview. To confirm the preview of an earlier --dry-run, pass its --unchanged-si
 			if result = "undone"; !out.Whole() {
 				result = "undone in part"
 			}
-			result = out.lastLine(result, fmt.Sprintf("to take that back: floeberg undo %s --to r%d", cli.ShellWord(client.Name(req.Path).String()), out.Revision))
+			result = out.lastLine(result, fmt.Sprintf("to take that back: %s --to r%d", cli.CommandOn(cmd, "undo", req.Path), out.Revision))
 		}
 		var failure error
 		if !*dryRun && !out.Whole() && (!req.Partial || out.PossibleSteps() == 0) {
