@@ -22,6 +22,11 @@ func TestVerifyAllWarehouses(t *testing.T) {
 	if len(found) != 2 || found[0].Warehouse != "default" || found[1].Warehouse != "finance" {
 		t.Fatalf("got %+v", found)
 	}
+	owner := n.withNewKey(t, "olga", "owners")
+	n.runAll(t, "grant own a --to group:owners", "grant own a --to group:owners --warehouse finance")
+	owner.says(t, exitDone, "table verify --all-warehouses", "default", "finance")
+	owner.says(t, exitDone, "table verify --all", "not verified: finance;")
+
 	if err := os.Remove(strings.TrimPrefix(found[1].MetadataLocation, "file://")); err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -53,13 +54,12 @@ func (r verifier) verifyWarehouse(ctx context.Context, warehouse string) ([]*Ver
 	return found, err
 }
 
-// warnOfOtherWarehouses names the warehouses that --all leaves out, if the caller may list them.
+// warnOfOtherWarehouses names the warehouses that --all leaves out.
 func warnOfOtherWarehouses(ctx context.Context, r *cli.Remote) {
 	verified, errOwn := r.Warehouse(ctx)
 	names, errList := warehouseNames(ctx, r)
 	others := slices.DeleteFunc(names, func(name string) bool { return name == verified })
 	switch err := errors.Join(errOwn, errList); {
-	case client.IsForbidden(errList):
 	case err != nil:
 		r.Warn([]string{"--all covers one warehouse, and listing the others failed: " + err.Error()})
 	case len(others) > 0:
@@ -67,13 +67,22 @@ func warnOfOtherWarehouses(ctx context.Context, r *cli.Remote) {
 	}
 }
 
+// warehouseNames returns all warehouses. A caller who may not list them gets those that she may connect to.
 func warehouseNames(ctx context.Context, r *cli.Remote) ([]string, error) {
-	return cli.AllItems(ctx, r.Client, management.OpListWarehouses, func(page *management.WarehouseList) (names []string) {
+	all, err := cli.AllItems(ctx, r.Client, management.OpListWarehouses, func(page *management.WarehouseList) (names []string) {
 		for _, w := range page.Warehouses {
 			names = append(names, w.Name)
 		}
 		return names
 	})
+	if !client.IsForbidden(err) {
+		return all, err
+	}
+	me, err := client.Call(ctx, r.Client, management.OpWhoami.With(url.Values{"warehouses": {"true"}}))
+	if err != nil {
+		return nil, err
+	}
+	return me.Warehouses, nil
 }
 
 // writeResults prints one row for each table, with its warehouse after --all-warehouses.
