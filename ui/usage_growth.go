@@ -70,6 +70,9 @@ func snapshotSizes(list *management.SnapshotList, now time.Time) (sizes []point)
 			continue
 		}
 		size, err := strconv.ParseUint(s.Summary["total-files-size"], 10, 63)
+		if err != nil && len(sizes) == 1 { // One size would read as "no change".
+			return nil
+		}
 		if err != nil {
 			break
 		}
