@@ -97,8 +97,7 @@ type visit struct {
 // its pages.
 func (v visit) of(t *testing.T, a *api, opts ui.Options) *httptest.ResponseRecorder {
 	t.Helper()
-	unseen := *a
-	unseen.asked = nil
+	unseen := api{answers: a.answers, refusals: a.refusals, key: a.key}
 	v.checkBehindProxy(t, &unseen, opts)
 	return v.send(t, a, opts)
 }
