@@ -237,7 +237,7 @@ func TestRotationLeavesNobodyBehind(t *testing.T) {
 			t.Fatalf("%+v, %v", r, err)
 		}
 		peers["n2"] = held
-		await.True(t, "the node to say that it is left behind", func() bool { return len(b.Problems()) == 1 })
+		await.True(t, "the node to say that it is left behind", func() bool { return len(held.Problems()) == 1 })
 	})
 }
 
