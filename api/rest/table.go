@@ -222,5 +222,8 @@ func (a *api) dropTable(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	if err != nil {
 		return nil, err
 	}
+	if err := refuseClickHouseDrop(c.Request.UserAgent()); err != nil {
+		return nil, err
+	}
 	return serve.NoContent(a.Catalog.DropTable(ctx, c.Change(), c.Warehouse, c.Identifier(), purge))
 }

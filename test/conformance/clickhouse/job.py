@@ -33,7 +33,6 @@ def main() -> None:
         rows(f"ALTER TABLE {ships} DELETE WHERE name = 'Gjøa'")
         seen = rows(f"SELECT count(), count(depth{n}), max(built) FROM {ships}")
         assert seen == f"{n + 3},1,1917", seen
-    rows(f"DROP TABLE {ships}")
 
 
 if __name__ == "__main__":
