@@ -52,7 +52,7 @@ func (e eventTable) misplaceAndRepair(t *testing.T, c *cluster.Cluster, duckdb *
 	if !strings.Contains(maintained, "misplaced rows") || strings.Contains(maintained, "skipped") {
 		t.Errorf("maintenance must report the rows, and do all its work:\n%s", maintained)
 	}
-	printed := mustCommand(t, c, "table", "verify", e.name)
+	printed := newShell(t, strings.Join(c.URLs(), ",")).run(t, "floeberg table verify "+e.name+" 2>&1")
 	repair := regexp.MustCompile(`(?m)^  (.*);  -- ` + engine + `$`).FindStringSubmatch(printed)
 	if repair == nil || strings.Contains(printed, "damaged") {
 		t.Fatalf("table verify prints:\n%s", printed)
@@ -83,7 +83,11 @@ func TestMisplacedRows(t *testing.T) {
 
 	run("SET TimeZone = 'Asia/Tokyo'; INSERT INTO floeberg.logs.days SELECT * FROM floeberg.logs.connected")
 	run("ALTER TABLE floeberg.logs.days SET PARTITIONED BY (bucket(2, id))")
-	if printed := mustCommand(t, c, "table", "verify", "--all"); !strings.Contains(printed, "-- spark") || strings.Contains(printed, "-- duckdb") {
+	if script := mustCommand(t, c, "table", "verify", "--all"); strings.Contains(script, "UPDATE") {
+		t.Errorf("the repair script of the runbook would contain SQL:\n%s", script)
+	}
+	printed := newShell(t, c.Nodes[0].URL).run(t, "floeberg table verify --all 2>&1")
+	if !strings.Contains(printed, "-- spark") || strings.Contains(printed, "-- duckdb") {
 		t.Errorf("after a change of partitioning, only other engines may repair the table:\n%s", printed)
 	}
 }

@@ -65,7 +65,8 @@ func writeRepairs(w io.Writer, cmd *cobra.Command, found ...*Verification) {
 			intro = ""
 		}
 	}
+	// A runbook runs the standard output as a shell script, so it must contain no SQL.
 	for _, v := range found {
-		writeMisplacedRepair(w, cmd, v)
+		writeMisplacedRepair(cmd.ErrOrStderr(), cmd, v)
 	}
 }
