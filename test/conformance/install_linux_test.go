@@ -44,6 +44,7 @@ func TestInstall(t *testing.T) {
 
 	join := s.install()
 	s.writeRow("all machines run")
+	s.awaitNoAlarm()
 	s.checkAuditedAddress()
 	if printed := first.Run(". /etc/floeberg/admin.env; floeberg table head first.pyiceberg"); !strings.Contains(printed, "all machines run") {
 		t.Errorf("the preview lacks the row:\n%s", printed)

@@ -1,0 +1,29 @@
+package conformance_test
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/floeberg/floeberg/api/management"
+)
+
+// awaitNoAlarm waits until no problem would raise an alert. The disk of a busy test machine may really be slow.
+func (s *installation) awaitNoAlarm() {
+	s.t.Helper()
+	s.poll("a status without an alarm", func() error {
+		printed, err := s.try("floeberg cluster status --output json")
+		if err != nil {
+			return err
+		}
+		var status management.ClusterStatus
+		if err := json.Unmarshal([]byte(printed), &status); err != nil {
+			return err
+		}
+		for _, p := range status.Problems {
+			if p.Severity != management.SeverityInfo && p.Code != "disk-slow" {
+				return fmt.Errorf("%s: %s", p.Code, p.Message)
+			}
+		}
+		return nil
+	})
+}
