@@ -67,7 +67,7 @@ func warnOfOtherWarehouses(ctx context.Context, r *cli.Remote) {
 	}
 }
 
-// warehouseNames returns all warehouses. A caller who may not list them gets those that she may connect to.
+// warehouseNames returns all warehouses. Without the permission ListWarehouses, it returns those from whoami.
 func warehouseNames(ctx context.Context, r *cli.Remote) ([]string, error) {
 	all, err := cli.AllItems(ctx, r.Client, management.OpListWarehouses, func(page *management.WarehouseList) (names []string) {
 		for _, w := range page.Warehouses {
