@@ -112,11 +112,18 @@ func (u *usedFiles) store(tx *catalog.Tx) error {
 		}
 		key := claims.Key(directory, id)
 		value, exists, err := tx.View.Get(key)
-		if err = cmp.Or(err, state.Decode(value, old)); err == nil && (!exists || (below && old.Kind == state.ClaimKind_CLAIM_KIND_USES)) {
-			tx.Require(command.KeyUnchanged(key, value.Revision))
-			err = tx.Put(key, claim)
-		}
 		if err != nil {
+			return err
+		}
+		if err := state.Decode(value, old); err != nil {
+			return err
+		}
+		widens := below && old.Kind == state.ClaimKind_CLAIM_KIND_USES
+		if exists && !widens {
+			continue
+		}
+		tx.Require(command.KeyUnchanged(key, value.Revision))
+		if err := tx.Put(key, claim); err != nil {
 			return err
 		}
 	}
