@@ -57,6 +57,8 @@ type Options struct {
 	// Nonvoter keeps the node without a vote until an operator promotes it. It has the
 	// whole state and serves reads. It does not bootstrap a cluster.
 	Nonvoter bool
+	// Host names the machine that runs the node. Voters with the same name fail together. Default: unknown.
+	Host string
 	// ClusterName separates clusters that share a network. Default: none.
 	ClusterName string
 

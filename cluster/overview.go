@@ -36,7 +36,7 @@ type Overview struct {
 	Leader      string
 	Term        uint64
 	CommitIndex uint64
-	// FailureTolerance is how many more voters may fail before writes stop; 0 without a leader.
+	// FailureTolerance is how many more machines may fail before writes stop; 0 without a leader.
 	FailureTolerance int
 	// Successor is the cluster because of which this one takes no changes; "" if there is none.
 	Successor string
@@ -174,6 +174,7 @@ func (n *Node) overview(ctx context.Context) (Overview, []memberStatus) {
 		}
 	}
 	voters, answering := 0, 0
+	hosts := votersByHost{}
 	var ofMembers []health.Problem
 	for _, m := range members {
 		info := n.memberInfo(m, o.Leader, o.CommitIndex)
@@ -183,15 +184,16 @@ func (n *Node) overview(ctx context.Context) (Overview, []memberStatus) {
 			voters++
 			if info.Health == HealthHealthy || o.Leader == "" && m.err == nil {
 				answering++
+				hosts.add(m.status.GetHost(), info.ID)
 			}
 		}
 	}
 	slices.SortFunc(o.Members, func(a, b MemberInfo) int { return cmp.Compare(a.ID, b.ID) })
 	if voters > 0 && o.Leader != "" {
-		o.FailureTolerance = tolerance(voters, answering)
+		o.FailureTolerance = hosts.failureTolerance(tolerance(voters, answering))
 	}
 	n.clock.compare(members)
-	o.Problems = slices.Concat(n.quorumProblems(o, members, voters, answering), n.joinProblems(o), n.timekeeper.problems(), ofMembers)
+	o.Problems = slices.Concat(n.quorumProblems(o, members, voters, answering), hosts.problems(), n.joinProblems(o), n.timekeeper.problems(), ofMembers)
 	return o, members
 }
 

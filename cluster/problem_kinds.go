@@ -26,6 +26,11 @@ var (
 		Summary: "The loss of one more voter stops all writes",
 		Runbook: "operations.md#one-node-is-down",
 	})
+	kindMachineShared = health.Register(health.Kind{
+		Code: "machine-shared", Severity: health.Warning,
+		Summary: "Several voters run on one machine, and would fail together",
+		Runbook: "kubernetes.md#two-pods-share-a-machine",
+	})
 	kindRecoveredAlone = health.Register(health.Kind{
 		Code: "recovered-alone", Severity: health.Warning,
 		Summary: "There is still only one voter after a recovery",

@@ -27,7 +27,7 @@ func (n *Node) quorumProblems(o Overview, members []memberStatus, voters, answer
 		}
 	case answering < quorum(voters) && voters > 1:
 		add(kindQuorumUnhealthy, "writes may wait or fail: only %d of %d voters are healthy, and %d are needed", answering, voters, quorum(voters))
-	case voters > 1 && o.FailureTolerance == 0:
+	case voters > 1 && tolerance(voters, answering) == 0:
 		add(kindRedundancyLost, "the loss of one more voter stops all writes: %s, %s, and %d are needed", counted(voters, "voter"), answer(answering), quorum(voters))
 	case voters == 1 && n.joining.wasRecovered():
 		add(kindRecoveredAlone, "the cluster was recovered and has 1 voter, whose loss stops everything: add nodes")

@@ -820,8 +820,10 @@ type StatusResponse struct {
 	LacksCommitted bool `protobuf:"varint,44,opt,name=lacks_committed,json=lacksCommitted,proto3" json:"lacks_committed,omitempty"`
 	// It has lost the leader of its term, and starts an election if no other voter with this offer has a newer log.
 	OffersTakeover bool `protobuf:"varint,45,opt,name=offers_takeover,json=offersTakeover,proto3" json:"offers_takeover,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The machine that runs the node; empty if unknown.
+	Host          string `protobuf:"bytes,51,opt,name=host,proto3" json:"host,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
@@ -1057,6 +1059,13 @@ func (x *StatusResponse) GetOffersTakeover() bool {
 	return false
 }
 
+func (x *StatusResponse) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
 var File_cluster_rpc_proto protoreflect.FileDescriptor
 
 const file_cluster_rpc_proto_rawDesc = "" +
@@ -1122,7 +1131,7 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\vmajority_ms\x18\x02 \x01(\x04R\n" +
 	"majorityMs\x12\x15\n" +
 	"\x06now_ms\x18\x03 \x01(\x04R\x05nowMs\x12\x17\n" +
-	"\aleap_ms\x18\x04 \x01(\x04R\x06leapMs\"\xb5\a\n" +
+	"\aleap_ms\x18\x04 \x01(\x04R\x06leapMs\"\xc9\a\n" +
 	"\x0eStatusResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
@@ -1156,7 +1165,8 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\tlast_term\x18* \x01(\x04R\blastTerm\x12\x1a\n" +
 	"\babstains\x18+ \x01(\bR\babstains\x12'\n" +
 	"\x0flacks_committed\x18, \x01(\bR\x0elacksCommitted\x12'\n" +
-	"\x0foffers_takeover\x18- \x01(\bR\x0eoffersTakeoverB&Z$github.com/floeberg/floeberg/clusterb\x06proto3"
+	"\x0foffers_takeover\x18- \x01(\bR\x0eoffersTakeover\x12\x12\n" +
+	"\x04host\x183 \x01(\tR\x04hostB&Z$github.com/floeberg/floeberg/clusterb\x06proto3"
 
 var (
 	file_cluster_rpc_proto_rawDescOnce sync.Once

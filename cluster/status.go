@@ -127,7 +127,7 @@ func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusRespo
 	resp := &StatusResponse{
 		Id: s.ID, ClusterId: s.ClusterID, State: s.State, LeaderId: s.LeaderID, Term: s.Term,
 		CommitIndex: s.CommitIndex, AppliedIndex: s.AppliedIndex, Version: s.Version,
-		HttpAddress: n.opts.HTTPAdvertise, NotReady: s.NotReady,
+		HttpAddress: n.opts.HTTPAdvertise, NotReady: s.NotReady, Host: n.opts.Host,
 		ClusterAddress: n.port.Address(), GossipAddress: n.gossip.Address(), Nonvoter: n.opts.Nonvoter,
 		ClockMs: n.clock.read(), NowMs: n.clock.known(),
 		CannotCallLeader: s.LeaderID != "" && s.LeaderID != s.ID && n.probe.failing(),

@@ -153,6 +153,7 @@ func (a *App) clusterOptions() cluster.Options {
 		Join:            a.gossipSeeds(),
 		BootstrapExpect: c.BootstrapExpect,
 		Nonvoter:        c.Nonvoter,
+		Host:            c.KubernetesNode,
 		StabilizeAfter:  c.StabilizeAfter,
 		RemoveDeadAfter: c.RemoveDeadAfter,
 		ManualUpgrade:   c.ManualUpgrade,

@@ -37,6 +37,8 @@ type Config struct {
 	BootstrapExpect int
 	// Nonvoter keeps the node without a vote until it is promoted.
 	Nonvoter bool
+	// KubernetesNode is the machine that runs this pod; empty outside Kubernetes.
+	KubernetesNode string
 	// StabilizeAfter is how long a new node must be healthy before it gets a vote.
 	StabilizeAfter time.Duration
 	// RemoveDeadAfter is how long a voter must be dead before it is removed; 0 disables this.

@@ -109,6 +109,7 @@ func (l *loader) build(from Sources, cluster ClusterSettings, directory string, 
 		cfg.Audit.File = defaultAudit(cfg.DataDir)
 	}
 	cfg.Tracing.readOpenTelemetry(from.Environ)
+	cfg.KubernetesNode = kubernetesNode(from.Environ)
 	cfg.fitMemory(from.MemoryLimitMB)
 	l.problems = append(l.problems, readStoreCA(cfg)...)
 	if complete {
