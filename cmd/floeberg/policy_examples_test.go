@@ -17,7 +17,7 @@ import (
 var exampleKeys = map[string]string{
 	"reader": "--group reader", "writer": "--group writer", "auditor": "--group auditor", "privacy": "--group reader,privacy",
 	"sales": "--group sales", "sales-etl": "--group sales-etl", "owner": "", "prod-admin": "--group prod-admin",
-	"acme": "--tenant acme", "analyst": "--group analyst", "trino": "--group writer,trusted-engine",
+	"acme": "--tenant acme", "analyst": "--group analyst", "trino": "--group writer,trusted-engine", "ops": "--group admin",
 }
 
 // exampleRights has, for each example by its first id, what keys can do: "KEY VERB PATH RESULT". The result of a
@@ -40,8 +40,11 @@ var exampleRights = map[string][]string{
 	},
 	"office":            {"writer load prod/sales 200", "writer write prod/sales 403"},
 	"no-writes-by-hand": {"writer write prod/sales 200", "writer person prod/sales false", "writer person shared/acme true"},
-	"no-pii":            {"reader load prod/sales 200", "reader load shared/rival 404", "privacy load shared/rival 200", "trino load shared/rival 200"},
-	"analyst":           {"analyst connect prod 200", "analyst list prod sales", "analyst load prod/sales 403", "analyst load prod/hr 404"},
+	"no-pii": {
+		"reader load prod/sales 200", "reader load shared/rival 404", "privacy load shared/rival 200", "trino load shared/rival 200",
+		"ops load shared/rival 200", "ops label shared/rival 204",
+	},
+	"analyst": {"analyst connect prod 200", "analyst list prod sales", "analyst load prod/sales 403", "analyst load prod/hr 404"},
 }
 
 // exampleSite is a node with the keys of the examples, and a table "orders" in each namespace.
