@@ -58,11 +58,11 @@ func (m teams) wantOpenViews(parts ...string) {
 	m.has(strings.Join(got, ""), parts...)
 }
 
-func (m teams) definerViewProblem(namespace string) string {
+func (m teams) definerViewProblem(kind, namespace, name string) string {
 	m.t.Helper()
 	return apitest.Decode[management.PolicyExplanation](m.t, jsonAsk(m.t, "", "POST", "/management/v1/policies/explain", client.Object{
-		"principal": client.Object{"id": "trino:dbt", "groups": []string{"writer"}}, "action": "LoadTable",
-		"resource": client.Object{"type": "Table", "warehouse": "default", "namespace": []string{namespace}, "name": "t"},
+		"principal": client.Object{"id": "trino:dbt", "groups": []string{"writer"}}, "action": "Load" + kind,
+		"resource": client.Object{"type": kind, "warehouse": "default", "namespace": []string{namespace}, "name": name},
 	}).Want(m.t, m.h, 200)).DefinerViewProblem
 }
 
@@ -75,7 +75,7 @@ func TestOlderRestrictionIsClosedToDefinerViewsInPlace(t *testing.T) {
 	m.wantOpenViews(": hr.files, hr.leaks.", "once the upgrade is final")
 	m.Log.RaiseVersion(t)
 	m.wantOpenViews("such views with floeberg filter create sales --warehouse default --id " + made.Restriction.ID)
-	if problem := m.definerViewProblem("sales"); !made.Restriction.AllowDefinerViews || problem != "" {
+	if problem := m.definerViewProblem("Table", "sales", "t"); !made.Restriction.AllowDefinerViews || problem != "" {
 		t.Errorf("the older filter is closed: %+v, %s", made, problem)
 	}
 
@@ -88,9 +88,9 @@ func TestOlderRestrictionIsClosedToDefinerViewsInPlace(t *testing.T) {
 		}
 		m.wantOpenViews()
 	}
-	m.has(m.definerViewProblem("sales"), "filter of column data on namespace sales", "SECURITY INVOKER")
+	m.has(m.definerViewProblem("Table", "sales", "t"), "filter of column data on namespace sales", "SECURITY INVOKER")
 	m.restrict("", management.ChangeRestriction{Type: "mask", Path: []string{"hr"}, Column: "absent"})
-	if problem := m.definerViewProblem("hr"); problem != "" {
+	if problem := m.definerViewProblem("Table", "hr", "t"); problem != "" {
 		t.Errorf("a mask of a missing column applies: %s", problem)
 	}
 
@@ -110,4 +110,16 @@ func TestStatusNamesViewsThatPassAPolicy(t *testing.T) {
 	m.wantOpenViews("view-bypasses-restriction: ", "policy warehouse/default/pii", ": hr.files, hr.leaks.", "floeberg mask create")
 	m.restrict("", management.ChangeRestriction{Type: "mask", Path: []string{"sales"}, Column: "data", For: []string{"group:analysts"}})
 	m.wantOpenViews()
+}
+
+func TestExplanationNamesInvokerViews(t *testing.T) {
+	t.Parallel()
+	m := newViewsBeforeUpgrade(t)
+	m.has(m.definerViewProblem("View", "hr", "invoker"), "the same SECURITY")
+	m.want(204, "", "DELETE", namespaceAt("hr")+"/views/invoker", nil)
+	m.createTable("hr.invoker")
+	m.has(m.definerViewProblem("Table", "hr", "invoker"), "ends an hour after")
+	if problem := m.definerViewProblem("View", "hr", "harmless"); problem != "" {
+		t.Errorf("a definer view has a problem: %s", problem)
+	}
 }

@@ -125,10 +125,15 @@ func (l *lake) setSchema(name, fields string) {
 
 func (l *lake) createView(name string, properties object) {
 	l.t.Helper()
+	l.createViewAs(name, "SELECT 1", schemaOf(ordersFields), properties)
+}
+
+func (l *lake) createViewAs(name, sql string, columns any, properties object) {
+	l.t.Helper()
 	schema, last := split(name)
-	l.post(pathOf(schema)+"/views", object{"name": last, "schema": schemaOf(ordersFields), "properties": properties, "view-version": object{
+	l.post(pathOf(schema)+"/views", object{"name": last, "schema": columns, "properties": properties, "view-version": object{
 		"version-id": 1, "timestamp-ms": 1, "schema-id": 0, "summary": object{}, "default-namespace": []string{},
-		"representations": []object{{"type": "sql", "dialect": "trino", "sql": "SELECT 1"}},
+		"representations": []object{{"type": "sql", "dialect": "trino", "sql": sql}},
 	}})
 }
 

@@ -30,11 +30,41 @@ func TestInvokerViewIsRememberedWhileTrinoPlans(t *testing.T) {
 	l.createView("sales.definer", object{"trino.run-as-owner": "eve"})
 	l.createTable("sales.table", ordersFields)
 	const operation = "CreateViewWithSelectFromColumns"
-	l.only("", operation, on("lake/sales/definer"))
+	l.only("eve", operation, on("lake/sales/definer")) // She runs the same query either way.
 	l.only("", operation, on("lake/sales/table"))
 	l.Log.Leap(t, 2*time.Hour)
 	l.createNamespace("later")
 	l.only("ann eve ida root", operation, on("lake/sales/definer"))
+}
+
+func TestSwitchToDefinerWorksAtOnceOnlyWithTheSameDefinition(t *testing.T) {
+	t.Parallel()
+	l := newLake(t)
+	type version struct{ owner, sql, column string }
+	invoker, definer := version{"", "SELECT 1", "a"}, version{"eve", "SELECT 1", "a"}
+	for name, tc := range map[string]struct {
+		versions []version
+		owners   string
+	}{
+		"switched":      {[]version{invoker, invoker, definer}, "eve"},
+		"changed_later": {[]version{invoker, definer, {"eve", "SELECT 2", "a"}}, "eve"},
+		"other_query":   {[]version{{"", "SELECT 2", "a"}, invoker, definer}, ""},
+		"other_column":  {[]version{{"", "SELECT 1", "b"}, definer}, ""},
+		"other_owner":   {[]version{definer, invoker, {"ida", "SELECT 1", "a"}}, "ida"},
+		"switched_back": {[]version{definer, invoker}, ""},
+	} {
+		for i, v := range tc.versions {
+			if i > 0 {
+				apitest.Ask{Method: "DELETE", Path: "/v1/default/namespaces/sales/views/" + name}.Want(t, l.handler, 204)
+			}
+			properties := object{}
+			if v.owner != "" {
+				properties["trino.run-as-owner"] = v.owner
+			}
+			l.createViewAs("sales."+name, v.sql, schemaOf(fieldsOf(v.column+" string")), properties)
+		}
+		l.only(tc.owners, readForView, on("lake/sales/"+name))
+	}
 }
 
 func TestLocationOfAnExistingSchemaIsChecked(t *testing.T) {

@@ -1,15 +1,12 @@
 package trino
 
 import (
-	"cmp"
-	"errors"
 	"slices"
 	"strings"
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -26,21 +23,12 @@ func (q *question) readForView(n name) error {
 	if err := q.checkOpenToViews(o.Resource); err != nil {
 		return err
 	}
-	// Trino asks after it has planned the query, so the name may have had another view then.
-	since, err := q.state.RevisionAt(q.state.TimeMs - min(longestPlanningMs, q.state.TimeMs))
-	if err != nil {
-		return ledger.Unreadable(err)
+	id := catalog.Identifier{Namespace: o.Namespace, Name: o.Name}
+	found, err := catalog.FindInvokerView(q.ctx, q.state, o.Warehouse, id, q.identity.User)
+	if err != nil || found == catalog.NoInvokerView {
+		return err
 	}
-	earlier, err := q.state.ReplacedAfter(state.ViewKey(o.Warehouse, o.Namespace, o.Name), since)
-	if err != nil {
-		return ledger.Unreadable(err)
-	}
-	for _, revision := range earlier {
-		if err := cmp.Or(q.ctx.Err(), checkOwned(q.state.At(max(revision, since)), o)); err != nil {
-			return err
-		}
-	}
-	return checkOwned(q.state, o)
+	return deniedInvoker
 }
 
 // checkOpenToViews denies a table or view that has a mask or filter for anyone, because the view's reader is unknown. It ignores
@@ -73,29 +61,6 @@ func (q *question) executeForView(n name) error {
 		if slices.ContainsFunc(e.Record.Rules, (*state.Rule).DeniesDefinerViews) {
 			return deniedDefiner
 		}
-	}
-	return nil
-}
-
-// longestPlanningMs is six times Trino's default limit for planning a query.
-const longestPlanningMs = 60 * 60 * 1000
-
-// checkOwned denies a view without an owner. Inside another view it would run as the owner of that one, and its writers could
-// make it read anything.
-func checkOwned(v *state.View, o object) error {
-	rec, _, isView, err := v.View(o.Warehouse, o.Namespace, o.Name)
-	switch {
-	case errors.As(err, new(*state.ForgottenError)), err == nil && !isView:
-		return nil
-	case err != nil:
-		return ledger.Unreadable(err)
-	}
-	view, err := iceberg.ParseView(rec.GetMetadata())
-	if err != nil {
-		return ledger.Unreadable(err)
-	}
-	if _, owned := view.Property(catalog.ViewOwnerProperty); !owned {
-		return deniedInvoker
 	}
 	return nil
 }

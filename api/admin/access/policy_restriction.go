@@ -37,6 +37,12 @@ func (a *API) explainRestrictions(ctx context.Context, c *serve.Call, e *policy.
 		out.DefinerViewProblem = fmt.Sprintf("a view that Trino runs as its creator may not read this %s, because of the %s. "+
 			`Its readers get "View owner does not have sufficient privileges". Recreate the view with SECURITY INVOKER (dbt: view_security: invoker), `+
 			"or create the mask or filter again with --allow-definer-views", strings.ToLower(string(on.Kind)), strings.Join(e.Closed.Policies(), " and the "))
+	} else {
+		problem, err := a.invokerViewProblem(ctx, c, e)
+		if err != nil {
+			return err
+		}
+		out.DefinerViewProblem = problem
 	}
 	if len(e.Restrictions) == 0 {
 		return nil

@@ -1,0 +1,44 @@
+package access
+
+import (
+	"context"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/policy"
+	"github.com/floeberg/floeberg/internal/catalog"
+)
+
+var invokerViewProblems = map[catalog.InvokerView]string{
+	catalog.CurrentInvokerView: "a view that Trino runs as its creator may not read this view, which runs as its reader. " +
+		"Give both views the same SECURITY (dbt: view_security)",
+	catalog.RecentInvokerView: "a view that Trino runs as this user may not read this name yet, because a view with SECURITY INVOKER had it recently. " +
+		"This ends an hour after that view was replaced: wait, or use another name",
+}
+
+// invokerViewProblem explains why an invoker view keeps a user's definer views from reading a name. It returns "" if none does.
+func (a *API) invokerViewProblem(ctx context.Context, c *serve.Call, e *policy.Explanation) (string, error) {
+	on, action := e.Request.Resource, e.Request.Action
+	user, isUser := trinoUser(e.Request.Principal)
+	loads := action == authz.ActionLoadTable || action == authz.ActionLoadView
+	if !isUser || !loads || !e.Allowed || !c.Sees(ctx, action, on) {
+		return "", nil
+	}
+	v, err := a.Grants.Ledger.View(ctx, c.Read)
+	if err != nil {
+		return "", err
+	}
+	defer v.Close()
+	found, err := catalog.FindInvokerView(ctx, v, on.Warehouse, catalog.Identifier{Namespace: on.Namespace, Name: on.Name}, user)
+	return invokerViewProblems[found], err
+}
+
+// trinoUser returns the name that a principal would have in Trino. With --trino-issuer, its id is oidc:ISSUER#NAME.
+func trinoUser(p authz.Principal) (string, bool) {
+	if user, ok := strings.CutPrefix(p.ID, authz.TrinoPrefix); ok {
+		return user, true
+	}
+	_, user, ok := strings.Cut(p.ID, "#")
+	return user, ok
+}
