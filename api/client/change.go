@@ -42,8 +42,8 @@ func (c *Client) Unregister(ctx context.Context, name Name) (metadataLocation st
 	return last.MetadataLocation, err
 }
 
-// Rename renames a table or a view, or moves it to another namespace of its warehouse. It may lift masks and filters,
-// which management.OpPreviewRename names.
+// Rename renames a table or a view, or moves it to another namespace of its warehouse. It lifts masks and filters if the
+// caller may drop them. management.OpPreviewRename names them.
 func (c *Client) Rename(ctx context.Context, kind Kind, from, to Name) error {
 	cfg, err := c.configured(ctx)
 	if err != nil {

@@ -27,4 +27,5 @@ type GrantList struct {
 // RenamePreview describes the effect of a rename on grants, masks and filters.
 type RenamePreview struct {
 	Warnings []string `json:"warnings" doc:"Empty if nothing changes, or if the caller may not make this rename."`
+	Lifted   []string `json:"lifted,omitempty" doc:"The warnings about masks, filters and policies that end. The rename fails unless the caller may drop these."`
 }

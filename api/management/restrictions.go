@@ -50,7 +50,7 @@ type Restriction struct {
 	Nested            bool `json:"nested" doc:"The mask also covers the nested fields whose path ends in the column. It is false for masks from before release 0.6."`
 }
 
-// LiftRestrictionsHeader with the value "true" lets a rename take a table or view away from its masks and filters.
+// LiftRestrictionsHeader with the value "true" lets a rename take a table or view away from the masks and filters that the caller may drop.
 const LiftRestrictionsHeader = "Floeberg-Lift-Restrictions"
 
 // Coverage is the effect of a restriction on the tables and views that the caller may load.

@@ -30,8 +30,8 @@ type Authorizer interface {
 	// Recheck returns an error if records that earlier decisions depended on have
 	// changed.
 	Recheck(ctx context.Context, evidence []authz.Evidence) error
-	// RenameLiftsPolicy reports whether a policy forbids or restricts reading one name, but not the other.
-	RenameLiftsPolicy(v *state.View, from, to authz.Resource, viewColumns *types.Lineage) (bool, error)
+	// LiftedPolicySets returns the sets with a policy that forbids or restricts reading one name, but not the other.
+	LiftedPolicySets(v *state.View, from, to authz.Resource, viewColumns *types.Lineage) ([]string, error)
 }
 
 // Authorize checks that the principal may do something, and returns an error if it

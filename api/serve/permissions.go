@@ -70,7 +70,9 @@ func (p permissions) RequireUsable(path []string, view bool, columns func() ([]s
 		"ask an owner to exempt you with --except, or leave out that column", restrictedBy(set), on)
 }
 
-func (p permissions) LiftsPolicy(v *state.View, from, to []string, labels, newLabels *state.Labels, viewColumns func() ([]string, error)) (bool, error) {
+func (p permissions) LiftedPolicySets(
+	v *state.View, from, to []string, labels, newLabels *state.Labels, viewColumns func() ([]string, error),
+) ([]string, error) {
 	kind, columns := catalog.TableObject, (*types.Lineage)(nil)
 	if viewColumns != nil {
 		kind = catalog.ViewObject
@@ -81,7 +83,22 @@ func (p permissions) LiftsPolicy(v *state.View, from, to []string, labels, newLa
 	named := func(path []string, labels *state.Labels) authz.Resource {
 		return Resource(kind, p.c.Warehouse, catalog.LabelledName{Path: path, Labels: labels})
 	}
-	return p.c.authorizer.RenameLiftsPolicy(v, named(from, labels), named(to, newLabels), columns)
+	return p.c.authorizer.LiftedPolicySets(v, named(from, labels), named(to, newLabels), columns)
+}
+
+func (p permissions) MayManagePolicies(set string) (bool, error) {
+	on := authz.Resource{Kind: authz.KindPolicySet, Warehouse: set}
+	ruling, err := p.c.consult(p.c.Request.Context(), authz.ActionManagePolicies, on, authz.AccessNone)
+	return ruling.Allowed, err
+}
+
+func (p permissions) MayDropRules(scope state.RuleScope, view bool) (bool, error) {
+	on := authz.RuledOn(scope)
+	if view && on.Kind == authz.KindTable {
+		on.Kind = authz.KindView
+	}
+	ruling, err := p.c.consult(p.c.Request.Context(), authz.ActionManageGrants, on, authz.AccessNone)
+	return ruling.Allowed, err
 }
 
 // MayLocateIn limits only a change that a grant has allowed: principals with policies may choose any free directory.

@@ -118,20 +118,24 @@ func (j *Judge) Recheck(ctx context.Context, evidence []authz.Evidence) error {
 	return nil
 }
 
-// RenameLiftsPolicy reports whether a policy limits reading one name of a warehouse, but not the other; see [cedar.Sets.LiftedByRename].
-func (j *Judge) RenameLiftsPolicy(v *state.View, from, to authz.Resource, viewColumns *types.Lineage) (bool, error) {
+// LiftedPolicySets returns the sets with a policy that limits reading one name of a warehouse, but not the other; see [cedar.Sets.LiftedByRename].
+func (j *Judge) LiftedPolicySets(v *state.View, from, to authz.Resource, viewColumns *types.Lineage) ([]string, error) {
 	if from.Warehouse == "" {
 		from.Warehouse = j.opts.DefaultWarehouse()
 	}
 	to.Warehouse = from.Warehouse
 	f, err := j.policySets(v, from.Warehouse)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	if f.broken {
-		return false, authn.ErrChanged // They could be read when the rename was allowed.
+		return nil, authn.ErrChanged // They could be read when the rename was allowed.
 	}
-	return len(f.sets.LiftedByRename(from, to, viewColumns)) > 0, nil
+	var sets []string
+	for _, policy := range f.sets.LiftedByRename(from, to, viewColumns) {
+		sets = append(sets, policy.Scope)
+	}
+	return sets, nil
 }
 
 func unavailable(err error) error { return fmt.Errorf("%w: %w", authn.ErrUnavailable, err) }

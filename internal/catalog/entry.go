@@ -222,10 +222,15 @@ func (k *kind[R]) rename(ctx context.Context, c *core, ch ledger.Change, warehou
 		o := e.asObject(from)
 		p.vacate(o)
 		p.OnApplied(func(res ledger.Result) { c.cache.Carry(e.record.GetId(), e.revision, res.Revision) })
-		if err := p.rename(o, to); err != nil || ch.LiftsRules {
+		if err := p.rename(o, to); err != nil {
 			return err
 		}
-		return p.checkRulesFollow(o, to)
+		if !ch.LiftsRules && to.Name == from.Name+state.DbtBackupSuffix {
+			if err := p.checkNeedsNoLabels(o, from); err != nil {
+				return err
+			}
+		}
+		return p.checkRestrictionsFollow(o, to, liftModeOf(ch))
 	})
 	return res.Index, WithoutConflict(from, err)
 }

@@ -33,6 +33,9 @@ func (h *History) Undrop(ctx context.Context, ch ledger.Change, warehouse string
 			p.deleteDropped(o)
 			return p.restoreNamespace(req.As, o.namespace)
 		}
+		if err := p.checkRestrictionsFollow(o, req.As.Identifier(), liftDroppable); err != nil {
+			return err
+		}
 		p.folders.AllowAnyArea()
 		back, err := p.undrop(o, req.As.Identifier())
 		if ledger.KindOf(err) == ledger.KindNoSuchNamespace {

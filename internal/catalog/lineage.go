@@ -134,54 +134,19 @@ func (p *plan) checkRulesStay(id Identifier, base, next hasLineage) error {
 	return nil
 }
 
-// checkRulesFollow refuses a rename that lifts a mask, a filter or a forbid of reads, because engines show no warnings.
-// Trino would hide the message of a 403.
-func (p *plan) checkRulesFollow(o *object, to Identifier) error {
-	from := o.path.Identifier()
-	if to.Name == from.Name+state.DbtBackupSuffix {
-		if err := p.checkNeedsNoLabels(o, from); err != nil {
-			return err
-		}
-	}
-	switch lifts, err := p.liftsPolicy(o, to, o.labels); {
-	case err != nil:
-		return err
-	case lifts:
-		return ledger.Refuse(ledger.KindInvalid, "A policy forbids, masks or filters reads of %s, but does not apply in the same way to the name %s. "+
-			"First copy the policy for that name, or lift it with floeberg %s rename", from, to, o.kind)
-	}
-	before, err := p.rulesOver(from)
-	if len(before) == 0 {
-		return err
-	}
-	after, err := p.rulesOver(to)
-	if err != nil {
-		return err
-	}
-	l, err := o.lineage(p.View)
-	if err != nil {
-		return metadata.Refusal(err)
-	}
-	for _, rule := range before {
-		column, fields := rule.GetColumn(), len(fieldsOf(rule, l))
-		follows := func(other *state.Rule) bool {
-			return types.FoldName(other.GetColumn()) == types.FoldName(column) && rule.RestrictsLike(other) && len(fieldsOf(other, l)) >= fields
-		}
-		if (fields > 0 || l.Had(column)) && !slices.ContainsFunc(after, follows) {
-			return ledger.Refuse(ledger.KindInvalid, "Column %q of %s has a mask or filter that does not apply to the name %s. "+
-				"First create the same one on the new name's namespace, or lift it with floeberg %s rename", column, from, to, o.kind)
-		}
-	}
-	return nil
-}
-
 // liftsPolicy reports whether a policy's limit on reading an object ends if its rows get another name or other labels.
 func (p *plan) liftsPolicy(o *object, to Identifier, labels *state.Labels) (bool, error) {
+	sets, err := p.liftedPolicySets(o, to, labels)
+	return len(sets) > 0, err
+}
+
+// liftedPolicySets returns the sets that have such a policy.
+func (p *plan) liftedPolicySets(o *object, to Identifier, labels *state.Labels) ([]string, error) {
 	var viewColumns func() ([]string, error)
 	if o.kind == ViewObject {
 		viewColumns = columnsOf(storedLineage{o, p.View})
 	}
-	return p.may.LiftsPolicy(p.View, o.path, to.Path(), o.labels, labels, viewColumns)
+	return p.may.LiftedPolicySets(p.View, o.path, to.Path(), o.labels, labels, viewColumns)
 }
 
 // fieldsOf returns the ids of the fields that a rule names.

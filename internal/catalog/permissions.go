@@ -104,12 +104,15 @@ func (denied) Prefilter(string) Prefilter           { return Unfiltered }
 func (denied) Loads(Sighting) (bool, error)         { return false, nil }
 func (denied) UndoDenial(*UndoStep) (string, error) { return "You have no permissions", nil }
 
+func (denied) MayDropRules(state.RuleScope, bool) (bool, error) { return false, nil }
+func (denied) MayManagePolicies(string) (bool, error)           { return false, nil }
+
 func (denied) TopNamespaces(string) ([]string, bool, error) { return nil, false, nil }
 
 func (denied) RequireUsable([]string, bool, func() ([]string, error)) error { return nil }
 
-func (denied) LiftsPolicy(*state.View, []string, []string, *state.Labels, *state.Labels, func() ([]string, error)) (bool, error) {
-	return false, nil
+func (denied) LiftedPolicySets(*state.View, []string, []string, *state.Labels, *state.Labels, func() ([]string, error)) ([]string, error) {
+	return nil, nil
 }
 
 func (denied) MayManageView(string, []string, *state.Labels) (bool, error) { return false, nil }

@@ -168,6 +168,9 @@ func (u *undoing) undoNamespace(s *UndoStep) error {
 // undoEntry plans the name and the metadata of then for a table or a view.
 func (u *undoing) undoEntry(s *UndoStep, undo *UndoPlan) (err error) {
 	o, id := s.today, s.Then.Identifier()
+	if err := u.checkRestrictionsFollow(o, id, liftDroppable); err != nil {
+		return err
+	}
 	switch {
 	case s.Undrops():
 		o, err = u.undrop(o, id)

@@ -10,9 +10,13 @@ type Permissions interface {
 	MayTake(claim *state.Claim) (bool, error)
 	// RequireUsable returns an error if a mask or filter would keep the caller from a new table or view with these columns.
 	RequireUsable(path []string, view bool, columns func() ([]string, error)) error
-	// LiftsPolicy reports whether a policy's mask, filter or forbid of reads ends if a table or view gets another name or other labels.
-	// viewColumns is nil for a table, which such a policy denies if it lacks the columns.
-	LiftsPolicy(v *state.View, from, to []string, labels, newLabels *state.Labels, viewColumns func() ([]string, error)) (bool, error)
+	// LiftedPolicySets returns the sets with a policy whose mask, filter or forbid of reads ends if a table or view gets another name
+	// or other labels. viewColumns is nil for a table, which such a policy denies if it lacks the columns.
+	LiftedPolicySets(v *state.View, from, to []string, labels, newLabels *state.Labels, viewColumns func() ([]string, error)) ([]string, error)
+	// MayManagePolicies reports whether the caller may change a policy set: that of a warehouse, or for "" that of the cluster.
+	MayManagePolicies(set string) (bool, error)
+	// MayDropRules reports whether the caller may drop the masks and filters of a scope over a table, or over a view.
+	MayDropRules(scope state.RuleScope, view bool) (bool, error)
 	// DropsToUnregister reports whether a drop without a purge means that the caller moves the table to another catalog.
 	DropsToUnregister() bool
 	// MayLocateIn reports whether the caller may choose directories in a namespace's location; for nil, anywhere in the warehouse.

@@ -30,7 +30,7 @@ type Change struct {
 	ExpectedUUID string
 	// ExpectedMetadata is the metadata file that a table must have to be unregistered or overwritten. Optional.
 	ExpectedMetadata string `json:",omitempty"`
-	// LiftsRules lets a rename take a table or view away from its masks and filters.
+	// LiftsRules lets a rename take a table or view away from the masks and filters that the caller may drop.
 	LiftsRules bool
 	// Fingerprint is the hash of method, path and body that the key is bound to.
 	Fingerprint []byte

@@ -120,6 +120,7 @@ func (a *API) previewRename(ctx context.Context, c *serve.Call) (*serve.Reply, e
 	}
 	q.ShowsFrom, q.ShowsTo = c.Sees(ctx, authz.ActionShowGrants, q.From), c.Sees(ctx, authz.ActionShowGrants, q.To)
 	warnings, err := a.Grants.RenameWarnings(ctx, c.Read, q)
+	out.Lifted = lifted
 	out.Warnings = append(append(out.Warnings, lifted...), warnings...)
 	return route.JSONReply(out, err)
 }

@@ -120,7 +120,7 @@ func (u *undropping) one(ctx context.Context, req management.Undrop) error {
 			req.Kind, client.Name(req.Path), err)
 	}
 	if err == nil && req.As != nil && req.Kind != string(client.KindNamespace) {
-		u.Warn(renameWarnings(ctx, u.Remote, req.Path, req.As, true))
+		u.Warn(previewRename(ctx, u.Remote, req.Path, req.As, true).Warnings)
 	}
 	if req.As == nil {
 		req.As = req.Path

@@ -43,31 +43,39 @@ func tableRegisterCommand(connect cli.Connect) *cobra.Command {
 }
 
 func renameCommand(connect cli.Connect, kind client.Kind) *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use:   "rename NAMESPACE." + strings.ToUpper(string(kind)) + " NAMESPACE.NEW",
 		Short: "Rename a " + string(kind) + " or move it to another namespace; its files stay in place",
 		Args:  cli.ExactArgs(2, "a "+string(kind)+" and its new name"),
-		RunE: cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
-			var names [2]client.Name
-			var ids [2]EntryInfo
-			for i, arg := range args {
-				var err error
-				if names[i], err = cli.EntryArg(arg); err != nil {
-					return err
-				}
-				ids[i].Namespace, ids[i].Name = names[i].Split()
-			}
-			warnings := renameWarnings(cmd.Context(), r, names[0], names[1], false)
-			if err := r.Rename(cmd.Context(), kind, names[0], names[1]); err != nil {
-				return err
-			}
-			r.Warn(warnings)
-			return r.Print(ids[1], func(w io.Writer) error {
-				_, err := fmt.Fprintf(w, "renamed %s %s to %s\n", kind, names[0], names[1])
-				return err
-			})
-		}),
 	}
+	confirm := cli.AskAtTerminal(cmd)
+	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
+		var names [2]client.Name
+		var ids [2]EntryInfo
+		for i, arg := range args {
+			var err error
+			if names[i], err = cli.EntryArg(arg); err != nil {
+				return err
+			}
+			ids[i].Namespace, ids[i].Name = names[i].Split()
+		}
+		preview := previewRename(cmd.Context(), r, names[0], names[1], false)
+		if len(preview.Lifted) > 0 {
+			lifted := cli.Printable(strings.Join(preview.Lifted, ". Also, "))
+			if err := confirm(fmt.Sprintf("After the rename, %s.\nRename %s anyway?", lifted, names[0])); err != nil {
+				return err
+			}
+		}
+		if err := r.Rename(cmd.Context(), kind, names[0], names[1]); err != nil {
+			return err
+		}
+		r.Warn(preview.Warnings)
+		return r.Print(ids[1], func(w io.Writer) error {
+			_, err := fmt.Fprintf(w, "renamed %s %s to %s\n", kind, names[0], names[1])
+			return err
+		})
+	})
+	return cmd
 }
 
 // dropCommand returns the command that drops a namespace, a table or a view.
@@ -149,15 +157,15 @@ func hasErasureDeadline(ctx context.Context, r *cli.Remote, name client.Name) bo
 	return found.Erasure != nil && found.Erasure.WithinSeconds > 0
 }
 
-// renameWarnings describes the effect of a rename on grants, masks and filters. Older nodes and other catalogs have no grants.
-func renameWarnings(ctx context.Context, r *cli.Remote, from, to client.Name, dropped bool) []string {
+// previewRename describes the effect of a rename on grants, masks and filters. Older nodes and other catalogs have no grants.
+func previewRename(ctx context.Context, r *cli.Remote, from, to client.Name, dropped bool) *management.RenamePreview {
 	query := url.Values{"path": {cli.PathParam(from)}, "to": {cli.PathParam(to)}}
 	if dropped {
 		query.Set("dropped", "true")
 	}
 	preview, err := client.Call(ctx, r.Client, management.OpPreviewRename.With(query))
 	if err != nil {
-		return nil
+		return &management.RenamePreview{}
 	}
-	return preview.Warnings
+	return preview
 }

@@ -18,6 +18,12 @@ func (w Writer) MayTake(*state.Claim) (bool, error) { return !w.Restricted, nil 
 // RequireUsable implements ledger.Permissions.
 func (Writer) RequireUsable([]string, bool, func() ([]string, error)) error { return nil }
 
+// MayDropRules implements ledger.Permissions.
+func (Writer) MayDropRules(state.RuleScope, bool) (bool, error) { return false, nil }
+
+// MayManagePolicies implements ledger.Permissions.
+func (Writer) MayManagePolicies(string) (bool, error) { return false, nil }
+
 // MayLocateIn implements ledger.Permissions.
 func (Writer) MayLocateIn([]string) bool { return true }
 
@@ -30,9 +36,9 @@ func (Writer) MayManageView(string, []string, *state.Labels) (bool, error) { ret
 // DropsToUnregister implements ledger.Permissions.
 func (Writer) DropsToUnregister() bool { return false }
 
-// LiftsPolicy implements ledger.Permissions.
-func (Writer) LiftsPolicy(*state.View, []string, []string, *state.Labels, *state.Labels, func() ([]string, error)) (bool, error) {
-	return false, nil
+// LiftedPolicySets implements ledger.Permissions.
+func (Writer) LiftedPolicySets(*state.View, []string, []string, *state.Labels, *state.Labels, func() ([]string, error)) ([]string, error) {
+	return nil, nil
 }
 
 // RequireRetentionChange implements ledger.Permissions.

@@ -1,0 +1,119 @@
+package catalog
+
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// liftMode says which restrictions a table or view may lose by getting another name.
+type liftMode uint8
+
+const (
+	// liftNone is for engines, which show no warnings.
+	liftNone liftMode = iota
+	// liftDroppable allows the restrictions that the caller may drop.
+	liftDroppable
+)
+
+func liftModeOf(ch ledger.Change) liftMode {
+	if ch.LiftsRules {
+		return liftDroppable
+	}
+	return liftNone
+}
+
+// checkRestrictionsFollow refuses a new name that lifts a mask, a filter or a forbid of reads. The status is 400, because Trino
+// would hide the message of a 403.
+func (p *plan) checkRestrictionsFollow(o *object, to Identifier, mode liftMode) error {
+	if slices.Equal(o.path, to.Path()) {
+		return nil
+	}
+	if err := p.checkPoliciesFollow(o, to, mode); err != nil {
+		return err
+	}
+	return p.checkRulesFollow(o, to, mode)
+}
+
+func (p *plan) checkPoliciesFollow(o *object, to Identifier, mode liftMode) error {
+	sets, err := p.liftedPolicySets(o, to, o.labels)
+	if err != nil {
+		return err
+	}
+	for _, set := range sets {
+		mayChange, err := p.may.MayManagePolicies(set)
+		if err != nil {
+			return err
+		}
+		if mode == liftNone || !mayChange {
+			return ledger.Refuse(ledger.KindInvalid, "A policy forbids, masks or filters reads of %s, but does not apply in the same way to the name %s. "+
+				"First copy the policy for that name. Only an admin who may change the policy can lift it%s", o.path, to, mode.commandHint(o.kind))
+		}
+	}
+	return nil
+}
+
+func (p *plan) checkRulesFollow(o *object, to Identifier, mode liftMode) error {
+	before, err := p.rulesThatMustFollow(o, mode)
+	if err != nil || len(before) == 0 {
+		return err
+	}
+	after, err := p.rulesOver(to)
+	if err != nil {
+		return err
+	}
+	schemas, err := o.lineage(p.View)
+	if err != nil {
+		return metadata.Refusal(err)
+	}
+	for _, rule := range before {
+		column, fields := rule.GetColumn(), len(fieldsOf(rule, schemas))
+		follows := func(other *state.Rule) bool {
+			return types.FoldName(other.GetColumn()) == types.FoldName(column) && rule.RestrictsLike(other) && len(fieldsOf(other, schemas)) >= fields
+		}
+		applies := fields > 0 || schemas.Had(column)
+		if applies && !slices.ContainsFunc(after, follows) {
+			return ledger.Refuse(ledger.KindInvalid, "Column %q of %s has a mask or filter that does not apply to the name %s. "+
+				"First create the same one on the new name's namespace. Only an owner who may drop it can lift it%s", column, o.path, to, mode.commandHint(o.kind))
+		}
+	}
+	return nil
+}
+
+// rulesThatMustFollow returns the masks and filters over an object's name, except those that the caller may lift.
+func (p *plan) rulesThatMustFollow(o *object, mode liftMode) ([]*state.Rule, error) {
+	from := o.path.Identifier()
+	if mode == liftNone {
+		return p.rulesOver(from)
+	}
+	var rules []*state.Rule
+	name := state.RuleScope{Warehouse: p.wh.Name, Namespace: from.Namespace, Entry: from.Name}
+	for _, scope := range name.Path() {
+		rec, _, err := p.View.Rules(scope)
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		if len(rec.GetRules()) == 0 {
+			continue
+		}
+		mayDrop, err := p.may.MayDropRules(scope, o.kind == ViewObject)
+		if err != nil {
+			return nil, err
+		}
+		if !mayDrop {
+			rules = append(rules, rec.GetRules()...)
+		}
+	}
+	return rules, nil
+}
+
+// commandHint tells the user of an engine which command can lift a restriction.
+func (m liftMode) commandHint(kind ObjectKind) string {
+	if m == liftNone {
+		return ", with floeberg " + string(kind) + " rename"
+	}
+	return ""
+}
