@@ -26,11 +26,12 @@ export CGO_ENABLED := 0
 # these directories.
 FAULTS  := ./test/suites/faults
 ENGINES := ./test/conformance ./test/suites/console
+CONTAINERS := ./test/suites/containers
 # Tests of the built binary. Those that need a released one have a name that matches UPGRADES.
 PROCESSES := ./test/suites/cluster ./test/suites/failover ./test/suites/icebergo ./test/suites/scale ./test/suites/release
 UPGRADES  := Release|Upgrade|OlderNodes|MixedCluster
 KILLED    := ^TestLeaderKilled$$
-OTHERS     = go list ./... | grep -vxFf <(go list $(FAULTS) $(ENGINES) $(PROCESSES))
+OTHERS     = go list ./... | grep -vxFf <(go list $(FAULTS) $(ENGINES) $(CONTAINERS) $(PROCESSES))
 # `make test` has the product's packages and the rules for its source. `make integration` has the other suites, the tests of the
 # helpers, and the packages with a test that needs a server.
 UNIT        = $$(go list ./... | grep -v /floeberg/test/) ./test/suites/rules
@@ -103,6 +104,10 @@ engines: scripts engines-tools build ## Test with query engines, cloud emulators
 	tests=$$(test/tools/tagged.sh engines $(ENGINES)); $(PROCESS_TEST) -p 4 -tags engines $$tests
 	$(PROCESS_TEST) -p 2 -parallel 4 -tags engines $(ENGINES)
 
+.PHONY: containers
+containers: containers-tools build ## Test the image, Compose and the chart on Docker, Podman and Kubernetes; needs root and cgroups v1
+	$(PROCESS_TEST) -timeout 2h $(CONTAINERS)
+
 # One after the other, also with make -j: they would compete for the processors.
 .PHONY: test-all
 test-all: ## Run test, lint, integration, upgrades, race, faults and engines, as CI does
@@ -117,9 +122,10 @@ test-all: ## Run test, lint, integration, upgrades, race, faults and engines, as
 # The tests that use test/helpers/long, and the race detector with the tests that it leaves out in CI.
 # The packages run one after the other: beside another one, Trino needs minutes to start on two processors.
 .PHONY: long
-long: faults-tools long-tools build ## Run the slow tests that CI leaves out or shortens; needs all that race, faults and engines need
+long: faults-tools long-tools build ## Run the slow tests that CI leaves out or shortens; needs all that race, faults, engines and containers need
 	tests=$$(test/tools/long.sh); FLOEBERG_TEST_LONG=1 $(PROCESS_TEST) -timeout 3h -tags faults,engines $$tests
 	FLOEBERG_TEST_LONG=1 $(MAKE) race
+	$(MAKE) containers
 
 .PHONY: format
 format:
@@ -184,6 +190,17 @@ engines-tools: test-tools
 	@test/tools/python.sh test/conformance/clickhouse/requirements.txt
 	@test/tools/python.sh test/conformance/parquet/requirements.txt
 	@test/tools/python.sh test/conformance/hive/requirements.txt
+
+.PHONY: containers-tools
+containers-tools:
+	@test/tools/runtimes.sh
+	@for tool in curl jq openssl; do command -v $$tool || test/tools/apt.sh $$tool; done
+	@command -v ip || test/tools/apt.sh iproute2
+	@test/tools/compose.sh
+	@test/tools/kubernetes.sh
+	@test/tools/helm.sh
+	@test/tools/minio.sh
+	@test/tools/python.sh test/conformance/pyiceberg/requirements.txt test/conformance/duckdb/requirements.txt
 
 .PHONY: long-tools
 long-tools: engines-tools

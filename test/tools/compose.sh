@@ -1,8 +1,12 @@
 #!/usr/bin/env bash
-# Prints the path of docker-compose. If it is not installed, conda-forge's is installed with micromamba.
+# Installs conda-forge's Docker Compose and prints its path.
 set -euo pipefail
 
-command -v docker-compose && exit
-folder=${FLOEBERG_TOOLS:-$HOME/.cache/floeberg-tools}/docker-compose-5.1.4
-[ -x "$folder/bin/docker-compose" ] || "$(dirname "$0")/conda.sh" "$folder" docker-compose=5.1.4
+version=2.40.1 # Compose 5 refuses the buildx of Debian 13
+folder=${FLOEBERG_TOOLS:-$HOME/.cache/floeberg-tools}/docker-compose-$version
+
+mkdir -p "$(dirname "$folder")"
+exec 8>"$folder.lock"
+flock 8
+[ -x "$folder/bin/docker-compose" ] || "$(dirname "$0")/conda.sh" "$folder" "docker-compose=$version"
 echo "$folder/bin/docker-compose"

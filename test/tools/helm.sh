@@ -1,5 +1,12 @@
 #!/usr/bin/env bash
-# Prints the path of helm. If it is not installed, it is built from source.
+# Installs conda-forge's Helm and prints its path.
 set -euo pipefail
 
-command -v helm || exec "$(dirname "$0")/gotool.sh" helm helm.sh/helm/v4/cmd/helm v4.2.0
+version=4.2.0
+folder=${FLOEBERG_TOOLS:-$HOME/.cache/floeberg-tools}/helm-$version
+
+mkdir -p "$(dirname "$folder")"
+exec 8>"$folder.lock"
+flock 8
+[ -x "$folder/bin/helm" ] || "$(dirname "$0")/conda.sh" "$folder" "kubernetes-helm=$version"
+echo "$folder/bin/helm"

@@ -1,0 +1,132 @@
+package box
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+)
+
+// Busybox is an image that all machines of Kubernetes have.
+const Busybox = "localhost/busybox:1"
+
+const (
+	pauseImage        = "localhost/pause:1"
+	kubelets          = 3
+	volumesPerMachine = 12
+)
+
+const storageClass = `apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata: {name: local, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}
+provisioner: kubernetes.io/no-provisioner
+volumeBindingMode: WaitForFirstConsumer
+`
+
+// localVolume takes the name of a machine and a number.
+const localVolume = `---
+apiVersion: v1
+kind: PersistentVolume
+metadata: {name: %[1]s-%[2]d}
+spec:
+  storageClassName: local
+  capacity: {storage: 100Gi}
+  accessModes: [ReadWriteOnce]
+  local: {path: /var/lib/volumes/%[2]d}
+  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [%[1]s]}]}]}}
+`
+
+// Kubernetes is a cluster of three machines with DNS and local volumes. No volume is used twice.
+// Its shell is that of the box. It has kubectl and helm, resolves names such as floeberg.lake.svc, and reaches Services and pods.
+type Kubernetes struct {
+	Shell
+	Machines []*Machine
+
+	docker   *Docker
+	binaries string // a directory
+}
+
+// Kubernetes starts the box's only cluster, and waits until it can run pods. Its images come from the workstation.
+func (b *Box) Kubernetes(workstation *Docker) *Kubernetes {
+	b.t.Helper()
+	k := &Kubernetes{Shell: b.Shell, docker: workstation, binaries: Tool(b.t, "kubernetes.sh")}
+	b.Run(quote("ln", "-s", filepath.Join(k.binaries, "kubectl"), Tool(b.t, "helm.sh"), b.path("bin")))
+	b.check(os.Mkdir(b.path("kubernetes"), 0o700))
+	b.In(b.path("kubernetes")).Start("kubernetes", k.serverCommand("controlplane.sh", Address))
+	workstation.StandIn(Busybox, Image{})
+	workstation.StandIn(pauseImage, Image{Programs: []string{"catatonit"}, Changes: []string{`ENTRYPOINT ["catatonit", "-P"]`, "USER 65535"}})
+	k.Await("the control plane", "test -e ~/.kube/config; kubectl get serviceaccount default")
+
+	for number := 1; number <= kubelets; number++ {
+		m := b.newMachine(fmt.Sprint("machine", number), number)
+		m.startServices = func() { k.startKubelet(m) }
+		b.Run(routeToPods(m))
+		k.Machines = append(k.Machines, m)
+	}
+	for _, m := range k.Machines {
+		m.PowerOn()
+	}
+	k.createVolumes()
+	for _, m := range k.Machines {
+		k.Await(m.Name, "kubectl wait --for=condition=Ready node/"+m.Name)
+	}
+	k.Load(pauseImage, Busybox)
+	k.Await("DNS", "getent ahostsv4 kubernetes.default.svc")
+	return k
+}
+
+// serverCommand returns the command for a script that starts servers of Kubernetes. It adds the directory for their logs.
+func (k *Kubernetes) serverCommand(script string, args ...string) string {
+	return fmt.Sprintf("PATH=%s:$PATH bash %s %s %s", quote(k.binaries), quote(k.box.script(script)), quote(args...), quote(k.box.path("logs")))
+}
+
+func podSubnet(m *Machine) string { return fmt.Sprintf("10.244.%d.0/24", m.number) }
+
+func routeToPods(m *Machine) string { return "ip route add " + podSubnet(m) + " via " + m.Address }
+
+func (k *Kubernetes) startKubelet(m *Machine) {
+	k.box.t.Helper()
+	for _, other := range k.Machines {
+		if other != m {
+			m.Run(routeToPods(other))
+		}
+	}
+	m.Start("kubernetes", k.serverCommand("kubelet.sh", m.Address, podSubnet(m), Address, pauseImage, k.box.path("kubernetes", "config")))
+	// The box reaches Services through the machine that has run longest.
+	route := "10.96.0.0/24 via " + m.Address
+	k.Run("ip route append " + route)
+	m.disconnect = "ip route delete " + route
+}
+
+func (k *Kubernetes) createVolumes() {
+	k.box.t.Helper()
+	objects := storageClass
+	for _, m := range k.Machines {
+		m.Run(fmt.Sprintf("mkdir -p /var/lib/volumes/{1..%d}", volumesPerMachine))
+		for number := 1; number <= volumesPerMachine; number++ {
+			objects += fmt.Sprintf(localVolume, m.Name, number)
+		}
+	}
+	k.Run("kubectl create --validate=false --filename - <<<" + quote(objects))
+}
+
+// Load copies images from the workstation's Docker to all machines. Avoid the tag "latest", which a kubelet always pulls.
+func (k *Kubernetes) Load(images ...string) {
+	k.box.t.Helper()
+	archive := quote(k.Run("mktemp"))
+	k.docker.Run("docker save " + quote(images...) + " >" + archive)
+	for _, m := range k.Machines {
+		m.Run("ctr --namespace k8s.io images import " + archive)
+	}
+}
+
+// Machine returns the machine with a name, such as a pod's spec.nodeName.
+func (k *Kubernetes) Machine(name string) *Machine {
+	k.box.t.Helper()
+	for _, m := range k.Machines {
+		if m.Name == name {
+			return m
+		}
+	}
+	k.box.t.Fatalf("Kubernetes has no machine %q", name)
+	return nil
+}
