@@ -45,6 +45,8 @@ type Resource struct {
 	// Labels are those of a table or view. A caller sets them for one of the past. Otherwise the judge reads them, if a
 	// policy uses labels.
 	Labels *state.Labels
+	// ModelLabels are those of the model, if the name is one of dbt's temporary ones. The judge reads them too.
+	ModelLabels *state.Labels
 }
 
 // Is reports whether two resources have the same kind and name.
@@ -67,17 +69,45 @@ func (r Resource) Parent() Resource {
 	return Resource{Kind: KindNamespace, Warehouse: r.Warehouse, Namespace: in}
 }
 
-// ReadLabels reads the labels of a table or view, and returns the record that they are in.
-func (r *Resource) ReadLabels(v *state.View) (read []Evidence, err error) {
+// ReadLabels reads the labels of a table or view and of its model, and returns the records that they are in.
+func (r *Resource) ReadLabels(v *state.View) ([]Evidence, error) {
+	r.Labels, r.ModelLabels = nil, nil
+	return r.ReadMissingLabels(v)
+}
+
+// ReadMissingLabels is ReadLabels for those that are not set yet.
+func (r *Resource) ReadMissingLabels(v *state.View) (read []Evidence, err error) {
 	if r.Kind != KindTable && r.Kind != KindView {
 		return nil, nil
 	}
-	labels, revision, err := v.Labels(r.Warehouse, r.Namespace, r.Name)
-	if err != nil {
-		return nil, err
+	labelsOf := func(name string) (*state.Labels, error) {
+		labels, revision, err := v.Labels(r.Warehouse, r.Namespace, name)
+		if err != nil {
+			return nil, err
+		}
+		read = append(read, Seen(v, state.LabelsKey(r.Warehouse, r.Namespace, name), revision))
+		return labels, nil
 	}
-	r.Labels = labels
-	return []Evidence{Seen(v, state.LabelsKey(r.Warehouse, r.Namespace, r.Name), revision)}, nil
+	if r.Labels == nil {
+		r.Labels, err = labelsOf(r.Name)
+		if err != nil {
+			return nil, err
+		}
+	}
+	if model := state.DbtModel(r.Name); model != "" && r.ModelLabels == nil {
+		r.ModelLabels, err = labelsOf(model)
+	}
+	return read, err
+}
+
+// Model returns the model for which one of dbt's temporary names stands, with the labels of both names. It reports false for
+// any other name.
+func (r Resource) Model() (Resource, bool) {
+	model := Resource{Kind: r.Kind, Warehouse: r.Warehouse, Namespace: r.Namespace, Name: state.DbtModel(r.Name)}
+	if r.Labels != nil && r.ModelLabels != nil {
+		model.Labels = state.MergeLabels(r.Labels, r.ModelLabels)
+	}
+	return model, model.Name != ""
 }
 
 // String returns the resource in the form that messages use.

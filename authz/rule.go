@@ -15,6 +15,8 @@ type Rule struct {
 	*state.Rule
 	// On is a warehouse, a namespace or a table. KindTable also stands for a view.
 	On Resource
+	// Original is the stored rule if this is its copy for a renamed column, and otherwise nil.
+	Original *state.Rule
 }
 
 // RuleScope returns the key of the rules on the resource.
@@ -33,6 +35,7 @@ func RulesOver(v *state.View, r Resource) (rules []Rule, read []Evidence, err er
 	if _, marked, err := v.Get(mark); err != nil || !marked {
 		return nil, []Evidence{Seen(v, mark, 0)}, err
 	}
+	var renamed state.RenamedColumns
 	for _, scope := range r.RuleScope().Path() {
 		rec, revision, err := v.Rules(scope)
 		if err != nil {
@@ -40,10 +43,22 @@ func RulesOver(v *state.View, r Resource) (rules []Rule, read []Evidence, err er
 		}
 		read = append(read, Seen(v, scope.Key(), revision))
 		for _, one := range rec.GetRules() {
-			rules = append(rules, Rule{one, RuledOn(scope)})
+			rules = append(rules, Rule{Rule: one, On: RuledOn(scope)})
 		}
+		renamed = append(renamed, rec.GetRenamed()...)
+	}
+	for _, rule := range rules {
+		rules = append(rules, rule.copiesFor(renamed)...)
 	}
 	return rules, read, nil
+}
+
+// copiesFor returns a copy of the rule for each later name of its column.
+func (r Rule) copiesFor(renamed state.RenamedColumns) (copies []Rule) {
+	for _, later := range renamed.Extend(r.Rule)[1:] {
+		copies = append(copies, Rule{Rule: later, On: r.On, Original: r.Rule})
+	}
+	return copies
 }
 
 // FilteredTops returns the top-level namespaces in which a row filter restricts a principal. "" stands for the whole warehouse.
@@ -103,6 +118,9 @@ func (r Rule) String() string {
 	if r.GetMask() == "" {
 		kind = "filter"
 	}
+	if r.Original != nil {
+		return fmt.Sprintf("%s of column %s (renamed to %s) on %s", kind, r.Original.GetColumn(), r.GetColumn(), r.On)
+	}
 	return fmt.Sprintf("%s of column %s on %s", kind, r.GetColumn(), r.On)
 }
 
@@ -138,7 +156,8 @@ func (r Rule) Restriction() *restriction.Restriction {
 
 // Covers reports whether a table or view has, or had, the rule's column. It also returns restriction.ErrUnfit if the rule can't
 // be applied, and so denies reading.
-func (r Rule) Covers(l *types.Lineage) (bool, error) {
-	bound, err := restriction.Set{r.Restriction()}.Bind(l)
+func (r Rule) Covers(l *types.Lineage, renamed ...*state.RenamedColumn) (bool, error) {
+	rules := append(Rules{r}, r.copiesFor(renamed)...)
+	bound, err := rules.Restrictions().Bind(l)
 	return bound != nil || err != nil, err
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/floeberg/floeberg/api/management"
 )
 
 // Labels are the labels of a table or view and of its columns.
@@ -45,13 +47,29 @@ func (c *Client) Labels(ctx context.Context, kind Kind, name Name) (*Labels, err
 // ChangeLabels changes the labels of a table or view. The change is the body that the management
 // API describes.
 func (c *Client) ChangeLabels(ctx context.Context, kind Kind, name Name, change any) error {
-	warehouse, err := c.Warehouse(ctx)
+	query, err := c.labelsQuery(ctx, kind, name)
 	if err != nil {
 		return err
 	}
+	return c.Patch(ctx, labelsPath+"?"+query.Encode(), change, nil)
+}
+
+// NameLabels returns the labels of a name, also those of absent columns. The table or view need not exist any more.
+func (c *Client) NameLabels(ctx context.Context, kind Kind, name Name) (*management.Labels, error) {
+	query, err := c.labelsQuery(ctx, kind, name)
+	if err != nil {
+		return nil, err
+	}
+	labels := &management.Labels{}
+	return labels, c.Get(ctx, labelsPath, query, labels)
+}
+
+const labelsPath = "/management/v1/labels"
+
+func (c *Client) labelsQuery(ctx context.Context, kind Kind, name Name) (url.Values, error) {
+	warehouse, err := c.Warehouse(ctx)
 	namespace, last := name.Split()
-	query := url.Values{"warehouse": {warehouse}, "namespace": {strings.Join(namespace, defaultSeparator)}, string(kind): {last}}
-	return c.Patch(ctx, "/management/v1/labels?"+query.Encode(), change, nil)
+	return url.Values{"warehouse": {warehouse}, "namespace": {strings.Join(namespace, defaultSeparator)}, string(kind): {last}}, err
 }
 
 // FieldLabels are the labels of a column, or of a field inside one.

@@ -2,8 +2,9 @@ package management
 
 // Labels are the labels of a table or view and of its columns.
 type Labels struct {
-	Labels map[string]string `json:"labels" doc:"Of the table or view."`
-	Fields []FieldLabels     `json:"fields" doc:"The columns that have labels."`
+	Labels        map[string]string            `json:"labels" doc:"Of the table or view."`
+	Fields        []FieldLabels                `json:"fields" doc:"The columns that have labels."`
+	AbsentColumns map[string]map[string]string `json:"absent_columns,omitempty" doc:"The labels that the name keeps for columns that it lacks now, by their full names in lower case."`
 }
 
 // FieldLabels are the labels of a column.
@@ -14,8 +15,9 @@ type FieldLabels struct {
 
 // ChangeLabels sets labels and removes those that are null. The others stay.
 type ChangeLabels struct {
-	Labels map[string]*string  `json:"labels,omitempty" schema:"additionalProperties: {maxLength: 256, type: [string, 'null']}" doc:"Of the table or view. Null removes a label. Keys have up to 128 letters, digits, dots, dashes, underscores and slashes."`
-	Fields []ChangeFieldLabels `json:"fields,omitempty"`
+	Labels       map[string]*string  `json:"labels,omitempty" schema:"additionalProperties: {maxLength: 256, type: [string, 'null']}" doc:"Of the table or view. Null removes a label. Keys have up to 128 letters, digits, dots, dashes, underscores and slashes."`
+	Fields       []ChangeFieldLabels `json:"fields,omitempty"`
+	RemoveAbsent map[string][]string `json:"remove_absent,omitempty" doc:"The keys to remove from absent columns, by their full names."`
 }
 
 // ChangeFieldLabels changes the labels of a column.

@@ -134,9 +134,10 @@ var (
 
 	OpGetLabels = declare[None, Labels](Declaration{
 		ID: "getLabels", Tag: "tables", Method: http.MethodGet, Path: pathRoot + "/labels", Permission: "ManageLabels",
-		Summary: "Show the labels of a table or view and of its columns",
-		Query:   labelQuery,
-		Returns: "The labels.", Errors: map[int]string{404: "notFound"},
+		Summary:     "Show the labels of a table or view and of its columns",
+		Description: "A name keeps its labels without a table or view. A caller with ManageLabels can then show and remove them.",
+		Query:       labelQuery,
+		Returns:     "The labels.", Errors: map[int]string{404: "notFound"},
 	})
 
 	OpChangeLabels = declare[ChangeLabels, None](Declaration{

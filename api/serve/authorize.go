@@ -27,6 +27,8 @@ type Authorizer interface {
 	// Filter returns a filter for the resources of a kind directly in the request's
 	// resource, and the records that it depends on.
 	Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.Evidence, error)
+	// LabelUse returns how the policies that apply in a warehouse depend on labels.
+	LabelUse(v *state.View, warehouse string) (authz.LabelUse, error)
 	// Recheck returns an error if records that earlier decisions depended on have
 	// changed.
 	Recheck(ctx context.Context, evidence []authz.Evidence) error

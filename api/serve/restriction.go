@@ -131,7 +131,7 @@ func (c *Call) Reading(ctx context.Context, table authz.Resource) (Reading, erro
 	default:
 		return reading, nil
 	}
-	if set.DependsOnColumns() {
+	if slices.ContainsFunc(set, func(r *restriction.Restriction) bool { return r.IsRule }) {
 		why = "direct access to its files would bypass that. Read it through Trino, or ask an owner to exempt you with --except"
 	}
 	c.recordDenial(authz.ActionLoadTable, table, authz.Ruling{Policies: set.Policies(), Versions: asked, Restrictions: set})

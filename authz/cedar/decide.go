@@ -12,7 +12,6 @@ import (
 	"github.com/cedar-policy/cedar-go/types"
 
 	"github.com/floeberg/floeberg/authz"
-	"github.com/floeberg/floeberg/fsm/state"
 )
 
 // Ref identifies a policy.
@@ -109,8 +108,21 @@ func (s Sets) Decide(r authz.Request) Decision {
 // forbidLikeModel applies the forbids of a model to dbt's temporary names, which have the same rows. Those that forbid only changes
 // don't count, because dbt must be able to drop these names.
 func (s Sets) forbidLikeModel(d Decision, r *authz.Request) Decision {
-	model := r.Resource
-	if model.Name = state.DbtModel(model.Name); model.Name == "" || !d.Allowed {
+	model, isTemporary := r.Resource.Model()
+	if !isTemporary {
+		return d
+	}
+	d = s.forbidLike(d, r, model)
+	if r.Action == authz.ActionLoadView { // dbt stages the rows of an incremental table in a view.
+		asTable := *r
+		asTable.Action, model.Kind = authz.ActionLoadTable, authz.KindTable
+		d = s.forbidLike(d, &asTable, model)
+	}
+	return d
+}
+
+func (s Sets) forbidLike(d Decision, r *authz.Request, model authz.Resource) Decision {
+	if !d.Allowed {
 		return d
 	}
 	q, err := s.newQuestion(r, model)

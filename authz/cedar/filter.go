@@ -101,7 +101,7 @@ func (f *Filter) Allows(name string) bool {
 	r := *f.question.asked
 	r.Resource.Kind, r.Resource.Name = f.kind, name
 	if f.Labels != nil {
-		r.Resource.Labels = f.Labels(name)
+		r.Resource.Labels, r.Resource.ModelLabels = f.Labels(name), f.Labels(state.DbtModel(name))
 	}
 	return f.sets.forbidLikeModel(Decision{Allowed: true}, &r).Allowed
 }

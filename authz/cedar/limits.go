@@ -28,14 +28,18 @@ func (l limit) sameAs(other limit) bool {
 			return all
 		}
 		filter, masks := restrictingAnnotations(l.residual)
-		return append(all, filter, masks, len(l.restriction.Resolve(l.labels).Masks)) // Each labelled column adds a mask.
+		return append(all, filter, masks)
 	}
 	return reflect.DeepEqual(parts(l), parts(other))
 }
 
 // limits returns the limits of a table or view. dbt's temporary names also have those of their model.
 func (s Sets) limits(on authz.Resource) (all []limit) {
-	for _, on.Name = range []string{on.Name, state.DbtModel(on.Name)} {
+	names := []authz.Resource{on}
+	if model, isTemporary := on.Model(); isTemporary {
+		names = []authz.Resource{model, on} // The model has the labels of both.
+	}
+	for _, on := range names {
 		asTable := on // A view has the masks and filters that a table of its name would have.
 		asTable.Kind = authz.KindTable
 		all = append(all, s.limitsWhere(on, func(p *policy) bool { return p.Forbid })...)
@@ -72,7 +76,7 @@ func (q *question) forAnyone() guess {
 func (s Sets) RestrictionsByName(on authz.Resource) (out []Restricting) {
 	for _, l := range s.limits(on) {
 		if !l.Forbid && !slices.ContainsFunc(out, func(known Restricting) bool { return known.Ref == l.Ref }) {
-			out = append(out, Restricting{l.Ref, l.restriction.Resolve(on.Labels)})
+			out = append(out, Restricting{l.Ref, l.restriction.Resolve(l.labels)})
 		}
 	}
 	return out

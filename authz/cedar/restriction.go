@@ -38,6 +38,16 @@ func (d *Decision) addRestriction(p *policy, labels *state.Labels) {
 	}
 }
 
+// setRestriction adds a policy's restriction, or replaces its earlier one.
+func (d *Decision) setRestriction(r Restricting) {
+	i := slices.IndexFunc(d.Restrictions, func(known Restricting) bool { return known.Ref == r.Ref })
+	if i < 0 {
+		d.Restrictions = append(d.Restrictions, r)
+		return
+	}
+	d.Restrictions[i] = r
+}
+
 // restrictionOf parses the restriction in a policy's annotations; nil if there is none.
 func restrictionOf(tree *ast.Policy, ref Ref) *restriction.Restriction {
 	filter, masks := restrictingAnnotations(tree)
@@ -122,9 +132,9 @@ func (s Sets) Restrict(d *Decision, v *state.View, r authz.Request) ([]authz.Evi
 		return nil, nil
 	}
 	if r.Action == authz.ActionLoadView {
-		s.restrictLike(d, r, r.Resource.Name) // Otherwise a view that runs as its owner would show the columns in clear.
+		s.restrictLike(d, r, r.Resource) // Otherwise a view that runs as its owner would show the columns in clear.
 	}
-	if model := state.DbtModel(r.Resource.Name); model != "" {
+	if model, isTemporary := r.Resource.Model(); isTemporary {
 		s.restrictLike(d, r, model)
 	}
 	rules, read, err := authz.RulesOver(v, r.Resource)
@@ -133,29 +143,35 @@ func (s Sets) Restrict(d *Decision, v *state.View, r authz.Request) ([]authz.Evi
 			d.Restrictions = append(d.Restrictions, Restricting{Ref{Scope: rule.On.Warehouse, Policy: rule.String(), Rule: true}, rule.Restriction()})
 		}
 	}
+	if strings.HasSuffix(r.Resource.Name, state.DbtBuildSuffix) {
+		for i, one := range d.Restrictions {
+			d.Restrictions[i].Restriction = one.ForStaging()
+		}
+	}
 	return read, err
 }
 
-// restrictLike adds the restrictions that policies would put on a table with a name in the resource's namespace. A view gets only
+// restrictLike adds the restrictions that policies would put on a table with the name and labels of a resource. A view gets only
 // those for its columns.
-func (s Sets) restrictLike(d *Decision, r authz.Request, name string) {
-	isView := r.Action == authz.ActionLoadView
-	r.Action, r.Resource.Kind, r.Resource.Name = authz.ActionLoadTable, authz.KindTable, name
+func (s Sets) restrictLike(d *Decision, r authz.Request, like authz.Resource) {
+	isView, ownLabels := r.Action == authz.ActionLoadView, r.Resource.Labels
+	like.Kind = authz.KindTable
+	r.Action, r.Resource = authz.ActionLoadTable, like
 	for _, r.Context.Access = range []authz.Access{authz.AccessNone, authz.AccessRead} {
 		q, err := s.newQuestion(&r, r.Resource)
 		if err != nil {
 			return
 		}
 		for _, p := range q.candidates(q.request.Resource) {
-			if p.restriction == nil || slices.ContainsFunc(d.Restrictions, func(known Restricting) bool { return known.Ref == p.Ref }) {
+			if p.restriction == nil {
 				continue
 			}
 			one := q.decide(policyList{p})
 			d.Contextual = d.Contextual || one.Contextual
 			if one.Allowed || len(one.Failures) > 0 {
-				added := *p.restriction.Resolve(r.Resource.Labels)
-				added.IfPresent = isView && added.Unreadable == ""
-				d.Restrictions = append(d.Restrictions, Restricting{p.Ref, &added})
+				added := *p.restriction.Resolve(ownLabels, like.Labels)
+				added.IfPresent = (isView || added.IfPresent) && added.Unreadable == ""
+				d.setRestriction(Restricting{p.Ref, &added})
 			}
 		}
 	}

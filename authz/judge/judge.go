@@ -131,6 +131,11 @@ func (j *Judge) LiftedPolicySets(v *state.View, from, to authz.Resource, viewCol
 	if f.broken {
 		return nil, authn.ErrChanged // They could be read when the rename was allowed.
 	}
+	for _, name := range []*authz.Resource{&from, &to} {
+		if _, err := name.ReadMissingLabels(v); err != nil {
+			return nil, unavailable(err)
+		}
+	}
 	var sets []string
 	for _, policy := range f.sets.LiftedByRename(from, to, viewColumns) {
 		sets = append(sets, policy.Scope)
@@ -139,6 +144,18 @@ func (j *Judge) LiftedPolicySets(v *state.View, from, to authz.Resource, viewCol
 }
 
 func unavailable(err error) error { return fmt.Errorf("%w: %w", authn.ErrUnavailable, err) }
+
+// LabelUse returns how the policies that apply in a warehouse depend on labels.
+func (j *Judge) LabelUse(v *state.View, warehouse string) (authz.LabelUse, error) {
+	f, err := j.policySets(v, warehouse)
+	if err != nil {
+		return authz.LabelUse{}, err
+	}
+	if f.broken {
+		return authz.LabelUse{}, authn.ErrChanged // They could be read when the change was allowed.
+	}
+	return f.sets.LabelUse(), nil
+}
 
 // setDefaults sets the default warehouse and the time.
 func (j *Judge) setDefaults(r *authz.Request) {
@@ -215,9 +232,9 @@ func (j *Judge) decideAndClose(v *state.View, r authz.Request) (authz.Ruling, er
 		out.Missing = notFoundResource(r, func(authz.Request) bool { return false })
 		return out, nil
 	}
-	if f.sets.UseLabels() && r.Resource.Labels == nil {
+	if f.sets.UseLabels() {
 		// Also if no policy that can match uses them: callers cache decisions by the evidence.
-		labels, err := r.Resource.ReadLabels(v)
+		labels, err := r.Resource.ReadMissingLabels(v)
 		if err != nil {
 			return authz.Ruling{}, unavailable(err)
 		}

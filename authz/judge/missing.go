@@ -26,10 +26,10 @@ func notFoundResource(r authz.Request, allowed func(authz.Request) bool) *authz.
 		return nil
 	}
 	if r.Resource.Labels != nil {
-		// A missing table or view has no labels. If the action would be denied on that one
+		// An unused name has no labels. If the action would be denied on such a name
 		// with 403, a 404 would reveal that this one exists.
 		missing := r.Resource
-		missing.Labels = &state.Labels{}
+		missing.Labels, missing.ModelLabels = &state.Labels{}, &state.Labels{}
 		if may(see, missing) && !may(r.Action, missing) {
 			return nil
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -37,11 +38,13 @@ func (p *Policies) RenameWarnings(ctx context.Context, read ledger.Read, q Renam
 		return nil, err
 	}
 	if !q.Dropped {
-		if _, err := q.From.ReadLabels(v); err != nil {
-			return nil, ledger.Unreadable(err)
+		for _, name := range []*authz.Resource{&q.From, &q.To} {
+			if _, err := name.ReadLabels(v); err != nil {
+				return nil, ledger.Unreadable(err)
+			}
 		}
+		q.To.Labels = state.MergeLabels(q.To.Labels, q.From.ModelLabels, q.From.Labels)
 	}
-	q.To.Labels = q.From.Labels
 	for _, ref := range sets.LiftedByRename(q.From, q.To, q.ViewColumns) {
 		name, limit := "a policy", "mask or row filter"
 		if q.ShowsPolicies {

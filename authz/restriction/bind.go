@@ -15,6 +15,8 @@ import (
 // then.
 var ErrUnfit = errors.New("the restrictions do not fit the table")
 
+var errStaging = errors.New("restricted readers can't read the table or view in which dbt stages new rows; read the model instead")
+
 // Bound is the restrictions for one table, by field ids. Nil is none.
 type Bound struct {
 	filter  []byte // nil is none
@@ -43,6 +45,9 @@ func (s Set) Bind(l *types.Lineage) (*Bound, error) {
 	for _, r := range s {
 		if r.Unreadable != "" {
 			return nil, r.bindError(errors.New(r.Unreadable))
+		}
+		if r.staging {
+			return nil, r.bindError(errStaging)
 		}
 		bound, err := r.bindFilter(l)
 		if err != nil {
@@ -90,11 +95,11 @@ func (m *Mask) columns(l *types.Lineage, ifPresent bool) ([]types.Column, error)
 	if m.Nested {
 		return m.columnsAnywhere(l)
 	}
-	if m.Label == "" && ifPresent {
-		return l.ColumnsLike(m.Column)
-	}
-	if m.Label == "" {
+	if m.Label == "" && !ifPresent {
 		return l.ColumnsNamed(m.Column)
+	}
+	if m.Column != "" {
+		return l.ColumnsLike(m.Column)
 	}
 	c, err := l.ColumnByID(m.Field)
 	if c == nil {

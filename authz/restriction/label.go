@@ -12,31 +12,51 @@ func (r *Restriction) UsesLabels() bool {
 	return slices.ContainsFunc(r.Masks, func(m Mask) bool { return m.Label != "" })
 }
 
-// Resolve returns the restriction for a table with these labels: each mask by a label becomes one for each column that
-// has it.
-func (r *Restriction) Resolve(labels *state.Labels) *Restriction {
+// Resolve returns the restriction for a table with the labels of some records: each mask by a label becomes one for each
+// column that has it.
+func (r *Restriction) Resolve(records ...*state.Labels) *Restriction {
 	if !r.UsesLabels() {
 		return r
 	}
 	out := *r
-	if labels == nil {
+	if slices.Contains(records, nil) {
 		out.Unreadable = "the labels of the table are unknown"
 		return &out
 	}
+	// Labels outlive their columns. So a restriction that has only masks by label may not apply at all.
+	out.IfPresent = !r.Restricts()
 	out.Masks = nil
 	for _, m := range r.Masks {
 		out.Masks = append(out.Masks, m)
-		if m.Label == "" {
-			continue
-		}
-		for _, id := range slices.Sorted(maps.Keys(labels.GetFields())) {
-			if state.HasLabel(labels.GetFields()[id].GetLabels(), m.Label) {
-				m.Field = int(id)
-				out.Masks = append(out.Masks, m)
-			}
+		if m.Label != "" {
+			out.Masks = append(out.Masks, m.forLabelledColumns(records)...)
 		}
 	}
 	return &out
+}
+
+// forLabelledColumns returns a copy of a mask by label for each column that has the label.
+func (m *Mask) forLabelledColumns(records []*state.Labels) (out []Mask) {
+	ids, paths := map[int32]bool{}, map[string]bool{}
+	for _, rec := range records {
+		for id, field := range rec.GetFields() {
+			if state.HasLabel(field.GetLabels(), m.Label) {
+				ids[id] = true
+			}
+		}
+		for path, column := range rec.GetColumns() {
+			if state.HasLabel(column.GetLabels(), m.Label) {
+				paths[path] = true
+			}
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(ids)) {
+		out = append(out, Mask{Label: m.Label, Action: m.Action, Field: int(id)})
+	}
+	for _, path := range slices.Sorted(maps.Keys(paths)) {
+		out = append(out, Mask{Label: m.Label, Action: m.Action, Column: path})
+	}
+	return out
 }
 
 // Restricts reports whether a resolved restriction has an effect. One without does not: no column has its labels.

@@ -37,13 +37,23 @@ type Restriction struct {
 	// IfPresent limits the restriction to tables and views that have, or had, its columns in any letter case. A mask that does
 	// not fit a column's type then becomes the next stricter one.
 	IfPresent bool
+	// staging denies all reading if the restriction applies.
+	staging bool
+}
+
+// ForStaging returns the restriction for the table or view in which dbt stages new rows. It denies reading, because dbt copies
+// values into columns of its own, such as the key of a snapshot.
+func (r *Restriction) ForStaging() *Restriction {
+	out := *r
+	out.staging = true
+	return &out
 }
 
 // Mask is how a column is masked.
 type Mask struct {
-	// Column is the full path of the column, with dots. It is empty for a mask by label.
+	// Column is the full path of the column, with dots.
 	Column string
-	// Label masks all columns that have it, as KEY or KEY=VALUE. Field is one of them, or 0.
+	// Label masks all columns that have it, as KEY or KEY=VALUE. After Resolve, Column or Field may name one of them.
 	Label  string
 	Field  int
 	Action Action
@@ -194,7 +204,7 @@ func (s Set) Digest() string {
 		}
 		for _, m := range r.Masks {
 			part([]byte(m.Column))
-			if m.Column == "" {
+			if m.Label != "" {
 				part([]byte(m.Label))
 				part([]byte(strconv.Itoa(m.Field)))
 			}
@@ -202,6 +212,9 @@ func (s Set) Digest() string {
 			if m.Nested {
 				all.WriteByte('n')
 			}
+		}
+		if r.staging {
+			all.WriteByte('s')
 		}
 		part([]byte(r.Policy))
 	}

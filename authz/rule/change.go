@@ -267,7 +267,7 @@ func (s *Rules) edit(ctx context.Context, ch ledger.Change, on authz.Resource, c
 		switch {
 		case proto.Equal(rec, before):
 			p.Nothing = true
-		case len(rec.Rules) == 0:
+		case len(rec.Rules)+len(rec.Renamed) == 0:
 			p.Write(command.DeleteKey(scope.Key()))
 		default:
 			return cmp.Or(p.Put(state.RulesMarkKey(on.Warehouse), &state.Rules{}), p.Put(scope.Key(), rec))
@@ -288,9 +288,11 @@ func (s *Rules) MarkHeld(ctx context.Context, read ledger.Read, readings []grant
 	}
 	defer v.Close()
 	for i := range readings {
-		if _, readings[i].Held, err = v.Get(readings[i].RuleScope().Key()); err != nil {
+		rec, _, err := v.Rules(readings[i].RuleScope())
+		if err != nil {
 			return ledger.Unreadable(err)
 		}
+		readings[i].Held = len(rec.Rules) > 0
 	}
 	return nil
 }

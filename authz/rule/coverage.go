@@ -107,12 +107,13 @@ func (s *survey) cover(ctx context.Context, r *Rule, within ...authz.Resource) *
 			return
 		}
 		o := s.load(on)
-		if o.lineage == nil {
+		renamed, err := s.view.RenamedColumns(on.RuleScope())
+		if o.lineage == nil || err != nil {
 			c.Incomplete = true
 			return
 		}
 		s.addNestedFields(c, r, on, o.lineage)
-		covered, err := rule.Covers(o.lineage)
+		covered, err := rule.Covers(o.lineage, renamed...)
 		switch {
 		case err != nil:
 			_, cause, _ := strings.Cut(err.Error(), rule.String()+": ")

@@ -133,7 +133,7 @@ func (s *openSearch) check(on authz.Resource, sets cedar.Sets, views []string) e
 	}
 	for _, r := range sets.RestrictionsByName(on) {
 		applied := *r.Restriction
-		applied.IfPresent = on.Kind == authz.KindView
+		applied.IfPresent = applied.IfPresent || on.Kind == authz.KindView
 		open[&applied] = bypassed{"mask or filter of policy " + r.Ref.String(),
 			"deny such views by repeating the restriction with floeberg mask create or floeberg filter create"}
 	}
@@ -176,7 +176,7 @@ func (s *openSearch) closingCommand(r authz.Rule) string {
 		when = ", once the upgrade is final,"
 	}
 	return fmt.Sprintf("deny such views%s with floeberg %s create %s --warehouse %s --id %s (or accept them: add --allow-definer-views)",
-		when, typeOf(r.Rule), usertext.ShellWord(usertext.Dotted(path)), usertext.ShellWord(r.On.Warehouse), idOf(r.Rule))
+		when, typeOf(r.Rule), usertext.ShellWord(usertext.Dotted(path)), usertext.ShellWord(r.On.Warehouse), idOf(cmp.Or(r.Original, r.Rule)))
 }
 
 func (s *openSearch) lines() (lines []string) {

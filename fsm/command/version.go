@@ -53,9 +53,11 @@ const (
 	ClaimsVersion uint32 = 7
 	// RetentionVersion is the version from which on all members let only owners change a table's row retention.
 	RetentionVersion = ClaimsVersion
+	// NameLabelsVersion is the version from which on all members keep labels with the name, and know columns by their paths.
+	NameLabelsVersion uint32 = 8
 	// NewestVersion is the newest version that this program supports. fsm/DESIGN.md lists
 	// the changes of each version.
-	NewestVersion = ClaimsVersion + versionsAhead
+	NewestVersion = NameLabelsVersion + versionsAhead
 
 	// maxVersion is the largest version that fits in the first byte of an entry.
 	maxVersion uint32 = 255

@@ -1,6 +1,9 @@
 package state
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // The suffixes of dbt's names for a table that it builds, and for one that it has replaced and is about to drop.
 const (
@@ -17,3 +20,6 @@ func DbtModel(name string) string {
 	}
 	return ""
 }
+
+// LastingName returns the model of one of dbt's temporary names, and any other name unchanged.
+func LastingName(name string) string { return cmp.Or(DbtModel(name), name) }

@@ -1,13 +1,31 @@
 package state
 
-import "strings"
+import (
+	"maps"
+	"strings"
+)
 
-// LabelsKey returns the key of the labels of a table or view. Tables and views share their names.
+// LabelsKey returns the key of the labels of a name. Tables and views share their names.
 func LabelsKey(warehouse string, namespace []string, name string) []byte {
 	return entryKey(SpaceLabels, warehouse, namespace, name)
 }
 
-// Labels returns the labels of a table or view and their revision, which is 0 if there are none.
+// LabelsName reverses LabelsKey.
+func LabelsName(key []byte) (warehouse string, namespace []string, name string, err error) {
+	return entryName(key, SpaceLabels)
+}
+
+// LabelsOf returns the range of the labels directly in a namespace.
+func LabelsOf(warehouse string, namespace []string) KeyRange {
+	return entriesOf(SpaceLabels, warehouse, namespace)
+}
+
+// LabelsIn returns the range of all labels of a warehouse.
+func LabelsIn(warehouse string) KeyRange {
+	return prefixRange(appendName([]byte{byte(SpaceLabels)}, warehouse))
+}
+
+// Labels returns the labels of a name and their revision, which is 0 if there are none.
 func (v *View) Labels(warehouse string, namespace []string, name string) (*Labels, uint64, error) {
 	rec := &Labels{}
 	rev, _, err := load(v, LabelsKey(warehouse, namespace, name), rec)
@@ -19,4 +37,33 @@ func HasLabel(labels map[string]string, name string) bool {
 	key, value, withValue := strings.Cut(name, "=")
 	got, ok := labels[key]
 	return ok && (!withValue || got == value)
+}
+
+// IsEmpty reports whether neither the name nor a column has a label.
+func (l *Labels) IsEmpty() bool { return len(l.GetObject()) == 0 && !l.HasColumns() }
+
+// HasColumns reports whether a column has a label.
+func (l *Labels) HasColumns() bool { return len(l.GetFields())+len(l.GetColumns()) > 0 }
+
+// MergeLabels returns a deep copy with the labels of all records. A key gets its last value. No map of the result is nil.
+func MergeLabels(records ...*Labels) *Labels {
+	out := &Labels{Object: map[string]string{}, Fields: map[int32]*FieldLabels{}, Columns: map[string]*FieldLabels{}}
+	for _, rec := range records {
+		maps.Copy(out.Object, rec.GetObject())
+		for id, field := range rec.GetFields() {
+			out.Fields[id] = out.Fields[id].With(field)
+		}
+		for path, column := range rec.GetColumns() {
+			out.Columns[path] = out.Columns[path].With(column)
+		}
+	}
+	return out
+}
+
+// With returns a copy with the labels of another column, whose values win. Both may be nil.
+func (f *FieldLabels) With(other *FieldLabels) *FieldLabels {
+	labels := map[string]string{}
+	maps.Copy(labels, f.GetLabels())
+	maps.Copy(labels, other.GetLabels())
+	return &FieldLabels{Labels: labels}
 }

@@ -23,13 +23,15 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Labels are the labels of a table or view and of its columns. They are separate from the entry, because policies
-// depend on them: a commit must not change a record that an authorization depends on.
+// Labels are the labels of a name and of its columns. They are separate from the table or view, because policies
+// depend on them: an append must not change a record that an authorization depends on.
 type Labels struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Object map[string]string      `protobuf:"bytes,1,rep,name=object,proto3" json:"object,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// By field id.
-	Fields        map[int32]*FieldLabels `protobuf:"bytes,2,rep,name=fields,proto3" json:"fields,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// By field id, as written before command version 8. The ids are those of the table or view that has the name.
+	Fields map[int32]*FieldLabels `protobuf:"bytes,2,rep,name=fields,proto3" json:"fields,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// By the column's full path in folded case, from command version 8 on. The column need not exist.
+	Columns       map[string]*FieldLabels `protobuf:"bytes,3,rep,name=columns,proto3" json:"columns,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -74,6 +76,13 @@ func (x *Labels) GetObject() map[string]string {
 func (x *Labels) GetFields() map[int32]*FieldLabels {
 	if x != nil {
 		return x.Fields
+	}
+	return nil
+}
+
+func (x *Labels) GetColumns() map[string]*FieldLabels {
+	if x != nil {
+		return x.Columns
 	}
 	return nil
 }
@@ -127,15 +136,19 @@ var File_fsm_state_labels_proto protoreflect.FileDescriptor
 
 const file_fsm_state_labels_proto_rawDesc = "" +
 	"\n" +
-	"\x16fsm/state/labels.proto\x12\x11floeberg.state.v1\"\x9c\x02\n" +
+	"\x16fsm/state/labels.proto\x12\x11floeberg.state.v1\"\xba\x03\n" +
 	"\x06Labels\x12=\n" +
 	"\x06object\x18\x01 \x03(\v2%.floeberg.state.v1.Labels.ObjectEntryR\x06object\x12=\n" +
-	"\x06fields\x18\x02 \x03(\v2%.floeberg.state.v1.Labels.FieldsEntryR\x06fields\x1a9\n" +
+	"\x06fields\x18\x02 \x03(\v2%.floeberg.state.v1.Labels.FieldsEntryR\x06fields\x12@\n" +
+	"\acolumns\x18\x03 \x03(\v2&.floeberg.state.v1.Labels.ColumnsEntryR\acolumns\x1a9\n" +
 	"\vObjectEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1aY\n" +
 	"\vFieldsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x05R\x03key\x124\n" +
+	"\x05value\x18\x02 \x01(\v2\x1e.floeberg.state.v1.FieldLabelsR\x05value:\x028\x01\x1aZ\n" +
+	"\fColumnsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x124\n" +
 	"\x05value\x18\x02 \x01(\v2\x1e.floeberg.state.v1.FieldLabelsR\x05value:\x028\x01\"\x8c\x01\n" +
 	"\vFieldLabels\x12B\n" +
 	"\x06labels\x18\x01 \x03(\v2*.floeberg.state.v1.FieldLabels.LabelsEntryR\x06labels\x1a9\n" +
@@ -155,24 +168,27 @@ func file_fsm_state_labels_proto_rawDescGZIP() []byte {
 	return file_fsm_state_labels_proto_rawDescData
 }
 
-var file_fsm_state_labels_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_fsm_state_labels_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_fsm_state_labels_proto_goTypes = []any{
 	(*Labels)(nil),      // 0: floeberg.state.v1.Labels
 	(*FieldLabels)(nil), // 1: floeberg.state.v1.FieldLabels
 	nil,                 // 2: floeberg.state.v1.Labels.ObjectEntry
 	nil,                 // 3: floeberg.state.v1.Labels.FieldsEntry
-	nil,                 // 4: floeberg.state.v1.FieldLabels.LabelsEntry
+	nil,                 // 4: floeberg.state.v1.Labels.ColumnsEntry
+	nil,                 // 5: floeberg.state.v1.FieldLabels.LabelsEntry
 }
 var file_fsm_state_labels_proto_depIdxs = []int32{
 	2, // 0: floeberg.state.v1.Labels.object:type_name -> floeberg.state.v1.Labels.ObjectEntry
 	3, // 1: floeberg.state.v1.Labels.fields:type_name -> floeberg.state.v1.Labels.FieldsEntry
-	4, // 2: floeberg.state.v1.FieldLabels.labels:type_name -> floeberg.state.v1.FieldLabels.LabelsEntry
-	1, // 3: floeberg.state.v1.Labels.FieldsEntry.value:type_name -> floeberg.state.v1.FieldLabels
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	4, // 2: floeberg.state.v1.Labels.columns:type_name -> floeberg.state.v1.Labels.ColumnsEntry
+	5, // 3: floeberg.state.v1.FieldLabels.labels:type_name -> floeberg.state.v1.FieldLabels.LabelsEntry
+	1, // 4: floeberg.state.v1.Labels.FieldsEntry.value:type_name -> floeberg.state.v1.FieldLabels
+	1, // 5: floeberg.state.v1.Labels.ColumnsEntry.value:type_name -> floeberg.state.v1.FieldLabels
+	6, // [6:6] is the sub-list for method output_type
+	6, // [6:6] is the sub-list for method input_type
+	6, // [6:6] is the sub-list for extension type_name
+	6, // [6:6] is the sub-list for extension extendee
+	0, // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_fsm_state_labels_proto_init() }
@@ -186,7 +202,7 @@ func file_fsm_state_labels_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_state_labels_proto_rawDesc), len(file_fsm_state_labels_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

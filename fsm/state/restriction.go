@@ -56,19 +56,21 @@ func (v *View) Rules(s RuleScope) (*Rules, uint64, error) {
 	return rec, revision, err
 }
 
-// RulesOver returns the rules on a scope and on all that contains it.
+// RulesOver returns the rules on a scope and on all that contains it, with their copies for renamed columns.
 func (v *View) RulesOver(s RuleScope) (rules []*Rule, _ error) {
 	if _, marked, err := v.Get(RulesMarkKey(s.Warehouse)); err != nil || !marked {
 		return nil, err
 	}
+	var renamed RenamedColumns
 	for _, scope := range s.Path() {
 		rec, _, err := v.Rules(scope)
 		if err != nil {
 			return nil, err
 		}
 		rules = append(rules, rec.GetRules()...)
+		renamed = append(renamed, rec.GetRenamed()...)
 	}
-	return rules, nil
+	return renamed.Extend(rules...), nil
 }
 
 // DeniesDefinerViews reports whether views that run as their creator may not read what the rule covers.

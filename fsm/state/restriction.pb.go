@@ -74,10 +74,12 @@ func (DefinerViews) EnumDescriptor() ([]byte, []int) {
 	return file_fsm_state_restriction_proto_rawDescGZIP(), []int{0}
 }
 
-// Rules are the masks and filters on one name. The record has at least one.
+// Rules are the masks and filters on one name. The record is never empty.
 type Rules struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Rules         []*Rule                `protobuf:"bytes,1,rep,name=rules,proto3" json:"rules,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Rules []*Rule                `protobuf:"bytes,1,rep,name=rules,proto3" json:"rules,omitempty"`
+	// The restricted columns that earlier tables of this name have renamed. From command version 8 on.
+	Renamed       []*RenamedColumn `protobuf:"bytes,2,rep,name=renamed,proto3" json:"renamed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -119,6 +121,66 @@ func (x *Rules) GetRules() []*Rule {
 	return nil
 }
 
+func (x *Rules) GetRenamed() []*RenamedColumn {
+	if x != nil {
+		return x.Renamed
+	}
+	return nil
+}
+
+// RenamedColumn extends the masks and filters of one column to another one.
+type RenamedColumn struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	From          string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
+	To            string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RenamedColumn) Reset() {
+	*x = RenamedColumn{}
+	mi := &file_fsm_state_restriction_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RenamedColumn) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RenamedColumn) ProtoMessage() {}
+
+func (x *RenamedColumn) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_state_restriction_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RenamedColumn.ProtoReflect.Descriptor instead.
+func (*RenamedColumn) Descriptor() ([]byte, []int) {
+	return file_fsm_state_restriction_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *RenamedColumn) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *RenamedColumn) GetTo() string {
+	if x != nil {
+		return x.To
+	}
+	return ""
+}
+
 // Rule is a column mask or a row filter.
 type Rule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -151,7 +213,7 @@ type Rule struct {
 
 func (x *Rule) Reset() {
 	*x = Rule{}
-	mi := &file_fsm_state_restriction_proto_msgTypes[1]
+	mi := &file_fsm_state_restriction_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -163,7 +225,7 @@ func (x *Rule) String() string {
 func (*Rule) ProtoMessage() {}
 
 func (x *Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_state_restriction_proto_msgTypes[1]
+	mi := &file_fsm_state_restriction_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -176,7 +238,7 @@ func (x *Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rule.ProtoReflect.Descriptor instead.
 func (*Rule) Descriptor() ([]byte, []int) {
-	return file_fsm_state_restriction_proto_rawDescGZIP(), []int{1}
+	return file_fsm_state_restriction_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Rule) GetColumn() string {
@@ -267,9 +329,13 @@ var File_fsm_state_restriction_proto protoreflect.FileDescriptor
 
 const file_fsm_state_restriction_proto_rawDesc = "" +
 	"\n" +
-	"\x1bfsm/state/restriction.proto\x12\x11floeberg.state.v1\"6\n" +
+	"\x1bfsm/state/restriction.proto\x12\x11floeberg.state.v1\"r\n" +
 	"\x05Rules\x12-\n" +
-	"\x05rules\x18\x01 \x03(\v2\x17.floeberg.state.v1.RuleR\x05rules\"\xc8\x03\n" +
+	"\x05rules\x18\x01 \x03(\v2\x17.floeberg.state.v1.RuleR\x05rules\x12:\n" +
+	"\arenamed\x18\x02 \x03(\v2 .floeberg.state.v1.RenamedColumnR\arenamed\"3\n" +
+	"\rRenamedColumn\x12\x12\n" +
+	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
+	"\x02to\x18\x02 \x01(\tR\x02to\"\xc8\x03\n" +
 	"\x04Rule\x12\x16\n" +
 	"\x06column\x18\x01 \x01(\tR\x06column\x12\x12\n" +
 	"\x04mask\x18\x02 \x01(\tR\x04mask\x12\x16\n" +
@@ -307,22 +373,24 @@ func file_fsm_state_restriction_proto_rawDescGZIP() []byte {
 }
 
 var file_fsm_state_restriction_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsm_state_restriction_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_fsm_state_restriction_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_fsm_state_restriction_proto_goTypes = []any{
-	(DefinerViews)(0), // 0: floeberg.state.v1.DefinerViews
-	(*Rules)(nil),     // 1: floeberg.state.v1.Rules
-	(*Rule)(nil),      // 2: floeberg.state.v1.Rule
-	nil,               // 3: floeberg.state.v1.Rule.KeyNamesEntry
+	(DefinerViews)(0),     // 0: floeberg.state.v1.DefinerViews
+	(*Rules)(nil),         // 1: floeberg.state.v1.Rules
+	(*RenamedColumn)(nil), // 2: floeberg.state.v1.RenamedColumn
+	(*Rule)(nil),          // 3: floeberg.state.v1.Rule
+	nil,                   // 4: floeberg.state.v1.Rule.KeyNamesEntry
 }
 var file_fsm_state_restriction_proto_depIdxs = []int32{
-	2, // 0: floeberg.state.v1.Rules.rules:type_name -> floeberg.state.v1.Rule
-	3, // 1: floeberg.state.v1.Rule.key_names:type_name -> floeberg.state.v1.Rule.KeyNamesEntry
-	0, // 2: floeberg.state.v1.Rule.definer_views:type_name -> floeberg.state.v1.DefinerViews
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	3, // 0: floeberg.state.v1.Rules.rules:type_name -> floeberg.state.v1.Rule
+	2, // 1: floeberg.state.v1.Rules.renamed:type_name -> floeberg.state.v1.RenamedColumn
+	4, // 2: floeberg.state.v1.Rule.key_names:type_name -> floeberg.state.v1.Rule.KeyNamesEntry
+	0, // 3: floeberg.state.v1.Rule.definer_views:type_name -> floeberg.state.v1.DefinerViews
+	4, // [4:4] is the sub-list for method output_type
+	4, // [4:4] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_fsm_state_restriction_proto_init() }
@@ -336,7 +404,7 @@ func file_fsm_state_restriction_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_state_restriction_proto_rawDesc), len(file_fsm_state_restriction_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   3,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

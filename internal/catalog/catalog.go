@@ -6,9 +6,11 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/floeberg/floeberg/internal/base/newest"
 	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
@@ -101,7 +103,11 @@ func New(opts Options) (*Catalog, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &core{opts: opts, ledger: opts.Ledger, cache: cache, calls: parallel.AtOnce(1 + maxHelpers)}
+	schemas, err := newest.New[*types.Lineage](max(opts.CacheBytes/16, 1))
+	if err != nil {
+		return nil, err
+	}
+	c := &core{opts: opts, ledger: opts.Ledger, cache: cache, schemas: schemas, calls: parallel.AtOnce(1 + maxHelpers)}
 	appends, err := newAppends(c)
 	if err != nil {
 		return nil, err

@@ -6,9 +6,11 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/base/newest"
 	"github.com/floeberg/floeberg/internal/base/parallel"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -22,6 +24,8 @@ type core struct {
 	ledger *ledger.Ledger
 	files  *metadata.Files
 	cache  *metadata.Cache
+	// schemas caches the schemas of the tables and views that have labelled columns.
+	schemas *newest.Cache[*types.Lineage]
 	// calls limits the requests that work on the files of many tables.
 	calls parallel.Limit
 }

@@ -121,7 +121,11 @@ func (p *plan) storeOne(ctx context.Context, d *draft) (*Table, error) {
 	if err := p.add(d); err != nil {
 		return nil, err
 	}
-	return p.result(d), nil
+	t := p.result(d)
+	if d.base != nil { // The response to a commit has no labels.
+		return t, nil
+	}
+	return t, p.addLabels(t, d.id, d.table)
 }
 
 // putTable adds the record and the event of a table's new generation.

@@ -14,7 +14,9 @@ func (p *plan) keepsHistory() bool { return p.View.CommandVersion >= command.His
 
 // drop plans the drop of a table or a view without a request for a purge. unregisters says that the table moves to another catalog.
 func (p *plan) drop(o *object, unregisters bool) error {
-	p.dropName(o, false)
+	if err := p.dropName(o, false); err != nil {
+		return err
+	}
 	if purge, delayMs := p.purgeOnDrop(o); delayMs > 0 && !unregisters {
 		return p.keepDropped(o, delayMs, purge)
 	}
@@ -22,13 +24,13 @@ func (p *plan) drop(o *object, unregisters bool) error {
 }
 
 // dropName takes a table or a view out of its namespace.
-func (p *plan) dropName(o *object, purge bool) {
+func (p *plan) dropName(o *object, purge bool) error {
 	id := o.path.Identifier()
 	p.release(o)
-	p.dropLabels(id, o.labelsRevision)
 	event := eventOf(string(o.kind)+".drop", p.wh, id, o.record)
 	event.Purge = purge
 	p.Event(event)
+	return p.leaveName(o)
 }
 
 // release frees the name and the folders of a table or a view. Its labels stay.

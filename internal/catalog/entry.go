@@ -11,8 +11,6 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/iceberg"
-	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
@@ -44,13 +42,22 @@ type (
 	viewEntry  = entry[*state.ViewEntry]
 )
 
-// generation returns the entry's generation without its document.
+// generation returns the entry's generation without its document and labels.
 func (e *entry[R]) generation(wh *WarehouseInfo, index uint64) *Table {
 	return &Table{
 		MetadataLocation: e.record.GetMetadataLocation(), ID: e.record.GetId(), Revision: e.revision,
 		Warehouse: wh.Name, WarehouseRevision: wh.Revision, ServerPlanning: wh.ServerPlanning, Location: e.record.GetLocation(), Index: index,
-		Labels: labelsOf(e.labels, e.labelsRevision), RecordedFolders: e.folders(),
+		RecordedFolders: e.folders(),
 	}
+}
+
+// labelledGeneration is generation with the labels, for an entry of this state.
+func (e *entry[R]) labelledGeneration(c *core, v *state.View, wh *WarehouseInfo) (_ *Table, err error) {
+	t := e.generation(wh, v.Index)
+	if e.labelsRevision != 0 {
+		t.Labels, err = c.labelsOf(v, e.asObject(Identifier{}))
+	}
+	return t, err
 }
 
 // folders returns the folders that the entry has beside its location. A view has none.
@@ -74,24 +81,11 @@ type kind[R record] struct {
 	keyOf   func(warehouse string, namespace []string, name string) []byte
 	read    func(v *state.View, warehouse string, namespace []string, name string) (R, uint64, bool, error)
 	missing func(Identifier) error
-	schema  func(*plan, *entry[R]) (*types.Schema, error)
 }
 
 var (
-	tables = &kind[*state.Table]{heldByTable, state.TableKey, (*state.View).Table, NoSuchTable, func(p *plan, e *tableEntry) (*types.Schema, error) {
-		t, err := p.core.cache.Table(p.View, e.record.Id, e.revision)
-		if err != nil {
-			return nil, err
-		}
-		return t.Schema(nil), nil
-	}}
-	views = &kind[*state.ViewEntry]{heldByView, state.ViewKey, (*state.View).View, NoSuchView, func(_ *plan, e *viewEntry) (*types.Schema, error) {
-		view, err := iceberg.ParseView(e.record.Metadata)
-		if err != nil {
-			return nil, ledger.Unreadable(err)
-		}
-		return view.Schema(), nil
-	}}
+	tables = &kind[*state.Table]{heldByTable, state.TableKey, (*state.View).Table, NoSuchTable}
+	views  = &kind[*state.ViewEntry]{heldByView, state.ViewKey, (*state.View).View, NoSuchView}
 )
 
 // NoSuchTable is the refusal for a table that does not exist.
@@ -220,15 +214,12 @@ func (k *kind[R]) rename(ctx context.Context, c *core, ch ledger.Change, warehou
 			return nil
 		}
 		o := e.asObject(from)
-		p.vacate(o)
+		if err := p.vacate(o); err != nil {
+			return err
+		}
 		p.OnApplied(func(res ledger.Result) { c.cache.Carry(e.record.GetId(), e.revision, res.Revision) })
 		if err := p.rename(o, to); err != nil {
 			return err
-		}
-		if !ch.LiftsRules && to.Name == from.Name+state.DbtBackupSuffix {
-			if err := p.checkNeedsNoLabels(o, from); err != nil {
-				return err
-			}
 		}
 		return p.checkRestrictionsFollow(o, to, liftModeOf(ch))
 	})
@@ -236,10 +227,10 @@ func (k *kind[R]) rename(ctx context.Context, c *core, ch ledger.Change, warehou
 }
 
 // vacate frees the name of a table or a view that gets another one.
-func (p *plan) vacate(o *object) {
+func (p *plan) vacate(o *object) error {
 	p.Require(command.KeyUnchanged(o.key, o.revision))
-	p.dropLabels(o.path.Identifier(), o.labelsRevision)
 	p.Write(command.DeleteKey(o.key))
+	return p.leaveName(o)
 }
 
 // rename gives a table or a view that has vacated its name another one.
@@ -265,10 +256,8 @@ func (p *plan) settle(o *object, name Identifier) error {
 	if err := p.checkStaysProtected(o, name.Namespace); err != nil {
 		return err
 	}
-	if len(o.labels.GetObject())+len(o.labels.GetFields()) > 0 {
-		if err := p.Put(state.LabelsKey(p.wh.Name, name.Namespace, name.Name), o.labels); err != nil {
-			return err
-		}
+	if err := p.bringLabels(o, name); err != nil {
+		return err
 	}
 	if p.keepsHistory() && !slices.Equal(o.path, name.Path()) {
 		if err := p.Put(state.WhereaboutsKey(o.record.GetId()), &state.Whereabouts{Namespace: name.Namespace, Name: name.Name}); err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -13,7 +14,6 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/usertext"
-	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -23,6 +23,10 @@ type Labels struct {
 	Object map[string]string
 	// Fields has the labels of columns by field id.
 	Fields map[int32]map[string]string
+	// Absent has the labels of the columns that the table or view lacks, by folded path.
+	Absent map[string]map[string]string
+	// Vacant is true if no table or view has the name.
+	Vacant bool
 	// Revision changes with the labels. It is 0 if there are none.
 	Revision uint64
 	Index    uint64
@@ -32,8 +36,12 @@ type Labels struct {
 type LabelsChange struct {
 	Object map[string]*string
 	Fields map[int32]map[string]*string
+	// RemoveAbsent has the keys to remove from the columns of Labels.Absent.
+	RemoveAbsent map[string][]string
 	// Clear removes all labels first.
 	Clear bool
+	// AllowVacant accepts a name that has labels, but no table or view. Those can only be removed.
+	AllowVacant bool
 }
 
 // Limits of labels. Each load of a table reads them.
@@ -48,7 +56,7 @@ const (
 // in commands.
 var labelKey = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._/-]*[A-Za-z0-9])?$`)
 
-// Labels returns the labels of a table, or of a view.
+// Labels returns the labels of a table or of a view, or those that a vacant name has kept.
 func (c *Catalog) Labels(ctx context.Context, read ledger.Read, warehouse string, id Identifier, view bool) (*Labels, error) {
 	if view {
 		return views.labels(ctx, c.core, read, warehouse, id)
@@ -65,24 +73,48 @@ func (c *Catalog) ChangeLabels(ctx context.Context, ch ledger.Change, warehouse 
 }
 
 func (k *kind[R]) labels(ctx context.Context, c *core, read ledger.Read, warehouse string, id Identifier) (*Labels, error) {
-	_, e, index, err := k.lookup(ctx, c, read, warehouse, id)
+	if err := CheckIdentifier(id); err != nil {
+		return nil, err
+	}
+	v, wh, err := c.view(ctx, read, warehouse)
 	if err != nil {
 		return nil, err
 	}
-	labels := labelsOf(e.labels, e.labelsRevision)
-	labels.Index = index
-	return &labels, nil
+	defer v.Close()
+	kept, err := vacantLabels(v, wh.Name, id)
+	if err != nil {
+		return nil, err
+	}
+	if !kept.IsEmpty() {
+		labels, err := resolveLabels(kept, 0, noSchemas)
+		labels.Vacant, labels.Index = true, v.Index
+		return &labels, err
+	}
+	e, err := k.find(v, wh.Name, id)
+	if err != nil {
+		return nil, err
+	}
+	labels, err := c.labelsOf(v, e.asObject(id))
+	labels.Index = v.Index
+	return &labels, err
 }
 
-func labelsOf(rec *state.Labels, revision uint64) Labels {
-	out := Labels{Object: rec.GetObject(), Revision: revision}
-	if len(rec.GetFields()) > 0 {
-		out.Fields = make(map[int32]map[string]string, len(rec.GetFields()))
-		for id, field := range rec.GetFields() {
-			out.Fields[id] = field.GetLabels()
+// noSchemas stands for the schemas of a vacant name.
+func noSchemas() (*types.Lineage, error) { return types.LineageOfNames(nil), nil }
+
+// vacantLabels returns the labels of a name, or nil if a table or view has it.
+func vacantLabels(v *state.View, warehouse string, id Identifier) (*state.Labels, error) {
+	for _, kind := range []ObjectKind{TableObject, ViewObject} {
+		o, err := findObject(v, warehouse, kind, id.Path())
+		if err != nil || o != nil {
+			return nil, err
 		}
 	}
-	return out
+	rec, _, err := v.Labels(warehouse, id.Namespace, id.Name)
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	return rec, nil
 }
 
 func (k *kind[R]) changeLabels(ctx context.Context, c *core, ch ledger.Change, warehouse string, id Identifier, change LabelsChange) (uint64, error) {
@@ -91,67 +123,150 @@ func (k *kind[R]) changeLabels(ctx context.Context, c *core, ch ledger.Change, w
 			return ledger.Refuse(ledger.KindUnavailable, "Labels need this release on all nodes: upgrade the others (floeberg cluster status names them), "+
 				"and with --upgrade manual run floeberg cluster upgrade finish; nothing was changed")
 		}
+		kept, err := vacantLabels(p.View, p.wh.Name, id)
+		if err != nil {
+			return err
+		}
+		needsObject := !change.AllowVacant || ch.ExpectedUUID != "" || setsLabel(change.Object) || len(change.Fields) > 0
+		if !kept.IsEmpty() && !needsObject {
+			p.Require(command.KeyAbsent(TableObject.key(p.wh.Name, id.Path())), command.KeyAbsent(ViewObject.key(p.wh.Name, id.Path())))
+			return p.changeLabels(id, change, noSchemas)
+		}
 		e, err := k.findExpected(p, ch, id)
 		if err != nil {
 			return err
 		}
-		schema, err := k.schema(p, e)
-		if err != nil {
-			return err
-		}
-		labels, err := change.apply(e.labels, schema)
-		if err != nil {
-			return err
-		}
-		key := state.LabelsKey(p.wh.Name, id.Namespace, id.Name)
 		// The table may have been dropped and created again, or have lost the column.
-		p.Require(command.KeyUnchanged(e.key, e.revision), command.KeyUnchanged(key, e.labelsRevision))
-		if proto.Equal(labels, e.labels) {
-			p.Nothing = true
-			return nil
+		p.Require(command.KeyUnchanged(e.key, e.revision))
+		err = p.changeLabels(id, change, func() (*types.Lineage, error) { return c.schemasOf(p.View, e.asObject(id)) })
+		if err != nil || p.Nothing {
+			return err
 		}
 		p.Event(eventOf(strings.ToLower(string(k.holder))+".label", p.wh, id, e.record))
-		if len(labels.Object)+len(labels.Fields) == 0 {
-			p.Write(command.DeleteKey(key))
-			return nil
-		}
-		return p.Put(key, labels)
+		return nil
 	})
 	return res.Index, WithoutConflict(id, err)
 }
 
-// apply returns the changed labels. Each column that gets one must be in the schema.
-func (ch LabelsChange) apply(old *state.Labels, schema *types.Schema) (*state.Labels, error) {
-	out := &state.Labels{Fields: map[int32]*state.FieldLabels{}}
-	if !ch.Clear {
-		out.Object = maps.Clone(old.GetObject())
-		maps.Copy(out.Fields, old.GetFields())
+func (p *plan) changeLabels(id Identifier, change LabelsChange, readSchemas func() (*types.Lineage, error)) error {
+	labels, err := p.labelsAt(id)
+	if err != nil {
+		return err
 	}
-	var err error
-	if out.Object, err = merge(out.Object, ch.Object); err != nil {
-		return nil, err
+	rec := state.MergeLabels(labels.record)
+	if change.Clear {
+		rec = state.MergeLabels()
 	}
-	for id, changed := range ch.Fields {
-		known, err := schema.HasField(int(id))
+	if len(change.Fields)+len(change.RemoveAbsent) > 0 {
+		schemas, err := readSchemas()
 		if err != nil {
-			return nil, metadata.Refusal(err)
+			return err
 		}
-		labels, err := merge(maps.Clone(out.Fields[id].GetLabels()), changed)
-		switch {
-		case err != nil:
-			return nil, err
-		case len(labels) == 0:
-			delete(out.Fields, id)
-		case !known && setsLabel(changed):
-			return nil, ledger.Refuse(ledger.KindInvalid, "Invalid labels: there is no column with field id %d", id)
+		if p.labelsStayWithNames() {
+			rec = withColumnNames(rec, schemas, schemas)
+		}
+		if err := p.changeColumnLabels(rec, change, schemas); err != nil {
+			return err
+		}
+	}
+	rec.Object, err = merge(rec.Object, change.Object)
+	if err != nil {
+		return err
+	}
+	if err := checkLabelsGrowth(labels.record, rec); err != nil {
+		return err
+	}
+	p.Nothing = proto.Equal(rec, labels.record)
+	return p.putLabels(labels, rec)
+}
+
+// changeColumnLabels modifies a record. Each column that gets a label must be in the current schema.
+func (p *plan) changeColumnLabels(rec *state.Labels, change LabelsChange, schemas *types.Lineage) error {
+	for _, id := range slices.Sorted(maps.Keys(change.Fields)) {
+		var err error
+		switch changed := change.Fields[id]; {
+		case setsLabel(changed) && schemas.CurrentPathOf(int(id)) == "":
+			err = ledger.Refuse(ledger.KindInvalid, "Invalid labels: there is no column with field id %d", id)
+		case p.labelsStayWithNames():
+			err = changeField(rec, schemas, int(id), changed)
 		default:
-			out.Fields[id] = &state.FieldLabels{Labels: labels}
+			err = changeColumn(rec.Fields, id, changed)
+		}
+		if err != nil {
+			return err
 		}
 	}
-	if size := proto.Size(out); size > maxLabelsBytes {
-		return nil, ledger.Refuse(ledger.KindTooLarge, "The labels are too large: %d bytes in all, at most %d are possible", size, maxLabelsBytes)
+	for path, keys := range change.RemoveAbsent {
+		if len(schemas.IDs(path)) > 0 {
+			return ledger.Refuse(ledger.KindInvalid, "Invalid labels: column %q is not absent; name it by its field id", usertext.Excerpt(path))
+		}
+		removals := map[string]*string{}
+		for _, key := range keys {
+			removals[key] = nil
+		}
+		if err := changeColumn(rec.Columns, types.FoldName(path), removals); err != nil {
+			return err
+		}
 	}
-	return out, nil
+	return nil
+}
+
+// changeField changes the labels of a field under each name that it has had, unless another column has that name now.
+func changeField(rec *state.Labels, schemas *types.Lineage, id int, change map[string]*string) error {
+	current := types.FoldName(schemas.CurrentPathOf(id))
+	for path, column := range rec.Columns {
+		if path == current || !slices.Contains(schemas.IDs(path), id) {
+			continue
+		}
+		outdated := outdatedLabels(column.GetLabels(), change)
+		hasName := func(other int) bool { return types.FoldName(schemas.CurrentPathOf(other)) == path }
+		if len(outdated) > 0 && slices.ContainsFunc(schemas.IDs(path), hasName) {
+			return ledger.Refuse(ledger.KindInvalid, "Invalid labels: the column with field id %d once had the name %q, "+
+				"and shares the labels of the column that has it now; change them there first", id, path)
+		}
+		if err := changeColumn(rec.Columns, path, outdated); err != nil {
+			return err
+		}
+	}
+	return changeColumn(rec.Columns, current, change)
+}
+
+// outdatedLabels returns the part of a change that removes or replaces existing labels.
+func outdatedLabels(labels map[string]string, change map[string]*string) map[string]*string {
+	outdated := map[string]*string{}
+	for key, value := range change {
+		if old, exists := labels[key]; exists && (value == nil || *value != old) {
+			outdated[key] = value
+		}
+	}
+	return outdated
+}
+
+// changeColumn changes the labels of one column, and deletes it with its last one.
+func changeColumn[K comparable](columns map[K]*state.FieldLabels, column K, change map[string]*string) error {
+	labels, err := merge(columns[column].GetLabels(), change)
+	if err != nil {
+		return err
+	}
+	if len(labels) == 0 {
+		delete(columns, column)
+		return nil
+	}
+	columns[column] = &state.FieldLabels{Labels: labels}
+	return nil
+}
+
+// checkLabelsGrowth refuses a record that grows beyond the limit. One whose field ids become paths gets extra room.
+func checkLabelsGrowth(before, after *state.Labels) error {
+	converts := len(before.GetFields()) > 0 && len(after.GetFields()) == 0
+	limit := max(maxLabelsBytes, proto.Size(before))
+	if converts {
+		limit += maxLabelsBytes
+	}
+	if size := proto.Size(after); size > limit {
+		return ledger.Refuse(ledger.KindTooLarge, "The labels are too large: %d bytes in all, at most %d are possible; remove some first", size, maxLabelsBytes)
+	}
+	return nil
 }
 
 // setsLabel reports whether a change does more than remove labels.
@@ -183,17 +298,8 @@ func merge(labels map[string]string, change map[string]*string) (map[string]stri
 		}
 		labels[key] = *value
 	}
-	if len(labels) > maxLabels {
+	if len(labels) > maxLabels && setsLabel(change) {
 		return nil, ledger.Refuse(ledger.KindInvalid, "Invalid labels: %d on one object, at most %d are possible", len(labels), maxLabels)
 	}
 	return labels, nil
-}
-
-// dropLabels adds the deletion of an entry's labels, if there are any.
-func (p *plan) dropLabels(id Identifier, revision uint64) {
-	key := state.LabelsKey(p.wh.Name, id.Namespace, id.Name)
-	p.Require(command.KeyUnchanged(key, revision))
-	if revision != 0 {
-		p.Write(command.DeleteKey(key))
-	}
 }

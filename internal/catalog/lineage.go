@@ -92,12 +92,19 @@ func columnsOf(o hasLineage) func() ([]string, error) {
 	}
 }
 
-// checkViewRulesStay is checkRulesStay for the versions of a view that expire.
-func (p *plan) checkViewRulesStay(id Identifier, base, next *iceberg.View) error {
+// protectViewColumns keeps masks, filters and labels on their columns when a view gets a new version, and old ones expire.
+func (p *plan) protectViewColumns(id Identifier, base, next *iceberg.View) error {
 	if unexpired := next.WithSchemasOf(base); unexpired != nil {
-		return p.checkRulesStay(id, unexpired, next)
+		if err := p.checkRulesStay(id, unexpired, next); err != nil {
+			return err
+		}
+		next = unexpired
 	}
-	return nil
+	// The field ids of a view are only positions in one version.
+	if err := p.followColumns(id, base, base); err != nil {
+		return err
+	}
+	return p.followColumns(id, next, next)
 }
 
 // checkRulesStay refuses to forget the old name by which a mask or filter still applies, unless the new name has the same rule.
@@ -134,13 +141,7 @@ func (p *plan) checkRulesStay(id Identifier, base, next hasLineage) error {
 	return nil
 }
 
-// liftsPolicy reports whether a policy's limit on reading an object ends if its rows get another name or other labels.
-func (p *plan) liftsPolicy(o *object, to Identifier, labels *state.Labels) (bool, error) {
-	sets, err := p.liftedPolicySets(o, to, labels)
-	return len(sets) > 0, err
-}
-
-// liftedPolicySets returns the sets that have such a policy.
+// liftedPolicySets returns the sets with a policy whose limit on reading an object ends if that gets another name and its labels.
 func (p *plan) liftedPolicySets(o *object, to Identifier, labels *state.Labels) ([]string, error) {
 	var viewColumns func() ([]string, error)
 	if o.kind == ViewObject {

@@ -342,19 +342,14 @@ func (p *plan) requireMayRelocate(before, after *state.Namespace) error {
 	if before.Location == after.Location {
 		return nil
 	}
-	names := []string{"(new table)"}
-	// A rebuild gives a table with rules of its own a new directory.
-	for e, err := range state.All[state.Rules](p.View, state.RuleScope{Warehouse: p.wh.Name, Namespace: after.Path}.Tree()) {
-		if err != nil {
-			return ledger.Unreadable(err)
-		}
-		if on, err := state.ParseRuleKey(e.Key); err == nil && on.Entry != "" && len(on.Namespace) == len(after.Path) {
-			names = append(names, on.Entry)
-		}
+	names, err := p.protectedNames(after.Path)
+	if err != nil {
+		return err
 	}
-	for _, name := range names {
+	names["(new table)"] = nil
+	for name, labels := range names {
 		// Without columns, the claim has all masks and filters of its name.
-		switch allowed, err := p.may.MayTake(&state.Claim{Warehouse: p.wh.Name, Namespace: after.Path, Name: name}); {
+		switch allowed, err := p.may.MayTake(&state.Claim{Warehouse: p.wh.Name, Namespace: after.Path, Name: name, Labels: labels}); {
 		case err != nil:
 			return err
 		case !allowed:
@@ -363,4 +358,32 @@ func (p *plan) requireMayRelocate(before, after *state.Namespace) error {
 		}
 	}
 	return nil
+}
+
+// protectedNames returns the names in a namespace whose own rules or labels outlast a rebuild, which takes a new directory.
+func (p *plan) protectedNames(namespace Namespace) (map[string]*state.Labels, error) {
+	names := map[string]*state.Labels{}
+	for e, err := range state.All[state.Rules](p.View, state.RuleScope{Warehouse: p.wh.Name, Namespace: namespace}.Tree()) {
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		if on, err := state.ParseRuleKey(e.Key); err == nil && on.Entry != "" && len(on.Namespace) == len(namespace) {
+			names[on.Entry] = nil
+		}
+	}
+	used, err := p.may.PoliciesUseLabels(p.View, p.wh.Name)
+	if err != nil || !used {
+		return names, err
+	}
+	for e, err := range state.All[state.Labels](p.View, state.LabelsOf(p.wh.Name, namespace)) {
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		_, _, name, err := state.LabelsName(e.Key)
+		if err != nil {
+			return nil, ledger.Unreadable(err)
+		}
+		names[name] = e.Record
+	}
+	return names, nil
 }

@@ -117,6 +117,12 @@ func (denied) LiftedPolicySets(*state.View, []string, []string, *state.Labels, *
 
 func (denied) MayManageView(string, []string, *state.Labels) (bool, error) { return false, nil }
 
+func (denied) PoliciesUseLabels(*state.View, string) (bool, error) { return true, nil }
+
+func (denied) RequireLabelMove(*state.View, ledger.LabelMove) error {
+	return ledger.Refuse(ledger.KindInvalid, "You have no permissions")
+}
+
 func (denied) RequireRetentionChange(string, []string) error {
 	return ledger.Refuse(ledger.KindInvalid, "You have no permissions")
 }

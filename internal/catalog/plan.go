@@ -20,6 +20,8 @@ type plan struct {
 	restored map[string]*state.Namespace
 	// namespaces caches the records that chain has read, by key.
 	namespaces map[string]*state.Namespace
+	// labels has the labels that the plan has read or changed, by key.
+	labels map[string]*plannedLabels
 	// principal and principalName are the caller.
 	principal, principalName string
 	may                      ledger.Permissions

@@ -23,7 +23,9 @@ const dropSearchTimeout, searchTimeout = 5 * time.Second, 2 * time.Minute
 
 // dropWithPurge plans the drop of a table whose files are deleted after a delay. A purge that can begin at once needs no record of the drop.
 func (p *plan) dropWithPurge(ctx context.Context, o *object, delayMs uint64, force bool) error {
-	p.dropName(o, true)
+	if err := p.dropName(o, true); err != nil {
+		return err
+	}
 	own, err := p.purgedFolders(o.path.Identifier(), o.asTable().record)
 	if err != nil {
 		return err

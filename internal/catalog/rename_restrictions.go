@@ -39,7 +39,11 @@ func (p *plan) checkRestrictionsFollow(o *object, to Identifier, mode liftMode) 
 }
 
 func (p *plan) checkPoliciesFollow(o *object, to Identifier, mode liftMode) error {
-	sets, err := p.liftedPolicySets(o, to, o.labels)
+	labels, err := p.labelsAfterMove(o, to)
+	if err != nil {
+		return err
+	}
+	sets, err := p.liftedPolicySets(o, to, labels)
 	if err != nil {
 		return err
 	}
@@ -107,7 +111,11 @@ func (p *plan) rulesThatMustFollow(o *object, mode liftMode) ([]*state.Rule, err
 			rules = append(rules, rec.GetRules()...)
 		}
 	}
-	return rules, nil
+	renamed, err := p.View.RenamedColumns(name)
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	return renamed.Extend(rules...), nil
 }
 
 // commandHint tells the user of an engine which command can lift a restriction.

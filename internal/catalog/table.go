@@ -96,7 +96,10 @@ func (c *Catalog) loadTable(ctx context.Context, warehouse string, id Identifier
 	if err := wh.CheckInside(id, e.record.Location); err != nil {
 		return nil, err
 	}
-	t := e.generation(wh, v.Index)
+	t, err := e.labelledGeneration(c.core, v, wh)
+	if err != nil {
+		return nil, err
+	}
 	if t.Moment = opts.Revision; v.IsPast() {
 		today, err := locate(v.Present(), wh.Name, TableObject, e.record.Id, id.Path())
 		if err == nil {
@@ -162,7 +165,10 @@ func (c *Catalog) UnregisterTable(ctx context.Context, ch ledger.Change, warehou
 		if err != nil {
 			return nil, err
 		}
-		last := e.generation(p.wh, 0)
+		last, err := e.labelledGeneration(c.core, p.View, p.wh)
+		if err != nil {
+			return nil, err
+		}
 		if last.Metadata, err = c.cache.Document(p.View, e.record.Id, e.revision, false); err != nil {
 			return nil, err
 		}
@@ -170,7 +176,9 @@ func (c *Catalog) UnregisterTable(ctx context.Context, ch ledger.Change, warehou
 		if err := p.removeTable(id, e, true); err != nil {
 			return nil, err
 		}
-		p.dropLabels(id, e.labelsRevision)
+		if err := p.leaveName(e.asObject(id)); err != nil {
+			return nil, err
+		}
 		p.Event(eventOf("table.unregister", p.wh, id, e.record))
 		p.OnApplied(func(res ledger.Result) { last.Index = res.Index })
 		return last, nil
@@ -241,7 +249,10 @@ func (c *Catalog) repeatTable(ctx context.Context, warehouse string, id Identifi
 	}
 	e, findErr := tables.find(v, wh.Name, id)
 	if findErr == nil && string(e.record.Id) == string(answer.Id) {
-		t = e.generation(wh, v.Index)
+		t, err = e.labelledGeneration(c.core, v, wh)
+		if err != nil {
+			return nil, err
+		}
 		t.Metadata, err = c.cache.Document(v, e.record.Id, e.revision, false)
 		return t, err
 	}

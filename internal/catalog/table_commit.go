@@ -87,15 +87,8 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 	if err := checkGrowth(ctx, base, t, req.Updates); err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(ups, func(u iceberg.Update) bool { return u.Action() == "remove-schemas" }) {
-		if err := p.checkRulesStay(req.Identifier, base, t); err != nil {
-			return nil, err
-		}
-	}
-	if slices.ContainsFunc(ups, func(u iceberg.Update) bool { return u.Action() == "add-schema" }) {
-		if err := p.requireUsable(req.Identifier, TableObject, t); err != nil {
-			return nil, err
-		}
+	if err := p.protectColumns(req.Identifier, base, t, ups); err != nil {
+		return nil, err
 	}
 	rec := nextRecord(e, t)
 	if err := p.foldersOf(req.Identifier, rec).Change(base.Paths(), t); err != nil {
@@ -107,10 +100,33 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 	}, nil
 }
 
+// protectColumns keeps masks, filters and labels on their columns if a commit changes the schemas.
+func (p *plan) protectColumns(id Identifier, base, next *iceberg.Table, ups []iceberg.Update) error {
+	has := func(actions ...string) bool {
+		return slices.ContainsFunc(ups, func(u iceberg.Update) bool { return slices.Contains(actions, u.Action()) })
+	}
+	if !has("add-schema", "set-current-schema", "remove-schemas") {
+		return nil
+	}
+	if has("remove-schemas") {
+		if err := p.checkRulesStay(id, base, next); err != nil {
+			return err
+		}
+	}
+	if has("add-schema") {
+		if err := p.requireUsable(id, TableObject, next); err != nil {
+			return err
+		}
+	}
+	return p.followColumns(id, base, next)
+}
+
 // keepTable answers with the existing generation.
 func (p *plan) keepTable(e *tableEntry) (*Table, error) {
-	t := e.generation(p.wh, p.View.Index)
-	var err error
+	t, err := e.labelledGeneration(p.core, p.View, p.wh)
+	if err != nil {
+		return nil, err
+	}
 	if t.Metadata, err = p.core.cache.Document(p.View, e.record.Id, e.revision, false); err != nil {
 		return nil, err
 	}

@@ -122,7 +122,7 @@ func (p *plan) draftCreate(id Identifier, t *iceberg.Table) (*draft, error) {
 	if err := p.requireUsable(id, TableObject, t); err != nil {
 		return nil, err
 	}
-	if err := p.checkBuildProtected(id); err != nil {
+	if err := p.protectTemporaryName(id); err != nil {
 		return nil, err
 	}
 	entryID, err := p.newID()

@@ -116,6 +116,9 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 	if err := p.requireUsable(r.req.Identifier, TableObject, r.table); err != nil {
 		return nil, err
 	}
+	if err := p.protectTemporaryName(r.req.Identifier); err != nil {
+		return nil, err
+	}
 	named, err := r.table.Locations()
 	if err != nil {
 		return nil, metadata.Refusal(err)
@@ -168,9 +171,15 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 
 // overwrite plans the end of the table that rec replaces.
 func (r *registration) overwrite(p *plan, old *tableEntry, rec *state.Table) error {
-	id := r.req.Identifier
+	id, o := r.req.Identifier, old.asObject(r.req.Identifier)
+	if err := p.recordColumnNames(o); err != nil {
+		return err
+	}
 	if old.record.Uuid == rec.Uuid { // The field ids of another table mean other columns.
-		if err := p.checkRulesStay(id, storedLineage{old.asObject(id), p.View}, r.table); err != nil {
+		if err := p.checkRulesStay(id, storedLineage{o, p.View}, r.table); err != nil {
+			return err
+		}
+		if err := p.followColumns(id, storedLineage{o, p.View}, r.table); err != nil {
 			return err
 		}
 	}
@@ -243,7 +252,7 @@ func (r *registration) read(ctx context.Context, p *plan) error {
 
 // store plans the entry, and uploads the parts of a large table first.
 func (r *registration) store(ctx context.Context, p *plan, planned *plannedTable) (*Table, error) {
-	rec, old := planned.record, planned.old
+	rec := planned.record
 	d := &draft{id: r.req.Identifier, event: "table.register", table: r.table, record: rec, doc: r.doc}
 	if err := r.upload.WriteParts(ctx, p.Plan, rec.Id, r.table, planned.parts); err != nil {
 		return nil, err
@@ -252,8 +261,5 @@ func (r *registration) store(ctx context.Context, p *plan, planned *plannedTable
 		return nil, err
 	}
 	made := p.result(d)
-	if old != nil {
-		made.Labels = labelsOf(old.labels, old.labelsRevision)
-	}
-	return made, nil
+	return made, p.addLabels(made, d.id, d.table)
 }

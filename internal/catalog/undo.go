@@ -114,7 +114,9 @@ func (u *undoing) planSteps(undo *UndoPlan, steps []*UndoStep, problem func(*Und
 			u.vacated[string(s.today.key)] = true
 		}
 		if s.Renames() {
-			u.vacate(s.today)
+			if err := u.vacate(s.today); err != nil {
+				return err
+			}
 		}
 		if s.phase() == dropping {
 			u.folders.Leaves(s.today.record.GetId())
@@ -188,7 +190,7 @@ func (u *undoing) undoEntry(s *UndoStep, undo *UndoPlan) (err error) {
 	if s.Kind == ViewObject {
 		v := revertedView{id: id, record: proto.CloneOf(o.asView().record)}
 		if v.base, v.view, err = u.revertedView(s); err == nil {
-			err = cmp.Or(u.checkRestoredOwner(v.view, o, id), u.checkViewRulesStay(id, v.base, v.view))
+			err = cmp.Or(u.checkRestoredOwner(v.view, o, id), u.protectViewColumns(id, v.base, v.view))
 		}
 		if err == nil && v.view.Location() != v.base.Location() {
 			v.record.Location, err = u.folders.Move(o.record.GetId(), o.record.GetLocation(), v.view.Location())
@@ -295,7 +297,7 @@ func (u *undoing) store(ctx context.Context) error {
 		if err := u.writeView(ctx, v.record, v.base, v.view, iceberg.MetadataVersion(v.record.MetadataLocation)); err != nil {
 			return inTable(v.id, err)
 		}
-		if _, err := u.putView(v.id, "view.undo", v.record); err != nil {
+		if _, err := u.putView(v.id, "view.undo", v.record, v.view); err != nil {
 			return err
 		}
 	}

@@ -18,20 +18,31 @@ func (c *Catalog) ViewExists(ctx context.Context, read ledger.Read, warehouse st
 
 // LoadView returns a view's current generation.
 func (c *Catalog) LoadView(ctx context.Context, read ledger.Read, warehouse string, id Identifier) (*View, error) {
-	wh, e, index, err := views.lookup(ctx, c.core, read, warehouse, id)
+	if err := CheckIdentifier(id); err != nil {
+		return nil, err
+	}
+	v, wh, err := c.view(ctx, read, warehouse)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	e, err := views.find(v, wh.Name, id)
 	if err != nil {
 		return nil, err
 	}
 	if err := wh.CheckInside(id, e.record.Location); err != nil {
 		return nil, err
 	}
-	return viewGeneration(wh, e, index), nil
+	return c.viewGeneration(v, wh, e)
 }
 
-func viewGeneration(wh *WarehouseInfo, e *viewEntry, index uint64) *View {
-	view := e.generation(wh, index)
+func (c *core) viewGeneration(v *state.View, wh *WarehouseInfo, e *viewEntry) (*View, error) {
+	view, err := e.labelledGeneration(c, v, wh)
+	if err != nil {
+		return nil, err
+	}
 	view.Metadata = [][]byte{e.record.Metadata}
-	return view
+	return view, nil
 }
 
 // DropView removes a view from the catalog and returns the log index of that. Its files
@@ -88,10 +99,14 @@ func (p *plan) writeView(ctx context.Context, rec *state.ViewEntry, base, view *
 
 // putView adds the record and the event of a view's new generation and makes it the
 // answer of the request. The returned view is complete once the plan is applied.
-func (p *plan) putView(id Identifier, event string, rec *state.ViewEntry) (*View, error) {
+func (p *plan) putView(id Identifier, event string, rec *state.ViewEntry, version *iceberg.View) (*View, error) {
 	p.Event(eventOf(event, p.wh, id, rec))
 	p.Answer = viewAnswer(rec)
-	view := viewGeneration(p.wh, &viewEntry{record: rec}, 0)
+	view := (&viewEntry{record: rec}).generation(p.wh, 0)
+	view.Metadata = [][]byte{rec.Metadata}
+	if err := p.addLabels(view, id, version); err != nil {
+		return nil, err
+	}
 	p.OnApplied(func(res ledger.Result) { view.Revision, view.Index = res.Revision, res.Index })
 	return view, p.Put(state.ViewKey(p.wh.Name, id.Namespace, id.Name), rec)
 }
@@ -113,7 +128,7 @@ func (c *Catalog) repeatView(ctx context.Context, warehouse string, id Identifie
 	defer v.Close()
 	e, findErr := views.find(v, wh.Name, id)
 	if findErr == nil && bytes.Equal(e.record.Id, answer.Id) {
-		return viewGeneration(wh, e, v.Index), nil
+		return c.viewGeneration(v, wh, e)
 	}
 	// The view was dropped or renamed since, but its metadata file may still exist.
 	doc, err := c.files.ReadOld(ctx, wh.Name, answer.MetadataLocation, metadata.MaxViewBytes)

@@ -43,7 +43,7 @@ func (c *Catalog) CreateView(ctx context.Context, ch ledger.Change, warehouse st
 		if err := p.writeView(ctx, rec, nil, view, -1); err != nil {
 			return nil, err
 		}
-		return p.putView(req.Identifier, "view.create", rec)
+		return p.putView(req.Identifier, "view.create", rec, view)
 	})
 }
 
@@ -52,7 +52,7 @@ func (p *plan) newViewRecord(name Identifier, view *iceberg.View) (*state.ViewEn
 	if err := p.requireUsable(name, ViewObject, view); err != nil {
 		return nil, err
 	}
-	if err := p.checkBuildProtected(name); err != nil {
+	if err := p.protectTemporaryName(name); err != nil {
 		return nil, err
 	}
 	if err := p.checkOwner(view); err != nil {
@@ -107,7 +107,7 @@ func (c *Catalog) RegisterView(ctx context.Context, ch ledger.Change, warehouse 
 			return nil, err
 		}
 		rec.MetadataLocation, rec.Metadata = req.MetadataLocation, doc
-		return p.putView(req.Identifier, "view.register", rec)
+		return p.putView(req.Identifier, "view.register", rec, view)
 	})
 }
 
@@ -142,9 +142,9 @@ func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse s
 		if !changed {
 			// The view already is as requested: a repeated request, or the same one of
 			// another client.
-			return p.keepView(e), nil
+			return p.keepView(e)
 		}
-		if err := p.checkViewRulesStay(req.Identifier, base, view); err != nil {
+		if err := p.protectViewColumns(req.Identifier, base, view); err != nil {
 			return nil, err
 		}
 		if err := p.requireUsable(req.Identifier, ViewObject, view); err != nil {
@@ -164,19 +164,18 @@ func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse s
 		if err := p.writeView(ctx, rec, base, view, iceberg.MetadataVersion(e.record.MetadataLocation)); err != nil {
 			return nil, err
 		}
-		replaced, err := p.putView(req.Identifier, "view.replace", rec)
-		if err == nil {
-			replaced.Labels = labelsOf(e.labels, e.labelsRevision)
-		}
-		return replaced, err
+		return p.putView(req.Identifier, "view.replace", rec, view)
 	})
 }
 
 // keepView answers with the existing generation.
-func (p *plan) keepView(e *viewEntry) *View {
+func (p *plan) keepView(e *viewEntry) (*View, error) {
 	p.Nothing = true
 	p.Answer = viewAnswer(e.record)
-	view := viewGeneration(p.wh, e, p.View.Index)
+	view, err := p.core.viewGeneration(p.View, p.wh, e)
+	if err != nil {
+		return nil, err
+	}
 	p.OnApplied(func(res ledger.Result) { view.Index = max(view.Index, res.Index) })
-	return view
+	return view, nil
 }

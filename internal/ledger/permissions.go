@@ -28,4 +28,17 @@ type Permissions interface {
 	RequireRetentionChange(warehouse string, path []string) error
 	// MayManageView reports whether the caller may manage the grants of a view with this name and these labels.
 	MayManageView(warehouse string, path []string, labels *state.Labels) (bool, error)
+	// PoliciesUseLabels reports whether a policy that applies in a warehouse depends on labels.
+	PoliciesUseLabels(v *state.View, warehouse string) (bool, error)
+	// RequireLabelMove returns an error if labels would open access at a new name, or lose their effect there.
+	RequireLabelMove(v *state.View, move LabelMove) error
+}
+
+// LabelMove is the arrival of a labelled table or view at a name.
+type LabelMove struct {
+	Warehouse string
+	View      bool
+	From, To  []string
+	// Arriving are the labels that it brings, and Present those that the name has already.
+	Arriving, Present *state.Labels
 }

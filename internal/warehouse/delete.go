@@ -45,6 +45,8 @@ func (w *Warehouses) Delete(ctx context.Context, ch ledger.Change, name string, 
 		deletePolicies(p, name)
 		p.Write(command.DeleteKeys(state.GrantCountKey(name), state.GrantsOf(name).End))
 		p.Write(command.DeleteKeys(state.RulesMarkKey(name), state.RuleScope{Warehouse: name}.Tree().End))
+		labels := state.LabelsIn(name)
+		p.Write(command.DeleteKeys(labels.Start, labels.End))
 		p.Write(command.DeleteKey(key), command.DeleteKey(state.WarehouseCreatedKey(name)), command.DeleteKey(state.UnownedFilesKey(name)))
 		p.Event(&state.Event{Kind: "warehouse.delete", Warehouse: name})
 		return nil

@@ -100,7 +100,8 @@ func (a *API) actionsOnName(ctx context.Context, c *serve.Call, warehouse string
 	for _, kind := range []authz.Kind{authz.KindTable, authz.KindView} {
 		entry := authz.Resource{Kind: kind, Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name}
 		// Rights can depend on labels, so those on a hidden table would differ from those on a missing one.
-		if _, err := a.Catalog.Labels(ctx, localState, warehouse, id, kind == authz.KindView); err != nil || !c.Sees(ctx, kind.LoadAction(), entry) {
+		labels, err := a.Catalog.Labels(ctx, localState, warehouse, id, kind == authz.KindView)
+		if err != nil || labels.Vacant || !c.Sees(ctx, kind.LoadAction(), entry) {
 			continue
 		}
 		actions = append(actions, allowedActions(ctx, c, entry)...)

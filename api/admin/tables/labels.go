@@ -31,16 +31,30 @@ func labelled(ctx context.Context, c *serve.Call, action authz.Action) (authz.Re
 	return on, c.Authorize(ctx, action, on)
 }
 
+// managesName reports whether the caller may manage the labels of a vacant name, which a table or a view may get.
+func managesName(ctx context.Context, c *serve.Call, name authz.Resource) bool {
+	table, view := name, name
+	table.Kind, view.Kind = authz.KindTable, authz.KindView
+	return c.Sees(ctx, authz.ActionManageLabels, table) && c.Sees(ctx, authz.ActionManageLabels, view)
+}
+
 func (a *API) getLabels(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	on, err := labelled(ctx, c, onLabelled(c).Kind.LoadAction())
 	if err != nil {
 		return nil, err
 	}
-	labels, err := a.Catalog.Labels(ctx, c.Read, on.Warehouse, catalog.Identifier{Namespace: on.Namespace, Name: on.Name}, on.Kind == authz.KindView)
+	id := catalog.Identifier{Namespace: on.Namespace, Name: on.Name}
+	labels, err := a.Catalog.Labels(ctx, c.Read, on.Warehouse, id, on.Kind == authz.KindView)
 	if err != nil {
 		return nil, err
 	}
-	out := management.Labels{Labels: map[string]string{}, Fields: []management.FieldLabels{}}
+	if labels.Vacant && !managesName(ctx, c, on) {
+		if on.Kind == authz.KindView {
+			return nil, catalog.NoSuchView(id)
+		}
+		return nil, catalog.NoSuchTable(id)
+	}
+	out := management.Labels{Labels: map[string]string{}, Fields: []management.FieldLabels{}, AbsentColumns: labels.Absent}
 	maps.Copy(out.Labels, labels.Object)
 	for _, id := range slices.Sorted(maps.Keys(labels.Fields)) {
 		out.Fields = append(out.Fields, management.FieldLabels{FieldID: id, Labels: labels.Fields[id]})
@@ -55,11 +69,12 @@ func (a *API) changeLabels(ctx context.Context, c *serve.Call) (*serve.Reply, er
 			FieldID *jsonbody.Integer `json:"field_id"`
 			Labels  map[string]*string
 		}
+		RemoveAbsent map[string][]string `json:"remove_absent"`
 	}
 	if err := jsonbody.Decode(c.Body, &body); err != nil {
 		return nil, err
 	}
-	change := catalog.LabelsChange{Object: body.Labels, Fields: map[int32]map[string]*string{}}
+	change := catalog.LabelsChange{Object: body.Labels, Fields: map[int32]map[string]*string{}, RemoveAbsent: body.RemoveAbsent}
 	for _, field := range body.Fields {
 		if field.FieldID == nil || *field.FieldID < 0 || *field.FieldID > math.MaxInt32 {
 			return nil, jsonbody.Fault("fields.field_id", "must be the id of a column")
@@ -82,5 +97,6 @@ func (a *API) label(ctx context.Context, c *serve.Call, change catalog.LabelsCha
 	if err != nil {
 		return nil, err
 	}
+	change.AllowVacant = managesName(ctx, c, on)
 	return serve.NoContent(a.Catalog.ChangeLabels(ctx, c.Change(), on.Warehouse, catalog.Identifier{Namespace: on.Namespace, Name: on.Name}, on.Kind == authz.KindView, change))
 }

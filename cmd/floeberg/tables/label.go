@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"maps"
@@ -12,15 +13,18 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
 func labelCommand(connect cli.Connect, kind client.Kind) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:     fmt.Sprintf("label NAMESPACE.%s KEY=VALUE... KEY-...", strings.ToUpper(string(kind))),
-		Short:   fmt.Sprintf("Set labels of a %s or a column; KEY- removes one", kind),
+		Use:   fmt.Sprintf("label NAMESPACE.%s [KEY=VALUE...] [KEY-...]", strings.ToUpper(string(kind))),
+		Short: fmt.Sprintf("Show or set labels of a %s or a column; KEY- removes one", kind),
+		Long: fmt.Sprintf("Show or set labels of a %s or a column; KEY- removes one.\n\n"+
+			"Labels stay with the name after a drop or a rename, until this command removes them.", kind),
 		Example: fmt.Sprintf("  floeberg %s label sales.orders pii=yes --column email", kind),
 		Args: func(cmd *cobra.Command, args []string) error {
-			return cli.ExactArgs(max(2, len(args)), fmt.Sprintf("a %s and its new labels", kind))(cmd, args)
+			return cli.ExactArgs(max(1, len(args)), fmt.Sprintf("a %s and its new labels", kind))(cmd, args)
 		},
 	}
 	column := cmd.Flags().String("column", "", "label this column; a field within a column has dots, as in user.email")
@@ -33,33 +37,97 @@ func labelCommand(connect cli.Connect, kind client.Kind) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		body := management.ChangeLabels{Labels: change}
-		if *column != "" {
-			labels, err := r.Labels(cmd.Context(), kind, name)
-			if err != nil {
+		target := labelTarget{r, kind, name}
+		if len(change) > 0 {
+			if err := target.change(cmd.Context(), *column, change); err != nil {
 				return err
 			}
-			id, err := labels.FieldID(*column)
-			if err != nil {
-				return err
-			}
-			body = management.ChangeLabels{Fields: []management.ChangeFieldLabels{{FieldID: id, Labels: change}}}
 		}
-		if err := r.ChangeLabels(cmd.Context(), kind, name, body); err != nil {
-			return err
+		labels, err := target.load(cmd.Context())
+		if client.IsNotFound(err) && len(change) > 0 { // A vacant name has lost its last label.
+			labels, err = vacantName(), nil
 		}
-		labels, err := r.Labels(cmd.Context(), kind, name)
 		if err != nil {
 			return err
 		}
-		return r.Print(labels, func(w io.Writer) error {
-			if err := cli.WriteFields(w, []cli.Field{{string(kind), name.String()}}); err != nil {
-				return err
-			}
-			return writeLabels(w, labels)
-		})
+		return r.Print(labels, func(w io.Writer) error { return target.write(w, labels) })
 	})
 	return cmd
+}
+
+// labelTarget is the name whose labels a command shows or changes.
+type labelTarget struct {
+	remote *cli.Remote
+	kind   client.Kind
+	name   client.Name
+}
+
+// nameLabels are the labels of a name, which outlast its table or view and its columns.
+type nameLabels struct {
+	*client.Labels
+	AbsentColumns map[string]map[string]string `json:"absent_columns,omitempty"`
+	Vacant        bool                         `json:"vacant,omitempty"`
+}
+
+func vacantName() *nameLabels {
+	return &nameLabels{Labels: &client.Labels{Labels: map[string]string{}, ColumnLabels: map[string]map[string]string{}}, Vacant: true}
+}
+
+func (t labelTarget) load(ctx context.Context) (*nameLabels, error) {
+	stored, err := t.remote.NameLabels(ctx, t.kind, t.name)
+	if err != nil {
+		return nil, err
+	}
+	loaded, err := t.remote.Labels(ctx, t.kind, t.name)
+	if client.IsNotFound(err) {
+		vacant := vacantName()
+		vacant.Labels.Labels, vacant.AbsentColumns = stored.Labels, stored.AbsentColumns
+		return vacant, nil
+	}
+	return &nameLabels{Labels: loaded, AbsentColumns: stored.AbsentColumns}, err
+}
+
+func (t labelTarget) change(ctx context.Context, column string, change map[string]*string) error {
+	if column == "" {
+		return t.remote.ChangeLabels(ctx, t.kind, t.name, management.ChangeLabels{Labels: change})
+	}
+	labels, err := t.load(ctx)
+	if err != nil {
+		return err
+	}
+	body, err := labels.columnChange(column, change)
+	if err != nil {
+		return err
+	}
+	return t.remote.ChangeLabels(ctx, t.kind, t.name, body)
+}
+
+func (l *nameLabels) columnChange(column string, change map[string]*string) (*management.ChangeLabels, error) {
+	if l.AbsentColumns[types.FoldName(column)] == nil {
+		id, err := l.FieldID(column)
+		return &management.ChangeLabels{Fields: []management.ChangeFieldLabels{{FieldID: id, Labels: change}}}, err
+	}
+	for _, value := range change {
+		if value != nil {
+			return nil, fmt.Errorf("there is no column %s any more, so its labels can only be removed, with KEY-", column)
+		}
+	}
+	return &management.ChangeLabels{RemoveAbsent: map[string][]string{column: slices.Sorted(maps.Keys(change))}}, nil
+}
+
+func (t labelTarget) write(w io.Writer, l *nameLabels) error {
+	name := t.name.String()
+	if l.Vacant {
+		name += " (does not exist)"
+	}
+	if err := cli.WriteFields(w, []cli.Field{{string(t.kind), name}}); err != nil {
+		return err
+	}
+	all := &client.Labels{Labels: l.Labels.Labels, ColumnLabels: maps.Clone(l.ColumnLabels)}
+	for column, labels := range l.AbsentColumns {
+		all.ColumnLabels[column+" (absent)"] = labels
+	}
+	return writeLabels(w, all)
 }
 
 func writeLabels(w io.Writer, l *client.Labels) error {

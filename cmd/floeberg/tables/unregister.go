@@ -15,7 +15,7 @@ func tableUnregisterCommand(connect cli.Connect) *cobra.Command {
 		Use:   "unregister NAMESPACE.TABLE",
 		Short: "Remove a table from the catalog, keep its files, and print its last metadata file",
 		Long: `The metadata file has every acknowledged commit, so another catalog can register it.
-undrop does not restore the table: use table register with that file. Its labels are lost.`,
+undrop does not restore the table: use table register with that file. The name keeps its labels.`,
 		Args: cli.OneArg("a table"),
 	}
 	confirm := cli.AskAtTerminal(cmd)

@@ -84,6 +84,11 @@ func (d *description) texts(labels state.Value) ([]Match, error) {
 	for _, id := range slices.Sorted(maps.Keys(rec.GetFields())) {
 		out = append(out, pairs(InLabel, columns[int(id)], rec.GetFields()[id].GetLabels())...)
 	}
+	if len(rec.GetColumns()) > 0 {
+		for _, f := range fields {
+			out = append(out, pairs(InLabel, f.Path, rec.GetColumns()[types.FoldName(f.Path)].GetLabels())...)
+		}
+	}
 	return out, nil
 }
 

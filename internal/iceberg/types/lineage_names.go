@@ -99,3 +99,11 @@ func (l *Lineage) PathOf(id int) string {
 	}
 	return ""
 }
+
+// CurrentPathOf returns the path of a field in the current schema, or "" if that lacks it.
+func (l *Lineage) CurrentPathOf(id int) string {
+	if f := l.current.FieldByID(id); f != nil {
+		return f.Path
+	}
+	return ""
+}

@@ -1,7 +1,10 @@
 // Package permit has permissions for tests that call the catalog without the API.
 package permit
 
-import "github.com/floeberg/floeberg/fsm/state"
+import (
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
 
 // Writer is the ledger.Permissions of a principal that may choose any free directory.
 type Writer struct {
@@ -43,3 +46,9 @@ func (Writer) LiftedPolicySets(*state.View, []string, []string, *state.Labels, *
 
 // RequireRetentionChange implements ledger.Permissions.
 func (Writer) RequireRetentionChange(string, []string) error { return nil }
+
+// PoliciesUseLabels implements ledger.Permissions.
+func (Writer) PoliciesUseLabels(*state.View, string) (bool, error) { return false, nil }
+
+// RequireLabelMove implements ledger.Permissions.
+func (Writer) RequireLabelMove(*state.View, ledger.LabelMove) error { return nil }

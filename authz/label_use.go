@@ -1,0 +1,11 @@
+package authz
+
+// LabelUse is how the policies that apply in a warehouse depend on labels.
+type LabelUse struct {
+	// Any is true if a condition or a mask uses labels.
+	Any bool
+	// CanPermit is true if one more label on a name can give access to it.
+	CanPermit bool
+	// Tested has the labels that policies may name, as KEY or KEY=VALUE.
+	Tested map[string]bool
+}

@@ -1,0 +1,166 @@
+package catalog
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/catalog/metadata"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// This file translates between the column paths of stored labels, and the field ids of the API and of older records.
+
+// columnName returns the folded path that a field has now, or had last. It is "" if no schema has the field.
+func columnName(schemas *types.Lineage, id int) string {
+	return types.FoldName(cmp.Or(schemas.CurrentPathOf(id), schemas.PathOf(id)))
+}
+
+// labelsByField returns the labels of all names that each field has had. The values of its current name win.
+func labelsByField(rec *state.Labels, schemas *types.Lineage) map[int32]*state.FieldLabels {
+	fields := map[int32]*state.FieldLabels{}
+	maps.Copy(fields, rec.GetFields())
+	for _, path := range slices.Sorted(maps.Keys(rec.GetColumns())) {
+		for _, id := range schemas.IDs(path) {
+			current := rec.Columns[columnName(schemas, id)]
+			fields[int32(id)] = fields[int32(id)].With(rec.Columns[path]).With(current)
+		}
+	}
+	return fields
+}
+
+// withColumnNames returns a record without field ids, in which each labelled field also has its labels under its latest name.
+// before and after are versions of one table, or the same one.
+func withColumnNames(rec *state.Labels, before, after *types.Lineage) *state.Labels {
+	out := state.MergeLabels(rec)
+	clear(out.Fields)
+	fields := labelsByField(rec, before)
+	// If a dropped column had the same name, the values of the newer one win.
+	for _, id := range slices.Backward(slices.Sorted(maps.Keys(fields))) {
+		for _, name := range []string{columnName(before, int(id)), columnName(after, int(id))} {
+			if name != "" {
+				out.Columns[name] = fields[id].With(out.Columns[name])
+			}
+		}
+	}
+	return out
+}
+
+// byColumnNames is withColumnNames for a stored table or view. A damaged one can be dropped unless that loses labels.
+func (p *plan) byColumnNames(rec *state.Labels, o *object) (*state.Labels, error) {
+	if !rec.HasColumns() {
+		return rec, nil
+	}
+	schemas, err := p.core.schemasOf(p.View, o)
+	if err == nil {
+		return withColumnNames(rec, schemas, schemas), nil
+	}
+	if len(rec.Fields) > 0 {
+		return nil, ledger.RefuseBecause(ledger.KindInvalid, err, "The schemas of %s can't be read, so its columns would lose their labels. "+
+			"Repair it, or first remove its labels with DELETE /management/v1/labels", o.path)
+	}
+	return rec, nil
+}
+
+// recordColumnNames lets the labels and masks of a table or view cover a successor, which lacks its field ids and old schemas.
+func (p *plan) recordColumnNames(o *object) error {
+	if !p.labelsStayWithNames() {
+		return nil
+	}
+	labels, err := p.labelsAt(o.path.Identifier())
+	if err != nil {
+		return err
+	}
+	named, err := p.byColumnNames(labels.record, o)
+	if err != nil {
+		return err
+	}
+	if err := p.putLabels(labels, named); err != nil {
+		return err
+	}
+	return p.recordRenamedColumns(o)
+}
+
+// followColumns labels the new names of renamed columns, so that the old schemas can be removed. Both versions must have the
+// same field ids.
+func (p *plan) followColumns(id Identifier, base, next hasLineage) error {
+	if !p.labelsStayWithNames() {
+		return nil
+	}
+	labels, err := p.labelsAt(id)
+	if err != nil || !labels.record.HasColumns() {
+		return err
+	}
+	before, err := base.Lineage()
+	if err != nil {
+		return metadata.Refusal(err)
+	}
+	after, err := next.Lineage()
+	if err != nil {
+		return metadata.Refusal(err)
+	}
+	named := withColumnNames(labels.record, before, after)
+	if err := checkLabelsGrowth(labels.record, named); err != nil {
+		return err
+	}
+	return p.putLabels(labels, named)
+}
+
+// schemasOf returns the schemas of a table or view, from the cache if possible.
+func (c *core) schemasOf(v *state.View, o *object) (*types.Lineage, error) {
+	id := string(o.record.GetId())
+	if cached, ok := c.schemas.Get(id, o.revision); ok {
+		return cached, nil
+	}
+	schemas, err := o.lineage(v)
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	c.schemas.Keep(id, o.revision, schemas, schemas.Bytes())
+	return schemas, nil
+}
+
+// labelsOf returns the labels of a stored table or view.
+func (c *core) labelsOf(v *state.View, o *object) (Labels, error) {
+	return resolveLabels(o.labels, o.labelsRevision, func() (*types.Lineage, error) { return c.schemasOf(v, o) })
+}
+
+// resolveLabels returns a record's labels by field id. It reads the schemas only if they are needed.
+func resolveLabels(rec *state.Labels, revision uint64, readSchemas func() (*types.Lineage, error)) (Labels, error) {
+	out := Labels{Object: rec.GetObject(), Revision: revision}
+	if !rec.HasColumns() {
+		return out, nil
+	}
+	schemas, err := readSchemas()
+	if err != nil {
+		return Labels{}, err
+	}
+	out.Fields, out.Absent = map[int32]map[string]string{}, map[string]map[string]string{}
+	for id, field := range labelsByField(rec, schemas) {
+		out.Fields[id] = field.GetLabels()
+	}
+	for path, column := range rec.Columns {
+		if len(schemas.IDs(path)) == 0 {
+			out.Absent[path] = column.GetLabels()
+		}
+	}
+	return out, nil
+}
+
+// addLabels gives the result of a plan the labels of its name.
+func (p *plan) addLabels(result *Table, id Identifier, version hasLineage) error {
+	labels, err := p.labelsAt(id)
+	if err != nil {
+		return err
+	}
+	result.Labels, err = resolveLabels(labels.record, labels.revision, version.Lineage)
+	if err != nil {
+		return metadata.Refusal(err)
+	}
+	if labels.written {
+		p.OnApplied(func(res ledger.Result) { result.Labels.Revision = res.Revision })
+	}
+	return nil
+}

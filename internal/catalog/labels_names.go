@@ -1,0 +1,162 @@
+package catalog
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// This file keeps labels with their names while tables and views come and go. authz/DESIGN.md has the rules.
+
+// plannedLabels are the labels of a name after the steps of a plan so far. One undo can vacate a name and fill it again.
+type plannedLabels struct {
+	key []byte
+	// record is replaced, and never modified.
+	record *state.Labels
+	// revision is that of the stored record, and written is true if the plan replaces it.
+	revision uint64
+	written  bool
+}
+
+// labelsStayWithNames reports whether all members keep the labels of a vacant name, and obey labels by column path.
+func (p *plan) labelsStayWithNames() bool { return p.View.CommandVersion >= command.NameLabelsVersion }
+
+// labelsAt returns the labels of a name, and requires that no other transaction changes them.
+func (p *plan) labelsAt(id Identifier) (*plannedLabels, error) {
+	key := state.LabelsKey(p.wh.Name, id.Namespace, id.Name)
+	if known := p.labels[string(key)]; known != nil {
+		return known, nil
+	}
+	rec, revision, err := p.View.Labels(p.wh.Name, id.Namespace, id.Name)
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	p.Require(command.KeyUnchanged(key, revision))
+	if p.labels == nil {
+		p.labels = map[string]*plannedLabels{}
+	}
+	labels := &plannedLabels{key: key, record: rec, revision: revision}
+	p.labels[string(key)] = labels
+	return labels, nil
+}
+
+// putLabels replaces the labels of a name, if they differ.
+func (p *plan) putLabels(labels *plannedLabels, rec *state.Labels) error {
+	if proto.Equal(labels.record, rec) {
+		return nil
+	}
+	labels.record, labels.written = rec, true
+	if rec.IsEmpty() {
+		p.Write(command.DeleteKey(labels.key))
+		return nil
+	}
+	return p.Put(labels.key, rec)
+}
+
+// leaveName plans the labels and masks that a name keeps when its table or view leaves.
+func (p *plan) leaveName(o *object) error {
+	id := o.path.Identifier()
+	if p.labelsStayWithNames() && state.DbtModel(id.Name) == "" {
+		return p.recordColumnNames(o)
+	}
+	labels, err := p.labelsAt(id)
+	if err != nil {
+		return err
+	}
+	return p.putLabels(labels, &state.Labels{})
+}
+
+// protectTemporaryName lets the labels and masks of a model cover a table or view that gets one of its temporary names.
+func (p *plan) protectTemporaryName(id Identifier) error {
+	model := Identifier{id.Namespace, state.DbtModel(id.Name)}
+	if model.Name == "" {
+		return nil
+	}
+	for _, kind := range []ObjectKind{TableObject, ViewObject} {
+		o, err := findObject(p.View, p.wh.Name, kind, model.Path())
+		if err != nil {
+			return err
+		}
+		if o == nil || p.vacated[string(o.key)] {
+			continue
+		}
+		if !p.labelsStayWithNames() {
+			return p.checkBuildBeforeUpgrade(o)
+		}
+		return p.recordColumnNames(o)
+	}
+	return nil
+}
+
+// checkBuildBeforeUpgrade refuses a build by dbt in which older members would lose labels that policies may depend on.
+func (p *plan) checkBuildBeforeUpgrade(model *object) error {
+	if model.labels.IsEmpty() {
+		return nil
+	}
+	used, err := p.may.PoliciesUseLabels(p.View, p.wh.Name)
+	if err != nil || !used {
+		return err
+	}
+	return ledger.Refuse(ledger.KindInvalid, "dbt's new build of %s would lack its labels, because the upgrade is not final. "+
+		"Upgrade all nodes, and with --upgrade manual run floeberg cluster upgrade finish", model.path)
+}
+
+// bringLabels adds the labels of a table or view to those of the name that it gets.
+func (p *plan) bringLabels(o *object, to Identifier) error {
+	if err := p.protectTemporaryName(to); err != nil {
+		return err
+	}
+	present, err := p.labelsAt(to)
+	if err != nil {
+		return err
+	}
+	arriving, err := p.arrivingLabels(o, to)
+	if err != nil || arriving.IsEmpty() {
+		return err
+	}
+	if !p.labelsStayWithNames() {
+		return p.putLabels(present, arriving)
+	}
+	move := ledger.LabelMove{Warehouse: p.wh.Name, View: o.kind == ViewObject, From: o.path, To: to.Path(), Arriving: arriving, Present: present.record}
+	if err := p.may.RequireLabelMove(p.View, move); err != nil {
+		return err
+	}
+	merged := state.MergeLabels(present.record, arriving)
+	if err := checkLabelsGrowth(arriving, merged); err != nil {
+		return err
+	}
+	return p.putLabels(present, merged)
+}
+
+// arrivingLabels returns the labels that a table or view brings to a name. They include those of its model, if it leaves that.
+func (p *plan) arrivingLabels(o *object, to Identifier) (*state.Labels, error) {
+	if !p.labelsStayWithNames() {
+		return o.labels, nil
+	}
+	labels, from := o.labels, o.path.Identifier()
+	model := Identifier{from.Namespace, state.DbtModel(from.Name)}
+	staysWithModel := slices.Equal(model.Namespace, to.Namespace) && model.Name == state.LastingName(to.Name)
+	if model.Name != "" && !staysWithModel {
+		ofModel, err := p.labelsAt(model)
+		if err != nil {
+			return nil, err
+		}
+		// The model's field ids mean nothing here.
+		labels = state.MergeLabels(&state.Labels{Object: ofModel.record.Object, Columns: ofModel.record.Columns}, labels)
+	}
+	return p.byColumnNames(labels, o)
+}
+
+// labelsAfterMove returns the labels that a table or view has under a new name.
+func (p *plan) labelsAfterMove(o *object, to Identifier) (*state.Labels, error) {
+	present, err := p.labelsAt(to)
+	if err != nil {
+		return nil, err
+	}
+	arriving, err := p.arrivingLabels(o, to)
+	return state.MergeLabels(present.record, arriving), err
+}

@@ -1,0 +1,69 @@
+package catalog
+
+import (
+	"slices"
+
+	"github.com/floeberg/floeberg/fsm/command"
+	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/internal/iceberg/types"
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+// maxRenamedColumns bounds the renamed columns of a name, which each decision about it reads.
+const maxRenamedColumns = 500
+
+// recordRenamedColumns extends the masks and filters that cover a table's columns only by their old names to the next table of
+// that name. A view gets no such record, because its renames are only guessed.
+func (p *plan) recordRenamedColumns(o *object) error {
+	id := o.path.Identifier()
+	if o.kind != TableObject || state.DbtModel(id.Name) != "" {
+		return nil
+	}
+	rules, err := p.rulesOver(id)
+	if err != nil || len(rules) == 0 {
+		return err
+	}
+	var renamed []*state.RenamedColumn
+	if schemas, err := p.core.schemasOf(p.View, o); err == nil { // A damaged table can still be dropped.
+		renamed = renamedColumns(rules, schemas)
+	}
+	if len(renamed) == 0 {
+		return nil
+	}
+	scope := state.RuleScope{Warehouse: p.wh.Name, Namespace: id.Namespace, Entry: id.Name}
+	rec, revision, err := p.View.Rules(scope)
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	rec.Renamed = append(rec.Renamed, renamed...)
+	if len(rec.Renamed) > maxRenamedColumns {
+		return ledger.Refuse(ledger.KindInvalid, "Column %q of %s has a mask or filter by its old name %q, which a new table would lose. "+
+			"First create the same mask or filter for column %[1]q", renamed[0].To, id, renamed[0].From)
+	}
+	p.Require(command.KeyUnchanged(scope.Key(), revision))
+	return p.Put(scope.Key(), rec)
+}
+
+// renamedColumns returns the current columns that would lose a rule without the old schemas.
+func renamedColumns(rules []*state.Rule, schemas *types.Lineage) (renamed []*state.RenamedColumn) {
+	for _, rule := range rules {
+		for _, field := range fieldsOf(rule, schemas) {
+			name := schemas.CurrentPathOf(field)
+			covers := func(other *state.Rule) bool { return rule.RestrictsLike(other) && namesColumn(other, name) }
+			listed := func(c *state.RenamedColumn) bool { return c.From == rule.Column && c.To == name }
+			if name != "" && !slices.ContainsFunc(rules, covers) && !slices.ContainsFunc(renamed, listed) {
+				renamed = append(renamed, &state.RenamedColumn{From: rule.Column, To: name})
+			}
+		}
+	}
+	return renamed
+}
+
+// namesColumn reports whether a rule applies to a column that has only ever had this path.
+func namesColumn(rule *state.Rule, path string) bool {
+	only := types.LineageOfNames([]string{types.FoldName(path)})
+	if rule.Nested {
+		return only.HadAnywhere(rule.Column)
+	}
+	return only.Had(rule.Column)
+}
