@@ -101,7 +101,7 @@ func (k *Kubernetes) createVolumes() {
 	k.box.t.Helper()
 	objects := storageClass
 	for _, m := range k.Machines {
-		m.Run(fmt.Sprintf("mkdir -p /var/lib/volumes/{1..%d}", volumesPerMachine))
+		m.Run(fmt.Sprintf("mkdir -p -m 700 /var/lib/volumes/{1..%d}/lost+found", volumesPerMachine)) // like a new ext4 disk
 		for number := 1; number <= volumesPerMachine; number++ {
 			objects += fmt.Sprintf(localVolume, m.Name, number)
 		}

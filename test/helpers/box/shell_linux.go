@@ -57,7 +57,9 @@ func (s Shell) commandLine() []string {
 // Command returns the command that runs a script.
 func (s Shell) Command(script string) *exec.Cmd {
 	args := append(s.commandLine(), script)
-	return exec.Command(args[0], args[1:]...)
+	cmd := exec.Command(args[0], args[1:]...)
+	cmd.Dir = s.box.Dir
+	return cmd
 }
 
 // Try runs a script, and returns both of its outputs without the space around them.

@@ -27,10 +27,11 @@ EOF
 
 # The data is in memory, so that a busy disk does not stall the API.
 etcd --data-dir=/run/etcd &>"$logs/etcd.log" &
+# The feature gate needs a newer etcd.
 kube-apiserver --etcd-servers=http://127.0.0.1:2379 --bind-address="$address" --advertise-address="$address" \
 	--service-cluster-ip-range=10.96.0.0/24 --cert-dir="$PWD" --token-auth-file=tokens --kubelet-preferred-address-types=InternalIP \
 	--service-account-issuer=test --service-account-key-file=accounts.key --service-account-signing-key-file=accounts.key \
-	&>"$logs/kube-apiserver.log" &
+	--feature-gates=SizeBasedListCostEstimate=false &>"$logs/kube-apiserver.log" &
 until curl --silent --fail --cacert apiserver.crt --oauth2-bearer "$token" "https://$address:6443/readyz"; do
 	sleep 0.5
 done

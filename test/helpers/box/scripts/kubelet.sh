@@ -39,6 +39,7 @@ localStorageCapacityIsolation: false
 EOF
 
 ip route add 10.96.0.0/24 dev eth0
+sleep infinity <>/dev/kmsg & # the kubelet opens this FIFO, which blocks without a writer
 containerd &>>"$logs/$HOSTNAME-containerd.log" &
 until ctr version; do
 	sleep 0.5

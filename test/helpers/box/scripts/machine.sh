@@ -46,8 +46,7 @@ mkdir dev/pts dev/shm
 mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
 mount -t tmpfs shm dev/shm
 ln -s pts/ptmx dev/ptmx
-mkfifo dev/kmsg # a kubelet reads the kernel's log
-exec 3<>dev/kmsg
+mkfifo dev/kmsg
 
 # A kubelet requires these global settings. It reads plain files in their place, and the kernel's values stay.
 for setting in vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1 \
