@@ -71,7 +71,7 @@ func (p permissions) RequireUsable(path []string, view bool, columns func() ([]s
 }
 
 func (p permissions) LiftedPolicySets(
-	v *state.View, from, to []string, labels, newLabels *state.Labels, viewColumns func() ([]string, error),
+	v *state.View, warehouse string, from, to []string, labels, newLabels *state.Labels, viewColumns func() ([]string, error),
 ) ([]string, error) {
 	kind, columns := catalog.TableObject, (*types.Lineage)(nil)
 	if viewColumns != nil {
@@ -81,7 +81,7 @@ func (p permissions) LiftedPolicySets(
 		}
 	}
 	named := func(path []string, labels *state.Labels) authz.Resource {
-		return Resource(kind, p.c.Warehouse, catalog.LabelledName{Path: path, Labels: labels})
+		return Resource(kind, warehouse, catalog.LabelledName{Path: path, Labels: labels})
 	}
 	return p.c.authorizer.LiftedPolicySets(v, named(from, labels), named(to, newLabels), columns)
 }

@@ -120,10 +120,6 @@ func (j *Judge) Recheck(ctx context.Context, evidence []authz.Evidence) error {
 
 // LiftedPolicySets returns the sets with a policy that limits reading one name of a warehouse, but not the other; see [cedar.Sets.LiftedByRename].
 func (j *Judge) LiftedPolicySets(v *state.View, from, to authz.Resource, viewColumns *types.Lineage) ([]string, error) {
-	if from.Warehouse == "" {
-		from.Warehouse = j.opts.DefaultWarehouse()
-	}
-	to.Warehouse = from.Warehouse
 	f, err := j.policySets(v, from.Warehouse)
 	if err != nil {
 		return nil, err

@@ -147,7 +147,7 @@ func (p *plan) liftedPolicySets(o *object, to Identifier, labels *state.Labels) 
 	if o.kind == ViewObject {
 		viewColumns = columnsOf(storedLineage{o, p.View})
 	}
-	return p.may.LiftedPolicySets(p.View, o.path, to.Path(), o.labels, labels, viewColumns)
+	return p.may.LiftedPolicySets(p.View, p.wh.Name, o.path, to.Path(), o.labels, labels, viewColumns)
 }
 
 // fieldsOf returns the ids of the fields that a rule names.

@@ -111,7 +111,7 @@ func (denied) TopNamespaces(string) ([]string, bool, error) { return nil, false,
 
 func (denied) RequireUsable([]string, bool, func() ([]string, error)) error { return nil }
 
-func (denied) LiftedPolicySets(*state.View, []string, []string, *state.Labels, *state.Labels, func() ([]string, error)) ([]string, error) {
+func (denied) LiftedPolicySets(*state.View, string, []string, []string, *state.Labels, *state.Labels, func() ([]string, error)) ([]string, error) {
 	return nil, nil
 }
 

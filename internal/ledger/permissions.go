@@ -12,7 +12,9 @@ type Permissions interface {
 	RequireUsable(path []string, view bool, columns func() ([]string, error)) error
 	// LiftedPolicySets returns the sets with a policy whose mask, filter or forbid of reads ends if a table or view gets another name
 	// or other labels. viewColumns is nil for a table, which such a policy denies if it lacks the columns.
-	LiftedPolicySets(v *state.View, from, to []string, labels, newLabels *state.Labels, viewColumns func() ([]string, error)) ([]string, error)
+	LiftedPolicySets(
+		v *state.View, warehouse string, from, to []string, labels, newLabels *state.Labels, viewColumns func() ([]string, error),
+	) ([]string, error)
 	// MayManagePolicies reports whether the caller may change a policy set: that of a warehouse, or for "" that of the cluster.
 	MayManagePolicies(set string) (bool, error)
 	// MayDropRules reports whether the caller may drop the masks and filters of a scope over a table, or over a view.

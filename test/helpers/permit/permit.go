@@ -40,7 +40,7 @@ func (Writer) MayManageView(string, []string, *state.Labels) (bool, error) { ret
 func (Writer) DropsToUnregister() bool { return false }
 
 // LiftedPolicySets implements ledger.Permissions.
-func (Writer) LiftedPolicySets(*state.View, []string, []string, *state.Labels, *state.Labels, func() ([]string, error)) ([]string, error) {
+func (Writer) LiftedPolicySets(*state.View, string, []string, []string, *state.Labels, *state.Labels, func() ([]string, error)) ([]string, error) {
 	return nil, nil
 }
 
