@@ -110,8 +110,8 @@ func many() string {
 	return b.String()
 }
 
-// Labels belong to the table: they follow its names and end with it.
-func TestLabelsStayWithTheirTable(t *testing.T) {
+// Labels follow a table to its new name, and also stay with the old one.
+func TestLabelsStayWithTheirName(t *testing.T) {
 	t.Parallel()
 	_, h := newNode(t)
 	location := makeTable(t, h, "t")
@@ -141,14 +141,14 @@ func TestLabelsStayWithTheirTable(t *testing.T) {
 	rename("t", "u")
 	expect("renamed", "u", want)
 	makeTable(t, h, "t")
-	expect("another table with the old name", "t", "")
+	expect("another table with the old name", "t", want)
 	apitest.Ask{Method: "DELETE", Path: clientTables + "/t"}.Want(t, h, 204)
 	rename("u", "t")
 	apitest.Ask{Method: "POST", Path: "/v1/default/namespaces/a%1Fb.c/register", Body: `{"name":"t","overwrite":true,"metadata-location":"` + location + `"}`}.Want(t, h, 200)
 	expect("replaced", "t", want)
 	apitest.Ask{Method: "DELETE", Path: clientTables + "/t"}.Want(t, h, 204)
 	makeTable(t, h, "t")
-	expect("dropped and created", "t", "")
+	expect("dropped and created", "t", want)
 }
 
 // Policies by labels hold on all nodes at once, and in listings as for a load.

@@ -309,30 +309,3 @@ func TestForbidsThatLeaveRenamesAlone(t *testing.T) {
 	renameOf("table", "a.u__dbt_tmp", "a.v").want(t, h, 400)
 	renameOf("table", "a.u__dbt_tmp", "a.u").want(t, h, 204)
 }
-
-func TestRebuildLiftsNoPolicyByLabel(t *testing.T) {
-	t.Parallel()
-	const reads = `(principal in Floeberg::Group::"team", action in Floeberg::Action::"Read", resource is Floeberg::Table)`
-	for policy, refused := range map[string]bool{
-		`@column_mask("{\"labels\":{\"pii\":\"replace-with-null\"}}") permit ` + reads + `;`:                                 true,
-		`@row_filter("false") @column_mask("{\"labels\":{\"pii\":\"replace-with-null\"}}") permit ` + reads + `;`:            true,
-		`forbid ` + reads + ` when { resource.labels.contains("secret") };`:                                                  true,
-		`forbid ` + reads + ` when { resource.labels.contains("secret") || resource.name == "t" };`:                          false,
-		`forbid ` + reads + ` when { resource.labels.contains("other") };`:                                                   false,
-		`forbid (principal, action == Floeberg::Action::"DropTable", resource) when { resource.labels.contains("secret") };`: false,
-	} {
-		s, h, _ := maskedSite(t)
-		s.PutPolicies("default", policy)
-		build := ask{method: "POST", path: tables, body: createTableBody("t__dbt_tmp")}
-		build.want(t, h, 200)
-		s.Log.Put(t, state.LabelsKey("default", []string{"a"}, "t"), &state.Labels{
-			Object: map[string]string{"secret": "yes"}, Fields: map[int32]*state.FieldLabels{1: {Labels: map[string]string{"pii": "yes"}}},
-		})
-		ask{method: "DELETE", path: table + "__dbt_tmp"}.want(t, h, 204)
-		for _, step := range []ask{build, renameOf("table", "a.t", "a.t__dbt_backup")} {
-			if w := step.of(h); refused != (w.Code >= 300) || refused != strings.Contains(w.Body.String(), "on_table_exists") {
-				t.Errorf("%s under %s: %d %s", step.path, policy, w.Code, w.Body)
-			}
-		}
-	}
-}

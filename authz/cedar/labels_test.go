@@ -89,3 +89,29 @@ func TestMasksByLabel(t *testing.T) {
 		t.Errorf("unknown labels: %q", got)
 	}
 }
+
+func TestWhetherLabelsCanPermit(t *testing.T) {
+	t.Parallel()
+	const head, pii = ` (principal, action, resource is Floeberg::Table) `, `resource.labels.contains("pii")`
+	for text, want := range map[string]bool{
+		`@column_mask("{\"labels\":{\"pii\":\"replace-with-null\"}}") permit` + head:                     false,
+		`forbid` + head + `when { resource has labels && ` + pii + ` } unless { principal.name == "a" }`: false,
+		`forbid` + head + `when { resource.labels.containsAny(["a", "b"]) || !(resource.name == "t") }`:  false,
+		`permit` + head + `when { ` + pii + ` }`:                                                         true,
+		`forbid` + head + `unless { ` + pii + ` }`:                                                       true,
+		`forbid` + head + `when { !` + pii + ` }`:                                                        true,
+		`forbid` + head + `when { ` + pii + ` == false }`:                                                true,
+		`forbid` + head + `when { if ` + pii + ` then false else true }`:                                 true,
+		`forbid` + head + `when { resource.labels.isEmpty() }`:                                           true,
+		`forbid` + head + `when { ["a"].containsAll(resource.labels) }`:                                  true,
+		`forbid` + head + `when { resource.labels.contains(principal.name) }`:                            true,
+	} {
+		set, err := Compile(text+";", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if use := (Sets{Cluster: set}).LabelUse(); !use.Any || use.CanPermit != want {
+			t.Errorf("%s: %+v", text, use)
+		}
+	}
+}

@@ -70,3 +70,20 @@ func TestLabelsAtATerminal(t *testing.T) {
 		}
 	}
 }
+
+func TestLabelsOfAVacantNameAtATerminal(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t)
+	n.run(t, exitDone, "namespace", "create", "sales")
+	n.post(t, "/v1/default/namespaces/sales/tables",
+		`{"name":"orders","schema":{"type":"struct","fields":[{"id":1,"name":"Email","type":"string","required":false}]}}`)
+	n.says(t, exitDone, "table label sales.orders tier=gold", "gold")
+	n.says(t, exitDone, "table label sales.orders pii=yes --column Email", "Email")
+	n.run(t, exitDone, "table", "rename", "sales.orders", "sales.old")
+	n.says(t, exitDone, "table label sales.orders", "email (absent)")
+	n.says(t, exitFailed, "table label sales.orders a=b --column Email", "can only be removed")
+	n.says(t, exitDone, "table label sales.orders pii- --column Email", "gold")
+	n.says(t, exitDone, "table label sales.orders tier-", "sales.orders (does not exist)")
+	n.says(t, exitFailed, "table label sales.orders", "does not exist")
+	n.says(t, exitDone, "table label sales.old", "Email")
+}
