@@ -32,7 +32,7 @@ var (
 	})
 
 	OpPreviewRestriction = declare[ChangeRestriction, RestrictionChange](Declaration{
-		ID: "previewRestriction", Tag: "grants", Method: http.MethodPost, Path: pathWarehouse + "/restrictions/preview", Permission: "ManageGrants",
+		ID: "previewRestriction", Tag: "grants", Method: http.MethodPost, Path: pathWarehouse + "/restrictions/preview", Permission: "ShowGrants",
 		Summary:     "Show the effect of a new mask or row filter",
 		Description: "It changes nothing.",
 		Returns:     "The response that a create would have.",

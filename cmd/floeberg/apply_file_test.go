@@ -20,6 +20,11 @@ func TestApplyReportsMistakesWithTheirLine(t *testing.T) {
 		"[namespace.default.'hr.eu']":                               "add the section [namespace.default.hr]",
 		"[namespace.lake.hr]":                                       "warehouse lake does not exist",
 		"[table.default.sales.orders]":                              "in quotes",
+		"[namespace.default.'hr_*']":                                "wildcards",
+		"[table.default.'sales.a*']¶\nmasks = [{column = 'a'}]":     "wildcards",
+		"[table.default.'*.orders']¶\nmasks = [{column = 'a'}]":     "wildcards",
+		"[table.default.'sales.a%']¶\nread = ['group:a']":           "wildcards",
+		"masks = [{column = 'a', except = ['key:old']}]":            "has ended",
 		"[warehouse.lake]":                                          "add root",
 		"select = ['group:a']":                                      "expected read, write, own",
 		"read = 'group:a'":                                          "square brackets",
@@ -78,4 +83,18 @@ func TestApplyReadsFilesAsPeopleSaveThem(t *testing.T) {
 	for length := range len(file) - 1 {
 		n.prints(t, exitFailed, apply(file[:length]), "lake.toml:")
 	}
+}
+
+func TestApplyReadsADirectory(t *testing.T) {
+	t.Parallel()
+	n, dir := serveInProcess(t), t.TempDir()
+	for _, ignored := range []string{"README.md", ".draft.toml", ".git/a.toml"} {
+		saveAs(t, dir+"/"+ignored, "not TOML")
+	}
+	n.prints(t, exitFailed, "apply "+dir, "no .toml file")
+	saveAs(t, dir+"/sales.toml", salesSection+"[end]")
+	saveAs(t, dir+"/teams/hr.toml", "[namespace.default.hr]\n[end]")
+	n.prints(t, exitDone, "apply "+dir, "hr] create", "sales] create")
+	saveAs(t, dir+"/teams/orders.toml", ordersSection+"[end]")
+	n.prints(t, exitFailed, "apply "+dir, "orders.toml:1:", "overlaps", "sales.toml:1")
 }

@@ -128,7 +128,7 @@ func TestApplyOpensNoTableBeforeItsMask(t *testing.T) {
 	}
 }
 
-func TestApplyLiftsNoMaskForATypo(t *testing.T) {
+func TestApplyPointsOutMasksThatProtectNothing(t *testing.T) {
 	t.Parallel()
 	n := serveInProcess(t)
 	n.runAll(t, "namespace create sales")
@@ -136,16 +136,15 @@ func TestApplyLiftsNoMaskForATypo(t *testing.T) {
 	still, file := n.unchanging(t), salesSection+ordersSection+"masks = [{column = 'email', for = ['group:analysts']}]"
 	still.apply(t, exitFailed, strings.Replace(file, "email", "mail", 1), "", "! no table or view here has this column", "--yes")
 	n.apply(t, exitDone, file, "")
-	for right, wrong := range map[string]string{"email": "mail", "orders": "order", "analysts": "analyst"} {
-		still.apply(t, exitFailed, strings.Replace(file, right, wrong, 1), "--prune --yes", "lake.toml:3:", "check the names")
-	}
+	still.apply(t, exitFailed, strings.Replace(file, "orders", "order", 1), "--prune", "! this can reveal", "does not exist", "--yes")
 	still.apply(t, exitFailed, strings.Replace(file, "[table", "[namespace", 1), "--prune --yes", "a table or view has this name")
 	still.apply(t, exitFailed, strings.Replace(file, "orders", "Orders", 1), "", "letter case")
 
 	misspelt := strings.Replace(file, "email", "mail", 1)
 	n.apply(t, exitDone, misspelt, "--yes")
 	still.apply(t, exitDone, misspelt, "", "protects nothing")
-	still.apply(t, exitFailed, misspelt, "--prune --yes", "check the names")
+	n.apply(t, exitDone, misspelt, "--prune --yes", "drop mask", "protects nothing")
+	n.apply(t, exitDone, file, "")
 
 	ordinary := strings.Replace(file, "['", "['group:bi', '", 1) + "\n[table.default.'sales.future']\nmasks = [{column = 'email'}]"
 	if _, warnings := n.run(t, exitDone, "apply", "--prune", "--yes", lakeFile(t, ordinary)); strings.Contains(warnings, "still applies") {

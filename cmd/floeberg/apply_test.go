@@ -119,7 +119,11 @@ properties.gc.enabled = false
 read = ["user:Ann@Example.com", "user:1234", "group:a", "group:a"]
 filters = [{column = "Region", in = ["UK", "EU", "UK", 7], except = ["user:Ann@Example.com", "group:a"]}]
 [[namespace.default.sales.masks]]
-column = "email"`
+column = "email"
+[table.default."sales.future"]
+masks = [{column = "email", except = ["user:Ann@Example.com"]}]
+[table.default."future.orders"]
+masks = [{column = "email", except = ["user:Ann@Example.com"]}]`
 	n.apply(t, exitDone, file, "", "group:a", "Grants to people", "user:Ann@Example.com")
 	for _, same := range []string{file, strings.Replace(file, "Region", "REGION", 1), n.exported(t)} {
 		n.unchanging(t).apply(t, exitDone, same, "--prune", "no changes")
@@ -227,4 +231,34 @@ func TestApplyAsksBeforeDeletingSooner(t *testing.T) {
 	// The retention moves down and up again, and never lapses in between.
 	n.apply(t, exitDone, warehouseSection+"maintenance = 'all'\nproperties = {}\n"+salesSection+age+"900000000", "--prune --yes", "sales] set property", "set maintenance", "default] remove property")
 	n.apply(t, exitDone, warehouseSection+age+"900000000\n"+salesSection+"properties = {}", "--prune --yes", "default] set property", "sales] remove property")
+}
+
+func TestApplyKeepsLinesWithEndedKeys(t *testing.T) {
+	t.Parallel()
+	n := serveInProcess(t, "oidc-issuer", "http://"+port.Address(t), "oidc-audience", "floeberg")
+	owner := n.withNewKey(t, "owner", "sales") // may not list keys
+	n.runAll(t, "key create etl", "key create bi")
+	const owned = salesSection + "own = ['group:sales']\n"
+	const file = owned + "write = ['key:etl']\nmasks = [{column = 'email', for = ['key:bi'], except = ['key:etl', 'user:Ann@Example.com']}]\n"
+	n.apply(t, exitDone, file, "")
+	n.runAll(t, "key revoke etl --yes")
+	for _, caller := range []*served{n, owner} {
+		n.runAll(t, "grant read sales --to group:guests")
+		caller.apply(t, exitDone, file, "--prune", "revoke read", "etl has ended", "made 1 change")
+		still := caller.unchanging(t)
+		still.apply(t, exitWaiting, file+ordersSection+"read = ['key:etl']", "--prune")
+		for from, to := range map[string]string{"email": "phone", ", 'user:Ann@Example.com'": "", "}": ", allow-definer-views = true}"} {
+			still.apply(t, exitFailed, strings.Replace(file, from, to, 1), "--prune --yes", "lake.toml:4:", "has ended")
+		}
+	}
+	if byAdmin, byOwner := n.reviewedFlags(t, owned), owner.reviewedFlags(t, owned); byAdmin != byOwner {
+		t.Errorf("the plan id depends on the caller: %s, %s", byAdmin, byOwner)
+	}
+
+	// The nodes no longer resolve the name of two ended keys.
+	n.runAll(t, "key create etl", "key revoke etl --yes")
+	n.unchanging(t).apply(t, exitDone, file, "--prune", "no changes")
+	// The stored mask misses a new key with an old name.
+	n.runAll(t, "key revoke bi --yes", "key create bi")
+	n.unchanging(t).apply(t, exitFailed, file+"read = ['key:bi']", "--prune --yes", "lake.toml:4:")
 }

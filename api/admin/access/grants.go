@@ -120,7 +120,7 @@ func chooseReading(ctx context.Context, c *serve.Call, readings []grant.Reading,
 		if revokes && r.Held && manages {
 			held = append(held, r.Resource)
 		}
-		if r.Exists && (manages || c.May(ctx, r.Kind.LoadAction(), r.Resource)) {
+		if r.Exists && (manages || seesGranted(ctx, c, r.Place)) {
 			existing = append(existing, r.Resource)
 		}
 	}

@@ -54,6 +54,7 @@ func (a *API) listGrants(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 			shown = append(shown, r.Resource)
 		}
 	}
+	// floeberg apply takes any warning of this list for an absent name.
 	if !slices.ContainsFunc(readings, func(r grant.Reading) bool { return seesGranted(ctx, c, r.Place) }) {
 		out.Warnings = append(out.Warnings, "no namespace, table or view that you may see has this name")
 	}

@@ -112,7 +112,7 @@ func (a *API) previewRestriction(ctx context.Context, c *serve.Call) (*serve.Rep
 	if err != nil {
 		return nil, err
 	}
-	if err := c.Authorize(ctx, authz.ActionManageGrants, q.On); err != nil {
+	if err := c.Authorize(ctx, authz.ActionShowGrants, q.On); err != nil {
 		return nil, err
 	}
 	res, err := a.rules(ctx, c).Preview(ctx, q)

@@ -31,7 +31,7 @@ func (a *API) Routes() []serve.Route {
 	return []serve.Route{
 		serve.Bind(management.OpListRestrictions, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionShowGrants), Handle: a.listRestrictions}),
 		serve.Bind(management.OpCreateRestriction, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Targets: restrictionTarget, Handle: a.changeRestriction(false)}),
-		serve.Bind(management.OpPreviewRestriction, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Handle: a.previewRestriction}),
+		serve.Bind(management.OpPreviewRestriction, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionShowGrants), Handle: a.previewRestriction}),
 		serve.Bind(management.OpDropRestriction, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Targets: restrictionTarget, Handle: a.changeRestriction(true)}),
 		serve.Bind(management.OpListGrants, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionShowGrants), Handle: a.listGrants}),
 		serve.Bind(management.OpGrant, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Targets: granted, Handle: a.giveGrant}),

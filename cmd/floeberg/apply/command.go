@@ -4,6 +4,7 @@ package apply
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -36,26 +37,32 @@ func Command() *cobra.Command {
 	cmd, connect := cli.RemoteCommand(Name+" FILE...", "Set warehouses, namespaces, grants, masks, filters and policies from TOML files",
 		`It compares the files with the cluster, prints the changes, and makes them in an order that
 is safe to interrupt. It asks before it lifts a restriction or shortens a retention. It never
-drops a table, namespace or warehouse.
+drops a table, namespace or warehouse. A directory stands for all .toml files below it.
 
   floeberg apply --export > lake.toml
   floeberg apply lake.toml --dry-run
   floeberg apply lake.toml --prune
+
+A dry run prints "plan: ID" on standard error. With --expect ID, the command applies that
+plan or nothing. Pass --prune to both commands or to neither.
 
 The exit code is 1 for any error, 2 if a dry run finds a difference, and 3 if grants wait
 for a table that does not exist yet.`)
 	exports := cmd.Flags().Bool("export", false, "print the cluster's current state as such a file")
 	dryRun := cmd.Flags().Bool("dry-run", false, "only print the changes")
 	prune := cmd.Flags().Bool("prune", false, "also remove the grants, masks, filters and properties that the files' sections lack")
+	expect := cmd.Flags().String("expect", "", "id of the reviewed plan: apply it without asking, and fail if the plan is another one")
 	confirm := cli.YesFlag(cmd)
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		switch {
 		case cmd.Flags().Changed("warehouse"):
 			return cli.Usagef("--warehouse: each section of a file names its warehouse; remove the flag")
+		case cmd.Flags().Changed("expect") && *expect == "":
+			return cli.Usagef(`--expect is empty: pass the id that a dry run prints after "plan:"`)
 		case !*exports:
-			return cli.ExactArgs(max(len(args), 1), "TOML files or --export")(cmd, args)
-		case len(args) > 0 || *dryRun || *prune:
-			return cli.Usagef("--export takes no file, --dry-run or --prune: write floeberg apply --export > lake.toml")
+			return cli.ExactArgs(max(len(args), 1), "TOML files, a directory or --export")(cmd, args)
+		case len(args) > 0 || *dryRun || *prune || *expect != "":
+			return cli.Usagef("--export takes no file, --dry-run, --prune or --expect: write floeberg apply --export > lake.toml")
 		}
 		return nil
 	}
@@ -68,7 +75,7 @@ for a table that does not exist yet.`)
 		if err != nil {
 			return err
 		}
-		p, err := newPlan(ctx, r.Client, sections, *prune)
+		p, err := newPlan(ctx, r.Client, sections, options{prune: *prune, dryRun: *dryRun})
 		if err != nil {
 			return err
 		}
@@ -79,6 +86,15 @@ for a table that does not exist yet.`)
 			return err
 		}
 		p.warn(r.Printer, 0)
+		if *dryRun || *expect != "" {
+			fmt.Fprintln(r.Err, "plan: "+p.id())
+		}
+		if *expect != "" {
+			if err := p.checkID(*expect); err != nil {
+				return err
+			}
+			confirm = func(string) error { return nil }
+		}
 		if !*dryRun {
 			err = p.run(ctx, r.Printer, confirm)
 		} else if len(p.with(pending))+len(p.with(kept)) > 0 {

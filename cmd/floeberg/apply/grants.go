@@ -74,6 +74,12 @@ func (p *plan) resolveHolder(ctx context.Context, on place, at value, holder str
 	query.Set("holder", holder)
 	return cached(&p.live, "holder "+on.String()+holder, func() ([]string, error) {
 		grants, err := cli.AllItems(ctx, p.client, op.With(query), func(page *management.GrantList) []management.Grant { return page.Grants })
+		if isNoSuchKey(err) || p.isUnlistedKey(ctx, holder) {
+			if ended := p.endedGrantees(ctx, on, holder); len(ended) > 0 {
+				p.warnEnded(at, holder)
+				return ended, nil
+			}
+		}
 		if err != nil {
 			return nil, at.errorf("%w", err)
 		}
@@ -86,14 +92,6 @@ func (p *plan) resolveHolder(ctx context.Context, on place, at value, holder str
 		}
 		return sortedKeys(exact), nil
 	})
-}
-
-// checkKey refuses a key that has ended.
-func (p *plan) checkKey(ctx context.Context, at value, holder string) {
-	name, isKey := strings.CutPrefix(holder, "key:")
-	if isKey && p.validKeys(ctx) != nil && !slices.ContainsFunc(p.validKeys(ctx), func(k management.Key) bool { return name == k.Name || name == k.ID || name == k.Principal }) {
-		p.fail(at.errorf("API key %s does not exist or has ended: create it with floeberg key create, or remove it here", name))
-	}
 }
 
 // checkTenant refuses a grant or restriction for the groups of another tenant. A copy would reach the groups of all tenants.
@@ -117,10 +115,11 @@ func (p *plan) planGrants(ctx context.Context, top *section, claimed []*section)
 				exists, wanted[key] = exists || held[string(g.level)+key], append(wanted[key], g)
 			}
 			if !exists {
-				p.checkKey(ctx, g.at, g.holder)
 				give := p.add(s.place, g.at, phaseGrant, fmt.Sprintf("grant %s to %s", g.level, g.holder))
 				p.sendsGrant(give, management.OpGrant, string(g.level), g.holder)
-				if !p.willExist(ctx, s.place) {
+				if p.willExist(ctx, s.place) {
+					p.checkKey(ctx, g.at, g.holder)
+				} else {
 					give.Status = waiting
 				}
 			}
@@ -141,6 +140,7 @@ func (p *plan) planGrants(ctx context.Context, top *section, claimed []*section)
 		}
 		revoke := p.add(on, top.at, phaseRevoke, fmt.Sprintf("revoke %s from %s", g.Level, p.portableHolder(ctx, g.Holder)))
 		p.sendsGrant(revoke, management.OpRevokeGrant, g.Level, exactHolder(g.Holder))
+		revoke.identity = fmt.Sprintf("revoke %s from %q in tenant %q", g.Level, exactHolder(g.Holder), g.Tenant)
 		p.needsPrune(revoke)
 		if p.prune {
 			p.revoked = append(p.revoked, g)

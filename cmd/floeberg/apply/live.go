@@ -49,6 +49,28 @@ func (l *live) caller(ctx context.Context) *management.Caller {
 	return cmp.Or(cached(l, "caller", func() (*management.Caller, error) { return client.Call(ctx, l.client, management.OpWhoami) }), &management.Caller{})
 }
 
+// may reports whether the caller has a permission on a place now.
+func (l *live) may(ctx context.Context, action authz.Action, on place) bool {
+	allowed := cached(l, "permissions "+on.String(), func() ([]string, error) {
+		if on.kind == kindCluster {
+			return l.caller(ctx).OnCluster, nil
+		}
+		query := url.Values{"warehouse": {on.warehouse}}
+		if len(on.path) > 0 {
+			query.Set("name", cli.PathParam(on.path))
+		}
+		caller, err := client.Call(ctx, l.client, management.OpWhoami.With(query))
+		if err != nil {
+			return nil, err
+		}
+		if len(caller.OnLevels) == 0 {
+			return caller.OnWarehouse, nil
+		}
+		return caller.OnLevels[len(caller.OnLevels)-1], nil
+	})
+	return slices.Contains(allowed, string(action))
+}
+
 // validKeys returns nil if the caller may not list keys.
 func (l *live) validKeys(ctx context.Context) []management.Key {
 	if !slices.Contains(l.caller(ctx).OnCluster, string(authz.ActionListKeys)) {
@@ -130,9 +152,23 @@ func (l *live) exists(ctx context.Context, on place) bool {
 	case kindNamespace:
 		return l.properties(ctx, on) != nil
 	case kindTable:
-		return l.exists(ctx, on.parent()) && slices.ContainsFunc(l.tables(ctx, on.parent()), on.is)
+		return l.exists(ctx, on.parent()) && l.hasTable(ctx, on)
 	}
 	return true
+}
+
+// hasTable also finds a table or view that listings hide, if the caller may see its grants.
+func (l *live) hasTable(ctx context.Context, on place) bool {
+	if slices.ContainsFunc(l.tables(ctx, on.parent()), on.is) {
+		return true
+	}
+	return cached(l, "exists "+on.String(), func() (bool, error) {
+		page, err := client.Call(ctx, l.client, management.OpListGrants.In(on.warehouse).With(on.query()))
+		if err != nil {
+			return false, err
+		}
+		return len(page.Warnings) == 0, nil // This list warns only about an absent name.
+	})
 }
 
 // grants returns the grants on, above and below a place. It fails if the caller may not see all that its section claims.

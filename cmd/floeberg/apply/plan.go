@@ -51,34 +51,41 @@ type step struct {
 	at    value
 	phase phase
 	rank  int // the order within the phase
+	// identity replaces Change in the plan's id, if that text is incomplete or depends on the caller.
+	identity string
 	// holder is set for a grant, and policies for their update.
 	holder   string
 	policies *policies
 	send     func(context.Context) (warnings []string, _ error)
 }
 
+// options has the flags that affect a plan.
+type options struct {
+	prune, dryRun bool
+}
+
 // plan is the difference between the files and the cluster.
 type plan struct {
 	live
+	options
 	sections []*section
-	prune    bool
 	steps    []*step
 	warnings []string
 	// generations has the generation that the next update of each warehouse expects.
 	generations map[string]uint64
 	// revoked has the grants that the steps revoke.
 	revoked []management.Grant
-	// dropped has the masks and filters that the steps drop. listed has those of the files.
+	// dropped has the masks and filters that the steps drop.
 	dropped []management.Restriction
-	listed  []*listedRule
 	// newLocations has the steps that allow further locations.
 	newLocations []*step
 }
 
 // newPlan changes nothing.
-func newPlan(ctx context.Context, c *client.Client, sections []*section, prune bool) (*plan, error) {
-	p := &plan{live: live{client: c, cache: map[string]any{}}, sections: sections, prune: prune, steps: []*step{}, generations: map[string]uint64{}}
+func newPlan(ctx context.Context, c *client.Client, sections []*section, o options) (*plan, error) {
+	p := &plan{live: live{client: c, cache: map[string]any{}}, sections: sections, options: o, steps: []*step{}, generations: map[string]uint64{}}
 	for _, s := range sections {
+		p.checkWildcards(ctx, s)
 		switch {
 		case s.kind == kindWarehouse:
 			p.planWarehouse(ctx, s)
@@ -95,7 +102,6 @@ func newPlan(ctx context.Context, c *client.Client, sections []*section, prune b
 		}
 	}
 	slices.SortStableFunc(p.steps, func(a, b *step) int { return cmp.Or(cmp.Compare(a.phase, b.phase), cmp.Compare(a.rank, b.rank)) })
-	p.checkMisspelt(ctx)
 	p.checkOrder(ctx)
 	p.checkKept()
 	p.checkLockout(ctx)

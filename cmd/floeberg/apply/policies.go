@@ -113,6 +113,7 @@ func (p *plan) planPolicies(ctx context.Context, s *section) {
 		put.Risk = "this removes or changes a policy that forbids, masks or filters"
 	}
 	put.policies = s.policies
+	put.identity = fmt.Sprintf("update policies from %q to %q", old.canonical(), s.policies.canonical())
 	put.send = func(ctx context.Context) ([]string, error) {
 		_, err := client.Send(ctx, p.client, management.OpPutPolicies.With(policyQuery(s.warehouse)), management.PutPolicies{
 			Text: s.policies.canonical(), PolicyTerms: management.PolicyTerms{ExpectedVersion: &old.version, Comment: "floeberg apply " + filepath.Base(s.at.file.name)},

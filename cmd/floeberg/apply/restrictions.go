@@ -99,14 +99,13 @@ func (p *plan) planRestrictions(ctx context.Context, top *section, claimed []*se
 		}
 		for _, r := range s.restrictions {
 			i, coverage := p.findRule(ctx, s.place, r, current)
-			p.listed = append(p.listed, &listedRule{r, s.place, !coversTables(coverage)})
-			lacksColumn := !coversTables(coverage) && coverage != nil && coverage.Uncovered.Count > 0
+			lacksColumn := missesAllTables(coverage)
 			if i >= 0 {
 				if lacksColumn {
 					p.warnf("%v", r.at.errorf("no table or view here has the column %q, so the %s protects nothing", r.Column, r.Type))
 				}
 				listed[i] = true
-				p.updateRule(s.place, r, current[i])
+				p.updateRule(ctx, s.place, r, current[i])
 				continue
 			}
 			r.AllowMissing = missing
@@ -125,6 +124,7 @@ func (p *plan) planRestrictions(ctx context.Context, top *section, claimed []*se
 			continue
 		}
 		drop := p.add(on, top.at, phaseLift, "drop "+r.Type+" "+r.String())
+		drop.identity = fmt.Sprintf("drop %s %s, definer views %t", old.Type, old.ID, old.AllowDefinerViews)
 		drop.Risk = "this can reveal hidden data"
 		p.sendsRule(drop, management.OpDropRestriction, management.ChangeRestriction{Type: old.Type, ID: old.ID})
 		if p.needsPrune(drop); p.prune {
@@ -134,6 +134,11 @@ func (p *plan) planRestrictions(ctx context.Context, top *section, claimed []*se
 			p.refuseWithoutPrune(added[on.String()][successor].at, drop)
 		}
 	}
+}
+
+// missesAllTables reports whether a rule's place has tables or views, and none of them has its column.
+func missesAllTables(c *management.Coverage) bool {
+	return c != nil && !c.Incomplete && c.Covered.Count+c.Denied.Count == 0 && c.Uncovered.Count > 0
 }
 
 func (p *plan) createRule(ctx context.Context, top, on place, r rule) *step {
@@ -157,10 +162,16 @@ func (p *plan) findRule(ctx context.Context, on place, r rule, current []managem
 	if i >= 0 && p.validKeys(ctx) != nil {
 		return i, current[i].Coverage
 	}
-	if !p.exists(ctx, on) || p.err != nil {
-		return i, nil
+	if !p.hasWarehouse(ctx, on.warehouse) || p.err != nil {
+		return -1, nil
 	}
-	preview, err := client.Send(ctx, p.client, management.OpPreviewRestriction.In(on.warehouse), r.ChangeRestriction)
+	if len(p.endedKeys(ctx, on, r)) > 0 { // The nodes refuse a preview of such a rule.
+		i = slices.IndexFunc(current, func(old management.Restriction) bool { return p.matchesByHolder(ctx, on, r, old) })
+		if i >= 0 {
+			return i, current[i].Coverage
+		}
+	}
+	preview, err := p.preview(ctx, on, r)
 	if err != nil {
 		p.fail(r.at.errorf("%w", err))
 		return -1, nil
@@ -175,8 +186,23 @@ func (p *plan) findRule(ctx context.Context, on place, r rule, current []managem
 	}), preview.Restriction.Coverage
 }
 
+func (l *live) preview(ctx context.Context, on place, r rule) (*management.RestrictionChange, error) {
+	r.AllowMissing = !l.exists(ctx, on)
+	return client.Send(ctx, l.client, management.OpPreviewRestriction.In(on.warehouse), r.ChangeRestriction)
+}
+
 // updateRule changes the choice for definer views, and extends a mask of release 0.5 to nested fields.
-func (p *plan) updateRule(on place, r rule, old management.Restriction) {
+func (p *plan) updateRule(ctx context.Context, on place, r rule, old management.Restriction) {
+	lacksNested := old.Type == management.TypeMask && !old.Nested
+	if ended := p.endedKeys(ctx, on, r); len(ended) > 0 { // The nodes refuse to update such a rule.
+		p.warnEnded(r.at, ended[0])
+		if old.AllowDefinerViews != r.AllowDefinerViews {
+			p.refuseKey(r.at, ended[0])
+		} else if lacksNested {
+			p.warnf("%v", r.at.errorf("the mask covers no nested fields until you remove %s", ended[0]))
+		}
+		return
+	}
 	update := func(in phase, change string, allowViews bool) *step {
 		s := p.add(on, r.at, in, change+" "+r.Type+" "+r.String())
 		p.sendsRule(s, management.OpCreateRestriction, management.ChangeRestriction{Type: old.Type, ID: old.ID, AllowDefinerViews: allowViews})
@@ -184,7 +210,7 @@ func (p *plan) updateRule(on place, r rule, old management.Restriction) {
 	}
 	if old.AllowDefinerViews && !r.AllowDefinerViews {
 		update(phaseRestrict, "deny definer views for", false)
-	} else if old.Type == management.TypeMask && !old.Nested {
+	} else if lacksNested {
 		update(phaseRestrict, "cover nested fields with", old.AllowDefinerViews)
 	}
 	if r.AllowDefinerViews && !old.AllowDefinerViews {

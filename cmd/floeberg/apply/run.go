@@ -101,7 +101,7 @@ func (p *plan) run(ctx context.Context, out *cli.Printer, confirm func(string) e
 
 // verify compares the files with the cluster again. It fails if a step up to a phase is left.
 func (p *plan) verify(ctx context.Context, through phase) error {
-	again, err := newPlan(ctx, p.client, p.sections, p.prune)
+	again, err := newPlan(ctx, p.client, p.sections, p.options)
 	if left := again.with(pending); err == nil && len(left) > 0 && left[0].phase <= through {
 		return fmt.Errorf("the cluster has changed meanwhile, and now needs: %s", left[0])
 	}

@@ -23,7 +23,7 @@ func (p *plan) checkOrder(ctx context.Context) {
 		if other == nil || !p.exists(ctx, s.on) {
 			return
 		}
-		if counts := p.counts(ctx, s.on.warehouse); counts.Tables+counts.Views > 0 {
+		if !p.isKnownEmpty(ctx, s.on.warehouse) {
 			p.fail(s.at.errorf("%s and %s have no safe order: use two applies, and %s", s, other, advice))
 		}
 	}
@@ -35,6 +35,15 @@ func (p *plan) checkOrder(ctx context.Context) {
 	for _, s := range p.newLocations {
 		refuse(s, "add the location in the second", phaseRevoke, phaseNarrowPolicies, phaseSwapPolicies)
 	}
+}
+
+// isKnownEmpty reports whether a warehouse has no tables and views. It returns false if the caller may not count them.
+func (p *plan) isKnownEmpty(ctx context.Context, warehouse string) bool {
+	if !p.may(ctx, authz.ActionManageWarehouse, place{kindWarehouse, warehouse, nil}) {
+		return false
+	}
+	counts := p.counts(ctx, warehouse)
+	return counts.Tables+counts.Views == 0
 }
 
 // checkKept refuses a change that relies on a removal which needs --prune.
@@ -80,6 +89,9 @@ func (p *plan) checkLockout(ctx context.Context) {
 			staysOwner = slices.ContainsFunc(p.grants(ctx, p.claimant(s.place).place), func(g management.Grant) bool {
 				return owns(g) && !slices.ContainsFunc(p.revoked, func(r management.Grant) bool { return reflect.DeepEqual(r, g) })
 			})
+		}
+		if p.dryRun && !p.may(ctx, action, s.place) { // Another key will apply the plan.
+			continue
 		}
 		if d := p.decide(ctx, sets, action, s.resource()); !d.Allowed && (len(d.Policies) > 0 || !staysOwner) {
 			p.fail(s.at.errorf("the files would take away your own permission %s on %s: keep your grant or policy, or apply them with a key that keeps it", action, s))

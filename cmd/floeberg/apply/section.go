@@ -33,7 +33,11 @@ type section struct {
 func (s *section) claimsProperties() bool { return s.kind != "" && s.at.get("properties").raw != nil }
 
 // readFiles returns the sections of all files, parents first.
-func readFiles(cmd *cobra.Command, names []string) (all []*section, _ error) {
+func readFiles(cmd *cobra.Command, paths []string) (all []*section, _ error) {
+	names, err := expandDirectories(paths)
+	if err != nil {
+		return nil, err
+	}
 	for _, name := range names {
 		text, err := cli.ReadText(cmd, name)
 		if err != nil {

@@ -55,6 +55,9 @@ func (p *plan) createWarehouse(s *section) *management.Warehouse {
 		body.PathStyle = &style
 	}
 	create := p.add(s.place, s.at, phaseWarehouse, "create at "+body.Root)
+	if body.Region != "" {
+		create.Change += " in region " + format(body.Region)
+	}
 	create.Risk = "no other cluster may use this root; for a test cluster, first create the warehouse with its own"
 	create.rank = -1 // Only this request can test the store, so it precedes all other changes.
 	create.send = func(ctx context.Context) ([]string, error) {

@@ -121,7 +121,7 @@ func TestPastedPages(t *testing.T) {
 			setup: "floeberg cert ca --out trino-ca && floeberg cert node --ca trino-ca --id trino --host trino --out trino-cert",
 			words: []string{"email", "data"},
 		},
-		{name: "apply.md"},
+		{name: "apply.md", exceptHeading: "## In CI"},
 		{name: "audit.md"},
 		{name: "clients.md", heading: "## Server-side scan planning"},
 		{

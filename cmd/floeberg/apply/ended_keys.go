@@ -1,0 +1,113 @@
+package apply
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
+)
+
+const keyPrefix = "key:"
+
+func isNoSuchKey(err error) bool {
+	refusal, ok := errors.AsType[*client.Error](err)
+	return ok && refusal.Type == "NoSuchKeyException"
+}
+
+// namesKey reports whether a holder in a file has the name or the id of a stored key.
+func namesKey(holder string, stored management.GrantHolder) bool {
+	return strings.HasPrefix(holder, keyPrefix) && (holder == stored.String() || holder == exactHolder(stored))
+}
+
+// isUnlistedKey reports whether the list of valid keys lacks a holder. It returns false if the caller may not list keys.
+func (l *live) isUnlistedKey(ctx context.Context, holder string) bool {
+	name, isKey := strings.CutPrefix(holder, keyPrefix)
+	if !isKey || l.validKeys(ctx) == nil {
+		return false
+	}
+	return !slices.ContainsFunc(l.validKeys(ctx), func(k management.Key) bool { return name == k.Name || name == k.ID || name == k.Principal })
+}
+
+// checkKey refuses a key that has ended.
+func (p *plan) checkKey(ctx context.Context, at value, holder string) {
+	if p.isUnlistedKey(ctx, holder) {
+		p.refuseKey(at, holder)
+	}
+}
+
+func (p *plan) refuseKey(at value, holder string) {
+	p.fail(at.errorf("API key %s does not exist or has ended: create it with floeberg key create, or remove it here", strings.TrimPrefix(holder, keyPrefix)))
+}
+
+func (p *plan) warnEnded(at value, holder string) {
+	p.warnf("%v", at.errorf("API key %s has ended: remove it here, or create it again", strings.TrimPrefix(holder, keyPrefix)))
+}
+
+// endedGrantees returns the exact holders of the ended keys with a name, among the grants around a place. Grants outlive a key's record.
+func (l *live) endedGrantees(ctx context.Context, on place, holder string) []string {
+	exact := map[string]bool{}
+	for _, g := range l.grants(ctx, on) {
+		if g.Ended && namesKey(holder, g.Holder) {
+			exact[exactHolder(g.Holder)] = true
+		}
+	}
+	return sortedKeys(exact)
+}
+
+// endedKeys returns the keys of a rule that have ended or never existed.
+func (l *live) endedKeys(ctx context.Context, on place, r rule) (ended []string) {
+	for _, holder := range slices.Concat(r.For, r.Except) {
+		hasEnded := l.isUnlistedKey(ctx, holder)
+		if strings.HasPrefix(holder, keyPrefix) && l.validKeys(ctx) == nil {
+			hasEnded = l.previewHolder(ctx, on, r, holder) == ""
+		}
+		if hasEnded {
+			ended = append(ended, holder)
+		}
+	}
+	return ended
+}
+
+// previewHolder lets a node resolve one holder of a rule. It returns the exact holder, or "" for a key that is not valid.
+func (l *live) previewHolder(ctx context.Context, on place, r rule, holder string) string {
+	if l.isUnlistedKey(ctx, holder) {
+		return ""
+	}
+	return cached(l, "exact holder "+holder, func() (string, error) {
+		r.For, r.Except = []string{holder}, nil
+		preview, err := l.preview(ctx, on, r)
+		if isNoSuchKey(err) {
+			return "", nil
+		}
+		if err != nil {
+			return "", r.at.errorf("%w", err)
+		}
+		return exactHolder(preview.Restriction.For[0]), nil
+	})
+}
+
+// matchesByHolder reports whether a rule equals a stored one. It resolves each holder separately, and compares ended keys by name.
+func (l *live) matchesByHolder(ctx context.Context, on place, r rule, old management.Restriction) bool {
+	sameHolders := func(written []string, stored []management.GrantHolder) bool {
+		matched := map[int]bool{}
+		for _, holder := range written {
+			exact := l.previewHolder(ctx, on, r, holder)
+			i := slices.IndexFunc(stored, func(h management.GrantHolder) bool {
+				if exact == "" {
+					return namesKey(holder, h)
+				}
+				return exact == exactHolder(h)
+			})
+			if i < 0 {
+				return false
+			}
+			matched[i] = true
+		}
+		return len(matched) == len(stored)
+	}
+	sameEffect := on.is(placeOf(old.On)) && r.sameColumn(l.ruleOf(ctx, old)) && r.With == old.With && slices.Equal(r.In, old.In)
+	return sameEffect && sameHolders(r.For, old.For) && sameHolders(r.Except, old.Except)
+}

@@ -1,0 +1,35 @@
+package apply
+
+import (
+	"context"
+	"slices"
+	"strings"
+)
+
+// checkMissing looks at a section with masks or filters whose place does not exist.
+func (p *plan) checkMissing(ctx context.Context, s *section) {
+	similar := p.willExist(ctx, place{kindNamespace, s.warehouse, s.path})
+	if s.kind == kindTable && p.exists(ctx, s.parent()) {
+		similar = similar || slices.ContainsFunc(p.tables(ctx, s.parent()), func(t place) bool { return strings.EqualFold(t.String(), s.String()) })
+	}
+	if similar {
+		p.fail(s.at.errorf("%s does not exist, but a namespace has this name, or a table has it in another letter case: correct the section", s))
+	}
+	p.warnf("%s does not exist, so its masks and filters protect nothing now: check that it was not renamed", s)
+}
+
+// checkWildcards refuses a section whose name looks like a pattern, unless an object has exactly that name.
+// An empty section for a table passes, because it removes the permissions on the name.
+func (p *plan) checkWildcards(ctx context.Context, s *section) {
+	createsNamespace := s.kind == kindNamespace && !s.dropped
+	if !createsNamespace && len(s.grants)+len(s.restrictions) == 0 {
+		return
+	}
+	for on := s.place; len(on.path) > 0; on = on.parent() {
+		name := on.path[len(on.path)-1]
+		if strings.ContainsAny(name, "*?%") && !p.exists(ctx, on) {
+			p.fail(s.at.errorf("%q matches nothing, because names have no wildcards: "+
+				"write a section for each name, or for their namespace; if this is the exact name, create the object first", name))
+		}
+	}
+}
