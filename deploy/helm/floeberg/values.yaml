@@ -1,6 +1,9 @@
 # docs/kubernetes.md shows how to install the chart.
 
-# Required: the image that you have built and pushed, such as registry.example.com/floeberg:1.0.0. There is no public one.
+# For a parent chart that lists this one as a dependency with "condition: floeberg.enabled".
+enabled: true
+
+# Required: the image, such as registry.example.com/floeberg:1.0.0; see docs/containers.md.
 image: ""
 # Secrets with the credentials of its registry, such as [{name: registry}].
 imagePullSecrets: []
@@ -11,7 +14,6 @@ settings:
   warehouse: ""
   # Recommended: drops can be undone, and tables are maintained. Only a new cluster reads these two.
   # After the install, "floeberg warehouse update default --recommended" sets them and more.
-  # Maintenance needs workers.count, or a memory limit of 512Mi or more.
   # warehouse-purge-delay: 7d
   # warehouse-maintenance: all
   tls-cert: /etc/floeberg/node.crt
@@ -28,10 +30,21 @@ settings:
 environmentSecret: floeberg-environment
 # The Secret whose entries become files in /etc/floeberg.
 filesSecret: floeberg-files
+# More environment variables for nodes and workers, as in the spec of a container: [{name: HTTPS_PROXY, value: "http://proxy:3128"}].
+extraEnv: []
+
+# The Service for clients.
+service:
+  # ClusterIP, NodePort or LoadBalancer.
+  type: ClusterIP
+  annotations: {}
+  # The port on each machine, unless the type is ClusterIP. With 0, Kubernetes chooses it.
+  nodePort: 0
 
 # A service account and labels, if they give the pods a role that may use the bucket.
 serviceAccountName: default
 podLabels: {}
+podAnnotations: {}
 
 # The nodes' UID and GID. "auto" leaves the choice to the platform, as OpenShift requires.
 # The data belongs to the user, so it can't change after the installation.
@@ -41,23 +54,26 @@ group: 65532
 # The machines that may run the pods, as in the spec of a pod.
 nodeSelector: {}
 tolerations: []
+# The nodes prefer different machines and zones, unless you give your own podAntiAffinity. Workers get only the nodeAffinity.
+affinity: {}
+priorityClassName: ""
 
 # The volume of each node. An empty class is the default one. Neither can change after the installation.
 storageSize: 10Gi
 storageClassName: ""
 
-# A node derives all its memory limits from limits.memory. With 256Mi it takes commits of 4 MB and registers
-# metadata files with 16 MB of snapshots or 50,000 columns in all schemas; see "Memory" in docs/reliability.md.
-# A node starts a worker for table maintenance only from 512Mi on, with a quarter of the limit.
+# A node derives all its memory limits from limits.memory; see "Memory" in docs/reliability.md.
+# Its worker for table maintenance gets a quarter, at most 1Gi. Below 512Mi it starts no worker.
+# The request covers an idle node. Raise it to the limit if the machines can run out of memory.
 resources:
   requests:
     cpu: 250m
     memory: 256Mi
   limits:
-    memory: 256Mi
+    memory: 4Gi
 
 # Pods of "floeberg worker", which do the table maintenance of the nodes; see docs/maintenance.md.
-# Each connects to one node, so node.crt must also have the names RELEASE-N.RELEASE-nodes.NAMESPACE.svc, with N from 0 to 2.
+# Each connects to one node, so node.crt needs the names RELEASE-N.RELEASE-nodes.NAMESPACE.svc. create-keys.sh includes them.
 workers:
   count: 0
   # The Secret whose entries become their environment variables: FLOEBERG_KEY, and credentials such as AWS_SECRET_ACCESS_KEY.

@@ -126,7 +126,6 @@ func TestPastedPages(t *testing.T) {
 		{name: "clients.md", heading: "## Server-side scan planning"},
 		{
 			name: "maintenance.md", exceptHeading: retentionHeading,
-			setup: "floeberg cert ca --out ca && floeberg cert node --ca ca --id floeberg --host localhost --out node",
 			words: []string{"spark.example.com", "localhost", "trino.example.com", "localhost"},
 		},
 		{name: "nodes.md", except: []string{"cluster token"}},

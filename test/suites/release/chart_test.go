@@ -81,12 +81,12 @@ func render(t *testing.T, values ...string) (manifest string, objects map[string
 func TestChart(t *testing.T) {
 	for name, values := range map[string][]string{
 		"defaults": nil,
-		"everything": {
+		"everything": append([]string{
 			"settings.s3-region=eu-central-1", "settings.s3-path-style=true", "settings.raft-trailing-logs=2000000",
 			"serviceAccountName=lake", "podLabels.role=catalog", "storageClassName=fast", "serviceMonitor=true", "prometheusRule=true",
 			"monitoringLabels.release=stack", "imagePullSecrets[0].name=registry", "nodeSelector.pool=catalog",
 			"tolerations[0].key=dedicated", "tolerations[0].operator=Exists", "user=auto", "group=auto", "workers.count=4",
-		},
+		}, platformValues...),
 	} {
 		t.Run(name, func(t *testing.T) {
 			if out, err := helm(t, []string{"lint", "--strict"}, append(needed, values...)...); err != nil {
@@ -146,6 +146,8 @@ func TestChartRefusesValues(t *testing.T) {
 		"image is missing":                   needed[1:],
 		"settings.warehouse is missing":      needed[:1],
 		"settings.tls-client-ca is not":      append(needed, "settings.tls-client-ca=/etc/floeberg/ca.crt"),
+		"condition: floeberg.enabled":        append(needed, "enabled=false"),
+		"service.nodePort needs":             append(needed, "service.nodePort=30181"),
 		"/user":                              append(needed, "user=0"),
 		"additional properties 'setting' no": append(needed, "setting.warehouse=s3://lake/warehouse"),
 	}

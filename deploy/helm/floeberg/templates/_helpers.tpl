@@ -11,8 +11,24 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{ if index .Values.settings "tls-cert" }}https{{ else }}http{{ end }}
 {{- end }}
 
+{{- /* A preference, so that the pods also start on fewer than three machines. */}}
+{{- define "floeberg.defaultAffinity" -}}
+podAntiAffinity:
+  preferredDuringSchedulingIgnoredDuringExecution:
+    {{- range $key, $weight := dict "kubernetes.io/hostname" 100 "topology.kubernetes.io/zone" 50 }}
+    - weight: {{ $weight }}
+      podAffinityTerm:
+        topologyKey: {{ $key }}
+        labelSelector:
+          matchLabels: {{- include "floeberg.labels" $ | nindent 12 }}
+    {{- end }}
+{{- end }}
+
 {{- define "floeberg.check" -}}
-{{- $_ := required "image is missing: set it to the floeberg image that you have built and pushed; there is no public one" .Values.image }}
+{{- if eq (toString .Values.enabled) "false" }}
+{{- fail "enabled is false, but only a parent chart can leave this one out: add \"condition: floeberg.enabled\" to its dependency" }}
+{{- end }}
+{{- $_ := required "image is missing: set it to a floeberg image that the machines can pull; see docs/containers.md" .Values.image }}
 {{- $_ := required "settings.warehouse is missing: set it to a bucket that all nodes reach, such as s3://lake/warehouse" .Values.settings.warehouse }}
 {{- range list "bootstrap-key" "gossip-key" "s3-secret-access-key" "azure-account-key" "azure-sas-token" "oidc-client-secret" "tracing-headers" "maintenance-engine-secret" }}
 {{- if hasKey $.Values.settings . }}

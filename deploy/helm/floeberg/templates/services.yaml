@@ -1,13 +1,31 @@
+{{- /* "helm upgrade --reuse-values" does not add the defaults of a newer values.yaml. */}}
+{{- $service := .Values.service | default dict }}
+{{- $exposed := has $service.type (list "NodePort" "LoadBalancer") }}
+{{- if and $service.nodePort (not $exposed) }}
+{{- fail "service.nodePort needs service.type NodePort or LoadBalancer" }}
+{{- end }}
 # For clients: only nodes that are ready.
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}
   labels: {{- include "floeberg.labels" . | nindent 4 }}
+  {{- with $service.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
+  {{- /* Without the field, an upgrade keeps a type that was set with kubectl. */}}
+  {{- if $exposed }}
+  type: {{ $service.type }}
+  {{- end }}
   selector: {{- include "floeberg.labels" . | nindent 4 }}
   ports:
-    - {name: http, port: 8181, targetPort: http}
+    - name: http
+      port: 8181
+      targetPort: http
+      {{- with $service.nodePort }}
+      nodePort: {{ int . }}
+      {{- end }}
 ---
 # Gives each node a name. Nodes must find each other before they are ready.
 apiVersion: v1

@@ -18,6 +18,9 @@ spec:
       labels:
         {{- include "floeberg.labels" . | nindent 8 }}
         {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- with .Values.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
       serviceAccountName: {{ .Values.serviceAccountName }}
       automountServiceAccountToken: false
@@ -42,16 +45,14 @@ spec:
       {{- with .Values.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}
       {{- end }}
-      affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            {{- range $key, $weight := dict "kubernetes.io/hostname" 100 "topology.kubernetes.io/zone" 50 }}
-            - weight: {{ $weight }}
-              podAffinityTerm:
-                topologyKey: {{ $key }}
-                labelSelector:
-                  matchLabels: {{- include "floeberg.labels" $ | nindent 20 }}
-            {{- end }}
+      {{- $affinity := include "floeberg.defaultAffinity" . | fromYaml }}
+      {{- range $kind, $rules := .Values.affinity }}
+      {{- $_ := set $affinity $kind $rules }}
+      {{- end }}
+      affinity: {{- toYaml $affinity | nindent 8 }}
+      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ quote . }}
+      {{- end }}
       containers:
         - name: floeberg
           image: {{ .Values.image | quote }}
@@ -63,6 +64,8 @@ spec:
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            # The failure tolerance counts machines.
+            - {name: KUBERNETES_NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             - {name: FLOEBERG_NODE_ID, value: $(POD_NAME)}
             # The node restricts its data directory to its own user, which it can't do with the root of a volume.
             - {name: FLOEBERG_DATA_DIR, value: /var/lib/floeberg/data}
@@ -77,6 +80,7 @@ spec:
             - name: FLOEBERG_JOIN
               value: {{ range $i := until 3 }}{{ if $i }},{{ end }}{{ $.Release.Name }}-{{ $i }}.{{ $nodes }}:8183{{ end }}
             - {name: FLOEBERG_BOOTSTRAP_EXPECT, value: "3"}
+            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           envFrom:
             - secretRef: {name: {{ .Values.environmentSecret }}}
           ports:

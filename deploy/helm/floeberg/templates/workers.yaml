@@ -21,6 +21,9 @@ spec:
         app.kubernetes.io/instance: {{ $.Release.Name }}
         app.kubernetes.io/component: worker-{{ $i }}
         {{- with $.Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- with $.Values.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
       serviceAccountName: {{ $.Values.serviceAccountName }}
       automountServiceAccountToken: false
@@ -37,6 +40,13 @@ spec:
       {{ $field }}: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- end }}
+      {{- with $.Values.priorityClassName }}
+      priorityClassName: {{ quote . }}
+      {{- end }}
+      {{- with ($.Values.affinity).nodeAffinity }}
+      affinity:
+        nodeAffinity: {{- toYaml . | nindent 10 }}
+      {{- end }}
       containers:
         - name: worker
           image: {{ $.Values.image | quote }}
@@ -50,6 +60,7 @@ spec:
           env:
             - {name: SSL_CERT_DIR, value: "/etc/floeberg:/etc/ssl/certs"}
             - {name: TMPDIR, value: /tmp}
+            {{- with $.Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           envFrom:
             - secretRef: {name: {{ $workers.environmentSecret }}}
           resources:

@@ -1,0 +1,188 @@
+package containers
+
+import (
+	"flag"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/manual"
+)
+
+// TestChartPage runs each block of docs/kubernetes.md. It adds only the store's address, and replaces only ids and machines' names.
+func TestChartPage(t *testing.T) {
+	c := startChartCluster(t)
+	c.install()
+	c.createTable()
+
+	c.step("wide table", func(c *chartCluster) { c.compact("wide", "300") })
+	c.step("outside", (*chartCluster).connectFromOutside)
+	c.step("drain", (*chartCluster).drainOnlyOneMachine)
+	c.step("dead machine", (*chartCluster).loseMachine)
+	c.step("scale down", (*chartCluster).scaleDown)
+	c.step("lost quorum", (*chartCluster).loseQuorum)
+	c.step("restore", func(c *chartCluster) {
+		c.restoreAfter(func() { c.paste(c.section("Restore a backup")[0]) })
+	})
+	c.step("workers", (*chartCluster).upgradeToWorkers)
+	c.step("lost namespace", func(c *chartCluster) { c.restoreAfter(c.reinstall) })
+
+	c.run(chartTable + "check commits 2")
+	c.checkAllPasted()
+}
+
+func (c *chartCluster) checkAllPasted() {
+	selectsSteps := strings.Contains(flag.Lookup("test.run").Value.String()+flag.Lookup("test.skip").Value.String(), "/")
+	if selectsSteps {
+		return
+	}
+	for _, block := range manual.Blocks(c.t, chartPage, "") {
+		if !c.pasted[block.Text] {
+			c.t.Errorf("no step has run this block:\n%s", block.Text)
+		}
+	}
+}
+
+func (c *chartCluster) install() {
+	blocks := c.section("Install")
+	c.paste(blocks[0], "settings:\n", "settings:\n  s3-endpoint: "+c.store.Endpoint+"\n")
+	c.run(`echo 'extraEnv: [{name: AWS_EC2_METADATA_DISABLED, value: "true"}]' >>values.yaml`)
+	c.paste(blocks[1])
+	c.connect()
+	c.useService("keys")
+	c.awaitHealthy()
+	c.paste(c.section("Finish a new catalog")[0])
+	c.run("kubectl label namespace lake pod-security.kubernetes.io/enforce=restricted")
+}
+
+// connect pastes the section "Connect", and then other blocks with the forwarded port.
+func (c *chartCluster) connect(then ...manual.Block) {
+	blocks := c.section("Connect")
+	c.paste(blocks[0], "&\n", "&\necho $! >forward.pid\n")
+	c.shell.Await("the forwarded port", "curl -fsS --cacert keys/ca/ca.crt https://localhost:8181/health")
+	c.paste(blocks[1])
+	forwarded := *c
+	forwarded.shell = c.shell.With("FLOEBERG_ADDR=https://localhost:8181")
+	for _, block := range then {
+		forwarded.paste(block)
+	}
+	c.run("kill $(cat forward.pid)")
+}
+
+// connectFromOutside writes from the workstation, which has no route to Services and pods.
+func (c *chartCluster) connectFromOutside() {
+	blocks := c.section("Connect from outside")
+	c.paste(blocks[0])
+	c.paste(blocks[1])
+	c.paste(c.section("Renew the certificate")[0])
+	c.shell.Await("the new certificate on all pods", `for n in 0 1 2; do
+curl -fsS --cacert keys/ca/ca.crt --connect-to ::floeberg-$n.floeberg-nodes.lake.svc:8181 https://catalog.example.com/health
+done`)
+
+	outside := *c
+	outside.shell = c.workstation.With("PYTHON=" + c.shell.Run("echo $PYTHON"))
+	outside.useService("keys")
+	outside.run("echo " + c.kubernetes.Machines[1].Address + " catalog.example.com >>/etc/hosts")
+	outside.paste(blocks[2])
+	outside.shell = outside.shell.With("FLOEBERG_ADDR=https://catalog.example.com:30181")
+	outside.compact("outside", "2")
+}
+
+// drainOnlyOneMachine checks that a second drain can't take the quorum away.
+func (c *chartCluster) drainOnlyOneMachine() {
+	blocks := c.section("Drain a machine")
+	c.paste(blocks[0])
+	c.refused("kubectl drain machine2 --dry-run=server --timeout 4s", "disruption budget")
+	c.paste(blocks[1])
+}
+
+// loseMachine cuts the power of a machine. Its pod then shares another machine until the first is back.
+func (c *chartCluster) loseMachine() {
+	dead, shared := c.section("A machine is dead"), c.section("Two pods share a machine")
+	machine := c.kubernetes.Machine(c.run("kubectl -n lake get pod floeberg-0 -o jsonpath={.spec.nodeName}"))
+	c.underWriter(func() {
+		machine.PowerOff()
+		c.run("time kubectl -n lake wait pod floeberg-0 --for condition=Ready=false --timeout 5m")
+	})
+	c.underWriter(func() {
+		c.paste(dead[0], "machine1", machine.Name)
+		c.replaceVolume("floeberg-0")
+		c.paste(shared[0])
+
+		machine.PowerOn()
+		c.run("kubectl wait node " + machine.Name + " --for condition=Ready --timeout 5m")
+		c.paste(dead[1], "machine1", machine.Name)
+		c.paste(shared[1])
+		c.paste(shared[0]) // the local volume has kept the pod there
+		c.replaceVolume("floeberg-0")
+	})
+	if strings.Contains(c.run("floeberg cluster status"), "machine-shared") {
+		c.t.Error("the pods still share a machine")
+	}
+}
+
+func (c *chartCluster) scaleDown() {
+	c.underWriter(func() {
+		c.run("kubectl -n lake scale statefulset floeberg --replicas 4; kubectl -n lake rollout status statefulset floeberg")
+		c.run("floeberg cluster members | grep -E 'floeberg-3 +(voter|leader)'")
+		c.paste(c.section("Scale down")[0])
+	})
+}
+
+func (c *chartCluster) loseQuorum() {
+	blocks := c.section("Quorum is lost")
+	c.refused(blocks[2].Text, "the pod floeberg-0 still exists")
+	c.run("floeberg cluster verify") // pod 0 has all commits
+	c.run("kubectl -n lake delete pvc data-floeberg-1 data-floeberg-2 --wait=false; kubectl -n lake delete pod floeberg-1 floeberg-2")
+	c.shell.Await("two empty nodes", "for n in 1 2; do curl -fsS --cacert keys/ca/ca.crt https://floeberg-$n.floeberg-nodes.lake.svc:8181/health; done")
+	c.run("kubectl -n lake wait pod --all --for condition=Ready=false --timeout 5m")
+
+	c.paste(blocks[0])
+	c.refused("sh deploy/helm/floeberg/on-volume.sh -n lake floeberg-0 cluster recover", "--yes")
+	last := len(blocks) - 1
+	for _, block := range blocks[1:last] {
+		c.paste(block)
+	}
+	c.connect(blocks[last])
+	c.activate()
+}
+
+// restoreAfter restores the catalog after a function has emptied it.
+func (c *chartCluster) restoreAfter(empty func()) {
+	block := c.section("Restore a backup")[1]
+	c.pasted[block.Text] = true
+	block.Text = strings.ReplaceAll(block.Text, "OLD-ID", c.clusterID())
+	c.run("floeberg backup create")
+	empty()
+	c.connect(block)
+	c.activate()
+}
+
+func (c *chartCluster) activate() {
+	c.awaitHealthy()
+	c.run("floeberg cluster activate --yes")
+	c.underWriter(func() {})
+}
+
+func (c *chartCluster) reinstall() {
+	c.run("kubectl delete namespace lake")
+	_, lastCommands, _ := strings.Cut(c.section("Install")[1].Text, "\n")
+	c.run(lastCommands)
+}
+
+// upgradeToWorkers moves maintenance to a worker's pod, with both ways to upgrade.
+func (c *chartCluster) upgradeToWorkers() {
+	blocks := c.section("Upgrade the pods")
+	c.run(`kubectl -n lake create secret generic floeberg-worker --from-literal FLOEBERG_KEY=$FLOEBERG_KEY \
+--from-literal AWS_ACCESS_KEY_ID=$FLOEBERG_S3_ACCESS_KEY_ID --from-literal AWS_SECRET_ACCESS_KEY=$FLOEBERG_S3_SECRET_ACCESS_KEY
+cp values.yaml before.yaml
+echo 'resources: {limits: {memory: 256Mi}}' >>values.yaml`)
+	c.underWriter(func() {
+		c.paste(blocks[1])
+		c.awaitHealthy()
+	})
+	c.run("echo 'workers: {count: 1}' >>values.yaml")
+	c.paste(blocks[0])
+	c.compact("remote", "2")
+	c.shell.Await("the worker's log", "kubectl -n lake logs deployment/floeberg-worker-0 | grep 'job=compact outcome=done'")
+	c.run("mv before.yaml values.yaml")
+}

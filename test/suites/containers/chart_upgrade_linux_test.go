@@ -1,0 +1,79 @@
+package containers
+
+import (
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+)
+
+const chartOldImage = "registry.example.com/floeberg:old"
+
+// TestChartFromLastRelease upgrades the last release's chart and image, and then does planned work on all machines under a writer.
+func TestChartFromLastRelease(t *testing.T) {
+	c := startChartCluster(t)
+	c.installLastRelease()
+	c.createTable()
+	id := c.clusterID()
+
+	c.run("sed -i 's," + chartOldImage + "," + chartImage + ",' values.yaml")
+	c.underWriter(func() { c.paste(c.section("Upgrade the pods")[0]) })
+	images := c.run("kubectl -n lake get pods -o jsonpath={..spec.containers..image}")
+	if strings.Count(images, chartImage) != 3 {
+		t.Fatalf("the pods have the images %s", images)
+	}
+	c.run(chartWriter + "check")
+
+	c.step("drain", func(c *chartCluster) {
+		c.underWriter(func() {
+			for _, machine := range c.kubernetes.Machines {
+				c.drain(machine.Name)
+			}
+		})
+	})
+	c.step("volumes", func(c *chartCluster) {
+		c.underWriter(func() {
+			for _, pod := range []string{"floeberg-0", "floeberg-1", "floeberg-2"} {
+				c.replaceVolume(pod)
+			}
+		})
+	})
+	c.step("maintenance", func(c *chartCluster) { c.compact("narrow", "2") })
+
+	c.run("floeberg cluster verify; " + chartTable + "check commits 2")
+	if c.clusterID() != id {
+		t.Error("the pods have bootstrapped another cluster")
+	}
+}
+
+// installLastRelease follows that release's manual, with default resources, another user and the strictest Pod Security level.
+func (c *chartCluster) installLastRelease() {
+	archive := exec.Command("git", "-C", "../../..", "archive", "--prefix=old/", "--output", filepath.Join(c.box.Checkout, "old.tar"),
+		cluster.LastRelease.Commit, "deploy", "docs/"+chartPage)
+	out, err := archive.CombinedOutput()
+	if err != nil {
+		c.t.Fatalf("%v: %s", err, out)
+	}
+	c.run("tar -xf old.tar; install -D " + cluster.LastRelease.Program(c.t) + " old/bin/floeberg")
+	c.workstation.Run("docker build -f old/deploy/container/Containerfile -t " + chartOldImage + " old/bin")
+	c.kubernetes.Load(chartOldImage)
+
+	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(c.shell.Run("cat old/docs/"+chartPage), -1)
+	install, createKeys, createSecrets := blocks[0][1], blocks[1][1], blocks[2][1]
+	c.shell.Write("values.yaml", "image: "+chartOldImage+`
+user: 1000660000
+group: 2000
+settings:
+  warehouse: s3://lake/warehouse
+  s3-region: eu-central-1
+  s3-sts-role: arn:aws:iam::123456789012:role/lake
+  s3-endpoint: `+c.store.Endpoint+"\n")
+	c.run("cd old; PATH=$PWD/bin:$PATH; cp ../values.yaml .\n" + createKeys +
+		"env | grep -E '^(FLOEBERG_S3_[A-Z_]+|AWS_EC2_METADATA_DISABLED)=' >>environment\n" + createSecrets +
+		"kubectl label namespace lake pod-security.kubernetes.io/enforce=restricted\n" + install)
+	c.useService("old")
+	c.awaitHealthy()
+}
