@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/base/clienthost"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/access"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
@@ -190,6 +191,7 @@ func settings(r *http.Request, t *catalog.Table, f fileAccess) map[string]string
 	out := map[string]string{}
 	if f.offer != nil {
 		out = f.offer.Settings()
+		clienthost.Expand(out, r.Host)
 	}
 	// DuckDB takes any settings for those of an S3 store, and fails if they have no region.
 	if mode := planningModeOf(t); mode != "" && (len(out) > 0 || !usesDuckDB(r)) {

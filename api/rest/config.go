@@ -7,6 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/api/serve"
+	"github.com/floeberg/floeberg/internal/base/clienthost"
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
@@ -23,6 +24,8 @@ func (a *api) getConfig(ctx context.Context, c *serve.Call) (*serve.Reply, error
 			overrides[key] = value
 		}
 	}
+	clienthost.Expand(defaults, c.Request.Host)
+	clienthost.Expand(overrides, c.Request.Host)
 	// Clients put the prefix into paths unchanged.
 	overrides["prefix"] = url.PathEscape(prefixOf(wh.Name, c.Read.Revision))
 	// All released clients use this separator, whether it is advertised or not.

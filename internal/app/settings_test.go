@@ -36,6 +36,7 @@ var tested = map[string]string{
 	"warehouse":                 "internal/app TestWarehouseSettings",
 	"warehouse-name":            "internal/app TestWarehouseSettings",
 	"warehouse-purge-delay":     "cmd/floeberg TestUpkeepOfTheFirstWarehouse",
+	"warehouse-client-endpoint": "cmd/floeberg TestClientEndpointOfTheFirstWarehouse",
 	"warehouse-maintenance":     "cmd/floeberg TestUpkeepOfTheFirstWarehouse",
 	"warehouse-locations":       "cmd/floeberg TestWarehouseCommands",
 	"allow-locations":           "internal/app TestWarehouseSettings",

@@ -54,6 +54,8 @@ type Config struct {
 	WarehousePurgeDelay time.Duration
 	// WarehouseMaintenance is the maintenance with which it is created, in its checked form; "" is off.
 	WarehouseMaintenance string
+	// WarehouseClientEndpoint is the clients' address of the S3 store, with which it is created; "" is the nodes' address.
+	WarehouseClientEndpoint string
 	// AllowLocations is further storage prefixes for tables of the default warehouse.
 	AllowLocations []string
 	// WarehouseLocations is the storage prefixes where warehouses that are created at

@@ -61,6 +61,8 @@ func wants(t *testing.T) map[string]want {
 		return want{value: "true", inFile: "true", got: got, want: true}
 	}
 	return map[string]want{
+		"warehouse-client-endpoint": str("http://{host}:9000/", func(c *config.Config) any { return c.WarehouseClientEndpoint }),
+
 		"node-id":               str("n7", func(c *config.Config) any { return c.NodeID }),
 		"data-dir":              str("/srv/floe", func(c *config.Config) any { return c.DataDir }),
 		"memory-mb":             {value: "256", inFile: "256", got: func(c *config.Config) any { return c.MemoryMB }, want: 256},

@@ -92,6 +92,9 @@ func (l *loader) build(from Sources, cluster ClusterSettings, directory string, 
 	for _, s := range l.settings {
 		l.apply(cfg, s)
 	}
+	if cfg.InImage() {
+		applyImageDefaults(cfg)
+	}
 	var err error
 	if cfg.NodeID == "" && !slices.Contains(l.lost, "node-id") {
 		if cfg.NodeID, err = from.hostName(); err != nil {
@@ -234,10 +237,10 @@ func filePath(from Sources) (path, source string) {
 }
 
 // otherVariables matches variables that have the prefix and are not settings: those of
-// client commands and test tools, and those that Kubernetes adds for a service named
+// client commands, the image and test tools, and those that Kubernetes adds for a service named
 // floeberg. Any other unknown variable is a misspelling, so it stops the start.
 var otherVariables = regexp.MustCompile(`^FLOEBERG_(CONFIG|ADDR|KEY|CREDENTIAL|OUTPUT|SOURCE_TOKEN|SOURCE_CREDENTIAL|TOOLS(_.*)?|BIN(_.*)?|TEST(_.*)?|BENCH(_.*)?|` +
-	`(.*_)?SERVICE_(HOST|PORT)(_.*)?|PORT|(.*_)?PORT_[0-9]+_(TCP|UDP)(_.*)?|.+_PORT)$`)
+	`IN_IMAGE|(.*_)?SERVICE_(HOST|PORT)(_.*)?|PORT|(.*_)?PORT_[0-9]+_(TCP|UDP)(_.*)?|.+_PORT)$`)
 
 func (l *loader) readEnviron(environ []string) {
 	byEnv, standard := make(map[string]string, len(l.settings)), make(map[string]Setting)

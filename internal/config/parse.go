@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/floeberg/floeberg/internal/base/clienthost"
 	"github.com/floeberg/floeberg/internal/base/timetext"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
@@ -195,6 +196,10 @@ func advertiseAddress(value string) error {
 		return errors.New("expected a port from 1 to 65535")
 	}
 	return nil
+}
+
+func clientEndpoint(value string) error {
+	return httpURL(strings.ReplaceAll(value, clienthost.Placeholder, "host"))
 }
 
 func accountKey(value string) error {

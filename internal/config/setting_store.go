@@ -34,6 +34,12 @@ func storeSettings() []Setting {
 			},
 		},
 		{
+			Name: "warehouse-client-endpoint", Note: "--s3-endpoint",
+			Usage: "URL at which clients reach the S3 store of the default warehouse; {host} is the host at which each reaches the catalog; " +
+				"only a new cluster reads it",
+			parse: parseText(func(c *Config) *string { return &c.WarehouseClientEndpoint }, clientEndpoint),
+		},
+		{
 			Name: "s3-endpoint", Cluster: true, Note: "AWS", Usage: "URL of the S3 store", Shared: true,
 			parse: parseText(func(c *Config) *string { return &c.S3.Endpoint }, httpURL),
 		},

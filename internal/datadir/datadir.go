@@ -244,8 +244,12 @@ func (d *Dir) Claim(nodeID string) error {
 }
 
 // Owner returns the id of the node that owns the folder, or "" if no node has claimed it.
-func (d *Dir) Owner() (string, error) {
-	raw, err := os.ReadFile(d.Join(nodeIDFile))
+func (d *Dir) Owner() (string, error) { return OwnerOf(d.path) }
+
+// OwnerOf is Owner for a directory that this process has not locked.
+func OwnerOf(path string) (string, error) {
+	file := filepath.Join(path, nodeIDFile)
+	raw, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
@@ -254,7 +258,7 @@ func (d *Dir) Owner() (string, error) {
 	}
 	owner, complete := strings.CutSuffix(string(raw), "\n")
 	if !complete && owner != "" {
-		return "", fmt.Errorf("data-dir: damaged file %s: its end is missing; remove it, and give the --node-id that this node had", d.Join(nodeIDFile))
+		return "", fmt.Errorf("data-dir: damaged file %s: its end is missing; remove it, and give the --node-id that this node had", file)
 	}
 	return owner, nil
 }

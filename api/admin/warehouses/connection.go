@@ -6,6 +6,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/internal/base/clienthost"
 )
 
 func (a *API) showConnection(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
@@ -17,6 +18,7 @@ func (a *API) showConnection(ctx context.Context, c *serve.Call) (*serve.Reply, 
 	if err != nil {
 		return nil, err
 	}
+	clienthost.Expand(found.Settings, c.Request.Host)
 	return serve.JSON(wh.Index, management.Connection{
 		Store: found.Scheme, Credentials: management.ClientAccess(found.Credentials), Delegation: management.Delegation(found.Delegation), Settings: found.Settings,
 		NeedsKey: c.Principal.Proof != authz.ProofNone,

@@ -17,6 +17,8 @@ import (
 // it is proposed, so no crash leaves a cluster with an admin key that nobody knows.
 type keyFile struct {
 	path string
+	// inImage is true in the container image, which has no shell to read the file with.
+	inImage bool
 }
 
 func (f keyFile) pendingPath() string { return f.path + datadir.PendingSuffix }
@@ -63,6 +65,9 @@ func (f keyFile) accept() error {
 // can read, so it gets only the name of the file.
 func (f keyFile) announce(out io.Writer, terminal bool, key string) error {
 	text := fmt.Sprintf("The admin key of the new cluster is in %s\n", f.path)
+	if f.inImage {
+		text += fmt.Sprintf("Print it with Docker or Podman: docker cp CONTAINER:%s - | tar -xOf -\n", f.path)
+	}
 	if terminal {
 		text = fmt.Sprintf("Admin key of the new cluster, shown this once and kept in %s:\n%s\n", f.path, key)
 	}

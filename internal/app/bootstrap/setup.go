@@ -21,6 +21,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/base/background"
 	"github.com/floeberg/floeberg/internal/base/backoff"
+	"github.com/floeberg/floeberg/internal/base/clienthost"
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage/storepath"
@@ -71,13 +72,17 @@ type Setup struct {
 
 // New checks the settings of the default warehouse.
 func New(opts Options) (*Setup, error) {
-	s := &Setup{Options: opts, key: keyFile{opts.KeyFile}, cancel: func() {}}
+	s := &Setup{Options: opts, key: keyFile{path: opts.KeyFile, inImage: opts.Config.InImage()}, cancel: func() {}}
 	var err error
 	if s.root, err = storepath.Canonical(s.Config.Warehouse); err != nil {
 		return nil, fmt.Errorf("warehouse: %w", err)
 	}
 	if own := "file://" + s.Config.DataDir + "/"; strings.HasPrefix(s.root, own) && (s.Config.BootstrapExpect != 1 || len(s.Config.Join) > 0) {
 		s.Logger.Warn("the warehouse is in this node's data directory, which other machines can't reach; name a shared one with --warehouse",
+			"root", s.root)
+	}
+	if s.Config.InImage() && !s.Config.HasWarehouse() {
+		s.Logger.Warn("no warehouse is set, so clients need this container's volume to read and write rows; name a bucket with FLOEBERG_WAREHOUSE",
 			"root", s.root)
 	}
 	for _, location := range s.Config.AllowLocations {
@@ -164,6 +169,12 @@ func (s *Setup) openStore(ctx context.Context, rec *state.Warehouse) error {
 		s.Logger.Warn("the default warehouse lacks the purge delay or the maintenance of this node's settings, which only a new cluster reads; "+
 			"set them with floeberg warehouse update", "warehouse", name)
 	}
+	endpoint := s.Config.WarehouseClientEndpoint
+	stored := rec.GetClients().GetOverrides()[clienthost.Setting]
+	if endpoint != "" && strings.TrimSuffix(endpoint, "/") != strings.TrimSuffix(stored, "/") {
+		s.Logger.Warn("--warehouse-client-endpoint has no effect, because only a new cluster reads it; "+
+			"use floeberg warehouse update --client-override s3.endpoint=URL", "warehouse", name)
+	}
 	lacksRoot := !s.Config.HasWarehouse() && rec.Root != s.root // Watch reports another root
 	if name != s.Config.WarehouseName || lacksRoot || !slices.Equal(rec.AllowedRoots, s.allowed) {
 		s.Logger.Warn("this node's settings of the default warehouse differ from the cluster's and have no effect",
@@ -237,6 +248,10 @@ func (s *Setup) createWarehouse(ctx context.Context) error {
 		first := &state.Warehouse{
 			Name: name, Root: s.root, AllowedRoots: s.allowed,
 			PurgeDelayMs: uint64(s.Config.WarehousePurgeDelay.Milliseconds()), Maintenance: s.Config.WarehouseMaintenance,
+		}
+		if endpoint := s.Config.WarehouseClientEndpoint; endpoint != "" {
+			withSlash := strings.TrimSuffix(endpoint, "/") + "/" // ClickHouse needs it
+			first.Clients = &state.WarehouseClients{Overrides: map[string]string{clienthost.Setting: withSlash}}
 		}
 		err := s.read(ctx, func(v *state.View) error {
 			rec, err := s.findWarehouse(v)

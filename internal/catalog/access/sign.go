@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/internal/base/aws"
+	"github.com/floeberg/floeberg/internal/base/clienthost"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage/s3"
 )
@@ -45,6 +46,11 @@ func (a *Access) Sign(ctx context.Context, warehouse string, locations []string,
 	}
 	if !r.Reads() && store.Config.IsReadOnly() {
 		return nil, ledger.DrillRefusal()
+	}
+	// A host name can select a bucket, so the client must not choose it.
+	if strings.Contains(store.Settings[clienthost.Setting], clienthost.Placeholder) {
+		return nil, ledger.Refuse(ledger.KindUnsupported,
+			"Remote signing needs a fixed address of the store: use vended credentials, or remove {host} from the warehouse's s3.endpoint")
 	}
 	region := cmp.Or(store.Settings["s3.region"], r.Region)
 	if strings.Trim(region, "abcdefghijklmnopqrstuvwxyz0123456789-") != "" || region == "" {

@@ -1,0 +1,25 @@
+// Package clienthost lets the address of a store follow the host name at which a client reaches the catalog.
+package clienthost
+
+import (
+	"net/url"
+	"strings"
+)
+
+// Placeholder stands for that host name in the client setting Setting.
+const Placeholder = "{host}"
+
+// Setting is the client setting with the address of an S3 store.
+const Setting = "s3.endpoint"
+
+// Expand replaces the placeholder in a client's settings. hostHeader is the Host header of the client's request.
+// The client chooses that header, so the result must only be sent back to it.
+func Expand(settings map[string]string, hostHeader string) {
+	endpoint := settings[Setting]
+	if !strings.Contains(endpoint, Placeholder) {
+		return
+	}
+	address := url.URL{Host: hostHeader}
+	host := strings.TrimSuffix(hostHeader, ":"+address.Port()) // keeps the brackets of IPv6
+	settings[Setting] = strings.ReplaceAll(endpoint, Placeholder, host)
+}
