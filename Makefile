@@ -57,6 +57,22 @@ run: build ## Start three nodes with sample tables on this machine; Ctrl-C delet
 build: ## Build the static, stripped program in bin/
 	go build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/floeberg
 
+IMAGE  ?= floeberg
+ENGINE ?= $(shell command -v docker || command -v podman)
+
+# IMAGE_BINARY names a binary for Linux that is already built. Podman's default format would drop the health check.
+.PHONY: image
+image: ## Build the container image IMAGE (floeberg) for Linux, with Docker or ENGINE=podman
+	$(if $(ENGINE),,$(error make image needs Docker or Podman))
+	mkdir -p bin/image
+ifdef IMAGE_BINARY
+	cp -f '$(IMAGE_BINARY)' bin/image/floeberg
+else
+	GOOS=linux go build -trimpath -ldflags '$(LDFLAGS)' -o bin/image/floeberg ./cmd/floeberg
+endif
+	chmod 755 bin/image/floeberg
+	BUILDAH_FORMAT=docker $(ENGINE) build $(IMAGE_FLAGS) --file deploy/container/Containerfile --tag '$(IMAGE)' bin/image
+
 .PHONY: check
 check: format ## Vet and test the packages that differ from BASE (HEAD); for the edit loop
 	@changed=$$(test/tools/changed.sh $(or $(BASE),HEAD)); [ -n "$$changed" ] || { echo 'no package has changed'; exit; }; \

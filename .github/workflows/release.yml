@@ -1,15 +1,18 @@
-# Builds the packages of a tag, and attaches them to a draft release.
+# Builds the packages of a tag, and attaches them to a draft release. Publishing the draft pushes the image and the chart.
 name: Release
 
 on:
   push:
     tags: ["v*"]
+  release:
+    types: [published]
 
 permissions:
   contents: write
 
 jobs:
   release:
+    if: github.event_name == 'push'
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
@@ -24,3 +27,23 @@ jobs:
       - env:
           GH_TOKEN: ${{ github.token }}
         run: find dist -maxdepth 1 -type f -print0 | xargs -0 gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes 'See CHANGELOG.md.'
+
+  # It waits until a person has published the draft, and uses the binaries of the release's archives.
+  containers:
+    if: github.event_name == 'release'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    permissions:
+      contents: read
+      packages: write
+    steps:
+      - uses: actions/checkout@v4
+      - uses: docker/setup-qemu-action@v3 # The Containerfile runs the binary once.
+      - uses: azure/setup-helm@v4
+      - env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          gh release download "$GITHUB_REF_NAME" --dir dist --pattern '*_linux_*.tar.gz'
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+      - run: deploy/container/publish.sh "ghcr.io/${GITHUB_REPOSITORY,,}" "${GITHUB_REF_NAME#v}" amd64 arm64
