@@ -1,0 +1,48 @@
+#!/bin/sh
+# Runs SeaweedFS in its container, with two buckets, a key for the nodes, and a role for vended credentials.
+set -eu
+
+cat >/tmp/iam.json <<EOF
+{
+  "identities": [{
+    "name": "catalog",
+    "credentials": [{"accessKey": "floeberg", "secretKey": "$SECRET_KEY"}],
+    "actions": ["Read", "Write", "List", "sts:AssumeRole"]
+  }],
+  "sts": {"tokenDuration": "1h", "maxSessionLength": "12h", "issuer": "floeberg", "signingKey": "$SIGNING_KEY"},
+  "roles": [{
+    "roleName": "clients",
+    "roleArn": "arn:aws:iam::role/clients",
+    "attachedPolicies": ["lake"],
+    "trustPolicy": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": "*", "Action": ["sts:AssumeRole"]}]}
+  }],
+  "policies": [{
+    "name": "lake",
+    "document": {"Version": "2012-10-17", "Statement": [{
+      "Effect": "Allow",
+      "Action": [
+        "s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:ListBucket", "s3:CreateMultipartUpload",
+        "s3:UploadPart", "s3:CompleteMultipartUpload", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts"
+      ],
+      "Resource": ["arn:aws:s3:::lake", "arn:aws:s3:::lake/*"]
+    }]}
+  }]
+}
+EOF
+
+# A bucket is a directory of the filer. The health check waits for the file.
+create_buckets() {
+	for bucket in lake backups; do
+		until wget -q -O /dev/null "http://127.0.0.1:8888/buckets/$bucket/" 2>/dev/null; do
+			sleep 1
+			echo "s3.bucket.create -name $bucket" | weed shell -master=127.0.0.1:9333 -filer=127.0.0.1:8888 || true
+		done
+	done
+	touch /tmp/buckets-exist
+}
+create_buckets &
+
+# The master, the volume server and the filer need no key, so they listen only inside this container.
+exec weed server -dir=/data -ip=127.0.0.1 -ip.bind=127.0.0.1 \
+	-master.peers=none -master.telemetry=false -master.volumeSizeLimitMB=1024 -volume.max=100 -volume.preStopSeconds=0 \
+	-s3 -s3.ip.bind=0.0.0.0 -s3.port.iceberg=0 -s3.config=/tmp/iam.json -s3.iam.config=/tmp/iam.json
