@@ -25,6 +25,7 @@ var foreign = map[string]string{
 	"properties-file": "spark-sql", "csv": "psql",
 	"check": "sha256sum", "ignore-missing": "sha256sum",
 	"format": "podman", "build-context": "podman", "volume": "podman", "publish": "podman", "env": "podman",
+	"rm": "docker", "network": "docker", "platform": "docker", "volumes": "docker compose", "volumes-from": "docker",
 }
 
 // TestDocsNameFlagsThatAreThere checks that each flag in the documentation exists.

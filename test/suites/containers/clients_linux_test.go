@@ -1,0 +1,72 @@
+package containers
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/box"
+	"github.com/floeberg/floeberg/test/helpers/manual"
+)
+
+const (
+	containersPage   = "containers.md"
+	publishedCatalog = "http://127.0.0.1:8181"
+)
+
+// installExtensions gives DuckDB the extensions of the Python packages, so that INSTALL downloads nothing.
+const installExtensions = `
+import duckdb, glob, sysconfig
+for file in glob.glob(sysconfig.get_path("purelib") + "/duckdb_extension_*/extensions/*/*.duckdb_extension"):
+    duckdb.install_extension(file)
+`
+
+// openCatalog begins a Python script that uses PyIceberg.
+const openCatalog = `
+import os, pyarrow as pa
+from pyiceberg.catalog import load_catalog
+catalog = load_catalog("floeberg", type="rest", uri=os.environ["FLOEBERG_ADDR"], token=os.environ["FLOEBERG_KEY"])
+`
+
+// newWorkstation returns a workstation on which "make image" takes the binary under test.
+func newWorkstation(t *testing.T) *box.Docker {
+	t.Helper()
+	d := box.New(t).Docker()
+	d.Shell = d.With("IMAGE_BINARY=bin/floeberg")
+	return d
+}
+
+// pythonInContainer returns the command that runs Python in a container with more options, and with the caller's key.
+func pythonInContainer(t *testing.T, d *box.Docker, options string) string {
+	t.Helper()
+	return "docker run --rm --interactive --env FLOEBERG_KEY " + options + " " + d.ClientImage() + " " + box.Python(t)
+}
+
+// withInput returns a command that gets a text on its standard input.
+func withInput(command, text string) string {
+	return command + " <<'END'\n" + text + "\nEND"
+}
+
+// readmePython returns the README's Python lines, and then checks and drops their table.
+func readmePython(t *testing.T) string {
+	t.Helper()
+	var script strings.Builder
+	for _, block := range manual.Blocks(t, "../README.md", "## Try it") {
+		if block.Language == "python" {
+			script.WriteString(block.Text)
+		}
+	}
+	return installExtensions + script.String() + `
+ids = [row[0] for row in duckdb.sql("SELECT id FROM lake.tour.floes ORDER BY id").fetchall()]
+assert ids == [1, 1, 2, 2, 3, 3], ids
+catalog.drop_table("tour.floes")
+catalog.drop_namespace("tour")
+`
+}
+
+// wantInOutput fails the test if an output lacks a text.
+func wantInOutput(t *testing.T, output, want string) {
+	t.Helper()
+	if !strings.Contains(output, want) {
+		t.Errorf("%q is missing in:\n%s", want, output)
+	}
+}
