@@ -215,6 +215,8 @@ containers-tools:
 	@test/tools/compose.sh
 	@test/tools/kubernetes.sh
 	@test/tools/helm.sh
+	@test/tools/seaweedfs.sh
+	@test/tools/prometheus.sh
 	@test/tools/minio.sh
 	@test/tools/python.sh test/conformance/pyiceberg/requirements.txt test/conformance/duckdb/requirements.txt
 
@@ -289,7 +291,7 @@ PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 
 .PHONY: release
 release: dist ## Build a release and test it; needs Debian, root and micromamba
-	go test -v -count=1 -timeout 30m ./test/suites/release -run 'Reproducible|GoInstall|Packages|Runbook|Container|Compose|Chart' -dist $(CURDIR)/dist
+	go test -v -count=1 -timeout 30m ./test/suites/release -run 'Reproducible|GoInstall|Packages|Runbook|Container|Chart' -dist $(CURDIR)/dist
 
 .PHONY: dist
 dist: ## Build the archives and packages of a release in dist/

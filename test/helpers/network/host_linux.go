@@ -53,15 +53,6 @@ func (h *Host) Listen(port int) (listener net.Listener, err error) {
 	return listener, err
 }
 
-// ListenUDP is like Listen, but for packets.
-func (h *Host) ListenUDP(port int) (conn net.PacketConn, err error) {
-	err = inside(h.space, func() error {
-		conn, err = net.ListenPacket("udp4", net.JoinHostPort(h.Address(), strconv.Itoa(port)))
-		return err
-	})
-	return conn, err
-}
-
 func (h *Host) close() error {
 	var errs []error
 	for _, f := range []*os.File{h.tun, h.space} {

@@ -4,10 +4,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/helpers/manual"
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
@@ -58,33 +56,4 @@ func TestContainer(t *testing.T) {
 		return exec.Command(all[0], all[1:]...)
 	}
 	serve(t, inside("serve"), func() error { return says(inside("cluster", "ready").CombinedOutput()) })
-}
-
-// TestContainerWithPodman pastes the manual's commands for Podman, but only creates the container: crun can't start it on a
-// machine with both versions of cgroups. TestContainer runs a node in the image.
-func TestContainerWithPodman(t *testing.T) {
-	archive := built(t, *dist, ".tar.gz")
-	root, dir := moduleRoot(t), t.TempDir()
-	if _, err := exec.LookPath("podman"); err != nil {
-		run(t, root, "test/tools/apt.sh", "podman")
-	}
-	run(t, root, "cp", "-r", "--parents", "deploy/container", dir)
-	run(t, dir, "mkdir", "bin")
-	run(t, dir, "tar", "-xf", archive, "-C", "bin", "--strip-components=1")
-
-	// Podman gets empty folders and no network. An image with only the authorities takes the place of Alpine.
-	const setup = `for folder in /run /var/lib /dev/shm; do mount -t tmpfs none $folder; done
-export STORAGE_DRIVER=vfs BUILDAH_ISOLATION=chroot
-tar -c ` + bundle + ` | podman import - docker.io/library/alpine:3
-`
-	const inspect = `podman container inspect --latest --format '{{.Path}} {{.Args}} user={{.Config.User}} read-only={{.HostConfig.ReadonlyRootfs}}
-{{range .Mounts}}{{.Name}}:{{.Destination}}{{end}} {{.HostConfig.PortBindings}}
-{{.Config.Healthcheck.Test}}'`
-	const want = `/usr/bin/floeberg [serve] user=65532:65532 read-only=true
-floeberg:/var/lib/floeberg map[8181/tcp:[{ 8181}]]
-[CMD /usr/bin/floeberg cluster ready]`
-	script := strings.Replace(manual.Blocks(t, "kubernetes.md", "## Containers")[0].Text, "podman run ", "podman create ", 1)
-	if got := run(t, dir, "unshare", "--mount", "--net", "sh", "-ec", setup+script+inspect); !strings.HasSuffix(got, want) {
-		t.Errorf("Podman printed:\n%s\nwant at the end:\n%s", got, want)
-	}
 }

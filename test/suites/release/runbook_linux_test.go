@@ -3,11 +3,13 @@ package release
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httputil"
 	"net/url"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -256,5 +258,12 @@ func (o *operator) client(key string, nodes ...int) *client.Client {
 	for _, i := range nodes {
 		options.URLs = append(options.URLs, "https://"+o.network.Host(i).Address()+":8181")
 	}
-	return secure(o.t, filepath.Join(o.root, "root/ca/ca.crt"), &tls.Config{}, options)
+	pem, err := os.ReadFile(filepath.Join(o.root, "root/ca/ca.crt"))
+	if err != nil {
+		o.t.Fatal(err)
+	}
+	config := &tls.Config{RootCAs: x509.NewCertPool()}
+	config.RootCAs.AppendCertsFromPEM(pem)
+	options.HTTP = &http.Client{Transport: &http.Transport{DialContext: options.Dial, DisableKeepAlives: true, TLSClientConfig: config}}
+	return client.New(options)
 }

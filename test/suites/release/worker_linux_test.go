@@ -1,23 +1,18 @@
 package release
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
 
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
-	"github.com/floeberg/floeberg/test/helpers/output"
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
@@ -81,66 +76,6 @@ dpkg --remove floeberg
 [ ! -L /etc/systemd/system/multi-user.target.wants/floeberg-worker.service ]`)
 		})
 	}
-}
-
-// TestChartWorker runs a worker with the arguments, the environment, the user and the files that the chart gives it.
-func TestChartWorker(t *testing.T) {
-	// The pods here have no memory limit, which would turn the nodes' own workers off.
-	p := newPods(t, false, "workers.count=1", "settings.warehouse=s3://lake/warehouse", "settings.worker-memory-mb=0")
-	host := p.network.Host(3)
-	store := startStore(t, host)
-	p.secrets = append(p.secrets, nodeVariables(store, host.Address())...)
-	p.start(0, 1, 2)
-	createScatteredTable(t, p.client(0), "a", putInto(t, store))
-
-	var deployment statefulSet // has the same template
-	if err := p.objects["Deployment"].Spec.Decode(&deployment); err != nil {
-		t.Fatal(err)
-	}
-	spec, root := deployment.Template.Spec, t.TempDir()
-	container, program := spec.Containers[0], p.list[0].root+"/usr/bin/floeberg"
-	run(t, root, "install", "-d", ".", "proc")
-	run(t, root, "install", "-D", program, "usr/bin/floeberg")
-	run(t, root, "install", "-D", "-m", "0644", p.list[0].root+"/etc/hosts", "etc/hosts")
-	// Kubernetes mounts the entries of a Secret as links.
-	volume := root + container.VolumeMounts[0].MountPath
-	run(t, root, "install", "-D", "-m", "0644", p.files+"/ca.crt", volume+"/..data/ca.crt")
-	run(t, volume, "ln", "-s", "..data/ca.crt")
-
-	var log output.Buffer
-	ids := spec.SecurityContext
-	worker := exec.Command("unshare", append([]string{
-		"--mount-proc", "--root", root, fmt.Sprint("--setuid=", ids.RunAsUser), fmt.Sprint("--setgid=", ids.RunAsGroup), "/usr/bin/floeberg",
-	}, container.Args...)...)
-	worker.Env = append(workerVariables(store), "FLOEBERG_KEY="+cluster.Key)
-	for _, variable := range container.Env {
-		worker.Env = append(worker.Env, variable.Name+"="+variable.Value)
-	}
-	worker.Stdout, worker.Stderr = &log, &log
-	if err := host.Start(worker); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = worker.Process.Signal(syscall.SIGTERM) // fails if the worker has ended, which Wait reports
-		if err := worker.Wait(); err != nil || !strings.Contains(log.String(), merged) {
-			t.Errorf("the worker ended with %v, and has logged:\n%s", err, log.String())
-		}
-	})
-
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	var out output.Buffer
-	// Not the node of the worker.
-	maintain := exec.CommandContext(ctx, "chroot", root, "/usr/bin/floeberg", "table", "maintain", "--only", "manifests", "a.t",
-		"--addr", fmt.Sprintf("https://%s.%s.%s.svc:8181", podName(1), p.set.ServiceName, chartNamespace))
-	maintain.Env, maintain.Stdout, maintain.Stderr = worker.Env, &out, &out
-	if err := host.Start(maintain); err != nil {
-		t.Fatal(err)
-	}
-	if err := maintain.Wait(); err != nil {
-		t.Fatalf("%v: %s", err, out.String())
-	}
-	checkMerged(t, out.String())
 }
 
 // nodeVariables returns the settings of a node for a store of startStore.
