@@ -120,17 +120,18 @@ func (r *grantsRun) pathOfEntry(name string) string {
 	return pathOfNamespace(parent) + "/" + r.model.entries[name] + "/" + last
 }
 
-func (r *grantsRun) prepare() {
-	for name, groups := range [][]string{{"g0"}, {"g0", "g1"}, {"g2"}} {
-		p := grantee{name: fmt.Sprint("k", name)}
-		var made struct{ Key string }
-		r.ask(grantsAdmin, 0, true, "POST", "/management/v1/keys", client.Object{"name": p.name, "groups": groups}, &made)
-		p.key, p.holders = made.Key, []string{"key:" + p.name}
-		for _, group := range groups {
-			p.holders = append(p.holders, "group:"+group)
-		}
-		r.principals = append(r.principals, p)
+func (r *grantsRun) newKey(name string, groups ...string) grantee {
+	var made struct{ Key string }
+	r.ask(grantsAdmin, 0, true, "POST", "/management/v1/keys", client.Object{"name": name, "groups": groups}, &made)
+	p := grantee{name: name, key: made.Key, holders: []string{"key:" + name}}
+	for _, group := range groups {
+		p.holders = append(p.holders, "group:"+group)
 	}
+	return p
+}
+
+func (r *grantsRun) prepare() {
+	r.principals = []grantee{r.newKey("k0", "g0"), r.newKey("k1", "g0", "g1"), r.newKey("k2", "g2")}
 	for _, name := range grantedNamespaces {
 		r.ask(grantsAdmin, 0, true, "POST", "/v1/default/namespaces", client.Object{"namespace": levelsOf(name)}, nil)
 		r.create(grantsAdmin, name+".t", "tables")
@@ -167,16 +168,20 @@ func (r *grantsRun) create(p grantee, name, kind string) {
 	parent, last := splitName(name)
 	body := client.Object{"name": last, "schema": client.Schema()}
 	if kind == "views" {
-		body["view-version"] = client.Object{
-			"version-id": 1, "timestamp-ms": 1, "schema-id": 0, "summary": client.Object{}, "default-namespace": []string{"a"},
-			"representations": []client.Object{{"type": "sql", "sql": "select 1", "dialect": "spark"}},
-		}
+		body["view-version"] = viewVersion(0)
 	}
 	if r.change(p, r.may(p, mayWrite, parent) && r.operates(p, name), "create", "POST", pathOfNamespace(parent)+"/"+kind, body) {
 		r.model.entries[name] = kind
 		if kind == "tables" {
 			r.addRows(name)
 		}
+	}
+}
+
+func viewVersion(schemaID int) client.Object {
+	return client.Object{
+		"version-id": 1, "timestamp-ms": time.Now().UnixMilli(), "schema-id": schemaID, "summary": client.Object{}, "default-namespace": []string{"a"},
+		"representations": []client.Object{{"type": "sql", "sql": "select 1", "dialect": "spark"}},
 	}
 }
 
@@ -279,17 +284,21 @@ func (r *grantsRun) step() {
 	}
 }
 
-func (r *grantsRun) rename(p grantee, from, to string) {
+func renameBody(from, to string) client.Object {
 	identifier := func(name string) client.Object {
 		parent, last := splitName(name)
 		return client.Object{"namespace": levelsOf(parent), "name": last}
 	}
+	return client.Object{"source": identifier(from), "destination": identifier(to)}
+}
+
+func (r *grantsRun) rename(p grantee, from, to string) {
 	parent, _ := splitName(to)
 	kind, allowed := r.model.entries[from], r.mayRemove(p, from) && r.may(p, mayWrite, parent)
 	if earlier, _ := splitName(from); earlier != parent && r.may(p, mayOwn, to) {
 		allowed = allowed && r.may(p, mayOwn, from)
 	}
-	path, body := "/v1/default/"+kind+"/rename", client.Object{"source": identifier(from), "destination": identifier(to)}
+	path, body := "/v1/default/"+kind+"/rename", renameBody(from, to)
 	if allowed && r.model.lifts(from, to) {
 		c := r.cluster.At(r.random.IntN(len(r.cluster.Nodes))).With(func(o *client.Options) { o.Token = p.key })
 		if res, err := c.Do(r.t.Context(), client.Request{Method: "POST", Path: path, Body: body}); err != nil || res.Status != http.StatusBadRequest {

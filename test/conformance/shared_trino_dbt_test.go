@@ -26,7 +26,7 @@ import (
 func TestDbt(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
-	dbt := "DO_NOT_TRACK=1 " + filepath.Join(filepath.Dir(tool(t, "python.sh", "dbt/requirements.txt")), "dbt")
+	dbt := dbtCommand(t)
 	s := newTrinoSiteOnS3(t, nil)
 	c := s.startTrino(javaFlags()...)
 	c.want("root", "CREATE SCHEMA raw", trinoAccepts)
@@ -36,7 +36,7 @@ func TestDbt(t *testing.T) {
 	ann := &dbtAnalyst{trino: c, reads: map[string]int{}}
 	s.check(os.CopyFS(s.at("shop"), os.DirFS("dbt")))
 	s.shell("cat >> shop/dbt_project.yml <<'END'\n" + page.project + "\nEND")
-	s.write("shop/profiles.yml", strings.NewReplacer("trino.example.com", "127.0.0.1", "443", pauseBeforeChanges(s, c, func() { ann.readAll(true) })).Replace(page.profiles))
+	s.write("shop/profiles.yml", page.profilesFor(pauseBeforeChanges(s, c, func(string) { ann.readAll(true) })))
 
 	ctx, stop := context.WithCancel(t.Context())
 	var reader sync.WaitGroup
@@ -59,7 +59,7 @@ func TestDbt(t *testing.T) {
 	stop()
 	reader.Wait()
 	t.Logf("results with rows: %v; queries that failed during a change: %d", ann.reads, ann.failures)
-	for name := range strings.FieldsSeq("customers customers__dbt_tmp customers__dbt_backup contacts signups products products__dbt_tmp") {
+	for name := range strings.FieldsSeq("customers customers__dbt_backup contacts signups products products__dbt_tmp") {
 		if ann.reads[name] == 0 {
 			t.Errorf("ann has never read rows of %s", name)
 		}
@@ -80,6 +80,17 @@ func dbtManual(t *testing.T) dbtPage {
 	t.Helper()
 	blocks := manual.Blocks(t, "clients.md", "## dbt")
 	return dbtPage{blocks[0].Text, blocks[1].Text, blocks[2].Text}
+}
+
+// profilesFor returns the manual's profiles.yml for a Trino on this machine.
+func (p dbtPage) profilesFor(url string) string {
+	port := url[strings.LastIndex(url, ":")+1:]
+	return strings.NewReplacer("trino.example.com", "127.0.0.1", "443", port).Replace(p.profiles)
+}
+
+func dbtCommand(t *testing.T) string {
+	t.Helper()
+	return "DO_NOT_TRACK=1 " + filepath.Join(filepath.Dir(tool(t, "python.sh", "dbt/requirements.txt")), "dbt")
 }
 
 const dbtBuilds = 3
@@ -144,7 +155,10 @@ func (a *dbtAnalyst) readAll(paused bool) {
 		lacksItsTable := name == "contacts" && !slices.Contains(listed, `["customers"]`)
 		a.mu.Lock()
 		switch {
-		case err != nil && name == "signups__dbt_tmp": // It is an invoker view over a source that she can't read.
+		case name == "customers__dbt_tmp", name == "signups__dbt_tmp":
+			if len(rows) > 0 {
+				t.Errorf("ann reads the staged rows of a restricted model in %s: %s", name, rows)
+			}
 		case err != nil && (!paused || lacksItsTable):
 			a.failures++
 			t.Log(name, err)
@@ -157,11 +171,11 @@ func (a *dbtAnalyst) readAll(paused bool) {
 	}
 }
 
-// pauseBeforeChanges returns the port of a proxy for Trino that calls fn before each rename, insert and drop.
-func pauseBeforeChanges(s *trinoSite, c trinoClient, fn func()) string {
+// pauseBeforeChanges returns the URL of a proxy for Trino that calls fn before each rename, insert, merge and drop.
+func pauseBeforeChanges(s *trinoSite, c trinoClient, fn func(statement string)) string {
 	target, err := url.Parse(c.url)
 	s.check(err)
-	change := regexp.MustCompile(`\b(rename to|insert into|drop table|drop view)\b`)
+	change := regexp.MustCompile(`\b(rename to|insert into|merge into|drop table|drop view)\b`)
 	server := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
 		r.SetURL(target)
 		r.Out.Host = r.In.Host
@@ -171,9 +185,9 @@ func pauseBeforeChanges(s *trinoSite, c trinoClient, fn func()) string {
 		sql, _ := io.ReadAll(r.In.Body) // The proxy refuses a body that is cut.
 		r.Out.Body = io.NopCloser(bytes.NewReader(sql))
 		if change.Match(sql) {
-			fn()
+			fn(string(sql))
 		}
 	}})
 	s.t.Cleanup(server.Close)
-	return server.URL[strings.LastIndex(server.URL, ":")+1:]
+	return server.URL
 }

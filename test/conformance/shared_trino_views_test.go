@@ -3,7 +3,6 @@ package conformance_test
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -30,7 +29,7 @@ var dbtViews = map[string]string{
 func TestDbtViews(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
-	dbt := "DO_NOT_TRACK=1 " + filepath.Join(filepath.Dir(tool(t, "python.sh", "dbt/requirements.txt")), "dbt")
+	dbt := dbtCommand(t)
 	s := newTrinoSiteOnS3(t, nil)
 	// The connector fixes the moment when it first connects.
 	s.shell("sed 's/warehouse=default/&@0s/' etc/catalog/lake.properties > etc/catalog/past.properties")
@@ -39,7 +38,7 @@ func TestDbtViews(t *testing.T) {
 	c.want("root", "CREATE TABLE raw.people AS SELECT * FROM (VALUES (1, 'p1@shop.test', 'EU'), (2, 'p2@shop.test', 'US')) t (id, email, region)", trinoAccepts)
 	page := dbtManual(t)
 	s.shell(page.grants + "\nfloeberg namespace create sales_reports; floeberg grant own sales_reports --to group:sales; floeberg grant read sales_reports --to group:analysts")
-	s.write("shop/profiles.yml", strings.NewReplacer("trino.example.com", "127.0.0.1", "443", c.url[strings.LastIndex(c.url, ":")+1:]).Replace(page.profiles))
+	s.write("shop/profiles.yml", page.profilesFor(c.url))
 	for name, sql := range dbtViews {
 		s.write("shop/models/"+name+".sql", sql)
 	}
@@ -73,6 +72,7 @@ func TestDbtViews(t *testing.T) {
 	}
 	trinoExplainsDeniedViews(s)
 	trinoViewOfChanges(c)
+	trinoSwitchesToDefiner(c)
 
 	s.write("shop/dbt_project.yml", string(project)+page.project)
 	s.shell("cd shop; " + dbt + " build >&2")
@@ -115,4 +115,14 @@ func trinoViewOfChanges(c trinoClient) {
 	c.want("root", "SELECT * FROM sales_reports.changes", `["p1@shop.test"]`)
 	c.want("ann", "SELECT * FROM sales_reports.changes", trinoDenies)
 	c.want("root", "ALTER TABLE raw.people EXECUTE rollback_to_snapshot("+first+")", trinoAccepts)
+}
+
+// trinoSwitchesToDefiner replaces an invoker view as dbt does. A definer view on top of it must work at once.
+func trinoSwitchesToDefiner(c trinoClient) {
+	const staging = "CREATE OR REPLACE VIEW sales_staging.ids SECURITY %s AS SELECT id FROM lake.raw.people"
+	c.want("dbt", fmt.Sprintf(staging, "INVOKER"), trinoAccepts)
+	c.want("dbt", "CREATE VIEW sales_reports.ids AS SELECT * FROM lake.sales_staging.ids", trinoAccepts)
+	c.want("ann", "SELECT * FROM sales_reports.ids", trinoDenies)
+	c.want("dbt", fmt.Sprintf(staging, "DEFINER"), trinoAccepts)
+	c.want("ann", "SELECT * FROM sales_reports.ids ORDER BY 1", "[1] [2]")
 }
