@@ -83,7 +83,8 @@ func OpenBuilds(changes []Change) int {
 func changesByModel(changes []Change) map[string][]int {
 	indexes := map[string][]int{}
 	for i, c := range changes {
-		if c.Kind != "namespace" && !c.Maintenance {
+		maintainsModel := c.Maintenance && c.Dbt == nil // Trino's statistics of a staged table are part of its build.
+		if c.Kind != "namespace" && !maintainsModel {
 			key := c.modelKey()
 			indexes[key] = append(indexes[key], i)
 		}
