@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
@@ -79,7 +78,7 @@ func awaitTrino(t testing.TB, service *process.Service) string {
 	t.Helper()
 	url := "http://" + service.Address()
 	server := client.New(client.Options{URLs: []string{url}})
-	await.Success(t, "Trino to load its catalogs", func() error {
+	service.Await(t, "Trino to load its catalogs", func() error {
 		res, err := server.Do(t.Context(), client.Request{Method: http.MethodGet, Path: "/v1/info"})
 		if err == nil && !strings.Contains(string(res.Body), `"starting":false`) {
 			err = errors.New(res.String())

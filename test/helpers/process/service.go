@@ -46,7 +46,7 @@ func Serve(t testing.TB, name string, command func(port int) *exec.Cmd, health f
 	}
 	s := &Service{name: name, command: command, health: health, port: number}
 	t.Cleanup(s.Stop)
-	if err := s.run(); err != nil {
+	if err := s.run(t); err != nil {
 		t.Fatalf("start %s: %v\n%s", name, err, s.printed.String())
 	}
 	return s
@@ -66,7 +66,7 @@ func (s *Service) Stop() {
 func (s *Service) Restart(t testing.TB) {
 	t.Helper()
 	s.Stop()
-	if err := s.run(); err != nil {
+	if err := s.run(t); err != nil {
 		t.Fatalf("restart %s: %v\n%s", s.name, err, s.printed.String())
 	}
 }
@@ -119,7 +119,7 @@ func (s *Service) signal(t testing.TB, sig syscall.Signal) {
 }
 
 // run starts the process and waits until it answers.
-func (s *Service) run() error {
+func (s *Service) run(t testing.TB) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	cmd := s.command(s.port)
@@ -135,7 +135,7 @@ func (s *Service) run() error {
 	}()
 	s.cmd, s.exited = cmd, exited
 	url, status := s.health(s.port)
-	if err := awaitAnswer(url, status, exited); err != nil {
+	if err := awaitAnswer(t, url, status, exited); err != nil {
 		s.stop()
 		return err
 	}
@@ -160,17 +160,9 @@ func (s *Service) stop() {
 }
 
 // awaitAnswer waits until the URL answers with the status, or the process has exited.
-func awaitAnswer(url string, status int, exited <-chan struct{}) error {
+func awaitAnswer(t testing.TB, url string, status int, exited <-chan struct{}) error {
 	client := &http.Client{Timeout: time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
-	ctx, cancel := context.WithTimeout(context.Background(), await.Patience)
-	defer cancel()
-	return await.Check(ctx, "an answer", func(context.Context) error {
-		select {
-		case <-exited:
-			cancel()
-			return errors.New("the process exited")
-		default:
-		}
+	return awaitWhileRunning(t, "an answer", exited, func() error {
 		response, err := client.Get(url)
 		if err != nil {
 			return err
@@ -181,4 +173,44 @@ func awaitAnswer(url string, status int, exited <-chan struct{}) error {
 		}
 		return nil
 	})
+}
+
+// Await calls ready until it returns nil. It fails the test if the service exits first, or the test is about to time out.
+func (s *Service) Await(t testing.TB, what string, ready func() error) {
+	t.Helper()
+	s.mu.Lock()
+	exited := s.exited
+	s.mu.Unlock()
+	if err := awaitWhileRunning(t, what, exited, ready); err != nil {
+		t.Fatalf("%s: %v\n%s", s.name, err, s.printed.String())
+	}
+}
+
+func awaitWhileRunning(t testing.TB, what string, exited <-chan struct{}, ready func() error) error {
+	ctx, cancel := context.WithTimeout(context.Background(), startTimeout(t))
+	defer cancel()
+	return await.Check(ctx, what, func(context.Context) error {
+		select {
+		case <-exited:
+			cancel()
+			return errors.New("the process exited")
+		default:
+			return ready()
+		}
+	})
+}
+
+// startTimeout returns most of the test's remaining time, because Trino needs minutes to start on a busy machine.
+// The rest lets the test print the service's output.
+func startTimeout(t testing.TB) time.Duration {
+	const withoutDeadline = time.Hour
+	test, isTest := t.(*testing.T)
+	if !isTest {
+		return withoutDeadline
+	}
+	deadline, hasDeadline := test.Deadline()
+	if !hasDeadline {
+		return withoutDeadline
+	}
+	return time.Until(deadline) * 9 / 10
 }
