@@ -71,6 +71,23 @@ func (p *plan) claimant(c claims.Claim) (*state.Claim, error) {
 	return p.describe(c.Warehouse, o), nil
 }
 
+// mayTake reports whether the caller may have a table's files, also with the labels that its name got after the table had left.
+func (p *plan) mayTake(table *state.Claim) (bool, error) {
+	allowed, err := p.may.MayTake(table)
+	if err != nil || !allowed {
+		return false, err
+	}
+	ofName, _, err := p.View.Labels(table.Warehouse, table.Namespace, table.Name)
+	if err != nil {
+		return false, ledger.Unreadable(err)
+	}
+	if ofName.IsEmpty() {
+		return true, nil
+	}
+	labels := state.MergeLabels(table.Labels, ofName)
+	return p.may.MayTake(&state.Claim{Warehouse: table.Warehouse, Namespace: table.Namespace, Name: table.Name, Columns: table.Columns, Labels: labels})
+}
+
 // successor returns the registered table that has the name of a claim of use, or nil. Its own claims come with the next search.
 func successor(v *state.View, c claims.Claim) (*object, error) {
 	o, err := findObject(v, c.Warehouse, TableObject, Identifier{c.Namespace, c.Name}.Path())

@@ -133,14 +133,16 @@ func (p *plan) bringLabels(o *object, to Identifier) error {
 }
 
 // arrivingLabels returns the labels that a table or view brings to a name. They include those of its model, if it leaves that.
+// A dropped one also brings those that its name has got since the drop.
 func (p *plan) arrivingLabels(o *object, to Identifier) (*state.Labels, error) {
 	if !p.labelsStayWithNames() {
 		return o.labels, nil
 	}
 	labels, from := o.labels, o.path.Identifier()
-	model := Identifier{from.Namespace, state.DbtModel(from.Name)}
+	model := Identifier{from.Namespace, state.LastingName(from.Name)}
+	lacksLabelsOfModel := o.dropped != nil || model.Name != from.Name
 	staysWithModel := slices.Equal(model.Namespace, to.Namespace) && model.Name == state.LastingName(to.Name)
-	if model.Name != "" && !staysWithModel {
+	if lacksLabelsOfModel && !staysWithModel {
 		ofModel, err := p.labelsAt(model)
 		if err != nil {
 			return nil, err

@@ -147,7 +147,17 @@ func (p *plan) liftedPolicySets(o *object, to Identifier, labels *state.Labels) 
 	if o.kind == ViewObject {
 		viewColumns = columnsOf(storedLineage{o, p.View})
 	}
-	return p.may.LiftedPolicySets(p.View, p.wh.Name, o.path, to.Path(), o.labels, labels, viewColumns)
+	sets, err := p.may.LiftedPolicySets(p.View, p.wh.Name, o.path, to.Path(), o.labels, labels, viewColumns)
+	if err != nil || o.dropped == nil {
+		return sets, err
+	}
+	// A label of the name may have got another value since the drop.
+	ofName, err := p.labelsAt(o.path.Identifier())
+	if err != nil {
+		return nil, err
+	}
+	more, err := p.may.LiftedPolicySets(p.View, p.wh.Name, o.path, to.Path(), state.MergeLabels(o.labels, ofName.record), labels, viewColumns)
+	return append(sets, more...), err
 }
 
 // fieldsOf returns the ids of the fields that a rule names.

@@ -136,7 +136,7 @@ func (p *plan) as(may ledger.Permissions) *plan {
 		if err != nil || table == nil {
 			return err == nil, err
 		}
-		return p.may.MayTake(table)
+		return p.mayTake(table)
 	})
 	return p
 }
