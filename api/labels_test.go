@@ -11,7 +11,6 @@ import (
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/fsm/command"
-	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
@@ -152,16 +151,13 @@ var rebuilds = map[string]func(f labelFixture, columns ...string){
 func TestColumnsStayMaskedAfterARebuild(t *testing.T) {
 	t.Parallel()
 	label := func(f labelFixture) { f.do(204, "PATCH", labelsAt("n.t"), secretField(2, "yes")) }
-	mask := func(f labelFixture) {
-		f.PutRules("n", &state.Rule{Column: "email", Mask: "replace-with-null", For: []string{"group:reader"}, Nested: true})
-	}
 	for protection, tc := range map[string]struct {
 		version uint32
 		protect func(labelFixture)
 	}{
 		"label":             {command.NewestVersion, label},
 		"label by field id": {command.NameLabelsVersion - 1, label},
-		"mask by name":      {command.NewestVersion, mask},
+		"mask by name":      {command.NewestVersion, labelFixture.maskEmail},
 	} {
 		for way, rebuild := range rebuilds {
 			t.Run(protection+", "+way, func(t *testing.T) {

@@ -12,11 +12,11 @@ import (
 // maxRenamedColumns bounds the renamed columns of a name, which each decision about it reads.
 const maxRenamedColumns = 500
 
-// recordRenamedColumns extends the masks and filters that cover a table's columns only by their old names to the next table of
-// that name. A view gets no such record, because its renames are only guessed.
+// recordRenamedColumns extends the masks and filters that cover columns only by their old names to the next table or view of
+// that name.
 func (p *plan) recordRenamedColumns(o *object) error {
 	id := o.path.Identifier()
-	if o.kind != TableObject || state.DbtModel(id.Name) != "" {
+	if state.DbtModel(id.Name) != "" {
 		return nil
 	}
 	rules, err := p.rulesOver(id)

@@ -71,12 +71,12 @@ func (l *Lineage) Bytes() int { return 6 * l.bytes }
 // within a list or a map.
 func (l *Lineage) ColumnsNamed(path string) ([]Column, error) {
 	var ids []int
-	for _, b := range l.schemas {
-		i, ok := b.ByName[path]
-		if !ok || b.Fields[i].Path != path {
-			continue // The short name of a field within a list or map is not a path.
+	for _, id := range l.IDs(path) {
+		hasExactPath := func(b *SchemaIndex) bool {
+			f := b.FieldByID(id)
+			return f != nil && slices.Contains(pathsOf(f.Path), path)
 		}
-		if id := b.Fields[i].ID; !slices.Contains(ids, id) {
+		if slices.ContainsFunc(l.schemas, hasExactPath) {
 			ids = append(ids, id)
 		}
 	}

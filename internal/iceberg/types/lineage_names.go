@@ -16,13 +16,28 @@ func FoldName(name string) string {
 // FoldRune is FoldName for one character.
 func FoldRune(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }
 
+// dbtCopySuffix ends the name of the column into which dbt copies another one to change its type.
+const dbtCopySuffix = "__dbt_alter"
+
+// pathsOf returns the paths by which masks and labels find a field. dbt's copy of a column also has the path of the original.
+func pathsOf(path string) []string {
+	before, after, isCopy := strings.Cut(path, dbtCopySuffix)
+	if !isCopy {
+		return []string{path}
+	}
+	return []string{path, before + after}
+}
+
 // foldedIDs returns the ids of the fields of schemas by their folded paths.
 func foldedIDs(schemas ...*SchemaIndex) map[string][]int {
 	out := map[string][]int{}
 	for _, b := range schemas {
 		for i := range b.Fields {
-			if name, id := FoldName(b.Fields[i].Path), b.Fields[i].ID; !slices.Contains(out[name], id) {
-				out[name] = append(out[name], id)
+			id := b.Fields[i].ID
+			for _, name := range pathsOf(FoldName(b.Fields[i].Path)) {
+				if !slices.Contains(out[name], id) {
+					out[name] = append(out[name], id)
+				}
 			}
 		}
 	}
