@@ -44,3 +44,17 @@ func TestLaterLabelsGuardTheFilesOfADroppedTable(t *testing.T) {
 	f.do(204, "DELETE", labelsAt("n.t"), nil)
 	f.doAs("writer", 200, "POST", inN+"/register", register)
 }
+
+func TestLaterLabelsGuardThePastOfADroppedTable(t *testing.T) {
+	t.Parallel()
+	f := newLabelFixture(t, command.NewestVersion)
+	f.PutPolicies("default", `permit (principal, action == Floeberg::Action::"LoadDropped", resource);`)
+	past := pathOf("default@"+f.now(), "table", "n.t")
+	f.drop("t")
+	f.build("t", "email", "id")
+	f.doAs("reader", 200, "GET", past, nil)
+	f.do(204, "PATCH", labelsAt("n.t"), secretField(1, "yes"))
+	f.doAs("reader", 403, "GET", past, nil)
+	f.label("n.t", "pii")
+	f.doAs("reader", 404, "GET", past, nil)
+}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -57,7 +59,33 @@ func Sight(then *state.View, warehouse string, kind ObjectKind, path Path) (*Sig
 	if err != nil {
 		return nil, err
 	}
-	return sighting(then, warehouse, o, today)
+	s, err := sighting(then, warehouse, o, today)
+	if err != nil {
+		return nil, err
+	}
+	return s, s.addLaterLabels(then.Present())
+}
+
+// addLaterLabels guards a dropped table or view with the labels that its last name has got since the drop.
+func (s *Sighting) addLaterLabels(today *state.View) error {
+	if !s.Dropped || s.Kind == NamespaceObject {
+		return nil
+	}
+	last := s.Names[len(s.Names)-1]
+	id := last.Path.Identifier()
+	if state.DbtModel(id.Name) != "" {
+		return nil // Each decision about a temporary name reads the labels of its model.
+	}
+	ofName, _, err := today.Labels(s.Warehouse, id.Namespace, id.Name)
+	if err != nil {
+		return ledger.Unreadable(err)
+	}
+	// The field ids of another table mean nothing here.
+	labels := state.MergeLabels(last.Labels, &state.Labels{Object: ofName.Object, Columns: ofName.Columns})
+	if !proto.Equal(labels, last.Labels) {
+		s.Names = append(s.Names, LabelledName{last.Path, labels})
+	}
+	return nil
 }
 
 // today returns what has become of an object of the past, or nil if it has ended.
