@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// Labels belong to a table or view that exists, so an answer that depends on them would reveal it.
-// Each route is called while a table and a view are hidden, and again after they are dropped.
+// Only a name that was in use has labels, so a response that depends on them would reveal it.
+// Each route is called while a table and a view are hidden, and again after they and their labels are gone.
 func TestHiddenByLabelsLooksMissing(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -52,6 +52,9 @@ func TestHiddenByLabelsLooksMissing(t *testing.T) {
 	}
 	s.ask("admin", "DELETE", "/v1/default/namespaces/acme/tables/t", "").Want(t, s, 204)
 	s.ask("admin", "DELETE", "/v1/default/namespaces/acme/views/v", "").Want(t, s, 204)
+	for _, entry := range entries {
+		s.ask("admin", "DELETE", labels+entry, "").Want(t, s, 204)
+	}
 	for i, a := range asks {
 		missing := seen(a.Of(s))
 		// The manual names this limit: a handler checks a permitted request before it looks for the table.

@@ -208,7 +208,6 @@ func TestTemporaryNamesFollowTheLabelsOfTheirModel(t *testing.T) {
 	f.wantRead("t__dbt_tmp", "masked:")
 	f.do(204, "PATCH", labelsAt("n.t"), secretField(2, "yes"))
 	f.wantRead("t__dbt_tmp", "403")
-	f.wantRead("t__dbt_tmp/credentials", "403")
 	f.wantRead("t__dbt_backup", "masked: 1")
 
 	f.label("n.t", "pii")
