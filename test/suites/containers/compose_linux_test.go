@@ -63,8 +63,11 @@ func createComposeStandIns(t *testing.T, d *box.Docker) {
 	t.Helper()
 	page := manual.Page(t, containersPage)
 	for name, image := range map[string]box.Image{
-		"chrislusf/seaweedfs:4.18": {Programs: []string{box.Tool(t, "seaweedfs.sh")}},
-		"haproxy:3.2-alpine":       {Programs: []string{"haproxy"}, Changes: []string{"USER 99"}},
+		"chrislusf/seaweedfs:4.18": {
+			Programs: []string{box.Tool(t, "seaweedfs.sh")},
+			Setup:    "cp --parents /lib*/ld-linux-* .", // it needs the loader, but ldd lists nothing
+		},
+		"haproxy:3.2-alpine": {Programs: []string{"haproxy"}, Changes: []string{"USER 99"}},
 		"prom/prometheus:v3.5.0": {
 			Programs: []string{filepath.Join(box.Tool(t, "prometheus.sh"), "prometheus")},
 			Setup:    "install -d -o 65534 prometheus",
