@@ -2,6 +2,7 @@ package box
 
 import (
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 )
@@ -43,15 +44,30 @@ type Kubernetes struct {
 
 	docker   *Docker
 	binaries string // a directory
+	network  network
+	boots    int
 }
 
 // Kubernetes starts the box's only cluster, and waits until it can run pods. Its images come from the workstation.
 func (b *Box) Kubernetes(workstation *Docker) *Kubernetes {
 	b.t.Helper()
-	k := &Kubernetes{Shell: b.Shell, docker: workstation, binaries: Tool(b.t, "kubernetes.sh")}
+	return b.startKubernetes(workstation, ipv4)
+}
+
+// KubernetesIPv6 is like Kubernetes, but pods and Services have only IPv6. So the pods can't reach Address.
+func (b *Box) KubernetesIPv6(workstation *Docker) *Kubernetes {
+	b.t.Helper()
+	b.Run("ip address add " + ipv6.box + ipv6.mask + " dev lan nodad")
+	return b.startKubernetes(workstation, ipv6)
+}
+
+func (b *Box) startKubernetes(workstation *Docker, addresses network) *Kubernetes {
+	b.t.Helper()
+	k := &Kubernetes{Shell: b.Shell, network: addresses, docker: workstation, binaries: Tool(b.t, "kubernetes.sh")}
 	b.Run(quote("ln", "-s", filepath.Join(k.binaries, "kubectl"), Tool(b.t, "helm.sh"), b.path("bin")))
 	b.check(os.Mkdir(b.path("kubernetes"), 0o700))
-	b.In(b.path("kubernetes")).Start("kubernetes", k.serverCommand("controlplane.sh", Address))
+	api := "https://" + net.JoinHostPort(addresses.box, "6443")
+	b.In(b.path("kubernetes")).Start("kubernetes", k.serverCommand("controlplane.sh", addresses.box, api, addresses.services))
 	workstation.StandIn(Busybox, Image{})
 	workstation.StandIn(pauseImage, Image{Programs: []string{"catatonit"}, Changes: []string{`ENTRYPOINT ["catatonit", "-P"]`, "USER 65535"}})
 	k.Await("the control plane", "test -e ~/.kube/config; kubectl get serviceaccount default")
@@ -59,7 +75,7 @@ func (b *Box) Kubernetes(workstation *Docker) *Kubernetes {
 	for number := 1; number <= kubelets; number++ {
 		m := b.newMachine(fmt.Sprint("machine", number), number)
 		m.startServices = func() { k.startKubelet(m) }
-		b.Run(routeToPods(m))
+		b.Run(k.network.routeToPods(m))
 		k.Machines = append(k.Machines, m)
 	}
 	for _, m := range k.Machines {
@@ -70,7 +86,7 @@ func (b *Box) Kubernetes(workstation *Docker) *Kubernetes {
 		k.Await(m.Name, "kubectl wait --for=condition=Ready node/"+m.Name)
 	}
 	k.Load(pauseImage, Busybox)
-	k.Await("DNS", "getent ahostsv4 kubernetes.default.svc")
+	k.Await("DNS", "getent hosts kubernetes.default.svc")
 	return k
 }
 
@@ -79,21 +95,24 @@ func (k *Kubernetes) serverCommand(script string, args ...string) string {
 	return fmt.Sprintf("PATH=%s:$PATH bash %s %s %s", quote(k.binaries), quote(k.box.script(script)), quote(args...), quote(k.box.path("logs")))
 }
 
-func podSubnet(m *Machine) string { return fmt.Sprintf("10.244.%d.0/24", m.number) }
-
-func routeToPods(m *Machine) string { return "ip route add " + podSubnet(m) + " via " + m.Address }
-
 func (k *Kubernetes) startKubelet(m *Machine) {
 	k.box.t.Helper()
+	address := k.network.addressOf(m)
+	if k.network == ipv6 {
+		m.Run("ip address add " + address + ipv6.mask + " dev eth0 nodad; echo 1 >/proc/sys/net/ipv6/conf/all/forwarding")
+	}
+	m.Run("ip route add " + k.network.services + " dev eth0")
 	for _, other := range k.Machines {
 		if other != m {
-			m.Run(routeToPods(other))
+			m.Run(k.network.routeToPods(other))
 		}
 	}
-	m.Start("kubernetes", k.serverCommand("kubelet.sh", m.Address, podSubnet(m), Address, pauseImage, k.box.path("kubernetes", "config")))
+	config := k.box.path("kubernetes", "config")
+	m.Start("kubernetes", k.serverCommand("kubelet.sh", address, k.network.podsOf(m), k.network.pods, k.network.box, pauseImage, config))
 	// The box reaches Services through the machine that has run longest.
-	route := "10.96.0.0/24 via " + m.Address
-	k.Run("ip route append " + route)
+	k.boots++
+	route := fmt.Sprintf("%s via %s metric %d", k.network.services, address, k.boots)
+	k.Run("ip route add " + route)
 	m.disconnect = "ip route delete " + route
 }
 

@@ -24,7 +24,7 @@ type Machine struct {
 
 // newMachine returns a machine that is off.
 func (b *Box) newMachine(name string, number int) *Machine {
-	m := &Machine{Shell: b.With(machinePath), Name: name, Address: fmt.Sprintf("10.23.0.%d", 10+number), number: number}
+	m := &Machine{Shell: b.With(machinePath), Name: name, Address: fmt.Sprintf(ipv4.machine, number), number: number}
 	m.name = name
 	m.enter = slices.Concat(b.enter, m.enterFromBox())
 	m.writeEntry()
@@ -56,7 +56,7 @@ func (m *Machine) PowerOn() {
 	b.check(err)
 	// With a fixed MAC, the other machines reach this one at once after a reboot.
 	b.Run(fmt.Sprintf("ip link add %s master lan up type veth peer name eth0 address 02:00:00:00:01:%02x netns %s", m.Name, m.number, m.pid()))
-	m.Run("ip link set lo up; ip link set eth0 up; ip address add " + m.Address + "/24 dev eth0")
+	m.Run("ip link set lo up; ip link set eth0 up; ip address add " + m.Address + ipv4.mask + " dev eth0")
 	m.startServices()
 }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Runs containerd, a kubelet and kube-proxy on a machine: kubelet.sh ADDRESS POD-SUBNET NAMESERVER PAUSE-IMAGE KUBECONFIG LOGS
+# Runs containerd, a kubelet and kube-proxy on a machine: kubelet.sh ADDRESS OWN-PODS ALL-PODS NAMESERVER PAUSE-IMAGE KUBECONFIG LOGS
 set -euo pipefail
-address=$1 subnet=$2 nameserver=$3 pause=$4 config=$5 logs=$6
+address=$1 subnet=$2 pods=$3 nameserver=$4 pause=$5 config=$6 logs=$7
 
 mkdir -p /etc/containerd /etc/cni/net.d
 rm -f /etc/cni/net.d/*
@@ -25,7 +25,7 @@ apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 authentication: {anonymous: {enabled: true}, webhook: {enabled: false}}
 authorization: {mode: AlwaysAllow}
-clusterDNS: [$nameserver]
+clusterDNS: ["$nameserver"]
 clusterDomain: cluster.local
 cgroupDriver: cgroupfs
 # The kubelet must accept the host as it is.
@@ -38,7 +38,6 @@ evictionHard: {nodefs.available: 0%}
 localStorageCapacityIsolation: false
 EOF
 
-ip route add 10.96.0.0/24 dev eth0
 sleep infinity <>/dev/kmsg & # the kubelet opens this FIFO, which blocks without a writer
 containerd &>>"$logs/$HOSTNAME-containerd.log" &
 until ctr version; do
@@ -46,6 +45,6 @@ until ctr version; do
 done
 kubelet --config=/etc/kubelet.yaml --kubeconfig="$config" --node-ip="$address" &>>"$logs/$HOSTNAME-kubelet.log" &
 # With other values for conntrack, kube-proxy tries to change global settings.
-kube-proxy --kubeconfig="$config" --cluster-cidr=10.244.0.0/16 --oom-score-adj=0 --conntrack-max-per-core=0 \
+kube-proxy --kubeconfig="$config" --cluster-cidr="$pods" --oom-score-adj=0 --conntrack-max-per-core=0 \
 	--conntrack-tcp-timeout-established=0 --conntrack-tcp-timeout-close-wait=0 &>>"$logs/$HOSTNAME-kube-proxy.log" &
 wait
