@@ -31,6 +31,7 @@ func (a *services) openCatalog(context.Context) error {
 		NewUUID:          uuid.NewString,
 		DefaultWarehouse: a.setup.Load().DefaultWarehouse,
 		VerifyMetadata:   a.config.VerifyMetadata,
+		InContainer:      a.config.InImage(),
 		Leads:            a.node.Leads,
 		StoreUnusable:    a.stores.Unusable,
 		OldestBackup:     a.oldestBackup,

@@ -48,6 +48,8 @@ type Options struct {
 	MaxMetadataBytes int64
 	// VerifyMetadata makes each load check that the table's metadata file exists.
 	VerifyMetadata bool
+	// InContainer makes commits check local manifest lists, because clients rarely share a container's files.
+	InContainer bool
 	// Leads reports whether this node is the leader. Default: it is.
 	Leads func() bool
 	// OldestBackup returns the time of the oldest backup, or zero if there is none. Optional.

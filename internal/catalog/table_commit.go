@@ -52,7 +52,13 @@ func (p *plan) draft(ctx context.Context, req CommitTable) (d *draft, e *tableEn
 	case ledger.KindOf(err) == ledger.KindNoSuchTable && iceberg.IsCreate(req.Requirements):
 		d, err = p.draftStaged(ctx, req)
 	}
-	return d, e, err
+	if err != nil || d == nil {
+		return nil, e, err
+	}
+	if err := p.checkLocalFiles(ctx, req.Updates); err != nil {
+		return nil, e, err
+	}
+	return d, e, nil
 }
 
 func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) (*draft, error) {

@@ -37,6 +37,7 @@ func testImage(t *testing.T, engine, isHealthy string) {
 	d.With("ENGINE=" + engine).Run(manual.Blocks(t, containersPage, "## Build the image")[0].Text)
 	buildImage06(t, d, engine)
 	python := pythonInContainer(t, d, "--volumes-from floeberg --user 65532 --network host --env FLOEBERG_ADDR="+publishedCatalog)
+	withoutVolume := pythonInContainer(t, d, "--network host --env FLOEBERG_ADDR="+publishedCatalog)
 	if engine == "podman" {
 		d.CopyToPodman("localhost/client:1")
 	}
@@ -58,6 +59,12 @@ catalog.create_table("sea.floes", rows.schema).append(rows)`))
 
 		paste(run)
 		d.Await("the health check", isHealthy)
+		refused := paste(getKey + withInput(withoutVolume, openCatalog+`
+try:
+    catalog.create_table("sea.lost", pa.schema([("name", pa.string())])).append(pa.table({"name": ["bergy bit"]}))
+except Exception as error:
+    print(error)`))
+		wantInOutput(t, refused, "only on the client's disk")
 		rows := paste(getKey + withInput(python, openCatalog+`print(catalog.load_table("sea.floes").scan().to_arrow().to_pylist())`))
 		wantInOutput(t, rows, "[{'name': 'growler'}]")
 		wantInOutput(t, d.Run("curl -sSi "+publishedCatalog+"/v1/default/namespaces"), "401 Unauthorized")

@@ -1,0 +1,34 @@
+package catalog
+
+import (
+	"os"
+	"testing"
+
+	"github.com/floeberg/floeberg/internal/ledger"
+)
+
+func TestContainerRefusesFilesOnTheClientsDisk(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	c := s.node(func(o *Options) { o.InContainer = true })
+	s.tables(t, c, "t")
+	request := s.appendSnapshot(ident("ns", "t"), 1, 0, 1)
+	_, err := c.CommitTable(t.Context(), ledger.Change{}, "", request)
+	wantKind(t, err, ledger.KindInvalid)
+
+	list := pathOf(s.root + "/1.avro")
+	if err := os.WriteFile(list, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := c.CommitTable(t.Context(), ledger.Change{}, "", request); err != nil {
+		t.Fatal(err)
+	}
+
+	// A rebase deletes the client's list. A refused retry would make the client delete the committed files.
+	if err := os.Remove(list); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := c.CommitTable(t.Context(), ledger.Change{}, "", request); err != nil {
+		t.Errorf("the retry fails: %v", err)
+	}
+}
