@@ -16,6 +16,13 @@ namespace=$3
 command -v floeberg >/dev/null || fail "floeberg is not in PATH: install it first"
 [ ! -e keys ] || fail "the directory keys exists, and a cluster may need its keys: use it, or run this elsewhere"
 
+# Helm copies all files below a chart's directory into its packages and releases.
+dir=$(pwd -P)
+while [ -n "$dir" ]; do
+  [ ! -e "$dir/Chart.yaml" ] || fail "Helm would package the keys with the chart in $dir: run this outside of that directory"
+  dir=${dir%/*}
+done
+
 umask 077
 mkdir keys
 trap 'rm -r keys' EXIT

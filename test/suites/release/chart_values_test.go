@@ -81,6 +81,11 @@ func TestChartKeysArePrivateAndKept(t *testing.T) {
 	if create("no name") == nil {
 		t.Fatal("an invalid name is accepted")
 	}
+	run(t, dir, "touch", "Chart.yaml")
+	if create(chartRelease) == nil {
+		t.Fatal("keys are created in a chart, where Helm would package them")
+	}
+	run(t, dir, "rm", "Chart.yaml")
 	if err := create(chartRelease); err != nil {
 		t.Fatal(err)
 	}
