@@ -19,6 +19,7 @@ func TestChartPage(t *testing.T) {
 	c.step("drain", (*chartCluster).drainOnlyOneMachine)
 	c.step("dead machine", (*chartCluster).loseMachine)
 	c.step("scale down", (*chartCluster).scaleDown)
+	c.step("pause", (*chartCluster).pause)
 	c.step("lost quorum", (*chartCluster).loseQuorum)
 	c.step("restore", func(c *chartCluster) {
 		c.restoreAfter(func() { c.paste(c.section("Restore a backup")[0]) })
@@ -87,11 +88,14 @@ done`)
 	outside.compact("outside", "2")
 }
 
-// drainOnlyOneMachine checks that a second drain can't take the quorum away.
+// drainOnlyOneMachine checks that neither a second drain nor a new volume for the wrong pod takes the quorum away.
 func (c *chartCluster) drainOnlyOneMachine() {
 	blocks := c.section("Drain a machine")
 	c.paste(blocks[0])
 	c.refused("kubectl drain machine2 --dry-run=server --timeout 4s", "disruption budget")
+	c.shell.Await("the pending pod", "kubectl -n lake get pods | grep Pending")
+	healthy := c.run("kubectl -n lake get pods --field-selector spec.nodeName=machine2 -o jsonpath='{.items[0].metadata.name}'")
+	c.refused(strings.ReplaceAll(c.section("A volume is lost")[0].Text, "floeberg-0", healthy), "timed out")
 	c.paste(blocks[1])
 }
 
@@ -128,6 +132,13 @@ func (c *chartCluster) scaleDown() {
 	})
 }
 
+// pause gives all pods new addresses at once.
+func (c *chartCluster) pause() {
+	c.run(`kubectl -n lake scale statefulset floeberg --replicas 0
+kubectl -n lake wait pod floeberg-0 floeberg-1 floeberg-2 --for delete --timeout 5m
+kubectl -n lake scale statefulset floeberg --replicas 3`)
+}
+
 func (c *chartCluster) loseQuorum() {
 	blocks := c.section("Quorum is lost")
 	c.refused(blocks[2].Text, "the pod floeberg-0 still exists")
@@ -140,7 +151,7 @@ func (c *chartCluster) loseQuorum() {
 	c.refused("sh deploy/helm/floeberg/on-volume.sh -n lake floeberg-0 cluster recover", "--yes")
 	last := len(blocks) - 1
 	for _, block := range blocks[1:last] {
-		c.paste(block)
+		c.paste(block, "LOST-POD", "floeberg-2")
 	}
 	c.connect(blocks[last])
 	c.activate()
