@@ -80,10 +80,11 @@ func TestLabelsOfAVacantNameAtATerminal(t *testing.T) {
 	n.says(t, exitDone, "table label sales.orders tier=gold", "gold")
 	n.says(t, exitDone, "table label sales.orders pii=yes --column Email", "Email")
 	n.run(t, exitDone, "table", "rename", "sales.orders", "sales.old")
-	n.says(t, exitDone, "table label sales.orders", "email (absent)")
+	n.says(t, exitDone, "table label sales.orders", "sales.orders (does not exist)", "email (absent)")
+	n.says(t, exitDone, "table label sales.orders pii-", "column email keeps the label pii")
 	n.says(t, exitFailed, "table label sales.orders a=b --column Email", "can only be removed")
 	n.says(t, exitDone, "table label sales.orders pii- --column Email", "gold")
-	n.says(t, exitDone, "table label sales.orders tier-", "sales.orders (does not exist)")
+	n.says(t, exitDone, "table label sales.orders tier-", "the labels were changed, but the name is vacant")
 	n.says(t, exitFailed, "table label sales.orders", "does not exist")
 	n.says(t, exitDone, "table label sales.old", "Email")
 }

@@ -44,11 +44,15 @@ func labelCommand(connect cli.Connect, kind client.Kind) *cobra.Command {
 			}
 		}
 		labels, err := target.load(cmd.Context())
-		if client.IsNotFound(err) && len(change) > 0 { // A vacant name has lost its last label.
-			labels, err = vacantName(), nil
+		if client.IsNotFound(err) && len(change) > 0 {
+			r.Warn([]string{"the labels were changed, but the name is vacant, or a policy now hides it from you; an admin can show its labels"})
+			return r.Print(vacantName().Labels, func(io.Writer) error { return nil })
 		}
 		if err != nil {
 			return err
+		}
+		if *column == "" {
+			r.Warn(labels.keptOnColumns(change))
 		}
 		return r.Print(labels, func(w io.Writer) error { return target.write(w, labels) })
 	})
@@ -113,6 +117,21 @@ func (l *nameLabels) columnChange(column string, change map[string]*string) (*ma
 		}
 	}
 	return &management.ChangeLabels{RemoveAbsent: map[string][]string{column: slices.Sorted(maps.Keys(change))}}, nil
+}
+
+// keptOnColumns warns of the labels that a change removes from the name, and that a column still has.
+func (l *nameLabels) keptOnColumns(change map[string]*string) (warnings []string) {
+	for _, columns := range []map[string]map[string]string{l.ColumnLabels, l.AbsentColumns} {
+		for column, labels := range columns {
+			for key := range labels {
+				if value, changed := change[key]; changed && value == nil {
+					warnings = append(warnings, fmt.Sprintf("column %s keeps the label %s; remove it with --column", column, key))
+				}
+			}
+		}
+	}
+	slices.Sort(warnings)
+	return warnings
 }
 
 func (t labelTarget) write(w io.Writer, l *nameLabels) error {
