@@ -25,7 +25,9 @@ var foreign = map[string]string{
 	"properties-file": "spark-sql", "csv": "psql",
 	"check": "sha256sum", "ignore-missing": "sha256sum",
 	"format": "podman", "build-context": "podman", "volume": "podman", "publish": "podman", "env": "podman",
-	"rm": "docker", "network": "docker", "platform": "docker", "volumes": "docker compose", "volumes-from": "docker",
+	"rm": "docker", "network": "docker", "platform": "docker", "volumes": "docker compose", "volumes-from": "docker", "user": "docker",
+	"create-namespace": "helm", "untar": "helm", "untardir": "helm",
+	"delete-emptydir-data": "kubectl", "ignore-daemonsets": "kubectl", "patch-file": "kubectl", "replicas": "kubectl",
 }
 
 // TestDocsNameFlagsThatAreThere checks that each flag in the documentation exists.
