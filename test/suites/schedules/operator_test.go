@@ -94,6 +94,14 @@ func (r *run) demandWhole() {
 
 // repair does the next repair, and returns why the cluster is not whole; "" if it is.
 func (r *run) repair(leader *node) string {
+	// This comes first, because both leaders would take the nodes that are emptied below.
+	if n := r.pick(r.isReplacedCopy); n != nil {
+		r.journal.step("two histories", "empty the old copy %s", n)
+		r.founders = 0
+		r.empty(n)
+		r.start(n)
+		return n.id + " was repaired"
+	}
 	admin := leader.process.node
 	for _, n := range r.matching(isUsed) {
 		switch {
@@ -130,6 +138,16 @@ func (r *run) repair(leader *node) string {
 		return why
 	}
 	return r.verify(admin)
+}
+
+// isReplacedCopy reports whether an old copy of the only voter leads beside the cluster that has removed it.
+// It needs no vote, so no node can stop it. The manual tells the operator to reset it.
+func (r *run) isReplacedCopy(n *node) bool {
+	isCopyOfOnlyVoter := n.damaged && n.oldVoters == 1 && r.model.mayFork()
+	if !isCopyOfOnlyVoter || !n.removalAsked || !isLeader(n) {
+		return false
+	}
+	return slices.ContainsFunc(r.matching(isLeader), func(other *node) bool { return !slices.Contains(other.voters(), n.id) })
 }
 
 // verify returns why a cluster of ready nodes is not whole; "" if it is.
