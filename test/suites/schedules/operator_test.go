@@ -117,7 +117,7 @@ func (r *run) repair(leader *node) string {
 				return fmt.Sprintf("%s can't be removed: %v", n, err)
 			}
 			fallthrough
-		case isRemoved(n):
+		case isRemoved(n), isRemovedFounder(n, leader):
 			r.journal.step("advice", "empty the folder of the removed node %s", n)
 			r.empty(n)
 			r.start(n)
@@ -148,6 +148,20 @@ func (r *run) isReplacedCopy(n *node) bool {
 		return false
 	}
 	return slices.ContainsFunc(r.matching(isLeader), func(other *node) bool { return !slices.Contains(other.voters(), n.id) })
+}
+
+// isRemovedFounder reports whether the operator has removed a node that crashed before it knew its cluster's id.
+// Such a node believes no leader about its removal, because that leader could belong to another cluster.
+func isRemovedFounder(n, leader *node) bool {
+	if !n.removalAsked || !isRunning(n) || n.process.node.Status().ClusterID != "" {
+		return false
+	}
+	for _, peer := range leader.process.node.Status().Peers {
+		if peer.ID == n.id {
+			return false
+		}
+	}
+	return slices.Contains(n.voters(), n.id)
 }
 
 // verify returns why a cluster of ready nodes is not whole; "" if it is.
