@@ -81,7 +81,7 @@ func TestFollowerDropsEntriesBeforeAGap(t *testing.T) {
 	t.Parallel()
 	f := newFollower(t, newTestStore(t))
 	log := []uint64{1, 1, 3, 3, 3, 3, 3, 3, 3, 4}
-	const index, emptyState = 8, "\x90"
+	const index = 8
 	req := &raft.InstallSnapshotRequest{
 		RPCHeader: appendRequest(0).RPCHeader, SnapshotVersion: raft.SnapshotVersionMax, Term: 9,
 		LastLogIndex: index, LastLogTerm: log[index-1], Size: int64(len(emptyState)),
@@ -120,6 +120,30 @@ func TestFollowerKeepsCommittedEntries(t *testing.T) {
 	}
 	f.expectAfterRestart(1, 1, 2, 3)
 }
+
+func TestFollowerRefusesASnapshotOfAnotherHistory(t *testing.T) {
+	t.Parallel()
+	s := newTestStore(t)
+	lost := make(chan error, 1)
+	s.opts.Lost = func(err error) { lost <- err }
+	f := newFollower(t, s)
+	commit := appendRequest(3, 1, 1, 2)
+	commit.LeaderCommitIndex = 3
+	if err := f.leader.AppendEntries("follower", "follower", commit, &raft.AppendEntriesResponse{}); err != nil {
+		t.Fatal(err)
+	}
+	req := &raft.InstallSnapshotRequest{
+		RPCHeader: commit.RPCHeader, SnapshotVersion: 1, Term: commit.Term, LastLogIndex: 10, LastLogTerm: 1,
+		Configuration: raft.EncodeConfiguration(raft.Configuration{}), Size: int64(len(emptyState)),
+	}
+	err := f.leader.InstallSnapshot("follower", "follower", req, &raft.InstallSnapshotResponse{}, strings.NewReader(emptyState))
+	if err == nil || len(lost) == 0 || !errors.Is(<-lost, ErrLostChanges) {
+		t.Errorf("the snapshot replaced a committed entry, or the loss was not reported: %v", err)
+	}
+}
+
+// emptyState is a snapshot of the follower's state machine without entries.
+const emptyState = "\x90"
 
 // appendRequest has the entries of a leader's log that come after an index. The log is given by the terms of its entries.
 func appendRequest(after int, terms ...uint64) *raft.AppendEntriesRequest {

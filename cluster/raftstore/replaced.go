@@ -40,3 +40,15 @@ func (l *Log) checkReplace(from uint64) error {
 	s.opts.Lost(err)
 	return err
 }
+
+// checkSnapshot is checkReplace for a leader's snapshot that ends after the last applied entry. Terms never fall within a log,
+// so a snapshot with a lower term than that entry belongs to another history.
+func (l *Log) checkSnapshot(applied, term uint64) error {
+	var entry raft.Log
+	// Only a snapshot can repair a log that lacks the entry.
+	hasEntry := l.readBelow(largeData, applied, &entry, nil) == nil
+	if !hasEntry || entry.Term <= term {
+		return nil
+	}
+	return l.checkReplace(applied)
+}

@@ -18,14 +18,21 @@ type watchedSnapshots struct {
 func (t *watchedSnapshots) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
 	configurationIndex uint64, trans raft.Transport,
 ) (raft.SnapshotSink, error) {
+	// A snapshot of a later entry than raft has applied here comes from the leader.
+	applied := t.store.applied.Load()
+	fromLeader := applied != nil && index > (*applied)()
+	if fromLeader {
+		if err := t.store.Log().checkSnapshot((*applied)(), term); err != nil {
+			return nil, err
+		}
+	}
 	t.store.opts.Configured(configurationIndex, configuration.Servers)
 	start := time.Now()
 	sink, err := t.SnapshotStore.Create(version, index, term, configuration, configurationIndex, trans)
 	if err != nil {
 		return nil, err
 	}
-	// A snapshot of a later entry than raft has applied here comes from the leader.
-	if applied := t.store.applied.Load(); applied != nil && index > (*applied)() {
+	if fromLeader {
 		sink = &receivedSink{sink, t.store.opts.Received}
 	}
 	return &timedSink{SnapshotSink: sink, start: start, taken: t.store.opts.SnapshotTaken}, nil
