@@ -8,9 +8,10 @@ import (
 // Gap is replicated time that no node has seen pass. The clocks may have been wrong before it or after it, so it counts toward no
 // delay that protects data.
 type Gap struct {
-	FromMs, ToMs uint64
+	FromMs uint64 `json:"FromMs"`
+	ToMs   uint64 `json:"ToMs"`
 	// Off is set if the cluster was not running. Such a gap counts once the cluster trusts the clocks.
-	Off bool
+	Off bool `json:"Off"`
 }
 
 // Gaps are sorted, and don't overlap.

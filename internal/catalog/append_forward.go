@@ -64,10 +64,10 @@ func (q *Appends) Answer(ctx context.Context, question []byte) ([]byte, error) {
 // AnswerOld is Answer for nodes that know command versions up to 2. They send JSON and no receipt.
 func (q *Appends) AnswerOld(ctx context.Context, question []byte) ([]byte, error) {
 	var in struct {
-		Warehouse string
-		Table     Identifier
-		Change    ledger.Change
-		Body      json.RawMessage
+		Warehouse string          `json:"Warehouse"`
+		Table     Identifier      `json:"Table"`
+		Change    ledger.Change   `json:"Change"`
+		Body      json.RawMessage `json:"Body"`
 	}
 	if err := json.Unmarshal(question, &in); err != nil {
 		return nil, err
@@ -75,8 +75,8 @@ func (q *Appends) AnswerOld(ctx context.Context, question []byte) ([]byte, error
 	verdict := q.combineBody(ctx, &pendingAppend{warehouse: in.Warehouse, table: in.Table, change: in.Change}, in.Body)
 	// Without index and refusal, the node makes a change of its own.
 	out := struct {
-		Index   uint64
-		Refusal *ledger.Error
+		Index   uint64        `json:"Index"`
+		Refusal *ledger.Error `json:"Refusal"`
 	}{Index: verdict.GetIndex()}
 	switch verdict.GetFate() {
 	case cluster.Verdict_FATE_BUSY:

@@ -19,8 +19,8 @@ func (n Namespace) String() string { return strings.Join(n, ".") }
 
 // Identifier names a table or a view in a warehouse.
 type Identifier struct {
-	Namespace Namespace
-	Name      string
+	Namespace Namespace `json:"Namespace"`
+	Name      string    `json:"Name"`
 }
 
 // String returns the identifier for messages.

@@ -100,10 +100,10 @@ const (
 
 // Error is a refusal. Its kind decides the HTTP status, and clients read its message.
 type Error struct {
-	Kind    Kind
-	Message string
+	Kind    Kind   `json:"Kind"`
+	Message string `json:"Message"`
 	// Cause is for the log; clients never see it.
-	Cause error
+	Cause error `json:"Cause"`
 }
 
 // Error returns the message, followed by the cause if there is one.

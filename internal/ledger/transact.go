@@ -16,24 +16,24 @@ import (
 // Change is what every mutation carries beside its own arguments.
 type Change struct {
 	// Principal is the caller. Each principal has Idempotency-Keys of its own.
-	Principal string
+	Principal string `json:"Principal"`
 	// PrincipalName is the caller's name for people, or "".
-	PrincipalName string
+	PrincipalName string `json:"PrincipalName"`
 	// Key is the Idempotency-Key, or "".
-	Key string
+	Key string `json:"Key"`
 	// Guards are the records that the caller's authorization depends on: the change
 	// applies only if each still has its revision.
-	Guards []Guard
+	Guards []Guard `json:"Guards"`
 	// LateGuards returns all guards after an attempt, whose checks of rights may add some. Optional.
 	LateGuards func() []Guard `json:"-"`
 	// ExpectedUUID is the UUID that a table or view must have to be dropped, renamed or labelled. Optional.
-	ExpectedUUID string
+	ExpectedUUID string `json:"ExpectedUUID"`
 	// ExpectedMetadata is the metadata file that a table must have to be unregistered or overwritten. Optional.
-	ExpectedMetadata string `json:",omitempty"`
+	ExpectedMetadata string `json:"ExpectedMetadata,omitempty"`
 	// LiftsRules lets a rename take a table or view away from the masks and filters that the caller may drop.
-	LiftsRules bool
+	LiftsRules bool `json:"LiftsRules"`
 	// Fingerprint is the hash of method, path and body that the key is bound to.
-	Fingerprint []byte
+	Fingerprint []byte `json:"Fingerprint"`
 	// Recorded waits until the audit log has the records without which nothing may be
 	// proposed. Optional.
 	Recorded func(context.Context) error `json:"-"`
@@ -65,8 +65,8 @@ func (ch Change) In(warehouse string) Change {
 // Guard is a key of the replicated state and the revision that it must still have.
 // Revision 0 means that the key must still be absent.
 type Guard struct {
-	Key      []byte
-	Revision uint64
+	Key      []byte `json:"Key"`
+	Revision uint64 `json:"Revision"`
 }
 
 // Holds reports whether the key still has the revision.

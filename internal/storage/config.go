@@ -13,27 +13,27 @@ import (
 // defaults below.
 type Config struct {
 	// S3 configures access to the s3:// roots.
-	S3 S3Config
+	S3 S3Config `json:"S3"`
 
 	// S3CA has CA certificates in PEM, which are trusted for every S3 endpoint and STS in addition to the system's.
-	S3CA string `json:",omitempty"`
+	S3CA string `json:"S3CA,omitempty"`
 
 	// GCS configures access to the gs:// roots.
-	GCS GCSConfig
+	GCS GCSConfig `json:"GCS"`
 
 	// Azure configures access to the abfss:// roots.
-	Azure AzureConfig
+	Azure AzureConfig `json:"Azure"`
 
 	// AllowLocations are further roots whose objects may be read and written, besides the one given to New.
-	AllowLocations []string
+	AllowLocations []string `json:"AllowLocations"`
 
 	// Private creates files and folders that only this process's user can read, even if the umask allows more. Don't
 	// set it for a warehouse, which other programs must read.
-	Private bool
+	Private bool `json:"Private"`
 
 	// InPlace makes Put write a file under its final name at once, which is faster. Set it if nobody uses an object's
 	// name before its Put has returned: a crash can leave a part of the file.
-	InPlace bool
+	InPlace bool `json:"InPlace"`
 
 	// NoLinks makes reads of a directory store fail with ErrDenied at a symbolic link beneath the root. Set it if the
 	// permission to read a file depends on its location.
@@ -43,15 +43,15 @@ type Config struct {
 	ReadOnly func() bool `json:"-"`
 
 	// Timeouts limit the duration of calls.
-	Timeouts Timeouts
+	Timeouts Timeouts `json:"Timeouts"`
 
 	// MaxConcurrent is how many calls may run in one store at a time. It includes calls that were given up but have
 	// not returned, so it limits the goroutines that a dead store can hold. Default 64.
-	MaxConcurrent int
+	MaxConcurrent int `json:"MaxConcurrent"`
 
 	// MaxQueued is how many more calls may wait. Further ones get ErrUnavailable at once, because waiting longer
 	// would only add to the load. Default 1024.
-	MaxQueued int
+	MaxQueued int `json:"MaxQueued"`
 
 	// Observe, if set, is called after each call to the store with its duration, retries included, and its error.
 	// operation is "put", "get", "exists", "delete", "delete_many", "ensure_folder", "list", "abort_uploads", "issue",
@@ -74,51 +74,56 @@ type Config struct {
 type Timeouts struct {
 	// Attempt limits one attempt up to the store's answer, without the transfer of the object. Default 5 s: a healthy
 	// store answers in milliseconds.
-	Attempt time.Duration
+	Attempt time.Duration `json:"Attempt"`
 
 	// Total limits the time in which new attempts are started. Default 20 s.
-	Total time.Duration
+	Total time.Duration `json:"Total"`
 
 	// Throughput, in bytes per second, is the slowest acceptable transfer. It extends Attempt according to the size
 	// of the object. Default 1 MiB/s.
-	Throughput int64
+	Throughput int64 `json:"Throughput"`
 
 	// Attempts is how often a call is tried, including the first time. Default 5. Attempts that a store refuses because
 	// it is overloaded (429 and 503) don't count, only their time does.
-	Attempts int
+	Attempts int `json:"Attempts"`
 
 	// BackoffBase and BackoffMax limit the pause before a retry. The pause is random, up to BackoffBase doubled for
 	// each attempt made, at most BackoffMax. Defaults 100 ms and 2 s.
-	BackoffBase, BackoffMax time.Duration
+	BackoffBase time.Duration `json:"BackoffBase"`
+	BackoffMax  time.Duration `json:"BackoffMax"`
 }
 
 // S3Config configures access to an S3 endpoint.
 type S3Config struct {
 	// Endpoint is http://host:port or https://host:port; a bare host:port means https. Empty means AWS.
-	Endpoint string
+	Endpoint string `json:"Endpoint"`
 
 	// Region is the region in the requests' signatures. If it is empty, AWS_REGION or AWS_DEFAULT_REGION apply, then
 	// the bucket's own region on AWS and us-east-1 elsewhere.
-	Region string
+	Region string `json:"Region"`
 
 	// AccessKeyID, SecretAccessKey and SessionToken are static credentials. If the first two are empty, credentials
 	// come from the environment, AWS's shared credentials file, a web identity token or the machine's role, and are
 	// renewed before they expire.
-	AccessKeyID, SecretAccessKey, SessionToken string
+	AccessKeyID     string `json:"AccessKeyID"`
+	SecretAccessKey string `json:"SecretAccessKey"`
+	SessionToken    string `json:"SessionToken"`
 
 	// PathStyle puts the bucket into the path, and HostStyle into the host name, unless that is an IP address. Without
 	// either, AWS is addressed by host name, and other endpoints by path unless they are known to need the host name.
-	PathStyle, HostStyle bool
+	PathStyle bool `json:"PathStyle"`
+	HostStyle bool `json:"HostStyle"`
 
 	// Encryption asks the store to encrypt new objects: AES256, aws:kms or aws:kms:dsse. Empty leaves that to the
 	// bucket. KMSKeyID is the key for the latter two; empty means the key that AWS manages.
-	Encryption, KMSKeyID string
+	Encryption string `json:"Encryption"`
+	KMSKeyID   string `json:"KMSKeyID"`
 
 	// STS makes temporary credentials for the clients of the catalog.
-	STS STSConfig
+	STS STSConfig `json:"STS"`
 
 	// AllowAnyCase accepts an STS whose credentials for a prefix also reach that prefix in another case.
-	AllowAnyCase bool
+	AllowAnyCase bool `json:"AllowAnyCase"`
 
 	// Transport replaces the HTTP transport. For tests.
 	Transport http.RoundTripper `json:"-"`
@@ -128,30 +133,30 @@ type S3Config struct {
 // empty.
 type STSConfig struct {
 	// Endpoint is its URL. Empty means AWS's in the store's region, or the endpoint of another store.
-	Endpoint string
+	Endpoint string `json:"Endpoint"`
 
 	// Role is the ARN of the role that clients get a part of. AWS requires it, MinIO ignores it.
-	Role string
+	Role string `json:"Role"`
 
 	// ExternalID is the external id that the trust policies of some roles require.
-	ExternalID string
+	ExternalID string `json:"ExternalID"`
 }
 
 // GCSConfig configures access to Google Cloud Storage.
 type GCSConfig struct {
 	// Endpoint is http://host:port or https://host:port. Empty means Google's.
-	Endpoint string
+	Endpoint string `json:"Endpoint"`
 
 	// CredentialsFile is a service account's key or another credentials file written by gcloud. If it is empty, the
 	// usual places apply: the file named by GOOGLE_APPLICATION_CREDENTIALS, gcloud's own file, the machine's service
 	// account.
-	CredentialsFile string
+	CredentialsFile string `json:"CredentialsFile"`
 
 	// ServiceAccountKey is the content of a service account's key file; it replaces CredentialsFile.
-	ServiceAccountKey []byte
+	ServiceAccountKey []byte `json:"ServiceAccountKey"`
 
 	// NoAuth sends no credentials. It is for emulators, whose endpoint may be http://.
-	NoAuth bool
+	NoAuth bool `json:"NoAuth"`
 
 	// Transport replaces the HTTP transport. For tests.
 	Transport http.RoundTripper `json:"-"`
@@ -161,12 +166,13 @@ type GCSConfig struct {
 type AzureConfig struct {
 	// Endpoint is the URL of the account's Blob Service. If it is empty, the account in the location determines it:
 	// https://ACCOUNT.blob.core.windows.net.
-	Endpoint string
+	Endpoint string `json:"Endpoint"`
 
 	// AccountKey, in base64, or SASToken, sv=…&sig=…, are static credentials. If both are empty, tokens come from
 	// Entra ID: for the application of AZURE_CLIENT_ID and AZURE_TENANT_ID with AZURE_CLIENT_SECRET or
 	// AZURE_FEDERATED_TOKEN_FILE, otherwise for the machine's managed identity.
-	AccountKey, SASToken string
+	AccountKey string `json:"AccountKey"`
+	SASToken   string `json:"SASToken"`
 
 	// Transport replaces the HTTP transport. For tests.
 	Transport http.RoundTripper `json:"-"`

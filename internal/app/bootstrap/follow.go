@@ -37,9 +37,9 @@ type Watch struct {
 
 type watchAnswer struct {
 	// Root is empty if the node has no --warehouse.
-	Root string
+	Root string `json:"Root"`
 	// Problems is for nodes before release 0.7.
-	Problems []string
+	Problems []string `json:"Problems"`
 }
 
 // misplaced reports whether --warehouse is set, and is not the root of rec.

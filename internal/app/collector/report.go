@@ -12,21 +12,21 @@ import (
 // request asks a node for its report.
 type request struct {
 	// Leader is the node that also runs the checks of the whole cluster.
-	Leader string
+	Leader string `json:"Leader"`
 }
 
 // report has everything that a status needs from one node.
 type report struct {
-	Problems []health.Problem
-	Proxy    *management.Proxy
-	Settings map[string]string
+	Problems []health.Problem  `json:"Problems"`
+	Proxy    *management.Proxy `json:"Proxy"`
+	Settings map[string]string `json:"Settings"`
 	// Cluster is nil unless the request names the node as the leader.
-	Cluster *clusterReport
+	Cluster *clusterReport `json:"Cluster"`
 }
 
 type clusterReport struct {
-	Problems  []health.Problem
-	BackupAge *float64
+	Problems  []health.Problem `json:"Problems"`
+	BackupAge *float64         `json:"BackupAge"`
 }
 
 // Answer responds to the Collector of a node.

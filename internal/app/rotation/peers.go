@@ -18,24 +18,25 @@ const askTimeout = time.Second
 
 // request has the problems of a node.
 type request struct {
-	Node    string
-	Outages []outage
+	Node    string   `json:"Node"`
+	Outages []outage `json:"Outages"`
 }
 
 // outage is one problem of a node. ID changes if the problem ends and returns.
 type outage struct {
-	Dependency dependency
-	ID         string
+	Dependency dependency `json:"Dependency"`
+	ID         string     `json:"ID"`
 }
 
 // report is a node's response to a request.
 type report struct {
 	// Ready and Nonvoter are those of Options.
-	Ready, Nonvoter bool
+	Ready    bool `json:"Ready"`
+	Nonvoter bool `json:"Nonvoter"`
 	// Lacking has all dependencies that the node can't use.
-	Lacking []dependency
+	Lacking []dependency `json:"Lacking"`
 	// Checked has the requested dependencies that the node has checked since it first heard of their outage.
-	Checked []dependency
+	Checked []dependency `json:"Checked"`
 }
 
 // advantages returns the dependencies of lacking that are proven to work on the reporting node.

@@ -84,8 +84,8 @@ type Rotation struct {
 
 // dependency is an object store or an identity provider.
 type dependency struct {
-	Kind Kind
-	Name string
+	Kind Kind   `json:"Kind"`
+	Name string `json:"Name"`
 }
 
 // New returns a Rotation. Run starts its work.

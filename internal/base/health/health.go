@@ -28,23 +28,23 @@ const (
 // Kind describes all problems with the same cause and the same fix.
 type Kind struct {
 	// Code is a stable name, such as "purge-overdue".
-	Code     string
-	Severity Severity
+	Code     string   `json:"Code"`
+	Severity Severity `json:"Severity"`
 	// Summary is one sentence with a capital letter, and without names, addresses or a full stop.
-	Summary string
+	Summary string `json:"Summary"`
 	// Runbook is a heading of the manual, such as "maintenance.md#workers".
-	Runbook string
+	Runbook string `json:"Runbook"`
 	// Alert names a Prometheus rule for the same cause, if there is one. The rule for the severity is silent while that one is active.
-	Alert string
+	Alert string `json:"Alert"`
 }
 
 // Problem is one occurrence of a kind.
 type Problem struct {
-	Kind *Kind
+	Kind *Kind `json:"Kind"`
 	// Node is empty for a problem of the whole cluster.
-	Node string
+	Node string `json:"Node"`
 	// Message has the cause and the fix.
-	Message string
+	Message string `json:"Message"`
 	// Public is the message for callers without a key, without names or addresses. If it is empty, they don't see the problem.
 	Public string `json:"-"`
 }

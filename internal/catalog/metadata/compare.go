@@ -34,7 +34,7 @@ type Verification struct {
 	Revision uint64 `json:"revision"`
 	Index    uint64 `json:"index"`
 	// Corrupt is true if the file exists, but is no valid metadata.
-	Corrupt bool
+	Corrupt bool `json:"Corrupt"`
 	// AsRegistered is the result of IsAsRegistered.
 	AsRegistered bool `json:"-"`
 }

@@ -16,7 +16,10 @@ import (
 
 // Mark identifies the table and the cluster that have written a metadata file. It is the first and the last digits of the UUID in the file's name:
 // hashes of the table's id, which a restore keeps and a register does not, and of the cluster's id.
-type Mark struct{ Table, Cluster string }
+type Mark struct {
+	Table   string `json:"Table"`
+	Cluster string `json:"Cluster"`
+}
 
 const markDigits, uuidLength = 8, 36
 
@@ -47,13 +50,13 @@ func markIn(location string) Mark {
 
 // Own recognizes this catalog's metadata files of a table by their names. A node sends it to its workers.
 type Own struct {
-	Mark Mark
+	Mark Mark `json:"Mark"`
 	// Clusters has the digits of this cluster, and of those from which it was recovered or restored.
-	Clusters []string
+	Clusters []string `json:"Clusters"`
 	// Inherited is when this cluster took over the state of another one. The other cluster may still run, so its later files are foreign.
-	Inherited time.Time
+	Inherited time.Time `json:"Inherited"`
 	// Overwritten is the field of that name in the table's record.
-	Overwritten []string
+	Overwritten []string `json:"Overwritten"`
 }
 
 // OwnOf returns the Own of a table.

@@ -16,14 +16,16 @@ import (
 // 1970, and rows include those that delete files hide.
 type Expired struct {
 	Count
-	Rows, AllRows int64
-	Partitions    int
+	Rows       int64 `json:"Rows"`
+	AllRows    int64 `json:"AllRows"`
+	Partitions int   `json:"Partitions"`
 	// The partitions are from FirstDay to LastDay.
-	FirstDay, LastDay int64
+	FirstDay int64 `json:"FirstDay"`
+	LastDay  int64 `json:"LastDay"`
 	// HasDeletes is true if the table has delete files.
-	HasDeletes bool
+	HasDeletes bool `json:"HasDeletes"`
 	// Unproven counts the files that stay whatever their age is, by the reason.
-	Unproven map[string]int
+	Unproven map[string]int `json:"Unproven"`
 
 	source        *source
 	column        *types.Field

@@ -41,7 +41,10 @@ var (
 )
 
 // Count is an amount of files.
-type Count struct{ Files, Bytes int64 }
+type Count struct {
+	Files int64 `json:"Files"`
+	Bytes int64 `json:"Bytes"`
+}
 
 func (c *Count) add(bytes int64) { c.Files, c.Bytes = c.Files+1, c.Bytes+bytes }
 

@@ -21,20 +21,23 @@ var errReadLimit = fmt.Errorf("it needs more than %d MiB from the store", previe
 // Preview has the first rows of a table, or the reason why they can't be read.
 type Preview struct {
 	// SnapshotID is nil if main has no snapshot.
-	SnapshotID *int64
-	Columns    []PreviewColumn
+	SnapshotID *int64          `json:"SnapshotID"`
+	Columns    []PreviewColumn `json:"Columns"`
 	// Rows and Truncated are those of rows.Head.
-	Rows      [][]*string
-	Truncated bool
+	Rows      [][]*string `json:"Rows"`
+	Truncated bool        `json:"Truncated"`
 	// Retention replaces the rows in the preview of a rule.
-	Retention *RetentionPreview
+	Retention *RetentionPreview `json:"Retention"`
 	// Problem is the reason. StoreFailed is true if a retry may succeed.
-	Problem     string
-	StoreFailed bool
+	Problem     string `json:"Problem"`
+	StoreFailed bool   `json:"StoreFailed"`
 }
 
 // PreviewColumn is a top-level column.
-type PreviewColumn struct{ Name, Type string }
+type PreviewColumn struct {
+	Name string `json:"Name"`
+	Type string `json:"Type"`
+}
 
 // sendPreview reads the first rows of the table and sends them to the node.
 func (w *worker) sendPreview(ctx context.Context) error {

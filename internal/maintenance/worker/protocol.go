@@ -55,41 +55,41 @@ const (
 
 // Call is a request of a worker to its node.
 type Call struct {
-	Op        Op
-	Step      string           `json:",omitempty"`
-	Snapshot  json.RawMessage  `json:",omitempty"`
-	Files     []string         `json:",omitempty"`
-	ThroughMs uint64           `json:",omitempty"`
-	Digests   []byte           `json:",omitempty"`
-	Result    *state.JobResult `json:",omitempty"`
-	HandOver  bool             `json:",omitempty"`
+	Op        Op               `json:"Op"`
+	Step      string           `json:"Step,omitempty"`
+	Snapshot  json.RawMessage  `json:"Snapshot,omitempty"`
+	Files     []string         `json:"Files,omitempty"`
+	ThroughMs uint64           `json:"ThroughMs,omitempty"`
+	Digests   []byte           `json:"Digests,omitempty"`
+	Result    *state.JobResult `json:"Result,omitempty"`
+	HandOver  bool             `json:"HandOver,omitempty"`
 
-	FitForEngine bool              `json:",omitempty"`
-	Usage        *state.TableUsage `json:",omitempty"`
+	FitForEngine bool              `json:"FitForEngine,omitempty"`
+	Usage        *state.TableUsage `json:"Usage,omitempty"`
 
-	Round   *state.ErasureRound `json:",omitempty"`
-	Caveats []string            `json:",omitempty"`
-	Blocker string              `json:",omitempty"`
+	Round   *state.ErasureRound `json:"Round,omitempty"`
+	Caveats []string            `json:"Caveats,omitempty"`
+	Blocker string              `json:"Blocker,omitempty"`
 
-	Preview *Preview `json:",omitempty"`
+	Preview *Preview `json:"Preview,omitempty"`
 }
 
 // Reply is the answer to a Call.
 type Reply struct {
 	// Refused is the reason if the node did nothing because it must not. The part is skipped.
-	Refused  string `json:",omitempty"`
-	Conflict bool   `json:",omitempty"`
-	More     bool   `json:",omitempty"`
-	Expired  int    `json:",omitempty"`
-	Order    *Order `json:",omitempty"`
-	Table    *Table `json:",omitempty"`
+	Refused  string `json:"Refused,omitempty"`
+	Conflict bool   `json:"Conflict,omitempty"`
+	More     bool   `json:"More,omitempty"`
+	Expired  int    `json:"Expired,omitempty"`
+	Order    *Order `json:"Order,omitempty"`
+	Table    *Table `json:"Table,omitempty"`
 	// RefusedCode is the code for the result of that part. A node of release 0.5 sends none.
-	RefusedCode string `json:",omitempty"`
+	RefusedCode string `json:"RefusedCode,omitempty"`
 	// Postponed comes with Conflict if the commit must wait for a later run.
-	Postponed bool `json:",omitempty"`
+	Postponed bool `json:"Postponed,omitempty"`
 
-	Rounds []*state.ErasureRound `json:",omitempty"`
-	Files  []string              `json:",omitempty"`
+	Rounds []*state.ErasureRound `json:"Rounds,omitempty"`
+	Files  []string              `json:"Files,omitempty"`
 }
 
 // PropAllowFilterChanges is the property of a table or namespace that sets Order.AllowFilterChanges or Order.KeepFilters.
@@ -99,71 +99,76 @@ const PropAllowFilterChanges = "floeberg.maintenance.allow-filter-changes"
 type Order struct {
 	Parts []Part `json:"Jobs"` // the name that released workers know
 	// DryRun changes nothing. Force ignores all guards but GuardOtherTable and GuardExpiredRows, and Ignore the named ones.
-	DryRun, Force bool
-	Ignore        []string `json:",omitempty"`
+	DryRun bool     `json:"DryRun"`
+	Force  bool     `json:"Force"`
+	Ignore []string `json:"Ignore,omitempty"`
 	// AllowFilterChanges is set if PropAllowFilterChanges is true, and KeepFilters if it has any other value.
-	AllowFilterChanges bool
-	KeepFilters        bool `json:",omitempty"`
+	AllowFilterChanges bool `json:"AllowFilterChanges"`
+	KeepFilters        bool `json:"KeepFilters,omitempty"`
 	// MovesBranches is true if OpCommit also moves the branches that equal main. Older nodes move only main.
-	MovesBranches bool
+	MovesBranches bool `json:"MovesBranches"`
 	// ConvertsDeletes is true if OpCommit accepts an overwrite with iceberg.DeletesWork. Older nodes refuse it.
-	ConvertsDeletes bool `json:",omitempty"`
+	ConvertsDeletes bool `json:"ConvertsDeletes,omitempty"`
 	// Measure has the table measured after the parts. Forecast adds dry runs of the deleting parts. Older workers ignore both.
-	Measure, Forecast bool `json:",omitempty"`
+	Measure  bool `json:"Measure,omitempty"`
+	Forecast bool `json:"Forecast,omitempty"`
 	// Brief leaves all work that grows with the number of snapshots to a later run.
-	Brief bool `json:",omitempty"`
+	Brief bool `json:"Brief,omitempty"`
 	// ActiveUpdates are the sequence numbers of recent updates, whose partitions are compacted only if that is urgent.
-	ActiveUpdates []int64 `json:",omitempty"`
+	ActiveUpdates []int64 `json:"ActiveUpdates,omitempty"`
 	// Engine is the URL of the engine for compactions that a worker refuses, or "".
-	Engine string
+	Engine string `json:"Engine"`
 	// Rewrite begins a round of erasure before the compaction. Erases is set while any round is open. Older workers ignore both.
-	Rewrite, Erases bool `json:",omitempty"`
+	Rewrite bool `json:"Rewrite,omitempty"`
+	Erases  bool `json:"Erases,omitempty"`
 	// Retention is nil unless the table has a valid rule. Without Parts, it asks only for a preview of the rule.
-	Retention *Retention `json:",omitempty"`
+	Retention *Retention `json:"Retention,omitempty"`
 	// PreviewRows, if positive, asks only for a preview of that many rows. No remote worker gets such an order.
-	PreviewRows int `json:",omitempty"`
+	PreviewRows int `json:"PreviewRows,omitempty"`
 	// Root and Storage open the warehouse's store.
-	Root    string
-	Storage storage.Config
+	Root    string         `json:"Root"`
+	Storage storage.Config `json:"Storage"`
 }
 
 // Table is one version of the run's table.
 type Table struct {
-	Metadata         json.RawMessage
-	MetadataLocation string
+	Metadata         json.RawMessage `json:"Metadata"`
+	MetadataLocation string          `json:"MetadataLocation"`
 	// Dropped is set only in a measurement.
-	Dropped bool `json:",omitempty"`
+	Dropped bool `json:"Dropped,omitempty"`
 	// Own is empty from an older node.
-	Own lineage.Own
+	Own lineage.Own `json:"Own"`
 	// Folders are the canonical folders that the table has alone, first its location.
-	Folders []string
+	Folders []string `json:"Folders"`
 	// AddedFolders are further ones, in which files are only read.
-	AddedFolders []string `json:",omitempty"`
+	AddedFolders []string `json:"AddedFolders,omitempty"`
 	// NowMs is the replicated time, and CreatedMs the time when the table was created or registered.
-	NowMs, CreatedMs int64
+	NowMs     int64 `json:"NowMs"`
+	CreatedMs int64 `json:"CreatedMs"`
 	// ReadMs is from before the read, so the table has all commits that had ended by then.
-	ReadMs int64
+	ReadMs int64 `json:"ReadMs"`
 	// Gaps count toward no age.
-	Gaps calendar.Gaps `json:",omitempty"`
+	Gaps calendar.Gaps `json:"Gaps,omitempty"`
 	// RanMs is the end of the table's last run, or 0.
-	RanMs int64
+	RanMs int64 `json:"RanMs"`
 	// MetadataVersion is the version below which metadata files are recorded as unused already.
-	MetadataVersion int
+	MetadataVersion int `json:"MetadataVersion"`
 
 	// Expired are the table's expired files, the oldest first. The first Due of them may be deleted.
-	Expired []*state.ExpiredFiles
-	Due     int
+	Expired []*state.ExpiredFiles `json:"Expired"`
+	Due     int                   `json:"Due"`
 	// Orphans are the digests of the files that an earlier run has found. They may be deleted if OrphansDue is set.
-	Orphans    []byte
-	OrphansDue bool
+	Orphans    []byte `json:"Orphans"`
+	OrphansDue bool   `json:"OrphansDue"`
 	// OrphansIgnored are the guards that were ignored by name in that run.
-	OrphansIgnored []string `json:",omitempty"`
+	OrphansIgnored []string `json:"OrphansIgnored,omitempty"`
 	// ExpiredWait and OrphansWait say how long the files wait that are not due, as in "until …".
-	ExpiredWait, OrphansWait string
+	ExpiredWait string `json:"ExpiredWait"`
+	OrphansWait string `json:"OrphansWait"`
 	// BackupsHold is true if only backups keep the next expired files.
-	BackupsHold bool `json:",omitempty"`
+	BackupsHold bool `json:"BackupsHold,omitempty"`
 	// NewWait says the same of files that become unused now. It is "" if they don't wait.
-	NewWait string
+	NewWait string `json:"NewWait"`
 }
 
 // before returns the latest time that is at least an age ago.

@@ -20,13 +20,13 @@ const maxCutoffStep = 7
 // Retention is the order for the part Retain. Days count from 1970.
 type Retention struct {
 	// CutoffDay is the first day whose rows stay.
-	CutoffDay int64
+	CutoffDay int64 `json:"CutoffDay"`
 	// Last has the rule, and the record of its earlier runs.
-	Last *state.RowRetention
+	Last *state.RowRetention `json:"Last"`
 	// Registered is true if the rule may have come with a metadata file, and not from an owner.
-	Registered bool
+	Registered bool `json:"Registered"`
 	// Scheduled runs also wait for a branch that equals main, because a job may be about to write to it.
-	Scheduled bool
+	Scheduled bool `json:"Scheduled"`
 }
 
 // Date formats a day that is counted from 1970.
@@ -103,8 +103,8 @@ func (w *worker) retain(ctx context.Context, result *state.JobResult) error {
 type RetentionPreview struct {
 	*rewrite.Expired
 	// Summary has clauses for people.
-	Summary           []string
-	NeedsConfirmation bool
+	Summary           []string `json:"Summary"`
+	NeedsConfirmation bool     `json:"NeedsConfirmation"`
 }
 
 func (w *worker) previewRetention(ctx context.Context, t *iceberg.Table) (*Preview, error) {
