@@ -30,7 +30,7 @@ func (l *provingLedger) View(ctx context.Context, read ledger.Read) (*state.View
 	return l.Ledger.View(ctx, read)
 }
 
-func TestAgeOfAnswers(t *testing.T) {
+func TestAgeOfResponses(t *testing.T) {
 	t.Parallel()
 	site := apitest.NewSite(t)
 	routes, err := rest.Routes(rest.Options{Catalog: site.Catalog()})

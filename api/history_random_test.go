@@ -80,8 +80,8 @@ func (l *lake) change(r *rand.Rand) {
 	}
 }
 
-// answers returns all that a warehouse answers about the few names.
-func (l *lake) answers(warehouse string) map[string]string {
+// responses returns all that a warehouse answers about the few names.
+func (l *lake) responses(warehouse string) map[string]string {
 	all := map[string]string{}
 	get := func(path string) {
 		if w := l.send("admin", "GET", path, nil); w.Code != 404 {
@@ -101,10 +101,10 @@ func (l *lake) answers(warehouse string) map[string]string {
 }
 
 // content reduces the answers for tables and views to what an undo brings back.
-func content(t *testing.T, answers map[string]string) map[string]string {
+func content(t *testing.T, responses map[string]string) map[string]string {
 	t.Helper()
-	out := maps.Clone(answers)
-	for path, answer := range answers {
+	out := maps.Clone(responses)
+	for path, response := range responses {
 		var loaded struct{ Metadata map[string]json.RawMessage }
 		var view struct {
 			Metadata struct {
@@ -120,13 +120,13 @@ func content(t *testing.T, answers map[string]string) map[string]string {
 				}
 			}
 		}
-		if json.Unmarshal([]byte(answer), &loaded) != nil || json.Unmarshal([]byte(answer), &view) != nil {
-			t.Fatal(answer)
+		if json.Unmarshal([]byte(response), &loaded) != nil || json.Unmarshal([]byte(response), &view) != nil {
+			t.Fatal(response)
 		}
 		if loaded.Metadata == nil {
 			continue
 		}
-		if id := string(loaded.Metadata["current-snapshot-id"]); regexp.MustCompile(`\{"snapshot-id":` + id + `,"manifest-list":"[^"]*/snap-empty-`).MatchString(answer) {
+		if id := string(loaded.Metadata["current-snapshot-id"]); regexp.MustCompile(`\{"snapshot-id":` + id + `,"manifest-list":"[^"]*/snap-empty-`).MatchString(response) {
 			// An empty snapshot stands for none.
 			var refs map[string]json.RawMessage
 			if err := json.Unmarshal(loaded.Metadata["refs"], &refs); err != nil {
@@ -165,24 +165,24 @@ func TestRandomHistories(t *testing.T) {
 			}
 			t.Parallel()
 			l, r := newLake(t), rand.New(rand.NewPCG(seed, 33))
-			seen := map[string]map[string]string{l.now(): l.answers("default")}
+			seen := map[string]map[string]string{l.now(): l.responses("default")}
 			undone := 0
 			for i := range 240 {
 				if l.change(r); i%12 == 11 {
-					seen[l.now()] = l.answers("default")
+					seen[l.now()] = l.responses("default")
 					moments := slices.Sorted(maps.Keys(seen))
 					to := moments[r.IntN(len(moments))]
 					undone += apitest.Decode[management.UndoResult](t, l.do(200, "POST", ownPath+"/undo", l.undoOf("n", to))).Done
-					if diff := cmp.Diff(content(t, seen[to]), content(t, l.answers("default"))); diff != "" {
+					if diff := cmp.Diff(content(t, seen[to]), content(t, l.responses("default"))); diff != "" {
 						t.Fatalf("after the undo to %s (-then +now):\n%s", to, diff)
 					}
 				}
 				if now := l.now(); seen[now] == nil {
-					seen[now] = l.answers("default")
+					seen[now] = l.responses("default")
 				}
 			}
 			for moment, want := range seen {
-				if diff := cmp.Diff(want, l.answers("default@"+moment)); diff != "" {
+				if diff := cmp.Diff(want, l.responses("default@"+moment)); diff != "" {
 					t.Fatalf("at %s (-then +now):\n%s", moment, diff)
 				}
 			}

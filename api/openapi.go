@@ -124,7 +124,7 @@ func (d *document) describe(r serve.Route, derived *schemas) (object, error) {
 	}
 	status, success := http.StatusNoContent, object{"description": op.Returns, "headers": headers}
 	if op.Response != nil {
-		status, success = http.StatusOK, merge(success, derived.content(op.Response, inAnswer))
+		status, success = http.StatusOK, merge(success, derived.content(op.Response, inResponse))
 	}
 	responses := object{strconv.Itoa(cmp.Or(op.Status, status)): success}
 	for _, names := range []map[int]string{usualErrors(r), op.Errors} {

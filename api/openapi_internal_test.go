@@ -60,8 +60,8 @@ properties:
   part: {$ref: "#/components/schemas/MaintenancePart"}
 `
 	for dir, want := range map[direction]string{
-		inRequest: both + `  limit: {type: [integer, "null"], minimum: 1}`,
-		inAnswer:  both + "  limit: {type: integer, minimum: 1}\nadditionalProperties: false",
+		inRequest:  both + `  limit: {type: [integer, "null"], minimum: 1}`,
+		inResponse: both + "  limit: {type: integer, minimum: 1}\nadditionalProperties: false",
 	} {
 		s := newSchemas(nil)
 		if diff := cmp.Diff(parseYAML(t, want), plain(t, s.ofType(reflect.TypeFor[body](), dir))); diff != "" || s.err != nil {

@@ -49,7 +49,7 @@ func schemaNames(routes []serve.Route) map[reflect.Type]string {
 // direction is the way of a body. Requests may have unknown fields, and null for any pointer.
 type direction bool
 
-const inRequest, inAnswer direction = true, false
+const inRequest, inResponse direction = true, false
 
 // schemas derives JSON schemas from Go types. DESIGN.md lists the rules and the tags of fields.
 type schemas struct {
@@ -146,7 +146,7 @@ func (s *schemas) ofStruct(t reflect.Type, dir direction) object {
 	if len(required) > 0 {
 		out["required"] = required
 	}
-	if dir == inAnswer {
+	if dir == inResponse {
 		out["additionalProperties"] = false
 	}
 	return out

@@ -42,13 +42,13 @@ func TestNoRouteShowsARestrictedTableAsItIs(t *testing.T) {
 				if announced {
 					a.Header.Set("X-Iceberg-Client-Capabilities", "read-restrictions")
 				}
-				answer := a.Of(s).Body.String()
+				response := a.Of(s).Body.String()
 				switch {
-				case !strings.Contains(answer, marker):
+				case !strings.Contains(response, marker):
 				case !announced:
-					t.Errorf("%s %s shows %s", name, a.Body, answer)
-				case !strings.Contains(answer, `"read-restrictions":{"required-row-filter":false}`):
-					t.Errorf("%s %s shows without restrictions %s", name, a.Body, answer)
+					t.Errorf("%s %s shows %s", name, a.Body, response)
+				case !strings.Contains(response, `"read-restrictions":{"required-row-filter":false}`):
+					t.Errorf("%s %s shows without restrictions %s", name, a.Body, response)
 				default:
 					shown++
 				}

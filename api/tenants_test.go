@@ -76,7 +76,7 @@ type recorded struct{ *audit.Log }
 func (recorded) Nodes() []string { return []string{"n1"} }
 
 func (r recorded) Ask(ctx context.Context, _ string, question []byte) ([]byte, error) {
-	return r.Answer(ctx, question)
+	return r.Handle(ctx, question)
 }
 
 // onRecord is what one node has on record, and no replicated state.
@@ -271,7 +271,7 @@ func (s *tenants) fill(p place, me string) *strings.Replacer {
 func (s *tenants) alike(t *testing.T, as, me, method, path, body string, pair [2]place) {
 	t.Helper()
 	for _, more := range []bool{false, true} {
-		answers := [2]string{}
+		responses := [2]string{}
 		for i, p := range pair {
 			fill := s.fill(p, me)
 			a := s.ask(as, method, fill.Replace(path), fill.Replace(body))
@@ -285,10 +285,10 @@ func (s *tenants) alike(t *testing.T, as, me, method, path, body string, pair [2
 			if w.Code == http.StatusForbidden && p.warehouse != "default" {
 				t.Errorf("%s: %s %s %s: 403 says that it is there: %s", as, a.Method, a.Path, a.Body, w.Body)
 			}
-			answers[i] = strings.NewReplacer(p.warehouse, "WH", p.namespace, "NS").Replace(seen(w))
+			responses[i] = strings.NewReplacer(p.warehouse, "WH", p.namespace, "NS").Replace(seen(w))
 		}
-		if answers[0] != answers[1] {
-			t.Errorf("%s: %s %s %s: of what is there\n%s\nof what is not\n%s", as, method, path, body, answers[0], answers[1])
+		if responses[0] != responses[1] {
+			t.Errorf("%s: %s %s %s: of what is there\n%s\nof what is not\n%s", as, method, path, body, responses[0], responses[1])
 		}
 	}
 }
@@ -389,18 +389,18 @@ func (s *tenants) tryOpen(t *testing.T, tried map[string]bool) {
 		{Method: "POST", Path: "/v1/oauth/tokens", Body: "grant_type=client_credentials&client_id=id-acme", Header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}},
 	} {
 		tried[a.Method+" "+a.Path] = true
-		answers := map[string]bool{}
+		responses := map[string]bool{}
 		for _, a.As = range []string{"acme", "beta", apitest.NoKey} {
 			told := seen(a.Of(s))
-			answers[told] = true
+			responses[told] = true
 			for _, name := range []string{"acme", "beta", "floes", "drift"} {
 				if strings.Contains(told, name) {
 					t.Errorf("%s %s tells of %s: %s", a.Method, a.Path, name, told)
 				}
 			}
 		}
-		if len(answers) != 1 {
-			t.Errorf("%s %s is answered in %d ways: %v", a.Method, a.Path, len(answers), answers)
+		if len(responses) != 1 {
+			t.Errorf("%s %s is answered in %d ways: %v", a.Method, a.Path, len(responses), responses)
 		}
 	}
 }

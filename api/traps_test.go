@@ -370,14 +370,14 @@ func TestTrapPlacesThatAreTaken(t *testing.T) {
 		}
 		return made.Metadata.Location
 	}
-	answers := map[string]string{}
+	responses := map[string]string{}
 	for _, owner := range []string{"acme", "beta"} {
 		for _, path := range []string{"/tables/t", "/views/v"} {
 			taken := location("/v1/default/namespaces/" + owner + path)
 			for _, place := range []string{taken, taken + "/", taken + "/below", taken[:strings.LastIndex(taken, "/")]} {
 				for _, stage := range []string{"", `"stage-create":true,`} {
 					w := s.ask("beta", "POST", "/v1/default/namespaces/beta/tables", `{`+stage+`"location":"`+place+`",`+strings.Replace(tableBody[1:], `"t"`, `"z"`, 1)).Want(t, s, 409)
-					answers[strings.ReplaceAll(seen(w), strings.TrimSuffix(place, "/"), "PLACE")] = owner + path
+					responses[strings.ReplaceAll(seen(w), strings.TrimSuffix(place, "/"), "PLACE")] = owner + path
 				}
 			}
 		}
@@ -386,15 +386,15 @@ func TestTrapPlacesThatAreTaken(t *testing.T) {
 		for _, what := range []string{"register", "register-view"} {
 			place := location("/v1/default/namespaces/acme/tables/t") + file
 			w := s.ask("beta", "POST", "/v1/default/namespaces/beta/"+what, `{"name":"z","metadata-location":"`+place+`"}`).Want(t, s, 409)
-			answers[strings.ReplaceAll(seen(w), place, "PLACE")] = what
+			responses[strings.ReplaceAll(seen(w), place, "PLACE")] = what
 		}
 	}
-	if len(answers) != 1 {
-		t.Errorf("%d answers: %v", len(answers), answers)
+	if len(responses) != 1 {
+		t.Errorf("%d answers: %v", len(responses), responses)
 	}
-	for answer := range answers {
-		if strings.Contains(answer, "acme") || strings.Contains(answer, "id-") {
-			t.Errorf("the answer tells whose it is: %s", answer)
+	for response := range responses {
+		if strings.Contains(response, "acme") || strings.Contains(response, "id-") {
+			t.Errorf("the answer tells whose it is: %s", response)
 		}
 	}
 	// Of a namespace that is not empty it is not said what is in it.

@@ -137,14 +137,14 @@ func (a *autopilot) toRemove(members []memberStatus) string {
 	if a.removeDeadAfter <= 0 {
 		return ""
 	}
-	voters, answering, oldest := 0, 0, ""
+	voters, responding, oldest := 0, 0, ""
 	for _, m := range members {
 		if !isVoter(m.server) {
 			continue
 		}
 		voters++
 		if m.err == nil {
-			answering++
+			responding++
 			continue
 		}
 		id := string(m.server.ID)
@@ -153,7 +153,7 @@ func (a *autopilot) toRemove(members []memberStatus) string {
 			oldest = id
 		}
 	}
-	if voters-1 < minVoters || answering < quorum(voters) {
+	if voters-1 < minVoters || responding < quorum(voters) {
 		return ""
 	}
 	return oldest

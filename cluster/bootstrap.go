@@ -237,7 +237,7 @@ func sameFounders(a, b []*Founder) bool {
 	})
 }
 
-func (j *joining) answerHello(_ context.Context, req *HelloRequest) (*HelloResponse, error) {
+func (j *joining) handleHello(_ context.Context, req *HelloRequest) (*HelloResponse, error) {
 	agrees := false
 	if with := req.GetFounding(); len(with) > 0 && !j.consensus.inCluster() && sameFounders(with, j.founders()) {
 		// All of them are new, so it does not matter what this node may have forgotten.

@@ -24,15 +24,15 @@ func TestCompare(t *testing.T) {
 		"2, 1 and 1":      {[]string{"c", "b", "a", "a"}, []VerifyResult{VerifiedDifferent, VerifiedDifferent, VerifiedOK, VerifiedOK}, "a"},
 		"alone":           {[]string{"a"}, []VerifyResult{VerifiedOK}, "a"},
 	} {
-		var answers []NodeVerification
+		var responses []NodeVerification
 		for _, sum := range c.sums {
 			a := NodeVerification{Result: VerifiedOK, Checksum: []byte(sum)}
 			if sum == away {
 				a.Result = VerifiedUnreachable
 			}
-			answers = append(answers, a)
+			responses = append(responses, a)
 		}
-		v := compare(7, answers)
+		v := compare(7, responses)
 		var got []VerifyResult
 		for _, n := range v.Nodes {
 			got = append(got, n.Result)

@@ -30,14 +30,14 @@ func serveNames(t *testing.T) *nameServer {
 	t.Cleanup(func() { net.DefaultResolver = before })
 	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
 		client, server := net.Pipe()
-		go s.answer(server)
+		go s.respond(server)
 		return client, nil
 	}}
 	return s
 }
 
-// answer answers one query, as DNS over TCP does.
-func (s *nameServer) answer(conn net.Conn) {
+// respond answers one query, as DNS over TCP does.
+func (s *nameServer) respond(conn net.Conn) {
 	defer conn.Close()
 	var size [2]byte
 	if _, err := io.ReadFull(conn, size[:]); err != nil {

@@ -99,7 +99,7 @@ func (h *handshakes) call(ctx context.Context, id, address string, lacks uint64)
 	return h.compare(own, peer)
 }
 
-func (h *handshakes) answerHandshake(_ context.Context, peer *Introduction) (*Introduction, error) {
+func (h *handshakes) handleHandshake(_ context.Context, peer *Introduction) (*Introduction, error) {
 	if peer.GetTo() != h.self {
 		return nil, fmt.Errorf("%w: %q", errOtherNode, peer.GetTo())
 	}

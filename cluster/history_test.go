@@ -106,7 +106,7 @@ type access struct {
 	from, to string
 }
 
-type answer struct {
+type response struct {
 	value   string // of a read
 	applied bool   // of a write
 	unknown bool
@@ -128,7 +128,7 @@ var register = porcupine.Model{
 	},
 	Init: func() any { return "" },
 	Step: func(s, input, output any) (bool, any) {
-		value, in, out := s.(string), input.(access), output.(answer)
+		value, in, out := s.(string), input.(access), output.(response)
 		switch {
 		case !in.write:
 			return out.value == value, value
@@ -158,7 +158,7 @@ func TestLinearizability(t *testing.T) {
 		var mu sync.Mutex
 		var history []porcupine.Operation
 		var forever []int // operations of unknown outcome have no end
-		record := func(client int, call int64, in access, out answer) {
+		record := func(client int, call int64, in access, out response) {
 			mu.Lock()
 			defer mu.Unlock()
 			if out.unknown {
@@ -197,7 +197,7 @@ func TestLinearizability(t *testing.T) {
 }
 
 func oneRound(t *testing.T, n *cluster.Node, client, i int, name string, order *atomic.Int64,
-	record func(int, int64, access, answer),
+	record func(int, int64, access, response),
 ) {
 	ctx, cancel := context.WithTimeout(context.Background(), 4*time.Second)
 	defer cancel()
@@ -206,7 +206,7 @@ func oneRound(t *testing.T, n *cluster.Node, client, i int, name string, order *
 	if err != nil {
 		return // a read that gave nothing says nothing
 	}
-	record(client, call, access{key: name}, answer{value: value})
+	record(client, call, access{key: name}, response{value: value})
 	if i%2 == 1 {
 		return
 	}
@@ -219,13 +219,13 @@ func oneRound(t *testing.T, n *cluster.Node, client, i int, name string, order *
 	r, err := n.Propose(ctx, put(name, in.to, pre))
 	switch {
 	case errors.Is(err, cluster.ErrUnknown):
-		record(client, call, in, answer{unknown: true})
+		record(client, call, in, response{unknown: true})
 	case errors.Is(err, cluster.ErrUnavailable):
 		// Never applied, now or later: as if it had not been.
 	case err != nil:
 		t.Errorf("propose: %v", err)
 	case r.Outcome == command.Expired:
 	default:
-		record(client, call, in, answer{applied: r.Outcome == command.Applied})
+		record(client, call, in, response{applied: r.Outcome == command.Applied})
 	}
 }

@@ -36,7 +36,7 @@ func TestBatcher(t *testing.T) {
 		mu.Lock()
 		sizes = append(sizes, len(batch))
 		mu.Unlock()
-		answerAll(batch, Verdict_FATE_DECIDED)
+		finishAll(batch, Verdict_FATE_DECIDED)
 	})
 	defer b.close()
 	ps := testProposals(200, 16)
@@ -75,7 +75,7 @@ func TestBatcher(t *testing.T) {
 func TestFullBatcher(t *testing.T) {
 	t.Parallel()
 	gate := make(chan struct{})
-	b := newBatcher(2, 100, 1, func(batch []*proposal) { <-gate; answerAll(batch, Verdict_FATE_DECIDED) })
+	b := newBatcher(2, 100, 1, func(batch []*proposal) { <-gate; finishAll(batch, Verdict_FATE_DECIDED) })
 	large := testProposals(1, 200)[0]
 	if v := b.submit(context.Background(), large); v.GetFate() != Verdict_FATE_BUSY {
 		t.Errorf("more bytes than the bound: %v", v.GetFate())
@@ -124,7 +124,7 @@ func TestBatcherLimitsEntries(t *testing.T) {
 		mu.Lock()
 		sizes = append(sizes, sum)
 		mu.Unlock()
-		answerAll(batch, Verdict_FATE_DECIDED)
+		finishAll(batch, Verdict_FATE_DECIDED)
 	})
 	defer b.close()
 	ps := append(testProposals(8, 200<<10), testProposals(1, 2<<20)...)

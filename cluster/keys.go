@@ -79,7 +79,7 @@ func (r *KeyRotation) request(ctx context.Context, req *KeyringRequest) ([]Gossi
 		err := errNoLeader
 		if id != "" {
 			req.TimeoutMs = calls.RemainingMs(ctx)
-			resp, err = calls.Ask(ctx, r.caller, id, address, pathKeyring, r.answerKeyring, req, &KeyringResponse{})
+			resp, err = calls.Ask(ctx, r.caller, id, address, pathKeyring, r.handleKeyring, req, &KeyringResponse{})
 		}
 		switch {
 		case err == nil && resp.GetRefused() != "":
@@ -101,7 +101,7 @@ func (r *KeyRotation) request(ctx context.Context, req *KeyringRequest) ([]Gossi
 	}
 }
 
-func (r *KeyRotation) answerKeyring(ctx context.Context, req *KeyringRequest) (*KeyringResponse, error) {
+func (r *KeyRotation) handleKeyring(ctx context.Context, req *KeyringRequest) (*KeyringResponse, error) {
 	if req.GetEverywhere() {
 		return r.changeAll(ctx, req)
 	}
@@ -198,7 +198,7 @@ func (r *KeyRotation) askAll(ctx context.Context, req *KeyringRequest) []GossipK
 	ctx, cancel := context.WithTimeout(ctx, keyringTimeout)
 	defer cancel()
 	out := fromEach(r.list(), func(p Peer) GossipKeys {
-		resp, err := calls.Ask(ctx, r.caller, p.ID, p.Cluster, pathKeyring, r.answerKeyring, req, &KeyringResponse{})
+		resp, err := calls.Ask(ctx, r.caller, p.ID, p.Cluster, pathKeyring, r.handleKeyring, req, &KeyringResponse{})
 		k := GossipKeys{Node: p.ID, IDs: resp.GetKeyring().GetKeyIds(), Error: resp.GetKeyring().GetError()}
 		if err != nil {
 			k.Error = err.Error()

@@ -121,7 +121,7 @@ func (l *leaderLog) write(c *command.Command) error {
 // restores a backup gets an entry of its own.
 func (l *leaderLog) apply(batch []*proposal) {
 	if !l.consensus.leads() {
-		answerAll(batch, Verdict_FATE_NOT_PROPOSED)
+		finishAll(batch, Verdict_FATE_NOT_PROPOSED)
 		return
 	}
 	stamp := l.clock.stamp()
@@ -159,7 +159,7 @@ func (l *leaderLog) propose(batch []*proposal, stamp uint64) {
 	if err != nil {
 		// Each transaction was validated before, so this is a bug.
 		l.logger.Error("encoding a log entry failed", "error", err)
-		answerAll(batch, Verdict_FATE_INVALID)
+		finishAll(batch, Verdict_FATE_INVALID)
 		return
 	}
 	start := time.Now()
@@ -173,14 +173,14 @@ func (l *leaderLog) propose(batch []*proposal, stamp uint64) {
 	}
 	if err != nil {
 		l.logger.Debug("log entry not committed", "error", err)
-		answerAll(batch, fateOf(err))
+		finishAll(batch, fateOf(err))
 		return
 	}
 	results, ok := future.Response().([]command.Result)
 	if !ok || len(results) != len(batch) {
 		// The state machine has stopped while it applied the entry.
 		l.logger.Error("the state machine returned no result; the outcome is unknown", "response", future.Response())
-		answerAll(batch, Verdict_FATE_UNKNOWN)
+		finishAll(batch, Verdict_FATE_UNKNOWN)
 		return
 	}
 	for i, p := range batch {
@@ -209,7 +209,7 @@ func fateOf(err error) Verdict_Fate {
 	return Verdict_FATE_UNKNOWN
 }
 
-func answerAll(batch []*proposal, f Verdict_Fate) {
+func finishAll(batch []*proposal, f Verdict_Fate) {
 	for _, p := range batch {
 		p.done <- fate(f)
 	}

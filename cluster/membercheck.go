@@ -66,14 +66,14 @@ func (m *memberCheck) run(ctx context.Context) {
 			continue
 		}
 		if m.maybeRemoved() {
-			switch answer := m.askLeader(ctx); {
-			case answer.GetLacks() > 0:
-				m.stop(fmt.Errorf("%w: this node has applied entry %d, and its cluster knows neither that entry nor this node", ErrLostChanges, answer.GetLacks()))
+			switch response := m.askLeader(ctx); {
+			case response.GetLacks() > 0:
+				m.stop(fmt.Errorf("%w: this node has applied entry %d, and its cluster knows neither that entry nor this node", ErrLostChanges, response.GetLacks()))
 				return
-			case answer.GetCertain() && !answer.GetMember():
+			case response.GetCertain() && !response.GetMember():
 				m.end()
 				return
-			case m.admission.oldCopy.Load() && (answer.GetCertain() || m.clusterID() == ""):
+			case m.admission.oldCopy.Load() && (response.GetCertain() || m.clusterID() == ""):
 				m.giveUpVote(ctx)
 			}
 		}
@@ -159,10 +159,10 @@ func (m *memberCheck) askMember(ctx context.Context, address string) (*Belonging
 	return resp, err
 }
 
-// answerMember answers another node that asks whether it is a member. The leader first proves its
+// handleMember answers another node that asks whether it is a member. The leader first proves its
 // leadership and applies all committed entries, and then reads the configuration. It gives no answer
 // unless both nodes know their cluster's id, because the other node may belong to another cluster.
-func (m *memberCheck) answerMember(ctx context.Context, req *BelongingRequest) (*BelongingResponse, error) {
+func (m *memberCheck) handleMember(ctx context.Context, req *BelongingRequest) (*BelongingResponse, error) {
 	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
 	if !m.consensus.isLeader() || m.clusterID() == "" || calls.MayBeForeign(ctx) {

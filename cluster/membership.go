@@ -146,10 +146,10 @@ func (m *Membership) requestOnce(ctx context.Context, req *MembershipRequest) (a
 	return id, resp, m.caller.Call(ctx, address, pathMembership, req, resp)
 }
 
-// answerMembership makes a change that another node requests. A node that is not in
+// handleMembership makes a change that another node requests. A node that is not in
 // the cluster yet knows no leader, so its request to join is passed on once. All
 // other nodes find the next leader themselves.
-func (m *Membership) answerMembership(ctx context.Context, req *MembershipRequest) (*MembershipResponse, error) {
+func (m *Membership) handleMembership(ctx context.Context, req *MembershipRequest) (*MembershipResponse, error) {
 	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
 	if m.consensus.isLeader() || req.GetPassedOn() || req.GetKind() != MembershipRequest_KIND_ADD {

@@ -111,7 +111,7 @@ func (n *Node) overviewOf(ctx context.Context, id, address string) (_ Overview, 
 	return fromOverviewResponse(n.ClusterID(), id, resp), true
 }
 
-func (n *Node) answerOverview(ctx context.Context, req *OverviewRequest) (*OverviewResponse, error) {
+func (n *Node) handleOverview(ctx context.Context, req *OverviewRequest) (*OverviewResponse, error) {
 	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
 	if !n.consensus.leads() {
@@ -173,7 +173,7 @@ func (n *Node) overview(ctx context.Context) (Overview, []memberStatus) {
 			}
 		}
 	}
-	voters, answering := 0, 0
+	voters, responding := 0, 0
 	hosts := votersByHost{}
 	var ofMembers []health.Problem
 	for _, m := range members {
@@ -183,17 +183,17 @@ func (n *Node) overview(ctx context.Context) (Overview, []memberStatus) {
 		if isVoter(m.server) {
 			voters++
 			if info.Health == HealthHealthy || o.Leader == "" && m.err == nil {
-				answering++
+				responding++
 				hosts.add(m.status.GetHost(), info.ID)
 			}
 		}
 	}
 	slices.SortFunc(o.Members, func(a, b MemberInfo) int { return cmp.Compare(a.ID, b.ID) })
 	if voters > 0 && o.Leader != "" {
-		o.FailureTolerance = hosts.failureTolerance(tolerance(voters, answering))
+		o.FailureTolerance = hosts.failureTolerance(tolerance(voters, responding))
 	}
 	n.clock.compare(members)
-	o.Problems = slices.Concat(n.quorumProblems(o, members, voters, answering), hosts.problems(), n.joinProblems(o), n.timekeeper.problems(), ofMembers)
+	o.Problems = slices.Concat(n.quorumProblems(o, members, voters, responding), hosts.problems(), n.joinProblems(o), n.timekeeper.problems(), ofMembers)
 	return o, members
 }
 

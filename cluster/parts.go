@@ -48,7 +48,7 @@ func (n *Node) makeParts(streams *raftStreams) {
 	n.peers = &peers{
 		self: Peer{ID: o.ID, Cluster: n.port.Address(), HTTP: o.HTTPAdvertise, Version: o.Version}, servers: n.consensus.servers, gossip: n.gossip,
 	}
-	n.survey = &survey{consensus: n.consensus, clock: n.clock, machine: n.machine, caller: n.caller, ownStatus: n.answerStatus}
+	n.survey = &survey{consensus: n.consensus, clock: n.clock, machine: n.machine, caller: n.caller, ownStatus: n.handleStatus}
 	n.diskGuard = &diskGuard{
 		self: o.ID, dir: o.Dir, hangAfter: max(minHang, hangHeartbeats*o.HeartbeatTimeout), watch: o.Disk, consensus: n.consensus,
 		setCandidacy: n.transport.SetCandidacy, logFails: n.store.Writes().Failing, lastSync: n.store.LastSync,

@@ -13,22 +13,22 @@ import (
 const upgradeGrace = 7 * 24 * time.Hour
 
 // quorumProblems returns the problems of the voters as a whole.
-func (n *Node) quorumProblems(o Overview, members []memberStatus, voters, answering int) []health.Problem {
+func (n *Node) quorumProblems(o Overview, members []memberStatus, voters, responding int) []health.Problem {
 	var out []health.Problem
 	add := func(kind *health.Kind, format string, args ...any) { out = append(out, kind.Problemf(format, args...)) }
 	switch heard := n.LeaderID(); {
 	case o.Leader == "" && heard != "" && heard != n.opts.ID && n.consensus.hearsLeader():
 		add(kindLeaderUnreachable, "%s is the leader, but does not respond to this node: ask another node for the leader's view", heard)
 	case o.Leader == "" && voters > 0:
-		add(kindNoLeader, "there is no leader: %s, %s from here, and %d are needed", counted(voters, "voter"), answer(answering), quorum(voters))
+		add(kindNoLeader, "there is no leader: %s, %s from here, and %d are needed", counted(voters, "voter"), countResponding(responding), quorum(voters))
 		// A cluster with a successor needs no second recovery.
 		if advice := leaderlessAdvice(members); advice != "" && n.knownSuccessor() == nil {
 			add(kindNoLeader, "%s", advice)
 		}
-	case answering < quorum(voters) && voters > 1:
-		add(kindQuorumUnhealthy, "writes may wait or fail: only %d of %d voters are healthy, and %d are needed", answering, voters, quorum(voters))
-	case voters > 1 && tolerance(voters, answering) == 0:
-		add(kindRedundancyLost, "the loss of one more voter stops all writes: %s, %s, and %d are needed", counted(voters, "voter"), answer(answering), quorum(voters))
+	case responding < quorum(voters) && voters > 1:
+		add(kindQuorumUnhealthy, "writes may wait or fail: only %d of %d voters are healthy, and %d are needed", responding, voters, quorum(voters))
+	case voters > 1 && tolerance(voters, responding) == 0:
+		add(kindRedundancyLost, "the loss of one more voter stops all writes: %s, %s, and %d are needed", counted(voters, "voter"), countResponding(responding), quorum(voters))
 	case voters == 1 && n.joining.wasRecovered():
 		add(kindRecoveredAlone, "the cluster was recovered and has 1 voter, whose loss stops everything: add nodes")
 	}

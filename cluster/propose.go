@@ -218,7 +218,7 @@ func (q *proposals) submit(ctx context.Context, p *proposal) *Verdict {
 func (q *proposals) forward(batch []*proposal) {
 	id, address := q.consensus.leader()
 	if id == "" || id == q.self {
-		answerAll(batch, Verdict_FATE_NOT_PROPOSED)
+		finishAll(batch, Verdict_FATE_NOT_PROPOSED)
 		return
 	}
 	// The call lasts until the last deadline of the batch, and long enough after it for
@@ -246,12 +246,12 @@ func (q *proposals) forwarded(batch []*proposal, resp *ProposeResponse, err erro
 	case errors.Is(err, calls.ErrNotDialled):
 		q.onForward("broken", len(batch))
 		q.logger.Debug("leader not reached; proposals not sent", "error", err)
-		answerAll(batch, Verdict_FATE_NOT_PROPOSED)
+		finishAll(batch, Verdict_FATE_NOT_PROPOSED)
 		return
 	case err != nil || len(resp.GetVerdicts()) != len(batch):
 		q.onForward("broken", len(batch))
 		q.logger.Debug("no response to proposals; the leader may have them", "error", err)
-		answerAll(batch, Verdict_FATE_UNKNOWN)
+		finishAll(batch, Verdict_FATE_UNKNOWN)
 		return
 	}
 	q.clock.heard(resp.GetNowMs())
@@ -269,8 +269,8 @@ func (q *proposals) forwarded(batch []*proposal, resp *ProposeResponse, err erro
 	q.onForward(result, len(batch))
 }
 
-// answerPropose takes proposals from another node.
-func (q *proposals) answerPropose(ctx context.Context, req *ProposeRequest) (*ProposeResponse, error) {
+// handlePropose takes proposals from another node.
+func (q *proposals) handlePropose(ctx context.Context, req *ProposeRequest) (*ProposeResponse, error) {
 	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
 	verdicts := make([]*Verdict, len(req.GetProposals()))

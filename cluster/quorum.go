@@ -19,7 +19,7 @@ func missing(servers []raft.Server, nodes ...string) int {
 }
 
 // tolerance returns how many more voters may fail before the quorum is lost.
-func tolerance(voters, answering int) int { return max(answering-quorum(voters), 0) }
+func tolerance(voters, responding int) int { return max(responding-quorum(voters), 0) }
 
 // counted returns a number with its noun, as in "1 voter" or "3 voters".
 func counted(n int, what string) string {
@@ -29,8 +29,8 @@ func counted(n int, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-// answer returns "1 answers" or "2 answer".
-func answer(n int) string {
+// countResponding returns "1 answers" or "2 answer".
+func countResponding(n int) string {
 	if n == 1 {
 		return "1 responds"
 	}
@@ -39,13 +39,13 @@ func answer(n int) string {
 
 // lossOf returns why a voter can't lose its vote, with the numbers; "" if it can. doing
 // describes the change, as in "removing n2".
-func lossOf(doing, id string, voters, answering []string) string {
+func lossOf(doing, id string, voters, responding []string) string {
 	if len(voters) == 1 {
 		return fmt.Sprintf("%s would leave no voter: it is the only one", doing)
 	}
 	left := len(voters) - 1
 	there := 0
-	for _, v := range answering {
+	for _, v := range responding {
 		if v != id && slices.Contains(voters, v) {
 			there++
 		}
@@ -54,16 +54,16 @@ func lossOf(doing, id string, voters, answering []string) string {
 		return ""
 	}
 	return fmt.Sprintf("%s, %s: %s would leave %s of which %s, and %d are needed for a quorum",
-		counted(len(voters), "voter"), answer(len(answering)), doing, counted(left, "voter"), answer(there), quorum(left))
+		counted(len(voters), "voter"), countResponding(len(responding)), doing, counted(left, "voter"), countResponding(there), quorum(left))
 }
 
 // gainOf returns why a node can't get a vote, with the numbers; "" if it can. The node
 // itself answers.
-func gainOf(id string, voters, answering []string) string {
-	all, there := len(voters)+1, len(answering)+1
+func gainOf(id string, voters, responding []string) string {
+	all, there := len(voters)+1, len(responding)+1
 	if there >= quorum(all) {
 		return ""
 	}
 	return fmt.Sprintf("%s, %s: promoting %s would make %s of which %s, and %d are needed for a quorum",
-		counted(len(voters), "voter"), answer(len(answering)), id, counted(all, "voter"), answer(there), quorum(all))
+		counted(len(voters), "voter"), countResponding(len(responding)), id, counted(all, "voter"), countResponding(there), quorum(all))
 }

@@ -8,9 +8,9 @@ func TestQuorumArithmetic(t *testing.T) {
 	t.Parallel()
 	ids := func(n int) []string { return []string{"n1", "n2", "n3", "n4", "n5", "n6"}[:n] }
 	for _, tc := range []struct {
-		voters, answering []string
-		loss              string // of n1
-		gain              string // of new
+		voters, responding []string
+		loss               string // of n1
+		gain               string // of new
 	}{
 		{ids(1), ids(1), "removing n1 would leave no voter: it is the only one", ""},
 		{ids(2), ids(2), "", ""},
@@ -24,11 +24,11 @@ func TestQuorumArithmetic(t *testing.T) {
 			"3 voters, 1 responds: promoting new would make 4 voters of which 2 respond, and 3 are needed for a quorum"},
 	} {
 		want := tc.loss
-		if got := lossOf("removing n1", "n1", tc.voters, tc.answering); got != want {
-			t.Errorf("%d voters, %v answer: %q, want %q", len(tc.voters), tc.answering, got, want)
+		if got := lossOf("removing n1", "n1", tc.voters, tc.responding); got != want {
+			t.Errorf("%d voters, %v answer: %q, want %q", len(tc.voters), tc.responding, got, want)
 		}
-		if got := gainOf("new", tc.voters, tc.answering); got != tc.gain {
-			t.Errorf("%d voters, %v answer: %q, want %q", len(tc.voters), tc.answering, got, tc.gain)
+		if got := gainOf("new", tc.voters, tc.responding); got != tc.gain {
+			t.Errorf("%d voters, %v answer: %q, want %q", len(tc.voters), tc.responding, got, tc.gain)
 		}
 	}
 	for voters, want := range map[int]int{1: 0, 2: 0, 3: 1, 4: 1, 5: 2} {

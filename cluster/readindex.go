@@ -93,12 +93,12 @@ func (r *readIndexes) askLeader(ctx context.Context) (uint64, error) {
 	ctx, end := r.caller.WhileLeadingTimed(ctx, id)
 	defer end()
 	if r.knowTermStreams() {
-		answer, err := r.toLeader.ask(ctx, id, address, r.consensus.term())
-		if err == nil && answer.index == 0 {
+		response, err := r.toLeader.ask(ctx, id, address, r.consensus.term())
+		if err == nil && response.index == 0 {
 			err = errNotLeader
 		}
-		r.clock.heard(answer.nowMs)
-		return answer.index, err
+		r.clock.heard(response.nowMs)
+		return response.index, err
 	}
 	req, resp := &ReadIndexRequest{TimeoutMs: calls.RemainingMs(ctx)}, &ReadIndexResponse{}
 	if err := r.caller.Call(ctx, address, pathReadIndex, req, resp); err != nil {
@@ -111,9 +111,9 @@ func (r *readIndexes) askLeader(ctx context.Context) (uint64, error) {
 	return resp.GetIndex(), nil
 }
 
-// answerReadIndex answers a node that does not know whether all members have term streams.
-func (r *readIndexes) answerReadIndex(ctx context.Context, _ *ReadIndexRequest) (*ReadIndexResponse, error) {
-	a := r.answerTerm(ctx, "", r.consensus.term())
+// handleReadIndex answers a node that does not know whether all members have term streams.
+func (r *readIndexes) handleReadIndex(ctx context.Context, _ *ReadIndexRequest) (*ReadIndexResponse, error) {
+	a := r.handleTerm(ctx, "", r.consensus.term())
 	return &ReadIndexResponse{Confirmed: a.index > 0, Index: a.index, NowMs: a.nowMs}, nil
 }
 
@@ -166,7 +166,7 @@ func (r *readIndexes) termOf(s raft.Server) func(context.Context) (uint64, error
 			status, err := r.status(ctx, string(s.ID), string(s.Address))
 			return status.GetTerm(), err
 		}
-		answer, err := stream.ask(ctx, string(s.ID), string(s.Address), 0)
-		return answer.term, err
+		response, err := stream.ask(ctx, string(s.ID), string(s.Address), 0)
+		return response.term, err
 	}
 }

@@ -26,23 +26,23 @@ const (
 func (n *Node) serveCalls() *calls.Server {
 	s := calls.NewServer(n.ClusterID, n.opts.Logger, n.opts.Tracer)
 	s.CalledBy = n.succession.calledBy
-	calls.Handle(s, pathBelonging, n.memberCheck.answerMember)
-	calls.Handle(s, pathHandshake, n.handshakes.answerHandshake)
-	calls.Handle(s, pathHello, n.joining.answerHello)
-	calls.Handle(s, pathKeyring, n.answerKeyring)
-	calls.Handle(s, pathPropose, n.proposals.answerPropose)
-	calls.Handle(s, pathReadIndex, n.readIndexes.answerReadIndex)
-	calls.Handle(s, pathMembership, n.answerMembership)
-	calls.Handle(s, pathOverview, n.answerOverview)
-	calls.Handle(s, pathStatus, n.answerStatus)
-	calls.Handle(s, pathService, n.answerService)
-	calls.Handle(s, pathVerify, n.answerVerify)
-	calls.Handle(s, pathCondemn, n.answerStop)
+	calls.Handle(s, pathBelonging, n.memberCheck.handleMember)
+	calls.Handle(s, pathHandshake, n.handshakes.handleHandshake)
+	calls.Handle(s, pathHello, n.joining.handleHello)
+	calls.Handle(s, pathKeyring, n.handleKeyring)
+	calls.Handle(s, pathPropose, n.proposals.handlePropose)
+	calls.Handle(s, pathReadIndex, n.readIndexes.handleReadIndex)
+	calls.Handle(s, pathMembership, n.handleMembership)
+	calls.Handle(s, pathOverview, n.handleOverview)
+	calls.Handle(s, pathStatus, n.handleStatus)
+	calls.Handle(s, pathService, n.handleService)
+	calls.Handle(s, pathVerify, n.handleVerify)
+	calls.Handle(s, pathCondemn, n.handleStop)
 	s.Start(n.port.Calls())
 	return s
 }
 
-// Answers reports whether a node answers at a cluster address, with or without TLS. An
+// Reachable reports whether a node answers at a cluster address, with or without TLS. An
 // accepted connection is no proof: firewalls and gateways accept connections for dead hosts,
 // and some of them do TLS too.
-func Answers(ctx context.Context, address string) bool { return calls.Answers(ctx, address) }
+func Reachable(ctx context.Context, address string) bool { return calls.Reachable(ctx, address) }

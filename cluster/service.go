@@ -11,10 +11,10 @@ import (
 // Service answers requests of other nodes, and of its own node, for a part of the program
 // that this package does not know. An error means that the call failed. A refusal by the
 // part itself belongs into the answer.
-type Service func(ctx context.Context, question []byte) (answer []byte, err error)
+type Service func(ctx context.Context, question []byte) (response []byte, err error)
 
 // HandleService makes this node answer the requests to a service. Until then it refuses them.
-func (n *Node) HandleService(name string, answer Service) { n.services.Store(name, answer) }
+func (n *Node) HandleService(name string, handle Service) { n.services.Store(name, handle) }
 
 // AskService sends a request to a service of a node, which may be this one. It does not
 // retry: after an error, the request may have arrived. It needs no leader, so its errors are
@@ -22,7 +22,7 @@ func (n *Node) HandleService(name string, answer Service) { n.services.Store(nam
 func (n *Node) AskService(ctx context.Context, node, service string, question []byte) ([]byte, error) {
 	in := &ServiceRequest{Service: service, Body: question, TimeoutMs: calls.RemainingMs(ctx)}
 	if node == n.opts.ID {
-		out, err := n.answerService(ctx, in)
+		out, err := n.handleService(ctx, in)
 		return out.GetBody(), err
 	}
 	address, err := n.peers.address(node)
@@ -56,14 +56,14 @@ func (n *Node) AskLeader(ctx context.Context, service string, question []byte) (
 	return out.GetBody(), nil
 }
 
-func (n *Node) answerService(ctx context.Context, in *ServiceRequest) (*ServiceResponse, error) {
-	answer, ok := n.services.Load(in.GetService())
+func (n *Node) handleService(ctx context.Context, in *ServiceRequest) (*ServiceResponse, error) {
+	result, ok := n.services.Load(in.GetService())
 	if !ok {
 		return nil, fmt.Errorf("this node has no service %q, or is starting", in.GetService())
 	}
 	ctx, cancel := calls.Within(ctx, in.GetTimeoutMs())
 	defer cancel()
-	body, err := answer.(Service)(ctx, in.GetBody())
+	body, err := result.(Service)(ctx, in.GetBody())
 	if err != nil {
 		return nil, err
 	}

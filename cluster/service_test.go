@@ -25,9 +25,9 @@ func TestAskService(t *testing.T) {
 			})
 		}
 		for i, id := range ids {
-			answer, err := c.Node(0).AskService(t.Context(), id, "echo", []byte("hello"))
-			if want := fmt.Sprintf("%d heard hello", i); err != nil || string(answer) != want {
-				t.Errorf("%s answered %q, %v, want %q", id, answer, err, want)
+			response, err := c.Node(0).AskService(t.Context(), id, "echo", []byte("hello"))
+			if want := fmt.Sprintf("%d heard hello", i); err != nil || string(response) != want {
+				t.Errorf("%s answered %q, %v, want %q", id, response, err, want)
 			}
 			if _, err := c.Node(0).AskService(t.Context(), id, "other", nil); err == nil {
 				t.Errorf("%s answered for a part that it does not have", id)
@@ -63,8 +63,8 @@ func TestAskLeader(t *testing.T) {
 			}
 			return question, nil
 		})
-		if answer, err := follower.AskLeader(t.Context(), "echo", []byte("hello")); err != nil || string(answer) != "hello" {
-			t.Errorf("the leader answered %q, %v", answer, err)
+		if response, err := follower.AskLeader(t.Context(), "echo", []byte("hello")); err != nil || string(response) != "hello" {
+			t.Errorf("the leader answered %q, %v", response, err)
 		}
 		if _, err := follower.AskLeader(t.Context(), "echo", nil); !errors.Is(err, cluster.ErrUnknown) || errors.Is(err, cluster.ErrUnavailable) {
 			t.Errorf("a question that arrived and failed: %v", err)

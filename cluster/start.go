@@ -175,7 +175,7 @@ func (n *Node) runParts() {
 		n.upgrades.begin(ctx)
 		n.identity.create(ctx, n.consensus.leads, n.NowMs, n.proposals.propose)
 	}
-	n.goRun(func(context.Context) { n.readIndexes.answerTermStreams(n.admission.guard(n.port.Terms())) })
+	n.goRun(func(context.Context) { n.readIndexes.handleTermStreams(n.admission.guard(n.port.Terms())) })
 	n.goRun(func(ctx context.Context) { n.leaderLog.openTerms(ctx, n.timekeeper.begin, createID) })
 	n.goRun(n.port.WatchCertificates)
 	n.goRun(func(ctx context.Context) { n.identity.watch(ctx, n.gossip.Refresh) })

@@ -117,7 +117,7 @@ func (n *Node) notReady() string {
 	return ""
 }
 
-func (n *Node) answerStatus(_ context.Context, req *StatusRequest) (*StatusResponse, error) {
+func (n *Node) handleStatus(_ context.Context, req *StatusRequest) (*StatusResponse, error) {
 	n.catchUp.learn(req.GetLeaderCommit())
 	n.clock.heard(req.GetNowMs())
 	if req.GetNowMs() > 0 {

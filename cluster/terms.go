@@ -19,11 +19,11 @@ import (
 // HTTP/2 needs eight times the CPU for them.
 const (
 	questionBytes = 8
-	answerBytes   = 24
+	responseBytes = 24
 )
 
-// termAnswer is the answer to a question on a term stream.
-type termAnswer struct {
+// termResponse is the answer to a question on a term stream.
+type termResponse struct {
 	term uint64
 	// index is 0 if the question was only for the term, or if the node can't prove that it leads.
 	index uint64
@@ -39,7 +39,7 @@ type termStream struct {
 
 // ask sends this node's term to another node, to get a read index if that is the leader. If the term is 0,
 // it only asks for the other node's term.
-func (s *termStream) ask(ctx context.Context, id, address string, term uint64) (a termAnswer, err error) {
+func (s *termStream) ask(ctx context.Context, id, address string, term uint64) (a termResponse, err error) {
 	if to := id + "@" + address; s.conn == nil || s.to != to {
 		s.close()
 		if s.conn, err = s.open(ctx, id, address); err != nil {
@@ -49,7 +49,7 @@ func (s *termStream) ask(ctx context.Context, id, address string, term uint64) (
 	}
 	conn := s.conn
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // fails only if it is closed
-	var buf [answerBytes]byte
+	var buf [responseBytes]byte
 	binary.BigEndian.PutUint64(buf[:], term)
 	if _, err = conn.Write(buf[:questionBytes]); err == nil {
 		_, err = io.ReadFull(conn, buf[:])
@@ -76,30 +76,30 @@ func (r *readIndexes) knowTermStreams() bool {
 	return commandVersion(r.machine) >= command.TermStreamsVersion
 }
 
-// answerTermStreams answers the questions of other nodes until the port is closed.
-func (r *readIndexes) answerTermStreams(streams net.Listener) {
-	var answering sync.WaitGroup
-	defer answering.Wait()
+// handleTermStreams answers the questions of other nodes until the port is closed.
+func (r *readIndexes) handleTermStreams(streams net.Listener) {
+	var handlers sync.WaitGroup
+	defer handlers.Wait()
 	for {
 		conn, err := streams.Accept()
 		if err != nil {
 			return
 		}
-		answering.Go(func() {
+		handlers.Go(func() {
 			defer func() { _ = conn.Close() }() // an error changes nothing
 			defer background.Recover(r.logger, nil)
-			r.answerTermStream(conn)
+			r.handleTermStream(conn)
 		})
 	}
 }
 
-func (r *readIndexes) answerTermStream(conn net.Conn) {
+func (r *readIndexes) handleTermStream(conn net.Conn) {
 	asker, err := port.ReadName(conn)
-	for buf := make([]byte, answerBytes); err == nil; {
+	for buf := make([]byte, responseBytes); err == nil; {
 		if _, err = io.ReadFull(conn, buf[:questionBytes]); err != nil {
 			return
 		}
-		a := r.answerTerm(r.life.ctx, asker, binary.BigEndian.Uint64(buf))
+		a := r.handleTerm(r.life.ctx, asker, binary.BigEndian.Uint64(buf))
 		binary.BigEndian.PutUint64(buf, a.term)
 		binary.BigEndian.PutUint64(buf[8:], a.index)
 		binary.BigEndian.PutUint64(buf[16:], a.nowMs)
@@ -107,9 +107,9 @@ func (r *readIndexes) answerTermStream(conn net.Conn) {
 	}
 }
 
-// answerTerm answers a node whose term was the given one when it asked; 0 if it needs no read index.
-func (r *readIndexes) answerTerm(ctx context.Context, asker string, term uint64) termAnswer {
-	a := termAnswer{term: r.consensus.term()}
+// handleTerm answers a node whose term was the given one when it asked; 0 if it needs no read index.
+func (r *readIndexes) handleTerm(ctx context.Context, asker string, term uint64) termResponse {
+	a := termResponse{term: r.consensus.term()}
 	if term == 0 {
 		return a
 	}

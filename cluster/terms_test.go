@@ -55,9 +55,9 @@ func askForIndex(t *testing.T, c *clustertest.Cluster, address, node, asker stri
 	if _, err := conn.Write(question); err != nil {
 		return 0, err
 	}
-	answer := make([]byte, 24)
-	_, err = io.ReadFull(conn, answer)
-	return binary.BigEndian.Uint64(answer[8:]), err
+	response := make([]byte, 24)
+	_, err = io.ReadFull(conn, response)
+	return binary.BigEndian.Uint64(response[8:]), err
 }
 
 // While the leader can ask nobody, it gives a read index only to nodes that make up a quorum with it: the asker

@@ -95,8 +95,8 @@ func (a *authority) issueLike(name string, template *x509.Certificate) *cluster.
 	}
 }
 
-// answered sends bytes on a connection and reports whether there was a response.
-func answered(t *testing.T, conn net.Conn, send []byte) bool {
+// responded sends bytes on a connection and reports whether there was a response.
+func responded(t *testing.T, conn net.Conn, send []byte) bool {
 	t.Helper()
 	defer func() { _ = conn.Close() }()
 	if err := conn.SetDeadline(time.Now().Add(20 * time.Second)); err != nil {
@@ -148,7 +148,7 @@ func TestMutualTLS(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !answered(t, conn, hello) {
+		if !responded(t, conn, hello) {
 			t.Error("nothing came back: the cases below show nothing")
 		}
 	})
@@ -187,7 +187,7 @@ func TestMutualTLS(t *testing.T) {
 				return
 			}
 			// In TLS 1.3 a client learns that it was refused with its first reading.
-			if answered(t, conn, hello) {
+			if responded(t, conn, hello) {
 				t.Error("it got an answer")
 			}
 		})

@@ -24,8 +24,8 @@ type lossyDialer struct {
 	came int // reads that got something after the loss
 }
 
-// loseAnswer drops the next response from an address after a condition holds.
-func (w *lossyDialer) loseAnswer(from string, due func() bool) {
+// loseResponse drops the next response from an address after a condition holds.
+func (w *lossyDialer) loseResponse(from string, due func() bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.from, w.due = from, due
@@ -66,12 +66,12 @@ type lossyConn struct {
 	to  string
 }
 
-var errAnswerLost = errors.New("the answer was lost")
+var errResponseLost = errors.New("the answer was lost")
 
 func (c *lossyConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if err == nil && c.way.loses(c.to) {
-		return 0, errors.Join(errAnswerLost, c.Close())
+		return 0, errors.Join(errResponseLost, c.Close())
 	}
 	return n, err
 }
@@ -100,7 +100,7 @@ func TestTransferWithALostResponse(t *testing.T) {
 					c.Cut(asker, next)
 					c.Cut(next, asker)
 				}
-				way.loseAnswer(c.Address(leader), func() bool { return was.Status().State != "Leader" })
+				way.loseResponse(c.Address(leader), func() bool { return was.Status().State != "Leader" })
 				ctx, done := within(t, 20*time.Second), make(chan error, 1)
 				go func() { done <- c.Node(asker).Transfer(ctx, "") }()
 				if cutOff {

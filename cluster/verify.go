@@ -140,8 +140,8 @@ func (v *Verifier) Verify(ctx context.Context, deep bool) (Verification, error) 
 			return result, fmt.Errorf("%w: not yet in a cluster", ErrNotReady)
 		}
 		index, _ := v.machine.Applied()
-		answers, forgotten := v.checksums(ctx, servers, index)
-		result = compare(index, answers)
+		responses, forgotten := v.checksums(ctx, servers, index)
+		result = compare(index, responses)
 		if !forgotten || ctx.Err() != nil {
 			break
 		}
@@ -155,11 +155,11 @@ func (v *Verifier) Verify(ctx context.Context, deep bool) (Verification, error) 
 
 // checksums asks all members for their checksum at an index. forgotten is set if a
 // member no longer knows it, and may know it at another index.
-func (v *Verifier) checksums(ctx context.Context, servers []raft.Server, index uint64) (answers []NodeVerification, forgotten bool) {
+func (v *Verifier) checksums(ctx context.Context, servers []raft.Server, index uint64) (responses []NodeVerification, forgotten bool) {
 	req := &VerifyRequest{Index: index, WaitMs: uint64(verifyWait.Milliseconds())}
-	for _, answer := range v.ask(ctx, servers, req, verifyWait+calls.DialTimeout) {
-		resp, err := answer.resp, answer.err
-		a := NodeVerification{ID: string(answer.server.ID), Voter: isVoter(answer.server)}
+	for _, response := range v.ask(ctx, servers, req, verifyWait+calls.DialTimeout) {
+		resp, err := response.resp, response.err
+		a := NodeVerification{ID: string(response.server.ID), Voter: isVoter(response.server)}
 		switch {
 		case err != nil:
 			a.Result, a.Why = VerifiedUnreachable, err.Error()
@@ -170,36 +170,36 @@ func (v *Verifier) checksums(ctx context.Context, servers []raft.Server, index u
 		default:
 			a.Index, a.Checksum, a.term, a.Result = resp.GetAppliedIndex(), resp.GetChecksum(), resp.GetTerm(), VerifiedOK
 		}
-		answers = append(answers, a)
+		responses = append(responses, a)
 	}
-	return answers, forgotten
+	return responses, forgotten
 }
 
-// verifyAnswer is a member's response, or the error of the request.
-type verifyAnswer struct {
+// verifyResponse is a member's response, or the error of the request.
+type verifyResponse struct {
 	server raft.Server
 	resp   *VerifyResponse
 	err    error
 }
 
 // ask sends a request to members, all at the same time.
-func (v *Verifier) ask(ctx context.Context, servers []raft.Server, req *VerifyRequest, timeout time.Duration) []verifyAnswer {
+func (v *Verifier) ask(ctx context.Context, servers []raft.Server, req *VerifyRequest, timeout time.Duration) []verifyResponse {
 	// A node that finds damage on its own disk stops when the request's context ends. For
 	// this node that is the context here.
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	return fromEach(servers, func(s raft.Server) verifyAnswer {
-		resp, err := calls.Ask(ctx, v.caller, string(s.ID), string(s.Address), pathVerify, v.answerVerify, req, &VerifyResponse{})
-		return verifyAnswer{s, resp, err}
+	return fromEach(servers, func(s raft.Server) verifyResponse {
+		resp, err := calls.Ask(ctx, v.caller, string(s.ID), string(s.Address), pathVerify, v.handleVerify, req, &VerifyResponse{})
+		return verifyResponse{s, resp, err}
 	})
 }
 
 // compare finds the state that most members have. If two groups are equally large, both
 // count as different.
-func compare(index uint64, answers []NodeVerification) Verification {
-	v := Verification{Index: index, Nodes: answers}
+func compare(index uint64, responses []NodeVerification) Verification {
+	v := Verification{Index: index, Nodes: responses}
 	groups := make(map[string]int)
-	for _, a := range answers {
+	for _, a := range responses {
 		if a.Result == VerifiedOK {
 			groups[a.state()]++
 		}
@@ -213,8 +213,8 @@ func compare(index uint64, answers []NodeVerification) Verification {
 			tied = true
 		}
 	}
-	for i := range answers {
-		a := &answers[i]
+	for i := range responses {
+		a := &responses[i]
 		switch {
 		case a.Result != VerifiedOK:
 		case tied || a.state() != most:
@@ -243,20 +243,20 @@ func (v *Verifier) verifyDisks(ctx context.Context, result *Verification) {
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = time.Until(deadline)
 	}
-	for _, answer := range v.ask(ctx, servers, &VerifyRequest{Deep: true}, timeout) {
-		a := result.node(string(answer.server.ID))
+	for _, response := range v.ask(ctx, servers, &VerifyRequest{Deep: true}, timeout) {
+		a := result.node(string(response.server.ID))
 		switch {
-		case answer.err != nil:
-			a.Result, a.Why = VerifiedUnreachable, answer.err.Error()
-		case answer.resp.GetDamage() != "":
-			a.Result, a.Why = VerifiedDamaged, answer.resp.GetDamage()
+		case response.err != nil:
+			a.Result, a.Why = VerifiedUnreachable, response.err.Error()
+		case response.resp.GetDamage() != "":
+			a.Result, a.Why = VerifiedDamaged, response.resp.GetDamage()
 		}
 	}
 }
 
-// answerVerify returns this node's checksum, or reads its disk. If it finds damage, the
+// handleVerify returns this node's checksum, or reads its disk. If it finds damage, the
 // node stops after the response: the context of a call ends with it.
-func (v *Verifier) answerVerify(ctx context.Context, req *VerifyRequest) (*VerifyResponse, error) {
+func (v *Verifier) handleVerify(ctx context.Context, req *VerifyRequest) (*VerifyResponse, error) {
 	resp := &VerifyResponse{}
 	if req.GetDeep() {
 		if err := v.verifyDisk(ctx); err != nil {
@@ -378,9 +378,9 @@ func (v *Verifier) stopNode(ctx context.Context, s raft.Server, req *CondemnRequ
 	}
 }
 
-// answerStop stops this node if it finds that its checksum is the one in the request and
+// handleStop stops this node if it finds that its checksum is the one in the request and
 // not the one that the others agree on.
-func (v *Verifier) answerStop(ctx context.Context, req *CondemnRequest) (*CondemnResponse, error) {
+func (v *Verifier) handleStop(ctx context.Context, req *CondemnRequest) (*CondemnResponse, error) {
 	sum, _, known := v.machine.ChecksumAt(req.GetIndex())
 	if !known || !bytes.Equal(sum[:], req.GetChecksum()) || bytes.Equal(req.GetChecksum(), req.GetAgreedChecksum()) {
 		return &CondemnResponse{}, nil

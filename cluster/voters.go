@@ -17,8 +17,8 @@ type voters struct {
 }
 
 type voter struct {
-	terms    *rounds // ask for its term
-	answered time.Time
+	terms       *rounds // ask for its term
+	respondedAt time.Time
 }
 
 // nextVoterAfter is how long an answer may take before a leader asks one more voter.
@@ -30,7 +30,7 @@ func (v *voters) confirm(ctx context.Context, term uint64, servers []raft.Server
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	need, waiting, underWay := missing(servers, v.self), v.others(servers), 0
-	answers := make(chan *voter, len(servers)) // nil if a voter does not have the term
+	responses := make(chan *voter, len(servers)) // nil if a voter does not have the term
 	askNext := func() {
 		if len(waiting) == 0 {
 			return
@@ -42,7 +42,7 @@ func (v *voters) confirm(ctx context.Context, term uint64, servers []raft.Server
 			if got, err := next.terms.join(ctx); err != nil || got != term {
 				next = nil
 			}
-			answers <- next
+			responses <- next
 		}()
 	}
 	for range need {
@@ -52,13 +52,13 @@ func (v *voters) confirm(ctx context.Context, term uint64, servers []raft.Server
 	defer late.Stop()
 	for need > 0 {
 		select {
-		case voter := <-answers:
+		case voter := <-responses:
 			underWay--
 			if voter == nil {
 				askNext()
 			} else {
 				need--
-				voter.answered = time.Now()
+				voter.respondedAt = time.Now()
 			}
 			if underWay < need {
 				return errNotLeader
@@ -84,7 +84,7 @@ func (v *voters) others(servers []raft.Server) []*voter {
 		}
 		out = append(out, v.known[s])
 	}
-	slices.SortStableFunc(out, func(a, b *voter) int { return b.answered.Compare(a.answered) })
+	slices.SortStableFunc(out, func(a, b *voter) int { return b.respondedAt.Compare(a.respondedAt) })
 	return out
 }
 

@@ -24,25 +24,25 @@ func (m *Machine) Apply(log *raft.Log) any {
 func (m *Machine) ApplyBatch(logs []*raft.Log) []any {
 	m.applying.Lock()
 	defer m.applying.Unlock()
-	answers := make([]any, len(logs))
-	applied, err := m.applyAll(logs, answers)
+	results := make([]any, len(logs))
+	applied, err := m.applyAll(logs, results)
 	if err == nil {
-		return answers
+		return results
 	}
 	for i := applied; i < len(logs); i++ {
-		answers[i] = err
+		results[i] = err
 	}
 	if !errors.Is(err, ErrClosed) {
 		m.halt(err)
 	}
-	return answers
+	return results
 }
 
 // applyAll returns how many of the entries it applied, and the error that stopped it.
-func (m *Machine) applyAll(logs []*raft.Log, answers []any) (applied int, err error) {
+func (m *Machine) applyAll(logs []*raft.Log, results []any) (applied int, err error) {
 	for applied < len(logs) && err == nil {
 		var n int
-		n, err = m.applyRun(logs[applied:], answers[applied:])
+		n, err = m.applyRun(logs[applied:], results[applied:])
 		applied += n
 	}
 	return applied, err
@@ -50,7 +50,7 @@ func (m *Machine) applyAll(logs []*raft.Log, answers []any) (applied int, err er
 
 // applyRun applies entries as one write to the store. It stops before an entry that replaces the store, because such
 // an entry is applied alone.
-func (m *Machine) applyRun(logs []*raft.Log, answers []any) (applied int, err error) {
+func (m *Machine) applyRun(logs []*raft.Log, responses []any) (applied int, err error) {
 	if err := m.Failure(); err != nil {
 		return 0, err
 	}
@@ -85,7 +85,7 @@ func (m *Machine) applyRun(logs []*raft.Log, answers []any) (applied int, err er
 			return 0, errors.Join(fmt.Errorf("fsm: apply entry %d: %w", log.Index, err), m.discardStore(b.next))
 		}
 		if entry != nil {
-			answers[i] = results
+			responses[i] = results
 		}
 		if b.next != nil {
 			logs = logs[:i+1]

@@ -53,7 +53,7 @@ func tableCommit(n, nowMs uint64) *command.Command {
 			write(state.HeadKey(table), 1600, 0),
 			write(state.PartKey(table, 1, n), 600, 0),
 			write(state.PartKey(table, 2, n), 160, 0),
-			write(state.AnswerKey("someone", fmt.Sprint(n)), 160, nowMs+1_800_000),
+			write(state.IdempotencyKey("someone", fmt.Sprint(n)), 160, nowMs+1_800_000),
 		},
 		Events: []*command.Event{{Payload: make([]byte, 200)}},
 	})

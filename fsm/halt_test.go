@@ -67,18 +67,18 @@ func TestUnknownEntryHalts(t *testing.T) {
 			}
 			defer closeMachine(t, m)
 			applyTransaction(t, m, 1, 1, transaction(1, put("a", "1")))
-			answers := m.ApplyBatch([]*raft.Log{
+			results := m.ApplyBatch([]*raft.Log{
 				entryLog(t, 2, at(2, transaction(2, put("b", "1")))),
 				{Index: 3, Term: 1, Type: raft.LogCommand, Data: data},
 				entryLog(t, 4, at(4, transaction(4, put("d", "1")))),
 			})
-			if diff := cmp.Diff([]command.Result{{Outcome: command.Applied, Revision: 2, Index: 2}}, answers[0]); diff != "" {
+			if diff := cmp.Diff([]command.Result{{Outcome: command.Applied, Revision: 2, Index: 2}}, results[0]); diff != "" {
 				t.Errorf("the entry before it (-want +got)\n%s", diff)
 			}
-			for i, answer := range answers[1:] {
-				err, _ := answer.(error)
+			for i, result := range results[1:] {
+				err, _ := result.(error)
 				if !errors.Is(err, command.ErrUnknownCommand) && !errors.Is(err, command.ErrMalformed) {
-					t.Errorf("answer to entry %d: %v", i+3, answer)
+					t.Errorf("answer to entry %d: %v", i+3, result)
 				}
 			}
 			if len(halts) != 1 || !strings.Contains(halts[0].Error(), "entry 3") {

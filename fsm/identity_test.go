@@ -17,7 +17,7 @@ func deadline(tx *command.Transaction, ms uint64) *command.Transaction {
 
 // A transaction that comes again gets the first answer, to the letter, whatever
 // has changed in between and whatever the copy holds.
-func TestIdentityIsAnsweredOnce(t *testing.T) {
+func TestIdentityRespondsOnce(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
 	create := deadline(transaction(1, absent("a"), put("a", "1")), 5_000)

@@ -51,9 +51,9 @@ func TestSameBytes(t *testing.T) {
 		peaceful := open(t, vfs.NewMem())
 		defer closeMachine(t, peaceful)
 		sums := map[uint64][16]byte{}
-		answers := map[uint64]any{}
+		results := map[uint64]any{}
 		for _, log := range logs {
-			answers[log.Index] = peaceful.Apply(log)
+			results[log.Index] = peaceful.Apply(log)
 			sums[log.Index], _ = peaceful.Checksum()
 		}
 
@@ -75,11 +75,11 @@ func TestSameBytes(t *testing.T) {
 			size := rapid.IntRange(1, len(rest)).Draw(rt, "batch")
 			from := len(logs) - len(rest)
 			batch := logs[from-again : from+size]
-			for i, answer := range n.machine.ApplyBatch(batch) {
+			for i, result := range n.machine.ApplyBatch(batch) {
 				if i < again {
 					continue
 				}
-				if diff := cmp.Diff(answers[batch[i].Index], answer); diff != "" {
+				if diff := cmp.Diff(results[batch[i].Index], result); diff != "" {
 					rt.Fatalf("entry %d (-alone +batch)\n%s", batch[i].Index, diff)
 				}
 			}

@@ -130,10 +130,10 @@ func event(text string) *command.Event { return &command.Event{Payload: []byte(t
 // apply applies commands as one entry and returns their results.
 func apply(t testing.TB, m *fsm.Machine, index uint64, commands ...*command.Command) []command.Result {
 	t.Helper()
-	answer := m.Apply(entryLog(t, index, commands...))
-	results, ok := answer.([]command.Result)
+	result := m.Apply(entryLog(t, index, commands...))
+	results, ok := result.([]command.Result)
 	if !ok {
-		t.Fatalf("entry %d: answer %v instead of results", index, answer)
+		t.Fatalf("entry %d: answer %v instead of results", index, result)
 	}
 	return results
 }
@@ -238,7 +238,7 @@ func TestOutcomes(t *testing.T) {
 func TestLaterSeesEarlier(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
-	answers := m.ApplyBatch([]*raft.Log{
+	results := m.ApplyBatch([]*raft.Log{
 		entryLog(t, 1, at(1, transaction(1, absent("a"), put("a", "1"))), at(1, transaction(2, absent("a"), put("a", "2")))),
 		{Index: 2, Term: 1, Type: raft.LogConfiguration},
 		entryLog(t, 3, openTerm(5), at(1, transaction(3, atRevision("a", 1), delRange("a", "b")))),
@@ -250,7 +250,7 @@ func TestLaterSeesEarlier(t *testing.T) {
 		[]command.Result{{Outcome: command.Applied, Revision: 1, Index: 3}, {Outcome: command.Applied, Revision: 2, Index: 3}},
 		[]command.Result{{Outcome: command.Applied, Revision: 3, Index: 4}},
 	}
-	if diff := cmp.Diff(want, answers); diff != "" {
+	if diff := cmp.Diff(want, results); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
 	if replicated := m.TimeMs(); replicated != 5 {
@@ -263,8 +263,8 @@ func TestLaterSeesEarlier(t *testing.T) {
 func TestConfigurationMovesTheIndex(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
-	if answer := m.Apply(&raft.Log{Index: 7, Term: 3, Type: raft.LogConfiguration}); answer != nil {
-		t.Errorf("answer %v", answer)
+	if result := m.Apply(&raft.Log{Index: 7, Term: 3, Type: raft.LogConfiguration}); result != nil {
+		t.Errorf("answer %v", result)
 	}
 	if index, term := m.Applied(); index != 7 || term != 3 {
 		t.Errorf("applied %d, term %d", index, term)
@@ -281,8 +281,8 @@ func TestEntriesAreAppliedOnce(t *testing.T) {
 	second := entryLog(t, 2, at(1, transaction(2, put("a", "2"))))
 	m.ApplyBatch([]*raft.Log{first, second})
 	before := dump(t, m)
-	answers := m.ApplyBatch([]*raft.Log{first, second})
-	if diff := cmp.Diff([]any{nil, nil}, answers); diff != "" {
+	results := m.ApplyBatch([]*raft.Log{first, second})
+	if diff := cmp.Diff([]any{nil, nil}, results); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
 	if !bytes.Equal(before, dump(t, m)) {
@@ -314,9 +314,9 @@ func TestReservedKeysAreRejected(t *testing.T) {
 		}
 		// A program with a fault could have put it in the log all the same.
 		data := rawEntry(t, at(1, tx))
-		answer := m.Apply(&raft.Log{Index: index, Term: 1, Type: raft.LogCommand, Data: data})
+		result := m.Apply(&raft.Log{Index: index, Term: 1, Type: raft.LogCommand, Data: data})
 		want := []command.Result{{Outcome: command.Rejected, Failed: command.Malformed, Index: index}}
-		if diff := cmp.Diff(any(want), answer); diff != "" {
+		if diff := cmp.Diff(any(want), result); diff != "" {
 			t.Errorf("%s: (-want +got)\n%s", name, diff)
 		}
 	}

@@ -45,8 +45,8 @@ func (m *Machine) Replay(entries []Entry) error {
 	if len(logs) == 0 {
 		return nil
 	}
-	for i, answer := range m.ApplyBatch(logs) {
-		if err, failed := answer.(error); failed {
+	for i, result := range m.ApplyBatch(logs) {
+		if err, failed := result.(error); failed {
 			return fmt.Errorf("fsm: replay entry %d: %w", logs[i].Index, err)
 		}
 	}

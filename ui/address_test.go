@@ -49,8 +49,8 @@ func (v visit) checkBehindProxy(t *testing.T, a *api, opts ui.Options) {
 func TestBehindProxy(t *testing.T) {
 	t.Parallel()
 	a, opts := newAPI(), ui.Options{SignIn: true, Proxies: trusted}
-	a.answers["GET /v1/config"] = `{"overrides":{"prefix":"sales"}}`
-	a.answers[connection("sales")] = onMinIO
+	a.responses["GET /v1/config"] = `{"overrides":{"prefix":"sales"}}`
+	a.responses[connection("sales")] = onMinIO
 	connect := visit{path: "/ui/connect", key: key, header: belowAPath}
 	wantText(t, connect.send(t, a, opts), http.StatusOK, "spark.sql.catalog.floeberg.uri=https://tools.default.test/lake\n", "rest-catalog.warehouse=sales\n")
 	wantText(t, connect.send(t, a, withKeys), http.StatusOK, "spark.sql.catalog.floeberg.uri=http://example.com\n", `href="/ui/cluster"`)

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// maxAnswer limits the size of a response of the API, which a page keeps in memory.
-	maxAnswer = 32 << 20
+	// maxResponse limits the size of a response of the API, which a page keeps in memory.
+	maxResponse = 32 << 20
 	// readTimeout limits a page that changes nothing: the browser asks again.
 	readTimeout = 10 * time.Second
 	// slowReadTimeout limits a read whose time grows with the data. The page shows "Loading" meanwhile.
@@ -32,7 +32,7 @@ func (c *console) client(w http.ResponseWriter, page *http.Request, key string, 
 	opts := client.Options{
 		Addresses: []string{"http://node"}, Key: key, Warehouse: page.FormValue("warehouse"),
 		Transport: inProcess{api: c.api, page: page, requestID: w.Header().Get("X-Request-Id")},
-		MaxAnswer: maxAnswer,
+		MaxAnswer: maxResponse,
 	}
 	if page.Method == http.MethodGet {
 		opts.Timeout = timeout
@@ -72,7 +72,7 @@ func (t inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	if principal := viewedAs(t.page); principal != nil && strings.HasPrefix(t.page.URL.Path, catalogPath) {
 		r.Header.Set(serve.ViewAsHeader, principal.Encode())
 	}
-	a := &answer{ctx: r.Context(), header: http.Header{}, status: http.StatusOK}
+	a := &responseStream{ctx: r.Context(), header: http.Header{}, status: http.StatusOK}
 	a.next, a.stop = iter.Pull(func(yield func([]byte) bool) {
 		defer func() {
 			if p := recover(); p == http.ErrAbortHandler { //nolint:errorlint // a panic's value, which is compared as net/http does
@@ -91,9 +91,9 @@ func (t inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	}, nil
 }
 
-// answer passes a response of the API from the handler to the client without a buffer. The handler
+// responseStream passes a response of the API from the handler to the client without a buffer. The handler
 // is a coroutine: each of its writes waits until the client has read the bytes.
-type answer struct {
+type responseStream struct {
 	ctx    context.Context
 	header http.Header
 	status int
@@ -106,13 +106,13 @@ type answer struct {
 }
 
 // Header implements http.ResponseWriter.
-func (a *answer) Header() http.Header { return a.header }
+func (a *responseStream) Header() http.Header { return a.header }
 
 // WriteHeader implements http.ResponseWriter.
-func (a *answer) WriteHeader(status int) { a.status = status }
+func (a *responseStream) WriteHeader(status int) { a.status = status }
 
 // Write implements http.ResponseWriter.
-func (a *answer) Write(p []byte) (int, error) {
+func (a *responseStream) Write(p []byte) (int, error) {
 	if !a.yield(p) {
 		return 0, io.ErrClosedPipe
 	}
@@ -120,7 +120,7 @@ func (a *answer) Write(p []byte) (int, error) {
 }
 
 // Read implements io.Reader.
-func (a *answer) Read(p []byte) (int, error) {
+func (a *responseStream) Read(p []byte) (int, error) {
 	for len(a.unread) == 0 {
 		var more bool
 		if a.unread, more = a.next(); !more {
@@ -136,7 +136,7 @@ func (a *answer) Read(p []byte) (int, error) {
 }
 
 // Close implements io.Closer. It returns when the handler has ended.
-func (a *answer) Close() error {
+func (a *responseStream) Close() error {
 	a.stop()
 	return nil
 }

@@ -14,7 +14,7 @@ func TestAuditPageHasOneRowForAChange(t *testing.T) {
 	}
 	const allowed = `"event":"decision","decision":"allow","policies":["cluster/writers"]`
 	a := newAPI()
-	a.answers["GET /management/v1/audit"] = `{"records":[` + strings.Join([]string{
+	a.responses["GET /management/v1/audit"] = `{"records":[` + strings.Join([]string{
 		record("done", `"event":"outcome","status":204`), record("done", allowed), record("done", allowed),
 		record("done", `"event":"decision","decision":"deny"`), record("unfinished", allowed),
 	}, ",") + `]}`

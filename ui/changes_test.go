@@ -54,7 +54,7 @@ func TestChangesAreSentences(t *testing.T) {
 		{"rename", "", "renamed the table a.old to"},
 	} {
 		a := newAPI()
-		a.answers["GET /management/v1/warehouses/default/changes"] = fmt.Sprintf(`{"changes":[{"kind":"table","by":{"name":"airflow"},"time":"2020-01-02T03:04:05Z",
+		a.responses["GET /management/v1/warehouses/default/changes"] = fmt.Sprintf(`{"changes":[{"kind":"table","by":{"name":"airflow"},"time":"2020-01-02T03:04:05Z",
 			"path":["a","t"],"from":["a","old"],"today":["a","now"],"operation":%q,"details":[%s]}]}`, c.operation, c.details)
 		w := get(t, a, "/ui/catalog/changes")
 		wantWords(t, w, "airflow "+c.want+" a.t |", "days ago")

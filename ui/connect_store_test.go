@@ -25,7 +25,7 @@ func TestConnectPageFitsTheStore(t *testing.T) {
 	}
 
 	page.path += "?authority=public"
-	a.answers[connection("default")] = strings.Replace(onMinIO, "temporary-credentials", "none", 1)
+	a.responses[connection("default")] = strings.Replace(onMinIO, "temporary-credentials", "none", 1)
 	w = page.of(t, a, withKeys)
 	wantText(t, w, http.StatusOK, "Delegation=remote-signing", "floeberg connect trino --own-credentials")
 	if strings.Contains(w.Body.String(), "-trust.jks") {
@@ -41,7 +41,7 @@ func TestNewWarehouseVendsCredentials(t *testing.T) {
 		{"", "arn:lake", own + `"sts_role":"arn:lake"`},
 	} {
 		a := newAPI()
-		a.answers["POST /management/v1/warehouses"] = `{}`
+		a.responses["POST /management/v1/warehouses"] = `{}`
 		form := url.Values{"name": {"team"}, "root": {"s3://x"}, "access_key_id": {"AK"}, "secret_access_key": {"s"}, "sts": {"yes"}}
 		wantText(t, post(t, a, "/ui/warehouses/new", form), http.StatusOK, "need an STS role")
 		form.Set("endpoint", c.endpoint)

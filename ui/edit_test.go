@@ -17,7 +17,7 @@ const labelsAPI, labelsPage = "PATCH /management/v1/labels", "/ui/catalog/table/
 
 // postLabel sends the form for labels. It calls changed with the body that the API gets.
 func postLabel(a *api, form url.Values, changed func(body string)) *httptest.ResponseRecorder {
-	a.answers[labelsAPI] = `{}`
+	a.responses[labelsAPI] = `{}`
 	r := httptest.NewRequest(http.MethodPost, labelsPage, strings.NewReader(form.Encode()))
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	r.AddCookie(&http.Cookie{Name: "floeberg_key", Value: key})
@@ -78,8 +78,8 @@ func TestLabelThatLocksTheUserOut(t *testing.T) {
 	a, form := tableWithSchemas("", ""), url.Values{"name": {"lock"}, "value": {"1"}}
 	wantSeeOther(t, postLabel(a, form, func(string) {}), labelsPage+"&warehouse=default&done=set")
 	const next = "/ui/catalog?in=a&warehouse=default&done=hidden-table"
-	wantSeeOther(t, postLabel(a, form, func(string) { delete(a.answers, tableAPI) }), next)
-	a.answers["GET /v1/default/namespaces/a"], a.answers[whoami] = `{}`, caller(authz.ActionGetConfig)
+	wantSeeOther(t, postLabel(a, form, func(string) { delete(a.responses, tableAPI) }), next)
+	a.responses["GET /v1/default/namespaces/a"], a.responses[whoami] = `{}`, caller(authz.ActionGetConfig)
 	wantWords(t, get(t, a, next), "The change was saved. You can no longer open the table.")
 }
 
@@ -88,8 +88,8 @@ func TestPurgeThatKeepsDataFiles(t *testing.T) {
 	const page = "/ui/catalog/table/drop?in=a&in=b"
 	for gc, keeps := range map[string]bool{"false": true, "": true, "TRUE": false} {
 		a := newAPI()
-		a.answers[tableAPI] = `{"metadata":{"properties":{"gc.enabled":"` + gc + `"},"schemas":[{}],"partition-specs":[{}],"sort-orders":[{}]}}`
-		a.answers["DELETE /v1/default/namespaces/a/tables/b"] = `{}`
+		a.responses[tableAPI] = `{"metadata":{"properties":{"gc.enabled":"` + gc + `"},"schemas":[{}],"partition-specs":[{}],"sort-orders":[{}]}}`
+		a.responses["DELETE /v1/default/namespaces/a/tables/b"] = `{}`
 		shown, stale, text, done := "", "yes", "Also delete its files.", "purge"
 		if keeps {
 			shown, stale, text, done = "yes", "", "Its data files stay", "purge-metadata"
@@ -103,20 +103,20 @@ func TestPurgeThatKeepsDataFiles(t *testing.T) {
 func TestRenameNeedsTheRightToCreate(t *testing.T) {
 	t.Parallel()
 	a := tableWithSchemas("", "")
-	a.answers[whoami] = caller(authz.ActionGetConfig, authz.ActionLoadTable, authz.ActionRenameTable)
+	a.responses[whoami] = caller(authz.ActionGetConfig, authz.ActionLoadTable, authz.ActionRenameTable)
 	w := get(t, a, tablePage+"&tab=access")
 	wantWords(t, w, "may not rename")
 	wantNoText(t, w, "/table/rename")
-	a.answers[whoami] = caller(authz.ActionGetConfig, authz.ActionLoadTable, authz.ActionRenameTable, authz.ActionCreateTable)
+	a.responses[whoami] = caller(authz.ActionGetConfig, authz.ActionLoadTable, authz.ActionRenameTable, authz.ActionCreateTable)
 	wantText(t, get(t, a, tablePage+"&tab=access"), http.StatusOK, "may rename", "/table/rename")
 }
 
 func TestHiddenNamespacesAreNoEmptyCatalog(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers["GET /v1/default/namespaces"] = `{"namespaces":[]}`
+	a.responses["GET /v1/default/namespaces"] = `{"namespaces":[]}`
 	wantWords(t, get(t, a, "/ui/catalog"), "No namespaces here", "Connect an engine")
-	a.answers[whoami] = caller(authz.ActionGetConfig, authz.ActionListNamespaces)
+	a.responses[whoami] = caller(authz.ActionGetConfig, authz.ActionListNamespaces)
 	w := get(t, a, "/ui/catalog")
 	wantWords(t, w, "You see no namespace", "The search finds")
 	wantNoText(t, w, "Connect an engine")

@@ -17,7 +17,7 @@ func TestHomeLeadsToAnAllowedPage(t *testing.T) {
 		"/ui/account": nil,
 	} {
 		a := newAPI()
-		a.answers[whoami] = caller(actions...)
+		a.responses[whoami] = caller(actions...)
 		wantSeeOther(t, visit{path: "/ui/", key: key}.of(t, a, withKeys), page)
 		if len(a.asked) > 0 {
 			t.Errorf("on the way to %s, the API is asked for %s", page, a.asked[0].URL)
@@ -28,7 +28,7 @@ func TestHomeLeadsToAnAllowedPage(t *testing.T) {
 func TestControlCharactersAreShownButSentBackUnchanged(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers["GET /v1/default/namespaces/a%E2%80%AEb"] = `{"properties":{"k\u202e":"\u0007\u2066v"}}`
+	a.responses["GET /v1/default/namespaces/a%E2%80%AEb"] = `{"properties":{"k\u202e":"\u0007\u2066v"}}`
 	w := get(t, a, "/ui/catalog/properties?in=a%E2%80%AEb")
 	wantText(t, w, http.StatusOK, `<title>Properties of a\u202Eb`, `>k\u202E</th>`, `>\u0007\u2066v</td>`, "value=\"k\u202e\"")
 }
@@ -36,8 +36,8 @@ func TestControlCharactersAreShownButSentBackUnchanged(t *testing.T) {
 func TestDropNeedsTheNameAndTheUUID(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers["GET /v1/default/namespaces/a/tables/t"] = `{"metadata":{"table-uuid":"now","schemas":[{}],"partition-specs":[{}],"sort-orders":[{}]}}`
-	a.answers["DELETE /v1/default/namespaces/a/tables/t"] = `{}`
+	a.responses["GET /v1/default/namespaces/a/tables/t"] = `{"metadata":{"table-uuid":"now","schemas":[{}],"partition-specs":[{}],"sort-orders":[{}]}}`
+	a.responses["DELETE /v1/default/namespaces/a/tables/t"] = `{}`
 	const page = "/ui/catalog/table/drop?in=a&in=t"
 	wantText(t, get(t, a, page), http.StatusOK, `name="uuid" value="now"`)
 	wantText(t, post(t, a, page, url.Values{"uuid": {"now"}, "confirm": {"u"}}), http.StatusOK, "Nothing was dropped")

@@ -93,7 +93,7 @@ func TestFirstPageLeadsToAnyWarehouse(t *testing.T) {
 func TestCommandForNewUserIsQuoted(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers[whoami] = `{"id":"x","holder":"user:oidc:https://id.test#a b's"}`
+	a.responses[whoami] = `{"id":"x","holder":"user:oidc:https://id.test#a b's"}`
 	wantWords(t, get(t, a, "/ui/account"), `floeberg grant read NAME --to 'user:oidc:https://id.test#a b'\''s'`)
 }
 
@@ -128,7 +128,7 @@ func TestGrantsInRecords(t *testing.T) {
 	t.Parallel()
 	a := tableWithSchemas("", "")
 	const b = `"object":{"kind":"Table","warehouse":"default","namespace":["a"],"name":"b"}`
-	a.answers["GET /management/v1/audit"] = `{"default_warehouse":"default","records":[
+	a.responses["GET /management/v1/audit"] = `{"default_warehouse":"default","records":[
 		{"event":"outcome","status":200,"operation":"RevokeGrant","mode":"read",` + b + `,"to":{"kind":"Group","name":"analysts"}},
 		{"event":"decision","decision":"allow","operation":"Grant","mode":"own",` + b + `,"to":{"kind":"Key","name":"etl","id":"key-1"},
 			"policies":["grant own on namespace a to user:oidc:https://id.test/x#1"]}]}`
@@ -139,7 +139,7 @@ func TestGrantsInRecords(t *testing.T) {
 	wantWords(t, get(t, a, tablePage+"&tab=changes"), "RevokeGrant (read) from group analysts |", "Grant (own) to key etl (key-1) |")
 
 	a = newPolicyAPI()
-	a.answers["POST /management/v1/policies/try"] = `{"changed":[{"principal":"ann","action":"LoadNamespace",
+	a.responses["POST /management/v1/policies/try"] = `{"changed":[{"principal":"ann","action":"LoadNamespace",
 		"now":[{"policy":"the way to grant read on table a.b to group:analysts","grant":true}]}]}`
 	wantWords(t, postPolicies(t, a, "new", ""), "until now permitted by the way to the grant “read on table a.b to group:analysts”")
 }

@@ -31,11 +31,11 @@ func TestHomeListsTheUsersTables(t *testing.T) {
 func TestHomeListsQuietTables(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers[whoami] = caller("GetConfig", "ListNamespaces", "ListTables", "LoadTable")
-	a.answers["GET /management/v1/warehouses/default/changes"] = `{}`
+	a.responses[whoami] = caller("GetConfig", "ListNamespaces", "ListTables", "LoadTable")
+	a.responses["GET /management/v1/warehouses/default/changes"] = `{}`
 	wantWords(t, get(t, a, "/ui/"), "No recently changed tables")
-	a.answers["GET /v1/default/namespaces"] = `{"namespaces":[["a"]]}`
-	a.answers["GET /v1/default/namespaces/a/tables"] = `{"identifiers":[{"name":"b"}]}`
-	a.answers["GET /management/v1/warehouses/default/namespaces/a/tables/b/properties"] = `{"status":{"comment":"Countries"}}`
+	a.responses["GET /v1/default/namespaces"] = `{"namespaces":[["a"]]}`
+	a.responses["GET /v1/default/namespaces/a/tables"] = `{"identifiers":[{"name":"b"}]}`
+	a.responses["GET /management/v1/warehouses/default/namespaces/a/tables/b/properties"] = `{"status":{"comment":"Countries"}}`
 	wantWords(t, get(t, a, "/ui/"), "a.b | Countries |")
 }

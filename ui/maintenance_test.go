@@ -13,13 +13,13 @@ func TestMaintenancePages(t *testing.T) {
 	const run = `{"warehouse":"default","namespace":["a"],"name":"t","at":"2026-01-02T03:04:05Z","results":[` + result + `]}`
 	const api = "/management/v1/warehouses/default/namespaces/a/tables/t/maintain"
 	a := newAPI()
-	a.answers["GET /management/v1/maintenance"] = `{"paused":"maintenance is paused","backlog":1234,"skipped_count":1,"skipped":[` + run + `],"last_runs":[` + run + `]}`
-	a.answers["POST "+api] = `{"id":"t1"}`
-	a.answers["GET "+api+"/t1"] = `{"id":"t1","status":"done","results":[` + result + `]}`
+	a.responses["GET /management/v1/maintenance"] = `{"paused":"maintenance is paused","backlog":1234,"skipped_count":1,"skipped":[` + run + `],"last_runs":[` + run + `]}`
+	a.responses["POST "+api] = `{"id":"t1"}`
+	a.responses["GET "+api+"/t1"] = `{"id":"t1","status":"done","results":[` + result + `]}`
 	wantText(t, get(t, a, "/ui/tasks/maintenance"), http.StatusOK, "maintenance is paused", "1,234", "&lt;b&gt;", "compact skipped")
 	wantNoText(t, get(t, a, "/ui/tasks/maintenance"), "is off")
 	for scheduled, want := range map[string]bool{"0": true, "3": false} {
-		a.answers["GET /management/v1/maintenance"] = `{"scheduled":` + scheduled + `}`
+		a.responses["GET /management/v1/maintenance"] = `{"scheduled":` + scheduled + `}`
 		if got := strings.Contains(get(t, a, "/ui/tasks/maintenance").Body.String(), "No table is scheduled"); got != want {
 			t.Errorf("with %s scheduled tables, the page says that there are none: %t", scheduled, got)
 		}

@@ -57,12 +57,12 @@ func wantNoText(t *testing.T, w *httptest.ResponseRecorder, texts ...string) {
 func TestKeyPages(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers["GET /management/v1/keys"] = `{"keys":[
+	a.responses["GET /management/v1/keys"] = `{"keys":[
 		{"id":"key-1","name":"<b>etl","groups":["writer"],"status":"active","principal":"key-0","created_by":"key-9","created_by_name":"boss"},
 		{"id":"key-2","name":"old","groups":["admin"],"status":"rotated","expires_at":"2026-01-02T03:04:05Z"},
 		{"id":"key-3","name":"gone","groups":["admin"],"status":"revoked"}],"next_page_token":"n"}`
 	wantNoText(t, get(t, a, "/ui/keys"), "?id=key-1") // the user is not in the key's group
-	a.answers[whoami] = strings.Replace(a.answers[whoami], `"groups":null`, `"groups":["admin"]`, 1)
+	a.responses[whoami] = strings.Replace(a.responses[whoami], `"groups":null`, `"groups":["admin"]`, 1)
 	list := get(t, a, "/ui/keys")
 	wantText(t, list, http.StatusOK, `href="/ui/keys/rotate?id=key-1"`, `href="/ui/keys/revoke?id=key-1"`, `href="/ui/keys/revoke?id=key-2"`,
 		"2026-01-02 03:04:05 UTC", `href="/ui/keys?page=n"`, `href="/ui/keys?created_by=key-9" title="key-9">boss<`, `href="/ui/audit?principal=key-1"`,
@@ -75,7 +75,7 @@ func TestKeyPages(t *testing.T) {
 	wantText(t, get(t, a, "/ui/keys/revoke?id=key-1"), http.StatusOK, "This is permanent")
 
 	const made = `{"id":"key-4","name":"etl","key":"fb_secret","groups":["reader"],"warnings":["group x is not built in"]}`
-	a.answers["POST /management/v1/keys"] = made
+	a.responses["POST /management/v1/keys"] = made
 	form := url.Values{"name": {"etl"}, "groups": {"reader, x,y,"}, "days": {"2"}}
 	w := post(t, a, "/ui/keys/new", form)
 	wantText(t, w, http.StatusOK, "fb_secret", "group x is not built in")
@@ -85,12 +85,12 @@ func TestKeyPages(t *testing.T) {
 	}
 	post(t, a, "/ui/keys/new", url.Values{"name": {"etl"}, "days": {"0.5"}})
 	wantSent(t, a, "POST", `{"name":"etl","expires_in_seconds":0}`)
-	a.answers["POST /management/v1/keys"] = "cut off"
+	a.responses["POST /management/v1/keys"] = "cut off"
 	wantText(t, post(t, a, "/ui/keys/new", form), http.StatusOK, "A key may have been created that nobody has")
 	a.refusals = map[string]string{"POST /management/v1/keys": "KeyRefusedException"}
 	wantText(t, post(t, a, "/ui/keys/new", form), http.StatusOK, "refused &lt;b&gt;", `value="etl"`, `value="reader, x,y,"`)
 
-	a.answers["POST /management/v1/keys/key-1/rotate"] = made
+	a.responses["POST /management/v1/keys/key-1/rotate"] = made
 	wantText(t, post(t, a, "/ui/keys/rotate?id=key-1", nil), http.StatusOK, "fb_secret")
 	a.refusals["POST /management/v1/keys/key-1/revoke"] = "KeyRefusedException"
 	wantText(t, post(t, a, "/ui/keys/revoke?id=key-1", nil), http.StatusOK, "refused &lt;b&gt;", "This is permanent")
@@ -112,7 +112,7 @@ func TestOldFormCreatesNoKey(t *testing.T) {
 func TestPagesOfferOnlyWhatIsAllowed(t *testing.T) {
 	t.Parallel()
 	a := newPolicyAPI()
-	maps.Copy(a.answers, map[string]string{
+	maps.Copy(a.responses, map[string]string{
 		"GET /management/v1/keys": `{"keys":[{"id":"key-1","name":"etl","principal":"id-ann","status":"active"}]}`,
 		"GET /management/v1/audit": `{"records":[{"event":"decision","decision":"deny","action":"DropTable","policies":["cluster/all","warehouse/default/p"],
 			"resource":{"kind":"Table","warehouse":"default","namespace":["a"],"name":"t"}}]}`,
@@ -135,9 +135,9 @@ func TestPagesOfferOnlyWhatIsAllowed(t *testing.T) {
 		{"/ui/policies/set", authz.ActionShowPolicies, []string{`href="/ui/policies/edit`}},
 		{"/ui/view-as", authz.ActionShowPolicies, []string{"View as etl"}},
 	} {
-		a.answers[whoami] = caller(cedar.Actions()...)
+		a.responses[whoami] = caller(cedar.Actions()...)
 		wantText(t, get(t, a, page.path), http.StatusOK, page.offers...)
-		a.answers[whoami] = caller(page.right)
+		a.responses[whoami] = caller(page.right)
 		limited := get(t, a, page.path)
 		wantText(t, limited, http.StatusOK)
 		wantNoText(t, limited, page.offers...)
@@ -147,7 +147,7 @@ func TestPagesOfferOnlyWhatIsAllowed(t *testing.T) {
 func TestAuditPage(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers["GET /management/v1/audit"] = `{"records":[
+	a.responses["GET /management/v1/audit"] = `{"records":[
 		{"time":"2026-01-02T03:04:05Z","node":"n1","event":"decision","decision":"deny","principal":"key-1","principal_name":"<b>","action":"DropTable","request_id":"r&1",
 			"resource":{"kind":"Table","warehouse":"lake","namespace":["a.b"],"name":"t"},"policies":["warehouse/lake/no-drops","cluster/all"],"policy_version":"cluster@2 lake@7"},
 		{"time":"2026-01-02T03:04:05Z","node":"n1","event":"outcome","status":200,"index":12,"action":"ManageKeys","resource":{"kind":"Cluster"},
@@ -177,7 +177,7 @@ func TestAuditPage(t *testing.T) {
 	}
 
 	// The nodes search only a part of their files for each page.
-	a.answers["GET /management/v1/audit"] = `{"records":[],"missing":[],"warnings":["no API key has the name"],"next_page_token":"older"}`
+	a.responses["GET /management/v1/audit"] = `{"records":[],"missing":[],"warnings":["no API key has the name"],"next_page_token":"older"}`
 	before := len(a.asked)
 	wantText(t, get(t, a, "/ui/audit"), http.StatusOK, "No records were found", "no API key has the name", `href="/ui/audit?page=older"`)
 	if len(a.asked)-before < 2 {
@@ -188,10 +188,10 @@ func TestAuditPage(t *testing.T) {
 func TestBackupPages(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers["GET /management/v1/backups"] = `{"backups":[
+	a.responses["GET /management/v1/backups"] = `{"backups":[
 		{"id":"s2","cluster_id":"c1","time":"2026-01-02T03:04:05Z","bytes":2000000},{"id":"s1","cluster_id":"c1","time":"2026-01-01T03:04:05Z","bytes":1}],
 		"damaged":[{"id":"s0","problem":"<b>"}]}`
-	a.answers["GET /management/v1/backups/operations"] = `{"operations":[
+	a.responses["GET /management/v1/backups/operations"] = `{"operations":[
 		{"id":"o3","kind":"verify","backup":"s2","status":"running","node":"n2","phase":"restoring","bytes_done":1000000},
 		{"id":"o2","kind":"verify","backup":"s1","status":"done","node":"n1","finished_at":"2026-01-01T04:00:00Z"},
 		{"id":"o1","kind":"verify","backup":"s1","status":"failed","node":"n1","error":"an old failure"},
@@ -202,7 +202,7 @@ func TestBackupPages(t *testing.T) {
 	if strings.Contains(w.Body.String(), "an old failure") {
 		t.Error("a failure is shown after a success")
 	}
-	a.answers["POST /management/v1/backups"], a.answers["POST /management/v1/backups/s1/verify"] = `{}`, `{}`
+	a.responses["POST /management/v1/backups"], a.responses["POST /management/v1/backups/s1/verify"] = `{}`, `{}`
 	wantSeeOther(t, post(t, a, "/ui/backups", nil), "/ui/backups?follow=yes")
 	wantSeeOther(t, post(t, a, "/ui/backups", url.Values{"verify": {"s1"}}), "/ui/backups?follow=yes")
 	if got := a.asked[len(a.asked)-1].URL.Path; got != "/management/v1/backups/s1/verify" {
@@ -215,20 +215,20 @@ func TestWarehousePages(t *testing.T) {
 	a := newAPI()
 	const lake = `{"name":"lake","root":"s3://<b>","allowed_roots":["s3://more"],"generation":7,"read_only":true,"delegation":"none","own_credentials":true,"credentials":"AKIA",
 		"client_access":"none","client_access_note":"the store has no STS"}`
-	a.answers["GET /management/v1/warehouses"] = `{"warehouses":[` + lake + `]}`
-	a.answers["GET /management/v1/warehouses/lake"] = lake
+	a.responses["GET /management/v1/warehouses"] = `{"warehouses":[` + lake + `]}`
+	a.responses["GET /management/v1/warehouses/lake"] = lake
 	wantText(t, get(t, a, "/ui/warehouses"), http.StatusOK, `href="/ui/catalog?warehouse=lake"`, `href="/ui/warehouses/settings?name=lake"`, "<td>yes</td>")
-	a.answers[whoami] = caller(authz.ActionShowWarehouse)
+	a.responses[whoami] = caller(authz.ActionShowWarehouse)
 	w := get(t, a, "/ui/warehouses/settings?name=lake")
 	wantText(t, w, http.StatusOK, "own credentials: AKIA", "no credentials (the store has no STS)")
 	wantNoText(t, w, "Save", "/ui/policies", "/ui/catalog")
-	a.answers[whoami] = caller(cedar.Actions()...)
-	a.answers["GET /management/v1/warehouses/lake/status"] = `{"namespaces":3,"tables":100000,"views":0,"problems":{"n2":"access <b>denied"}}`
+	a.responses[whoami] = caller(cedar.Actions()...)
+	a.responses["GET /management/v1/warehouses/lake/status"] = `{"namespaces":3,"tables":100000,"views":0,"problems":{"n2":"access <b>denied"}}`
 	wantText(t, get(t, a, "/ui/warehouses/settings?name=lake"), http.StatusOK, "<dd>100,000</dd>", "access &lt;b&gt;denied", "s3://more</textarea>",
 		`value="7"`, `name="read_only" value="yes" checked`, `<option selected>none`)
 	wantText(t, get(t, a, "/ui/warehouses/settings"), http.StatusNotFound)
 
-	a.answers["PATCH /management/v1/warehouses/lake"] = `{}`
+	a.responses["PATCH /management/v1/warehouses/lake"] = `{}`
 	form := url.Values{"generation": {"7"}, "allowed": {"s3://a\r\ns3://b c\r\n"}, "planning": {"yes"}, "delegation": {""}}
 	wantSeeOther(t, post(t, a, "/ui/warehouses/settings?name=lake", form), "/ui/warehouses/settings?name=lake&done=yes")
 	wantSent(t, a, "PATCH", `{"expected_generation":7,"allowed_roots":["s3://a","s3://b c"],"delegation":"","server_planning":true,"read_only":false}`)
@@ -241,7 +241,7 @@ func TestWarehousePages(t *testing.T) {
 	if strings.Contains(refused.Body.String(), "s3cr3t") {
 		t.Error("the form shows the secret key again")
 	}
-	a.refusals, a.answers["POST /management/v1/warehouses"] = nil, `{}`
+	a.refusals, a.responses["POST /management/v1/warehouses"] = nil, `{}`
 	wantSeeOther(t, post(t, a, "/ui/warehouses/new", form), "/ui/warehouses/settings?name=team")
 	wantSent(t, a, "POST", `{"name":"team","root":"s3://x","credentials":{"access_key_id":"AK","secret_access_key":"s3cr3t"}}`)
 }

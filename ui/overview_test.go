@@ -8,7 +8,7 @@ import (
 func TestOverviewShowsWhatNeedsAttention(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers["GET /management/v1/warehouses/default/changes"] = `{"changes":[{"kind":"table","operation":"drop","path":["a","t"]}]}`
+	a.responses["GET /management/v1/warehouses/default/changes"] = `{"changes":[{"kind":"table","operation":"drop","path":["a","t"]}]}`
 	wantWords(t, get(t, a, "/ui/"), "2 of 2 nodes healthy", "disk of <i>n2</i> is slow", "The storage can't be shown", "dropped the table a.t")
 
 	refresh := visit{path: "/ui/", key: key, header: map[string]string{"Floeberg-Refresh": "true"}}.of(t, a, withKeys)
@@ -19,7 +19,7 @@ func TestOverviewShowsWhatNeedsAttention(t *testing.T) {
 func TestCriticalProblemIsTheHeadline(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers["GET /management/v1/cluster"] = `{"leader":"n1","failure_tolerance":1,
+	a.responses["GET /management/v1/cluster"] = `{"leader":"n1","failure_tolerance":1,
 		"problems":[{"code":"full","severity":"critical","node":"n1","summary":"A bucket is full","message":"bucket b is full"}],
 		"members":[{"id":"n1","role":"leader","health":"healthy","degraded_by":"full"},{"id":"n2","role":"voter","health":"healthy"}]}`
 	overview := get(t, a, "/ui/")

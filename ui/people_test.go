@@ -75,8 +75,8 @@ func TestOffboardingEndsTheLoginsOfAUser(t *testing.T) {
 func TestPeopleAndKeysAreSortedByName(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers["GET /management/v1/people"] = `{"people":[{"id":"oidc:x#1","name":"kim"}]}`
-	a.answers["GET /management/v1/keys"] = `{"keys":[{"id":"key-1","name":"zoe","status":"active","expires_soon":true},
+	a.responses["GET /management/v1/people"] = `{"people":[{"id":"oidc:x#1","name":"kim"}]}`
+	a.responses["GET /management/v1/keys"] = `{"keys":[{"id":"key-1","name":"zoe","status":"active","expires_soon":true},
 		{"id":"key-2","name":"gone","status":"revoked"},{"id":"key-3","name":"dbt","status":"active"}]}`
 	for page, names := range map[string]string{"/ui/people": "dbt kim zoe", "/ui/keys": "dbt gone zoe"} {
 		w := get(t, a, page)

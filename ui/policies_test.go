@@ -16,9 +16,9 @@ const (
 
 func newPolicyAPI() *api {
 	a := newAPI()
-	a.answers["GET "+policiesAPI] = currentSet
-	a.answers["POST "+policiesAPI+"/validate"] = `{"valid":true,"policies":1,"problems":[],"more":0}`
-	a.answers["POST "+policiesAPI+"/try"] = `{"decisions":9,"changed":[
+	a.responses["GET "+policiesAPI] = currentSet
+	a.responses["POST "+policiesAPI+"/validate"] = `{"valid":true,"policies":1,"problems":[],"more":0}`
+	a.responses["POST "+policiesAPI+"/try"] = `{"decisions":9,"changed":[
 		{"principal":"key-1","principal_name":"etl","action":"CommitTable","resource":{"kind":"Table","warehouse":"w","namespace":["a"],"name":"t"},"allowed":false,"policies":[],"now":[{"policy":"old"}]},
 		{"principal":"key-1","principal_name":"etl","action":"CommitTable","resource":{"kind":"Table","warehouse":"w","namespace":["a"],"name":"t"},"allowed":false,"policies":[],"now":[{"policy":"old"}]},
 		{"principal":"key-2","action":"DropTable","resource":null,"allowed":true,"policies":[{"policy":"new"}],"now":[]}]}`
@@ -34,9 +34,9 @@ func postPolicies(t *testing.T, a *api, text, step string) *httptest.ResponseRec
 func TestPolicyPages(t *testing.T) {
 	t.Parallel()
 	a := newPolicyAPI()
-	a.answers["GET "+policiesAPI+"/sets"] = `{"sets":[{"warehouse":null,"version":3},{"warehouse":"a&b","version":1}],"next_page_token":"n"}`
-	a.answers["GET "+policiesAPI+"/history"] = `{"versions":[{"version":3,"comment":"<i>","in_force":true},{"version":2,"rolled_back_to":0}]}`
-	a.answers["GET "+policiesAPI+"/diff"] = `{"from":2,"to":3,"diff":"@@ -1 +1 @@\n-<b>\n+new\n"}`
+	a.responses["GET "+policiesAPI+"/sets"] = `{"sets":[{"warehouse":null,"version":3},{"warehouse":"a&b","version":1}],"next_page_token":"n"}`
+	a.responses["GET "+policiesAPI+"/history"] = `{"versions":[{"version":3,"comment":"<i>","in_force":true},{"version":2,"rolled_back_to":0}]}`
+	a.responses["GET "+policiesAPI+"/diff"] = `{"from":2,"to":3,"diff":"@@ -1 +1 @@\n-<b>\n+new\n"}`
 	get := func(path string) *httptest.ResponseRecorder {
 		w := visit{path: path, key: key}.of(t, a, withKeys)
 		if body := w.Body.String(); strings.Contains(body, "<b>") || strings.Contains(body, "<i>") {
@@ -57,7 +57,7 @@ func TestPolicyPages(t *testing.T) {
 func TestPolicyErrorsAreAtTheirPlace(t *testing.T) {
 	t.Parallel()
 	a := newPolicyAPI()
-	a.answers["POST "+policiesAPI+"/validate"] = `{"valid":false,"policies":0,"more":2,"problems":[{"policy":"x","line":2,"column":4,"message":"no <i>"},{"policy":null,"line":null,"column":null,"message":"too long"}]}`
+	a.responses["POST "+policiesAPI+"/validate"] = `{"valid":false,"policies":0,"more":2,"problems":[{"policy":"x","line":2,"column":4,"message":"no <i>"},{"policy":null,"line":null,"column":null,"message":"too long"}]}`
 	w := postPolicies(t, a, "permit\r\nä <b>, c", "")
 	wantText(t, w, http.StatusOK, "Line 2, column 4", "no &lt;i&gt;", "<code>ä &lt;<mark>b&gt;</mark>, c</code>", "too long", `aria-invalid="true"`, `aria-describedby="problems"`,
 		">\npermit\nä &lt;b&gt;, c</textarea>", `value="why"`)
@@ -71,7 +71,7 @@ func TestPolicyErrorsAreAtTheirPlace(t *testing.T) {
 func TestPolicyWarningsAreShown(t *testing.T) {
 	t.Parallel()
 	a := newPolicyAPI()
-	a.answers["POST "+policiesAPI+"/validate"] = `{"valid":true,"policies":1,"warnings":[{"line":1,"column":9,"message":"did you mean <i>?"}],"unchecked":2}`
+	a.responses["POST "+policiesAPI+"/validate"] = `{"valid":true,"policies":1,"warnings":[{"line":1,"column":9,"message":"did you mean <i>?"}],"unchecked":2}`
 	const warning = "did you mean &lt;i&gt;?"
 	wantText(t, get(t, a, "/ui/policies/edit"), http.StatusOK, warning, "Line 1, column 9", "too many: 2")
 	wantText(t, postPolicies(t, a, "new", ""), http.StatusOK, warning, `class="danger" name="step" value="put">Apply`)
@@ -90,7 +90,7 @@ func TestPolicyChangeIsReviewed(t *testing.T) {
 		}
 	}
 	wantText(t, postPolicies(t, a, "new", "put"), http.StatusForbidden)
-	a.answers["PUT "+policiesAPI] = `{"version":4}`
+	a.responses["PUT "+policiesAPI] = `{"version":4}`
 	wantSeeOther(t, postPolicies(t, a, "new\r\n", "put"), "/ui/policies/set?done=put")
 	body, err := io.ReadAll(a.asked[len(a.asked)-1].Body)
 	if want := `{"text":"new\n","expected_version":3,"comment":"why"}`; err != nil || string(body) != want {
@@ -99,7 +99,7 @@ func TestPolicyChangeIsReviewed(t *testing.T) {
 	wantText(t, postPolicies(t, a, "kept", "edit"), http.StatusOK, ">\nkept</textarea>")
 	wantText(t, postPolicies(t, a, "", ""), http.StatusOK, "Delete the policies of the cluster?")
 
-	delete(a.answers, "POST "+policiesAPI+"/try")
+	delete(a.responses, "POST "+policiesAPI+"/try")
 	wantText(t, postPolicies(t, a, "new", ""), http.StatusOK, "This is unknown")
 }
 
@@ -107,13 +107,13 @@ func TestPolicyChangeIsReviewed(t *testing.T) {
 func TestPolicyChangesMeanwhile(t *testing.T) {
 	t.Parallel()
 	a := newPolicyAPI()
-	a.answers["GET "+policiesAPI] = strings.Replace(currentSet, `"version":3`, `"version":4`, 1)
+	a.responses["GET "+policiesAPI] = strings.Replace(currentSet, `"version":3`, `"version":4`, 1)
 	for _, step := range []string{"", "put"} {
 		a.refusals = map[string]string{"PUT " + policiesAPI: "PoliciesChangedException"}
 		wantText(t, postPolicies(t, a, "mine", step), http.StatusOK, "ann has changed these policies", "Your text was not applied", `href="/ui/policies/diff?from=3&amp;to=4"`,
 			">\nmine</textarea>", `name="replaces" value="4"`)
 	}
-	a.answers["GET "+policiesAPI] = currentSet
+	a.responses["GET "+policiesAPI] = currentSet
 	a.refusals = map[string]string{"PUT " + policiesAPI: "PolicyLockoutException"}
 	wantText(t, postPolicies(t, a, "mine", "put"), http.StatusOK, "refused &lt;b&gt;", "Apply")
 }

@@ -11,7 +11,7 @@ func TestWarningOfRebases(t *testing.T) {
 	t.Parallel()
 	for value, want := range map[string]bool{"true": true, "false": false} {
 		a := newAPI()
-		a.answers["GET /v1/default/namespaces/a/tables/t"] = `{"metadata-location":"m","metadata":{"format-version":2,"current-schema-id":0,
+		a.responses["GET /v1/default/namespaces/a/tables/t"] = `{"metadata-location":"m","metadata":{"format-version":2,"current-schema-id":0,
 			"schemas":[{"schema-id":0,"fields":[]}],"partition-specs":[{"spec-id":0,"fields":[]}],"sort-orders":[{"order-id":0,"fields":[]}],
 			"properties":{"floeberg.rebase-appends":"` + value + `"}}}`
 		page := visit{path: "/ui/catalog/table?in=a&in=t", key: key}.of(t, a, withKeys)

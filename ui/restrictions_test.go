@@ -114,7 +114,7 @@ func TestTypoInAnEditLiftsNoMask(t *testing.T) {
 func TestLeaksComeBeforeTheMasks(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers["GET /management/v1/warehouses/default/restrictions"] = `{"restrictions":[{"type":"mask","column":"email","on":{"kind":"namespace","path":["a"]},
+	a.responses["GET /management/v1/warehouses/default/restrictions"] = `{"restrictions":[{"type":"mask","column":"email","on":{"kind":"namespace","path":["a"]},
 		"coverage":{"uncovered":{"count":40,"names":["a.plain"]},"revealing":{"count":1,"names":["a.sorted"]}}}]}`
 	w := get(t, a, "/ui/catalog/restrictions?in=a")
 	wantWords(t, w, "The mask on email can leak data", "can be inferred: a.sorted Rule |", "a.plain and 39 more")

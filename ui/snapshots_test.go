@@ -15,8 +15,8 @@ import (
 
 type object = map[string]any
 
-// tableAnswer is the answer for a table with snapshots and refs.
-func tableAnswer(t *testing.T, snapshots []object, current int, refs object, fields ...object) string {
+// tableResponse is the answer for a table with snapshots and refs.
+func tableResponse(t *testing.T, snapshots []object, current int, refs object, fields ...object) string {
 	t.Helper()
 	raw, err := json.Marshal(object{"metadata-location": "m", "metadata": object{
 		"format-version": 2, "location": "s3://b/t", "current-schema-id": 0, "schemas": []object{{"schema-id": 0, "fields": fields}},
@@ -55,7 +55,7 @@ func TestLongHistory(t *testing.T) {
 		fields[i] = object{"id": i + 1, "name": fmt.Sprintf("column_%d", i), "type": "string", "doc": strings.Repeat("words ", 20)}
 	}
 	a := newAPI()
-	a.answers["GET /v1/default/namespaces/a/tables/it%27s"] = tableAnswer(t, all, count, refs, fields...)
+	a.responses["GET /v1/default/namespaces/a/tables/it%27s"] = tableResponse(t, all, count, refs, fields...)
 	const page = "/ui/catalog/table?in=a&in=it%27s"
 	wantWords(t, get(t, a, page), "Rows: 10,000,000 Size: 10 GB", "Many small files: 10,000, of 1 MB on average",
 		"Maintain now", "column_0 | string", "Show all 3,000 columns")
@@ -125,7 +125,7 @@ func TestRowsOfSnapshots(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := newAPI()
-			a.answers[tableAPI] = tableAnswer(t, []object{snapshot(1, 0, summaryOf("total-records=1000000"+c.parent)), snapshot(2, 1, summaryOf(c.summary))}, 2, nil)
+			a.responses[tableAPI] = tableResponse(t, []object{snapshot(1, 0, summaryOf("total-records=1000000"+c.parent)), snapshot(2, 1, summaryOf(c.summary))}, 2, nil)
 			wantWords(t, get(t, a, tablePage+"&tab=snapshots"), "| "+c.want+" |")
 			_, rows, _ := strings.Cut(c.want, " | ")
 			wantWords(t, get(t, a, tablePage), "Rows: "+rows+" Size")
@@ -144,7 +144,7 @@ func TestClocksOfWritersDiffer(t *testing.T) {
 	}
 	all[1]["timestamp-ms"] = 1_600_000_000_000
 	a := newAPI()
-	a.answers[tableAPI] = tableAnswer(t, all, 3, nil)
+	a.responses[tableAPI] = tableResponse(t, all, 3, nil)
 	w := get(t, a, tablePage+"&tab=snapshots")
 	wantText(t, w, http.StatusOK, "Rows: last 30, highest 900.")
 	wantWords(t, w, "−170 | 30 | unknown | 2 |", "−700 | 200 | unknown | 1 |")
@@ -156,7 +156,7 @@ func tableWithHistory(t *testing.T, history func(w http.ResponseWriter, page *ht
 	t.Helper()
 	const table = "/v1/default/namespaces/a/tables/b"
 	a, page := newAPI(), httptest.NewRecorder()
-	a.answers["GET "+table] = tableAnswer(t, []object{snapshot(2, 1, object{"total-records": "1234"})}, 2, object{"main": ref("branch", 2)}, object{"id": 1, "name": "tonnage", "type": "long"})
+	a.responses["GET "+table] = tableResponse(t, []object{snapshot(2, 1, object{"total-records": "1234"})}, 2, object{"main": ref("branch", 2)}, object{"id": 1, "name": "tonnage", "type": "long"})
 	r := httptest.NewRequest(http.MethodGet, tablePage+"&tab=snapshots", nil)
 	r.AddCookie(&http.Cookie{Name: "floeberg_key", Value: key})
 	ui.New(ui.Options{SignIn: true, NodeID: "n1", Logger: slog.New(slog.DiscardHandler)})(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -176,21 +176,21 @@ func TestTableIsSentBeforeItsHistory(t *testing.T) {
 			t.Error("the page waits for the history")
 		}
 		wantText(t, page, http.StatusOK, "Schemas", "Loading")
-		fmt.Fprint(w, tableAnswer(t, []object{snapshot(1, 0, object{"operation": "overwrite"}), snapshot(2, 1, nil)}, 2, nil))
+		fmt.Fprint(w, tableResponse(t, []object{snapshot(1, 0, object{"operation": "overwrite"}), snapshot(2, 1, nil)}, 2, nil))
 	})
 	wantText(t, page, http.StatusOK, ">overwrite</td>", ">current<", "</html>")
 }
 
 // The page shows the table whatever becomes of its history, and never a part of the history.
-func TestHistoryAnswers(t *testing.T) {
+func TestHistoryResponses(t *testing.T) {
 	t.Parallel()
 	const begin = `{"metadata":{"snapshots":[{"snapshot-id":1}`
 	text := func(body string) func(http.ResponseWriter) {
 		return func(w http.ResponseWriter) { fmt.Fprint(w, body) }
 	}
 	for name, c := range map[string]struct {
-		answer func(http.ResponseWriter)
-		want   string
+		response func(http.ResponseWriter)
+		want     string
 	}{
 		"empty list": {text(`{"metadata":{"snapshots":[]}}`), "no snapshot yet"},
 		"no list":    {text(`{"metadata":{"properties":{"snapshots":"1"}}}`), "no snapshot yet"},
@@ -200,7 +200,7 @@ func TestHistoryAnswers(t *testing.T) {
 		"aborted":    {func(w http.ResponseWriter) { fmt.Fprint(w, begin+"]"); panic(http.ErrAbortHandler) }, "Try again"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			page := tableWithHistory(t, func(w http.ResponseWriter, _ *httptest.ResponseRecorder) { c.answer(w) })
+			page := tableWithHistory(t, func(w http.ResponseWriter, _ *httptest.ResponseRecorder) { c.response(w) })
 			wantText(t, page, http.StatusOK, "Schemas", c.want, "</html>")
 			if strings.Contains(page.Body.String(), "Change in rows") {
 				t.Error("the page shows snapshots")
@@ -210,7 +210,7 @@ func TestHistoryAnswers(t *testing.T) {
 }
 
 // Only the history may have more than 32 MiB, because the console does not keep its text.
-func TestLargeAnswers(t *testing.T) {
+func TestLargeResponses(t *testing.T) {
 	t.Parallel()
 	padding := strings.Repeat("x", 1<<20)
 	page := tableWithHistory(t, func(w http.ResponseWriter, _ *httptest.ResponseRecorder) {
@@ -223,17 +223,17 @@ func TestLargeAnswers(t *testing.T) {
 	wantText(t, page, http.StatusOK, "<code>34</code>")
 
 	a := newAPI()
-	a.answers["GET /v1/default/namespaces/a/views/v"] = strings.Repeat(padding, 33)
+	a.responses["GET /v1/default/namespaces/a/views/v"] = strings.Repeat(padding, 33)
 	wantText(t, visit{path: "/ui/catalog/view?in=a&in=v", key: key}.of(t, a, withKeys), http.StatusBadGateway, "too large for the console")
 }
 
 // The client skips the snapshot log. That must not damage what comes after it.
 func TestSnapshotLogIsSkipped(t *testing.T) {
 	t.Parallel()
-	table := tableAnswer(t, []object{snapshot(1, 0, object{"total-records": "1234"})}, 1, nil)
+	table := tableResponse(t, []object{snapshot(1, 0, object{"total-records": "1234"})}, 1, nil)
 	for _, entries := range []string{``, `{"snapshot-id":1,"timestamp-ms":2},{"snapshot-id":1,"timestamp-ms":3}`, `{"x":[1]}`, `{"x":"]"}`, `{"x":"\"]"}`} {
 		a := newAPI()
-		a.answers["GET /v1/default/namespaces/a/tables/b"] = strings.Replace(table, `,"snapshots":`,
+		a.responses["GET /v1/default/namespaces/a/tables/b"] = strings.Replace(table, `,"snapshots":`,
 			`,"properties":{"p":",\"snapshot-log\":[kept]"},"snapshot-log":[`+entries+`],"snapshots":`, 1)
 		wantText(t, visit{path: "/ui/catalog/table?in=a&in=b", key: key}.of(t, a, withKeys), http.StatusOK, "<dd>1,234</dd>")
 		wantText(t, get(t, a, tablePage+"&tab=details"), http.StatusOK, "[kept]")
@@ -246,7 +246,7 @@ func TestSnapshotGraph(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
 	page := func(current int, refs object, snapshots ...object) string {
-		a.answers["GET /v1/default/namespaces/a/tables/b"] = tableAnswer(t, snapshots, current, refs)
+		a.responses["GET /v1/default/namespaces/a/tables/b"] = tableResponse(t, snapshots, current, refs)
 		w := get(t, a, tablePage+"&tab=snapshots")
 		wantText(t, w, http.StatusOK, `class="graph"`)
 		return w.Body.String()
@@ -279,8 +279,8 @@ func TestSnapshotGraph(t *testing.T) {
 func TestFirstPageOfAStreamReadsOnlyItsNewestSnapshots(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers["GET /v1/default/namespaces/a/tables/b"] = tableAnswer(t, []object{snapshot(1, 0, object{"operation": "overwrite"}), snapshot(2, 1, nil)}, 2, object{"main": ref("branch", 2)})
-	a.answers["GET /management/v1/warehouses/default/namespaces/a/tables/b/snapshots"] = `{"total":7200,"snapshots":[{"id":2,"parent_id":1,"timestamp_ms":1}]}`
+	a.responses["GET /v1/default/namespaces/a/tables/b"] = tableResponse(t, []object{snapshot(1, 0, object{"operation": "overwrite"}), snapshot(2, 1, nil)}, 2, object{"main": ref("branch", 2)})
+	a.responses["GET /management/v1/warehouses/default/namespaces/a/tables/b/snapshots"] = `{"total":7200,"snapshots":[{"id":2,"parent_id":1,"timestamp_ms":1}]}`
 	wantWords(t, get(t, a, tablePage+"&tab=snapshots"), "Many snapshots: 7,200", "Show the whole history", "7,200 snapshots")
 	wantWords(t, get(t, a, tablePage+"&tab=snapshots&snapshots=0"), "2 snapshots", "overwrite")
 }

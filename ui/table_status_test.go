@@ -72,7 +72,7 @@ func TestMaintenanceOfATable(t *testing.T) {
 	wantWords(t, n.open("admin", ordersPage), "Next maintenance: running")
 
 	a := tableWithSchemas("", "")
-	a.answers["GET /management/v1/warehouses/default/namespaces/a/tables/b/properties"] = `{"status":{"maintenance":"enabled","incomplete":true,
+	a.responses["GET /management/v1/warehouses/default/namespaces/a/tables/b/properties"] = `{"status":{"maintenance":"enabled","incomplete":true,
 		"last_run_at":"2020-01-02T03:04:05Z","next_run_at":"2999-01-02T03:04:05Z"}}`
 	wantText(t, get(t, a, tablePage), http.StatusOK, "Maintenance incomplete", "2020-01-02 03:04:05 UTC", `2999-01-02 03:04:05 UTC">in `)
 }
@@ -84,10 +84,10 @@ func TestFileSizesAreMeasuredOnRequest(t *testing.T) {
 		return fmt.Sprintf(`{"plan-tasks":[%s],"file-scan-tasks":[{"data-file":{"file-size-in-bytes":%d}}]}`, pending, size)
 	}
 	a := newAPI()
-	a.answers[tableAPI] = tableAnswer(t, []object{snapshot(1, 0, nil)}, 1, nil)
-	a.answers["GET /management/v1/warehouses/default/namespaces/a/tables/b/snapshots"] = `{}`
+	a.responses[tableAPI] = tableResponse(t, []object{snapshot(1, 0, nil)}, 1, nil)
+	a.responses["GET /management/v1/warehouses/default/namespaces/a/tables/b/snapshots"] = `{}`
 	wantWords(t, get(t, a, tablePage), "Health: unknown", "No trend yet", "Show files by size")
-	a.answers["GET /management/v1/warehouses/default/namespaces/a/tables/b/properties"] = `{"status":{"check_failed":true}}`
+	a.responses["GET /management/v1/warehouses/default/namespaces/a/tables/b/properties"] = `{"status":{"check_failed":true}}`
 	wantWords(t, get(t, a, tablePage), "Health: Last check failed", "floeberg table verify")
 	for _, r := range a.asked {
 		if r.Method == http.MethodPost {
@@ -95,11 +95,11 @@ func TestFileSizesAreMeasuredOnRequest(t *testing.T) {
 		}
 	}
 	wantWords(t, get(t, a, page), "The files can't be shown")
-	a.answers[post+"/plan"] = `{}`
+	a.responses[post+"/plan"] = `{}`
 	wantWords(t, get(t, a, page), "no data files")
-	a.answers[post+"/plan"], a.answers[post+"/tasks"] = plan(`"a","b"`, 99_999), plan("", 512e6)
+	a.responses[post+"/plan"], a.responses[post+"/tasks"] = plan(`"a","b"`, 99_999), plan("", 512e6)
 	wantWords(t, get(t, a, page), "under 100 kB: 1 100 kB to 1 MB: 0", "128 to 512 MB: 0 512 MB or more: 2")
 	wantNoText(t, get(t, a, page), "Only the first")
-	a.answers[post+"/tasks"] = plan(`"endless"`, 1)
+	a.responses[post+"/tasks"] = plan(`"endless"`, 1)
 	wantWords(t, get(t, a, page), "Only the first 20 files")
 }

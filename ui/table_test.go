@@ -46,7 +46,7 @@ func tableWithSchemas(labels string, fields ...string) *api {
 		schemas[id] = fmt.Sprintf(`{"schema-id":%d,"fields":[%s]}`, id, list)
 	}
 	a := newAPI()
-	a.answers[tableAPI] = fmt.Sprintf(`{"metadata":{"current-schema-id":%d,"schemas":[%s],"partition-specs":[{"spec-id":0}],"sort-orders":[{"order-id":0}]},
+	a.responses[tableAPI] = fmt.Sprintf(`{"metadata":{"current-schema-id":%d,"schemas":[%s],"partition-specs":[{"spec-id":0}],"sort-orders":[{"order-id":0}]},
 		"labels":{"fields":[%s]}}`, len(fields)-1, strings.Join(schemas, ","), labels)
 	return a
 }
@@ -59,7 +59,7 @@ func TestNestedColumns(t *testing.T) {
 		{"id":3,"name":"items","type":{"type":"list","element-id":6,"element-required":true,"element":{"type":"struct","fields":[{"id":7,"name":"price","type":"double"}]}}},
 		{"id":4,"name":"notes","type":{"type":"map","key-id":8,"key":"string","value-id":9,"value":"string"}}`)
 	wantText(t, get(t, a, tablePage+"&tab=columns"), http.StatusOK, `/labels?in=a&amp;in=b&amp;warehouse=default&amp;field=7"`)
-	a.answers[whoami] = caller(authz.ActionGetConfig, authz.ActionLoadTable) // gets no links to add labels
+	a.responses[whoami] = caller(authz.ActionGetConfig, authz.ActionLoadTable) // gets no links to add labels
 	wantWords(t, get(t, a, tablePage+"&tab=columns"), "4 columns with 5 nested fields",
 		"shipping.street | string | With number | pii: yes | 5 |", "shipping.street | int required | | | 2 |", "items.element | struct required |",
 		"items.element.price | double | | unit: <EUR> |", "notes.key | string required |", "notes.value | string | | free: text |")
@@ -84,7 +84,7 @@ func TestSchemaHistory(t *testing.T) {
 	wantWords(t, get(t, a, tablePage+"&tab=columns&schema=0"), "These are the columns of schema 0", "to.city | string | | | 4 |")
 	wantNoText(t, get(t, a, tablePage+"&tab=schemas"), "Back to schema")
 
-	a.answers[tableAPI] = strings.Replace(a.answers[tableAPI], `"current-schema-id":2`, `"current-schema-id":0`, 1)
+	a.responses[tableAPI] = strings.Replace(a.responses[tableAPI], `"current-schema-id":2`, `"current-schema-id":0`, 1)
 	wantWords(t, get(t, a, tablePage+"&tab=schemas"), "Back to schema 0 current", "from the newest schema, 2.", "to | renamed | shipping | to |", "Schema 2 3 columns")
 }
 
@@ -127,7 +127,7 @@ func TestAccessAndChanges(t *testing.T) {
 	t.Parallel()
 	a := tableWithSchemas("", "")
 	const b = `{"kind":"Table","warehouse":"default","namespace":["a"],"name":"b"}`
-	a.answers["GET /management/v1/audit"] = `{"missing":[{"node":"n2","reason":"down"}],"records":[
+	a.responses["GET /management/v1/audit"] = `{"missing":[{"node":"n2","reason":"down"}],"records":[
 		{"event":"outcome","status":403,"operation":"DropTable","principal":"k2","request_id":"r1","error":"Twice","object":` + b + `},
 		{"event":"decision","decision":"deny","operation":"DropTable","principal":"k2","principal_name":"eve","request_id":"r1","object":` + b + `},
 		{"event":"outcome","status":204,"operation":"DropTable","principal":"k2","request_id":"r1","object":` + b + `},
@@ -143,7 +143,7 @@ func TestAccessAndChanges(t *testing.T) {
 		t.Error("a change in a namespace of the same name is shown")
 	}
 
-	a.answers[whoami] = caller(authz.ActionGetConfig, authz.ActionLoadTable)
+	a.responses[whoami] = caller(authz.ActionGetConfig, authz.ActionLoadTable)
 	reader := get(t, a, tablePage+"&tab=access")
 	wantWords(t, reader, "may read", "may not write", "may not drop")
 	if strings.Contains(reader.Body.String(), "tab=changes") {
@@ -167,7 +167,7 @@ func TestViewVersions(t *testing.T) {
 		t.Fatal(err)
 	}
 	a := newAPI()
-	a.answers["GET /v1/default/namespaces/a/views/v"] = string(raw)
+	a.responses["GET /v1/default/namespaces/a/views/v"] = string(raw)
 	const page = "/ui/catalog/view?in=a&in=v"
 	wantWords(t, get(t, a, page), "SQL for trino", "SELECT 2", "Current version: 2")
 	wantWords(t, get(t, a, page+"&tab=columns"), "n | int |")

@@ -38,7 +38,7 @@ func slowPage(t *testing.T, a *api, path string, slow func(*http.Request) bool) 
 func TestSlowSearch(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers["GET "+searchAPI] = `{"hits":[{"kind":"table","warehouse":"default","namespace":["fleet"],"name":"ships"}]}`
+	a.responses["GET "+searchAPI] = `{"hits":[{"kind":"table","warehouse":"default","namespace":["fleet"],"name":"ships"}]}`
 	page := slowPage(t, a, searchPage, func(r *http.Request) bool { return r.URL.Path == searchAPI })
 	wantText(t, page, http.StatusOK, "Loading", "default / fleet", "</html>")
 }
@@ -47,7 +47,7 @@ func TestSlowHistory(t *testing.T) {
 	t.Parallel()
 	const table = "/v1/default/namespaces/a/tables/b"
 	a := newAPI()
-	a.answers["GET "+table] = tableAnswer(t, []object{snapshot(1, 0, object{"operation": "overwrite"})}, 1, nil)
+	a.responses["GET "+table] = tableResponse(t, []object{snapshot(1, 0, object{"operation": "overwrite"})}, 1, nil)
 	page := slowPage(t, a, tablePage+"&tab=snapshots", func(r *http.Request) bool { return r.URL.Path == table && !r.URL.Query().Has("snapshots") })
 	wantText(t, page, http.StatusOK, "Loading", ">overwrite</td>", "</html>")
 }

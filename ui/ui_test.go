@@ -23,8 +23,8 @@ const key = "fb_right"
 
 // api answers paths with fixed bodies, and records the requests.
 type api struct {
-	mu      sync.Mutex // for the concurrent requests of a page
-	answers map[string]string
+	mu        sync.Mutex // for the concurrent requests of a page
+	responses map[string]string
 	// refusals are the types of errors with status 409.
 	refusals map[string]string
 	asked    []*http.Request
@@ -38,7 +38,7 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		a.asked = append(a.asked, r)
 		a.mu.Unlock()
 	}
-	body, known := a.answers[r.Method+" "+r.URL.EscapedPath()]
+	body, known := a.responses[r.Method+" "+r.URL.EscapedPath()]
 	switch {
 	case r.Header.Get("Authorization") != "Bearer "+a.key:
 		refuse(w, http.StatusUnauthorized, "NotAuthorizedException", "no")
@@ -63,7 +63,7 @@ const status = `{"leader":"n1","term":2,"commit_index":7,"failure_tolerance":1,
 	"leaders":[{"leader":"n1","term":2,"since":"2026-01-02T03:04:05Z"},{"leader":null,"term":1,"since":"2026-01-02T03:04:04Z"}]}`
 
 func newAPI() *api {
-	return &api{key: key, answers: map[string]string{
+	return &api{key: key, responses: map[string]string{
 		"GET /v1/config":             `{"overrides":{"prefix":"default"}}`,
 		"GET /management/v1/cluster": status,
 		whoami:                       caller(cedar.Actions()...),
@@ -97,7 +97,7 @@ type visit struct {
 // its pages.
 func (v visit) of(t *testing.T, a *api, opts ui.Options) *httptest.ResponseRecorder {
 	t.Helper()
-	unseen := api{answers: a.answers, refusals: a.refusals, key: a.key}
+	unseen := api{responses: a.responses, refusals: a.refusals, key: a.key}
 	v.checkBehindProxy(t, &unseen, opts)
 	return v.send(t, a, opts)
 }
@@ -232,12 +232,12 @@ func TestClusterPage(t *testing.T) {
 func TestMissingRight(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	delete(a.answers, "GET /management/v1/cluster")
-	a.answers[whoami] = caller(authz.ActionGetConfig)
+	delete(a.responses, "GET /management/v1/cluster")
+	a.responses[whoami] = caller(authz.ActionGetConfig)
 	wantText(t, visit{path: "/ui/cluster", key: key}.of(t, a, withKeys), http.StatusForbidden,
 		"Permission denied", "no right to &lt;b&gt;this&lt;/b&gt;", "Sign out")
 	wantText(t, visit{path: "/ui/", key: key}.of(t, a, withKeys), http.StatusOK, "Your tables")
-	a.answers[whoami] = `{"id":"oidc:https://id.test#<7>","authentication":"oidc"}`
+	a.responses[whoami] = `{"id":"oidc:https://id.test#<7>","authentication":"oidc"}`
 	wantText(t, visit{path: "/ui/cluster", key: key}.of(t, a, withKeys), http.StatusForbidden, "An administrator can give you permissions", "You are <code>oidc:https://id.test#&lt;7&gt;</code>")
 	wantText(t, visit{path: "/ui/nothing", key: key}.of(t, a, withKeys), http.StatusNotFound, "There is no page")
 	visit{path: "/ui/v1/config", header: map[string]string{"Accept": "application/json"}}.of(t, a, withKeys)
@@ -256,8 +256,8 @@ func TestMemberChanges(t *testing.T) {
 	post := func(change string) *httptest.ResponseRecorder {
 		return visit{method: http.MethodPost, path: "/ui/cluster/" + change, form: url.Values{"id": {"n/2"}}, key: key}.of(t, a, withKeys)
 	}
-	a.answers["POST /management/v1/cluster/members/n%2F2/remove"] = `{}`
-	a.answers["POST /management/v1/cluster/transfer"] = `{}`
+	a.responses["POST /management/v1/cluster/members/n%2F2/remove"] = `{}`
+	a.responses["POST /management/v1/cluster/transfer"] = `{}`
 	wantSeeOther(t, post("remove"), "/ui/cluster?done=remove")
 	wantSeeOther(t, post("transfer"), "/ui/cluster?done=transfer")
 	wantText(t, post("promote"), http.StatusForbidden, "no right")
@@ -268,12 +268,12 @@ func TestMemberChanges(t *testing.T) {
 func TestCatalogPages(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers["GET /v1/default/namespaces"] = `{"namespaces":[["<i>"]],"next-page-token":"t&1"}`
-	a.answers["GET /v1/default/namespaces/a.b"] = `{"properties":{"owner":"<b>"}}`
-	a.answers["GET /management/v1/warehouses/default/namespaces/a.b/tables"] = `{"entries":[
+	a.responses["GET /v1/default/namespaces"] = `{"namespaces":[["<i>"]],"next-page-token":"t&1"}`
+	a.responses["GET /v1/default/namespaces/a.b"] = `{"properties":{"owner":"<b>"}}`
+	a.responses["GET /management/v1/warehouses/default/namespaces/a.b/tables"] = `{"entries":[
 		{"name":"x&y","labels":{"team":"<s>"},"counts":{"total-records":"1234","total-files-size":"5000"}},{"name":"salaries","restricted":true}]}`
-	a.answers["GET /management/v1/warehouses/default/namespaces/a.b/views"] = `{"entries":[]}`
-	a.answers["GET /v1/default/namespaces/a.b/tables/x&y"] = `{"metadata-location":"m","metadata":{"format-version":2,"location":"s3://b/<i>","current-schema-id":0,
+	a.responses["GET /management/v1/warehouses/default/namespaces/a.b/views"] = `{"entries":[]}`
+	a.responses["GET /v1/default/namespaces/a.b/tables/x&y"] = `{"metadata-location":"m","metadata":{"format-version":2,"location":"s3://b/<i>","current-schema-id":0,
 		"schemas":[{"schema-id":0,"fields":[{"id":1,"name":"id","type":"long","required":true},{"id":2,"name":"at","type":"date","doc":"<u>"}]}],
 		"partition-specs":[{"spec-id":0,"fields":[{"name":"p","transform":"bucket[4]","source-id":1},{"name":"d","transform":"identity","source-id":2}]}],
 		"sort-orders":[{"order-id":0,"fields":[]}],"snapshots":[
@@ -312,10 +312,10 @@ func TestCatalogPages(t *testing.T) {
 func TestTasksPage(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers["GET /management/v1/tasks"] = `{"tasks":[
+	a.responses["GET /management/v1/tasks"] = `{"tasks":[
 		{"id":"t1","kind":"purge","status":"waiting","namespace":["a"],"name":"x.y","last_error":"<b>"},
 		{"id":"t2","kind":"purge","status":"done","namespace":["a"],"name":"z","finished_at":"2026-01-02T03:04:05Z"}],"next_page_token":"n"}`
-	a.answers["POST /management/v1/tasks/t1/cancel"] = `{}`
+	a.responses["POST /management/v1/tasks/t1/cancel"] = `{}`
 	w := visit{path: "/ui/tasks?status=waiting", key: key}.of(t, a, withKeys)
 	wantText(t, w, http.StatusOK, "a.&#34;x.y&#34;", "&lt;b&gt;", `href="/ui/tasks/cancel?id=t1"`, `href="/ui/tasks?page=n&amp;status=waiting"`)
 	if strings.Contains(w.Body.String(), "id=t2") {
@@ -330,9 +330,9 @@ func TestTasksPage(t *testing.T) {
 func TestConnectPage(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers["GET /v1/config"] = `{"overrides":{"prefix":"lake"}}`
-	a.answers[connection("lake")] = onMinIO
-	a.answers[whoami] = strings.Replace(a.answers[whoami], "default", "lake", 1)
+	a.responses["GET /v1/config"] = `{"overrides":{"prefix":"lake"}}`
+	a.responses[connection("lake")] = onMinIO
+	a.responses[whoami] = strings.Replace(a.responses[whoami], "default", "lake", 1)
 	w := visit{path: "https://example.com/ui/connect", key: key}.of(t, a, withKeys)
 	wantText(t, w, http.StatusOK, "from pyiceberg.catalog", "spark.sql.catalog.floeberg.uri=https://example.com\n", "rest-catalog.warehouse=lake\n", "ATTACH &#39;lake&#39;",
 		"&#39;warehouse&#39; = &#39;lake&#39;", "DataLakeCatalog(&#39;https://example.com/v1&#39;)")
@@ -344,7 +344,7 @@ func TestConnectPage(t *testing.T) {
 func TestClusterPageShowsProxies(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers["GET /management/v1/cluster"] = strings.Replace(status, "{", `{"virtual_ip":{"address":"10.0.0.10","holders":[]},"proxies":[{"node":"n1","state":"stopped"},
+	a.responses["GET /management/v1/cluster"] = strings.Replace(status, "{", `{"virtual_ip":{"address":"10.0.0.10","holders":[]},"proxies":[{"node":"n1","state":"stopped"},
 		{"node":"n2","state":"serving","certificate":{"subject":"CN=catalog","expires_at":"2031-01-02T03:04:05Z"}}],`, 1)
 	wantText(t, visit{path: "/ui/cluster", key: key}.of(t, a, withKeys), http.StatusOK, "No machine holds the virtual IP", ">stopped<", "CN=catalog", "2031-01-02")
 }

@@ -9,9 +9,9 @@ import (
 func TestViewAs(t *testing.T) {
 	t.Parallel()
 	a := newAPI()
-	a.answers["GET /management/v1/keys"] = `{"keys":[
+	a.responses["GET /management/v1/keys"] = `{"keys":[
 		{"id":"key-1","principal":"key-1","name":"<b>","groups":["x","y"],"status":"active"},{"id":"key-2","principal":"key-2","name":"gone","status":"revoked"}]}`
-	a.answers["GET /v1/default/namespaces"] = `{"namespaces":[]}`
+	a.responses["GET /v1/default/namespaces"] = `{"namespaces":[]}`
 	list := get(t, a, "/ui/view-as")
 	wantText(t, list, http.StatusOK, "View as &lt;b&gt;")
 	wantNoText(t, list, "View as gone")

@@ -52,7 +52,7 @@ type Options struct {
 	// Logins refuses all logins if it is zero.
 	Logins login.Logins
 	// Workers answers the messages of remote workers. It is nil if this node has no work for them.
-	Workers func(context.Context, *worker.Message) (*worker.Answer, error)
+	Workers func(context.Context, *worker.Message) (*worker.Response, error)
 	// Previews reads the first rows of tables. It may be nil.
 	Previews *maintenance.Previews
 	// Traffic reaches traffic.Service on the members. It may be nil.

@@ -38,7 +38,7 @@ func (l logs) Ask(ctx context.Context, node string, question []byte) ([]byte, er
 	if l[node] == nil {
 		return nil, errors.New("connection refused")
 	}
-	return l[node].Answer(ctx, question)
+	return l[node].Handle(ctx, question)
 }
 
 // auditedCluster is what the nodes have on record, and no replicated state.
@@ -302,7 +302,7 @@ func TestFiltersOnOlderNodes(t *testing.T) {
 }
 
 // A node that does not answer is told of.
-func TestAuditOfNodesThatDoNotAnswer(t *testing.T) {
+func TestAuditOfNodesThatDoNotRespond(t *testing.T) {
 	t.Parallel()
 	l := logs{"n1": openLog(t, "n1"), "n2": nil}
 	_, h := auditNode(t, l)

@@ -177,12 +177,12 @@ func TestMembershipChangesAreRefused(t *testing.T) {
 	changes := []string{"/cluster/leave", "/cluster/transfer", "/cluster/members/n4/remove", "/cluster/members/n4/promote", "/cluster/members/n4/demote", "/cluster/upgrade/finish", "/cluster/keep"}
 	f := &fakeCluster{}
 	for _, body := range []string{"", "[]", "{}", `{"addresses":[]}`, `{"addresses":[null]}`, `{"addresses":"a:1"}`, `{"addresses":["a"]}`, `{"addresses":[":1"]}`} {
-		if code, answer := askCluster(t, f, as(authz.GroupAdmin), http.MethodPost, "/cluster/join", body); code != http.StatusBadRequest {
-			t.Errorf("join %s: %d %s", body, code, answer)
+		if code, response := askCluster(t, f, as(authz.GroupAdmin), http.MethodPost, "/cluster/join", body); code != http.StatusBadRequest {
+			t.Errorf("join %s: %d %s", body, code, response)
 		}
 	}
-	if code, answer := askCluster(t, f, as(authz.GroupAdmin), http.MethodPost, "/cluster/transfer", `{"to":3}`); code != http.StatusBadRequest {
-		t.Errorf("transfer to a number: %d %s", code, answer)
+	if code, response := askCluster(t, f, as(authz.GroupAdmin), http.MethodPost, "/cluster/transfer", `{"to":3}`); code != http.StatusBadRequest {
+		t.Errorf("transfer to a number: %d %s", code, response)
 	}
 	for _, path := range changes {
 		for _, group := range []string{authz.GroupReader, authz.GroupWriter, authz.GroupAuditor, "nobody"} {

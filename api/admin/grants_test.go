@@ -278,8 +278,8 @@ func TestHoldersOfGrants(t *testing.T) {
 	m.grant(404, "", "read key:nobody")
 	m.grant(404, "", "read key:key-0123456789abcdef")
 	m.has(m.grant(200, "", "read group:analyst hr"), "no API key is in the group analyst", "analysts")
-	if answer := m.grant(200, "", "read group:trusted-engine hr"); strings.Contains(answer, "no API key") {
-		t.Errorf("a built-in group gets a warning: %s", answer)
+	if response := m.grant(200, "", "read group:trusted-engine hr"); strings.Contains(response, "no API key") {
+		t.Errorf("a built-in group gets a warning: %s", response)
 	}
 
 	// The grant belongs to the principal, so the next key has it too.

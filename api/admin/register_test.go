@@ -26,7 +26,7 @@ func TestPreviewNeedsNoNamespaceAndChangesNothing(t *testing.T) {
 	}
 }
 
-func TestPreviewAnswersLikeARegister(t *testing.T) {
+func TestPreviewRespondsLikeARegister(t *testing.T) {
 	t.Parallel()
 	m := newTeams(t)
 	m.grant(200, "", "own key:ann hr")

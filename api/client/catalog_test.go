@@ -17,29 +17,29 @@ func protocol(t *testing.T) *script {
 	return serve(t, func(w http.ResponseWriter, r *http.Request) {
 		switch at := r.URL.EscapedPath() + "?" + r.URL.RawQuery; at {
 		case "/v1/config?warehouse=a+%26+b":
-			answer(200, `{"defaults":{"prefix":"not-this"},"overrides":{"prefix":"ws%2F1","namespace-separator":"%2E"}}`)(w, r)
+			respond(200, `{"defaults":{"prefix":"not-this"},"overrides":{"prefix":"ws%2F1","namespace-separator":"%2E"}}`)(w, r)
 		case "/v1/ws%2F1/namespaces?pageToken=":
-			answer(200, `{"namespaces":[["a"]],"next-page-token":"t/1"}`)(w, r)
+			respond(200, `{"namespaces":[["a"]],"next-page-token":"t/1"}`)(w, r)
 		case "/v1/ws%2F1/namespaces?pageToken=t%2F1":
-			answer(200, `{"namespaces":[["b"]],"next-page-token":null}`)(w, r)
+			respond(200, `{"namespaces":[["b"]],"next-page-token":null}`)(w, r)
 		case "/v1/ws%2F1/namespaces?pageToken=&parent=a":
-			answer(200, `{"namespaces":[["a"],["a","x+y"],["ab","c"]]}`)(w, r)
+			respond(200, `{"namespaces":[["a"],["a","x+y"],["ab","c"]]}`)(w, r)
 		case "/v1/ws%2F1/namespaces?pageToken=&parent=a.x%2By":
 			refuse(404, "NoSuchNamespaceException", "gone since", "")(w, r)
 		case "/v1/ws%2F1/namespaces?pageToken=&parent=b":
 			refuse(400, "IllegalArgumentException", "no nested namespaces here", "")(w, r)
 		case "/v1/ws%2F1/namespaces/a.x%2By/views?pageToken=":
-			answer(200, `{"identifiers":[{"namespace":["a","x+y"],"name":"v"}]}`)(w, r)
+			respond(200, `{"identifiers":[{"namespace":["a","x+y"],"name":"v"}]}`)(w, r)
 		case "/v1/ws%2F1/namespaces/a.x%2By/views/v%2F%20w?":
-			answer(200, view)(w, r)
+			respond(200, view)(w, r)
 		case "/v1/ws%2F1/namespaces/loop/tables?pageToken=":
-			answer(200, `{"identifiers":[],"next-page-token":"again"}`)(w, r)
+			respond(200, `{"identifiers":[],"next-page-token":"again"}`)(w, r)
 		case "/v1/ws%2F1/namespaces/loop/tables?pageToken=again":
-			answer(200, `{"identifiers":[],"next-page-token":"and"}`)(w, r)
+			respond(200, `{"identifiers":[],"next-page-token":"and"}`)(w, r)
 		case "/v1/ws%2F1/namespaces/loop/tables?pageToken=and":
-			answer(200, `{"identifiers":[],"next-page-token":"again"}`)(w, r)
+			respond(200, `{"identifiers":[],"next-page-token":"again"}`)(w, r)
 		case "/v1/ws%2F1/namespaces/loop/tables/t?":
-			answer(200, `{"metadata":{"current-schema-id":7,"schemas":[]}}`)(w, r)
+			respond(200, `{"metadata":{"current-schema-id":7,"schemas":[]}}`)(w, r)
 		default:
 			t.Errorf("asked for %s", at)
 		}
@@ -119,7 +119,7 @@ func TestPages(t *testing.T) {
 		Items []int  `json:"items"`
 		Next  string `json:"next_page_token"`
 	}
-	s := serve(t, answer(200, `{"items":[1],"next_page_token":"n"}`), answer(200, `{"items":[2]}`))
+	s := serve(t, respond(200, `{"items":[1],"next_page_token":"n"}`), respond(200, `{"items":[2]}`))
 	c := newClient(t, s.URL)
 	var got []int
 	for p, err := range client.Pages(t.Context(), c, "/management/v1/x", url.Values{"q": {"1"}}, func(p *page) string { return p.Next }) {

@@ -63,8 +63,8 @@ const (
 	maxRounds = 5
 	// Limits for the pause between two rounds, which the server's Retry-After sets.
 	minPause, defaultMaxPause = time.Second, 5 * time.Second
-	// maxAnswer is larger than any metadata document.
-	maxAnswer = 512 << 20
+	// maxResponse is larger than any metadata document.
+	maxResponse = 512 << 20
 	// maxErrorText limits how much is shown of an answer that is not from a catalog.
 	maxErrorText = 200
 )
@@ -224,7 +224,7 @@ type request struct {
 	// again. Optional.
 	stream func(body io.Reader) error
 	// trim removes parts of an answer before it is parsed. Optional.
-	trim func(answer []byte) []byte
+	trim func(response []byte) []byte
 }
 
 func (r *request) change() bool { return r.key != "" }
@@ -246,7 +246,7 @@ func (c *Client) call(ctx context.Context, r *request, into any) error {
 	if err := json.Unmarshal(raw, into); err != nil {
 		return fmt.Errorf("%s %s: the response can't be read: %w", r.method, r.path, err)
 	}
-	return c.checkAnswer(r, raw, into)
+	return c.checkResponse(r, raw, into)
 }
 
 // send tries the nodes in turn until one gives a final answer. If none does, it returns
@@ -357,7 +357,7 @@ func (c *Client) sendOnce(ctx context.Context, base string, r *request) ([]byte,
 	}
 	res, err := by.Do(req)
 	if err != nil {
-		return nil, noAnswer(base, r, err)
+		return nil, describeNoResponse(base, r, err)
 	}
 	defer res.Body.Close()
 	if res.Header.Get("Floeberg-Node") != "" {
@@ -365,7 +365,7 @@ func (c *Client) sendOnce(ctx context.Context, base string, r *request) ([]byte,
 	}
 	if r.stream != nil && res.StatusCode == http.StatusOK {
 		if err := r.stream(res.Body); err != nil {
-			return nil, noAnswer(base, r, err)
+			return nil, describeNoResponse(base, r, err)
 		}
 		return nil, nil
 	}
@@ -375,7 +375,7 @@ func (c *Client) sendOnce(ctx context.Context, base string, r *request) ([]byte,
 	raw, err := ReadAnswer(base, res)
 	var refusal *Error
 	if err != nil && !errors.As(err, &refusal) {
-		return nil, noAnswer(base, r, err)
+		return nil, describeNoResponse(base, r, err)
 	}
 	return raw, err
 }
@@ -406,7 +406,7 @@ func (c *Client) NewRequest(ctx context.Context, method, address, path string, b
 
 // ReadAnswer reads an answer. The error is an *Error if the server refused the request.
 func ReadAnswer(address string, res *http.Response) ([]byte, error) {
-	raw, err := io.ReadAll(io.LimitReader(res.Body, maxAnswer))
+	raw, err := io.ReadAll(io.LimitReader(res.Body, maxResponse))
 	if err != nil {
 		return nil, err
 	}
@@ -416,8 +416,8 @@ func ReadAnswer(address string, res *http.Response) ([]byte, error) {
 	return nil, refusal(address, res, raw)
 }
 
-// noAnswer adds the node's address to an error, and a hint for common ones.
-func noAnswer(base string, r *request, err error) error {
+// describeNoResponse adds the node's address to an error, and a hint for common ones.
+func describeNoResponse(base string, r *request, err error) error {
 	var wrapped *url.Error
 	if errors.As(err, &wrapped) {
 		err = wrapped.Err // the URL is known from the address

@@ -21,15 +21,15 @@ import (
 // script is a server that gives its answers in order, the last one for ever.
 type script struct {
 	*httptest.Server
-	mu      sync.Mutex
-	answers []http.HandlerFunc
-	asked   []*http.Request
-	bodies  []string
+	mu        sync.Mutex
+	responses []http.HandlerFunc
+	asked     []*http.Request
+	bodies    []string
 }
 
-func serve(t *testing.T, answers ...http.HandlerFunc) *script {
+func serve(t *testing.T, responses ...http.HandlerFunc) *script {
 	t.Helper()
-	s := &script{answers: answers}
+	s := &script{responses: responses}
 	s.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
 		if err != nil {
@@ -37,12 +37,12 @@ func serve(t *testing.T, answers ...http.HandlerFunc) *script {
 		}
 		s.mu.Lock()
 		s.asked, s.bodies = append(s.asked, r), append(s.bodies, string(body))
-		answer := s.answers[0]
-		if len(s.answers) > 1 {
-			s.answers = s.answers[1:]
+		response := s.responses[0]
+		if len(s.responses) > 1 {
+			s.responses = s.responses[1:]
 		}
 		s.mu.Unlock()
-		answer(w, r)
+		response(w, r)
 	}))
 	t.Cleanup(s.Close)
 	return s
@@ -54,7 +54,7 @@ func (s *script) requests() []*http.Request {
 	return s.asked
 }
 
-func answer(status int, body string) http.HandlerFunc {
+func respond(status int, body string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(status)
 		_, _ = io.WriteString(w, body)
@@ -67,7 +67,7 @@ func refuse(status int, errorType, message, retryAfter string) http.HandlerFunc 
 			w.Header().Set("Retry-After", retryAfter)
 		}
 		text, _ := json.Marshal(message)
-		answer(status, fmt.Sprintf(`{"error":{"message":%s,"type":%q,"code":%d}}`, text, errorType, status))(w, r)
+		respond(status, fmt.Sprintf(`{"error":{"message":%s,"type":%q,"code":%d}}`, text, errorType, status))(w, r)
 	}
 }
 
@@ -96,13 +96,13 @@ func TestReadsGoToTheNextNode(t *testing.T) {
 	t.Parallel()
 	for name, first := range map[string]http.HandlerFunc{
 		"no leader":         unavailable,
-		"no Retry-After":    answer(503, "upstream"),
-		"too many requests": answer(429, "slow down"),
+		"no Retry-After":    respond(503, "upstream"),
+		"too many requests": respond(429, "slow down"),
 		"broken connection": hangUp,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			one, two := serve(t, first), serve(t, answer(200, `{"x":1}`))
+			one, two := serve(t, first), serve(t, respond(200, `{"x":1}`))
 			c := newClient(t, dead(t), one.URL, two.URL)
 			for range 2 {
 				var got map[string]int
@@ -120,7 +120,7 @@ func TestReadsGoToTheNextNode(t *testing.T) {
 // One node in the middle of an election is asked again, as it says.
 func TestWaitsAsTold(t *testing.T) {
 	t.Parallel()
-	s := serve(t, unavailable, refuse(429, "SlowDownException", "slow", "1"), answer(200, `{}`))
+	s := serve(t, unavailable, refuse(429, "SlowDownException", "slow", "1"), respond(200, `{}`))
 	begun := time.Now()
 	if err := newClient(t, s.URL).Post(t.Context(), "/p", nil, nil); err != nil {
 		t.Fatal(err)
@@ -146,12 +146,12 @@ func TestAChangeIsNeverSentTwiceInDoubt(t *testing.T) {
 		"broken connection":       {hangUp, "may have been made"},
 		"no Retry-After":          {refuse(503, "X", "who knows", ""), "who knows"},
 		"outcome unknown":         {refuse(500, "CommitStateUnknownException", "not known", ""), "not known"},
-		"a proxy's word":          {answer(502, "<html>bad\ngateway"), "<html>bad gateway"},
+		"a proxy's word":          {respond(502, "<html>bad\ngateway"), "<html>bad gateway"},
 		"a refusal is no failure": {refuse(409, "CommitFailedException", "too late", ""), "too late"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			one, two := serve(t, tc.first), serve(t, answer(200, `{}`))
+			one, two := serve(t, tc.first), serve(t, respond(200, `{}`))
 			err := newClient(t, one.URL, two.URL).Post(t.Context(), "/p", map[string]int{"a": 1}, nil)
 			if err == nil || !strings.Contains(err.Error(), tc.says) {
 				t.Errorf("got %v", err)
@@ -162,7 +162,7 @@ func TestAChangeIsNeverSentTwiceInDoubt(t *testing.T) {
 		})
 	}
 	// Where nothing was sent, or the node vouches that nothing was done, it is safe.
-	one, two := serve(t, unavailable), serve(t, answer(200, `{}`))
+	one, two := serve(t, unavailable), serve(t, respond(200, `{}`))
 	if err := newClient(t, dead(t), one.URL, two.URL).Post(t.Context(), "/p", map[string]int{"a": 1}, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -178,20 +178,20 @@ func TestErrorsAreOneLine(t *testing.T) {
 	t.Parallel()
 	gone := dead(t)
 	for name, tc := range map[string]struct {
-		answer http.HandlerFunc
-		says   string
+		response http.HandlerFunc
+		says     string
 	}{
 		"refusal":      {refuse(404, "NoSuchTableException", "Table does not exist: a.t", ""), "Table does not exist: a.t"},
 		"steering":     {refuse(400, "BadRequestException", "a\r\nb\x1b[2J", ""), "a  b [2J"},
 		"key":          {refuse(401, "NotAuthorizedException", "Not authorized", ""), "FLOEBERG_KEY"},
 		"defect":       {refuse(500, "InternalServerError", "Internal error", ""), "500 InternalServerError from"},
-		"no catalog":   {answer(404, "page not found\n"), "does not respond like a catalog: 404 page not found"},
+		"no catalog":   {respond(404, "page not found\n"), "does not respond like a catalog: 404 page not found"},
 		"elsewhere":    {func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, gone, http.StatusTemporaryRedirect) }, "307"},
-		"no JSON":      {answer(200, "hello"), "can't be read"},
-		"a large page": {answer(404, strings.Repeat("x", 10000)), "…"},
+		"no JSON":      {respond(200, "hello"), "can't be read"},
+		"a large page": {respond(404, strings.Repeat("x", 10000)), "…"},
 	} {
 		var got map[string]any
-		err := newClient(t, serve(t, tc.answer).URL).Get(t.Context(), "/p", nil, &got)
+		err := newClient(t, serve(t, tc.response).URL).Get(t.Context(), "/p", nil, &got)
 		if err == nil || !strings.Contains(err.Error(), tc.says) || strings.ContainsAny(err.Error(), "\n\r\x1b") || len(err.Error()) > 500 {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -240,9 +240,9 @@ func TestTimeout(t *testing.T) {
 }
 
 // inMemory returns a client for virtual time. Its node gives the answers in order, and then hangs.
-func inMemory(t *testing.T, timeout time.Duration, answers ...http.HandlerFunc) *client.Client {
+func inMemory(t *testing.T, timeout time.Duration, responses ...http.HandlerFunc) *client.Client {
 	t.Helper()
-	c, err := client.New(client.Options{Addresses: []string{"http://127.0.0.1:1"}, Timeout: timeout, Transport: &recorded{answers}})
+	c, err := client.New(client.Options{Addresses: []string{"http://127.0.0.1:1"}, Timeout: timeout, Transport: &recorded{responses}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -250,16 +250,16 @@ func inMemory(t *testing.T, timeout time.Duration, answers ...http.HandlerFunc) 
 	return c
 }
 
-type recorded struct{ answers []http.HandlerFunc }
+type recorded struct{ responses []http.HandlerFunc }
 
 func (n *recorded) RoundTrip(r *http.Request) (*http.Response, error) {
-	if len(n.answers) == 0 {
+	if len(n.responses) == 0 {
 		<-r.Context().Done()
 		return nil, r.Context().Err()
 	}
 	w := httptest.NewRecorder()
-	n.answers[0](w, r)
-	n.answers = n.answers[1:]
+	n.responses[0](w, r)
+	n.responses = n.responses[1:]
 	res := w.Result()
 	res.Request = r
 	return res, nil
@@ -275,7 +275,7 @@ func TestAddresses(t *testing.T) {
 	if _, err := client.New(client.Options{}); err == nil {
 		t.Error("no address is enough")
 	}
-	s := serve(t, answer(200, `{}`))
+	s := serve(t, respond(200, `{}`))
 	for _, good := range []string{s.URL + "/", " " + s.URL, strings.TrimPrefix(s.URL, "http://"), s.URL + "/below/"} {
 		if err := newClient(t, good).Get(t.Context(), "/p", nil, nil); err != nil {
 			t.Errorf("%q: %v", good, err)

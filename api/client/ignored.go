@@ -68,10 +68,10 @@ func (c *Client) descriptionOf(ctx context.Context, base string) (*description, 
 		return kept.(*description), nil
 	}
 	raw, err := c.sendOnce(ctx, base, &request{method: http.MethodGet, path: descriptionPath})
-	switch refusal, answered := errors.AsType[*Error](err); {
-	case answered && refusal.retryTold && refusal.retryable(&request{}):
+	switch refusal, responded := errors.AsType[*Error](err); {
+	case responded && refusal.retryTold && refusal.retryable(&request{}):
 		return nil, err
-	case !answered && err != nil:
+	case !responded && err != nil:
 		return nil, &notSentError{err}
 	}
 	d := &description{}
@@ -82,9 +82,9 @@ func (c *Client) descriptionOf(ctx context.Context, base string) (*description, 
 	return d, nil
 }
 
-// checkAnswer returns an error if the answer to a change lacks a field that the request has set, and that this program's
+// checkResponse returns an error if the answer to a change lacks a field that the request has set, and that this program's
 // type of the answer has. Behind a load balancer, the description may have come from a newer node than the answer.
-func (c *Client) checkAnswer(r *request, answer []byte, parsed any) error {
+func (c *Client) checkResponse(r *request, response []byte, parsed any) error {
 	if !c.checksInputs(r) || len(r.body) == 0 {
 		return nil
 	}
@@ -92,7 +92,7 @@ func (c *Client) checkAnswer(r *request, answer []byte, parsed any) error {
 	if err != nil {
 		return err
 	}
-	got, expected := fieldsOf(answer), fieldsOf(whole)
+	got, expected := fieldsOf(response), fieldsOf(whole)
 	ignored := slices.DeleteFunc(fieldsSet(r.body), func(name string) bool { return got[name] != nil || expected[name] == nil })
 	if len(ignored) == 0 {
 		return nil

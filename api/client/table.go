@@ -186,15 +186,15 @@ func (c *Client) loadTable(ctx context.Context, name Name, query url.Values) (*T
 
 // emptySnapshotLog removes the entries of the snapshot log from an answer, in place. Even with
 // snapshots=refs there is one for each snapshot, and encoding/json is slow to skip them.
-func emptySnapshotLog(answer []byte) []byte {
-	_, rest, _ := bytes.Cut(answer, []byte(`,"snapshot-log":[`))
+func emptySnapshotLog(response []byte) []byte {
+	_, rest, _ := bytes.Cut(response, []byte(`,"snapshot-log":[`))
 	entries, _, found := bytes.Cut(rest, []byte("]"))
 	// With unusual entries, the bracket may end an inner list or be in a string.
 	if !found || bytes.IndexByte(entries, '[') >= 0 || bytes.IndexByte(entries, '\\') >= 0 || bytes.Count(entries, []byte(`"`))%2 != 0 {
-		return answer
+		return response
 	}
-	begin := len(answer) - len(rest)
-	return append(answer[:begin], rest[len(entries):]...)
+	begin := len(response) - len(rest)
+	return append(response[:begin], rest[len(entries):]...)
 }
 
 func timeOfMs(ms int64) time.Time { return time.UnixMilli(ms).UTC() }

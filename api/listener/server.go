@@ -32,9 +32,9 @@ const (
 	// An HTTP/2 connection gets a ping after pingAfter without data, and is closed if it
 	// accepts no byte for writeTimeout. Request deadlines don't cover the connection.
 	pingAfter, writeTimeout = 30 * time.Second, 30 * time.Second
-	// answerGrace is the time that Shutdown leaves requests for their answer after it has
+	// responseGracePeriod is the time that Shutdown leaves requests for their answer after it has
 	// cancelled them.
-	answerGrace = 5 * time.Second
+	responseGracePeriod = 5 * time.Second
 	// firstRequestGrace is how long Shutdown waits for the first request on a new connection.
 	firstRequestGrace = 2 * time.Second
 )
@@ -273,12 +273,12 @@ func (s *Server) reloaded(c *tls.Config, err error) {
 }
 
 // Shutdown stops accepting connections and waits for the requests under way. It cancels them
-// answerGrace before the deadline of ctx, so that clients still get an answer, and closes their
+// responseGracePeriod before the deadline of ctx, so that clients still get an answer, and closes their
 // connections at the deadline.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.stopAccepting()
 	if deadline, ok := ctx.Deadline(); ok {
-		timer := time.AfterFunc(time.Until(deadline)-answerGrace, s.cancel)
+		timer := time.AfterFunc(time.Until(deadline)-responseGracePeriod, s.cancel)
 		defer timer.Stop()
 	}
 	s.awaitFirstRequests(ctx)

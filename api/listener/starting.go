@@ -45,7 +45,7 @@ func (s *startHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	switch path := strings.TrimSuffix(r.URL.Path, "/"); path {
 	case "/health":
-		s.answer(w, r, http.StatusOK, `{"status":"ok"}`)
+		s.respond(w, r, http.StatusOK, `{"status":"ok"}`)
 		return
 	case "/ready", "/metrics":
 	default:
@@ -60,11 +60,11 @@ func (s *startHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	w.Header().Set("Retry-After", "2")
-	s.answer(w, r, http.StatusServiceUnavailable,
+	s.respond(w, r, http.StatusServiceUnavailable,
 		`{"error":{"message":"This node is starting","type":"ServiceUnavailableException","code":503}}`)
 }
 
-func (s *startHandler) answer(w http.ResponseWriter, r *http.Request, status int, body string) {
+func (s *startHandler) respond(w http.ResponseWriter, r *http.Request, status int, body string) {
 	middleware.SecureHeaders(w.Header(), r.TLS != nil)
 	w.Header().Set("Floeberg-Node", s.node)
 	w.Header().Set(middleware.RequestIDHeader, uuid.NewString())

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestStartingNodeAnswersProbesOnly(t *testing.T) {
+func TestStartingNodeServesProbesOnly(t *testing.T) {
 	t.Parallel()
 	g := newStartHandler("n1")
 	ask := func(ctx context.Context, method, path string) *httptest.ResponseRecorder {
@@ -34,10 +34,10 @@ func TestStartingNodeAnswersProbesOnly(t *testing.T) {
 		t.Errorf("HEAD has a body: %s", rec.Body)
 	}
 
-	answered := make(chan int)
-	go func() { answered <- ask(t.Context(), http.MethodGet, "/v1/config").Code }()
+	responded := make(chan int)
+	go func() { responded <- ask(t.Context(), http.MethodGet, "/v1/config").Code }()
 	g.serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) }))
-	if code := <-answered; code != http.StatusTeapot {
+	if code := <-responded; code != http.StatusTeapot {
 		t.Errorf("a request that waited got %d", code)
 	}
 	if rec := ask(t.Context(), http.MethodGet, "/health"); rec.Code != http.StatusTeapot {

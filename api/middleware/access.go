@@ -55,7 +55,7 @@ func accessed(c *gin.Context, logger *slog.Logger, events Events, slow *slowLog,
 			scheme = "https"
 		}
 		// By OpenTelemetry's conventions. The log has the client and the principal.
-		traced.Answered(strings.TrimSpace(method+" "+r.route), status >= http.StatusInternalServerError,
+		traced.EndResponse(strings.TrimSpace(method+" "+r.route), status >= http.StatusInternalServerError,
 			slog.String("http.request.method", method), slog.String("http.route", r.route), slog.Int("http.response.status_code", status),
 			slog.String("url.scheme", scheme), slog.String("url.path", c.Request.URL.EscapedPath()), slog.String("error.type", r.errorType),
 			slog.String("floeberg.request_id", cluster.RequestID(ctx)))

@@ -6,17 +6,17 @@ import (
 	"github.com/gin-gonic/gin"
 )
 
-// Fail ends a request with an error, which AnswerErrors sends.
+// Fail ends a request with an error, which HandleErrors sends.
 func Fail(c *gin.Context, err error) {
 	_ = c.Error(err) // returns its argument, wrapped
 	c.Abort()
 }
 
-// AnswerErrors calls answer with the error that a request ended with, so that one
+// HandleErrors calls answer with the error that a request ended with, so that one
 // function decides the form of all errors. If a part of the answer was sent already, it
 // closes the connection instead, so that the client does not take the part for the
 // whole.
-func AnswerErrors(answer func(*gin.Context, error)) gin.HandlerFunc {
+func HandleErrors(respond func(*gin.Context, error)) gin.HandlerFunc {
 	return func(c *gin.Context) {
 		c.Next()
 		last := c.Errors.Last()
@@ -25,7 +25,7 @@ func AnswerErrors(answer func(*gin.Context, error)) gin.HandlerFunc {
 		case c.Writer.Written():
 			panic(http.ErrAbortHandler)
 		default:
-			answer(c, last.Err)
+			respond(c, last.Err)
 		}
 	}
 }

@@ -26,8 +26,8 @@ func (s slot) release() {
 	}
 }
 
-// slotlessAnswer is the time in which an HTTP/2 client must take the answer to a request that got no slot.
-const slotlessAnswer = 250 * time.Millisecond
+// rejectionTimeout is the time in which an HTTP/2 client must take the answer to a request that got no slot.
+const rejectionTimeout = 250 * time.Millisecond
 
 // Admit gives a request a slot of its address, until MoveSlot gives it another one or its answer is
 // sent. A request that gets none goes on, because it may have a valid key, but it must not wait
@@ -45,7 +45,7 @@ func Admit(byAddress *budget.Pool) gin.HandlerFunc {
 		// no data would keep a goroutine for each of its streams, and no slot would count them.
 		if r.slot.pool == nil {
 			// If this fails, the usual deadline stays.
-			_ = http.NewResponseController(c.Writer).SetWriteDeadline(time.Now().Add(slotlessAnswer))
+			_ = http.NewResponseController(c.Writer).SetWriteDeadline(time.Now().Add(rejectionTimeout))
 		}
 		c.Writer.Flush()
 	}

@@ -58,12 +58,12 @@ func TestRequestIDsThatAreTaken(t *testing.T) {
 }
 
 // What was begun and can't be finished must not look finished.
-func TestPanicInTheMiddleOfAnAnswer(t *testing.T) {
+func TestPanicInTheMiddleOfAResponse(t *testing.T) {
 	t.Parallel()
 	var log output.Buffer
 	logger := slog.New(slog.NewTextHandler(&log, nil))
 	e := engine(
-		middleware.AnswerErrors(func(c *gin.Context, _ error) { c.String(500, "failed") }),
+		middleware.HandleErrors(func(c *gin.Context, _ error) { c.String(500, "failed") }),
 		middleware.Recover(logger, middleware.Events{}),
 	)
 	e.GET("/begun", func(c *gin.Context) {

@@ -36,7 +36,7 @@ func TestOrigins(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			e := engine(middleware.AnswerErrors(func(c *gin.Context, _ error) { c.String(403, "") }), middleware.Origins(tc.allowed, middleware.Proxies{}))
+			e := engine(middleware.HandleErrors(func(c *gin.Context, _ error) { c.String(403, "") }), middleware.Origins(tc.allowed, middleware.Proxies{}))
 			e.HandleMethodNotAllowed = true
 			e.Handle("GET", "/", func(c *gin.Context) { c.String(200, "") })
 			e.Handle("POST", "/", func(c *gin.Context) { c.String(200, "") })

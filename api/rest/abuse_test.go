@@ -38,7 +38,7 @@ func limitedBy(t *testing.T, opts middleware.RateOptions) func(*nodeOptions) {
 	return func(o *nodeOptions) { o.Rates = ratesOf(t, opts) }
 }
 
-func TestEveryAnswerIsForNoBrowser(t *testing.T) {
+func TestEveryResponseIsForNoBrowser(t *testing.T) {
 	t.Parallel()
 	h := newSite(t).node("n1", func(o *nodeOptions) {
 		o.Metrics = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "x 1\n") })
@@ -83,16 +83,16 @@ func TestMoreHeadersThanAnyClientSends(t *testing.T) {
 		return out
 	}
 	conn := dial(t, address, head("/v1/default/namespaces", append(many(20), "Content-Length: 0")...))
-	if status, errorType := answerOf(t, conn); status != 431 || errorType != "BadRequestException" {
+	if status, errorType := responseOf(t, conn); status != 431 || errorType != "BadRequestException" {
 		t.Errorf("%d %s", status, errorType)
 	}
 	// One name many times is as many.
 	conn = dial(t, address, head("/v1/default/namespaces", append(strings.Split(strings.Repeat("A: b\n", 20), "\n")[:20], "Content-Length: 0")...))
-	if status, _ := answerOf(t, conn); status != 431 {
+	if status, _ := responseOf(t, conn); status != 431 {
 		t.Errorf("of one name: %d", status)
 	}
 	conn = dial(t, address, head("/v1/default/namespaces", append(many(5), "Content-Length: 0")...))
-	if status, _ := answerOf(t, conn); status != 400 {
+	if status, _ := responseOf(t, conn); status != 400 {
 		t.Errorf("a few: %d", status)
 	}
 }
@@ -117,13 +117,13 @@ func TestBodiesThatStop(t *testing.T) {
 	}
 	_ = resp.Body.Close()
 	stops := dial(t, address, head("/v1/default/namespaces", "Content-Length: 100")+`{"name`)
-	if status, errorType := answerOf(t, stops); status != 408 || errorType != "RequestTimeoutException" {
+	if status, errorType := responseOf(t, stops); status != 408 || errorType != "RequestTimeoutException" {
 		t.Errorf("a body that stops: %d %s", status, errorType)
 	}
 }
 
 // One who asks for much and takes none of it is let go of.
-func TestAnswersThatAreNotTaken(t *testing.T) {
+func TestResponsesThatAreNotTaken(t *testing.T) {
 	t.Parallel()
 	for name, adjust := range map[string]func(*nodeOptions){
 		"nothing is taken":   func(o *nodeOptions) { o.WriteStall = 100 * time.Millisecond },

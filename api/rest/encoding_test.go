@@ -124,7 +124,7 @@ func TestCommitToLongHistoryIsCompressed(t *testing.T) {
 }
 
 // What is small is not worth it, and what has no body has none in any encoding.
-func TestAnswersThatAreNotCompressed(t *testing.T) {
+func TestResponsesThatAreNotCompressed(t *testing.T) {
 	t.Parallel()
 	h := newSite(t).node("n1")
 	createNamespace(t, h, "a")

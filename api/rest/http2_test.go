@@ -111,13 +111,13 @@ func TestSlowHandlerAfterBodyOverHTTP2(t *testing.T) {
 }
 
 // A client that does not take its answer loses it, and keeps its connection.
-func TestAnswersThatAreNotTakenOverHTTP2(t *testing.T) {
+func TestResponsesThatAreNotTakenOverHTTP2(t *testing.T) {
 	t.Parallel()
 	document := []byte(`{"x":"` + strings.Repeat("x", 1<<20) + `"}`)
-	var answered atomic.Int64
+	var responded atomic.Int64
 	c, url := http2(t, newSite(t).node("n1", func(o *nodeOptions) {
 		o.WriteTimeout = 2 * time.Second
-		o.Events.RequestDone = func(middleware.Done) { answered.Add(1) }
+		o.Events.RequestDone = func(middleware.Done) { responded.Add(1) }
 		o.Catalog = spy{Catalog: o.Catalog, load: func(context.Context) (*catalog.Table, error) {
 			return &catalog.Table{Metadata: [][]byte{document}}, nil
 		}}
@@ -130,7 +130,7 @@ func TestAnswersThatAreNotTakenOverHTTP2(t *testing.T) {
 	defer func() { _ = left.Body.Close() }()
 	// As long as the answer that is left waits, and once more, others are taken.
 	deadline := time.Now().Add(await.Patience)
-	for others := int64(0); answered.Load() <= others; others++ {
+	for others := int64(0); responded.Load() <= others; others++ {
 		if time.Now().After(deadline) {
 			t.Fatal("an answer that is not taken still waits")
 		}

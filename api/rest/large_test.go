@@ -33,15 +33,15 @@ func TestLargeBodies(t *testing.T) {
 	// Over the wire, announced or not, the client gets to read the answer.
 	address := listen(t, small)
 	conn := dial(t, address, head("/v1/default/namespaces", "Content-Length: 4000")+strings.Repeat(" ", 4000))
-	if status, _ := answerOf(t, conn); status != 413 {
+	if status, _ := responseOf(t, conn); status != 413 {
 		t.Errorf("announced: %d", status)
 	}
 	conn = dial(t, address, head("/v1/default/namespaces", "Transfer-Encoding: chunked")+fmt.Sprintf("%x\r\n%s\r\n0\r\n\r\n", 2000, strings.Repeat(" ", 2000)))
-	if status, _ := answerOf(t, conn); status != 413 {
+	if status, _ := responseOf(t, conn); status != 413 {
 		t.Errorf("chunked: %d", status)
 	}
 	conn = dial(t, address, head("/v1/default/namespaces", "Content-Length: 99999999999"))
-	if status, _ := answerOf(t, conn); status != 413 {
+	if status, _ := responseOf(t, conn); status != 413 {
 		t.Errorf("endless: %d", status)
 	}
 }

@@ -24,8 +24,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// answerOf reads an answer off a connection and insists on an error body.
-func answerOf(t *testing.T, conn net.Conn) (status int, errorType string) {
+// responseOf reads an answer off a connection and insists on an error body.
+func responseOf(t *testing.T, conn net.Conn) (status int, errorType string) {
 	t.Helper()
 	if err := conn.SetReadDeadline(time.Now().Add(20 * time.Second)); err != nil {
 		t.Fatal(err)
@@ -78,22 +78,22 @@ func TestBodiesThatDoNotCome(t *testing.T) {
 	const path = "/v1/default/namespaces"
 
 	slow := dial(t, address, head(path, "Content-Length: 100")+`{"name`)
-	if status, errorType := answerOf(t, slow); status != 408 || errorType != "RequestTimeoutException" {
+	if status, errorType := responseOf(t, slow); status != 408 || errorType != "RequestTimeoutException" {
 		t.Errorf("slow: %d %s", status, errorType)
 	}
 	cut := dial(t, address, head(path, "Content-Length: 100")+`{"name`)
 	if err := cut.(*net.TCPConn).CloseWrite(); err != nil {
 		t.Fatal(err)
 	}
-	if status, errorType := answerOf(t, cut); status != 400 || errorType != "BadRequestException" {
+	if status, errorType := responseOf(t, cut); status != 400 || errorType != "BadRequestException" {
 		t.Errorf("cut: %d %s", status, errorType)
 	}
 	chunk := dial(t, address, head(path, "Transfer-Encoding: chunked")+"zz\r\n")
-	if status, errorType := answerOf(t, chunk); status != 400 || errorType != "BadRequestException" {
+	if status, errorType := responseOf(t, chunk); status != 400 || errorType != "BadRequestException" {
 		t.Errorf("bad chunk: %d %s", status, errorType)
 	}
 	none := dial(t, address, head(path, "Content-Length: 0"))
-	if status, _ := answerOf(t, none); status != 400 {
+	if status, _ := responseOf(t, none); status != 400 {
 		t.Errorf("none: %d", status)
 	}
 }

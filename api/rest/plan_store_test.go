@@ -82,9 +82,9 @@ func TestPlansShareReads(t *testing.T) {
 	}()
 	await.True(t, "the first read", func() bool { return store.waiting.Load() == 1 })
 	var others sync.WaitGroup
-	answers := make([]*httptest.ResponseRecorder, 3)
-	for i := range answers {
-		others.Go(func() { answers[i] = ask{method: "POST", path: planPath, body: `{}`}.of(h) })
+	responses := make([]*httptest.ResponseRecorder, 3)
+	for i := range responses {
+		others.Go(func() { responses[i] = ask{method: "POST", path: planPath, body: `{}`}.of(h) })
 	}
 	leave()
 	<-first // although the store does not answer
@@ -92,7 +92,7 @@ func TestPlansShareReads(t *testing.T) {
 	close(store.open)
 	others.Wait()
 	want := []string{"EU-0", "EU-1", "US-0"}
-	for _, w := range answers {
+	for _, w := range responses {
 		got := decode[planned](t, w)
 		if diff := cmp.Diff(want, got.names()); diff != "" {
 			t.Errorf("%d (-want +got)\n%s", w.Code, diff)
@@ -171,11 +171,11 @@ func TestPlanThatTakesTooLong(t *testing.T) {
 func TestSlowPlanMakesProgress(t *testing.T) {
 	t.Parallel()
 	store, h := slowSite(t)
-	answer := make(chan *httptest.ResponseRecorder)
-	go func() { answer <- ask{method: "POST", path: planPath, body: `{}`}.of(h) }()
+	response := make(chan *httptest.ResponseRecorder)
+	go func() { response <- ask{method: "POST", path: planPath, body: `{}`}.of(h) }()
 	await.True(t, "the first read", func() bool { return store.waiting.Load() == 1 })
 	time.AfterFunc(600*time.Millisecond, func() { close(store.open) }) // more than a request has for data files
-	if got := decode[planned](t, <-answer); len(got.Tasks) != 3 {
+	if got := decode[planned](t, <-response); len(got.Tasks) != 3 {
 		t.Errorf("%d files and the tasks %v", len(got.Tasks), got.PlanTasks)
 	}
 }

@@ -96,8 +96,8 @@ func TestProtocol(t *testing.T) {
 	}
 }
 
-// answered is what all nodes of the package's tests answered.
-var answered = struct {
+// responded is what all nodes of the package's tests answered.
+var responded = struct {
 	sync.Mutex
 	seen map[string]bool
 }{seen: map[string]bool{}}
@@ -105,9 +105,9 @@ var answered = struct {
 // noted is a listener that notes each answer before it hands it on.
 func noted(next func(middleware.Done)) func(middleware.Done) {
 	return func(d middleware.Done) {
-		answered.Lock()
-		answered.seen[fmt.Sprintf("%s %s %d", d.Method, d.Route, d.Status)] = true
-		answered.Unlock()
+		responded.Lock()
+		responded.seen[fmt.Sprintf("%s %s %d", d.Method, d.Route, d.Status)] = true
+		responded.Unlock()
 		if next != nil {
 			next(d)
 		}
@@ -123,10 +123,10 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
-	for answer := range answered.seen {
-		at := strings.LastIndexByte(answer, ' ')
-		if may, ok := statuses[answer[:at]]; ok && !slices.Contains(may, answer[at+1:]) {
-			fmt.Fprintf(os.Stderr, "%s was answered with %s, which protocol.txt does not have\n", answer[:at], answer[at+1:])
+	for response := range responded.seen {
+		at := strings.LastIndexByte(response, ' ')
+		if may, ok := statuses[response[:at]]; ok && !slices.Contains(may, response[at+1:]) {
+			fmt.Fprintf(os.Stderr, "%s was answered with %s, which protocol.txt does not have\n", response[:at], response[at+1:])
 			code = 1
 		}
 	}

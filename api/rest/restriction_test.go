@@ -127,7 +127,7 @@ func TestANodeThatHandsOutNone(t *testing.T) {
 }
 
 // Whatever shows a table is restricted as a load is, and what is refused has changed nothing.
-func TestAllAnswersThatShowATable(t *testing.T) {
+func TestAllResponsesThatShowATable(t *testing.T) {
 	t.Parallel()
 	s, h := restrictedSite(t)
 	want := `{"required-row-filter":` + onlyEU + `}`

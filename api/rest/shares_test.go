@@ -215,7 +215,7 @@ func (u unflushed) Flush() {
 	}
 }
 
-func TestBufferedAnswersOfHTTP2KeepTheirSlots(t *testing.T) {
+func TestBufferedResponsesOfHTTP2KeepTheirSlots(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCrowd(t)

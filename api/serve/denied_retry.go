@@ -35,17 +35,17 @@ func (c *Call) protectCommittedFiles(ctx context.Context, refusal error) error {
 	defer v.Close()
 	principals := []string{c.Principal.ID}
 	if status == http.StatusUnauthorized {
-		principals, err = v.AnswerPrincipals()
+		principals, err = v.IdempotencyPrincipals()
 		if err != nil {
 			return ledger.Unreadable(err)
 		}
 	}
 	for _, principal := range principals {
-		answer, found, err := v.Answer(principal, c.idempotencyKey)
+		response, found, err := v.IdempotencyRecord(principal, c.idempotencyKey)
 		if err != nil {
 			return ledger.Unreadable(err)
 		}
-		if found && answer.GetFailure() == nil {
+		if found && response.GetFailure() == nil {
 			return unknown
 		}
 	}

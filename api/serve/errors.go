@@ -231,8 +231,8 @@ func responseTo(err error, requestID string) errorResponse {
 	}
 }
 
-// answerError writes an error as Iceberg's clients expect it.
-func (s *server) answerError(g *gin.Context, err error) {
+// respondWithError writes an error as Iceberg's clients expect it.
+func (s *server) respondWithError(g *gin.Context, err error) {
 	v := responseTo(err, cluster.RequestID(g.Request.Context()))
 	middleware.SetErrorType(g, v.errorType)
 	h := g.Writer.Header()

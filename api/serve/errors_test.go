@@ -45,7 +45,7 @@ func kinds(t *testing.T) []ledger.Kind {
 	return out
 }
 
-func TestEveryKindHasAnAnswer(t *testing.T) {
+func TestEveryKindHasAResponse(t *testing.T) {
 	t.Parallel()
 	want := map[ledger.Kind]string{
 		ledger.KindInvalid:             "400 IllegalArgumentException",

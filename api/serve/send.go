@@ -19,7 +19,7 @@ func (s *server) send(g *gin.Context, c *Call, body [][]byte, size int) error {
 	if size < minJoined || size > maxJoined {
 		return write()
 	}
-	if size >= minHeldAnswer {
+	if size >= minHeldResponse {
 		account := s.shares.memory.Open(c.owner())
 		defer account.Close()
 		if account.Grow(int64(size)) != nil {

@@ -67,7 +67,7 @@ func New(opts Options, routes []Route) (http.Handler, error) {
 		commonHeaders(opts.NodeID),
 		middleware.Access(opts.Logger, opts.Events, opts.SlowRequest, opts.Tracer),
 		middleware.Admit(s.shares.addresses),
-		middleware.AnswerErrors(s.answerError),
+		middleware.HandleErrors(s.respondWithError),
 		middleware.Recover(opts.Logger, opts.Events),
 		middleware.BoundWrites(opts.WriteTimeout, opts.WriteStall),
 		middleware.BoundReads(opts.BodyTimeout, opts.BodyStall),

@@ -14,8 +14,8 @@ import (
 const (
 	// adminSlots and adminBytes are kept for administration, beyond Options.MaxRequests and Options.Memory.
 	adminSlots, adminBytes = 48, 8 << 20
-	// minHeldAnswer is the size from which an answer counts as memory. The buffer of a socket takes a smaller one at once.
-	minHeldAnswer = 32 << 10
+	// minHeldResponse is the size from which an answer counts as memory. The buffer of a socket takes a smaller one at once.
+	minHeldResponse = 32 << 10
 	// compressorBytes is the memory of a compressor.
 	compressorBytes = 1 << 20
 )
@@ -88,12 +88,12 @@ func (s *shares) memoryOf(c *Call) *budget.Memory {
 	return s.memory
 }
 
-// holdAnswer counts a large answer while the client reads it. Only that of an ordinary read can be refused.
-func (s *shares) holdAnswer(c *Call, body [][]byte, size int) (release func(), err error) {
-	if size < minHeldAnswer {
+// holdResponse counts a large answer while the client reads it. Only that of an ordinary read can be refused.
+func (s *shares) holdResponse(c *Call, body [][]byte, size int) (release func(), err error) {
+	if size < minHeldResponse {
 		return func() {}, nil
 	}
-	return s.memory.HoldAnswer(c.owner(), body, c.Route.Change || c.Route.Operates)
+	return s.memory.HoldResponse(c.owner(), body, c.Route.Change || c.Route.Operates)
 }
 
 // readBody reads the body of a call if it has one, and reserves the memory for decoding and committing it.

@@ -36,7 +36,7 @@ func (s *server) stream(g *gin.Context, c *Call, rep *Reply) {
 	}, release: func() {}}
 	defer func() { w.release() }()
 	start := time.Now()
-	trace.Of(g.Request.Context()).Answering(start)
+	trace.Of(g.Request.Context()).StartResponse(start)
 	err := rep.Stream(w)
 	if err == nil {
 		err = w.finish()

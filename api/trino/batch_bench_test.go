@@ -35,8 +35,8 @@ func BenchmarkBatch(b *testing.B) {
 	}
 	request := l.request("batch", "ann", object{"operation": "FilterTables", "filterResources": batch})
 	for b.Loop() {
-		if answer := request.Want(b, l.handler, 200); answer.Body.Len() < 5*len(batch) {
-			b.Fatalf("tables are missing in an answer of %d bytes", answer.Body.Len())
+		if response := request.Want(b, l.handler, 200); response.Body.Len() < 5*len(batch) {
+			b.Fatalf("tables are missing in an answer of %d bytes", response.Body.Len())
 		}
 	}
 }

@@ -150,7 +150,7 @@ func (n *lagging) View(ctx context.Context, read ledger.Read) (*state.View, erro
 	return n.Ledger.View(ctx, read)
 }
 
-func TestAnswersAreLinearizableOnANodeWithStaleReads(t *testing.T) {
+func TestResponsesAreLinearizableOnANodeWithStaleReads(t *testing.T) {
 	t.Parallel()
 	node := &lagging{}
 	l := newLake(t, func(o *serve.Options) { node.Ledger, o.Ledger, o.Consistency = o.Ledger, node, cluster.Stale })

@@ -53,13 +53,13 @@ type Options struct {
 
 // Routes returns the addresses for Trino.
 func Routes(opts Options) []serve.Route {
-	route := func(d management.Declaration, answer func(*question) (any, error)) serve.Route {
+	route := func(d management.Declaration, handle func(*question) (any, error)) serve.Route {
 		d.Tag, d.Method, d.Permission, d.Query = "trino", http.MethodPost, string(authz.ActionDecideForUsers), mappingQuery
 		d.Request, d.Response = reflect.TypeFor[json.RawMessage](), reflect.TypeFor[json.RawMessage]()
 		d.Returns, d.Errors = "The response.", map[int]string{404: "notFound"}
 		return serve.Bind(management.Operation[json.RawMessage, json.RawMessage]{Declaration: d}, serve.Route{
 			Resource: func(*serve.Call) authz.Resource { return onCluster }, BodyCost: bodyCost,
-			Handle: func(ctx context.Context, c *serve.Call) (*serve.Reply, error) { return opts.handle(ctx, c, answer) },
+			Handle: func(ctx context.Context, c *serve.Call) (*serve.Reply, error) { return opts.handle(ctx, c, handle) },
 		})
 	}
 	return []serve.Route{
@@ -78,7 +78,7 @@ func bodyCost(body []byte) int64 {
 	return int64(2*len(body) + 150*bytes.Count(body, []byte("{")) + 16*bytes.Count(body, []byte(",")))
 }
 
-func (o *Options) handle(ctx context.Context, c *serve.Call, answer func(*question) (any, error)) (*serve.Reply, error) {
+func (o *Options) handle(ctx context.Context, c *serve.Call, handle func(*question) (any, error)) (*serve.Reply, error) {
 	if !o.Enabled {
 		return nil, ledger.Refuse(ledger.KindNotFound, "This node does not serve access control for Trino: run floeberg config set trino-access-control=on")
 	}
@@ -100,7 +100,7 @@ func (o *Options) handle(ctx context.Context, c *serve.Call, answer func(*questi
 		return nil, err
 	}
 	defer v.Close()
-	result, err := answer(&question{ctx: ctx, opts: o, mapping: mapping, action: in.Action, identity: in.Context.Identity, user: c.For(user), state: v})
+	result, err := handle(&question{ctx: ctx, opts: o, mapping: mapping, action: in.Action, identity: in.Context.Identity, user: c.For(user), state: v})
 	if err != nil {
 		return nil, err
 	}

@@ -193,7 +193,7 @@ func (g *Grants) change(ctx context.Context, ch ledger.Change, q Change, edit fu
 	if err != nil {
 		return nil, err
 	}
-	if res.Answer != nil { // a repeat
+	if res.IdempotencyRecord != nil { // a repeat
 		kind, id, _ := strings.Cut(q.Holder, ":")
 		*out = Result{Holder: Holder{Kind: kind, ID: id}}
 	}

@@ -99,7 +99,7 @@ func add(p *ledger.Plan, secret string, rec *state.APIKey) (*stored, error) {
 	}
 	key := &stored{APIKey: rec, hash: authn.HashKey(secret)}
 	p.Require(command.KeyAbsent(state.APIKeyKey(key.hash)), command.KeyAbsent(state.KeyIDKey(rec.Id)))
-	p.Answer = &state.Answer{Outcome: &state.Answer_Failure{Failure: &state.Failure{
+	p.IdempotencyRecord = &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Failure{Failure: &state.Failure{
 		Kind: string(ledger.KindAlreadyExists),
 		Message: fmt.Sprintf("An earlier request with this Idempotency-Key created API key %s, and only its response had the secret: "+
 			"rotate the key to get a new secret, or revoke it", rec.Id),

@@ -106,9 +106,9 @@ func findEach(v *state.View, by authz.Principal, records []*state.APIKey) (keys 
 	return keys, nil
 }
 
-// answerWith returns the answer that leads a repeat to the same key.
-func answerWith(key *stored) *state.Answer {
-	return &state.Answer{Outcome: &state.Answer_KeyId{KeyId: key.Id}}
+// idempotencyRecordFor returns the answer that leads a repeat to the same key.
+func idempotencyRecordFor(key *stored) *state.IdempotencyRecord {
+	return &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_KeyId{KeyId: key.Id}}
 }
 
 // named returns the keys that a name stands for, the current one first. They belong to one principal.

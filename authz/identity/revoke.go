@@ -25,7 +25,7 @@ func (k *Keys) Revoke(ctx context.Context, ch ledger.Change, by authz.Principal,
 		}
 		p.Require(command.KeyUnchanged(state.APIKeyKey(key.hash), key.revision))
 		if key.Id != nameOrID {
-			p.Answer = answerWith(key)
+			p.IdempotencyRecord = idempotencyRecordFor(key)
 		}
 		p.OnApplied(func(res ledger.Result) { after = key.describe(by, now, res.Index) })
 		valid := IsValid(key.APIKey, now)
@@ -43,8 +43,8 @@ func (k *Keys) Revoke(ctx context.Context, ch ledger.Change, by authz.Principal,
 	if err != nil {
 		return nil, err
 	}
-	if res.Answer != nil { // a repeat
-		return k.Get(ctx, ledger.Read{}, by, cmp.Or(res.Answer.GetKeyId(), nameOrID))
+	if res.IdempotencyRecord != nil { // a repeat
+		return k.Get(ctx, ledger.Read{}, by, cmp.Or(res.IdempotencyRecord.GetKeyId(), nameOrID))
 	}
 	return &after, nil
 }

@@ -56,15 +56,15 @@ func (k *Keys) Update(ctx context.Context, ch ledger.Change, by authz.Principal,
 			}
 		}
 		before := key.describe(by, now, p.View.Index)
-		p.Answer = answerWith(key)
+		p.IdempotencyRecord = idempotencyRecordFor(key)
 		p.OnApplied(func(res ledger.Result) { out = Updated{key.describe(by, now, res.Index), &before, warnings} })
 		return putGroups(p, keys, groups)
 	})
 	if err != nil {
 		return nil, err
 	}
-	if res.Answer != nil { // a repeat
-		key, err := k.Get(ctx, ledger.Read{}, by, res.Answer.GetKeyId())
+	if res.IdempotencyRecord != nil { // a repeat
+		key, err := k.Get(ctx, ledger.Read{}, by, res.IdempotencyRecord.GetKeyId())
 		if err != nil {
 			return nil, err
 		}

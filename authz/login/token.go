@@ -92,7 +92,7 @@ func (l *Logins) Create(ctx context.Context, ch ledger.Change, by authz.Principa
 		if err := l.requireSignIn(p.View, by); err != nil {
 			return err
 		}
-		p.Answer = &state.Answer{Outcome: &state.Answer_Failure{Failure: &state.Failure{
+		p.IdempotencyRecord = &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Failure{Failure: &state.Failure{
 			Kind:    string(ledger.KindAlreadyExists),
 			Message: "An earlier request with this Idempotency-Key created a token, and only its response had the secret: create another one",
 		}}}

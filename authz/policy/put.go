@@ -159,15 +159,15 @@ func (p *Policies) change(
 				return err
 			}
 		}
-		plan.Answer = &state.Answer{Outcome: &state.Answer_PolicyVersion{PolicyVersion: rec.GetVersion()}}
+		plan.IdempotencyRecord = &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_PolicyVersion{PolicyVersion: rec.GetVersion()}}
 		plan.OnApplied(func(res ledger.Result) { made = describe(scope, rec, true, res.Index) })
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	if res.Answer != nil {
-		number := res.Answer.GetPolicyVersion()
+	if res.IdempotencyRecord != nil {
+		number := res.IdempotencyRecord.GetPolicyVersion()
 		return p.Get(ctx, ledger.Read{}, scope, &number)
 	}
 	return made, nil

@@ -154,11 +154,11 @@ func (c *Caller) Call(ctx context.Context, address, path string, in, out proto.M
 
 // Ask is Call for a node that may be this one. Then it calls answer instead, and does not use resp.
 func Ask[Q, A proto.Message](ctx context.Context, c *Caller, id, address, path string,
-	answer func(context.Context, Q) (A, error), req Q, resp A,
+	handle func(context.Context, Q) (A, error), req Q, resp A,
 ) (_ A, err error) {
 	defer background.Recover(c.logger, &err)
 	if id == c.self {
-		return answer(ctx, req)
+		return handle(ctx, req)
 	}
 	return resp, c.Call(ctx, address, path, req, resp)
 }

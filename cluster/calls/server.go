@@ -74,7 +74,7 @@ func (s *Server) Close() {
 func Handle[T any, In interface {
 	*T
 	proto.Message
-}, Out proto.Message](s *Server, path string, answer func(context.Context, In) (Out, error)) {
+}, Out proto.Message](s *Server, path string, handle func(context.Context, In) (Out, error)) {
 	s.mux.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) {
 		own, theirs := s.clusterID(), r.Header.Get(headerCluster)
 		if own != "" && theirs != "" && own != theirs {
@@ -103,7 +103,7 @@ func Handle[T any, In interface {
 			defer span.End()
 			ctx = trace.With(ctx, &trace.Request{Span: span})
 		}
-		out, err := answer(ctx, in)
+		out, err := handle(ctx, in)
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return

@@ -43,8 +43,8 @@ func (s *Store) Replay(ctx context.Context, machine Machine) error {
 	}
 	applied, _ := machine.Applied()
 	err = s.Log().Forwards(ctx, max(applied, snapshot)+1, s.Committed(), func(entries []*raft.Log) error {
-		for _, answer := range machine.ApplyBatch(entries) {
-			if err, failed := answer.(error); failed {
+		for _, response := range machine.ApplyBatch(entries) {
+			if err, failed := response.(error); failed {
 				return fmt.Errorf("cluster: applying the committed entries again: %w", err)
 			}
 		}

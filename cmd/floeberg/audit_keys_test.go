@@ -32,17 +32,17 @@ func TestAuditTellsKeysApart(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, key := range map[string]string{"byowner": owner.Key, "bythief": thief.Key, "bytoken": token.Text, "bynamesake": namesake.Key} {
-		if code, answer := request(t, key, http.MethodPost, n.url+"/v1/namespaces", `{"namespace":["`+name+`"]}`); code != http.StatusOK {
-			t.Fatal(code, answer)
+		if code, response := request(t, key, http.MethodPost, n.url+"/v1/namespaces", `{"namespace":["`+name+`"]}`); code != http.StatusOK {
+			t.Fatal(code, response)
 		}
 	}
-	if code, answer := request(t, namesake.Key, http.MethodPost, n.url+"/management/v1/keys", `{"name":"child","groups":["reader"]}`); code != http.StatusOK {
-		t.Fatal(code, answer)
+	if code, response := request(t, namesake.Key, http.MethodPost, n.url+"/management/v1/keys", `{"name":"child","groups":["reader"]}`); code != http.StatusOK {
+		t.Fatal(code, response)
 	}
 	n.run(t, exitDone, "key", "revoke", thief.ID, "--yes")
 	for _, key := range []string{thief.Key, token.Text} {
-		if code, answer := request(t, key, http.MethodGet, n.url+"/v1/namespaces", ""); code != http.StatusUnauthorized {
-			t.Fatal(code, answer)
+		if code, response := request(t, key, http.MethodGet, n.url+"/v1/namespaces", ""); code != http.StatusUnauthorized {
+			t.Fatal(code, response)
 		}
 	}
 

@@ -106,11 +106,11 @@ func (n *served) forward(t *testing.T) http.Handler {
 }
 
 // newFaultyProxy forwards requests to a node, except those that answer refuses.
-func newFaultyProxy(t *testing.T, n *served, answer func(w http.ResponseWriter, r *http.Request) bool) string {
+func newFaultyProxy(t *testing.T, n *served, response func(w http.ResponseWriter, r *http.Request) bool) string {
 	t.Helper()
 	forward := n.forward(t)
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !answer(w, r) {
+		if !response(w, r) {
 			forward.ServeHTTP(w, r)
 		}
 	}))
@@ -188,12 +188,12 @@ func TestBenchOfAnotherMachine(t *testing.T) {
 		}
 		r.Body = io.NopCloser(bytes.NewReader(bytes.ReplaceAll(body, []byte(elsewhere), []byte(n.root))))
 		r.ContentLength = -1
-		answer := httptest.NewRecorder()
-		n.forward(t).ServeHTTP(answer, r)
-		maps.Copy(w.Header(), answer.Header())
+		response := httptest.NewRecorder()
+		n.forward(t).ServeHTTP(response, r)
+		maps.Copy(w.Header(), response.Header())
 		w.Header().Del("Content-Length")
-		w.WriteHeader(answer.Code)
-		_, _ = w.Write(bytes.ReplaceAll(answer.Body.Bytes(), []byte(n.root), []byte(elsewhere)))
+		w.WriteHeader(response.Code)
+		_, _ = w.Write(bytes.ReplaceAll(response.Body.Bytes(), []byte(n.root), []byte(elsewhere)))
 		return true
 	})
 	code, stdout, stderr := command(t, "bench", "--addr", proxy, "--key", testKey, "--operations", "append-shared", "--duration", "100ms", "--rate", "50", "--connections", "1")

@@ -28,8 +28,8 @@ func TestClusterRecover(t *testing.T) {
 		return p
 	}
 	p := running()
-	if code, answer := request(t, testKey, "POST", "http://"+at+"/v1/default/namespaces", `{"namespace":["a"]}`); code != http.StatusOK {
-		t.Fatalf("%d %s", code, answer)
+	if code, response := request(t, testKey, "POST", "http://"+at+"/v1/default/namespaces", `{"namespace":["a"]}`); code != http.StatusOK {
+		t.Fatalf("%d %s", code, response)
 	}
 	refused := func(want int, says string, args ...string) {
 		t.Helper()
@@ -78,7 +78,7 @@ func TestClusterRecover(t *testing.T) {
 		t.Error(err)
 	}
 	running()
-	if code, answer := request(t, testKey, "GET", "http://"+at+"/v1/default/namespaces/a", ""); code != http.StatusOK {
-		t.Errorf("%d %s", code, answer)
+	if code, response := request(t, testKey, "GET", "http://"+at+"/v1/default/namespaces/a", ""); code != http.StatusOK {
+		t.Errorf("%d %s", code, response)
 	}
 }

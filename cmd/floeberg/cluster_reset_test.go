@@ -50,8 +50,8 @@ func (n *loneNode) start(t *testing.T, flags ...string) *process {
 
 func (n *loneNode) want(t *testing.T, status int, method, path, body string) {
 	t.Helper()
-	if code, answer := request(t, testKey, method, n.url+path, body); code != status {
-		t.Fatalf("%s %s: %d %s", method, path, code, answer)
+	if code, response := request(t, testKey, method, n.url+path, body); code != status {
+		t.Fatalf("%s %s: %d %s", method, path, code, response)
 	}
 }
 

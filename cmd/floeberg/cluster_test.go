@@ -32,7 +32,7 @@ func TestClusterExitCodes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			url := answering(t, map[string]any{
+			url := responding(t, map[string]any{
 				"/management/v1/cluster": management.ClusterStatus{Warnings: []string{}, Members: tc.members},
 				"/management/v1/members": management.MemberList{Members: tc.members},
 			})
@@ -61,7 +61,7 @@ func TestStatusBeginsWithTheWorstProblem(t *testing.T) {
 		`^cluster .*WARNINGS\nof an older node`: {Warnings: []string{"of an older node"}},
 	} {
 		status.Members = []management.Member{{ID: "n1", Role: "leader", Health: "healthy", DegradedBy: "full"}}
-		address := answering(t, map[string]any{"/management/v1/cluster": status})
+		address := responding(t, map[string]any{"/management/v1/cluster": status})
 		_, stdout, _ := command(t, "cluster", "status", "--addr", address, "--key", "k")
 		if !regexp.MustCompile("(?s)" + want).MatchString(stdout) {
 			t.Errorf("want %s in:\n%s", want, stdout)
@@ -80,8 +80,8 @@ func TestClusterReady(t *testing.T) {
 	}
 }
 
-// answering starts a server that answers each path with a value, and returns its URL.
-func answering(t *testing.T, answers map[string]any) string {
+// responding starts a server that answers each path with a value, and returns its URL.
+func responding(t *testing.T, responses map[string]any) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", port.Address(t))
 	if err != nil {
@@ -89,7 +89,7 @@ func answering(t *testing.T, answers map[string]any) string {
 	}
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		if err := json.NewEncoder(w).Encode(answers[r.URL.Path]); err != nil {
+		if err := json.NewEncoder(w).Encode(responses[r.URL.Path]); err != nil {
 			t.Error(err)
 		}
 	}))

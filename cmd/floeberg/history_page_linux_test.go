@@ -28,11 +28,11 @@ func TestTranscriptOfHistoryPage(t *testing.T) {
 	}
 	for _, step := range steps {
 		line, prints, _ := strings.Cut(step, "\n")
-		answer := ""
+		response := ""
 		if m := regexp.MustCompile(`\[y/N\] (\w+)`).FindStringSubmatch(prints); m != nil {
-			answer = m[1]
+			response = m[1]
 		}
-		code, seen := atTerminal(t, answer, append(strings.Fields(line), "--addr", n.url, "--key", n.key)...)
+		code, seen := atTerminal(t, response, append(strings.Fields(line), "--addr", n.url, "--key", n.key)...)
 		if missing := (manual.Block{Prints: prints}).Missing(strings.ReplaceAll(seen, "\r", "")); code != exitDone || missing != "" {
 			t.Errorf("%s: exit code %d, and the output lacks %q:\n%s", line, code, missing, seen)
 		}

@@ -19,7 +19,7 @@ func (l *lake) beforeLock(do func()) {
 }
 
 // atRequest returns the flags for a proxy that calls a hook for each change whose path has a suffix.
-func (l *lake) atRequest(suffix string, hook func(w http.ResponseWriter) (answered bool)) []string {
+func (l *lake) atRequest(suffix string, hook func(w http.ResponseWriter) (responded bool)) []string {
 	return []string{"--addr", l.inFront(l.t, func(w http.ResponseWriter, r *http.Request) bool {
 		return r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, suffix) && hook(w)
 	})}

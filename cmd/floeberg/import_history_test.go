@@ -147,8 +147,8 @@ func TestImportOfLabels(t *testing.T) {
 
 	// Other catalogs allow other keys.
 	odd := old.inFront(t, func(w http.ResponseWriter, r *http.Request) bool {
-		code, answer := request(t, testKey, http.MethodGet, old.url+r.URL.RequestURI(), "")
-		return reply(w, code, strings.ReplaceAll(answer, `"pii"`, `"personal data"`))
+		code, response := request(t, testKey, http.MethodGet, old.url+r.URL.RequestURI(), "")
+		return reply(w, code, strings.ReplaceAll(response, `"pii"`, `"personal data"`))
 	})
 	target.wantImport(t, both("skipped: it was removed again because its labels can't be set: Invalid label"), odd)
 	wantAbsent()

@@ -102,8 +102,8 @@ func (s *lakeTable) commitHere() {
 // fileHere returns the table's metadata file in the warehouse, or "".
 func (s *lakeTable) fileHere() string {
 	var doc client.Document[struct{}]
-	_, answer := request(s.lake.t, testKey, "GET", s.lake.url+"/v1/default/namespaces/sales/tables/"+s.name, "")
-	if err := json.Unmarshal([]byte(answer), &doc); err != nil {
+	_, response := request(s.lake.t, testKey, "GET", s.lake.url+"/v1/default/namespaces/sales/tables/"+s.name, "")
+	if err := json.Unmarshal([]byte(response), &doc); err != nil {
 		s.lake.t.Error(err)
 	}
 	return doc.MetadataLocation
@@ -126,9 +126,9 @@ func (s *lakeTable) wantMoved(moved bool) {
 // wantAdopted checks whether maintenance may work on the table.
 func (s *lakeTable) wantAdopted(adopted bool) {
 	s.lake.t.Helper()
-	_, answer := request(s.lake.t, testKey, "POST", s.lake.url+"/management/v1/warehouses/default/namespaces/sales/tables/"+s.name+"/adopt", `{"dry_run":true}`)
-	if !strings.Contains(answer, fmt.Sprintf(`"needed":%v`, !adopted)) {
-		s.lake.t.Errorf("%s: want adopted %v: %s", s.name, adopted, answer)
+	_, response := request(s.lake.t, testKey, "POST", s.lake.url+"/management/v1/warehouses/default/namespaces/sales/tables/"+s.name+"/adopt", `{"dry_run":true}`)
+	if !strings.Contains(response, fmt.Sprintf(`"needed":%v`, !adopted)) {
+		s.lake.t.Errorf("%s: want adopted %v: %s", s.name, adopted, response)
 	}
 }
 
@@ -163,8 +163,8 @@ func (l *lake) want(want importResults, args ...string) (importer.ImportInfo, st
 func (n *served) emptyManifestList(t *testing.T, path string) string {
 	t.Helper()
 	var doc client.Document[struct{ Location string }]
-	_, answer := request(t, n.ownKey(), "GET", n.url+path, "")
-	err := json.Unmarshal([]byte(answer), &doc)
+	_, response := request(t, n.ownKey(), "GET", n.url+path, "")
+	err := json.Unmarshal([]byte(response), &doc)
 	file := doc.Metadata.Location + "/metadata/empty.avro"
 	if err == nil {
 		err = os.WriteFile(usertext.Path(file), manifesttest.List(1, nil), 0o600)

@@ -191,8 +191,8 @@ func TestImportOfTrinoViews(t *testing.T) {
 			}
 		}
 		got.Metadata.Properties = map[string]string{}
-		_, answer := request(t, testKey, http.MethodGet, l.url+"/v1/default/namespaces/sales/views/"+name, "")
-		if json.Unmarshal([]byte(answer), &got) != nil || json.Unmarshal([]byte(text), &wanted.Metadata) != nil || !cmp.Equal(wanted, got) {
+		_, response := request(t, testKey, http.MethodGet, l.url+"/v1/default/namespaces/sales/views/"+name, "")
+		if json.Unmarshal([]byte(response), &got) != nil || json.Unmarshal([]byte(text), &wanted.Metadata) != nil || !cmp.Equal(wanted, got) {
 			t.Errorf("%s: %s", name, cmp.Diff(wanted, got))
 		}
 	}

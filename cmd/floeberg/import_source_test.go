@@ -17,7 +17,7 @@ import (
 )
 
 // inFront starts a proxy for a node. It passes on the requests that the hook does not answer.
-func (n *served) inFront(t *testing.T, hook func(w http.ResponseWriter, r *http.Request) (answered bool)) string {
+func (n *served) inFront(t *testing.T, hook func(w http.ResponseWriter, r *http.Request) (responded bool)) string {
 	t.Helper()
 	to, err := url.Parse(n.url)
 	if err != nil {
@@ -54,10 +54,10 @@ func TestImportOfListings(t *testing.T) {
 		in     = "/v1/default/namespaces"
 	)
 	for name, tc := range map[string]struct {
-		answers map[string]string // by path and query; a refusal is a status and a type
-		args    []string
-		code    int
-		says    string
+		responses map[string]string // by path and query; a refusal is a status and a type
+		args      []string
+		code      int
+		says      string
 	}{
 		"token in camel case": {map[string]string{in + "/a/tables?pageToken=": t1 + `,"nextPageToken":"2"}`, in + "/a/tables?pageToken=2": t2 + "}"}, nil, exitDone, "2 present"},
 		"token in snake case": {map[string]string{in + "/a/tables?pageToken=": t1 + `,"next_page_token":"2"}`, in + "/a/tables?pageToken=2": t2 + "}"}, nil, exitDone, "2 present"},
@@ -80,12 +80,12 @@ func TestImportOfListings(t *testing.T) {
 		"listed, not found": {map[string]string{in + "/a/tables/t2?": "404 NoSuchTableException"}, nil, exitFailed, "it is listed, but the source responded with 404"},
 	} {
 		source := n.inFront(t, func(w http.ResponseWriter, r *http.Request) bool {
-			answer, ok := tc.answers[r.URL.Path+"?"+r.URL.RawQuery]
+			response, ok := tc.responses[r.URL.Path+"?"+r.URL.RawQuery]
 			status, kind := http.StatusOK, ""
-			if _, err := fmt.Sscan(answer, &status, &kind); err == nil {
-				answer = refusal(kind, "no")
+			if _, err := fmt.Sscan(response, &status, &kind); err == nil {
+				response = refusal(kind, "no")
 			}
-			return ok && reply(w, status, answer)
+			return ok && reply(w, status, response)
 		})
 		code, stdout, stderr := n.command(t, append([]string{"import", source, "--source-token", testKey}, tc.args...)...)
 		if code != tc.code || !strings.Contains(stdout+stderr, tc.says) {

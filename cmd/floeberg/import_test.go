@@ -128,18 +128,18 @@ func TestImportObstacles(t *testing.T) {
 // otherCatalog answers like catalogs of other makers.
 type otherCatalog struct {
 	*httptest.Server
-	answers map[string]string // by path and query, below /api/v1
-	busy    atomic.Int32      // how many requests get 429 first
+	responses map[string]string // by path and query, below /api/v1
+	busy      atomic.Int32      // how many requests get 429 first
 }
 
 func newOtherCatalog(t *testing.T) *otherCatalog {
 	t.Helper()
-	c := &otherCatalog{answers: map[string]string{
+	c := &otherCatalog{responses: map[string]string{
 		"/config?warehouse=old": `{"defaults":{"prefix":"no"},"overrides":{"prefix":"p%2F1","namespace-separator":"."}}`,
 	}}
 	c.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		path := strings.TrimPrefix(r.URL.EscapedPath(), "/api/v1")
-		answer, known := c.answers[path+"?"+r.URL.RawQuery]
+		response, known := c.responses[path+"?"+r.URL.RawQuery]
 		code := http.StatusOK
 		switch {
 		case path == "/oauth/tokens":
@@ -147,28 +147,28 @@ func newOtherCatalog(t *testing.T) *otherCatalog {
 				t.Errorf("the request for a token has %v", r.Form)
 			}
 			w.Header().Set("Content-Type", "application/json")
-			answer = `{"access_token":"a-token","token_type":"bearer","expires_in":3600}`
+			response = `{"access_token":"a-token","token_type":"bearer","expires_in":3600}`
 		case r.Method != http.MethodGet:
 			t.Errorf("%s %s: the source may only be read", r.Method, path)
 		case r.Header.Get("Authorization") != "Bearer a-token":
-			code, answer = http.StatusUnauthorized, refusal("NotAuthorizedException", "who?")
+			code, response = http.StatusUnauthorized, refusal("NotAuthorizedException", "who?")
 		case c.busy.Add(-1) >= 0:
 			w.Header().Set("Retry-After", "1")
-			code, answer = http.StatusTooManyRequests, refusal("TooManyRequestsException", "slow down")
+			code, response = http.StatusTooManyRequests, refusal("TooManyRequestsException", "slow down")
 		case r.Header.Get("X-Iceberg-Access-Delegation") != "":
-			code, answer = http.StatusBadRequest, refusal("IllegalArgumentException", "unknown kind of delegation")
+			code, response = http.StatusBadRequest, refusal("IllegalArgumentException", "unknown kind of delegation")
 		case !known:
 			t.Errorf("asked for %s?%s", path, r.URL.RawQuery)
 			code = http.StatusTeapot
-		case strings.HasPrefix(answer, "4"), strings.HasPrefix(answer, "5"):
+		case strings.HasPrefix(response, "4"), strings.HasPrefix(response, "5"):
 			kind := ""
-			if _, err := fmt.Sscan(answer, &code, &kind); err != nil {
+			if _, err := fmt.Sscan(response, &code, &kind); err != nil {
 				t.Error(err)
 			}
-			answer = refusal(kind, "no")
+			response = refusal(kind, "no")
 		}
 		w.WriteHeader(code)
-		_, _ = io.WriteString(w, answer)
+		_, _ = io.WriteString(w, response)
 	}))
 	t.Cleanup(c.Close)
 	return c
@@ -181,14 +181,14 @@ func refusal(kind, message string) string {
 // list adds a namespace and what is in it: names and answers to loads of tables and views.
 func (c *otherCatalog) list(namespace, children string, tables, views map[string]string) {
 	in := "/p%2F1/namespaces"
-	c.answers[in+"?pageToken=&parent="+namespace] = children
+	c.responses[in+"?pageToken=&parent="+namespace] = children
 	in += "/" + namespace
-	c.answers[in+"?"] = `{"properties":{"owner":"amundsen","location":"s3://far/away"}}`
+	c.responses[in+"?"] = `{"properties":{"owner":"amundsen","location":"s3://far/away"}}`
 	for kind, entries := range map[string]map[string]string{"tables": tables, "views": views} {
 		var ids []string
 		for _, name := range slices.Sorted(maps.Keys(entries)) {
 			ids = append(ids, fmt.Sprintf(`{"namespace":["?"],"name":%q}`, name))
-			c.answers[in+"/"+kind+"/"+name+"?"] = entries[name]
+			c.responses[in+"/"+kind+"/"+name+"?"] = entries[name]
 		}
 		// Each entry is on a page of its own.
 		for n := range max(len(ids), 1) {
@@ -199,7 +199,7 @@ func (c *otherCatalog) list(namespace, children string, tables, views map[string
 			if n+1 >= len(ids) {
 				next = "null"
 			}
-			c.answers[in+"/"+kind+"?pageToken="+page] = fmt.Sprintf(`{"identifiers":[%s],"next-page-token":%s}`, strings.Join(ids[min(n, len(ids)):min(n+1, len(ids))], ""), next)
+			c.responses[in+"/"+kind+"?pageToken="+page] = fmt.Sprintf(`{"identifiers":[%s],"next-page-token":%s}`, strings.Join(ids[min(n, len(ids)):min(n+1, len(ids))], ""), next)
 		}
 	}
 }
@@ -208,14 +208,14 @@ func (c *otherCatalog) list(namespace, children string, tables, views map[string
 // catalog can have it. It returns the answer to a load.
 func (n *served) orphan(t *testing.T, kind, body string) string {
 	t.Helper()
-	code, answer := request(t, testKey, http.MethodPost, n.url+"/v1/default/namespaces/shipyard/"+kind, body)
+	code, response := request(t, testKey, http.MethodPost, n.url+"/v1/default/namespaces/shipyard/"+kind, body)
 	if code != http.StatusOK {
-		t.Fatalf("%d %s", code, answer)
+		t.Fatalf("%d %s", code, response)
 	}
-	if code, answer := request(t, testKey, http.MethodDelete, n.url+"/v1/default/namespaces/shipyard/"+kind+"/x", ""); code != http.StatusNoContent {
-		t.Fatalf("%d %s", code, answer)
+	if code, response := request(t, testKey, http.MethodDelete, n.url+"/v1/default/namespaces/shipyard/"+kind+"/x", ""); code != http.StatusNoContent {
+		t.Fatalf("%d %s", code, response)
 	}
-	return answer
+	return response
 }
 
 func TestImportFromOtherMakers(t *testing.T) {
@@ -237,8 +237,8 @@ func TestImportFromOtherMakers(t *testing.T) {
 	}
 
 	c := newOtherCatalog(t)
-	c.answers["/p%2F1/namespaces?pageToken="] = `{"namespaces":[["a"]],"next-page-token":"more"}`
-	c.answers["/p%2F1/namespaces?pageToken=more"] = `{"namespaces":[["round"]]}`
+	c.responses["/p%2F1/namespaces?pageToken="] = `{"namespaces":[["a"]],"next-page-token":"more"}`
+	c.responses["/p%2F1/namespaces?pageToken=more"] = `{"namespaces":[["round"]]}`
 	// It lists the parent and a neighbour too, and has no nested namespaces of the second level.
 	c.list("a", `{"namespaces":[["a"],["a","b"],["ab","c"]]}`, map[string]string{
 		"good": table(), "secret": "403 ForbiddenException", "unfound": "404 NoSuchTableException", "lost": "404 NotFoundException",
@@ -246,10 +246,10 @@ func TestImportFromOtherMakers(t *testing.T) {
 		"future": strings.Replace(table(), `"format-version":2`, `"format-version":9`, 1),
 	}, map[string]string{"unfiled_view": string(unfiled)})
 	c.list("a.b", "400 IllegalArgumentException", map[string]string{"good": table()}, nil)
-	c.answers["/p%2F1/namespaces/a.b/views?pageToken="] = "501 UnsupportedOperationException"
+	c.responses["/p%2F1/namespaces/a.b/views?pageToken="] = "501 UnsupportedOperationException"
 	c.list("round", `{"namespaces":[]}`, nil, nil)
 	for _, at := range []string{"", "1", "2"} {
-		c.answers["/p%2F1/namespaces/round/tables?pageToken="+at] = `{"identifiers":[],"next-page-token":"` + map[string]string{"": "1", "1": "2", "2": "1"}[at] + `"}`
+		c.responses["/p%2F1/namespaces/round/tables?pageToken="+at] = `{"identifiers":[],"next-page-token":"` + map[string]string{"": "1", "1": "2", "2": "1"}[at] + `"}`
 	}
 	c.busy.Store(2)
 

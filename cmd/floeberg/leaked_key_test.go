@@ -47,8 +47,8 @@ func TestLeakedKeyRunbook(t *testing.T) {
 	grandchild := as(child.Key, "key", "create", "etl", "--group", "writer")
 	for table, key := range map[string]string{"orders": leaked.Key, "refunds": grandchild.Key, "drafts": innocent.Key} {
 		n.post(t, "/v1/default/namespaces/sales/tables", `{"name":"`+table+`","schema":`+ordersSchema+`}`)
-		if code, answer := request(t, key, http.MethodDelete, n.url+"/v1/default/namespaces/sales/tables/"+table, ""); code != http.StatusNoContent {
-			t.Fatal(code, answer)
+		if code, response := request(t, key, http.MethodDelete, n.url+"/v1/default/namespaces/sales/tables/"+table, ""); code != http.StatusNoContent {
+			t.Fatal(code, response)
 		}
 	}
 

@@ -74,8 +74,8 @@ func TestRestoreSaysWhatIsLeft(t *testing.T) {
 	store := "file://" + t.TempDir()
 	first, second := serveInProcess(t, "snapshot-store", store), serveInProcess(t)
 	// The command would also start a task, and a cluster with tasks accepts no restore.
-	if code, answer := request(t, testKey, "PATCH", first.url+"/management/v1/warehouses/default", `{"maintenance":"all"}`); code != http.StatusOK {
-		t.Fatalf("%d %s", code, answer)
+	if code, response := request(t, testKey, "PATCH", first.url+"/management/v1/warehouses/default", `{"maintenance":"all"}`); code != http.StatusOK {
+		t.Fatalf("%d %s", code, response)
 	}
 	var made management.Backup
 	first.asJSON(t, &made, "backup", "create")

@@ -102,12 +102,12 @@ func (s *exampleSite) try(t *testing.T, key, verb, path string) string {
 		s.asJSON(t, &e, "policy", "explain", "--principal", key, "--type", "user", "--action", "CommitTable", "--warehouse", warehouse, "--resource", "table:"+namespace+".orders")
 		return fmt.Sprint(e.Allowed)
 	}
-	code, answer := request(t, s.keys[key].Key, method, s.url+at, body)
+	code, response := request(t, s.keys[key].Key, method, s.url+at, body)
 	if verb != "list" || code != http.StatusOK {
 		return fmt.Sprint(code)
 	}
 	var names []string
-	for _, m := range listedName.FindAllStringSubmatch(answer, -1) {
+	for _, m := range listedName.FindAllStringSubmatch(response, -1) {
 		names = append(names, m[1])
 	}
 	return strings.Join(names, ",")

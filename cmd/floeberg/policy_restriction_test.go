@@ -14,8 +14,8 @@ func TestRestrictionsExplained(t *testing.T) {
 	n := serveInProcess(t, "read-restrictions", "on")
 	post := func(path, body string) {
 		t.Helper()
-		if code, answer := request(t, testKey, http.MethodPost, n.url+"/v1/default/namespaces"+path, body); code != http.StatusOK {
-			t.Fatalf("%s: %d %s", path, code, answer)
+		if code, response := request(t, testKey, http.MethodPost, n.url+"/v1/default/namespaces"+path, body); code != http.StatusOK {
+			t.Fatalf("%s: %d %s", path, code, response)
 		}
 	}
 	post("", `{"namespace":["a"]}`)

@@ -89,7 +89,7 @@ func (p *process) exit(t *testing.T) int {
 	}
 }
 
-func request(t *testing.T, key, method, url, body string) (code int, answer string) {
+func request(t *testing.T, key, method, url, body string) (code int, response string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
@@ -119,8 +119,8 @@ func TestServeAsAProcess(t *testing.T) {
 		code, _ := request(t, testKey, "GET", "http://"+at+"/ready", "")
 		return code == http.StatusOK
 	})
-	if code, answer := request(t, testKey, "POST", "http://"+at+"/v1/default/namespaces", `{"namespace":["a"]}`); code != http.StatusOK {
-		t.Errorf("%d %s", code, answer)
+	if code, response := request(t, testKey, "POST", "http://"+at+"/v1/default/namespaces", `{"namespace":["a"]}`); code != http.StatusOK {
+		t.Errorf("%d %s", code, response)
 	}
 
 	args[4] = "127.0.0.1:0"
@@ -214,12 +214,12 @@ func TestDevClusterSurvivesAKilledNode(t *testing.T) {
 	if address == nil {
 		t.Fatalf("no command to paste is shown:\n%s", shown)
 	}
-	if code, answer := ask(address[1], "POST", "/v1/default/namespaces", `{"namespace":["a"]}`); code != http.StatusOK {
-		t.Errorf("%d %s", code, answer)
+	if code, response := ask(address[1], "POST", "/v1/default/namespaces", `{"namespace":["a"]}`); code != http.StatusOK {
+		t.Errorf("%d %s", code, response)
 	}
 	await.True(t, "the node to come back", func() bool { return strings.Contains(p.stdout.String(), "node1 is ready") })
-	if code, answer := ask(nodes[0][1], "GET", "/v1/default/namespaces/a", ""); code != http.StatusOK {
-		t.Errorf("%d %s", code, answer)
+	if code, response := ask(nodes[0][1], "GET", "/v1/default/namespaces/a", ""); code != http.StatusOK {
+		t.Errorf("%d %s", code, response)
 	}
 	tryDevCluster(t, shown)
 	if err := p.Process.Signal(os.Interrupt); err != nil {

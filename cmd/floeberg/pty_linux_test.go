@@ -17,7 +17,7 @@ import (
 
 // atTerminal runs a command with a person before it, who types an answer once
 // there is a question, and gives all that the person sees.
-func atTerminal(t *testing.T, answer string, args ...string) (code int, seen string) {
+func atTerminal(t *testing.T, response string, args ...string) (code int, seen string) {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
@@ -40,9 +40,9 @@ func atTerminal(t *testing.T, answer string, args ...string) (code int, seen str
 		// It ends with an error: the other end is gone.
 		_, _ = io.Copy(screen, person)
 	}()
-	if answer != "" {
+	if response != "" {
 		await.True(t, "the question", func() bool { return strings.Contains(screen.String(), "[y/N] ") })
-		if _, err := person.WriteString(answer + "\n"); err != nil {
+		if _, err := person.WriteString(response + "\n"); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -61,14 +61,14 @@ func TestAsksAPerson(t *testing.T) {
 	if code != exitFailed || !strings.Contains(seen, "Replace the catalog's metadata of wrecks.changed") || !strings.Contains(seen, "nothing was changed") {
 		t.Errorf("after a no: exit code %d, %q", code, seen)
 	}
-	if _, answer := request(t, testKey, http.MethodGet, n.url+"/v1/default/namespaces/wrecks/tables/changed", ""); !strings.Contains(answer, "nansen") {
-		t.Errorf("it was done all the same: %s", answer)
+	if _, response := request(t, testKey, http.MethodGet, n.url+"/v1/default/namespaces/wrecks/tables/changed", ""); !strings.Contains(response, "nansen") {
+		t.Errorf("it was done all the same: %s", response)
 	}
 	if code, seen := atTerminal(t, "y", args...); code != exitDone || !strings.Contains(seen, "was rebuilt") {
 		t.Errorf("after a yes: exit code %d, %q", code, seen)
 	}
-	if _, answer := request(t, testKey, http.MethodGet, n.url+"/v1/default/namespaces/wrecks/tables/changed", ""); !strings.Contains(answer, "amundsen") {
-		t.Errorf("it was not done: %s", answer)
+	if _, response := request(t, testKey, http.MethodGet, n.url+"/v1/default/namespaces/wrecks/tables/changed", ""); !strings.Contains(response, "amundsen") {
+		t.Errorf("it was not done: %s", response)
 	}
 }
 
@@ -79,10 +79,10 @@ func TestPolicyPutAsksAPerson(t *testing.T) {
 	if err := os.WriteFile(empty, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for answer, want := range map[string]int{"n": exitFailed, "y": exitDone} {
-		code, seen := atTerminal(t, answer, "policy", "put", empty, "--warehouse", "default", "--addr", n.url, "--key", testKey)
+	for response, want := range map[string]int{"n": exitFailed, "y": exitDone} {
+		code, seen := atTerminal(t, response, "policy", "put", empty, "--warehouse", "default", "--addr", n.url, "--key", testKey)
 		if code != want || !strings.Contains(seen, "the text has no policy") {
-			t.Errorf("after %q: exit code %d, %q", answer, code, seen)
+			t.Errorf("after %q: exit code %d, %q", response, code, seen)
 		}
 	}
 }

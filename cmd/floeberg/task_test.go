@@ -18,8 +18,8 @@ func TestTaskCommands(t *testing.T) {
 	n.spoil(t)
 	change(t, n.file(t, "changed"), func(string) string { return "no metadata" })
 	for _, name := range []string{"sound", "changed"} {
-		if code, answer := request(t, testKey, http.MethodDelete, n.url+"/v1/default/namespaces/wrecks/tables/"+name+"?purgeRequested=true", ""); code != http.StatusNoContent {
-			t.Fatalf("%d %s", code, answer)
+		if code, response := request(t, testKey, http.MethodDelete, n.url+"/v1/default/namespaces/wrecks/tables/"+name+"?purgeRequested=true", ""); code != http.StatusNoContent {
+			t.Fatalf("%d %s", code, response)
 		}
 	}
 	list := func(status string) (tasks []management.Task) {

@@ -75,8 +75,8 @@ func serveInProcess(t *testing.T, settings ...string) *served {
 // post sends what a client would send.
 func (n *served) post(t *testing.T, path, body string) {
 	t.Helper()
-	if code, answer := request(t, n.ownKey(), http.MethodPost, n.url+path, body); code != http.StatusOK {
-		t.Fatalf("%s: %d %s", path, code, answer)
+	if code, response := request(t, n.ownKey(), http.MethodPost, n.url+path, body); code != http.StatusOK {
+		t.Fatalf("%s: %d %s", path, code, response)
 	}
 }
 
@@ -332,8 +332,8 @@ func TestReportsOfAllNodes(t *testing.T) {
 	n.spoil(t)
 	const scan = `{"report-type":"scan-report","table-name":"sound","snapshot-id":7,"filter":{"type":"true"},"schema-id":0,"projected-field-ids":[],"projected-field-names":[],
 		"metrics":{"total-planning-duration":{"count":1,"time-unit":"nanoseconds","total-duration":2500000},"result-data-files":{"unit":"count","value":3},"skipped-data-files":{"unit":"count","value":0}}}`
-	if code, answer := request(t, testKey, http.MethodPost, n.url+"/v1/default/namespaces/wrecks/tables/sound/metrics", scan); code != http.StatusNoContent {
-		t.Fatalf("%d %s", code, answer)
+	if code, response := request(t, testKey, http.MethodPost, n.url+"/v1/default/namespaces/wrecks/tables/sound/metrics", scan); code != http.StatusNoContent {
+		t.Fatalf("%d %s", code, response)
 	}
 	dead := "http://" + port.Address(t)
 	args := []string{"table", "reports", "wrecks.sound", "--addr", dead + "," + n.url, "--key", testKey}

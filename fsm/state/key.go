@@ -308,9 +308,9 @@ func APIKeyKey(hash []byte) []byte {
 	return append([]byte{byte(SpaceAPIKey)}, hash...)
 }
 
-// AnswerKey returns the key of the answer to a principal's Idempotency-Key.
-func AnswerKey(principal, key string) []byte {
-	out := appendName([]byte{byte(SpaceAnswer)}, principal)
+// IdempotencyKey returns the key of the answer to a principal's Idempotency-Key.
+func IdempotencyKey(principal, key string) []byte {
+	out := appendName([]byte{byte(SpaceIdempotency)}, principal)
 	return appendName(out, key)
 }
 

@@ -294,7 +294,7 @@ func TestGoldenKeys(t *testing.T) {
 		"part":      string(state.PartKey(id, 2, 256)),
 		"location":  string(state.LocationKey("s3://b/t")),
 		"api key":   string(state.APIKeyKey([]byte("hash"))),
-		"answer":    string(state.AnswerKey("someone", "key")),
+		"answer":    string(state.IdempotencyKey("someone", "key")),
 		"code":      string(state.LoginCodeKey("c")),
 		"login":     string(state.LoginTokenKey([]byte("hash"))),
 		"cutoff":    string(state.LoginCutoffKey("id")),

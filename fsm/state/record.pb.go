@@ -1435,44 +1435,44 @@ func (x *KeyCreator) GetKeyId() string {
 	return ""
 }
 
-// Answer is the stored answer to a request with an Idempotency-Key.
-type Answer struct {
+// IdempotencyRecord is the stored answer to a request with an Idempotency-Key.
+type IdempotencyRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Hash of method, path and body. A different request with the same key is refused.
 	Fingerprint []byte `protobuf:"bytes,1,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
 	// Types that are valid to be assigned to Outcome:
 	//
-	//	*Answer_Failure
-	//	*Answer_Done
-	//	*Answer_Namespace
-	//	*Answer_Properties
-	//	*Answer_Table
-	//	*Answer_View
-	//	*Answer_PolicyVersion
-	//	*Answer_Warehouse
-	//	*Answer_TaskId
-	//	*Answer_KeyId
-	Outcome isAnswer_Outcome `protobuf_oneof:"outcome"`
+	//	*IdempotencyRecord_Failure
+	//	*IdempotencyRecord_Done
+	//	*IdempotencyRecord_Namespace
+	//	*IdempotencyRecord_Properties
+	//	*IdempotencyRecord_Table
+	//	*IdempotencyRecord_View
+	//	*IdempotencyRecord_PolicyVersion
+	//	*IdempotencyRecord_Warehouse
+	//	*IdempotencyRecord_TaskId
+	//	*IdempotencyRecord_KeyId
+	Outcome isIdempotencyRecord_Outcome `protobuf_oneof:"outcome"`
 	// The id of the request's warehouse; empty if that has none.
 	WarehouseId   []byte `protobuf:"bytes,17,opt,name=warehouse_id,json=warehouseId,proto3" json:"warehouse_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Answer) Reset() {
-	*x = Answer{}
+func (x *IdempotencyRecord) Reset() {
+	*x = IdempotencyRecord{}
 	mi := &file_fsm_state_record_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Answer) String() string {
+func (x *IdempotencyRecord) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Answer) ProtoMessage() {}
+func (*IdempotencyRecord) ProtoMessage() {}
 
-func (x *Answer) ProtoReflect() protoreflect.Message {
+func (x *IdempotencyRecord) ProtoReflect() protoreflect.Message {
 	mi := &file_fsm_state_record_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1484,191 +1484,191 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Answer.ProtoReflect.Descriptor instead.
-func (*Answer) Descriptor() ([]byte, []int) {
+// Deprecated: Use IdempotencyRecord.ProtoReflect.Descriptor instead.
+func (*IdempotencyRecord) Descriptor() ([]byte, []int) {
 	return file_fsm_state_record_proto_rawDescGZIP(), []int{15}
 }
 
-func (x *Answer) GetFingerprint() []byte {
+func (x *IdempotencyRecord) GetFingerprint() []byte {
 	if x != nil {
 		return x.Fingerprint
 	}
 	return nil
 }
 
-func (x *Answer) GetOutcome() isAnswer_Outcome {
+func (x *IdempotencyRecord) GetOutcome() isIdempotencyRecord_Outcome {
 	if x != nil {
 		return x.Outcome
 	}
 	return nil
 }
 
-func (x *Answer) GetFailure() *Failure {
+func (x *IdempotencyRecord) GetFailure() *Failure {
 	if x != nil {
-		if x, ok := x.Outcome.(*Answer_Failure); ok {
+		if x, ok := x.Outcome.(*IdempotencyRecord_Failure); ok {
 			return x.Failure
 		}
 	}
 	return nil
 }
 
-func (x *Answer) GetDone() *Done {
+func (x *IdempotencyRecord) GetDone() *Done {
 	if x != nil {
-		if x, ok := x.Outcome.(*Answer_Done); ok {
+		if x, ok := x.Outcome.(*IdempotencyRecord_Done); ok {
 			return x.Done
 		}
 	}
 	return nil
 }
 
-func (x *Answer) GetNamespace() *Namespace {
+func (x *IdempotencyRecord) GetNamespace() *Namespace {
 	if x != nil {
-		if x, ok := x.Outcome.(*Answer_Namespace); ok {
+		if x, ok := x.Outcome.(*IdempotencyRecord_Namespace); ok {
 			return x.Namespace
 		}
 	}
 	return nil
 }
 
-func (x *Answer) GetProperties() *PropertiesChange {
+func (x *IdempotencyRecord) GetProperties() *PropertiesChange {
 	if x != nil {
-		if x, ok := x.Outcome.(*Answer_Properties); ok {
+		if x, ok := x.Outcome.(*IdempotencyRecord_Properties); ok {
 			return x.Properties
 		}
 	}
 	return nil
 }
 
-func (x *Answer) GetTable() *TableAnswer {
+func (x *IdempotencyRecord) GetTable() *TableResponse {
 	if x != nil {
-		if x, ok := x.Outcome.(*Answer_Table); ok {
+		if x, ok := x.Outcome.(*IdempotencyRecord_Table); ok {
 			return x.Table
 		}
 	}
 	return nil
 }
 
-func (x *Answer) GetView() *ViewAnswer {
+func (x *IdempotencyRecord) GetView() *ViewResponse {
 	if x != nil {
-		if x, ok := x.Outcome.(*Answer_View); ok {
+		if x, ok := x.Outcome.(*IdempotencyRecord_View); ok {
 			return x.View
 		}
 	}
 	return nil
 }
 
-func (x *Answer) GetPolicyVersion() uint64 {
+func (x *IdempotencyRecord) GetPolicyVersion() uint64 {
 	if x != nil {
-		if x, ok := x.Outcome.(*Answer_PolicyVersion); ok {
+		if x, ok := x.Outcome.(*IdempotencyRecord_PolicyVersion); ok {
 			return x.PolicyVersion
 		}
 	}
 	return 0
 }
 
-func (x *Answer) GetWarehouse() *WarehouseAnswer {
+func (x *IdempotencyRecord) GetWarehouse() *WarehouseResponse {
 	if x != nil {
-		if x, ok := x.Outcome.(*Answer_Warehouse); ok {
+		if x, ok := x.Outcome.(*IdempotencyRecord_Warehouse); ok {
 			return x.Warehouse
 		}
 	}
 	return nil
 }
 
-func (x *Answer) GetTaskId() []byte {
+func (x *IdempotencyRecord) GetTaskId() []byte {
 	if x != nil {
-		if x, ok := x.Outcome.(*Answer_TaskId); ok {
+		if x, ok := x.Outcome.(*IdempotencyRecord_TaskId); ok {
 			return x.TaskId
 		}
 	}
 	return nil
 }
 
-func (x *Answer) GetKeyId() string {
+func (x *IdempotencyRecord) GetKeyId() string {
 	if x != nil {
-		if x, ok := x.Outcome.(*Answer_KeyId); ok {
+		if x, ok := x.Outcome.(*IdempotencyRecord_KeyId); ok {
 			return x.KeyId
 		}
 	}
 	return ""
 }
 
-func (x *Answer) GetWarehouseId() []byte {
+func (x *IdempotencyRecord) GetWarehouseId() []byte {
 	if x != nil {
 		return x.WarehouseId
 	}
 	return nil
 }
 
-type isAnswer_Outcome interface {
-	isAnswer_Outcome()
+type isIdempotencyRecord_Outcome interface {
+	isIdempotencyRecord_Outcome()
 }
 
-type Answer_Failure struct {
+type IdempotencyRecord_Failure struct {
 	Failure *Failure `protobuf:"bytes,2,opt,name=failure,proto3,oneof"`
 }
 
-type Answer_Done struct {
+type IdempotencyRecord_Done struct {
 	// A change without content in its answer, such as a drop.
 	Done *Done `protobuf:"bytes,3,opt,name=done,proto3,oneof"`
 }
 
-type Answer_Namespace struct {
+type IdempotencyRecord_Namespace struct {
 	Namespace *Namespace `protobuf:"bytes,4,opt,name=namespace,proto3,oneof"`
 }
 
-type Answer_Properties struct {
+type IdempotencyRecord_Properties struct {
 	Properties *PropertiesChange `protobuf:"bytes,5,opt,name=properties,proto3,oneof"`
 }
 
-type Answer_Table struct {
-	Table *TableAnswer `protobuf:"bytes,6,opt,name=table,proto3,oneof"`
+type IdempotencyRecord_Table struct {
+	Table *TableResponse `protobuf:"bytes,6,opt,name=table,proto3,oneof"`
 }
 
-type Answer_View struct {
-	View *ViewAnswer `protobuf:"bytes,7,opt,name=view,proto3,oneof"`
+type IdempotencyRecord_View struct {
+	View *ViewResponse `protobuf:"bytes,7,opt,name=view,proto3,oneof"`
 }
 
-type Answer_PolicyVersion struct {
+type IdempotencyRecord_PolicyVersion struct {
 	// The version of a policy set that the change created, or that already had its
 	// content.
 	PolicyVersion uint64 `protobuf:"varint,16,opt,name=policy_version,json=policyVersion,proto3,oneof"`
 }
 
-type Answer_Warehouse struct {
+type IdempotencyRecord_Warehouse struct {
 	// A warehouse without its credentials.
-	Warehouse *WarehouseAnswer `protobuf:"bytes,18,opt,name=warehouse,proto3,oneof"`
+	Warehouse *WarehouseResponse `protobuf:"bytes,18,opt,name=warehouse,proto3,oneof"`
 }
 
-type Answer_TaskId struct {
+type IdempotencyRecord_TaskId struct {
 	// The task that the request has created.
 	TaskId []byte `protobuf:"bytes,19,opt,name=task_id,json=taskId,proto3,oneof"`
 }
 
-type Answer_KeyId struct {
+type IdempotencyRecord_KeyId struct {
 	// The API key that the request has changed. Its name may stand for another key later.
 	KeyId string `protobuf:"bytes,20,opt,name=key_id,json=keyId,proto3,oneof"`
 }
 
-func (*Answer_Failure) isAnswer_Outcome() {}
+func (*IdempotencyRecord_Failure) isIdempotencyRecord_Outcome() {}
 
-func (*Answer_Done) isAnswer_Outcome() {}
+func (*IdempotencyRecord_Done) isIdempotencyRecord_Outcome() {}
 
-func (*Answer_Namespace) isAnswer_Outcome() {}
+func (*IdempotencyRecord_Namespace) isIdempotencyRecord_Outcome() {}
 
-func (*Answer_Properties) isAnswer_Outcome() {}
+func (*IdempotencyRecord_Properties) isIdempotencyRecord_Outcome() {}
 
-func (*Answer_Table) isAnswer_Outcome() {}
+func (*IdempotencyRecord_Table) isIdempotencyRecord_Outcome() {}
 
-func (*Answer_View) isAnswer_Outcome() {}
+func (*IdempotencyRecord_View) isIdempotencyRecord_Outcome() {}
 
-func (*Answer_PolicyVersion) isAnswer_Outcome() {}
+func (*IdempotencyRecord_PolicyVersion) isIdempotencyRecord_Outcome() {}
 
-func (*Answer_Warehouse) isAnswer_Outcome() {}
+func (*IdempotencyRecord_Warehouse) isIdempotencyRecord_Outcome() {}
 
-func (*Answer_TaskId) isAnswer_Outcome() {}
+func (*IdempotencyRecord_TaskId) isIdempotencyRecord_Outcome() {}
 
-func (*Answer_KeyId) isAnswer_Outcome() {}
+func (*IdempotencyRecord_KeyId) isIdempotencyRecord_Outcome() {}
 
 // Done is the answer of a change without content.
 type Done struct {
@@ -1822,8 +1822,8 @@ func (x *PropertiesChange) GetMissing() []string {
 	return nil
 }
 
-// TableAnswer refers to the table and its generation in the answer.
-type TableAnswer struct {
+// TableResponse refers to the table and its generation in the answer.
+type TableResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// Metadata file of that generation; empty for a staged create.
@@ -1835,20 +1835,20 @@ type TableAnswer struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *TableAnswer) Reset() {
-	*x = TableAnswer{}
+func (x *TableResponse) Reset() {
+	*x = TableResponse{}
 	mi := &file_fsm_state_record_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TableAnswer) String() string {
+func (x *TableResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TableAnswer) ProtoMessage() {}
+func (*TableResponse) ProtoMessage() {}
 
-func (x *TableAnswer) ProtoReflect() protoreflect.Message {
+func (x *TableResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_fsm_state_record_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1860,41 +1860,41 @@ func (x *TableAnswer) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TableAnswer.ProtoReflect.Descriptor instead.
-func (*TableAnswer) Descriptor() ([]byte, []int) {
+// Deprecated: Use TableResponse.ProtoReflect.Descriptor instead.
+func (*TableResponse) Descriptor() ([]byte, []int) {
 	return file_fsm_state_record_proto_rawDescGZIP(), []int{19}
 }
 
-func (x *TableAnswer) GetId() []byte {
+func (x *TableResponse) GetId() []byte {
 	if x != nil {
 		return x.Id
 	}
 	return nil
 }
 
-func (x *TableAnswer) GetMetadataLocation() string {
+func (x *TableResponse) GetMetadataLocation() string {
 	if x != nil {
 		return x.MetadataLocation
 	}
 	return ""
 }
 
-func (x *TableAnswer) GetStagedMetadata() []byte {
+func (x *TableResponse) GetStagedMetadata() []byte {
 	if x != nil {
 		return x.StagedMetadata
 	}
 	return nil
 }
 
-func (x *TableAnswer) GetLocation() string {
+func (x *TableResponse) GetLocation() string {
 	if x != nil {
 		return x.Location
 	}
 	return ""
 }
 
-// ViewAnswer refers to the view and its generation in the answer.
-type ViewAnswer struct {
+// ViewResponse refers to the view and its generation in the answer.
+type ViewResponse struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Id               []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	MetadataLocation string                 `protobuf:"bytes,2,opt,name=metadata_location,json=metadataLocation,proto3" json:"metadata_location,omitempty"`
@@ -1903,20 +1903,20 @@ type ViewAnswer struct {
 	sizeCache        protoimpl.SizeCache
 }
 
-func (x *ViewAnswer) Reset() {
-	*x = ViewAnswer{}
+func (x *ViewResponse) Reset() {
+	*x = ViewResponse{}
 	mi := &file_fsm_state_record_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ViewAnswer) String() string {
+func (x *ViewResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ViewAnswer) ProtoMessage() {}
+func (*ViewResponse) ProtoMessage() {}
 
-func (x *ViewAnswer) ProtoReflect() protoreflect.Message {
+func (x *ViewResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_fsm_state_record_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1928,34 +1928,34 @@ func (x *ViewAnswer) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ViewAnswer.ProtoReflect.Descriptor instead.
-func (*ViewAnswer) Descriptor() ([]byte, []int) {
+// Deprecated: Use ViewResponse.ProtoReflect.Descriptor instead.
+func (*ViewResponse) Descriptor() ([]byte, []int) {
 	return file_fsm_state_record_proto_rawDescGZIP(), []int{20}
 }
 
-func (x *ViewAnswer) GetId() []byte {
+func (x *ViewResponse) GetId() []byte {
 	if x != nil {
 		return x.Id
 	}
 	return nil
 }
 
-func (x *ViewAnswer) GetMetadataLocation() string {
+func (x *ViewResponse) GetMetadataLocation() string {
 	if x != nil {
 		return x.MetadataLocation
 	}
 	return ""
 }
 
-func (x *ViewAnswer) GetLocation() string {
+func (x *ViewResponse) GetLocation() string {
 	if x != nil {
 		return x.Location
 	}
 	return ""
 }
 
-// WarehouseAnswer is a warehouse and its revision in the answer.
-type WarehouseAnswer struct {
+// WarehouseResponse is a warehouse and its revision in the answer.
+type WarehouseResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Warehouse     *Warehouse             `protobuf:"bytes,1,opt,name=warehouse,proto3" json:"warehouse,omitempty"`
 	Revision      uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
@@ -1963,20 +1963,20 @@ type WarehouseAnswer struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *WarehouseAnswer) Reset() {
-	*x = WarehouseAnswer{}
+func (x *WarehouseResponse) Reset() {
+	*x = WarehouseResponse{}
 	mi := &file_fsm_state_record_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *WarehouseAnswer) String() string {
+func (x *WarehouseResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*WarehouseAnswer) ProtoMessage() {}
+func (*WarehouseResponse) ProtoMessage() {}
 
-func (x *WarehouseAnswer) ProtoReflect() protoreflect.Message {
+func (x *WarehouseResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_fsm_state_record_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1988,19 +1988,19 @@ func (x *WarehouseAnswer) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use WarehouseAnswer.ProtoReflect.Descriptor instead.
-func (*WarehouseAnswer) Descriptor() ([]byte, []int) {
+// Deprecated: Use WarehouseResponse.ProtoReflect.Descriptor instead.
+func (*WarehouseResponse) Descriptor() ([]byte, []int) {
 	return file_fsm_state_record_proto_rawDescGZIP(), []int{21}
 }
 
-func (x *WarehouseAnswer) GetWarehouse() *Warehouse {
+func (x *WarehouseResponse) GetWarehouse() *Warehouse {
 	if x != nil {
 		return x.Warehouse
 	}
 	return nil
 }
 
-func (x *WarehouseAnswer) GetRevision() uint64 {
+func (x *WarehouseResponse) GetRevision() uint64 {
 	if x != nil {
 		return x.Revision
 	}
@@ -2893,19 +2893,19 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\tprincipal\x18\x01 \x01(\tR\tprincipal\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
 	"\x06tenant\x18\x03 \x01(\tR\x06tenant\x12\x15\n" +
-	"\x06key_id\x18\x04 \x01(\tR\x05keyId\"\xd2\x04\n" +
-	"\x06Answer\x12 \n" +
+	"\x06key_id\x18\x04 \x01(\tR\x05keyId\"\xe3\x04\n" +
+	"\x11IdempotencyRecord\x12 \n" +
 	"\vfingerprint\x18\x01 \x01(\fR\vfingerprint\x126\n" +
 	"\afailure\x18\x02 \x01(\v2\x1a.floeberg.state.v1.FailureH\x00R\afailure\x12-\n" +
 	"\x04done\x18\x03 \x01(\v2\x17.floeberg.state.v1.DoneH\x00R\x04done\x12<\n" +
 	"\tnamespace\x18\x04 \x01(\v2\x1c.floeberg.state.v1.NamespaceH\x00R\tnamespace\x12E\n" +
 	"\n" +
 	"properties\x18\x05 \x01(\v2#.floeberg.state.v1.PropertiesChangeH\x00R\n" +
-	"properties\x126\n" +
-	"\x05table\x18\x06 \x01(\v2\x1e.floeberg.state.v1.TableAnswerH\x00R\x05table\x123\n" +
-	"\x04view\x18\a \x01(\v2\x1d.floeberg.state.v1.ViewAnswerH\x00R\x04view\x12'\n" +
-	"\x0epolicy_version\x18\x10 \x01(\x04H\x00R\rpolicyVersion\x12B\n" +
-	"\twarehouse\x18\x12 \x01(\v2\".floeberg.state.v1.WarehouseAnswerH\x00R\twarehouse\x12\x19\n" +
+	"properties\x128\n" +
+	"\x05table\x18\x06 \x01(\v2 .floeberg.state.v1.TableResponseH\x00R\x05table\x125\n" +
+	"\x04view\x18\a \x01(\v2\x1f.floeberg.state.v1.ViewResponseH\x00R\x04view\x12'\n" +
+	"\x0epolicy_version\x18\x10 \x01(\x04H\x00R\rpolicyVersion\x12D\n" +
+	"\twarehouse\x18\x12 \x01(\v2$.floeberg.state.v1.WarehouseResponseH\x00R\twarehouse\x12\x19\n" +
 	"\atask_id\x18\x13 \x01(\fH\x00R\x06taskId\x12\x17\n" +
 	"\x06key_id\x18\x14 \x01(\tH\x00R\x05keyId\x12!\n" +
 	"\fwarehouse_id\x18\x11 \x01(\fR\vwarehouseIdB\t\n" +
@@ -2917,18 +2917,17 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\x10PropertiesChange\x12\x18\n" +
 	"\aupdated\x18\x01 \x03(\tR\aupdated\x12\x18\n" +
 	"\aremoved\x18\x02 \x03(\tR\aremoved\x12\x18\n" +
-	"\amissing\x18\x03 \x03(\tR\amissing\"\x8f\x01\n" +
-	"\vTableAnswer\x12\x0e\n" +
+	"\amissing\x18\x03 \x03(\tR\amissing\"\x91\x01\n" +
+	"\rTableResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12+\n" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12'\n" +
 	"\x0fstaged_metadata\x18\x03 \x01(\fR\x0estagedMetadata\x12\x1a\n" +
-	"\blocation\x18\x04 \x01(\tR\blocation\"e\n" +
-	"\n" +
-	"ViewAnswer\x12\x0e\n" +
+	"\blocation\x18\x04 \x01(\tR\blocation\"g\n" +
+	"\fViewResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12+\n" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12\x1a\n" +
-	"\blocation\x18\x03 \x01(\tR\blocation\"i\n" +
-	"\x0fWarehouseAnswer\x12:\n" +
+	"\blocation\x18\x03 \x01(\tR\blocation\"k\n" +
+	"\x11WarehouseResponse\x12:\n" +
 	"\twarehouse\x18\x01 \x01(\v2\x1c.floeberg.state.v1.WarehouseR\twarehouse\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\"\xeb\x04\n" +
 	"\x04Task\x12\x0e\n" +
@@ -3035,40 +3034,40 @@ func file_fsm_state_record_proto_rawDescGZIP() []byte {
 var file_fsm_state_record_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
 var file_fsm_state_record_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_fsm_state_record_proto_goTypes = []any{
-	(TableOrigin)(0),         // 0: floeberg.state.v1.TableOrigin
-	(TaskStatus)(0),          // 1: floeberg.state.v1.TaskStatus
-	(*Cluster)(nil),          // 2: floeberg.state.v1.Cluster
-	(*Successor)(nil),        // 3: floeberg.state.v1.Successor
-	(*Member)(nil),           // 4: floeberg.state.v1.Member
-	(*Warehouse)(nil),        // 5: floeberg.state.v1.Warehouse
-	(*WarehouseClients)(nil), // 6: floeberg.state.v1.WarehouseClients
-	(*WarehouseStore)(nil),   // 7: floeberg.state.v1.WarehouseStore
-	(*Namespace)(nil),        // 8: floeberg.state.v1.Namespace
-	(*Table)(nil),            // 9: floeberg.state.v1.Table
-	(*Folder)(nil),           // 10: floeberg.state.v1.Folder
-	(*AddedFolders)(nil),     // 11: floeberg.state.v1.AddedFolders
-	(*FolderUpgrade)(nil),    // 12: floeberg.state.v1.FolderUpgrade
-	(*ViewEntry)(nil),        // 13: floeberg.state.v1.ViewEntry
-	(*LocationOwner)(nil),    // 14: floeberg.state.v1.LocationOwner
-	(*APIKey)(nil),           // 15: floeberg.state.v1.APIKey
-	(*KeyCreator)(nil),       // 16: floeberg.state.v1.KeyCreator
-	(*Answer)(nil),           // 17: floeberg.state.v1.Answer
-	(*Done)(nil),             // 18: floeberg.state.v1.Done
-	(*Failure)(nil),          // 19: floeberg.state.v1.Failure
-	(*PropertiesChange)(nil), // 20: floeberg.state.v1.PropertiesChange
-	(*TableAnswer)(nil),      // 21: floeberg.state.v1.TableAnswer
-	(*ViewAnswer)(nil),       // 22: floeberg.state.v1.ViewAnswer
-	(*WarehouseAnswer)(nil),  // 23: floeberg.state.v1.WarehouseAnswer
-	(*Task)(nil),             // 24: floeberg.state.v1.Task
-	(*TaskLease)(nil),        // 25: floeberg.state.v1.TaskLease
-	(*TaskProgress)(nil),     // 26: floeberg.state.v1.TaskProgress
-	(*JobResult)(nil),        // 27: floeberg.state.v1.JobResult
-	(*Purge)(nil),            // 28: floeberg.state.v1.Purge
-	(*Event)(nil),            // 29: floeberg.state.v1.Event
-	nil,                      // 30: floeberg.state.v1.Warehouse.PropertiesEntry
-	nil,                      // 31: floeberg.state.v1.WarehouseClients.DefaultsEntry
-	nil,                      // 32: floeberg.state.v1.WarehouseClients.OverridesEntry
-	nil,                      // 33: floeberg.state.v1.Namespace.PropertiesEntry
+	(TableOrigin)(0),          // 0: floeberg.state.v1.TableOrigin
+	(TaskStatus)(0),           // 1: floeberg.state.v1.TaskStatus
+	(*Cluster)(nil),           // 2: floeberg.state.v1.Cluster
+	(*Successor)(nil),         // 3: floeberg.state.v1.Successor
+	(*Member)(nil),            // 4: floeberg.state.v1.Member
+	(*Warehouse)(nil),         // 5: floeberg.state.v1.Warehouse
+	(*WarehouseClients)(nil),  // 6: floeberg.state.v1.WarehouseClients
+	(*WarehouseStore)(nil),    // 7: floeberg.state.v1.WarehouseStore
+	(*Namespace)(nil),         // 8: floeberg.state.v1.Namespace
+	(*Table)(nil),             // 9: floeberg.state.v1.Table
+	(*Folder)(nil),            // 10: floeberg.state.v1.Folder
+	(*AddedFolders)(nil),      // 11: floeberg.state.v1.AddedFolders
+	(*FolderUpgrade)(nil),     // 12: floeberg.state.v1.FolderUpgrade
+	(*ViewEntry)(nil),         // 13: floeberg.state.v1.ViewEntry
+	(*LocationOwner)(nil),     // 14: floeberg.state.v1.LocationOwner
+	(*APIKey)(nil),            // 15: floeberg.state.v1.APIKey
+	(*KeyCreator)(nil),        // 16: floeberg.state.v1.KeyCreator
+	(*IdempotencyRecord)(nil), // 17: floeberg.state.v1.IdempotencyRecord
+	(*Done)(nil),              // 18: floeberg.state.v1.Done
+	(*Failure)(nil),           // 19: floeberg.state.v1.Failure
+	(*PropertiesChange)(nil),  // 20: floeberg.state.v1.PropertiesChange
+	(*TableResponse)(nil),     // 21: floeberg.state.v1.TableResponse
+	(*ViewResponse)(nil),      // 22: floeberg.state.v1.ViewResponse
+	(*WarehouseResponse)(nil), // 23: floeberg.state.v1.WarehouseResponse
+	(*Task)(nil),              // 24: floeberg.state.v1.Task
+	(*TaskLease)(nil),         // 25: floeberg.state.v1.TaskLease
+	(*TaskProgress)(nil),      // 26: floeberg.state.v1.TaskProgress
+	(*JobResult)(nil),         // 27: floeberg.state.v1.JobResult
+	(*Purge)(nil),             // 28: floeberg.state.v1.Purge
+	(*Event)(nil),             // 29: floeberg.state.v1.Event
+	nil,                       // 30: floeberg.state.v1.Warehouse.PropertiesEntry
+	nil,                       // 31: floeberg.state.v1.WarehouseClients.DefaultsEntry
+	nil,                       // 32: floeberg.state.v1.WarehouseClients.OverridesEntry
+	nil,                       // 33: floeberg.state.v1.Namespace.PropertiesEntry
 }
 var file_fsm_state_record_proto_depIdxs = []int32{
 	3,  // 0: floeberg.state.v1.Cluster.successor:type_name -> floeberg.state.v1.Successor
@@ -3081,14 +3080,14 @@ var file_fsm_state_record_proto_depIdxs = []int32{
 	10, // 7: floeberg.state.v1.Table.folders:type_name -> floeberg.state.v1.Folder
 	0,  // 8: floeberg.state.v1.Table.origin:type_name -> floeberg.state.v1.TableOrigin
 	16, // 9: floeberg.state.v1.APIKey.creator:type_name -> floeberg.state.v1.KeyCreator
-	19, // 10: floeberg.state.v1.Answer.failure:type_name -> floeberg.state.v1.Failure
-	18, // 11: floeberg.state.v1.Answer.done:type_name -> floeberg.state.v1.Done
-	8,  // 12: floeberg.state.v1.Answer.namespace:type_name -> floeberg.state.v1.Namespace
-	20, // 13: floeberg.state.v1.Answer.properties:type_name -> floeberg.state.v1.PropertiesChange
-	21, // 14: floeberg.state.v1.Answer.table:type_name -> floeberg.state.v1.TableAnswer
-	22, // 15: floeberg.state.v1.Answer.view:type_name -> floeberg.state.v1.ViewAnswer
-	23, // 16: floeberg.state.v1.Answer.warehouse:type_name -> floeberg.state.v1.WarehouseAnswer
-	5,  // 17: floeberg.state.v1.WarehouseAnswer.warehouse:type_name -> floeberg.state.v1.Warehouse
+	19, // 10: floeberg.state.v1.IdempotencyRecord.failure:type_name -> floeberg.state.v1.Failure
+	18, // 11: floeberg.state.v1.IdempotencyRecord.done:type_name -> floeberg.state.v1.Done
+	8,  // 12: floeberg.state.v1.IdempotencyRecord.namespace:type_name -> floeberg.state.v1.Namespace
+	20, // 13: floeberg.state.v1.IdempotencyRecord.properties:type_name -> floeberg.state.v1.PropertiesChange
+	21, // 14: floeberg.state.v1.IdempotencyRecord.table:type_name -> floeberg.state.v1.TableResponse
+	22, // 15: floeberg.state.v1.IdempotencyRecord.view:type_name -> floeberg.state.v1.ViewResponse
+	23, // 16: floeberg.state.v1.IdempotencyRecord.warehouse:type_name -> floeberg.state.v1.WarehouseResponse
+	5,  // 17: floeberg.state.v1.WarehouseResponse.warehouse:type_name -> floeberg.state.v1.Warehouse
 	28, // 18: floeberg.state.v1.Task.purge:type_name -> floeberg.state.v1.Purge
 	1,  // 19: floeberg.state.v1.Task.status:type_name -> floeberg.state.v1.TaskStatus
 	25, // 20: floeberg.state.v1.Task.lease:type_name -> floeberg.state.v1.TaskLease
@@ -3108,16 +3107,16 @@ func file_fsm_state_record_proto_init() {
 	}
 	file_fsm_state_record_proto_msgTypes[7].OneofWrappers = []any{}
 	file_fsm_state_record_proto_msgTypes[15].OneofWrappers = []any{
-		(*Answer_Failure)(nil),
-		(*Answer_Done)(nil),
-		(*Answer_Namespace)(nil),
-		(*Answer_Properties)(nil),
-		(*Answer_Table)(nil),
-		(*Answer_View)(nil),
-		(*Answer_PolicyVersion)(nil),
-		(*Answer_Warehouse)(nil),
-		(*Answer_TaskId)(nil),
-		(*Answer_KeyId)(nil),
+		(*IdempotencyRecord_Failure)(nil),
+		(*IdempotencyRecord_Done)(nil),
+		(*IdempotencyRecord_Namespace)(nil),
+		(*IdempotencyRecord_Properties)(nil),
+		(*IdempotencyRecord_Table)(nil),
+		(*IdempotencyRecord_View)(nil),
+		(*IdempotencyRecord_PolicyVersion)(nil),
+		(*IdempotencyRecord_Warehouse)(nil),
+		(*IdempotencyRecord_TaskId)(nil),
+		(*IdempotencyRecord_KeyId)(nil),
 	}
 	file_fsm_state_record_proto_msgTypes[22].OneofWrappers = []any{
 		(*Task_Purge)(nil),

@@ -41,8 +41,8 @@ const (
 	SpaceLocation Space = 0x17
 	// SpaceAPIKey has API keys by the hash of their secret.
 	SpaceAPIKey Space = 0x18
-	// SpaceAnswer has idempotency records by principal and key.
-	SpaceAnswer Space = 0x19
+	// SpaceIdempotency has idempotency records by principal and key.
+	SpaceIdempotency Space = 0x19
 	// SpaceTask has background tasks by id.
 	SpaceTask Space = 0x1A
 	// SpacePurge has locations whose files are being deleted, with the task that deletes them.

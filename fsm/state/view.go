@@ -165,17 +165,17 @@ func (v *View) Task(id []byte) (*Task, uint64, bool, error) {
 	return rec, rev, ok, err
 }
 
-// Answer returns the stored answer to a principal's Idempotency-Key.
-func (v *View) Answer(principal, key string) (*Answer, bool, error) {
-	rec := &Answer{}
-	_, ok, err := load(v, AnswerKey(principal, key), rec)
+// IdempotencyRecord returns the stored answer to a principal's Idempotency-Key.
+func (v *View) IdempotencyRecord(principal, key string) (*IdempotencyRecord, bool, error) {
+	rec := &IdempotencyRecord{}
+	_, ok, err := load(v, IdempotencyKey(principal, key), rec)
 	return rec, ok, err
 }
 
-// AnswerPrincipals returns the principals that have idempotency records. It reads one key of each.
-func (v *View) AnswerPrincipals() ([]string, error) {
+// IdempotencyPrincipals returns the principals that have idempotency records. It reads one key of each.
+func (v *View) IdempotencyPrincipals() ([]string, error) {
 	var principals []string
-	remaining := SpaceRange(SpaceAnswer)
+	remaining := SpaceRange(SpaceIdempotency)
 	for {
 		var first []byte
 		err := v.Scan(remaining, func(key []byte, _ Value) bool {

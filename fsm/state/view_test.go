@@ -57,14 +57,14 @@ func TestTypedReads(t *testing.T) {
 	table := &state.Table{Id: []byte("id"), MetadataLocation: "s3://b/m"}
 	view := &state.ViewEntry{Id: []byte("id"), Metadata: []byte("{}")}
 	apiKey := &state.APIKey{Id: "k", Groups: []string{"g"}}
-	answer := &state.Answer{Outcome: &state.Answer_Done{Done: &state.Done{}}}
+	record := &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Done{Done: &state.Done{}}}
 	r.put(t, state.ClusterKey(), cluster)
 	r.put(t, state.WarehouseKey("w"), warehouse)
 	r.put(t, state.NamespaceKey("w", []string{"a"}), namespace)
 	r.put(t, state.TableKey("w", []string{"a"}, "t"), table)
 	r.put(t, state.ViewKey("w", []string{"a"}, "v"), view)
 	r.put(t, state.APIKeyKey([]byte("hash")), apiKey)
-	r.put(t, state.AnswerKey("p", "key"), answer)
+	r.put(t, state.IdempotencyKey("p", "key"), record)
 
 	released := 0
 	v := state.NewView(r, 1, 2, func() { released++ })
@@ -90,8 +90,8 @@ func TestTypedReads(t *testing.T) {
 	check("view", view, gotView, revision, ok, err)
 	gotKey, revision, ok, err := v.APIKey([]byte("hash"))
 	check("api key", apiKey, gotKey, revision, ok, err)
-	gotAnswer, ok, err := v.Answer("p", "key")
-	check("answer", answer, gotAnswer, 0, ok, err)
+	gotRecord, ok, err := v.IdempotencyRecord("p", "key")
+	check("answer", record, gotRecord, 0, ok, err)
 
 	if _, _, ok, err := v.Table("w", nil, "t"); ok || err != nil {
 		t.Errorf("a table that is not there: %v, %v", ok, err)

@@ -36,8 +36,8 @@ import (
 	"github.com/floeberg/floeberg/ui"
 )
 
-// answerLifetime is how long an Idempotency-Key is remembered. No client retries for so long.
-const answerLifetime = 30 * time.Minute
+// idempotencyLifetime is how long an Idempotency-Key is remembered. No client retries for so long.
+const idempotencyLifetime = 30 * time.Minute
 
 // turnService is the name of the service by which the leader hands out turns at busy tables.
 const turnService = "turn"
@@ -66,7 +66,7 @@ func (a *services) serveAPI(context.Context) error {
 	serving, stop := context.WithCancel(context.Background())
 	// This step is added last, so it comes before the wait for requests.
 	defer a.cleanup.add("ending waits for events", func(context.Context) error { stop(); return nil })
-	routes, err := rest.Routes(rest.Options{Catalog: cat, History: cat.History, Access: files, Planner: plans, IdempotencyLifetime: answerLifetime, Serving: serving})
+	routes, err := rest.Routes(rest.Options{Catalog: cat, History: cat.History, Access: files, Planner: plans, IdempotencyLifetime: idempotencyLifetime, Serving: serving})
 	if err != nil {
 		return err
 	}
@@ -163,17 +163,17 @@ func (a *services) managementRoutes(cat *catalog.Catalog, plans *planner.Planner
 	a.watch = &bootstrap.Watch{
 		Setup: a.setup.Load(), Warehouses: warehouses, Peers: cluster.ServicePeers{Node: a.node, Service: bootstrap.WatchService, MembersOnly: true},
 	}
-	a.node.HandleService(bootstrap.WatchService, a.watch.Answer)
+	a.node.HandleService(bootstrap.WatchService, a.watch.Handle)
 	a.cleanup.background("following the warehouse setting", a.logger, a.watch.Run)
 	audited := operator.NewAudit(a.node, a.ledger)
 	support := &operator.Support{Node: a.node, Config: a.config, Version: a.opts.Version, Metrics: a.metrics.Handler(), Log: a.tail.Bytes}
-	a.node.HandleService(operator.AuditService, a.audit.Answer)
-	a.node.HandleService(operator.SupportService, support.Answer)
+	a.node.HandleService(operator.AuditService, a.audit.Handle)
+	a.node.HandleService(operator.SupportService, support.Handle)
 	a.settings = &operator.Settings{
 		Config: a.config, Warehouse: a.setup.Load().DefaultWarehouse, Votes: a.node.Votes, Logger: a.logger,
 		Peers: cluster.ServicePeers{Node: a.node, Service: operator.SettingsService, MembersOnly: true},
 	}
-	a.node.HandleService(operator.SettingsService, a.settings.Answer)
+	a.node.HandleService(operator.SettingsService, a.settings.Handle)
 	a.cleanup.background("comparing settings", a.logger, a.settings.Run)
 	repair := &timerepair.Repair{
 		Ledger: a.ledger, Tables: cat.RepairTableTimes, Others: []timerepair.Part{keys.RepairTimes, a.tasks.RepairTimes, a.schedule.RepairTimes}, Logger: a.logger,
@@ -181,7 +181,7 @@ func (a *services) managementRoutes(cat *catalog.Catalog, plans *planner.Planner
 	a.cleanup.background("repairing times", a.logger, func(ctx context.Context) { repair.KeepRunning(ctx, a.node.Leads) })
 	a.startCollector(keys)
 	operated := &operator.Cluster{Support: support, Drill: a.drill.Load, TimeRepair: repair, LogLevel: a.level, Logger: a.logger, Health: a.collector}
-	a.node.HandleService(operator.LogLevelService, operated.AnswerLogLevel)
+	a.node.HandleService(operator.LogLevelService, operated.HandleLogLevel)
 	opts := admin.Options{
 		Catalog: cat, History: cat.History, Maintenance: a.schedule, Keys: keys, Policies: policies, Warehouses: warehouses, Restores: a.restorer, Cluster: operated, Audit: audited, Secrets: a.secrets, StoreProblems: a.monitor.ProblemsOf,
 		Grants: a.newGrants(), Tasks: a.tasks, JoinTokens: joins, Logins: a.logins(), Workers: a.workers.Exchange, Search: search.New(a.ledger, a.config.MemoryShare(8)),

@@ -125,13 +125,13 @@ func TestStopCompletesRequests(t *testing.T) {
 	if _, err := conn.Write([]byte(body[len(body)/2:])); err != nil {
 		t.Fatal(err)
 	}
-	answer, err := http.ReadResponse(bufio.NewReader(conn), nil)
+	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		t.Errorf("the request under way: %s", answer.Status)
+	response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		t.Errorf("the request under way: %s", response.Status)
 	}
 	if err := <-stopped; err != nil {
 		t.Error(err)
@@ -139,7 +139,7 @@ func TestStopCompletesRequests(t *testing.T) {
 }
 
 // A request that waits for a leader is answered before the stop ends, and the stop is no error.
-func TestStopAnswersWaitingRequests(t *testing.T) {
+func TestStopFinishesWaitingRequests(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), flags{
 		"auth": "off", "bootstrap-expect": "3", "join": port.Address(t),
@@ -154,13 +154,13 @@ func TestStopAnswersWaitingRequests(t *testing.T) {
 	if err := n.Stop(ctx); err != nil {
 		t.Errorf("stopping: %v", err)
 	}
-	answer, err := http.ReadResponse(bufio.NewReader(conn), nil)
+	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	answer.Body.Close()
-	if answer.StatusCode != http.StatusServiceUnavailable {
-		t.Errorf("the request was answered with %s", answer.Status)
+	response.Body.Close()
+	if response.StatusCode != http.StatusServiceUnavailable {
+		t.Errorf("the request was answered with %s", response.Status)
 	}
 }
 
@@ -258,17 +258,17 @@ func TestVerifyMetadata(t *testing.T) {
 		n.must(t, 200, "POST", namespaces, `{"namespace":["a"]}`)
 		made := n.must(t, 200, "POST", namespaces+"/a/tables", table)
 		n.must(t, 200, "GET", namespaces+"/a/tables/floes", "")
-		var answer struct {
+		var response struct {
 			Location string `json:"metadata-location"`
 		}
-		if err := json.Unmarshal([]byte(made), &answer); err != nil {
+		if err := json.Unmarshal([]byte(made), &response); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.Remove(strings.TrimPrefix(answer.Location, "file://")); err != nil {
+		if err := os.Remove(strings.TrimPrefix(response.Location, "file://")); err != nil {
 			t.Fatal(err)
 		}
 		got := n.must(t, want, "GET", namespaces+"/a/tables/floes", "")
-		if missing := "Failed to open input stream for file: " + answer.Location; want == 404 && !strings.Contains(got, missing) {
+		if missing := "Failed to open input stream for file: " + response.Location; want == 404 && !strings.Contains(got, missing) {
 			t.Errorf("got %s", got)
 		}
 	}

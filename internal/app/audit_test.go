@@ -185,11 +185,11 @@ func TestUnwritableAuditLog(t *testing.T) {
 			})
 			n.must(t, status, "POST", namespaces, `{"namespace":["a"]}`)
 			n.must(t, 200, "GET", namespaces, "")
-			if answer := n.must(t, 200, "GET", "/ready", ""); strings.Contains(answer, socket) {
-				t.Errorf("anybody learns where the log goes: %s", answer)
+			if response := n.must(t, 200, "GET", "/ready", ""); strings.Contains(response, socket) {
+				t.Errorf("anybody learns where the log goes: %s", response)
 			}
-			if answer := n.must(t, 200, "GET", "/management/v1/cluster", ""); !strings.Contains(answer, "can't write its audit log") {
-				t.Errorf("no warning in %s", answer)
+			if response := n.must(t, 200, "GET", "/management/v1/cluster", ""); !strings.Contains(response, "can't write its audit log") {
+				t.Errorf("no warning in %s", response)
 			}
 			series := n.scrape(t)
 			if series[`floeberg_audit_sink_up{sink="syslog"}`] != 0 || series[`floeberg_audit_write_failures_total{sink="syslog"}`] == 0 ||
@@ -235,13 +235,13 @@ func TestRefusedTokenRequestsAreAudited(t *testing.T) {
 		t.Fatal(err)
 	}
 	res.Body.Close()
-	answer := n.must(t, 200, "GET", "/management/v1/audit?event=authentication", "")
+	response := n.must(t, 200, "GET", "/management/v1/audit?event=authentication", "")
 	var list management.AuditList
-	if err := json.Unmarshal([]byte(answer), &list); err != nil || res.StatusCode != 401 || len(list.Records) != 1 {
-		t.Fatalf("%s, %v: %s", res.Status, err, answer)
+	if err := json.Unmarshal([]byte(response), &list); err != nil || res.StatusCode != 401 || len(list.Records) != 1 {
+		t.Fatalf("%s, %v: %s", res.Status, err, response)
 	}
 	r := list.Records[0]
-	if r.Reason != "unknown" || r.Source != "127.0.0.1" || r.RequestID != res.Header.Get("X-Request-Id") || r.Decision != "deny" || strings.Contains(answer, "PLANTED") {
-		t.Error(answer)
+	if r.Reason != "unknown" || r.Source != "127.0.0.1" || r.RequestID != res.Header.Get("X-Request-Id") || r.Decision != "deny" || strings.Contains(response, "PLANTED") {
+		t.Error(response)
 	}
 }

@@ -75,26 +75,26 @@ func TestBreakGlass(t *testing.T) {
 		"one that is called as it is": as("anybody", provider.token(t, "lake", "cert:cn:bootstrap", "admins")),
 	}
 	for what, other := range others {
-		if code, answer := other.try(t, "GET", policiesPath, ""); code != 200 {
-			t.Errorf("%s is no admin: %d %s", what, code, answer)
+		if code, response := other.try(t, "GET", policiesPath, ""); code != 200 {
+			t.Errorf("%s is no admin: %d %s", what, code, response)
 		}
 	}
 	token := as("anybody", root.requestToken(t))
 	token.must(t, 200, "PUT", policiesPath, `{"text":"forbid (principal, action, resource);"}`)
 	for what, founders := range map[string]*node{"the key": root, "a token for it": token, "a token from then on": as("anybody", root.requestToken(t))} {
-		if code, answer := founders.try(t, "GET", policiesPath, ""); code != 200 {
-			t.Errorf("%s does not see the policies: %d %s", what, code, answer)
+		if code, response := founders.try(t, "GET", policiesPath, ""); code != 200 {
+			t.Errorf("%s does not see the policies: %d %s", what, code, response)
 		}
 		for path, want := range map[string]int{namespaces: 404, namespaces + "/a": 404, keysPath: 403, "/management/v1/audit": 403, "/management/v1/cluster": 403} {
-			if code, answer := founders.try(t, "GET", path, ""); code != want {
-				t.Errorf("%s, %s: %d %s", what, path, code, answer)
+			if code, response := founders.try(t, "GET", path, ""); code != want {
+				t.Errorf("%s, %s: %d %s", what, path, code, response)
 			}
 		}
 	}
 	for what, other := range others {
 		for method, body := range map[string]string{"GET": "", "PUT": `{"text":"permit (principal, action, resource);","force":true}`} {
-			if code, answer := other.try(t, method, policiesPath, body); code != 403 {
-				t.Errorf("%s, %s: %d %s", what, method, code, answer)
+			if code, response := other.try(t, method, policiesPath, body); code != 403 {
+				t.Errorf("%s, %s: %d %s", what, method, code, response)
 			}
 		}
 	}

@@ -49,8 +49,8 @@ func (a *services) openCatalog(context.Context) error {
 	a.cleanup.addForRequests("closing the catalog", func(context.Context) error { cat.Close(); return nil })
 	a.cleanup.background("recording the directories of older tables", a.logger, cat.FolderUpgrade().KeepRunning)
 	a.cleanup.background("limiting history", a.logger, a.afterComparison(cat.History.KeepTrimming))
-	a.node.HandleService(appendService, cat.Appends.Answer)
-	a.node.HandleService(oldAppendService, cat.Appends.AnswerOld)
+	a.node.HandleService(appendService, cat.Appends.Handle)
+	a.node.HandleService(oldAppendService, cat.Appends.HandleJSON)
 	return nil
 }
 

@@ -78,7 +78,7 @@ func (a *services) startCollector(keys *identity.Keys) {
 		Settings:        a.settings.Values,
 		CompareSettings: a.settings.Compare,
 	})
-	a.node.HandleService(collector.Service, a.collector.Answer)
+	a.node.HandleService(collector.Service, a.collector.Handle)
 	a.serveOlderNodes()
 }
 

@@ -54,13 +54,13 @@ func TestEndpointWithoutTheTablesIsRefused(t *testing.T) {
 	n.must(t, 200, "POST", "/v1/default/namespaces/a/tables", table)
 
 	empty := bucket(t, &other)
-	if answer := n.changeConfig(t, 409, "", endpoint(empty)); !strings.Contains(answer, "don't reach the tables of warehouse default") {
-		t.Errorf("the refusal is %s", answer)
+	if response := n.changeConfig(t, 409, "", endpoint(empty)); !strings.Contains(response, "don't reach the tables of warehouse default") {
+		t.Errorf("the refusal is %s", response)
 	}
 	n.changeConfig(t, 200, "", endpoint(bucket(t, &lake)))
 	n.awaitConfig(t, 1, 2, "")
 	lake.Clear()
-	if answer := n.changeConfig(t, 200, "", endpoint(empty)); !strings.Contains(answer, "neither do the present ones") {
-		t.Errorf("no warning in %s", answer)
+	if response := n.changeConfig(t, 200, "", endpoint(empty)); !strings.Contains(response, "neither do the present ones") {
+		t.Errorf("no warning in %s", response)
 	}
 }

@@ -36,17 +36,17 @@ func withSecretKey(t *testing.T, more flags) flags {
 }
 
 // changeConfig sends a change once the cluster can take it, and returns the response.
-func (n *node) changeConfig(t *testing.T, want int, path, body string) (answer string) {
+func (n *node) changeConfig(t *testing.T, want int, path, body string) (response string) {
 	t.Helper()
 	var code int
 	await.True(t, "the cluster to decide about a change", func() bool {
-		code, answer = n.try(t, "POST", configPath+path, body)
-		return code != 503 && !strings.Contains(answer, "upgrade")
+		code, response = n.try(t, "POST", configPath+path, body)
+		return code != 503 && !strings.Contains(response, "upgrade")
 	})
 	if code != want {
-		t.Fatalf("%s: %d %s, want %d", body, code, answer, want)
+		t.Fatalf("%s: %d %s, want %d", body, code, response, want)
 	}
-	return answer
+	return response
 }
 
 // awaitConfig waits until a number of nodes run with a version, and returns their values of a setting.
@@ -54,9 +54,9 @@ func (n *node) awaitConfig(t *testing.T, nodes int, version uint64, name string)
 	t.Helper()
 	await.True(t, fmt.Sprintf("%d nodes to run with version %d", nodes, version), func() bool {
 		var state management.ConfigState
-		_, answer := n.try(t, "GET", configPath, "")
+		_, response := n.try(t, "GET", configPath, "")
 		values = nil
-		if json.Unmarshal([]byte(answer), &state) != nil || state.Version != version {
+		if json.Unmarshal([]byte(response), &state) != nil || state.Version != version {
 			return false
 		}
 		for _, node := range state.Nodes {
@@ -105,11 +105,11 @@ func TestClusterSettingsChangeWithoutAFailedRequest(t *testing.T) {
 		n.must(t, 200, "POST", "/v1/default/namespaces/a/tables", strings.Replace(table, "floes", fmt.Sprint("t", i), 1))
 		writers.Go(func() {
 			for k := 0; !done.Load(); k++ {
-				if code, answer := n.try(t, "POST", fmt.Sprint("/v1/default/namespaces/a/tables/t", i), property("k", fmt.Sprint(k))); code != 200 {
-					t.Errorf("a commit got %d %s", code, answer)
+				if code, response := n.try(t, "POST", fmt.Sprint("/v1/default/namespaces/a/tables/t", i), property("k", fmt.Sprint(k))); code != 200 {
+					t.Errorf("a commit got %d %s", code, response)
 				}
-				if code, answer := n.try(t, "GET", "/ready", ""); code != 200 {
-					t.Errorf("/ready got %d %s", code, answer)
+				if code, response := n.try(t, "GET", "/ready", ""); code != 200 {
+					t.Errorf("/ready got %d %s", code, response)
 				}
 			}
 		})
@@ -133,8 +133,8 @@ func TestClusterSettingsChangeWithoutAFailedRequest(t *testing.T) {
 	if err := os.Symlink("/nowhere/at/all", broken); err != nil {
 		t.Fatal(err)
 	}
-	if answer := nodes[2].changeConfig(t, 200, "", `{"set":{"backup-store":"`+broken+`"}}`); !strings.Contains(answer, "recovery-file") {
-		t.Errorf("no warning about the old backups in %s", answer)
+	if response := nodes[2].changeConfig(t, 200, "", `{"set":{"backup-store":"`+broken+`"}}`); !strings.Contains(response, "recovery-file") {
+		t.Errorf("no warning about the old backups in %s", response)
 	}
 	wantValues(t, nodes[0].awaitConfig(t, 3, 5, "backup-store"), "cluster: "+backups)
 	history := nodes[1].must(t, 200, "GET", configPath+"/history", "")
@@ -157,8 +157,8 @@ func TestNodeThatWasOffGetsTheClusterSettings(t *testing.T) {
 	nodes := threeNodes(t, withSecretKey(t, nil))
 	const origin = "https://tools.example"
 	nodes[0].stop(t)
-	if answer := nodes[1].changeConfig(t, 200, "", `{"set":{"http-cors-origins":"`+origin+`"}}`); !strings.Contains(answer, "node n1 does not respond") {
-		t.Errorf("no warning in %s", answer)
+	if response := nodes[1].changeConfig(t, 200, "", `{"set":{"http-cors-origins":"`+origin+`"}}`); !strings.Contains(response, "node n1 does not respond") {
+		t.Errorf("no warning in %s", response)
 	}
 	nodes[1].awaitConfig(t, 2, 1, "")
 	if nodes[0] = startReady(t, nodes[0].dir, nodes[0].set); !nodes[0].allowsOrigin(t, origin) {
@@ -224,8 +224,8 @@ func TestClusterSettingsAreChecked(t *testing.T) {
 		`{"set":{"http-cors-origins":"https://b.example"}}`:                "409 floeberg.toml, line 3 overrides",
 	} {
 		status := map[string]int{"400": 400, "409": 409}[want[:3]]
-		if answer := n.changeConfig(t, status, "", body); !strings.Contains(answer, want[4:]) {
-			t.Errorf("%s: got %s, want %q", body, answer, want)
+		if response := n.changeConfig(t, status, "", body); !strings.Contains(response, want[4:]) {
+			t.Errorf("%s: got %s, want %q", body, response, want)
 		}
 	}
 	if strings.Contains(n.log.String(), "planted") {

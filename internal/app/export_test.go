@@ -23,5 +23,5 @@ func (a *App) SetProblems(problems []health.Problem) {
 		Node: a.config.NodeID, Logger: a.logger, Proxy: s.probeProxy, BackupAge: s.backupAge, Settings: s.settings.Values,
 		ClusterChecks: collector.Checks{"a test": health.Infallible(func() []health.Problem { return problems })},
 	})
-	a.node.HandleService(collector.Service, replaced.Answer)
+	a.node.HandleService(collector.Service, replaced.Handle)
 }

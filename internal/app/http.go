@@ -73,7 +73,7 @@ func (a *App) proxies(c *config.Config) middleware.Proxies {
 // recordTraffic keeps the recent history of requests.
 func (a *App) recordTraffic(context.Context) error {
 	requests := traffic.NewHistory(a.metrics.ClientRequests)
-	a.node.HandleService(traffic.Service, requests.Answer)
+	a.node.HandleService(traffic.Service, requests.Handle)
 	a.cleanup.background("recording the history of requests", a.logger, requests.Run)
 	return nil
 }

@@ -77,8 +77,8 @@ func TestHTTP2(t *testing.T) {
 		wg.Wait()
 		// Errors are the same as with HTTP/1.
 		for path, want := range map[string]int{"/nowhere": 404, namespaces + "/none": 404, namespaces + "?pageSize=x": 400} {
-			if answer := n.must(t, want, "GET", path, ""); !strings.Contains(answer, fmt.Sprintf(`"code":%d`, want)) {
-				t.Errorf("%s: %s", path, answer)
+			if response := n.must(t, want, "GET", path, ""); !strings.Contains(response, fmt.Sprintf(`"code":%d`, want)) {
+				t.Errorf("%s: %s", path, response)
 			}
 		}
 	})
@@ -89,7 +89,7 @@ func TestSlowHTTP2Bodies(t *testing.T) {
 	onBoth(t, func(t *testing.T, n *node) {
 		body, send := io.Pipe()
 		slow := n.request(t, "POST", namespaces, body)
-		answered := make(chan error, 1)
+		responded := make(chan error, 1)
 		go func() {
 			res, err := n.client.Do(slow)
 			if err == nil {
@@ -99,7 +99,7 @@ func TestSlowHTTP2Bodies(t *testing.T) {
 					err = errors.Join(err, fmt.Errorf("status %d", res.StatusCode))
 				}
 			}
-			answered <- err
+			responded <- err
 		}()
 		if _, err := io.WriteString(send, `{"namespace":`); err != nil {
 			t.Fatal(err)
@@ -110,7 +110,7 @@ func TestSlowHTTP2Bodies(t *testing.T) {
 		if _, err := io.WriteString(send, `["slow"]}`); err != nil {
 			t.Fatal(err)
 		}
-		if err := errors.Join(send.Close(), <-answered); err != nil {
+		if err := errors.Join(send.Close(), <-responded); err != nil {
 			t.Error(err)
 		}
 		n.must(t, 200, "GET", namespaces+"/slow", "")
@@ -122,7 +122,7 @@ func TestStopWithHTTP2(t *testing.T) {
 	onBoth(t, func(t *testing.T, n *node) {
 		body, send := io.Pipe()
 		req := n.request(t, "POST", namespaces, body)
-		answered := make(chan error, 1)
+		responded := make(chan error, 1)
 		go func() {
 			res, err := n.client.Do(req)
 			if err == nil {
@@ -131,7 +131,7 @@ func TestStopWithHTTP2(t *testing.T) {
 					err = fmt.Errorf("status %d", res.StatusCode)
 				}
 			}
-			answered <- err
+			responded <- err
 		}()
 		if _, err := io.WriteString(send, `{"namespace":`); err != nil {
 			t.Fatal(err)
@@ -147,7 +147,7 @@ func TestStopWithHTTP2(t *testing.T) {
 		if _, err := io.WriteString(send, `["late"]}`); err != nil {
 			t.Fatal(err)
 		}
-		if err := errors.Join(send.Close(), <-answered); err != nil {
+		if err := errors.Join(send.Close(), <-responded); err != nil {
 			t.Errorf("the request under way: %v", err)
 		}
 		if err := <-stopped; err != nil {

@@ -41,13 +41,13 @@ func newIssuer(t *testing.T, by *authority) *issuer {
 	}
 	i := &issuer{secret: secret}
 	mux := http.NewServeMux()
-	answer := func(path string, body func() any) {
+	response := func(path string, body func() any) {
 		mux.HandleFunc(path, func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
 			_ = json.NewEncoder(w).Encode(body())
 		})
 	}
-	answer("/.well-known/openid-configuration", func() any {
+	response("/.well-known/openid-configuration", func() any {
 		return map[string]any{
 			"issuer": i.URL, "jwks_uri": i.URL + "/keys", "authorization_endpoint": i.URL + "/auth", "token_endpoint": i.URL + "/token", "userinfo_endpoint": i.URL + "/userinfo",
 		}
@@ -63,7 +63,7 @@ func newIssuer(t *testing.T, by *authority) *issuer {
 		}
 		_ = json.NewEncoder(w).Encode(info)
 	})
-	answer("/keys", func() any {
+	response("/keys", func() any {
 		return jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: public, KeyID: "k", Use: "sig", Algorithm: string(jose.EdDSA)}}}
 	})
 	i.Server = httptest.NewUnstartedServer(mux)

@@ -170,11 +170,11 @@ func RunWorkerProcess(ctx context.Context, in io.Reader, out io.Writer, memoryMB
 
 // RunRemoteWorker does the maintenance runs of a node until the context ends. post sends a body to the node's route for
 // workers, and args are those of Options.WorkerArgs.
-func RunRemoteWorker(ctx context.Context, post func(ctx context.Context, body, answer any) error, args []string, memoryMB, cpus int, logger *slog.Logger) {
+func RunRemoteWorker(ctx context.Context, post func(ctx context.Context, body, response any) error, args []string, memoryMB, cpus int, logger *slog.Logger) {
 	worker.Remote{
-		Exchange: func(ctx context.Context, m *worker.Message) (*worker.Answer, error) {
-			answer := &worker.Answer{}
-			return answer, post(ctx, m, answer)
+		Exchange: func(ctx context.Context, m *worker.Message) (*worker.Response, error) {
+			response := &worker.Response{}
+			return response, post(ctx, m, response)
 		},
 		Work: worker.Process{Args: args, MemoryMB: memoryMB, CPUs: cpus}.Run, Logger: logger,
 	}.Serve(ctx)

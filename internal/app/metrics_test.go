@@ -197,8 +197,8 @@ func provokeConflict(t *testing.T, a, b *node) {
 		var both sync.WaitGroup
 		for _, n := range []*node{a, b} {
 			both.Go(func() {
-				if code, answer := n.try(t, "POST", namespaces+"/a/tables/floes", property("k", n.dir)); code != http.StatusOK {
-					t.Errorf("a commit without requirements: %d %s", code, answer)
+				if code, response := n.try(t, "POST", namespaces+"/a/tables/floes", property("k", n.dir)); code != http.StatusOK {
+					t.Errorf("a commit without requirements: %d %s", code, response)
 				}
 			})
 		}

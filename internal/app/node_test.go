@@ -108,7 +108,7 @@ func (n *node) awaitReady(t *testing.T) {
 }
 
 // try sends a request. The code is 0 if there is no response.
-func (n *node) try(t *testing.T, method, path, body string) (code int, answer string) {
+func (n *node) try(t *testing.T, method, path, body string) (code int, response string) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(context.Background(), method, n.URL()+path, strings.NewReader(body))
 	if err != nil {
@@ -132,11 +132,11 @@ func (n *node) try(t *testing.T, method, path, body string) (code int, answer st
 // must sends a request, and fails the test if the response has another status.
 func (n *node) must(t *testing.T, want int, method, path, body string) string {
 	t.Helper()
-	code, answer := n.try(t, method, path, body)
+	code, response := n.try(t, method, path, body)
 	if code != want {
-		t.Fatalf("%s %s: %d %s, want %d", method, path, code, answer, want)
+		t.Fatalf("%s %s: %d %s, want %d", method, path, code, response, want)
 	}
-	return answer
+	return response
 }
 
 // sendHalf sends the first half of a request, and returns when the node has accepted the
@@ -175,13 +175,13 @@ func property(key, value string) string {
 	return `{"requirements":[],"updates":[{"action":"set-properties","updates":{"` + key + `":"` + value + `"}}]}`
 }
 
-func metadataOf(t *testing.T, answer string) map[string]any {
+func metadataOf(t *testing.T, response string) map[string]any {
 	t.Helper()
 	var body struct {
 		Metadata map[string]any `json:"metadata"`
 	}
-	if err := json.Unmarshal([]byte(answer), &body); err != nil {
-		t.Fatalf("%v: %s", err, answer)
+	if err := json.Unmarshal([]byte(response), &body); err != nil {
+		t.Fatalf("%v: %s", err, response)
 	}
 	return body.Metadata
 }

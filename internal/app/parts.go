@@ -120,12 +120,12 @@ func (a *App) joinCluster(ctx context.Context) error {
 			"to bootstrap a new one, stop the node and run floeberg cluster reset --allow-bootstrap")
 	}
 	a.ledger = ledger.New(node, ledger.Options{
-		AnswerLifetime: answerLifetime, MaxChangeBytes: a.config.MaxChangeBytes(), Conflict: a.metrics.CommitConflict, Leads: node.Leads,
+		IdempotencyLifetime: idempotencyLifetime, MaxChangeBytes: a.config.MaxChangeBytes(), Conflict: a.metrics.CommitConflict, Leads: node.Leads,
 		AskForTurn: func(ctx context.Context, question []byte) ([]byte, error) {
 			return node.AskLeader(ctx, turnService, question)
 		},
 	})
-	node.HandleService(turnService, a.ledger.AnswerTurn)
+	node.HandleService(turnService, a.ledger.HandleLock)
 	a.cleanup.add("leaving the cluster", func(ctx context.Context) error {
 		// No error of the stop: leadership is already handed over, all acknowledged changes are
 		// on disk, and the other nodes notice that this one is gone.
@@ -212,7 +212,7 @@ func (a *App) openSecrets(context.Context) error {
 	if err != nil {
 		return fmt.Errorf("secret-key: %w", err)
 	}
-	a.node.HandleService(secretService, a.secrets.Answer)
+	a.node.HandleService(secretService, a.secrets.Handle)
 	a.cleanup.add("closing the encryption of secrets", a.secrets.Close)
 	return nil
 }
@@ -266,7 +266,7 @@ func (a *services) openStores(ctx context.Context) (err error) {
 		Logger: a.logger.With("component", "warehouse"),
 		Alarm:  a.alarm.Raise,
 	})
-	a.node.HandleService(storeService, a.monitor.Answer)
+	a.node.HandleService(storeService, a.monitor.Handle)
 	a.cleanup.background("checking the object stores", a.logger, a.monitor.Run)
 	return nil
 }

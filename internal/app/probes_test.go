@@ -28,14 +28,14 @@ func TestProbesRevealNoNames(t *testing.T) {
 		ready = unauthorized.must(t, 200, "GET", "/ready", "")
 		return strings.Contains(ready, "audit log") && strings.Contains(ready, "backup store")
 	})
-	for what, answer := range map[string]string{
+	for what, response := range map[string]string{
 		"/ready": ready, "/health": unauthorized.must(t, 200, "GET", "/health", ""), "/metrics": unauthorized.must(t, 200, "GET", "/metrics", ""),
 		"/openapi.json": unauthorized.must(t, 200, "GET", "/openapi.json", ""), "nobody": unauthorized.must(t, 401, "GET", "/v1/config", ""),
 		"nowhere": unauthorized.must(t, 404, "GET", "/planted", ""),
 	} {
 		for _, name := range []string{"planted-", dir, "syslog+unix", endpoint, adminKey} {
-			if strings.Contains(answer, name) {
-				t.Errorf("%s tells of %s: %s", what, name, answer)
+			if strings.Contains(response, name) {
+				t.Errorf("%s tells of %s: %s", what, name, response)
 			}
 		}
 	}

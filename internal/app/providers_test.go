@@ -16,7 +16,7 @@ import (
 
 // asking sends a request with a credential. It returns the response without the parts that always
 // differ.
-func (n *node) asking(t *testing.T, credential string) (status int, answer string) {
+func (n *node) asking(t *testing.T, credential string) (status int, response string) {
 	t.Helper()
 	res, err := n.client.Do(func() *http.Request {
 		req, err := http.NewRequestWithContext(t.Context(), "GET", n.URL()+namespaces, nil)

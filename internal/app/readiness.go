@@ -20,7 +20,7 @@ func (a *services) startRotation() {
 		Peers:    cluster.ServicePeers{Node: a.node, Service: rotation.Service, MembersOnly: true},
 		Logger:   a.logger.With("component", "rotation"),
 	})
-	a.node.HandleService(rotation.Service, a.rotation.Answer)
+	a.node.HandleService(rotation.Service, a.rotation.Handle)
 	a.cleanup.background("comparing this node's problems with those of others", a.logger, a.rotation.Run)
 }
 

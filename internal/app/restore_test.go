@@ -27,8 +27,8 @@ func TestRestore(t *testing.T) {
 	})
 	old.must(t, 200, "POST", namespaces, `{"namespace":["a"]}`)
 	await.True(t, "a snapshot", func() bool {
-		_, answer := old.try(t, "GET", backupsPath, "")
-		return strings.Contains(answer, `"cluster_id"`)
+		_, response := old.try(t, "GET", backupsPath, "")
+		return strings.Contains(response, `"cluster_id"`)
 	})
 	var list struct {
 		Backups []struct {
@@ -77,8 +77,8 @@ func TestRestore(t *testing.T) {
 	}
 	n.must(t, 200, "GET", namespaces+"/a/tables/floes", "")
 	// This writes to the restored warehouse, with the old key.
-	answer := n.must(t, 200, "POST", namespaces+"/a/tables/floes", property("k", "v"))
-	if location := metadataOf(t, answer)["location"]; !strings.HasPrefix(fmt.Sprint(location), "file://"+filepath.Join(dir, "warehouse")) {
+	response := n.must(t, 200, "POST", namespaces+"/a/tables/floes", property("k", "v"))
+	if location := metadataOf(t, response)["location"]; !strings.HasPrefix(fmt.Sprint(location), "file://"+filepath.Join(dir, "warehouse")) {
 		t.Errorf("the table is at %v", location)
 	}
 	n.key = adminKey

@@ -76,7 +76,7 @@ func (a *App) startServices(ctx context.Context) error {
 	if err := a.runServices(ctx, a.config); err != nil {
 		return err
 	}
-	a.node.HandleService(settings.Service, a.shared.Answer)
+	a.node.HandleService(settings.Service, a.shared.Handle)
 	a.cleanup.background("following the cluster settings", a.logger, a.shared.Run)
 	return nil
 }

@@ -21,14 +21,14 @@ func TestSettingsThatDiffer(t *testing.T) {
 		nodes[i] = startReady(t, nodes[i].dir, set)
 	}
 	// get waits for a good answer, because a busy machine can cause an election.
-	get := func(i int, path string) (answer string) {
+	get := func(i int, path string) (response string) {
 		t.Helper()
 		await.True(t, path+" to answer", func() bool {
 			var code int
-			code, answer = nodes[i].try(t, "GET", path, "")
+			code, response = nodes[i].try(t, "GET", path, "")
 			return code == 200
 		})
-		return answer
+		return response
 	}
 	status := func(i int) string { return get(i, "/management/v1/cluster") }
 	awaitAll := func(differ bool) {

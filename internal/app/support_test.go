@@ -68,9 +68,9 @@ func TestSupportHasNoSecrets(t *testing.T) {
 	unauthorized.must(t, 401, "GET", namespaces, "")
 	unauthorized.must(t, 401, "GET", "/management/v1/support", "")
 
-	answer := nodes[1].must(t, 200, "GET", "/management/v1/support", "")
+	response := nodes[1].must(t, 200, "GET", "/management/v1/support", "")
 	var got management.SupportBundle
-	if err := json.Unmarshal([]byte(answer), &got); err != nil {
+	if err := json.Unmarshal([]byte(response), &got); err != nil {
 		t.Fatal(err)
 	}
 	if len(got.Nodes) != 3 {

@@ -186,8 +186,8 @@ func TestTLSClientAuthority(t *testing.T) {
 		"foreign": showing("foreign-cert", "foreign-key"),
 	} {
 		other := &node{App: n.App, client: client}
-		if code, answer := other.try(t, "GET", "/health", ""); code != 0 {
-			t.Errorf("%s: %d %s", name, code, answer)
+		if code, response := other.try(t, "GET", "/health", ""); code != 0 {
+			t.Errorf("%s: %d %s", name, code, response)
 		}
 	}
 }

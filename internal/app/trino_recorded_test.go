@@ -28,9 +28,9 @@ func TestRecordedTrino(t *testing.T) {
 			t.Fatal(err)
 		}
 		method, path, _ := strings.Cut(exchange.Request, " ")
-		code, answer := n.try(t, method, path, string(exchange.Body))
-		if code < 200 || code >= 300 || exchange.Answer != nil && strings.ReplaceAll(answer, `\u0026`, "&") != string(exchange.Answer) {
-			t.Fatalf("%s got %d %s", line, code, answer)
+		code, response := n.try(t, method, path, string(exchange.Body))
+		if code < 200 || code >= 300 || exchange.Answer != nil && strings.ReplaceAll(response, `\u0026`, "&") != string(exchange.Answer) {
+			t.Fatalf("%s got %d %s", line, code, response)
 		}
 	}
 }

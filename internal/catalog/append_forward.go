@@ -42,8 +42,8 @@ func (q *Appends) askLeader(ctx context.Context, ch ledger.Change, warehouse str
 	return verdict
 }
 
-// Answer carries out an append of another node's client together with others.
-func (q *Appends) Answer(ctx context.Context, question []byte) ([]byte, error) {
+// Handle carries out an append of another node's client together with others.
+func (q *Appends) Handle(ctx context.Context, question []byte) ([]byte, error) {
 	in := &AppendRequest{}
 	if err := proto.Unmarshal(question, in); err != nil {
 		return nil, err
@@ -61,8 +61,8 @@ func (q *Appends) Answer(ctx context.Context, question []byte) ([]byte, error) {
 	return proto.Marshal(q.combineBody(ctx, one, in.Body))
 }
 
-// AnswerOld is Answer for nodes that know command versions up to 2. They send JSON and no receipt.
-func (q *Appends) AnswerOld(ctx context.Context, question []byte) ([]byte, error) {
+// HandleJSON is Answer for nodes that know command versions up to 2. They send JSON and no receipt.
+func (q *Appends) HandleJSON(ctx context.Context, question []byte) ([]byte, error) {
 	var in struct {
 		Warehouse string          `json:"Warehouse"`
 		Table     Identifier      `json:"Table"`

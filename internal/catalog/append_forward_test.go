@@ -40,8 +40,8 @@ func TestLeaderOfAppendsIsLost(t *testing.T) {
 					}
 				}
 				var sent []byte
-				answer := func() {
-					if _, err := leader.Appends.Answer(t.Context(), sent); err != nil {
+				response := func() {
+					if _, err := leader.Appends.Handle(t.Context(), sent); err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -51,9 +51,9 @@ func TestLeaderOfAppendsIsLost(t *testing.T) {
 					case "not sent":
 						return nil, cluster.ErrUnavailable
 					case "after the change":
-						answer()
+						response()
 					case "after the change and its expiry":
-						answer()
+						response()
 						a.append(leader, a.seen(leader), 3)
 						change(commit(t, a.id, `[]`, `[{"action":"remove-snapshots","snapshot-ids":[2]}]`))
 						want = "[1 3]"
@@ -67,7 +67,7 @@ func TestLeaderOfAppendsIsLost(t *testing.T) {
 					t.Fatalf("got %v, want the kind %q", err, wantKind)
 				}
 				change(setProperty(t, a.id, "floeberg.rebase-appends", "true"))
-				answer()
+				response()
 				var got []int64
 				for _, snapshot := range a.seen(c).Snapshots {
 					got = append(got, snapshot.ID)
@@ -94,7 +94,7 @@ func TestLeaderOfAppendsLacksItsStore(t *testing.T) {
 				return nil, storage.ErrUnavailable
 			}
 		})
-		c := s.follower(leader.Appends.Answer)
+		c := s.follower(leader.Appends.Handle)
 		mustNamespace(t, c, "ns")
 		a := s.appendable(c, 2, "t")
 		empty := a.seen(c)
@@ -144,7 +144,7 @@ func TestAppendAfterItsDeadline(t *testing.T) {
 	leader := s.node()
 	c := s.follower(func(ctx context.Context, question []byte) ([]byte, error) {
 		s.log.ahead(func(*command.Transaction) { s.log.aheadMs.Store(uint64(time.Hour.Milliseconds())) })
-		if _, err := leader.Appends.Answer(ctx, question); err != nil {
+		if _, err := leader.Appends.Handle(ctx, question); err != nil {
 			t.Error(err)
 		}
 		return nil, cluster.ErrUnknown
@@ -185,13 +185,13 @@ func TestAppendsDuringUpgrade(t *testing.T) {
 	a.append(c, empty, 2)
 	for i, want := range []bool{true, false} {
 		body := marked(t, a.onto(empty, int64(3+i)), `"published-wap-id":"a"`).Body
-		raw, err := c.Appends.AnswerOld(t.Context(), fmt.Appendf(nil, `{"Warehouse":"default","Table":{"Namespace":["ns"],"Name":"t"},
+		raw, err := c.Appends.HandleJSON(t.Context(), fmt.Appendf(nil, `{"Warehouse":"default","Table":{"Namespace":["ns"],"Name":"t"},
 			"Change":{"Principal":"p","Key":"k%d","Guards":[{"Key":"YQ==","Revision":0}],"Fingerprint":"YQ=="},"Body":%s}`, i, body))
-		var answer struct {
+		var response struct {
 			Index   uint64
 			Refusal any
 		}
-		if err != nil || json.Unmarshal(raw, &answer) != nil || answer.Index != 0 != want || answer.Refusal != nil {
+		if err != nil || json.Unmarshal(raw, &response) != nil || response.Index != 0 != want || response.Refusal != nil {
 			t.Errorf("append %d of an old node: %s, %v", i, raw, err)
 		}
 	}

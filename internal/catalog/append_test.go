@@ -201,7 +201,7 @@ func TestLateAppendsAreRebased(t *testing.T) {
 	for version := 2; version <= 3; version++ {
 		s := newSite(t)
 		leader := s.node()
-		follower := func(o *Options) { o.Leads, o.AskLeader = never, leader.Appends.Answer }
+		follower := func(o *Options) { o.Leads, o.AskLeader = never, leader.Appends.Handle }
 		nodes := []*Catalog{leader, s.node(follower), s.node(follower)}
 		mustNamespace(t, nodes[0], "ns")
 		a := s.appendable(nodes[0], version, "t")
@@ -407,7 +407,7 @@ func TestWriterAsksForRebase(t *testing.T) {
 	for version := 2; version <= 3; version++ {
 		s := newSite(t)
 		leader := s.node()
-		c := s.node(func(o *Options) { o.Leads, o.AskLeader = never, leader.Appends.Answer })
+		c := s.node(func(o *Options) { o.Leads, o.AskLeader = never, leader.Appends.Handle })
 		a := s.plain(c, version)
 		empty := a.seen(c)
 		a.append(c, empty, 1)

@@ -146,7 +146,7 @@ func (p *plan) putTable(d *draft) error {
 
 // result makes a draft the answer of the request.
 func (p *plan) result(d *draft) *Table {
-	p.Answer = tableAnswer(d.record)
+	p.IdempotencyRecord = tableIdempotencyRecord(d.record)
 	t := (&tableEntry{record: d.record}).generation(p.wh, 0)
 	t.Metadata = d.doc
 	p.OnApplied(func(res ledger.Result) {

@@ -146,8 +146,8 @@ func (c *Catalog) CreateNamespace(ctx context.Context, ch ledger.Change, warehou
 	if err != nil {
 		return nil, err
 	}
-	if res.Answer != nil {
-		rec = res.Answer.GetNamespace()
+	if res.IdempotencyRecord != nil {
+		rec = res.IdempotencyRecord.GetNamespace()
 	}
 	return namespaceInfo(rec, res.Revision, res.Index), nil
 }
@@ -201,7 +201,7 @@ func (p *plan) createNamespace(path Namespace, properties map[string]string) (*s
 		return nil, err
 	}
 	p.Event(&state.Event{Kind: "namespace.create", Warehouse: p.wh.Name, Namespace: path})
-	p.Answer = &state.Answer{Outcome: &state.Answer_Namespace{Namespace: rec}}
+	p.IdempotencyRecord = &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Namespace{Namespace: rec}}
 	return rec, p.Put(state.NamespaceKey(p.wh.Name, path), rec)
 }
 
@@ -277,8 +277,8 @@ func (c *Catalog) UpdateNamespaceProperties(ctx context.Context, ch ledger.Chang
 	if err != nil {
 		return nil, err
 	}
-	if res.Answer != nil {
-		done = res.Answer.GetProperties()
+	if res.IdempotencyRecord != nil {
+		done = res.IdempotencyRecord.GetProperties()
 	}
 	return &PropertiesChange{Updated: done.Updated, Removed: done.Removed, Missing: done.Missing, Index: res.Index}, nil
 }
@@ -332,7 +332,7 @@ func (p *plan) updateProperties(path Namespace, removals []string, updates map[s
 	p.Require(command.KeyUnchanged(key, rev))
 	p.sweepIfChanged(before, rec)
 	p.Event(&state.Event{Kind: "namespace.properties", Warehouse: p.wh.Name, Namespace: path})
-	p.Answer = &state.Answer{Outcome: &state.Answer_Properties{Properties: done}}
+	p.IdempotencyRecord = &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Properties{Properties: done}}
 	return done, p.Put(key, rec)
 }
 

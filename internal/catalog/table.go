@@ -172,7 +172,7 @@ func (c *Catalog) UnregisterTable(ctx context.Context, ch ledger.Change, warehou
 		if last.Metadata, err = c.cache.Document(p.View, e.record.Id, e.revision, false); err != nil {
 			return nil, err
 		}
-		p.Answer = tableAnswer(e.record)
+		p.IdempotencyRecord = tableIdempotencyRecord(e.record)
 		if err := p.removeTable(id, e, true); err != nil {
 			return nil, err
 		}
@@ -206,8 +206,8 @@ func (c *Catalog) changeTable(
 	switch {
 	case err != nil:
 		return nil, err
-	case res.Answer != nil:
-		return c.repeatTable(ctx, warehouse, id, res.Answer.GetTable())
+	case res.IdempotencyRecord != nil:
+		return c.repeatTable(ctx, warehouse, id, res.IdempotencyRecord.GetTable())
 	}
 	return made, nil
 }
@@ -224,31 +224,31 @@ func (p *plan) removeTable(id Identifier, e *tableEntry, unregisters bool) error
 	return cmp.Or(p.leave(o, rec, unregisters), p.erase(o, p.keepsRemains()))
 }
 
-// tableAnswer is the stored answer that shows a generation of a table.
-func tableAnswer(rec *state.Table) *state.Answer {
-	return &state.Answer{Outcome: &state.Answer_Table{Table: &state.TableAnswer{
+// tableIdempotencyRecord is the stored answer that shows a generation of a table.
+func tableIdempotencyRecord(rec *state.Table) *state.IdempotencyRecord {
+	return &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Table{Table: &state.TableResponse{
 		Id: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location,
 	}}}
 }
 
 // repeatTable answers a repeated request: with the generation that the first answer
 // showed, or with the table's current one.
-func (c *Catalog) repeatTable(ctx context.Context, warehouse string, id Identifier, answer *state.TableAnswer) (*Table, error) {
+func (c *Catalog) repeatTable(ctx context.Context, warehouse string, id Identifier, response *state.TableResponse) (*Table, error) {
 	v, wh, err := c.view(ctx, ledger.Read{}, warehouse)
 	if err != nil {
 		return nil, err
 	}
 	defer v.Close()
 	t := &Table{
-		MetadataLocation: answer.MetadataLocation, ID: answer.Id, Warehouse: wh.Name, WarehouseRevision: wh.Revision,
-		Location: answer.Location, Index: v.Index,
+		MetadataLocation: response.MetadataLocation, ID: response.Id, Warehouse: wh.Name, WarehouseRevision: wh.Revision,
+		Location: response.Location, Index: v.Index,
 	}
-	if answer.MetadataLocation == "" {
-		t.Metadata = [][]byte{answer.StagedMetadata}
+	if response.MetadataLocation == "" {
+		t.Metadata = [][]byte{response.StagedMetadata}
 		return t, nil
 	}
 	e, findErr := tables.find(v, wh.Name, id)
-	if findErr == nil && string(e.record.Id) == string(answer.Id) {
+	if findErr == nil && string(e.record.Id) == string(response.Id) {
 		t, err = e.labelledGeneration(c.core, v, wh)
 		if err != nil {
 			return nil, err
@@ -257,7 +257,7 @@ func (c *Catalog) repeatTable(ctx context.Context, warehouse string, id Identifi
 		return t, err
 	}
 	// The table was dropped or renamed since, but its metadata file may still exist.
-	doc, err := c.files.ReadOld(ctx, wh.Name, answer.MetadataLocation, c.opts.MaxMetadataBytes)
+	doc, err := c.files.ReadOld(ctx, wh.Name, response.MetadataLocation, c.opts.MaxMetadataBytes)
 	t.Metadata = [][]byte{doc}
 	return t, err
 }

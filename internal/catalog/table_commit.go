@@ -137,7 +137,7 @@ func (p *plan) keepTable(e *tableEntry) (*Table, error) {
 		return nil, err
 	}
 	p.Nothing = true
-	p.Answer = tableAnswer(e.record)
+	p.IdempotencyRecord = tableIdempotencyRecord(e.record)
 	// Another change in between would make the answer an old one.
 	p.Require(command.KeyUnchanged(e.key, e.revision))
 	p.OnApplied(func(res ledger.Result) { t.Index = max(t.Index, res.Index) })

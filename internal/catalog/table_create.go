@@ -90,7 +90,7 @@ func (p *plan) stage(ctx context.Context, req CreateTable, t *iceberg.Table) (*T
 	}
 	doc, id, location := t.Document(), d.record.Id, d.record.Location
 	p.Nothing = true
-	p.Answer = &state.Answer{Outcome: &state.Answer_Table{Table: &state.TableAnswer{
+	p.IdempotencyRecord = &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Table{Table: &state.TableResponse{
 		Id: id, StagedMetadata: doc, Location: location,
 	}}}
 	return &Table{

@@ -65,7 +65,7 @@ func (c *Catalog) RebuildTable(ctx context.Context, ch ledger.Change, warehouse 
 	if err != nil {
 		return nil, WithoutConflict(id, err)
 	}
-	if res.Answer != nil {
+	if res.IdempotencyRecord != nil {
 		return c.VerifyTable(ctx, ledger.Read{}, warehouse, id)
 	}
 	before.Revision, before.Index = res.Revision, res.Index
@@ -105,7 +105,7 @@ func (p *plan) replaceMetadata(id Identifier, e *tableEntry, file *iceberg.Table
 	if p.smallHeads() {
 		file = file.WithSmallHead()
 	}
-	p.Answer = tableAnswer(e.record)
+	p.IdempotencyRecord = tableIdempotencyRecord(e.record)
 	p.Require(command.KeyUnchanged(e.key, e.revision))
 	// The stored metadata may be damaged, so only the record says which paths the table had.
 	if err := p.foldersOf(id, e.record).Change([]iceberg.NamedLocation{{Field: "location", Location: e.record.Location}}, file); err != nil {

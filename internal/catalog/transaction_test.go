@@ -293,18 +293,18 @@ func TestHalfOfATransactionIsThere(t *testing.T) {
 		}
 	}
 	s.wantFiles(t, 3, c)
-	if answered, err := s.answered("p", "kb"); err != nil || answered {
+	if responded, err := s.responded("p", "kb"); err != nil || responded {
 		t.Errorf("what is not known was kept as an answer: %v", err)
 	}
 }
 
-func (s *site) answered(principal, key string) (bool, error) {
+func (s *site) responded(principal, key string) (bool, error) {
 	v, err := s.log.State()
 	if err != nil {
 		return false, err
 	}
 	defer v.Close()
-	_, ok, err := v.Answer(principal, key)
+	_, ok, err := v.IdempotencyRecord(principal, key)
 	return ok, err
 }
 

@@ -301,6 +301,6 @@ func (u *undoing) store(ctx context.Context) error {
 			return err
 		}
 	}
-	u.Answer = nil
+	u.IdempotencyRecord = nil
 	return u.storeAll(ctx, u.tables)
 }

@@ -71,8 +71,8 @@ func (c *Catalog) changeView(ctx context.Context, ch ledger.Change, warehouse st
 	switch {
 	case err != nil:
 		return nil, err
-	case res.Answer != nil:
-		return c.repeatView(ctx, warehouse, id, res.Answer.GetView())
+	case res.IdempotencyRecord != nil:
+		return c.repeatView(ctx, warehouse, id, res.IdempotencyRecord.GetView())
 	}
 	return made, nil
 }
@@ -101,7 +101,7 @@ func (p *plan) writeView(ctx context.Context, rec *state.ViewEntry, base, view *
 // answer of the request. The returned view is complete once the plan is applied.
 func (p *plan) putView(id Identifier, event string, rec *state.ViewEntry, version *iceberg.View) (*View, error) {
 	p.Event(eventOf(event, p.wh, id, rec))
-	p.Answer = viewAnswer(rec)
+	p.IdempotencyRecord = viewIdempotencyRecord(rec)
 	view := (&viewEntry{record: rec}).generation(p.wh, 0)
 	view.Metadata = [][]byte{rec.Metadata}
 	if err := p.addLabels(view, id, version); err != nil {
@@ -111,32 +111,32 @@ func (p *plan) putView(id Identifier, event string, rec *state.ViewEntry, versio
 	return view, p.Put(state.ViewKey(p.wh.Name, id.Namespace, id.Name), rec)
 }
 
-// viewAnswer is the stored answer that shows a generation of a view.
-func viewAnswer(rec *state.ViewEntry) *state.Answer {
-	return &state.Answer{Outcome: &state.Answer_View{View: &state.ViewAnswer{
+// viewIdempotencyRecord is the stored answer that shows a generation of a view.
+func viewIdempotencyRecord(rec *state.ViewEntry) *state.IdempotencyRecord {
+	return &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_View{View: &state.ViewResponse{
 		Id: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location,
 	}}}
 }
 
 // repeatView answers a repeated request: with the generation that the first answer
 // showed, or with the view's current one.
-func (c *Catalog) repeatView(ctx context.Context, warehouse string, id Identifier, answer *state.ViewAnswer) (*View, error) {
+func (c *Catalog) repeatView(ctx context.Context, warehouse string, id Identifier, response *state.ViewResponse) (*View, error) {
 	v, wh, err := c.view(ctx, ledger.Read{}, warehouse)
 	if err != nil {
 		return nil, err
 	}
 	defer v.Close()
 	e, findErr := views.find(v, wh.Name, id)
-	if findErr == nil && bytes.Equal(e.record.Id, answer.Id) {
+	if findErr == nil && bytes.Equal(e.record.Id, response.Id) {
 		return c.viewGeneration(v, wh, e)
 	}
 	// The view was dropped or renamed since, but its metadata file may still exist.
-	doc, err := c.files.ReadOld(ctx, wh.Name, answer.MetadataLocation, metadata.MaxViewBytes)
+	doc, err := c.files.ReadOld(ctx, wh.Name, response.MetadataLocation, metadata.MaxViewBytes)
 	if err != nil {
 		return nil, err
 	}
 	return &View{
-		MetadataLocation: answer.MetadataLocation, Metadata: [][]byte{doc}, ID: answer.Id,
+		MetadataLocation: response.MetadataLocation, Metadata: [][]byte{doc}, ID: response.Id,
 		WarehouseRevision: wh.Revision, Index: v.Index,
 	}, nil
 }

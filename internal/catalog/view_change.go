@@ -171,7 +171,7 @@ func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse s
 // keepView answers with the existing generation.
 func (p *plan) keepView(e *viewEntry) (*View, error) {
 	p.Nothing = true
-	p.Answer = viewAnswer(e.record)
+	p.IdempotencyRecord = viewIdempotencyRecord(e.record)
 	view, err := p.core.viewGeneration(p.View, p.wh, e)
 	if err != nil {
 		return nil, err

@@ -23,7 +23,7 @@ type Receipt struct {
 const receiptLifetime = 30 * time.Second
 
 // key can't be that of an Idempotency-Key, which is a UUID.
-func (r Receipt) key() []byte { return state.AnswerKey("", "receipt "+r.ID) }
+func (r Receipt) key() []byte { return state.IdempotencyKey("", "receipt "+r.ID) }
 
 // addTo makes a transaction write the receipt. The receipt expires after the deadline, so no transaction finds it expired.
 func (r Receipt) addTo(tx *command.Transaction) {

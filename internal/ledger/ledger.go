@@ -35,8 +35,8 @@ type Log interface {
 
 // Options configure a Ledger.
 type Options struct {
-	// AnswerLifetime is how long an Idempotency-Key is remembered. Default 30 minutes.
-	AnswerLifetime time.Duration
+	// IdempotencyLifetime is how long an Idempotency-Key is remembered. Default 30 minutes.
+	IdempotencyLifetime time.Duration
 	// MaxWaiters bounds the changes of one entity that wait for each other on this
 	// node. Default 256.
 	MaxWaiters int
@@ -45,9 +45,9 @@ type Options struct {
 	MaxChangeBytes int
 	// Conflict is called each time another change invalidates a proposal. Optional.
 	Conflict func()
-	// AskForTurn sends a question to AnswerTurn on the leader, and Leads reports whether this node is the leader.
+	// AskForTurn sends a question to HandleLock on the leader, and Leads reports whether this node is the leader.
 	// Without them, the changes of a busy entity take turns only on this node.
-	AskForTurn func(ctx context.Context, question []byte) (answer []byte, err error)
+	AskForTurn func(ctx context.Context, question []byte) (response []byte, err error)
 	Leads      func() bool
 }
 
@@ -56,10 +56,10 @@ type Ledger struct {
 	log  Log
 	opts Options
 
-	queues  *Queues // by entity
-	answers *Queues // by Idempotency-Key
-	turns   *turns
-	desk    *turnDesk
+	queues            *Queues // by entity
+	idempotencyQueues *Queues // by Idempotency-Key
+	turns             *turns
+	desk              *turnDesk
 
 	// proposed is the newest log entry of this node's own changes. Changes start from
 	// a state that contains it, so that a client of one node causes no conflict with
@@ -74,14 +74,14 @@ type Ledger struct {
 
 // New makes a ledger over a log.
 func New(log Log, opts Options) *Ledger {
-	if opts.AnswerLifetime == 0 {
-		opts.AnswerLifetime = 30 * time.Minute
+	if opts.IdempotencyLifetime == 0 {
+		opts.IdempotencyLifetime = 30 * time.Minute
 	}
 	if opts.MaxWaiters == 0 {
 		opts.MaxWaiters = 256
 	}
 	l := &Ledger{
-		log: log, opts: opts, queues: NewQueues(opts.MaxWaiters), answers: NewQueues(opts.MaxWaiters),
+		log: log, opts: opts, queues: NewQueues(opts.MaxWaiters), idempotencyQueues: NewQueues(opts.MaxWaiters),
 		desk: &turnDesk{queues: NewQueues(opts.MaxWaiters)},
 	}
 	l.turns = &turns{send: l.sendTurn, busy: make(map[string]*busyEntity)}

@@ -26,8 +26,8 @@ type Plan struct {
 	// Nothing means that there is nothing to change. Then only the answer of a request
 	// with an Idempotency-Key is written.
 	Nothing bool
-	// Answer is stored for repeats of a request with an Idempotency-Key. Default: done.
-	Answer *state.Answer
+	// IdempotencyRecord is stored for repeats of a request with an Idempotency-Key. Default: done.
+	IdempotencyRecord *state.IdempotencyRecord
 
 	joined    []Change        // see Join
 	guarded   map[string]bool // the guards of these
@@ -81,7 +81,7 @@ func (p *Plan) Join(ch Change) bool {
 	}
 	if ch.Key != "" {
 		same := func(other Change) bool { return other.Key == ch.Key && other.Principal == ch.Principal }
-		_, found, err := p.View.Answer(ch.Principal, ch.Key)
+		_, found, err := p.View.IdempotencyRecord(ch.Principal, ch.Key)
 		if err == nil {
 			ch.warehouseID, err = warehouseID(p.View, ch.warehouse)
 		}
@@ -137,7 +137,7 @@ func (l *Ledger) transaction(ch Change, p *Plan) (*command.Transaction, error) {
 			ch.Receipt.addTo(tx)
 		}
 		if ch.Key != "" {
-			absent, write, err := l.storeAnswer(ch, p.Answer)
+			absent, write, err := l.storeIdempotencyRecord(ch, p.IdempotencyRecord)
 			if err != nil {
 				return nil, err
 			}

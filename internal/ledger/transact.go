@@ -82,9 +82,9 @@ func (g Guard) Precondition() *command.Precondition {
 
 // Result is the outcome of a change that succeeded.
 type Result struct {
-	// Answer is the stored answer if an earlier request with the same Idempotency-Key
+	// IdempotencyRecord is the stored answer if an earlier request with the same Idempotency-Key
 	// made the change; nil if this one did.
-	Answer *state.Answer
+	IdempotencyRecord *state.IdempotencyRecord
 	// Index is the log index that the outcome reflects.
 	Index uint64
 	// Revision is the revision of the written records, or 0 if nothing was changed.
@@ -116,7 +116,7 @@ func (l *Ledger) transactInQueue(ctx context.Context, ch Change, attempt func(co
 	if ch.Key != "" {
 		// A repeat that arrives during the first request waits here. On other nodes the
 		// precondition on the answer's key stops it.
-		leave, err := l.answers.Enter(ctx, string(state.AnswerKey(ch.Principal, ch.Key)))
+		leave, err := l.idempotencyQueues.Enter(ctx, string(state.IdempotencyKey(ch.Principal, ch.Key)))
 		if err != nil {
 			return Result{}, false, err
 		}
@@ -206,13 +206,13 @@ func (l *Ledger) try(ctx context.Context, ch Change, v *state.View, proven bool,
 		if ch.warehouseID, err = warehouseID(v, ch.warehouse); err != nil {
 			return Result{}, finished, err
 		}
-		answer, found, failed := findAnswer(v, ch)
+		response, found, failed := findIdempotencyRecord(v, ch)
 		switch {
 		case found && !proven:
 			// An old state must not answer a caller whose right was revoked since.
 			return Result{}, prove, nil
 		case found || failed != nil:
-			return Result{Answer: answer, Index: v.Index}, finished, failed
+			return Result{IdempotencyRecord: response, Index: v.Index}, finished, failed
 		}
 	}
 	p := &Plan{View: v}

@@ -52,8 +52,8 @@ func (l *Ledger) sendTurn(ctx context.Context, r turnRequest) error {
 	return err
 }
 
-// AnswerTurn answers another node's Options.AskForTurn.
-func (l *Ledger) AnswerTurn(ctx context.Context, question []byte) ([]byte, error) {
+// HandleLock answers another node's Options.AskForTurn.
+func (l *Ledger) HandleLock(ctx context.Context, question []byte) ([]byte, error) {
 	var r turnRequest
 	if err := json.Unmarshal(question, &r); err != nil {
 		return nil, err

@@ -40,7 +40,7 @@ func newBusyTable(t *testing.T, nodes int, link func(question []byte) error) *bu
 				if err := link(question); err != nil {
 					return nil, err
 				}
-				return b.nodes[0].AnswerTurn(ctx, question)
+				return b.nodes[0].HandleLock(ctx, question)
 			},
 		}))
 	}

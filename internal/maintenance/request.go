@@ -34,14 +34,14 @@ func (s *Schedule) Start(ctx context.Context, ch ledger.Change, warehouse string
 	res, err := s.Catalog.ChangeTable(ctx, ch, warehouse, req.Identifier, recordsQueue, func(_ context.Context, tx *catalog.Tx) error {
 		task = &state.Task{Principal: ch.Principal, PrincipalName: ch.PrincipalName}
 		err := s.planRequest(tx, req, task)
-		tx.Answer = &state.Answer{Outcome: &state.Answer_TaskId{TaskId: task.Id}}
+		tx.IdempotencyRecord = &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_TaskId{TaskId: task.Id}}
 		return err
 	})
 	if err != nil {
 		return nil, catalog.WithoutConflict(req.Identifier, err)
 	}
-	if res.Answer != nil {
-		task = &state.Task{Id: res.Answer.GetTaskId()}
+	if res.IdempotencyRecord != nil {
+		task = &state.Task{Id: res.IdempotencyRecord.GetTaskId()}
 	}
 	return s.Tasks.Get(ctx, ledger.Read{}, tasks.IDOf(task))
 }

@@ -284,15 +284,15 @@ func TestRemoteWorker(t *testing.T) {
 		start := func() (cut func()) {
 			ctx, stop := context.WithCancel(context.Background())
 			stopped := make(chan struct{})
-			remote := worker.Remote{Work: l.work, Logger: slog.New(slog.DiscardHandler), Exchange: func(call context.Context, m *worker.Message) (*worker.Answer, error) {
+			remote := worker.Remote{Work: l.work, Logger: slog.New(slog.DiscardHandler), Exchange: func(call context.Context, m *worker.Message) (*worker.Response, error) {
 				if ctx.Err() != nil {
 					return nil, ctx.Err()
 				}
-				answer, err := l.node.workers.Exchange(call, m)
-				if err == nil && answer.Reply != nil && strings.Contains(fmt.Sprint(answer.Reply.Order), "secret") {
+				response, err := l.node.workers.Exchange(call, m)
+				if err == nil && response.Reply != nil && strings.Contains(fmt.Sprint(response.Reply.Order), "secret") {
 					t.Error("the worker has got the node's credentials")
 				}
-				return answer, err
+				return response, err
 			}}
 			go func() { remote.Serve(ctx); close(stopped) }()
 			t.Cleanup(func() { stop(); <-stopped })

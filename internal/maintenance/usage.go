@@ -175,14 +175,14 @@ func (s *Schedule) Measure(ctx context.Context, ch ledger.Change, warehouse stri
 		} else {
 			err = s.Tasks.Add(p, task)
 		}
-		p.Answer = &state.Answer{Outcome: &state.Answer_TaskId{TaskId: task.Id}}
+		p.IdempotencyRecord = &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_TaskId{TaskId: task.Id}}
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	if res.Answer != nil {
-		task = &state.Task{Id: res.Answer.GetTaskId()}
+	if res.IdempotencyRecord != nil {
+		task = &state.Task{Id: res.IdempotencyRecord.GetTaskId()}
 	}
 	return s.Measurement(ctx, ledger.Read{}, warehouse, tasks.IDOf(task))
 }

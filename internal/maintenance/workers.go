@@ -122,15 +122,15 @@ func (s *session) serve(ctx context.Context, node worker.Node) error {
 }
 
 // Exchange answers a message of a remote worker.
-func (w *Workers) Exchange(ctx context.Context, m *worker.Message) (*worker.Answer, error) {
+func (w *Workers) Exchange(ctx context.Context, m *worker.Message) (*worker.Response, error) {
 	if m.Session == "" {
 		select {
 		case s := <-w.offers:
 			w.asked.Store(0)
-			return &worker.Answer{Session: s.id}, nil
+			return &worker.Response{Session: s.id}, nil
 		default:
 			w.asked.Store(time.Now().UnixNano())
-			return &worker.Answer{}, nil
+			return &worker.Response{}, nil
 		}
 	}
 	over := ledger.Refuse(ledger.KindGone, "The run is over, or belongs to another node; give the worker the address of one node, not of a load balancer")
@@ -144,10 +144,10 @@ func (w *Workers) Exchange(ctx context.Context, m *worker.Message) (*worker.Answ
 		select {
 		case send <- message{m, reply}:
 			if m.Ended != nil {
-				return &worker.Answer{}, nil
+				return &worker.Response{}, nil
 			}
 		case r := <-reply:
-			return &worker.Answer{Session: s.id, Reply: r}, nil
+			return &worker.Response{Session: s.id, Reply: r}, nil
 		case <-s.over:
 			return nil, over
 		case <-ctx.Done():

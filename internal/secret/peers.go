@@ -23,19 +23,19 @@ type trial struct {
 	Wrapped    []byte `json:"wrapped"`
 }
 
-type answer struct {
+type response struct {
 	Status *NodeStatus `json:"status,omitempty"`
 	// Problem is why the node can't unwrap the key; "" if it can.
 	Problem string `json:"problem,omitempty"`
 }
 
-// Answer answers another node's question.
-func (b *Encrypter) Answer(ctx context.Context, raw []byte) ([]byte, error) {
+// Handle answers another node's question.
+func (b *Encrypter) Handle(ctx context.Context, raw []byte) ([]byte, error) {
 	var q question
 	if err := json.Unmarshal(raw, &q); err != nil {
 		return nil, fmt.Errorf("malformed question: %w", err)
 	}
-	var a answer
+	var a response
 	switch {
 	case q.Status:
 		a.Status = b.ownStatus()
@@ -50,8 +50,8 @@ func (b *Encrypter) Answer(ctx context.Context, raw []byte) ([]byte, error) {
 }
 
 // askAll asks all nodes.
-func (b *Encrypter) askAll(ctx context.Context, q question) []peers.Reply[answer] {
-	return peers.Ask[answer](ctx, serviceTimeout+b.opts.KeyTimeout, b.opts.Peers, b.opts.Peers.Nodes(), q)
+func (b *Encrypter) askAll(ctx context.Context, q question) []peers.Reply[response] {
+	return peers.Ask[response](ctx, serviceTimeout+b.opts.KeyTimeout, b.opts.Peers, b.opts.Peers.Nodes(), q)
 }
 
 // single is a cluster of one node.
@@ -62,5 +62,5 @@ func (s single) Nodes() []string { return []string{s.opts.Node} }
 
 // Ask implements peers.Peers.
 func (s single) Ask(ctx context.Context, _ string, question []byte) ([]byte, error) {
-	return s.Answer(ctx, question)
+	return s.Handle(ctx, question)
 }

@@ -92,8 +92,8 @@ func (b *Encrypter) checkNodes(ctx context.Context, rec *state.DataKey) error {
 		switch {
 		case a.Err != nil:
 			behind = append(behind, fmt.Sprintf("%s does not respond (%v)", a.Node, a.Err))
-		case a.Answer.Problem != "":
-			behind = append(behind, fmt.Sprintf("%s can't unwrap keys of %s (%s)", a.Node, rec.GetClusterKey(), a.Answer.Problem))
+		case a.Response.Problem != "":
+			behind = append(behind, fmt.Sprintf("%s can't unwrap keys of %s (%s)", a.Node, rec.GetClusterKey(), a.Response.Problem))
 		}
 	}
 	if len(behind) == 0 {

@@ -193,7 +193,7 @@ func (o others) Ask(ctx context.Context, node string, question []byte) ([]byte, 
 	if o[node] == nil {
 		return nil, errors.New("no route to it")
 	}
-	return o[node].Answer(ctx, question)
+	return o[node].Handle(ctx, question)
 }
 
 // No node is left behind, but where that is wanted.
@@ -287,13 +287,13 @@ func TestQuestions(t *testing.T) {
 		key, _ := newKey(t)
 		b := newBox(t, options(log, key))
 		for _, raw := range []string{"", "{", "{}", `{"something_newer":true}`, `[]`} {
-			if a, err := b.Answer(t.Context(), []byte(raw)); err == nil {
+			if a, err := b.Handle(t.Context(), []byte(raw)); err == nil {
 				t.Errorf("%s: %s", raw, a)
 			}
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if a, err := b.Answer(ctx, []byte(`{"try":{"cluster_key":"local:0","wrapped":"AAAA"}}`)); err != nil || !strings.Contains(string(a), "is not the cluster's key") {
+		if a, err := b.Handle(ctx, []byte(`{"try":{"cluster_key":"local:0","wrapped":"AAAA"}}`)); err != nil || !strings.Contains(string(a), "is not the cluster's key") {
 			t.Errorf("%s, %v", a, err)
 		}
 	})

@@ -12,8 +12,8 @@ import (
 	"net/url"
 )
 
-// maxServiceAnswer bounds the bytes that are read from a service's answer.
-const maxServiceAnswer = 64 << 10
+// maxServiceResponse bounds the bytes that are read from a service's answer.
+const maxServiceResponse = 64 << 10
 
 // serviceClient sends requests to services. It follows no redirects, since requests
 // contain credentials and keys.
@@ -61,7 +61,7 @@ func postJSON(ctx context.Context, address string, in, out any, sign func(req *h
 		return err
 	}
 	defer res.Body.Close()
-	raw, err := io.ReadAll(io.LimitReader(res.Body, maxServiceAnswer))
+	raw, err := io.ReadAll(io.LimitReader(res.Body, maxServiceResponse))
 	if err != nil {
 		return err
 	}

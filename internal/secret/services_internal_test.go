@@ -24,7 +24,7 @@ type fakeService struct {
 	status int
 }
 
-func newFakeService(t *testing.T, answer func(r *http.Request, in map[string]any) map[string]any) *fakeService {
+func newFakeService(t *testing.T, response func(r *http.Request, in map[string]any) map[string]any) *fakeService {
 	t.Helper()
 	f := &fakeService{status: http.StatusForbidden}
 	f.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -41,7 +41,7 @@ func newFakeService(t *testing.T, answer func(r *http.Request, in map[string]any
 			_, _ = w.Write([]byte(refuse))
 			return
 		}
-		if err := json.NewEncoder(w).Encode(answer(r, in)); err != nil {
+		if err := json.NewEncoder(w).Encode(response(r, in)); err != nil {
 			t.Error(err)
 		}
 	}))

@@ -55,10 +55,10 @@ func (b *Encrypter) Status(ctx context.Context) (*Status, error) {
 		switch {
 		case a.Err != nil:
 			node.Problem = "no response: " + a.Err.Error()
-		case a.Answer.Status == nil:
+		case a.Response.Status == nil:
 			node.Problem = "the response has no status"
 		default:
-			node = *a.Answer.Status
+			node = *a.Response.Status
 		}
 		out.Nodes = append(out.Nodes, node)
 	}

@@ -63,12 +63,12 @@ func (k vaultKeeper) ask(ctx context.Context, what, field, value, wanted string)
 	if err != nil {
 		return "", err
 	}
-	answer, err := client.Logical().WriteWithContext(ctx, k.engine+"/"+what+"/"+k.key, map[string]any{field: value})
+	response, err := client.Logical().WriteWithContext(ctx, k.engine+"/"+what+"/"+k.key, map[string]any{field: value})
 	if err != nil {
 		return "", vaultError(err)
 	}
-	if answer != nil {
-		if text, _ := answer.Data[wanted].(string); text != "" {
+	if response != nil {
+		if text, _ := response.Data[wanted].(string); text != "" {
 			return text, nil
 		}
 	}
@@ -81,7 +81,7 @@ func (k vaultKeeper) renew(ctx context.Context) (time.Duration, error) {
 	if err != nil {
 		return checkInterval, err
 	}
-	answer, err := client.Auth().Token().RenewSelfWithContext(ctx, 0)
+	response, err := client.Auth().Token().RenewSelfWithContext(ctx, 0)
 	var refused *api.ResponseError
 	if errors.As(err, &refused) && refused.StatusCode == http.StatusBadRequest {
 		return checkInterval, nil // It is not renewable. Root tokens never expire, and others may be replaced.
@@ -89,10 +89,10 @@ func (k vaultKeeper) renew(ctx context.Context) (time.Duration, error) {
 	if err != nil {
 		return checkInterval, fmt.Errorf("failed to renew Vault's token: %w", vaultError(err))
 	}
-	if answer.Auth == nil || answer.Auth.LeaseDuration == 0 { // It never expires.
+	if response.Auth == nil || response.Auth.LeaseDuration == 0 { // It never expires.
 		return checkInterval, nil
 	}
-	return min(checkInterval, time.Duration(answer.Auth.LeaseDuration)*time.Second/2), nil
+	return min(checkInterval, time.Duration(response.Auth.LeaseDuration)*time.Second/2), nil
 }
 
 // newVaultClient reads the environment and its files each time, because tokens and

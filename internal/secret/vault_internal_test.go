@@ -113,20 +113,20 @@ func TestVaultRenewals(t *testing.T) {
 	t.Setenv("VAULT_TOKEN", "hvs.token")
 	k := keeperAt(t, "hashivault://floeberg", Cloud{}).(vaultKeeper)
 	for _, tc := range []struct {
-		status int
-		answer string
-		next   time.Duration
-		says   string
+		status   int
+		response string
+		next     time.Duration
+		says     string
 	}{
 		{200, `{"auth":{"client_token":"hvs.token","policies":["default"],"lease_duration":600,"renewable":true}}`, 5 * time.Minute, ""},
 		{200, `{"auth":{"client_token":"hvs.token","policies":["default"],"lease_duration":2764800,"renewable":true}}`, time.Hour, ""},
 		{400, `{"errors":["lease is not renewable"]}`, time.Hour, ""},
 		{403, `{"errors":["permission denied"]}`, time.Hour, "status 403: permission denied"},
 	} {
-		f.status, f.refuse = tc.status, tc.answer
+		f.status, f.refuse = tc.status, tc.response
 		next, err := k.renew(t.Context())
 		if next != tc.next || (err != nil) != (tc.says != "") || err != nil && !strings.Contains(err.Error(), tc.says) {
-			t.Errorf("after %d %s: next in %s, %v, want %s and %q", tc.status, tc.answer, next, err, tc.next, tc.says)
+			t.Errorf("after %d %s: next in %s, %v, want %s and %q", tc.status, tc.response, next, err, tc.next, tc.says)
 		}
 	}
 }

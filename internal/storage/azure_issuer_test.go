@@ -171,9 +171,9 @@ func TestAzureBatchesCarryCredentials(t *testing.T) {
 				if batch, err = io.ReadAll(r.Body); err != nil {
 					return nil, err
 				}
-				return answer(r, http.StatusNotImplemented, "")
+				return respond(r, http.StatusNotImplemented, "")
 			case r.Method == http.MethodDelete:
-				return answer(r, http.StatusAccepted, "")
+				return respond(r, http.StatusAccepted, "")
 			}
 			return nil, nil
 		}}

@@ -96,11 +96,11 @@ func (d *tokenServer) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 		if strings.HasSuffix(r.URL.Path, "/.well-known/openid-configuration") {
 			tenant := "https://" + r.URL.Host + strings.TrimSuffix(r.URL.Path, "/v2.0/.well-known/openid-configuration")
-			return answer(r, http.StatusOK, fmt.Sprintf(`{"token_endpoint":"%[1]s/oauth2/v2.0/token","issuer":"%[1]s/v2.0","authorization_endpoint":"%[1]s/oauth2/v2.0/authorize"}`, tenant))
+			return respond(r, http.StatusOK, fmt.Sprintf(`{"token_endpoint":"%[1]s/oauth2/v2.0/token","issuer":"%[1]s/v2.0","authorization_endpoint":"%[1]s/oauth2/v2.0/authorize"}`, tenant))
 		}
 		d.issued++
 		status, body := d.issue(r, form)
-		response, err := answer(r, status, body)
+		response, err := respond(r, status, body)
 		response.Header.Set("Content-Type", "application/json")
 		if status == http.StatusUnauthorized { // the challenge of Azure Arc
 			response.Header.Set("Www-Authenticate", "Basic realm=/elsewhere/secret.key")
@@ -109,9 +109,9 @@ func (d *tokenServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	if r.Header.Get("Authorization") != fmt.Sprintf("Bearer token-%d", d.issued) || d.issued == 1 {
 		d.stale++
-		return answer(r, http.StatusUnauthorized, "")
+		return respond(r, http.StatusUnauthorized, "")
 	}
-	return answer(r, http.StatusNotFound, "")
+	return respond(r, http.StatusNotFound, "")
 }
 
 // token is an answer that gives the next token; expires_in comes as a number from
@@ -349,7 +349,7 @@ func TestSASIsSentAndNeverTold(t *testing.T) {
 			t.Errorf("it sends %q too", r.Header.Get("Authorization"))
 		}
 		if n == 1 {
-			return answer(r, 201, "")
+			return respond(r, 201, "")
 		}
 		return nil, syscall.ECONNREFUSED
 	}}

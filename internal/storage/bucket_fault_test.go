@@ -55,8 +55,8 @@ func (w *faultInjector) requests() string {
 	return strings.Join(w.seen, " ")
 }
 
-// answer makes an answer that no server gave.
-func answer(r *http.Request, status int, body string) (*http.Response, error) {
+// respond makes an answer that no server gave.
+func respond(r *http.Request, status int, body string) (*http.Response, error) {
 	return &http.Response{
 		StatusCode: status, Status: http.StatusText(status), Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,
 		Header: http.Header{}, Body: io.NopCloser(strings.NewReader(body)), ContentLength: int64(len(body)), Request: r,
@@ -99,13 +99,13 @@ func TestWebPages(t *testing.T) {
 			asked := ""
 			w := &faultInjector{script: func(n int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
 				if n%2 == 0 {
-					return answer(r, 503, "")
+					return respond(r, 503, "")
 				}
 				if got := r.URL.Query().Get("prefix"); got != "wh/" {
 					t.Errorf("it asks for the prefix %q", got)
 				}
 				asked += r.URL.Query().Get(tc.param) + " "
-				return answer(r, 200, tc.pages[n/2])
+				return respond(r, 200, tc.pages[n/2])
 			}}
 			tc.cfg.GCS.Transport, tc.cfg.Azure.Transport = w, w
 			tc.cfg.Timeouts = storage.Timeouts{BackoffBase: time.Millisecond}
@@ -129,7 +129,7 @@ func TestAzureFolders(t *testing.T) {
 			if r.URL.Host != "acme.blob.core.windows.net" || r.URL.Scheme != "https" {
 				t.Errorf("it asks %s", r.URL)
 			}
-			response, err := answer(r, 200, "")
+			response, err := respond(r, 200, "")
 			response.Header.Set(name, value)
 			if r.Method == http.MethodDelete {
 				response.StatusCode = http.StatusConflict
@@ -156,7 +156,7 @@ func TestAzureProtectedBlobs(t *testing.T) {
 	const root = "abfss://box@acme.dfs.core.windows.net/wh"
 	for code, status := range map[string]int{"LeaseIdMissing": 412, "BlobImmutableDueToPolicy": 409, "BlobImmutableDueToLegalHold": 409} {
 		w := &faultInjector{script: func(_ int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
-			response, err := answer(r, status, "")
+			response, err := respond(r, status, "")
 			response.Header.Set("X-Ms-Error-Code", code)
 			return response, err
 		}}
@@ -195,7 +195,7 @@ func TestWebErrorsExplain(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				w := &faultInjector{script: func(_ int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
-					response, err := answer(r, tc.status, tc.body)
+					response, err := respond(r, tc.status, tc.body)
 					response.Header.Set("X-Ms-Error-Code", tc.code)
 					return response, err
 				}}

@@ -18,7 +18,7 @@ func TestGoogleTakesPartOfAPart(t *testing.T) {
 	var got []byte
 	w := &faultInjector{script: func(n int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
 		if n == 1 {
-			response, err := answer(r, 200, "")
+			response, err := respond(r, 200, "")
 			response.Header.Set("Location", session)
 			return response, err
 		}
@@ -37,14 +37,14 @@ func TestGoogleTakesPartOfAPart(t *testing.T) {
 			has = "bytes=0-524287"
 		case 3: // Fails, and has taken it all.
 			got = append(got, sent.Bytes()...)
-			return answer(r, 503, "")
+			return respond(r, 503, "")
 		case 4: // Is asked.
 			has = "bytes=0-8388607"
 		default:
 			got = append(got, sent.Bytes()...)
-			return answer(r, 200, "{}")
+			return respond(r, 200, "{}")
 		}
-		response, err := answer(r, 308, "")
+		response, err := respond(r, 308, "")
 		response.Header.Set("Range", has)
 		return response, err
 	}}

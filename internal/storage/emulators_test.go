@@ -39,8 +39,8 @@ func TestConformanceOfEmulators(t *testing.T) {
 	})
 }
 
-// answerLost lets a request through and loses its answer.
-func answerLost(pass func() *http.Response) error {
+// responseLost lets a request through and loses its answer.
+func responseLost(pass func() *http.Response) error {
 	_ = pass().Body.Close()
 	return syscall.ECONNRESET
 }
@@ -90,7 +90,7 @@ func TestWebFaults(t *testing.T) {
 		"500 twice": {
 			script: func(n int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
 				if n <= 2 {
-					return answer(r, 500, "<html>")
+					return respond(r, 500, "<html>")
 				}
 				return nil, nil
 			},
@@ -98,7 +98,7 @@ func TestWebFaults(t *testing.T) {
 		},
 		"500 without end": {
 			script: func(_ int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
-				return answer(r, 500, "")
+				return respond(r, 500, "")
 			},
 			do: put, want: storage.ErrUnavailable, seen: "W W W W W",
 		},
@@ -114,7 +114,7 @@ func TestWebFaults(t *testing.T) {
 		"landed, then reset": {
 			script: func(n int, _ *http.Request, pass func() *http.Response) (*http.Response, error) {
 				if n == 1 {
-					return nil, answerLost(pass)
+					return nil, responseLost(pass)
 				}
 				return nil, nil
 			},
@@ -123,10 +123,10 @@ func TestWebFaults(t *testing.T) {
 		"landed, then 500 and a proof that fails once": {
 			script: func(n int, r *http.Request, pass func() *http.Response) (*http.Response, error) {
 				if n == 1 {
-					_ = answerLost(pass)
+					_ = responseLost(pass)
 				}
 				if n == 1 || n == 3 {
-					return answer(r, 500, "")
+					return respond(r, 500, "")
 				}
 				return nil, nil
 			},
@@ -140,7 +140,7 @@ func TestWebFaults(t *testing.T) {
 			before: []string{"yours"},
 			script: func(n int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
 				if n == 1 {
-					return answer(r, 503, "")
+					return respond(r, 503, "")
 				}
 				return nil, nil
 			},
@@ -148,13 +148,13 @@ func TestWebFaults(t *testing.T) {
 		},
 		"denied": {
 			script: func(_ int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
-				return answer(r, 403, "")
+				return respond(r, 403, "")
 			},
 			do: put, want: storage.ErrDenied, seen: "W",
 		},
 		"a redirect": {
 			script: func(_ int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
-				response, err := answer(r, 301, "")
+				response, err := respond(r, 301, "")
 				response.Header.Set("Location", "http://127.0.0.1:1/elsewhere")
 				return response, err
 			},
@@ -183,7 +183,7 @@ func TestWebFaults(t *testing.T) {
 			before: []string{"x"},
 			script: func(n int, _ *http.Request, pass func() *http.Response) (*http.Response, error) {
 				if n == 1 {
-					return nil, answerLost(pass)
+					return nil, responseLost(pass)
 				}
 				return nil, nil
 			},
@@ -194,7 +194,7 @@ func TestWebFaults(t *testing.T) {
 			before: []string{"x"},
 			script: func(_ int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
 				if r.Method == http.MethodPost {
-					return answer(r, 501, "")
+					return respond(r, 501, "")
 				}
 				return nil, nil
 			},

@@ -50,14 +50,14 @@ func (g *googleSessions) RoundTrip(r *http.Request) (*http.Response, error) {
 		id := fmt.Sprint(len(g.sessions))
 		var about struct{ Name string }
 		if err := json.NewDecoder(r.Body).Decode(&about); err != nil {
-			return answer(r, 400, err.Error())
+			return respond(r, 400, err.Error())
 		}
 		insert := *r.URL
 		query.Set("uploadType", "media")
 		query.Set("name", about.Name)
 		insert.RawQuery = query.Encode()
 		g.sessions[id] = &googleSession{insert: &insert}
-		response, err := answer(r, 200, "")
+		response, err := respond(r, 200, "")
 		response.Header.Set("Location", "http://elsewhere"+r.URL.Path+"?upload_id="+id)
 		return response, err
 	}
@@ -67,9 +67,9 @@ func (g *googleSessions) RoundTrip(r *http.Request) (*http.Response, error) {
 		return g.next.RoundTrip(r)
 	case r.Method == http.MethodDelete:
 		delete(g.sessions, query.Get("upload_id"))
-		return answer(r, 499, "")
+		return respond(r, 499, "")
 	case s.done:
-		return answer(r, 200, "{}")
+		return respond(r, 200, "{}")
 	}
 	sent, err := io.ReadAll(r.Body)
 	if err != nil {
@@ -78,7 +78,7 @@ func (g *googleSessions) RoundTrip(r *http.Request) (*http.Response, error) {
 	span, total, _ := strings.Cut(strings.TrimPrefix(r.Header.Get("Content-Range"), "bytes "), "/")
 	if first, _, ok := strings.Cut(span, "-"); ok {
 		if first != fmt.Sprint(len(s.has)) {
-			return answer(r, 400, "not where it ended")
+			return respond(r, 400, "not where it ended")
 		}
 		s.has = append(s.has, sent...)
 	}
@@ -91,7 +91,7 @@ func (g *googleSessions) RoundTrip(r *http.Request) (*http.Response, error) {
 		s.done = err == nil && response.StatusCode == http.StatusOK
 		return response, err
 	}
-	response, err := answer(r, http.StatusPermanentRedirect, "")
+	response, err := respond(r, http.StatusPermanentRedirect, "")
 	if len(s.has) > 0 {
 		response.Header.Set("Range", fmt.Sprintf("bytes=0-%d", len(s.has)-1))
 	}
@@ -139,7 +139,7 @@ func TestWebUploadFaults(t *testing.T) {
 						return nil, nil
 					}
 					if tc.lands {
-						return nil, answerLost(pass)
+						return nil, responseLost(pass)
 					}
 					return nil, syscall.ECONNRESET
 				}

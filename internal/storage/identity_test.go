@@ -112,9 +112,9 @@ func TestFailedRenewalKeepsToken(t *testing.T) {
 		i := identityOf(t, storage.Config{Azure: storage.AzureConfig{Transport: &faultInjector{script: func(_ int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
 			asked++
 			if fails {
-				return answer(r, http.StatusInternalServerError, "")
+				return respond(r, http.StatusInternalServerError, "")
 			}
-			return answer(r, http.StatusOK, fmt.Sprintf(`{"access_token":"token-%d","expires_in":"3600"}`, asked))
+			return respond(r, http.StatusOK, fmt.Sprintf(`{"access_token":"token-%d","expires_in":"3600"}`, asked))
 		}}}})
 		get := func(want string) {
 			t.Helper()

@@ -153,7 +153,7 @@ func TestRetryingEndsInTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := storage.Config{S3: storage.S3Config{Endpoint: "http://127.0.0.1:1", AccessKeyID: "a", SecretAccessKey: "b", Transport: &faultInjector{
 			script: func(_ int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
-				return answer(r, 503, "<Error><Code>SlowDown</Code></Error>")
+				return respond(r, 503, "<Error><Code>SlowDown</Code></Error>")
 			},
 		}}}
 		cfg.Timeouts.BackoffBase, cfg.Timeouts.BackoffMax = time.Millisecond, 4*time.Millisecond

@@ -148,7 +148,7 @@ func TestFailedRenewalKeepsRole(t *testing.T) {
 		store := open(t, bucketRoot, storage.Config{S3: storage.S3Config{Endpoint: "http://host", Transport: &faultInjector{
 			script: func(_ int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
 				key, _, _ = strings.Cut(strings.TrimPrefix(r.Header.Get("Authorization"), "AWS4-HMAC-SHA256 Credential="), "/")
-				return answer(r, http.StatusOK, "")
+				return respond(r, http.StatusOK, "")
 			},
 		}}})
 		put := func(want string) {

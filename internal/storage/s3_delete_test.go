@@ -28,7 +28,7 @@ func (f *fakeS3) serveDelete(w http.ResponseWriter, r *http.Request, refuse func
 	}
 	type deleted struct{ Key string }
 	type failed struct{ Key, Code, Message string }
-	var answer struct {
+	var response struct {
 		XMLName xml.Name `xml:"DeleteResult"`
 		Deleted []deleted
 		Error   []failed
@@ -36,17 +36,17 @@ func (f *fakeS3) serveDelete(w http.ResponseWriter, r *http.Request, refuse func
 	f.mu.Lock()
 	for _, o := range asked.Object {
 		if code := refuse(o.Key); code != "" {
-			answer.Error = append(answer.Error, failed{o.Key, code, "said so"})
+			response.Error = append(response.Error, failed{o.Key, code, "said so"})
 			continue
 		}
 		delete(f.objects, o.Key)
 		if !hide {
-			answer.Deleted = append(answer.Deleted, deleted{o.Key})
+			response.Deleted = append(response.Deleted, deleted{o.Key})
 		}
 	}
 	f.mu.Unlock()
 	w.Header().Set("Content-Type", "application/xml")
-	_ = xml.NewEncoder(w).Encode(answer)
+	_ = xml.NewEncoder(w).Encode(response)
 	return true
 }
 

@@ -38,11 +38,11 @@ func TestAWSHosts(t *testing.T) {
 				got = region + " " + r.URL.Host
 				switch {
 				case r.URL.Query().Has("location"):
-					return answer(r, 403, "<Error><Code>AccessDenied</Code></Error>")
+					return respond(r, 403, "<Error><Code>AccessDenied</Code></Error>")
 				case name == "bucket's region" && region != "eu-west-1":
-					return answer(r, 400, regionError)
+					return respond(r, 400, regionError)
 				}
-				return answer(r, 200, "")
+				return respond(r, 200, "")
 			}}
 			mustPut(t, open(t, bucketRoot, storage.Config{
 				Timeouts: storage.Timeouts{BackoffBase: time.Millisecond},
@@ -75,7 +75,7 @@ func TestBucketInHostOrPath(t *testing.T) {
 		cfg.S3.Region, cfg.S3.AccessKeyID, cfg.S3.SecretAccessKey = "eu-west-1", "AKID", "secret"
 		cfg.S3.Transport = &faultInjector{script: func(_ int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
 			target = r.URL.Host + r.URL.Path
-			return answer(r, 200, "")
+			return respond(r, 200, "")
 		}}
 		mustPut(t, open(t, "s3://lake", cfg), "s3://lake/x", []byte("x"))
 		settings, err := provider.ClientSettings("s3://lake", cfg)
@@ -99,12 +99,12 @@ func TestOverloadedStore(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w := &faultInjector{script: func(n int, r *http.Request, _ func() *http.Response) (*http.Response, error) {
 				if n > 6 && root == azureRoot {
-					return answer(r, 201, "")
+					return respond(r, 201, "")
 				}
 				if n > 6 {
-					return answer(r, 200, "{}")
+					return respond(r, 200, "{}")
 				}
-				response, err := answer(r, overloaded.status, overloaded.body)
+				response, err := respond(r, overloaded.status, overloaded.body)
 				response.Header.Set("Retry-After", "3")
 				return response, err
 			}}

@@ -22,12 +22,12 @@ import (
 
 // fakeSTS answers requests for temporary credentials.
 type fakeSTS struct {
-	mu     sync.Mutex
-	answer func(n int) (status int, body string) // nil answers with credentials
-	hosts  []string
-	paths  []string
-	asked  []url.Values
-	signed []string
+	mu       sync.Mutex
+	response func(n int) (status int, body string) // nil answers with credentials
+	hosts    []string
+	paths    []string
+	asked    []url.Values
+	signed   []string
 }
 
 func (f *fakeSTS) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -43,14 +43,14 @@ func (f *fakeSTS) RoundTrip(r *http.Request) (*http.Response, error) {
 	defer f.mu.Unlock()
 	f.hosts, f.asked, f.signed = append(f.hosts, r.URL.Scheme+"://"+r.URL.Host), append(f.asked, form), append(f.signed, r.Header.Get("Authorization"))
 	f.paths = append(f.paths, r.URL.Path)
-	status, text := http.StatusOK, stsAnswer(time.Now().Add(time.Hour))
-	if f.answer != nil {
-		status, text = f.answer(len(f.asked))
+	status, text := http.StatusOK, stsResponse(time.Now().Add(time.Hour))
+	if f.response != nil {
+		status, text = f.response(len(f.asked))
 	}
 	return &http.Response{StatusCode: status, Header: http.Header{}, Body: io.NopCloser(strings.NewReader(text)), Request: r}, nil
 }
 
-func stsAnswer(expires time.Time) string {
+func stsResponse(expires time.Time) string {
 	return fmt.Sprintf(`<AssumeRoleResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><AssumeRoleResult><Credentials>
 		<AccessKeyId>ASIATEMPORARY</AccessKeyId><SecretAccessKey>%s</SecretAccessKey><SessionToken>%s</SessionToken><Expiration>%s</Expiration>
 		</Credentials></AssumeRoleResult></AssumeRoleResponse>`, temporarySecret, temporaryToken, expires.UTC().Format(time.RFC3339))
@@ -178,11 +178,11 @@ func TestPolicyForAWSIsLatin1(t *testing.T) {
 func TestStoreWithoutPatternsOfActions(t *testing.T) {
 	for code, first := range map[string]int{"MalformedPolicyDocument": 2, "InvalidRequest": 2, "InternalError": 3} {
 		f, refusesPatterns := &fakeSTS{}, true
-		f.answer = func(n int) (int, string) {
+		f.response = func(n int) (int, string) {
 			if strings.Contains(f.asked[n-1].Get("Policy"), `"s3:*`) == refusesPatterns {
 				return http.StatusBadRequest, `<Error><Code>` + code + `</Code><Message>invalid action</Message></Error>`
 			}
-			return http.StatusOK, stsAnswer(time.Now().Add(time.Hour))
+			return http.StatusOK, stsResponse(time.Now().Add(time.Hour))
 		}
 		issuer := openIssuer(t, f, storage.S3Config{Endpoint: "https://s3.example", STS: storage.STSConfig{Role: "r"}})
 		issue := func(write bool, requests int) {
@@ -206,7 +206,7 @@ func TestStoreWithoutPatternsOfActions(t *testing.T) {
 
 func TestResponsesOfOtherStores(t *testing.T) {
 	const namespace = ` xmlns="https://sts.amazonaws.com/doc/2011-06-15/"`
-	usual := stsAnswer(time.Now().Add(time.Hour))
+	usual := stsResponse(time.Now().Add(time.Hour))
 	for name, tc := range map[string]struct {
 		status     int
 		body, says string
@@ -218,7 +218,7 @@ func TestResponsesOfOtherStores(t *testing.T) {
 		"an odd expiration": {http.StatusOK, strings.Replace(usual, "<Expiration>", "<Expiration>at ", 1), "responded with 200, but"},
 		"a refusal":         {http.StatusForbidden, "<ErrorResponse><Error><Code>AccessDenied</Code></Error></ErrorResponse>", "must allow sts:AssumeRole"},
 	} {
-		f := &fakeSTS{answer: func(int) (int, string) { return tc.status, tc.body }}
+		f := &fakeSTS{response: func(int) (int, string) { return tc.status, tc.body }}
 		issuer := openIssuer(t, f, storage.S3Config{Endpoint: "https://s3.example", STS: storage.STSConfig{Role: "r"}})
 		issued, err := issuer.Issue(t.Context(), storage.Grant{Locations: []string{"s3://lake/t"}})
 		switch {
@@ -283,7 +283,7 @@ func TestRefusalsOfTheSTSNameTheRemedy(t *testing.T) {
 		"nothing":       {``, storage.ErrUnavailable, "check the STS endpoint", 5},
 		"own expired":   {fault("ExpiredToken", "expired"), storage.ErrDenied, "expired", 5},
 	} {
-		f := &fakeSTS{answer: func(int) (int, string) { return http.StatusBadRequest, tc.body }}
+		f := &fakeSTS{response: func(int) (int, string) { return http.StatusBadRequest, tc.body }}
 		issuer := openIssuer(t, f, storage.S3Config{Region: "eu-central-1", STS: storage.STSConfig{Role: "r"}})
 		_, err := issuer.Issue(t.Context(), storage.Grant{Locations: []string{"s3://lake/t"}})
 		if !errors.Is(err, tc.class) || !strings.Contains(err.Error(), tc.says) || !strings.Contains(err.Error(), "sts.eu-central-1") || len(f.asked) != tc.tries {
@@ -300,11 +300,11 @@ func TestRefusalsOfTheSTSNameTheRemedy(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	// Throttled once is not throttled.
-	f := &fakeSTS{answer: func(n int) (int, string) {
+	f := &fakeSTS{response: func(n int) (int, string) {
 		if n == 1 {
 			return http.StatusBadRequest, fault("Throttling", "Rate exceeded")
 		}
-		return http.StatusOK, stsAnswer(time.Now().Add(time.Minute))
+		return http.StatusOK, stsResponse(time.Now().Add(time.Minute))
 	}}
 	issuer = openIssuer(t, f, storage.S3Config{Region: "eu-central-1", STS: storage.STSConfig{Role: "r"}})
 	if _, err := issuer.Issue(t.Context(), storage.Grant{Locations: []string{"s3://lake/t"}}); err != nil {
@@ -363,7 +363,7 @@ func TestSTSEndpointWithAPath(t *testing.T) {
 func TestBusySTSIsNotMissing(t *testing.T) {
 	for status, wantMissing := range map[int]bool{408: false, 429: false, 500: false, 503: false, 404: true, 501: true} {
 		for _, body := range []string{"<html>Sorry</html>", "<Error><Code>OfThisVendor</Code></Error>"} {
-			f := &fakeSTS{answer: func(int) (int, string) { return status, body }}
+			f := &fakeSTS{response: func(int) (int, string) { return status, body }}
 			issuer := openIssuer(t, f, storage.S3Config{Endpoint: "https://ecs.example", STS: storage.STSConfig{Role: "lake"}})
 			_, err := issuer.Issue(t.Context(), storage.Grant{Locations: []string{"s3://lake/wh/t"}})
 			missing := errors.Is(err, storage.ErrNoSTS) || errors.Is(err, storage.ErrDenied)

@@ -126,7 +126,7 @@ func (q *Queue) Cancel(ctx context.Context, ch ledger.Change, id string) (*Info,
 	if err != nil {
 		return nil, err
 	}
-	if res.Answer != nil {
+	if res.IdempotencyRecord != nil {
 		return q.Get(ctx, ledger.Read{}, id)
 	}
 	info := infoOf(task, res.Index)

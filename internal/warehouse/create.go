@@ -88,8 +88,8 @@ func (w *Warehouses) Create(ctx context.Context, ch ledger.Change, q Create) (*I
 	if err != nil {
 		return nil, err
 	}
-	if res.Answer != nil {
-		return w.fromAnswer(ctx, res.Answer)
+	if res.IdempotencyRecord != nil {
+		return w.fromIdempotencyRecord(ctx, res.IdempotencyRecord)
 	}
 	return made, nil
 }
@@ -214,30 +214,30 @@ func put(p *ledger.Plan, rec *state.Warehouse) error {
 			return err
 		}
 	}
-	setAnswer(p, rec, 0)
+	setIdempotencyRecord(p, rec, 0)
 	return p.Put(state.WarehouseKey(rec.GetName()), rec)
 }
 
-// setAnswer stores a record as the answer for a repeat of the request. The revision is 0 if
+// setIdempotencyRecord stores a record as the answer for a repeat of the request. The revision is 0 if
 // the plan itself writes the record.
-func setAnswer(p *ledger.Plan, rec *state.Warehouse, revision uint64) {
+func setIdempotencyRecord(p *ledger.Plan, rec *state.Warehouse, revision uint64) {
 	shown := proto.CloneOf(rec)
 	if shown.GetStore() != nil {
 		shown.Store.Credentials = nil
 	}
-	p.Answer = &state.Answer{Outcome: &state.Answer_Warehouse{Warehouse: &state.WarehouseAnswer{Warehouse: shown, Revision: revision}}}
+	p.IdempotencyRecord = &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Warehouse{Warehouse: &state.WarehouseResponse{Warehouse: shown, Revision: revision}}}
 }
 
-// fromAnswer returns the stored answer to a repeated request. Its generation is the current
+// fromIdempotencyRecord returns the stored answer to a repeated request. Its generation is the current
 // one if the warehouse has not changed since.
-func (w *Warehouses) fromAnswer(ctx context.Context, answer *state.Answer) (*Info, error) {
-	then := answer.GetWarehouse().GetWarehouse()
+func (w *Warehouses) fromIdempotencyRecord(ctx context.Context, response *state.IdempotencyRecord) (*Info, error) {
+	then := response.GetWarehouse().GetWarehouse()
 	v, err := w.ledger.View(ctx, ledger.Read{})
 	if err != nil {
 		return nil, err
 	}
 	defer v.Close()
-	info := newInfo(then, answer.GetWarehouse().GetRevision(), v.Index)
+	info := newInfo(then, response.GetWarehouse().GetRevision(), v.Index)
 	if info.Generation != 0 {
 		return info, nil
 	}

@@ -267,8 +267,8 @@ func (m *Monitor) Unreachable() map[string]string {
 	return out
 }
 
-// Answer answers the Monitor of another node.
-func (m *Monitor) Answer(context.Context, []byte) ([]byte, error) {
+// Handle answers the Monitor of another node.
+func (m *Monitor) Handle(context.Context, []byte) ([]byte, error) {
 	return json.Marshal(m.Unreachable())
 }
 
@@ -276,7 +276,7 @@ func (m *Monitor) Answer(context.Context, []byte) ([]byte, error) {
 func (m *Monitor) ProblemsOf(ctx context.Context, warehouse string) map[string]string {
 	out := make(map[string]string)
 	for _, reply := range peers.Ask[map[string]string](ctx, problemsTimeout, m.opts.Peers, m.opts.Peers.Nodes(), nil) {
-		if text := reply.Answer[warehouse]; text != "" {
+		if text := reply.Response[warehouse]; text != "" {
 			out[reply.Node] = text
 		}
 	}

@@ -25,7 +25,7 @@ type oneNode struct{ monitor *warehouse.Monitor }
 func (*oneNode) Nodes() []string { return []string{"n1"} }
 
 func (n *oneNode) Ask(ctx context.Context, _ string, question []byte) ([]byte, error) {
-	return n.monitor.Answer(ctx, question)
+	return n.monitor.Handle(ctx, question)
 }
 
 // A store that refuses is reported with its warehouse, and checked again once a minute. A store

@@ -97,7 +97,7 @@ func (w *Warehouses) Update(ctx context.Context, ch ledger.Change, q Update) (*I
 		p.Require(command.KeyUnchanged(state.WarehouseKey(q.Name), generation))
 		if q.Credentials == nil && proto.Equal(rec, next) {
 			p.Nothing = true
-			setAnswer(p, rec, generation)
+			setIdempotencyRecord(p, rec, generation)
 			p.OnApplied(func(res ledger.Result) { made = newInfo(rec, generation, max(v.Index, res.Index)) })
 			return nil
 		}
@@ -124,8 +124,8 @@ func (w *Warehouses) Update(ctx context.Context, ch ledger.Change, q Update) (*I
 	if err != nil {
 		return nil, err
 	}
-	if res.Answer != nil {
-		return w.fromAnswer(ctx, res.Answer)
+	if res.IdempotencyRecord != nil {
+		return w.fromIdempotencyRecord(ctx, res.IdempotencyRecord)
 	}
 	return made, nil
 }

@@ -47,7 +47,7 @@ type question struct {
 	Verify *[]Head `json:"verify,omitempty"`
 }
 
-type answer struct {
+type response struct {
 	Records []Record `json:"records,omitempty"`
 	// Stopped is the position of the last record searched, or nil if there are no older records.
 	Stopped *Position `json:"stopped,omitempty"`
@@ -59,8 +59,8 @@ type answer struct {
 // maxFound limits the records in one answer.
 const maxFound = 10_000
 
-// Answer answers a question of another node.
-func (l *Log) Answer(ctx context.Context, raw []byte) ([]byte, error) {
+// Handle answers a question of another node.
+func (l *Log) Handle(ctx context.Context, raw []byte) ([]byte, error) {
 	var q question
 	if err := json.Unmarshal(raw, &q); err != nil {
 		return nil, fmt.Errorf("malformed question: %w", err)
@@ -71,9 +71,9 @@ func (l *Log) Answer(ctx context.Context, raw []byte) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		return json.Marshal(answer{Records: found.Records, Stopped: found.Stopped})
+		return json.Marshal(response{Records: found.Records, Stopped: found.Stopped})
 	case q.Trouble:
-		var a answer
+		var a response
 		for _, err := range l.Problems() {
 			a.Trouble = append(a.Trouble, err.Error())
 		}
@@ -83,7 +83,7 @@ func (l *Log) Answer(ctx context.Context, raw []byte) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		return json.Marshal(answer{Verification: v})
+		return json.Marshal(response{Verification: v})
 	}
 	return nil, fmt.Errorf("this version does not support the request %q", raw)
 }
@@ -99,7 +99,7 @@ func (t *Trail) Find(ctx context.Context, q Query, after Position, most int) (*P
 			page.Missing = append(page.Missing, MissingNode{a.Node, a.Err.Error()})
 			continue
 		}
-		records, stopped := a.Answer.Records, a.Answer.Stopped
+		records, stopped := a.Response.Records, a.Response.Stopped
 		if len(records) > most {
 			last := PositionOf(&records[len(records)-1])
 			stopped = &last
@@ -142,7 +142,7 @@ func (t *Trail) timeout() time.Duration {
 }
 
 // ask asks all nodes, or only one of them.
-func (t *Trail) ask(ctx context.Context, timeout time.Duration, only string, q question) []peers.Reply[answer] {
+func (t *Trail) ask(ctx context.Context, timeout time.Duration, only string, q question) []peers.Reply[response] {
 	nodes := slices.DeleteFunc(t.Peers.Nodes(), func(node string) bool { return only != "" && node != only })
-	return peers.Ask[answer](ctx, timeout, t.Peers, nodes, q)
+	return peers.Ask[response](ctx, timeout, t.Peers, nodes, q)
 }

@@ -54,7 +54,7 @@ func (t *Trail) VerifyAll(ctx context.Context, heads []Head) ([]NodeVerification
 	}
 	out := []NodeVerification{}
 	for _, a := range t.ask(ctx, verifyTimeout, "", question{Verify: &heads}) {
-		n := NodeVerification{Node: a.Node, Verification: a.Answer.Verification}
+		n := NodeVerification{Node: a.Node, Verification: a.Response.Verification}
 		if a.Err != nil {
 			n.Reason = a.Err.Error()
 		}

@@ -107,7 +107,7 @@ func (c *crew) Ask(ctx context.Context, node string, question []byte) ([]byte, e
 	case gone:
 		return nil, errors.New("no answer")
 	}
-	return k.Answer(ctx, question)
+	return k.Handle(ctx, question)
 }
 
 func (c *crew) elect(node string) {
@@ -425,13 +425,13 @@ func TestQuestionsOfOtherPrograms(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCrew(t, "a")
 		for _, question := range []string{"", "{", `{"do":"fly"}`, `[]`} {
-			if answer, err := c.keepers["a"].Answer(t.Context(), []byte(question)); err == nil {
-				t.Errorf("%q was answered with %s", question, answer)
+			if response, err := c.keepers["a"].Handle(t.Context(), []byte(question)); err == nil {
+				t.Errorf("%q was answered with %s", question, response)
 			}
 		}
-		answer, err := c.keepers["a"].Answer(t.Context(), []byte(`{"do":"status","new":1}`))
-		if err != nil || !strings.Contains(string(answer), `"store"`) {
-			t.Errorf("%s %v", answer, err)
+		response, err := c.keepers["a"].Handle(t.Context(), []byte(`{"do":"status","new":1}`))
+		if err != nil || !strings.Contains(string(response), `"store"`) {
+			t.Errorf("%s %v", response, err)
 		}
 	})
 }

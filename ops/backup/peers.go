@@ -33,8 +33,8 @@ const (
 	askStatus     = "status"
 )
 
-// answer has one of its fields set.
-type answer struct {
+// response has one of its fields set.
+type response struct {
 	Operation  *Operation  `json:"operation,omitempty"`
 	Operations []Operation `json:"operations,omitempty"`
 	Status     *Status     `json:"status,omitempty"`
@@ -53,7 +53,7 @@ type remoteError struct {
 func (s *remoteError) Error() string { return s.text }
 func (s *remoteError) Unwrap() error { return s.kind }
 
-func (k *Keeper) callNode(ctx context.Context, node string, q question) (*answer, error) {
+func (k *Keeper) callNode(ctx context.Context, node string, q question) (*response, error) {
 	data, err := json.Marshal(q)
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func (k *Keeper) callNode(ctx context.Context, node string, q question) (*answer
 	if err != nil {
 		return nil, fmt.Errorf("%w: node %s does not respond: %w", ErrNotNow, node, err)
 	}
-	var a answer
+	var a response
 	if err := json.Unmarshal(raw, &a); err != nil {
 		return nil, fmt.Errorf("the response of node %s can't be read: %w", node, err)
 	}
@@ -77,13 +77,13 @@ func (k *Keeper) callNode(ctx context.Context, node string, q question) (*answer
 	return &a, nil
 }
 
-// Answer answers a question of another node's keeper.
-func (k *Keeper) Answer(_ context.Context, data []byte) ([]byte, error) {
+// Handle answers a question of another node's keeper.
+func (k *Keeper) Handle(_ context.Context, data []byte) ([]byte, error) {
 	var q question
 	if err := json.Unmarshal(data, &q); err != nil {
 		return nil, fmt.Errorf("malformed question: %w", err)
 	}
-	var a answer
+	var a response
 	var err error
 	switch q.Do {
 	case askCreate:
@@ -104,11 +104,11 @@ func (k *Keeper) Answer(_ context.Context, data []byte) ([]byte, error) {
 	}
 	switch {
 	case errors.Is(err, ErrNotNow):
-		a = answer{NotNow: err.Error()}
+		a = response{NotNow: err.Error()}
 	case errors.Is(err, ErrNoOperation):
-		a = answer{NoOperation: err.Error()}
+		a = response{NoOperation: err.Error()}
 	case errors.Is(err, ErrKeyReused):
-		a = answer{KeyReused: true}
+		a = response{KeyReused: true}
 	case err != nil:
 		return nil, err
 	}

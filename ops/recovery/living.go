@@ -34,7 +34,7 @@ func (r *Recovery) CheckMajority(ctx context.Context) error {
 			continue
 		}
 		calls.Go(func() {
-			if !cluster.Answers(ctx, m.Address) {
+			if !cluster.Reachable(ctx, m.Address) {
 				return
 			}
 			mu.Lock()

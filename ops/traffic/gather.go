@@ -44,8 +44,8 @@ func Gather(ctx context.Context, all peers.Peers) Cluster {
 			out.Missing = append(out.Missing, MissingNode{reply.Node, reply.Err.Error()})
 			continue
 		}
-		for i := range reply.Answer {
-			one := &reply.Answer[i]
+		for i := range reply.Response {
+			one := &reply.Response[i]
 			// The other node's clock may differ.
 			if at := int(one.Start.Sub(first) / Step); at >= 0 && at < len(sums) {
 				sums[at].Start = one.Start

@@ -67,5 +67,5 @@ func (h *History) sample() []Interval {
 	return slices.Clone(h.intervals)
 }
 
-// Answer returns this node's intervals to Gather on any node.
-func (h *History) Answer(context.Context, []byte) ([]byte, error) { return json.Marshal(h.sample()) }
+// Handle returns this node's intervals to Gather on any node.
+func (h *History) Handle(context.Context, []byte) ([]byte, error) { return json.Marshal(h.sample()) }

@@ -31,7 +31,7 @@ func (n nodes) start(t *testing.T, id string) *atomic.Uint64 {
 	var requests atomic.Uint64
 	h := traffic.NewHistory(func() traffic.Counts { return traffic.Counts{Requests: requests.Load()} })
 	go h.Run(t.Context())
-	n[id] = h.Answer
+	n[id] = h.Handle
 	return &requests
 }
 

@@ -17,9 +17,9 @@ import (
 
 // coprocess is a program that answers each line of JSON with a list of strings, or with an error as one string.
 type coprocess struct {
-	name     string
-	requests *json.Encoder
-	answers  *json.Decoder
+	name      string
+	requests  *json.Encoder
+	responses *json.Decoder
 }
 
 // startProgram runs a program until the test ends, and logs its output if the test fails.
@@ -49,31 +49,31 @@ func startCoprocess(t *testing.T, name string, cmd *exec.Cmd) *coprocess {
 		t.Fatal(err)
 	}
 	startProgram(t, name, cmd)
-	return &coprocess{name: name, requests: json.NewEncoder(in), answers: json.NewDecoder(out)}
+	return &coprocess{name: name, requests: json.NewEncoder(in), responses: json.NewDecoder(out)}
 }
 
 // ask sends a request and returns the answer. An error fails the test.
 func (p *coprocess) ask(t *testing.T, request any) []string {
 	t.Helper()
-	answer, err := p.try(request)
+	response, err := p.try(request)
 	if err != nil {
 		t.Fatalf("%s: %.200v: %v", p.name, request, err)
 	}
-	return answer
+	return response
 }
 
 // try sends a request and returns the answer.
-func (p *coprocess) try(request any) (answer []string, err error) {
+func (p *coprocess) try(request any) (response []string, err error) {
 	var raw json.RawMessage
-	if err := errors.Join(p.requests.Encode(request), p.answers.Decode(&raw)); err != nil {
+	if err := errors.Join(p.requests.Encode(request), p.responses.Decode(&raw)); err != nil {
 		return nil, err
 	}
 	var failure string
 	if json.Unmarshal(raw, &failure) == nil {
 		return nil, errors.New(failure)
 	}
-	err = json.Unmarshal(raw, &answer)
-	return answer, err
+	err = json.Unmarshal(raw, &response)
+	return response, err
 }
 
 func startPython(t *testing.T, name, python string, args ...string) *coprocess {

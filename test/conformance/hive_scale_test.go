@@ -83,8 +83,8 @@ func (s *hiveSite) fill(t *testing.T, database string, tables int) {
 	reader := bufio.NewReader(conn)
 	create := func(method string, object thrift.Struct) {
 		_, errWrite := conn.Write(thrift.Message{Kind: thrift.Call, Method: method, Body: thrift.Struct{1: object.Value()}}.Encode())
-		if answer, err := thrift.Read(reader); errors.Join(errWrite, err) != nil || len(answer.Body) > 0 {
-			t.Fatalf("%s: %v, %v: %q", method, errWrite, err, answer.Encode())
+		if response, err := thrift.Read(reader); errors.Join(errWrite, err) != nil || len(response.Body) > 0 {
+			t.Fatalf("%s: %v, %v: %q", method, errWrite, err, response.Encode())
 		}
 	}
 	create("create_database", thrift.Struct{1: thrift.Text(database)})

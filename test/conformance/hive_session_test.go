@@ -30,7 +30,7 @@ func TestHiveSessionCatalog(t *testing.T) {
 		t.Fatal(err)
 	}
 	var address map[string]string
-	if err := startCoprocess(t, "Spark", exec.Command(spark.python, "spark/server.py", file)).answers.Decode(&address); err != nil {
+	if err := startCoprocess(t, "Spark", exec.Command(spark.python, "spark/server.py", file)).responses.Decode(&address); err != nil {
 		t.Fatal(err)
 	}
 	s.startClientsWith(t, "3", map[string]any{"server": address, "conf": s.oldCatalog("spark_catalog", "SparkSessionCatalog")})

@@ -107,7 +107,7 @@ func planAll(t *testing.T, c *cluster.Cluster, filter string) (files, requests i
 		if err != nil || res.Status != http.StatusOK {
 			t.Fatalf("planning: %v %s", err, res)
 		}
-		var answer struct {
+		var response struct {
 			PlanTasks []string `json:"plan-tasks"`
 			Tasks     []struct {
 				File struct {
@@ -115,14 +115,14 @@ func planAll(t *testing.T, c *cluster.Cluster, filter string) (files, requests i
 				} `json:"data-file"`
 			} `json:"file-scan-tasks"`
 		}
-		if err := json.Unmarshal(res.Body, &answer); err != nil {
+		if err := json.Unmarshal(res.Body, &response); err != nil {
 			t.Fatal(err)
 		}
-		for _, task := range answer.Tasks {
+		for _, task := range response.Tasks {
 			found[task.File.Path] = true
 		}
 		bodies = bodies[1:]
-		for _, task := range answer.PlanTasks {
+		for _, task := range response.PlanTasks {
 			bodies = append(bodies, client.Request{Method: http.MethodPost, Path: path + "/tasks", Body: client.Object{"plan-task": task}})
 		}
 	}

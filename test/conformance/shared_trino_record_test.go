@@ -42,16 +42,16 @@ func (r *trinoRecorder) start(s *trinoSite, node string, trusted *tls.Config) st
 		body, _ := io.ReadAll(req.Body) // The node refuses a body that is cut.
 		req.Body = io.NopCloser(bytes.NewReader(body))
 		req.Header.Del("Accept-Encoding")
-		answer := httptest.NewRecorder()
-		proxy.ServeHTTP(answer, req)
-		if req.Method != http.MethodGet && req.Method != http.MethodHead && answer.Code < http.StatusMultipleChoices {
-			r.add(req, body, answer.Body.Bytes())
+		response := httptest.NewRecorder()
+		proxy.ServeHTTP(response, req)
+		if req.Method != http.MethodGet && req.Method != http.MethodHead && response.Code < http.StatusMultipleChoices {
+			r.add(req, body, response.Body.Bytes())
 		}
-		for name, values := range answer.Header() {
+		for name, values := range response.Header() {
 			w.Header()[name] = values
 		}
-		w.WriteHeader(answer.Code)
-		_, _ = answer.Body.WriteTo(w) // Trino reports a broken connection.
+		w.WriteHeader(response.Code)
+		_, _ = response.Body.WriteTo(w) // Trino reports a broken connection.
 	}))
 	server.TLS = &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12}
 	server.StartTLS()
@@ -59,7 +59,7 @@ func (r *trinoRecorder) start(s *trinoSite, node string, trusted *tls.Config) st
 	return server.URL
 }
 
-func (r *trinoRecorder) add(req *http.Request, body, answer []byte) {
+func (r *trinoRecorder) add(req *http.Request, body, response []byte) {
 	line := struct {
 		Request string          `json:"request"`
 		Body    json.RawMessage `json:"body,omitempty"`
@@ -68,7 +68,7 @@ func (r *trinoRecorder) add(req *http.Request, body, answer []byte) {
 	isQuestion := strings.HasPrefix(req.URL.Path, "/trino/")
 	switch {
 	case isQuestion:
-		line.Answer = answer
+		line.Answer = response
 	case strings.HasSuffix(req.URL.Path, "/metrics"), strings.HasSuffix(req.URL.Path, "/keys"), bytes.Contains(body, []byte(`"stage-create":true`)):
 		return
 	case bytes.Contains(body, []byte(`"requirements"`)):

@@ -77,18 +77,18 @@ func untilDefinite(next http.Handler) http.HandlerFunc {
 		if r.Header.Get("Idempotency-Key") == "" && r.Method != http.MethodGet && r.Method != http.MethodHead {
 			r.Header.Set("Idempotency-Key", uuid.NewString())
 		}
-		var answer *httptest.ResponseRecorder
+		var response *httptest.ResponseRecorder
 		// After a timeout, the client gets the last answer.
 		_ = await.Check(r.Context(), "a definite answer", func(context.Context) error {
-			answer, r.Body = httptest.NewRecorder(), io.NopCloser(bytes.NewReader(body))
-			if next.ServeHTTP(answer, r); answer.Code >= http.StatusBadGateway {
-				return errors.New(answer.Body.String())
+			response, r.Body = httptest.NewRecorder(), io.NopCloser(bytes.NewReader(body))
+			if next.ServeHTTP(response, r); response.Code >= http.StatusBadGateway {
+				return errors.New(response.Body.String())
 			}
 			return nil
 		})
-		maps.Copy(w.Header(), answer.Header())
-		w.WriteHeader(answer.Code)
-		_, _ = answer.Body.WriteTo(w) // fails only if the client has disconnected
+		maps.Copy(w.Header(), response.Header())
+		w.WriteHeader(response.Code)
+		_, _ = response.Body.WriteTo(w) // fails only if the client has disconnected
 	}
 }
 

@@ -42,8 +42,8 @@ func (a *API) revokeAll(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		return nil, err
 	}
 	out.NeverSignedIn = held.IsPerson() && !held.Exists
-	out.Unknown = !held.Exists && len(held.Grants) == 0 && res.Answer == nil
-	if res.Answer != nil {
+	out.Unknown = !held.Exists && len(held.Grants) == 0 && res.IdempotencyRecord == nil
+	if res.IdempotencyRecord != nil {
 		out.Grants = []management.Grant{}
 		out.Warnings = append(out.Warnings, "an earlier attempt of this request has succeeded; floeberg audit list --action RevokeGrant shows its grants")
 	}

@@ -86,7 +86,7 @@ func (a *API) undo(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 			out.LeftOut = append(out.LeftOut, stepOf(s))
 		}
 	}
-	if res.Answer != nil { // a repeat does nothing
+	if res.IdempotencyRecord != nil { // a repeat does nothing
 		out.Done, out.Left = 0, len(steps)+left
 	}
 	return serve.JSON(res.Index, out)

@@ -177,11 +177,11 @@ func (a *API) exchangeWithWorker(ctx context.Context, c *serve.Call) (*serve.Rep
 		return nil, err
 	}
 	if a.Workers == nil {
-		return serve.JSON(0, worker.Answer{})
+		return serve.JSON(0, worker.Response{})
 	}
-	answer, err := a.Workers(ctx, &m)
+	response, err := a.Workers(ctx, &m)
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(0, answer)
+	return serve.JSON(0, response)
 }

@@ -17,7 +17,7 @@ import (
 type API struct {
 	Warehouses    *warehouse.Warehouses
 	Maintenance   *maintenance.Schedule
-	Workers       func(context.Context, *worker.Message) (*worker.Answer, error)
+	Workers       func(context.Context, *worker.Message) (*worker.Response, error)
 	StoreProblems func(ctx context.Context, warehouse string) map[string]string
 }
 

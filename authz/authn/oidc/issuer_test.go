@@ -43,7 +43,7 @@ type provider struct {
 func newProvider(t *testing.T) *provider {
 	t.Helper()
 	p := &provider{}
-	p.Server = httptest.NewTLSServer(http.HandlerFunc(p.answer))
+	p.Server = httptest.NewTLSServer(http.HandlerFunc(p.respond))
 	t.Cleanup(p.Close)
 	return p
 }
@@ -54,7 +54,7 @@ func (p *provider) set(change func()) {
 	change()
 }
 
-func (p *provider) answer(w http.ResponseWriter, r *http.Request) {
+func (p *provider) respond(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.instead != nil && p.instead(w, r) {

@@ -60,11 +60,11 @@ type run struct {
 	local     bool   // whether the files of tables are on this machine
 	workers   []*worker
 
-	mu     sync.Mutex
-	head   *manifest.List // of the shared table, as last read
-	answer []byte         // with the shared table, as last decoded
-	latest *table         // in that answer
-	spare  []string       // paths that the create requests leave to the drop requests
+	mu       sync.Mutex
+	head     *manifest.List // of the shared table, as last read
+	response []byte         // with the shared table, as last decoded
+	latest   *table         // in that answer
+	spare    []string       // paths that the create requests leave to the drop requests
 }
 
 // Run measures a catalog. It creates namespaces and tables of its own, and removes them at the

@@ -66,7 +66,7 @@ func (w *worker) sendTable(ctx context.Context, method, path, name string, body 
 		// Many workers get the same answer, so it is decoded once.
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		if bytes.Equal(w.answer, raw) {
+		if bytes.Equal(w.response, raw) {
 			return w.latest, nil
 		}
 	}
@@ -76,7 +76,7 @@ func (w *worker) sendTable(ctx context.Context, method, path, name string, body 
 	}
 	t := &table{name: name, etag: header.Get("ETag"), metadata: doc.Metadata}
 	if name == w.run.shared {
-		w.answer, w.latest = raw, t
+		w.response, w.latest = raw, t
 	}
 	return t, nil
 }

@@ -15,9 +15,9 @@ import (
 // worker sends one request at a time, as one connection.
 type worker struct {
 	*run
-	address  int // counts up when an address fails
-	sent     int
-	answered time.Time // the end of the last answer
+	address      int // counts up when an address fails
+	sent         int
+	lastResponse time.Time // the end of the last answer
 
 	// Only reads use the first table, so that its size stays the same. After a change with an
 	// unknown outcome, new tables replace the others.
@@ -28,7 +28,7 @@ type worker struct {
 // send sends a request to the worker's address. After a failure it uses the next address.
 func (w *worker) send(ctx context.Context, method, path string, body any, header ...string) ([]byte, http.Header, error) {
 	raw, got, err := w.exchange(ctx, w.addresses[w.address%len(w.addresses)], method, path, body, header...)
-	w.answered = time.Now()
+	w.lastResponse = time.Now()
 	if code := status(err); err != nil && (code == 0 || code >= http.StatusInternalServerError) {
 		w.address++
 	}
@@ -101,7 +101,7 @@ func (w *worker) work(ctx context.Context, part []*request, s *schedule, found m
 		if errors.Is(err, errNothingLeft) || ctx.Err() != nil {
 			return
 		}
-		found[q].add(w.answered.Sub(due), w.answered, err)
+		found[q].add(w.lastResponse.Sub(due), w.lastResponse, err)
 		if err != nil {
 			backoff.Sleep(ctx, pauseAfterError)
 		}

@@ -27,11 +27,11 @@ func YesFlag(cmd *cobra.Command) func(question string) error {
 			return AsUsage(errNoTerminal)
 		}
 		fmt.Fprint(cmd.ErrOrStderr(), question+" [y/N] ")
-		answer, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
+		input, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
 		if err != nil {
 			return fmt.Errorf("%w: %w", errNotConfirmed, err)
 		}
-		switch strings.ToLower(strings.TrimSpace(answer)) {
+		switch strings.ToLower(strings.TrimSpace(input)) {
 		case "y", "yes":
 			return nil
 		}

@@ -268,7 +268,7 @@ func (i *Import) settle(ctx context.Context, it *Item, err error) error {
 		it.Status = o.status
 		return nil
 	}
-	if _, failed := errors.AsType[sourceFailure](err); failed || !stillAnswers(ctx, i.Target, err) {
+	if _, failed := errors.AsType[sourceFailure](err); failed || !stillResponds(ctx, i.Target, err) {
 		return err
 	}
 	return nil

@@ -99,7 +99,7 @@ func (s restSource) classify(ctx context.Context, kind client.Kind, name client.
 	switch {
 	case err == nil:
 		return nil
-	case !stillAnswers(ctx, s.Client, err):
+	case !stillResponds(ctx, s.Client, err):
 		return errors.New(explain(err))
 	case client.MissingKind(err) == "":
 		return &obstacle{Skipped, explain(err)}
@@ -132,8 +132,8 @@ func (s restSource) isListed(ctx context.Context, kind client.Kind, name client.
 	return false, nil
 }
 
-// stillAnswers reports whether a catalog serves other requests after an error.
-func stillAnswers(ctx context.Context, server *client.Client, err error) bool {
+// stillResponds reports whether a catalog serves other requests after an error.
+func stillResponds(ctx context.Context, server *client.Client, err error) bool {
 	if refusal, ok := errors.AsType[*client.Error](err); ok && isRefusal(err) && refusal.Status != http.StatusUnauthorized {
 		return true
 	}

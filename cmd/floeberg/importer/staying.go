@@ -63,7 +63,7 @@ func (i *Import) surveyStaying(ctx context.Context, all []*Item) error {
 		switch {
 		case err == nil:
 			it.survey = &survey{it.listed.file, found.Folders, found.OutsideFiles}
-		case !stillAnswers(ctx, i.Target, err):
+		case !stillResponds(ctx, i.Target, err):
 			return fmt.Errorf("%s can't be checked for files in the directories of the imported tables: %w", it.Name, err)
 		default:
 			i.mu.Lock()

@@ -62,14 +62,14 @@ func serveWorker(cmd *cobra.Command, r *cli.Remote, memoryMB, cpus int) error {
 	defer refuse(nil)
 	logger := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
 	logger.Info("the worker has started", "node", r.Addresses()[0], "version", cmd.Root().Version)
-	app.RunRemoteWorker(ctx, func(ctx context.Context, body, answer any) error {
+	app.RunRemoteWorker(ctx, func(ctx context.Context, body, reply any) error {
 		request, err := json.Marshal(body)
 		if err != nil {
 			return err
 		}
 		response, err := client.Send(ctx, r.Client, management.OpExchangeWithWorker, request)
 		if err == nil {
-			return json.Unmarshal(*response, answer)
+			return json.Unmarshal(*response, reply)
 		}
 		if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Status > 400 && refusal.Status < 405 {
 			refuse(refusal)

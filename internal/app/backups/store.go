@@ -109,7 +109,7 @@ func Start(opts Options) (_ *Store, err error) {
 	if err != nil {
 		return nil, err
 	}
-	opts.Node.HandleService(service, s.Answer)
+	opts.Node.HandleService(service, s.Handle)
 	return s, s.startArchiver()
 }
 
@@ -149,11 +149,11 @@ func (s *Store) about() backup.About {
 type peers struct{ cluster.ServicePeers }
 
 func (p peers) Ask(ctx context.Context, node string, question []byte) ([]byte, error) {
-	answer, err := p.ServicePeers.Ask(ctx, node, question)
+	response, err := p.ServicePeers.Ask(ctx, node, question)
 	if errors.Is(err, cluster.ErrNoSuchNode) {
 		return nil, fmt.Errorf("%w: %s", backup.ErrNoNode, node)
 	}
-	return answer, err
+	return response, err
 }
 
 // Figures returns the metrics of the snapshots and the archive.

@@ -35,7 +35,7 @@ type Watch struct {
 	misplaced atomic.Value // why the default warehouse is not at --warehouse, a string
 }
 
-type watchAnswer struct {
+type watchResponse struct {
 	// Root is empty if the node has no --warehouse.
 	Root string `json:"Root"`
 	// Problems is for nodes before release 0.7.
@@ -90,8 +90,8 @@ func (w *Watch) agreed(ctx context.Context) error {
 	if len(members) == 0 {
 		return ledger.Refuse(ledger.KindWarehouseRefused, "this node does not know the members yet")
 	}
-	for _, reply := range peers.Ask[watchAnswer](ctx, moveTimeout/2, w.Peers, members, nil) {
-		if reply.Answer.Root != w.Setup.root {
+	for _, reply := range peers.Ask[watchResponse](ctx, moveTimeout/2, w.Peers, members, nil) {
+		if reply.Response.Root != w.Setup.root {
 			return ledger.Refuse(ledger.KindWarehouseRefused, "it moves when all members agree; start node %s with this --warehouse and this version", reply.Node)
 		}
 	}
@@ -104,19 +104,19 @@ func (w *Watch) Misplaced() string {
 	return problem
 }
 
-// Answer responds to the Watch of a node.
-func (w *Watch) Answer(context.Context, []byte) ([]byte, error) {
-	var answer watchAnswer
+// Handle responds to the Watch of a node.
+func (w *Watch) Handle(context.Context, []byte) ([]byte, error) {
+	var response watchResponse
 	if w.Setup.Config.HasWarehouse() {
-		answer.Root = w.Setup.root
+		response.Root = w.Setup.root
 	}
 	if problem := w.Misplaced(); problem != "" {
-		answer.Problems = append(answer.Problems, problem)
+		response.Problems = append(response.Problems, problem)
 	}
 	if found := check.Certificate(w.Setup.Config, check.HAProxyFile); check.Failed(found) {
-		answer.Problems = append(answer.Problems, found[0].String())
+		response.Problems = append(response.Problems, found[0].String())
 	}
-	return json.Marshal(answer)
+	return json.Marshal(response)
 }
 
 var (

@@ -76,9 +76,9 @@ func (c *Collector) Complete(ctx context.Context, status *management.ClusterStat
 	var settings []peers.Reply[map[string]string]
 	for _, reply := range c.askMembers(ctx, status) {
 		problems = append(problems, nodeProblems(reply)...)
-		shared = cmp.Or(shared, reply.Answer.Cluster)
-		probes = append(probes, peers.Reply[*management.Proxy]{Node: reply.Node, Answer: reply.Answer.Proxy, Err: reply.Err})
-		settings = append(settings, peers.Reply[map[string]string]{Node: reply.Node, Answer: reply.Answer.Settings})
+		shared = cmp.Or(shared, reply.Response.Cluster)
+		probes = append(probes, peers.Reply[*management.Proxy]{Node: reply.Node, Response: reply.Response.Proxy, Err: reply.Err})
+		settings = append(settings, peers.Reply[map[string]string]{Node: reply.Node, Response: reply.Response.Settings})
 	}
 	if shared == nil {
 		shared = c.checkCluster()
@@ -105,7 +105,7 @@ func (c *Collector) askMembers(ctx context.Context, status *management.ClusterSt
 }
 
 func nodeProblems(reply peers.Reply[report]) []health.Problem {
-	problems := reply.Answer.Problems
+	problems := reply.Response.Problems
 	switch {
 	case errors.Is(reply.Err, calls.ErrRefused):
 		problems = []health.Problem{kindMissing.Problemf("the checks of node %s are missing, because it is starting or runs an older release: ask that node for the status", reply.Node)}

@@ -59,7 +59,7 @@ func (g *group) Ask(ctx context.Context, node string, question []byte) ([]byte, 
 	g.calls[node].Add(1)
 	switch g.states[node] {
 	case "":
-		return g.nodes[node].Answer(ctx, question)
+		return g.nodes[node].Handle(ctx, question)
 	case "old":
 		return nil, calls.ErrRefused
 	}

@@ -29,8 +29,8 @@ type clusterReport struct {
 	BackupAge *float64         `json:"BackupAge"`
 }
 
-// Answer responds to the Collector of a node.
-func (c *Collector) Answer(ctx context.Context, question []byte) ([]byte, error) {
+// Handle responds to the Collector of a node.
+func (c *Collector) Handle(ctx context.Context, question []byte) ([]byte, error) {
 	var in request
 	if err := json.Unmarshal(question, &in); err != nil {
 		return nil, err

@@ -40,7 +40,7 @@ type proxy struct {
 func newProxy(nodes []*node) *http.Server {
 	p := &proxy{nodes: nodes, transport: &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: 32}}
 	return &http.Server{ReadHeaderTimeout: time.Minute, Handler: &httputil.ReverseProxy{
-		Transport: p, Rewrite: rewrite, FlushInterval: -1, ErrorHandler: answerFailure, ErrorLog: log.New(io.Discard, "", 0),
+		Transport: p, Rewrite: rewrite, FlushInterval: -1, ErrorHandler: respondUnavailable, ErrorLog: log.New(io.Discard, "", 0),
 	}}
 }
 
@@ -118,9 +118,9 @@ func (p *proxy) order() []*node {
 	return append(ready, others...)
 }
 
-// answerFailure answers like deploy/haproxy if no node did. Clients repeat a 503. They must not
+// respondUnavailable answers like deploy/haproxy if no node did. Clients repeat a 503. They must not
 // repeat a change that may have been made.
-func answerFailure(w http.ResponseWriter, _ *http.Request, err error) {
+func respondUnavailable(w http.ResponseWriter, _ *http.Request, err error) {
 	status, kind, message := http.StatusServiceUnavailable, "ServiceUnavailableException", "No node of the cluster can be reached; try again"
 	if errors.Is(err, errLost) {
 		status, kind = http.StatusInternalServerError, "CommitStateUnknownException"

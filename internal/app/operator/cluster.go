@@ -23,7 +23,7 @@ type Cluster struct {
 	// Drill reports whether the cluster is a restore drill.
 	Drill      func() bool
 	TimeRepair *timerepair.Repair
-	// LogLevel is the log level of this node, which AnswerLogLevel changes.
+	// LogLevel is the log level of this node, which HandleLogLevel changes.
 	LogLevel *slog.LevelVar
 	Logger   *slog.Logger
 	Health   *collector.Collector

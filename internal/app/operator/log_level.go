@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// LogLevelService is the name of the service that answers with Cluster.AnswerLogLevel.
+// LogLevelService is the name of the service that answers with Cluster.HandleLogLevel.
 const LogLevelService = "log-level"
 
 // ApplyLogLevel implements operate.LogLevels.
@@ -41,7 +41,7 @@ func (c *Cluster) ApplyLogLevel(ctx context.Context, change management.LogLevelC
 	for _, r := range peers.Ask[slog.Level](ctx, supportTimeout, all, nodes, wanted) {
 		node := management.NodeLogLevel{Node: r.Node}
 		if r.Err == nil {
-			node.Level = optional(strings.ToLower(r.Answer.String()))
+			node.Level = optional(strings.ToLower(r.Response.String()))
 		} else {
 			node.Error = optional(r.Err.Error())
 		}
@@ -50,8 +50,8 @@ func (c *Cluster) ApplyLogLevel(ctx context.Context, change management.LogLevelC
 	return out, nil
 }
 
-// AnswerLogLevel sets the log level of this node, unless the question is null, and returns it.
-func (c *Cluster) AnswerLogLevel(ctx context.Context, question []byte) ([]byte, error) {
+// HandleLogLevel sets the log level of this node, unless the question is null, and returns it.
+func (c *Cluster) HandleLogLevel(ctx context.Context, question []byte) ([]byte, error) {
 	var level *slog.Level
 	if err := json.Unmarshal(question, &level); err != nil {
 		return nil, err

@@ -40,8 +40,8 @@ type Settings struct {
 	last atomic.Value // the []health.Problem of the last comparison by Run
 }
 
-// Answer responds with the Values.
-func (s *Settings) Answer(context.Context, []byte) ([]byte, error) { return json.Marshal(s.Values()) }
+// Handle responds with the Values.
+func (s *Settings) Handle(context.Context, []byte) ([]byte, error) { return json.Marshal(s.Values()) }
 
 // Values returns this node's settings, without those from the cluster. A replica leaves out those that only voters share.
 func (s *Settings) Values() map[string]string {
@@ -57,13 +57,13 @@ func (s *Settings) Values() map[string]string {
 // Compare returns a problem for each setting that differs between the Values of nodes. It leaves out settings that a
 // node of another version does not have.
 func (s *Settings) Compare(replies []peers.Reply[map[string]string]) []health.Problem {
-	replies = append(replies, peers.Reply[map[string]string]{Node: "fixed in the cluster", Answer: map[string]string{"warehouse-name": s.Warehouse()}})
+	replies = append(replies, peers.Reply[map[string]string]{Node: "fixed in the cluster", Response: map[string]string{"warehouse-name": s.Warehouse()}})
 	var out []health.Problem
 	for _, setting := range config.Settings() {
 		var values []string
 		first, differ := "", false
 		for _, r := range replies {
-			if value, ok := r.Answer[setting.WireName()]; ok {
+			if value, ok := r.Response[setting.WireName()]; ok {
 				first = cmp.Or(first, value)
 				differ = differ || !setting.Means(first, value)
 				values = append(values, r.Node+": "+value)

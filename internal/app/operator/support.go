@@ -42,18 +42,18 @@ func (s *Support) Gather(ctx context.Context) ([]management.NodeSupport, error) 
 	var out []management.NodeSupport
 	for _, r := range peers.Ask[management.NodeSupport](ctx, supportTimeout, all, all.Nodes(), nil) {
 		if r.Err != nil {
-			r.Answer = management.NodeSupport{
+			r.Response = management.NodeSupport{
 				Files: []management.SupportFile{}, Missing: []management.MissingSupport{{Reason: r.Err.Error()}},
 			}
 		}
-		r.Answer.Node = r.Node
-		out = append(out, r.Answer)
+		r.Response.Node = r.Node
+		out = append(out, r.Response)
 	}
 	return out, nil
 }
 
-// Answer returns the data of this node.
-func (s *Support) Answer(ctx context.Context, _ []byte) ([]byte, error) {
+// Handle returns the data of this node.
+func (s *Support) Handle(ctx context.Context, _ []byte) ([]byte, error) {
 	out := management.NodeSupport{Node: s.Node.ID(), Files: []management.SupportFile{}, Missing: []management.MissingSupport{}}
 	for _, file := range []struct {
 		name    string

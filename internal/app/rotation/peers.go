@@ -56,8 +56,8 @@ func (p *report) advantages(lacking []dependency) []dependency {
 	return out
 }
 
-// Answer responds to the Rotation of another node.
-func (r *Rotation) Answer(_ context.Context, question []byte) ([]byte, error) {
+// Handle responds to the Rotation of another node.
+func (r *Rotation) Handle(_ context.Context, question []byte) ([]byte, error) {
 	var in request
 	if err := json.Unmarshal(question, &in); err != nil {
 		return nil, err
@@ -95,7 +95,7 @@ func (r *Rotation) findSubstitute(ctx context.Context, outages map[dependency]st
 	replies := peers.Ask[report](ctx, askTimeout, r.opts.Peers, others, question)
 	lacking := r.lacking()
 	for _, reply := range replies {
-		peer := &reply.Answer
+		peer := &reply.Response
 		takesOurClients := reply.Err == nil && peer.Ready && peer.Nonvoter == r.opts.Nonvoter
 		if takesOurClients && len(peer.advantages(lacking)) > 0 {
 			return peer

@@ -96,7 +96,7 @@ func (g *group) Ask(ctx context.Context, id string, question []byte) ([]byte, er
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	return g.nodes[id].Answer(ctx, question)
+	return g.nodes[id].Handle(ctx, question)
 }
 
 // outAfter returns the ids of the nodes that are out of the rotation after some simulated time.

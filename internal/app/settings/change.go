@@ -94,13 +94,13 @@ func (s *Settings) propose(ctx context.Context, ch ledger.Change, d draft) (*man
 	var breakages []breakage
 	var refusals messages
 	var warnings messages
-	for _, r := range peers.Ask[answer](ctx, checkTimeout, s.opts.Peers, s.responding(ctx, result), q) {
+	for _, r := range peers.Ask[response](ctx, checkTimeout, s.opts.Peers, s.responding(ctx, result), q) {
 		if r.Err != nil {
-			r.Answer.Refusals = []string{"the check failed: " + r.Err.Error()}
+			r.Response.Refusals = []string{"the check failed: " + r.Err.Error()}
 		}
-		refusals.add(r.Node, r.Answer.Refusals)
-		warnings.add(r.Node, r.Answer.Warnings)
-		breakages = append(breakages, r.Answer.Breakages...)
+		refusals.add(r.Node, r.Response.Refusals)
+		warnings.add(r.Node, r.Response.Warnings)
+		breakages = append(breakages, r.Response.Breakages...)
 		next.CheckedBy = append(next.CheckedBy, r.Node)
 	}
 	switch {
@@ -176,7 +176,7 @@ func (s *Settings) responding(ctx context.Context, result *management.ConfigChan
 }
 
 // check records in the response whether this node could run with a proposal, and how clients would fare.
-func (s *Settings) check(ctx context.Context, p *proposal, a *answer) error {
+func (s *Settings) check(ctx context.Context, p *proposal, a *response) error {
 	probeCtx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	values, err := s.open(ctx, p.Sealed)

@@ -170,8 +170,8 @@ func (f *follower) hasTurn(ctx context.Context, rec *state.SettingsVersion) bool
 	earlier := slices.DeleteFunc(f.opts.Peers.Nodes(), func(id string) bool { return id >= f.opts.Config.NodeID })
 	for _, r := range f.ask(ctx, earlier) {
 		// A node that has checked the version takes it back when it fails.
-		gaveUp := r.Answer.Problem != "" && !slices.Contains(rec.GetCheckedBy(), r.Node)
-		if r.Err == nil && r.Answer.ID != rec.GetId() && !gaveUp {
+		gaveUp := r.Response.Problem != "" && !slices.Contains(rec.GetCheckedBy(), r.Node)
+		if r.Err == nil && r.Response.ID != rec.GetId() && !gaveUp {
 			return false
 		}
 	}

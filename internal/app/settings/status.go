@@ -33,7 +33,7 @@ type proposal struct {
 	ReadsBreakages bool `json:"reads_breakages"`
 }
 
-type answer struct {
+type response struct {
 	ID      string `json:"id"`
 	Version uint64 `json:"version"`
 	// Unstored is true while the node runs with a copy that an installation has written.
@@ -48,15 +48,15 @@ type answer struct {
 	Breakages []breakage `json:"breakages,omitempty"`
 }
 
-// Answer responds to another node.
-func (s *Settings) Answer(ctx context.Context, body []byte) ([]byte, error) {
+// Handle responds to another node.
+func (s *Settings) Handle(ctx context.Context, body []byte) ([]byte, error) {
 	var q question
 	if err := json.Unmarshal(body, &q); err != nil {
 		return nil, err
 	}
 	running := s.running.Load()
 	own := running.ClusterSettings()
-	a := answer{ID: own.ID, Version: own.Version, Unstored: own.ID == "" && len(own.Values) > 0}
+	a := response{ID: own.ID, Version: own.Version, Unstored: own.ID == "" && len(own.Values) > 0}
 	a.Problem, _ = s.problem.Load().(string)
 	a.CannotDecrypt = a.Problem != "" && s.cannotDecrypt.Load()
 	if q.Check != nil {
@@ -74,8 +74,8 @@ func (s *Settings) Answer(ctx context.Context, body []byte) ([]byte, error) {
 	return json.Marshal(a)
 }
 
-func (s *Settings) ask(ctx context.Context, nodes []string) []peers.Reply[answer] {
-	return peers.Ask[answer](ctx, askTimeout, s.opts.Peers, slices.Sorted(slices.Values(nodes)), question{})
+func (s *Settings) ask(ctx context.Context, nodes []string) []peers.Reply[response] {
+	return peers.Ask[response](ctx, askTimeout, s.opts.Peers, slices.Sorted(slices.Values(nodes)), question{})
 }
 
 // Show returns the newest version, and the settings of each member.
@@ -89,10 +89,10 @@ func (s *Settings) Show(ctx context.Context, read ledger.Read) (*management.Conf
 	out := &management.ConfigState{Version: rec.GetVersion(), Nodes: []management.NodeConfig{}}
 	for _, r := range replies {
 		node := management.NodeConfig{
-			Node: r.Node, Responds: r.Err == nil, Version: r.Answer.Version, Problem: r.Answer.Problem, Settings: append([]management.ConfigValue{}, r.Answer.Settings...),
-			Current: r.Err == nil && !r.Answer.Unstored && r.Answer.ID == rec.GetId() && (rec == nil || rec.GetClusterId() == s.opts.ClusterID()),
+			Node: r.Node, Responds: r.Err == nil, Version: r.Response.Version, Problem: r.Response.Problem, Settings: append([]management.ConfigValue{}, r.Response.Settings...),
+			Current: r.Err == nil && !r.Response.Unstored && r.Response.ID == rec.GetId() && (rec == nil || rec.GetClusterId() == s.opts.ClusterID()),
 		}
-		node.CannotDecrypt = r.Answer.CannotDecrypt
+		node.CannotDecrypt = r.Response.CannotDecrypt
 		out.Nodes = append(out.Nodes, node)
 	}
 	return out, nil

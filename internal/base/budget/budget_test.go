@@ -53,22 +53,22 @@ func TestAccounts(t *testing.T) {
 	}
 }
 
-func TestAnswersCountSharedPiecesOnce(t *testing.T) {
+func TestResponsesCountSharedPiecesOnce(t *testing.T) {
 	t.Parallel()
 	m := budget.NewMemory(budget.Limits{Total: 4000})
 	document, other := make([]byte, 2000), [][]byte{make([]byte, 2000)}
 	var releases []func()
 	for range 200 {
-		release, err := m.HoldAnswer(ann, [][]byte{document, nil, make([]byte, 1)}, false)
+		release, err := m.HoldResponse(ann, [][]byte{document, nil, make([]byte, 1)}, false)
 		if err != nil {
 			t.Fatal(err)
 		}
 		releases = append(releases, release)
 	}
-	if _, err := m.HoldAnswer(ann, other, false); !errors.Is(err, budget.ErrBusy) {
+	if _, err := m.HoldResponse(ann, other, false); !errors.Is(err, budget.ErrBusy) {
 		t.Errorf("another document: %v", err)
 	}
-	forced, err := m.HoldAnswer(ann, other, true)
+	forced, err := m.HoldResponse(ann, other, true)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,21 +80,21 @@ func TestAnswersCountSharedPiecesOnce(t *testing.T) {
 	}
 }
 
-func TestAStalledReaderInheritsTheChargeForAnAnswer(t *testing.T) {
+func TestAStalledReaderInheritsTheChargeForAResponse(t *testing.T) {
 	t.Parallel()
 	m := budget.NewMemory(budget.Limits{Total: 9600})
 	var stalled []func()
 	for i := range 200 {
-		commit, answer := m.Open(ann), [][]byte{make([]byte, 100)}
+		commit, response := m.Open(ann), [][]byte{make([]byte, 100)}
 		if err := commit.Grow(1000); err != nil {
 			t.Fatalf("the writer is refused after %d answers: %v", i, err)
 		}
 		commit.Close()
-		sent, err := m.HoldAnswer(ann, answer, true)
+		sent, err := m.HoldResponse(ann, response, true)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if release, err := m.HoldAnswer(bob, answer, false); err == nil {
+		if release, err := m.HoldResponse(bob, response, false); err == nil {
 			stalled = append(stalled, release)
 		}
 		sent()

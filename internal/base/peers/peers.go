@@ -18,9 +18,9 @@ type Peers interface {
 
 // Reply is the answer of a node, or the error of asking it.
 type Reply[A any] struct {
-	Node   string
-	Answer A
-	Err    error
+	Node     string
+	Response A
+	Err      error
 }
 
 // Ask asks nodes concurrently and returns their replies in the given order. Question and
@@ -37,9 +37,9 @@ func Ask[A any](ctx context.Context, timeout time.Duration, p Peers, nodes []str
 			continue
 		}
 		all.Go(func() {
-			answer, err := p.Ask(ctx, node, body)
+			response, err := p.Ask(ctx, node, body)
 			if err == nil {
-				err = json.Unmarshal(answer, &out[i].Answer)
+				err = json.Unmarshal(response, &out[i].Response)
 			}
 			out[i].Err = err
 		})

@@ -41,7 +41,7 @@ func failOnce(t *testing.T, fail func(http.ResponseWriter)) (trace.Options, <-ch
 	return trace.Options{Collector: collector.URL, Ratio: 1, Logger: slog.New(slog.DiscardHandler)}, calls
 }
 
-func answer(status int, retryAfter string) func(http.ResponseWriter) {
+func respond(status int, retryAfter string) func(http.ResponseWriter) {
 	return func(w http.ResponseWriter) {
 		w.Header().Set("Retry-After", retryAfter)
 		w.WriteHeader(status)
@@ -69,19 +69,19 @@ func TestWhichFailuresAreRetried(t *testing.T) {
 		retried bool
 		pause   time.Duration // at least
 	}{
-		"429":                  {answer(429, ""), true, 0},
-		"502":                  {answer(502, ""), true, 0},
-		"503":                  {answer(503, ""), true, 0},
-		"504":                  {answer(504, ""), true, 0},
+		"429":                  {respond(429, ""), true, 0},
+		"502":                  {respond(502, ""), true, 0},
+		"503":                  {respond(503, ""), true, 0},
+		"504":                  {respond(504, ""), true, 0},
 		"no answer":            {func(http.ResponseWriter) { panic(http.ErrAbortHandler) }, true, 0},
-		"invalid Retry-After":  {answer(503, "-1"), true, 0},
-		"Retry-After a second": {answer(503, "1"), true, time.Second},
+		"invalid Retry-After":  {respond(503, "-1"), true, 0},
+		"Retry-After a second": {respond(503, "1"), true, time.Second},
 		"Retry-After some date": {func(w http.ResponseWriter) {
-			answer(429, time.Now().Add(2*time.Second).UTC().Format(http.TimeFormat))(w)
+			respond(429, time.Now().Add(2*time.Second).UTC().Format(http.TimeFormat))(w)
 		}, true, time.Second},
-		"400": {answer(400, "1"), false, 0},
-		"401": {answer(401, ""), false, 0},
-		"500": {answer(500, ""), false, 0},
+		"400": {respond(400, "1"), false, 0},
+		"401": {respond(401, ""), false, 0},
+		"500": {respond(500, ""), false, 0},
 	} {
 		opts, calls := failOnce(t, test.fail)
 		cases.Go(func() {
@@ -104,7 +104,7 @@ func TestWhichFailuresAreRetried(t *testing.T) {
 
 func TestRetriesEnd(t *testing.T) {
 	t.Parallel()
-	opts, calls := failOnce(t, answer(503, "3600"))
+	opts, calls := failOnce(t, respond(503, "3600"))
 	var log output.Buffer
 	opts.RetryFor, opts.Logger = 100*time.Millisecond, slog.New(slog.NewTextHandler(&log, nil))
 	tracer := trace.NewTracer(opts)
@@ -123,7 +123,7 @@ func TestRetriesEnd(t *testing.T) {
 
 func TestAStopEndsThePauseAndSendsOnceMore(t *testing.T) {
 	t.Parallel()
-	opts, calls := failOnce(t, answer(503, "3600"))
+	opts, calls := failOnce(t, respond(503, "3600"))
 	opts.RetryFor = time.Hour
 	tracer := trace.NewTracer(opts)
 	run(t, tracer, func(tracer *trace.Tracer) {

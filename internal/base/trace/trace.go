@@ -35,7 +35,7 @@ type Request struct {
 	Span *Span
 	// authorization and answering are only used by the goroutine that serves the request.
 	authorization time.Duration
-	answering     time.Duration // from Begun to the start of the answer
+	responseStart time.Duration // from Begun to the start of the answer
 	spent         [phases]atomic.Int64
 }
 
@@ -93,13 +93,13 @@ func (r *Request) Authorized(now time.Time) {
 	r.Span.Add("authorization", r.Begun)
 }
 
-// Answering is called when the node begins to write the answer.
-func (r *Request) Answering(now time.Time) { r.answering = now.Sub(r.Begun) }
+// StartResponse is called when the node begins to write the answer.
+func (r *Request) StartResponse(now time.Time) { r.responseStart = now.Sub(r.Begun) }
 
-// Answered ends the request's span, which is not nil.
-func (r *Request) Answered(name string, failed bool, attrs ...slog.Attr) {
-	if r.answering > 0 {
-		r.Span.Add("answer", r.Begun.Add(r.answering))
+// EndResponse ends the request's span, which is not nil.
+func (r *Request) EndResponse(name string, failed bool, attrs ...slog.Attr) {
+	if r.responseStart > 0 {
+		r.Span.Add("answer", r.Begun.Add(r.responseStart))
 	}
 	r.Span.Name, r.Span.Attributes = name, attributes(attrs)
 	if failed {
@@ -119,8 +119,8 @@ func (r *Request) Attrs(elapsed time.Duration) []slog.Attr {
 			out = append(out, slog.Duration(names[i], time.Duration(took)))
 		}
 	}
-	if r.answering > 0 {
-		out = append(out, slog.Duration("answer", elapsed-r.answering))
+	if r.responseStart > 0 {
+		out = append(out, slog.Duration("answer", elapsed-r.responseStart))
 	}
 	return out
 }

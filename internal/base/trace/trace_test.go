@@ -71,9 +71,9 @@ func TestSpansOfARequest(t *testing.T) {
 		other.End()
 		wait.End()
 		trace.Begin(ctx, trace.ObjectStore, "put").End()
-		r.Answering(time.Now())
+		r.StartResponse(time.Now())
 		late := trace.Begin(ctx, trace.Queue)
-		r.Answered("POST /x", true)
+		r.EndResponse("POST /x", true)
 		late.End()
 	})
 	parents := map[string]string{

@@ -37,8 +37,8 @@ type operation struct {
 
 // operations are the requests that are signed. All others are refused.
 var operations = []operation{
-	{method: http.MethodGet, object: true, optional: answerParams},
-	{method: http.MethodHead, object: true, optional: answerParams},
+	{method: http.MethodGet, object: true, optional: responseParams},
+	{method: http.MethodHead, object: true, optional: responseParams},
 	{method: http.MethodPut, object: true}, // also a copy
 	{method: http.MethodDelete, object: true},
 	// An upload in parts: start it, send and list parts, complete and abort it.
@@ -54,8 +54,8 @@ var operations = []operation{
 	{method: http.MethodPost, required: []string{"delete"}},
 }
 
-// answerParams change only the headers of the answer, or select a part of the object.
-var answerParams = []string{
+// responseParams change only the headers of the answer, or select a part of the object.
+var responseParams = []string{
 	"partNumber", "response-cache-control", "response-content-disposition", "response-content-encoding", "response-content-language",
 	"response-content-type", "response-expires",
 }

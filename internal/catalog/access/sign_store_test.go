@@ -33,7 +33,7 @@ func newClient(t *testing.T) *client {
 }
 
 // do signs a request, lets change alter it, and returns the answer of the store.
-func (c *client) do(method, uri, body string, header http.Header, change func(*http.Request)) (status int, answer string) {
+func (c *client) do(method, uri, body string, header http.Header, change func(*http.Request)) (status int, response string) {
 	c.t.Helper()
 	r := &access.SignRequest{Method: method, URI: c.bucket + uri, Headers: header}
 	if strings.Contains(uri, "delete") {
@@ -70,11 +70,11 @@ func (c *client) do(method, uri, body string, header http.Header, change func(*h
 // want is do for a request that must succeed.
 func (c *client) want(method, uri, body string, header http.Header) string {
 	c.t.Helper()
-	status, answer := c.do(method, uri, body, header, nil)
+	status, response := c.do(method, uri, body, header, nil)
 	if status >= 300 {
-		c.t.Fatalf("%s %s: %d %s", method, uri, status, answer)
+		c.t.Fatalf("%s %s: %d %s", method, uri, status, response)
 	}
-	return answer
+	return response
 }
 
 // TestSignaturesInARealStore uses every operation, with names that need encoding.
@@ -146,8 +146,8 @@ func TestSignaturesFitNoOtherRequest(t *testing.T) {
 			r.Body, r.ContentLength = io.NopCloser(strings.NewReader(body)), int64(len(body))
 		}},
 	} {
-		if status, answer := c.do(tc.method, tc.uri, tc.body, nil, tc.change); status != http.StatusForbidden && status != http.StatusBadRequest {
-			t.Errorf("%s: %d %s", name, status, answer)
+		if status, response := c.do(tc.method, tc.uri, tc.body, nil, tc.change); status != http.StatusForbidden && status != http.StatusBadRequest {
+			t.Errorf("%s: %d %s", name, status, response)
 		}
 	}
 	if got := c.want("GET", table+"a", "", nil); got != "rows" {

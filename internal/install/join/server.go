@@ -59,7 +59,7 @@ func (s *Server) Create(ctx context.Context, ch ledger.Change, ttl time.Duration
 		rec.CreatedMs = s.Ledger.NowIn(p.View)
 		rec.ExpiresMs = rec.CreatedMs + uint64(ttl.Milliseconds())
 		p.Require(command.KeyAbsent(key))
-		p.Answer = &state.Answer{Outcome: &state.Answer_Failure{Failure: &state.Failure{
+		p.IdempotencyRecord = &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Failure{Failure: &state.Failure{
 			Kind:    string(ledger.KindAlreadyExists),
 			Message: "An earlier request with this Idempotency-Key created the join token " + rec.Id + ", and only its response had the secret: create another one",
 		}}}

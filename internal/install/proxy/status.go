@@ -42,7 +42,7 @@ func (m Machine) AddToStatus(ctx context.Context, probes []peers.Reply[*manageme
 	var problems []health.Problem
 	serving := 0
 	for _, reply := range probes {
-		switch p := reply.Answer; {
+		switch p := reply.Response; {
 		case reply.Err != nil: // an older version, whose proxy gets the benefit of the doubt
 			serving++
 		case p != nil:

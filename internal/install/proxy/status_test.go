@@ -82,7 +82,7 @@ func TestProblemsOfAProxy(t *testing.T) {
 	} {
 		h.serve(step.status)
 		p := h.Probe(t.Context(), h.cfg)
-		problems := h.AddToStatus(t.Context(), []peers.Reply[*management.Proxy]{{Answer: p}}, &management.ClusterStatus{})
+		problems := h.AddToStatus(t.Context(), []peers.Reply[*management.Proxy]{{Response: p}}, &management.ClusterStatus{})
 		h.want(fmt.Sprint(p.StateText(), " ", problems), step.want)
 	}
 }
@@ -101,7 +101,7 @@ func probeOf(node, state string) peers.Reply[*management.Proxy] {
 		reply.Err = errors.New("unknown service")
 	case "none":
 	default:
-		reply.Answer = &management.Proxy{Node: node, State: state, VirtualIP: "192.0.2.77", HoldsVirtualIP: holds}
+		reply.Response = &management.Proxy{Node: node, State: state, VirtualIP: "192.0.2.77", HoldsVirtualIP: holds}
 	}
 	return reply
 }

@@ -18,8 +18,8 @@ const (
 	defaultName = "floeberg"
 	// connectTimeout bounds a connection attempt, and a request that only ends something.
 	connectTimeout = 10 * time.Second
-	// maxAnswerBytes bounds an answer in memory.
-	maxAnswerBytes = 16 << 20
+	// maxResponseBytes bounds an answer in memory.
+	maxResponseBytes = 16 << 20
 )
 
 const forms = "expected sc://HOST[:PORT][/;catalog=NAME;user_id=USER;use_ssl=true] or trino+https://[USER@]HOST[:PORT][/CATALOG]"

@@ -105,7 +105,7 @@ func (e *Engine) askTrino(ctx context.Context, client *http.Client, method, path
 		return nil, fmt.Errorf("it responded with %s", res.Status)
 	}
 	page := &trinoPage{}
-	if err := json.NewDecoder(io.LimitReader(res.Body, maxAnswerBytes)).Decode(page); err != nil || page.ID == "" {
+	if err := json.NewDecoder(io.LimitReader(res.Body, maxResponseBytes)).Decode(page); err != nil || page.ID == "" {
 		return nil, errors.New("the response is not from Trino")
 	}
 	return page, nil

@@ -36,14 +36,14 @@ func together(files []*index) int {
 // readEach reads files, several at a time, and calls use for each in their order. It records in a file that it is missing or
 // damaged.
 func (w Walker) readEach(ctx context.Context, files []*index, use func(f *index, body []byte) error) error {
-	type answer struct {
+	type result struct {
 		body []byte
 		err  error
 	}
 	for len(files) > 0 {
 		some := files[:together(files)]
 		files = files[len(some):]
-		answers, err := parallel.Map(ctx, parallel.AtOnce(readsAtOnce), some, func(ctx context.Context, f *index) (a answer, _ error) {
+		results, err := parallel.Map(ctx, parallel.AtOnce(readsAtOnce), some, func(ctx context.Context, f *index) (a result, _ error) {
 			if w.reads(f) {
 				a.body, a.err = w.Store.Get(ctx, f.Location, f.expectedBytes())
 			}
@@ -53,7 +53,7 @@ func (w Walker) readEach(ctx context.Context, files []*index, use func(f *index,
 			return err
 		}
 		for i, f := range some {
-			body, err := answers[i].body, answers[i].err
+			body, err := results[i].body, results[i].err
 			if errors.Is(err, storage.ErrTooLarge) {
 				body, err = w.Store.Get(ctx, f.Location, maxFileBytes)
 			}

@@ -66,7 +66,7 @@ func (p Process) Run(ctx context.Context, node Node) error {
 		return fmt.Errorf("%w: %w", ErrDied, err)
 	}
 	demote(cmd.Process.Pid)
-	refused := answer(ctx, calls, replies, node)
+	refused := serveCalls(ctx, calls, replies, node)
 	if refused != nil {
 		kill()
 	}
@@ -78,8 +78,8 @@ func (p Process) Run(ctx context.Context, node Node) error {
 	return fmt.Errorf("%w: %s", ErrDied, cmp.Or(words, exit.Error()))
 }
 
-// answer answers calls until a pipe ends or the node fails. A closed pipe is no error here: the caller checks the worker's exit status.
-func answer(ctx context.Context, calls io.Reader, replies io.Writer, node Node) error {
+// serveCalls answers calls until a pipe ends or the node fails. A closed pipe is no error here: the caller checks the worker's exit status.
+func serveCalls(ctx context.Context, calls io.Reader, replies io.Writer, node Node) error {
 	for in, out := json.NewDecoder(calls), json.NewEncoder(replies); ; {
 		var c Call
 		if in.Decode(&c) != nil {

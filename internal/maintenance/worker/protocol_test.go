@@ -21,7 +21,7 @@ func TestProtocolIsKept(t *testing.T) {
 	t.Parallel()
 	fields := slices.Concat(
 		jsonFields("request", reflect.TypeFor[worker.Message]()),
-		jsonFields("response", reflect.TypeFor[worker.Answer]()),
+		jsonFields("response", reflect.TypeFor[worker.Response]()),
 	)
 	slices.Sort(fields)
 	got := strings.Join(fields, "\n") + "\n"

@@ -22,8 +22,8 @@ type Message struct {
 	Ended *string `json:"ended,omitempty"`
 }
 
-// Answer is a node's answer to a Message. It has no session if there is no work.
-type Answer struct {
+// Response is a node's answer to a Message. It has no session if there is no work.
+type Response struct {
 	Session string `json:"session,omitempty"`
 	Reply   *Reply `json:"reply,omitempty"`
 }
@@ -31,7 +31,7 @@ type Answer struct {
 // Remote does the runs of a node on another machine.
 type Remote struct {
 	// Exchange sends a message to the node.
-	Exchange func(context.Context, *Message) (*Answer, error)
+	Exchange func(context.Context, *Message) (*Response, error)
 	// Work does one run, as Process.Run does.
 	Work   func(context.Context, Node) error
 	Logger *slog.Logger
@@ -71,14 +71,14 @@ func (r Remote) run(ctx context.Context, session string) error {
 		if c.Result != nil {
 			r.Logger.Info("maintenance job ended", "job", c.Result.Job, "outcome", c.Result.Outcome, "details", c.Result.Message)
 		}
-		answer, err := r.Exchange(ctx, &Message{Session: session, Call: c})
+		response, err := r.Exchange(ctx, &Message{Session: session, Call: c})
 		if err != nil {
 			return nil, err
 		}
-		if answer.Reply == nil {
+		if response.Reply == nil {
 			return nil, errors.New("the node has sent no reply")
 		}
-		return answer.Reply, nil
+		return response.Reply, nil
 	})
 	stop()
 	ended := ""

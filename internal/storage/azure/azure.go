@@ -155,13 +155,13 @@ func (a *dialect) RemoveBatch(ctx context.Context, bucket string, locations []st
 		}
 	}
 	var response *http.Response
-	answer, err := c.SubmitBatch(policy.WithCaptureResponse(ctx, &response), batch, nil)
+	reply, err := c.SubmitBatch(policy.WithCaptureResponse(ctx, &response), batch, nil)
 	closeBody(response)
 	if err != nil && response == nil { // An answer that the library can't read confirms nothing.
 		return nil, classifyAzblob(err)
 	}
 	confirmed := make(map[int]bool, len(locations))
-	for _, item := range answer.Responses {
+	for _, item := range reply.Responses {
 		var refusal *azcore.ResponseError
 		if item.ContentID != nil {
 			confirmed[*item.ContentID] = item.Error == nil || errors.As(item.Error, &refusal) && refusal.StatusCode == http.StatusNotFound

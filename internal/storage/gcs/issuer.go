@@ -80,18 +80,18 @@ func (g gcsIssuer) Issue(ctx context.Context, grant storage.Grant) (storage.Issu
 	case response.StatusCode != http.StatusOK:
 		return storage.Issued{}, storage.RefusedToken(response.StatusCode, body)
 	}
-	var answer struct {
+	var reply struct {
 		Token   string `json:"access_token"`
 		Seconds int64  `json:"expires_in"` // missing for a user's token
 	}
-	if json.Unmarshal(body, &answer) != nil || answer.Token == "" {
+	if json.Unmarshal(body, &reply) != nil || reply.Token == "" {
 		return storage.Issued{}, &storage.Failure{Kind: storage.ErrUnavailable, Cause: errors.New("the response from " + r.URL.Host + " has no token"), Retry: true}
 	}
-	if answer.Seconds > 0 {
-		expires = time.Now().Add(time.Duration(answer.Seconds) * time.Second)
+	if reply.Seconds > 0 {
+		expires = time.Now().Add(time.Duration(reply.Seconds) * time.Second)
 	}
-	return storage.Issued{ID: storage.Fingerprint(answer.Token), Expires: expires, Settings: map[string]string{
-		"gcs.oauth2.token":            answer.Token,
+	return storage.Issued{ID: storage.Fingerprint(reply.Token), Expires: expires, Settings: map[string]string{
+		"gcs.oauth2.token":            reply.Token,
 		"gcs.oauth2.token-expires-at": strconv.FormatInt(expires.UnixMilli(), 10),
 	}}, nil
 }

@@ -23,8 +23,8 @@ func classify(err error) error {
 	if !errors.As(err, &response) {
 		return storage.ClassifyTransport(cmp.Or(explainTLS(err), err))
 	}
-	answer := storage.ErrorResponse{Status: response.StatusCode, Code: response.Code, Message: response.Message}
-	cause := answer.Cause()
+	reply := storage.ErrorResponse{Status: response.StatusCode, Code: response.Code, Message: response.Message}
+	cause := reply.Cause()
 	switch response.Code {
 	case "NoSuchKey", "NoSuchVersion":
 		return storage.ErrNotFound
@@ -62,7 +62,7 @@ func classify(err error) error {
 		// A success with an invalid body, or an error of the library's own.
 		return &storage.Failure{Kind: storage.ErrUnavailable, Cause: cause, Retry: true}
 	}
-	return answer.Classify()
+	return reply.Classify()
 }
 
 // explainTLS shortens the error of a failed handshake with S3 or its STS, and adds the fix. It returns nil for others.

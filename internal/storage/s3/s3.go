@@ -93,11 +93,11 @@ func (d *dialect) Get(ctx context.Context, location string, part storage.ByteRan
 	for name, values := range part.Header() {
 		options.Set(name, values[0])
 	}
-	body, info, answered, err := d.core.GetObject(ctx, bucket, key, options)
+	body, info, responseHeader, err := d.core.GetObject(ctx, bucket, key, options)
 	if err != nil {
 		return nil, classify(err)
 	}
-	return &http.Response{Body: body, Header: answered, ContentLength: info.Size}, nil
+	return &http.Response{Body: body, Header: responseHeader, ContentLength: info.Size}, nil
 }
 
 func (d *dialect) Stat(ctx context.Context, location string) error {

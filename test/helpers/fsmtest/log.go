@@ -68,10 +68,10 @@ func (l *Log) apply(c *command.Command) (command.Result, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.index++
-	answers := l.machine.ApplyBatch([]*raft.Log{{Index: l.index, Term: 1, Type: raft.LogCommand, Data: data}})
-	results, ok := answers[0].([]command.Result)
+	responses := l.machine.ApplyBatch([]*raft.Log{{Index: l.index, Term: 1, Type: raft.LogCommand, Data: data}})
+	results, ok := responses[0].([]command.Result)
 	if !ok || len(results) != 1 {
-		return command.Result{}, fmt.Errorf("unexpected answer %v", answers)
+		return command.Result{}, fmt.Errorf("unexpected answer %v", responses)
 	}
 	return results[0], nil
 }

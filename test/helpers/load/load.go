@@ -37,13 +37,13 @@ type Load struct {
 	// History has the requests and answers.
 	History history.History
 
-	options Options
-	tables  []string
-	names   names
-	answers answers
-	clients atomic.Int64
-	bursts  atomic.Int64
-	workers sync.WaitGroup
+	options   Options
+	tables    []string
+	names     names
+	responses responses
+	clients   atomic.Int64
+	bursts    atomic.Int64
+	workers   sync.WaitGroup
 }
 
 // New creates the namespace and the tables of a load.
@@ -118,7 +118,7 @@ func (l *Load) Last(ctx context.Context, c *client.Client) ([]*client.Table, err
 	for _, name := range l.tables {
 		table := w.load(ctx, name)
 		if table == nil {
-			return nil, fmt.Errorf("loading %s after the test: %w", name, l.answers.last())
+			return nil, fmt.Errorf("loading %s after the test: %w", name, l.responses.last())
 		}
 		tables = append(tables, table)
 	}

@@ -25,7 +25,7 @@ func (l *Load) AwaitProgress(ctx context.Context) error {
 	began := time.Now()
 	return await.Check(ctx, fmt.Sprintf("%d changes and %d reads", enough, enough), func(context.Context) error {
 		if writes, reads := l.History.Succeeded(began); writes < enough || reads < enough {
-			return fmt.Errorf("%d changes and %d reads succeeded: %w", writes, reads, l.answers.last())
+			return fmt.Errorf("%d changes and %d reads succeeded: %w", writes, reads, l.responses.last())
 		}
 		return nil
 	})

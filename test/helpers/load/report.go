@@ -26,7 +26,7 @@ type Report struct {
 
 // Report summarizes the requests so far.
 func (l *Load) Report() Report {
-	a := &l.answers
+	a := &l.responses
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	r := a.report
@@ -45,13 +45,13 @@ func (r Report) String() string {
 	return strings.TrimSuffix(b.String(), ",")
 }
 
-// answers counts answers concurrently.
-type answers struct {
+// responses counts answers concurrently.
+type responses struct {
 	mu     sync.Mutex
 	report Report
 }
 
-func (a *answers) add(got answer, said reading) {
+func (a *responses) add(got response, said reading) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	r := &a.report
@@ -73,7 +73,7 @@ func (a *answers) add(got answer, said reading) {
 }
 
 // last returns the latest answer that was not good.
-func (a *answers) last() error {
+func (a *responses) last() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if all := slices.Concat(a.report.Failed, a.report.Wrong); len(all) > 0 {

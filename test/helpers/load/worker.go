@@ -124,9 +124,9 @@ func (w *worker) ask(ctx context.Context, op history.Operation, r client.Request
 	op.Client, op.Called = w.id, time.Now()
 	res, err := w.c.Do(ctx, r)
 	op.Returned = time.Now()
-	a := answer{op: op, request: r, response: res, err: err}
+	a := response{op: op, request: r, response: res, err: err}
 	said := a.read()
-	l.answers.add(a, said)
+	l.responses.add(a, said)
 	if said.recorded {
 		op.Fate, op.Current = said.fate, said.current
 		l.History.Record(op)

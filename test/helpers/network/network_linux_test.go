@@ -73,7 +73,7 @@ func TestNetwork(t *testing.T) {
 			t.Errorf("%s: want silence, got %v", what, err)
 		}
 	}
-	answered := func(what string, conn net.Conn) time.Duration {
+	responded := func(what string, conn net.Conn) time.Duration {
 		t.Helper()
 		// TCP doubles the pause after each attempt: ten attempts take more than a minute.
 		took, err := ask(t, conn, 2*time.Minute)
@@ -82,7 +82,7 @@ func TestNetwork(t *testing.T) {
 		}
 		return took
 	}
-	answered("good wires", connect(0))
+	responded("good wires", connect(0))
 
 	n.Isolate(1)
 	if _, err := n.Host(0).Dial(withTimeout(t, 300*time.Millisecond), "tcp", address); err == nil {
@@ -92,7 +92,7 @@ func TestNetwork(t *testing.T) {
 	there, back, other := connect(0), connect(0), connect(2)
 	n.Set(0, 1, Link{Down: true})
 	silent("no way there", there)
-	answered("another pair", other)
+	responded("another pair", other)
 	n.Heal()
 	n.Set(1, 0, Link{Down: true})
 	silent("no way back", back)
@@ -100,12 +100,12 @@ func TestNetwork(t *testing.T) {
 
 	slow := connect(2)
 	n.Between(2, 1, Link{Delay: 100 * time.Millisecond, Jitter: 50 * time.Millisecond})
-	if took := answered("slow wires", slow); took < 200*time.Millisecond {
+	if took := responded("slow wires", slow); took < 200*time.Millisecond {
 		t.Errorf("an answer over a slow connection took %s", took)
 	}
 	n.Everywhere(Link{Loss: 0.2})
 	for range 5 {
-		answered("lossy wires", slow)
+		responded("lossy wires", slow)
 	}
 	t.Log(n)
 }

@@ -135,7 +135,7 @@ func (s *Service) run(t testing.TB) error {
 	}()
 	s.cmd, s.exited = cmd, exited
 	url, status := s.health(s.port)
-	if err := awaitAnswer(t, url, status, exited); err != nil {
+	if err := awaitResponse(t, url, status, exited); err != nil {
 		s.stop()
 		return err
 	}
@@ -159,8 +159,8 @@ func (s *Service) stop() {
 	s.cmd = nil
 }
 
-// awaitAnswer waits until the URL answers with the status, or the process has exited.
-func awaitAnswer(t testing.TB, url string, status int, exited <-chan struct{}) error {
+// awaitResponse waits until the URL answers with the status, or the process has exited.
+func awaitResponse(t testing.TB, url string, status int, exited <-chan struct{}) error {
 	client := &http.Client{Timeout: time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
 	return awaitWhileRunning(t, "an answer", exited, func() error {
 		response, err := client.Get(url)

@@ -297,16 +297,16 @@ func send(t *testing.T, client *http.Client, p *haproxy.Proxy, method, path stri
 
 func icebergError(t *testing.T, body []byte, code int, kind string) {
 	t.Helper()
-	var answer struct {
+	var response struct {
 		Error struct {
 			Message, Type string
 			Code          int
 		}
 	}
-	if err := json.Unmarshal(body, &answer); err != nil {
+	if err := json.Unmarshal(body, &response); err != nil {
 		t.Fatalf("not an Iceberg error: %v: %s", err, body)
 	}
-	if e := answer.Error; e.Code != code || e.Type != kind || e.Message == "" {
+	if e := response.Error; e.Code != code || e.Type != kind || e.Message == "" {
 		t.Errorf("%s, want code %d and type %s", body, code, kind)
 	}
 }

@@ -8,25 +8,25 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
 )
 
-// answer returns the answer to a call, and whether to send it.
-func (m *Metastore) answer(call thrift.Message) (thrift.Message, bool) {
+// respond returns the answer to a call, and whether to send it.
+func (m *Metastore) respond(call thrift.Message) (thrift.Message, bool) {
 	const unknownMethod, internalError = 1, 6
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	answer := thrift.Message{Kind: thrift.Exception, Method: call.Method, Sequence: call.Sequence}
+	response := thrift.Message{Kind: thrift.Exception, Method: call.Method, Sequence: call.Sequence}
 	if slices.Contains(m.settings.Failing, call.Method) {
-		answer.Body = thrift.Struct{1: thrift.Text("Internal error processing " + call.Method), 2: thrift.I32(internalError)}
-		return answer, true
+		response.Body = thrift.Struct{1: thrift.Text("Internal error processing " + call.Method), 2: thrift.I32(internalError)}
+		return response, true
 	}
 	if !slices.Contains(m.settings.Unknown, call.Method) {
-		answer.Body = m.result(call.Method, call.Body)
+		response.Body = m.result(call.Method, call.Body)
 	}
-	if answer.Body == nil {
-		answer.Body = thrift.Struct{1: thrift.Text("Invalid method name: '" + call.Method + "'"), 2: thrift.I32(unknownMethod)}
-		return answer, true
+	if response.Body == nil {
+		response.Body = thrift.Struct{1: thrift.Text("Invalid method name: '" + call.Method + "'"), 2: thrift.I32(unknownMethod)}
+		return response, true
 	}
-	answer.Kind = thrift.Reply
-	return answer, !slices.Contains(m.settings.Unanswered, call.Method)
+	response.Kind = thrift.Reply
+	return response, !slices.Contains(m.settings.NoResponse, call.Method)
 }
 
 // result returns the body of a reply, or nil for an unknown method.

@@ -64,7 +64,7 @@ type Settings struct {
 	ComparisonError string
 	// Unknown methods don't exist. Failing ones answer with an internal error. Unanswered ones take
 	// effect, and then the connection is closed.
-	Unknown, Failing, Unanswered []string
+	Unknown, Failing, NoResponse []string
 }
 
 // Start starts an empty metastore on loopback.
@@ -112,11 +112,11 @@ func (m *Metastore) serve(conn net.Conn) {
 		if before != nil {
 			before(call.Method)
 		}
-		answer, ok := m.answer(call)
+		response, ok := m.respond(call)
 		if !ok {
 			return
 		}
-		if _, err := conn.Write(answer.Encode()); err != nil {
+		if _, err := conn.Write(response.Encode()); err != nil {
 			return
 		}
 	}

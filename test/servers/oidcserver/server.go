@@ -101,9 +101,9 @@ func (s *Server) Login(t testing.TB) string {
 		"id": {login.Query().Get("authRequestID")}, "username": {Username}, "password": {password},
 	})
 	back := led(done.String(), nil)
-	answer, err := url.ParseQuery(back.Fragment)
-	if err != nil || !strings.HasPrefix(back.String(), redirect) || answer.Get("id_token") == "" {
+	response, err := url.ParseQuery(back.Fragment)
+	if err != nil || !strings.HasPrefix(back.String(), redirect) || response.Get("id_token") == "" {
 		t.Fatalf("no token from the provider: %s, %v", back, err)
 	}
-	return answer.Get("id_token")
+	return response.Get("id_token")
 }

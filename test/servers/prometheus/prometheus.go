@@ -78,7 +78,7 @@ func (s *Server) QuerySeries(ctx context.Context, query string) ([]Series, error
 		return nil, err
 	}
 	defer res.Body.Close()
-	var answer struct {
+	var response struct {
 		Error string
 		Data  struct {
 			Result []struct {
@@ -87,14 +87,14 @@ func (s *Server) QuerySeries(ctx context.Context, query string) ([]Series, error
 			}
 		}
 	}
-	if err := json.NewDecoder(res.Body).Decode(&answer); err != nil {
+	if err := json.NewDecoder(res.Body).Decode(&response); err != nil {
 		return nil, err
 	}
-	if answer.Error != "" {
-		return nil, fmt.Errorf("%s: %s", query, answer.Error)
+	if response.Error != "" {
+		return nil, fmt.Errorf("%s: %s", query, response.Error)
 	}
-	out := make([]Series, 0, len(answer.Data.Result))
-	for _, r := range answer.Data.Result {
+	out := make([]Series, 0, len(response.Data.Result))
+	for _, r := range response.Data.Result {
 		series := Series{Labels: r.Metric}
 		for _, sample := range r.Values {
 			seconds, err := sample[0].Float64()

@@ -120,11 +120,11 @@ func abandon(t *testing.T, at *client.Client, node *cluster.Node, r client.Reque
 	t.Helper()
 	ctx, giveUp := context.WithCancel(t.Context())
 	defer giveUp()
-	answers := make(chan *client.Response, 1)
+	responses := make(chan *client.Response, 1)
 	before := computed(t, node)
 	go func() {
 		res, _ := at.Do(ctx, r) // without an answer, as its client gives up
-		answers <- res
+		responses <- res
 	}()
 	// Each look at the metrics takes processor time too, so there is only one in a window.
 	const window = 500 * time.Millisecond
@@ -137,10 +137,10 @@ func abandon(t *testing.T, at *client.Client, node *cluster.Node, r client.Reque
 	}
 	await.True(t, "the node to compute", func() bool {
 		sample()
-		return last-before >= 2*time.Second || len(answers) > 0
+		return last-before >= 2*time.Second || len(responses) > 0
 	})
 	giveUp()
-	if res := <-answers; res != nil {
+	if res := <-responses; res != nil {
 		t.Fatalf("answered too early: %s", res)
 	}
 	left := computed(t, node)

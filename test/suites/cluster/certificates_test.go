@@ -145,13 +145,13 @@ func TestCertificates(t *testing.T) {
 
 	for _, n := range c.Nodes {
 		for name, tc := range map[string]struct {
-			shows   []tls.Certificate
-			answers bool
+			shows     []tls.Certificate
+			responses bool
 		}{
 			"a node": {p.pair("guest"), true}, "nothing": {nil, false}, "a foreign certificate": {foreign.pair("n1"), false},
 		} {
 			got, err := knock(n.ClusterAddress(), tc.shows)
-			if err != nil || (got != "") != tc.answers {
+			if err != nil || (got != "") != tc.responses {
 				t.Errorf("%s, to a client with %s: %q, %v", n.ID, name, got, err)
 			}
 		}

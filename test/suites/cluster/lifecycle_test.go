@@ -85,7 +85,7 @@ func TestWithoutMajority(t *testing.T) {
 	}
 	// The first change is sent at once, the second after the node has noticed that it is alone, and
 	// the third after its state has become too old for bounded reads.
-	changes := map[string]<-chan answer{"first": ask(t.Context(), c, create("first"))}
+	changes := map[string]<-chan response{"first": ask(t.Context(), c, create("first"))}
 	await.True(t, "the node to step down", func() bool {
 		return scrape(t, s.Nodes[alone])[`floeberg_raft_state{state="Leader"}`] == 0
 	})
@@ -152,20 +152,20 @@ func TestWithoutMajority(t *testing.T) {
 	}
 }
 
-// answer is a response or an error.
-type answer struct {
+// response is a response or an error.
+type response struct {
 	res *client.Response
 	err error
 }
 
 // ask sends a request and returns a channel for its answer.
-func ask(ctx context.Context, c *client.Client, r client.Request) <-chan answer {
-	answers := make(chan answer, 1)
+func ask(ctx context.Context, c *client.Client, r client.Request) <-chan response {
+	responses := make(chan response, 1)
 	go func() {
 		res, err := c.Do(ctx, r)
-		answers <- answer{res, err}
+		responses <- response{res, err}
 	}()
-	return answers
+	return responses
 }
 
 // TestPausedLeader stops the leader's process until the others have a new one, and continues

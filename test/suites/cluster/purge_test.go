@@ -169,11 +169,11 @@ func TestPurgeOfManyFiles(t *testing.T) {
 
 	began := time.Now()
 	must.Do(t, all, http.StatusNoContent, purgeRequest(all, ns, "events"))
-	answered := time.Since(began)
+	responded := time.Since(began)
 	must.Refuse(t, all, http.StatusNotFound, "NoSuchTableException", client.Get(all.TablePath(ns, "events")))
 
 	done := awaitTask(t, all, ns, "events", "done", await.Patience)
-	t.Logf("answered after %s, %d files gone after %s", answered, total, time.Since(began).Round(time.Millisecond))
+	t.Logf("answered after %s, %d files gone after %s", responded, total, time.Since(began).Round(time.Millisecond))
 	if left := filesBelow(t, location); len(left) > 0 {
 		t.Errorf("%d files are left, such as %s", len(left), left[0])
 	}

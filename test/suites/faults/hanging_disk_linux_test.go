@@ -44,7 +44,7 @@ func BenchmarkLimitDiskHangs(b *testing.B) {
 		took := startHanging(b).hangLeader(b, "disk", "", "disk hangs")
 		trial.Limit(b, "gap", took.Gap, 5*time.Second)
 		trial.Limit(b, "unready", took.Unready, 5*time.Second)
-		trial.Limit(b, "answer", took.Answer, 5*time.Second)
+		trial.Limit(b, "answer", took.Response, 5*time.Second)
 	}
 }
 
@@ -61,7 +61,7 @@ func startHanging(t testing.TB, args ...string) hanging {
 }
 
 // hangTimes are the longest time without a write, the time until the node was not ready, and its slowest answer.
-type hangTimes struct{ Gap, Unready, Answer time.Duration }
+type hangTimes struct{ Gap, Unready, Response time.Duration }
 
 func (h hanging) hangLeader(t testing.TB, name, only, named string) (took hangTimes) {
 	tr := trial.New(t, h.Cluster, h.Client(), load.Options{Namespace: name})
@@ -100,7 +100,7 @@ func (h hanging) hangLeader(t testing.TB, name, only, named string) (took hangTi
 	}
 	h.disks[i].Set(disk.Faults{})
 	tr.Verify(trial.NoFailure)
-	took.Gap, took.Answer = tr.Gaps().Worst(), slowest
+	took.Gap, took.Response = tr.Gaps().Worst(), slowest
 	return took
 }
 

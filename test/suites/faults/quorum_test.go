@@ -52,9 +52,9 @@ func loseQuorum(t testing.TB) time.Duration {
 
 	last := c.At(alone)
 	ask := func(r client.Request) <-chan *client.Response {
-		answer := make(chan *client.Response, 1)
+		response := make(chan *client.Response, 1)
 		go func() {
-			defer close(answer)
+			defer close(response)
 			asked := time.Now()
 			res, err := last.Do(trial.Context(t), r)
 			if err != nil {
@@ -62,9 +62,9 @@ func loseQuorum(t testing.TB) time.Duration {
 				return
 			}
 			t.Logf("%s %s (%s) was answered with %d after %s", r.Method, r.Path, r.Header.Get("Floeberg-Consistency"), res.Status, time.Since(asked).Round(time.Millisecond))
-			answer <- res
+			response <- res
 		}()
-		return answer
+		return response
 	}
 	read := func(consistency string) client.Request {
 		return client.Request{
@@ -75,7 +75,7 @@ func loseQuorum(t testing.TB) time.Duration {
 	began := time.Now()
 	create := ask(client.CreateTableRequest(last, l.Namespace(), "refused"))
 	current := ask(read("linearizable"))
-	for what, answer := range map[string]struct {
+	for what, response := range map[string]struct {
 		res  <-chan *client.Response
 		want int
 	}{
@@ -84,12 +84,12 @@ func loseQuorum(t testing.TB) time.Duration {
 		"a bounded read":      {ask(read("bounded")), http.StatusOK},
 		"a stale read":        {ask(read("stale")), http.StatusOK},
 	} {
-		res := <-answer.res
+		res := <-response.res
 		if res == nil {
 			continue // said above
 		}
-		if res.Status != answer.want || res.Status == http.StatusServiceUnavailable && res.Header.Get("Retry-After") == "" {
-			t.Errorf("%s without a majority: want %d, got %s, Retry-After %q", what, answer.want, res, res.Header.Get("Retry-After"))
+		if res.Status != response.want || res.Status == http.StatusServiceUnavailable && res.Header.Get("Retry-After") == "" {
+			t.Errorf("%s without a majority: want %d, got %s, Retry-After %q", what, response.want, res, res.Header.Get("Retry-After"))
 		}
 	}
 	waited := time.Since(began)

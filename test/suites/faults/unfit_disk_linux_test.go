@@ -55,7 +55,7 @@ func BenchmarkLimitUnfitDisk(b *testing.B) {
 				took := unfit.run(b)
 				trial.Limit(b, "unready", took.Unready, 5*time.Second)
 				trial.Limit(b, "warning", took.Warning, 5*time.Second)
-				trial.Limit(b, "answer", took.Answer, 3*time.Second)
+				trial.Limit(b, "answer", took.Response, 3*time.Second)
 			}
 		})
 	}
@@ -63,7 +63,7 @@ func BenchmarkLimitUnfitDisk(b *testing.B) {
 
 // reactions are the times until a node was not ready, from then until the status gave the reason, and
 // until the node's slowest answer.
-type reactions struct{ Unready, Warning, Answer time.Duration }
+type reactions struct{ Unready, Warning, Response time.Duration }
 
 func (u unfitDisk) run(t testing.TB) (took reactions) {
 	// A new cluster has too little data to flush its state. A node exits if its disk gets full during a flush.
@@ -115,7 +115,7 @@ func (u unfitDisk) run(t testing.TB) (took reactions) {
 	if err := <-asked; err != nil {
 		t.Error(err)
 	}
-	took.Answer = slowest
+	took.Response = slowest
 	disks[i].Set(disk.Faults{})
 	tr.Verify(trial.NoFailure)
 	return took

@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// answerWithin is how long a ready node may take for a request, in virtual time. It is enough for some elections.
-const answerWithin = 5 * time.Second
+// responseTimeout is how long a ready node may take for a request, in virtual time. It is enough for some elections.
+const responseTimeout = 5 * time.Second
 
 // commits are the names of commits. Each writes a key of its own.
 type commits []string
@@ -29,7 +29,7 @@ func valueOf(name string) []byte {
 
 // commit returns nil if the node has acknowledged a commit.
 func commit(n *cluster.Node, name string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), answerWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), responseTimeout)
 	defer cancel()
 	result, err := n.Propose(ctx, &command.Transaction{Writes: []*command.Write{command.PutValue(state.WarehouseKey(name), valueOf(name))}})
 	if err == nil && result.Outcome != command.Applied {
@@ -40,7 +40,7 @@ func commit(n *cluster.Node, name string) error {
 
 // read returns those of the commits that a node shows.
 func (c commits) read(n *cluster.Node, consistency cluster.Consistency) (commits, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), answerWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), responseTimeout)
 	defer cancel()
 	view, err := n.View(ctx, consistency, 0)
 	if err != nil {

@@ -101,7 +101,7 @@ func (tr *trial) run(o others) string {
 // an empty folder everything.
 func (tr *trial) rebuildFromVictim() {
 	tr.await("the victim to lead", func() error {
-		ctx, cancel := context.WithTimeout(context.Background(), answerWithin)
+		ctx, cancel := context.WithTimeout(context.Background(), responseTimeout)
 		defer cancel()
 		return tr.c.Node(tr.from.third).Transfer(ctx, clustertest.ID(tr.victim))
 	})
@@ -233,7 +233,7 @@ func (tr *trial) isWhole() error {
 	if peers := n.Status().Peers; len(peers) != 3 || slices.ContainsFunc(peers, func(p cluster.Peer) bool { return !p.Voter }) {
 		return fmt.Errorf("not all nodes vote: %+v", peers)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), answerWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), responseTimeout)
 	defer cancel()
 	found, err := n.Verify(ctx, true)
 	if err == nil && (!found.OK() || len(found.Nodes) != 3) {

@@ -56,8 +56,8 @@ func TestTagsAreEqualOnAllNodes(t *testing.T) {
 	must.Do(t, c, http.StatusOK, asked(path, tag))
 }
 
-// TestHeadersOfAnswers checks the headers of every answer.
-func TestHeadersOfAnswers(t *testing.T) {
+// TestHeadersOfResponses checks the headers of every answer.
+func TestHeadersOfResponses(t *testing.T) {
 	t.Parallel()
 	s := shared(t)
 	c := s.Client()

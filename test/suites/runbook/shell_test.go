@@ -25,21 +25,21 @@ func (m *machines) shell(on *cluster.Node, script string) (string, error) {
 	calls, callsOfShell, err := os.Pipe()
 	check(m.t, err)
 	defer calls.Close()
-	answersOfShell, answers, err := os.Pipe()
+	shellOutput, responses, err := os.Pipe()
 	check(m.t, err)
-	defer answers.Close()
+	defer responses.Close()
 
 	var out strings.Builder
 	cmd := exec.CommandContext(trial.Context(m.t), "bash", "-c", callSystemd+m.localize(on, script))
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = m.dir, &out, &out, []*os.File{callsOfShell, answersOfShell}
+	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = m.dir, &out, &out, []*os.File{callsOfShell, shellOutput}
 	cmd.Env = []string{"PATH=" + m.dir + ":" + os.Getenv("PATH")}
 	if on == nil {
 		cmd.Env = append(cmd.Env, "FLOEBERG_ADDR="+strings.Join(urlsOf(m.called), ","), "FLOEBERG_KEY="+cluster.Key)
 	}
-	check(m.t, errors.Join(cmd.Start(), callsOfShell.Close(), answersOfShell.Close()))
+	check(m.t, errors.Join(cmd.Start(), callsOfShell.Close(), shellOutput.Close()))
 	for lines := bufio.NewScanner(calls); lines.Scan(); {
 		check(m.t, m.systemctl(on, lines.Text()))
-		fmt.Fprintln(answers)
+		fmt.Fprintln(responses)
 	}
 	err = cmd.Wait()
 	return out.String(), err

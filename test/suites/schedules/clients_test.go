@@ -22,8 +22,8 @@ const (
 	principal = "client"
 	// requestTimeout is the deadline of the clients' requests.
 	requestTimeout = 4 * time.Second
-	// answerLifetime is longer than a schedule, so no answer expires. Leaps of the clocks must not change that.
-	answerLifetime = time.Hour
+	// idempotencyLifetime is longer than a schedule, so no answer expires. Leaps of the clocks must not change that.
+	idempotencyLifetime = time.Hour
 )
 
 var namespace = []string{"ns"}
@@ -240,7 +240,7 @@ func (p *process) transact(ctx context.Context, r repeat) {
 		plan.OnAbandoned(func() { p.model.refused(p.id, l, c) })
 		return nil
 	})
-	if result.Answer != nil {
+	if result.IdempotencyRecord != nil {
 		totals.add("stored answer")
 	} else {
 		p.model.offerRepeat(r, ledger.KindOf(err) == ledger.KindCommitUnknown)

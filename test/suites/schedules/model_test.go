@@ -21,8 +21,8 @@ type change struct {
 	parent    *change
 	// key is the Idempotency-Key of the request, or "".
 	key string
-	// answerUntilMs is the steady time until which the answer for key must be kept.
-	answerUntilMs uint64
+	// responseUntilMs is the steady time until which the answer for key must be kept.
+	responseUntilMs uint64
 	// repeatsExpired is set if an ancestor has the same key, and its answer may be gone.
 	repeatsExpired bool
 	// refusedIn is the cluster that said that the change will never apply. The model's lock guards it.
@@ -159,13 +159,13 @@ func (m *model) contradiction(l *lineage, format string, args ...any) {
 func (m *model) newChange(v *state.View, table int, parent *change, key string) *change {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	c := &change{id: len(m.changes), table: table, parent: parent, key: key, answerUntilMs: math.MaxUint64}
+	c := &change{id: len(m.changes), table: table, parent: parent, key: key, responseUntilMs: math.MaxUint64}
 	if first := parent.withKey(key); key != "" && first != nil {
-		c.repeatsExpired = v.Calendar.Steady(v.TimeMs) >= first.answerUntilMs
+		c.repeatsExpired = v.Calendar.Steady(v.TimeMs) >= first.responseUntilMs
 	}
 	// In the released formats, steady time leaps with the clocks when all nodes start.
 	if v.CommandVersion < command.SetTimeVersion {
-		c.answerUntilMs = v.Calendar.Steady(v.TimeMs) + uint64(answerLifetime.Milliseconds())
+		c.responseUntilMs = v.Calendar.Steady(v.TimeMs) + uint64(idempotencyLifetime.Milliseconds())
 	}
 	m.changes = append(m.changes, c)
 	return c
@@ -220,22 +220,22 @@ func (m *model) observe(node string, v *state.View) (p point, err error) {
 	if p.index > l.known.index {
 		l.known.index, l.known.timeMs = p.index, p.timeMs
 	}
-	return p, m.checkAnswers(node, v, p)
+	return p, m.checkResponses(node, v, p)
 }
 
-// checkAnswers checks I4 for the latest changes. The caller holds m.mu.
-func (m *model) checkAnswers(node string, v *state.View, p point) error {
+// checkResponses checks I4 for the latest changes. The caller holds m.mu.
+func (m *model) checkResponses(node string, v *state.View, p point) error {
 	for _, c := range m.changes[max(0, len(m.changes)-4):] {
 		if c.key == "" {
 			continue
 		}
-		_, answered, err := v.Answer(principal, c.key)
+		_, responded, err := v.IdempotencyRecord(principal, c.key)
 		if err != nil {
 			return err
 		}
 		first := p.tables[c.table].withKey(c.key)
-		if made := first != nil; made != answered && (answered || p.timeMs < first.answerUntilMs) {
-			m.journal.violation("I4: at %v, %s has the change of key %s: %t, and its answer: %t", p, node, c.key, made, answered)
+		if made := first != nil; made != responded && (responded || p.timeMs < first.responseUntilMs) {
+			m.journal.violation("I4: at %v, %s has the change of key %s: %t, and its answer: %t", p, node, c.key, made, responded)
 		}
 	}
 	return nil

@@ -194,7 +194,7 @@ func (r *run) start(n *node) {
 		return
 	}
 	p := &process{id: n.id, node: r.c.Node(n.index), machine: r.c.Machine(n.index), model: r.model}
-	p.ledger = ledger.New(p.node, ledger.Options{AnswerLifetime: answerLifetime})
+	p.ledger = ledger.New(p.node, ledger.Options{IdempotencyLifetime: idempotencyLifetime})
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	p.quiet.Store(r.restoring)
 	n.process = p

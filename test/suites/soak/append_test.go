@@ -89,11 +89,11 @@ func (w *workload) appendRows(name string) error {
 
 // writeManifest writes a data file and its manifest for the next snapshot of a loaded table.
 func writeManifest(loaded *client.Response, table *client.Table, snapshot int64) (none manifest.Listed, err error) {
-	var answer struct{ Metadata json.RawMessage }
-	if err := loaded.Decode(&answer); err != nil {
+	var response struct{ Metadata json.RawMessage }
+	if err := loaded.Decode(&response); err != nil {
 		return none, err
 	}
-	parsed, err := iceberg.ParseTable(answer.Metadata)
+	parsed, err := iceberg.ParseTable(response.Metadata)
 	if err != nil {
 		return none, err
 	}

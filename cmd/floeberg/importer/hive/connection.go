@@ -53,16 +53,16 @@ func connect(ctx context.Context, address string, timeout time.Duration) (*conne
 func (c *connection) call(ctx context.Context, r request, timeout time.Duration) (thrift.Value, error) {
 	c.SetDeadline(time.Now().Add(timeout))
 	stop := context.AfterFunc(ctx, func() { c.Close() })
-	answer, err := c.exchange(r, timeout)
+	response, err := c.exchange(r, timeout)
 	if !stop() {
 		return thrift.Value{}, context.Cause(ctx)
 	}
 	if err == nil {
-		if err := refusalIn(answer, r); err != nil {
+		if err := refusalIn(response, r); err != nil {
 			return thrift.Value{}, err
 		}
-		if r.result == 0 || answer.Body[0].Type == r.result {
-			return answer.Body[0], nil
+		if r.result == 0 || response.Body[0].Type == r.result {
+			return response.Body[0], nil
 		}
 		err = fmt.Errorf("sent no result for %s; check that this is the port of a Hive metastore", r.method)
 	}
@@ -70,7 +70,7 @@ func (c *connection) call(ctx context.Context, r request, timeout time.Duration)
 }
 
 // exchange sends a call and reads the answer. Its errors are sentences without their subject.
-func (c *connection) exchange(r request, timeout time.Duration) (answer thrift.Message, err error) {
+func (c *connection) exchange(r request, timeout time.Duration) (response thrift.Message, err error) {
 	c.sequence++
 	if _, err = c.Write(thrift.Message{Kind: thrift.Call, Method: r.method, Sequence: c.sequence, Body: r.args}.Encode()); err == nil {
 		_, err = c.reader.Peek(2)
@@ -78,11 +78,11 @@ func (c *connection) exchange(r request, timeout time.Duration) (answer thrift.M
 	begin, _ := c.reader.Peek(c.reader.Buffered())
 	switch {
 	case len(begin) > 0 && (err == nil || begin[0] != 0x80) && !thrift.Begins(begin):
-		return answer, otherProtocol(begin)
+		return response, otherProtocol(begin)
 	case len(begin) == 0:
-		return answer, c.noAnswer(r, err, timeout)
+		return response, c.noResponse(r, err, timeout)
 	}
-	answer, err = thrift.Read(c.reader)
+	response, err = thrift.Read(c.reader)
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		err = fmt.Errorf("did not finish its response to %s within %v", r.method, timeout)
@@ -90,18 +90,18 @@ func (c *connection) exchange(r request, timeout time.Duration) (answer thrift.M
 		err = fmt.Errorf("closed the connection in the middle of its response to %s", r.method)
 	case err != nil:
 		err = fmt.Errorf("sent an invalid response to %s: %w", r.method, err)
-	case answer.Method != r.method || answer.Sequence != c.sequence || answer.Kind != thrift.Reply && answer.Kind != thrift.Exception:
+	case response.Method != r.method || response.Sequence != c.sequence || response.Kind != thrift.Reply && response.Kind != thrift.Exception:
 		err = fmt.Errorf("sent a message that is not the response to %s; check that this is the port of a Hive metastore", r.method)
 	}
-	return answer, err
+	return response, err
 }
 
 func isClosed(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
 
-// noAnswer explains a call that got no byte back.
-func (c *connection) noAnswer(r request, err error, timeout time.Duration) error {
+// noResponse explains a call that got no byte back.
+func (c *connection) noResponse(r request, err error, timeout time.Duration) error {
 	const check = "Check the port, which is 9083 by default. If the metastore needs Kerberos, TLS, frames or the compact protocol, " + useList
 	late := errors.Is(err, os.ErrDeadlineExceeded)
 	switch {
@@ -136,18 +136,18 @@ func otherProtocol(begin []byte) error {
 }
 
 // refusalIn returns the exception in an answer, or nil.
-func refusalIn(answer thrift.Message, r request) error {
+func refusalIn(response thrift.Message, r request) error {
 	const unknownMethod = 1
 	refusal := func(message thrift.Value, cause error) error {
 		return &Refusal{Message: fmt.Sprintf("the metastore refused %s: %s", r.method, firstLine(message.Text())), whole: message.Text(), cause: cause}
 	}
-	if answer.Kind == thrift.Exception {
-		if answer.Body[2].Int() == unknownMethod {
-			return refusal(answer.Body[1], errUnknownMethod)
+	if response.Kind == thrift.Exception {
+		if response.Body[2].Int() == unknownMethod {
+			return refusal(response.Body[1], errUnknownMethod)
 		}
-		return refusal(answer.Body[1], nil)
+		return refusal(response.Body[1], nil)
 	}
-	for id, exception := range answer.Body {
+	for id, exception := range response.Body {
 		switch id {
 		case 0:
 		case r.notFound:

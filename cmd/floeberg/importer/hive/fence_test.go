@@ -213,9 +213,9 @@ func TestInterruptedFence(t *testing.T) {
 	}
 }
 
-func TestFenceWithoutAnAnswer(t *testing.T) {
+func TestFenceWithoutAResponse(t *testing.T) {
 	t.Parallel()
-	m, c := withOrders(t, hivetest.Settings{Unanswered: []string{alter}})
+	m, c := withOrders(t, hivetest.Settings{NoResponse: []string{alter}})
 	_, err := c.Fence(t.Context(), "sales", "orders", here)
 	wantError(t, err, "may be fenced or not")
 	locks := m.Locks()

@@ -36,7 +36,7 @@ func (c *Client) lock(ctx context.Context, database, name string) (*lock, error)
 	component := thrift.Struct{1: thrift.I32(lockExclusive), 2: thrift.I32(lockOfTable), 3: thrift.Text(database), 4: thrift.Text(name)}
 	fields := thrift.Struct{1: thrift.List(thrift.TypeStruct, component.Value()), 3: thrift.Text("floeberg"), 4: thrift.Text(host), 5: thrift.Text(agent)}
 	// An interruption waits for the id, which is needed to release the lock.
-	answer, err := c.call(context.WithoutCancel(ctx), request{method: "lock", args: thrift.Struct{1: fields.Value()}, result: thrift.TypeStruct, once: true})
+	response, err := c.call(context.WithoutCancel(ctx), request{method: "lock", args: thrift.Struct{1: fields.Value()}, result: thrift.TypeStruct, once: true})
 	if IsRefusal(err) {
 		// The refusal does not name its cause. If the metastore's database lacks the tables for locks,
 		// the listing fails too, and no writer can be using locks.
@@ -47,8 +47,8 @@ func (c *Client) lock(ctx context.Context, database, name string) (*lock, error)
 	if err != nil {
 		return nil, err
 	}
-	l := &lock{c, answer.Struct()[1].Int()}
-	if answer.Struct()[2].Int() != lockAcquired {
+	l := &lock{c, response.Struct()[1].Int()}
+	if response.Struct()[2].Int() != lockAcquired {
 		if err := l.wait(ctx, database, name); err != nil {
 			l.release(ctx)
 			return nil, err
@@ -96,8 +96,8 @@ func (l *lock) wait(ctx context.Context, database, name string) error {
 
 // check renews the lock, and reports whether it is acquired. It returns ErrNotFound for a lost lock.
 func (l *lock) check(ctx context.Context) (bool, error) {
-	answer, err := l.client.call(ctx, request{method: "check_lock", args: l.args(), result: thrift.TypeStruct, notFound: 3})
-	return answer.Struct()[2].Int() == lockAcquired, err
+	response, err := l.client.call(ctx, request{method: "check_lock", args: l.args(), result: thrift.TypeStruct, notFound: 3})
+	return response.Struct()[2].Int() == lockAcquired, err
 }
 
 // renew makes sure that the lock lasts through the next write, or returns ErrNotFound.
@@ -130,9 +130,9 @@ type listedLock struct {
 // locks returns the locks of a table by their ids.
 func (c *Client) locks(ctx context.Context, database, name string) (map[int64]listedLock, error) {
 	filter := thrift.Struct{1: thrift.Text(database), 2: thrift.Text(name)}
-	answer, err := c.call(ctx, request{method: "show_locks", args: thrift.Struct{1: filter.Value()}, result: thrift.TypeStruct})
+	response, err := c.call(ctx, request{method: "show_locks", args: thrift.Struct{1: filter.Value()}, result: thrift.TypeStruct})
 	all := map[int64]listedLock{}
-	for value := range answer.Struct()[1].List(thrift.TypeStruct) {
+	for value := range response.Struct()[1].List(thrift.TypeStruct) {
 		f := value.Struct()
 		all[f[1].Int()] = listedLock{
 			agent: f[13].Text(), holder: firstLine(f[10].Text() + " on " + f[11].Text()),

@@ -10,18 +10,18 @@ type piece struct {
 
 // holder is an owner with answers that have a piece.
 type holder struct {
-	owner   Owner
-	answers int
+	owner     Owner
+	responses int
 }
 
 func (p *piece) find(o Owner) int {
 	return slices.IndexFunc(p.holders, func(h holder) bool { return h.owner == o })
 }
 
-// HoldAnswer counts the pieces of an answer until release is called. A piece counts once, however
+// HoldResponse counts the pieces of an answer until release is called. A piece counts once, however
 // many answers have it, because the loads of a table share its document. It counts for the owner that has had
-// it longest. If there is no room, HoldAnswer returns ErrBusy, unless force is set: the answer to a change must be sent.
-func (m *Memory) HoldAnswer(o Owner, pieces [][]byte, force bool) (release func(), err error) {
+// it longest. If there is no room, HoldResponse returns ErrBusy, unless force is set: the answer to a change must be sent.
+func (m *Memory) HoldResponse(o Owner, pieces [][]byte, force bool) (release func(), err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	added, joins := m.missing(o, pieces)
@@ -44,7 +44,7 @@ func (m *Memory) HoldAnswer(o Owner, pieces [][]byte, force bool) (release func(
 			m.sending[&p[0]] = known
 		}
 		if i := known.find(o); i >= 0 {
-			known.holders[i].answers++
+			known.holders[i].responses++
 		} else {
 			known.holders = append(known.holders, holder{o, 1})
 		}
@@ -52,7 +52,7 @@ func (m *Memory) HoldAnswer(o Owner, pieces [][]byte, force bool) (release func(
 	if added > 0 { // the answer has a piece twice
 		m.pool.Release(o, added)
 	}
-	return func() { m.releaseAnswer(o, pieces) }, nil
+	return func() { m.releaseResponse(o, pieces) }, nil
 }
 
 // missing returns the size of the pieces that no answer has, and whether only other owners have some of the rest.
@@ -70,7 +70,7 @@ func (m *Memory) missing(o Owner, pieces [][]byte) (size int64, joins bool) {
 	return size, joins
 }
 
-func (m *Memory) releaseAnswer(o Owner, pieces [][]byte) {
+func (m *Memory) releaseResponse(o Owner, pieces [][]byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, p := range pieces {
@@ -79,7 +79,7 @@ func (m *Memory) releaseAnswer(o Owner, pieces [][]byte) {
 		}
 		known := m.sending[&p[0]]
 		i := known.find(o)
-		if known.holders[i].answers--; known.holders[i].answers > 0 {
+		if known.holders[i].responses--; known.holders[i].responses > 0 {
 			continue
 		}
 		if known.holders = slices.Delete(known.holders, i, i+1); i > 0 {

@@ -42,7 +42,7 @@ func (s *server) serve(r Route) gin.HandlerFunc {
 			middleware.Fail(g, err)
 			return
 		}
-		rep, err := s.answerAndRecord(g, c)
+		rep, err := s.respondAndRecord(g, c)
 		c.setAge(g.Writer.Header())
 		if err != nil {
 			middleware.Fail(g, c.protectCommittedFiles(g.Request.Context(), err))
@@ -52,25 +52,25 @@ func (s *server) serve(r Route) gin.HandlerFunc {
 	}
 }
 
-// answerAndRecord answers a call and records the outcome of a change in the audit log
+// respondAndRecord answers a call and records the outcome of a change in the audit log
 // before the client sees it.
-func (s *server) answerAndRecord(g *gin.Context, c *Call) (rep *Reply, err error) {
+func (s *server) respondAndRecord(g *gin.Context, c *Call) (rep *Reply, err error) {
 	returned := false
 	defer func() {
 		if !returned { // a panic
 			c.recordOutcome(nil, middleware.ErrPanic)
 		}
 	}()
-	rep, err = s.answer(g, c)
+	rep, err = s.respond(g, c)
 	returned = true
 	c.recordOutcome(rep, err)
 	return rep, err
 }
 
-// answer authorizes a call and runs its handler. If the rights that the call was
+// respond authorizes a call and runs its handler. If the rights that the call was
 // authorized by have changed meanwhile, it starts over, so that the client gets the
 // answer that its current rights allow.
-func (s *server) answer(g *gin.Context, c *Call) (rep *Reply, err error) {
+func (s *server) respond(g *gin.Context, c *Call) (rep *Reply, err error) {
 	defer func() {
 		// The catalog keeps no part of the body, so a client that reads slowly does not hold it.
 		c.Body, c.parsed = nil, nil
@@ -215,7 +215,7 @@ func (s *server) writeBody(g *gin.Context, c *Call, rep *Reply) {
 	for _, piece := range body {
 		size += len(piece)
 	}
-	release, err := s.shares.holdAnswer(c, body, size)
+	release, err := s.shares.holdResponse(c, body, size)
 	if err != nil {
 		middleware.Fail(g, err)
 		return
@@ -231,7 +231,7 @@ func (s *server) writeBody(g *gin.Context, c *Call, rep *Reply) {
 	g.Writer.Header().Set("Content-Length", strconv.Itoa(size))
 	g.Writer.WriteHeader(rep.Status)
 	start := time.Now()
-	trace.Of(g.Request.Context()).Answering(start)
+	trace.Of(g.Request.Context()).StartResponse(start)
 	if err := s.send(g, c, body, size); err != nil {
 		s.logWriteError(g.Request.Context(), start, err)
 	}

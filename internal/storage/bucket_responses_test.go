@@ -155,7 +155,7 @@ func TestPanicInAttempt(t *testing.T) {
 		if n == 1 {
 			panic("a defect")
 		}
-		return answer(r, http.StatusOK, "body")
+		return respond(r, http.StatusOK, "body")
 	}}
 	store := open(t, "gs://bucket/a", storage.Config{
 		MaxConcurrent: 1, Logger: slog.New(slog.DiscardHandler), GCS: storage.GCSConfig{NoAuth: true, Transport: w},

@@ -13,9 +13,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// TestAnswers: only a node counts as running, not a gateway that accepts connections for a
+// TestResponses: only a node counts as running, not a gateway that accepts connections for a
 // dead host.
-func TestAnswers(t *testing.T) {
+func TestResponses(t *testing.T) {
 	t.Parallel()
 	ca := newAuthority(t)
 	secured := clustertest.Start(t, clustertest.Options{TCP: true, Nodes: 1, Adjust: func(_ int, o *cluster.Options) { o.TLS = ca.issue(o.ID, 2) }})
@@ -62,7 +62,7 @@ func TestAnswers(t *testing.T) {
 			t.Parallel()
 			ctx, cancel := context.WithTimeout(t.Context(), tc.limit)
 			defer cancel()
-			if got := cluster.Answers(ctx, tc.address); got != tc.want {
+			if got := cluster.Reachable(ctx, tc.address); got != tc.want {
 				t.Errorf("answers: %v, want %v", got, tc.want)
 			}
 		})

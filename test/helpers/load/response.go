@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/history"
 )
 
-// answer is a request with its response.
-type answer struct {
+// response is a request with its response.
+type response struct {
 	op       history.Operation
 	request  client.Request
 	response *client.Response
@@ -34,7 +34,7 @@ type reading struct {
 // read interprets an answer. It is strict about the codes that clients act on: 503 promises
 // that the node did nothing and says when to retry, 500 means that the outcome of a change is
 // unknown, and 409 and 404 depend on the state. All other codes are wrong.
-func (a answer) read() reading {
+func (a response) read() reading {
 	write := a.op.Writes()
 	if a.err != nil {
 		return reading{code: "no answer", recorded: write, fate: history.Unknown}
@@ -71,7 +71,7 @@ func (a answer) read() reading {
 }
 
 // done returns the status of a successful operation.
-func (a answer) done() int {
+func (a response) done() int {
 	switch a.op.Kind {
 	case history.Drop, history.Look:
 		return http.StatusNoContent
@@ -80,7 +80,7 @@ func (a answer) done() int {
 	}
 }
 
-func (a answer) refused(status int, kind string) bool {
+func (a response) refused(status int, kind string) bool {
 	switch a.op.Kind {
 	case history.Append:
 		return status == http.StatusConflict && kind == "CommitFailedException"
@@ -93,7 +93,7 @@ func (a answer) refused(status int, kind string) bool {
 	}
 }
 
-func (a answer) String() string {
+func (a response) String() string {
 	took := a.op.Returned.Sub(a.op.Called).Round(time.Millisecond)
 	what := fmt.Sprintf("%s, after %s: %s %s", a.op.Called.Format("15:04:05.000"), took, a.request.Method, a.request.Path)
 	if a.err != nil {

@@ -44,7 +44,7 @@ func TestReading(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a := answer{op: history.Operation{Kind: c.kind}, err: c.err}
+			a := response{op: history.Operation{Kind: c.kind}, err: c.err}
 			if c.err == nil {
 				if c.header == nil {
 					c.header = http.Header{}

@@ -9,13 +9,13 @@ import (
 	"github.com/floeberg/floeberg/cluster/port"
 )
 
-// Answers reports whether a node answers at a cluster address, with or without TLS.
-func Answers(ctx context.Context, address string) bool {
-	return answersTLS(ctx, address) || answersPlain(ctx, address)
+// Reachable reports whether a node answers at a cluster address, with or without TLS.
+func Reachable(ctx context.Context, address string) bool {
+	return reachableWithTLS(ctx, address) || reachableWithoutTLS(ctx, address)
 }
 
-// answersTLS reports whether there is a server that demands a client's certificate, as nodes do.
-func answersTLS(ctx context.Context, address string) bool {
+// reachableWithTLS reports whether there is a server that demands a client's certificate, as nodes do.
+func reachableWithTLS(ctx context.Context, address string) bool {
 	demanded := false
 	d := tls.Dialer{Config: &tls.Config{
 		MinVersion: tls.VersionTLS13,
@@ -33,7 +33,7 @@ func answersTLS(ctx context.Context, address string) bool {
 	return demanded
 }
 
-func answersPlain(ctx context.Context, address string) bool {
+func reachableWithoutTLS(ctx context.Context, address string) bool {
 	transport := &http.Transport{
 		Protocols: callProtocols(),
 		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {

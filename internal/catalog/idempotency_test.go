@@ -97,11 +97,11 @@ func TestRememberedRefusalsAreBrief(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer v.Close()
-	answer, found, err := v.Answer("p", "k")
+	response, found, err := v.IdempotencyRecord("p", "k")
 	if err != nil || !found {
 		t.Fatalf("the refusal is not remembered: %v", err)
 	}
-	text := answer.GetFailure().GetMessage()
+	text := response.GetFailure().GetMessage()
 	if len(text) > 2000 || !utf8.ValidString(text) || !strings.HasPrefix(text, "Requirement failed: ") {
 		t.Errorf("%d bytes are remembered: %.100q", len(text), text)
 	}
@@ -149,7 +149,7 @@ func TestReplays(t *testing.T) {
 	assertSameJSON(t, docOf(landed), docOf(replayed))
 }
 
-func TestAnswerOutlivesAnUnknownOutcome(t *testing.T) {
+func TestResponseOutlivesAnUnknownOutcome(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	c := s.node()
@@ -245,7 +245,7 @@ func TestReplayNeedsTheRight(t *testing.T) {
 
 // A node that was down, in a cluster that is idle, knows only the time at which
 // it went: an answer that it stamped by that would have expired long ago.
-func TestAnswerOfANodeThatWasDown(t *testing.T) {
+func TestResponseOfANodeThatWasDown(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	back := s.node(func(o *Options) { o.Ledger = ledger.New(&wokenLog{sharedLog: s.log}, ledger.Options{}) })
@@ -283,10 +283,10 @@ func (l *wokenLog) View(ctx context.Context, c cluster.Consistency, most time.Du
 	return l.sharedLog.View(ctx, c, most)
 }
 
-func TestAnswersExpire(t *testing.T) {
+func TestResponsesExpire(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	c := s.node(func(o *Options) { o.Ledger = ledger.New(s.log, ledger.Options{AnswerLifetime: time.Minute}) })
+	c := s.node(func(o *Options) { o.Ledger = ledger.New(s.log, ledger.Options{IdempotencyLifetime: time.Minute}) })
 	if _, err := c.CreateNamespace(t.Context(), keyed("k", "create"), "", Namespace{"a"}, nil); err != nil {
 		t.Fatal(err)
 	}

@@ -8,42 +8,42 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// findAnswer looks for the answer to an earlier request with the same Idempotency-Key.
+// findIdempotencyRecord looks for the answer to an earlier request with the same Idempotency-Key.
 // A stored refusal is returned as the error that it was, with found true.
-func findAnswer(v *state.View, ch Change) (answer *state.Answer, found bool, err error) {
-	answer, found, err = v.Answer(ch.Principal, ch.Key)
+func findIdempotencyRecord(v *state.View, ch Change) (response *state.IdempotencyRecord, found bool, err error) {
+	response, found, err = v.IdempotencyRecord(ch.Principal, ch.Key)
 	if err != nil {
 		return nil, false, Unreadable(err)
 	}
 	if !found {
 		return nil, false, nil
 	}
-	if !bytes.Equal(answer.Fingerprint, ch.Fingerprint) {
+	if !bytes.Equal(response.Fingerprint, ch.Fingerprint) {
 		return nil, true, Refuse(KindKeyReused, "Idempotency-Key %s was used for another request; send a new key", ch.Key)
 	}
-	if then := answer.WarehouseId; len(then) > 0 && len(ch.warehouseID) > 0 && !bytes.Equal(then, ch.warehouseID) {
+	if then := response.WarehouseId; len(then) > 0 && len(ch.warehouseID) > 0 && !bytes.Equal(then, ch.warehouseID) {
 		// The answer describes an entity that was deleted with that warehouse.
 		return nil, true, Refuse(KindKeyReused, "Idempotency-Key %s was used for a deleted warehouse of the same name; send a new key", ch.Key)
 	}
-	if f := answer.GetFailure(); f != nil {
+	if f := response.GetFailure(); f != nil {
 		return nil, true, &Error{Kind: Kind(f.Kind), Message: f.Message}
 	}
-	return answer, true, nil
+	return response, true, nil
 }
 
-// storeAnswer returns the write that stores an answer, and the precondition that there
+// storeIdempotencyRecord returns the write that stores an answer, and the precondition that there
 // is none yet.
-func (l *Ledger) storeAnswer(ch Change, answer *state.Answer) (*command.Precondition, *command.Write, error) {
-	if answer == nil {
-		answer = &state.Answer{Outcome: &state.Answer_Done{Done: &state.Done{}}}
+func (l *Ledger) storeIdempotencyRecord(ch Change, response *state.IdempotencyRecord) (*command.Precondition, *command.Write, error) {
+	if response == nil {
+		response = &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Done{Done: &state.Done{}}}
 	}
-	key := state.AnswerKey(ch.Principal, ch.Key)
-	answer.Fingerprint, answer.WarehouseId = ch.Fingerprint, ch.warehouseID
-	data, err := state.Encode(answer)
+	key := state.IdempotencyKey(ch.Principal, ch.Key)
+	response.Fingerprint, response.WarehouseId = ch.Fingerprint, ch.warehouseID
+	data, err := state.Encode(response)
 	if err != nil {
 		return nil, nil, err
 	}
-	expires := l.log.SteadyMs() + uint64(l.opts.AnswerLifetime.Milliseconds())
+	expires := l.log.SteadyMs() + uint64(l.opts.IdempotencyLifetime.Milliseconds())
 	return command.KeyAbsent(key), command.PutExpiring(key, data, expires), nil
 }
 
@@ -51,7 +51,7 @@ func (l *Ledger) storeAnswer(ch Change, answer *state.Answer) (*command.Precondi
 // one even if the state has changed since.
 func (l *Ledger) storeRefusal(ctx context.Context, ch Change, refusal error) (Result, next, error) {
 	failure := &state.Failure{Kind: string(KindOf(refusal)), Message: MessageOf(refusal)}
-	res, n, err := l.propose(ctx, ch, &Plan{Answer: &state.Answer{Outcome: &state.Answer_Failure{Failure: failure}}})
+	res, n, err := l.propose(ctx, ch, &Plan{IdempotencyRecord: &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Failure{Failure: failure}}})
 	switch {
 	case KindOf(err) == KindCommitUnknown:
 		// Only the refusal may have been stored.

@@ -15,9 +15,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestAnswerArrivesWhole checks that there is no moment at which a killed node would leave half an answer.
+// TestResponseArrivesWhole checks that there is no moment at which a killed node would leave half an answer.
 // The answers fit into one packet on loopback, so the first read must return all of each.
-func TestAnswerArrivesWhole(t *testing.T) {
+func TestResponseArrivesWhole(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, cluster.Options{Nodes: 1})
 	c := nodes.Client()
