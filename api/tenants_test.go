@@ -75,8 +75,8 @@ type recorded struct{ *audit.Log }
 
 func (recorded) Nodes() []string { return []string{"n1"} }
 
-func (r recorded) Ask(ctx context.Context, _ string, question []byte) ([]byte, error) {
-	return r.Handle(ctx, question)
+func (r recorded) Ask(ctx context.Context, _ string, request []byte) ([]byte, error) {
+	return r.Handle(ctx, request)
 }
 
 // onRecord is what one node has on record, and no replicated state.

@@ -11,7 +11,7 @@ import (
 // Service answers requests of other nodes, and of its own node, for a part of the program
 // that this package does not know. An error means that the call failed. A refusal by the
 // part itself belongs into the answer.
-type Service func(ctx context.Context, question []byte) (response []byte, err error)
+type Service func(ctx context.Context, request []byte) (response []byte, err error)
 
 // HandleService makes this node answer the requests to a service. Until then it refuses them.
 func (n *Node) HandleService(name string, handle Service) { n.services.Store(name, handle) }
@@ -19,8 +19,8 @@ func (n *Node) HandleService(name string, handle Service) { n.services.Store(nam
 // AskService sends a request to a service of a node, which may be this one. It does not
 // retry: after an error, the request may have arrived. It needs no leader, so its errors are
 // not ErrUnavailable.
-func (n *Node) AskService(ctx context.Context, node, service string, question []byte) ([]byte, error) {
-	in := &ServiceRequest{Service: service, Body: question, TimeoutMs: calls.RemainingMs(ctx)}
+func (n *Node) AskService(ctx context.Context, node, service string, request []byte) ([]byte, error) {
+	in := &ServiceRequest{Service: service, Body: request, TimeoutMs: calls.RemainingMs(ctx)}
 	if node == n.opts.ID {
 		out, err := n.handleService(ctx, in)
 		return out.GetBody(), err
@@ -38,7 +38,7 @@ func (n *Node) AskService(ctx context.Context, node, service string, question []
 
 // AskLeader sends a request to a service of the leader, once. Its errors are those of Propose: after ErrUnavailable the
 // request has not arrived and never will, after ErrUnknown it may have. The call ends when another node leads.
-func (n *Node) AskLeader(ctx context.Context, service string, question []byte) ([]byte, error) {
+func (n *Node) AskLeader(ctx context.Context, service string, request []byte) ([]byte, error) {
 	id, address := n.consensus.leader()
 	if id == "" || id == n.opts.ID {
 		return nil, fmt.Errorf("%w: no other node is known to lead", ErrUnavailable)
@@ -46,7 +46,7 @@ func (n *Node) AskLeader(ctx context.Context, service string, question []byte) (
 	ctx, end := n.caller.WhileLeading(ctx, id)
 	defer end()
 	out := &ServiceResponse{}
-	err := n.caller.Call(ctx, address, pathService, &ServiceRequest{Service: service, Body: question, TimeoutMs: calls.RemainingMs(ctx)}, out)
+	err := n.caller.Call(ctx, address, pathService, &ServiceRequest{Service: service, Body: request, TimeoutMs: calls.RemainingMs(ctx)}, out)
 	switch {
 	case errors.Is(err, calls.ErrNotDialled):
 		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
@@ -90,6 +90,6 @@ func (p ServicePeers) Nodes() []string {
 }
 
 // Ask sends a request to the service of a node.
-func (p ServicePeers) Ask(ctx context.Context, node string, question []byte) ([]byte, error) {
-	return p.Node.AskService(ctx, node, p.Service, question)
+func (p ServicePeers) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
+	return p.Node.AskService(ctx, node, p.Service, request)
 }

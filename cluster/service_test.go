@@ -16,12 +16,12 @@ func TestAskService(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{Nodes: 2})
 		ids := []string{c.Node(0).Status().ID, c.Node(1).Status().ID}
 		for i := range ids {
-			c.Node(i).HandleService("echo", func(ctx context.Context, question []byte) ([]byte, error) {
-				if string(question) == "wait" {
+			c.Node(i).HandleService("echo", func(ctx context.Context, request []byte) ([]byte, error) {
+				if string(request) == "wait" {
 					<-ctx.Done()
 					return nil, ctx.Err()
 				}
-				return fmt.Appendf(nil, "%d heard %s", i, question), nil
+				return fmt.Appendf(nil, "%d heard %s", i, request), nil
 			})
 		}
 		for i, id := range ids {
@@ -57,11 +57,11 @@ func TestAskLeader(t *testing.T) {
 		if follower.Leads() {
 			leader, follower = follower, leader
 		}
-		leader.HandleService("echo", func(_ context.Context, question []byte) ([]byte, error) {
-			if len(question) == 0 {
+		leader.HandleService("echo", func(_ context.Context, request []byte) ([]byte, error) {
+			if len(request) == 0 {
 				return nil, errors.New("no question")
 			}
-			return question, nil
+			return request, nil
 		})
 		if response, err := follower.AskLeader(t.Context(), "echo", []byte("hello")); err != nil || string(response) != "hello" {
 			t.Errorf("the leader answered %q, %v", response, err)

@@ -18,7 +18,7 @@ import (
 // read index. Every read needs such a question, so questions and answers are a few bytes of fixed size:
 // HTTP/2 needs eight times the CPU for them.
 const (
-	questionBytes = 8
+	requestBytes  = 8
 	responseBytes = 24
 )
 
@@ -51,7 +51,7 @@ func (s *termStream) ask(ctx context.Context, id, address string, term uint64) (
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // fails only if it is closed
 	var buf [responseBytes]byte
 	binary.BigEndian.PutUint64(buf[:], term)
-	if _, err = conn.Write(buf[:questionBytes]); err == nil {
+	if _, err = conn.Write(buf[:requestBytes]); err == nil {
 		_, err = io.ReadFull(conn, buf[:])
 	}
 	if !stop() || err != nil {
@@ -96,7 +96,7 @@ func (r *readIndexes) handleTermStreams(streams net.Listener) {
 func (r *readIndexes) handleTermStream(conn net.Conn) {
 	asker, err := port.ReadName(conn)
 	for buf := make([]byte, responseBytes); err == nil; {
-		if _, err = io.ReadFull(conn, buf[:questionBytes]); err != nil {
+		if _, err = io.ReadFull(conn, buf[:requestBytes]); err != nil {
 			return
 		}
 		a := r.handleTerm(r.life.ctx, asker, binary.BigEndian.Uint64(buf))

@@ -44,15 +44,15 @@ func askForIndex(t *testing.T, c *clustertest.Cluster, address, node, asker stri
 		t.Fatal(err)
 	}
 	defer func() { _ = conn.Close() }()
-	question := append([]byte{streamTerm}, clusterHash[:]...)
+	request := append([]byte{streamTerm}, clusterHash[:]...)
 	for _, id := range []string{node, asker} {
-		question = append(append(question, byte(len(id))), id...)
+		request = append(append(request, byte(len(id))), id...)
 	}
-	question = binary.BigEndian.AppendUint64(question, term)
+	request = binary.BigEndian.AppendUint64(request, term)
 	if err := conn.SetDeadline(time.Now().Add(20 * time.Second)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := conn.Write(question); err != nil {
+	if _, err := conn.Write(request); err != nil {
 		return 0, err
 	}
 	response := make([]byte, 24)

@@ -63,7 +63,7 @@ func TestDerivedValuesEqualAFullScan(t *testing.T) {
 		return text, err
 	}
 	var views []*state.View
-	const steps, questions = 400, 20
+	const steps, requests = 400, 20
 	for index := uint64(1); index <= steps; index++ {
 		write := []*command.Write{put(name(), name()), put(name(), name()), del(name()), delRange("3", "4")}[r.IntN(4)]
 		applyTransaction(t, m, index, index, transaction(index, write))
@@ -73,7 +73,7 @@ func TestDerivedValuesEqualAFullScan(t *testing.T) {
 			}
 		}
 		views = append(views[max(len(views)-3, 0):], view(t, m))
-		for i := range questions {
+		for i := range requests {
 			v, group := views[len(views)-1], r.IntN(10)
 			if index%8 < 3 || i%5 == 0 { // Some changes wait before a view that has them asks.
 				v = views[r.IntN(max(len(views)-1, 1))]
@@ -87,8 +87,8 @@ func TestDerivedValuesEqualAFullScan(t *testing.T) {
 			}
 		}
 	}
-	if derivations > steps*questions/2 {
-		t.Errorf("%d of %d values were derived again", derivations, steps*questions)
+	if derivations > steps*requests/2 {
+		t.Errorf("%d of %d values were derived again", derivations, steps*requests)
 	}
 }
 

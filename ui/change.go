@@ -29,7 +29,7 @@ func (c *change) path() string { return c.page + "/" + c.name }
 // link returns the address of the question about a subject.
 func (c *change) link(id string) string { return c.path() + "?" + url.Values{"id": {id}}.Encode() }
 
-func (c *change) question(id string) string { return fmt.Sprintf(c.ask, id) }
+func (c *change) prompt(id string) string { return fmt.Sprintf(c.ask, id) }
 
 // changes are all changes of the console.
 var changes = []*change{transferLeadership, promoteNode, removeNode, cancelTask, rotateKey, revokeKey}

@@ -118,7 +118,7 @@ func confirmPage(r *request, c *change, refusal string) templ.Component {
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = layout(r, c.question(r.FormValue("id"))).Render(templ.WithChildren(ctx, templ_7745c5c3_Var2), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = layout(r, c.prompt(r.FormValue("id"))).Render(templ.WithChildren(ctx, templ_7745c5c3_Var2), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

@@ -101,16 +101,16 @@ func (c *console) revoke(r *request) (templ.Component, error) {
 	if name := r.FormValue("name"); name != "" {
 		holder += " (" + name + ")"
 	}
-	question := fmt.Sprintf("Revoke %s on %s from %s?", req.Level, placeText(on, r.kind()), holder)
+	prompt := fmt.Sprintf("Revoke %s on %s from %s?", req.Level, placeText(on, r.kind()), holder)
 	if r.Method != http.MethodPost {
-		return revokePage(r, question, back, r.api.LastOwnerWarning(r.Context(), on.warehouse, req), ""), nil
+		return revokePage(r, prompt, back, r.api.LastOwnerWarning(r.Context(), on.warehouse, req), ""), nil
 	}
 	var made management.GrantChange
 	switch err := r.api.Post(r.Context(), warehouseAPI(on, "/grants/revoke"), req, &made); {
 	case statusOf(err) == http.StatusUnauthorized:
 		return nil, err
 	case err != nil:
-		return revokePage(r, question, back, "", messageOf(err)), nil
+		return revokePage(r, prompt, back, "", messageOf(err)), nil
 	case !r.mayOpenKind(from, kind):
 		return warningsPage(r, editsDone["revoke"], append(made.Warnings, "you can no longer open the "+placeText(from, kind)), homePath), nil
 	}

@@ -128,16 +128,16 @@ func (c *console) dropRestriction(r *request) (templ.Component, error) {
 	if req.ID == "" {
 		return nil, errNoPage
 	}
-	question, back := "Drop the "+req.Type+" on "+req.Column+" from "+placeText(on, r.kind())+"?", r.editLink(on, "restrictions")
+	prompt, back := "Drop the "+req.Type+" on "+req.Column+" from "+placeText(on, r.kind())+"?", r.editLink(on, "restrictions")
 	if r.Method != http.MethodPost {
-		return dropRestrictionPage(r, question, back, ""), nil
+		return dropRestrictionPage(r, prompt, back, ""), nil
 	}
 	var made management.RestrictionChange
 	switch err := r.api.Post(r.Context(), warehouseAPI(on, "/restrictions/drop"), req, &made); {
 	case statusOf(err) == http.StatusUnauthorized:
 		return nil, err
 	case err != nil:
-		return dropRestrictionPage(r, question, back, messageOf(err)), nil
+		return dropRestrictionPage(r, prompt, back, messageOf(err)), nil
 	}
 	return warningsPage(r, "The "+req.Type+" was dropped.", made.Warnings, back), nil
 }

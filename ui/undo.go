@@ -48,8 +48,8 @@ func (r *request) undoPreview(at place) (*management.UndoPreview, error) {
 	return preview, r.api.Get(r.Context(), warehouseAPI(at, "/undo"), query, preview)
 }
 
-// undoQuestion returns the title of the preview.
-func undoQuestion(at place, p *management.UndoPreview) string {
+// undoPrompt returns the title of the preview.
+func undoPrompt(at place, p *management.UndoPreview) string {
 	if len(p.Changes) == 0 {
 		return fmt.Sprintf("Undo the changes to “%s” after revision %d?", titleOf(at), p.To)
 	}

@@ -276,7 +276,7 @@ func undoPage(r *request, s *subject, p *management.UndoPreview) templ.Component
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = editLayout(r, s, undoQuestion(s.place, p)).Render(templ.WithChildren(ctx, templ_7745c5c3_Var2), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = editLayout(r, s, undoPrompt(s.place, p)).Render(templ.WithChildren(ctx, templ_7745c5c3_Var2), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

@@ -34,11 +34,11 @@ func (l logs) Nodes() []string {
 	return out
 }
 
-func (l logs) Ask(ctx context.Context, node string, question []byte) ([]byte, error) {
+func (l logs) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
 	if l[node] == nil {
 		return nil, errors.New("connection refused")
 	}
-	return l[node].Handle(ctx, question)
+	return l[node].Handle(ctx, request)
 }
 
 // auditedCluster is what the nodes have on record, and no replicated state.
@@ -267,8 +267,8 @@ func TestMistakesInAuditFilters(t *testing.T) {
 // releasedLogs answer like the released programs, which ignore newer fields of a query.
 type releasedLogs struct{ logs }
 
-func (l releasedLogs) Ask(ctx context.Context, node string, question []byte) ([]byte, error) {
-	return l.logs.Ask(ctx, node, []byte(strings.NewReplacer(`"caller"`, `"x"`, `"changes"`, `"y"`).Replace(string(question))))
+func (l releasedLogs) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
+	return l.logs.Ask(ctx, node, []byte(strings.NewReplacer(`"caller"`, `"x"`, `"changes"`, `"y"`).Replace(string(request))))
 }
 
 // The new filters also select among the records of nodes that don't know them, on pages of any size.

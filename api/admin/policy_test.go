@@ -160,21 +160,21 @@ func TestExplainPolicies(t *testing.T) {
 		t.Helper()
 		return apitest.Decode[management.PolicyExplanation](t, apitest.Ask{Method: "POST", Path: policiesPath + "/explain", Body: body}.Want(t, h, 200))
 	}
-	question := func(principal, kind string) string {
+	request := func(principal, kind string) string {
 		return fmt.Sprintf(`{"principal":%s,"action":"Load%s","resource":{"type":"%s","warehouse":"other","namespace":["a"],"name":"t"},
 			"context":{"source_ip":"10.1.2.3","access":"read","authentication":"key","time":"2026-01-31T12:00:00Z"}}`, principal, kind, kind)
 	}
-	e := explain(question(`{"id":"someone","groups":["reader"]}`, "Table"))
+	e := explain(request(`{"id":"someone","groups":["reader"]}`, "Table"))
 	if !e.Allowed || len(e.Policies) != 1 || e.Policies[0].Policy != "reader" || e.Policies[0].Warehouse != nil || e.Policies[0].Effect != "permit" ||
 		*e.ClusterVersion != 0 || *e.WarehouseVersion != 1 || e.Total != 6 {
 		t.Errorf("got %+v", e)
 	}
 	// Groups are those of the key, where none are given.
-	e = explain(question(`{"id":"id-reader"}`, "View"))
+	e = explain(request(`{"id":"id-reader"}`, "View"))
 	if e.Allowed || len(e.Policies) != 1 || e.Policies[0].Policy != "views" || *e.Policies[0].Warehouse != "other" || e.Policies[0].Effect != "forbid" || len(e.Considered) != 2 {
 		t.Errorf("got %+v", e)
 	}
-	if e = explain(question(`{"id":"id-reader","groups":[]}`, "Table")); e.Allowed || len(e.Policies) != 0 || !strings.Contains(e.Reason, "no policy permits it") {
+	if e = explain(request(`{"id":"id-reader","groups":[]}`, "Table")); e.Allowed || len(e.Policies) != 0 || !strings.Contains(e.Reason, "no policy permits it") {
 		t.Errorf("got %+v", e)
 	}
 	// How it would prove who it is says what it is, unless that is said.
@@ -220,7 +220,7 @@ func TestExplainPolicies(t *testing.T) {
 		}
 	}
 	// What is asked about must be in the warehouse whose policies may be looked at.
-	outside := apitest.Ask{Method: "POST", Path: policiesPath + "/explain?warehouse=default", Body: question(`{"id":"x","groups":[]}`, "Table")}
+	outside := apitest.Ask{Method: "POST", Path: policiesPath + "/explain?warehouse=default", Body: request(`{"id":"x","groups":[]}`, "Table")}
 	if e := outside.WantError(t, h, 400, "BadRequestException"); !strings.Contains(e.Error.Message, "resource.warehouse") {
 		t.Errorf("got %q", e.Error.Message)
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // batch returns the indexes of the entries of a listing that the user may see. Like other listings, it is not audited.
-func (q *question) batch() (any, error) {
+func (q *request) batch() (any, error) {
 	operation, batch := q.action.Operation, q.action.Batch
 	if !strings.HasPrefix(operation, "Filter") {
 		return nil, serve.BadRequest("This address is for opa.policy.batched-uri, and Trino asked for %q", operation)
@@ -38,7 +38,7 @@ func (q *question) batch() (any, error) {
 }
 
 // columns answers FilterColumns, whose indexes are those of the columns of one table. Masked columns are listed too.
-func (q *question) columns() ([]int, error) {
+func (q *request) columns() ([]int, error) {
 	if len(q.action.Batch) != 1 {
 		return nil, serve.BadRequest("FilterColumns must have one table")
 	}
@@ -51,7 +51,7 @@ func (q *question) columns() ([]int, error) {
 }
 
 // groups returns the indexes of the batch by schema.
-func (q *question) groups() map[[2]string][]int {
+func (q *request) groups() map[[2]string][]int {
 	out := map[[2]string][]int{}
 	for i := range q.action.Batch {
 		n := q.action.Batch[i].subject()
@@ -62,7 +62,7 @@ func (q *question) groups() map[[2]string][]int {
 }
 
 // listing returns the check for a number of entries in the schema of n. For several tables it reads all names of the schema.
-func (q *question) listing(n name, entries int) (func(*resource) (bool, error), error) {
+func (q *request) listing(n name, entries int) (func(*resource) (bool, error), error) {
 	single := func(r *resource) (bool, error) {
 		if err := q.ctx.Err(); err != nil {
 			return false, err
@@ -87,7 +87,7 @@ func (q *question) listing(n name, entries int) (func(*resource) (bool, error), 
 }
 
 // visibleIn reports for each table and view of a namespace, by its name without case, whether the user may see it.
-func (q *question) visibleIn(in authz.Resource, size int) (map[string]bool, error) {
+func (q *request) visibleIn(in authz.Resource, size int) (map[string]bool, error) {
 	filters := map[authz.Kind]authz.Filter{}
 	for _, kind := range []authz.Kind{authz.KindTable, authz.KindView} {
 		filter, err := q.user.Filter(q.ctx, kind.LoadAction(), in, kind)

@@ -6,8 +6,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// FuzzQuestions checks that no body makes an address fail.
-func FuzzQuestions(f *testing.F) {
+// FuzzRequests checks that no body makes an address fail.
+func FuzzRequests(f *testing.F) {
 	l := newLake(f)
 	for _, action := range []object{
 		{"operation": "SelectFromColumns", "resource": on("lake/sales/orders")},

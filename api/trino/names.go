@@ -27,12 +27,12 @@ func (o object) as(kind authz.Kind) authz.Resource {
 	return o.Resource
 }
 
-func (q *question) warehouse(n name) authz.Resource {
+func (q *request) warehouse(n name) authz.Resource {
 	return authz.Resource{Kind: authz.KindWarehouse, Warehouse: q.mapping.Warehouses[n.Catalog]}
 }
 
 // literally returns the resource that has exactly a name. It is empty outside of the warehouses.
-func (q *question) literally(n name) authz.Resource {
+func (q *request) literally(n name) authz.Resource {
 	r := q.warehouse(n)
 	if r.Warehouse == "" {
 		return authz.Resource{}
@@ -47,7 +47,7 @@ func (q *question) literally(n name) authz.Resource {
 }
 
 // namespace finds the namespace of a schema. Trino sends names in lower case, and may be set to match them without case.
-func (q *question) namespace(n name) (object, error) {
+func (q *request) namespace(n name) (object, error) {
 	o := object{q.warehouse(n), true}
 	o.Kind = authz.KindNamespace
 	levels := strings.Split(n.Schema, ".")
@@ -75,7 +75,7 @@ func (q *question) namespace(n name) (object, error) {
 }
 
 // relation finds a table or a view. It returns a denial if the namespace does not exist.
-func (q *question) relation(n name) (object, error) {
+func (q *request) relation(n name) (object, error) {
 	in, err := q.namespace(n)
 	switch {
 	case err != nil:
@@ -88,7 +88,7 @@ func (q *question) relation(n name) (object, error) {
 	return q.relationIn(in.Resource, n.Table)
 }
 
-func (q *question) relationIn(in authz.Resource, table string) (object, error) {
+func (q *request) relationIn(in authz.Resource, table string) (object, error) {
 	o := object{Resource: in}
 	o.Kind, o.Name = authz.KindTable, table
 	for kind, keys := range relationKeys(in) {
@@ -107,7 +107,7 @@ func (q *question) relationIn(in authz.Resource, table string) (object, error) {
 
 // existing is relation for a table or a view that must exist. Trino has loaded it before it asks, so a missing one has just
 // been renamed or dropped, and the rights on its name say nothing about it.
-func (q *question) existing(n name) (object, error) {
+func (q *request) existing(n name) (object, error) {
 	o, err := q.relation(n)
 	if err == nil && !o.exists {
 		err = deniedMissing
@@ -122,7 +122,7 @@ func relationKeys(in authz.Resource) map[authz.Kind]state.KeyRange {
 }
 
 // eachRelation calls fn for each table and view of a namespace, until it returns an error.
-func (q *question) eachRelation(in authz.Resource, fn func(kind authz.Kind, name string) error) (failed error) {
+func (q *request) eachRelation(in authz.Resource, fn func(kind authz.Kind, name string) error) (failed error) {
 	for kind, keys := range relationKeys(in) {
 		err := q.state.Scan(keys, func(key []byte, _ state.Value) bool {
 			var found string
@@ -145,13 +145,13 @@ func (q *question) eachRelation(in authz.Resource, fn func(kind authz.Kind, name
 const fewNames = 16
 
 // spellings returns the names in a range that differ from a name at most in case.
-func (q *question) spellings(keys state.KeyRange, of string) ([]string, error) {
+func (q *request) spellings(keys state.KeyRange, of string) ([]string, error) {
 	return q.spellingsAfter(keys, "", []rune(of))
 }
 
 // spellingsAfter returns the names that consist of a prefix and a spelling of rest. It extends the prefix until few names have it,
 // so its work does not depend on the size of the range.
-func (q *question) spellingsAfter(keys state.KeyRange, prefix string, rest []rune) (found []string, failed error) {
+func (q *request) spellingsAfter(keys state.KeyRange, prefix string, rest []rune) (found []string, failed error) {
 	names := 0
 	err := q.state.Scan(state.KeysIn(keys, state.NamesWith(prefix)), func(key []byte, _ state.Value) bool {
 		var name string

@@ -9,7 +9,7 @@ import (
 )
 
 // rule returns nil if the user may do an operation to something in a warehouse, and otherwise a denial or a failure.
-type rule func(q *question, n name) error
+type rule func(q *request, n name) error
 
 // rules has the operations on things in catalogs. All others are denied, unless they are in engineRights.
 var rules = map[string]rule{
@@ -18,46 +18,46 @@ var rules = map[string]rule{
 	"ShowSchemas":               onWarehouse(authz.ActionListNamespaces),
 	"ShowFunctions":             onWarehouse(authz.ActionGetConfig),
 	"FilterFunctions":           onWarehouse(authz.ActionGetConfig),
-	"SetCatalogSessionProperty": (*question).setSessionProperty,
+	"SetCatalogSessionProperty": (*request).setSessionProperty,
 
 	"FilterSchemas":    onNamespace(authz.ActionLoadNamespace),
 	"ShowCreateSchema": onNamespace(authz.ActionLoadNamespace),
 	"ShowTables":       onNamespace(authz.ActionListTables),
-	"CreateSchema":     (*question).createSchema,
-	"DropSchema":       (*question).dropSchema,
+	"CreateSchema":     (*request).createSchema,
+	"DropSchema":       (*request).dropSchema,
 
-	"FilterTables":                    (*question).describe,
-	"FilterColumns":                   (*question).describe,
-	"ShowColumns":                     (*question).describe,
-	"ShowCreateTable":                 (*question).describe,
-	"SelectFromColumns":               (*question).read,
-	"CreateViewWithSelectFromColumns": (*question).readForView,
+	"FilterTables":                    (*request).describe,
+	"FilterColumns":                   (*request).describe,
+	"ShowColumns":                     (*request).describe,
+	"ShowCreateTable":                 (*request).describe,
+	"SelectFromColumns":               (*request).read,
+	"CreateViewWithSelectFromColumns": (*request).readForView,
 
-	"CreateTable":           (*question).createTable,
+	"CreateTable":           (*request).createTable,
 	"DropTable":             drop(authz.KindTable),
 	"RenameTable":           rename(authz.KindTable),
-	"SetTableProperties":    (*question).setProperties,
-	"ExecuteTableProcedure": (*question).tableProcedure,
-	"InsertIntoTable":       (*question).change,
-	"DeleteFromTable":       (*question).change,
-	"TruncateTable":         (*question).change,
-	"UpdateTableColumns":    (*question).change,
-	"AddColumn":             (*question).change,
-	"AlterColumn":           (*question).change,
-	"DropColumn":            (*question).change,
-	"RenameColumn":          (*question).change,
-	"SetTableComment":       (*question).change,
-	"SetColumnComment":      (*question).change,
-	"SetViewComment":        (*question).change,
+	"SetTableProperties":    (*request).setProperties,
+	"ExecuteTableProcedure": (*request).tableProcedure,
+	"InsertIntoTable":       (*request).change,
+	"DeleteFromTable":       (*request).change,
+	"TruncateTable":         (*request).change,
+	"UpdateTableColumns":    (*request).change,
+	"AddColumn":             (*request).change,
+	"AlterColumn":           (*request).change,
+	"DropColumn":            (*request).change,
+	"RenameColumn":          (*request).change,
+	"SetTableComment":       (*request).change,
+	"SetColumnComment":      (*request).change,
+	"SetViewComment":        (*request).change,
 
-	"CreateView": (*question).createView,
+	"CreateView": (*request).createView,
 	"DropView":   drop(authz.KindView),
 	"RenameView": rename(authz.KindView),
 
 	// These name no table, although they can read or change any.
-	"ExecuteProcedure":              (*question).actAsEngine,
-	"ExecuteFunction":               (*question).executeFunction,
-	"CreateViewWithExecuteFunction": (*question).executeForView,
+	"ExecuteProcedure":              (*request).actAsEngine,
+	"ExecuteFunction":               (*request).executeFunction,
+	"CreateViewWithExecuteFunction": (*request).executeForView,
 }
 
 // unsupported has the operations that Trino can't do in a REST catalog, so they are denied in the warehouses.
@@ -82,7 +82,7 @@ var engineRights = map[string]authz.Action{
 }
 
 // check returns nil if the user may do an operation, and otherwise a denial or a failure.
-func (q *question) check(operation string, r *resource) error {
+func (q *request) check(operation string, r *resource) error {
 	if right, ok := engineRights[operation]; ok {
 		own := strings.HasSuffix(operation, "QueryOwnedBy") && r != nil && r.User != nil && r.User.User == q.identity.User
 		if right == "" || own {
@@ -109,7 +109,7 @@ func (q *question) check(operation string, r *resource) error {
 }
 
 // checkOtherCatalog admits only admins by default, because another catalog may reach the files of any table.
-func (q *question) checkOtherCatalog(n name) error {
+func (q *request) checkOtherCatalog(n name) error {
 	if q.mapping.AllowOthers {
 		return nil
 	}
@@ -120,7 +120,7 @@ func (q *question) checkOtherCatalog(n name) error {
 }
 
 // isPast reports whether a catalog has a warehouse NAME@TIME. Names and restrictions are only looked up in the present.
-func (q *question) isPast(n name) bool {
+func (q *request) isPast(n name) bool {
 	warehouse := q.mapping.Warehouses[n.Catalog]
 	if !namesMoment(warehouse) {
 		return false
@@ -130,11 +130,11 @@ func (q *question) isPast(n name) bool {
 }
 
 func onWarehouse(action authz.Action) rule {
-	return func(q *question, n name) error { return q.need(action, q.warehouse(n)) }
+	return func(q *request, n name) error { return q.need(action, q.warehouse(n)) }
 }
 
 func onNamespace(action authz.Action) rule {
-	return func(q *question, n name) error {
+	return func(q *request, n name) error {
 		o, err := q.namespace(n)
 		if err != nil {
 			return err
@@ -144,10 +144,10 @@ func onNamespace(action authz.Action) rule {
 }
 
 // actAsEngine is the rule of operations that use the rights of Trino's own key, without a check for each table.
-func (q *question) actAsEngine(name) error { return q.need(authz.ActionActAsEngine, onCluster) }
+func (q *request) actAsEngine(name) error { return q.need(authz.ActionActAsEngine, onCluster) }
 
 // executeFunction allows only the connector's function that reads nothing. Trino does not ask about its built-in ones.
-func (q *question) executeFunction(n name) error {
+func (q *request) executeFunction(n name) error {
 	if n.Schema == "system" && q.action.Resource.functionName() == "bucket" {
 		return nil
 	}
@@ -155,7 +155,7 @@ func (q *question) executeFunction(n name) error {
 }
 
 // setSessionProperty keeps users from turning statistics on, in case the admin has turned them off to hide the bounds of filtered rows.
-func (q *question) setSessionProperty(n name) error {
+func (q *request) setSessionProperty(n name) error {
 	if s := q.action.Resource.Setting; s == nil || s.Property == "statistics_enabled" {
 		return q.actAsEngine(n)
 	}

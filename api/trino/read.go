@@ -12,7 +12,7 @@ import (
 func isMetadataTable(table string) bool { return strings.Contains(table, "$") }
 
 // describe is the rule for showing the name and the columns of a table or a view.
-func (q *question) describe(n name) error {
+func (q *request) describe(n name) error {
 	if isMetadataTable(n.Table) {
 		return q.read(n)
 	}
@@ -24,14 +24,14 @@ func (q *question) describe(n name) error {
 }
 
 // read is the rule for reading rows. Restrictions must be possible to apply.
-func (q *question) read(n name) error {
+func (q *request) read(n name) error {
 	_, err := q.restrictions(n)
 	return err
 }
 
 // readMetadataTable is the rule for tables such as orders$files. They have the partitions and the bounds of all rows, and the
 // filters of their table do not fit them.
-func (q *question) readMetadataTable(n name) error {
+func (q *request) readMetadataTable(n name) error {
 	if o, err := q.relation(n); err != nil {
 		return err
 	} else if o.exists {
@@ -50,7 +50,7 @@ func (q *question) readMetadataTable(n name) error {
 
 // readRows returns the restrictions with which the user may read the rows of a table or view. Trino reads a table's files for
 // the user, so the user needs that access too.
-func (q *question) readRows(on authz.Resource) (set, dormant restriction.Set, err error) {
+func (q *request) readRows(on authz.Resource) (set, dormant restriction.Set, err error) {
 	load, err := q.needAccess(on.Kind.LoadAction(), on, authz.AccessNone)
 	var files authz.Ruling
 	if err == nil && on.Kind == authz.KindTable {
@@ -67,7 +67,7 @@ func (q *question) readRows(on authz.Resource) (set, dormant restriction.Set, er
 }
 
 // RequireUnrestricted implements authz.Checker. The user must also be allowed to read the table, because Trino's key does the work.
-func (q *question) RequireUnrestricted(table authz.Resource) error {
+func (q *request) RequireUnrestricted(table authz.Resource) error {
 	if table.Kind == authz.KindView { // it has no rows that a change could reveal
 		if load, err := q.Decide(authz.ActionLoadView, table); err != nil || !load.Allowed {
 			return err

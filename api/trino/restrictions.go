@@ -21,7 +21,7 @@ import (
 
 // restrictions returns the restrictions with which the user may read a table or a view of a warehouse, nil if there are none,
 // or a denial.
-func (q *question) restrictions(n name) (*sqltext.Restrictions, error) {
+func (q *request) restrictions(n name) (*sqltext.Restrictions, error) {
 	if isMetadataTable(n.Table) {
 		return nil, q.readMetadataTable(n)
 	}
@@ -58,7 +58,7 @@ const swapWindowMs = 30_000
 
 // checkNoFilterLost fails a query if a dormant filter applied to the name a moment ago. Trino may have loaded that table or view,
 // and its request for filters has no columns that would show this.
-func (q *question) checkNoFilterLost(on authz.Resource, dormant restriction.Set) error {
+func (q *request) checkNoFilterLost(on authz.Resource, dormant restriction.Set) error {
 	filters := slices.DeleteFunc(slices.Clone(dormant), func(r *restriction.Restriction) bool { return r.Filter == nil })
 	lost, err := q.appliedRecently(on, filters)
 	if len(lost) > 0 {
@@ -68,7 +68,7 @@ func (q *question) checkNoFilterLost(on authz.Resource, dormant restriction.Set)
 }
 
 // appliedRecently returns some dormant restrictions that applied to a table or view that had the name within swapWindowMs.
-func (q *question) appliedRecently(on authz.Resource, dormant restriction.Set) (restriction.Set, error) {
+func (q *request) appliedRecently(on authz.Resource, dormant restriction.Set) (restriction.Set, error) {
 	if len(dormant) == 0 {
 		return nil, nil
 	}
@@ -95,7 +95,7 @@ func (q *question) appliedRecently(on authz.Resource, dormant restriction.Set) (
 }
 
 // lineage returns the schemas of the table or view that has a name in the question's state.
-func (q *question) lineage(table authz.Resource) (*types.Lineage, error) {
+func (q *request) lineage(table authz.Resource) (*types.Lineage, error) {
 	if table.Kind == authz.KindView {
 		rec, _, _, err := q.state.View(table.Warehouse, table.Namespace, table.Name)
 		if err != nil {
@@ -119,7 +119,7 @@ func (q *question) lineage(table authz.Resource) (*types.Lineage, error) {
 }
 
 // restrictionsAnywhere is restrictions for a table of any catalog.
-func (q *question) restrictionsAnywhere(r *resource) (*sqltext.Restrictions, error) {
+func (q *request) restrictionsAnywhere(r *resource) (*sqltext.Restrictions, error) {
 	n := r.subject()
 	if q.mapping.Warehouses[n.Catalog] == "" || n.Schema == informationSchema || q.isTableList(n) {
 		return nil, q.check("SelectFromColumns", r)
@@ -128,7 +128,7 @@ func (q *question) restrictionsAnywhere(r *resource) (*sqltext.Restrictions, err
 }
 
 // rows returns the row filters of a table.
-func (q *question) rows() (any, error) {
+func (q *request) rows() (any, error) {
 	if q.action.Operation != "GetRowFilters" {
 		return nil, serve.BadRequest("This address is for opa.policy.row-filters-uri, and Trino asked for %q", q.action.Operation)
 	}
@@ -147,7 +147,7 @@ func (q *question) rows() (any, error) {
 }
 
 // masks returns the masks for the columns of a table.
-func (q *question) masks() (any, error) {
+func (q *request) masks() (any, error) {
 	if q.action.Operation != "GetColumnMask" || q.action.Resource != nil {
 		return nil, serve.BadRequest("This address is for opa.policy.batch-column-masking-uri: remove opa.policy.column-masking-uri")
 	}

@@ -53,7 +53,7 @@ type Options struct {
 
 // Routes returns the addresses for Trino.
 func Routes(opts Options) []serve.Route {
-	route := func(d management.Declaration, handle func(*question) (any, error)) serve.Route {
+	route := func(d management.Declaration, handle func(*request) (any, error)) serve.Route {
 		d.Tag, d.Method, d.Permission, d.Query = "trino", http.MethodPost, string(authz.ActionDecideForUsers), mappingQuery
 		d.Request, d.Response = reflect.TypeFor[json.RawMessage](), reflect.TypeFor[json.RawMessage]()
 		d.Returns, d.Errors = "The response.", map[int]string{404: "notFound"}
@@ -66,10 +66,10 @@ func Routes(opts Options) []serve.Route {
 		route(management.Declaration{
 			ID: "trinoAllow", Path: pathAllow, Summary: "Decide whether a user of Trino may do something",
 			Description: "The responses for Trino are always linearizable. A node without `--trino-access-control` answers 404.",
-		}, (*question).allow),
-		route(management.Declaration{ID: "trinoBatch", Path: pathBatch, Summary: "Select the entries of a listing that a user of Trino may see"}, (*question).batch),
-		route(management.Declaration{ID: "trinoRows", Path: pathRows, Summary: "Return the row filters of a table for a user of Trino"}, (*question).rows),
-		route(management.Declaration{ID: "trinoMasks", Path: pathMasks, Summary: "Return the column masks of a table for a user of Trino"}, (*question).masks),
+		}, (*request).allow),
+		route(management.Declaration{ID: "trinoBatch", Path: pathBatch, Summary: "Select the entries of a listing that a user of Trino may see"}, (*request).batch),
+		route(management.Declaration{ID: "trinoRows", Path: pathRows, Summary: "Return the row filters of a table for a user of Trino"}, (*request).rows),
+		route(management.Declaration{ID: "trinoMasks", Path: pathMasks, Summary: "Return the column masks of a table for a user of Trino"}, (*request).masks),
 	}
 }
 
@@ -78,7 +78,7 @@ func bodyCost(body []byte) int64 {
 	return int64(2*len(body) + 150*bytes.Count(body, []byte("{")) + 16*bytes.Count(body, []byte(",")))
 }
 
-func (o *Options) handle(ctx context.Context, c *serve.Call, handle func(*question) (any, error)) (*serve.Reply, error) {
+func (o *Options) handle(ctx context.Context, c *serve.Call, handle func(*request) (any, error)) (*serve.Reply, error) {
 	if !o.Enabled {
 		return nil, ledger.Refuse(ledger.KindNotFound, "This node does not serve access control for Trino: run floeberg config set trino-access-control=on")
 	}
@@ -100,7 +100,7 @@ func (o *Options) handle(ctx context.Context, c *serve.Call, handle func(*questi
 		return nil, err
 	}
 	defer v.Close()
-	result, err := handle(&question{ctx: ctx, opts: o, mapping: mapping, action: in.Action, identity: in.Context.Identity, user: c.For(user), state: v})
+	result, err := handle(&request{ctx: ctx, opts: o, mapping: mapping, action: in.Action, identity: in.Context.Identity, user: c.For(user), state: v})
 	if err != nil {
 		return nil, err
 	}

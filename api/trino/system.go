@@ -35,7 +35,7 @@ func isOpen(operation string, n name) bool {
 	return slices.Contains(reads, operation) && (n.Table == "" || slices.Contains(openTables[n.Schema], n.Table))
 }
 
-func (q *question) checkSystem(operation string, r *resource) error {
+func (q *request) checkSystem(operation string, r *resource) error {
 	n := r.subject()
 	// Trino then asks KillQueryOwnedBy.
 	kills := operation == "ExecuteProcedure" && n.Schema == "runtime" && r.functionName() == "kill_query"
@@ -45,7 +45,7 @@ func (q *question) checkSystem(operation string, r *resource) error {
 	return q.actAsEngine(n)
 }
 
-func (q *question) checkInformationSchema(operation string, n name) error {
+func (q *request) checkInformationSchema(operation string, n name) error {
 	if !isOpen(operation, n) {
 		return deniedUnknown
 	}
@@ -54,7 +54,7 @@ func (q *question) checkInformationSchema(operation string, n name) error {
 
 // isTableList reports whether a name is the connector's list of tables, whose rows Trino filters for the user.
 // A real table of that name keeps its rules, because a Trino without the list would read it.
-func (q *question) isTableList(n name) bool {
+func (q *request) isTableList(n name) bool {
 	if n.Schema != "system" || n.Table != "iceberg_tables" {
 		return false
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // readForView is the rule for the tables of a view that runs as its owner. The owner is the user of this question.
-func (q *question) readForView(n name) error {
+func (q *request) readForView(n name) error {
 	if err := q.read(n); err != nil {
 		return err
 	}
@@ -33,7 +33,7 @@ func (q *question) readForView(n name) error {
 
 // checkOpenToViews denies a table or view that has a mask or filter for anyone, because the view's reader is unknown. It ignores
 // the columns of the question, which Trino does not always name in full.
-func (q *question) checkOpenToViews(on authz.Resource) error {
+func (q *request) checkOpenToViews(on authz.Resource) error {
 	rules, err := authz.ClosedRulesOver(q.state, on)
 	if err != nil {
 		return ledger.Unreadable(err)
@@ -50,7 +50,7 @@ func (q *question) checkOpenToViews(on authz.Resource) error {
 }
 
 // executeForView is the rule for the functions of a view that runs as its owner. The question about table_changes names no table.
-func (q *question) executeForView(n name) error {
+func (q *request) executeForView(n name) error {
 	if err := q.executeFunction(n); err != nil || q.action.Resource.functionName() != "table_changes" {
 		return err
 	}

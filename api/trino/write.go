@@ -20,7 +20,7 @@ func inOrder(checks ...func() error) error {
 }
 
 // change is the rule for changing a table or a view.
-func (q *question) change(n name) error {
+func (q *request) change(n name) error {
 	o, err := q.existing(n)
 	switch {
 	case err != nil:
@@ -35,7 +35,7 @@ func (q *question) change(n name) error {
 }
 
 // commit returns a denial unless the user may commit to a table and write its files.
-func (q *question) commit(table authz.Resource) error {
+func (q *request) commit(table authz.Resource) error {
 	if err := authz.OpUpdate.On(table).Check(q); err != nil {
 		return err
 	}
@@ -44,12 +44,12 @@ func (q *question) commit(table authz.Resource) error {
 }
 
 // claim returns a denial unless the user may give a free name to a table or a view.
-func (q *question) claim(change authz.Change) error {
+func (q *request) claim(change authz.Change) error {
 	return cmp.Or(change.Check(q), checkNew(change.To.Name))
 }
 
 // replace is the rule for creating a table or a view whose name is taken, because Trino asks no more for CREATE OR REPLACE.
-func (q *question) replace(kind authz.Kind, o object, n name) error {
+func (q *request) replace(kind authz.Kind, o object, n name) error {
 	if err := q.change(n); err != nil || o.Name == n.Table {
 		return err
 	}
@@ -58,7 +58,7 @@ func (q *question) replace(kind authz.Kind, o object, n name) error {
 	return q.claim(authz.OpCreate.On(o.as(kind)))
 }
 
-func (q *question) createTable(n name) error {
+func (q *request) createTable(n name) error {
 	o, err := q.relation(n)
 	switch {
 	case err != nil:
@@ -73,7 +73,7 @@ func (q *question) createTable(n name) error {
 	return q.checkProperties(n)
 }
 
-func (q *question) createView(n name) error {
+func (q *request) createView(n name) error {
 	o, err := q.relation(n)
 	switch {
 	case err != nil:
@@ -85,7 +85,7 @@ func (q *question) createView(n name) error {
 }
 
 func rename(kind authz.Kind) rule {
-	return onRelation(kind, func(q *question, n name, from authz.Resource) error {
+	return onRelation(kind, func(q *request, n name, from authz.Resource) error {
 		target := q.action.Target.subject()
 		if target.Catalog != n.Catalog {
 			return deniedCatalog
@@ -101,7 +101,7 @@ func rename(kind authz.Kind) rule {
 	})
 }
 
-func (q *question) setProperties(n name) error {
+func (q *request) setProperties(n name) error {
 	return inOrder(func() error { return q.change(n) }, func() error { return q.checkProperties(n) })
 }
 
@@ -113,7 +113,7 @@ var plainProperties = []string{
 }
 
 // checkProperties keeps users from choosing locations or a row retention: the catalog would check them against the rights of Trino's key.
-func (q *question) checkProperties(n name) error {
+func (q *request) checkProperties(n name) error {
 	for property, value := range n.Properties {
 		if !slices.Contains(plainProperties, property) && (property != "extra_properties" || needsPermission(value)) {
 			return q.actAsEngine(n)
@@ -137,14 +137,14 @@ func needsPermission(properties any) bool {
 // ownProcedures are the procedures that touch only the files of their table. Others, such as add_files, read any location.
 var ownProcedures = []string{"drop_extended_stats", "expire_snapshots", "optimize", "optimize_manifests", "remove_orphan_files", "rollback_to_snapshot"}
 
-func (q *question) tableProcedure(n name) error {
+func (q *request) tableProcedure(n name) error {
 	if err := q.change(n); err != nil || slices.Contains(ownProcedures, strings.ToLower(q.action.Resource.functionName())) {
 		return err
 	}
 	return q.actAsEngine(n)
 }
 
-func (q *question) createSchema(n name) error {
+func (q *request) createSchema(n name) error {
 	o, err := q.namespace(n)
 	if err == nil {
 		// Also if the schema exists: it may be gone when Trino creates it.
@@ -167,7 +167,7 @@ func (q *question) createSchema(n name) error {
 }
 
 // dropSchema also needs the right to drop all that is in the schema, because Trino asks no more for CASCADE.
-func (q *question) dropSchema(n name) error {
+func (q *request) dropSchema(n name) error {
 	o, err := q.namespace(n)
 	if err == nil {
 		err = authz.OpDrop.On(o.Resource).Check(q)
@@ -183,12 +183,12 @@ func (q *question) dropSchema(n name) error {
 }
 
 func drop(kind authz.Kind) rule {
-	return onRelation(kind, func(q *question, _ name, r authz.Resource) error { return authz.OpDrop.On(r).Check(q) })
+	return onRelation(kind, func(q *request, _ name, r authz.Resource) error { return authz.OpDrop.On(r).Check(q) })
 }
 
 // onRelation returns the rule for an existing table or view.
-func onRelation(kind authz.Kind, check func(*question, name, authz.Resource) error) rule {
-	return func(q *question, n name) error {
+func onRelation(kind authz.Kind, check func(*request, name, authz.Resource) error) rule {
+	return func(q *request, n name) error {
 		o, err := q.existing(n)
 		if err != nil {
 			return err

@@ -86,8 +86,8 @@ func (s Sets) UseLabels() bool {
 // ErrMalformed is returned when the action is unknown or the resource lacks a name.
 var ErrMalformed = errors.New("cedar: unknown action or resource without a name")
 
-// question is a request in the library's form, with its place in the indexes of the sets.
-type question struct {
+// preparedRequest is a request in the library's form, with its place in the indexes of the sets.
+type preparedRequest struct {
 	asked    *authz.Request
 	request  types.Request // without its context until addContext
 	entities entities
@@ -98,7 +98,7 @@ type question struct {
 
 // Decide decides about a request. It denies unknown actions and resources without a name.
 func (s Sets) Decide(r authz.Request) Decision {
-	q, err := s.newQuestion(&r, r.Resource)
+	q, err := s.prepareRequest(&r, r.Resource)
 	if err != nil {
 		return Decision{}
 	}
@@ -125,7 +125,7 @@ func (s Sets) forbidLike(d Decision, r *authz.Request, model authz.Resource) Dec
 	if !d.Allowed {
 		return d
 	}
-	q, err := s.newQuestion(r, model)
+	q, err := s.prepareRequest(r, model)
 	if err != nil {
 		return Decision{}
 	}
@@ -138,13 +138,13 @@ func (s Sets) forbidLike(d Decision, r *authz.Request, model authz.Resource) Dec
 	return d
 }
 
-// newQuestion prepares a question about a resource.
-func (s Sets) newQuestion(r *authz.Request, resource authz.Resource) (*question, error) {
+// prepareRequest prepares a question about a resource.
+func (s Sets) prepareRequest(r *authz.Request, resource authz.Resource) (*preparedRequest, error) {
 	n, ok := vocab().numbers[r.Action]
 	if !ok || !hasNames(resource) {
 		return nil, ErrMalformed
 	}
-	q := &question{
+	q := &preparedRequest{
 		asked:  r,
 		action: n,
 		request: types.Request{
@@ -215,14 +215,14 @@ func contextRecord(r *authz.Request) types.Record {
 }
 
 // addContext completes the request. Few policies use the context, and it costs as much as their evaluation.
-func (q *question) addContext() {
+func (q *preparedRequest) addContext() {
 	if q.request.Context.Len() == 0 {
 		q.request.Context = contextRecord(q.asked)
 	}
 }
 
 // candidates returns the policies whose heads can match a resource.
-func (q *question) candidates(resource types.EntityUID) []*policy {
+func (q *preparedRequest) candidates(resource types.EntityUID) []*policy {
 	var out []*policy
 	var columns [32]uint32
 	for i, set := range q.sets {
@@ -258,7 +258,7 @@ func (s policyList) byKey(key types.PolicyID) *policy {
 
 // decide evaluates policies. The library ignores policies that fail, but a failing policy that
 // forbids must deny the request.
-func (q *question) decide(of policyList) Decision {
+func (q *preparedRequest) decide(of policyList) Decision {
 	contextual := slices.ContainsFunc(of, func(p *policy) bool { return p.ofContext })
 	if contextual {
 		q.addContext()

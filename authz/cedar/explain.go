@@ -42,7 +42,7 @@ type Explanation struct {
 // Explain decides about a request and returns the result of each policy.
 func (s Sets) Explain(r authz.Request) Explanation {
 	var out Explanation
-	q, err := s.newQuestion(&r, r.Resource)
+	q, err := s.prepareRequest(&r, r.Resource)
 	if err != nil {
 		return out
 	}
@@ -71,7 +71,7 @@ func (s Sets) Explain(r authz.Request) Explanation {
 }
 
 // headMatches reports whether a policy's head matches the request.
-func (q *question) headMatches(p *policy) bool {
+func (q *preparedRequest) headMatches(p *policy) bool {
 	d := q.decide(policyList{p.withoutConditions()})
 	return len(d.Policies) > 0
 }

@@ -14,10 +14,10 @@ import (
 // in one place. Policies that do not depend on the entry are evaluated once. It is not safe
 // for concurrent use.
 type Filter struct {
-	sets     Sets
-	kind     authz.Kind
-	question *question
-	entries  child
+	sets            Sets
+	kind            authz.Kind
+	preparedRequest *preparedRequest
+	entries         child
 	// denied is true if a policy forbids all entries.
 	denied bool
 	// allowed is true if a policy permits all entries.
@@ -49,12 +49,12 @@ func (s Sets) Filter(r authz.Request, kind authz.Kind) *Filter {
 	if kind == authz.KindNamespace {
 		entry.Namespace, entry.Name = append(slices.Clip(place.Namespace), "?"), ""
 	}
-	q, err := s.newQuestion(&r, entry)
+	q, err := s.prepareRequest(&r, entry)
 	if err != nil {
 		return &Filter{denied: true}
 	}
 	q.addContext()
-	f := &Filter{sets: s, kind: kind, question: q, entries: child{kind: q.request.Resource.Type}}
+	f := &Filter{sets: s, kind: kind, preparedRequest: q, entries: child{kind: q.request.Resource.Type}}
 	f.entries.parent, _ = cutID(string(q.request.Resource.ID))
 	var alike policyList
 	listed := listing{entries: f.entries, env: eval.Env{
@@ -98,7 +98,7 @@ func (f *Filter) Allows(name string) bool {
 	if allowed := f.allowsName(name); !allowed || state.DbtModel(name) == "" || f.kind == authz.KindNamespace {
 		return allowed
 	}
-	r := *f.question.asked
+	r := *f.preparedRequest.asked
 	r.Resource.Kind, r.Resource.Name = f.kind, name
 	if f.Labels != nil {
 		r.Resource.Labels, r.Resource.ModelLabels = f.Labels(name), f.Labels(state.DbtModel(name))
@@ -124,7 +124,7 @@ func (f *Filter) allowsName(name string) bool {
 			allowed = true
 		}
 	}
-	q := f.question
+	q := f.preparedRequest
 	var uid types.EntityUID
 	for i, names := range f.heads {
 		if _, named := slices.BinarySearch(names, name); named {

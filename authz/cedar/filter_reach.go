@@ -9,7 +9,7 @@ import (
 
 // TopNamespaces implements authz.TreeFilter. It reads the heads of the principal's permits, and ignores their conditions.
 func (f *Filter) TopNamespaces(actions ...authz.Action) (names []string, all bool) {
-	q := f.question
+	q := f.preparedRequest
 	// Otherwise the filter has not read the grants on and in the top namespaces.
 	if f.allowed || f.denied || q.asked.Action != authz.ActionLoadNamespace || q.asked.Resource.Kind != authz.KindWarehouse {
 		return nil, true
@@ -46,7 +46,7 @@ func anyPermits(policies []*policy, actions []authz.Action) bool {
 
 // AllowsAllTablesOf returns true only if a request for a warehouse is allowed on each of its tables, and no policy restricts it.
 func (s Sets) AllowsAllTablesOf(r authz.Request) bool {
-	q, err := s.newQuestion(&r, authz.Resource{Kind: authz.KindTable, Warehouse: r.Resource.Warehouse, Namespace: []string{"?"}, Name: "?"})
+	q, err := s.prepareRequest(&r, authz.Resource{Kind: authz.KindTable, Warehouse: r.Resource.Warehouse, Namespace: []string{"?"}, Name: "?"})
 	if err != nil || r.Resource.Kind != authz.KindWarehouse {
 		return false
 	}

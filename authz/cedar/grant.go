@@ -42,7 +42,7 @@ var grantPolicies = sync.OnceValue(func() map[string]*policy {
 })
 
 // includes reports whether the policy of a level, or the way, has the question's action.
-func (q *question) includes(id string) bool {
+func (q *preparedRequest) includes(id string) bool {
 	p := grantPolicies()[id]
 	return p != nil && p.actions.has(q.action)
 }
@@ -63,7 +63,7 @@ func grantPolicy(g authz.Grant, id string) *policy {
 }
 
 // granted returns the policies of the grants that give the question's action on a resource. Of the ways it returns one.
-func (s Sets) granted(q *question, r authz.Resource) iter.Seq[*policy] {
+func (s Sets) granted(q *preparedRequest, r authz.Resource) iter.Seq[*policy] {
 	return func(yield func(*policy) bool) {
 		if s.Grants == nil || !warehouseDecides(vocab().actions[q.action], r) {
 			return
@@ -86,7 +86,7 @@ func (s Sets) granted(q *question, r authz.Resource) iter.Seq[*policy] {
 }
 
 // decideWithGrants reads grants only if no policy decides. They only permit, so one is enough.
-func (s Sets) decideWithGrants(q *question, of policyList, r authz.Resource) Decision {
+func (s Sets) decideWithGrants(q *preparedRequest, of policyList, r authz.Resource) Decision {
 	d := q.decide(of)
 	if d.Allowed || len(d.Policies) > 0 {
 		return d
@@ -98,7 +98,7 @@ func (s Sets) decideWithGrants(q *question, of policyList, r authz.Resource) Dec
 }
 
 // grantedAll reports whether a grant on or above the place of a listing permits all of its entries.
-func (s Sets) grantedAll(q *question, place authz.Resource) bool {
+func (s Sets) grantedAll(q *preparedRequest, place authz.Resource) bool {
 	if s.Grants == nil {
 		return false
 	}
@@ -111,7 +111,7 @@ func (s Sets) grantedAll(q *question, place authz.Resource) bool {
 }
 
 // grantedNames returns the entries of a listing that grants below its place permit.
-func (s Sets) grantedNames(q *question, place authz.Resource, kind authz.Kind) []string {
+func (s Sets) grantedNames(q *preparedRequest, place authz.Resource, kind authz.Kind) []string {
 	var names []string
 	switch {
 	case s.Grants == nil:

@@ -35,7 +35,7 @@ func (s *Set) PlacesBelow(top authz.Resource) (places []authz.Resource) {
 
 // PossiblePermits returns the policies that can permit an action on a resource to some principal in some context.
 func (s Sets) PossiblePermits(action authz.Action, on authz.Resource) (refs []Ref) {
-	q, err := s.newQuestion(&authz.Request{Action: action, Resource: on}, on)
+	q, err := s.prepareRequest(&authz.Request{Action: action, Resource: on}, on)
 	if err != nil {
 		return nil
 	}
@@ -46,7 +46,7 @@ func (s Sets) PossiblePermits(action authz.Action, on authz.Resource) (refs []Re
 }
 
 // possible returns those of the wanted policies that may apply to a question.
-func (q *question) possible(g guess, wanted func(*policy) bool) iter.Seq[*policy] {
+func (q *preparedRequest) possible(g guess, wanted func(*policy) bool) iter.Seq[*policy] {
 	return func(yield func(*policy) bool) {
 		for _, set := range q.sets {
 			if set == nil {

@@ -52,7 +52,7 @@ func (s Sets) limitsWhere(on authz.Resource, wanted func(*policy) bool) (found [
 	if !slices.ContainsFunc([]*Set{s.Cluster, s.Warehouse}, func(set *Set) bool { return set != nil && slices.ContainsFunc(set.policies, wanted) }) {
 		return nil
 	}
-	q, err := s.newQuestion(&authz.Request{Action: on.Kind.LoadAction(), Resource: on}, on)
+	q, err := s.prepareRequest(&authz.Request{Action: on.Kind.LoadAction(), Resource: on}, on)
 	if err != nil {
 		return nil
 	}
@@ -66,7 +66,7 @@ func (s Sets) limitsWhere(on authz.Resource, wanted func(*policy) bool) (found [
 }
 
 // forAnyone returns a guess that knows only the action and the resource of a question.
-func (q *question) forAnyone() guess {
+func (q *preparedRequest) forAnyone() guess {
 	return guess{unknown: []types.String{"principal", "context"}, env: eval.Env{
 		Entities: &q.entities, Principal: eval.Variable("principal"), Action: q.request.Action, Resource: q.request.Resource, Context: eval.Variable("context"),
 	}}

@@ -23,7 +23,7 @@ type Probe struct {
 // It takes the number of evaluated policies from the budget, and returns true if that is used up.
 func (s Sets) MayPermit(by *Probe, action authz.Action, on authz.Resource, budget *int) bool {
 	r := authz.Request{Principal: by.Principal, Action: action, Resource: on}
-	q, err := s.newQuestion(&r, on)
+	q, err := s.prepareRequest(&r, on)
 	if err != nil || *budget <= 0 {
 		return true
 	}

@@ -158,7 +158,7 @@ func (s Sets) restrictLike(d *Decision, r authz.Request, like authz.Resource) {
 	like.Kind = authz.KindTable
 	r.Action, r.Resource = authz.ActionLoadTable, like
 	for _, r.Context.Access = range []authz.Access{authz.AccessNone, authz.AccessRead} {
-		q, err := s.newQuestion(&r, r.Resource)
+		q, err := s.prepareRequest(&r, r.Resource)
 		if err != nil {
 			return
 		}

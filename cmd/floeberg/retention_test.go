@@ -70,8 +70,8 @@ func TestConsoleAsksBeforeRowRetention(t *testing.T) {
 		return n.consolePage(t, "/ui/catalog/table/properties?in=a&in=t", url.Values{"uuid": {uuid}, "name": {name}, "value": {value}, "confirmed": {confirmed}}, texts...)
 	}
 	set("floeberg.retain-by", "at", "", "The change was saved")
-	question := set("floeberg.retain-rows", "400d", "", "Nothing was changed yet", "3 of 3 rows")
-	confirmed := regexp.MustCompile(`name="confirmed" value="(\w+)"`).FindStringSubmatch(question)[1]
+	prompt := set("floeberg.retain-rows", "400d", "", "Nothing was changed yet", "3 of 3 rows")
+	confirmed := regexp.MustCompile(`name="confirmed" value="(\w+)"`).FindStringSubmatch(prompt)[1]
 	set("floeberg.retain-rows", "4d", confirmed, "Nothing was changed yet")
 	set("floeberg.retain-rows", "400d", confirmed, "The change was saved")
 	n.consolePage(t, "/ui/catalog/table?in=a&in=t&tab=details", nil, "400d by at")

@@ -36,8 +36,8 @@ func (a *services) openCatalog(context.Context) error {
 		StoreUnusable:    a.stores.Unusable,
 		OldestBackup:     a.oldestBackup,
 		BackupSpan:       a.backupSpan(),
-		AskLeader: func(ctx context.Context, question []byte) ([]byte, error) {
-			return a.node.AskLeader(ctx, appendService, question)
+		AskLeader: func(ctx context.Context, request []byte) ([]byte, error) {
+			return a.node.AskLeader(ctx, appendService, request)
 		},
 		CacheBytes: a.config.MemoryShare(16),
 		Observer:   metrics.CatalogObserver(a.metrics),

@@ -121,8 +121,8 @@ func (a *App) joinCluster(ctx context.Context) error {
 	}
 	a.ledger = ledger.New(node, ledger.Options{
 		IdempotencyLifetime: idempotencyLifetime, MaxChangeBytes: a.config.MaxChangeBytes(), Conflict: a.metrics.CommitConflict, Leads: node.Leads,
-		AskForTurn: func(ctx context.Context, question []byte) ([]byte, error) {
-			return node.AskLeader(ctx, turnService, question)
+		AskForTurn: func(ctx context.Context, request []byte) ([]byte, error) {
+			return node.AskLeader(ctx, turnService, request)
 		},
 	})
 	node.HandleService(turnService, a.ledger.HandleLock)

@@ -104,8 +104,8 @@ func TestGrantByVerifiedEmail(t *testing.T) {
 	for _, claims := range []map[string]any{{"email": "kim@example.com"}, {"preferred_username": "kim@example.com", "email_verified": true}, verifiedEmail("\u212Aim@example.com")} {
 		s.user(t, 0, "s2", claims).must(t, 404, "GET", namespaces+"/a", "")
 	}
-	wantTexts(t, s.must(t, 200, "POST", trinoAllow, trinoQuestion("Kim@example.com", "x")), "true")
-	wantTexts(t, s.must(t, 200, "POST", trinoAllow, trinoQuestion("bob@example.com", "x")), "false")
+	wantTexts(t, s.must(t, 200, "POST", trinoAllow, trinoRequest("Kim@example.com", "x")), "true")
+	wantTexts(t, s.must(t, 200, "POST", trinoAllow, trinoRequest("bob@example.com", "x")), "false")
 
 	s.awaitUser(t, "kim@example.com")
 	wantTexts(t, kim.must(t, 200, "GET", defaultGrants+"/users?path=a", ""), `"users":[]`)
@@ -179,7 +179,7 @@ func TestGrantByConfiguredClaim(t *testing.T) {
 	s.must(t, 200, "POST", defaultGrants, grantBody("read", "a", "user:bob@example.com"))
 	s.user(t, 0, "s1", map[string]any{"upn": "Ann"}).must(t, 200, "GET", namespaces+"/a", "")
 	s.user(t, 0, "s2", verifiedEmail("bob@example.com")).must(t, 404, "GET", namespaces+"/a", "")
-	wantTexts(t, s.must(t, 200, "POST", trinoAllow, trinoQuestion("ann", "x")), "true")
+	wantTexts(t, s.must(t, 200, "POST", trinoAllow, trinoRequest("ann", "x")), "true")
 }
 
 func TestRevokeAllFromALeaver(t *testing.T) {
@@ -263,7 +263,7 @@ func TestRevokeAllFindsEarlierNamesAndExemptions(t *testing.T) {
 
 	wantTexts(t, s.must(t, 200, "POST", allGrants, `{"holder":"user:s1"}`), "mask of column salary on namespace b")
 	for _, name := range []string{"first@example.com", "ann@example.com"} {
-		wantTexts(t, s.must(t, 200, "POST", trinoAllow, trinoQuestion(name, "x")), "false")
+		wantTexts(t, s.must(t, 200, "POST", trinoAllow, trinoRequest(name, "x")), "false")
 	}
 	successor.must(t, 200, "GET", namespaces+"/a", "")
 	wantTexts(t, s.must(t, 200, "POST", allGrants, `{"holder":"user:first@example.com"}`), "is now ann@example.com")

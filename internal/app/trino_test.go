@@ -11,8 +11,8 @@ import (
 
 const trinoAllow = "/trino/v1/allow?catalogs=lake=default"
 
-// trinoQuestion returns Trino's question whether a user may see the catalog.
-func trinoQuestion(user, group string) string {
+// trinoRequest returns Trino's question whether a user may see the catalog.
+func trinoRequest(user, group string) string {
 	return fmt.Sprintf(`{"input":{"context":{"identity":{"user":%q,"groups":[%q]}},"action":{"operation":"AccessCatalog","resource":{"catalog":{"name":"lake"}}}}}`, user, group)
 }
 
@@ -48,21 +48,21 @@ func TestOnlyTrinoNeedsACertificate(t *testing.T) {
 	n.client = withTLS(&tls.Config{RootCAs: ca.pool(), MinVersion: tls.VersionTLS12})
 	n.awaitReady(t)
 	n.must(t, 200, "GET", namespaces, "")
-	question := trinoQuestion("ann", "analysts")
-	(&node{App: n.App, client: n.client}).must(t, 401, "POST", trinoAllow, question)
-	as(ca, "spark").must(t, 403, "POST", trinoAllow, question)
+	request := trinoRequest("ann", "analysts")
+	(&node{App: n.App, client: n.client}).must(t, 401, "POST", trinoAllow, request)
+	as(ca, "spark").must(t, 403, "POST", trinoAllow, request)
 	const expiry = `floeberg_certificate_expiry_seconds{use="trino"} 3` // less than an hour
 	if strings.Contains(n.must(t, 200, "GET", "/metrics", ""), expiry) {
 		t.Error("another client's certificate counts as Trino's")
 	}
-	as(ca, "trino").must(t, 200, "POST", trinoAllow, question)
+	as(ca, "trino").must(t, 200, "POST", trinoAllow, request)
 	for path, want := range map[string]string{"/metrics": expiry, "/management/v1/cluster": "Trino's client certificate expires on"} {
 		if !strings.Contains(n.must(t, 200, "GET", path, ""), want) {
 			t.Errorf("%s lacks %s", path, want)
 		}
 	}
 	as(ca, "trino").must(t, 404, "GET", namespaces, "")
-	as(foreign, "trino").must(t, 0, "POST", trinoAllow, question)
+	as(foreign, "trino").must(t, 0, "POST", trinoAllow, request)
 }
 
 func TestTrinoUsersOfAnIdentityProvider(t *testing.T) {
@@ -74,7 +74,7 @@ func TestTrinoUsersOfAnIdentityProvider(t *testing.T) {
 	})
 	n.must(t, 200, "PUT", "/management/v1/policies?warehouse=default", fmt.Sprintf(`{"text":%q}`, `permit (principal == Floeberg::User::"oidc:`+issuer+`#ann", action, resource);`))
 	for asker, want := range map[[2]string]bool{{"ann", "x"}: true, {"bob", "x"}: false, {"bob", "staff"}: true, {"bob", "ldap-staff"}: true, {"bob", "reader"}: false} {
-		if got := n.must(t, 200, "POST", trinoAllow, trinoQuestion(asker[0], asker[1])); got != fmt.Sprintf(`{"result":%v}`, want) {
+		if got := n.must(t, 200, "POST", trinoAllow, trinoRequest(asker[0], asker[1])); got != fmt.Sprintf(`{"result":%v}`, want) {
 			t.Errorf("%v: %s", asker, got)
 		}
 	}
@@ -120,7 +120,7 @@ func TestViewsWithOwnersWithoutTrinoAccessControl(t *testing.T) {
 	writer.must(t, 200, "POST", namespaces, `{"namespace":["a"]}`)
 	writer.must(t, 200, "POST", viewsOfA, newView("v", ownedByAnn))
 	writer.must(t, 200, "POST", viewsOfA+"/v", newQuery("SELECT 2", ""))
-	if got := n.must(t, 404, "POST", trinoAllow, trinoQuestion("ann", "x")); !strings.Contains(got, "config set trino-access-control") {
+	if got := n.must(t, 404, "POST", trinoAllow, trinoRequest("ann", "x")); !strings.Contains(got, "config set trino-access-control") {
 		t.Error(got)
 	}
 }

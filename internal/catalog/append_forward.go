@@ -43,9 +43,9 @@ func (q *Appends) askLeader(ctx context.Context, ch ledger.Change, warehouse str
 }
 
 // Handle carries out an append of another node's client together with others.
-func (q *Appends) Handle(ctx context.Context, question []byte) ([]byte, error) {
+func (q *Appends) Handle(ctx context.Context, request []byte) ([]byte, error) {
 	in := &AppendRequest{}
-	if err := proto.Unmarshal(question, in); err != nil {
+	if err := proto.Unmarshal(request, in); err != nil {
 		return nil, err
 	}
 	one := &pendingAppend{warehouse: in.Warehouse, table: Identifier{in.Namespace, in.Name}, change: ledger.Change{
@@ -62,14 +62,14 @@ func (q *Appends) Handle(ctx context.Context, question []byte) ([]byte, error) {
 }
 
 // HandleJSON is Answer for nodes that know command versions up to 2. They send JSON and no receipt.
-func (q *Appends) HandleJSON(ctx context.Context, question []byte) ([]byte, error) {
+func (q *Appends) HandleJSON(ctx context.Context, request []byte) ([]byte, error) {
 	var in struct {
 		Warehouse string          `json:"Warehouse"`
 		Table     Identifier      `json:"Table"`
 		Change    ledger.Change   `json:"Change"`
 		Body      json.RawMessage `json:"Body"`
 	}
-	if err := json.Unmarshal(question, &in); err != nil {
+	if err := json.Unmarshal(request, &in); err != nil {
 		return nil, err
 	}
 	verdict := q.combineBody(ctx, &pendingAppend{warehouse: in.Warehouse, table: in.Table, change: in.Change}, in.Body)

@@ -16,7 +16,7 @@ import (
 )
 
 // follower returns a node that asks its leader with a function.
-func (s *site) follower(ask func(ctx context.Context, question []byte) ([]byte, error)) *Catalog {
+func (s *site) follower(ask func(ctx context.Context, request []byte) ([]byte, error)) *Catalog {
 	return s.node(func(o *Options) { o.Leads, o.AskLeader = never, ask })
 }
 
@@ -46,8 +46,8 @@ func TestLeaderOfAppendsIsLost(t *testing.T) {
 					}
 				}
 				want, wantKind := "[1 2]", ledger.Kind("")
-				c := s.follower(func(_ context.Context, question []byte) ([]byte, error) {
-					switch sent = question; lost {
+				c := s.follower(func(_ context.Context, request []byte) ([]byte, error) {
+					switch sent = request; lost {
 					case "not sent":
 						return nil, cluster.ErrUnavailable
 					case "after the change":
@@ -142,9 +142,9 @@ func TestAppendAfterItsDeadline(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	leader := s.node()
-	c := s.follower(func(ctx context.Context, question []byte) ([]byte, error) {
+	c := s.follower(func(ctx context.Context, request []byte) ([]byte, error) {
 		s.log.ahead(func(*command.Transaction) { s.log.aheadMs.Store(uint64(time.Hour.Milliseconds())) })
-		if _, err := leader.Appends.Handle(ctx, question); err != nil {
+		if _, err := leader.Appends.Handle(ctx, request); err != nil {
 			t.Error(err)
 		}
 		return nil, cluster.ErrUnknown

@@ -57,7 +57,7 @@ type Options struct {
 	// BackupSpan is how long a backup lasts while new ones are written on schedule, or 0 if it lasts forever.
 	BackupSpan time.Duration
 	// AskLeader sends a question to Appends.Answer on the leader. After cluster.ErrUnavailable it has not arrived.
-	AskLeader func(ctx context.Context, question []byte) (response []byte, err error)
+	AskLeader func(ctx context.Context, request []byte) (response []byte, err error)
 	// StoreUnusable reports whether this node is known to lack the store of a warehouse. Optional.
 	StoreUnusable func(warehouse string) bool
 	Observer      Observer

@@ -47,7 +47,7 @@ type Options struct {
 	Conflict func()
 	// AskForTurn sends a question to HandleLock on the leader, and Leads reports whether this node is the leader.
 	// Without them, the changes of a busy entity take turns only on this node.
-	AskForTurn func(ctx context.Context, question []byte) (response []byte, err error)
+	AskForTurn func(ctx context.Context, request []byte) (response []byte, err error)
 	Leads      func() bool
 }
 

@@ -45,17 +45,17 @@ func (l *Ledger) sendTurn(ctx context.Context, r turnRequest) error {
 	if l.opts.AskForTurn == nil || l.opts.Leads() {
 		return l.desk.serve(ctx, r)
 	}
-	question, err := json.Marshal(r)
+	request, err := json.Marshal(r)
 	if err == nil {
-		_, err = l.opts.AskForTurn(ctx, question)
+		_, err = l.opts.AskForTurn(ctx, request)
 	}
 	return err
 }
 
 // HandleLock answers another node's Options.AskForTurn.
-func (l *Ledger) HandleLock(ctx context.Context, question []byte) ([]byte, error) {
+func (l *Ledger) HandleLock(ctx context.Context, request []byte) ([]byte, error) {
 	var r turnRequest
-	if err := json.Unmarshal(question, &r); err != nil {
+	if err := json.Unmarshal(request, &r); err != nil {
 		return nil, err
 	}
 	if r.Name != nil {

@@ -28,19 +28,19 @@ type busyTable struct {
 var busyKey = state.KeysChangedKey()
 
 // newBusyTable makes nodes in virtual time. The followers' questions pass through link.
-func newBusyTable(t *testing.T, nodes int, link func(question []byte) error) *busyTable {
+func newBusyTable(t *testing.T, nodes int, link func(request []byte) error) *busyTable {
 	t.Helper()
 	log := ledgertest.NewLog(t)
 	b := &busyTable{t: t, nodes: []*ledger.Ledger{ledger.New(log, ledger.Options{})}}
 	for range nodes - 1 {
 		b.nodes = append(b.nodes, ledger.New(log, ledger.Options{
 			Leads: func() bool { return false },
-			AskForTurn: func(ctx context.Context, question []byte) ([]byte, error) {
+			AskForTurn: func(ctx context.Context, request []byte) ([]byte, error) {
 				time.Sleep(time.Millisecond)
-				if err := link(question); err != nil {
+				if err := link(request); err != nil {
 					return nil, err
 				}
-				return b.nodes[0].HandleLock(ctx, question)
+				return b.nodes[0].HandleLock(ctx, request)
 			},
 		}))
 	}
@@ -131,15 +131,15 @@ func TestBusyEntity(t *testing.T) {
 // Changes go on if the leader knows no turns, and if the followers never give theirs back.
 func TestBrokenTurns(t *testing.T) {
 	t.Parallel()
-	for name, lost := range map[string]func(question []byte) bool{
+	for name, lost := range map[string]func(request []byte) bool{
 		"older leader":   func([]byte) bool { return true },
-		"not given back": func(question []byte) bool { return !bytes.Contains(question, []byte(`"name"`)) },
+		"not given back": func(request []byte) bool { return !bytes.Contains(request, []byte(`"name"`)) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				b := newBusyTable(t, 3, func(question []byte) error {
-					if lost(question) {
+				b := newBusyTable(t, 3, func(request []byte) error {
+					if lost(request) {
 						return errors.New("no answer")
 					}
 					return nil

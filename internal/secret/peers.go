@@ -9,9 +9,9 @@ import (
 	"github.com/floeberg/floeberg/internal/base/peers"
 )
 
-// question is a request from one node to another. During a rolling upgrade the other node
+// request is a request from one node to another. During a rolling upgrade the other node
 // may run another version, so fields are only added.
-type question struct {
+type request struct {
 	// Status asks for the node's NodeStatus.
 	Status bool `json:"status,omitempty"`
 	// Try asks whether the node can unwrap a data key.
@@ -31,7 +31,7 @@ type response struct {
 
 // Handle answers another node's question.
 func (b *Encrypter) Handle(ctx context.Context, raw []byte) ([]byte, error) {
-	var q question
+	var q request
 	if err := json.Unmarshal(raw, &q); err != nil {
 		return nil, fmt.Errorf("malformed question: %w", err)
 	}
@@ -50,7 +50,7 @@ func (b *Encrypter) Handle(ctx context.Context, raw []byte) ([]byte, error) {
 }
 
 // askAll asks all nodes.
-func (b *Encrypter) askAll(ctx context.Context, q question) []peers.Reply[response] {
+func (b *Encrypter) askAll(ctx context.Context, q request) []peers.Reply[response] {
 	return peers.Ask[response](ctx, serviceTimeout+b.opts.KeyTimeout, b.opts.Peers, b.opts.Peers.Nodes(), q)
 }
 
@@ -61,6 +61,6 @@ type single struct{ *Encrypter }
 func (s single) Nodes() []string { return []string{s.opts.Node} }
 
 // Ask implements peers.Peers.
-func (s single) Ask(ctx context.Context, _ string, question []byte) ([]byte, error) {
-	return s.Handle(ctx, question)
+func (s single) Ask(ctx context.Context, _ string, request []byte) ([]byte, error) {
+	return s.Handle(ctx, request)
 }

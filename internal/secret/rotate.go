@@ -88,7 +88,7 @@ func (b *Encrypter) checkDataKeys(ctx context.Context) error {
 // checkNodes refuses if a node can't unwrap a data key.
 func (b *Encrypter) checkNodes(ctx context.Context, rec *state.DataKey) error {
 	var behind []string
-	for _, a := range b.askAll(ctx, question{Try: &trial{ClusterKey: rec.GetClusterKey(), Wrapped: rec.GetWrapped()}}) {
+	for _, a := range b.askAll(ctx, request{Try: &trial{ClusterKey: rec.GetClusterKey(), Wrapped: rec.GetWrapped()}}) {
 		switch {
 		case a.Err != nil:
 			behind = append(behind, fmt.Sprintf("%s does not respond (%v)", a.Node, a.Err))

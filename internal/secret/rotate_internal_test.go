@@ -189,11 +189,11 @@ type others map[string]*Encrypter
 
 func (o others) Nodes() []string { return []string{"n1", "n2"} }
 
-func (o others) Ask(ctx context.Context, node string, question []byte) ([]byte, error) {
+func (o others) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
 	if o[node] == nil {
 		return nil, errors.New("no route to it")
 	}
-	return o[node].Handle(ctx, question)
+	return o[node].Handle(ctx, request)
 }
 
 // No node is left behind, but where that is wanted.
@@ -280,7 +280,7 @@ func TestLostClusterKey(t *testing.T) {
 	}
 }
 
-func TestQuestions(t *testing.T) {
+func TestRequests(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		log := newTestLog(t)

@@ -50,7 +50,7 @@ func (b *Encrypter) Status(ctx context.Context) (*Status, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, a := range b.askAll(ctx, question{Status: true}) {
+	for _, a := range b.askAll(ctx, request{Status: true}) {
 		node := NodeStatus{Node: a.Node}
 		switch {
 		case a.Err != nil:

@@ -24,8 +24,8 @@ type oneNode struct{ monitor *warehouse.Monitor }
 
 func (*oneNode) Nodes() []string { return []string{"n1"} }
 
-func (n *oneNode) Ask(ctx context.Context, _ string, question []byte) ([]byte, error) {
-	return n.monitor.Handle(ctx, question)
+func (n *oneNode) Ask(ctx context.Context, _ string, request []byte) ([]byte, error) {
+	return n.monitor.Handle(ctx, request)
 }
 
 // A store that refuses is reported with its warehouse, and checked again once a minute. A store

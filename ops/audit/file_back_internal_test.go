@@ -69,8 +69,8 @@ type pair map[string]*Log
 
 func (p pair) Nodes() []string { return []string{"n1", "n2"} }
 
-func (p pair) Ask(ctx context.Context, node string, question []byte) ([]byte, error) {
-	return p[node].Handle(ctx, question)
+func (p pair) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
+	return p[node].Handle(ctx, request)
 }
 
 // What is in the files of nodes is listed whole and in order, however much of them is

@@ -35,9 +35,9 @@ type MissingNode struct {
 	Reason string `json:"reason"`
 }
 
-// question is a request from one node to another. Old and new programs talk to each other, so fields may only be
+// request is a request from one node to another. Old and new programs talk to each other, so fields may only be
 // added.
-type question struct {
+type request struct {
 	Find  *Query   `json:"find,omitempty"`
 	After Position `json:"after"`
 	Most  int      `json:"most,omitempty"`
@@ -61,7 +61,7 @@ const maxFound = 10_000
 
 // Handle answers a question of another node.
 func (l *Log) Handle(ctx context.Context, raw []byte) ([]byte, error) {
-	var q question
+	var q request
 	if err := json.Unmarshal(raw, &q); err != nil {
 		return nil, fmt.Errorf("malformed question: %w", err)
 	}
@@ -94,7 +94,7 @@ func (t *Trail) Find(ctx context.Context, q Query, after Position, most int) (*P
 	most = min(most, maxFound-1)
 	// One more record than requested shows whether there is another page.
 	page := &Page{Records: []Record{}, Missing: []MissingNode{}}
-	for _, a := range t.ask(ctx, t.timeout(), q.Node, question{Find: &q, After: after, Most: most + 1}) {
+	for _, a := range t.ask(ctx, t.timeout(), q.Node, request{Find: &q, After: after, Most: most + 1}) {
 		if a.Err != nil {
 			page.Missing = append(page.Missing, MissingNode{a.Node, a.Err.Error()})
 			continue
@@ -142,7 +142,7 @@ func (t *Trail) timeout() time.Duration {
 }
 
 // ask asks all nodes, or only one of them.
-func (t *Trail) ask(ctx context.Context, timeout time.Duration, only string, q question) []peers.Reply[response] {
+func (t *Trail) ask(ctx context.Context, timeout time.Duration, only string, q request) []peers.Reply[response] {
 	nodes := slices.DeleteFunc(t.Peers.Nodes(), func(node string) bool { return only != "" && node != only })
 	return peers.Ask[response](ctx, timeout, t.Peers, nodes, q)
 }

@@ -53,7 +53,7 @@ func (t *Trail) VerifyAll(ctx context.Context, heads []Head) ([]NodeVerification
 		heads = []Head{}
 	}
 	out := []NodeVerification{}
-	for _, a := range t.ask(ctx, verifyTimeout, "", question{Verify: &heads}) {
+	for _, a := range t.ask(ctx, verifyTimeout, "", request{Verify: &heads}) {
 		n := NodeVerification{Node: a.Node, Verification: a.Response.Verification}
 		if a.Err != nil {
 			n.Reason = a.Err.Error()

@@ -96,7 +96,7 @@ func (c *crew) LeaderID() string {
 }
 
 // Ask implements backup.Peers.
-func (c *crew) Ask(ctx context.Context, node string, question []byte) ([]byte, error) {
+func (c *crew) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
 	c.mu.Lock()
 	gone := c.gone[node]
 	c.mu.Unlock()
@@ -107,7 +107,7 @@ func (c *crew) Ask(ctx context.Context, node string, question []byte) ([]byte, e
 	case gone:
 		return nil, errors.New("no answer")
 	}
-	return k.Handle(ctx, question)
+	return k.Handle(ctx, request)
 }
 
 func (c *crew) elect(node string) {
@@ -420,13 +420,13 @@ func TestFailureEndsWithAnothersSuccess(t *testing.T) {
 	})
 }
 
-func TestQuestionsOfOtherPrograms(t *testing.T) {
+func TestRequestsOfOtherVersions(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCrew(t, "a")
-		for _, question := range []string{"", "{", `{"do":"fly"}`, `[]`} {
-			if response, err := c.keepers["a"].Handle(t.Context(), []byte(question)); err == nil {
-				t.Errorf("%q was answered with %s", question, response)
+		for _, request := range []string{"", "{", `{"do":"fly"}`, `[]`} {
+			if response, err := c.keepers["a"].Handle(t.Context(), []byte(request)); err == nil {
+				t.Errorf("%q was answered with %s", request, response)
 			}
 		}
 		response, err := c.keepers["a"].Handle(t.Context(), []byte(`{"do":"status","new":1}`))

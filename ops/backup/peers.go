@@ -16,9 +16,9 @@ import (
 // Peers reaches the Answer method of each node's keeper. Its Ask returns ErrNoNode if the cluster does not have the node.
 type Peers = peers.Peers
 
-// question is a request from one keeper to another. Old and new programs talk to each other, so fields may only be
+// request is a request from one keeper to another. Old and new programs talk to each other, so fields may only be
 // added, and unknown requests are refused.
-type question struct {
+type request struct {
 	Do        string `json:"do"`
 	Operation string `json:"operation,omitempty"`
 	Key       string `json:"key,omitempty"`
@@ -53,7 +53,7 @@ type remoteError struct {
 func (s *remoteError) Error() string { return s.text }
 func (s *remoteError) Unwrap() error { return s.kind }
 
-func (k *Keeper) callNode(ctx context.Context, node string, q question) (*response, error) {
+func (k *Keeper) callNode(ctx context.Context, node string, q request) (*response, error) {
 	data, err := json.Marshal(q)
 	if err != nil {
 		return nil, err
@@ -79,7 +79,7 @@ func (k *Keeper) callNode(ctx context.Context, node string, q question) (*respon
 
 // Handle answers a question of another node's keeper.
 func (k *Keeper) Handle(_ context.Context, data []byte) ([]byte, error) {
-	var q question
+	var q request
 	if err := json.Unmarshal(data, &q); err != nil {
 		return nil, fmt.Errorf("malformed question: %w", err)
 	}
@@ -122,7 +122,7 @@ func (k *Keeper) Create(ctx context.Context, key string) (*Operation, error) {
 	if leader == "" {
 		return nil, fmt.Errorf("%w: there is no leader", ErrNotNow)
 	}
-	a, err := k.callNode(ctx, leader, question{Do: askCreate, Key: key})
+	a, err := k.callNode(ctx, leader, request{Do: askCreate, Key: key})
 	if err != nil {
 		return nil, err
 	}
@@ -195,7 +195,7 @@ func (k *Keeper) Operation(ctx context.Context, id string) (*Operation, error) {
 	if !ok || node == "" {
 		return nil, fmt.Errorf("%w: %q is not a valid id", ErrNoOperation, id)
 	}
-	a, err := k.callNode(ctx, node, question{Do: askOperation, Operation: id})
+	a, err := k.callNode(ctx, node, request{Do: askOperation, Operation: id})
 	if errors.Is(err, ErrNoNode) {
 		return nil, fmt.Errorf("%w: %q belongs to node %q, which is not in the cluster", ErrNoOperation, id, node)
 	}
@@ -214,7 +214,7 @@ func (k *Keeper) Operations(ctx context.Context) []Operation {
 	var all sync.WaitGroup
 	for _, m := range k.opts.About().Members {
 		all.Go(func() {
-			if a, err := k.callNode(ctx, m.ID, question{Do: askOperations}); err == nil {
+			if a, err := k.callNode(ctx, m.ID, request{Do: askOperations}); err == nil {
 				mu.Lock()
 				defer mu.Unlock()
 				out = append(out, a.Operations...)

@@ -21,8 +21,8 @@ type nodes map[string]func(context.Context, []byte) ([]byte, error)
 
 func (n nodes) Nodes() []string { return slices.Sorted(maps.Keys(n)) }
 
-func (n nodes) Ask(ctx context.Context, node string, question []byte) ([]byte, error) {
-	return n[node](ctx, question)
+func (n nodes) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
+	return n[node](ctx, request)
 }
 
 // start starts a node, and returns the counter of its requests.

@@ -65,9 +65,9 @@ func (r *trinoRecorder) add(req *http.Request, body, response []byte) {
 		Body    json.RawMessage `json:"body,omitempty"`
 		Answer  json.RawMessage `json:"answer,omitempty"`
 	}{Request: req.Method + " " + strings.TrimSuffix(req.URL.RequestURI(), "?purgeRequested=true"), Body: body}
-	isQuestion := strings.HasPrefix(req.URL.Path, "/trino/")
+	isRequest := strings.HasPrefix(req.URL.Path, "/trino/")
 	switch {
-	case isQuestion:
+	case isRequest:
 		line.Answer = response
 	case strings.HasSuffix(req.URL.Path, "/metrics"), strings.HasSuffix(req.URL.Path, "/keys"), bytes.Contains(body, []byte(`"stage-create":true`)):
 		return
@@ -79,7 +79,7 @@ func (r *trinoRecorder) add(req *http.Request, body, response []byte) {
 	text, _ := json.Marshal(line) // The node has accepted the JSON.
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !isQuestion || !r.seen[string(text)] {
+	if !isRequest || !r.seen[string(text)] {
 		r.seen[string(text)] = true
 		r.lines = append(r.lines, bytes.ReplaceAll(text, []byte(`\u0026`), []byte("&")))
 	}

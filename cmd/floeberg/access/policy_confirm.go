@@ -15,7 +15,7 @@ import (
 
 // confirmPolicies asks for confirmation if new policies would deny recent requests that the
 // current ones allow, or if the text has no policy. --yes skips the test. load returns the text.
-func confirmPolicies(cmd *cobra.Command, p *policySet, confirm func(question string) error, load func() (string, error)) error {
+func confirmPolicies(cmd *cobra.Command, p *policySet, confirm func(prompt string) error, load func() (string, error)) error {
 	if yes, err := cmd.Flags().GetBool("yes"); err != nil || yes {
 		return err
 	}

@@ -17,16 +17,16 @@ var (
 )
 
 // YesFlag adds --yes. The returned function asks for confirmation if --yes is not set.
-func YesFlag(cmd *cobra.Command) func(question string) error {
+func YesFlag(cmd *cobra.Command) func(prompt string) error {
 	yes := cmd.Flags().BoolP("yes", "y", false, "don't ask for confirmation")
-	return func(question string) error {
+	return func(prompt string) error {
 		if *yes {
 			return nil
 		}
 		if !IsTerminal(cmd.InOrStdin()) {
 			return AsUsage(errNoTerminal)
 		}
-		fmt.Fprint(cmd.ErrOrStderr(), question+" [y/N] ")
+		fmt.Fprint(cmd.ErrOrStderr(), prompt+" [y/N] ")
 		input, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
 		if err != nil {
 			return fmt.Errorf("%w: %w", errNotConfirmed, err)
@@ -40,12 +40,12 @@ func YesFlag(cmd *cobra.Command) func(question string) error {
 }
 
 // AskAtTerminal is YesFlag for a command that scripts may call without --yes.
-func AskAtTerminal(cmd *cobra.Command) func(question string) error {
+func AskAtTerminal(cmd *cobra.Command) func(prompt string) error {
 	confirm := YesFlag(cmd)
-	return func(question string) error {
+	return func(prompt string) error {
 		if !IsTerminal(cmd.InOrStdin()) {
 			return nil
 		}
-		return confirm(question)
+		return confirm(prompt)
 	}
 }

@@ -91,12 +91,12 @@ func (f clusterFlag) set(cmd *cobra.Command, c install.Cluster, value string) er
 
 // ask prompts until the response is valid.
 func (f clusterFlag) ask(cmd *cobra.Command, c install.Cluster) error {
-	question := f.usage
+	label := f.usage
 	if !f.required {
-		question += " (empty for " + f.empty + ")"
+		label += " (empty for " + f.empty + ")"
 	}
 	for {
-		value, err := prompt(cmd, question)
+		value, err := prompt(cmd, label)
 		if err != nil {
 			return fmt.Errorf("--%s: %w", f.name, err)
 		}
@@ -109,8 +109,8 @@ func (f clusterFlag) ask(cmd *cobra.Command, c install.Cluster) error {
 }
 
 // prompt reads a line from the terminal, which delivers one line for each read.
-func prompt(cmd *cobra.Command, question string) (string, error) {
-	fmt.Fprint(cmd.ErrOrStderr(), question+": ")
+func prompt(cmd *cobra.Command, label string) (string, error) {
+	fmt.Fprint(cmd.ErrOrStderr(), label+": ")
 	line, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
 	if home, _ := os.UserHomeDir(); home != "" && strings.HasPrefix(line, "~/") {
 		line = home + line[1:]

@@ -147,14 +147,14 @@ aside with "cluster reset", and start the node with --join.`,
 
 // clusterMemberCommand returns a command that changes the node with an id. The question
 // asks for confirmation; without one the command just runs.
-func clusterMemberCommand(connect cli.Connect, op management.Operation[management.None, management.MembershipChange], change, short, question string) *cobra.Command {
+func clusterMemberCommand(connect cli.Connect, op management.Operation[management.None, management.MembershipChange], change, short, prompt string) *cobra.Command {
 	cmd := &cobra.Command{Use: change + " ID", Short: short, Args: cli.OneArg("a node's id")}
 	confirm := func(string) error { return nil }
-	if question != "" {
+	if prompt != "" {
 		confirm = cli.YesFlag(cmd)
 	}
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
-		if err := confirm(fmt.Sprintf(question, args[0])); err != nil {
+		if err := confirm(fmt.Sprintf(prompt, args[0])); err != nil {
 			return err
 		}
 		return cli.CallAndPrint(cmd, r, op.At(args[0]), writeMembershipChange)

@@ -100,17 +100,17 @@ func dropCommand(connect cli.Connect, kind client.Kind, use, short string) *cobr
 		case now && !purge, cmd.Flags().Changed("id") && (!now || id == ""):
 			return cli.Usagef("--now needs --purge, and --id needs both and a value")
 		}
-		question := fmt.Sprintf("Drop the %s %s", kind, name)
+		prompt := fmt.Sprintf("Drop the %s %s", kind, name)
 		if id != "" {
-			question = fmt.Sprintf("End the dropped table %s with the id %s", name, cli.Printable(id))
+			prompt = fmt.Sprintf("End the dropped table %s with the id %s", name, cli.Printable(id))
 		}
 		if purge {
-			question += " and delete its files permanently (data files stay if gc.enabled is false)"
+			prompt += " and delete its files permanently (data files stay if gc.enabled is false)"
 		}
 		if force {
-			question += ", even if another catalog still uses them"
+			prompt += ", even if another catalog still uses them"
 		}
-		if err := confirm(question + "?"); err != nil {
+		if err := confirm(prompt + "?"); err != nil {
 			return err
 		}
 		ctx := cmd.Context()

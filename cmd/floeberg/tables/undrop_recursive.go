@@ -21,7 +21,7 @@ type recursion struct {
 	// since is the time of the oldest drop to undo. If it is zero, only earlier purges are left out.
 	since   time.Time
 	dryRun  bool
-	confirm func(question string) error
+	confirm func(prompt string) error
 }
 
 // lastStatement returns when the last run of drops began: those of one principal without a pause.

@@ -148,8 +148,8 @@ func (s *Store) about() backup.About {
 // peers implements backup.Peers.
 type peers struct{ cluster.ServicePeers }
 
-func (p peers) Ask(ctx context.Context, node string, question []byte) ([]byte, error) {
-	response, err := p.ServicePeers.Ask(ctx, node, question)
+func (p peers) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
+	response, err := p.ServicePeers.Ask(ctx, node, request)
 	if errors.Is(err, cluster.ErrNoSuchNode) {
 		return nil, fmt.Errorf("%w: %s", backup.ErrNoNode, node)
 	}

@@ -97,11 +97,11 @@ func (c *Collector) askMembers(ctx context.Context, status *management.ClusterSt
 		}
 	}
 	slices.Sort(nodes)
-	question := request{Leader: c.opts.Node}
+	req := request{Leader: c.opts.Node}
 	if status.Leader != nil {
-		question.Leader = *status.Leader
+		req.Leader = *status.Leader
 	}
-	return peers.Ask[report](ctx, askTimeout, c.opts.Peers, nodes, question)
+	return peers.Ask[report](ctx, askTimeout, c.opts.Peers, nodes, req)
 }
 
 func nodeProblems(reply peers.Reply[report]) []health.Problem {

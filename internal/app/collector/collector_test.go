@@ -55,11 +55,11 @@ func newGroup(states map[string]string, checkOfC health.Check) *group {
 
 func (g *group) Nodes() []string { return []string{"a", "b", "c"} }
 
-func (g *group) Ask(ctx context.Context, node string, question []byte) ([]byte, error) {
+func (g *group) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
 	g.calls[node].Add(1)
 	switch g.states[node] {
 	case "":
-		return g.nodes[node].Handle(ctx, question)
+		return g.nodes[node].Handle(ctx, request)
 	case "old":
 		return nil, calls.ErrRefused
 	}

@@ -30,9 +30,9 @@ type clusterReport struct {
 }
 
 // Handle responds to the Collector of a node.
-func (c *Collector) Handle(ctx context.Context, question []byte) ([]byte, error) {
+func (c *Collector) Handle(ctx context.Context, body []byte) ([]byte, error) {
 	var in request
-	if err := json.Unmarshal(question, &in); err != nil {
+	if err := json.Unmarshal(body, &in); err != nil {
 		return nil, err
 	}
 	out := report{Settings: c.opts.Settings()}

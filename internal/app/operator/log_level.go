@@ -51,9 +51,9 @@ func (c *Cluster) ApplyLogLevel(ctx context.Context, change management.LogLevelC
 }
 
 // HandleLogLevel sets the log level of this node, unless the question is null, and returns it.
-func (c *Cluster) HandleLogLevel(ctx context.Context, question []byte) ([]byte, error) {
+func (c *Cluster) HandleLogLevel(ctx context.Context, request []byte) ([]byte, error) {
 	var level *slog.Level
-	if err := json.Unmarshal(question, &level); err != nil {
+	if err := json.Unmarshal(request, &level); err != nil {
 		return nil, err
 	}
 	if level != nil {

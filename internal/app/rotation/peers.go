@@ -57,9 +57,9 @@ func (p *report) advantages(lacking []dependency) []dependency {
 }
 
 // Handle responds to the Rotation of another node.
-func (r *Rotation) Handle(_ context.Context, question []byte) ([]byte, error) {
+func (r *Rotation) Handle(_ context.Context, body []byte) ([]byte, error) {
 	var in request
-	if err := json.Unmarshal(question, &in); err != nil {
+	if err := json.Unmarshal(body, &in); err != nil {
 		return nil, err
 	}
 	out := report{Ready: r.opts.Ready() == nil, Nonvoter: r.opts.Nonvoter}
@@ -87,12 +87,12 @@ func (r *Rotation) recordOutages(in request) map[outage]time.Time {
 
 // findSubstitute returns the report of a node that can serve this node's clients better, or nil.
 func (r *Rotation) findSubstitute(ctx context.Context, outages map[dependency]string) *report {
-	question := request{Node: r.opts.Node}
+	req := request{Node: r.opts.Node}
 	for d, id := range outages {
-		question.Outages = append(question.Outages, outage{d, id})
+		req.Outages = append(req.Outages, outage{d, id})
 	}
 	others := slices.DeleteFunc(r.opts.Peers.Nodes(), func(node string) bool { return node == r.opts.Node })
-	replies := peers.Ask[report](ctx, askTimeout, r.opts.Peers, others, question)
+	replies := peers.Ask[report](ctx, askTimeout, r.opts.Peers, others, req)
 	lacking := r.lacking()
 	for _, reply := range replies {
 		peer := &reply.Response

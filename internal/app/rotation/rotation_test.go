@@ -90,13 +90,13 @@ func newGroup(t *testing.T, nonvoter string) *group {
 
 func (g *group) Nodes() []string { return slices.Sorted(maps.Keys(g.nodes)) }
 
-func (g *group) Ask(ctx context.Context, id string, question []byte) ([]byte, error) {
+func (g *group) Ask(ctx context.Context, id string, request []byte) ([]byte, error) {
 	g.calls.Add(1)
 	if g.nodes[id].dead.Load() {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	return g.nodes[id].Handle(ctx, question)
+	return g.nodes[id].Handle(ctx, request)
 }
 
 // outAfter returns the ids of the nodes that are out of the rotation after some simulated time.

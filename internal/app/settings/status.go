@@ -18,8 +18,8 @@ const Service = "cluster-settings"
 
 const askTimeout = time.Second
 
-// question asks a node for its settings, or to check a proposal.
-type question struct {
+// request asks a node for its settings, or to check a proposal.
+type request struct {
 	Check *proposal `json:"check,omitempty"`
 }
 
@@ -50,7 +50,7 @@ type response struct {
 
 // Handle responds to another node.
 func (s *Settings) Handle(ctx context.Context, body []byte) ([]byte, error) {
-	var q question
+	var q request
 	if err := json.Unmarshal(body, &q); err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func (s *Settings) Handle(ctx context.Context, body []byte) ([]byte, error) {
 }
 
 func (s *Settings) ask(ctx context.Context, nodes []string) []peers.Reply[response] {
-	return peers.Ask[response](ctx, askTimeout, s.opts.Peers, slices.Sorted(slices.Values(nodes)), question{})
+	return peers.Ask[response](ctx, askTimeout, s.opts.Peers, slices.Sorted(slices.Values(nodes)), request{})
 }
 
 // Show returns the newest version, and the settings of each member.

@@ -13,7 +13,7 @@ type Peers interface {
 	// Nodes returns the ids of the nodes.
 	Nodes() []string
 	// Ask sends a question to that part on a node and returns the answer.
-	Ask(ctx context.Context, node string, question []byte) ([]byte, error)
+	Ask(ctx context.Context, node string, request []byte) ([]byte, error)
 }
 
 // Reply is the answer of a node, or the error of asking it.
@@ -25,10 +25,10 @@ type Reply[A any] struct {
 
 // Ask asks nodes concurrently and returns their replies in the given order. Question and
 // answers are JSON.
-func Ask[A any](ctx context.Context, timeout time.Duration, p Peers, nodes []string, question any) []Reply[A] {
+func Ask[A any](ctx context.Context, timeout time.Duration, p Peers, nodes []string, request any) []Reply[A] {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	body, err := json.Marshal(question)
+	body, err := json.Marshal(request)
 	out := make([]Reply[A], len(nodes))
 	var all sync.WaitGroup
 	for i, node := range nodes {

@@ -130,10 +130,10 @@ func (b *browser) transferLeadership(c *cluster.Cluster) *cluster.Node {
 	before := status(0).Term
 	b.follow("Cluster")
 	b.followElement(`[id^="transfer-"]:not(#transfer-` + c.Nodes[0].ID + ")")
-	question := b.textOf("h1")
-	i := slices.IndexFunc(c.Nodes, func(n *cluster.Node) bool { return question == "Make "+n.ID+" the leader?" })
+	request := b.textOf("h1")
+	i := slices.IndexFunc(c.Nodes, func(n *cluster.Node) bool { return request == "Make "+n.ID+" the leader?" })
 	if i < 1 {
-		b.t.Fatalf("the page asks %q", question)
+		b.t.Fatalf("the page asks %q", request)
 	}
 	b.look("transfer")
 	b.follow("Make leader")

@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// question is one request of Trino.
-type question struct {
+// request is one request of Trino.
+type request struct {
 	ctx      context.Context
 	opts     *Options
 	mapping  Mapping
@@ -57,22 +57,22 @@ func allowed(err error) (bool, error) {
 var onCluster = authz.Resource{Kind: authz.KindCluster}
 
 // need returns a denial unless the user has a right.
-func (q *question) need(action authz.Action, on authz.Resource) error {
+func (q *request) need(action authz.Action, on authz.Resource) error {
 	_, err := q.needAccess(action, on, authz.AccessNone)
 	return err
 }
 
 // Require implements authz.Checker.
-func (q *question) Require(action authz.Action, on authz.Resource, _ bool) (authz.Ruling, error) {
+func (q *request) Require(action authz.Action, on authz.Resource, _ bool) (authz.Ruling, error) {
 	return q.needAccess(action, on, authz.AccessNone)
 }
 
 // Decide implements authz.Checker.
-func (q *question) Decide(action authz.Action, on authz.Resource) (authz.Ruling, error) {
+func (q *request) Decide(action authz.Action, on authz.Resource) (authz.Ruling, error) {
 	return q.user.Decide(q.ctx, action, on, authz.AccessNone)
 }
 
-func (q *question) needAccess(action authz.Action, on authz.Resource, access authz.Access) (authz.Ruling, error) {
+func (q *request) needAccess(action authz.Action, on authz.Resource, access authz.Access) (authz.Ruling, error) {
 	// The labels must be those of the table that has the name in this state.
 	if _, err := on.ReadLabels(q.state); err != nil {
 		return authz.Ruling{}, ledger.Unreadable(err)
@@ -91,7 +91,7 @@ func (q *question) needAccess(action authz.Action, on authz.Resource, access aut
 }
 
 // allow answers whether the user may do one thing, and records that.
-func (q *question) allow() (any, error) {
+func (q *request) allow() (any, error) {
 	operation := q.action.Operation
 	if strings.HasPrefix(operation, "Filter") {
 		return nil, serve.BadRequest("Trino asks about each entry of a listing: set opa.policy.batched-uri, as floeberg trino config prints it")
