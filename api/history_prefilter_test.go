@@ -28,7 +28,7 @@ type shortcuts struct {
 	decisions atomic.Int64
 }
 
-func (s *shortcuts) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Ruling, error) {
+func (s *shortcuts) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error) {
 	if s.decisions.Add(1); s.off.Load() {
 		return s.uncached.Authorize(ctx, r, firm)
 	}

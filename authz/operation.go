@@ -121,9 +121,9 @@ var permissions = map[Kind]map[Operation]needs{
 // Checker makes the decisions of one entry point about one principal.
 type Checker interface {
 	// Decide returns a ruling without recording it.
-	Decide(action Action, on Resource) (Ruling, error)
+	Decide(action Action, on Resource) (Decision, error)
 	// Require returns an error unless the action is allowed. If hide is false, the error must not say "not found".
-	Require(action Action, on Resource, hide bool) (Ruling, error)
+	Require(action Action, on Resource, hide bool) (Decision, error)
 	// RequireUnrestricted returns an error if the principal has a row filter or a mask on a table or view. An entry point
 	// whose operations return no rows counts only those that are Binding.
 	RequireUnrestricted(table Resource) error
@@ -133,7 +133,7 @@ type Checker interface {
 // object. A restriction of a policy always binds, and so does a rule on a name above those that the principal owns.
 func Binding(c Checker, object Resource, set restriction.Set) (binding restriction.Set, _ error) {
 	for _, r := range set {
-		var drops Ruling
+		var drops Decision
 		if r.IsRule {
 			on := RuledOn(r.Scope)
 			if on.Kind == KindTable {
@@ -179,17 +179,17 @@ func (ch Change) Check(c Checker) error {
 	}
 	granted := false
 	for _, need := range all {
-		var ruling Ruling
+		var decision Decision
 		var err error
 		switch need.rule {
 		case onObject:
-			ruling, err = c.Require(need.action, ch.From, hide)
+			decision, err = c.Require(need.action, ch.From, hide)
 		case onParent:
-			ruling, err = c.Require(need.action, ch.To.Parent(), hide)
+			decision, err = c.Require(need.action, ch.To.Parent(), hide)
 		case onParentUnlessOwner:
-			ruling, err = ch.requireParentOrOwner(c, need.action)
+			decision, err = ch.requireParentOrOwner(c, need.action)
 		case onName:
-			ruling, err = c.Require(need.action, ch.holder(need.action), false)
+			decision, err = c.Require(need.action, ch.holder(need.action), false)
 		case unrestricted:
 			err = c.RequireUnrestricted(ch.From)
 		case ifNewOwner:
@@ -198,7 +198,7 @@ func (ch Change) Check(c Checker) error {
 		if err != nil {
 			return err
 		}
-		granted = granted || (ruling.Granted && need.action.Class() == ClassWrite)
+		granted = granted || (decision.Granted && need.action.Class() == ClassWrite)
 	}
 	return nil
 }
@@ -213,7 +213,7 @@ func (ch Change) holder(load Action) Resource {
 	return ch.To
 }
 
-func (ch Change) requireParentOrOwner(c Checker, create Action) (Ruling, error) {
+func (ch Change) requireParentOrOwner(c Checker, create Action) (Decision, error) {
 	if creates, err := c.Decide(create, ch.To.Parent()); err == nil && creates.LacksPermit() {
 		if owns, err := c.Decide(ActionManageGrants, ch.To); err == nil && owns.Allowed {
 			return c.Require(ActionManageGrants, ch.To, false)

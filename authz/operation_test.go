@@ -13,16 +13,16 @@ type lacking struct {
 	on     authz.Resource
 }
 
-func (l lacking) Decide(action authz.Action, on authz.Resource) (authz.Ruling, error) {
-	return authz.Ruling{Allowed: action != l.action || !on.Is(l.on)}, nil
+func (l lacking) Decide(action authz.Action, on authz.Resource) (authz.Decision, error) {
+	return authz.Decision{Allowed: action != l.action || !on.Is(l.on)}, nil
 }
 
-func (l lacking) Require(action authz.Action, on authz.Resource, _ bool) (authz.Ruling, error) {
-	ruling, err := l.Decide(action, on)
-	if !ruling.Allowed {
+func (l lacking) Require(action authz.Action, on authz.Resource, _ bool) (authz.Decision, error) {
+	decision, err := l.Decide(action, on)
+	if !decision.Allowed {
 		err = authz.ErrDenied
 	}
-	return ruling, err
+	return decision, err
 }
 
 func (lacking) RequireUnrestricted(authz.Resource) error { return nil }

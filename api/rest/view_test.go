@@ -241,7 +241,7 @@ type asking struct {
 	asked []string
 }
 
-func (a *asking) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Ruling, error) {
+func (a *asking) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error) {
 	a.mu.Lock()
 	a.asked = append(a.asked, string(r.Action)+" "+r.Resource.String())
 	a.mu.Unlock()

@@ -80,12 +80,12 @@ func TokenRecord(ctx context.Context, p *authz.Principal, grant string) audit.Re
 
 // recordDenial writes a denial to the audit log and counts it, also if the client is
 // told that the resource does not exist.
-func (c *Call) recordDenial(action authz.Action, resource authz.Resource, ruling authz.Ruling) {
+func (c *Call) recordDenial(action authz.Action, resource authz.Resource, decision authz.Decision) {
 	if c.Route.Change {
 		c.denied = true
 		c.readDeniedBody()
 	}
-	r := c.decisionRecord(action, resource, ruling)
+	r := c.decisionRecord(action, resource, decision)
 	r.Decision = audit.Deny
 	c.server.opts.Audit.Add(r)
 	if denied := c.server.opts.Events.Denied; denied != nil {
@@ -95,11 +95,11 @@ func (c *Call) recordDenial(action authz.Action, resource authz.Resource, ruling
 
 // recordAllowed writes an allowed operation to the audit log if it is audited. A change
 // must be recorded before it is made.
-func (c *Call) recordAllowed(ctx context.Context, action authz.Action, resource authz.Resource, ruling authz.Ruling) error {
+func (c *Call) recordAllowed(ctx context.Context, action authz.Action, resource authz.Resource, decision authz.Decision) error {
 	if !c.Route.audited() && c.viewedAs == "" {
 		return nil
 	}
-	r := c.decisionRecord(action, resource, ruling)
+	r := c.decisionRecord(action, resource, decision)
 	r.Decision = audit.Allow
 	if !c.Route.Change {
 		c.server.opts.Audit.Add(r)
@@ -128,15 +128,15 @@ func (c *Call) awaitRecords(ctx context.Context) error {
 }
 
 // decisionRecord returns the audit record of a decision, without the decision itself.
-func (c *Call) decisionRecord(action authz.Action, resource authz.Resource, ruling authz.Ruling) audit.Record {
+func (c *Call) decisionRecord(action authz.Action, resource authz.Resource, decision authz.Decision) audit.Record {
 	r := c.record(audit.Decision)
 	r.Action, r.Resource = string(action), new(c.AuditResource(resource))
 	if c.Route.Change {
 		target := c.targetFor(resource)
 		r.Operation, r.Mode, r.Object, r.To = c.Route.Operation, target.Mode, &target.Object, target.To
 	}
-	r.Policies, r.PolicyVersion, r.Restrictions = ruling.Policies, versions(ruling.Versions), ruling.Restrictions.Policies()
-	r.Context = c.circumstances(ruling.Time).Raw()
+	r.Policies, r.PolicyVersion, r.Restrictions = decision.Policies, versions(decision.Versions), decision.Restrictions.Policies()
+	r.Context = c.circumstances(decision.Time).Raw()
 	return r
 }
 

@@ -41,8 +41,8 @@ func (c *Call) RecordRead(ctx context.Context, table authz.Resource) {
 		return
 	}
 	reads.times.Set(key, now.Unix())
-	ruling, _ := c.Decide(ctx, authz.ActionLoadTable, table) // only for the names of the policies
-	r := c.decisionRecord(authz.ActionLoadTable, table, ruling)
+	decision, _ := c.Decide(ctx, authz.ActionLoadTable, table) // only for the names of the policies
+	r := c.decisionRecord(authz.ActionLoadTable, table, decision)
 	r.Decision = audit.Allow
 	c.server.opts.Audit.Add(r)
 }

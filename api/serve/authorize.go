@@ -23,7 +23,7 @@ import (
 type Authorizer interface {
 	// Authorize decides a request. If firm is true, a denial is based on state that is
 	// proven current, or an error is returned.
-	Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Ruling, error)
+	Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error)
 	// Filter returns a filter for the resources of a kind directly in the request's
 	// resource, and the records that it depends on.
 	Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.Evidence, error)
@@ -45,35 +45,35 @@ func (c *Call) Authorize(ctx context.Context, action authz.Action, resource auth
 	return err
 }
 
-func (c *Call) authorize(ctx context.Context, action authz.Action, resource authz.Resource, hide bool) (authz.Ruling, error) {
+func (c *Call) authorize(ctx context.Context, action authz.Action, resource authz.Resource, hide bool) (authz.Decision, error) {
 	c.noteCheck(Check(action))
 	// A read that accepts an older state is authorized by that state. So is work on the
 	// cluster itself, which must be possible without a leader.
 	firm := !c.Route.Operates && (c.Route.Change || c.Read.Consistency == cluster.Linearizable)
-	ruling, err := c.authorizer.Authorize(ctx, c.AuthzRequest(action, resource), firm)
+	decision, err := c.authorizer.Authorize(ctx, c.AuthzRequest(action, resource), firm)
 	if err != nil {
-		return ruling, err
+		return decision, err
 	}
-	if !ruling.Allowed {
-		c.recordDenial(action, resource, ruling)
-		if ruling.Missing == nil || !hide {
-			return ruling, &authz.Denial{Action: action, Resource: resource}
+	if !decision.Allowed {
+		c.recordDenial(action, resource, decision)
+		if decision.Missing == nil || !hide {
+			return decision, &authz.Denial{Action: action, Resource: resource}
 		}
-		return ruling, notFound(*ruling.Missing)
+		return decision, notFound(*decision.Missing)
 	}
-	if err := c.addEvidence(ruling.Evidence); err != nil {
-		return ruling, err
+	if err := c.addEvidence(decision.Evidence); err != nil {
+		return decision, err
 	}
-	if err := c.narrow(ctx, resource, &ruling); err != nil {
-		return ruling, err
+	if err := c.narrow(ctx, resource, &decision); err != nil {
+		return decision, err
 	}
-	if ruling.Granted && action.Class() == authz.ClassWrite {
+	if decision.Granted && action.Class() == authz.ClassWrite {
 		c.rights.grantedIn = new(resource.Warehouse)
 	}
 	if action == authz.ActionLoadTable {
-		c.rights.loads = append(c.rights.loads, load{resource, ruling.Restrictions, ruling.Versions})
+		c.rights.loads = append(c.rights.loads, load{resource, decision.Restrictions, decision.Versions})
 	}
-	return ruling, c.recordAllowed(ctx, action, resource, ruling)
+	return decision, c.recordAllowed(ctx, action, resource, decision)
 }
 
 // Filter returns a filter for a listing of the resources of a kind directly in a
@@ -89,12 +89,12 @@ func (c *Call) Filter(ctx context.Context, action authz.Action, in authz.Resourc
 // Sees reports whether the principal may do something. Unlike Authorize it records no
 // denial in the audit log: an entry that a listing leaves out was not asked for.
 func (c *Call) Sees(ctx context.Context, action authz.Action, resource authz.Resource) bool {
-	ruling, err := c.Decide(ctx, action, resource)
-	return err == nil && ruling.Allowed && c.addEvidence(ruling.Evidence) == nil
+	decision, err := c.Decide(ctx, action, resource)
+	return err == nil && decision.Allowed && c.addEvidence(decision.Evidence) == nil
 }
 
 // Decide returns a ruling by this node's state. It writes no audit record and keeps no evidence.
-func (c *Call) Decide(ctx context.Context, action authz.Action, resource authz.Resource) (authz.Ruling, error) {
+func (c *Call) Decide(ctx context.Context, action authz.Action, resource authz.Resource) (authz.Decision, error) {
 	if !c.Route.Change {
 		c.noteCheck(Check(action))
 	}
@@ -102,32 +102,32 @@ func (c *Call) Decide(ctx context.Context, action authz.Action, resource authz.R
 }
 
 // consult is Decide for a ruling that the call depends on, even if it denies. The state may be old: the evidence covers that.
-func (c *Call) consult(ctx context.Context, action authz.Action, resource authz.Resource, access authz.Access) (authz.Ruling, error) {
+func (c *Call) consult(ctx context.Context, action authz.Action, resource authz.Resource, access authz.Access) (authz.Decision, error) {
 	r := c.AuthzRequest(action, resource)
 	r.Context.Access = access
-	ruling, err := c.authorizer.Authorize(ctx, r, false)
+	decision, err := c.authorizer.Authorize(ctx, r, false)
 	if err == nil {
-		err = c.narrow(ctx, resource, &ruling)
+		err = c.narrow(ctx, resource, &decision)
 	}
 	if err != nil {
-		return ruling, err
+		return decision, err
 	}
-	return ruling, c.addEvidence(ruling.Evidence)
+	return decision, c.addEvidence(decision.Evidence)
 }
 
 // May is like Sees for advice about many resources, such as warnings. The call is not repeated if
 // the right is withdrawn while it runs.
 func (c *Call) May(ctx context.Context, action authz.Action, resource authz.Resource) bool {
-	ruling, err := c.Decide(ctx, action, resource)
-	return err == nil && ruling.Allowed
+	decision, err := c.Decide(ctx, action, resource)
+	return err == nil && decision.Allowed
 }
 
 // OtherMay is May for another principal at the caller's address. The handler decides what the caller may learn from it.
 func (c *Call) OtherMay(ctx context.Context, other authz.Principal, action authz.Action, resource authz.Resource) bool {
 	r := c.AuthzRequest(action, resource)
 	r.Principal = other
-	ruling, err := c.server.opts.Authorizer.Authorize(ctx, r, false)
-	return err == nil && ruling.Allowed
+	decision, err := c.server.opts.Authorizer.Authorize(ctx, r, false)
+	return err == nil && decision.Allowed
 }
 
 // Recheck returns an error if the principal's credentials or rights have changed

@@ -26,7 +26,7 @@ func (c *Call) For(user authz.Principal) Delegate {
 }
 
 // Decide decides a request of the user by this node's state.
-func (d Delegate) Decide(ctx context.Context, action authz.Action, resource authz.Resource, access authz.Access) (authz.Ruling, error) {
+func (d Delegate) Decide(ctx context.Context, action authz.Action, resource authz.Resource, access authz.Access) (authz.Decision, error) {
 	r := authz.Request{Principal: d.user, Action: action, Resource: resource, Context: authz.Context{Access: access}}
 	return d.call.server.opts.Authorizer.Authorize(ctx, r, false)
 }
@@ -59,7 +59,7 @@ type Decision struct {
 	Action   authz.Action
 	Resource authz.Resource
 	Access   authz.Access
-	Ruling   authz.Ruling
+	Decision authz.Decision
 }
 
 // Record writes a decision to the audit log, with the user as its principal.
@@ -71,9 +71,9 @@ func (d Delegate) Record(of Decision) {
 	if of.Resource.Kind != "" {
 		r.Resource = new(c.AuditResource(of.Resource))
 	}
-	r.Policies, r.PolicyVersion, r.Restrictions = of.Ruling.Policies, versions(of.Ruling.Versions), of.Ruling.Restrictions.Policies()
+	r.Policies, r.PolicyVersion, r.Restrictions = of.Decision.Policies, versions(of.Decision.Versions), of.Decision.Restrictions.Policies()
 	r.Context = audit.Circumstances{
-		Time: of.Ruling.Time.UTC(), Authentication: string(d.user.Proof), Access: string(of.Access), Engine: c.Principal.ID, EngineOperation: of.Operation,
+		Time: of.Decision.Time.UTC(), Authentication: string(d.user.Proof), Access: string(of.Access), Engine: c.Principal.ID, EngineOperation: of.Operation,
 	}.Raw()
 	if !of.Allowed {
 		r.Decision = audit.Deny

@@ -48,12 +48,12 @@ func (c *Call) Lineage(ctx context.Context, of authz.Resource) (*types.Lineage, 
 }
 
 // narrow is Applying for a ruling that the call depends on. The call starts over if the name gets one of the columns.
-func (c *Call) narrow(ctx context.Context, on authz.Resource, ruling *authz.Ruling) error {
-	applying, rest, err := c.split(ctx, on, ruling.Restrictions)
+func (c *Call) narrow(ctx context.Context, on authz.Resource, decision *authz.Decision) error {
+	applying, rest, err := c.split(ctx, on, decision.Restrictions)
 	if err != nil {
 		return err
 	}
-	ruling.Restrictions = applying
+	decision.Restrictions = applying
 	known := func(d dormant) bool { return d.on.Is(on) && slices.Equal(d.set, rest.set) }
 	if len(rest.set) > 0 && c.Read.Revision == 0 && !slices.ContainsFunc(c.rights.dormant, known) {
 		c.rights.dormant = append(c.rights.dormant, rest)

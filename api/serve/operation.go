@@ -57,22 +57,22 @@ type checker struct {
 	past *catalog.Sighting
 }
 
-func (k checker) Decide(action authz.Action, on authz.Resource) (authz.Ruling, error) {
+func (k checker) Decide(action authz.Action, on authz.Resource) (authz.Decision, error) {
 	return k.call.consult(k.ctx, action, on, authz.AccessNone)
 }
 
-func (k checker) Require(action authz.Action, on authz.Resource, hide bool) (authz.Ruling, error) {
+func (k checker) Require(action authz.Action, on authz.Resource, hide bool) (authz.Decision, error) {
 	if r := k.call.Route; !r.ByBody && r.Needs == "" && action == r.Action && on.Is(r.Resource(k.call)) {
-		return authz.Ruling{Allowed: true}, nil // checked and recorded before the handler
+		return authz.Decision{Allowed: true}, nil // checked and recorded before the handler
 	}
 	if k.audited {
 		return k.call.authorize(k.ctx, action, on, hide)
 	}
-	ruling, err := k.Decide(action, on)
-	if err == nil && !ruling.Allowed {
+	decision, err := k.Decide(action, on)
+	if err == nil && !decision.Allowed {
 		err = &authz.Denial{Action: action, Resource: on}
 	}
-	return ruling, err
+	return decision, err
 }
 
 func (k checker) RequireUnrestricted(table authz.Resource) error {
@@ -80,17 +80,17 @@ func (k checker) RequireUnrestricted(table authz.Resource) error {
 		return nil // it reassigns views, and could create one that runs as any user
 	}
 	for _, access := range []authz.Access{authz.AccessNone, authz.AccessRead} {
-		ruling, err := k.load(table, access)
+		decision, err := k.load(table, access)
 		if err != nil {
 			return err
 		}
-		set, err := authz.Binding(k, table, ruling.Restrictions)
+		set, err := authz.Binding(k, table, decision.Restrictions)
 		if err != nil {
 			return err
 		}
 		if len(set) > 0 {
 			if k.audited {
-				k.call.recordDenial(table.Kind.LoadAction(), table, authz.Ruling{Policies: set.Policies(), Versions: ruling.Versions, Restrictions: set})
+				k.call.recordDenial(table.Kind.LoadAction(), table, authz.Decision{Policies: set.Policies(), Versions: decision.Versions, Restrictions: set})
 			}
 			return ledger.Refuse(ledger.KindReadRestricted, "Forbidden: %s what you may read of %s, and this change could lift that; "+
 				"ask a writer who has no row filter or mask on it, or an owner who may drop them", restrictedBy(set), table)
@@ -100,7 +100,7 @@ func (k checker) RequireUnrestricted(table authz.Resource) error {
 }
 
 // load returns the ruling about loading the checker's object of the history, or else the object that has a name now.
-func (k checker) load(name authz.Resource, access authz.Access) (authz.Ruling, error) {
+func (k checker) load(name authz.Resource, access authz.Access) (authz.Decision, error) {
 	if k.past != nil {
 		return k.call.consultPast(k.ctx, k.call.authorizer, k.past, access)
 	}

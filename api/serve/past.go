@@ -93,11 +93,11 @@ func objectOf(r authz.Resource) (catalog.ObjectKind, catalog.Path) {
 
 // authorizeSighting decides a request under each name of an object, and joins the restrictions. An object that is dropped
 // also needs ActionLoadDropped, unless it is the principal's own drop, or was rebuilt. Then only a policy that forbids the action denies.
-func authorizeSighting(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Sighting, firm bool) (joint authz.Ruling, err error) {
+func authorizeSighting(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Sighting, firm bool) (joint authz.Decision, err error) {
 	actions := []authz.Action{r.Action}
 	own, evidence, err := isOwnDrop(ctx, a, r, s, firm)
 	if err != nil {
-		return authz.Ruling{}, err
+		return authz.Decision{}, err
 	}
 	if s.Dropped && !own {
 		actions = append(actions, authz.ActionLoadDropped)
@@ -135,7 +135,7 @@ func isOwnDrop(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Si
 	}
 	r.Context.Access = authz.AccessNone
 	passes := func(action authz.Action, on authz.Resource) bool {
-		var one authz.Ruling
+		var one authz.Decision
 		r.Action, r.Resource = action, on
 		one, err = a.Authorize(ctx, r, firm)
 		evidence = append(evidence, one.Evidence...)
@@ -161,62 +161,62 @@ type pastAuthorizer struct {
 }
 
 // Authorize implements Authorizer.
-func (a pastAuthorizer) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Ruling, error) {
+func (a pastAuthorizer) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error) {
 	if r.Action.Class() != authz.ClassRead {
-		return authz.Ruling{}, nil
+		return authz.Decision{}, nil
 	}
 	// The node has been current since the call began.
 	then, err := a.server.opts.Ledger.View(ctx, ledger.Read{Consistency: cluster.Local, Revision: a.revision})
 	if err != nil {
-		return authz.Ruling{}, err
+		return authz.Decision{}, err
 	}
 	defer then.Close()
 	return a.authorizeIn(ctx, then, r, firm)
 }
 
-func (a pastAuthorizer) authorizeIn(ctx context.Context, then *state.View, r authz.Request, firm bool) (authz.Ruling, error) {
+func (a pastAuthorizer) authorizeIn(ctx context.Context, then *state.View, r authz.Request, firm bool) (authz.Decision, error) {
 	kind, path := objectOf(r.Resource)
 	if len(path) == 0 {
 		return a.Authorizer.Authorize(ctx, r, firm)
 	}
 	s, err := catalog.Sight(then, r.Resource.Warehouse, kind, path)
 	if err != nil {
-		return authz.Ruling{}, err
+		return authz.Decision{}, err
 	}
 	missing := &catalog.Sighting{Kind: kind, Warehouse: r.Resource.Warehouse, Names: []catalog.LabelledName{{Path: path, Labels: &state.Labels{}}}}
-	ruling, err := authorizeSighting(ctx, a.Authorizer, r, cmp.Or(s, missing), firm)
-	if err != nil || ruling.Allowed || s == nil {
-		return ruling, err
+	decision, err := authorizeSighting(ctx, a.Authorizer, r, cmp.Or(s, missing), firm)
+	if err != nil || decision.Allowed || s == nil {
+		return decision, err
 	}
 	build, err := a.authorizeEarlierBuild(ctx, then.Present(), r, s, firm)
 	if build.Allowed {
 		return build, err
 	}
-	return ruling, err
+	return decision, err
 }
 
 // authorizeEarlierBuild allows a dropped object only to a reader of its successor, and only if it has all restrictions of that.
 // It may escape some, because it has its own labels and lacks the later columns and their later names.
-func (a pastAuthorizer) authorizeEarlierBuild(ctx context.Context, today *state.View, r authz.Request, s *catalog.Sighting, firm bool) (authz.Ruling, error) {
+func (a pastAuthorizer) authorizeEarlierBuild(ctx context.Context, today *state.View, r authz.Request, s *catalog.Sighting, firm bool) (authz.Decision, error) {
 	successor, err := s.NoteRebuild(today, a.server.lineages)
 	if successor == nil {
-		return authz.Ruling{}, err
+		return authz.Decision{}, err
 	}
 	earlier, err := authorizeSighting(ctx, a.Authorizer, r, s, firm)
 	if err != nil || !earlier.Allowed {
-		return authz.Ruling{}, err
+		return authz.Decision{}, err
 	}
 	// Without labels in the request, today's labels become evidence.
 	r.Resource = Resource(successor.Kind, s.Warehouse, catalog.LabelledName{Path: successor.Names[0].Path})
 	r.Action = r.Resource.Kind.LoadAction()
 	current, err := a.Authorizer.Authorize(ctx, r, firm)
 	if err != nil || !current.Allowed {
-		return authz.Ruling{}, err
+		return authz.Decision{}, err
 	}
 	needed, _ := a.server.splitSighting(today, successor, current.Restrictions)
 	kept, _ := a.server.splitSighting(today, s, earlier.Restrictions)
 	if !kept.Includes(needed) {
-		return authz.Ruling{}, nil
+		return authz.Decision{}, nil
 	}
 	earlier.Evidence, earlier.Contextual = slices.Concat(earlier.Evidence, current.Evidence), earlier.Contextual || current.Contextual
 	return earlier, nil
@@ -228,7 +228,7 @@ func (a pastAuthorizer) Filter(ctx context.Context, r authz.Request, kind authz.
 	in := r.Resource
 	// A listing is read after the handler has returned.
 	ctx = context.WithoutCancel(ctx)
-	return &pastFilter{Filter: names, decide: func(then *state.View, name string) (authz.Ruling, error) {
+	return &pastFilter{Filter: names, decide: func(then *state.View, name string) (authz.Decision, error) {
 		r.Resource = authz.Resource{Kind: kind, Warehouse: in.Warehouse, Namespace: in.Namespace, Name: name}
 		if kind == authz.KindNamespace {
 			r.Resource.Namespace, r.Resource.Name = append(slices.Clip(in.Namespace), name), ""
@@ -240,7 +240,7 @@ func (a pastAuthorizer) Filter(ctx context.Context, r authz.Request, kind authz.
 // pastFilter decides about each entry in the ranges of the ordinary filter.
 type pastFilter struct {
 	authz.Filter
-	decide func(then *state.View, name string) (authz.Ruling, error)
+	decide func(then *state.View, name string) (authz.Decision, error)
 	then   *state.View
 }
 
@@ -249,6 +249,6 @@ func (f *pastFilter) SetState(then *state.View) { f.then = then }
 
 // Allows implements authz.Filter.
 func (f *pastFilter) Allows(name string) bool {
-	ruling, err := f.decide(f.then, name)
-	return err == nil && ruling.Allowed
+	decision, err := f.decide(f.then, name)
+	return err == nil && decision.Allowed
 }

@@ -39,11 +39,11 @@ func (p permissions) DropsToUnregister() bool {
 
 func (p permissions) MayTake(claim *state.Claim) (bool, error) {
 	ctx, s := p.c.Request.Context(), catalog.SightingOfClaim(claim)
-	ruling, err := p.c.consultPast(ctx, p.c.server.opts.Authorizer, &s, authz.AccessRead)
-	if err != nil || !ruling.Allowed {
+	decision, err := p.c.consultPast(ctx, p.c.server.opts.Authorizer, &s, authz.AccessRead)
+	if err != nil || !decision.Allowed {
 		return false, err
 	}
-	binding, err := authz.Binding(checker{ctx: ctx, call: p.c}, Resource(s.Kind, s.Warehouse, s.Names[0]), ruling.Restrictions)
+	binding, err := authz.Binding(checker{ctx: ctx, call: p.c}, Resource(s.Kind, s.Warehouse, s.Names[0]), decision.Restrictions)
 	return len(binding) == 0, err
 }
 
@@ -88,8 +88,8 @@ func (p permissions) LiftedPolicySets(
 
 func (p permissions) MayManagePolicies(set string) (bool, error) {
 	on := authz.Resource{Kind: authz.KindPolicySet, Warehouse: set}
-	ruling, err := p.c.consult(p.c.Request.Context(), authz.ActionManagePolicies, on, authz.AccessNone)
-	return ruling.Allowed, err
+	decision, err := p.c.consult(p.c.Request.Context(), authz.ActionManagePolicies, on, authz.AccessNone)
+	return decision.Allowed, err
 }
 
 func (p permissions) MayDropRules(scope state.RuleScope, view bool) (bool, error) {
@@ -97,8 +97,8 @@ func (p permissions) MayDropRules(scope state.RuleScope, view bool) (bool, error
 	if view && on.Kind == authz.KindTable {
 		on.Kind = authz.KindView
 	}
-	ruling, err := p.c.consult(p.c.Request.Context(), authz.ActionManageGrants, on, authz.AccessNone)
-	return ruling.Allowed, err
+	decision, err := p.c.consult(p.c.Request.Context(), authz.ActionManageGrants, on, authz.AccessNone)
+	return decision.Allowed, err
 }
 
 // MayLocateIn limits only a change that a grant has allowed: principals with policies may choose any free directory.
@@ -119,14 +119,14 @@ func (p permissions) MayOwnViews(inherited bool) (bool, error) {
 		return true, nil
 	}
 	// The evidence of the call has the cluster's policies and the caller's groups.
-	ruling, err := p.c.Decide(p.c.Request.Context(), authz.ActionDecideForUsers, authz.Resource{Kind: authz.KindCluster})
-	return ruling.Allowed && !inherited, err
+	decision, err := p.c.Decide(p.c.Request.Context(), authz.ActionDecideForUsers, authz.Resource{Kind: authz.KindCluster})
+	return decision.Allowed && !inherited, err
 }
 
 func (p permissions) MayManageView(warehouse string, path []string, labels *state.Labels) (bool, error) {
 	on := Resource(catalog.ViewObject, warehouse, catalog.LabelledName{Path: path, Labels: labels})
-	ruling, err := p.c.consult(p.c.Request.Context(), authz.ActionManageGrants, on, authz.AccessNone)
-	return ruling.Allowed, err
+	decision, err := p.c.consult(p.c.Request.Context(), authz.ActionManageGrants, on, authz.AccessNone)
+	return decision.Allowed, err
 }
 
 func (p permissions) RequireRetentionChange(warehouse string, path []string) error {
@@ -142,36 +142,36 @@ func explainRetention(err error) error {
 }
 
 func (p permissions) Sees(s catalog.Sighting) (catalog.Visibility, error) {
-	ruling, err := p.c.consultPast(p.c.Request.Context(), p.c.authorizer, &s, authz.AccessNone)
+	decision, err := p.c.consultPast(p.c.Request.Context(), p.c.authorizer, &s, authz.AccessNone)
 	switch {
-	case err != nil || !ruling.Allowed:
+	case err != nil || !decision.Allowed:
 		return catalog.Invisible, err
 	case s.Kind != catalog.TableObject: // The metadata of a view has no rows.
 		return catalog.Whole, nil
 	}
-	return VisibilityUnder(ruling.Restrictions), nil
+	return VisibilityUnder(decision.Restrictions), nil
 }
 
 // consultPast is consult for loading an object of the history. The restrictions are those of all its names and schemas.
-func (c *Call) consultPast(ctx context.Context, a Authorizer, s *catalog.Sighting, access authz.Access) (authz.Ruling, error) {
+func (c *Call) consultPast(ctx context.Context, a Authorizer, s *catalog.Sighting, access authz.Access) (authz.Decision, error) {
 	then := Resource(s.Kind, s.Warehouse, s.Names[0])
 	r := c.AuthzRequest(then.Kind.LoadAction(), then)
 	r.Context.Access = access
-	ruling, err := authorizeSighting(ctx, a, r, s, false)
+	decision, err := authorizeSighting(ctx, a, r, s, false)
 	if err == nil {
-		ruling.Restrictions, err = c.server.applyingTo(ctx, s, ruling.Restrictions)
+		decision.Restrictions, err = c.server.applyingTo(ctx, s, decision.Restrictions)
 	}
 	if err != nil {
-		return ruling, err
+		return decision, err
 	}
 	// Also for a denial: if the permissions change before the response, the call starts over.
-	return ruling, c.addEvidence(ruling.Evidence)
+	return decision, c.addEvidence(decision.Evidence)
 }
 
 func (p permissions) Loads(s catalog.Sighting) (bool, error) {
 	on := Resource(s.Kind, s.Warehouse, s.Names[0])
-	ruling, err := p.c.consult(p.c.Request.Context(), on.Kind.LoadAction(), on, authz.AccessNone)
-	return ruling.Allowed, err
+	decision, err := p.c.consult(p.c.Request.Context(), on.Kind.LoadAction(), on, authz.AccessNone)
+	return decision.Allowed, err
 }
 
 // UndoDenial requires the permissions of the same changes by other requests.

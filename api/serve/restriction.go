@@ -134,7 +134,7 @@ func (c *Call) Reading(ctx context.Context, table authz.Resource) (Reading, erro
 	if slices.ContainsFunc(set, func(r *restriction.Restriction) bool { return r.IsRule }) {
 		why = "direct access to its files would bypass that. Read it through Trino, or ask an owner to exempt you with --except"
 	}
-	c.recordDenial(authz.ActionLoadTable, table, authz.Ruling{Policies: set.Policies(), Versions: asked, Restrictions: set})
+	c.recordDenial(authz.ActionLoadTable, table, authz.Decision{Policies: set.Policies(), Versions: asked, Restrictions: set})
 	return Reading{}, ledger.Refuse(ledger.KindReadRestricted, "Forbidden: %s what you may read of %s, and %s", restrictedBy(set), table, why)
 }
 
@@ -157,8 +157,8 @@ func (c *Call) restrictions(ctx context.Context, table authz.Resource) (set rest
 			return k.set, k.versions, nil
 		}
 	}
-	ruling, err := c.consult(ctx, authz.ActionLoadTable, table, authz.AccessNone)
-	return ruling.Restrictions, ruling.Versions, err
+	decision, err := c.consult(ctx, authz.ActionLoadTable, table, authz.AccessNone)
+	return decision.Restrictions, decision.Versions, err
 }
 
 // FileAccess returns the access to a table's files that the principal may be given: to
@@ -177,12 +177,12 @@ func (c *Call) FileAccess(ctx context.Context, table authz.Resource) (authz.Acce
 		authz.Action
 		authz.Access
 	}{{authz.ActionLoadTable, authz.AccessRead}, {authz.ActionCommitTable, authz.AccessWrite}} {
-		ruling, err := c.consult(ctx, asked.Action, table, asked.Access)
+		decision, err := c.consult(ctx, asked.Action, table, asked.Access)
 		if err != nil {
 			return authz.AccessNone, err
 		}
 		// The client applies the restrictions that it is shown, and no others.
-		if !ruling.Allowed || len(ruling.Restrictions) > 0 && ruling.Restrictions.Digest() != shown.Digest() {
+		if !decision.Allowed || len(decision.Restrictions) > 0 && decision.Restrictions.Digest() != shown.Digest() {
 			break
 		}
 		granted = asked.Access

@@ -17,20 +17,20 @@ func (c *Call) AuthorizeRows(ctx context.Context, table authz.Resource) error {
 	if err != nil {
 		return err
 	}
-	ruling, err := c.consult(ctx, authz.ActionLoadTable, table, authz.AccessRead)
+	decision, err := c.consult(ctx, authz.ActionLoadTable, table, authz.AccessRead)
 	if err != nil {
 		return err
 	}
 	if len(shown) > 0 {
-		ruling.Restrictions = shown
+		decision.Restrictions = shown
 	}
-	if ruling.Allowed && len(ruling.Restrictions) == 0 {
+	if decision.Allowed && len(decision.Restrictions) == 0 {
 		return nil
 	}
-	c.recordDenial(authz.ActionLoadTable, table, ruling)
-	if len(ruling.Restrictions) == 0 {
+	c.recordDenial(authz.ActionLoadTable, table, decision)
+	if len(decision.Restrictions) == 0 {
 		return authz.FilesDenied(table, authz.AccessRead)
 	}
 	return ledger.Refuse(ledger.KindReadRestricted, "Forbidden: %s what you may read of %s, and a preview applies no masks or filters. Query the table through Trino",
-		restrictedBy(ruling.Restrictions), table)
+		restrictedBy(decision.Restrictions), table)
 }

@@ -113,7 +113,7 @@ type jointAuthorizer struct {
 }
 
 // Authorize implements Authorizer.
-func (a jointAuthorizer) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Ruling, error) {
+func (a jointAuthorizer) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error) {
 	own, err := a.Authorizer.Authorize(ctx, r, firm)
 	if err != nil || !own.Allowed {
 		return own, err

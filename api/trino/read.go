@@ -52,7 +52,7 @@ func (q *request) readMetadataTable(n name) error {
 // the user, so the user needs that access too.
 func (q *request) readRows(on authz.Resource) (set, dormant restriction.Set, err error) {
 	load, err := q.needAccess(on.Kind.LoadAction(), on, authz.AccessNone)
-	var files authz.Ruling
+	var files authz.Decision
 	if err == nil && on.Kind == authz.KindTable {
 		files, err = q.needAccess(authz.ActionLoadTable, on, authz.AccessRead)
 	}
@@ -61,7 +61,7 @@ func (q *request) readRows(on authz.Resource) (set, dormant restriction.Set, err
 	}
 	set, dormant, err = q.user.Split(q.state, on, slices.Concat(load.Restrictions, files.Restrictions))
 	if len(dormant) > 0 {
-		q.decision.Ruling.Restrictions = set
+		q.decision.Decision.Restrictions = set
 	}
 	return set, dormant, err
 }
@@ -75,7 +75,7 @@ func (q *request) RequireUnrestricted(table authz.Resource) error {
 	}
 	set, _, err := q.readRows(table)
 	if err == nil && len(set) > 0 {
-		q.decision.Ruling.Restrictions, err = set, deniedRestricted
+		q.decision.Decision.Restrictions, err = set, deniedRestricted
 	}
 	return err
 }

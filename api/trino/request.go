@@ -63,31 +63,31 @@ func (q *request) need(action authz.Action, on authz.Resource) error {
 }
 
 // Require implements authz.Checker.
-func (q *request) Require(action authz.Action, on authz.Resource, _ bool) (authz.Ruling, error) {
+func (q *request) Require(action authz.Action, on authz.Resource, _ bool) (authz.Decision, error) {
 	return q.needAccess(action, on, authz.AccessNone)
 }
 
 // Decide implements authz.Checker.
-func (q *request) Decide(action authz.Action, on authz.Resource) (authz.Ruling, error) {
+func (q *request) Decide(action authz.Action, on authz.Resource) (authz.Decision, error) {
 	return q.user.Decide(q.ctx, action, on, authz.AccessNone)
 }
 
-func (q *request) needAccess(action authz.Action, on authz.Resource, access authz.Access) (authz.Ruling, error) {
+func (q *request) needAccess(action authz.Action, on authz.Resource, access authz.Access) (authz.Decision, error) {
 	// The labels must be those of the table that has the name in this state.
 	if _, err := on.ReadLabels(q.state); err != nil {
-		return authz.Ruling{}, ledger.Unreadable(err)
+		return authz.Decision{}, ledger.Unreadable(err)
 	}
-	ruling, err := q.user.Decide(q.ctx, action, on, access)
+	decision, err := q.user.Decide(q.ctx, action, on, access)
 	if err != nil {
-		return ruling, err
+		return decision, err
 	}
-	if q.decision.Action == "" || !ruling.Allowed {
-		q.decision = serve.Decision{Action: action, Resource: on, Access: access, Ruling: ruling}
+	if q.decision.Action == "" || !decision.Allowed {
+		q.decision = serve.Decision{Action: action, Resource: on, Access: access, Decision: decision}
 	}
-	if !ruling.Allowed {
-		return ruling, deniedByPolicy
+	if !decision.Allowed {
+		return decision, deniedByPolicy
 	}
-	return ruling, nil
+	return decision, nil
 }
 
 // allow answers whether the user may do one thing, and records that.

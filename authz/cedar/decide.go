@@ -52,8 +52,8 @@ type Failure struct {
 	Message string
 }
 
-// Decision is the result of evaluating policies for a request.
-type Decision struct {
+// Result is the result of evaluating policies for a request.
+type Result struct {
 	Allowed bool
 	// Policies are those that decided. For a denial, they are the policies that forbid, or none
 	// if no policy permits.
@@ -97,17 +97,17 @@ type preparedRequest struct {
 }
 
 // Decide decides about a request. It denies unknown actions and resources without a name.
-func (s Sets) Decide(r authz.Request) Decision {
+func (s Sets) Decide(r authz.Request) Result {
 	q, err := s.prepareRequest(&r, r.Resource)
 	if err != nil {
-		return Decision{}
+		return Result{}
 	}
 	return s.forbidLikeModel(s.decideWithGrants(q, q.candidates(q.request.Resource), r.Resource), &r)
 }
 
 // forbidLikeModel applies the forbids of a model to dbt's temporary names, which have the same rows. Those that forbid only changes
 // don't count, because dbt must be able to drop these names.
-func (s Sets) forbidLikeModel(d Decision, r *authz.Request) Decision {
+func (s Sets) forbidLikeModel(d Result, r *authz.Request) Result {
 	model, isTemporary := r.Resource.Model()
 	if !isTemporary {
 		return d
@@ -121,13 +121,13 @@ func (s Sets) forbidLikeModel(d Decision, r *authz.Request) Decision {
 	return d
 }
 
-func (s Sets) forbidLike(d Decision, r *authz.Request, model authz.Resource) Decision {
+func (s Sets) forbidLike(d Result, r *authz.Request, model authz.Resource) Result {
 	if !d.Allowed {
 		return d
 	}
 	q, err := s.prepareRequest(r, model)
 	if err != nil {
-		return Decision{}
+		return Result{}
 	}
 	reads, load := r.Action.Class() == authz.ClassRead, vocab().numbers[model.Kind.LoadAction()]
 	denial := q.decide(slices.DeleteFunc(q.candidates(q.request.Resource), func(p *policy) bool { return !p.Forbid || !reads && !p.actions.has(load) }))
@@ -258,13 +258,13 @@ func (s policyList) byKey(key types.PolicyID) *policy {
 
 // decide evaluates policies. The library ignores policies that fail, but a failing policy that
 // forbids must deny the request.
-func (q *preparedRequest) decide(of policyList) Decision {
+func (q *preparedRequest) decide(of policyList) Result {
 	contextual := slices.ContainsFunc(of, func(p *policy) bool { return p.ofContext })
 	if contextual {
 		q.addContext()
 	}
 	allow, why := cedargo.Authorize(of, &q.entities, q.request)
-	d := Decision{Allowed: bool(allow), Contextual: contextual}
+	d := Result{Allowed: bool(allow), Contextual: contextual}
 	for _, reason := range why.Reasons {
 		p := of.byKey(reason.PolicyID)
 		d.Policies = append(d.Policies, p.Ref)

@@ -31,7 +31,7 @@ type Considered struct {
 
 // Explanation is a decision with the result of each policy.
 type Explanation struct {
-	Decision
+	Result
 	// Considered are the policies that the index found for the request, in the order of the
 	// texts. No other policy can match.
 	Considered []Considered
@@ -52,7 +52,7 @@ func (s Sets) Explain(r authz.Request) Explanation {
 		}
 	}
 	all := slices.AppendSeq(q.candidates(q.request.Resource), s.granted(q, r.Resource))
-	out.Decision = s.forbidLikeModel(q.decide(all), &r)
+	out.Result = s.forbidLikeModel(q.decide(all), &r)
 	for _, p := range all {
 		one := Considered{Ref: p.Ref, Outcome: OutcomeConditions}
 		d := q.decide(policyList{p})

@@ -103,7 +103,7 @@ func (f *Filter) Allows(name string) bool {
 	if f.Labels != nil {
 		r.Resource.Labels, r.Resource.ModelLabels = f.Labels(name), f.Labels(state.DbtModel(name))
 	}
-	return f.sets.forbidLikeModel(Decision{Allowed: true}, &r).Allowed
+	return f.sets.forbidLikeModel(Result{Allowed: true}, &r).Allowed
 }
 
 func (f *Filter) allowsName(name string) bool {

@@ -86,7 +86,7 @@ func (s Sets) granted(q *preparedRequest, r authz.Resource) iter.Seq[*policy] {
 }
 
 // decideWithGrants reads grants only if no policy decides. They only permit, so one is enough.
-func (s Sets) decideWithGrants(q *preparedRequest, of policyList, r authz.Resource) Decision {
+func (s Sets) decideWithGrants(q *preparedRequest, of policyList, r authz.Resource) Result {
 	d := q.decide(of)
 	if d.Allowed || len(d.Policies) > 0 {
 		return d

@@ -20,7 +20,7 @@ type Restricting struct {
 }
 
 // Restricted returns the restrictions of a decision without their policies.
-func (d *Decision) Restricted() restriction.Set {
+func (d *Result) Restricted() restriction.Set {
 	var out restriction.Set
 	for _, r := range d.Restrictions {
 		if r.Restricts() {
@@ -32,14 +32,14 @@ func (d *Decision) Restricted() restriction.Set {
 
 // addRestriction adds a policy's restriction, whatever other policies permit. This includes policies
 // that failed, because they might have applied.
-func (d *Decision) addRestriction(p *policy, labels *state.Labels) {
+func (d *Result) addRestriction(p *policy, labels *state.Labels) {
 	if p.restriction != nil {
 		d.Restrictions = append(d.Restrictions, Restricting{p.Ref, p.restriction.Resolve(labels)})
 	}
 }
 
 // setRestriction adds a policy's restriction, or replaces its earlier one.
-func (d *Decision) setRestriction(r Restricting) {
+func (d *Result) setRestriction(r Restricting) {
 	i := slices.IndexFunc(d.Restrictions, func(known Restricting) bool { return known.Ref == r.Ref })
 	if i < 0 {
 		d.Restrictions = append(d.Restrictions, r)
@@ -127,7 +127,7 @@ func (s *Set) Restricting() []Ref {
 
 // Restrict adds the masks and filters of a state to a decision that allows loading a table or view. It returns the records
 // that they depend on.
-func (s Sets) Restrict(d *Decision, v *state.View, r authz.Request) ([]authz.Evidence, error) {
+func (s Sets) Restrict(d *Result, v *state.View, r authz.Request) ([]authz.Evidence, error) {
 	if loads := r.Action == authz.ActionLoadTable || r.Action == authz.ActionLoadView; !loads || !d.Allowed {
 		return nil, nil
 	}
@@ -153,7 +153,7 @@ func (s Sets) Restrict(d *Decision, v *state.View, r authz.Request) ([]authz.Evi
 
 // restrictLike adds the restrictions that policies would put on a table with the name and labels of a resource. A view gets only
 // those for its columns.
-func (s Sets) restrictLike(d *Decision, r authz.Request, like authz.Resource) {
+func (s Sets) restrictLike(d *Result, r authz.Request, like authz.Resource) {
 	isView, ownLabels := r.Action == authz.ActionLoadView, r.Resource.Labels
 	like.Kind = authz.KindTable
 	r.Action, r.Resource = authz.ActionLoadTable, like

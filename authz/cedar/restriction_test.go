@@ -54,7 +54,7 @@ func TestAnnotationsThatRestrictAreChecked(t *testing.T) {
 }
 
 // restricting are the policies that restrict a look at a table, in their order.
-func restricting(d Decision) []string {
+func restricting(d Result) []string {
 	var out []string
 	for _, r := range d.Restrictions {
 		out = append(out, r.Ref.String())
@@ -102,7 +102,7 @@ func TestNoPermitTakesARestrictionAway(t *testing.T) {
 		if got := strings.Join(restricting(d), " "); got != tc.want || d.Allowed == tc.denied {
 			t.Errorf("%s: allowed %v, %q", tc.name, d.Allowed, got)
 		}
-		if got := strings.Join(restricting(sets.Explain(loadOf(tc.groups...)).Decision), " "); got != tc.want {
+		if got := strings.Join(restricting(sets.Explain(loadOf(tc.groups...)).Result), " "); got != tc.want {
 			t.Errorf("%s is explained by %q", tc.name, got)
 		}
 		other := loadOf(tc.groups...)

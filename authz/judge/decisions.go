@@ -20,11 +20,11 @@ const (
 // decisions caches decisions that depend on nothing but the principal, the action, the resource and
 // the records that state.DecidesRights names. Their change ends the use of all of them.
 type decisions struct {
-	entries bounded.Cache[string, authz.Ruling]
+	entries bounded.Cache[string, authz.Decision]
 }
 
 func newDecisions() (decisions, error) {
-	entries, err := otter.New(&otter.Options[string, authz.Ruling]{
+	entries, err := otter.New(&otter.Options[string, authz.Decision]{
 		MaximumSize: maxDecisions,
 		Executor:    func(evict func()) { evict() }, // a goroutine for each entry costs more
 	})
@@ -32,7 +32,7 @@ func newDecisions() (decisions, error) {
 }
 
 // get returns the cached decision about a request in a state.
-func (d decisions) get(v *state.View, r *authz.Request) (out authz.Ruling, key string, ok bool) {
+func (d decisions) get(v *state.View, r *authz.Request) (out authz.Decision, key string, ok bool) {
 	if v.Rights == 0 || r.Resource.Labels != nil {
 		return out, "", false
 	}
@@ -43,7 +43,7 @@ func (d decisions) get(v *state.View, r *authz.Request) (out authz.Ruling, key s
 	return out, key, ok
 }
 
-func (d decisions) put(key string, out authz.Ruling) {
+func (d decisions) put(key string, out authz.Decision) {
 	if key != "" && !out.Contextual && (out.Allowed || len(key) <= maxDeniedBytes) {
 		d.entries.Set(key, out)
 	}

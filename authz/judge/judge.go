@@ -71,28 +71,28 @@ func New(opts Options) (*Judge, error) {
 // that it was withdrawn. A denial may be wrong if another node granted the right a moment ago.
 // If firm is set, a denial is repeated on the current state, because clients act on it for
 // good.
-func (j *Judge) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Ruling, error) {
+func (j *Judge) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error) {
 	v, err := j.opts.Local(ctx)
 	if err != nil {
-		return authz.Ruling{}, unavailable(err)
+		return authz.Decision{}, unavailable(err)
 	}
 	j.setDefaults(&r)
-	ruling, err := j.decideAndClose(v, r)
-	if err != nil || ruling.Allowed || !firm {
-		return ruling, err
+	decision, err := j.decideAndClose(v, r)
+	if err != nil || decision.Allowed || !firm {
+		return decision, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, j.opts.ConfirmTimeout)
 	defer cancel()
 	if v, err = j.opts.Current(ctx); err != nil {
-		return ruling, unavailable(err)
+		return decision, unavailable(err)
 	}
 	holds, err := authz.Hold(v, r.Principal.Evidence)
 	if err != nil || !holds {
 		v.Close()
 		if err != nil {
-			return ruling, unavailable(err)
+			return decision, unavailable(err)
 		}
-		return ruling, authn.ErrChanged
+		return decision, authn.ErrChanged
 	}
 	return j.decideAndClose(v, r)
 }
@@ -206,7 +206,7 @@ func (j *Judge) policySets(v *state.View, warehouse string) (*policySets, error)
 	return out, err
 }
 
-func (j *Judge) decideAndClose(v *state.View, r authz.Request) (authz.Ruling, error) {
+func (j *Judge) decideAndClose(v *state.View, r authz.Request) (authz.Decision, error) {
 	defer v.Close()
 	begun := time.Now()
 	cached, key, ok := j.decisions.get(v, &r)
@@ -216,9 +216,9 @@ func (j *Judge) decideAndClose(v *state.View, r authz.Request) (authz.Ruling, er
 	}
 	f, err := j.policySets(v, r.Resource.Warehouse)
 	if err != nil {
-		return authz.Ruling{}, err
+		return authz.Decision{}, err
 	}
-	out := authz.Ruling{Versions: f.versions, Time: r.Context.Time, Evidence: f.evidence}
+	out := authz.Decision{Versions: f.versions, Time: r.Context.Time, Evidence: f.evidence}
 	if r.Principal.BreakGlass && (r.Action == authz.ActionShowPolicies || r.Action == authz.ActionManagePolicies) {
 		out.Allowed, out.Policies = true, []string{"break-glass"}
 		return out, nil
@@ -232,7 +232,7 @@ func (j *Judge) decideAndClose(v *state.View, r authz.Request) (authz.Ruling, er
 		// Also if no policy that can match uses them: callers cache decisions by the evidence.
 		labels, err := r.Resource.ReadMissingLabels(v)
 		if err != nil {
-			return authz.Ruling{}, unavailable(err)
+			return authz.Decision{}, unavailable(err)
 		}
 		out.Evidence = append(out.Evidence, labels...)
 	}
@@ -241,7 +241,7 @@ func (j *Judge) decideAndClose(v *state.View, r authz.Request) (authz.Ruling, er
 	d := f.sets.Decide(r)
 	rules, err := f.sets.Restrict(&d, v, r)
 	if err != nil {
-		return authz.Ruling{}, unavailable(err)
+		return authz.Decision{}, unavailable(err)
 	}
 	out.Evidence = append(out.Evidence, rules...)
 	out.Allowed, out.Restrictions, out.Contextual = d.Allowed, d.Restricted(), d.Contextual
@@ -260,7 +260,7 @@ func (j *Judge) decideAndClose(v *state.View, r authz.Request) (authz.Ruling, er
 		})
 	}
 	if grants.Err != nil {
-		return authz.Ruling{}, unavailable(grants.Err)
+		return authz.Decision{}, unavailable(grants.Err)
 	}
 	j.decisions.put(key, out)
 	j.opts.Evaluated(time.Since(begun))

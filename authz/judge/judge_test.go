@@ -99,13 +99,13 @@ func TestTheJudgeGoesByThePoliciesInForce(t *testing.T) {
 	t.Parallel()
 	n := &fakeState{}
 	j := newJudge(t, n, n)
-	ask := func(group, warehouse string) authz.Ruling {
+	ask := func(group, warehouse string) authz.Decision {
 		t.Helper()
-		ruling, err := j.Authorize(t.Context(), load(group, warehouse), true)
+		decision, err := j.Authorize(t.Context(), load(group, warehouse), true)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return ruling
+		return decision
 	}
 	if r := ask("reader", "prod"); !r.Allowed || !slices.Equal(r.Policies, []string{"cluster/reader"}) || len(r.Evidence) != 3 || r.Versions[""] != 0 {
 		t.Errorf("with none: %+v", r)
@@ -208,34 +208,34 @@ func TestRecheck(t *testing.T) {
 	t.Parallel()
 	n := &fakeState{}
 	j := newJudge(t, n, n)
-	ruling, err := j.Authorize(t.Context(), load("admin", "prod"), true)
+	decision, err := j.Authorize(t.Context(), load("admin", "prod"), true)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := j.Recheck(t.Context(), ruling.Evidence); err != nil {
+	if err := j.Recheck(t.Context(), decision.Evidence); err != nil {
 		t.Errorf("nothing changed: %v", err)
 	}
 	n.policies(t, "prod", "", 4)
-	if err := j.Recheck(t.Context(), ruling.Evidence); !errors.Is(err, authn.ErrChanged) {
+	if err := j.Recheck(t.Context(), decision.Evidence); !errors.Is(err, authn.ErrChanged) {
 		t.Errorf("there are some now: %v", err)
 	}
-	if ruling, err = j.Authorize(t.Context(), load("admin", "prod"), true); err != nil {
+	if decision, err = j.Authorize(t.Context(), load("admin", "prod"), true); err != nil {
 		t.Fatal(err)
 	}
-	if err := j.Recheck(t.Context(), ruling.Evidence); err != nil {
+	if err := j.Recheck(t.Context(), decision.Evidence); err != nil {
 		t.Errorf("nothing changed: %v", err)
 	}
 	n.policies(t, "prod", "", 6)
-	if err := j.Recheck(t.Context(), ruling.Evidence); !errors.Is(err, authn.ErrChanged) {
+	if err := j.Recheck(t.Context(), decision.Evidence); !errors.Is(err, authn.ErrChanged) {
 		t.Errorf("others now: %v", err)
 	}
 	delete(n.rows, string(state.PolicySetKey("prod")))
 	n.rights = changes.Add(1)
-	if err := j.Recheck(t.Context(), ruling.Evidence); !errors.Is(err, authn.ErrChanged) {
+	if err := j.Recheck(t.Context(), decision.Evidence); !errors.Is(err, authn.ErrChanged) {
 		t.Errorf("none any more: %v", err)
 	}
 	n.err = errors.New("closed")
-	if err := j.Recheck(t.Context(), ruling.Evidence); !errors.Is(err, authn.ErrUnavailable) {
+	if err := j.Recheck(t.Context(), decision.Evidence); !errors.Is(err, authn.ErrUnavailable) {
 		t.Errorf("without a state: %v", err)
 	}
 	if err := j.Recheck(t.Context(), nil); err != nil {
@@ -281,15 +281,15 @@ func TestWhatADenialSaysIsMissing(t *testing.T) {
 		{"DropTable", at(authz.KindTable, "test", "seen", "t"), "warehouse test"},
 		{"DropView", at(authz.KindView, "prod", "hidden", "v"), "view hidden.v"},
 	} {
-		ruling, err := j.Authorize(t.Context(), authz.Request{Principal: authz.Principal{ID: "u"}, Action: tc.action, Resource: tc.on}, true)
+		decision, err := j.Authorize(t.Context(), authz.Request{Principal: authz.Principal{ID: "u"}, Action: tc.action, Resource: tc.on}, true)
 		if err != nil {
 			t.Fatal(err)
 		}
 		got := ""
-		if ruling.Missing != nil {
-			got = ruling.Missing.String()
+		if decision.Missing != nil {
+			got = decision.Missing.String()
 		}
-		if ruling.Allowed || got != tc.want {
+		if decision.Allowed || got != tc.want {
 			t.Errorf("%s on %s: %q is missing, want %q", tc.action, tc.on, got, tc.want)
 		}
 	}
@@ -304,14 +304,14 @@ func TestBreakGlass(t *testing.T) {
 		j := newJudge(t, n, n)
 		for action, want := range map[authz.Action]bool{authz.ActionShowPolicies: true, authz.ActionManagePolicies: true, authz.ActionManageCluster: false} {
 			r := authz.Request{Principal: authz.Principal{ID: "u", BreakGlass: true}, Action: action, Resource: authz.Resource{Kind: authz.KindPolicySet}}
-			if ruling, err := j.Authorize(t.Context(), r, true); err != nil || ruling.Allowed != want {
-				t.Errorf("%s: %+v %v", action, ruling, err)
+			if decision, err := j.Authorize(t.Context(), r, true); err != nil || decision.Allowed != want {
+				t.Errorf("%s: %+v %v", action, decision, err)
 			}
 		}
 		r := load("admin", "prod")
 		r.Principal.BreakGlass = true
-		if ruling, err := j.Authorize(t.Context(), r, true); err != nil || ruling.Allowed {
-			t.Errorf("data: %+v %v", ruling, err)
+		if decision, err := j.Authorize(t.Context(), r, true); err != nil || decision.Allowed {
+			t.Errorf("data: %+v %v", decision, err)
 		}
 	}
 }

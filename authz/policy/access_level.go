@@ -150,7 +150,7 @@ func (s *survey) principalOf(c *candidate) authz.Principal {
 
 // decide makes all tests for a principal, and reports whether it has a right or a grant.
 func (s *survey) decide(p authz.Principal) (a Access, listed bool) {
-	decisions := make([]cedar.Decision, len(s.tests))
+	decisions := make([]cedar.Result, len(s.tests))
 	for i, t := range s.tests {
 		if decisions[i] = s.sets.Decide(authz.Request{Principal: p, Action: t.action, Resource: t.on, Context: s.Context}); decisions[i].Allowed {
 			a.Level = t.level

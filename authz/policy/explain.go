@@ -68,7 +68,7 @@ func (p *Policies) Explain(ctx context.Context, read ledger.Read, q authz.Reques
 	if out.Explanation = sets.Explain(q); grants.Err != nil {
 		return nil, ledger.Unreadable(grants.Err)
 	}
-	if _, err := sets.Restrict(&out.Decision, v, q); err != nil {
+	if _, err := sets.Restrict(&out.Result, v, q); err != nil {
 		return nil, ledger.Unreadable(err)
 	}
 	if out.Allowed && (q.Action == authz.ActionLoadTable || q.Action == authz.ActionLoadView) {

@@ -25,7 +25,7 @@ type Changed struct {
 	// Number is the index of the request.
 	Number int
 	// Now is the decision of the current policies, Then that of the new ones.
-	Now, Then cedar.Decision
+	Now, Then cedar.Result
 }
 
 // maxChanged bounds Replay.Changed.

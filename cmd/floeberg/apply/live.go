@@ -202,7 +202,7 @@ func (l *live) restrictions(ctx context.Context, on place) []management.Restrict
 }
 
 // decide evaluates policies for the caller, without grants. A policy that needs an address or labels fails here, so it counts as allowing.
-func (l *live) decide(ctx context.Context, sets cedar.Sets, action authz.Action, on authz.Resource) cedar.Decision {
+func (l *live) decide(ctx context.Context, sets cedar.Sets, action authz.Action, on authz.Resource) cedar.Result {
 	c := l.caller(ctx)
 	who := authz.Principal{ID: c.ID, Name: c.Name, Tenant: c.Tenant, Groups: c.Groups, Proof: authz.Proof(c.Authentication), Type: authz.TypeService}
 	if who.Proof == authz.ProofOIDC {

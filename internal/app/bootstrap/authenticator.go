@@ -56,12 +56,12 @@ func (a Authenticator) Recheck(ctx context.Context, p authz.Principal) error {
 type Authorizer struct{ *judge.Judge }
 
 // Authorize implements serve.Authorizer.
-func (a Authorizer) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Ruling, error) {
+func (a Authorizer) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error) {
 	switch {
 	case r.Principal.ID != keyPrincipal:
 		return a.Judge.Authorize(ctx, r, firm)
 	case r.Action == authz.ActionShowCluster, r.Action == authz.ActionManageCluster:
-		return authz.Ruling{Allowed: true}, nil
+		return authz.Decision{Allowed: true}, nil
 	}
-	return authz.Ruling{}, &ledger.Error{Kind: ledger.KindUnavailable, Message: "This node belongs to no cluster yet"}
+	return authz.Decision{}, &ledger.Error{Kind: ledger.KindUnavailable, Message: "This node belongs to no cluster yet"}
 }

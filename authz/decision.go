@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Ruling is the decision about a request, with its reasons.
-type Ruling struct {
+// Decision is the decision about a request, with its reasons.
+type Decision struct {
 	Allowed bool
 	// Granted is true if only a grant allows the request.
 	Granted bool
@@ -38,7 +38,7 @@ type Ruling struct {
 }
 
 // LacksPermit reports whether the request is denied although no policy forbids it.
-func (r *Ruling) LacksPermit() bool { return !r.Allowed && len(r.Policies)+len(r.Failures) == 0 }
+func (r *Decision) LacksPermit() bool { return !r.Allowed && len(r.Policies)+len(r.Failures) == 0 }
 
 // Filter decides which entries of a listing a principal may see. It is not safe for concurrent
 // use.
