@@ -47,7 +47,7 @@ func newTeamLake(t *testing.T) (*lake, *shortcuts) {
 	t.Helper()
 	s := &shortcuts{}
 	l := newLake(t, func(o *serve.Options) { s.Authorizer, o.Authorizer = o.Authorizer, s })
-	s.uncached = apitest.NewJudge(t, func() (*state.View, error) {
+	s.uncached = apitest.NewAuthorizer(t, func() (*state.View, error) {
 		v, err := l.Log.State()
 		if err == nil {
 			v.Rights, v.Caches = 0, state.Caches{}

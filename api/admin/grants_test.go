@@ -143,7 +143,7 @@ func TestGrantShowsTheWayAndNoNeighbour(t *testing.T) {
 func TestActionsOfLevels(t *testing.T) {
 	t.Parallel()
 	m := newTeams(t)
-	judge, ann := m.Judge(), authz.Principal{ID: "id-ann", Groups: []string{"analysts"}}
+	authorizer, ann := m.Authorizer(), authz.Principal{ID: "id-ann", Groups: []string{"analysts"}}
 	table := authz.Resource{Kind: authz.KindTable, Warehouse: "default", Namespace: []string{"sales"}, Name: "t"}
 	owned := []authz.Action{"LoadDropped", "ListReports", "MaintainTable", "ManageGrants", "ManageLabels", "ShowGrants"}
 	for rank, level := range authz.Levels() {
@@ -155,7 +155,7 @@ func TestActionsOfLevels(t *testing.T) {
 			for _, action := range cedar.ActionsOn(on.Kind) {
 				want := action.Class() == authz.ClassRead || rank > 0 && action.Class() == authz.ClassWrite || rank > 1 && slices.Contains(owned, action)
 				want = want && on.Warehouse == "default"
-				if got, err := judge.Authorize(t.Context(), authz.Request{Principal: ann, Action: action, Resource: on}, true); err != nil || got.Allowed != want {
+				if got, err := authorizer.Authorize(t.Context(), authz.Request{Principal: ann, Action: action, Resource: on}, true); err != nil || got.Allowed != want {
 					t.Errorf("%s: %s on %s is allowed: %t, %v", level, action, on, got.Allowed, err)
 				}
 			}

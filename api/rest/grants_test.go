@@ -31,7 +31,7 @@ func (s *site) laggingNode(adjust ...func(*nodeOptions)) http.Handler {
 	c := catchingUp{s.Catalog(), &atomic.Bool{}}
 	return s.node("late", append(adjust, func(o *nodeOptions) {
 		o.Catalog = c
-		o.Authorizer = apitest.NewJudge(s.t, func() (*state.View, error) {
+		o.Authorizer = apitest.NewAuthorizer(s.t, func() (*state.View, error) {
 			if c.current.Load() {
 				return s.Log.State()
 			}

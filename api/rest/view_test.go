@@ -259,7 +259,7 @@ func allBut(action authz.Action, on authz.Resource) string {
 func TestRightsOfARename(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	rights := &asking{Authorizer: s.Judge()}
+	rights := &asking{Authorizer: s.Authorizer()}
 	h := s.node("n1", func(o *nodeOptions) { o.Authorizer = rights })
 	createNamespace(t, h, "a")
 	createNamespace(t, h, "b")

@@ -88,7 +88,7 @@ func (a *services) serveAPI(context.Context) error {
 		Origins:          a.config.Limits.CORSOrigins,
 		Rates:            rates,
 		Authenticator:    authenticator,
-		Authorizer:       bootstrap.Authorizer{Judge: authorizer},
+		Authorizer:       bootstrap.Authorizer{Authorizer: authorizer},
 		NodeID:           a.config.NodeID,
 		Logger:           logger,
 		Events:           metrics.APIEvents(a.metrics),

@@ -9,9 +9,9 @@ import (
 
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/authn/oidc"
+	"github.com/floeberg/floeberg/authz/authorizer"
 	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/identity"
-	"github.com/floeberg/floeberg/authz/judge"
 	"github.com/floeberg/floeberg/authz/login"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/state"
@@ -25,8 +25,8 @@ func (a *App) currentView(ctx context.Context) (*state.View, error) {
 	return a.node.View(ctx, cluster.Linearizable, 0)
 }
 
-func (a *services) newAuthorizer() (*judge.Judge, error) {
-	return judge.New(judge.Options{
+func (a *services) newAuthorizer() (*authorizer.Authorizer, error) {
+	return authorizer.New(authorizer.Options{
 		Local:            a.localView,
 		Proven:           a.node.Proven,
 		Current:          a.currentView,

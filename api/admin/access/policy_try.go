@@ -51,19 +51,19 @@ func (a *API) tryPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if err != nil {
 		return nil, err
 	}
-	requests, judged := make([]authz.Request, 0, len(records)), make([]*audit.Record, 0, len(records))
+	requests, evaluated := make([]authz.Request, 0, len(records)), make([]*audit.Record, 0, len(records))
 	for i := range records {
 		if request, ok := recordedRequest(&records[i]); ok {
-			requests, judged = append(requests, request), append(judged, &records[i])
+			requests, evaluated = append(requests, request), append(evaluated, &records[i])
 		}
 	}
 	replay, err := a.Policies.Replay(ctx, c.Read, scope, *body.Text, requests)
 	if err != nil {
 		return nil, err
 	}
-	out := trialOf(replay, judged)
+	out := trialOf(replay, evaluated)
 	out.Missing = append(out.Missing, missing...)
-	if out.Incomplete = len(records) - len(judged); len(records) > 0 {
+	if out.Incomplete = len(records) - len(evaluated); len(records) > 0 {
 		out.Since = &records[len(records)-1].Time
 	}
 	return serve.JSON(replay.Index, out)

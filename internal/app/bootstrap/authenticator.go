@@ -7,7 +7,7 @@ import (
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
-	"github.com/floeberg/floeberg/authz/judge"
+	"github.com/floeberg/floeberg/authz/authorizer"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -53,13 +53,13 @@ func (a Authenticator) Recheck(ctx context.Context, p authz.Principal) error {
 }
 
 // Authorizer adds the rights of the --bootstrap-key of a node that belongs to no cluster yet.
-type Authorizer struct{ *judge.Judge }
+type Authorizer struct{ *authorizer.Authorizer }
 
 // Authorize implements serve.Authorizer.
 func (a Authorizer) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error) {
 	switch {
 	case r.Principal.ID != keyPrincipal:
-		return a.Judge.Authorize(ctx, r, firm)
+		return a.Authorizer.Authorize(ctx, r, firm)
 	case r.Action == authz.ActionShowCluster, r.Action == authz.ActionManageCluster:
 		return authz.Decision{Allowed: true}, nil
 	}

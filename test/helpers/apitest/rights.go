@@ -6,15 +6,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/authz/judge"
+	"github.com/floeberg/floeberg/authz/authorizer"
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// NewJudge returns an authorizer for the policies in the states that view returns.
-func NewJudge(t testing.TB, view func() (*state.View, error)) *judge.Judge {
+// NewAuthorizer returns an authorizer for the policies in the states that view returns.
+func NewAuthorizer(t testing.TB, view func() (*state.View, error)) *authorizer.Authorizer {
 	t.Helper()
 	states := func(context.Context) (*state.View, error) { return view() }
-	j, err := judge.New(judge.Options{
+	j, err := authorizer.New(authorizer.Options{
 		Local: states, Proven: states, Current: states, DefaultWarehouse: func() string { return "default" },
 		NowMs:  func() uint64 { return uint64(time.Now().UnixMilli()) },
 		Logger: slog.New(slog.DiscardHandler),
@@ -26,9 +26,9 @@ func NewJudge(t testing.TB, view func() (*state.View, error)) *judge.Judge {
 }
 
 // ReadyMade returns an authorizer for a cluster without policies of its own.
-func ReadyMade(t testing.TB) *judge.Judge {
+func ReadyMade(t testing.TB) *authorizer.Authorizer {
 	t.Helper()
-	return NewJudge(t, func() (*state.View, error) { return state.NewView(nothing{}, 1, 1, nil), nil })
+	return NewAuthorizer(t, func() (*state.View, error) { return state.NewView(nothing{}, 1, 1, nil), nil })
 }
 
 // nothing is an empty state.

@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
+	"github.com/floeberg/floeberg/authz/authorizer"
 	"github.com/floeberg/floeberg/authz/cedar"
-	"github.com/floeberg/floeberg/authz/judge"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
@@ -119,15 +119,15 @@ func (s *Site) Options(id string) serve.Options {
 		s.T.Fatal(err)
 	}
 	return serve.Options{
-		Authenticator: keys, Authorizer: s.Judge(), Ledger: s.Ledger(), NodeID: id, Logger: slog.New(slog.DiscardHandler),
+		Authenticator: keys, Authorizer: s.Authorizer(), Ledger: s.Ledger(), NodeID: id, Logger: slog.New(slog.DiscardHandler),
 		DefaultWarehouse: func() string { return "default" },
 	}
 }
 
-// Judge returns an authorizer for the site's policies.
-func (s *Site) Judge() *judge.Judge {
+// Authorizer returns an authorizer for the site's policies.
+func (s *Site) Authorizer() *authorizer.Authorizer {
 	s.T.Helper()
-	return NewJudge(s.T, s.Log.State)
+	return NewAuthorizer(s.T, s.Log.State)
 }
 
 // PutPolicies sets the policies of a warehouse, or of the cluster if scope is "".

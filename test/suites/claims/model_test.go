@@ -225,8 +225,8 @@ type verdict struct {
 	may  bool
 }
 
-// judge returns the verdict on a request that gives directories to a table. replaced are the live tables that don't count.
-func (w *world) judge(as string, directories []string, replaced ...*table) (v verdict) {
+// evaluate returns the verdict on a request that gives directories to a table. replaced are the live tables that don't count.
+func (w *world) evaluate(as string, directories []string, replaced ...*table) (v verdict) {
 	for _, t := range w.tables {
 		v.may = v.may || t.status == live && !slices.Contains(replaced, t) && overlaps(t.directories(), directories...)
 		if slices.ContainsFunc(t.earlierNames, func(name string) bool { return w.restricts(as, name) }) {

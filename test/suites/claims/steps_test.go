@@ -131,7 +131,7 @@ func (w *world) create(as string, staged bool) bool {
 	body := object{"name": t.name, "schema": schema, "stage-create": staged}
 	if t.generated = as != eve && w.oneIn(3); !t.generated {
 		location := w.location()
-		body["location"], v = location, w.judge(as, []string{location})
+		body["location"], v = location, w.evaluate(as, []string{location})
 	}
 	w.logf("    %v at %v", t, body["location"])
 	response := w.send(as, "POST", tablesPath, body)
@@ -156,7 +156,7 @@ func (w *world) create(as string, staged bool) bool {
 		object{"action": "add-spec", "spec": object{"spec-id": 0, "fields": []object{}}}, object{"action": "set-default-spec", "spec-id": -1},
 		object{"action": "add-sort-order", "sort-order": object{"order-id": 0, "fields": []object{}}}, object{"action": "set-default-sort-order", "sort-order-id": -1},
 	))
-	if !w.accepted(response, w.judge(as, t.directories())) {
+	if !w.accepted(response, w.evaluate(as, t.directories())) {
 		return false
 	}
 	w.tables = append(w.tables, t)
@@ -200,7 +200,7 @@ func (w *world) addDirectory(as string, t *table) bool {
 		return false
 	}
 	w.logf("    %s", directory)
-	if !w.accepted(w.send(as, "POST", managedPath+"/tables/"+t.name+"/folders", management.AddFolders{Locations: []string{directory}}), w.judge(as, []string{directory}, t)) {
+	if !w.accepted(w.send(as, "POST", managedPath+"/tables/"+t.name+"/folders", management.AddFolders{Locations: []string{directory}}), w.evaluate(as, []string{directory}, t)) {
 		return false
 	}
 	t.added = append(t.added, directory)
@@ -288,7 +288,7 @@ func (w *world) undrop(t *table) bool {
 	name := w.freeName(admin)
 	w.logf("    as %s", name)
 	body := management.Undrop{Kind: "table", Path: []string{"n", t.name}, ID: t.dropID, As: []string{"n", name}}
-	if name == "" || !w.accepted(w.send(admin, "POST", warehousePath+"/undrop", body), w.judge(admin, t.directories())) {
+	if name == "" || !w.accepted(w.send(admin, "POST", warehousePath+"/undrop", body), w.evaluate(admin, t.directories())) {
 		return false
 	}
 	w.enter(t, name)
@@ -317,7 +317,7 @@ func (w *world) register(as string, t, old *table, imported bool) bool {
 		return false
 	}
 	w.logf("    as %s, in place of %v", name, old)
-	v := w.judge(as, []string{t.Metadata.Location}, old)
+	v := w.evaluate(as, []string{t.Metadata.Location}, old)
 	v.may = v.may || !w.keepsFiles(t) || t.requested // Its purge has begun, or is held.
 	if t.status == purged && t.requested && w.canUndrop(t) {
 		v.must = "its purge waits"
@@ -353,7 +353,7 @@ func (w *world) rollBack(t *table) bool {
 func (w *world) importNew() bool {
 	t := w.newTable(w.freeName(admin))
 	t.Metadata.Location = pick(w, w.location(), w.at(fmt.Sprint("hive/", t.number)))
-	if t.name == "" || w.judge(admin, t.directories()).may {
+	if t.name == "" || w.evaluate(admin, t.directories()).may {
 		return false
 	}
 	s := w.snapshot(t, "append", nil, w.writeData(t))

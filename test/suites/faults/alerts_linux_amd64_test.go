@@ -231,9 +231,9 @@ func (w *watch) awaitEnd(t *testing.T) {
 	}))
 }
 
-// judge reports the alerts that fired without their cause. It reports gaps in the log archive, and the alerts that never
+// evaluate reports the alerts that fired without their cause. It reports gaps in the log archive, and the alerts that never
 // have a cause, even if they were there for a moment only.
-func (w *watch) judge(t *testing.T) {
+func (w *watch) evaluate(t *testing.T) {
 	t.Helper()
 	run := time.Since(w.since).Milliseconds()
 	found, err := w.server.QuerySeries(t.Context(), fmt.Sprintf("ALERTS[%dms]", run))

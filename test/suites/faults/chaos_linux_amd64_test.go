@@ -61,7 +61,7 @@ func TestChaos(t *testing.T) {
 			return
 		}
 	}
-	c.alerts.judge(t)
+	c.alerts.evaluate(t)
 }
 
 // chaos is a cluster with all kinds of faults.

@@ -1,5 +1,5 @@
-// Package judge authorizes requests by the policies in the replicated state.
-package judge
+// Package authorizer authorizes requests by the policies in the replicated state.
+package authorizer
 
 import (
 	"context"
@@ -36,15 +36,15 @@ type Options struct {
 	ConfirmTimeout time.Duration
 }
 
-// Judge authorizes requests. It caches the compiled policy sets. It is safe for concurrent use.
-type Judge struct {
+// Authorizer authorizes requests. It caches the compiled policy sets. It is safe for concurrent use.
+type Authorizer struct {
 	opts      Options
 	sets      setCache
 	decisions decisions
 }
 
 // New returns a judge that uses the replicated state.
-func New(opts Options) (*Judge, error) {
+func New(opts Options) (*Authorizer, error) {
 	if opts.Local == nil || opts.Proven == nil || opts.Current == nil || opts.NowMs == nil {
 		return nil, errors.New("judge: Local, Proven, Current and NowMs are required")
 	}
@@ -61,7 +61,7 @@ func New(opts Options) (*Judge, error) {
 	if err != nil {
 		return nil, fmt.Errorf("judge: cache of decisions: %w", err)
 	}
-	return &Judge{opts: opts, sets: setCache{logger: opts.Logger}, decisions: decisions}, nil
+	return &Authorizer{opts: opts, sets: setCache{logger: opts.Logger}, decisions: decisions}, nil
 }
 
 // Authorize decides about a request. It returns authn.ErrUnavailable if the state can't be
@@ -71,7 +71,7 @@ func New(opts Options) (*Judge, error) {
 // that it was withdrawn. A denial may be wrong if another node granted the right a moment ago.
 // If firm is set, a denial is repeated on the current state, because clients act on it for
 // good.
-func (j *Judge) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error) {
+func (j *Authorizer) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error) {
 	v, err := j.opts.Local(ctx)
 	if err != nil {
 		return authz.Decision{}, unavailable(err)
@@ -99,7 +99,7 @@ func (j *Judge) Authorize(ctx context.Context, r authz.Request, firm bool) (auth
 
 // Recheck returns authn.ErrChanged if evidence has changed in the newest state that this node
 // has shown; see authn.Keys.
-func (j *Judge) Recheck(ctx context.Context, evidence []authz.Evidence) error {
+func (j *Authorizer) Recheck(ctx context.Context, evidence []authz.Evidence) error {
 	if len(evidence) == 0 {
 		return nil
 	}
@@ -119,7 +119,7 @@ func (j *Judge) Recheck(ctx context.Context, evidence []authz.Evidence) error {
 }
 
 // LiftedPolicySets returns the sets with a policy that limits reading one name of a warehouse, but not the other; see [cedar.Sets.LiftedByRename].
-func (j *Judge) LiftedPolicySets(v *state.View, from, to authz.Resource, viewColumns *types.Lineage) ([]string, error) {
+func (j *Authorizer) LiftedPolicySets(v *state.View, from, to authz.Resource, viewColumns *types.Lineage) ([]string, error) {
 	f, err := j.policySets(v, from.Warehouse)
 	if err != nil {
 		return nil, err
@@ -142,7 +142,7 @@ func (j *Judge) LiftedPolicySets(v *state.View, from, to authz.Resource, viewCol
 func unavailable(err error) error { return fmt.Errorf("%w: %w", authn.ErrUnavailable, err) }
 
 // LabelUse returns how the policies that apply in a warehouse depend on labels.
-func (j *Judge) LabelUse(v *state.View, warehouse string) (authz.LabelUse, error) {
+func (j *Authorizer) LabelUse(v *state.View, warehouse string) (authz.LabelUse, error) {
 	f, err := j.policySets(v, warehouse)
 	if err != nil {
 		return authz.LabelUse{}, err
@@ -154,7 +154,7 @@ func (j *Judge) LabelUse(v *state.View, warehouse string) (authz.LabelUse, error
 }
 
 // setDefaults sets the default warehouse and the time.
-func (j *Judge) setDefaults(r *authz.Request) {
+func (j *Authorizer) setDefaults(r *authz.Request) {
 	if r.Resource.Warehouse == "" && r.Resource.Kind != authz.KindCluster && r.Resource.Kind != authz.KindPolicySet {
 		r.Resource.Warehouse = j.opts.DefaultWarehouse()
 	}
@@ -173,7 +173,7 @@ type policySets struct {
 }
 
 // policySets returns the policy sets that apply in a warehouse; "" is none.
-func (j *Judge) policySets(v *state.View, warehouse string) (*policySets, error) {
+func (j *Authorizer) policySets(v *state.View, warehouse string) (*policySets, error) {
 	out := &policySets{versions: make(map[string]uint64, 2)}
 	take := func(scope string) (*cedar.Set, error) {
 		head, revision, ok, err := v.PolicySet(scope)
@@ -206,7 +206,7 @@ func (j *Judge) policySets(v *state.View, warehouse string) (*policySets, error)
 	return out, err
 }
 
-func (j *Judge) decideAndClose(v *state.View, r authz.Request) (authz.Decision, error) {
+func (j *Authorizer) decideAndClose(v *state.View, r authz.Request) (authz.Decision, error) {
 	defer v.Close()
 	begun := time.Now()
 	cached, key, ok := j.decisions.get(v, &r)

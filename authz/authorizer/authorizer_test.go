@@ -1,4 +1,4 @@
-package judge_test
+package authorizer_test
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
-	"github.com/floeberg/floeberg/authz/judge"
+	"github.com/floeberg/floeberg/authz/authorizer"
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
@@ -66,9 +66,9 @@ func (n *fakeState) policies(t *testing.T, scope, text string, revision uint64) 
 	n.put(t, state.PolicySetKey(scope), revision, &state.PolicySet{Version: revision})
 }
 
-func newJudge(t *testing.T, local, current *fakeState) *judge.Judge {
+func newAuthorizer(t *testing.T, local, current *fakeState) *authorizer.Authorizer {
 	t.Helper()
-	j, err := judge.New(judge.Options{
+	j, err := authorizer.New(authorizer.Options{
 		Local: local.view, Proven: local.view, Current: current.view, NowMs: func() uint64 { return 1_700_000_000_000 },
 		DefaultWarehouse: func() string { return "prod" }, Logger: slog.New(slog.DiscardHandler), ConfirmTimeout: time.Minute,
 	})
@@ -95,10 +95,10 @@ const (
 	nobody = `@id("no") forbid (principal, action, resource);`
 )
 
-func TestTheJudgeGoesByThePoliciesInForce(t *testing.T) {
+func TestAuthorizerUsesCurrentPolicies(t *testing.T) {
 	t.Parallel()
 	n := &fakeState{}
-	j := newJudge(t, n, n)
+	j := newAuthorizer(t, n, n)
 	ask := func(group, warehouse string) authz.Decision {
 		t.Helper()
 		decision, err := j.Authorize(t.Context(), load(group, warehouse), true)
@@ -148,7 +148,7 @@ func TestPoliciesThatCantBeRead(t *testing.T) {
 		} {
 			n := &fakeState{}
 			spoil(n)
-			j := newJudge(t, n, n)
+			j := newAuthorizer(t, n, n)
 			for range 2 {
 				r, err := j.Authorize(t.Context(), load("admin", "prod"), true)
 				if err != nil || r.Allowed || len(r.Failures) != 1 {
@@ -173,7 +173,7 @@ func TestADenialIsOfTheCurrentState(t *testing.T) {
 	local, current := &fakeState{}, &fakeState{}
 	local.policies(t, "", nobody, 3)
 	current.policies(t, "", onlyG, 5)
-	j := newJudge(t, local, current)
+	j := newAuthorizer(t, local, current)
 	if r, err := j.Authorize(t.Context(), load("g", "prod"), true); err != nil || !r.Allowed || r.Evidence[0].Revision != 5 {
 		t.Errorf("given on another node: %+v %v", r, err)
 	}
@@ -207,7 +207,7 @@ func TestADenialIsOfTheCurrentState(t *testing.T) {
 func TestRecheck(t *testing.T) {
 	t.Parallel()
 	n := &fakeState{}
-	j := newJudge(t, n, n)
+	j := newAuthorizer(t, n, n)
 	decision, err := j.Authorize(t.Context(), load("admin", "prod"), true)
 	if err != nil {
 		t.Fatal(err)
@@ -251,7 +251,7 @@ func TestWhatADenialSaysIsMissing(t *testing.T) {
 		permit (principal == Floeberg::User::"u", action in [Floeberg::Action::"LoadNamespace", Floeberg::Action::"LoadTable", Floeberg::Action::"LoadView"], resource in Floeberg::Namespace::"prod/seen");`
 	n := &fakeState{}
 	n.policies(t, "", text, 1)
-	j := newJudge(t, n, n)
+	j := newAuthorizer(t, n, n)
 	at := func(kind authz.Kind, warehouse string, path ...string) authz.Resource {
 		r := authz.Resource{Kind: kind, Warehouse: warehouse}
 		if kind == authz.KindTable || kind == authz.KindView {
@@ -301,7 +301,7 @@ func TestBreakGlass(t *testing.T) {
 	for _, text := range []string{nobody, "permit ("} {
 		n := &fakeState{}
 		n.policies(t, "", text, 1)
-		j := newJudge(t, n, n)
+		j := newAuthorizer(t, n, n)
 		for action, want := range map[authz.Action]bool{authz.ActionShowPolicies: true, authz.ActionManagePolicies: true, authz.ActionManageCluster: false} {
 			r := authz.Request{Principal: authz.Principal{ID: "u", BreakGlass: true}, Action: action, Resource: authz.Resource{Kind: authz.KindPolicySet}}
 			if decision, err := j.Authorize(t.Context(), r, true); err != nil || decision.Allowed != want {
@@ -318,7 +318,7 @@ func TestBreakGlass(t *testing.T) {
 
 func TestNewWantsItsParts(t *testing.T) {
 	t.Parallel()
-	if _, err := judge.New(judge.Options{}); err == nil || !strings.Contains(err.Error(), "required") {
+	if _, err := authorizer.New(authorizer.Options{}); err == nil || !strings.Contains(err.Error(), "required") {
 		t.Errorf("%v", err)
 	}
 }

@@ -1,4 +1,4 @@
-package judge_test
+package authorizer_test
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/floeberg/floeberg/authz"
-	"github.com/floeberg/floeberg/authz/judge"
+	"github.com/floeberg/floeberg/authz/authorizer"
 	"github.com/floeberg/floeberg/fsm/state"
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
@@ -46,13 +46,13 @@ func TestCachedDecisions(t *testing.T) {
 	}
 	rapid.Check(t, func(r *rapid.T) {
 		n := &fakeState{}
-		withCache := newJudge(t, n, n)
+		withCache := newAuthorizer(t, n, n)
 		uncached := func(ctx context.Context) (*state.View, error) {
 			v, err := n.view(ctx)
 			v.Rights = 0
 			return v, err
 		}
-		without, err := judge.New(judge.Options{
+		without, err := authorizer.New(authorizer.Options{
 			Local: uncached, Proven: uncached, Current: uncached, NowMs: func() uint64 { return 1_700_000_000_000 },
 			DefaultWarehouse: func() string { return "prod" },
 		})

@@ -1,4 +1,4 @@
-package judge
+package authorizer
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 
 // Filter returns a filter for the resources of a kind directly in the request's resource, and
 // the records that it depends on.
-func (j *Judge) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.Evidence, error) {
+func (j *Authorizer) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.Evidence, error) {
 	v, err := j.opts.Local(ctx)
 	if err != nil {
 		return nil, nil, unavailable(err)
@@ -24,7 +24,7 @@ func (j *Judge) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (a
 	if found.broken {
 		return denyAll{}, found.evidence, nil
 	}
-	f := &filter{judge: j, sets: found.sets, request: r, kind: kind}
+	f := &filter{authorizer: j, sets: found.sets, request: r, kind: kind}
 	if err := f.readGrants(v); err != nil {
 		return nil, nil, unavailable(err)
 	}
@@ -34,10 +34,10 @@ func (j *Judge) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (a
 // filter takes grants and labels from the state that is listed, so they need no evidence.
 type filter struct {
 	*cedar.Filter
-	judge   *Judge
-	sets    cedar.Sets
-	request authz.Request
-	kind    authz.Kind
+	authorizer *Authorizer
+	sets       cedar.Sets
+	request    authz.Request
+	kind       authz.Kind
 	// rights is the [state.View.Rights] of the state that the grants are from.
 	rights uint64
 }
@@ -54,7 +54,7 @@ func (f *filter) AllowsAllTables(ctx context.Context) bool {
 	if all := f.kind == authz.KindTable && f.AllowsAll(); !all || f.request.Action != authz.ActionLoadTable {
 		return all
 	}
-	v, err := f.judge.opts.Local(ctx)
+	v, err := f.authorizer.opts.Local(ctx)
 	if err != nil {
 		return false
 	}
@@ -66,7 +66,7 @@ func (f *filter) AllowsAllTables(ctx context.Context) bool {
 // AllowsTablesBelow implements authz.TreeFilter.
 func (f *filter) AllowsTablesBelow(ctx context.Context, action authz.Action) func(top string) bool {
 	none := func(string) bool { return false }
-	v, err := f.judge.opts.Local(ctx)
+	v, err := f.authorizer.opts.Local(ctx)
 	if err != nil {
 		return none
 	}

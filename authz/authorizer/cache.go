@@ -1,4 +1,4 @@
-package judge
+package authorizer
 
 import (
 	"log/slog"

@@ -1,4 +1,4 @@
-package judge
+package authorizer
 
 import (
 	"github.com/floeberg/floeberg/authz"
