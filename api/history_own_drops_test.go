@@ -59,7 +59,7 @@ func TestPrincipalSeesItsOwnDropsAndNoOthers(t *testing.T) {
 	l.load("n.mine")
 }
 
-func TestOwnDropNeedsTheRightsOfToday(t *testing.T) {
+func TestOwnDropNeedsThePermissionsOfToday(t *testing.T) {
 	t.Parallel()
 	l := newSharedLake(t)
 	l.create("n.t", "")

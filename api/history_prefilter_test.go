@@ -50,7 +50,7 @@ func newTeamLake(t *testing.T) (*lake, *shortcuts) {
 	s.uncached = apitest.NewAuthorizer(t, func() (*state.View, error) {
 		v, err := l.Log.State()
 		if err == nil {
-			v.Rights, v.Caches = 0, state.Caches{}
+			v.PermissionsVersion, v.Caches = 0, state.Caches{}
 		}
 		return v, err
 	})
@@ -114,13 +114,13 @@ func TestShortcutsShowWhatTheFullDecisionShows(t *testing.T) {
 		}
 		return all
 	}
-	compare := func(rights any) {
+	compare := func(permissions any) {
 		t.Helper()
 		s.off.Store(true)
 		want := shown()
 		s.off.Store(false)
 		if diff := cmp.Diff(want, shown()); diff != "" || want[0] == "[]" {
-			t.Errorf("%v shows %v: %s", rights, want[0], diff)
+			t.Errorf("%v shows %v: %s", permissions, want[0], diff)
 		}
 	}
 	const permit, forbid = `permit (principal in Floeberg::Group::"team", action, resource`, `forbid (principal in Floeberg::Group::"team", action, resource is Floeberg::Table)`

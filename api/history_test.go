@@ -414,7 +414,7 @@ func TestThePastHidesWhatIsHiddenToday(t *testing.T) {
 	}
 }
 
-func TestUndoNeedsTheRightsOfItsSteps(t *testing.T) {
+func TestUndoNeedsThePermissionsOfItsSteps(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)
 	l.PutPolicies("", `permit (principal in Floeberg::Group::"admin", action, resource); permit (principal, action in Floeberg::Action::"Read", resource);
@@ -431,7 +431,7 @@ func TestUndoNeedsTheRightsOfItsSteps(t *testing.T) {
 	l.do(403, "POST", ownPath+"/purge", management.PurgeNow{Path: levels("n.new")})
 }
 
-func TestUndoLeavesNoNameEmptyForLackOfRights(t *testing.T) {
+func TestUndoLeavesNoNameEmptyForLackOfPermissions(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)
 	l.PutPolicies("", `permit (principal in Floeberg::Group::"admin", action, resource);

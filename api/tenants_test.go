@@ -543,12 +543,12 @@ func TestTenantsListTheirOwn(t *testing.T) {
 		}
 		for _, pair := range pairs(me) {
 			s.alike(t, me, me, "GET", "/management/v1/usage?warehouse=WH&namespace=NS", "", pair)
-			var rights [2]string
+			var permissions [2]string
 			for i, p := range pair {
-				rights[i] = s.ask(me, "GET", s.fill(p, me).Replace("/management/v1/whoami?warehouse=WH&name=NS%1Ft"), "").Want(t, s, 200).Body.String()
+				permissions[i] = s.ask(me, "GET", s.fill(p, me).Replace("/management/v1/whoami?warehouse=WH&name=NS%1Ft"), "").Want(t, s, 200).Body.String()
 			}
-			if rights[0] != rights[1] {
-				t.Errorf("%s has the rights %s in %v, but %s in %v", me, rights[0], pair[0], rights[1], pair[1])
+			if permissions[0] != permissions[1] {
+				t.Errorf("%s has the rights %s in %v, but %s in %v", me, permissions[0], pair[0], permissions[1], pair[1])
 			}
 		}
 		s.ask(me, "GET", "/v1/config?warehouse=default", "").Want(t, s, 200)

@@ -109,7 +109,7 @@ func TestTrapNamesThatForge(t *testing.T) {
 }
 
 // Properties say nothing of whose a thing is, whoever sets them.
-func TestTrapPropertiesThatGiveRights(t *testing.T) {
+func TestTrapPropertiesThatGivePermissions(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
 	for _, property := range []string{"_tenant_id", "tenant", "tenant_id", "owner", "Owner", "floeberg.tenant", "location "} {

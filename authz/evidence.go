@@ -7,15 +7,15 @@ import "github.com/floeberg/floeberg/fsm/state"
 type Evidence struct {
 	Key      []byte
 	Revision uint64
-	// Rights is the state's [state.View.Rights], or 0 if that does not cover the record.
-	Rights uint64
+	// PermissionsVersion is the state's [state.View.Rights], or 0 if that does not cover the record.
+	PermissionsVersion uint64
 }
 
 // Seen returns the evidence that a state has a record at a revision.
 func Seen(in *state.View, key []byte, revision uint64) Evidence {
 	e := Evidence{Key: key, Revision: revision}
-	if state.DecidesRights(key) {
-		e.Rights = in.Rights
+	if state.AffectsPermissions(key) {
+		e.PermissionsVersion = in.PermissionsVersion
 	}
 	return e
 }
@@ -23,7 +23,7 @@ func Seen(in *state.View, key []byte, revision uint64) Evidence {
 // Hold tells whether all evidence still holds in a state.
 func Hold(in *state.View, evidence []Evidence) (bool, error) {
 	for _, e := range evidence {
-		if e.Rights != 0 && e.Rights == in.Rights {
+		if e.PermissionsVersion != 0 && e.PermissionsVersion == in.PermissionsVersion {
 			continue
 		}
 		got, ok, err := in.Get(e.Key)

@@ -22,8 +22,8 @@ type unsettled struct {
 	}
 	// index and term are those of the last such entry; 0 if there is none.
 	index, term uint64
-	// rights are the keys in these entries that decide rights. They may have more.
-	rights []state.KeyRange
+	// permissionKeys are the keys in these entries that decide rights. They may have more.
+	permissionKeys []state.KeyRange
 	// blank is set if the node has started without a log. It may have had any entry, until it has caught up.
 	blank    bool
 	progress *catchUp
@@ -36,15 +36,15 @@ func findUnsettled(ctx context.Context, store *raftstore.Store, machine Machine,
 		for _, entry := range entries {
 			u.index, u.term = entry.Index, entry.Term
 			if entry.Type == raft.LogCommand {
-				u.rights = append(u.rights, changedRights(entry.Data)...)
+				u.permissionKeys = append(u.permissionKeys, changedPermissionKeys(entry.Data)...)
 			}
 		}
 		return nil
 	})
 }
 
-// changedRights returns the keys that an entry may change, at least those that decide rights.
-func changedRights(data []byte) (keys []state.KeyRange) {
+// changedPermissionKeys returns the keys that an entry may change, at least those that decide rights.
+func changedPermissionKeys(data []byte) (keys []state.KeyRange) {
 	entry, err := command.Decode(data, command.NewestVersion)
 	if err != nil || entry.Restores() {
 		return []state.KeyRange{{End: []byte{0xFF}}}
@@ -55,7 +55,7 @@ func changedRights(data []byte) (keys []state.KeyRange) {
 				keys = append(keys, state.KeyRange{Start: r.GetStart(), End: r.GetEnd()})
 			}
 			for _, key := range [][]byte{w.GetPut().GetKey(), w.GetDelete()} {
-				if len(key) > 0 && state.DecidesRights(key) {
+				if len(key) > 0 && state.AffectsPermissions(key) {
 					keys = append(keys, onlyKey(key))
 				}
 			}
@@ -78,17 +78,17 @@ func (u *unsettled) check() error {
 	return fmt.Errorf("%w: %w", ErrUnavailable, ErrUnsettled)
 }
 
-// RightsView returns this node's state for authentication and authorization. It asks no other node. After a crash,
+// PermissionsView returns this node's state for authentication and authorization. It asks no other node. After a crash,
 // a record that the node may have changed before can't be read until a leader has settled it. So a revoked key stays
 // refused, and other keys work. The caller closes the view.
-func (n *Node) RightsView() (*state.View, error) {
+func (n *Node) PermissionsView() (*state.View, error) {
 	refusal := n.unsettled.check() // before the view is made
 	view, err := n.machine.View()
 	if err != nil || refusal == nil {
 		return view, err
 	}
 	// Its Rights are unknown, so nothing is cached from it.
-	guarded := state.NewView(&guardedReader{view, n.unsettled.rights, refusal}, view.Index, view.TimeMs, view.Close)
+	guarded := state.NewView(&guardedReader{view, n.unsettled.permissionKeys, refusal}, view.Index, view.TimeMs, view.Close)
 	guarded.Calendar = view.Calendar
 	guarded.CommandVersion = view.CommandVersion
 	guarded.History.Continued = view.History.Continued

@@ -21,7 +21,7 @@ func putKey(name, value string) *command.Transaction {
 // keyOn returns the record of an API key as authentication sees it.
 func keyOn(t *testing.T, n *cluster.Node, name string) (string, error) {
 	t.Helper()
-	view, err := n.RightsView()
+	view, err := n.PermissionsView()
 	if err != nil {
 		t.Fatal(err)
 	}

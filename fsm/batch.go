@@ -184,8 +184,8 @@ func (b *batch) remove(key []byte, seen func(raw []byte) error) error {
 
 func (b *batch) invalidate(key []byte) {
 	b.pos.caches.Invalidate(key, b.pos.index)
-	if state.DecidesRights(key) {
-		b.pos.rights++
+	if state.AffectsPermissions(key) {
+		b.pos.permissionsVersion++
 	}
 }
 

@@ -60,10 +60,10 @@ type moment struct {
 	past state.History
 	// calendar relates replicated time to steady time, from command.SetTimeVersion on.
 	calendar calendar.Calendar
-	// rights rises on this node with each change of a record that rights depend on; 0 is unknown.
-	rights uint64
-	caches state.Caches
-	at     time.Time
+	// permissionsVersion rises on this node with each change of a record that rights depend on; 0 is unknown.
+	permissionsVersion uint64
+	caches             state.Caches
+	at                 time.Time
 }
 
 // Open opens the state in a folder, or creates a new one.
@@ -99,7 +99,7 @@ func Open(opts Options) (_ *Machine, err error) {
 		s.release()
 		return nil, err
 	}
-	pos.at, pos.rights, pos.caches = opts.Now(), 1, state.NewCaches()
+	pos.at, pos.permissionsVersion, pos.caches = opts.Now(), 1, state.NewCaches()
 	m.store = s
 	m.pos.Store(&pos)
 	m.history.add(pos.position)

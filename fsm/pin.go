@@ -111,7 +111,7 @@ func (m *Machine) stopSharing() {
 // view returns a view of the state, which releases it when it is closed.
 func (h *pinnedState) view() *state.View {
 	v := state.NewView(h, h.pos.index, h.pos.replicatedMs(), h.unpin)
-	v.CommandVersion, v.Rights, v.Caches = h.pos.version, h.pos.rights, h.pos.caches
+	v.CommandVersion, v.PermissionsVersion, v.Caches = h.pos.version, h.pos.permissionsVersion, h.pos.caches
 	v.Revision, v.History, v.Calendar = h.pos.revision, h.pos.past, h.pos.calendar
 	return v
 }

@@ -136,7 +136,7 @@ func (m *Machine) buildStore(name string, header Header, in io.Reader) (_ *store
 
 // replaceStore replaces the old store by a restored one.
 func (m *Machine) replaceStore(old, next *store, pos moment) {
-	pos.at, pos.rights = m.opts.Now(), max(m.pos.Load().rights, pos.rights)+1
+	pos.at, pos.permissionsVersion = m.opts.Now(), max(m.pos.Load().permissionsVersion, pos.permissionsVersion)+1
 	pos.caches = state.NewCaches()
 	old.closed = func(err error) {
 		if err == nil {

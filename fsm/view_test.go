@@ -101,13 +101,13 @@ func TestValuesOutliveTheCall(t *testing.T) {
 }
 
 // Decisions are cached as long as the number stands still.
-func TestRightsNumber(t *testing.T) {
+func TestPermissionsVersion(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
 	index := uint64(0)
 	number := func() uint64 {
 		v := view(t, m)
-		return v.Rights
+		return v.PermissionsVersion
 	}
 	last := number()
 	step := func(name string, changes bool, writes ...any) {

@@ -35,7 +35,7 @@ func accessPanel(r *request, at place) templ.Component {
 		ctx = templ.InitializeContext(ctx)
 		ctx = templ.ClearChildren(ctx)
 		if r.kind() != client.KindNamespace {
-			templ_7745c5c3_Err = ownRights(r, at).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = ownPermissions(r, at).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
@@ -133,7 +133,7 @@ func accessPanel(r *request, at place) templ.Component {
 	})
 }
 
-func ownRights(r *request, at place) templ.Component {
+func ownPermissions(r *request, at place) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -154,7 +154,7 @@ func ownRights(r *request, at place) templ.Component {
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		if err := r.rightsAt(at).err; err != nil {
+		if err := r.permissionsAt(at).err; err != nil {
 			templ_7745c5c3_Err = failed(r, "permissions", err).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err

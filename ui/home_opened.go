@@ -17,7 +17,7 @@ const (
 )
 
 func (r *request) userDigest() string {
-	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(r.rightsAt(r.here()).caller.ID)))
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(r.permissionsAt(r.here()).caller.ID)))
 }
 
 // openedTables returns the tables that this user opened in this browser, the newest first.

@@ -57,7 +57,7 @@ func (c *console) keys(r *request) (_ templ.Component, err error) {
 // mayChangeKey reports whether the user may update, rotate and revoke a key. Only admins may do that to keys
 // without a group, or with groups that they are not in.
 func (r *request) mayChangeKey(k *management.Key) bool {
-	me := r.rightsAt(r.here()).caller
+	me := r.permissionsAt(r.here()).caller
 	foreign := len(without(k.Groups, me.Groups)) > 0 || len(k.Groups) == 0 && k.Principal != me.ID
 	return r.may(authz.ActionManageKeys) && (!foreign || slices.Contains(me.Groups, authz.GroupAdmin))
 }

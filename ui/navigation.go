@@ -62,7 +62,7 @@ func (r *request) navigation() (pages []tab) {
 		allowed := r.may(d.action)
 		if d.action == authz.ActionGetConfig {
 			warehouse := r.openWarehouse()
-			implied := r.here().warehouse == "" && warehouse == r.rightsAt(r.here()).caller.Warehouse
+			implied := r.here().warehouse == "" && warehouse == r.permissionsAt(r.here()).caller.Warehouse
 			if allowed = warehouse != ""; !implied || d.path == usagePath {
 				page.link = place{warehouse: warehouse}.link(d.path, nil)
 			}
@@ -122,7 +122,7 @@ func warehouseTabs(r *request, at place) templ.Component {
 func (r *request) openWarehouse() string {
 	for _, at := range []place{{warehouse: r.here().warehouse}, {}} {
 		if r.mayAt(authz.ActionGetConfig, at) {
-			return r.rightsAt(at).caller.Warehouse
+			return r.permissionsAt(at).caller.Warehouse
 		}
 	}
 	if others := r.usableWarehouses(); len(others) > 0 {
@@ -147,7 +147,7 @@ func (r *request) tree() (roots []branch) {
 	if at.warehouse == "" {
 		return nil
 	}
-	if at.warehouse == r.rightsAt(r.here()).caller.Warehouse && strings.HasPrefix(r.URL.Path, catalogPath) {
+	if at.warehouse == r.permissionsAt(r.here()).caller.Warehouse && strings.HasPrefix(r.URL.Path, catalogPath) {
 		at.name = r.here().name
 	}
 	names := r.usableWarehouses()

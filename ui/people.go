@@ -94,7 +94,7 @@ func (c *console) person(r *request) (templ.Component, error) {
 
 // mayOffboard is false for the user's own principal, whose revoked key could not finish the work.
 func (r *request) mayOffboard(p *management.PersonAccess) bool {
-	return !p.Partial && r.may(authz.ActionManageKeys) && p.Person.ID != r.rightsAt(r.here()).caller.ID
+	return !p.Partial && r.may(authz.ActionManageKeys) && p.Person.ID != r.permissionsAt(r.here()).caller.ID
 }
 
 func offboardingConsequences(p *management.PersonAccess) []string {

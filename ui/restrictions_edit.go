@@ -14,7 +14,7 @@ import (
 // editRestrictionLink returns the address of the form that replaces a mask or filter. It returns "" if the form would change
 // something that it can't show: the tenant, or a line break in a value.
 func (r *request) editRestrictionLink(one *management.Restriction) string {
-	otherTenant := one.Tenant != "" && one.Tenant != r.rightsAt(r.here()).caller.Tenant
+	otherTenant := one.Tenant != "" && one.Tenant != r.permissionsAt(r.here()).caller.Tenant
 	if one.Missing || otherTenant || strings.ContainsAny(strings.Join(one.In, ""), "\r\n") {
 		return ""
 	}

@@ -146,9 +146,9 @@ type request struct {
 	header  http.Header // of the answer
 	// signedIn is true if there is a key to forget.
 	signedIn bool
-	// rights and warehouses are responses of the API that the page has got so far.
-	rights     []*rights
-	warehouses []string
+	// permissions and warehouses are responses of the API that the page has got so far.
+	permissions []*permissions
+	warehouses  []string
 }
 
 // redirect is an error that sends the browser to another page.

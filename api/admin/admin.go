@@ -77,29 +77,29 @@ func Declared() []serve.Route {
 }
 
 func allRoutes(o Options) []serve.Route {
-	rights := &access.API{Catalog: o.Catalog, Keys: o.Keys, Policies: o.Policies, Grants: o.Grants, Warehouses: o.Warehouses, Audit: o.Audit, Logins: o.Logins}
+	accessAPI := &access.API{Catalog: o.Catalog, Keys: o.Keys, Policies: o.Policies, Grants: o.Grants, Warehouses: o.Warehouses, Audit: o.Audit, Logins: o.Logins}
 	routes := slices.Concat(
-		rights.Routes(),
+		accessAPI.Routes(),
 		(&operate.API{
 			Cluster: o.Cluster, Tasks: o.Tasks, History: o.History, Maintenance: o.Maintenance, Backups: o.Backups,
 			Restores: o.Restores, Secrets: o.Secrets, JoinTokens: o.JoinTokens, Config: o.Config, Traffic: o.Traffic, Supersede: o.Supersede,
 		}).Routes(),
 		(&warehouses.API{Warehouses: o.Warehouses, Maintenance: o.Maintenance, Workers: o.Workers, StoreProblems: o.StoreProblems}).Routes(),
 		(&tables.API{Catalog: o.Catalog, Maintenance: o.Maintenance, Search: o.Search, Previews: o.Previews}).Routes(),
-		(&history.API{Catalog: o.Catalog, History: o.History, Lifted: rights.LiftedRestrictions}).Routes(),
+		(&history.API{Catalog: o.Catalog, History: o.History, Lifted: accessAPI.LiftedRestrictions}).Routes(),
 	)
 	for i, r := range routes {
 		if r.Operates && r.Change { // set here so that no route can lack it
-			routes[i].Handle = recheckRights(o.Cluster, r.Handle)
+			routes[i].Handle = recheckPermissions(o.Cluster, r.Handle)
 		}
 	}
 	return routes
 }
 
-// recheckRights wraps the handler of a change that is no transaction and so can't carry
+// recheckPermissions wraps the handler of a change that is no transaction and so can't carry
 // the evidence for the right to it. It checks the evidence again in a state with
 // everything that was acknowledged before.
-func recheckRights(cluster operate.Cluster, change serve.Handler) serve.Handler {
+func recheckPermissions(cluster operate.Cluster, change serve.Handler) serve.Handler {
 	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 		if err := cluster.CatchUp(ctx); err != nil {
 			return nil, err

@@ -249,7 +249,7 @@ func TestPolicyRequestsThatCantBeRead(t *testing.T) {
 }
 
 // Who may not look at policies can't tell which there are.
-func TestRightsOnPolicies(t *testing.T) {
+func TestPermissionsOnPolicies(t *testing.T) {
 	t.Parallel()
 	s, h := newNode(t)
 	s.GiveKey("outsider", "nobodies")

@@ -95,7 +95,7 @@ func TestWarehouseChanges(t *testing.T) {
 }
 
 // Who may do what, and who is shown what.
-func TestWarehouseRights(t *testing.T) {
+func TestWarehousePermissions(t *testing.T) {
 	t.Parallel()
 	const secret = "a-secret-that-nobody-may-see"
 	s := apitest.NewSite(t)

@@ -28,8 +28,8 @@ import (
 // fileAccess is the access to a table's files that a request gets.
 type fileAccess struct {
 	// offer is nil if the client gets nothing at all.
-	offer  *access.Offer
-	rights authz.Access
+	offer       *access.Offer
+	permissions authz.Access
 }
 
 // chooseAccess decides how the client gets access to the files of a table, and with which
@@ -44,11 +44,11 @@ func (a *api) chooseAccess(ctx context.Context, c *serve.Call, table authz.Resou
 		return f, nil //nolint:nilerr // the same
 	}
 	if f.offer.Way != warehouse.DelegateNothing {
-		f.rights, err = c.FileAccess(ctx, table)
+		f.permissions, err = c.FileAccess(ctx, table)
 	}
-	if f.rights == authz.AccessWrite && c.MayBeOutdated() {
+	if f.permissions == authz.AccessWrite && c.MayBeOutdated() {
 		// An engine removes orphan files without a commit, and would delete the files of the commits that this node lacks.
-		f.rights = authz.AccessRead
+		f.permissions = authz.AccessRead
 	}
 	return f, err
 }
@@ -59,7 +59,7 @@ func (f *fileAccess) identity(t *catalog.Table) string {
 	if f.offer == nil || f.offer.Way == warehouse.DelegateNothing {
 		return ""
 	}
-	out := string(f.offer.Way) + " " + string(f.rights)
+	out := string(f.offer.Way) + " " + string(f.permissions)
 	if f.offer.Way == warehouse.DelegateCredentials {
 		out += " " + strconv.FormatInt(f.offer.Period(t.Location), 10)
 	}
@@ -79,7 +79,7 @@ type handout struct {
 // The client must have been authorized to load the table.
 func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t *catalog.Table, f fileAccess) (*wire.Access, error) {
 	out := &wire.Access{Config: settings(c.Request, t, f)}
-	if f.offer == nil || f.offer.Way == warehouse.DelegateNothing || f.rights == authz.AccessNone {
+	if f.offer == nil || f.offer.Way == warehouse.DelegateNothing || f.permissions == authz.AccessNone {
 		return out, nil
 	}
 	if f.offer.Way == warehouse.DelegateSigning {
@@ -100,7 +100,7 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 		current++
 	}
 	issued, err := f.offer.Credentials(ctx, storage.Grant{
-		Locations: folders.Locations(), Write: f.rights == authz.AccessWrite, Session: cmp.Or(c.Principal.Tenant, string(c.Principal.Type)),
+		Locations: folders.Locations(), Write: f.permissions == authz.AccessWrite, Session: cmp.Or(c.Principal.Tenant, string(c.Principal.Type)),
 	}, current)
 	if errors.Is(err, storage.ErrNotIssued) {
 		return out, nil // The client may have its own.
@@ -108,7 +108,7 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 	if err != nil {
 		return nil, err
 	}
-	given := handout{Access: f.rights, Locations: issued.Locations, ID: issued.ID}
+	given := handout{Access: f.permissions, Locations: issued.Locations, ID: issued.ID}
 	if !issued.Write {
 		given.Access = authz.AccessRead
 	}
@@ -242,7 +242,7 @@ func (a *api) loadCredentials(ctx context.Context, c *serve.Call) (*serve.Reply,
 	switch {
 	case f.offer == nil || f.offer.Way != warehouse.DelegateCredentials:
 		return nil, none
-	case f.rights == authz.AccessNone:
+	case f.permissions == authz.AccessNone:
 		return nil, authz.FilesDenied(table, authz.AccessRead)
 	}
 	given, err := a.access(ctx, c, table, t, f)

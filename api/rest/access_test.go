@@ -192,7 +192,7 @@ func TestVendedCredentials(t *testing.T) {
 }
 
 // Credentials are cached, but the rights are checked by each request.
-func TestCachedCredentialsNeedRights(t *testing.T) {
+func TestCachedCredentialsNeedPermissions(t *testing.T) {
 	t.Parallel()
 	s, f := newSite(t), newFakeStore()
 	h := s.node("n1", f.gives(t))

@@ -94,7 +94,7 @@ func TestTwo401s(t *testing.T) {
 	}
 }
 
-func TestRights(t *testing.T) {
+func TestPermissions(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex
 	denied := map[string]bool{}

@@ -97,7 +97,7 @@ func TestListingsThatBreakOff(t *testing.T) {
 
 // Rights are looked at again before the first byte, and what was opened for a
 // listing that nobody gets is closed: the state would not close otherwise.
-func TestRightsThatGoDuringAListing(t *testing.T) {
+func TestPermissionsThatGoDuringAListing(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	s.giveKey("passing", "reader")

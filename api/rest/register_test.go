@@ -200,7 +200,7 @@ func TestReportedMetrics(t *testing.T) {
 }
 
 // What the body names is asked for as well, before anything is done.
-func TestRightsThatOnlyTheBodyTellsOf(t *testing.T) {
+func TestPermissionsThatOnlyTheBodyTellsOf(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	free := s.node("n1")

@@ -256,11 +256,11 @@ func allBut(action authz.Action, on authz.Resource) string {
 
 // A rename takes something away in one place and makes it in another: both
 // rights are asked for, whatever is there.
-func TestRightsOfARename(t *testing.T) {
+func TestPermissionsOfARename(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	rights := &asking{Authorizer: s.Authorizer()}
-	h := s.node("n1", func(o *nodeOptions) { o.Authorizer = rights })
+	permissions := &asking{Authorizer: s.Authorizer()}
+	h := s.node("n1", func(o *nodeOptions) { o.Authorizer = permissions })
 	createNamespace(t, h, "a")
 	createNamespace(t, h, "b")
 	ask{method: "POST", path: views, body: createViewBody("v", "select 1")}.want(t, h, 200)
@@ -291,9 +291,9 @@ func TestRightsOfARename(t *testing.T) {
 		}
 	}
 	s.PutPolicies("", `permit (principal, action, resource);`)
-	rights.asked = nil
+	permissions.asked = nil
 	ask{method: "POST", path: renameView, body: body("v", "b")}.want(t, h, 204)
-	if diff := cmp.Diff([]string{"RenameView view a.v", "LoadView view a.v", "DecideForUsers the cluster", "CreateView namespace b", "LoadTable table b.w", "LoadView view b.w", "ManageGrants view b.w"}, rights.asked); diff != "" {
+	if diff := cmp.Diff([]string{"RenameView view a.v", "LoadView view a.v", "DecideForUsers the cluster", "CreateView namespace b", "LoadTable table b.w", "LoadView view b.w", "ManageGrants view b.w"}, permissions.asked); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -68,10 +68,10 @@ func (c *Call) authorize(ctx context.Context, action authz.Action, resource auth
 		return decision, err
 	}
 	if decision.Granted && action.Class() == authz.ClassWrite {
-		c.rights.grantedIn = new(resource.Warehouse)
+		c.authorization.grantedIn = new(resource.Warehouse)
 	}
 	if action == authz.ActionLoadTable {
-		c.rights.loads = append(c.rights.loads, load{resource, decision.Restrictions, decision.Versions})
+		c.authorization.loads = append(c.authorization.loads, load{resource, decision.Restrictions, decision.Versions})
 	}
 	return decision, c.recordAllowed(ctx, action, resource, decision)
 }
@@ -136,7 +136,7 @@ func (c *Call) Recheck(ctx context.Context) error {
 	if err := c.server.opts.Authenticator.Recheck(ctx, c.Principal); err != nil {
 		return err
 	}
-	if err := c.server.opts.Authorizer.Recheck(ctx, c.rights.evidence); err != nil {
+	if err := c.server.opts.Authorizer.Recheck(ctx, c.authorization.evidence); err != nil {
 		return err
 	}
 	return c.recheckDormant(ctx)
@@ -165,16 +165,16 @@ func versions(of map[string]uint64) string {
 // addEvidence remembers the records that an authorization depends on. It returns
 // authn.ErrChanged if an earlier check saw another revision of one of them.
 func (c *Call) addEvidence(evidence []authz.Evidence) error {
-	if c.rights.evidence == nil {
-		c.rights.evidence = slices.Clip(evidence) // others may share it
+	if c.authorization.evidence == nil {
+		c.authorization.evidence = slices.Clip(evidence) // others may share it
 		return nil
 	}
 	for _, e := range evidence {
-		known := slices.IndexFunc(c.rights.evidence, func(k authz.Evidence) bool { return bytes.Equal(k.Key, e.Key) })
+		known := slices.IndexFunc(c.authorization.evidence, func(k authz.Evidence) bool { return bytes.Equal(k.Key, e.Key) })
 		switch {
 		case known < 0:
-			c.rights.evidence = append(c.rights.evidence, e)
-		case c.rights.evidence[known].Revision != e.Revision:
+			c.authorization.evidence = append(c.authorization.evidence, e)
+		case c.authorization.evidence[known].Revision != e.Revision:
 			return authn.ErrChanged
 		}
 	}

@@ -49,9 +49,9 @@ type Call struct {
 	// idempotencyKey is "" if the client sent none.
 	idempotencyKey string
 	// referencedBy are the views that the client says it reads through.
-	referencedBy []authz.Resource
-	rights       rights
-	authorizer   Authorizer
+	referencedBy  []authz.Resource
+	authorization authorization
+	authorizer    Authorizer
 	// viewedAs is the id of the principal for whom a read is answered; "" is the caller.
 	viewedAs string
 	// allowed and denied are true if the audit log has such a decision about a change.
@@ -64,8 +64,8 @@ type Call struct {
 	written func(context.Context) error
 }
 
-// rights are the results of the authorization checks of one attempt at a call.
-type rights struct {
+// authorization are the results of the authorization checks of one attempt at a call.
+type authorization struct {
 	// checked is true once the handler has made Route.Checks.
 	checked bool
 	// evidence are the records that the results depend on.

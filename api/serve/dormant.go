@@ -55,8 +55,8 @@ func (c *Call) narrow(ctx context.Context, on authz.Resource, decision *authz.De
 	}
 	decision.Restrictions = applying
 	known := func(d dormant) bool { return d.on.Is(on) && slices.Equal(d.set, rest.set) }
-	if len(rest.set) > 0 && c.Read.Revision == 0 && !slices.ContainsFunc(c.rights.dormant, known) {
-		c.rights.dormant = append(c.rights.dormant, rest)
+	if len(rest.set) > 0 && c.Read.Revision == 0 && !slices.ContainsFunc(c.authorization.dormant, known) {
+		c.authorization.dormant = append(c.authorization.dormant, rest)
 	}
 	return nil
 }
@@ -126,7 +126,7 @@ func (s *server) applyingTo(ctx context.Context, seen *catalog.Sighting, set res
 // recheckDormant returns authn.ErrChanged if an ignored restriction has applied since. The table's record is no evidence, because
 // each commit changes it.
 func (c *Call) recheckDormant(ctx context.Context) error {
-	if len(c.rights.dormant) == 0 {
+	if len(c.authorization.dormant) == 0 {
 		return nil
 	}
 	v, err := c.server.opts.Ledger.View(ctx, ledger.Read{Consistency: cluster.Local})
@@ -134,7 +134,7 @@ func (c *Call) recheckDormant(ctx context.Context) error {
 		return err
 	}
 	defer v.Close()
-	for _, d := range c.rights.dormant {
+	for _, d := range c.authorization.dormant {
 		if d.revision == v.Revision {
 			continue
 		}
@@ -160,7 +160,7 @@ func (c *Call) recheckDormant(ctx context.Context) error {
 
 // dormantOn returns the restrictions on a table that the call has ignored.
 func (c *Call) dormantOn(table authz.Resource) (set restriction.Set) {
-	for _, d := range c.rights.dormant {
+	for _, d := range c.authorization.dormant {
 		if d.on.Is(table) {
 			set = append(set, d.set...)
 		}

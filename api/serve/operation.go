@@ -40,10 +40,12 @@ func (c *Call) RequireNothing(ctx context.Context) error {
 	return c.Authorize(ctx, authz.ActionGetConfig, c.Route.Resource(c))
 }
 
-func (c *Call) noteCheck(made Check) { c.rights.checked = c.rights.checked || made == c.Route.Checks }
+func (c *Call) noteCheck(made Check) {
+	c.authorization.checked = c.authorization.checked || made == c.Route.Checks
+}
 
 func (c *Call) mustHaveChecked() {
-	if want := c.Route.Checks; want != "" && want != ChecksNothing && !c.rights.checked {
+	if want := c.Route.Checks; want != "" && want != ChecksNothing && !c.authorization.checked {
 		panic("serve: the handler of " + c.Route.Path + " has not made its check: " + string(want))
 	}
 }

@@ -104,13 +104,13 @@ func (p permissions) MayDropRules(scope state.RuleScope, view bool) (bool, error
 // MayLocateIn limits only a change that a grant has allowed: principals with policies may choose any free directory.
 func (p permissions) MayLocateIn(namespace []string) bool {
 	c, ctx := p.c, p.c.Request.Context()
-	if c.rights.grantedIn == nil {
+	if c.authorization.grantedIn == nil {
 		return true
 	}
 	if namespace == nil {
-		return c.Sees(ctx, authz.ActionCreateNamespace, authz.Resource{Kind: authz.KindWarehouse, Warehouse: *c.rights.grantedIn})
+		return c.Sees(ctx, authz.ActionCreateNamespace, authz.Resource{Kind: authz.KindWarehouse, Warehouse: *c.authorization.grantedIn})
 	}
-	in := authz.Resource{Kind: authz.KindNamespace, Warehouse: *c.rights.grantedIn, Namespace: namespace}
+	in := authz.Resource{Kind: authz.KindNamespace, Warehouse: *c.authorization.grantedIn, Namespace: namespace}
 	return c.Sees(ctx, authz.ActionCreateTable, in) || c.Sees(ctx, authz.ActionCreateView, in)
 }
 

@@ -104,7 +104,7 @@ func (s *server) respond(g *gin.Context, c *Call) (rep *Reply, err error) {
 // wait for has its own limit.
 func (s *server) authorize(g *gin.Context, c *Call) (err error) {
 	ctx := g.Request.Context()
-	c.rights = rights{}
+	c.authorization = authorization{}
 	if c.Principal, err = s.authenticate(g, ctx); err != nil {
 		return err
 	}

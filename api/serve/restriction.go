@@ -152,7 +152,7 @@ func restrictedBy(set restriction.Set) string {
 // principal may not load the table: then it sees what another right allows, such as the
 // one to commit.
 func (c *Call) restrictions(ctx context.Context, table authz.Resource) (set restriction.Set, asked map[string]uint64, err error) {
-	for _, k := range c.rights.loads {
+	for _, k := range c.authorization.loads {
 		if k.table.Is(table) {
 			return k.set, k.versions, nil
 		}

@@ -11,7 +11,7 @@ import (
 // rule returns nil if the user may do an operation to something in a warehouse, and otherwise a denial or a failure.
 type rule func(q *request, n name) error
 
-// rules has the operations on things in catalogs. All others are denied, unless they are in engineRights.
+// rules has the operations on things in catalogs. All others are denied, unless they are in enginePermissions.
 var rules = map[string]rule{
 	"AccessCatalog":             onWarehouse(authz.ActionGetConfig),
 	"FilterCatalogs":            onWarehouse(authz.ActionGetConfig),
@@ -66,8 +66,8 @@ var unsupported = []string{
 	"CreateMaterializedView", "RefreshMaterializedView", "SetMaterializedViewProperties", "DropMaterializedView", "RenameMaterializedView",
 }
 
-// engineRights has the operations on Trino itself, with the right on the cluster that they need; "" is none.
-var engineRights = map[string]authz.Action{
+// enginePermissions has the operations on Trino itself, with the right on the cluster that they need; "" is none.
+var enginePermissions = map[string]authz.Action{
 	"ExecuteQuery":             "",
 	"SetSystemSessionProperty": "",
 	"ImpersonateUser":          authz.ActionImpersonateUser,
@@ -83,7 +83,7 @@ var engineRights = map[string]authz.Action{
 
 // check returns nil if the user may do an operation, and otherwise a denial or a failure.
 func (q *request) check(operation string, r *resource) error {
-	if right, ok := engineRights[operation]; ok {
+	if right, ok := enginePermissions[operation]; ok {
 		own := strings.HasSuffix(operation, "QueryOwnedBy") && r != nil && r.User != nil && r.User.User == q.identity.User
 		if right == "" || own {
 			return nil

@@ -216,7 +216,7 @@ func checkForm(c Credentials) error {
 // depends on are unchanged.
 func (k *Keys) proveIn(v *state.View, text string, hash []byte) (p Proof, err error) {
 	defer v.Close()
-	p, ok := k.proofs.Get(string(hash), v.Rights)
+	p, ok := k.proofs.Get(string(hash), v.PermissionsVersion)
 	if ok && max(k.opts.NowMs(), v.TimeMs) < p.validMs {
 		return p, nil
 	}
@@ -228,8 +228,8 @@ func (k *Keys) proveIn(v *state.View, text string, hash []byte) (p Proof, err er
 	default:
 		p, err = k.proveKey(v, hash)
 	}
-	if err == nil && v.Rights != 0 {
-		k.proofs.Keep(string(hash), v.Rights, p, proofSize+groupSize*len(p.Groups))
+	if err == nil && v.PermissionsVersion != 0 {
+		k.proofs.Keep(string(hash), v.PermissionsVersion, p, proofSize+groupSize*len(p.Groups))
 	}
 	return p, err
 }

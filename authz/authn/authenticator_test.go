@@ -188,10 +188,10 @@ func TestCachedProofs(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(r *rapid.T) {
 		n, now := &fakeState{}, uint64(1000)
-		with := func(rights func() uint64) *authn.Keys {
+		with := func(permissions func() uint64) *authn.Keys {
 			view := func(ctx context.Context) (*state.View, error) {
 				v, err := n.view(ctx)
-				v.Rights = rights()
+				v.PermissionsVersion = permissions()
 				return v, err
 			}
 			keys, err := authn.NewKeys(authn.Options{Local: view, Proven: view, Current: view, NowMs: func() uint64 { return now }})

@@ -66,12 +66,12 @@ func (k *Keys) cachedCutoff(ctx context.Context, p authz.Principal) (Cutoff, err
 	}
 	defer v.Close()
 	person := p.ID + "\x00" + p.VerifiedName
-	if cutoff, ok := k.cutoffs.Get(person, v.Rights); ok {
+	if cutoff, ok := k.cutoffs.Get(person, v.PermissionsVersion); ok {
 		return cutoff, nil
 	}
 	cutoff, err := ReadCutoff(v, p)
-	if err == nil && v.Rights != 0 {
-		k.cutoffs.Keep(person, v.Rights, cutoff, proofSize)
+	if err == nil && v.PermissionsVersion != 0 {
+		k.cutoffs.Keep(person, v.PermissionsVersion, cutoff, proofSize)
 	}
 	return cutoff, err
 }

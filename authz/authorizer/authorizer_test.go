@@ -23,10 +23,10 @@ var changes atomic.Uint64
 
 // fakeState is a state as one node has it.
 type fakeState struct {
-	rows   map[string]state.Value
-	rights uint64
-	err    error
-	open   atomic.Int64
+	rows               map[string]state.Value
+	permissionsVersion uint64
+	err                error
+	open               atomic.Int64
 }
 
 func (n *fakeState) view(context.Context) (*state.View, error) {
@@ -35,7 +35,7 @@ func (n *fakeState) view(context.Context) (*state.View, error) {
 	}
 	n.open.Add(1)
 	v := state.NewView(n, 1, 1000, func() { n.open.Add(-1) })
-	v.Rights = n.rights
+	v.PermissionsVersion = n.permissionsVersion
 	return v, nil
 }
 
@@ -56,7 +56,7 @@ func (n *fakeState) put(t *testing.T, key []byte, revision uint64, rec proto.Mes
 		n.rows = map[string]state.Value{}
 	}
 	n.rows[string(key)] = state.Value{Data: data, Revision: revision}
-	n.rights = changes.Add(1)
+	n.permissionsVersion = changes.Add(1)
 }
 
 // policies puts a scope's policies into the state.
@@ -230,7 +230,7 @@ func TestRecheck(t *testing.T) {
 		t.Errorf("others now: %v", err)
 	}
 	delete(n.rows, string(state.PolicySetKey("prod")))
-	n.rights = changes.Add(1)
+	n.permissionsVersion = changes.Add(1)
 	if err := j.Recheck(t.Context(), decision.Evidence); !errors.Is(err, authn.ErrChanged) {
 		t.Errorf("none any more: %v", err)
 	}

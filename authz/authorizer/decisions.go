@@ -18,7 +18,7 @@ const (
 )
 
 // decisions caches decisions that depend on nothing but the principal, the action, the resource and
-// the records that state.DecidesRights names. Their change ends the use of all of them.
+// the records that state.AffectsPermissions names. Their change ends the use of all of them.
 type decisions struct {
 	entries bounded.Cache[string, authz.Decision]
 }
@@ -33,10 +33,10 @@ func newDecisions() (decisions, error) {
 
 // get returns the cached decision about a request in a state.
 func (d decisions) get(v *state.View, r *authz.Request) (out authz.Decision, key string, ok bool) {
-	if v.Rights == 0 || r.Resource.Labels != nil {
+	if v.PermissionsVersion == 0 || r.Resource.Labels != nil {
 		return out, "", false
 	}
-	key = string(r.AppendKey(binary.AppendUvarint(make([]byte, 0, 256), v.Rights)))
+	key = string(r.AppendKey(binary.AppendUvarint(make([]byte, 0, 256), v.PermissionsVersion)))
 	if out, ok = d.entries.GetIfPresent(key); ok {
 		out.Time = r.Context.Time
 	}

@@ -49,7 +49,7 @@ func TestCachedDecisions(t *testing.T) {
 		withCache := newAuthorizer(t, n, n)
 		uncached := func(ctx context.Context) (*state.View, error) {
 			v, err := n.view(ctx)
-			v.Rights = 0
+			v.PermissionsVersion = 0
 			return v, err
 		}
 		without, err := authorizer.New(authorizer.Options{

@@ -38,13 +38,13 @@ type filter struct {
 	sets       cedar.Sets
 	request    authz.Request
 	kind       authz.Kind
-	// rights is the [state.View.Rights] of the state that the grants are from.
-	rights uint64
+	// permissionsVersion is the [state.View.Rights] of the state that the grants are from.
+	permissionsVersion uint64
 }
 
 func (f *filter) readGrants(v *state.View) error {
 	grants := &authz.GrantReader{View: v}
-	f.sets.Grants, f.rights = grants, v.Rights
+	f.sets.Grants, f.permissionsVersion = grants, v.PermissionsVersion
 	f.Filter = f.sets.Filter(f.request, f.kind)
 	return grants.Err
 }
@@ -60,7 +60,7 @@ func (f *filter) AllowsAllTables(ctx context.Context) bool {
 	}
 	defer v.Close()
 	reached, err := authz.AnyFilterReaches(v, f.request.Resource, &f.request.Principal)
-	return err == nil && !reached && v.Rights == f.rights
+	return err == nil && !reached && v.PermissionsVersion == f.permissionsVersion
 }
 
 // AllowsTablesBelow implements authz.TreeFilter.
@@ -73,7 +73,7 @@ func (f *filter) AllowsTablesBelow(ctx context.Context, action authz.Action) fun
 	defer v.Close()
 	r, sets := f.request, f.sets
 	r.Action, sets.Grants = action, &authz.GrantReader{View: v}
-	if v.Rights != f.rights || !sets.AllowsAllTablesOf(r) {
+	if v.PermissionsVersion != f.permissionsVersion || !sets.AllowsAllTablesOf(r) {
 		return none
 	}
 	filtered := map[string]bool{}
@@ -87,7 +87,7 @@ func (f *filter) AllowsTablesBelow(ctx context.Context, action authz.Action) fun
 
 // SetState implements ledger.StateFilter.
 func (f *filter) SetState(v *state.View) {
-	if v.Rights == 0 || v.Rights != f.rights {
+	if v.PermissionsVersion == 0 || v.PermissionsVersion != f.permissionsVersion {
 		_ = f.readGrants(v) // a grant that can't be read permits nothing, and the listing fails in the same state
 	}
 	if !f.sets.UseLabels() {

@@ -34,7 +34,7 @@ func (k *Keys) Create(ctx context.Context, ch ledger.Change, by authz.Principal,
 	if err != nil {
 		return nil, err
 	}
-	if err := checkRights(by, groups, q.Tenant); err != nil {
+	if err := checkPermissions(by, groups, q.Tenant); err != nil {
 		return nil, err
 	}
 	secret := k.mint()

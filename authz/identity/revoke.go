@@ -63,7 +63,7 @@ func keyToRevoke(p *ledger.Plan, by authz.Principal, nameOrID string, nowMs uint
 		return nil, ambiguous(records)
 	}
 	if key.Creator != nil && key.Creator.Principal == by.ID { // It has seen the secret, and may have lost it.
-		return key, checkRights(by, key.Groups, key.Tenant)
+		return key, checkPermissions(by, key.Groups, key.Tenant)
 	}
 	return key, checkTakeover(p, by, key.APIKey)
 }

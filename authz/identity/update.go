@@ -47,7 +47,7 @@ func (k *Keys) Update(ctx context.Context, ch ledger.Change, by authz.Principal,
 		if err != nil {
 			return err
 		}
-		if err := checkRights(by, groups, key.Tenant); err != nil {
+		if err := checkPermissions(by, groups, key.Tenant); err != nil {
 			return err
 		}
 		if !q.Force && !slices.Contains(groups, authz.GroupAdmin) {

@@ -10,7 +10,7 @@ import (
 )
 
 // A list of the whole warehouse continues past a namespace whose tables the caller may not list.
-func TestListWithFewRights(t *testing.T) {
+func TestListWithFewPermissions(t *testing.T) {
 	t.Parallel()
 	n := serveInProcess(t)
 	n.fill(t)

@@ -20,9 +20,9 @@ var exampleKeys = map[string]string{
 	"acme": "--tenant acme", "analyst": "--group analyst", "trino": "--group writer,trusted-engine", "ops": "--group admin",
 }
 
-// exampleRights has, for each example by its first id, what keys can do: "KEY VERB PATH RESULT". The result of a
+// examplePermissions has, for each example by its first id, what keys can do: "KEY VERB PATH RESULT". The result of a
 // listing is its names, that of another request its status.
-var exampleRights = map[string][]string{
+var examplePermissions = map[string][]string{
 	"admin": {"reader list prod hr,sales", "reader write prod/sales 403", "writer write prod/sales 200", "auditor connect prod 404", "sales connect prod 404"},
 	"sales-connect": {
 		"sales connect prod 200", "sales list prod sales", "sales list prod/sales orders", "sales load prod/sales 200", "sales write prod/sales 403", "sales load prod/hr 404",
@@ -78,7 +78,7 @@ func newExampleSite(t *testing.T) *exampleSite {
 
 var listedName = regexp.MustCompile(`(?:[\[,]\[|"name":)"(\w+)"`)
 
-// try returns the result of a line of exampleRights.
+// try returns the result of a line of examplePermissions.
 func (s *exampleSite) try(t *testing.T, key, verb, path string) string {
 	t.Helper()
 	warehouse, namespace, _ := strings.Cut(path, "/")
@@ -122,7 +122,7 @@ func TestPolicyExamplesOfTheManual(t *testing.T) {
 			continue
 		}
 		id, _, _ := strings.Cut(strings.TrimPrefix(block.Text, `@id("`), `"`)
-		if exampleRights[id] == nil {
+		if examplePermissions[id] == nil {
 			t.Fatalf("exampleRights lacks the example %q", id)
 		}
 		text := strings.ReplaceAll(block.Text, "key-0123456789abcdef", s.keys["owner"].ID)
@@ -134,7 +134,7 @@ func TestPolicyExamplesOfTheManual(t *testing.T) {
 		if s.asJSON(t, &put, "policy", "put", writtenPolicies(t, text), "--yes"); len(put.Warnings) != strings.Count(text, "@column_mask") {
 			t.Errorf("example %s: %+v", id, put.Warnings)
 		}
-		for _, line := range exampleRights[id] {
+		for _, line := range examplePermissions[id] {
 			words := strings.Fields(line)
 			if got := s.try(t, words[0], words[1], words[2]); got != words[3] {
 				t.Errorf("example %s: %s: got %s", id, line, got)
@@ -142,7 +142,7 @@ func TestPolicyExamplesOfTheManual(t *testing.T) {
 		}
 		tried++
 	}
-	if tried != len(exampleRights) {
-		t.Errorf("the page has %d examples, want %d", tried, len(exampleRights))
+	if tried != len(examplePermissions) {
+		t.Errorf("the page has %d examples, want %d", tried, len(examplePermissions))
 	}
 }

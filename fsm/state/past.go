@@ -29,7 +29,7 @@ func AppendOldValueKey(dst, key []byte, replacedBy uint64) []byte {
 func (v *View) At(revision uint64) *View {
 	present := v.Present()
 	then := *present
-	then.Reader, then.Revision, then.Rights = past{present.Reader, revision}, revision, 0
+	then.Reader, then.Revision, then.PermissionsVersion = past{present.Reader, revision}, revision, 0
 	then.present, then.release, then.Caches = present, present.Close, Caches{}
 	return &then
 }

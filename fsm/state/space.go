@@ -130,8 +130,8 @@ const (
 	SpaceSettings Space = 0x70
 )
 
-// DecidesRights reports whether the rights of principals depend on the record under a key.
-func DecidesRights(key []byte) bool {
+// AffectsPermissions reports whether the rights of principals depend on the record under a key.
+func AffectsPermissions(key []byte) bool {
 	switch Space(key[0]) {
 	case SpaceMember, SpaceAPIKey, SpaceKeyID, SpaceSigningKey, SpaceLoginToken, SpaceLoginCutoff, SpacePolicySet, SpacePolicyVersion, SpaceLabels, SpaceGrant, SpaceRule:
 		return true

@@ -47,9 +47,9 @@ type View struct {
 	Calendar calendar.Calendar
 	// CommandVersion is the command version in use at that entry. All members of the cluster support it.
 	CommandVersion uint32
-	// Rights is a number of this node: all its states with the same number have the same records for which
-	// DecidesRights is true. 0 is unknown.
-	Rights uint64
+	// PermissionsVersion is a number of this node: all its states with the same number have the same records for which
+	// AffectsPermissions is true. 0 is unknown.
+	PermissionsVersion uint64
 	// Caches are those of this state, if the node knows them.
 	Caches Caches
 	// Revision is the last revision that the view shows.

@@ -19,7 +19,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 )
 
-func (a *App) localView(context.Context) (*state.View, error) { return a.node.RightsView() }
+func (a *App) localView(context.Context) (*state.View, error) { return a.node.PermissionsView() }
 
 func (a *App) currentView(ctx context.Context) (*state.View, error) {
 	return a.node.View(ctx, cluster.Linearizable, 0)

@@ -77,7 +77,7 @@ func TestAzureSignaturesAreLimitedToTheGrant(t *testing.T) {
 	for name, tc := range map[string]struct {
 		accountKey, secret string
 		write              bool
-		rights             string
+		permissions        string
 		signed             func(q url.Values) []string
 	}{
 		"account key": {base64.StdEncoding.EncodeToString([]byte("account-key")), "account-key", false, "rl", func(q url.Values) []string {
@@ -111,7 +111,7 @@ func TestAzureSignaturesAreLimitedToTheGrant(t *testing.T) {
 		}
 		mac := hmac.New(sha256.New, []byte(tc.secret))
 		mac.Write([]byte(strings.Join(tc.signed(q), "\n")))
-		if q.Get("sig") != base64.StdEncoding.EncodeToString(mac.Sum(nil)) || q.Get("sp") != tc.rights || q.Get("sr") != "d" || q.Get("sdd") != "2" {
+		if q.Get("sig") != base64.StdEncoding.EncodeToString(mac.Sum(nil)) || q.Get("sp") != tc.permissions || q.Get("sr") != "d" || q.Get("sdd") != "2" {
 			t.Errorf("%s: got %v", name, q)
 		}
 		if ends, err := time.Parse(time.RFC3339, q.Get("se")); err != nil || !ends.Equal(issued.Expires) || time.Until(ends) < 59*time.Minute {

@@ -85,7 +85,7 @@ func oneOf[T any](m *trinoModel, from ...T) T { return from[m.random.IntN(len(fr
 func (m *trinoModel) run(rounds int) {
 	t := m.trinoSite.t
 	for round := 0; round < rounds && !t.Failed(); round++ {
-		m.drawRights()
+		m.drawPermissions()
 		for _, user := range trinoUsers {
 			for range 6 {
 				m.drawStatement(user)
@@ -98,7 +98,7 @@ func (m *trinoModel) run(rounds int) {
 	t.Logf("drawn statements: %d allowed, %d denied", m.outcomes[true], m.outcomes[false])
 }
 
-func (m *trinoModel) drawRights() {
+func (m *trinoModel) drawPermissions() {
 	holder := func() string { return oneOf(m, trinoHolders[oneOf(m, trinoUsers...)]...) }
 	for _, g := range slices.SortedFunc(maps.Keys(m.grants), func(a, b [3]string) int { return slices.Compare(a[:], b[:]) }) {
 		if m.random.IntN(2) == 0 {

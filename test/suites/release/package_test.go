@@ -99,7 +99,7 @@ func TestPackages(t *testing.T) {
 			if version := s.run("floeberg", "version"); !strings.Contains(version, cluster.LastRelease.Commit) {
 				t.Errorf("the old package has the program %s", version)
 			}
-			s.checkRights()
+			s.checkPermissions()
 
 			s.run("sed", "-i", "s/^#listen.*/listen = \"127.0.0.1:1\"/", settings)
 			s.write(environment, "FLOEBERG_NODE_ID=installed\n")
@@ -113,7 +113,7 @@ func TestPackages(t *testing.T) {
 			if !strings.Contains(s.run("cat", settings, environment), "127.0.0.1:1\"\nFLOEBERG_NODE_ID=installed") {
 				t.Error("the upgrade changed the settings")
 			}
-			s.checkRights()
+			s.checkPermissions()
 			s.serve()
 
 			manage(tc.remove...)
@@ -160,7 +160,7 @@ func TestPackagesWithDNF(t *testing.T) {
 	const inSystem = `dnf() { command dnf --installroot "$0" --releasever 1 --disablerepo '*' --assumeyes "$@"; }`
 	_, install, _ := strings.Cut(manual.Blocks(t, "install-manual.md", "# Manual installation")[0].Text, "\n")
 	run(t, *dist, "sh", "-ec", inSystem+"\n"+install, s.root)
-	s.checkRights()
+	s.checkPermissions()
 	s.serve()
 }
 
@@ -171,7 +171,7 @@ func (s *system) checkPurge(deb string) {
 	purge := func() string { return s.run("sh", "-c", "dpkg --purge floeberg 2>&1") }
 	installAgain := func() {
 		s.run("dpkg", "--install", deb)
-		s.checkRights()
+		s.checkPermissions()
 		if text := run(s.t, "", "chroot", "--userspec=floeberg:floeberg", s.root, "cat", key); text != "kept" {
 			s.t.Errorf("the key has %q", text)
 		}
@@ -199,8 +199,8 @@ func (s *system) checkPurge(deb string) {
 	}
 }
 
-// checkRights compares the owners and rights of the installed files with those that the unit needs.
-func (s *system) checkRights() {
+// checkPermissions compares the owners and rights of the installed files with those that the unit needs.
+func (s *system) checkPermissions() {
 	s.t.Helper()
 	const want = `/etc/floeberg root:floeberg 750
 /etc/floeberg/floeberg.toml root:floeberg 640

@@ -69,7 +69,7 @@ func (m meanwhile) AwaitChange(context.Context, uint64) error {
 	return nil
 }
 
-func TestWaitingPollEndsWithItsRights(t *testing.T) {
+func TestWaitingPollEndsWithItsPermissions(t *testing.T) {
 	t.Parallel()
 	for status, withdraw := range map[int]func(*site){
 		401: func(s *site) { s.RevokeKey("reader") },

@@ -19,8 +19,8 @@ const (
 	whoamiAPI   = "/management/v1/whoami"
 )
 
-// rights is the API's response about the user's permissions at a place and above it.
-type rights struct {
+// permissions is the API's response about the user's permissions at a place and above it.
+type permissions struct {
 	at     place
 	caller management.Caller
 	err    error
@@ -32,17 +32,17 @@ func (r *request) here() place {
 	return place{warehouse: query.Get("warehouse"), name: query["in"]}
 }
 
-// rightsAt asks the API for the user's permissions, unless an earlier response for this page covers the place.
-func (r *request) rightsAt(at place) *rights {
-	for _, known := range r.rights {
+// permissionsAt asks the API for the user's permissions, unless an earlier response for this page covers the place.
+func (r *request) permissionsAt(at place) *permissions {
+	for _, known := range r.permissions {
 		if (at.warehouse == known.at.warehouse || at.warehouse != "" && at.warehouse == known.caller.Warehouse) && within(known.at.name, at.name) {
 			return known
 		}
 	}
-	asked := &rights{at: at}
+	asked := &permissions{at: at}
 	query := url.Values{"warehouse": {at.warehouse}, "name": {strings.Join(at.name, serve.Separator)}}
 	asked.err = r.getLocal(whoamiAPI, query, &asked.caller)
-	r.rights = append(r.rights, asked)
+	r.permissions = append(r.permissions, asked)
 	return asked
 }
 
@@ -61,15 +61,15 @@ func (r *request) getLocal(path string, query url.Values, into any) error {
 // may reports whether to offer the user an action on the cluster or its policies. If the permissions are
 // unknown, it returns true: the API decides in any case.
 func (r *request) may(action authz.Action) bool {
-	known := r.rightsAt(r.here())
+	known := r.permissionsAt(r.here())
 	return known.err != nil || slices.Contains(known.caller.OnCluster, string(action))
 }
 
 // mayAt is may for an action on a warehouse or its policies, a namespace, a table or a view. Each
 // place that is not the page's own or above it costs a request to the API.
 func (r *request) mayAt(action authz.Action, at place) bool {
-	r.rightsAt(r.here())
-	known := r.rightsAt(at)
+	r.permissionsAt(r.here())
+	known := r.permissionsAt(at)
 	switch levels := known.caller.OnLevels; {
 	case known.err != nil:
 		return true
@@ -82,6 +82,6 @@ func (r *request) mayAt(action authz.Action, at place) bool {
 
 // account shows the user's identity.
 func (c *console) account(r *request) (templ.Component, error) {
-	known := r.rightsAt(r.here())
+	known := r.permissionsAt(r.here())
 	return accountPage(r, &known.caller), known.err
 }

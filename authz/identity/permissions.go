@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// checkRights refuses to give or take away groups that the caller is not in.
-func checkRights(by authz.Principal, groups []string, tenant string) error {
+// checkPermissions refuses to give or take away groups that the caller is not in.
+func checkPermissions(by authz.Principal, groups []string, tenant string) error {
 	if !by.Knows(tenant) {
 		return ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: members of tenant %s manage only that tenant's keys", by.Tenant)
 	}
@@ -28,7 +28,7 @@ func checkRights(by authz.Principal, groups []string, tenant string) error {
 // checkTakeover refuses to change a key that may have more rights than the caller. Its groups show that, unless
 // the key has rights of its own.
 func checkTakeover(p *ledger.Plan, by authz.Principal, rec *state.APIKey) error {
-	if err := checkRights(by, rec.Groups, rec.Tenant); err != nil {
+	if err := checkPermissions(by, rec.Groups, rec.Tenant); err != nil {
 		return err
 	}
 	switch {

@@ -8,7 +8,7 @@ import (
 )
 
 // Who may do what, for each route: the groups in the order of their rights.
-func TestRights(t *testing.T) {
+func TestPermissions(t *testing.T) {
 	t.Parallel()
 	s, h := newNode(t)
 	s.GiveKey("outsider", "nobodies")
