@@ -35,7 +35,7 @@ func (s *shortcuts) Authorize(ctx context.Context, r authz.Request, firm bool) (
 	return s.Authorizer.Authorize(ctx, r, firm)
 }
 
-func (s *shortcuts) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.Evidence, error) {
+func (s *shortcuts) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.KeyRevision, error) {
 	if s.off.Load() {
 		return ledger.FilterFunc(func(string) bool { return true }), nil, nil
 	}

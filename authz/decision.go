@@ -33,8 +33,8 @@ type Decision struct {
 	Contextual bool
 	// Time is the replicated time of the decision.
 	Time time.Time
-	// Evidence is the records that the ruling depends on.
-	Evidence []Evidence
+	// ReadSet is the records that the ruling depends on.
+	ReadSet []KeyRevision
 }
 
 // LacksPermit reports whether the request is denied although no policy forbids it.

@@ -51,8 +51,8 @@ type Grant struct {
 	On Resource
 	// Tenant limits a grant to a group to the members in that tenant; "" is no limit.
 	Tenant string
-	// Evidence is the grant's record.
-	Evidence Evidence
+	// KeyRevision is the grant's record.
+	KeyRevision KeyRevision
 }
 
 // Reaches reports whether a principal has the grant, if it is the holder or a member of it.

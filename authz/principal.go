@@ -27,9 +27,9 @@ type Principal struct {
 	KeyID string
 	// LoginHash is the hash of the login token that it authenticated with, or nil. Policies don't see it.
 	LoginHash []byte
-	// Evidence is the records that the authentication depends on. A transaction checks that
+	// ReadSet is the records that the authentication depends on. A transaction checks that
 	// they have not changed.
-	Evidence []Evidence
+	ReadSet []KeyRevision
 }
 
 // Knows reports whether the principal may know about something that belongs to a tenant. A

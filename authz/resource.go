@@ -70,13 +70,13 @@ func (r Resource) Parent() Resource {
 }
 
 // ReadLabels reads the labels of a table or view and of its model, and returns the records that they are in.
-func (r *Resource) ReadLabels(v *state.View) ([]Evidence, error) {
+func (r *Resource) ReadLabels(v *state.View) ([]KeyRevision, error) {
 	r.Labels, r.ModelLabels = nil, nil
 	return r.ReadMissingLabels(v)
 }
 
 // ReadMissingLabels is ReadLabels for those that are not set yet.
-func (r *Resource) ReadMissingLabels(v *state.View) (read []Evidence, err error) {
+func (r *Resource) ReadMissingLabels(v *state.View) (read []KeyRevision, err error) {
 	if r.Kind != KindTable && r.Kind != KindView {
 		return nil, nil
 	}

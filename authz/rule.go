@@ -30,10 +30,10 @@ func RuledOn(s state.RuleScope) Resource {
 }
 
 // RulesOver returns the rules on a resource and on all that contains it, and the records that this depends on.
-func RulesOver(v *state.View, r Resource) (rules []Rule, read []Evidence, err error) {
+func RulesOver(v *state.View, r Resource) (rules []Rule, read []KeyRevision, err error) {
 	mark := state.RulesMarkKey(r.Warehouse)
 	if _, marked, err := v.Get(mark); err != nil || !marked {
-		return nil, []Evidence{Seen(v, mark, 0)}, err
+		return nil, []KeyRevision{Seen(v, mark, 0)}, err
 	}
 	var renamed state.RenamedColumns
 	for _, scope := range r.RuleScope().Path() {

@@ -63,12 +63,12 @@ func (d *failureDetector) run(ctx context.Context) {
 		if !d.awaitSuspicion(ctx, changed) {
 			continue
 		}
-		var evidence error
+		var cause error
 		if d.votes() {
-			evidence = d.check(ctx, string(id), string(address))
+			cause = d.check(ctx, string(id), string(address))
 		}
-		if evidence != nil && ctx.Err() == nil && d.raft.CurrentTerm() == term {
-			d.logger.Info("the leader is lost", "leader", id, "term", term, "because", evidence)
+		if cause != nil && ctx.Err() == nil && d.raft.CurrentTerm() == term {
+			d.logger.Info("the leader is lost", "leader", id, "term", term, "because", cause)
 			d.replace(ctx, id, term)
 		}
 		d.checked = time.Now()

@@ -155,7 +155,7 @@ func TestLoginGivesOneTokenWithTheSamePrincipal(t *testing.T) {
 	s.call(404, ann, "POST", code+"/confirm")
 	got, err := s.keys.Authenticate(t.Context(), authn.Credentials{Key: apitest.Decode[client.LoginToken](t, polls[0]).Token})
 	want, _ := s.Authenticate(t.Context(), authn.Credentials{Key: ann})
-	got.Evidence, got.LoginHash = nil, nil
+	got.ReadSet, got.LoginHash = nil, nil
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Errorf("%v (-provider +login):\n%s", err, diff)
 	}

@@ -26,12 +26,12 @@ type Authorizer interface {
 	Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error)
 	// Filter returns a filter for the resources of a kind directly in the request's
 	// resource, and the records that it depends on.
-	Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.Evidence, error)
+	Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.KeyRevision, error)
 	// LabelUse returns how the policies that apply in a warehouse depend on labels.
 	LabelUse(v *state.View, warehouse string) (authz.LabelUse, error)
 	// Recheck returns an error if records that earlier decisions depended on have
 	// changed.
-	Recheck(ctx context.Context, evidence []authz.Evidence) error
+	Recheck(ctx context.Context, readSet []authz.KeyRevision) error
 	// LiftedPolicySets returns the sets with a policy that forbids or restricts reading one name, but not the other.
 	LiftedPolicySets(v *state.View, from, to authz.Resource, viewColumns *types.Lineage) ([]string, error)
 }
@@ -61,7 +61,7 @@ func (c *Call) authorize(ctx context.Context, action authz.Action, resource auth
 		}
 		return decision, notFound(*decision.Missing)
 	}
-	if err := c.addEvidence(decision.Evidence); err != nil {
+	if err := c.addToReadSet(decision.ReadSet); err != nil {
 		return decision, err
 	}
 	if err := c.narrow(ctx, resource, &decision); err != nil {
@@ -79,18 +79,18 @@ func (c *Call) authorize(ctx context.Context, action authz.Action, resource auth
 // Filter returns a filter for a listing of the resources of a kind directly in a
 // resource. It matches those that the action is allowed on.
 func (c *Call) Filter(ctx context.Context, action authz.Action, in authz.Resource, kind authz.Kind) (ledger.Filter, error) {
-	filter, evidence, err := c.authorizer.Filter(ctx, c.AuthzRequest(action, in), kind)
+	filter, readSet, err := c.authorizer.Filter(ctx, c.AuthzRequest(action, in), kind)
 	if err != nil {
 		return nil, err
 	}
-	return filter, c.addEvidence(evidence)
+	return filter, c.addToReadSet(readSet)
 }
 
 // Sees reports whether the principal may do something. Unlike Authorize it records no
 // denial in the audit log: an entry that a listing leaves out was not asked for.
 func (c *Call) Sees(ctx context.Context, action authz.Action, resource authz.Resource) bool {
 	decision, err := c.Decide(ctx, action, resource)
-	return err == nil && decision.Allowed && c.addEvidence(decision.Evidence) == nil
+	return err == nil && decision.Allowed && c.addToReadSet(decision.ReadSet) == nil
 }
 
 // Decide returns a ruling by this node's state. It writes no audit record and keeps no evidence.
@@ -112,7 +112,7 @@ func (c *Call) consult(ctx context.Context, action authz.Action, resource authz.
 	if err != nil {
 		return decision, err
 	}
-	return decision, c.addEvidence(decision.Evidence)
+	return decision, c.addToReadSet(decision.ReadSet)
 }
 
 // May is like Sees for advice about many resources, such as warnings. The call is not repeated if
@@ -136,7 +136,7 @@ func (c *Call) Recheck(ctx context.Context) error {
 	if err := c.server.opts.Authenticator.Recheck(ctx, c.Principal); err != nil {
 		return err
 	}
-	if err := c.server.opts.Authorizer.Recheck(ctx, c.authorization.evidence); err != nil {
+	if err := c.server.opts.Authorizer.Recheck(ctx, c.authorization.readSet); err != nil {
 		return err
 	}
 	return c.recheckDormant(ctx)
@@ -162,19 +162,19 @@ func versions(of map[string]uint64) string {
 	return b.String()
 }
 
-// addEvidence remembers the records that an authorization depends on. It returns
+// addToReadSet remembers the records that an authorization depends on. It returns
 // authn.ErrChanged if an earlier check saw another revision of one of them.
-func (c *Call) addEvidence(evidence []authz.Evidence) error {
-	if c.authorization.evidence == nil {
-		c.authorization.evidence = slices.Clip(evidence) // others may share it
+func (c *Call) addToReadSet(readSet []authz.KeyRevision) error {
+	if c.authorization.readSet == nil {
+		c.authorization.readSet = slices.Clip(readSet) // others may share it
 		return nil
 	}
-	for _, e := range evidence {
-		known := slices.IndexFunc(c.authorization.evidence, func(k authz.Evidence) bool { return bytes.Equal(k.Key, e.Key) })
+	for _, e := range readSet {
+		known := slices.IndexFunc(c.authorization.readSet, func(k authz.KeyRevision) bool { return bytes.Equal(k.Key, e.Key) })
 		switch {
 		case known < 0:
-			c.authorization.evidence = append(c.authorization.evidence, e)
-		case c.authorization.evidence[known].Revision != e.Revision:
+			c.authorization.readSet = append(c.authorization.readSet, e)
+		case c.authorization.readSet[known].Revision != e.Revision:
 			return authn.ErrChanged
 		}
 	}

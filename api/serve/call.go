@@ -68,8 +68,8 @@ type Call struct {
 type authorization struct {
 	// checked is true once the handler has made Route.Checks.
 	checked bool
-	// evidence are the records that the results depend on.
-	evidence []authz.Evidence
+	// readSet are the records that the results depend on.
+	readSet []authz.KeyRevision
 	// loads are the tables for which ActionLoadTable was allowed.
 	loads []load
 	// dormant are the restrictions that were found not to apply.

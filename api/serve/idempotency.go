@@ -79,7 +79,7 @@ func (c *Call) OwnChange() ledger.Change {
 
 // guards returns the records that the authentication and the checks of rights have depended on so far.
 func (c *Call) guards() (all []ledger.Guard) {
-	for _, e := range slices.Concat(c.Principal.Evidence, c.authorization.evidence) {
+	for _, e := range slices.Concat(c.Principal.ReadSet, c.authorization.readSet) {
 		all = append(all, ledger.Guard{Key: e.Key, Revision: e.Revision})
 	}
 	if c.recheckDormant(c.Request.Context()) != nil {

@@ -95,7 +95,7 @@ func objectOf(r authz.Resource) (catalog.ObjectKind, catalog.Path) {
 // also needs ActionLoadDropped, unless it is the principal's own drop, or was rebuilt. Then only a policy that forbids the action denies.
 func authorizeSighting(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Sighting, firm bool) (joint authz.Decision, err error) {
 	actions := []authz.Action{r.Action}
-	own, evidence, err := isOwnDrop(ctx, a, r, s, firm)
+	own, readSet, err := isOwnDrop(ctx, a, r, s, firm)
 	if err != nil {
 		return authz.Decision{}, err
 	}
@@ -107,7 +107,7 @@ func authorizeSighting(ctx context.Context, a Authorizer, r authz.Request, s *ca
 		for j, action := range actions {
 			r.Action, r.Resource = action, Resource(s.Kind, s.Warehouse, name)
 			one, err := a.Authorize(ctx, r, firm)
-			one.Evidence = slices.Concat(one.Evidence, evidence)
+			one.ReadSet = slices.Concat(one.ReadSet, readSet)
 			if waived := j > 0 && s.Rebuilt && one.LacksPermit(); err != nil || !one.Allowed && !waived {
 				if i+j > 0 {
 					one.Missing = &then // The answer must not reveal another name.
@@ -118,7 +118,7 @@ func authorizeSighting(ctx context.Context, a Authorizer, r authz.Request, s *ca
 				joint = one
 				continue
 			}
-			joint.Evidence, joint.Contextual = slices.Concat(joint.Evidence, one.Evidence), joint.Contextual || one.Contextual
+			joint.ReadSet, joint.Contextual = slices.Concat(joint.ReadSet, one.ReadSet), joint.Contextual || one.Contextual
 			if j == 0 && one.Restrictions.Digest() != joint.Restrictions.Digest() {
 				joint.Restrictions = slices.Concat(joint.Restrictions, one.Restrictions)
 			}
@@ -129,7 +129,7 @@ func authorizeSighting(ctx context.Context, a Authorizer, r authz.Request, s *ca
 
 // isOwnDrop reports whether the principal has dropped an object itself, may still load it and create it under its last name, and
 // no policy forbids ActionLoadDropped. It also returns the records that this depends on.
-func isOwnDrop(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Sighting, firm bool) (own bool, evidence []authz.Evidence, err error) {
+func isOwnDrop(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Sighting, firm bool) (own bool, readSet []authz.KeyRevision, err error) {
 	if !s.Dropped || s.DroppedBy == "" || s.DroppedBy != r.Principal.ID {
 		return false, nil, nil
 	}
@@ -138,7 +138,7 @@ func isOwnDrop(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Si
 		var one authz.Decision
 		r.Action, r.Resource = action, on
 		one, err = a.Authorize(ctx, r, firm)
-		evidence = append(evidence, one.Evidence...)
+		readSet = append(readSet, one.ReadSet...)
 		return err == nil && (one.Allowed || action == authz.ActionLoadDropped && len(one.Policies) == 0)
 	}
 	own = passes(createActions[s.Kind], Resource(s.Kind, s.Warehouse, s.Names[len(s.Names)-1]).Parent())
@@ -146,7 +146,7 @@ func isOwnDrop(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Si
 		on := Resource(s.Kind, s.Warehouse, name)
 		own = own && passes(on.Kind.LoadAction(), on) && passes(authz.ActionLoadDropped, on)
 	}
-	return own, evidence, err
+	return own, readSet, err
 }
 
 var createActions = map[catalog.ObjectKind]authz.Action{
@@ -218,13 +218,13 @@ func (a pastAuthorizer) authorizeEarlierBuild(ctx context.Context, today *state.
 	if !kept.Includes(needed) {
 		return authz.Decision{}, nil
 	}
-	earlier.Evidence, earlier.Contextual = slices.Concat(earlier.Evidence, current.Evidence), earlier.Contextual || current.Contextual
+	earlier.ReadSet, earlier.Contextual = slices.Concat(earlier.ReadSet, current.ReadSet), earlier.Contextual || current.Contextual
 	return earlier, nil
 }
 
 // Filter implements Authorizer.
-func (a pastAuthorizer) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.Evidence, error) {
-	names, evidence, err := a.Authorizer.Filter(ctx, r, kind)
+func (a pastAuthorizer) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.KeyRevision, error) {
+	names, readSet, err := a.Authorizer.Filter(ctx, r, kind)
 	in := r.Resource
 	// A listing is read after the handler has returned.
 	ctx = context.WithoutCancel(ctx)
@@ -234,7 +234,7 @@ func (a pastAuthorizer) Filter(ctx context.Context, r authz.Request, kind authz.
 			r.Resource.Namespace, r.Resource.Name = append(slices.Clip(in.Namespace), name), ""
 		}
 		return a.authorizeIn(ctx, then, r, false)
-	}}, evidence, err
+	}}, readSet, err
 }
 
 // pastFilter decides about each entry in the ranges of the ordinary filter.

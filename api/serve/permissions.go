@@ -165,7 +165,7 @@ func (c *Call) consultPast(ctx context.Context, a Authorizer, s *catalog.Sightin
 		return decision, err
 	}
 	// Also for a denial: if the permissions change before the response, the call starts over.
-	return decision, c.addEvidence(decision.Evidence)
+	return decision, c.addToReadSet(decision.ReadSet)
 }
 
 func (p permissions) Loads(s catalog.Sighting) (bool, error) {

@@ -120,20 +120,20 @@ func (a jointAuthorizer) Authorize(ctx context.Context, r authz.Request, firm bo
 	}
 	r.Principal = a.other
 	joint, err := a.Authorizer.Authorize(ctx, r, firm)
-	joint.Evidence = slices.Concat(own.Evidence, joint.Evidence)
+	joint.ReadSet = slices.Concat(own.ReadSet, joint.ReadSet)
 	joint.Restrictions = slices.Concat(own.Restrictions, joint.Restrictions)
 	return joint, err
 }
 
 // Filter implements Authorizer.
-func (a jointAuthorizer) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.Evidence, error) {
-	own, evidence, err := a.Authorizer.Filter(ctx, r, kind)
+func (a jointAuthorizer) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.KeyRevision, error) {
+	own, readSet, err := a.Authorizer.Filter(ctx, r, kind)
 	if err != nil {
 		return nil, nil, err
 	}
 	r.Principal = a.other
 	others, more, err := a.Authorizer.Filter(ctx, r, kind)
-	return jointFilter{own, others}, slices.Concat(evidence, more), err
+	return jointFilter{own, others}, slices.Concat(readSet, more), err
 }
 
 type jointFilter struct{ own, others authz.Filter }

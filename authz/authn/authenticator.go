@@ -273,7 +273,7 @@ func (k *Keys) proveKey(v *state.View, hash []byte) (Proof, error) {
 	case rec.ExpiresMs != 0 && max(k.opts.NowMs(), v.TimeMs) >= rec.ExpiresMs:
 		return Proof{}, &KeyError{Owner: p, Err: ErrExpiredKey}
 	}
-	p.Proof, p.BreakGlass, p.Evidence = authz.ProofKey, rec.BreakGlass, []authz.Evidence{authz.Seen(v, state.APIKeyKey(hash), revision)}
+	p.Proof, p.BreakGlass, p.ReadSet = authz.ProofKey, rec.BreakGlass, []authz.KeyRevision{authz.Seen(v, state.APIKeyKey(hash), revision)}
 	return Proof{Principal: p, EndsMs: rec.ExpiresMs, validMs: cmp.Or(rec.ExpiresMs, math.MaxUint64)}, nil
 }
 
@@ -286,7 +286,7 @@ func (k *Keys) Recheck(ctx context.Context, p authz.Principal) error {
 		return unavailable(err)
 	}
 	defer v.Close()
-	holds, err := authz.Hold(v, p.Evidence)
+	holds, err := authz.Hold(v, p.ReadSet)
 	switch {
 	case err != nil:
 		return unavailable(err)

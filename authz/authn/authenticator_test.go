@@ -118,7 +118,7 @@ func TestKeyOfThisNode(t *testing.T) {
 	}
 	want := authz.Principal{
 		ID: "key-1", Name: "etl", Tenant: "acme", Groups: []string{"writer"}, KeyID: "key-1", Proof: authz.ProofKey, Type: authz.TypeService,
-		Evidence: []authz.Evidence{{Key: state.APIKeyKey(authn.HashKey(secret)), Revision: 7}},
+		ReadSet: []authz.KeyRevision{{Key: state.APIKeyKey(authn.HashKey(secret)), Revision: 7}},
 	}
 	if diff := cmp.Diff(want, p); diff != "" {
 		t.Error(diff)
@@ -221,7 +221,7 @@ func TestCachedProofs(t *testing.T) {
 			}
 			got, err := cached.Authenticate(r.Context(), authn.Credentials{Key: key})
 			want, wantErr := uncached.Authenticate(r.Context(), authn.Credentials{Key: key})
-			if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(authz.Evidence{}, "Rights")); diff != "" || (err == nil) != (wantErr == nil) || authn.Reason(err) != authn.Reason(wantErr) {
+			if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(authz.KeyRevision{}, "Rights")); diff != "" || (err == nil) != (wantErr == nil) || authn.Reason(err) != authn.Reason(wantErr) {
 				r.Fatalf("%v, want %v (-without cache +with)\n%s", err, wantErr, diff)
 			}
 		}

@@ -15,8 +15,8 @@ type Cutoff struct {
 	// Revision applies to login tokens and confirmed codes. A restore or recovery raises it, because it may have lost a revocation.
 	Revision uint64
 	// TimeMs applies to the provider's tokens; 0 revokes none.
-	TimeMs   uint64
-	Evidence []authz.Evidence
+	TimeMs  uint64
+	ReadSet []authz.KeyRevision
 }
 
 // ReadCutoff returns the later of the cutoffs for a person's id and verified name.
@@ -31,7 +31,7 @@ func ReadCutoff(v *state.View, p authz.Principal) (Cutoff, error) {
 			return Cutoff{}, err
 		}
 		out.Revision, out.TimeMs = max(out.Revision, revision), max(out.TimeMs, rec.TimeMs)
-		out.Evidence = append(out.Evidence, authz.Seen(v, state.LoginCutoffKey(id), revision))
+		out.ReadSet = append(out.ReadSet, authz.Seen(v, state.LoginCutoffKey(id), revision))
 	}
 	return out, nil
 }
@@ -55,7 +55,7 @@ func (w WithCutoffs) Authenticate(ctx context.Context, c Credentials) (authz.Pri
 	case cutoff.TimeMs != 0 && issuedAt(c.Key)*1000 <= float64(cutoff.TimeMs):
 		return authz.Principal{}, &KeyError{Owner: p, Err: ErrRevokedKey}
 	}
-	p.Evidence = cutoff.Evidence
+	p.ReadSet = cutoff.ReadSet
 	return p, nil
 }
 

@@ -109,7 +109,7 @@ func (k *Keys) proveToken(v *state.View, text string) (Proof, error) {
 		return Proof{}, ErrBadToken
 	}
 	p.Proof, p.validMs = authz.ProofToken, min(p.validMs, uint64(c.Expires)*1000, signing.ExpiresMs)
-	p.Evidence = append(p.Evidence, authz.Seen(v, state.SigningKeyKey(signer), signingRevision))
+	p.ReadSet = append(p.ReadSet, authz.Seen(v, state.SigningKeyKey(signer), signingRevision))
 	return p, nil
 }
 

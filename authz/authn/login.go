@@ -48,6 +48,6 @@ func (k *Keys) proveLogin(v *state.View, hash []byte) (Proof, error) {
 	case max(k.opts.NowMs(), v.TimeMs) >= rec.ExpiresMs:
 		return Proof{}, &KeyError{Owner: p, Err: ErrExpiredToken}
 	}
-	p.LoginHash, p.Evidence = hash, slices.Clip(append(cutoff.Evidence, authz.Seen(v, state.LoginTokenKey(hash), revision)))
+	p.LoginHash, p.ReadSet = hash, slices.Clip(append(cutoff.ReadSet, authz.Seen(v, state.LoginTokenKey(hash), revision)))
 	return Proof{Principal: p, EndsMs: rec.ExpiresMs, validMs: rec.ExpiresMs}, nil
 }

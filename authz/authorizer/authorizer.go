@@ -86,7 +86,7 @@ func (j *Authorizer) Authorize(ctx context.Context, r authz.Request, firm bool) 
 	if v, err = j.opts.Current(ctx); err != nil {
 		return decision, unavailable(err)
 	}
-	holds, err := authz.Hold(v, r.Principal.Evidence)
+	holds, err := authz.Hold(v, r.Principal.ReadSet)
 	if err != nil || !holds {
 		v.Close()
 		if err != nil {
@@ -99,8 +99,8 @@ func (j *Authorizer) Authorize(ctx context.Context, r authz.Request, firm bool) 
 
 // Recheck returns authn.ErrChanged if evidence has changed in the newest state that this node
 // has shown; see authn.Keys.
-func (j *Authorizer) Recheck(ctx context.Context, evidence []authz.Evidence) error {
-	if len(evidence) == 0 {
+func (j *Authorizer) Recheck(ctx context.Context, readSet []authz.KeyRevision) error {
+	if len(readSet) == 0 {
 		return nil
 	}
 	v, err := j.opts.Proven(ctx)
@@ -108,7 +108,7 @@ func (j *Authorizer) Recheck(ctx context.Context, evidence []authz.Evidence) err
 		return unavailable(err)
 	}
 	defer v.Close()
-	holds, err := authz.Hold(v, evidence)
+	holds, err := authz.Hold(v, readSet)
 	switch {
 	case err != nil:
 		return unavailable(err)
@@ -167,7 +167,7 @@ func (j *Authorizer) setDefaults(r *authz.Request) {
 type policySets struct {
 	sets     cedar.Sets
 	versions map[string]uint64
-	evidence []authz.Evidence
+	readSet  []authz.KeyRevision
 	// broken is true if one of the sets can't be used.
 	broken bool
 }
@@ -180,7 +180,7 @@ func (j *Authorizer) policySets(v *state.View, warehouse string) (*policySets, e
 		if err != nil {
 			return nil, unavailable(err)
 		}
-		out.evidence = append(out.evidence, authz.Seen(v, state.PolicySetKey(scope), revision))
+		out.readSet = append(out.readSet, authz.Seen(v, state.PolicySetKey(scope), revision))
 		if !ok {
 			return nil, nil
 		}
@@ -218,7 +218,7 @@ func (j *Authorizer) decideAndClose(v *state.View, r authz.Request) (authz.Decis
 	if err != nil {
 		return authz.Decision{}, err
 	}
-	out := authz.Decision{Versions: f.versions, Time: r.Context.Time, Evidence: f.evidence}
+	out := authz.Decision{Versions: f.versions, Time: r.Context.Time, ReadSet: f.readSet}
 	if r.Principal.BreakGlass && (r.Action == authz.ActionShowPolicies || r.Action == authz.ActionManagePolicies) {
 		out.Allowed, out.Policies = true, []string{"break-glass"}
 		return out, nil
@@ -234,7 +234,7 @@ func (j *Authorizer) decideAndClose(v *state.View, r authz.Request) (authz.Decis
 		if err != nil {
 			return authz.Decision{}, unavailable(err)
 		}
-		out.Evidence = append(out.Evidence, labels...)
+		out.ReadSet = append(out.ReadSet, labels...)
 	}
 	grants := &authz.GrantReader{View: v}
 	f.sets.Grants = grants
@@ -243,9 +243,9 @@ func (j *Authorizer) decideAndClose(v *state.View, r authz.Request) (authz.Decis
 	if err != nil {
 		return authz.Decision{}, unavailable(err)
 	}
-	out.Evidence = append(out.Evidence, rules...)
+	out.ReadSet = append(out.ReadSet, rules...)
 	out.Allowed, out.Restrictions, out.Contextual = d.Allowed, d.Restricted(), d.Contextual
-	out.Evidence, out.Granted = append(out.Evidence, d.Grants...), d.Allowed && len(d.Grants) > 0
+	out.ReadSet, out.Granted = append(out.ReadSet, d.Grants...), d.Allowed && len(d.Grants) > 0
 	for _, p := range d.Policies {
 		out.Policies = append(out.Policies, p.String())
 	}

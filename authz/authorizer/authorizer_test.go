@@ -107,10 +107,10 @@ func TestAuthorizerUsesCurrentPolicies(t *testing.T) {
 		}
 		return decision
 	}
-	if r := ask("reader", "prod"); !r.Allowed || !slices.Equal(r.Policies, []string{"cluster/reader"}) || len(r.Evidence) != 3 || r.Versions[""] != 0 {
+	if r := ask("reader", "prod"); !r.Allowed || !slices.Equal(r.Policies, []string{"cluster/reader"}) || len(r.ReadSet) != 3 || r.Versions[""] != 0 {
 		t.Errorf("with none: %+v", r)
 	}
-	for _, e := range ask("reader", "prod").Evidence {
+	for _, e := range ask("reader", "prod").ReadSet {
 		if e.Revision != 0 {
 			t.Errorf("%+v, and there is none", e)
 		}
@@ -119,7 +119,7 @@ func TestAuthorizerUsesCurrentPolicies(t *testing.T) {
 	if r := ask("reader", "prod"); r.Allowed || r.Missing == nil || r.Missing.Kind != authz.KindWarehouse {
 		t.Errorf("the ready-made ones still hold: %+v", r)
 	}
-	if r := ask("g", "prod"); !r.Allowed || !slices.Equal(r.Policies, []string{"cluster/g"}) || r.Evidence[0].Revision != 7 || r.Versions[""] != 7 {
+	if r := ask("g", "prod"); !r.Allowed || !slices.Equal(r.Policies, []string{"cluster/g"}) || r.ReadSet[0].Revision != 7 || r.Versions[""] != 7 {
 		t.Errorf("%+v", r)
 	}
 	// The warehouse that has no name is the default one.
@@ -174,18 +174,18 @@ func TestADenialIsOfTheCurrentState(t *testing.T) {
 	local.policies(t, "", nobody, 3)
 	current.policies(t, "", onlyG, 5)
 	j := newAuthorizer(t, local, current)
-	if r, err := j.Authorize(t.Context(), load("g", "prod"), true); err != nil || !r.Allowed || r.Evidence[0].Revision != 5 {
+	if r, err := j.Authorize(t.Context(), load("g", "prod"), true); err != nil || !r.Allowed || r.ReadSet[0].Revision != 5 {
 		t.Errorf("given on another node: %+v %v", r, err)
 	}
 	if r, err := j.Authorize(t.Context(), load("g", "prod"), false); err != nil || r.Allowed {
 		t.Errorf("by the past, as asked for: %+v %v", r, err)
 	}
 	// Still by the old one, which did not go away with it.
-	if r, err := j.Authorize(t.Context(), load("h", "prod"), true); err != nil || r.Allowed || r.Evidence[0].Revision != 5 {
+	if r, err := j.Authorize(t.Context(), load("h", "prod"), true); err != nil || r.Allowed || r.ReadSet[0].Revision != 5 {
 		t.Errorf("%+v %v", r, err)
 	}
 	asks := load("h", "prod")
-	asks.Principal.Evidence = []authz.Evidence{{Key: []byte("\x18key"), Revision: 2}}
+	asks.Principal.ReadSet = []authz.KeyRevision{{Key: []byte("\x18key"), Revision: 2}}
 	if _, err := j.Authorize(t.Context(), asks, true); !errors.Is(err, authn.ErrChanged) {
 		t.Errorf("who asks has changed: %v", err)
 	}
@@ -212,30 +212,30 @@ func TestRecheck(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := j.Recheck(t.Context(), decision.Evidence); err != nil {
+	if err := j.Recheck(t.Context(), decision.ReadSet); err != nil {
 		t.Errorf("nothing changed: %v", err)
 	}
 	n.policies(t, "prod", "", 4)
-	if err := j.Recheck(t.Context(), decision.Evidence); !errors.Is(err, authn.ErrChanged) {
+	if err := j.Recheck(t.Context(), decision.ReadSet); !errors.Is(err, authn.ErrChanged) {
 		t.Errorf("there are some now: %v", err)
 	}
 	if decision, err = j.Authorize(t.Context(), load("admin", "prod"), true); err != nil {
 		t.Fatal(err)
 	}
-	if err := j.Recheck(t.Context(), decision.Evidence); err != nil {
+	if err := j.Recheck(t.Context(), decision.ReadSet); err != nil {
 		t.Errorf("nothing changed: %v", err)
 	}
 	n.policies(t, "prod", "", 6)
-	if err := j.Recheck(t.Context(), decision.Evidence); !errors.Is(err, authn.ErrChanged) {
+	if err := j.Recheck(t.Context(), decision.ReadSet); !errors.Is(err, authn.ErrChanged) {
 		t.Errorf("others now: %v", err)
 	}
 	delete(n.rows, string(state.PolicySetKey("prod")))
 	n.permissionsVersion = changes.Add(1)
-	if err := j.Recheck(t.Context(), decision.Evidence); !errors.Is(err, authn.ErrChanged) {
+	if err := j.Recheck(t.Context(), decision.ReadSet); !errors.Is(err, authn.ErrChanged) {
 		t.Errorf("none any more: %v", err)
 	}
 	n.err = errors.New("closed")
-	if err := j.Recheck(t.Context(), decision.Evidence); !errors.Is(err, authn.ErrUnavailable) {
+	if err := j.Recheck(t.Context(), decision.ReadSet); !errors.Is(err, authn.ErrUnavailable) {
 		t.Errorf("without a state: %v", err)
 	}
 	if err := j.Recheck(t.Context(), nil); err != nil {

@@ -10,7 +10,7 @@ import (
 
 // Filter returns a filter for the resources of a kind directly in the request's resource, and
 // the records that it depends on.
-func (j *Authorizer) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.Evidence, error) {
+func (j *Authorizer) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.KeyRevision, error) {
 	v, err := j.opts.Local(ctx)
 	if err != nil {
 		return nil, nil, unavailable(err)
@@ -22,13 +22,13 @@ func (j *Authorizer) Filter(ctx context.Context, r authz.Request, kind authz.Kin
 		return nil, nil, err
 	}
 	if found.broken {
-		return denyAll{}, found.evidence, nil
+		return denyAll{}, found.readSet, nil
 	}
 	f := &filter{authorizer: j, sets: found.sets, request: r, kind: kind}
 	if err := f.readGrants(v); err != nil {
 		return nil, nil, unavailable(err)
 	}
-	return f, found.evidence, nil
+	return f, found.readSet, nil
 }
 
 // filter takes grants and labels from the state that is listed, so they need no evidence.

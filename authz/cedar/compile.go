@@ -96,7 +96,7 @@ type policy struct {
 	// nil if there is no limit.
 	restriction *restriction.Restriction
 	// grant is the record of the grant that the policy stands for, or nil.
-	grant *authz.Evidence
+	grant *authz.KeyRevision
 }
 
 // Compile checks and compiles the policies of a warehouse, or of the cluster if scope is "". It

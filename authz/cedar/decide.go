@@ -64,7 +64,7 @@ type Result struct {
 	// Contextual is true if another context of the request could change the decision.
 	Contextual bool
 	// Grants are the records of the grants among Policies.
-	Grants []authz.Evidence
+	Grants []authz.KeyRevision
 }
 
 // Sets are the policy sets that decide about a request. If one set forbids it, the other can't

@@ -58,7 +58,7 @@ func grantPolicy(g authz.Grant, id string) *policy {
 		name = "the way to " + name
 	}
 	p := *grantPolicies()[id]
-	p.Ref, p.key, p.grant = Ref{Scope: g.On.Warehouse, Policy: name, Grant: true}, types.PolicyID(g.Evidence.Key)+types.PolicyID(string(g.Level)+" "+g.Tenant), &g.Evidence
+	p.Ref, p.key, p.grant = Ref{Scope: g.On.Warehouse, Policy: name, Grant: true}, types.PolicyID(g.KeyRevision.Key)+types.PolicyID(string(g.Level)+" "+g.Tenant), &g.KeyRevision
 	return &p
 }
 

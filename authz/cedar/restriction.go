@@ -127,7 +127,7 @@ func (s *Set) Restricting() []Ref {
 
 // Restrict adds the masks and filters of a state to a decision that allows loading a table or view. It returns the records
 // that they depend on.
-func (s Sets) Restrict(d *Result, v *state.View, r authz.Request) ([]authz.Evidence, error) {
+func (s Sets) Restrict(d *Result, v *state.View, r authz.Request) ([]authz.KeyRevision, error) {
 	if loads := r.Action == authz.ActionLoadTable || r.Action == authz.ActionLoadView; !loads || !d.Allowed {
 		return nil, nil
 	}

@@ -83,7 +83,7 @@ func TestNoChangeLandsOnARevokedKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	ch := ledger.Change{Principal: p.ID}
-	for _, e := range p.Evidence {
+	for _, e := range p.ReadSet {
 		ch.Guards = append(ch.Guards, ledger.Guard{Key: e.Key, Revision: e.Revision})
 	}
 	_, err = v.Create(t.Context(), ch, p, identity.NewKey{Name: "more", Groups: []string{"admin"}})

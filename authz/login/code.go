@@ -192,7 +192,7 @@ func requireNoCutoff(p *ledger.Plan, person *state.LoginPerson, confirmed uint64
 	case confirmed <= cutoff.Revision:
 		return noSuchCode()
 	}
-	for _, e := range cutoff.Evidence {
+	for _, e := range cutoff.ReadSet {
 		p.Require(command.KeyUnchanged(e.Key, e.Revision))
 	}
 	return nil

@@ -111,8 +111,8 @@ type Revert struct {
 	ClusterId string `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	FoundMs   uint64 `protobuf:"varint,2,opt,name=found_ms,json=foundMs,proto3" json:"found_ms,omitempty"`
 	// The name of the mark in the store, and the entry that it names.
-	Evidence string `protobuf:"bytes,3,opt,name=evidence,proto3" json:"evidence,omitempty"`
-	Index    uint64 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"`
+	Finding string `protobuf:"bytes,3,opt,name=finding,proto3" json:"finding,omitempty"`
+	Index   uint64 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"`
 	// The line of backups that has begun.
 	Line          uint64 `protobuf:"varint,5,opt,name=line,proto3" json:"line,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -163,9 +163,9 @@ func (x *Revert) GetFoundMs() uint64 {
 	return 0
 }
 
-func (x *Revert) GetEvidence() string {
+func (x *Revert) GetFinding() string {
 	if x != nil {
-		return x.Evidence
+		return x.Finding
 	}
 	return ""
 }
@@ -853,12 +853,12 @@ const file_fsm_state_maintenance_proto_rawDesc = "" +
 	"intervalMs\x121\n" +
 	"\x06revert\x18\n" +
 	" \x01(\v2\x19.floeberg.state.v1.RevertR\x06revertB\x12\n" +
-	"\x10_delete_delay_ms\"\x88\x01\n" +
+	"\x10_delete_delay_ms\"\x86\x01\n" +
 	"\x06Revert\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x19\n" +
-	"\bfound_ms\x18\x02 \x01(\x04R\afoundMs\x12\x1a\n" +
-	"\bevidence\x18\x03 \x01(\tR\bevidence\x12\x14\n" +
+	"\bfound_ms\x18\x02 \x01(\x04R\afoundMs\x12\x18\n" +
+	"\afinding\x18\x03 \x01(\tR\afinding\x12\x14\n" +
 	"\x05index\x18\x04 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04line\x18\x05 \x01(\x04R\x04line\"=\n" +
 	"\tKnownName\x12\x1c\n" +

@@ -27,8 +27,8 @@ type Log interface {
 
 // Revert is the finding that the store has a history which the cluster lacks.
 type Revert struct {
-	// Evidence names the finding. It stays the same until the new line has begun.
-	Evidence string
+	// Finding names the finding. It stays the same until the new line has begun.
+	Finding string
 	// Index is an entry that the store has and the cluster lacks.
 	Index uint64
 	// Line is the new line.
@@ -158,7 +158,7 @@ func (v *Repository) lineAfter(ctx context.Context, marks []mark) (uint64, error
 		return line, nil
 	}
 	// The cluster learns of it first: after the first mark of the new line, nobody would find the revert again.
-	if err := v.opts.Reverted(ctx, Revert{Evidence: m.name(), Index: m.Index, Line: line + 1}); err != nil {
+	if err := v.opts.Reverted(ctx, Revert{Finding: m.name(), Index: m.Index, Line: line + 1}); err != nil {
 		return 0, fmt.Errorf("the backup store has entry %d, which the cluster lacks: %w", m.Index, err)
 	}
 	return line + 1, nil

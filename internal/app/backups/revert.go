@@ -48,7 +48,7 @@ func (s *Store) planRevert(ctx context.Context, found backup.Revert) (*command.T
 	}
 	own, _, err := v.Get(state.ClusterKey())
 	switch last := s.revertIn(settings); {
-	case err != nil || last.GetEvidence() == found.Evidence:
+	case err != nil || last.GetFinding() == found.Finding:
 		return nil, nil, err
 	case last != nil && s.recordedRevert.Load():
 		// A second revert would have ended this process. Two clusters would begin new lines without end.
@@ -56,7 +56,7 @@ func (s *Store) planRevert(ctx context.Context, found backup.Revert) (*command.T
 	}
 	settings.Paused = true
 	settings.Revert = &state.Revert{
-		ClusterId: s.opts.Node.ClusterID(), FoundMs: s.opts.Node.NowMs(), Evidence: found.Evidence, Index: found.Index, Line: found.Line,
+		ClusterId: s.opts.Node.ClusterID(), FoundMs: s.opts.Node.NowMs(), Finding: found.Finding, Index: found.Index, Line: found.Line,
 	}
 	value, err := state.Encode(settings)
 	key := state.MaintenanceSettingsKey()

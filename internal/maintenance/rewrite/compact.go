@@ -28,8 +28,8 @@ type Group struct {
 	// Before counts the inputs.
 	Before Count
 
-	// evidence comes from the plan. Without it, Replace reads the files again.
-	evidence *evidence
+	// deleteTargets comes from the plan. Without it, Replace reads the files again.
+	deleteTargets *deleteTargets
 }
 
 // Input is a data file of a group.

@@ -39,7 +39,7 @@ type naming struct {
 
 // positionIndex finds position deletes by the paths in them.
 type positionIndex struct {
-	*evidence
+	*deleteTargets
 	namings []naming // sorted by hash
 	// unread has the files whose content is unknown. unreadable is the newest of those that no task lists.
 	unread     []deleteKey
@@ -47,7 +47,7 @@ type positionIndex struct {
 }
 
 // indexPositions reads the files that are not known yet.
-func (e *evidence) indexPositions(ctx context.Context, store Store, files []scan.PositionFile) (*positionIndex, error) {
+func (e *deleteTargets) indexPositions(ctx context.Context, store Store, files []scan.PositionFile) (*positionIndex, error) {
 	var count atomic.Int64
 	contents, err := parallel.Map(ctx, parallel.AtOnce(readAtOnce), files, func(ctx context.Context, f scan.PositionFile) (namedFiles, error) {
 		if named, known := e.named[f.Path]; known {
@@ -58,7 +58,7 @@ func (e *evidence) indexPositions(ctx context.Context, store Store, files []scan
 	if err != nil {
 		return nil, err
 	}
-	x := &positionIndex{evidence: e}
+	x := &positionIndex{deleteTargets: e}
 	for i, named := range contents {
 		f := &files[i]
 		e.named[f.Path] = named
@@ -78,7 +78,7 @@ func (e *evidence) indexPositions(ctx context.Context, store Store, files []scan
 	return x, nil
 }
 
-func (e *evidence) readNames(ctx context.Context, store Store, f *scan.PositionFile, count *atomic.Int64) (named namedFiles, err error) {
+func (e *deleteTargets) readNames(ctx context.Context, store Store, f *scan.PositionFile, count *atomic.Int64) (named namedFiles, err error) {
 	hashes := map[uint64]bool{}
 	err = rows.DeletedPaths(ctx, store, f.File, func(path []byte) error {
 		if bytes.Compare(path, f.Lower) < 0 || f.Upper != nil && bytes.Compare(path, f.Upper) > 0 {

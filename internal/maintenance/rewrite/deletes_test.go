@@ -164,7 +164,7 @@ func TestEqualityDeletesStayForUnreadableFile(t *testing.T) {
 }
 
 // Replace does not read the files again that its plan has read.
-func TestReplaceTakesTheEvidenceOfThePlan(t *testing.T) {
+func TestReplaceTakesTheDeleteTargetsOfThePlan(t *testing.T) {
 	t.Parallel()
 	l := newLake(t, 2)
 	deletes := l.positionDeletes(0, l.appendFiles(0, 5)...)

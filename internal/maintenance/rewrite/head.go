@@ -87,7 +87,7 @@ func (s *source) indexOtherSpecs(ctx context.Context, specID int, positions []sc
 	others := slices.DeleteFunc(slices.Clone(positions), func(d scan.PositionFile) bool {
 		return d.SpecID == specID || d.ReferencedFile != ""
 	})
-	return s.evidence.indexPositions(ctx, s.store, others)
+	return s.deleteTargets.indexPositions(ctx, s.store, others)
 }
 
 // checkOtherSpecs refuses a data file if position deletes of another partition spec name it.

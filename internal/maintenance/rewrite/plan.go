@@ -205,7 +205,7 @@ func (p *planner) candidatesOf(v *visited) (found []*candidate) {
 
 // newGroup lists each delete file once, because many data files share it.
 func (p *planner) newGroup(files []*candidate, keepsFiles bool) Group {
-	g := Group{SnapshotID: p.snapshot.ID, SequenceNumber: p.snapshot.SequenceNumber, Basis: p.basis, KeepsFiles: keepsFiles, evidence: p.evidence}
+	g := Group{SnapshotID: p.snapshot.ID, SequenceNumber: p.snapshot.SequenceNumber, Basis: p.basis, KeepsFiles: keepsFiles, deleteTargets: p.deleteTargets}
 	indexes := map[*scan.File]int{}
 	for _, f := range files {
 		f.grouped = true

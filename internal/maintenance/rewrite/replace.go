@@ -31,8 +31,8 @@ func Replace(ctx context.Context, store Store, t *iceberg.Table, done []*Compact
 	}
 	s, err := openSource(ctx, store, t)
 	if s != nil && err == nil {
-		if g := &done[0].Group; g.evidence != nil && g.Basis == t.RewriteBasis() {
-			s.evidence = g.evidence
+		if g := &done[0].Group; g.deleteTargets != nil && g.Basis == t.RewriteBasis() {
+			s.deleteTargets = g.deleteTargets
 		}
 		v.source = s
 		err = s.walk(ctx, v.visit)

@@ -32,7 +32,7 @@ type source struct {
 	// withNaN has the specs with the partition NaN. withEquality has those with equality deletes, from the walk on.
 	withNaN, withEquality map[int]bool
 	headers               headers
-	evidence              *evidence
+	deleteTargets         *deleteTargets
 	// positions and equality are set by walk, before it visits data files.
 	positions *positionIndex
 	equality  equalityIndex
@@ -50,7 +50,7 @@ func openSource(ctx context.Context, store Store, t *iceberg.Table) (*source, er
 func openSnapshot(ctx context.Context, store Store, t *iceberg.Table, id int64) (*source, error) {
 	snapshot, ok := t.Snapshot(id)
 	s := &source{store: store, table: t, snapshot: snapshot, layouts: map[int]*manifest.Layout{}, headers: newHeaders()}
-	s.withNaN, s.withEquality, s.evidence = map[int]bool{}, map[int]bool{}, newEvidence()
+	s.withNaN, s.withEquality, s.deleteTargets = map[int]bool{}, map[int]bool{}, newDeleteTargets()
 	switch {
 	case !ok || s.snapshot.ManifestList == "":
 		return nil, refused("snapshot %d has no manifest list", id)

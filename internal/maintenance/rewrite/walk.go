@@ -54,7 +54,7 @@ func (s *source) walk(ctx context.Context, visit func(*visited) error) error {
 		return refusal(err, "delete files")
 	}
 	s.equality = indexEquality(doubted.Equality)
-	if s.positions, err = s.evidence.indexPositions(ctx, s.store, doubted.Positions); err != nil {
+	if s.positions, err = s.deleteTargets.indexPositions(ctx, s.store, doubted.Positions); err != nil {
 		return err
 	}
 	return s.fetch(ctx, s.manifestsOf(false), func(l *manifest.Listed, body []byte) error {

@@ -6,15 +6,15 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// evidence holds the paths in files of position deletes. Writers get bounds, partitions and references wrong, and
+// deleteTargets holds the paths in files of position deletes. Writers get bounds, partitions and references wrong, and
 // DuckDB applies such deletes all the same. Files don't change, so Replace takes the evidence of the plan.
-type evidence struct {
+type deleteTargets struct {
 	named map[string]namedFiles // by the path of position deletes
 	seed  maphash.Seed
 }
 
-func newEvidence() *evidence {
-	return &evidence{named: map[string]namedFiles{}, seed: maphash.MakeSeed()}
+func newDeleteTargets() *deleteTargets {
+	return &deleteTargets{named: map[string]namedFiles{}, seed: maphash.MakeSeed()}
 }
 
 // dispute records that a delete file applies although its manifest says otherwise.

@@ -2,9 +2,9 @@ package authz
 
 import "github.com/floeberg/floeberg/fsm/state"
 
-// Evidence is a record of the replicated state and the revision at which it was
+// KeyRevision is a record of the replicated state and the revision at which it was
 // looked at; revision 0 is that there was none.
-type Evidence struct {
+type KeyRevision struct {
 	Key      []byte
 	Revision uint64
 	// PermissionsVersion is the state's [state.View.Rights], or 0 if that does not cover the record.
@@ -12,8 +12,8 @@ type Evidence struct {
 }
 
 // Seen returns the evidence that a state has a record at a revision.
-func Seen(in *state.View, key []byte, revision uint64) Evidence {
-	e := Evidence{Key: key, Revision: revision}
+func Seen(in *state.View, key []byte, revision uint64) KeyRevision {
+	e := KeyRevision{Key: key, Revision: revision}
 	if state.AffectsPermissions(key) {
 		e.PermissionsVersion = in.PermissionsVersion
 	}
@@ -21,8 +21,8 @@ func Seen(in *state.View, key []byte, revision uint64) Evidence {
 }
 
 // Hold tells whether all evidence still holds in a state.
-func Hold(in *state.View, evidence []Evidence) (bool, error) {
-	for _, e := range evidence {
+func Hold(in *state.View, readSet []KeyRevision) (bool, error) {
+	for _, e := range readSet {
 		if e.PermissionsVersion != 0 && e.PermissionsVersion == in.PermissionsVersion {
 			continue
 		}
