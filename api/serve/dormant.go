@@ -36,7 +36,7 @@ func (c *Call) Lineage(ctx context.Context, of authz.Resource) (*types.Lineage, 
 	}
 	defer v.Close()
 	kind, path := objectOf(of)
-	seen, err := catalog.Sight(v, c.server.warehouseOf(of), kind, path)
+	seen, err := catalog.LookupAt(v, c.server.warehouseOf(of), kind, path)
 	if seen == nil {
 		return nil, err
 	}
@@ -88,20 +88,20 @@ func (s *server) splitIn(v *state.View, on authz.Resource, set restriction.Set) 
 		return set, nil, nil
 	}
 	kind, path := objectOf(on)
-	seen, err := catalog.Sight(v, s.warehouseOf(on), kind, path)
+	seen, err := catalog.LookupAt(v, s.warehouseOf(on), kind, path)
 	switch {
 	case err != nil:
 		return set, nil, err
 	case seen == nil:
 		applying, rest = set.Split()
 	default:
-		applying, rest = s.splitSighting(v, seen, set)
+		applying, rest = s.splitForVersion(v, seen, set)
 	}
 	return applying, rest, nil
 }
 
-// splitSighting lets all restrictions apply if the schemas can't be read, so that one damaged table fails no listing.
-func (s *server) splitSighting(v *state.View, seen *catalog.Sighting, set restriction.Set) (applying, rest restriction.Set) {
+// splitForVersion lets all restrictions apply if the schemas can't be read, so that one damaged table fails no listing.
+func (s *server) splitForVersion(v *state.View, seen *catalog.ObjectVersion, set restriction.Set) (applying, rest restriction.Set) {
 	lineages, err := seen.Lineages(v, s.lineages)
 	if err != nil || len(lineages) == 0 {
 		return set, nil
@@ -110,7 +110,7 @@ func (s *server) splitSighting(v *state.View, seen *catalog.Sighting, set restri
 }
 
 // applyingTo returns those of the restrictions that apply to an object of the history.
-func (s *server) applyingTo(ctx context.Context, seen *catalog.Sighting, set restriction.Set) (restriction.Set, error) {
+func (s *server) applyingTo(ctx context.Context, seen *catalog.ObjectVersion, set restriction.Set) (restriction.Set, error) {
 	if !set.DependsOnColumns() {
 		return set, nil
 	}
@@ -119,7 +119,7 @@ func (s *server) applyingTo(ctx context.Context, seen *catalog.Sighting, set res
 		return set, err
 	}
 	defer v.Close()
-	applying, _ := s.splitSighting(v, seen, set)
+	applying, _ := s.splitForVersion(v, seen, set)
 	return applying, nil
 }
 

@@ -16,14 +16,14 @@ func (c *Call) Require(ctx context.Context, change authz.Change) error {
 // RequireOfDropped is Require for a change of a dropped object, or with nil of the one in the catalog.
 func (c *Call) RequireOfDropped(ctx context.Context, change authz.Change, d *catalog.Dropped) error {
 	c.noteCheck(Check(change.Operation))
-	return change.Check(checker{ctx: ctx, call: c, audited: true, past: sightingOf(d)})
+	return change.Check(checker{ctx: ctx, call: c, audited: true, past: objectVersionOf(d)})
 }
 
-func sightingOf(d *catalog.Dropped) *catalog.Sighting {
+func objectVersionOf(d *catalog.Dropped) *catalog.ObjectVersion {
 	if d == nil {
 		return nil
 	}
-	return &d.Sighting
+	return &d.ObjectVersion
 }
 
 // Preview is Require by this node's state, and without records in the audit log.
@@ -56,7 +56,7 @@ type checker struct {
 	call    *Call
 	audited bool
 	// past is the object of the change, if it is from the history. Its name may be free now, or belong to another object.
-	past *catalog.Sighting
+	past *catalog.ObjectVersion
 }
 
 func (k checker) Decide(action authz.Action, on authz.Resource) (authz.Decision, error) {

@@ -65,5 +65,5 @@ func (c *Call) Diagnostic(ctx context.Context, table authz.Resource, dropped *ca
 }
 
 func (c *Call) operates(ctx context.Context, table authz.Resource, dropped *catalog.Dropped) bool {
-	return authz.OpOperate.On(table).Check(checker{ctx: ctx, call: c, past: sightingOf(dropped)}) == nil
+	return authz.OpOperate.On(table).Check(checker{ctx: ctx, call: c, past: objectVersionOf(dropped)}) == nil
 }

@@ -91,9 +91,9 @@ func objectOf(r authz.Resource) (catalog.ObjectKind, catalog.Path) {
 	return catalog.NamespaceObject, r.Namespace
 }
 
-// authorizeSighting decides a request under each name of an object, and joins the restrictions. An object that is dropped
+// authorizeVersion decides a request under each name of an object, and joins the restrictions. An object that is dropped
 // also needs ActionLoadDropped, unless it is the principal's own drop, or was rebuilt. Then only a policy that forbids the action denies.
-func authorizeSighting(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Sighting, firm bool) (joint authz.Decision, err error) {
+func authorizeVersion(ctx context.Context, a Authorizer, r authz.Request, s *catalog.ObjectVersion, firm bool) (joint authz.Decision, err error) {
 	actions := []authz.Action{r.Action}
 	own, readSet, err := isOwnDrop(ctx, a, r, s, firm)
 	if err != nil {
@@ -129,7 +129,7 @@ func authorizeSighting(ctx context.Context, a Authorizer, r authz.Request, s *ca
 
 // isOwnDrop reports whether the principal has dropped an object itself, may still load it and create it under its last name, and
 // no policy forbids ActionLoadDropped. It also returns the records that this depends on.
-func isOwnDrop(ctx context.Context, a Authorizer, r authz.Request, s *catalog.Sighting, firm bool) (own bool, readSet []authz.KeyRevision, err error) {
+func isOwnDrop(ctx context.Context, a Authorizer, r authz.Request, s *catalog.ObjectVersion, firm bool) (own bool, readSet []authz.KeyRevision, err error) {
 	if !s.Dropped || s.DroppedBy == "" || s.DroppedBy != r.Principal.ID {
 		return false, nil, nil
 	}
@@ -179,12 +179,12 @@ func (a pastAuthorizer) authorizeIn(ctx context.Context, then *state.View, r aut
 	if len(path) == 0 {
 		return a.Authorizer.Authorize(ctx, r, firm)
 	}
-	s, err := catalog.Sight(then, r.Resource.Warehouse, kind, path)
+	s, err := catalog.LookupAt(then, r.Resource.Warehouse, kind, path)
 	if err != nil {
 		return authz.Decision{}, err
 	}
-	missing := &catalog.Sighting{Kind: kind, Warehouse: r.Resource.Warehouse, Names: []catalog.LabelledName{{Path: path, Labels: &state.Labels{}}}}
-	decision, err := authorizeSighting(ctx, a.Authorizer, r, cmp.Or(s, missing), firm)
+	missing := &catalog.ObjectVersion{Kind: kind, Warehouse: r.Resource.Warehouse, Names: []catalog.LabelledName{{Path: path, Labels: &state.Labels{}}}}
+	decision, err := authorizeVersion(ctx, a.Authorizer, r, cmp.Or(s, missing), firm)
 	if err != nil || decision.Allowed || s == nil {
 		return decision, err
 	}
@@ -197,12 +197,12 @@ func (a pastAuthorizer) authorizeIn(ctx context.Context, then *state.View, r aut
 
 // authorizeEarlierBuild allows a dropped object only to a reader of its successor, and only if it has all restrictions of that.
 // It may escape some, because it has its own labels and lacks the later columns and their later names.
-func (a pastAuthorizer) authorizeEarlierBuild(ctx context.Context, today *state.View, r authz.Request, s *catalog.Sighting, firm bool) (authz.Decision, error) {
+func (a pastAuthorizer) authorizeEarlierBuild(ctx context.Context, today *state.View, r authz.Request, s *catalog.ObjectVersion, firm bool) (authz.Decision, error) {
 	successor, err := s.NoteRebuild(today, a.server.lineages)
 	if successor == nil {
 		return authz.Decision{}, err
 	}
-	earlier, err := authorizeSighting(ctx, a.Authorizer, r, s, firm)
+	earlier, err := authorizeVersion(ctx, a.Authorizer, r, s, firm)
 	if err != nil || !earlier.Allowed {
 		return authz.Decision{}, err
 	}
@@ -213,8 +213,8 @@ func (a pastAuthorizer) authorizeEarlierBuild(ctx context.Context, today *state.
 	if err != nil || !current.Allowed {
 		return authz.Decision{}, err
 	}
-	needed, _ := a.server.splitSighting(today, successor, current.Restrictions)
-	kept, _ := a.server.splitSighting(today, s, earlier.Restrictions)
+	needed, _ := a.server.splitForVersion(today, successor, current.Restrictions)
+	kept, _ := a.server.splitForVersion(today, s, earlier.Restrictions)
 	if !kept.Includes(needed) {
 		return authz.Decision{}, nil
 	}

@@ -38,7 +38,7 @@ func (p permissions) DropsToUnregister() bool {
 }
 
 func (p permissions) MayTake(claim *state.Claim) (bool, error) {
-	ctx, s := p.c.Request.Context(), catalog.SightingOfClaim(claim)
+	ctx, s := p.c.Request.Context(), catalog.ObjectVersionOfClaim(claim)
 	decision, err := p.c.consultPast(ctx, p.c.server.opts.Authorizer, &s, authz.AccessRead)
 	if err != nil || !decision.Allowed {
 		return false, err
@@ -141,7 +141,7 @@ func explainRetention(err error) error {
 	return err
 }
 
-func (p permissions) Sees(s catalog.Sighting) (catalog.Visibility, error) {
+func (p permissions) Sees(s catalog.ObjectVersion) (catalog.Visibility, error) {
 	decision, err := p.c.consultPast(p.c.Request.Context(), p.c.authorizer, &s, authz.AccessNone)
 	switch {
 	case err != nil || !decision.Allowed:
@@ -153,11 +153,11 @@ func (p permissions) Sees(s catalog.Sighting) (catalog.Visibility, error) {
 }
 
 // consultPast is consult for loading an object of the history. The restrictions are those of all its names and schemas.
-func (c *Call) consultPast(ctx context.Context, a Authorizer, s *catalog.Sighting, access authz.Access) (authz.Decision, error) {
+func (c *Call) consultPast(ctx context.Context, a Authorizer, s *catalog.ObjectVersion, access authz.Access) (authz.Decision, error) {
 	then := Resource(s.Kind, s.Warehouse, s.Names[0])
 	r := c.AuthzRequest(then.Kind.LoadAction(), then)
 	r.Context.Access = access
-	decision, err := authorizeSighting(ctx, a, r, s, false)
+	decision, err := authorizeVersion(ctx, a, r, s, false)
 	if err == nil {
 		decision.Restrictions, err = c.server.applyingTo(ctx, s, decision.Restrictions)
 	}
@@ -168,7 +168,7 @@ func (c *Call) consultPast(ctx context.Context, a Authorizer, s *catalog.Sightin
 	return decision, c.addToReadSet(decision.ReadSet)
 }
 
-func (p permissions) Loads(s catalog.Sighting) (bool, error) {
+func (p permissions) Loads(s catalog.ObjectVersion) (bool, error) {
 	on := Resource(s.Kind, s.Warehouse, s.Names[0])
 	decision, err := p.c.consult(p.c.Request.Context(), on.Kind.LoadAction(), on, authz.AccessNone)
 	return decision.Allowed, err
@@ -176,7 +176,7 @@ func (p permissions) Loads(s catalog.Sighting) (bool, error) {
 
 // UndoDenial requires the permissions of the same changes by other requests.
 func (p permissions) UndoDenial(s *catalog.UndoStep) (_ string, err error) {
-	may, today := checker{ctx: p.c.Request.Context(), call: p.c, past: &s.Sighting}, Resource(s.Kind, s.Warehouse, s.Names[len(s.Names)-1])
+	may, today := checker{ctx: p.c.Request.Context(), call: p.c, past: &s.ObjectVersion}, Resource(s.Kind, s.Warehouse, s.Names[len(s.Names)-1])
 	switch {
 	case s.Drops():
 		err = authz.OpDrop.On(today).Check(may)

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// Prefilter checks two conditions of authorizeSighting, with the name ranges of a listing. Those hold for any labels.
+// Prefilter checks two conditions of authorizeVersion, with the name ranges of a listing. Those hold for any labels.
 func (p permissions) Prefilter(warehouse string) catalog.Prefilter {
 	names := p.c.ByNamespace()
 	return func(kind catalog.ObjectKind, path catalog.Path, droppedBy string) (bool, error) {

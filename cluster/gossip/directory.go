@@ -135,14 +135,14 @@ func (g *Gossip) sameCluster(node *memberlist.Node) error {
 	if len(own) > 0 && len(theirs.GetClusterHash()) > 0 && string(own) != string(theirs.GetClusterHash()) {
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		g.foreign[node.Name] = sighting{node.Address(), theirs.GetClusterAddress(), time.Now()}
+		g.foreign[node.Name] = lastSeen{node.Address(), theirs.GetClusterAddress(), time.Now()}
 		return fmt.Errorf("%s: %w", node.Name, ErrOtherCluster)
 	}
 	return nil
 }
 
-// sighting is where and when a node was last seen.
-type sighting struct {
+// lastSeen is where and when a node was last seen.
+type lastSeen struct {
 	address, clusterAddress string
 	at                      time.Time
 }
@@ -154,7 +154,7 @@ func (g *Gossip) ForeignNodes(since time.Time) []string {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	maps.DeleteFunc(g.foreign, func(_ string, s sighting) bool { return time.Since(s.at) > foreignMemory })
+	maps.DeleteFunc(g.foreign, func(_ string, s lastSeen) bool { return time.Since(s.at) > foreignMemory })
 	var out []string
 	for id, s := range g.foreign {
 		if !s.at.Before(since) {

@@ -89,7 +89,7 @@ type Gossip struct {
 	known map[string]Member // other nodes that were ever seen, with their last metadata
 	moved map[string]string // cluster addresses that nodes gossip from another address than the known one
 
-	foreign   map[string]sighting // nodes of other clusters that were refused, by id; guarded by mu
+	foreign   map[string]lastSeen // nodes of other clusters that were refused, by id; guarded by mu
 	cancel    context.CancelFunc
 	wg        sync.WaitGroup
 	abandoned atomic.Bool
@@ -153,7 +153,7 @@ func Start(ctx context.Context, opts Options) (*Gossip, error) {
 	g := &Gossip{
 		opts: opts, logger: opts.Logger.With("component", "gossip"),
 		changed: wake.NewSignal(), warnings: logging.NewRepeats(), opened: make(chan struct{}), refreshing: make(chan struct{}, 1),
-		live: make(map[string]Member), known: make(map[string]Member), moved: make(map[string]string), foreign: make(map[string]sighting),
+		live: make(map[string]Member), known: make(map[string]Member), moved: make(map[string]string), foreign: make(map[string]lastSeen),
 	}
 	conf := memberlist.DefaultLANConfig()
 	conf.Name = opts.ID

@@ -182,7 +182,7 @@ func (c *Change) visible(v *state.View, caller viewer) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		s, err := sighting(v, c.event.Warehouse, then, today)
+		s, err := newObjectVersion(v, c.event.Warehouse, then, today)
 		if err != nil {
 			return false, err
 		}

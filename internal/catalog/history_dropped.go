@@ -17,7 +17,7 @@ import (
 
 // Dropped is a namespace, table or view that can come back.
 type Dropped struct {
-	Sighting
+	ObjectVersion
 	// Visibility is how much the caller may see of it.
 	Visibility Visibility
 	// ID tells it from other dropped objects. UUID is the one in its metadata; a namespace has none.
@@ -48,8 +48,8 @@ type Dropped struct {
 func describeDropped(v *state.View, o *object) (*Dropped, error) {
 	rec := o.dropped
 	d := &Dropped{
-		Sighting: SightingOf(rec),
-		ID:       idText(rec.Id), Location: o.namespace.GetLocation(), key: o.key,
+		ObjectVersion: ObjectVersionOf(rec),
+		ID:            idText(rec.Id), Location: o.namespace.GetLocation(), key: o.key,
 		At: state.Time(rec.DroppedMs), Until: state.Time(keptUntil(v, rec)), Principal: rec.Principal, PrincipalName: rec.PrincipalName,
 	}
 	if o.record != nil {
@@ -84,7 +84,7 @@ func visibleDropped(v *state.View, key []byte, value state.Value, caller viewer)
 	if created, err := createdAt(v, rec.Warehouse); err != nil || value.Revision < created {
 		return nil, err
 	}
-	seen, err := caller.sees(SightingOf(rec))
+	seen, err := caller.sees(ObjectVersionOf(rec))
 	if err != nil || seen == Invisible {
 		return nil, err
 	}

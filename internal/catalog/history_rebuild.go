@@ -10,7 +10,7 @@ import (
 
 // NoteRebuild sets Rebuilt if dbt has replaced a table or view by one with its name and all its columns, and returns that, or
 // else nil. A successor that lacks a column may have been made to get rid of it, and that column's mask may be gone since.
-func (s *Sighting) NoteRebuild(today *state.View, cache *newest.Cache[*types.Lineage]) (*Sighting, error) {
+func (s *ObjectVersion) NoteRebuild(today *state.View, cache *newest.Cache[*types.Lineage]) (*ObjectVersion, error) {
 	if !s.Dropped || s.Kind == NamespaceObject {
 		return nil, nil
 	}
@@ -21,9 +21,9 @@ func (s *Sighting) NoteRebuild(today *state.View, cache *newest.Cache[*types.Lin
 	if !slices.Equal(last.Path, backup) {
 		return nil, nil
 	}
-	successor, err := Sight(today, s.Warehouse, TableObject, path)
+	successor, err := LookupAt(today, s.Warehouse, TableObject, path)
 	if successor == nil && err == nil {
-		successor, err = Sight(today, s.Warehouse, ViewObject, path)
+		successor, err = LookupAt(today, s.Warehouse, ViewObject, path)
 	}
 	if s.Rebuilt = successor != nil && successor.hasColumnsOf(s, today, cache); !s.Rebuilt {
 		return nil, err
@@ -34,7 +34,7 @@ func (s *Sighting) NoteRebuild(today *state.View, cache *newest.Cache[*types.Lin
 }
 
 // hasColumnsOf is false if a schema can't be read, so that one damaged table fails no listing.
-func (s *Sighting) hasColumnsOf(other *Sighting, v *state.View, cache *newest.Cache[*types.Lineage]) bool {
+func (s *ObjectVersion) hasColumnsOf(other *ObjectVersion, v *state.View, cache *newest.Cache[*types.Lineage]) bool {
 	own, err := s.Lineages(v, cache)
 	if err != nil {
 		return false

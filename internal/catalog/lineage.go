@@ -12,7 +12,7 @@ import (
 )
 
 // Lineages returns the schemas of a table or view, as it was and as it is. The state must be at least as new as the sighting.
-func (s *Sighting) Lineages(v *state.View, cache *newest.Cache[*types.Lineage]) (all []*types.Lineage, err error) {
+func (s *ObjectVersion) Lineages(v *state.View, cache *newest.Cache[*types.Lineage]) (all []*types.Lineage, err error) {
 	if len(s.columns) > 0 {
 		return []*types.Lineage{types.LineageOfNames(s.columns)}, nil
 	}

@@ -15,14 +15,14 @@ import (
 type Permissions interface {
 	ledger.Permissions
 	// Sees returns how much the caller may see of an object as it was.
-	Sees(Sighting) (Visibility, error)
+	Sees(ObjectVersion) (Visibility, error)
 	// Prefilter returns one for a single scan of a state that is already open. It does not notice later changes of permissions.
 	Prefilter(warehouse string) Prefilter
 	// TopNamespaces returns, sorted, the top-level namespaces outside of which the Prefilter rules out everything. all is true
 	// if there is no such limit.
 	TopNamespaces(warehouse string) (names []string, all bool, err error)
 	// Loads reports whether the caller may load an object under its first name today, perhaps with row filters or masks.
-	Loads(Sighting) (bool, error)
+	Loads(ObjectVersion) (bool, error)
 	// UndoDenial returns why the caller may not make a step of an undo, or "" if it may.
 	UndoDenial(*UndoStep) (string, error)
 }
@@ -61,7 +61,7 @@ func newViewer(may Permissions, warehouse string) viewer {
 	return viewer{may, may.Prefilter(warehouse)}
 }
 
-func (v viewer) sees(s Sighting) (Visibility, error) {
+func (v viewer) sees(s ObjectVersion) (Visibility, error) {
 	if possible, err := v.mightSee(s.Kind, s.Names[0].Path, s.DroppedBy); err != nil || !possible {
 		return Invisible, err
 	}
@@ -94,15 +94,15 @@ func orDenied(may Permissions) Permissions { return cmp.Or[Permissions](may, den
 // denied stands for absent Permissions.
 type denied struct{}
 
-func (denied) MayWrite(*state.LocationOwner) bool   { return false }
-func (denied) MayTake(*state.Claim) (bool, error)   { return false, nil }
-func (denied) DropsToUnregister() bool              { return false }
-func (denied) MayLocateIn([]string) bool            { return false }
-func (denied) MayOwnViews(bool) (bool, error)       { return false, nil }
-func (denied) Sees(Sighting) (Visibility, error)    { return Invisible, nil }
-func (denied) Prefilter(string) Prefilter           { return Unfiltered }
-func (denied) Loads(Sighting) (bool, error)         { return false, nil }
-func (denied) UndoDenial(*UndoStep) (string, error) { return "You have no permissions", nil }
+func (denied) MayWrite(*state.LocationOwner) bool     { return false }
+func (denied) MayTake(*state.Claim) (bool, error)     { return false, nil }
+func (denied) DropsToUnregister() bool                { return false }
+func (denied) MayLocateIn([]string) bool              { return false }
+func (denied) MayOwnViews(bool) (bool, error)         { return false, nil }
+func (denied) Sees(ObjectVersion) (Visibility, error) { return Invisible, nil }
+func (denied) Prefilter(string) Prefilter             { return Unfiltered }
+func (denied) Loads(ObjectVersion) (bool, error)      { return false, nil }
+func (denied) UndoDenial(*UndoStep) (string, error)   { return "You have no permissions", nil }
 
 func (denied) MayDropRules(state.RuleScope, bool) (bool, error) { return false, nil }
 func (denied) MayManagePolicies(string) (bool, error)           { return false, nil }

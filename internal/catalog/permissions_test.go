@@ -24,4 +24,4 @@ func TestAbsentPermissionsDeny(t *testing.T) {
 
 type onlySees struct{ Permissions }
 
-func (onlySees) Sees(Sighting) (Visibility, error) { return Whole, nil }
+func (onlySees) Sees(ObjectVersion) (Visibility, error) { return Whole, nil }

@@ -111,7 +111,7 @@ func IsReclaimable(v *state.View, remains *state.Remains) (bool, error) {
 func describeRemains(remains *state.Remains) *Dropped {
 	left := remains.Dropped
 	d := &Dropped{
-		Sighting: SightingOf(left), ID: idText(left.Id), UUID: left.GetTable().GetUuid(), Location: left.GetTable().GetLocation(),
+		ObjectVersion: ObjectVersionOf(left), ID: idText(left.Id), UUID: left.GetTable().GetUuid(), Location: left.GetTable().GetLocation(),
 		At: state.Time(left.DroppedMs), Principal: left.Principal, PrincipalName: left.PrincipalName, Bytes: remains.Bytes, Exempt: sharingReasons[remains.Sharing],
 	}
 	if IsTrinoDrop(remains) {
@@ -130,7 +130,7 @@ func visibleRemains(v *state.View, key []byte, remains *state.Remains, caller vi
 		return nil, err
 	}
 	d.key, d.columns = bytes.Clone(key), claim.Columns
-	if d.Visibility, err = caller.sees(d.Sighting); err != nil || d.Visibility == Invisible {
+	if d.Visibility, err = caller.sees(d.ObjectVersion); err != nil || d.Visibility == Invisible {
 		return nil, err
 	}
 	if d.Visibility < WithoutFiles {

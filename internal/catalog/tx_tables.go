@@ -77,7 +77,7 @@ func (tx *Tx) EachDroppedTable(below Namespace, visit func(*StoredTable, *Droppe
 			continue
 		}
 		o := last[location]
-		d := &Dropped{Sighting: SightingOf(o.dropped)}
+		d := &Dropped{ObjectVersion: ObjectVersionOf(o.dropped)}
 		if d.Purge, err = claims.PurgeWaits(tx.View, o.dropped); err != nil {
 			return err
 		}

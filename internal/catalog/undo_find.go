@@ -158,14 +158,14 @@ func (f *finder) stepOf(t *trail) (_ *UndoStep, err error) {
 	if s.today == nil && t.kind != NamespaceObject {
 		s.Problem = "It was purged, unregistered or replaced by a register, or dropped too long ago; if its files exist, use floeberg table register"
 	}
-	seen, err := sighting(f.v, f.wh.Name, cmp.Or(s.then, s.today), s.today)
+	seen, err := newObjectVersion(f.v, f.wh.Name, cmp.Or(s.then, s.today), s.today)
 	if err != nil {
 		return nil, err
 	}
-	if s.Sighting = *seen; t.kind == NamespaceObject && s.then != nil && s.today != nil {
+	if s.ObjectVersion = *seen; t.kind == NamespaceObject && s.then != nil && s.today != nil {
 		s.Dropped = s.then.namespace.CreatedMs != s.today.namespace.CreatedMs
 	}
-	if s.visibility, err = f.Permissions.Sees(s.Sighting); err != nil || s.visibility != Invisible {
+	if s.visibility, err = f.Permissions.Sees(s.ObjectVersion); err != nil || s.visibility != Invisible {
 		return s, err
 	}
 	return f.hiddenStep(s)
@@ -174,17 +174,17 @@ func (f *finder) stepOf(t *trail) (_ *UndoStep, err error) {
 // hiddenStep replaces a step with a hidden past by an impossible one. It returns nil if the object is hidden today too.
 func (f *finder) hiddenStep(s *UndoStep) (_ *UndoStep, err error) {
 	if s.Today.Within(f.Path) {
-		today := Sighting{Kind: s.Kind, Warehouse: s.Warehouse, Names: []LabelledName{s.today.name()}}
+		today := ObjectVersion{Kind: s.Kind, Warehouse: s.Warehouse, Names: []LabelledName{s.today.name()}}
 		if loads, err := f.Permissions.Loads(today); err != nil || loads {
 			return &UndoStep{
-				Then: s.Today, Today: s.Today, Sighting: today, Reverts: true,
+				Then: s.Today, Today: s.Today, ObjectVersion: today, Reverts: true,
 				Problem: "Its past is hidden from you, because you may not read it under an earlier name or labels; ask for that permission, or let its owner run the undo",
 			}, err
 		}
 	}
 	// A drop and a move to a hidden name get the same answer.
 	if (s.Undrops() || s.Renames()) && !f.hiddenDrops {
-		f.hiddenDrops, err = f.Permissions.Loads(Sighting{Kind: s.Kind, Warehouse: s.Warehouse, Names: s.Names[:1]})
+		f.hiddenDrops, err = f.Permissions.Loads(ObjectVersion{Kind: s.Kind, Warehouse: s.Warehouse, Names: s.Names[:1]})
 	}
 	return nil, err
 }
@@ -220,7 +220,7 @@ func (f *finder) compare(s *UndoStep) (err error) {
 func (f *finder) requireObject() error {
 	for _, at := range []*state.View{f.v, f.then} {
 		for _, kind := range ObjectKinds {
-			s, err := Sight(at, f.wh.Name, kind, f.Path)
+			s, err := LookupAt(at, f.wh.Name, kind, f.Path)
 			if err != nil {
 				return err
 			}

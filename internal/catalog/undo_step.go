@@ -16,7 +16,7 @@ type UndoStep struct {
 	// Then and Today are its names. Then is nil if it is newer than the moment, and Today if it is not in the catalog.
 	Then, Today Path
 	// Sighting has its kind and its labels.
-	Sighting
+	ObjectVersion
 	// Reverts is true if its metadata or its properties change.
 	Reverts bool
 	// ChangesInherited is true if a namespace gets another value of a property for which inherit.IsNew holds.

@@ -8,8 +8,8 @@ import (
 // seesAll is the catalog.Permissions of a writer that may see and undo all of the history.
 type seesAll struct{ permit.Writer }
 
-func (seesAll) Sees(catalog.Sighting) (catalog.Visibility, error) { return catalog.Whole, nil }
-func (seesAll) Prefilter(string) catalog.Prefilter                { return catalog.Unfiltered }
-func (seesAll) Loads(catalog.Sighting) (bool, error)              { return true, nil }
-func (seesAll) UndoDenial(*catalog.UndoStep) (string, error)      { return "", nil }
-func (seesAll) TopNamespaces(string) ([]string, bool, error)      { return nil, true, nil }
+func (seesAll) Sees(catalog.ObjectVersion) (catalog.Visibility, error) { return catalog.Whole, nil }
+func (seesAll) Prefilter(string) catalog.Prefilter                     { return catalog.Unfiltered }
+func (seesAll) Loads(catalog.ObjectVersion) (bool, error)              { return true, nil }
+func (seesAll) UndoDenial(*catalog.UndoStep) (string, error)           { return "", nil }
+func (seesAll) TopNamespaces(string) ([]string, bool, error)           { return nil, true, nil }

@@ -341,8 +341,8 @@ func TestPurgesKeepTheWarehouse(t *testing.T) {
 // seesAll has the permissions that a search for a dropped table asks about.
 type seesAll struct{ catalog.Permissions }
 
-func (seesAll) Sees(catalog.Sighting) (catalog.Visibility, error) { return catalog.Whole, nil }
-func (seesAll) Prefilter(string) catalog.Prefilter                { return catalog.Unfiltered }
+func (seesAll) Sees(catalog.ObjectVersion) (catalog.Visibility, error) { return catalog.Whole, nil }
+func (seesAll) Prefilter(string) catalog.Prefilter                     { return catalog.Unfiltered }
 
 func TestWaitingPurgesKeepTheWarehouseAndItsRoots(t *testing.T) {
 	t.Parallel()

@@ -174,7 +174,7 @@ func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, 
 		table := t.resource(warehouse)
 		switch {
 		case t.Dropped != nil && (t.HasMessages() || !byNamespace.SurelyAllows(table, authz.ActionLoadTable, authz.ActionLoadDropped)):
-			t.visibility, err = may.Sees(t.Dropped.Sighting)
+			t.visibility, err = may.Sees(t.Dropped.ObjectVersion)
 		case t.Dropped == nil && (t.HasMessages() || !byNamespace.SurelyAllows(table, authz.ActionLoadTable)):
 			t.visibility, err = visibilityOf(ctx, c, table)
 		}
@@ -246,7 +246,7 @@ func addUnowned(u *management.Usage, usage *maintenance.Usage, may catalog.Permi
 		origin := usage.Origins[p.Location]
 		prefix := management.UnownedPrefix{Location: p.Location, Files: p.Files, Bytes: p.Bytes, Origin: origin.Kind}
 		if origin.Claim != nil {
-			table := catalog.SightingOfClaim(origin.Claim)
+			table := catalog.ObjectVersionOfClaim(origin.Claim)
 			switch seen, err := may.Sees(table); {
 			case err != nil:
 				return err

@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Sighting has what decides who may see an object as it was: a principal needs the right under each of its names.
-type Sighting struct {
+// ObjectVersion has what decides who may see an object as it was: a principal needs the right under each of its names.
+type ObjectVersion struct {
 	Kind      ObjectKind
 	Warehouse string
 	// Names has the name of then first, and the last one if the name or the labels may differ.
@@ -29,16 +29,16 @@ type Sighting struct {
 	columns []string
 }
 
-// SightingOf returns the sighting of a dropped object.
-func SightingOf(rec *state.Dropped) Sighting {
+// ObjectVersionOf returns the sighting of a dropped object.
+func ObjectVersionOf(rec *state.Dropped) ObjectVersion {
 	o := droppedObject(nil, 0, rec)
-	return Sighting{Kind: o.kind, Warehouse: rec.Warehouse, Names: []LabelledName{o.name()}, Dropped: true, DroppedBy: rec.Principal, versions: [2]*object{o}}
+	return ObjectVersion{Kind: o.kind, Warehouse: rec.Warehouse, Names: []LabelledName{o.name()}, Dropped: true, DroppedBy: rec.Principal, versions: [2]*object{o}}
 }
 
-// SightingOfClaim returns the sighting of a claim's table, as if that were still in the catalog.
-func SightingOfClaim(c *state.Claim) Sighting {
+// ObjectVersionOfClaim returns the sighting of a claim's table, as if that were still in the catalog.
+func ObjectVersionOfClaim(c *state.Claim) ObjectVersion {
 	name := LabelledName{Identifier{c.Namespace, c.Name}.Path(), cmp.Or(c.Labels, &state.Labels{})}
-	return Sighting{Kind: TableObject, Warehouse: c.Warehouse, Names: []LabelledName{name}, columns: c.Columns}
+	return ObjectVersion{Kind: TableObject, Warehouse: c.Warehouse, Names: []LabelledName{name}, columns: c.Columns}
 }
 
 // LabelledName is the name of an object and the labels that it had under that name. Labels is never nil.
@@ -49,8 +49,8 @@ type LabelledName struct {
 
 func (o *object) name() LabelledName { return LabelledName{o.path, cmp.Or(o.labels, &state.Labels{})} }
 
-// Sight returns the sighting of the object that has a name in a view of the past, or nil if there is none.
-func Sight(then *state.View, warehouse string, kind ObjectKind, path Path) (*Sighting, error) {
+// LookupAt returns the sighting of the object that has a name in a view of the past, or nil if there is none.
+func LookupAt(then *state.View, warehouse string, kind ObjectKind, path Path) (*ObjectVersion, error) {
 	o, err := findObject(then, warehouse, kind, path)
 	if err != nil || o == nil {
 		return nil, err
@@ -59,7 +59,7 @@ func Sight(then *state.View, warehouse string, kind ObjectKind, path Path) (*Sig
 	if err != nil {
 		return nil, err
 	}
-	s, err := sighting(then, warehouse, o, today)
+	s, err := newObjectVersion(then, warehouse, o, today)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func Sight(then *state.View, warehouse string, kind ObjectKind, path Path) (*Sig
 }
 
 // addLaterLabels guards a dropped table or view with the labels that its last name has got since the drop.
-func (s *Sighting) addLaterLabels(today *state.View) error {
+func (s *ObjectVersion) addLaterLabels(today *state.View) error {
 	if !s.Dropped || s.Kind == NamespaceObject {
 		return nil
 	}
@@ -100,8 +100,8 @@ func (o *object) today(v *state.View, warehouse string) (*object, error) {
 	return today, err
 }
 
-func sighting(v *state.View, warehouse string, then, today *object) (*Sighting, error) {
-	s := &Sighting{Kind: then.kind, Warehouse: warehouse, Names: []LabelledName{then.name()}, Dropped: today == nil || today.dropped != nil}
+func newObjectVersion(v *state.View, warehouse string, then, today *object) (*ObjectVersion, error) {
+	s := &ObjectVersion{Kind: then.kind, Warehouse: warehouse, Names: []LabelledName{then.name()}, Dropped: today == nil || today.dropped != nil}
 	s.versions = [2]*object{then, today}
 	if today != nil && today != then && (s.Dropped || !slices.Equal(today.path, then.path) || today.labelsRevision != then.labelsRevision) {
 		s.Names = append(s.Names, today.name())
