@@ -41,8 +41,8 @@ var (
 	ErrLostChanges = raftstore.ErrLostChanges
 	// ErrStopped is returned when a node must not run with its data folder.
 	ErrStopped = raftstore.ErrStopped
-	// ErrNoRemains is returned when a cluster can't be recovered from a folder.
-	ErrNoRemains = errors.New("cluster: nothing to recover from")
+	// ErrNoRaftFiles is returned when a cluster can't be recovered from a folder.
+	ErrNoRaftFiles = errors.New("cluster: nothing to recover from")
 	// ErrRemoved is returned when the node is no longer a member of its cluster.
 	ErrRemoved = errors.New("cluster: this node was removed from the cluster")
 	// ErrSuperseded is returned with ErrUnavailable or ErrUnknown when the cluster has met its successor; see Node.Keep.

@@ -20,9 +20,9 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Remains are the Raft files of a stopped node: log, term, vote and snapshots. A cluster
+// RaftFiles are the Raft files of a stopped node: log, term, vote and snapshots. A cluster
 // that has lost its majority for good is recovered from them.
-type Remains struct {
+type RaftFiles struct {
 	store *raftstore.Store
 	opts  raftstore.Options
 	facts Facts
@@ -52,20 +52,20 @@ type Server struct {
 	Voter       bool
 }
 
-// OpenRemains opens the Raft files in a folder. No other process may have them open.
-func OpenRemains(dir string, logger *slog.Logger) (_ *Remains, err error) {
+// OpenRaftFiles opens the Raft files in a folder. No other process may have them open.
+func OpenRaftFiles(dir string, logger *slog.Logger) (_ *RaftFiles, err error) {
 	if err := raftstore.CheckStopped(dir); err != nil {
 		return nil, fmt.Errorf("%w; if no better node is left, remove that file", err)
 	}
 	if _, err := os.Stat(filepath.Join(dir, raftstore.LogFile)); errors.Is(err, os.ErrNotExist) {
-		return nil, fmt.Errorf("%w: there is no %s in %s", ErrNoRemains, raftstore.LogFile, dir)
+		return nil, fmt.Errorf("%w: there is no %s in %s", ErrNoRaftFiles, raftstore.LogFile, dir)
 	}
 	opts := raftstore.Options{Dir: dir, Logger: logging.NewRaft(logger)}
 	s, err := raftstore.Open(opts)
 	if err != nil {
 		return nil, err
 	}
-	r := &Remains{store: s, opts: opts}
+	r := &RaftFiles{store: s, opts: opts}
 	if err := r.read(); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
@@ -73,12 +73,12 @@ func OpenRemains(dir string, logger *slog.Logger) (_ *Remains, err error) {
 }
 
 // Close closes the files.
-func (r *Remains) Close() error { return r.store.Close() }
+func (r *RaftFiles) Close() error { return r.store.Close() }
 
 // Facts returns the end of the log and the members.
-func (r *Remains) Facts() Facts { return r.facts }
+func (r *RaftFiles) Facts() Facts { return r.facts }
 
-func (r *Remains) read() error {
+func (r *RaftFiles) read() error {
 	f := &r.facts
 	term, err := r.store.Term()
 	if err != nil {
@@ -109,7 +109,7 @@ func (r *Remains) read() error {
 		return configured && f.ChangedMs > 0, err
 	})
 	if err == nil && f.LastIndex == 0 {
-		err = fmt.Errorf("%w: %s has no entries", ErrNoRemains, r.opts.Dir)
+		err = fmt.Errorf("%w: %s has no entries", ErrNoRaftFiles, r.opts.Dir)
 	}
 	return err
 }
@@ -124,7 +124,7 @@ func serversOf(config raft.Configuration) []Server {
 
 // ClusterID returns the cluster's id; "" if it never got one. If the state was not flushed
 // before a crash, the id is in the snapshot or in the log.
-func (r *Remains) ClusterID(machine *fsm.Machine) (string, error) {
+func (r *RaftFiles) ClusterID(machine *fsm.Machine) (string, error) {
 	view, err := machine.View()
 	if err != nil {
 		return "", err
@@ -177,13 +177,13 @@ func clusterIDIn(data []byte) (string, error) {
 
 // Check returns an error if the state machine does not match the log. needsRestore is set
 // if the state must be restored from the snapshot before the log can be replayed.
-func (r *Remains) Check(machine *fsm.Machine) (needsRestore bool, err error) {
+func (r *RaftFiles) Check(machine *fsm.Machine) (needsRestore bool, err error) {
 	noRestore, err := r.store.Check(machine)
 	return !noRestore, err
 }
 
 // Snapshot opens the newest snapshot.
-func (r *Remains) Snapshot() (io.ReadCloser, error) {
+func (r *RaftFiles) Snapshot() (io.ReadCloser, error) {
 	snaps, err := r.store.Snapshots().List()
 	if err == nil && len(snaps) == 0 {
 		err = ErrLogLost
@@ -204,7 +204,7 @@ const replayBatch = 64
 // Replay applies all entries to the state machine that it does not have yet. It is unknown
 // which of the last entries a majority had, so all of them count, as in raft's own
 // recovery. The machine must have the newest snapshot: see Check.
-func (r *Remains) Replay(ctx context.Context, machine *fsm.Machine) error {
+func (r *RaftFiles) Replay(ctx context.Context, machine *fsm.Machine) error {
 	before, err := machine.Metrics()
 	if err != nil {
 		return err
@@ -248,7 +248,7 @@ func (r *Remains) Replay(ctx context.Context, machine *fsm.Machine) error {
 // The majority may be alive, or come back: both clusters would continue the same log in
 // different ways. Nodes of clusters with different ids ignore each other, so neither can
 // overwrite the other's changes. Clients may have seen both, so the revisions must differ too.
-func (r *Remains) newIdentity(machine *fsm.Machine) (index uint64, err error) {
+func (r *RaftFiles) newIdentity(machine *fsm.Machine) (index uint64, err error) {
 	view, err := machine.View()
 	if err != nil {
 		return 0, err
@@ -289,7 +289,7 @@ func (r *Remains) newIdentity(machine *fsm.Machine) (index uint64, err error) {
 // Found writes the files for a recovered cluster into a new folder: a snapshot of a state
 // machine that has replayed the whole log, with the given members, and the old term and
 // vote. The cluster gets a new id.
-func (r *Remains) Found(dir string, machine *fsm.Machine, servers []Server) (err error) {
+func (r *RaftFiles) Found(dir string, machine *fsm.Machine, servers []Server) (err error) {
 	lastIndex, err := r.newIdentity(machine)
 	if err != nil {
 		return err

@@ -51,7 +51,7 @@ func TestRecoverAfterASnapshotThatEndsWithRaftsOwnEntries(t *testing.T) {
 		next := &raft.Log{Index: applied + 3, Term: term, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(members)}
 		must(errors.Join(store.Log().StoreLog(next), store.Close()))
 
-		r := openRemains(t, dir)
+		r := openRaftFiles(t, dir)
 		err = r.Replay(t.Context(), machine)
 		got, _ := machine.Applied()
 		must(errors.Join(err, r.Close(), machine.Close()))

@@ -18,9 +18,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-func openRemains(t *testing.T, dir string) *cluster.Remains {
+func openRaftFiles(t *testing.T, dir string) *cluster.RaftFiles {
 	t.Helper()
-	r, err := cluster.OpenRemains(filepath.Join(dir, "raft"), slog.New(slog.DiscardHandler))
+	r, err := cluster.OpenRaftFiles(filepath.Join(dir, "raft"), slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +30,7 @@ func openRemains(t *testing.T, dir string) *cluster.Remains {
 // identityOf returns the cluster's id from a node's folders.
 func identityOf(t *testing.T, dir string) string {
 	t.Helper()
-	r := openRemains(t, dir)
+	r := openRaftFiles(t, dir)
 	machine, err := fsm.Open(fsm.Options{Dir: filepath.Join(dir, "state")})
 	if err != nil {
 		t.Fatal(err)
@@ -53,7 +53,7 @@ func recoverNode(t *testing.T, c *clustertest.Cluster, i int, others ...int) {
 		}
 	}
 	dir := c.Dir(i)
-	r := openRemains(t, dir)
+	r := openRaftFiles(t, dir)
 	was, err := fsm.Open(fsm.Options{Dir: filepath.Join(dir, "state")})
 	must(err)
 	needsRestore, err := r.Check(was)
@@ -204,7 +204,7 @@ func TestRecover(t *testing.T) {
 				id := n.ClusterID()
 				leader = leaveOneUntold(t, c, "nobody was told")
 
-				mine, theirs := openRemains(t, c.Dir(leader)), openRemains(t, c.Dir((leader+1)%c.Len()))
+				mine, theirs := openRaftFiles(t, c.Dir(leader)), openRaftFiles(t, c.Dir((leader+1)%c.Len()))
 				facts, other := mine.Facts(), theirs.Facts()
 				if err := errors.Join(mine.Close(), theirs.Close()); err != nil {
 					t.Fatal(err)
@@ -252,7 +252,7 @@ func TestRecover(t *testing.T) {
 
 				// What was there before is whole.
 				c.StopNode(leader)
-				old := openRemains(t, filepath.Join(c.Dir(leader), "old"))
+				old := openRaftFiles(t, filepath.Join(c.Dir(leader), "old"))
 				if again := old.Facts(); again.LastIndex != facts.LastIndex || again.LastTerm != facts.LastTerm {
 					t.Errorf("the old log goes to %d, not %d", again.LastIndex, facts.LastIndex)
 				}
@@ -268,13 +268,13 @@ func TestRecoverWithoutData(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
 		logger := slog.New(slog.DiscardHandler)
-		if _, err := cluster.OpenRemains(t.TempDir(), logger); !errors.Is(err, cluster.ErrNoRemains) {
+		if _, err := cluster.OpenRaftFiles(t.TempDir(), logger); !errors.Is(err, cluster.ErrNoRaftFiles) {
 			t.Errorf("an empty folder: %v", err)
 		}
 		c := clustertest.Start(t, clustertest.Options{Stopped: true})
 		c.StartNode(0)
 		c.StopNode(0)
-		if _, err := cluster.OpenRemains(filepath.Join(c.Dir(0), "raft"), logger); !errors.Is(err, cluster.ErrNoRemains) {
+		if _, err := cluster.OpenRaftFiles(filepath.Join(c.Dir(0), "raft"), logger); !errors.Is(err, cluster.ErrNoRaftFiles) {
 			t.Errorf("a node that was in no cluster: %v", err)
 		}
 	})

@@ -11,10 +11,10 @@ import (
 	"github.com/floeberg/floeberg/fsm"
 )
 
-// SalvageRemains is OpenRemains, also for a folder that a node refuses: its files have lost data, or it was stopped for
+// SalvageRaftFiles is OpenRaftFiles, also for a folder that a node refuses: its files have lost data, or it was stopped for
 // good. Then lost is the node's reason, and the remains have all entries that are left in log, journal, snapshot and state.
-func SalvageRemains(dir string, machine *fsm.Machine, logger *slog.Logger) (_ *Remains, lost, err error) {
-	r, lost := OpenRemains(dir, logger)
+func SalvageRaftFiles(dir string, machine *fsm.Machine, logger *slog.Logger) (_ *RaftFiles, lost, err error) {
+	r, lost := OpenRaftFiles(dir, logger)
 	if lost == nil {
 		if _, lost = r.Check(machine); lost == nil {
 			return r, nil, nil
@@ -23,10 +23,10 @@ func SalvageRemains(dir string, machine *fsm.Machine, logger *slog.Logger) (_ *R
 			return nil, nil, err
 		}
 	}
-	if !errors.Is(lost, ErrLogLost) && !errors.Is(lost, ErrDamaged) && !errors.Is(lost, ErrNoRemains) && !errors.Is(lost, ErrStopped) {
+	if !errors.Is(lost, ErrLogLost) && !errors.Is(lost, ErrDamaged) && !errors.Is(lost, ErrNoRaftFiles) && !errors.Is(lost, ErrStopped) {
 		return nil, nil, lost
 	}
-	r = &Remains{opts: raftstore.Options{Dir: dir, Logger: logging.NewRaft(logger)}}
+	r = &RaftFiles{opts: raftstore.Options{Dir: dir, Logger: logging.NewRaft(logger)}}
 	if r.store, err = raftstore.Salvage(r.opts, machine); err == nil {
 		if err = r.readWith(machine); err == nil {
 			return r, lost, nil
@@ -34,8 +34,8 @@ func SalvageRemains(dir string, machine *fsm.Machine, logger *slog.Logger) (_ *R
 		err = errors.Join(err, r.Close())
 	}
 	switch {
-	case errors.Is(err, ErrNoRemains):
-		err = fmt.Errorf("%w: %s has no entries and no snapshot, and the state is empty. If the node was in a cluster, use another node or a backup", ErrNoRemains, dir)
+	case errors.Is(err, ErrNoRaftFiles):
+		err = fmt.Errorf("%w: %s has no entries and no snapshot, and the state is empty. If the node was in a cluster, use another node or a backup", ErrNoRaftFiles, dir)
 	case errors.Is(err, ErrDamaged):
 		err = fmt.Errorf("%w. If no better node is left, move %s away: a recovery then uses the snapshot, the state and the journal",
 			lost, filepath.Join(dir, raftstore.LogFile))
@@ -44,10 +44,10 @@ func SalvageRemains(dir string, machine *fsm.Machine, logger *slog.Logger) (_ *R
 }
 
 // readWith is read for a log that may end before the state.
-func (r *Remains) readWith(machine *fsm.Machine) error {
+func (r *RaftFiles) readWith(machine *fsm.Machine) error {
 	err := r.read()
 	index, term := machine.Applied()
-	if index <= r.facts.LastIndex || err != nil && !errors.Is(err, ErrNoRemains) {
+	if index <= r.facts.LastIndex || err != nil && !errors.Is(err, ErrNoRaftFiles) {
 		return err
 	}
 	r.facts.LastIndex, r.facts.LastTerm, r.facts.ChangedMs = index, term, 0

@@ -27,20 +27,20 @@ func rangeInSpace(space Space, r KeyRange) KeyRange {
 	return KeyRange{Start: inSpace(space, r.Start), End: inSpace(space, r.End)}
 }
 
-// RemainsOf returns the range of the Remains of a warehouse's tables.
-func RemainsOf(warehouse string) KeyRange {
-	return prefixRange(KeyIn(SpaceRange(SpaceRemains), warehouse))
+// TombstoneOf returns the range of the Remains of a warehouse's tables.
+func TombstoneOf(warehouse string) KeyRange {
+	return prefixRange(KeyIn(SpaceRange(SpaceTombstone), warehouse))
 }
 
-// RemainsKey returns the key of the Remains of a table.
-func RemainsKey(warehouse string, tableID []byte) []byte {
-	return append(RemainsOf(warehouse).Start, tableID...)
+// TombstoneKey returns the key of the Remains of a table.
+func TombstoneKey(warehouse string, tableID []byte) []byte {
+	return append(TombstoneOf(warehouse).Start, tableID...)
 }
 
-// Remains returns the record of a table that has left the catalog and its revision, or nil.
-func (v *View) Remains(warehouse string, tableID []byte) (*Remains, uint64, error) {
-	rec := &Remains{}
-	revision, ok, err := load(v, RemainsKey(warehouse, tableID), rec)
+// Tombstone returns the record of a table that has left the catalog and its revision, or nil.
+func (v *View) Tombstone(warehouse string, tableID []byte) (*Tombstone, uint64, error) {
+	rec := &Tombstone{}
+	revision, ok, err := load(v, TombstoneKey(warehouse, tableID), rec)
 	if !ok {
 		return nil, 0, err
 	}

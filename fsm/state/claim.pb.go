@@ -30,7 +30,7 @@ const (
 	// The table has owned the directory. The claim lasts until the directory has none of its files.
 	ClaimKind_CLAIM_KIND_LEFT ClaimKind = 0
 	// A search has found files of the table in the directory or in its partition directories. The
-	// claim has only the table's name, and counts while the table exists or has Remains.
+	// claim has only the table's name, and counts while the table exists or has Tombstone.
 	ClaimKind_CLAIM_KIND_USES ClaimKind = 1
 	// The same for files at any depth, if the directories were too many.
 	ClaimKind_CLAIM_KIND_USES_BELOW ClaimKind = 2
@@ -225,9 +225,9 @@ func (x *Claim) GetKind() ClaimKind {
 	return ClaimKind_CLAIM_KIND_LEFT
 }
 
-// Remains is a table that has left the catalog. The record lasts as long as the table's files. From
+// Tombstone is a table that has left the catalog. The record lasts as long as the table's files. From
 // command version 7 on.
-type Remains struct {
+type Tombstone struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The table when it left. Its purge_folders are set while a purge waits, and its field imported
 	// is true only if it was not adopted.
@@ -245,20 +245,20 @@ type Remains struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Remains) Reset() {
-	*x = Remains{}
+func (x *Tombstone) Reset() {
+	*x = Tombstone{}
 	mi := &file_fsm_state_claim_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Remains) String() string {
+func (x *Tombstone) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Remains) ProtoMessage() {}
+func (*Tombstone) ProtoMessage() {}
 
-func (x *Remains) ProtoReflect() protoreflect.Message {
+func (x *Tombstone) ProtoReflect() protoreflect.Message {
 	mi := &file_fsm_state_claim_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -270,47 +270,47 @@ func (x *Remains) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Remains.ProtoReflect.Descriptor instead.
-func (*Remains) Descriptor() ([]byte, []int) {
+// Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
+func (*Tombstone) Descriptor() ([]byte, []int) {
 	return file_fsm_state_claim_proto_rawDescGZIP(), []int{1}
 }
 
-func (x *Remains) GetDropped() *Dropped {
+func (x *Tombstone) GetDropped() *Dropped {
 	if x != nil {
 		return x.Dropped
 	}
 	return nil
 }
 
-func (x *Remains) GetExternal() bool {
+func (x *Tombstone) GetExternal() bool {
 	if x != nil {
 		return x.External
 	}
 	return false
 }
 
-func (x *Remains) GetSharing() Sharing {
+func (x *Tombstone) GetSharing() Sharing {
 	if x != nil {
 		return x.Sharing
 	}
 	return Sharing_SHARING_NONE
 }
 
-func (x *Remains) GetBytes() int64 {
+func (x *Tombstone) GetBytes() int64 {
 	if x != nil {
 		return x.Bytes
 	}
 	return 0
 }
 
-func (x *Remains) GetTaskId() []byte {
+func (x *Tombstone) GetTaskId() []byte {
 	if x != nil {
 		return x.TaskId
 	}
 	return nil
 }
 
-func (x *Remains) GetOutsideFile() string {
+func (x *Tombstone) GetOutsideFile() string {
 	if x != nil {
 		return x.OutsideFile
 	}
@@ -374,8 +374,8 @@ const file_fsm_state_claim_proto_rawDesc = "" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x18\n" +
 	"\acolumns\x18\x04 \x03(\tR\acolumns\x121\n" +
 	"\x06labels\x18\x05 \x01(\v2\x19.floeberg.state.v1.LabelsR\x06labels\x120\n" +
-	"\x04kind\x18\x06 \x01(\x0e2\x1c.floeberg.state.v1.ClaimKindR\x04kind\"\xe3\x01\n" +
-	"\aRemains\x124\n" +
+	"\x04kind\x18\x06 \x01(\x0e2\x1c.floeberg.state.v1.ClaimKindR\x04kind\"\xe5\x01\n" +
+	"\tTombstone\x124\n" +
 	"\adropped\x18\x01 \x01(\v2\x1a.floeberg.state.v1.DroppedR\adropped\x12\x1a\n" +
 	"\bexternal\x18\x02 \x01(\bR\bexternal\x124\n" +
 	"\asharing\x18\x03 \x01(\x0e2\x1a.floeberg.state.v1.SharingR\asharing\x12\x14\n" +
@@ -414,7 +414,7 @@ var file_fsm_state_claim_proto_goTypes = []any{
 	(ClaimKind)(0),      // 0: floeberg.state.v1.ClaimKind
 	(Sharing)(0),        // 1: floeberg.state.v1.Sharing
 	(*Claim)(nil),       // 2: floeberg.state.v1.Claim
-	(*Remains)(nil),     // 3: floeberg.state.v1.Remains
+	(*Tombstone)(nil),   // 3: floeberg.state.v1.Tombstone
 	(*ClaimSearch)(nil), // 4: floeberg.state.v1.ClaimSearch
 	(*Labels)(nil),      // 5: floeberg.state.v1.Labels
 	(*Dropped)(nil),     // 6: floeberg.state.v1.Dropped
@@ -422,8 +422,8 @@ var file_fsm_state_claim_proto_goTypes = []any{
 var file_fsm_state_claim_proto_depIdxs = []int32{
 	5, // 0: floeberg.state.v1.Claim.labels:type_name -> floeberg.state.v1.Labels
 	0, // 1: floeberg.state.v1.Claim.kind:type_name -> floeberg.state.v1.ClaimKind
-	6, // 2: floeberg.state.v1.Remains.dropped:type_name -> floeberg.state.v1.Dropped
-	1, // 3: floeberg.state.v1.Remains.sharing:type_name -> floeberg.state.v1.Sharing
+	6, // 2: floeberg.state.v1.Tombstone.dropped:type_name -> floeberg.state.v1.Dropped
+	1, // 3: floeberg.state.v1.Tombstone.sharing:type_name -> floeberg.state.v1.Sharing
 	4, // [4:4] is the sub-list for method output_type
 	4, // [4:4] is the sub-list for method input_type
 	4, // [4:4] is the sub-list for extension type_name

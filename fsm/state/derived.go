@@ -20,7 +20,7 @@ const (
 func isTracked(key []byte) bool {
 	switch Space(key[0]) {
 	case SpaceWarehouse, SpaceNamespace, SpaceTable, SpaceLocation, SpaceSharedFolder, SpaceTask, SpaceHistory, SpaceDropped,
-		SpaceWaitingPurge, SpaceMaintenance, SpaceRule, SpaceRemains:
+		SpaceWaitingPurge, SpaceMaintenance, SpaceRule, SpaceTombstone:
 		return true
 	}
 	return false

@@ -114,8 +114,8 @@ type Dropped struct {
 	PurgeImplied bool `protobuf:"varint,30,opt,name=purge_implied,json=purgeImplied,proto3" json:"purge_implied,omitempty"`
 	// The table had inherited gc.enabled=false when it was dropped.
 	KeepsData bool `protobuf:"varint,31,opt,name=keeps_data,json=keepsData,proto3" json:"keeps_data,omitempty"`
-	// The drop has written Remains. If they are gone, the table was registered again. From command version 7 on.
-	HasRemains    bool `protobuf:"varint,80,opt,name=has_remains,json=hasRemains,proto3" json:"has_remains,omitempty"`
+	// The drop has written Tombstone. If they are gone, the table was registered again. From command version 7 on.
+	HasTombstone  bool `protobuf:"varint,80,opt,name=has_tombstone,json=hasTombstone,proto3" json:"has_tombstone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -261,9 +261,9 @@ func (x *Dropped) GetKeepsData() bool {
 	return false
 }
 
-func (x *Dropped) GetHasRemains() bool {
+func (x *Dropped) GetHasTombstone() bool {
 	if x != nil {
-		return x.HasRemains
+		return x.HasTombstone
 	}
 	return false
 }
@@ -370,7 +370,7 @@ const file_fsm_state_history_proto_rawDesc = "" +
 	"\n" +
 	"max_age_ms\x18\x01 \x01(\x04R\bmaxAgeMs\x12\x1b\n" +
 	"\tmax_bytes\x18\x02 \x01(\x04R\bmaxBytes\x12'\n" +
-	"\x0fpurges_released\x18\x03 \x01(\x04R\x0epurgesReleased\"\xb5\x04\n" +
+	"\x0fpurges_released\x18\x03 \x01(\x04R\x0epurgesReleased\"\xb9\x04\n" +
 	"\aDropped\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1c\n" +
 	"\twarehouse\x18\x02 \x01(\tR\twarehouse\x12\x12\n" +
@@ -388,9 +388,8 @@ const file_fsm_state_history_proto_rawDesc = "" +
 	"\rpurge_folders\x18\f \x03(\tR\fpurgeFolders\x12#\n" +
 	"\rpurge_implied\x18\x1e \x01(\bR\fpurgeImplied\x12\x1d\n" +
 	"\n" +
-	"keeps_data\x18\x1f \x01(\bR\tkeepsData\x12\x1f\n" +
-	"\vhas_remains\x18P \x01(\bR\n" +
-	"hasRemainsB\b\n" +
+	"keeps_data\x18\x1f \x01(\bR\tkeepsData\x12#\n" +
+	"\rhas_tombstone\x18P \x01(\bR\fhasTombstoneB\b\n" +
 	"\x06object\"\x91\x01\n" +
 	"\vWhereabouts\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x03(\tR\tnamespace\x12\x12\n" +

@@ -2485,8 +2485,8 @@ type Purge struct {
 	KeepsData bool `protobuf:"varint,30,opt,name=keeps_data,json=keepsData,proto3" json:"keeps_data,omitempty"`
 	// No client has requested the purge, so it waits while a table's manifests are unreadable. From command version 6 on.
 	Implied bool `protobuf:"varint,70,opt,name=implied,proto3" json:"implied,omitempty"`
-	// The table has Remains, which name this task. From command version 7 on.
-	HasRemains bool `protobuf:"varint,80,opt,name=has_remains,json=hasRemains,proto3" json:"has_remains,omitempty"`
+	// The table has Tombstone, which name this task. From command version 7 on.
+	HasTombstone bool `protobuf:"varint,80,opt,name=has_tombstone,json=hasTombstone,proto3" json:"has_tombstone,omitempty"`
 	// An operator has confirmed that no other catalog uses the table.
 	Forced        bool `protobuf:"varint,81,opt,name=forced,proto3" json:"forced,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2572,9 +2572,9 @@ func (x *Purge) GetImplied() bool {
 	return false
 }
 
-func (x *Purge) GetHasRemains() bool {
+func (x *Purge) GetHasTombstone() bool {
 	if x != nil {
-		return x.HasRemains
+		return x.HasTombstone
 	}
 	return false
 }
@@ -2976,7 +2976,7 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"filesAfter\x12\x1f\n" +
 	"\vbytes_after\x18\a \x01(\x03R\n" +
 	"bytesAfter\x12\x12\n" +
-	"\x04code\x18Z \x01(\tR\x04code\"\x8b\x02\n" +
+	"\x04code\x18Z \x01(\tR\x04code\"\x8f\x02\n" +
 	"\x05Purge\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\fR\atableId\x12+\n" +
 	"\x11metadata_location\x18\x02 \x01(\tR\x10metadataLocation\x12\x1a\n" +
@@ -2985,9 +2985,8 @@ const file_fsm_state_record_proto_rawDesc = "" +
 	"\x04lent\x18\x05 \x01(\bR\x04lent\x12\x1d\n" +
 	"\n" +
 	"keeps_data\x18\x1e \x01(\bR\tkeepsData\x12\x18\n" +
-	"\aimplied\x18F \x01(\bR\aimplied\x12\x1f\n" +
-	"\vhas_remains\x18P \x01(\bR\n" +
-	"hasRemains\x12\x16\n" +
+	"\aimplied\x18F \x01(\bR\aimplied\x12#\n" +
+	"\rhas_tombstone\x18P \x01(\bR\fhasTombstone\x12\x16\n" +
 	"\x06forced\x18Q \x01(\bR\x06forced\"\xb6\x03\n" +
 	"\x05Event\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1c\n" +

@@ -122,8 +122,8 @@ const (
 	SpaceLoginCutoff Space = 0x67
 	// SpaceClaim has the directories in which tables have files without owning them, by path and table id.
 	SpaceClaim Space = 0x68
-	// SpaceRemains has the tables that have left the catalog and still have files, by warehouse and id.
-	SpaceRemains Space = 0x69
+	// SpaceTombstone has the tables that have left the catalog and still have files, by warehouse and id.
+	SpaceTombstone Space = 0x69
 	// SpaceClaimSearch has the progress of the search for claims, by warehouse.
 	SpaceClaimSearch Space = 0x6A
 	// SpaceSettings has the versions of the cluster settings, the newest first.

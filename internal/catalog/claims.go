@@ -13,8 +13,8 @@ import (
 // maxClaimColumns bounds the columns in a claim. Beyond it, each mask and filter on the table's name counts as one of its own.
 const maxClaimColumns = 2000
 
-// keepsRemains reports whether all members of the cluster keep the records of the tables that have left.
-func (p *plan) keepsRemains() bool { return p.View.CommandVersion >= command.ClaimsVersion }
+// keepsTombstone reports whether all members of the cluster keep the records of the tables that have left.
+func (p *plan) keepsTombstone() bool { return p.View.CommandVersion >= command.ClaimsVersion }
 
 // allFolders returns the location and the other folders of a table.
 func allFolders(rec *state.Table) []*state.Folder {
@@ -60,9 +60,9 @@ func (p *plan) claimant(c claims.Claim) (*state.Claim, error) {
 	case c.Kind == state.ClaimKind_CLAIM_KIND_LEFT:
 		return c.Claim, nil
 	}
-	remains, _, err := readRemains(p.View, c.Warehouse, c.TableID)
-	if remains != nil {
-		return claimOf(p.View, remains.Dropped)
+	tombstone, _, err := readTombstone(p.View, c.Warehouse, c.TableID)
+	if tombstone != nil {
+		return claimOf(p.View, tombstone.Dropped)
 	}
 	o, errSuccessor := successor(p.View, c)
 	if err = cmp.Or(err, errSuccessor); err != nil || o == nil {
@@ -116,8 +116,8 @@ type Claimant struct {
 	Record    *state.Table
 	// Revision changes with the table.
 	Revision uint64
-	// Remains is nil for a table that is in the catalog.
-	Remains *state.Remains
+	// Tombstone is nil for a table that is in the catalog.
+	Tombstone *state.Tombstone
 	// Uses is true if it has taken files from there.
 	Uses bool
 }
@@ -159,19 +159,19 @@ func (tx *Tx) Claimants(directories []string, own []byte) (found []*Claimant, al
 
 // findClaimant returns nil for a view, and for a table that is being purged, was purged, or was registered again.
 func findClaimant(v *state.View, c claims.Claim) (*Claimant, error) {
-	switch remains, revision, err := readRemains(v, c.Warehouse, c.TableID); {
+	switch tombstone, revision, err := readTombstone(v, c.Warehouse, c.TableID); {
 	case err != nil:
 		return nil, err
-	case remains != nil:
-		if purging, err := isPurging(v, remains); err != nil || purging {
+	case tombstone != nil:
+		if purging, err := isPurging(v, tombstone); err != nil || purging {
 			return nil, err
 		}
-		return &Claimant{Warehouse: c.Warehouse, Record: remains.Dropped.GetTable(), Revision: revision, Remains: remains}, nil
+		return &Claimant{Warehouse: c.Warehouse, Record: tombstone.Dropped.GetTable(), Revision: revision, Tombstone: tombstone}, nil
 	case c.Name == "":
 		return findOwner(v, c.Warehouse, c.TableID)
 	}
 	o, err := locate(v, c.Warehouse, TableObject, c.TableID, Identifier{c.Namespace, c.Name}.Path())
-	if err == nil && (o == nil || o.dropped.GetHasRemains()) {
+	if err == nil && (o == nil || o.dropped.GetHasTombstone()) {
 		o, err = successor(v, c)
 	}
 	if o == nil {

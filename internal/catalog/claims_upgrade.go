@@ -66,7 +66,7 @@ func (p *plan) unsharedFolders(id Identifier, rec *state.Table) ([]string, error
 
 // markLent has an older node keep the data files of a table from which a run of its release has seen another table take files.
 func (p *plan) markLent(work *state.Purge) error {
-	if work.HasRemains {
+	if work.HasTombstone {
 		return nil
 	}
 	maintained, _, err := p.View.TableMaintenance(work.TableId)
@@ -76,36 +76,36 @@ func (p *plan) markLent(work *state.Purge) error {
 
 // upgradeHold returns the hold on the waiting purge of a table that is not converted yet, or nil.
 func upgradeHold(v *state.View, left *state.Dropped) (*deletion.Hold, error) {
-	if remains, _, err := readRemains(v, left.Warehouse, left.Id); err != nil || remains != nil {
+	if tombstone, _, err := readTombstone(v, left.Warehouse, left.Id); err != nil || tombstone != nil {
 		return nil, err
 	}
 	return &deletion.Hold{Code: deletion.Upgrading, Reason: "the upgrade to 0.6 is not final; upgrade all nodes, and with --upgrade manual run floeberg cluster upgrade finish"}, nil
 }
 
 // unconverted returns the remains that the dropped table of a claim will get, or nil if an older release has not dropped it.
-func (p *plan) unconverted(c claims.Claim) (*state.Remains, error) {
+func (p *plan) unconverted(c claims.Claim) (*state.Tombstone, error) {
 	o, err := findDropped(p.View, state.DroppedKey(c.Warehouse, state.SpaceTable, Identifier{c.Namespace, c.Name}.Path(), c.TableID))
-	if o == nil || o.dropped.HasRemains {
+	if o == nil || o.dropped.HasTombstone {
 		return nil, err
 	}
 	return p.converted(o)
 }
 
 // converted returns the remains of a table that an older release has dropped.
-func (p *plan) converted(o *object) (*state.Remains, error) {
-	remains, err := p.remainsOf(o, o.dropped)
+func (p *plan) converted(o *object) (*state.Tombstone, error) {
+	tombstone, err := p.tombstoneOf(o, o.dropped)
 	waits, errWaits := claims.PurgeWaits(p.View, o.dropped)
 	hold, errHold := recordedHold(p.View, o)
 	if err = cmp.Or(err, errWaits, errHold); err != nil {
 		return nil, err
 	}
-	left := remains.Dropped
+	left := tombstone.Dropped
 	byTrino := isNamedTrino(left.PrincipalName) // Its plain drop is an unregister_table.
-	if spared := left.PurgeImplied && (byTrino || remains.Sharing != state.Sharing_SHARING_NONE); spared || !waits {
-		left.PurgeFolders, remains.Sharing = nil, cmp.Or(remains.Sharing, state.Sharing_SHARING_OLDER_DROP)
-		remains.External = remains.External || byTrino || hold != nil
+	if spared := left.PurgeImplied && (byTrino || tombstone.Sharing != state.Sharing_SHARING_NONE); spared || !waits {
+		left.PurgeFolders, tombstone.Sharing = nil, cmp.Or(tombstone.Sharing, state.Sharing_SHARING_OLDER_DROP)
+		tombstone.External = tombstone.External || byTrino || hold != nil
 	}
-	return remains, nil
+	return tombstone, nil
 }
 
 // convertEvery is how often the leader looks for drops to convert. One may have been on its way when the upgrade became final.
@@ -167,7 +167,7 @@ func olderDrops(v *state.View) (map[string]bool, error) {
 		if err != nil {
 			return nil, err
 		}
-		if rec := e.Record.GetTable(); rec != nil && !e.Record.HasRemains {
+		if rec := e.Record.GetTable(); rec != nil && !e.Record.HasTombstone {
 			see(rec, e.Revision)
 			older[string(rec.Id)] = e
 		}
@@ -175,11 +175,11 @@ func olderDrops(v *state.View) (map[string]bool, error) {
 	if len(older) == 0 {
 		return nil, nil
 	}
-	for e, err := range state.All[state.Remains](v, state.SpaceRange(state.SpaceRemains)) {
+	for e, err := range state.All[state.Tombstone](v, state.SpaceRange(state.SpaceTombstone)) {
 		if err != nil {
 			return nil, err
 		}
-		if left := e.Record.Dropped; left.HasRemains {
+		if left := e.Record.Dropped; left.HasTombstone {
 			see(left.GetTable(), e.Revision)
 		} else {
 			delete(older, string(left.Id))
@@ -206,7 +206,7 @@ func (h *History) convertDrop(lp *ledger.Plan, key []byte, isNewest bool) error 
 		return err
 	}
 	p := h.newPlan(lp, &WarehouseInfo{})
-	if remains, err := p.requireRemains(o.dropped.Warehouse, o.dropped.Id); err != nil || remains != nil {
+	if tombstone, err := p.requireTombstone(o.dropped.Warehouse, o.dropped.Id); err != nil || tombstone != nil {
 		return err
 	}
 	p.Require(command.KeyUnchanged(key, o.revision))
@@ -224,9 +224,9 @@ func (h *History) convertDrop(lp *ledger.Plan, key []byte, isNewest bool) error 
 	} else if err != nil {
 		return err
 	}
-	remains, err := p.converted(o)
+	tombstone, err := p.converted(o)
 	if err != nil {
 		return err
 	}
-	return cmp.Or(p.claim(o, allFolders(o.dropped.GetTable())), p.Put(state.RemainsKey(p.wh.Name, o.dropped.Id), remains))
+	return cmp.Or(p.claim(o, allFolders(o.dropped.GetTable())), p.Put(state.TombstoneKey(p.wh.Name, o.dropped.Id), tombstone))
 }

@@ -105,7 +105,7 @@ func (p *plan) droppedRecord(o *object, forMs uint64, files fate) (_ *state.Drop
 	switch o.kind {
 	case TableObject:
 		rec.Id, rec.Object = o.record.GetId(), &state.Dropped_Table{Table: o.asTable().record}
-		rec.HasRemains = p.keepsRemains()
+		rec.HasTombstone = p.keepsTombstone()
 		rec.KeepsData, err = p.inheritsKeptData(o)
 	case ViewObject:
 		rec.Id, rec.Object = o.record.GetId(), &state.Dropped_View{View: o.asView().record}

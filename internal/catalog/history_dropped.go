@@ -137,7 +137,7 @@ func (h *History) FindDropped(ctx context.Context, warehouse string, kind Object
 	if parsed, err := uuid.Parse(id); err == nil { // A job may have dropped the name thousands of times.
 		key := state.DroppedKey(wh.Name, kind.space(), path, parsed[:])
 		_, dropped, _ := v.Get(key) // Else the scan finds it by its UUID, or meets the error.
-		if remains, _, _ := v.Remains(wh.Name, parsed[:]); dropped || remains != nil {
+		if tombstone, _, _ := v.Tombstone(wh.Name, parsed[:]); dropped || tombstone != nil {
 			keys = state.KeyRange{Start: key, End: append(bytes.Clone(key), 0)}
 		}
 	}

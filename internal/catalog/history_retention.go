@@ -161,8 +161,8 @@ func (h *History) endDropped(ctx context.Context, ch ledger.Change, key []byte) 
 		}
 		p := h.newPlan(lp, &WarehouseInfo{}) // the warehouse may be gone
 		p.deleteDropped(o)
-		hasRemains, err := p.cancelPurge(o)
-		return cmp.Or(err, p.erase(o, hasRemains))
+		hasTombstone, err := p.cancelPurge(o)
+		return cmp.Or(err, p.erase(o, hasTombstone))
 	})
 	return err
 }

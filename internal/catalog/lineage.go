@@ -123,8 +123,8 @@ func (p *plan) checkRulesStay(id Identifier, base, next hasLineage) error {
 	}
 	for _, rule := range rules {
 		column := rule.GetColumn()
-		remains := after.Had(column) || slices.ContainsFunc(before.IDs(column), func(field int) bool { return after.PathOf(field) != "" })
-		if rule.GetMask() == "" && before.Had(column) && !remains {
+		hasTombstone := after.Had(column) || slices.ContainsFunc(before.IDs(column), func(field int) bool { return after.PathOf(field) != "" })
+		if rule.GetMask() == "" && before.Had(column) && !hasTombstone {
 			return ledger.Refuse(ledger.KindInvalid, "A filter on the dropped column %q hides all rows of %s, and this change would lift it by removing the last schema with that column. "+
 				"First drop the filter, or drop %[2]s and create it again", column, id)
 		}

@@ -49,11 +49,11 @@ func (p *plan) purgeAtOnce(o *object, directories []string, force bool) error {
 	if err != nil {
 		return err
 	}
-	remains, err := p.remainsOf(o, rec)
+	tombstone, err := p.tombstoneOf(o, rec)
 	if err != nil {
 		return err
 	}
-	return cmp.Or(p.claim(o, allFolders(rec.GetTable())), p.beginPurge(p.principal, remains, directories, force), p.erase(o, true))
+	return cmp.Or(p.claim(o, allFolders(rec.GetTable())), p.beginPurge(p.principal, tombstone, directories, force), p.erase(o, true))
 }
 
 // checkPurge returns the hold on the purge of a table. Only a purge that is due asks the store. force overrules the holds of the table.
@@ -104,11 +104,11 @@ func (p *plan) purgeDropped(ctx context.Context, principal string, o *object, fo
 	if err != nil {
 		return nil, err
 	}
-	remains, err := p.requireRemains(p.wh.Name, o.dropped.Id)
+	tombstone, err := p.requireTombstone(p.wh.Name, o.dropped.Id)
 	if err != nil {
 		return nil, err
 	}
-	if remains == nil {
+	if tombstone == nil {
 		return nil, ledger.Refuse(ledger.KindUnprocessable, "Table %s was not purged: it was registered again after this drop, so its files belong to that table", o.path)
 	}
 	if _, err := p.RequireUnchanged(state.DroppedDueKey(o.dropped.UntilMs, o.key)); err != nil {
@@ -122,11 +122,11 @@ func (p *plan) purgeDropped(ctx context.Context, principal string, o *object, fo
 	if hold, err := p.checkPurge(ctx, o, true, force); hold != nil || err != nil {
 		return hold, err
 	}
-	if remains.External && !force {
+	if tombstone.External && !force {
 		return &deletion.Hold{Code: deletion.Unregistered, Reason: "it was unregistered, so another catalog may need its files"}, nil
 	}
-	remains.Dropped.PurgeImplied = remains.Dropped.PurgeImplied && p.principal == "" // The leader has no principal.
-	if err := p.beginPurge(principal, remains, directories, force); err != nil || o.hasEnded() {
+	tombstone.Dropped.PurgeImplied = tombstone.Dropped.PurgeImplied && p.principal == "" // The leader has no principal.
+	if err := p.beginPurge(principal, tombstone, directories, force); err != nil || o.hasEnded() {
 		return nil, err
 	}
 	p.deleteDropped(o)
@@ -139,7 +139,7 @@ func (p *plan) purgedFolders(id Identifier, rec *state.Table) ([]string, error) 
 	if err := p.wh.CheckInside(id, rec.Location); err != nil {
 		return nil, err
 	}
-	if !p.keepsRemains() {
+	if !p.keepsTombstone() {
 		return p.unsharedFolders(id, rec)
 	}
 	own := folders.Folders{{Location: rec.Location}}
@@ -150,12 +150,12 @@ func (p *plan) purgedFolders(id Identifier, rec *state.Table) ([]string, error) 
 }
 
 // beginPurge adds the task that deletes the files of a table that has left.
-func (p *plan) beginPurge(principal string, remains *state.Remains, directories []string, force bool) error {
-	left, rec := remains.Dropped, remains.Dropped.GetTable()
+func (p *plan) beginPurge(principal string, tombstone *state.Tombstone, directories []string, force bool) error {
+	left, rec := tombstone.Dropped, tombstone.Dropped.GetTable()
 	id := Path(left.Path).Identifier()
 	work := &state.Purge{
-		TableId: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location, Folders: directories[1:], HasRemains: p.keepsRemains(),
-		KeepsData: left.KeepsData || remains.Sharing == state.Sharing_SHARING_GC_DISABLED, Implied: left.PurgeImplied, Forced: force,
+		TableId: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location, Folders: directories[1:], HasTombstone: p.keepsTombstone(),
+		KeepsData: left.KeepsData || tombstone.Sharing == state.Sharing_SHARING_GC_DISABLED, Implied: left.PurgeImplied, Forced: force,
 	}
 	task := &state.Task{Kind: state.TaskKindPurge, Principal: principal, Warehouse: p.wh.Name, Namespace: id.Namespace, Name: id.Name, Work: &state.Task_Purge{Purge: work}}
 	if err := cmp.Or(p.markLent(work), p.core.opts.Tasks.Add(p.Plan, task)); err != nil {
@@ -165,11 +165,11 @@ func (p *plan) beginPurge(principal string, remains *state.Remains, directories 
 	for _, directory := range directories {
 		p.Write(command.PutValue(state.PurgeKey(directory, task.Id), nil))
 	}
-	if !work.HasRemains {
+	if !work.HasTombstone {
 		return nil
 	}
-	remains.TaskId, remains.External, left.PurgeFolders, rec.Imported = task.Id, false, nil, new(false)
-	return p.Put(state.RemainsKey(p.wh.Name, rec.Id), remains)
+	tombstone.TaskId, tombstone.External, left.PurgeFolders, rec.Imported = task.Id, false, nil, new(false)
+	return p.Put(state.TombstoneKey(p.wh.Name, rec.Id), tombstone)
 }
 
 // PurgeResult is the outcome of a purge.
@@ -185,18 +185,18 @@ type PurgeResult struct {
 // EndPurge ends the claims and the record of a purged table, or else adds the task that tries again.
 func (tx *Tx) EndPurge(task *state.Task, result PurgeResult) error {
 	p, work := tx.plan, task.GetPurge()
-	remains, err := p.requireRemains(task.Warehouse, work.TableId)
-	if err != nil || (work.HasRemains && !bytes.Equal(remains.GetTaskId(), task.Id)) {
+	tombstone, err := p.requireTombstone(task.Warehouse, work.TableId)
+	if err != nil || (work.HasTombstone && !bytes.Equal(tombstone.GetTaskId(), task.Id)) {
 		return err
 	}
-	if result.RetryMs != 0 && remains == nil { // An older release has begun the purge, so no task follows, and the claims stay.
+	if result.RetryMs != 0 && tombstone == nil { // An older release has begun the purge, so no task follows, and the claims stay.
 		return nil
 	}
 	if result.RetryMs == 0 {
 		for _, directory := range result.Emptied {
 			p.Write(command.DeleteKey(claims.Key(directory, work.TableId)))
 		}
-		tx.ForgetRemains(work.TableId)
+		tx.ForgetTombstone(work.TableId)
 		return nil
 	}
 	next := &state.Task{
@@ -209,8 +209,8 @@ func (tx *Tx) EndPurge(task *state.Task, result PurgeResult) error {
 	if err := p.core.opts.Tasks.Add(p.Plan, next); err != nil {
 		return err
 	}
-	remains.TaskId = next.Id
-	return p.Put(state.RemainsKey(task.Warehouse, work.TableId), remains)
+	tombstone.TaskId = next.Id
+	return p.Put(state.TombstoneKey(task.Warehouse, work.TableId), tombstone)
 }
 
 // inheritsKeptData reports whether a table inherits gc.enabled=false. The task of a purge sees only the table's own properties.
@@ -227,7 +227,7 @@ func (p *plan) inheritsKeptData(o *object) (bool, error) {
 // Those of the table's unused files end with its Remains, or else here.
 func ReleasePurge(task *state.Task, busyUntilMs uint64) []*command.Write {
 	writes := []*command.Write{command.PutValue(state.PurgesEndedKey(), nil)}
-	if id := task.GetPurge().GetTableId(); len(id) > 0 && !task.GetPurge().GetHasRemains() {
+	if id := task.GetPurge().GetTableId(); len(id) > 0 && !task.GetPurge().GetHasTombstone() {
 		unused := state.UnusedFilesOf(id)
 		writes = append(writes, command.DeleteKeys(unused.Start, unused.End))
 	}

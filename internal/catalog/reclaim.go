@@ -25,15 +25,15 @@ func (h *History) ListReclaimable(ctx context.Context, read ledger.Read, warehou
 	defer v.Close()
 	caller, now := newViewer(may, wh.Name), state.Time(h.ledger.NowIn(v))
 	created, failed := createdAt(v, wh.Name) // ScanPage would blame the state for failed.
-	next, err = ledger.ScanPage(v, state.RemainsOf(wh.Name), page, func(key []byte, value state.Value) (func(), error) {
-		remains := &state.Remains{}
-		if err := state.Decode(value, remains); err != nil || value.Revision < created {
+	next, err = ledger.ScanPage(v, state.TombstoneOf(wh.Name), page, func(key []byte, value state.Value) (func(), error) {
+		tombstone := &state.Tombstone{}
+		if err := state.Decode(value, tombstone); err != nil || value.Revision < created {
 			return nil, err
 		}
 		var d *Dropped
-		wanted, err := isReclaimableBelow(v, remains, below, caller.mightSee)
+		wanted, err := isReclaimableBelow(v, tombstone, below, caller.mightSee)
 		if failed = cmp.Or(failed, err, ctx.Err()); failed == nil && wanted {
-			d, failed = visibleRemains(v, key, remains, caller)
+			d, failed = visibleTombstone(v, key, tombstone, caller)
 		}
 		if d == nil || failed != nil {
 			return nil, failed
@@ -44,17 +44,17 @@ func (h *History) ListReclaimable(ctx context.Context, read ledger.Read, warehou
 	return list, next, cmp.Or(failed, err)
 }
 
-// EachRemains visits the remains of the warehouse's tables, but not those from an earlier warehouse of its name.
-func (tx *Tx) EachRemains(visit func(state.Entry[*state.Remains]) error) error {
-	return eachRemains(tx.View, tx.Warehouse.Name, visit)
+// EachTombstone visits the remains of the warehouse's tables, but not those from an earlier warehouse of its name.
+func (tx *Tx) EachTombstone(visit func(state.Entry[*state.Tombstone]) error) error {
+	return eachTombstone(tx.View, tx.Warehouse.Name, visit)
 }
 
-func eachRemains(v *state.View, warehouse string, visit func(state.Entry[*state.Remains]) error) error {
+func eachTombstone(v *state.View, warehouse string, visit func(state.Entry[*state.Tombstone]) error) error {
 	created, err := createdAt(v, warehouse)
 	if err != nil {
 		return err
 	}
-	for e, err := range state.All[state.Remains](v, state.RemainsOf(warehouse)) {
+	for e, err := range state.All[state.Tombstone](v, state.TombstoneOf(warehouse)) {
 		if err != nil {
 			return ledger.Unreadable(err)
 		}
@@ -70,32 +70,32 @@ func eachRemains(v *state.View, warehouse string, visit func(state.Entry[*state.
 
 // AsReclaimable returns a reclaimable table before the check of permissions, or nil. It is for sums: it does not set Age and
 // Undroppable, and does not read the columns, so each mask or filter on the name hides the table.
-func (tx *Tx) AsReclaimable(remains *state.Remains) (*Dropped, error) {
-	if ok, err := IsReclaimable(tx.View, remains); err != nil || !ok {
+func (tx *Tx) AsReclaimable(tombstone *state.Tombstone) (*Dropped, error) {
+	if ok, err := IsReclaimable(tx.View, tombstone); err != nil || !ok {
 		return nil, err
 	}
-	return describeRemains(remains), nil
+	return describeTombstone(tombstone), nil
 }
 
-func isReclaimableBelow(v *state.View, remains *state.Remains, below Path, wanted Prefilter) (bool, error) {
-	path := Path(remains.Dropped.Path)
+func isReclaimableBelow(v *state.View, tombstone *state.Tombstone, below Path, wanted Prefilter) (bool, error) {
+	path := Path(tombstone.Dropped.Path)
 	if len(path) == len(below) || !path.Within(below) { // A table may have the name of the namespace.
 		return false, nil
 	}
-	if ok, err := wanted(TableObject, path, remains.Dropped.Principal); err != nil || !ok {
+	if ok, err := wanted(TableObject, path, tombstone.Dropped.Principal); err != nil || !ok {
 		return false, err
 	}
-	if IsTrinoDrop(remains) {
+	if IsTrinoDrop(tombstone) {
 		return true, nil
 	}
-	return IsReclaimable(v, remains)
+	return IsReclaimable(v, tombstone)
 }
 
 // IsTrinoDrop reports whether a table counts as unregistered because of the name of the principal that has dropped it.
-func IsTrinoDrop(remains *state.Remains) bool {
-	left := remains.Dropped
+func IsTrinoDrop(tombstone *state.Tombstone) bool {
+	left := tombstone.Dropped
 	wasDropped := left.UntilMs > left.DroppedMs // An unregister leaves no time for an undrop.
-	return remains.External && wasDropped && len(left.PurgeFolders) == 0 && isNamedTrino(left.PrincipalName)
+	return tombstone.External && wasDropped && len(left.PurgeFolders) == 0 && isNamedTrino(left.PrincipalName)
 }
 
 func isNamedTrino(principal string) bool {
@@ -103,18 +103,18 @@ func isNamedTrino(principal string) bool {
 }
 
 // IsReclaimable reports whether the files of a table that has left stay until somebody purges them, and no other catalog is known to have it.
-func IsReclaimable(v *state.View, remains *state.Remains) (bool, error) {
-	purging, err := isPurging(v, remains)
-	return !purging && !remains.External && len(remains.Dropped.PurgeFolders) == 0, err
+func IsReclaimable(v *state.View, tombstone *state.Tombstone) (bool, error) {
+	purging, err := isPurging(v, tombstone)
+	return !purging && !tombstone.External && len(tombstone.Dropped.PurgeFolders) == 0, err
 }
 
-func describeRemains(remains *state.Remains) *Dropped {
-	left := remains.Dropped
+func describeTombstone(tombstone *state.Tombstone) *Dropped {
+	left := tombstone.Dropped
 	d := &Dropped{
 		ObjectVersion: ObjectVersionOf(left), ID: idText(left.Id), UUID: left.GetTable().GetUuid(), Location: left.GetTable().GetLocation(),
-		At: state.Time(left.DroppedMs), Principal: left.Principal, PrincipalName: left.PrincipalName, Bytes: remains.Bytes, Exempt: sharingReasons[remains.Sharing],
+		At: state.Time(left.DroppedMs), Principal: left.Principal, PrincipalName: left.PrincipalName, Bytes: tombstone.Bytes, Exempt: sharingReasons[tombstone.Sharing],
 	}
-	if IsTrinoDrop(remains) {
+	if IsTrinoDrop(tombstone) {
 		d.Exempt = "a key with trino in its name has dropped it, and Trino's unregister_table sends the same request, so another catalog may have the table"
 		d.NeedsForce = true
 	}
@@ -122,9 +122,9 @@ func describeRemains(remains *state.Remains) *Dropped {
 	return d
 }
 
-// visibleRemains returns nil if the caller may not see the table.
-func visibleRemains(v *state.View, key []byte, remains *state.Remains, caller viewer) (*Dropped, error) {
-	left, d := remains.Dropped, describeRemains(remains)
+// visibleTombstone returns nil if the caller may not see the table.
+func visibleTombstone(v *state.View, key []byte, tombstone *state.Tombstone, caller viewer) (*Dropped, error) {
+	left, d := tombstone.Dropped, describeTombstone(tombstone)
 	claim, err := claimOf(v, left)
 	if err != nil {
 		return nil, err
@@ -154,14 +154,14 @@ func (h *History) FindEnded(ctx context.Context, warehouse string, path Path, id
 	if err != nil {
 		return nil, err
 	}
-	keys := state.RemainsOf(wh.Name)
+	keys := state.TombstoneOf(wh.Name)
 	if parsed, err := uuid.Parse(id); err == nil {
-		if remains, _, _ := v.Remains(wh.Name, parsed[:]); remains != nil { // Else the scan finds it by its UUID, or meets the error.
-			keys.Start = state.RemainsKey(wh.Name, parsed[:])
+		if tombstone, _, _ := v.Tombstone(wh.Name, parsed[:]); tombstone != nil { // Else the scan finds it by its UUID, or meets the error.
+			keys.Start = state.TombstoneKey(wh.Name, parsed[:])
 			keys.End = append(bytes.Clone(keys.Start), 0)
 		}
 	}
-	for e, err := range state.All[state.Remains](v, keys) {
+	for e, err := range state.All[state.Tombstone](v, keys) {
 		if err != nil {
 			return nil, ledger.Unreadable(err)
 		}
@@ -171,7 +171,7 @@ func (h *History) FindEnded(ctx context.Context, warehouse string, path Path, id
 			continue
 		}
 		_, running, errRunning := v.Get(state.PurgeKey(left.GetTable().GetLocation(), e.Record.TaskId))
-		d, err := visibleRemains(v, e.Key, e.Record, viewer{orDenied(may), Unfiltered})
+		d, err := visibleTombstone(v, e.Key, e.Record, viewer{orDenied(may), Unfiltered})
 		if err = cmp.Or(err, errRunning); err != nil {
 			return nil, err
 		}
@@ -198,34 +198,34 @@ func (h *History) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse 
 	if hold != nil && hold.Code == deletion.OtherCatalog {
 		// After a failure, the table is only listed again.
 		_, _ = h.changeDropped(ctx, ledger.Change{}, warehouse, TableObject, path, d, func(_ context.Context, p *plan, o *object) error {
-			remains, err := p.requireRemains(p.wh.Name, o.dropped.Id)
-			if p.Nothing = remains == nil; p.Nothing {
+			tombstone, err := p.requireTombstone(p.wh.Name, o.dropped.Id)
+			if p.Nothing = tombstone == nil; p.Nothing {
 				return err
 			}
-			remains.External = true
-			return p.Put(state.RemainsKey(p.wh.Name, o.dropped.Id), remains)
+			tombstone.External = true
+			return p.Put(state.TombstoneKey(p.wh.Name, o.dropped.Id), tombstone)
 		})
 	}
 	return index, err
 }
 
-// SettleRemains stores the size of a table's files after a listing, or forgets the table. It leaves a table that has changed since a
+// SettleTombstone stores the size of a table's files after a listing, or forgets the table. It leaves a table that has changed since a
 // revision, can be undropped, or is being purged.
-func (tx *Tx) SettleRemains(tableID []byte, revision uint64, size int64, forget bool) error {
-	remains, current, err := readRemains(tx.View, tx.Warehouse.Name, tableID)
+func (tx *Tx) SettleTombstone(tableID []byte, revision uint64, size int64, forget bool) error {
+	tombstone, current, err := readTombstone(tx.View, tx.Warehouse.Name, tableID)
 	if err != nil || current != revision {
 		return err
 	}
-	purging, errPurging := isPurging(tx.View, remains)
-	o, err := findDropped(tx.View, state.DroppedKey(tx.Warehouse.Name, state.SpaceTable, remains.Dropped.Path, tableID))
+	purging, errPurging := isPurging(tx.View, tombstone)
+	o, err := findDropped(tx.View, state.DroppedKey(tx.Warehouse.Name, state.SpaceTable, tombstone.Dropped.Path, tableID))
 	if err = cmp.Or(err, errPurging); err != nil || purging || o != nil {
 		return err
 	}
-	key := state.RemainsKey(tx.Warehouse.Name, tableID)
+	key := state.TombstoneKey(tx.Warehouse.Name, tableID)
 	if tx.Require(command.KeyUnchanged(key, revision)); forget {
-		tx.ForgetRemains(tableID)
+		tx.ForgetTombstone(tableID)
 		return nil
 	}
-	remains.Bytes = size
-	return tx.Put(key, remains)
+	tombstone.Bytes = size
+	return tx.Put(key, tombstone)
 }

@@ -30,7 +30,7 @@ func (h *History) ForgottenTables(context.Context) (problems []health.Problem, _
 			return problems, err
 		}
 		var size int64
-		err = eachRemains(v, wh.Record.Name, func(e state.Entry[*state.Remains]) error {
+		err = eachTombstone(v, wh.Record.Name, func(e state.Entry[*state.Tombstone]) error {
 			reclaimable, err := IsReclaimable(v, e.Record)
 			if reclaimable && e.Record.Sharing == state.Sharing_SHARING_NONE && state.Time(e.Record.Dropped.DroppedMs).Before(before) {
 				size += e.Record.Bytes

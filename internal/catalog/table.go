@@ -221,7 +221,7 @@ func (p *plan) removeTable(id Identifier, e *tableEntry, unregisters bool) error
 	if err != nil {
 		return err
 	}
-	return cmp.Or(p.leave(o, rec, unregisters), p.erase(o, p.keepsRemains()))
+	return cmp.Or(p.leave(o, rec, unregisters), p.erase(o, p.keepsTombstone()))
 }
 
 // tableIdempotencyRecord is the stored answer that shows a generation of a table.

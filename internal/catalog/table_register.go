@@ -150,7 +150,7 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 	if err != nil {
 		return nil, err
 	}
-	rec.Imported = new(r.req.Imported || slices.ContainsFunc(earlier, func(e *state.Remains) bool { return e.Dropped.GetTable().GetImported() }))
+	rec.Imported = new(r.req.Imported || slices.ContainsFunc(earlier, func(e *state.Tombstone) bool { return e.Dropped.GetTable().GetImported() }))
 	if old != nil {
 		if err := r.overwrite(p, old, rec); err != nil {
 			return nil, err
@@ -192,7 +192,7 @@ func (r *registration) overwrite(p *plan, old *tableEntry, rec *state.Table) err
 }
 
 // claimFolders gives the table its folders, also those that it had before its current ones.
-func (r *registration) claimFolders(ctx context.Context, p *plan, rec, old *state.Table, predecessors []*state.Remains) error {
+func (r *registration) claimFolders(ctx context.Context, p *plan, rec, old *state.Table, predecessors []*state.Tombstone) error {
 	var had []string
 	if old.GetUuid() != rec.Uuid { // Else the table inherits all folders.
 		var err error

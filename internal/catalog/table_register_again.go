@@ -11,13 +11,13 @@ import (
 )
 
 // predecessors returns the table that a register overwrites, and those that have left its location with the same UUID or metadata file.
-func (r *registration) predecessors(p *plan, rec *state.Table, old *tableEntry) (found []*state.Remains, _ error) {
+func (r *registration) predecessors(p *plan, rec *state.Table, old *tableEntry) (found []*state.Tombstone, _ error) {
 	if old != nil {
-		remains, err := p.remainsOf(old.asObject(r.req.Identifier), &state.Dropped{Id: old.record.Id, Path: r.req.Path(), Object: &state.Dropped_Table{Table: old.record}})
+		tombstone, err := p.tombstoneOf(old.asObject(r.req.Identifier), &state.Dropped{Id: old.record.Id, Path: r.req.Path(), Object: &state.Dropped_Table{Table: old.record}})
 		if err != nil {
 			return nil, err
 		}
-		found = append(found, remains)
+		found = append(found, tombstone)
 	}
 	location, err := p.wh.Confine(r.table.Location())
 	if err != nil {
@@ -28,27 +28,27 @@ func (r *registration) predecessors(p *plan, rec *state.Table, old *tableEntry) 
 		return nil, err
 	}
 	for _, c := range left {
-		remains, _, err := readRemains(p.View, c.Warehouse, c.TableID)
-		if err == nil && remains == nil {
-			remains, err = p.unconverted(c)
+		tombstone, _, err := readTombstone(p.View, c.Warehouse, c.TableID)
+		if err == nil && tombstone == nil {
+			tombstone, err = p.unconverted(c)
 		}
 		if err != nil {
 			return nil, err
 		}
-		if c.Directory == claims.Indexed(location) && c.Kind == state.ClaimKind_CLAIM_KIND_LEFT && isSameTable(remains, rec) {
-			found = append(found, remains)
+		if c.Directory == claims.Indexed(location) && c.Kind == state.ClaimKind_CLAIM_KIND_LEFT && isSameTable(tombstone, rec) {
+			found = append(found, tombstone)
 		}
 	}
 	return found, nil
 }
 
-func isSameTable(remains *state.Remains, rec *state.Table) bool {
-	earlier := remains.GetDropped().GetTable()
+func isSameTable(tombstone *state.Tombstone, rec *state.Table) bool {
+	earlier := tombstone.GetDropped().GetTable()
 	return earlier != nil && (strings.EqualFold(earlier.Uuid, rec.Uuid) || earlier.MetadataLocation == rec.MetadataLocation)
 }
 
 // succeed gives a registered table the files of its earlier entries, which are then neither purged nor reclaimed.
-func (r *registration) succeed(p *plan, rec *state.Table, predecessors []*state.Remains) error {
+func (r *registration) succeed(p *plan, rec *state.Table, predecessors []*state.Tombstone) error {
 	maintained := &state.TableMaintenance{}
 	for _, earlier := range predecessors {
 		if !isSameTable(earlier, rec) {
@@ -61,7 +61,7 @@ func (r *registration) succeed(p *plan, rec *state.Table, predecessors []*state.
 		case err != nil:
 			return err
 		case o == nil || o.dropped == nil: // An undrop would need the records of its unused files.
-			p.tx().ForgetRemains(earlier.Dropped.Id)
+			p.tx().ForgetTombstone(earlier.Dropped.Id)
 		}
 		maintained.OutsideFile = cmp.Or(maintained.OutsideFile, earlier.OutsideFile)
 	}
@@ -75,7 +75,7 @@ func (r *registration) succeed(p *plan, rec *state.Table, predecessors []*state.
 
 // requireNotPurged refuses to register a table whose purge was requested or has begun: a loader that finds its metadata files would bring
 // the dropped rows back. An import may replace an earlier import, whose rows belong to the source.
-func (r *registration) requireNotPurged(p *plan, earlier *state.Remains) error {
+func (r *registration) requireNotPurged(p *plan, earlier *state.Tombstone) error {
 	left := earlier.Dropped
 	switch purging, err := isPurging(p.View, earlier); {
 	case err != nil:
@@ -90,7 +90,7 @@ func (r *registration) requireNotPurged(p *plan, earlier *state.Remains) error {
 }
 
 // addedFoldersOf returns the added folders that a table had when it left the catalog. No metadata file names them.
-func addedFoldersOf(v *state.View, rec *state.Table, predecessors []*state.Remains) ([]string, error) {
+func addedFoldersOf(v *state.View, rec *state.Table, predecessors []*state.Tombstone) ([]string, error) {
 	for _, earlier := range predecessors {
 		if isSameTable(earlier, rec) {
 			return addedFolders(earlier.Dropped.GetTable()), nil

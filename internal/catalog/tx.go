@@ -126,6 +126,6 @@ func (tx *Tx) MarkChanged(t *StoredTable) error {
 
 // ForgetMaintenance deletes the maintenance records of a table that has ended, except those that its purge needs.
 func (tx *Tx) ForgetMaintenance(tableID []byte) error {
-	remains, _, err := readRemains(tx.View, tx.Warehouse.Name, tableID)
-	return cmp.Or(err, tx.plan.forgetMaintenance(tableID, remains != nil))
+	tombstone, _, err := readTombstone(tx.View, tx.Warehouse.Name, tableID)
+	return cmp.Or(err, tx.plan.forgetMaintenance(tableID, tombstone != nil))
 }

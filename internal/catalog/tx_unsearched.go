@@ -79,8 +79,8 @@ func (tx *Tx) UnsearchedTables(retry bool) (since uint64, found []*Unsearched, f
 		}
 		return left(rec), nil
 	})
-	each(state.RemainsOf(warehouse), func(_ []byte, value state.Value) (*Unsearched, error) {
-		rec := &state.Remains{}
+	each(state.TombstoneOf(warehouse), func(_ []byte, value state.Value) (*Unsearched, error) {
+		rec := &state.Tombstone{}
 		if err := state.Decode(value, rec); err != nil || len(rec.TaskId) > 0 {
 			return nil, err
 		}

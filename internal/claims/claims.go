@@ -89,9 +89,9 @@ func PurgeWaits(v *state.View, rec *state.Dropped) (bool, error) {
 	if len(rec.PurgeFolders) == 0 {
 		return false, nil
 	}
-	remains, _, err := v.Remains(rec.Warehouse, rec.Id)
-	waits := len(remains.GetDropped().GetPurgeFolders()) > 0
-	if err == nil && remains == nil {
+	tombstone, _, err := v.Tombstone(rec.Warehouse, rec.Id)
+	waits := len(tombstone.GetDropped().GetPurgeFolders()) > 0
+	if err == nil && tombstone == nil {
 		waits, err = hasWaitingKeys(v, rec)
 	}
 	if err != nil {

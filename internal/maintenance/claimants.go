@@ -65,8 +65,8 @@ func (c *claimants) refresh(ctx context.Context, directories []string, overrule 
 		c.files, c.walked = map[reach.Digest]struct{}{}, map[string]*walkedTable{}
 	}
 	for _, table := range tables {
-		wasOwner := table.Remains != nil && !table.Uses
-		isUnrelated := len(tables) > manyClaimants && !c.tookFiles && table.Remains.GetSharing() == state.Sharing_SHARING_NONE
+		wasOwner := table.Tombstone != nil && !table.Uses
+		isUnrelated := len(tables) > manyClaimants && !c.tookFiles && table.Tombstone.GetSharing() == state.Sharing_SHARING_NONE
 		if wasOwner && (overrule || isUnrelated) {
 			continue
 		}
@@ -75,8 +75,8 @@ func (c *claimants) refresh(ctx context.Context, directories []string, overrule 
 			return fmt.Errorf("reading another table that has files in this table's directories: %w", err)
 		}
 		// Clients delete the files of a dropped table themselves, but those of another catalog's table may have moved.
-		isExternal := table.Remains.GetExternal()
-		mayNeedMore := table.Remains == nil || (isExternal && (table.Uses || table.Remains.Sharing == state.Sharing_SHARING_NAME_MAPPING))
+		isExternal := table.Tombstone.GetExternal()
+		mayNeedMore := table.Tombstone == nil || (isExternal && (table.Uses || table.Tombstone.Sharing == state.Sharing_SHARING_NAME_MAPPING))
 		if !overrule && ((walked.incomplete && mayNeedMore) || (isExternal && c.tookFiles)) {
 			if c.unknown = true; !walked.logged {
 				walked.logged = true

@@ -22,7 +22,7 @@ import (
 // wantNoClaims checks that the state keeps nothing of the tables that have left.
 func (l *lake) wantNoClaims() {
 	l.t.Helper()
-	if claimed := l.hasKeys(state.SpaceClaim); claimed || l.hasKeys(state.SpaceRemains) || l.hasKeys(state.SpaceUnusedFiles) {
+	if claimed := l.hasKeys(state.SpaceClaim); claimed || l.hasKeys(state.SpaceTombstone) || l.hasKeys(state.SpaceUnusedFiles) {
 		l.t.Errorf("the state has records of purged tables; claims: %t", claimed)
 	}
 }
@@ -79,7 +79,7 @@ func TestPurgeDeletesAFileOnceNoOtherTableUsesIt(t *testing.T) {
 		l.trimAfter(0)
 		l.trimAfter(7 * day)
 		l.wantFiles(nil)
-		if l.hasKeys(state.SpaceRemains) {
+		if l.hasKeys(state.SpaceTombstone) {
 			t.Error("the record of a purged table stays")
 		}
 	})

@@ -24,8 +24,8 @@ type droppedFiles struct {
 }
 
 type droppedDeadline struct {
-	remains *state.Remains
-	dueMs   uint64
+	tombstone *state.Tombstone
+	dueMs     uint64
 }
 
 func (s *Schedule) droppedFiles(v *state.View, warehouse string) (*droppedFiles, error) {
@@ -35,7 +35,7 @@ func (s *Schedule) droppedFiles(v *state.View, warehouse string) (*droppedFiles,
 			return nil, err
 		}
 		found := &droppedFiles{namespaces: map[string]bool{}}
-		err = tx.EachRemains(func(e state.Entry[*state.Remains]) error {
+		err = tx.EachTombstone(func(e state.Entry[*state.Tombstone]) error {
 			left := e.Record.Dropped
 			namespace := catalog.Path(left.Path).Identifier().Namespace
 			found.namespaces[string(state.NamespaceKey(warehouse, namespace))] = true
@@ -105,11 +105,11 @@ func (s *Schedule) checkDroppedErasure(v *state.View) (problems []health.Problem
 }
 
 func (d droppedDeadline) problem() health.Problem {
-	fix := "if no other catalog uses it, run " + catalog.PurgeCommand(d.remains)
-	if len(d.remains.TaskId) > 0 {
+	fix := "if no other catalog uses it, run " + catalog.PurgeCommand(d.tombstone)
+	if len(d.tombstone.TaskId) > 0 {
 		fix = "its purge has not finished, see floeberg task list"
 	}
-	left := d.remains.Dropped
+	left := d.tombstone.Dropped
 	return kindDroppedNotErased.Problemf("the dropped table %s in warehouse %s still has files, although its erasure deadline was %s; %s",
 		catalog.Path(left.Path), left.Warehouse, state.Time(d.dueMs).UTC().Format(time.RFC3339), fix)
 }

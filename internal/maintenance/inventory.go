@@ -113,7 +113,7 @@ func (s *Schedule) formerTables(v *state.View, warehouse string) (formerTables, 
 			return found, err
 		}
 		external := map[string]bool{}
-		err = tx.EachRemains(func(e state.Entry[*state.Remains]) error {
+		err = tx.EachTombstone(func(e state.Entry[*state.Tombstone]) error {
 			external[string(e.Record.Dropped.Id)] = e.Record.External
 			d, err := tx.AsReclaimable(e.Record)
 			if d != nil {

@@ -194,14 +194,14 @@ func (m *maintained) setUsage(usage *state.TableUsage) error {
 
 // setRemainingBytes corrects the size of a dropped table. Its snapshot's summary may have had none.
 func (m *maintained) setRemainingBytes(size int64) error {
-	remains, revision, err := m.tx.View.Remains(m.tx.Warehouse.Name, m.id)
-	if remains == nil || size == 0 || remains.Bytes == size {
+	tombstone, revision, err := m.tx.View.Tombstone(m.tx.Warehouse.Name, m.id)
+	if tombstone == nil || size == 0 || tombstone.Bytes == size {
 		return err
 	}
-	key := state.RemainsKey(m.tx.Warehouse.Name, m.id)
-	remains.Bytes = size
+	key := state.TombstoneKey(m.tx.Warehouse.Name, m.id)
+	tombstone.Bytes = size
 	m.tx.Require(command.KeyUnchanged(key, revision))
-	return m.tx.Put(key, remains)
+	return m.tx.Put(key, tombstone)
 }
 
 // completeForecast adds the settings and the reasons that only the node knows.

@@ -69,10 +69,10 @@ type purging struct {
 	store   Store
 	files   *deleter
 	others  *claimants
-	// remains are nil for a purge from before command version 7.
-	remains *state.Remains
-	expired []*state.ExpiredFiles
-	own     lineage.Own
+	// tombstone are nil for a purge from before command version 7.
+	tombstone *state.Tombstone
+	expired   []*state.ExpiredFiles
+	own       lineage.Own
 	// last is the table's metadata file, and updated its time. No commit will name a file from before longAgo.
 	last             reach.File
 	updated, longAgo time.Time
@@ -91,7 +91,7 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) (err error) {
 	if g.work.GetLocation() == "" {
 		return errors.New("the purge names no location")
 	}
-	if err := g.readState(); err != nil || (g.work.HasRemains && !bytes.Equal(g.remains.GetTaskId(), attempt.Task.Id)) {
+	if err := g.readState(); err != nil || (g.work.HasTombstone && !bytes.Equal(g.tombstone.GetTaskId(), attempt.Task.Id)) {
 		return err // Without an error, another task has taken over, or the warehouse is gone.
 	}
 	if err := g.allow(ctx, nil); err != nil {
@@ -105,7 +105,7 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) (err error) {
 		return err
 	}
 	g.files = &deleter{attempt: attempt, store: g.store, spare: g.spare, allow: g.allow, batch: cmp.Or(p.Batch, 4000), deleted: p.Deleted}
-	tookFiles := g.remains.GetSharing() != state.Sharing_SHARING_NONE
+	tookFiles := g.tombstone.GetSharing() != state.Sharing_SHARING_NONE
 	g.others = &claimants{search: p.search, attempt: attempt, tableID: g.work.TableId, tookFiles: tookFiles && !g.work.Forced}
 	t, err := reach.ReadMetadata(ctx, g.store, g.work.MetadataLocation)
 	if err == nil {
@@ -116,7 +116,7 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) (err error) {
 	if err == nil {
 		err = g.finish(ctx)
 	}
-	if errors.Is(err, errDeletionHeld) && g.work.HasRemains { // A task that fails would keep other tables from returning to its directories.
+	if errors.Is(err, errDeletionHeld) && g.work.HasTombstone { // A task that fails would keep other tables from returning to its directories.
 		return g.end(ctx, catalog.PurgeResult{Problem: errDeletionHeld.Error()}, (*clusterSettings).soonMs)
 	}
 	return err
@@ -129,7 +129,7 @@ func (g *purging) readState() error {
 	}
 	defer v.Close()
 	g.longAgo = state.Time(v.Calendar.Gaps.Before(g.Ledger.NowIn(v), uint64(worker.OrphanAge.Milliseconds())))
-	if g.remains, _, err = v.Remains(g.attempt.Task.Warehouse, g.work.TableId); err != nil {
+	if g.tombstone, _, err = v.Tombstone(g.attempt.Task.Warehouse, g.work.TableId); err != nil {
 		return err
 	}
 	if g.own, err = lineage.OwnOf(v, &state.Table{Id: g.work.TableId}); err != nil {

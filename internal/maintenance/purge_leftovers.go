@@ -105,9 +105,9 @@ func (g *purging) end(ctx context.Context, result catalog.PurgeResult, pause fun
 // sweep lists a directory after the purge, and returns how many files of the table may be left there, as those of failed writes.
 // In a generated location that no other table has had, it deletes them.
 func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ error) {
-	rec := g.remains.GetDropped().GetTable()
+	rec := g.tombstone.GetDropped().GetTable()
 	isOwn := directory == rec.GetLocation() && rec.Origin == state.TableOrigin_TABLE_ORIGIN_CREATED && generatedName.MatchString(directory)
-	sweeps := isOwn && g.others.alone && !g.work.KeepsData && g.remains.Sharing != state.Sharing_SHARING_UNKNOWN
+	sweeps := isOwn && g.others.alone && !g.work.KeepsData && g.tombstone.Sharing != state.Sharing_SHARING_UNKNOWN
 	var found []storage.Object
 	var skew time.Duration // of the store's clock
 	before, more := g.longAgo, false
@@ -148,7 +148,7 @@ func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ e
 }
 
 func (g *purging) droppedAt() time.Time {
-	return state.Time(cmp.Or(g.remains.GetDropped().GetDroppedMs(), g.attempt.Task.CreatedMs))
+	return state.Time(cmp.Or(g.tombstone.GetDropped().GetDroppedMs(), g.attempt.Task.CreatedMs))
 }
 
 // mayBeItsOwn reports whether a file in a directory of several tables may have been written for this one.
@@ -156,7 +156,7 @@ func (g *purging) mayBeItsOwn(o storage.Object, skew time.Duration) bool {
 	if lineage.IsMetadataFile(o.Location) {
 		return g.own.Wrote(o)
 	}
-	rec, written := g.remains.GetDropped().GetTable(), o.Modified.Add(-skew)
+	rec, written := g.tombstone.GetDropped().GetTable(), o.Modified.Add(-skew)
 	isOlder := rec.GetOrigin() == state.TableOrigin_TABLE_ORIGIN_CREATED && written.Before(state.Time(rec.CreatedMs))
 	return !isOlder && !written.After(g.droppedAt())
 }

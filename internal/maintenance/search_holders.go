@@ -25,19 +25,19 @@ type holder struct {
 	warehouse string
 	// reason says why it may have such files.
 	reason string
-	// remains are nil for a table in the catalog.
-	remains *state.Remains
+	// tombstone are nil for a table in the catalog.
+	tombstone *state.Tombstone
 }
 
 // advice says how to end the hold.
 func (h holder) advice() string {
 	switch {
-	case h.remains == nil:
+	case h.tombstone == nil:
 		return "floeberg table verify shows the cause"
-	case h.remains.External:
-		return "it may belong to another catalog now, so make its manifests readable; only if no other catalog uses it, delete its data with " + catalog.PurgeCommand(h.remains)
+	case h.tombstone.External:
+		return "it may belong to another catalog now, so make its manifests readable; only if no other catalog uses it, delete its data with " + catalog.PurgeCommand(h.tombstone)
 	}
-	return "it has left the catalog, so restore its files, or if nobody needs it, run " + catalog.PurgeCommand(h.remains)
+	return "it has left the catalog, so restore its files, or if nobody needs it, run " + catalog.PurgeCommand(h.tombstone)
 }
 
 func findHolders(tx *catalog.Tx) (holders []holder, _ error) {
@@ -50,19 +50,19 @@ func findHolders(tx *catalog.Tx) (holders []holder, _ error) {
 		return nil, err
 	}
 	for _, t := range unreadable {
-		remains, _, err := tx.View.Remains(tx.Warehouse.Name, t.Record.Id)
+		tombstone, _, err := tx.View.Tombstone(tx.Warehouse.Name, t.Record.Id)
 		if err != nil {
 			return nil, ledger.Unreadable(err)
 		}
-		if registeredAgain := t.Left.GetHasRemains() && remains == nil; registeredAgain {
+		if registeredAgain := t.Left.GetHasTombstone() && tombstone == nil; registeredAgain {
 			continue
 		}
-		reason := whyForeignFiles(tx.View, t.Record, remains)
+		reason := whyForeignFiles(tx.View, t.Record, tombstone)
 		if users[string(t.Record.Id)] {
 			reason = "it has used files from other directories"
 		}
 		if reason != "" {
-			holders = append(holders, holder{t, tx.Warehouse.Name, reason, remains})
+			holders = append(holders, holder{t, tx.Warehouse.Name, reason, tombstone})
 		}
 	}
 	return holders, nil
@@ -83,12 +83,12 @@ func usersOfOtherDirectories(v *state.View) (map[string]bool, error) {
 }
 
 // whyForeignFiles returns why a table may have files that it has not written, or "". Engines set a name mapping with add_files.
-func whyForeignFiles(v *state.View, rec *state.Table, remains *state.Remains) string {
+func whyForeignFiles(v *state.View, rec *state.Table, tombstone *state.Tombstone) string {
 	if rec.Origin != state.TableOrigin_TABLE_ORIGIN_CREATED {
 		return "it was registered, or its origin is unknown"
 	}
-	if remains != nil {
-		if remains.Sharing == state.Sharing_SHARING_NONE {
+	if tombstone != nil {
+		if tombstone.Sharing == state.Sharing_SHARING_NONE {
 			return ""
 		}
 		return "it may have a name mapping"

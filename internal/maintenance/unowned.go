@@ -189,15 +189,15 @@ func originKind(v *state.View, c claims.Claim) (string, error) {
 		}
 		return originUsed, nil
 	}
-	switch remains, _, err := v.Remains(c.Warehouse, c.TableID); {
+	switch tombstone, _, err := v.Tombstone(c.Warehouse, c.TableID); {
 	case err != nil:
 		return "", ledger.Unreadable(err)
-	case remains == nil:
+	case tombstone == nil:
 		return OriginLeftovers, nil
-	case remains.External:
+	case tombstone.External:
 		return OriginUnregistered, nil
 	default:
-		if reclaimable, err := catalog.IsReclaimable(v, remains); err != nil || reclaimable {
+		if reclaimable, err := catalog.IsReclaimable(v, tombstone); err != nil || reclaimable {
 			return OriginDropped, err
 		}
 		return OriginPurging, nil

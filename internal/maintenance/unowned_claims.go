@@ -20,9 +20,9 @@ const settleBatch = 100
 
 // claimListing compares the claims and remains from before a listing of a warehouse's root with its files.
 type claimListing struct {
-	root    string
-	claims  []claims.Claim
-	remains []state.Entry[*state.Remains]
+	root       string
+	claims     []claims.Claim
+	tombstones []state.Entry[*state.Tombstone]
 	// users has the ids of the tables that have taken files from other directories.
 	users map[string]bool
 	// directories has those below the root that tables have left.
@@ -64,29 +64,29 @@ func readClaimListing(tx *catalog.Tx, root string, tree ownedTree) (*claimListin
 			}
 		}
 	}
-	return l, tx.EachRemains(func(e state.Entry[*state.Remains]) error {
+	return l, tx.EachTombstone(func(e state.Entry[*state.Tombstone]) error {
 		for _, f := range foldersOf(e.Record) {
 			if !f.Common {
 				l.add(claims.Indexed(f.Location), e.Record.Dropped.Id)
 			}
 		}
-		l.remains = append(l.remains, e)
+		l.tombstones = append(l.tombstones, e)
 		return nil
 	})
 }
 
 // isStaleUse reports whether the table of a claim has ended, and has no remains. Such a table never comes back.
 func isStaleUse(v *state.View, c claims.Claim) (bool, error) {
-	remains, _, err := v.Remains(c.Warehouse, c.TableID)
+	tombstone, _, err := v.Tombstone(c.Warehouse, c.TableID)
 	if err != nil {
 		return false, ledger.Unreadable(err)
 	}
 	table, err := catalog.LocateTable(v, c.Warehouse, c.TableID, catalog.Identifier{Namespace: c.Namespace, Name: c.Name}.Path())
-	return remains == nil && table == nil, err
+	return tombstone == nil && table == nil, err
 }
 
-func foldersOf(remains *state.Remains) []*state.Folder {
-	rec := remains.Dropped.GetTable()
+func foldersOf(tombstone *state.Tombstone) []*state.Folder {
+	rec := tombstone.Dropped.GetTable()
 	return append([]*state.Folder{{Location: rec.GetLocation()}}, rec.GetFolders()...)
 }
 
@@ -132,12 +132,12 @@ func (m Maintain) settle(ctx context.Context, attempt *tasks.Attempt, l *claimLi
 			changes = append(changes, func(tx *catalog.Tx) error { return endClaim(tx, c) })
 		}
 	}
-	for _, e := range l.remains {
+	for _, e := range l.tombstones {
 		size, empty, known := l.sizeOf(e.Record)
 		// Another catalog may have moved the table, which then still needs the files that it took.
 		forget := empty && (!e.Record.External || !l.users[string(e.Record.Dropped.Id)])
 		if known && (forget || size != e.Record.Bytes) {
-			changes = append(changes, func(tx *catalog.Tx) error { return tx.SettleRemains(e.Record.Dropped.Id, e.Revision, size, forget) })
+			changes = append(changes, func(tx *catalog.Tx) error { return tx.SettleTombstone(e.Record.Dropped.Id, e.Revision, size, forget) })
 		}
 	}
 	for batch := range slices.Chunk(changes, settleBatch) {
@@ -155,10 +155,10 @@ func (m Maintain) settle(ctx context.Context, attempt *tasks.Attempt, l *claimLi
 }
 
 // sizeOf leaves out the added directories, which no purge touches. known is false if a directory was not listed, or is shared.
-func (l *claimListing) sizeOf(remains *state.Remains) (size int64, empty, known bool) {
+func (l *claimListing) sizeOf(tombstone *state.Tombstone) (size int64, empty, known bool) {
 	counted := map[*leftDirectory]bool{}
 	empty = true
-	for _, f := range foldersOf(remains) {
+	for _, f := range foldersOf(tombstone) {
 		d := l.directories[claims.Indexed(f.Location)]
 		if d == nil || d.shared || f.Common {
 			return 0, false, false

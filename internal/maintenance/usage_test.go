@@ -296,7 +296,7 @@ func TestListingEndsTheClaimsOfEmptyDirectories(t *testing.T) {
 		outside, stale := state.ClaimKey(l.root+"2/t", make([]byte, 16)), state.ClaimKey(l.location, make([]byte, 16))
 		l.log.Put(t, outside, &state.Claim{Warehouse: "default", Namespace: []string{"ns"}, Name: "old"})
 		l.log.Put(t, stale, &state.Claim{Warehouse: "default", Namespace: []string{"ns"}, Name: "old", Kind: state.ClaimKind_CLAIM_KIND_USES})
-		want := func(remains int, directories ...string) {
+		want := func(tombstone int, directories ...string) {
 			t.Helper()
 			l.measure()
 			v, err := l.log.State()
@@ -308,12 +308,12 @@ func TestListingEndsTheClaimsOfEmptyDirectories(t *testing.T) {
 				directory, _ := state.LocationIn(e.Key)
 				got = append(got, strings.TrimPrefix(directory, l.root))
 			}
-			for _, err := range state.All[state.Remains](v, state.RemainsOf("default")) {
+			for _, err := range state.All[state.Tombstone](v, state.TombstoneOf("default")) {
 				l.check(err)
-				remains--
+				tombstone--
 			}
-			if remains != 0 || !slices.Equal(got, directories) {
-				t.Errorf("%d remains are missing, and the claims are on %q, want %q", remains, got, directories)
+			if tombstone != 0 || !slices.Equal(got, directories) {
+				t.Errorf("%d remains are missing, and the claims are on %q, want %q", tombstone, got, directories)
 			}
 		}
 		l.check(os.Rename(path(l.root+"/ns"), path(l.root+"-unmounted")))

@@ -113,7 +113,7 @@ func surveyFolder(dir, version string, logger *slog.Logger) (_ *FolderInfo, err 
 // folder is the open data folder of a stopped node.
 type folder struct {
 	*datadir.Dir
-	raft    *cluster.Remains
+	raft    *cluster.RaftFiles
 	machine *fsm.Machine
 	// stopped is the reason if the node was stopped for good.
 	stopped error
@@ -168,7 +168,7 @@ func (f *folder) openData(dir string, logger *slog.Logger) (lost, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("data-dir: %s: the state can't be opened: %w", dir, err)
 	}
-	if f.raft, lost, err = cluster.SalvageRemains(filepath.Join(dir, datadir.Raft), f.machine, logger); err != nil {
+	if f.raft, lost, err = cluster.SalvageRaftFiles(filepath.Join(dir, datadir.Raft), f.machine, logger); err != nil {
 		return nil, fmt.Errorf("data-dir: %s: %w", dir, err)
 	}
 	if errors.Is(lost, cluster.ErrStopped) {

@@ -81,7 +81,7 @@ func (l Loss) changes(dir, old string) (bool, error) {
 		return l.Kind == Empty && len(entries) > 0, nil
 	}
 	data, err := os.ReadFile(path)
-	return !bytes.Equal(data, l.Kind.remains(data)), err
+	return !bytes.Equal(data, l.Kind.remaining(data)), err
 }
 
 // differs reports whether an old file or folder exists and is not equal to the present one.
@@ -128,11 +128,11 @@ func (l Loss) Apply(dir, old string) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(path, l.Kind.remains(data), 0o600)
+	return os.WriteFile(path, l.Kind.remaining(data), 0o600)
 }
 
-// remains returns what is left of a file.
-func (k Kind) remains(data []byte) []byte {
+// remaining returns what is left of a file.
+func (k Kind) remaining(data []byte) []byte {
 	content := contentBytes(data)
 	keep := content / 2
 	switch {

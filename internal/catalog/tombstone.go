@@ -17,27 +17,27 @@ import (
 
 // This file has the life of state.Remains, the record of a table that has left the catalog and still has files.
 
-func readRemains(v *state.View, warehouse string, tableID []byte) (*state.Remains, uint64, error) {
-	rec, revision, err := v.Remains(warehouse, tableID)
+func readTombstone(v *state.View, warehouse string, tableID []byte) (*state.Tombstone, uint64, error) {
+	rec, revision, err := v.Tombstone(warehouse, tableID)
 	if err != nil {
 		return nil, 0, ledger.Unreadable(err)
 	}
 	return rec, revision, nil
 }
 
-// requireRemains returns the remains of a table, or nil, and requires that they are unchanged.
-func (p *plan) requireRemains(warehouse string, tableID []byte) (*state.Remains, error) {
-	rec, revision, err := readRemains(p.View, warehouse, tableID)
-	p.Require(command.KeyUnchanged(state.RemainsKey(warehouse, tableID), revision))
+// requireTombstone returns the remains of a table, or nil, and requires that they are unchanged.
+func (p *plan) requireTombstone(warehouse string, tableID []byte) (*state.Tombstone, error) {
+	rec, revision, err := readTombstone(p.View, warehouse, tableID)
+	p.Require(command.KeyUnchanged(state.TombstoneKey(warehouse, tableID), revision))
 	return rec, err
 }
 
 // isPurging reports whether a task deletes the files of a table, or waits to try that again.
-func isPurging(v *state.View, remains *state.Remains) (bool, error) {
-	if len(remains.GetTaskId()) == 0 {
+func isPurging(v *state.View, tombstone *state.Tombstone) (bool, error) {
+	if len(tombstone.GetTaskId()) == 0 {
 		return false, nil
 	}
-	task, _, ok, err := v.Task(remains.TaskId)
+	task, _, ok, err := v.Task(tombstone.TaskId)
 	if err != nil {
 		return false, ledger.Unreadable(err)
 	}
@@ -49,44 +49,44 @@ func (p *plan) leave(o *object, left *state.Dropped, external bool) error {
 	if err := p.claim(o, allFolders(left.GetTable())); err != nil {
 		return err
 	}
-	if !p.keepsRemains() {
+	if !p.keepsTombstone() {
 		return p.leaveForOlderNodes(left)
 	}
-	remains, err := p.remainsOf(o, left)
+	tombstone, err := p.tombstoneOf(o, left)
 	if err != nil {
 		return err
 	}
-	remains.External = remains.External || external
-	return p.Put(state.RemainsKey(p.wh.Name, left.Id), remains)
+	tombstone.External = tombstone.External || external
+	return p.Put(state.TombstoneKey(p.wh.Name, left.Id), tombstone)
 }
 
-// remainsOf describes a table whose metadata is still in the state. An imported table counts as external until it is adopted.
-func (p *plan) remainsOf(o *object, left *state.Dropped) (*state.Remains, error) {
-	remains := &state.Remains{Dropped: proto.CloneOf(left)}
-	rec := remains.Dropped.GetTable()
+// tombstoneOf describes a table whose metadata is still in the state. An imported table counts as external until it is adopted.
+func (p *plan) tombstoneOf(o *object, left *state.Dropped) (*state.Tombstone, error) {
+	tombstone := &state.Tombstone{Dropped: proto.CloneOf(left)}
+	rec := tombstone.Dropped.GetTable()
 	maintained, _, err := p.View.TableMaintenance(rec.Id)
 	if err != nil {
 		return nil, ledger.Unreadable(err)
 	}
-	if remains.External, err = deletion.NeedsAdoption(p.View, rec, false); err != nil {
+	if tombstone.External, err = deletion.NeedsAdoption(p.View, rec, false); err != nil {
 		return nil, err
 	}
-	rec.Imported, remains.OutsideFile = new(remains.External), maintained.OutsideFile
+	rec.Imported, tombstone.OutsideFile = new(tombstone.External), maintained.OutsideFile
 	switch c, err := p.storedChain(o); {
 	case err != nil: // A damaged table can still be dropped.
-		remains.Sharing = state.Sharing_SHARING_UNKNOWN
+		tombstone.Sharing = state.Sharing_SHARING_UNKNOWN
 	case left.KeepsData || !c.Get(inherit.GCEnabled).IsTrue():
-		remains.Sharing = state.Sharing_SHARING_GC_DISABLED
+		tombstone.Sharing = state.Sharing_SHARING_GC_DISABLED
 	case hasNameMapping(c.Table):
-		remains.Sharing = state.Sharing_SHARING_NAME_MAPPING
+		tombstone.Sharing = state.Sharing_SHARING_NAME_MAPPING
 	case rec.Origin != state.TableOrigin_TABLE_ORIGIN_CREATED && !maintained.Adopted:
-		remains.Sharing = state.Sharing_SHARING_REGISTERED
+		tombstone.Sharing = state.Sharing_SHARING_REGISTERED
 	}
 	current, u := Overview{}, maintained.GetUsage()
 	_ = describeTable(p.View, rec, &current)                                // The size of a damaged table is unknown.
 	size, _ := strconv.ParseInt(current.Counts["total-files-size"], 10, 64) // Not all writers count it.
-	remains.Bytes = max(size, u.GetLiveBytes()+u.GetHeldBytes()+u.GetWaitingBytes())
-	return remains, nil
+	tombstone.Bytes = max(size, u.GetLiveBytes()+u.GetHeldBytes()+u.GetWaitingBytes())
+	return tombstone, nil
 }
 
 func hasNameMapping(t *iceberg.Table) bool {
@@ -105,14 +105,14 @@ var sharingReasons = map[state.Sharing]string{
 
 // cancelPurge leaves the files of a dropped object that ends, and reports whether it has remains. If a hold of the table has kept
 // its purge from beginning, another catalog may have it.
-func (p *plan) cancelPurge(o *object) (hasRemains bool, _ error) {
-	remains, err := p.requireRemains(o.dropped.Warehouse, o.dropped.Id)
-	if len(remains.GetDropped().GetPurgeFolders()) == 0 {
-		return remains != nil, err
+func (p *plan) cancelPurge(o *object) (hasTombstone bool, _ error) {
+	tombstone, err := p.requireTombstone(o.dropped.Warehouse, o.dropped.Id)
+	if len(tombstone.GetDropped().GetPurgeFolders()) == 0 {
+		return tombstone != nil, err
 	}
 	hold, err := recordedHold(p.View, o)
-	remains.Dropped.PurgeFolders, remains.External = nil, remains.External || hold != nil
-	return true, cmp.Or(err, p.Put(state.RemainsKey(o.dropped.Warehouse, o.dropped.Id), remains))
+	tombstone.Dropped.PurgeFolders, tombstone.External = nil, tombstone.External || hold != nil
+	return true, cmp.Or(err, p.Put(state.TombstoneKey(o.dropped.Warehouse, o.dropped.Id), tombstone))
 }
 
 // takeBack deletes the remains of a table that returns as rec, and its claims on the folders that rec owns.
@@ -120,27 +120,27 @@ func (p *plan) takeBack(tableID []byte, rec *state.Table) error {
 	for _, f := range allFolders(rec) {
 		p.Write(command.DeleteKey(claims.Key(f.Location, tableID)))
 	}
-	_, err := p.RequireUnchanged(state.RemainsKey(p.wh.Name, tableID))
-	p.Write(command.DeleteKey(state.RemainsKey(p.wh.Name, tableID)))
+	_, err := p.RequireUnchanged(state.TombstoneKey(p.wh.Name, tableID))
+	p.Write(command.DeleteKey(state.TombstoneKey(p.wh.Name, tableID)))
 	return err
 }
 
-// ForgetRemains deletes the remains of a table that has ended, and its last maintenance records. Its claims stay.
-func (tx *Tx) ForgetRemains(tableID []byte) {
+// ForgetTombstone deletes the remains of a table that has ended, and its last maintenance records. Its claims stay.
+func (tx *Tx) ForgetTombstone(tableID []byte) {
 	unused := state.UnusedFilesOf(tableID)
-	tx.Write(command.DeleteKey(state.RemainsKey(tx.Warehouse.Name, tableID)), command.DeleteKeys(unused.Start, unused.End))
+	tx.Write(command.DeleteKey(state.TombstoneKey(tx.Warehouse.Name, tableID)), command.DeleteKeys(unused.Start, unused.End))
 	tx.Write(command.DeleteKey(state.MaintenanceKey(tableID)), command.DeleteKey(state.UnsearchedKey(tx.Warehouse.Name, tableID)))
 }
 
 // hasEnded reports whether an object is a table of findLeft that can't be undropped. The state lacks its metadata.
-func (o *object) hasEnded() bool { return state.Space(o.key[0]) == state.SpaceRemains }
+func (o *object) hasEnded() bool { return state.Space(o.key[0]) == state.SpaceTombstone }
 
 // findLeft is findDropped, and also accepts the key of a table's remains.
 func findLeft(v *state.View, key []byte) (*object, error) {
-	if state.Space(key[0]) != state.SpaceRemains {
+	if state.Space(key[0]) != state.SpaceTombstone {
 		return findDropped(v, key)
 	}
-	rec := &state.Remains{}
+	rec := &state.Tombstone{}
 	value, ok, err := v.Get(key)
 	if err = cmp.Or(err, state.Decode(value, rec)); err != nil {
 		return nil, ledger.Unreadable(err)
@@ -152,9 +152,9 @@ func findLeft(v *state.View, key []byte) (*object, error) {
 }
 
 // PurgeCommand returns the command that purges a table that has left.
-func PurgeCommand(remains *state.Remains) string {
-	line := "floeberg table drop " + droppedArgs(remains.Dropped) + " --purge --now"
-	if remains.External {
+func PurgeCommand(tombstone *state.Tombstone) string {
+	line := "floeberg table drop " + droppedArgs(tombstone.Dropped) + " --purge --now"
+	if tombstone.External {
 		line += " --force"
 	}
 	return line
