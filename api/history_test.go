@@ -159,7 +159,7 @@ func TestHistoryEndsWithItsLimits(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer v.Close()
-	for _, space := range []state.Space{state.SpaceOldValue, state.SpaceTimeline, state.SpaceDropped, state.SpaceDroppedDue, state.SpaceWhereabouts, state.SpaceEnded} {
+	for _, space := range []state.Space{state.SpaceOldValue, state.SpaceTimeline, state.SpaceDropped, state.SpaceDroppedDue, state.SpaceLastName, state.SpaceEnded} {
 		if n, err := v.Count(t.Context(), state.SpaceRange(space)); n > 0 || err != nil {
 			t.Errorf("keyspace %#x has %d keys after the erasure, %v", space, n, err)
 		}

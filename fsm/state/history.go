@@ -23,13 +23,13 @@ func HistoryCutKey() []byte { return append(HistorySettingsKey(), escape, escape
 // another warehouse. The default warehouse, and those of older programs, have no such key.
 func WarehouseCreatedKey(name string) []byte { return appendName(HistorySettingsKey(), name) }
 
-// WhereaboutsKey returns the key of the Whereabouts of a table or view.
-func WhereaboutsKey(id []byte) []byte { return append([]byte{byte(SpaceWhereabouts)}, id...) }
+// LastNameKey returns the key of the Whereabouts of a table or view.
+func LastNameKey(id []byte) []byte { return append([]byte{byte(SpaceLastName)}, id...) }
 
-// Whereabouts returns the last name of a table or view. ok is false if it exists and never had another one.
-func (v *View) Whereabouts(id []byte) (*Whereabouts, bool, error) {
-	rec := &Whereabouts{}
-	_, ok, err := load(v, WhereaboutsKey(id), rec)
+// LastName returns the last name of a table or view. ok is false if it exists and never had another one.
+func (v *View) LastName(id []byte) (*LastName, bool, error) {
+	rec := &LastName{}
+	_, ok, err := load(v, LastNameKey(id), rec)
 	return rec, ok, err
 }
 

@@ -290,8 +290,8 @@ func (*Dropped_Table) isDropped_Object() {}
 
 func (*Dropped_View) isDropped_Object() {}
 
-// Whereabouts is the last name of a table or view, which may be dropped or have ended.
-type Whereabouts struct {
+// LastName is the last name of a table or view, which may be dropped or have ended.
+type LastName struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace []string               `protobuf:"bytes,1,rep,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
@@ -303,20 +303,20 @@ type Whereabouts struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Whereabouts) Reset() {
-	*x = Whereabouts{}
+func (x *LastName) Reset() {
+	*x = LastName{}
 	mi := &file_fsm_state_history_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Whereabouts) String() string {
+func (x *LastName) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Whereabouts) ProtoMessage() {}
+func (*LastName) ProtoMessage() {}
 
-func (x *Whereabouts) ProtoReflect() protoreflect.Message {
+func (x *LastName) ProtoReflect() protoreflect.Message {
 	mi := &file_fsm_state_history_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -328,33 +328,33 @@ func (x *Whereabouts) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Whereabouts.ProtoReflect.Descriptor instead.
-func (*Whereabouts) Descriptor() ([]byte, []int) {
+// Deprecated: Use LastName.ProtoReflect.Descriptor instead.
+func (*LastName) Descriptor() ([]byte, []int) {
 	return file_fsm_state_history_proto_rawDescGZIP(), []int{2}
 }
 
-func (x *Whereabouts) GetNamespace() []string {
+func (x *LastName) GetNamespace() []string {
 	if x != nil {
 		return x.Namespace
 	}
 	return nil
 }
 
-func (x *Whereabouts) GetName() string {
+func (x *LastName) GetName() string {
 	if x != nil {
 		return x.Name
 	}
 	return ""
 }
 
-func (x *Whereabouts) GetLabels() *Labels {
+func (x *LastName) GetLabels() *Labels {
 	if x != nil {
 		return x.Labels
 	}
 	return nil
 }
 
-func (x *Whereabouts) GetDroppedBy() string {
+func (x *LastName) GetDroppedBy() string {
 	if x != nil {
 		return x.DroppedBy
 	}
@@ -390,8 +390,8 @@ const file_fsm_state_history_proto_rawDesc = "" +
 	"\n" +
 	"keeps_data\x18\x1f \x01(\bR\tkeepsData\x12#\n" +
 	"\rhas_tombstone\x18P \x01(\bR\fhasTombstoneB\b\n" +
-	"\x06object\"\x91\x01\n" +
-	"\vWhereabouts\x12\x1c\n" +
+	"\x06object\"\x8e\x01\n" +
+	"\bLastName\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x03(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x121\n" +
 	"\x06labels\x18\x03 \x01(\v2\x19.floeberg.state.v1.LabelsR\x06labels\x12\x1d\n" +
@@ -414,7 +414,7 @@ var file_fsm_state_history_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_fsm_state_history_proto_goTypes = []any{
 	(*HistorySettings)(nil), // 0: floeberg.state.v1.HistorySettings
 	(*Dropped)(nil),         // 1: floeberg.state.v1.Dropped
-	(*Whereabouts)(nil),     // 2: floeberg.state.v1.Whereabouts
+	(*LastName)(nil),        // 2: floeberg.state.v1.LastName
 	(*Namespace)(nil),       // 3: floeberg.state.v1.Namespace
 	(*Table)(nil),           // 4: floeberg.state.v1.Table
 	(*ViewEntry)(nil),       // 5: floeberg.state.v1.ViewEntry
@@ -425,7 +425,7 @@ var file_fsm_state_history_proto_depIdxs = []int32{
 	4, // 1: floeberg.state.v1.Dropped.table:type_name -> floeberg.state.v1.Table
 	5, // 2: floeberg.state.v1.Dropped.view:type_name -> floeberg.state.v1.ViewEntry
 	6, // 3: floeberg.state.v1.Dropped.labels:type_name -> floeberg.state.v1.Labels
-	6, // 4: floeberg.state.v1.Whereabouts.labels:type_name -> floeberg.state.v1.Labels
+	6, // 4: floeberg.state.v1.LastName.labels:type_name -> floeberg.state.v1.Labels
 	5, // [5:5] is the sub-list for method output_type
 	5, // [5:5] is the sub-list for method input_type
 	5, // [5:5] is the sub-list for extension type_name

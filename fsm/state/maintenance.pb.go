@@ -184,7 +184,7 @@ func (x *Revert) GetLine() uint64 {
 	return 0
 }
 
-// KnownName is a name that a table has had. Whereabouts has its later ones.
+// KnownName is a name that a table has had. LastName has its later ones.
 type KnownName struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Warehouse string                 `protobuf:"bytes,1,opt,name=warehouse,proto3" json:"warehouse,omitempty"`

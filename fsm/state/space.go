@@ -82,8 +82,8 @@ const (
 	SpaceDropped Space = 0x41
 	// SpaceDroppedDue has the keys of SpaceDropped in the order in which their records end.
 	SpaceDroppedDue Space = 0x42
-	// SpaceWhereabouts has the last names of tables and views that have had several, or have ended, by id.
-	SpaceWhereabouts Space = 0x43
+	// SpaceLastName has the last names of tables and views that have had several, or have ended, by id.
+	SpaceLastName Space = 0x43
 	// SpaceWaitingPurge has the locations of dropped tables whose purge has not begun, before command version 7.
 	SpaceWaitingPurge Space = 0x44
 	// SpaceEnded has the ids of the tables and views that have ended while history still has them, by time.

@@ -66,7 +66,7 @@ func (p *plan) erase(o *object, keepsUnused bool) error {
 	name := o.path.Identifier()
 	p.Write(command.PutValue(state.EndedKey(p.nowMs(), id), nil))
 	by := cmp.Or(o.dropped.GetPrincipal(), p.principal)
-	return p.Put(state.WhereaboutsKey(id), &state.Whereabouts{Namespace: name.Namespace, Name: name.Name, Labels: o.labels, DroppedBy: by})
+	return p.Put(state.LastNameKey(id), &state.LastName{Namespace: name.Namespace, Name: name.Name, Labels: o.labels, DroppedBy: by})
 }
 
 // keepForMaxAge keeps a dropped object for as long as history is kept.

@@ -260,7 +260,7 @@ func (p *plan) settle(o *object, name Identifier) error {
 		return err
 	}
 	if p.keepsHistory() && !slices.Equal(o.path, name.Path()) {
-		if err := p.Put(state.WhereaboutsKey(o.record.GetId()), &state.Whereabouts{Namespace: name.Namespace, Name: name.Name}); err != nil {
+		if err := p.Put(state.LastNameKey(o.record.GetId()), &state.LastName{Namespace: name.Namespace, Name: name.Name}); err != nil {
 			return err
 		}
 	}

@@ -57,7 +57,7 @@ func (h *History) forgetEnded(ctx context.Context) error {
 			if first, failed = v.EntryAfter(0); failed != nil || first != nil && first.Revision <= value.Revision {
 				return false
 			}
-			writes = append(writes, command.DeleteKey(bytes.Clone(key)), command.DeleteKey(state.WhereaboutsKey(state.EndedID(key))))
+			writes = append(writes, command.DeleteKey(bytes.Clone(key)), command.DeleteKey(state.LastNameKey(state.EndedID(key))))
 			return len(writes) < trimPage
 		})
 		v.Close()

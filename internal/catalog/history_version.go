@@ -120,7 +120,7 @@ func newObjectVersion(v *state.View, warehouse string, then, today *object) (*Ob
 			}
 		}
 	case today == nil:
-		last, known, err := v.Whereabouts(then.record.GetId())
+		last, known, err := v.LastName(then.record.GetId())
 		if err != nil {
 			return nil, ledger.Unreadable(err)
 		}

@@ -132,7 +132,7 @@ func (k *kind[R]) findObject(v *state.View, warehouse string, id Identifier) (*o
 
 // locate returns the table or view with an id, which may be dropped, or nil if it has ended. It has had the given name.
 func locate(v *state.View, warehouse string, kind ObjectKind, id []byte, once Path) (*object, error) {
-	last, moved, err := v.Whereabouts(id)
+	last, moved, err := v.LastName(id)
 	if err != nil {
 		return nil, ledger.Unreadable(err)
 	}
