@@ -128,7 +128,7 @@ func TestStatus(t *testing.T) {
 		if got := c.Node(1).Status().LeaderHTTP; got != "http://"+leader {
 			t.Errorf("the leader's HTTP address is %q", got)
 		}
-		f, err := c.Node(0).Figures()
+		f, err := c.Node(0).Stats()
 		if err != nil || f.AppliedIndex == 0 || f.LogLast == 0 || f.LogFirst == 0 {
 			t.Errorf("figures %+v, %v", f, err)
 		}

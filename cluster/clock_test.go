@@ -98,7 +98,7 @@ func TestWrongClock(t *testing.T) {
 			t.Errorf("%d lines of the log warn of one wrong clock", lines)
 		}
 
-		if f, err := c.Node(wrong).Figures(); err != nil || (f.ClockDifference+24*time.Hour).Abs() > time.Second {
+		if f, err := c.Node(wrong).Stats(); err != nil || (f.ClockDifference+24*time.Hour).Abs() > time.Second {
 			t.Errorf("the clock of %s is a day behind; the metric is %v, %v", clustertest.ID(wrong), f.ClockDifference, err)
 		}
 

@@ -64,7 +64,7 @@ type diskGuard struct {
 	// probed is how long the last probe took, in nanoseconds.
 	probed atomic.Int64
 	// free is the free space of the disk.
-	free disk.Figure[int64]
+	free disk.Gauge[int64]
 	// hang is nil while the disk works.
 	hang atomic.Pointer[hang]
 	// withdrawn is when this node withdrew; zero while it has not. replaced is set once the others could do its work

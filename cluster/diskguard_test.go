@@ -68,7 +68,7 @@ func TestLeadersDiskHangs(t *testing.T) {
 		if took := time.Since(began); took > time.Second {
 			t.Errorf("the refusals took %s", took)
 		}
-		if f, err := c.Node(old).Figures(); err != nil || f.State != "Follower" || f.DiskHang < 2*time.Second {
+		if f, err := c.Node(old).Stats(); err != nil || f.State != "Follower" || f.DiskHang < 2*time.Second {
 			t.Errorf("figures: %+v, %v", f, err)
 		}
 		checkDiskNamed(t, c.Node(other), clustertest.ID(old))

@@ -81,7 +81,7 @@ type Node struct {
 	services      sync.Map // the Service for each name; see HandleService
 	leaderChanges atomic.Uint64
 	lastLeaders   leaders
-	logFirst      disk.Figure[uint64]
+	logFirst      disk.Gauge[uint64]
 	draining      atomic.Bool // it hands its work over
 	broken        atomic.Bool // after a fatal error
 

@@ -171,8 +171,8 @@ func (n *Node) ForeignNodes() []string {
 	return append(n.gossip.ForeignNodes(time.Time{}), n.Predecessors()...)
 }
 
-// Figures are values for metrics.
-type Figures struct {
+// Stats are values for metrics.
+type Stats struct {
 	State         string
 	Term          uint64
 	CommitIndex   uint64
@@ -199,10 +199,10 @@ type Figures struct {
 	LogStore bbolt.Stats
 }
 
-// Figures returns the present values.
-func (n *Node) Figures() (Figures, error) {
+// Stats returns the present values.
+func (n *Node) Stats() (Stats, error) {
 	applied, _ := n.machine.Applied()
-	f := Figures{
+	f := Stats{
 		State: n.consensus.state().String(), Term: n.raft.CurrentTerm(),
 		CommitIndex: n.raft.CommitIndex(), AppliedIndex: applied,
 		LeaderChanges: n.leaderChanges.Load(),

@@ -117,7 +117,7 @@ func TestTimeGoesBackOnlyOnAnOperatorsWord(t *testing.T) {
 		c.wantAfter(2*leapAfter, 0, 0)
 		awaitWarning(t, c.Cluster, "the cluster's time is 30d", "floeberg cluster time update")
 		awaitProblems(t, c.Cluster, 0, "time-wrong")
-		if f, err := c.Node(1).Figures(); err != nil || (f.TimeAhead-month).Abs() > time.Minute {
+		if f, err := c.Node(1).Stats(); err != nil || (f.TimeAhead-month).Abs() > time.Minute {
 			t.Errorf("the metric is %v, %v", f.TimeAhead, err)
 		}
 		for range 2 {

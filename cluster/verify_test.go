@@ -146,7 +146,7 @@ func TestLeaderWithAWrongState(t *testing.T) {
 			return "not yet"
 		})
 		c.Await("the difference to be seen", func() string {
-			if f, err := c.Node(odd).Figures(); err != nil || f.Different != 2 {
+			if f, err := c.Node(odd).Stats(); err != nil || f.Different != 2 {
 				return "not yet"
 			}
 			return ""

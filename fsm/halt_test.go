@@ -116,8 +116,8 @@ func checkHalted(t *testing.T, m *fsm.Machine) {
 	if !errors.Is(m.Failure(), fsm.ErrHalted) {
 		t.Errorf("failure: %v", m.Failure())
 	}
-	if figures, err := m.Metrics(); err != nil || !figures.Halted {
-		t.Errorf("%+v, %v", figures, err)
+	if stats, err := m.Metrics(); err != nil || !stats.Halted {
+		t.Errorf("%+v, %v", stats, err)
 	}
 }
 

@@ -6,8 +6,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// AuditFigure is the state of one sink of the audit log.
-type AuditFigure struct {
+// AuditGauges is the state of one sink of the audit log.
+type AuditGauges struct {
 	Sink    string
 	Up      bool
 	Waiting int
@@ -23,7 +23,7 @@ type AuditMetrics struct {
 }
 
 // WatchAudit adds the metrics of the audit log; sinks is called at each scrape. It may be called once.
-func (m *Metrics) WatchAudit(sinks func() []AuditFigure) *AuditMetrics {
+func (m *Metrics) WatchAudit(sinks func() []AuditGauges) *AuditMetrics {
 	a := &AuditMetrics{
 		records:  m.registry.counters("audit_records_total", "Records of the audit log.", "event", "authentication", "decision", "outcome", "credentials", "begin", "end", "lost"),
 		lost:     m.registry.counterVec("audit_lost_records_total", "Audit records that a sink lost.", "sink"),

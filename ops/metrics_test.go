@@ -40,23 +40,23 @@ func scrape(t *testing.T, m *ops.Metrics) map[string]float64 {
 func TestEverySeriesMoves(t *testing.T) {
 	t.Parallel()
 	m := ops.NewMetrics("v1.2.3")
-	raft := ops.RaftFigures{State: "Follower"}
-	entities, cluster := ops.EntityFigures{}, ops.ClusterFigures{Members: map[string]int{"healthy": 0}}
+	raft := ops.RaftGauges{State: "Follower"}
+	entities, cluster := ops.EntityGauges{}, ops.ClusterGauges{Members: map[string]int{"healthy": 0}}
 	flushes, left := 0.0, time.Hour
 	m.Watch(ops.Sources{
-		Raft:       func() ops.RaftFigures { return raft },
-		Entities:   func(context.Context) (ops.EntityFigures, error) { return entities, nil },
+		Raft:       func() ops.RaftGauges { return raft },
+		Entities:   func(context.Context) (ops.EntityGauges, error) { return entities, nil },
 		CountEvery: time.Nanosecond,
-		Cluster:    func() ops.ClusterFigures { return cluster },
-		Certificates: func() []ops.CertificateFigure {
-			return []ops.CertificateFigure{{Use: "cluster_node", Left: left}}
+		Cluster:    func() ops.ClusterGauges { return cluster },
+		Certificates: func() []ops.CertificateGauges {
+			return []ops.CertificateGauges{{Use: "cluster_node", Left: left}}
 		},
-		Figures: []func() ops.Figures{
-			func() ops.Figures { return ops.Figures{ops.PebbleFlushesTotal: flushes} },
+		Gauges: []func() ops.Gauges{
+			func() ops.Gauges { return ops.Gauges{ops.PebbleFlushesTotal: flushes} },
 		},
 	})
-	sink := ops.AuditFigure{Sink: "file", Up: true}
-	onRecord := m.WatchAudit(func() []ops.AuditFigure { return []ops.AuditFigure{sink} })
+	sink := ops.AuditGauges{Sink: "file", Up: true}
+	onRecord := m.WatchAudit(func() []ops.AuditGauges { return []ops.AuditGauges{sink} })
 	before := scrape(t, m)
 
 	near, far := net.Pipe()
@@ -91,11 +91,11 @@ func TestEverySeriesMoves(t *testing.T) {
 		panic("a defect")
 	}()
 	planning, files, size := 20*time.Millisecond, int64(7), int64(1<<20)
-	m.ScanReported(ops.ScanFigures{Planning: &planning, DataFiles: &files, FileBytes: &size})
-	m.ScanReported(ops.ScanFigures{})
+	m.ScanReported(ops.ScanGauges{Planning: &planning, DataFiles: &files, FileBytes: &size})
+	m.ScanReported(ops.ScanGauges{})
 	attempts := int64(2)
-	m.CommitReported(ops.CommitFigures{Duration: &planning, Attempts: &attempts})
-	m.CommitReported(ops.CommitFigures{})
+	m.CommitReported(ops.CommitGauges{Duration: &planning, Attempts: &attempts})
+	m.CommitReported(ops.CommitGauges{})
 	m.TaskRun("done", time.Second)
 	m.FilesPurged(40)
 	m.MaintenancePart("expire", "done")
@@ -111,11 +111,11 @@ func TestEverySeriesMoves(t *testing.T) {
 	onRecord.Refused()
 	onRecord.Wrote("file", time.Millisecond, false)
 	onRecord.Wrote("file", time.Millisecond, true)
-	sink = ops.AuditFigure{Sink: "file", Waiting: 6}
+	sink = ops.AuditGauges{Sink: "file", Waiting: 6}
 	left = -time.Minute
-	raft = ops.RaftFigures{State: "Leader", Term: 3, CommitIndex: 12, AppliedIndex: 11, LastContact: 2 * time.Second}
-	entities = ops.EntityFigures{Namespaces: 4, Tables: 5, Views: 6, Tasks: map[string]int{"waiting": 2}}
-	cluster = ops.ClusterFigures{Voter: 1, FailureTolerance: 1, Warnings: 2, Members: map[string]int{"healthy": 3}}
+	raft = ops.RaftGauges{State: "Leader", Term: 3, CommitIndex: 12, AppliedIndex: 11, LastContact: 2 * time.Second}
+	entities = ops.EntityGauges{Namespaces: 4, Tables: 5, Views: 6, Tasks: map[string]int{"waiting": 2}}
+	cluster = ops.ClusterGauges{Voter: 1, FailureTolerance: 1, Warnings: 2, Members: map[string]int{"healthy": 3}}
 	flushes = 77
 
 	after := scrape(t, m)
@@ -209,10 +209,10 @@ func TestABrokenSourceLeavesTheOthers(t *testing.T) {
 	m := ops.NewMetrics("dev")
 	calls := 0
 	m.Watch(ops.Sources{
-		Raft: func() ops.RaftFigures { return ops.RaftFigures{Term: 1} },
-		Entities: func(context.Context) (ops.EntityFigures, error) {
+		Raft: func() ops.RaftGauges { return ops.RaftGauges{Term: 1} },
+		Entities: func(context.Context) (ops.EntityGauges, error) {
 			calls++
-			return ops.EntityFigures{}, errors.New("disk")
+			return ops.EntityGauges{}, errors.New("disk")
 		},
 	})
 	got := scrape(t, m)
@@ -233,9 +233,9 @@ func TestCountsAreUsedAgain(t *testing.T) {
 	m := ops.NewMetrics("dev")
 	calls := 0
 	m.Watch(ops.Sources{
-		Entities: func(context.Context) (ops.EntityFigures, error) {
+		Entities: func(context.Context) (ops.EntityGauges, error) {
 			calls++
-			return ops.EntityFigures{Tables: calls}, nil
+			return ops.EntityGauges{Tables: calls}, nil
 		},
 		CountEvery: time.Hour,
 	})

@@ -28,21 +28,21 @@ func newReportMetrics(r registry) reportMetrics {
 	}
 }
 
-// ScanFigures are a client's figures of a scan. A field is nil if the client did not report it.
-type ScanFigures struct {
+// ScanGauges are a client's figures of a scan. A field is nil if the client did not report it.
+type ScanGauges struct {
 	Planning  *time.Duration
 	DataFiles *int64
 	FileBytes *int64
 }
 
-// CommitFigures are a client's figures of a commit. A field is nil if the client did not report it.
-type CommitFigures struct {
+// CommitGauges are a client's figures of a commit. A field is nil if the client did not report it.
+type CommitGauges struct {
 	Duration *time.Duration
 	Attempts *int64
 }
 
 // ScanReported records a client's report about a scan.
-func (m *Metrics) ScanReported(f ScanFigures) {
+func (m *Metrics) ScanReported(f ScanGauges) {
 	m.reports.reports.WithLabelValues("scan").Inc()
 	if f.Planning != nil {
 		m.reports.scanPlanning.Observe(f.Planning.Seconds())
@@ -56,7 +56,7 @@ func (m *Metrics) ScanReported(f ScanFigures) {
 }
 
 // CommitReported records a client's report about a commit.
-func (m *Metrics) CommitReported(f CommitFigures) {
+func (m *Metrics) CommitReported(f CommitGauges) {
 	m.reports.reports.WithLabelValues("commit").Inc()
 	if f.Duration != nil {
 		m.reports.commitDuration.Observe(f.Duration.Seconds())

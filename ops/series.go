@@ -12,8 +12,8 @@ type Series struct {
 	kind prometheus.ValueType
 }
 
-// Figures are the values of series without labels.
-type Figures map[*Series]float64
+// Gauges are the values of series without labels.
+type Gauges map[*Series]float64
 
 // newSeries declares a series; it is a counter if its name ends in _total.
 func newSeries(name, help string, labels ...string) *Series {

@@ -13,21 +13,21 @@ import (
 // Sources are read at each scrape, so each must answer at once from memory. A nil source is left out.
 type Sources struct {
 	// Raft is this node's place in the cluster.
-	Raft func() RaftFigures
+	Raft func() RaftGauges
 	// Cluster is a summary of the cluster's status.
-	Cluster func() ClusterFigures
+	Cluster func() ClusterGauges
 	// Entities counts the catalog's objects. Because that may be costly, a result is reused for CountEvery.
-	Entities func(context.Context) (EntityFigures, error)
+	Entities func(context.Context) (EntityGauges, error)
 	// CountEvery is how long a result of Entities is reused. Default 15 s.
 	CountEvery time.Duration
 	// Certificates are those of this node.
-	Certificates func() []CertificateFigure
-	// Figures are the values of further series.
-	Figures []func() Figures
+	Certificates func() []CertificateGauges
+	// Gauges are the values of further series.
+	Gauges []func() Gauges
 }
 
-// RaftFigures is a node's place in the cluster.
-type RaftFigures struct {
+// RaftGauges is a node's place in the cluster.
+type RaftGauges struct {
 	// State is Follower, Candidate, Leader or Shutdown.
 	State string
 	// Term is the latest term seen.
@@ -40,15 +40,15 @@ type RaftFigures struct {
 	LastContact time.Duration
 }
 
-// ClusterFigures is a summary of the cluster's status.
-type ClusterFigures struct {
+// ClusterGauges is a summary of the cluster's status.
+type ClusterGauges struct {
 	FailureTolerance, Warnings int
 	// Voter is 1 if this node is a voter.
 	Voter int
 	// Members is the number of members by health.
 	Members map[string]int
 	// Proxies is empty without proxies.
-	Proxies Figures
+	Proxies Gauges
 	// Problems is the number of health problems of each kind.
 	Problems map[ProblemLabels]int
 }
@@ -56,15 +56,15 @@ type ClusterFigures struct {
 // ProblemLabels identify a kind of health problem.
 type ProblemLabels struct{ Code, Severity string }
 
-// EntityFigures are the numbers of objects in the catalog.
-type EntityFigures struct {
+// EntityGauges are the numbers of objects in the catalog.
+type EntityGauges struct {
 	Namespaces, Tables, Views int
 	// Tasks is the number of background tasks by status.
 	Tasks map[string]int
 }
 
-// CertificateFigure is the remaining validity of a certificate.
-type CertificateFigure struct {
+// CertificateGauges is the remaining validity of a certificate.
+type CertificateGauges struct {
 	// Use is the label that identifies the certificate.
 	Use string
 	// Left is negative if the certificate has expired.
@@ -96,7 +96,7 @@ func (m *Metrics) Watch(s Sources) {
 				out <- certificateExpiry.value(f.Left.Seconds(), f.Use)
 			}
 		}
-		for _, source := range s.Figures {
+		for _, source := range s.Gauges {
 			for series, value := range source() {
 				out <- series.value(value)
 			}
@@ -124,7 +124,7 @@ func (collector) Describe(chan<- *prometheus.Desc) {}
 // Collect implements prometheus.Collector.
 func (c collector) Collect(out chan<- prometheus.Metric) { c(out) }
 
-func collectRaft(out chan<- prometheus.Metric, f RaftFigures) {
+func collectRaft(out chan<- prometheus.Metric, f RaftGauges) {
 	for _, state := range []string{"Follower", "Candidate", "Leader", "Shutdown"} {
 		out <- raftState.value(boolValue(state == f.State), state)
 	}
@@ -134,7 +134,7 @@ func collectRaft(out chan<- prometheus.Metric, f RaftFigures) {
 	out <- raftLastContact.value(f.LastContact.Seconds())
 }
 
-func collectCluster(out chan<- prometheus.Metric, f ClusterFigures) {
+func collectCluster(out chan<- prometheus.Metric, f ClusterGauges) {
 	out <- clusterVoter.value(float64(f.Voter))
 	out <- clusterFailureTolerance.value(float64(f.FailureTolerance))
 	out <- clusterWarnings.value(float64(f.Warnings))
@@ -156,12 +156,12 @@ func collectCluster(out chan<- prometheus.Metric, f ClusterFigures) {
 
 // entityCounter keeps the last counts, so that frequent scrapes don't each read the whole state.
 type entityCounter struct {
-	count func(context.Context) (EntityFigures, error)
+	count func(context.Context) (EntityGauges, error)
 	every time.Duration
 
 	mu      sync.Mutex
 	counted time.Time
-	last    EntityFigures
+	last    EntityGauges
 }
 
 func (c *entityCounter) collect(out chan<- prometheus.Metric) {
@@ -180,7 +180,7 @@ func (c *entityCounter) collect(out chan<- prometheus.Metric) {
 	}
 }
 
-func (c *entityCounter) latest() (EntityFigures, error) {
+func (c *entityCounter) latest() (EntityGauges, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.counted.IsZero() && time.Since(c.counted) < c.every {

@@ -33,7 +33,7 @@ func plots(all []plot) templ.Component {
 			return templ_7745c5c3_Err
 		}
 		for i := range all {
-			templ_7745c5c3_Err = figure(&all[i]).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = plotChart(&all[i]).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
@@ -46,8 +46,8 @@ func plots(all []plot) templ.Component {
 	})
 }
 
-// figure stretches only the curves, so that its texts have the same size at each width.
-func figure(p *plot) templ.Component {
+// plotChart stretches only the curves, so that its texts have the same size at each width.
+func plotChart(p *plot) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {

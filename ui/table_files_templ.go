@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 )
 
-// fileFigure reads the store only on request. The table must have a current snapshot.
-func fileFigure(r *request, at place, t *client.Table) templ.Component {
+// fileChart reads the store only on request. The table must have a current snapshot.
+func fileChart(r *request, at place, t *client.Table) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {

@@ -187,11 +187,11 @@ func tableOverview(r *request, at place, t *client.Table) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = growthFigures(r.growth(at, t)).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = growthCharts(r.growth(at, t)).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = fileFigure(r, at, t).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = fileChart(r, at, t).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
@@ -338,7 +338,7 @@ func restrictedHint(t *client.Table, fields string) templ.Component {
 	})
 }
 
-func growthFigures(all []plot, err error) templ.Component {
+func growthCharts(all []plot, err error) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -356,7 +356,7 @@ func growthFigures(all []plot, err error) templ.Component {
 		ctx = templ.InitializeContext(ctx)
 		ctx = templ.ClearChildren(ctx)
 		for i := range all {
-			templ_7745c5c3_Err = figure(&all[i]).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = plotChart(&all[i]).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

@@ -524,7 +524,7 @@ func usageTrend(r *request, at place, tables []management.UsageEntry, now time.T
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = figure(trendPlot(trends, now)).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = plotChart(trendPlot(trends, now)).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

@@ -11,10 +11,10 @@ import (
 
 func TestUsagePages(t *testing.T) {
 	t.Parallel()
-	const figures = `"tables":2,"unmeasured":1,"measured_at":"2026-01-02T03:04:05Z","total_bytes":3100000,"live_bytes":1280,"held_bytes":3000000,"for_readers_bytes":2000000`
+	const stats = `"tables":2,"unmeasured":1,"measured_at":"2026-01-02T03:04:05Z","total_bytes":3100000,"live_bytes":1280,"held_bytes":3000000,"for_readers_bytes":2000000`
 	a := newAPI()
-	a.responses["GET /management/v1/usage"] = `{"total":{` + figures + `},"reclaimable":[{"warehouse":"default","tables":3,"bytes":4000}],"warehouses":[{"warehouse":"default","path":[],"unowned":{"files":1,"bytes":9,"prefixes":[{"location":"s3://b/a/<i>/","origin":"unregistered","table":["a","<u>"]}]},` + figures + `}],
-		"tables":[{"warehouse":"default","path":["a","t"],` + figures + `},{"warehouse":"default","path":["a","<b>"],"tables":1,"unmeasured":1,"dropped":true,"problem":"it is cut"}]}`
+	a.responses["GET /management/v1/usage"] = `{"total":{` + stats + `},"reclaimable":[{"warehouse":"default","tables":3,"bytes":4000}],"warehouses":[{"warehouse":"default","path":[],"unowned":{"files":1,"bytes":9,"prefixes":[{"location":"s3://b/a/<i>/","origin":"unregistered","table":["a","<u>"]}]},` + stats + `}],
+		"tables":[{"warehouse":"default","path":["a","t"],` + stats + `},{"warehouse":"default","path":["a","<b>"],"tables":1,"unmeasured":1,"dropped":true,"problem":"it is cut"}]}`
 	a.responses["POST /management/v1/warehouses/default/measure"] = `{"id":"t1"}`
 	wantText(t, get(t, a, "/ui/catalog/usage"), http.StatusOK, "Warehouses", "3.1 MB", "1.28 kB", "s3://b/a/&lt;i&gt;/", "days ago", "No figure for 1 of 2 tables", "&lt;b&gt;", "dropped", "it is cut",
 		"Only its last append holds 2 MB", "ALTER TABLE `a`.`t` SET TBLPROPERTIES", "sort=held", "4 kB reclaimable", "/ui/catalog/usage/reclaim?warehouse=default", "unregistered table a.", "&lt;u&gt;")
@@ -34,7 +34,7 @@ func TestMaintenanceSwitch(t *testing.T) {
 	wantText(t, get(t, a, w.Header().Get("Location")), http.StatusOK, `name="orphans" value="yes" checked`, "1,234", "5 kB", "7 kB", "2026-01-09", "&lt;b&gt;")
 }
 
-func TestStorageChartsHaveTheFiguresOfTheAPI(t *testing.T) {
+func TestStorageChartsHaveTheStatsOfTheAPI(t *testing.T) {
 	t.Parallel()
 	const page, measured = "/ui/catalog/usage?warehouse=default", `"warehouse":"default","tables":1,"measured_at":"2026-01-02T03:04:05Z"`
 	a := newAPI()

@@ -40,6 +40,6 @@ func BenchmarkPlan(b *testing.B) {
 			b.ReportMetric(float64(len(got.PlanTasks)), "parts")
 		})
 	}
-	_, _, bytes := plans.CacheFigures()
+	_, _, bytes := plans.CacheStats()
 	b.Logf("the cache has %d bytes", bytes)
 }

@@ -190,16 +190,16 @@ func (a *services) managementRoutes(cat *catalog.Catalog, plans *planner.Planner
 	opts.Previews = a.previews()
 	opts.Config = a.shared
 	opts.Traffic = cluster.ServicePeers{Node: a.node, Service: traffic.Service, MembersOnly: true}
-	figures := []func() ops.Figures{a.maintenanceFigures(), a.historyFigures(), a.healthFigures(), keyFigures(keys)}
+	gauges := []func() ops.Gauges{a.maintenanceGauges(), a.historyGauges(), a.healthGauges(), keyGauges(keys)}
 	if a.backups != nil {
 		opts.Backups = a.backups
-		figures = append(figures, a.backups.Figures)
+		gauges = append(gauges, a.backups.Gauges)
 	}
 	status := metrics.NewClusterStatus(a.config.NodeID, operated.Status)
 	a.cleanup.background("reading the cluster's status for metrics", a.logger, status.Run)
 	a.metrics.Watch((&metrics.Node{
 		Cluster: a.node, Machine: a.machine, HTTP: a.http, Secrets: a.secrets, Planner: plans, Status: status, DataDir: a.config.DataDir, Tracer: a.tracer,
-	}).Sources(figures...))
+	}).Sources(gauges...))
 	return admin.Routes(opts)
 }
 

@@ -54,23 +54,23 @@ func (a *services) openCatalog(context.Context) error {
 	return nil
 }
 
-// historyFigures returns a source of the extent of history for metrics. It has none until history begins.
-func (a *services) historyFigures() func() ops.Figures {
-	var status disk.Figure[*catalog.HistoryStatus]
-	return func() ops.Figures {
+// historyGauges returns a source of the extent of history for metrics. It has none until history begins.
+func (a *services) historyGauges() func() ops.Gauges {
+	var status disk.Gauge[*catalog.HistoryStatus]
+	return func() ops.Gauges {
 		s, err := status.Get(time.Second, func() (*catalog.HistoryStatus, error) {
 			return a.catalog.History.Status(context.Background(), ledger.Read{Consistency: cluster.Local})
 		})
 		if err != nil || s == nil {
 			return nil
 		}
-		figures := ops.Figures{
+		gauges := ops.Gauges{
 			ops.HistoryReachSeconds: s.Reach.Seconds(), ops.HistoryMaxAgeSeconds: s.MaxAge.Seconds(), ops.HistoryBytes: float64(s.Bytes), ops.HistoryCutBySize: 0,
 		}
 		if s.Cut {
-			figures[ops.HistoryCutBySize] = 1
+			gauges[ops.HistoryCutBySize] = 1
 		}
-		return figures
+		return gauges
 	}
 }
 

@@ -47,17 +47,17 @@ func (a *services) providerProblems() []health.Problem {
 	return out
 }
 
-// healthFigures returns a source of the numbers of tables, stores and identity providers with problems.
-func (a *services) healthFigures() func() ops.Figures {
-	var tables disk.Figure[ops.Figures]
-	return func() ops.Figures {
-		out := ops.Figures{ops.StoresFailing: float64(len(a.monitor.Unreachable())), ops.ProvidersUnreachable: 0}
+// healthGauges returns a source of the numbers of tables, stores and identity providers with problems.
+func (a *services) healthGauges() func() ops.Gauges {
+	var tables disk.Gauge[ops.Gauges]
+	return func() ops.Gauges {
+		out := ops.Gauges{ops.StoresFailing: float64(len(a.monitor.Unreachable())), ops.ProvidersUnreachable: 0}
 		if a.tokens != nil {
 			out[ops.ProvidersUnreachable] = float64(len(a.tokens.Unreachable()))
 		}
-		counts, err := tables.Get(time.Second, func() (ops.Figures, error) {
+		counts, err := tables.Get(time.Second, func() (ops.Gauges, error) {
 			damaged, stuck, overdue, err := a.schedule.CountProblems()
-			return ops.Figures{ops.DamagedTables: float64(damaged), ops.MaintenanceStuck: float64(stuck), ops.ErasureOverdue: float64(overdue)}, err
+			return ops.Gauges{ops.DamagedTables: float64(damaged), ops.MaintenanceStuck: float64(stuck), ops.ErasureOverdue: float64(overdue)}, err
 		})
 		if err == nil {
 			maps.Copy(out, counts)
@@ -66,15 +66,15 @@ func (a *services) healthFigures() func() ops.Figures {
 	}
 }
 
-// keyFigures returns a source of the figures about the expiry of API keys.
-func keyFigures(keys *identity.Keys) func() ops.Figures {
-	var expiring disk.Figure[[]identity.Key]
-	return func() ops.Figures {
+// keyGauges returns a source of the figures about the expiry of API keys.
+func keyGauges(keys *identity.Keys) func() ops.Gauges {
+	var expiring disk.Gauge[[]identity.Key]
+	return func() ops.Gauges {
 		list, err := expiring.Get(time.Second, keys.Expiring)
 		if err != nil {
 			return nil
 		}
-		out := ops.Figures{ops.KeysExpiring: 0, ops.KeyExpiry: math.Inf(1)}
+		out := ops.Gauges{ops.KeysExpiring: 0, ops.KeyExpiry: math.Inf(1)}
 		for _, key := range list {
 			out[ops.KeyExpiry] = min(out[ops.KeyExpiry], time.Until(key.Expires).Seconds())
 			if key.ExpiresSoon {

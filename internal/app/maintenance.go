@@ -151,15 +151,15 @@ func (a *services) backupSpan() time.Duration {
 	return span
 }
 
-// maintenanceFigures returns a source of the backlog for metrics.
-func (a *services) maintenanceFigures() func() ops.Figures {
-	var backlog disk.Figure[int]
-	return func() ops.Figures {
+// maintenanceGauges returns a source of the backlog for metrics.
+func (a *services) maintenanceGauges() func() ops.Gauges {
+	var backlog disk.Gauge[int]
+	return func() ops.Gauges {
 		n, err := backlog.Get(time.Second, func() (int, error) { return a.schedule.Backlog(context.Background()) })
 		if err != nil {
 			return nil
 		}
-		return ops.Figures{ops.MaintenanceBacklog: float64(n)}
+		return ops.Gauges{ops.MaintenanceBacklog: float64(n)}
 	}
 }
 

@@ -144,6 +144,6 @@ func readTableUsage(v *state.View, stored *catalog.StoredTable, dropped *catalog
 		Name: stored.Name, Path: stored.Name.Path(), Dropped: dropped,
 		id: stored.Record.Id, directories: directoriesOf(stored.Record), dueMs: rec.DueMs, ranMs: rec.RanMs, skipped: hasSkippedPart(rec),
 	}
-	t.setFigures(cmp.Or(rec.Usage, &state.TableUsage{}))
+	t.setStats(cmp.Or(rec.Usage, &state.TableUsage{}))
 	return t, nil
 }

@@ -41,8 +41,8 @@ func TestUsageAndStatusOfManyTablesTakeFewReads(t *testing.T) {
 		t.Fatalf("%d tables: %v", len(usage.Tables), err)
 	}
 	for _, table := range usage.Tables[:tables] {
-		if table.Name.Name != fmt.Sprint(table.Figures.Files) {
-			t.Fatalf("table %s has the figures %v", table.Name.Name, table.Figures)
+		if table.Name.Name != fmt.Sprint(table.Stats.Files) {
+			t.Fatalf("table %s has the figures %v", table.Name.Name, table.Stats)
 		}
 	}
 	status, err := schedule.Status(t.Context(), ledger.Read{}, &maintenance.Selection{Warehouse: "default"})

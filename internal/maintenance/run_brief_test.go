@@ -26,7 +26,7 @@ func TestRunWithNothingToDoMakesFewRequests(t *testing.T) {
 		const appended = `,"operation":"append"`
 		wantMeasured := func() {
 			t.Helper()
-			if u := l.stored()["t"].Figures; u.Files != int64(len(l.files())) {
+			if u := l.stored()["t"].Stats; u.Files != int64(len(l.files())) {
 				t.Errorf("with %d files, the figures are %v", len(l.files()), u)
 			}
 		}

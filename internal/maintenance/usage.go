@@ -41,8 +41,8 @@ type TableUsage struct {
 	Dropped *catalog.Dropped
 	// Unregistered is true if another catalog may have the dropped table.
 	Unregistered bool
-	// Figures are empty if the table has never been measured.
-	Figures *state.TableUsage
+	// Stats are empty if the table has never been measured.
+	Stats *state.TableUsage
 
 	id           []byte
 	directories  []string
@@ -101,9 +101,9 @@ func (s *Schedule) addTables(ctx context.Context, v *state.View, only *Selection
 	return err
 }
 
-// setFigures counts the files of a dropped table as waiting, or as unreferenced if it has no purge.
-func (t *TableUsage) setFigures(u *state.TableUsage) {
-	t.Figures = u
+// setStats counts the files of a dropped table as waiting, or as unreferenced if it has no purge.
+func (t *TableUsage) setStats(u *state.TableUsage) {
+	t.Stats = u
 	if t.Dropped == nil {
 		return
 	}
@@ -115,8 +115,8 @@ func (t *TableUsage) setFigures(u *state.TableUsage) {
 
 // HasMessages reports whether the measurement or the forecast names a problem.
 func (t *TableUsage) HasMessages() bool {
-	f := t.Figures.GetForecast()
-	return t.Figures.GetProblem() != "" || f.GetExpireSkipped() != "" || f.GetOrphansSkipped() != ""
+	f := t.Stats.GetForecast()
+	return t.Stats.GetProblem() != "" || f.GetExpireSkipped() != "" || f.GetOrphansSkipped() != ""
 }
 
 // Removal counts the snapshots and bytes that a table's next run would remove, beside the files that already wait.
@@ -130,9 +130,9 @@ type Removal struct {
 
 // Removal returns the forecast for a setting of the warehouse. ok is false if the table has none.
 func (t *TableUsage) Removal(parts []worker.Part) (r Removal, ok bool) {
-	f := t.Figures.Forecast
+	f := t.Stats.Forecast
 	if f == nil {
-		return Removal{Skipped: t.Figures.Problem}, t.Figures.Problem != ""
+		return Removal{Skipped: t.Stats.Problem}, t.Stats.Problem != ""
 	}
 	if f.Setting != "" {
 		var err error

@@ -79,8 +79,8 @@ func TestUsageFollowsFilesUntilTheirDeletion(t *testing.T) {
 		l.pass(6 * day)
 		third := l.overwrite("", second.data)
 		l.pass(day)
-		if u := l.stored()["t"]; u.Figures.MeasuredMs != 0 {
-			t.Fatalf("without a measurement, the figures are %v", u.Figures)
+		if u := l.stored()["t"]; u.Stats.MeasuredMs != 0 {
+			t.Fatalf("without a measurement, the figures are %v", u.Stats)
 		}
 
 		all, live := l.files(), append(third.files(), second.data)
@@ -88,7 +88,7 @@ func TestUsageFollowsFilesUntilTheirDeletion(t *testing.T) {
 		u := l.measure()["t"]
 		l.wantFiles(all)
 		l.wantSnapshots(1, 2, 3)
-		l.wantUsage(u.Figures, l.sizeOf(live, current), l.sizeOf(first.files(), second.files()[:2], logged), 0, l.sizeOf(orphan, checkpoint, older))
+		l.wantUsage(u.Stats, l.sizeOf(live, current), l.sizeOf(first.files(), second.files()[:2], logged), 0, l.sizeOf(orphan, checkpoint, older))
 		for setting, want := range map[string]maintenance.Removal{
 			"all":     {Snapshots: 1, ExpiredBytes: l.sizeOf(first.files(), older), OrphanBytes: 70},
 			"expire":  {Snapshots: 1, ExpiredBytes: l.sizeOf(first.files(), older)},
@@ -105,14 +105,14 @@ func TestUsageFollowsFilesUntilTheirDeletion(t *testing.T) {
 		l.expect(worker.Expire, "expired 1 snapshot")
 		pushedOut := logged[:1] // of the metadata log, by the commit of the expiry
 		current, logged, _ = l.metadataOf()
-		l.wantUsage(l.stored()["t"].Figures, l.sizeOf(live, current), l.sizeOf(second.files()[:2], logged), l.sizeOf(first.files(), orphan, older), l.sizeOf(checkpoint, pushedOut))
+		l.wantUsage(l.stored()["t"].Stats, l.sizeOf(live, current), l.sizeOf(second.files()[:2], logged), l.sizeOf(first.files(), orphan, older), l.sizeOf(checkpoint, pushedOut))
 
 		l.set("history.expire.min-snapshots-to-keep", "2")
 		l.pass(8 * day)
 		l.expect(worker.Orphans, "orphans done")
 		l.expect(worker.Expire, "expire done")
 		current, logged, older = l.metadataOf()
-		l.wantUsage(l.stored()["t"].Figures, l.sizeOf(live, current), l.sizeOf(second.files()[:2], logged), l.sizeOf(older), 9)
+		l.wantUsage(l.stored()["t"].Stats, l.sizeOf(live, current), l.sizeOf(second.files()[:2], logged), l.sizeOf(older), 9)
 	})
 }
 
@@ -121,15 +121,15 @@ func TestUsageNamesFilesOfTheLastAppend(t *testing.T) {
 	inLake(t, func(t *testing.T, l *lake) {
 		appended := l.overwrite(`,"operation":"append"`)
 		l.overwrite(`,"operation":"replace"`)
-		if u := l.measure()["t"].Figures; u.ForReadersBytes != 0 {
+		if u := l.measure()["t"].Stats; u.ForReadersBytes != 0 {
 			t.Errorf("while the append is young, the figures are %v", u)
 		}
 		l.pass(6 * day)
-		if u := l.measure()["t"].Figures; u.ForReadersBytes != l.sizeOf(appended.files()) || u.Forecast.Snapshots != 0 {
+		if u := l.measure()["t"].Stats; u.ForReadersBytes != l.sizeOf(appended.files()) || u.Forecast.Snapshots != 0 {
 			t.Errorf("the figures are %v", u)
 		}
 		l.set("history.expire.min-snapshots-to-keep", "1")
-		if u := l.measure()["t"].Figures; u.ForReadersBytes != 0 || u.Forecast.ExpiredBytes != l.sizeOf(appended.files()) {
+		if u := l.measure()["t"].Stats; u.ForReadersBytes != 0 || u.Forecast.ExpiredBytes != l.sizeOf(appended.files()) {
 			t.Errorf("with the property, the figures are %v", u)
 		}
 	})
@@ -160,10 +160,10 @@ func TestForecastHasTheReasonsOfARun(t *testing.T) {
 		l.set("gc.enabled", "false")
 		want(0, "gc.enabled")
 
-		before := l.stored()["t"].Figures
+		before := l.stored()["t"].Stats
 		l.check(os.Remove(path(current.manifest)))
 		want(0, "is missing")
-		if after := l.stored()["t"].Figures; after.MeasuredMs != before.MeasuredMs || after.LiveBytes != before.LiveBytes {
+		if after := l.stored()["t"].Stats; after.MeasuredMs != before.MeasuredMs || after.LiveBytes != before.LiveBytes {
 			t.Errorf("a failed measurement has changed the figures from %v to %v", before, after)
 		}
 	})
@@ -183,7 +183,7 @@ func TestUsageOfADroppedTable(t *testing.T) {
 		if u.Dropped == nil {
 			t.Fatalf("the dropped table has %+v", u)
 		}
-		l.wantUsage(u.Figures, 0, 0, l.sizeOf(l.files()), 0)
+		l.wantUsage(u.Stats, 0, 0, l.sizeOf(l.files()), 0)
 	})
 }
 
@@ -194,9 +194,9 @@ func TestUsageAfterAPlainDrop(t *testing.T) {
 		l.measure()
 		_, err := l.cat.DropTable(t.Context(), ledger.Change{}, "", ident("t"), false)
 		l.check(err)
-		l.wantUsage(l.stored()["t"].Figures, 0, 0, 0, l.sizeOf(l.files()))
+		l.wantUsage(l.stored()["t"].Stats, 0, 0, 0, l.sizeOf(l.files()))
 		l.check(os.Remove(path(s.list)))
-		l.wantUsage(l.measure()["t"].Figures, 0, 0, 0, l.sizeOf(l.files()))
+		l.wantUsage(l.measure()["t"].Stats, 0, 0, 0, l.sizeOf(l.files()))
 	})
 }
 
@@ -229,8 +229,8 @@ func TestOneWorkerMeasuresManyTables(t *testing.T) {
 		}, func() error { return errors.New("killed") })
 		tables := l.measure()
 		for name, u := range tables {
-			if failed := name == "u03"; failed != strings.Contains(u.Figures.Problem, "killed") || failed != (u.Figures.LiveBytes == 0) {
-				t.Errorf("%s has %v", name, u.Figures)
+			if failed := name == "u03"; failed != strings.Contains(u.Stats.Problem, "killed") || failed != (u.Stats.LiveBytes == 0) {
+				t.Errorf("%s has %v", name, u.Stats)
 			}
 		}
 		if len(tables) != 21 || l.runs.Load() != 2 {
@@ -265,13 +265,13 @@ func TestMeasurementBesideAnOlderWorker(t *testing.T) {
 		u := l.measure()["t"]
 		stop()
 		<-stopped
-		if u.Figures.LiveBytes != l.sizeOf(l.files()) || orders != 2 || l.runs.Load() != 1 {
-			t.Errorf("after %d remote and %d local orders, the figures are %v", orders, l.runs.Load(), u.Figures)
+		if u.Stats.LiveBytes != l.sizeOf(l.files()) || orders != 2 || l.runs.Load() != 1 {
+			t.Errorf("after %d remote and %d local orders, the figures are %v", orders, l.runs.Load(), u.Stats)
 		}
 	})
 }
 
-func TestScheduledRunsKeepTheFigureOfAQuietTableRight(t *testing.T) {
+func TestScheduledRunsKeepTheStatsOfAQuietTableRight(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(_ *testing.T, l *lake) {
 		l.setNamespace("expire")
@@ -280,7 +280,7 @@ func TestScheduledRunsKeepTheFigureOfAQuietTableRight(t *testing.T) {
 		l.keepScheduling()
 		l.live(15)
 		current, logged, _ := l.metadataOf()
-		l.wantUsage(l.stored()["t"].Figures, l.sizeOf(last.files(), current), l.sizeOf(logged), 0, 0)
+		l.wantUsage(l.stored()["t"].Stats, l.sizeOf(last.files(), current), l.sizeOf(logged), 0, 0)
 	})
 }
 

@@ -54,14 +54,14 @@ func addToForecast(f *management.Forecast, t *maintenance.TableUsage, parts []wo
 		f.Unmeasured++
 		return
 	}
-	if at := state.Time(t.Figures.MeasuredMs); t.Figures.Forecast != nil && (f.MeasuredAt == nil || at.Before(*f.MeasuredAt)) {
+	if at := state.Time(t.Stats.MeasuredMs); t.Stats.Forecast != nil && (f.MeasuredAt == nil || at.Before(*f.MeasuredAt)) {
 		f.MeasuredAt = &at
 	}
 	f.Snapshots += r.Snapshots
 	f.ExpiredBytes += r.ExpiredBytes
 	f.OrphanBytes += r.OrphanBytes
 	f.WrittenBytes += r.WrittenBytes
-	f.WaitingBytes += t.Figures.WaitingBytes
+	f.WaitingBytes += t.Stats.WaitingBytes
 	table := management.TableForecast{Path: t.Path, Removal: management.Removal{Snapshots: r.Snapshots, ExpiredBytes: r.ExpiredBytes, OrphanBytes: r.OrphanBytes, WrittenBytes: r.WrittenBytes}, Reason: shown(r.Skipped)}
 	if table.Removal != (management.Removal{}) {
 		f.Affected = append(f.Affected, table)

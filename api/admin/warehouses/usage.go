@@ -25,10 +25,10 @@ func addTable(f *management.UsageFigures, t *visibleTable) {
 	switch f.Tables++; {
 	case t.filtered():
 		f.Filtered++
-	case t.Figures.MeasuredMs == 0:
+	case t.Stats.MeasuredMs == 0:
 		f.Unmeasured++
 	default:
-		addSizes(f, t.Figures)
+		addSizes(f, t.Stats)
 	}
 }
 
@@ -182,7 +182,7 @@ func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, 
 			return nil, err
 		}
 		if t.visibility != catalog.Invisible {
-			t.problem = c.Diagnostic(ctx, table, t.Dropped, t.visibility, t.Figures.GetProblem())
+			t.problem = c.Diagnostic(ctx, table, t.Dropped, t.visibility, t.Stats.GetProblem())
 			visible = append(visible, t)
 		}
 	}

@@ -163,7 +163,7 @@ func writeUsage(w io.Writer, at usageScope, u *management.Usage) error {
 			} else if e.Dropped {
 				name += " (dropped)"
 			}
-			rows = append(rows, append([]string{kind, e.Warehouse, name}, figureCells(&e.UsageFigures)...))
+			rows = append(rows, append([]string{kind, e.Warehouse, name}, statsCells(&e.UsageFigures)...))
 		}
 	}
 	if len(at.namespace) > 0 {
@@ -193,7 +193,7 @@ func unownedRows(u *management.Usage) (rows [][]string) {
 	return rows
 }
 
-func figureCells(f *management.UsageFigures) []string {
+func statsCells(f *management.UsageFigures) []string {
 	switch {
 	case f.Tables == 0 && f.Files == 0:
 		return []string{"-", "-", "-", "-", "-", "no tables"}

@@ -89,13 +89,13 @@ func (s *Store) Request(reason string) {
 	}()
 }
 
-func (s *Store) archiveFigures() ops.Figures {
+func (s *Store) archiveGauges() ops.Gauges {
 	archiver := s.archiver.Load()
 	if archiver == nil {
-		return ops.Figures{}
+		return ops.Gauges{}
 	}
 	status := archiver.Status()
-	out := ops.Figures{
+	out := ops.Gauges{
 		ops.LogArchiveEntriesTotal:  float64(status.Entries),
 		ops.LogArchiveBytesTotal:    float64(status.Bytes),
 		ops.LogArchiveFailuresTotal: float64(status.Failed),

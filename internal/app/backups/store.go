@@ -55,7 +55,7 @@ type Store struct {
 	requesting atomic.Bool                      // a snapshot that the archive needs
 	// recordedRevert is set once this process has recorded a revert.
 	recordedRevert atomic.Bool
-	lastRevert     disk.Figure[*state.Revert]
+	lastRevert     disk.Gauge[*state.Revert]
 }
 
 // service is the name of the service by which the nodes' keepers reach each other.
@@ -156,9 +156,9 @@ func (p peers) Ask(ctx context.Context, node string, request []byte) ([]byte, er
 	return response, err
 }
 
-// Figures returns the metrics of the snapshots and the archive.
-func (s *Store) Figures() ops.Figures {
-	out := s.archiveFigures()
+// Gauges returns the metrics of the snapshots and the archive.
+func (s *Store) Gauges() ops.Gauges {
+	out := s.archiveGauges()
 	if out[ops.ClusterReverted] = 0; s.knownRevert() != nil {
 		out[ops.ClusterReverted] = 1
 	}

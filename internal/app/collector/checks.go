@@ -45,7 +45,7 @@ type runner struct {
 	check         health.Check
 	logger        *slog.Logger
 
-	result disk.Figure[[]health.Problem]
+	result disk.Gauge[[]health.Problem]
 	// began is nil between runs.
 	began atomic.Pointer[time.Time]
 }
@@ -76,7 +76,7 @@ func (r *runner) problems() []health.Problem {
 		err = errors.New("the check hangs")
 	}
 	switch {
-	case errors.Is(err, disk.ErrNoFigure):
+	case errors.Is(err, disk.ErrNoGauge):
 		return []health.Problem{kindMissing.Problemf("node %s is still checking %s", r.node, r.subject).On(r.node)}
 	case err != nil:
 		failure := kindFailed.Problemf("node %s can't check %s: %s", r.node, r.subject, ledger.MessageOf(err))

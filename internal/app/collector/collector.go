@@ -58,8 +58,8 @@ type Options struct {
 type Collector struct {
 	opts              Options
 	ofNode, ofCluster []*runner
-	backupAge         disk.Figure[*float64]
-	public            disk.Figure[[]string]
+	backupAge         disk.Gauge[*float64]
+	public            disk.Gauge[[]string]
 }
 
 // New returns a Collector.

@@ -46,10 +46,10 @@ func CatalogObserver(m *ops.Metrics) catalog.Observer {
 // AuditObserver records the events of the audit log, and reads the state of its sinks for each
 // scrape.
 func AuditObserver(m *ops.Metrics, sinks func() []audit.SinkStatus) audit.Observer {
-	metrics := m.WatchAudit(func() []ops.AuditFigure {
-		var out []ops.AuditFigure
+	metrics := m.WatchAudit(func() []ops.AuditGauges {
+		var out []ops.AuditGauges
 		for _, s := range sinks() {
-			out = append(out, ops.AuditFigure{Sink: s.Sink, Up: s.Problem == nil, Waiting: s.Waiting})
+			out = append(out, ops.AuditGauges{Sink: s.Sink, Up: s.Problem == nil, Waiting: s.Waiting})
 		}
 		return out
 	})
@@ -89,12 +89,12 @@ func tableReported(m *ops.Metrics, r *catalog.Report) {
 	}
 	switch r.Kind {
 	case catalog.ScanReport:
-		m.ScanReported(ops.ScanFigures{
+		m.ScanReported(ops.ScanGauges{
 			Planning: timer("total-planning-duration"), DataFiles: counter("result-data-files"),
 			// The name that Iceberg's clients write, and the one in its specification.
 			FileBytes: counter("total-file-size-in-bytes", "total-file-size-bytes"),
 		})
 	case catalog.CommitReport:
-		m.CommitReported(ops.CommitFigures{Duration: timer("total-duration"), Attempts: counter("attempts")})
+		m.CommitReported(ops.CommitGauges{Duration: timer("total-duration"), Attempts: counter("attempts")})
 	}
 }

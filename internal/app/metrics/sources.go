@@ -33,52 +33,52 @@ type Node struct {
 	Tracer  *trace.Tracer
 
 	// These may wait for the disk.
-	engine   disk.Figure[fsm.Metrics]
-	free     disk.Figure[int64]
-	entities disk.Figure[ops.EntityFigures]
+	engine   disk.Gauge[fsm.Metrics]
+	free     disk.Gauge[int64]
+	entities disk.Gauge[ops.EntityGauges]
 }
 
 const (
-	// figurePatience is how long a scrape waits for a figure that needs the disk. Then it gets the one before.
-	figurePatience = time.Second
+	// gaugeTimeout is how long a scrape waits for a figure that needs the disk. Then it gets the one before.
+	gaugeTimeout = time.Second
 	// countPatience is the same for the numbers of records, which may need a scan of the state.
 	countPatience = 5 * time.Second
 )
 
 // Sources returns the values of the node's metrics, and those of more.
-func (n *Node) Sources(more ...func() ops.Figures) ops.Sources {
+func (n *Node) Sources(more ...func() ops.Gauges) ops.Sources {
 	return ops.Sources{
 		Raft:         n.raft,
-		Cluster:      n.Status.figures,
+		Cluster:      n.Status.gauges,
 		Entities:     n.recentEntities,
 		Certificates: n.certificates,
-		Figures:      append(more, n.raftLog, n.stateMachine, n.stateAge, n.succession, n.dataKeys, n.planCache, n.freeSpace, n.spans),
+		Gauges:       append(more, n.raftLog, n.stateMachine, n.stateAge, n.succession, n.dataKeys, n.planCache, n.freeSpace, n.spans),
 	}
 }
 
-func (n *Node) raft() ops.RaftFigures {
-	f, _ := n.Cluster.Figures() // the error only concerns the log; see raftLog
-	return ops.RaftFigures{
+func (n *Node) raft() ops.RaftGauges {
+	f, _ := n.Cluster.Stats() // the error only concerns the log; see raftLog
+	return ops.RaftGauges{
 		State: f.State, Term: f.Term, CommitIndex: f.CommitIndex, AppliedIndex: f.AppliedIndex, LastContact: f.LastContact,
 	}
 }
 
 // certificates returns the remaining validity of the node's certificates.
-func (n *Node) certificates() []ops.CertificateFigure {
-	var out []ops.CertificateFigure
+func (n *Node) certificates() []ops.CertificateGauges {
+	var out []ops.CertificateGauges
 	if at, ok := n.HTTP.CertificateExpiry(); ok {
-		out = append(out, ops.CertificateFigure{Use: UseHTTP, Left: time.Until(at)})
+		out = append(out, ops.CertificateGauges{Use: UseHTTP, Left: time.Until(at)})
 	}
 	for _, c := range n.Cluster.Certificates() {
-		out = append(out, ops.CertificateFigure{Use: c.Use, Left: time.Until(c.Expires)})
+		out = append(out, ops.CertificateGauges{Use: c.Use, Left: time.Until(c.Expires)})
 	}
 	return out
 }
 
 // raftLog returns the figures of the Raft log and of the queues before it.
-func (n *Node) raftLog() ops.Figures {
-	f, err := n.Cluster.Figures()
-	out := ops.Figures{
+func (n *Node) raftLog() ops.Gauges {
+	f, err := n.Cluster.Stats()
+	out := ops.Gauges{
 		ops.RaftEntriesTotal:               float64(f.Entries),
 		ops.RaftTransactionsTotal:          float64(f.Transactions),
 		ops.RaftQueueLength:                float64(f.WaitingLocal),
@@ -105,8 +105,8 @@ func (n *Node) raftLog() ops.Figures {
 }
 
 // stateMachine returns the figures of the state machine and its database.
-func (n *Node) stateMachine() ops.Figures {
-	f, err := n.engine.Get(figurePatience, n.Machine.Metrics)
+func (n *Node) stateMachine() ops.Gauges {
+	f, err := n.engine.Get(gaugeTimeout, n.Machine.Metrics)
 	if err != nil {
 		return nil // the state is being closed, or its disk hangs
 	}
@@ -116,7 +116,7 @@ func (n *Node) stateMachine() ops.Figures {
 	}
 	inUse, newest := n.Machine.CommandVersions()
 	total, accesses := f.Engine.Total(), fsm.CountAccesses()
-	return ops.Figures{
+	return ops.Gauges{
 		ops.StateHalted:                 halted,
 		ops.CommandVersion:              float64(inUse),
 		ops.NewestCommandVersion:        float64(newest),
@@ -143,17 +143,17 @@ func (n *Node) stateMachine() ops.Figures {
 }
 
 // stateAge returns the age of stale answers. An unknown age is above the threshold of any alert.
-func (n *Node) stateAge() ops.Figures {
+func (n *Node) stateAge() ops.Gauges {
 	age := math.Inf(1)
 	if at := n.Cluster.ProvenAt(); !at.IsZero() {
 		age = time.Since(at).Seconds()
 	}
-	return ops.Figures{ops.StateAge: age}
+	return ops.Gauges{ops.StateAge: age}
 }
 
 // succession returns the figures about a second cluster after a recovery.
-func (n *Node) succession() ops.Figures {
-	out := ops.Figures{ops.ClusterSuperseded: 0, ops.ClusterPredecessorHosts: float64(len(n.Cluster.Predecessors()))}
+func (n *Node) succession() ops.Gauges {
+	out := ops.Gauges{ops.ClusterSuperseded: 0, ops.ClusterPredecessorHosts: float64(len(n.Cluster.Predecessors()))}
 	if n.Cluster.Successor() != "" {
 		out[ops.ClusterSuperseded] = 1
 	}
@@ -161,40 +161,40 @@ func (n *Node) succession() ops.Figures {
 }
 
 // dataKeys returns how many of the keys that encrypt secrets this node can use.
-func (n *Node) dataKeys() ops.Figures {
+func (n *Node) dataKeys() ops.Gauges {
 	open, closed := n.Secrets.Counts()
-	return ops.Figures{ops.SecretDataKeys: float64(open), ops.SecretDataKeysClosed: float64(closed)}
+	return ops.Gauges{ops.SecretDataKeys: float64(open), ops.SecretDataKeysClosed: float64(closed)}
 }
 
-func (n *Node) planCache() ops.Figures {
-	hits, misses, bytes := n.Planner.CacheFigures()
-	return ops.Figures{ops.PlanCacheHitsTotal: float64(hits), ops.PlanCacheMissesTotal: float64(misses), ops.PlanCacheBytes: float64(bytes)}
+func (n *Node) planCache() ops.Gauges {
+	hits, misses, bytes := n.Planner.CacheStats()
+	return ops.Gauges{ops.PlanCacheHitsTotal: float64(hits), ops.PlanCacheMissesTotal: float64(misses), ops.PlanCacheBytes: float64(bytes)}
 }
 
-func (n *Node) spans() ops.Figures {
-	return ops.Figures{ops.SpansDroppedTotal: float64(n.Tracer.Dropped())}
+func (n *Node) spans() ops.Gauges {
+	return ops.Gauges{ops.SpansDroppedTotal: float64(n.Tracer.Dropped())}
 }
 
-func (n *Node) freeSpace() ops.Figures {
-	free, err := n.free.Get(figurePatience, func() (int64, error) { return disk.Free(n.DataDir) })
+func (n *Node) freeSpace() ops.Gauges {
+	free, err := n.free.Get(gaugeTimeout, func() (int64, error) { return disk.Free(n.DataDir) })
 	if err != nil {
 		return nil
 	}
-	return ops.Figures{ops.DataDirFreeBytes: float64(free)}
+	return ops.Gauges{ops.DataDirFreeBytes: float64(free)}
 }
 
-func (n *Node) recentEntities(ctx context.Context) (ops.EntityFigures, error) {
-	return n.entities.Get(countPatience, func() (ops.EntityFigures, error) { return n.countEntities(ctx) })
+func (n *Node) recentEntities(ctx context.Context) (ops.EntityGauges, error) {
+	return n.entities.Get(countPatience, func() (ops.EntityGauges, error) { return n.countEntities(ctx) })
 }
 
 // countEntities counts the records in this node's state.
-func (n *Node) countEntities(ctx context.Context) (ops.EntityFigures, error) {
+func (n *Node) countEntities(ctx context.Context) (ops.EntityGauges, error) {
 	v, err := n.Machine.View()
 	if err != nil {
-		return ops.EntityFigures{}, err
+		return ops.EntityGauges{}, err
 	}
 	defer v.Close()
-	var out ops.EntityFigures
+	var out ops.EntityGauges
 	for _, kind := range []struct {
 		space state.Space
 		count *int

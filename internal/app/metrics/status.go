@@ -20,7 +20,7 @@ type ClusterStatus struct {
 	self   string
 	read   func(context.Context) (*management.ClusterStatus, error)
 	wanted chan struct{}
-	last   atomic.Pointer[ops.ClusterFigures]
+	last   atomic.Pointer[ops.ClusterGauges]
 }
 
 // NewClusterStatus returns a summary of what read returns, for the node with the id self.
@@ -51,7 +51,7 @@ func (s *ClusterStatus) Run(ctx context.Context) {
 	}
 }
 
-func (s *ClusterStatus) figures() ops.ClusterFigures {
+func (s *ClusterStatus) gauges() ops.ClusterGauges {
 	select {
 	case s.wanted <- struct{}{}:
 	default: // a read is due already
@@ -59,9 +59,9 @@ func (s *ClusterStatus) figures() ops.ClusterFigures {
 	return *s.last.Load()
 }
 
-func summarize(self string, s *management.ClusterStatus) *ops.ClusterFigures {
-	out := &ops.ClusterFigures{
-		FailureTolerance: s.FailureTolerance, Warnings: len(s.Warnings), Proxies: proxyFigures(self, s), Problems: countProblems(s),
+func summarize(self string, s *management.ClusterStatus) *ops.ClusterGauges {
+	out := &ops.ClusterGauges{
+		FailureTolerance: s.FailureTolerance, Warnings: len(s.Warnings), Proxies: proxyGauges(self, s), Problems: countProblems(s),
 		Members: map[string]int{cluster.HealthHealthy: 0, cluster.HealthUnhealthy: 0, cluster.HealthUnreachable: 0},
 	}
 	for i := range s.Members {
@@ -85,8 +85,8 @@ func countProblems(s *management.ClusterStatus) map[ops.ProblemLabels]int {
 	return counts
 }
 
-func proxyFigures(self string, s *management.ClusterStatus) ops.Figures {
-	out := ops.Figures{}
+func proxyGauges(self string, s *management.ClusterStatus) ops.Gauges {
+	out := ops.Gauges{}
 	for _, p := range s.Proxies {
 		if p.Node != self {
 			continue

@@ -65,8 +65,8 @@ func New(stores Stores, cacheBytes int64) (*Planner, error) {
 	return &Planner{stores: stores, cache: cache, cpu: semaphore.NewWeighted(int64(max(1, runtime.GOMAXPROCS(0)/2)))}, nil
 }
 
-// CacheFigures returns how often the cache had a file, how often it did not, and its size.
-func (p *Planner) CacheFigures() (hits, misses, bytes uint64) {
+// CacheStats returns how often the cache had a file, how often it did not, and its size.
+func (p *Planner) CacheStats() (hits, misses, bytes uint64) {
 	return p.cache.hits.Load(), p.cache.misses.Load(), p.cache.entries.WeightedSize()
 }
 

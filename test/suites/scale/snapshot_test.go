@@ -223,8 +223,8 @@ func (l *load) end(t *testing.T) {
 	}
 }
 
-// figures are the latencies of commits in a span of time, and the memory of a node.
-type figures struct {
+// stats are the latencies of commits in a span of time, and the memory of a node.
+type stats struct {
 	commits, missed    int
 	p50, p95, p99, max time.Duration
 	over               time.Duration
@@ -233,18 +233,18 @@ type figures struct {
 	own, mapped, ownMax, mappedMax, residentMax float64
 }
 
-func (f figures) String() string {
+func (f stats) String() string {
 	return fmt.Sprintf("%d in %s (%d ticks found all writers busy), P50 %s, P95 %s, P99 %s, worst %s; leader's memory up to %.0f MB (its own %.0f → %.0f, of mapped files %.0f → %.0f)",
 		f.commits, f.over.Round(time.Second), f.missed, f.p50.Round(10*time.Microsecond), f.p95.Round(10*time.Microsecond),
 		f.p99.Round(10*time.Microsecond), f.max.Round(10*time.Microsecond), f.residentMax/1e6, f.own/1e6, f.ownMax/1e6, f.mapped/1e6, f.mappedMax/1e6)
 }
 
-func (l *load) during(ctx context.Context, what func(), leader *cluster.Node) figures {
+func (l *load) during(ctx context.Context, what func(), leader *cluster.Node) stats {
 	l.mu.Lock()
 	l.took, l.missed = nil, 0
 	l.mu.Unlock()
 	watched, stop := context.WithCancel(ctx)
-	var f figures
+	var f stats
 	var group sync.WaitGroup
 	group.Go(func() {
 		for watched.Err() == nil {

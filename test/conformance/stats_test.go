@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestFiguresOfDuckDB checks rows and sizes, although DuckDB records no size, and counts replaced deletion vectors again.
-func TestFiguresOfDuckDB(t *testing.T) {
+// TestStatsOfDuckDB checks rows and sizes, although DuckDB records no size, and counts replaced deletion vectors again.
+func TestStatsOfDuckDB(t *testing.T) {
 	t.Parallel()
 	c := cluster.Start(t, cluster.Options{Nodes: 1})
 	duckdb := startDuckDB(t, c.Nodes[0].URL)

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-func TestFigureDoesNotWaitForTheDisk(t *testing.T) {
+func TestGaugeDoesNotWaitForTheDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var f Figure[int]
+		var f Gauge[int]
 		values := make(chan int)
 		check := func(want int, wantErr error, wantTook time.Duration) {
 			t.Helper()
@@ -19,7 +19,7 @@ func TestFigureDoesNotWaitForTheDisk(t *testing.T) {
 				t.Errorf("got %d, %v after %s; want %d, %v after %s", got, err, took, want, wantErr, wantTook)
 			}
 		}
-		check(0, ErrNoFigure, time.Second)
+		check(0, ErrNoGauge, time.Second)
 		values <- 1
 		synctest.Wait()
 		check(1, nil, time.Second)

@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-// ErrNoFigure is returned if the first reading of a Figure has not ended in time.
-var ErrNoFigure = errors.New("the disk does not respond")
+// ErrNoGauge is returned if the first reading of a Figure has not ended in time.
+var ErrNoGauge = errors.New("the disk does not respond")
 
-// Figure is a value for operators whose reading may wait for the disk, or for a lock that a write holds. Operators need
+// Gauge is a value for operators whose reading may wait for the disk, or for a lock that a write holds. Operators need
 // the other values most when the disk hangs. The zero value is ready for use.
-type Figure[T any] struct {
+type Gauge[T any] struct {
 	mu      sync.Mutex
 	reading *reading // nil if none is under way
 	known   bool
@@ -26,7 +26,7 @@ type reading struct {
 
 // Get returns the result of read. If that takes longer than patience, it returns the result before, and so do further
 // calls at once until read has ended.
-func (f *Figure[T]) Get(patience time.Duration, read func() (T, error)) (T, error) {
+func (f *Gauge[T]) Get(patience time.Duration, read func() (T, error)) (T, error) {
 	f.mu.Lock()
 	if f.reading == nil {
 		f.reading = &reading{due: time.Now().Add(patience), done: make(chan struct{})}
@@ -43,12 +43,12 @@ func (f *Figure[T]) Get(patience time.Duration, read func() (T, error)) (T, erro
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if !f.known {
-		return f.value, ErrNoFigure
+		return f.value, ErrNoGauge
 	}
 	return f.value, f.err
 }
 
-func (f *Figure[T]) read(read func() (T, error)) {
+func (f *Gauge[T]) read(read func() (T, error)) {
 	value, err := read()
 	f.mu.Lock()
 	defer f.mu.Unlock()
