@@ -46,7 +46,7 @@ func newProposal(tx *command.Transaction, requestID string) *proposal {
 	return &proposal{tx: tx, size: proto.Size(tx), requestID: requestID, done: make(chan *Verdict, 1)}
 }
 
-func fate(f Verdict_Fate) *Verdict { return &Verdict{Fate: f} }
+func resultWith(f Verdict_Fate) *Verdict { return &Verdict{Status: f} }
 
 // batcher queues proposals and delivers them in batches. It has a limited number of slots
 // for batches under way, and no timer: if a slot is free, it delivers at once. If not, the
@@ -71,7 +71,7 @@ func newBatcher(length, maxBytes, slots int, deliver func([]*proposal)) *batcher
 // withdraws the proposal unless that was delivered.
 func (b *batcher) submit(ctx context.Context, p *proposal) *Verdict {
 	if !b.enqueue(p) {
-		return fate(Verdict_FATE_BUSY)
+		return resultWith(Verdict_FATE_BUSY)
 	}
 	return b.await(ctx, p)
 }
@@ -84,13 +84,13 @@ func (b *batcher) await(ctx context.Context, p *proposal) *Verdict {
 	case <-ctx.Done():
 	}
 	if p.state.CompareAndSwap(waiting, abandoned) {
-		return fate(Verdict_FATE_NOT_PROPOSED)
+		return resultWith(Verdict_FATE_NOT_PROPOSED)
 	}
 	select {
 	case v := <-p.done: // both happened at the same moment
 		return v
 	default:
-		return fate(Verdict_FATE_UNKNOWN)
+		return resultWith(Verdict_FATE_UNKNOWN)
 	}
 }
 
@@ -99,7 +99,7 @@ func (b *batcher) enqueue(p *proposal) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closed {
-		p.done <- fate(Verdict_FATE_NOT_PROPOSED)
+		p.done <- resultWith(Verdict_FATE_NOT_PROPOSED)
 		return true
 	}
 	if len(b.queue) >= b.maxLength || b.bytes+p.size > b.maxBytes {
@@ -161,7 +161,7 @@ func (b *batcher) close() {
 	b.closed = true
 	for _, p := range b.queue {
 		if p.state.CompareAndSwap(waiting, taken) {
-			p.done <- fate(Verdict_FATE_NOT_PROPOSED)
+			p.done <- resultWith(Verdict_FATE_NOT_PROPOSED)
 		}
 	}
 	b.queue, b.bytes = nil, 0

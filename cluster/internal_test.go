@@ -52,8 +52,8 @@ func TestBatcher(t *testing.T) {
 	}
 	for _, p := range ps {
 		wg.Go(func() {
-			if v := b.await(context.Background(), p); v.GetFate() != Verdict_FATE_DECIDED {
-				t.Errorf("fate %v", v.GetFate())
+			if v := b.await(context.Background(), p); v.GetStatus() != Verdict_FATE_DECIDED {
+				t.Errorf("fate %v", v.GetStatus())
 			}
 		})
 	}
@@ -77,8 +77,8 @@ func TestFullBatcher(t *testing.T) {
 	gate := make(chan struct{})
 	b := newBatcher(2, 100, 1, func(batch []*proposal) { <-gate; finishAll(batch, Verdict_FATE_DECIDED) })
 	large := testProposals(1, 200)[0]
-	if v := b.submit(context.Background(), large); v.GetFate() != Verdict_FATE_BUSY {
-		t.Errorf("more bytes than the bound: %v", v.GetFate())
+	if v := b.submit(context.Background(), large); v.GetStatus() != Verdict_FATE_BUSY {
+		t.Errorf("more bytes than the bound: %v", v.GetStatus())
 	}
 	ps := testProposals(4, 16)
 	if !b.enqueue(ps[0]) {
@@ -94,16 +94,16 @@ func TestFullBatcher(t *testing.T) {
 	// One that still waits can be withdrawn, one that was taken can't.
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
-	if v := b.await(ended, ps[1]); v.GetFate() != Verdict_FATE_NOT_PROPOSED {
-		t.Errorf("withdrawn: %v", v.GetFate())
+	if v := b.await(ended, ps[1]); v.GetStatus() != Verdict_FATE_NOT_PROPOSED {
+		t.Errorf("withdrawn: %v", v.GetStatus())
 	}
-	if v := b.await(ended, ps[0]); v.GetFate() != Verdict_FATE_UNKNOWN {
-		t.Errorf("taken: %v", v.GetFate())
+	if v := b.await(ended, ps[0]); v.GetStatus() != Verdict_FATE_UNKNOWN {
+		t.Errorf("taken: %v", v.GetStatus())
 	}
 	close(gate)
 	b.close()
-	if v := b.submit(context.Background(), testProposals(1, 16)[0]); v.GetFate() != Verdict_FATE_NOT_PROPOSED {
-		t.Errorf("after the close: %v", v.GetFate())
+	if v := b.submit(context.Background(), testProposals(1, 16)[0]); v.GetStatus() != Verdict_FATE_NOT_PROPOSED {
+		t.Errorf("after the close: %v", v.GetStatus())
 	}
 	if b.bytes != 0 {
 		t.Errorf("%d bytes are waiting", b.bytes)
@@ -337,15 +337,15 @@ func TestMajorityTime(t *testing.T) {
 	}
 }
 
-func TestFateOf(t *testing.T) {
+func TestProposalStatusOf(t *testing.T) {
 	t.Parallel()
 	for _, err := range []error{raft.ErrNotLeader, raft.ErrLeadershipTransferInProgress, raft.ErrEnqueueTimeout} {
-		if got := fateOf(err); got != Verdict_FATE_NOT_PROPOSED {
+		if got := proposalStatusOf(err); got != Verdict_FATE_NOT_PROPOSED {
 			t.Errorf("%v: %v", err, got)
 		}
 	}
 	for _, err := range []error{raft.ErrLeadershipLost, raft.ErrRaftShutdown, raft.ErrAbortedByRestore, errors.New("disk full")} {
-		if got := fateOf(err); got != Verdict_FATE_UNKNOWN {
+		if got := proposalStatusOf(err); got != Verdict_FATE_UNKNOWN {
 			t.Errorf("%v: %v", err, got)
 		}
 	}

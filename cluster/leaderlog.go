@@ -127,12 +127,12 @@ func (l *leaderLog) apply(batch []*proposal) {
 	stamp := l.clock.stamp()
 	batch = slices.DeleteFunc(batch, func(p *proposal) bool {
 		if l.succession.check(p.tx) != nil {
-			p.done <- fate(Verdict_FATE_NOT_PROPOSED)
+			p.done <- resultWith(Verdict_FATE_NOT_PROPOSED)
 			return true
 		}
 		late := p.tx.GetDeadlineMs() < stamp && !p.again
 		if late {
-			p.done <- fate(Verdict_FATE_LATE)
+			p.done <- resultWith(Verdict_FATE_LATE)
 		}
 		return late
 	})
@@ -173,7 +173,7 @@ func (l *leaderLog) propose(batch []*proposal, stamp uint64) {
 	}
 	if err != nil {
 		l.logger.Debug("log entry not committed", "error", err)
-		finishAll(batch, fateOf(err))
+		finishAll(batch, proposalStatusOf(err))
 		return
 	}
 	results, ok := future.Response().([]command.Result)
@@ -192,15 +192,15 @@ func (l *leaderLog) propose(batch []*proposal, stamp uint64) {
 			l.logger.Debug("transaction decided", "request_id", p.requestID, "outcome", r.Outcome, "index", r.Index)
 		}
 		p.done <- &Verdict{
-			Fate: Verdict_FATE_DECIDED, Outcome: uint32(r.Outcome), Failed: int64(r.Failed),
+			Status: Verdict_FATE_DECIDED, Outcome: uint32(r.Outcome), Failed: int64(r.Failed),
 			Revision: r.Revision, Index: r.Index,
 		}
 	}
 }
 
-// fateOf returns the fate of an entry for which raft's Apply returned an error. Only these three
+// proposalStatusOf returns the fate of an entry for which raft's Apply returned an error. Only these three
 // errors mean that it is in no log; lost leadership does not.
-func fateOf(err error) Verdict_Fate {
+func proposalStatusOf(err error) Verdict_Fate {
 	for _, definite := range []error{raft.ErrNotLeader, raft.ErrLeadershipTransferInProgress, raft.ErrEnqueueTimeout} {
 		if errors.Is(err, definite) {
 			return Verdict_FATE_NOT_PROPOSED
@@ -211,6 +211,6 @@ func fateOf(err error) Verdict_Fate {
 
 func finishAll(batch []*proposal, f Verdict_Fate) {
 	for _, p := range batch {
-		p.done <- fate(f)
+		p.done <- resultWith(f)
 	}
 }

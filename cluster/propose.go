@@ -148,7 +148,7 @@ func (t *attempts) next(ctx context.Context) (result command.Result, done bool, 
 	p := newProposal(t.tx, t.requestID)
 	p.again, p.span = t.maybeLogged, t.span
 	verdict := t.proposer.submit(ctx, p)
-	switch verdict.GetFate() {
+	switch verdict.GetStatus() {
 	case Verdict_FATE_DECIDED:
 		result := command.Result{
 			Outcome: command.Outcome(verdict.GetOutcome()), Failed: int(verdict.GetFailed()),
@@ -209,7 +209,7 @@ func (q *proposals) submit(ctx context.Context, p *proposal) *Verdict {
 	}
 	id, _ := q.consensus.leader()
 	if id == "" || id == q.self {
-		return fate(Verdict_FATE_NOT_PROPOSED)
+		return resultWith(Verdict_FATE_NOT_PROPOSED)
 	}
 	return q.forwarder.submit(ctx, p)
 }
@@ -258,7 +258,7 @@ func (q *proposals) forwarded(batch []*proposal, resp *ProposeResponse, err erro
 	result := "ok"
 	for i, p := range batch {
 		v := resp.GetVerdicts()[i]
-		switch v.GetFate() {
+		switch v.GetStatus() {
 		case Verdict_FATE_NOT_PROPOSED:
 			result = "not_leader"
 		case Verdict_FATE_BUSY:
@@ -276,7 +276,7 @@ func (q *proposals) handlePropose(ctx context.Context, req *ProposeRequest) (*Pr
 	verdicts := make([]*Verdict, len(req.GetProposals()))
 	if !q.consensus.awaitOpen(ctx) {
 		for i := range verdicts {
-			verdicts[i] = fate(Verdict_FATE_NOT_PROPOSED)
+			verdicts[i] = resultWith(Verdict_FATE_NOT_PROPOSED)
 		}
 		return &ProposeResponse{Verdicts: verdicts, NowMs: q.clock.known()}, nil
 	}
@@ -288,11 +288,11 @@ func (q *proposals) handlePropose(ctx context.Context, req *ProposeRequest) (*Pr
 			p.span = q.tracer.Begin("propose", parent)
 		}
 		if p.tx == nil || p.tx.Validate() != nil {
-			verdicts[i] = fate(Verdict_FATE_INVALID)
+			verdicts[i] = resultWith(Verdict_FATE_INVALID)
 			continue
 		}
 		if !q.coalescer.enqueue(p) {
-			verdicts[i] = fate(Verdict_FATE_BUSY)
+			verdicts[i] = resultWith(Verdict_FATE_BUSY)
 			continue
 		}
 		queued[i] = p

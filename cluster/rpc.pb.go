@@ -517,7 +517,7 @@ func (x *ProposeResponse) GetNowMs() uint64 {
 // Verdict is what became of one proposal.
 type Verdict struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Fate          Verdict_Fate           `protobuf:"varint,1,opt,name=fate,proto3,enum=floeberg.cluster.v1.Verdict_Fate" json:"fate,omitempty"`
+	Status        Verdict_Fate           `protobuf:"varint,1,opt,name=status,proto3,enum=floeberg.cluster.v1.Verdict_Fate" json:"status,omitempty"`
 	Outcome       uint32                 `protobuf:"varint,2,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	Failed        int64                  `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`
 	Revision      uint64                 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
@@ -556,9 +556,9 @@ func (*Verdict) Descriptor() ([]byte, []int) {
 	return file_cluster_rpc_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *Verdict) GetFate() Verdict_Fate {
+func (x *Verdict) GetStatus() Verdict_Fate {
 	if x != nil {
-		return x.Fate
+		return x.Status
 	}
 	return Verdict_FATE_UNSPECIFIED
 }
@@ -1104,9 +1104,9 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\vtraceparent\x18\x04 \x01(\tR\vtraceparent\"b\n" +
 	"\x0fProposeResponse\x128\n" +
 	"\bverdicts\x18\x01 \x03(\v2\x1c.floeberg.cluster.v1.VerdictR\bverdicts\x12\x15\n" +
-	"\x06now_ms\x18\x02 \x01(\x04R\x05nowMs\"\xae\x02\n" +
-	"\aVerdict\x125\n" +
-	"\x04fate\x18\x01 \x01(\x0e2!.floeberg.cluster.v1.Verdict.FateR\x04fate\x12\x18\n" +
+	"\x06now_ms\x18\x02 \x01(\x04R\x05nowMs\"\xb2\x02\n" +
+	"\aVerdict\x129\n" +
+	"\x06status\x18\x01 \x01(\x0e2!.floeberg.cluster.v1.Verdict.FateR\x06status\x12\x18\n" +
 	"\aoutcome\x18\x02 \x01(\rR\aoutcome\x12\x16\n" +
 	"\x06failed\x18\x03 \x01(\x03R\x06failed\x12\x1a\n" +
 	"\brevision\x18\x04 \x01(\x04R\brevision\x12\x14\n" +
@@ -1203,7 +1203,7 @@ var file_cluster_rpc_proto_depIdxs = []int32{
 	5,  // 2: floeberg.cluster.v1.ProposeRequest.proposals:type_name -> floeberg.cluster.v1.Proposal
 	12, // 3: floeberg.cluster.v1.Proposal.transaction:type_name -> floeberg.command.v1.Transaction
 	7,  // 4: floeberg.cluster.v1.ProposeResponse.verdicts:type_name -> floeberg.cluster.v1.Verdict
-	0,  // 5: floeberg.cluster.v1.Verdict.fate:type_name -> floeberg.cluster.v1.Verdict.Fate
+	0,  // 5: floeberg.cluster.v1.Verdict.status:type_name -> floeberg.cluster.v1.Verdict.Fate
 	6,  // [6:6] is the sub-list for method output_type
 	6,  // [6:6] is the sub-list for method input_type
 	6,  // [6:6] is the sub-list for extension type_name

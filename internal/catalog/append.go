@@ -123,7 +123,7 @@ func (q *Appends) commit(ctx context.Context, ch ledger.Change, warehouse string
 
 // declined is the verdict for an append that this node can't combine with others.
 func declined() *cluster.Verdict {
-	return &cluster.Verdict{Fate: cluster.Verdict_FATE_DECIDED, Outcome: uint32(command.Rejected)}
+	return &cluster.Verdict{Status: cluster.Verdict_FATE_DECIDED, Outcome: uint32(command.Rejected)}
 }
 
 // combine carries out an append together with others that wait on this node. It reads the append's manifests before it
@@ -143,7 +143,7 @@ func (q *Appends) combine(ctx context.Context, one *pendingAppend) *cluster.Verd
 	one.version = t.files.version
 	one.ctx, one.done, one.change = ctx, make(chan *cluster.Verdict, 1), one.change.In(one.warehouse)
 	if !q.enqueue(one) {
-		return &cluster.Verdict{Fate: cluster.Verdict_FATE_BUSY}
+		return &cluster.Verdict{Status: cluster.Verdict_FATE_BUSY}
 	}
 	// Only the batch knows whether it has proposed the append. It ends by the deadline of its oldest one.
 	return <-one.done

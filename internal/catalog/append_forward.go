@@ -28,16 +28,16 @@ func (q *Appends) askLeader(ctx context.Context, ch ledger.Change, warehouse str
 	}
 	raw, err := proto.Marshal(out)
 	if err != nil {
-		return &cluster.Verdict{Fate: cluster.Verdict_FATE_NOT_PROPOSED}
+		return &cluster.Verdict{Status: cluster.Verdict_FATE_NOT_PROPOSED}
 	}
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	verdict := &cluster.Verdict{}
 	switch raw, err = q.opts.AskLeader(ctx, raw); {
 	case errors.Is(err, cluster.ErrUnavailable):
-		return &cluster.Verdict{Fate: cluster.Verdict_FATE_NOT_PROPOSED}
+		return &cluster.Verdict{Status: cluster.Verdict_FATE_NOT_PROPOSED}
 	case err != nil || proto.Unmarshal(raw, verdict) != nil:
-		return &cluster.Verdict{Fate: cluster.Verdict_FATE_UNKNOWN}
+		return &cluster.Verdict{Status: cluster.Verdict_FATE_UNKNOWN}
 	}
 	return verdict
 }
@@ -78,7 +78,7 @@ func (q *Appends) HandleJSON(ctx context.Context, request []byte) ([]byte, error
 		Index   uint64        `json:"Index"`
 		Refusal *ledger.Error `json:"Refusal"`
 	}{Index: verdict.GetIndex()}
-	switch verdict.GetFate() {
+	switch verdict.GetStatus() {
 	case cluster.Verdict_FATE_BUSY:
 		out.Refusal = ledger.Refuse(ledger.KindBusy, "Too many appends to the same table are waiting; try again")
 	case cluster.Verdict_FATE_UNKNOWN:
@@ -90,7 +90,7 @@ func (q *Appends) HandleJSON(ctx context.Context, request []byte) ([]byte, error
 // combineBody is combine for an append whose commit is still JSON.
 func (q *Appends) combineBody(ctx context.Context, one *pendingAppend, body []byte) *cluster.Verdict {
 	if q.opts.StoreUnusable != nil && q.opts.StoreUnusable(one.warehouse) {
-		return &cluster.Verdict{Fate: cluster.Verdict_FATE_NOT_PROPOSED} // the other node makes the change
+		return &cluster.Verdict{Status: cluster.Verdict_FATE_NOT_PROPOSED} // the other node makes the change
 	}
 	var commit struct{ Requirements, Updates json.RawMessage }
 	if json.Unmarshal(body, &commit) != nil {

@@ -81,7 +81,7 @@ func (b *appendBatch) take() bool {
 			b.taken = append(b.taken, one)
 			return true
 		}
-		one.done <- &cluster.Verdict{Fate: cluster.Verdict_FATE_NOT_PROPOSED}
+		one.done <- &cluster.Verdict{Status: cluster.Verdict_FATE_NOT_PROPOSED}
 	}
 	return false
 }

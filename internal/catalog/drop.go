@@ -20,7 +20,7 @@ func (p *plan) drop(o *object, unregisters bool) error {
 	if purge, delayMs := p.purgeOnDrop(o); delayMs > 0 && !unregisters {
 		return p.keepDropped(o, delayMs, purge)
 	}
-	return p.keepForMaxAge(o, fate{external: unregisters})
+	return p.keepForMaxAge(o, purgeOptions{external: unregisters})
 }
 
 // dropName takes a table or a view out of its namespace.
@@ -70,7 +70,7 @@ func (p *plan) erase(o *object, keepsUnused bool) error {
 }
 
 // keepForMaxAge keeps a dropped object for as long as history is kept.
-func (p *plan) keepForMaxAge(o *object, files fate) error {
+func (p *plan) keepForMaxAge(o *object, files purgeOptions) error {
 	if !p.keepsHistory() {
 		return p.erase(o, false)
 	}
@@ -81,8 +81,8 @@ func (p *plan) keepForMaxAge(o *object, files fate) error {
 	return p.keepDropped(o, limits.MaxAgeMs, files)
 }
 
-// fate says what becomes of the files of a table that leaves the catalog. With the zero value they stay.
-type fate struct {
+// purgeOptions says what becomes of the files of a table that leaves the catalog. With the zero value they stay.
+type purgeOptions struct {
 	// purged are the folders of its purge, and hold is the hold on that.
 	purged []string
 	hold   *deletion.Hold
@@ -93,7 +93,7 @@ type fate struct {
 }
 
 // droppedRecord describes an object that leaves the catalog now, and can come back for some time.
-func (p *plan) droppedRecord(o *object, forMs uint64, files fate) (_ *state.Dropped, err error) {
+func (p *plan) droppedRecord(o *object, forMs uint64, files purgeOptions) (_ *state.Dropped, err error) {
 	now := max(p.nowMs(), p.View.TimeMs)
 	rec := &state.Dropped{
 		Warehouse: p.wh.Name, Path: o.path, DroppedMs: now, UntilMs: now + forMs, Principal: p.principal, PrincipalName: p.principalName,
@@ -117,7 +117,7 @@ func (p *plan) droppedRecord(o *object, forMs uint64, files fate) (_ *state.Drop
 }
 
 // keepDropped writes the record with which an object can come back.
-func (p *plan) keepDropped(o *object, forMs uint64, files fate) error {
+func (p *plan) keepDropped(o *object, forMs uint64, files purgeOptions) error {
 	rec, err := p.droppedRecord(o, forMs, files)
 	if err != nil {
 		return err

@@ -258,7 +258,7 @@ func (p *plan) dropNamespace(o *object) error {
 	p.Require(command.KeyUnchanged(o.key, o.revision))
 	p.Write(command.DeleteKey(o.key))
 	p.Event(&state.Event{Kind: "namespace.drop", Warehouse: p.wh.Name, Namespace: o.path})
-	return p.keepForMaxAge(o, fate{})
+	return p.keepForMaxAge(o, purgeOptions{})
 }
 
 // UpdateNamespaceProperties removes and sets properties. Other properties stay, and so

@@ -40,12 +40,12 @@ func (p *plan) dropWithPurge(ctx context.Context, o *object, delayMs uint64, for
 	case !p.keepsHistory(): // No purge can wait for the store yet.
 		return err
 	default:
-		return p.keepDropped(o, delayMs, fate{purged: own, hold: hold})
+		return p.keepDropped(o, delayMs, purgeOptions{purged: own, hold: hold})
 	}
 }
 
 func (p *plan) purgeAtOnce(o *object, directories []string, force bool) error {
-	rec, err := p.droppedRecord(o, 0, fate{})
+	rec, err := p.droppedRecord(o, 0, purgeOptions{})
 	if err != nil {
 		return err
 	}

@@ -17,23 +17,23 @@ import (
 
 // purgeOnDrop returns the purge that follows the plain drop of an object, and its delay. The delay is 0 if the files stay, as they
 // do in any doubt: the drop itself must not fail.
-func (p *plan) purgeOnDrop(o *object) (_ fate, delayMs uint64) {
+func (p *plan) purgeOnDrop(o *object) (_ purgeOptions, delayMs uint64) {
 	if o.kind != TableObject {
-		return fate{}, 0
+		return purgeOptions{}, 0
 	}
 	c, err := p.storedChain(o)
 	if err != nil || !c.Get(inherit.PurgeOnDrop).IsTrue() || purgeExemption(o.asTable().record, c) != "" {
-		return fate{}, 0
+		return purgeOptions{}, 0
 	}
 	own, err := p.purgedFolders(o.path.Identifier(), o.asTable().record)
 	history, _, errHistory := HistoryLimits(p.View)
 	settings, _, errSettings := p.View.MaintenanceSettings()
 	if cmp.Or(err, errHistory, errSettings) != nil {
-		return fate{}, 0
+		return purgeOptions{}, 0
 	}
 	// The files wait at least as long as those of expired snapshots.
 	expiredMs := *cmp.Or(settings.DeleteDelayMs, &history.MaxAgeMs)
-	return fate{purged: own, implied: true}, max(expiredMs, cmp.Or(p.wh.PurgeDelayMs, history.MaxAgeMs))
+	return purgeOptions{purged: own, implied: true}, max(expiredMs, cmp.Or(p.wh.PurgeDelayMs, history.MaxAgeMs))
 }
 
 // purgeExemption returns the reason why purge on drop does not apply to a table, or "".

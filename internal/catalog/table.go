@@ -217,7 +217,7 @@ func (c *Catalog) changeTable(
 func (p *plan) removeTable(id Identifier, e *tableEntry, unregisters bool) error {
 	o := e.asObject(id)
 	p.release(o)
-	rec, err := p.droppedRecord(o, 0, fate{})
+	rec, err := p.droppedRecord(o, 0, purgeOptions{})
 	if err != nil {
 		return err
 	}

@@ -56,7 +56,7 @@ func (l *Ledger) Delegate(ctx context.Context, ch Change, send func(Change) *clu
 		left = max(time.Until(deadline), 0)
 	}
 	ch.Receipt = Receipt{ID: rand.Text(), DeadlineMs: l.log.SteadyMs() + uint64(left.Milliseconds())}
-	switch verdict := send(ch); verdict.GetFate() {
+	switch verdict := send(ch); verdict.GetStatus() {
 	case cluster.Verdict_FATE_DECIDED:
 		if command.Outcome(verdict.GetOutcome()) != command.Applied {
 			return 0, nil
@@ -92,9 +92,9 @@ func (l *Ledger) withdraw(ctx context.Context, r Receipt) (index uint64, err err
 func VerdictOf(res Result, err error) *cluster.Verdict {
 	switch {
 	case err == nil:
-		return &cluster.Verdict{Fate: cluster.Verdict_FATE_DECIDED, Outcome: uint32(command.Applied), Index: res.Index}
+		return &cluster.Verdict{Status: cluster.Verdict_FATE_DECIDED, Outcome: uint32(command.Applied), Index: res.Index}
 	case KindOf(err) == KindCommitUnknown:
-		return &cluster.Verdict{Fate: cluster.Verdict_FATE_UNKNOWN}
+		return &cluster.Verdict{Status: cluster.Verdict_FATE_UNKNOWN}
 	}
-	return &cluster.Verdict{Fate: cluster.Verdict_FATE_NOT_PROPOSED}
+	return &cluster.Verdict{Status: cluster.Verdict_FATE_NOT_PROPOSED}
 }

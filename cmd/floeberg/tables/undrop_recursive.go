@@ -101,11 +101,11 @@ func (u *undropping) all(ctx context.Context, top management.Undrop, r recursion
 }
 
 func (u *undropping) preview(back, stay []management.Dropped) {
-	line := func(d management.Dropped, fate, ofPurge string) {
+	line := func(d management.Dropped, outcome, ofPurge string) {
 		if d.Purge != "none" {
-			fate += ofPurge
+			outcome += ofPurge
 		}
-		fmt.Fprintln(u.Err, cli.Printable(fmt.Sprintf("%s %s, dropped %s by %s, %s", d.Kind, client.Name(d.Path), cli.TimeText(d.DroppedAt), d.By, fate)))
+		fmt.Fprintln(u.Err, cli.Printable(fmt.Sprintf("%s %s, dropped %s by %s, %s", d.Kind, client.Name(d.Path), cli.TimeText(d.DroppedAt), d.By, outcome)))
 	}
 	for _, d := range back {
 		line(d, "comes back", "; its purge is called off")

@@ -51,8 +51,8 @@ const (
 	flush                      // gets to the disk what was written
 )
 
-// fate waits as long as the operation takes and returns its error.
-func (s *state) fate(op operation) syscall.Errno {
+// outcome waits as long as the operation takes and returns its error.
+func (s *state) outcome(op operation) syscall.Errno {
 	s.mu.Lock()
 	f := s.faults
 	var errno syscall.Errno

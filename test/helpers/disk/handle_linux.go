@@ -42,28 +42,28 @@ func (h *handle) Write(ctx context.Context, data []byte, at int64) (uint32, sysc
 	if end := at + int64(len(data)); end <= headerBytes && h.file.Getattr(ctx, &attr) == 0 && attr.Size > uint64(headerBytes) {
 		op = overwrite
 	}
-	if errno := h.node.fate(ctx, op, ""); errno != 0 {
+	if errno := h.node.outcome(ctx, op, ""); errno != 0 {
 		return 0, errno
 	}
 	return h.file.Write(ctx, data, at)
 }
 
 func (h *handle) Fsync(ctx context.Context, flags uint32) syscall.Errno {
-	if errno := h.node.fate(ctx, flush, ""); errno != 0 {
+	if errno := h.node.outcome(ctx, flush, ""); errno != 0 {
 		return errno
 	}
 	return h.file.Fsync(ctx, flags)
 }
 
 func (h *handle) Allocate(ctx context.Context, at, size uint64, mode uint32) syscall.Errno {
-	if errno := h.node.fate(ctx, grow, ""); errno != 0 {
+	if errno := h.node.outcome(ctx, grow, ""); errno != 0 {
 		return errno
 	}
 	return h.file.Allocate(ctx, at, size, mode)
 }
 
 func (h *handle) Setattr(ctx context.Context, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
-	if errno := h.node.fate(ctx, change, ""); errno != 0 {
+	if errno := h.node.outcome(ctx, change, ""); errno != 0 {
 		return errno
 	}
 	return h.file.Setattr(ctx, in, out)

@@ -35,17 +35,17 @@ func (n *node) WrapChild(_ context.Context, ops fs.InodeEmbedder) fs.InodeEmbedd
 	return &node{ops.(*fs.LoopbackNode), n.state}
 }
 
-// fate waits as long as a request for the node, or for its child of that name, takes, and returns its error.
-func (n *node) fate(ctx context.Context, op operation, child string) syscall.Errno {
+// outcome waits as long as a request for the node, or for its child of that name, takes, and returns its error.
+func (n *node) outcome(ctx context.Context, op operation, child string) syscall.Errno {
 	if errno := n.state.hang(ctx, path.Join(n.Path(nil), child)); errno != 0 {
 		return errno
 	}
-	return n.state.fate(op)
+	return n.state.outcome(op)
 }
 
 func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, syscall.Errno) {
 	if flags&(syscall.O_WRONLY|syscall.O_RDWR) != 0 {
-		if errno := n.fate(ctx, change, ""); errno != 0 {
+		if errno := n.outcome(ctx, change, ""); errno != 0 {
 			return nil, 0, errno
 		}
 	}
@@ -54,7 +54,7 @@ func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, s
 }
 
 func (n *node) Create(ctx context.Context, name string, flags, mode uint32, out *fuse.EntryOut) (*fs.Inode, fs.FileHandle, uint32, syscall.Errno) {
-	if errno := n.fate(ctx, grow, name); errno != 0 {
+	if errno := n.outcome(ctx, grow, name); errno != 0 {
 		return nil, nil, 0, errno
 	}
 	inode, file, fuseFlags, errno := n.LoopbackNode.Create(ctx, name, flags, mode, out)
@@ -72,42 +72,42 @@ func (n *node) handle(file fs.FileHandle, errno syscall.Errno) fs.FileHandle {
 }
 
 func (n *node) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
-	if errno := n.fate(ctx, grow, name); errno != 0 {
+	if errno := n.outcome(ctx, grow, name); errno != 0 {
 		return nil, errno
 	}
 	return n.LoopbackNode.Mkdir(ctx, name, mode, out)
 }
 
 func (n *node) Link(ctx context.Context, target fs.InodeEmbedder, name string, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
-	if errno := n.fate(ctx, grow, name); errno != 0 {
+	if errno := n.outcome(ctx, grow, name); errno != 0 {
 		return nil, errno
 	}
 	return n.LoopbackNode.Link(ctx, target, name, out)
 }
 
 func (n *node) Symlink(ctx context.Context, target, name string, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
-	if errno := n.fate(ctx, grow, name); errno != 0 {
+	if errno := n.outcome(ctx, grow, name); errno != 0 {
 		return nil, errno
 	}
 	return n.LoopbackNode.Symlink(ctx, target, name, out)
 }
 
 func (n *node) Unlink(ctx context.Context, name string) syscall.Errno {
-	if errno := n.fate(ctx, change, name); errno != 0 {
+	if errno := n.outcome(ctx, change, name); errno != 0 {
 		return errno
 	}
 	return n.LoopbackNode.Unlink(ctx, name)
 }
 
 func (n *node) Rmdir(ctx context.Context, name string) syscall.Errno {
-	if errno := n.fate(ctx, change, name); errno != 0 {
+	if errno := n.outcome(ctx, change, name); errno != 0 {
 		return errno
 	}
 	return n.LoopbackNode.Rmdir(ctx, name)
 }
 
 func (n *node) Rename(ctx context.Context, name string, parent fs.InodeEmbedder, newName string, flags uint32) syscall.Errno {
-	if errno := n.fate(ctx, change, name); errno != 0 {
+	if errno := n.outcome(ctx, change, name); errno != 0 {
 		return errno
 	}
 	return n.LoopbackNode.Rename(ctx, name, parent, newName, flags)
@@ -116,7 +116,7 @@ func (n *node) Rename(ctx context.Context, name string, parent fs.InodeEmbedder,
 // Setattr truncates or extends a file, or changes its attributes. Extending a file makes a hole and
 // needs no space.
 func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
-	if errno := n.fate(ctx, change, ""); errno != 0 {
+	if errno := n.outcome(ctx, change, ""); errno != 0 {
 		return errno
 	}
 	return n.LoopbackNode.Setattr(ctx, f, in, out)
@@ -144,7 +144,7 @@ func (n *node) Fsync(ctx context.Context, f fs.FileHandle, flags uint32) syscall
 	if file, ok := f.(*handle); ok {
 		return file.Fsync(ctx, flags)
 	}
-	return n.fate(ctx, flush, "")
+	return n.outcome(ctx, flush, "")
 }
 
 func (s *state) full() bool {

@@ -33,7 +33,7 @@ func linearizable(operations []Operation, limit time.Duration) error {
 	events := make([]porcupine.Operation, len(operations))
 	for i, op := range operations {
 		returned := op.Returned
-		if op.Fate == Unknown {
+		if op.Outcome == Unknown {
 			returned = ended.Add(1)
 		}
 		events[i] = porcupine.Operation{
@@ -79,7 +79,7 @@ func lost(operations []Operation) error {
 		}
 		if op.Kind == Append {
 			t.parents[op.ID] = op.Parent
-		} else if op.Fate == Done && op.Returned.After(t.last.Returned) {
+		} else if op.Outcome == Done && op.Returned.After(t.last.Returned) {
 			t.last = op
 		}
 	}
@@ -93,7 +93,7 @@ func lost(operations []Operation) error {
 	var missing []error
 	count := 0
 	for _, op := range operations {
-		if op.Kind != Append || op.Fate != Done || behind[op.Entity][op.ID] {
+		if op.Kind != Append || op.Outcome != Done || behind[op.Entity][op.ID] {
 			continue
 		}
 		if count++; count <= 5 {

@@ -21,11 +21,11 @@ func at(call, end int, op history.Operation) history.Operation {
 func TestCheck(t *testing.T) {
 	t.Parallel()
 	load := func(id int64) history.Operation { return history.Operation{Kind: history.Load, Current: id} }
-	add := func(parent, id int64, fate history.Fate) history.Operation {
-		return history.Operation{Kind: history.Append, Parent: parent, ID: id, Fate: fate}
+	add := func(parent, id int64, outcome history.Outcome) history.Operation {
+		return history.Operation{Kind: history.Append, Parent: parent, ID: id, Outcome: outcome}
 	}
-	name := func(kind history.Kind, fate history.Fate) history.Operation {
-		return history.Operation{Kind: kind, Fate: fate}
+	name := func(kind history.Kind, outcome history.Outcome) history.Operation {
+		return history.Operation{Kind: kind, Outcome: outcome}
 	}
 	for what, c := range map[string]struct {
 		operations []history.Operation

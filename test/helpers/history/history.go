@@ -41,7 +41,7 @@ func (h *History) Written(from, to time.Time) []time.Time {
 	defer h.mu.Unlock()
 	var at []time.Time
 	for _, op := range h.operations {
-		if op.Writes() && op.Fate == Done && op.Returned.After(from) && op.Returned.Before(to) {
+		if op.Writes() && op.Outcome == Done && op.Returned.After(from) && op.Returned.Before(to) {
 			at = append(at, op.Returned)
 		}
 	}
@@ -54,7 +54,7 @@ func (h *History) Succeeded(after time.Time) (writes, reads int) {
 	defer h.mu.Unlock()
 	for _, op := range h.operations {
 		switch {
-		case op.Fate != Done || !op.Called.After(after):
+		case op.Outcome != Done || !op.Called.After(after):
 		case op.Writes():
 			writes++
 		default:
@@ -69,13 +69,13 @@ func (op Operation) Writes() bool { return op.Kind != Load && op.Kind != Look }
 
 // String formats the operation for test output.
 func (op Operation) String() string {
-	fate := [...]string{"done", "refused", "unknown"}[op.Fate]
+	outcome := [...]string{"done", "refused", "unknown"}[op.Outcome]
 	switch op.Kind {
 	case Append:
-		return fmt.Sprintf("%s append %d→%d: %s", op.Entity, op.Parent, op.ID, fate)
+		return fmt.Sprintf("%s append %d→%d: %s", op.Entity, op.Parent, op.ID, outcome)
 	case Load:
 		return fmt.Sprintf("%s load: %d", op.Entity, op.Current)
 	default:
-		return fmt.Sprintf("%s %s: %s", op.Entity, op.Kind, fate)
+		return fmt.Sprintf("%s %s: %s", op.Entity, op.Kind, outcome)
 	}
 }

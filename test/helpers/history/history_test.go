@@ -15,13 +15,13 @@ func TestSucceeded(t *testing.T) {
 	before, after := fault.Add(-time.Second), fault.Add(time.Second)
 	var h history.History
 	for _, op := range []history.Operation{
-		{Kind: history.Append, Fate: history.Done, Called: before},
-		{Kind: history.Load, Fate: history.Done, Called: before},
-		{Kind: history.Append, Fate: history.Refused, Called: after},
-		{Kind: history.Create, Fate: history.Unknown, Called: after},
-		{Kind: history.Append, Fate: history.Done, Called: after},
-		{Kind: history.Drop, Fate: history.Done, Called: after},
-		{Kind: history.Load, Fate: history.Done, Called: after},
+		{Kind: history.Append, Outcome: history.Done, Called: before},
+		{Kind: history.Load, Outcome: history.Done, Called: before},
+		{Kind: history.Append, Outcome: history.Refused, Called: after},
+		{Kind: history.Create, Outcome: history.Unknown, Called: after},
+		{Kind: history.Append, Outcome: history.Done, Called: after},
+		{Kind: history.Drop, Outcome: history.Done, Called: after},
+		{Kind: history.Load, Outcome: history.Done, Called: after},
 	} {
 		op.Returned = after.Add(time.Second)
 		h.Record(op)

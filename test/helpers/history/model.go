@@ -37,7 +37,7 @@ func step(now int64, op Operation) (ok bool, after int64) {
 	case Load:
 		return op.Current == now, now
 	case Look:
-		return (op.Fate == Done) == (now == 1), now
+		return (op.Outcome == Done) == (now == 1), now
 	}
 	from, to := op.Parent, op.ID
 	switch op.Kind {
@@ -46,7 +46,7 @@ func step(now int64, op Operation) (ok bool, after int64) {
 	case Drop:
 		from, to = 1, 0
 	}
-	switch op.Fate {
+	switch op.Outcome {
 	case Done:
 		return now == from, to
 	case Refused:

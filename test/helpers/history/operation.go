@@ -26,19 +26,19 @@ type Operation struct {
 	// ID.
 	Parent, ID int64
 
-	Fate Fate
+	Outcome Outcome
 	// Current is the snapshot that a load returned, or 0 if there is none.
 	Current int64
 
 	Called, Returned time.Time
 }
 
-// Fate is the outcome of an operation.
-type Fate int
+// Outcome is the outcome of an operation.
+type Outcome int
 
 const (
 	// Done means that the operation was done, or that a looked-up name exists.
-	Done Fate = iota
+	Done Outcome = iota
 	// Refused means that the operation was not done because of the state: a conflict, or a name
 	// that exists or is missing.
 	Refused

@@ -21,21 +21,21 @@ func settle(operations []Operation) []Operation {
 	}
 	for _, op := range operations {
 		switch {
-		case op.Kind == Load && op.Fate == Done:
+		case op.Kind == Load && op.Outcome == Done:
 			see(op.Entity, op.Current, op.Returned)
-		case op.Kind == Append && op.Fate == Done:
+		case op.Kind == Append && op.Outcome == Done:
 			// The append was done when the table was at its parent, and moved it to its own id.
 			see(op.Entity, op.Parent, op.Returned)
 		}
 	}
 	settled := make([]Operation, 0, len(operations))
 	for _, op := range operations {
-		if op.Kind == Append && op.Fate == Unknown {
+		if op.Kind == Append && op.Outcome == Unknown {
 			at, ok := seen[op.Entity][op.ID]
 			if !ok {
 				continue
 			}
-			op.Fate, op.Returned = Done, at
+			op.Outcome, op.Returned = Done, at
 		}
 		settled = append(settled, op)
 	}

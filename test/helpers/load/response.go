@@ -27,7 +27,7 @@ type reading struct {
 	wrong string
 
 	recorded bool
-	fate     history.Fate
+	outcome  history.Outcome
 	current  int64
 }
 
@@ -37,7 +37,7 @@ type reading struct {
 func (a response) read() reading {
 	write := a.op.Writes()
 	if a.err != nil {
-		return reading{code: "no answer", recorded: write, fate: history.Unknown}
+		return reading{code: "no answer", recorded: write, outcome: history.Unknown}
 	}
 	status, kind := a.response.Status, a.response.Error().Type
 	r := reading{code: strconv.Itoa(status)}
@@ -46,7 +46,7 @@ func (a response) read() reading {
 	}
 	switch {
 	case status == a.done():
-		r.good, r.recorded, r.fate = true, true, history.Done
+		r.good, r.recorded, r.outcome = true, true, history.Done
 		if a.op.Kind == history.Load {
 			table, err := a.response.Table()
 			if err != nil {
@@ -55,15 +55,15 @@ func (a response) read() reading {
 			r.current = table.Metadata.Current()
 		}
 	case a.refused(status, kind):
-		r.good, r.recorded, r.fate = true, true, history.Refused
+		r.good, r.recorded, r.outcome = true, true, history.Refused
 	case status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests:
 		// The answer does not show the outcome of an earlier attempt.
-		r.recorded, r.fate = write && a.response.Unsure, history.Unknown
+		r.recorded, r.outcome = write && a.response.Unsure, history.Unknown
 		if a.response.Header.Get("Retry-After") == "" {
 			r.wrong = "no Retry-After"
 		}
 	case status == http.StatusInternalServerError && kind == "CommitStateUnknownException" && write:
-		r.recorded, r.fate = true, history.Unknown
+		r.recorded, r.outcome = true, history.Unknown
 	default:
 		r.wrong = "nobody may say this"
 	}

@@ -23,23 +23,23 @@ func TestReading(t *testing.T) {
 		err                   error
 		good, wrong, recorded bool
 		unsure                bool
-		fate                  history.Fate
+		outcome               history.Outcome
 	}{
-		"a commit":                     {kind: history.Append, status: 200, good: true, recorded: true, fate: history.Done},
-		"a load":                       {kind: history.Load, status: 200, body: `{"metadata":{"table-uuid":"u"}}`, good: true, recorded: true, fate: history.Done},
+		"a commit":                     {kind: history.Append, status: 200, good: true, recorded: true, outcome: history.Done},
+		"a load":                       {kind: history.Load, status: 200, body: `{"metadata":{"table-uuid":"u"}}`, good: true, recorded: true, outcome: history.Done},
 		"a load of nothing":            {kind: history.Load, status: 200, body: `{}`, wrong: true},
-		"a conflict":                   {kind: history.Append, status: 409, body: `{"error":{"type":"CommitFailedException"}}`, good: true, recorded: true, fate: history.Refused},
+		"a conflict":                   {kind: history.Append, status: 409, body: `{"error":{"type":"CommitFailedException"}}`, good: true, recorded: true, outcome: history.Refused},
 		"a conflict of another kind":   {kind: history.Append, status: 409, body: `{"error":{"type":"AlreadyExistsException"}}`, wrong: true},
 		"a table that must be there":   {kind: history.Append, status: 404, body: `{"error":{"type":"NoSuchTableException"}}`, wrong: true},
-		"a name that is gone":          {kind: history.Look, status: 404, good: true, recorded: true, fate: history.Refused},
+		"a name that is gone":          {kind: history.Look, status: 404, good: true, recorded: true, outcome: history.Refused},
 		"nothing was done":             {kind: history.Append, status: 503, header: retry},
 		"nothing was done, and when":   {kind: history.Append, status: 503, wrong: true},
-		"nothing was done this time":   {kind: history.Create, status: 503, header: retry, unsure: true, recorded: true, fate: history.Unknown},
-		"the outcome is open":          {kind: history.Append, status: 500, body: `{"error":{"type":"CommitStateUnknownException"}}`, recorded: true, fate: history.Unknown},
+		"nothing was done this time":   {kind: history.Create, status: 503, header: retry, unsure: true, recorded: true, outcome: history.Unknown},
+		"the outcome is open":          {kind: history.Append, status: 500, body: `{"error":{"type":"CommitStateUnknownException"}}`, recorded: true, outcome: history.Unknown},
 		"the outcome of a read":        {kind: history.Load, status: 500, body: `{"error":{"type":"CommitStateUnknownException"}}`, wrong: true},
 		"an accident":                  {kind: history.Append, status: 500, body: `{"error":{"type":"InternalServerError"}}`, wrong: true},
 		"a gateway's word":             {kind: history.Drop, status: 504, header: retry, wrong: true},
-		"a change without an answer":   {kind: history.Create, err: context.DeadlineExceeded, recorded: true, fate: history.Unknown},
+		"a change without an answer":   {kind: history.Create, err: context.DeadlineExceeded, recorded: true, outcome: history.Unknown},
 		"a question without an answer": {kind: history.Load, err: errors.New("connection reset")},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -52,7 +52,7 @@ func TestReading(t *testing.T) {
 				a.response = &client.Response{Status: c.status, Body: []byte(c.body), Header: c.header, Unsure: c.unsure}
 			}
 			got := a.read()
-			if got.good != c.good || (got.wrong != "") != c.wrong || got.recorded != c.recorded || got.recorded && got.fate != c.fate {
+			if got.good != c.good || (got.wrong != "") != c.wrong || got.recorded != c.recorded || got.recorded && got.outcome != c.outcome {
 				t.Errorf("got %+v", got)
 			}
 		})

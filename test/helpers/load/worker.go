@@ -128,13 +128,13 @@ func (w *worker) ask(ctx context.Context, op history.Operation, r client.Request
 	said := a.read()
 	l.responses.add(a, said)
 	if said.recorded {
-		op.Fate, op.Current = said.fate, said.current
+		op.Outcome, op.Current = said.outcome, said.current
 		l.History.Record(op)
-		if op.Fate == history.Unknown {
+		if op.Outcome == history.Unknown {
 			l.names.giveUp(strings.TrimPrefix(op.Entity, "name "))
 		}
 	}
-	if said.good && said.fate == history.Done {
+	if said.good && said.outcome == history.Done {
 		return res, true
 	}
 	return nil, said.good

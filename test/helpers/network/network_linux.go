@@ -143,7 +143,7 @@ func (n *Network) carry(from int) {
 
 // send passes a packet over the link between two hosts.
 func (n *Network) send(from, to int, packet []byte) {
-	wait, ok := n.fate(from, to)
+	wait, ok := n.outcome(from, to)
 	switch out := n.hosts[to].tun; {
 	case !ok:
 	case wait == 0:
@@ -172,8 +172,8 @@ func (n *Network) destination(packet []byte) (host int, ok bool) {
 	return 0, false
 }
 
-// fate decides whether a packet arrives, and after what time.
-func (n *Network) fate(from, to int) (wait time.Duration, ok bool) {
+// outcome decides whether a packet arrives, and after what time.
+func (n *Network) outcome(from, to int) (wait time.Duration, ok bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	l := n.links[[2]int{from, to}]

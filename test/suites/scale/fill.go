@@ -175,7 +175,7 @@ func (f *Filler) offer(ctx context.Context, tx *command.Transaction, again bool)
 	}
 	v := out.GetVerdicts()[0]
 	switch {
-	case v.GetFate() != cluster.Verdict_FATE_DECIDED:
+	case v.GetStatus() != cluster.Verdict_FATE_DECIDED:
 		return false, fmt.Errorf("a transaction was not decided: %v", v)
 	case v.GetOutcome() != uint32(command.Applied):
 		return true, fmt.Errorf("a transaction failed: %v", v)
