@@ -33,7 +33,7 @@ type proposal struct {
 	span      *trace.Span
 
 	state atomic.Int32
-	done  chan *Verdict
+	done  chan *ProposalResult
 }
 
 const (
@@ -43,10 +43,10 @@ const (
 )
 
 func newProposal(tx *command.Transaction, requestID string) *proposal {
-	return &proposal{tx: tx, size: proto.Size(tx), requestID: requestID, done: make(chan *Verdict, 1)}
+	return &proposal{tx: tx, size: proto.Size(tx), requestID: requestID, done: make(chan *ProposalResult, 1)}
 }
 
-func resultWith(f Verdict_Fate) *Verdict { return &Verdict{Status: f} }
+func resultWith(f ProposalResult_Status) *ProposalResult { return &ProposalResult{Status: f} }
 
 // batcher queues proposals and delivers them in batches. It has a limited number of slots
 // for batches under way, and no timer: if a slot is free, it delivers at once. If not, the
@@ -69,28 +69,28 @@ func newBatcher(length, maxBytes, slots int, deliver func([]*proposal)) *batcher
 
 // submit enqueues a proposal and waits for its verdict. If the context ends first, it
 // withdraws the proposal unless that was delivered.
-func (b *batcher) submit(ctx context.Context, p *proposal) *Verdict {
+func (b *batcher) submit(ctx context.Context, p *proposal) *ProposalResult {
 	if !b.enqueue(p) {
-		return resultWith(Verdict_FATE_BUSY)
+		return resultWith(ProposalResult_STATUS_BUSY)
 	}
 	return b.await(ctx, p)
 }
 
 // await waits for the verdict on a proposal in the queue.
-func (b *batcher) await(ctx context.Context, p *proposal) *Verdict {
+func (b *batcher) await(ctx context.Context, p *proposal) *ProposalResult {
 	select {
 	case v := <-p.done:
 		return v
 	case <-ctx.Done():
 	}
 	if p.state.CompareAndSwap(waiting, abandoned) {
-		return resultWith(Verdict_FATE_NOT_PROPOSED)
+		return resultWith(ProposalResult_STATUS_NOT_PROPOSED)
 	}
 	select {
 	case v := <-p.done: // both happened at the same moment
 		return v
 	default:
-		return resultWith(Verdict_FATE_UNKNOWN)
+		return resultWith(ProposalResult_STATUS_UNKNOWN)
 	}
 }
 
@@ -99,7 +99,7 @@ func (b *batcher) enqueue(p *proposal) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closed {
-		p.done <- resultWith(Verdict_FATE_NOT_PROPOSED)
+		p.done <- resultWith(ProposalResult_STATUS_NOT_PROPOSED)
 		return true
 	}
 	if len(b.queue) >= b.maxLength || b.bytes+p.size > b.maxBytes {
@@ -161,7 +161,7 @@ func (b *batcher) close() {
 	b.closed = true
 	for _, p := range b.queue {
 		if p.state.CompareAndSwap(waiting, taken) {
-			p.done <- resultWith(Verdict_FATE_NOT_PROPOSED)
+			p.done <- resultWith(ProposalResult_STATUS_NOT_PROPOSED)
 		}
 	}
 	b.queue, b.bytes = nil, 0

@@ -140,7 +140,7 @@ func (c *changer) commit(ctx context.Context, b *basis, what, id string, future 
 		return fmt.Errorf("%s %s: not yet committed: %w", what, id, ctx.Err())
 	}
 	if err != nil {
-		if proposalStatusOf(err) == Verdict_FATE_NOT_PROPOSED {
+		if proposalStatusOf(err) == ProposalResult_STATUS_NOT_PROPOSED {
 			return fmt.Errorf("%w: %w", errNotLeader, err)
 		}
 		if now, _ := c.configuration.committed(); now != b.index {

@@ -36,7 +36,7 @@ func TestBatcher(t *testing.T) {
 		mu.Lock()
 		sizes = append(sizes, len(batch))
 		mu.Unlock()
-		finishAll(batch, Verdict_FATE_DECIDED)
+		finishAll(batch, ProposalResult_STATUS_DECIDED)
 	})
 	defer b.close()
 	ps := testProposals(200, 16)
@@ -52,7 +52,7 @@ func TestBatcher(t *testing.T) {
 	}
 	for _, p := range ps {
 		wg.Go(func() {
-			if v := b.await(context.Background(), p); v.GetStatus() != Verdict_FATE_DECIDED {
+			if v := b.await(context.Background(), p); v.GetStatus() != ProposalResult_STATUS_DECIDED {
 				t.Errorf("fate %v", v.GetStatus())
 			}
 		})
@@ -75,9 +75,9 @@ func TestBatcher(t *testing.T) {
 func TestFullBatcher(t *testing.T) {
 	t.Parallel()
 	gate := make(chan struct{})
-	b := newBatcher(2, 100, 1, func(batch []*proposal) { <-gate; finishAll(batch, Verdict_FATE_DECIDED) })
+	b := newBatcher(2, 100, 1, func(batch []*proposal) { <-gate; finishAll(batch, ProposalResult_STATUS_DECIDED) })
 	large := testProposals(1, 200)[0]
-	if v := b.submit(context.Background(), large); v.GetStatus() != Verdict_FATE_BUSY {
+	if v := b.submit(context.Background(), large); v.GetStatus() != ProposalResult_STATUS_BUSY {
 		t.Errorf("more bytes than the bound: %v", v.GetStatus())
 	}
 	ps := testProposals(4, 16)
@@ -94,15 +94,15 @@ func TestFullBatcher(t *testing.T) {
 	// One that still waits can be withdrawn, one that was taken can't.
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
-	if v := b.await(ended, ps[1]); v.GetStatus() != Verdict_FATE_NOT_PROPOSED {
+	if v := b.await(ended, ps[1]); v.GetStatus() != ProposalResult_STATUS_NOT_PROPOSED {
 		t.Errorf("withdrawn: %v", v.GetStatus())
 	}
-	if v := b.await(ended, ps[0]); v.GetStatus() != Verdict_FATE_UNKNOWN {
+	if v := b.await(ended, ps[0]); v.GetStatus() != ProposalResult_STATUS_UNKNOWN {
 		t.Errorf("taken: %v", v.GetStatus())
 	}
 	close(gate)
 	b.close()
-	if v := b.submit(context.Background(), testProposals(1, 16)[0]); v.GetStatus() != Verdict_FATE_NOT_PROPOSED {
+	if v := b.submit(context.Background(), testProposals(1, 16)[0]); v.GetStatus() != ProposalResult_STATUS_NOT_PROPOSED {
 		t.Errorf("after the close: %v", v.GetStatus())
 	}
 	if b.bytes != 0 {
@@ -124,7 +124,7 @@ func TestBatcherLimitsEntries(t *testing.T) {
 		mu.Lock()
 		sizes = append(sizes, sum)
 		mu.Unlock()
-		finishAll(batch, Verdict_FATE_DECIDED)
+		finishAll(batch, ProposalResult_STATUS_DECIDED)
 	})
 	defer b.close()
 	ps := append(testProposals(8, 200<<10), testProposals(1, 2<<20)...)
@@ -340,12 +340,12 @@ func TestMajorityTime(t *testing.T) {
 func TestProposalStatusOf(t *testing.T) {
 	t.Parallel()
 	for _, err := range []error{raft.ErrNotLeader, raft.ErrLeadershipTransferInProgress, raft.ErrEnqueueTimeout} {
-		if got := proposalStatusOf(err); got != Verdict_FATE_NOT_PROPOSED {
+		if got := proposalStatusOf(err); got != ProposalResult_STATUS_NOT_PROPOSED {
 			t.Errorf("%v: %v", err, got)
 		}
 	}
 	for _, err := range []error{raft.ErrLeadershipLost, raft.ErrRaftShutdown, raft.ErrAbortedByRestore, errors.New("disk full")} {
-		if got := proposalStatusOf(err); got != Verdict_FATE_UNKNOWN {
+		if got := proposalStatusOf(err); got != ProposalResult_STATUS_UNKNOWN {
 			t.Errorf("%v: %v", err, got)
 		}
 	}

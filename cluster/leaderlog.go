@@ -121,18 +121,18 @@ func (l *leaderLog) write(c *command.Command) error {
 // restores a backup gets an entry of its own.
 func (l *leaderLog) apply(batch []*proposal) {
 	if !l.consensus.leads() {
-		finishAll(batch, Verdict_FATE_NOT_PROPOSED)
+		finishAll(batch, ProposalResult_STATUS_NOT_PROPOSED)
 		return
 	}
 	stamp := l.clock.stamp()
 	batch = slices.DeleteFunc(batch, func(p *proposal) bool {
 		if l.succession.check(p.tx) != nil {
-			p.done <- resultWith(Verdict_FATE_NOT_PROPOSED)
+			p.done <- resultWith(ProposalResult_STATUS_NOT_PROPOSED)
 			return true
 		}
 		late := p.tx.GetDeadlineMs() < stamp && !p.again
 		if late {
-			p.done <- resultWith(Verdict_FATE_LATE)
+			p.done <- resultWith(ProposalResult_STATUS_LATE)
 		}
 		return late
 	})
@@ -159,7 +159,7 @@ func (l *leaderLog) propose(batch []*proposal, stamp uint64) {
 	if err != nil {
 		// Each transaction was validated before, so this is a bug.
 		l.logger.Error("encoding a log entry failed", "error", err)
-		finishAll(batch, Verdict_FATE_INVALID)
+		finishAll(batch, ProposalResult_STATUS_INVALID)
 		return
 	}
 	start := time.Now()
@@ -180,7 +180,7 @@ func (l *leaderLog) propose(batch []*proposal, stamp uint64) {
 	if !ok || len(results) != len(batch) {
 		// The state machine has stopped while it applied the entry.
 		l.logger.Error("the state machine returned no result; the outcome is unknown", "response", future.Response())
-		finishAll(batch, Verdict_FATE_UNKNOWN)
+		finishAll(batch, ProposalResult_STATUS_UNKNOWN)
 		return
 	}
 	for i, p := range batch {
@@ -191,8 +191,8 @@ func (l *leaderLog) propose(batch []*proposal, stamp uint64) {
 		if p.requestID != "" {
 			l.logger.Debug("transaction decided", "request_id", p.requestID, "outcome", r.Outcome, "index", r.Index)
 		}
-		p.done <- &Verdict{
-			Status: Verdict_FATE_DECIDED, Outcome: uint32(r.Outcome), Failed: int64(r.Failed),
+		p.done <- &ProposalResult{
+			Status: ProposalResult_STATUS_DECIDED, Outcome: uint32(r.Outcome), Failed: int64(r.Failed),
 			Revision: r.Revision, Index: r.Index,
 		}
 	}
@@ -200,16 +200,16 @@ func (l *leaderLog) propose(batch []*proposal, stamp uint64) {
 
 // proposalStatusOf returns the fate of an entry for which raft's Apply returned an error. Only these three
 // errors mean that it is in no log; lost leadership does not.
-func proposalStatusOf(err error) Verdict_Fate {
+func proposalStatusOf(err error) ProposalResult_Status {
 	for _, definite := range []error{raft.ErrNotLeader, raft.ErrLeadershipTransferInProgress, raft.ErrEnqueueTimeout} {
 		if errors.Is(err, definite) {
-			return Verdict_FATE_NOT_PROPOSED
+			return ProposalResult_STATUS_NOT_PROPOSED
 		}
 	}
-	return Verdict_FATE_UNKNOWN
+	return ProposalResult_STATUS_UNKNOWN
 }
 
-func finishAll(batch []*proposal, f Verdict_Fate) {
+func finishAll(batch []*proposal, f ProposalResult_Status) {
 	for _, p := range batch {
 		p.done <- resultWith(f)
 	}

@@ -129,7 +129,7 @@ func (q *proposals) deadline(ctx context.Context) uint64 {
 // attempts is the state of one transaction between its attempts.
 type attempts struct {
 	proposer interface {
-		submit(ctx context.Context, p *proposal) *Verdict
+		submit(ctx context.Context, p *proposal) *ProposalResult
 		deadline(ctx context.Context) uint64
 	}
 	tx        *command.Transaction
@@ -147,12 +147,12 @@ type attempts struct {
 func (t *attempts) next(ctx context.Context) (result command.Result, done bool, err error) {
 	p := newProposal(t.tx, t.requestID)
 	p.again, p.span = t.maybeLogged, t.span
-	verdict := t.proposer.submit(ctx, p)
-	switch verdict.GetStatus() {
-	case Verdict_FATE_DECIDED:
+	proposed := t.proposer.submit(ctx, p)
+	switch proposed.GetStatus() {
+	case ProposalResult_STATUS_DECIDED:
 		result := command.Result{
-			Outcome: command.Outcome(verdict.GetOutcome()), Failed: int(verdict.GetFailed()),
-			Revision: verdict.GetRevision(), Index: verdict.GetIndex(),
+			Outcome: command.Outcome(proposed.GetOutcome()), Failed: int(proposed.GetFailed()),
+			Revision: proposed.GetRevision(), Index: proposed.GetIndex(),
 		}
 		if result.Outcome == command.Forgotten && t.maybeLogged {
 			// The state machine forgets ids some time after their deadline, so the outcome
@@ -166,19 +166,19 @@ func (t *attempts) next(ctx context.Context) (result command.Result, done bool, 
 			return command.Result{}, false, nil
 		}
 		return result, true, nil
-	case Verdict_FATE_BUSY:
+	case ProposalResult_STATUS_BUSY:
 		if !t.maybeLogged {
 			return command.Result{}, true, ErrBusy
 		}
-	case Verdict_FATE_LATE:
+	case ProposalResult_STATUS_LATE:
 		if !t.renewDeadline(ctx) {
 			return command.Result{}, true, t.giveUp(context.DeadlineExceeded)
 		}
-	case Verdict_FATE_INVALID:
+	case ProposalResult_STATUS_INVALID:
 		if !t.maybeLogged {
 			return command.Result{}, true, ErrInvalidTransaction
 		}
-	case Verdict_FATE_NOT_PROPOSED:
+	case ProposalResult_STATUS_NOT_PROPOSED:
 	default:
 		t.maybeLogged = true
 	}
@@ -203,13 +203,13 @@ func (t *attempts) giveUp(cause error) error {
 }
 
 // submit hands a proposal to the leader, which may be this node.
-func (q *proposals) submit(ctx context.Context, p *proposal) *Verdict {
+func (q *proposals) submit(ctx context.Context, p *proposal) *ProposalResult {
 	if q.consensus.leads() {
 		return q.coalescer.submit(ctx, p)
 	}
 	id, _ := q.consensus.leader()
 	if id == "" || id == q.self {
-		return resultWith(Verdict_FATE_NOT_PROPOSED)
+		return resultWith(ProposalResult_STATUS_NOT_PROPOSED)
 	}
 	return q.forwarder.submit(ctx, p)
 }
@@ -218,7 +218,7 @@ func (q *proposals) submit(ctx context.Context, p *proposal) *Verdict {
 func (q *proposals) forward(batch []*proposal) {
 	id, address := q.consensus.leader()
 	if id == "" || id == q.self {
-		finishAll(batch, Verdict_FATE_NOT_PROPOSED)
+		finishAll(batch, ProposalResult_STATUS_NOT_PROPOSED)
 		return
 	}
 	// The call lasts until the last deadline of the batch, and long enough after it for
@@ -246,22 +246,22 @@ func (q *proposals) forwarded(batch []*proposal, resp *ProposeResponse, err erro
 	case errors.Is(err, calls.ErrNotDialled):
 		q.onForward("broken", len(batch))
 		q.logger.Debug("leader not reached; proposals not sent", "error", err)
-		finishAll(batch, Verdict_FATE_NOT_PROPOSED)
+		finishAll(batch, ProposalResult_STATUS_NOT_PROPOSED)
 		return
-	case err != nil || len(resp.GetVerdicts()) != len(batch):
+	case err != nil || len(resp.GetResults()) != len(batch):
 		q.onForward("broken", len(batch))
 		q.logger.Debug("no response to proposals; the leader may have them", "error", err)
-		finishAll(batch, Verdict_FATE_UNKNOWN)
+		finishAll(batch, ProposalResult_STATUS_UNKNOWN)
 		return
 	}
 	q.clock.heard(resp.GetNowMs())
 	result := "ok"
 	for i, p := range batch {
-		v := resp.GetVerdicts()[i]
+		v := resp.GetResults()[i]
 		switch v.GetStatus() {
-		case Verdict_FATE_NOT_PROPOSED:
+		case ProposalResult_STATUS_NOT_PROPOSED:
 			result = "not_leader"
-		case Verdict_FATE_BUSY:
+		case ProposalResult_STATUS_BUSY:
 			result = "busy"
 		}
 		p.done <- v
@@ -273,14 +273,14 @@ func (q *proposals) forwarded(batch []*proposal, resp *ProposeResponse, err erro
 func (q *proposals) handlePropose(ctx context.Context, req *ProposeRequest) (*ProposeResponse, error) {
 	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
-	verdicts := make([]*Verdict, len(req.GetProposals()))
+	results := make([]*ProposalResult, len(req.GetProposals()))
 	if !q.consensus.awaitOpen(ctx) {
-		for i := range verdicts {
-			verdicts[i] = resultWith(Verdict_FATE_NOT_PROPOSED)
+		for i := range results {
+			results[i] = resultWith(ProposalResult_STATUS_NOT_PROPOSED)
 		}
-		return &ProposeResponse{Verdicts: verdicts, NowMs: q.clock.known()}, nil
+		return &ProposeResponse{Results: results, NowMs: q.clock.known()}, nil
 	}
-	queued := make([]*proposal, len(verdicts))
+	queued := make([]*proposal, len(results))
 	for i, in := range req.GetProposals() {
 		p := newProposal(in.GetTransaction(), in.GetRequestId())
 		p.again = in.GetAgain()
@@ -288,20 +288,20 @@ func (q *proposals) handlePropose(ctx context.Context, req *ProposeRequest) (*Pr
 			p.span = q.tracer.Begin("propose", parent)
 		}
 		if p.tx == nil || p.tx.Validate() != nil {
-			verdicts[i] = resultWith(Verdict_FATE_INVALID)
+			results[i] = resultWith(ProposalResult_STATUS_INVALID)
 			continue
 		}
 		if !q.coalescer.enqueue(p) {
-			verdicts[i] = resultWith(Verdict_FATE_BUSY)
+			results[i] = resultWith(ProposalResult_STATUS_BUSY)
 			continue
 		}
 		queued[i] = p
 	}
 	for i, p := range queued {
 		if p != nil {
-			verdicts[i] = q.coalescer.await(ctx, p)
+			results[i] = q.coalescer.await(ctx, p)
 			p.span.End()
 		}
 	}
-	return &ProposeResponse{Verdicts: verdicts, NowMs: q.clock.known()}, nil
+	return &ProposeResponse{Results: results, NowMs: q.clock.known()}, nil
 }

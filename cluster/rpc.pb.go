@@ -27,70 +27,70 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-type Verdict_Fate int32
+type ProposalResult_Status int32
 
 const (
-	Verdict_FATE_UNSPECIFIED Verdict_Fate = 0
+	ProposalResult_STATUS_UNSPECIFIED ProposalResult_Status = 0
 	// The state machine decided; the other fields tell how.
-	Verdict_FATE_DECIDED Verdict_Fate = 1
+	ProposalResult_STATUS_DECIDED ProposalResult_Status = 1
 	// It certainly got into no log: not leader, or not yet.
-	Verdict_FATE_NOT_PROPOSED Verdict_Fate = 2
+	ProposalResult_STATUS_NOT_PROPOSED ProposalResult_Status = 2
 	// It certainly got into no log: too much is waiting.
-	Verdict_FATE_BUSY Verdict_Fate = 3
+	ProposalResult_STATUS_BUSY ProposalResult_Status = 3
 	// It may have got into a log; the outcome was not learned.
-	Verdict_FATE_UNKNOWN Verdict_Fate = 4
+	ProposalResult_STATUS_UNKNOWN ProposalResult_Status = 4
 	// It certainly got into no log by this attempt: its deadline had passed.
-	Verdict_FATE_LATE Verdict_Fate = 5
+	ProposalResult_STATUS_LATE ProposalResult_Status = 5
 	// It certainly got into no log: it breaks a rule and always will.
-	Verdict_FATE_INVALID Verdict_Fate = 6
+	ProposalResult_STATUS_INVALID ProposalResult_Status = 6
 )
 
-// Enum value maps for Verdict_Fate.
+// Enum value maps for ProposalResult_Status.
 var (
-	Verdict_Fate_name = map[int32]string{
-		0: "FATE_UNSPECIFIED",
-		1: "FATE_DECIDED",
-		2: "FATE_NOT_PROPOSED",
-		3: "FATE_BUSY",
-		4: "FATE_UNKNOWN",
-		5: "FATE_LATE",
-		6: "FATE_INVALID",
+	ProposalResult_Status_name = map[int32]string{
+		0: "STATUS_UNSPECIFIED",
+		1: "STATUS_DECIDED",
+		2: "STATUS_NOT_PROPOSED",
+		3: "STATUS_BUSY",
+		4: "STATUS_UNKNOWN",
+		5: "STATUS_LATE",
+		6: "STATUS_INVALID",
 	}
-	Verdict_Fate_value = map[string]int32{
-		"FATE_UNSPECIFIED":  0,
-		"FATE_DECIDED":      1,
-		"FATE_NOT_PROPOSED": 2,
-		"FATE_BUSY":         3,
-		"FATE_UNKNOWN":      4,
-		"FATE_LATE":         5,
-		"FATE_INVALID":      6,
+	ProposalResult_Status_value = map[string]int32{
+		"STATUS_UNSPECIFIED":  0,
+		"STATUS_DECIDED":      1,
+		"STATUS_NOT_PROPOSED": 2,
+		"STATUS_BUSY":         3,
+		"STATUS_UNKNOWN":      4,
+		"STATUS_LATE":         5,
+		"STATUS_INVALID":      6,
 	}
 )
 
-func (x Verdict_Fate) Enum() *Verdict_Fate {
-	p := new(Verdict_Fate)
+func (x ProposalResult_Status) Enum() *ProposalResult_Status {
+	p := new(ProposalResult_Status)
 	*p = x
 	return p
 }
 
-func (x Verdict_Fate) String() string {
+func (x ProposalResult_Status) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (Verdict_Fate) Descriptor() protoreflect.EnumDescriptor {
+func (ProposalResult_Status) Descriptor() protoreflect.EnumDescriptor {
 	return file_cluster_rpc_proto_enumTypes[0].Descriptor()
 }
 
-func (Verdict_Fate) Type() protoreflect.EnumType {
+func (ProposalResult_Status) Type() protoreflect.EnumType {
 	return &file_cluster_rpc_proto_enumTypes[0]
 }
 
-func (x Verdict_Fate) Number() protoreflect.EnumNumber {
+func (x ProposalResult_Status) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use Verdict_Fate.Descriptor instead.
-func (Verdict_Fate) EnumDescriptor() ([]byte, []int) {
+// Deprecated: Use ProposalResult_Status.Descriptor instead.
+func (ProposalResult_Status) EnumDescriptor() ([]byte, []int) {
 	return file_cluster_rpc_proto_rawDescGZIP(), []int{6, 0}
 }
 
@@ -463,7 +463,7 @@ func (x *Proposal) GetTraceparent() string {
 type ProposeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One for each proposal, in order.
-	Verdicts []*Verdict `protobuf:"bytes,1,rep,name=verdicts,proto3" json:"verdicts,omitempty"`
+	Results []*ProposalResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
 	// Steady time as the leader would stamp it now.
 	NowMs         uint64 `protobuf:"varint,2,opt,name=now_ms,json=nowMs,proto3" json:"now_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -500,9 +500,9 @@ func (*ProposeResponse) Descriptor() ([]byte, []int) {
 	return file_cluster_rpc_proto_rawDescGZIP(), []int{5}
 }
 
-func (x *ProposeResponse) GetVerdicts() []*Verdict {
+func (x *ProposeResponse) GetResults() []*ProposalResult {
 	if x != nil {
-		return x.Verdicts
+		return x.Results
 	}
 	return nil
 }
@@ -514,10 +514,10 @@ func (x *ProposeResponse) GetNowMs() uint64 {
 	return 0
 }
 
-// Verdict is what became of one proposal.
-type Verdict struct {
+// ProposalResult is what became of one proposal.
+type ProposalResult struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Status        Verdict_Fate           `protobuf:"varint,1,opt,name=status,proto3,enum=floeberg.cluster.v1.Verdict_Fate" json:"status,omitempty"`
+	Status        ProposalResult_Status  `protobuf:"varint,1,opt,name=status,proto3,enum=floeberg.cluster.v1.ProposalResult_Status" json:"status,omitempty"`
 	Outcome       uint32                 `protobuf:"varint,2,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	Failed        int64                  `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`
 	Revision      uint64                 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
@@ -526,20 +526,20 @@ type Verdict struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Verdict) Reset() {
-	*x = Verdict{}
+func (x *ProposalResult) Reset() {
+	*x = ProposalResult{}
 	mi := &file_cluster_rpc_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Verdict) String() string {
+func (x *ProposalResult) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Verdict) ProtoMessage() {}
+func (*ProposalResult) ProtoMessage() {}
 
-func (x *Verdict) ProtoReflect() protoreflect.Message {
+func (x *ProposalResult) ProtoReflect() protoreflect.Message {
 	mi := &file_cluster_rpc_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -551,40 +551,40 @@ func (x *Verdict) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Verdict.ProtoReflect.Descriptor instead.
-func (*Verdict) Descriptor() ([]byte, []int) {
+// Deprecated: Use ProposalResult.ProtoReflect.Descriptor instead.
+func (*ProposalResult) Descriptor() ([]byte, []int) {
 	return file_cluster_rpc_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *Verdict) GetStatus() Verdict_Fate {
+func (x *ProposalResult) GetStatus() ProposalResult_Status {
 	if x != nil {
 		return x.Status
 	}
-	return Verdict_FATE_UNSPECIFIED
+	return ProposalResult_STATUS_UNSPECIFIED
 }
 
-func (x *Verdict) GetOutcome() uint32 {
+func (x *ProposalResult) GetOutcome() uint32 {
 	if x != nil {
 		return x.Outcome
 	}
 	return 0
 }
 
-func (x *Verdict) GetFailed() int64 {
+func (x *ProposalResult) GetFailed() int64 {
 	if x != nil {
 		return x.Failed
 	}
 	return 0
 }
 
-func (x *Verdict) GetRevision() uint64 {
+func (x *ProposalResult) GetRevision() uint64 {
 	if x != nil {
 		return x.Revision
 	}
 	return 0
 }
 
-func (x *Verdict) GetIndex() uint64 {
+func (x *ProposalResult) GetIndex() uint64 {
 	if x != nil {
 		return x.Index
 	}
@@ -1101,24 +1101,24 @@ const file_cluster_rpc_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x14\n" +
 	"\x05again\x18\x03 \x01(\bR\x05again\x12 \n" +
-	"\vtraceparent\x18\x04 \x01(\tR\vtraceparent\"b\n" +
-	"\x0fProposeResponse\x128\n" +
-	"\bverdicts\x18\x01 \x03(\v2\x1c.floeberg.cluster.v1.VerdictR\bverdicts\x12\x15\n" +
-	"\x06now_ms\x18\x02 \x01(\x04R\x05nowMs\"\xb2\x02\n" +
-	"\aVerdict\x129\n" +
-	"\x06status\x18\x01 \x01(\x0e2!.floeberg.cluster.v1.Verdict.FateR\x06status\x12\x18\n" +
+	"\vtraceparent\x18\x04 \x01(\tR\vtraceparent\"g\n" +
+	"\x0fProposeResponse\x12=\n" +
+	"\aresults\x18\x01 \x03(\v2#.floeberg.cluster.v1.ProposalResultR\aresults\x12\x15\n" +
+	"\x06now_ms\x18\x02 \x01(\x04R\x05nowMs\"\xd2\x02\n" +
+	"\x0eProposalResult\x12B\n" +
+	"\x06status\x18\x01 \x01(\x0e2*.floeberg.cluster.v1.ProposalResult.StatusR\x06status\x12\x18\n" +
 	"\aoutcome\x18\x02 \x01(\rR\aoutcome\x12\x16\n" +
 	"\x06failed\x18\x03 \x01(\x03R\x06failed\x12\x1a\n" +
 	"\brevision\x18\x04 \x01(\x04R\brevision\x12\x14\n" +
-	"\x05index\x18\x05 \x01(\x04R\x05index\"\x87\x01\n" +
-	"\x04Fate\x12\x14\n" +
-	"\x10FATE_UNSPECIFIED\x10\x00\x12\x10\n" +
-	"\fFATE_DECIDED\x10\x01\x12\x15\n" +
-	"\x11FATE_NOT_PROPOSED\x10\x02\x12\r\n" +
-	"\tFATE_BUSY\x10\x03\x12\x10\n" +
-	"\fFATE_UNKNOWN\x10\x04\x12\r\n" +
-	"\tFATE_LATE\x10\x05\x12\x10\n" +
-	"\fFATE_INVALID\x10\x06\"7\n" +
+	"\x05index\x18\x05 \x01(\x04R\x05index\"\x97\x01\n" +
+	"\x06Status\x12\x16\n" +
+	"\x12STATUS_UNSPECIFIED\x10\x00\x12\x12\n" +
+	"\x0eSTATUS_DECIDED\x10\x01\x12\x17\n" +
+	"\x13STATUS_NOT_PROPOSED\x10\x02\x12\x0f\n" +
+	"\vSTATUS_BUSY\x10\x03\x12\x12\n" +
+	"\x0eSTATUS_UNKNOWN\x10\x04\x12\x0f\n" +
+	"\vSTATUS_LATE\x10\x05\x12\x12\n" +
+	"\x0eSTATUS_INVALID\x10\x06\"7\n" +
 	"\x10ReadIndexRequest\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\x01 \x01(\x04R\ttimeoutMsJ\x04\b\x02\x10\x03\"d\n" +
@@ -1183,14 +1183,14 @@ func file_cluster_rpc_proto_rawDescGZIP() []byte {
 var file_cluster_rpc_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_cluster_rpc_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_cluster_rpc_proto_goTypes = []any{
-	(Verdict_Fate)(0),           // 0: floeberg.cluster.v1.Verdict.Fate
+	(ProposalResult_Status)(0),  // 0: floeberg.cluster.v1.ProposalResult.Status
 	(*HelloRequest)(nil),        // 1: floeberg.cluster.v1.HelloRequest
 	(*HelloResponse)(nil),       // 2: floeberg.cluster.v1.HelloResponse
 	(*Founder)(nil),             // 3: floeberg.cluster.v1.Founder
 	(*ProposeRequest)(nil),      // 4: floeberg.cluster.v1.ProposeRequest
 	(*Proposal)(nil),            // 5: floeberg.cluster.v1.Proposal
 	(*ProposeResponse)(nil),     // 6: floeberg.cluster.v1.ProposeResponse
-	(*Verdict)(nil),             // 7: floeberg.cluster.v1.Verdict
+	(*ProposalResult)(nil),      // 7: floeberg.cluster.v1.ProposalResult
 	(*ReadIndexRequest)(nil),    // 8: floeberg.cluster.v1.ReadIndexRequest
 	(*ReadIndexResponse)(nil),   // 9: floeberg.cluster.v1.ReadIndexResponse
 	(*StatusRequest)(nil),       // 10: floeberg.cluster.v1.StatusRequest
@@ -1202,8 +1202,8 @@ var file_cluster_rpc_proto_depIdxs = []int32{
 	3,  // 1: floeberg.cluster.v1.HelloResponse.founders:type_name -> floeberg.cluster.v1.Founder
 	5,  // 2: floeberg.cluster.v1.ProposeRequest.proposals:type_name -> floeberg.cluster.v1.Proposal
 	12, // 3: floeberg.cluster.v1.Proposal.transaction:type_name -> floeberg.command.v1.Transaction
-	7,  // 4: floeberg.cluster.v1.ProposeResponse.verdicts:type_name -> floeberg.cluster.v1.Verdict
-	0,  // 5: floeberg.cluster.v1.Verdict.status:type_name -> floeberg.cluster.v1.Verdict.Fate
+	7,  // 4: floeberg.cluster.v1.ProposeResponse.results:type_name -> floeberg.cluster.v1.ProposalResult
+	0,  // 5: floeberg.cluster.v1.ProposalResult.status:type_name -> floeberg.cluster.v1.ProposalResult.Status
 	6,  // [6:6] is the sub-list for method output_type
 	6,  // [6:6] is the sub-list for method input_type
 	6,  // [6:6] is the sub-list for extension type_name

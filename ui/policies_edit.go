@@ -18,7 +18,7 @@ type draft struct {
 	warehouse, text, comment string
 	// replaces is the version that the author has seen.
 	replaces uint64
-	verdict  management.PolicyVerdict
+	result   management.PolicyVerdict
 	// refusal is why the text was not applied, or "".
 	refusal string
 	// newer is the version that somebody put after the one that the author had seen, or nil.
@@ -45,7 +45,7 @@ func (c *console) editPolicies(r *request) (templ.Component, error) {
 
 // validate sets the verdict of a draft.
 func (r *request) validate(d *draft) error {
-	return r.api.Post(r.Context(), policyLink(policiesAPI+"/validate", d.warehouse), management.ValidatePolicies{Text: d.text}, &d.verdict)
+	return r.api.Post(r.Context(), policyLink(policiesAPI+"/validate", d.warehouse), management.ValidatePolicies{Text: d.text}, &d.result)
 }
 
 // putPolicies takes the form of the editor, and then that of the review, which shows the effect of
@@ -60,7 +60,7 @@ func (c *console) putPolicies(r *request) (templ.Component, error) {
 		return nil, errNoPage
 	}
 	step := r.PostFormValue("step")
-	if err := r.validate(d); err != nil || !d.verdict.Valid || step == "edit" {
+	if err := r.validate(d); err != nil || !d.result.Valid || step == "edit" {
 		return policyEditor(r, d), err
 	}
 	if step == "put" {

@@ -96,15 +96,15 @@ func (q *request) allow() (any, error) {
 	if strings.HasPrefix(operation, "Filter") {
 		return nil, serve.BadRequest("Trino asks about each entry of a listing: set opa.policy.batched-uri, as floeberg trino config prints it")
 	}
-	verdict := q.check(operation, q.action.Resource)
-	ok, err := allowed(verdict)
+	result := q.check(operation, q.action.Resource)
+	ok, err := allowed(result)
 	if err != nil {
 		return nil, err
 	}
 	// Trino asks AccessCatalog before each other question.
 	if !ok || q.decision.Action != "" && operation != "AccessCatalog" {
 		var reason denial
-		errors.As(verdict, &reason)
+		errors.As(result, &reason)
 		if q.decision.Action == "" {
 			q.decision.Resource = q.literally(q.action.Resource.subject())
 		}
@@ -112,18 +112,18 @@ func (q *request) allow() (any, error) {
 		q.user.Record(q.decision)
 	}
 	if operation == "SelectFromColumns" || operation == "CreateViewWithSelectFromColumns" {
-		return ok, unsettled(verdict, q.action.Resource.subject())
+		return ok, unsettled(result, q.action.Resource.subject())
 	}
 	return ok, nil
 }
 
 // unsettled turns the denial of a name that means no table, or two, into a failure of the query. After a denial Trino would go on
 // without the masks or with the filter false, and read the table that it has loaded if the name is back by then.
-func unsettled(verdict error, n name) error {
+func unsettled(result error, n name) error {
 	switch {
-	case errors.Is(verdict, deniedMissing):
+	case errors.Is(result, deniedMissing):
 		return serve.BadRequest("Table %s.%s was renamed or dropped while Trino planned the query, run it again", n.Schema, n.Table)
-	case errors.Is(verdict, deniedAmbiguous):
+	case errors.Is(result, deniedAmbiguous):
 		return serve.BadRequest("Several names differ from %s.%s only in case, rename one of them", n.Schema, n.Table)
 	}
 	return nil

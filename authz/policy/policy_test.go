@@ -157,16 +157,16 @@ func TestWhatIsInvalidIsNotPut(t *testing.T) {
 			t.Errorf("%q is at %+v", scope, v)
 		}
 	}
-	verdict, err := o.Validate(t.Context(), ledger.Read{}, seesAll, "", readersToo)
-	if err != nil || verdict.Policies != 2 || len(verdict.Problems) != 0 {
-		t.Errorf("%+v, %v", verdict, err)
+	result, err := o.Validate(t.Context(), ledger.Read{}, seesAll, "", readersToo)
+	if err != nil || result.Policies != 2 || len(result.Problems) != 0 {
+		t.Errorf("%+v, %v", result, err)
 	}
 	wrong := adminsMay + strings.Repeat("permit (principal, action, resource == Floeberg::Tabel::\"w/n/t\");\n", 150)
-	verdict, err = o.Validate(t.Context(), ledger.Read{}, seesAll, "", wrong)
-	if err != nil || len(verdict.Problems) != 100 || verdict.More != 50 || verdict.Policies != 0 {
-		t.Fatalf("%+v, %v", verdict, err)
+	result, err = o.Validate(t.Context(), ledger.Read{}, seesAll, "", wrong)
+	if err != nil || len(result.Problems) != 100 || result.More != 50 || result.Policies != 0 {
+		t.Fatalf("%+v, %v", result, err)
 	}
-	if p := verdict.Problems[0]; p.Policy != "policy-2" || p.Line != 3 || !strings.Contains(p.Message, "Floeberg::Table") {
+	if p := result.Problems[0]; p.Policy != "policy-2" || p.Line != 3 || !strings.Contains(p.Message, "Floeberg::Table") {
 		t.Errorf("got %+v", p)
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Verdict is the result of a validation.
-type Verdict struct {
+// ValidationResult is the result of a validation.
+type ValidationResult struct {
 	// Policies is the number of policies; 0 if the text is invalid.
 	Policies int
 	// Problems has the first problems, More counts the others.
@@ -38,13 +38,13 @@ func problemOf(e *cedar.PolicyError) Problem {
 }
 
 // Validate validates a text as a scope's set.
-func (p *Policies) Validate(ctx context.Context, read ledger.Read, by Viewer, scope, text string) (*Verdict, error) {
+func (p *Policies) Validate(ctx context.Context, read ledger.Read, by Viewer, scope, text string) (*ValidationResult, error) {
 	v, _, err := p.open(ctx, read, scope)
 	if err != nil {
 		return nil, err
 	}
 	defer v.Close()
-	out := &Verdict{Index: v.Index}
+	out := &ValidationResult{Index: v.Index}
 	set, err := p.accept(text, scope)
 	if err == nil {
 		out.Policies = set.Len()

@@ -38,11 +38,11 @@ func teamsHarness(t *testing.T) *harness {
 // wantWarning wants one warning that contains a text, or none if that is "".
 func (o *harness) wantWarning(scope, text, says string) {
 	o.t.Helper()
-	verdict, err := o.Validate(o.t.Context(), ledger.Read{}, seesAll, scope, qualified(text))
-	if err != nil || len(verdict.Problems) > 0 {
-		o.t.Fatalf("%s: %+v, %v", text, verdict, err)
+	result, err := o.Validate(o.t.Context(), ledger.Read{}, seesAll, scope, qualified(text))
+	if err != nil || len(result.Problems) > 0 {
+		o.t.Fatalf("%s: %+v, %v", text, result, err)
 	}
-	if got := verdict.Warnings.List; says == "" && len(got) > 0 || says != "" && (len(got) != 1 || !strings.Contains(got[0].Message, qualified(says))) {
+	if got := result.Warnings.List; says == "" && len(got) > 0 || says != "" && (len(got) != 1 || !strings.Contains(got[0].Message, qualified(says))) {
 		o.t.Errorf("%s\ngot %+v, want %q", text, got, says)
 	}
 }
@@ -158,8 +158,8 @@ func BenchmarkValidate(b *testing.B) {
 		})
 		b.Run(name+"/validate", func(b *testing.B) {
 			for b.Loop() {
-				if verdict, err := p.Validate(b.Context(), ledger.Read{}, seesAll, "default", text); err != nil || verdict.Refusal != nil {
-					b.Fatal(verdict, err)
+				if result, err := p.Validate(b.Context(), ledger.Read{}, seesAll, "default", text); err != nil || result.Refusal != nil {
+					b.Fatal(result, err)
 				}
 			}
 		})

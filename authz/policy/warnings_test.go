@@ -29,11 +29,11 @@ func forbid(entity string) string {
 // checkWarning wants a text to end the only warning about an entity, or no warning if it is "".
 func checkWarning(t *testing.T, p *policy.Policies, by policy.Viewer, entity, want string) {
 	t.Helper()
-	verdict, err := p.Validate(t.Context(), ledger.Read{}, by, "", forbid(entity))
-	if err != nil || len(verdict.Problems) > 0 {
-		t.Fatalf("%s: %+v, %v", entity, verdict, err)
+	result, err := p.Validate(t.Context(), ledger.Read{}, by, "", forbid(entity))
+	if err != nil || len(result.Problems) > 0 {
+		t.Fatalf("%s: %+v, %v", entity, result, err)
 	}
-	got := verdict.Warnings
+	got := result.Warnings
 	if want == "" && len(got.List)+got.Unchecked > 0 || want != "" && (len(got.List) != 1 || !strings.HasSuffix(got.List[0].Message, want)) {
 		t.Errorf("%s: got %+v, want %q", entity, got, want)
 	}
@@ -131,9 +131,9 @@ func TestWarnings(t *testing.T) {
 		{seesAll, "", `Namespace::"future"`, "for each further level"},
 		{blind, "", `Namespace::"raw.kafka"`, "for each further level"},
 	} {
-		verdict, err := o.Validate(t.Context(), ledger.Read{}, c.by, c.scope, forbid(c.entity))
-		if err != nil || len(verdict.Problems) != 1 || !strings.HasSuffix(verdict.Problems[0].Message, c.want) {
-			t.Errorf("%s in %q: got %+v, %v, want %q", c.entity, c.scope, verdict, err, c.want)
+		result, err := o.Validate(t.Context(), ledger.Read{}, c.by, c.scope, forbid(c.entity))
+		if err != nil || len(result.Problems) != 1 || !strings.HasSuffix(result.Problems[0].Message, c.want) {
+			t.Errorf("%s in %q: got %+v, %v, want %q", c.entity, c.scope, result, err, c.want)
 		}
 	}
 
@@ -142,20 +142,20 @@ func TestWarnings(t *testing.T) {
 		`principal in Floeberg::Group::"sales"`: 0, `principal == Floeberg::User::"key-1"`: 0,
 		`principal has tenant && principal.tenant == Floeberg::Tenant::"acme"`: 0,
 	} {
-		verdict, err := o.Validate(t.Context(), ledger.Read{}, seesAll, "", "forbid (principal, action, resource) when { "+condition+" };")
-		if err != nil || len(verdict.Problems) > 0 || len(verdict.Warnings.List) != want ||
-			want > 0 && !strings.Contains(verdict.Warnings.List[0].Message, `write "principal in"`) {
-			t.Errorf("%s: got %+v, %v", condition, verdict, err)
+		result, err := o.Validate(t.Context(), ledger.Read{}, seesAll, "", "forbid (principal, action, resource) when { "+condition+" };")
+		if err != nil || len(result.Problems) > 0 || len(result.Warnings.List) != want ||
+			want > 0 && !strings.Contains(result.Warnings.List[0].Message, `write "principal in"`) {
+			t.Errorf("%s: got %+v, %v", condition, result, err)
 		}
 	}
 
 	// Each policy gets its own warning, also for an id in a condition.
 	text := forbid(`User::"etl"`) + "@id(\"second\")\r\npermit (principal, action, resource)\r\n  unless { principal in [Floeberg::User::\"etl\"] };"
-	verdict, err := o.Validate(t.Context(), ledger.Read{}, seesAll, "default", text)
-	if err != nil || len(verdict.Warnings.List) != 2 {
-		t.Fatalf("%+v, %v", verdict, err)
+	result, err := o.Validate(t.Context(), ledger.Read{}, seesAll, "default", text)
+	if err != nil || len(result.Warnings.List) != 2 {
+		t.Fatalf("%+v, %v", result, err)
 	}
-	if w := verdict.Warnings.List[1]; w.Policy != "second" || w.Line != 4 || w.Column != 26 {
+	if w := result.Warnings.List[1]; w.Policy != "second" || w.Line != 4 || w.Column != 26 {
 		t.Errorf("got %+v", w)
 	}
 }
@@ -208,8 +208,8 @@ func TestWarningsAreBounded(t *testing.T) {
 		text.WriteString(forbid(fmt.Sprintf(`Table::"default/n/table_x%d"`, i)))
 	}
 	log.keys = 0
-	verdict, err := p.Validate(t.Context(), ledger.Read{}, seesAll, "", text.String())
-	if err != nil || len(verdict.Warnings.List) != 100 || verdict.Warnings.Unchecked != 400 || log.keys > 301_000 {
-		t.Errorf("%+v, %v; %d keys were read", verdict, err, log.keys)
+	result, err := p.Validate(t.Context(), ledger.Read{}, seesAll, "", text.String())
+	if err != nil || len(result.Warnings.List) != 100 || result.Warnings.Unchecked != 400 || log.keys > 301_000 {
+		t.Errorf("%+v, %v; %d keys were read", result, err, log.keys)
 	}
 }

@@ -61,7 +61,7 @@ type pendingAppend struct {
 
 	ctx   context.Context // of the request; another goroutine makes the change
 	added *manifest.Appended
-	done  chan *cluster.Verdict
+	done  chan *cluster.ProposalResult
 	// version is the table's format version when added was read.
 	version int
 }
@@ -107,7 +107,7 @@ func (q *Appends) commit(ctx context.Context, ch ledger.Change, warehouse string
 	}
 	// The leader of an older cluster may run a program that rebases what must not be rebased.
 	if !q.opts.Leads() && t.commandVersion >= command.AppendReceiptsVersion {
-		index, err = q.ledger.Delegate(ctx, ch, func(ch ledger.Change) *cluster.Verdict {
+		index, err = q.ledger.Delegate(ctx, ch, func(ch ledger.Change) *cluster.ProposalResult {
 			return q.askLeader(ctx, ch, warehouse, req)
 		})
 		if index != 0 || err != nil {
@@ -116,19 +116,19 @@ func (q *Appends) commit(ctx context.Context, ch ledger.Change, warehouse string
 		// The leader may have declined only because it can't read the store.
 		// This node does not wait for the next leader here: its own proposal does that.
 	}
-	return q.ledger.Delegate(ctx, ch, func(ch ledger.Change) *cluster.Verdict {
+	return q.ledger.Delegate(ctx, ch, func(ch ledger.Change) *cluster.ProposalResult {
 		return q.combine(ctx, &pendingAppend{Append: a, warehouse: warehouse, table: req.Identifier, rebase: req.Rebase, change: ch})
 	})
 }
 
 // declined is the verdict for an append that this node can't combine with others.
-func declined() *cluster.Verdict {
-	return &cluster.Verdict{Status: cluster.Verdict_FATE_DECIDED, Outcome: uint32(command.Rejected)}
+func declined() *cluster.ProposalResult {
+	return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_DECIDED, Outcome: uint32(command.Rejected)}
 }
 
 // combine carries out an append together with others that wait on this node. It reads the append's manifests before it
 // waits for them.
-func (q *Appends) combine(ctx context.Context, one *pendingAppend) *cluster.Verdict {
+func (q *Appends) combine(ctx context.Context, one *pendingAppend) *cluster.ProposalResult {
 	t, ok := q.findRebasable(ctx, one.warehouse, one.table, one.rebase)
 	if !ok {
 		return declined()
@@ -141,9 +141,9 @@ func (q *Appends) combine(ctx context.Context, one *pendingAppend) *cluster.Verd
 		return declined()
 	}
 	one.version = t.files.version
-	one.ctx, one.done, one.change = ctx, make(chan *cluster.Verdict, 1), one.change.In(one.warehouse)
+	one.ctx, one.done, one.change = ctx, make(chan *cluster.ProposalResult, 1), one.change.In(one.warehouse)
 	if !q.enqueue(one) {
-		return &cluster.Verdict{Status: cluster.Verdict_FATE_BUSY}
+		return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_BUSY}
 	}
 	// Only the batch knows whether it has proposed the append. It ends by the deadline of its oldest one.
 	return <-one.done

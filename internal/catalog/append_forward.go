@@ -17,7 +17,7 @@ import (
 const leaderTimeout = 10 * time.Second
 
 // askLeader sends an append to the leader, once.
-func (q *Appends) askLeader(ctx context.Context, ch ledger.Change, warehouse string, req CommitTable) *cluster.Verdict {
+func (q *Appends) askLeader(ctx context.Context, ch ledger.Change, warehouse string, req CommitTable) *cluster.ProposalResult {
 	out := &AppendRequest{
 		Warehouse: warehouse, Namespace: req.Namespace, Name: req.Name, Body: req.Body, Asked: req.Rebase == RebaseAlways,
 		Principal: ch.Principal, PrincipalName: ch.PrincipalName, IdempotencyKey: ch.Key, Fingerprint: ch.Fingerprint,
@@ -28,18 +28,18 @@ func (q *Appends) askLeader(ctx context.Context, ch ledger.Change, warehouse str
 	}
 	raw, err := proto.Marshal(out)
 	if err != nil {
-		return &cluster.Verdict{Status: cluster.Verdict_FATE_NOT_PROPOSED}
+		return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_NOT_PROPOSED}
 	}
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
-	verdict := &cluster.Verdict{}
+	result := &cluster.ProposalResult{}
 	switch raw, err = q.opts.AskLeader(ctx, raw); {
 	case errors.Is(err, cluster.ErrUnavailable):
-		return &cluster.Verdict{Status: cluster.Verdict_FATE_NOT_PROPOSED}
-	case err != nil || proto.Unmarshal(raw, verdict) != nil:
-		return &cluster.Verdict{Status: cluster.Verdict_FATE_UNKNOWN}
+		return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_NOT_PROPOSED}
+	case err != nil || proto.Unmarshal(raw, result) != nil:
+		return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_UNKNOWN}
 	}
-	return verdict
+	return result
 }
 
 // Handle carries out an append of another node's client together with others.
@@ -72,25 +72,25 @@ func (q *Appends) HandleJSON(ctx context.Context, request []byte) ([]byte, error
 	if err := json.Unmarshal(request, &in); err != nil {
 		return nil, err
 	}
-	verdict := q.combineBody(ctx, &pendingAppend{warehouse: in.Warehouse, table: in.Table, change: in.Change}, in.Body)
+	result := q.combineBody(ctx, &pendingAppend{warehouse: in.Warehouse, table: in.Table, change: in.Change}, in.Body)
 	// Without index and refusal, the node makes a change of its own.
 	out := struct {
 		Index   uint64        `json:"Index"`
 		Refusal *ledger.Error `json:"Refusal"`
-	}{Index: verdict.GetIndex()}
-	switch verdict.GetStatus() {
-	case cluster.Verdict_FATE_BUSY:
+	}{Index: result.GetIndex()}
+	switch result.GetStatus() {
+	case cluster.ProposalResult_STATUS_BUSY:
 		out.Refusal = ledger.Refuse(ledger.KindBusy, "Too many appends to the same table are waiting; try again")
-	case cluster.Verdict_FATE_UNKNOWN:
+	case cluster.ProposalResult_STATUS_UNKNOWN:
 		out.Refusal = ledger.Refuse(ledger.KindCommitUnknown, "The change was proposed and its outcome is unknown")
 	}
 	return json.Marshal(out)
 }
 
 // combineBody is combine for an append whose commit is still JSON.
-func (q *Appends) combineBody(ctx context.Context, one *pendingAppend, body []byte) *cluster.Verdict {
+func (q *Appends) combineBody(ctx context.Context, one *pendingAppend, body []byte) *cluster.ProposalResult {
 	if q.opts.StoreUnusable != nil && q.opts.StoreUnusable(one.warehouse) {
-		return &cluster.Verdict{Status: cluster.Verdict_FATE_NOT_PROPOSED} // the other node makes the change
+		return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_NOT_PROPOSED} // the other node makes the change
 	}
 	var commit struct{ Requirements, Updates json.RawMessage }
 	if json.Unmarshal(body, &commit) != nil {

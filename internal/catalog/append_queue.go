@@ -81,7 +81,7 @@ func (b *appendBatch) take() bool {
 			b.taken = append(b.taken, one)
 			return true
 		}
-		one.done <- &cluster.Verdict{Status: cluster.Verdict_FATE_NOT_PROPOSED}
+		one.done <- &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_NOT_PROPOSED}
 	}
 	return false
 }
@@ -143,7 +143,7 @@ func (q *Appends) commitBatch(ctx context.Context, b *appendBatch) *appendBatch 
 		if errors.Is(err, errNotCombined) || len(combined) > 0 && !slices.Contains(combined, one) {
 			one.done <- declined()
 		} else {
-			one.done <- ledger.VerdictOf(res, err)
+			one.done <- ledger.ProposalResultOf(res, err)
 		}
 	}
 	return next

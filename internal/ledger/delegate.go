@@ -45,7 +45,7 @@ func (r Receipt) open(v *state.View) bool {
 //
 // The result is a log index at which the change is applied. It is 0 if the change was not applied and never will be, so
 // that the caller can try it in another way.
-func (l *Ledger) Delegate(ctx context.Context, ch Change, send func(Change) *cluster.Verdict) (index uint64, err error) {
+func (l *Ledger) Delegate(ctx context.Context, ch Change, send func(Change) *cluster.ProposalResult) (index uint64, err error) {
 	if ch.Recorded != nil {
 		if err := ch.Recorded(ctx); err != nil {
 			return 0, err
@@ -56,17 +56,17 @@ func (l *Ledger) Delegate(ctx context.Context, ch Change, send func(Change) *clu
 		left = max(time.Until(deadline), 0)
 	}
 	ch.Receipt = Receipt{ID: rand.Text(), DeadlineMs: l.log.SteadyMs() + uint64(left.Milliseconds())}
-	switch verdict := send(ch); verdict.GetStatus() {
-	case cluster.Verdict_FATE_DECIDED:
-		if command.Outcome(verdict.GetOutcome()) != command.Applied {
+	switch result := send(ch); result.GetStatus() {
+	case cluster.ProposalResult_STATUS_DECIDED:
+		if command.Outcome(result.GetOutcome()) != command.Applied {
 			return 0, nil
 		}
-		l.noteProposed(verdict.GetIndex())
-		l.acknowledged.record(verdict.GetIndex())
-		return verdict.GetIndex(), nil
-	case cluster.Verdict_FATE_NOT_PROPOSED:
+		l.noteProposed(result.GetIndex())
+		l.acknowledged.record(result.GetIndex())
+		return result.GetIndex(), nil
+	case cluster.ProposalResult_STATUS_NOT_PROPOSED:
 		return 0, nil
-	case cluster.Verdict_FATE_BUSY:
+	case cluster.ProposalResult_STATUS_BUSY:
 		return 0, notApplied(cluster.ErrBusy)
 	}
 	return l.withdraw(ctx, ch.Receipt)
@@ -88,13 +88,13 @@ func (l *Ledger) withdraw(ctx context.Context, r Receipt) (index uint64, err err
 	return 0, RefuseBecause(KindCommitUnknown, err, "The change may have been proposed and its outcome is unknown")
 }
 
-// VerdictOf returns the fate of the changes that joined a plan, from the result of its Transact.
-func VerdictOf(res Result, err error) *cluster.Verdict {
+// ProposalResultOf returns the fate of the changes that joined a plan, from the result of its Transact.
+func ProposalResultOf(res Result, err error) *cluster.ProposalResult {
 	switch {
 	case err == nil:
-		return &cluster.Verdict{Status: cluster.Verdict_FATE_DECIDED, Outcome: uint32(command.Applied), Index: res.Index}
+		return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_DECIDED, Outcome: uint32(command.Applied), Index: res.Index}
 	case KindOf(err) == KindCommitUnknown:
-		return &cluster.Verdict{Status: cluster.Verdict_FATE_UNKNOWN}
+		return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_UNKNOWN}
 	}
-	return &cluster.Verdict{Status: cluster.Verdict_FATE_NOT_PROPOSED}
+	return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_NOT_PROPOSED}
 }

@@ -99,18 +99,18 @@ func (a *API) rollbackPolicies(ctx context.Context, c *serve.Call) (*serve.Reply
 // changePolicies makes a change that activates a text, and answers with the warnings about it.
 func (a *API) changePolicies(ctx context.Context, c *serve.Call, text string, change func() (*policy.Version, error)) (*serve.Reply, error) {
 	// The ids are looked up first, because the new policies may hide their entities from the author.
-	verdict, err := a.Policies.Validate(ctx, ledger.Read{}, policyViewer(ctx, c), policyScope(c), text)
+	result, err := a.Policies.Validate(ctx, ledger.Read{}, policyViewer(ctx, c), policyScope(c), text)
 	if err != nil {
 		return nil, err
 	}
-	if verdict.Refusal != nil {
-		return nil, verdict.Refusal
+	if result.Refusal != nil {
+		return nil, result.Refusal
 	}
 	v, err := change()
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(v.Index, management.PolicyChange{PolicyVersion: policyTextOf(v), PolicyWarnings: policyWarningsOf(verdict.Warnings)})
+	return serve.JSON(v.Index, management.PolicyChange{PolicyVersion: policyTextOf(v), PolicyWarnings: policyWarningsOf(result.Warnings)})
 }
 
 func policyViewer(ctx context.Context, c *serve.Call) policy.Viewer {
@@ -144,13 +144,13 @@ func (a *API) validatePolicies(ctx context.Context, c *serve.Call) (*serve.Reply
 	if body.Text == nil {
 		return nil, jsonbody.Fault("text", "is missing")
 	}
-	verdict, err := a.Policies.Validate(ctx, c.Read, policyViewer(ctx, c), scope, *body.Text)
+	result, err := a.Policies.Validate(ctx, c.Read, policyViewer(ctx, c), scope, *body.Text)
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(verdict.Index, management.PolicyVerdict{
-		Valid: len(verdict.Problems) == 0, Policies: verdict.Policies, Problems: policyProblemsOf(verdict.Problems), More: verdict.More,
-		PolicyWarnings: policyWarningsOf(verdict.Warnings),
+	return serve.JSON(result.Index, management.PolicyVerdict{
+		Valid: len(result.Problems) == 0, Policies: result.Policies, Problems: policyProblemsOf(result.Problems), More: result.More,
+		PolicyWarnings: policyWarningsOf(result.Warnings),
 	})
 }
 

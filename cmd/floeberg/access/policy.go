@@ -249,14 +249,14 @@ misspelled name, get a warning. Warnings don't make the policies invalid.`,
 			if err != nil {
 				return err
 			}
-			verdict, err := client.Send(cmd.Context(), p.Client, management.OpValidatePolicies.With(p.query), management.ValidatePolicies{Text: policies})
+			result, err := client.Send(cmd.Context(), p.Client, management.OpValidatePolicies.With(p.query), management.ValidatePolicies{Text: policies})
 			if err != nil {
 				return err
 			}
-			if err := p.Print(verdict, func(w io.Writer) error { return writeVerdict(w, args[0], verdict) }); err != nil {
+			if err := p.Print(result, func(w io.Writer) error { return writeValidation(w, args[0], result) }); err != nil {
 				return err
 			}
-			if !verdict.Valid {
+			if !result.Valid {
 				return errNotValid
 			}
 			return nil
@@ -264,15 +264,15 @@ misspelled name, get a warning. Warnings don't make the policies invalid.`,
 	}
 }
 
-func writeVerdict(w io.Writer, file string, verdict *management.PolicyVerdict) error {
-	lines := problemLines(file, "", verdict.Problems) + warningLines(file, &verdict.PolicyWarnings)
+func writeValidation(w io.Writer, file string, result *management.PolicyVerdict) error {
+	lines := problemLines(file, "", result.Problems) + warningLines(file, &result.PolicyWarnings)
 	switch {
-	case len(verdict.Warnings) > 0:
-		lines += fmt.Sprintf("%d policies, all valid, but with warnings\n", verdict.Policies)
-	case verdict.Valid:
-		lines += fmt.Sprintf("%d policies, all valid\n", verdict.Policies)
-	case verdict.More > 0:
-		lines += fmt.Sprintf("and %d more\n", verdict.More)
+	case len(result.Warnings) > 0:
+		lines += fmt.Sprintf("%d policies, all valid, but with warnings\n", result.Policies)
+	case result.Valid:
+		lines += fmt.Sprintf("%d policies, all valid\n", result.Policies)
+	case result.More > 0:
+		lines += fmt.Sprintf("and %d more\n", result.More)
 	}
 	_, err := io.WriteString(w, lines)
 	return err

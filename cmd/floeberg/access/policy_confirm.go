@@ -58,16 +58,16 @@ func (p *policySet) test(ctx context.Context, load func() (string, error)) (poli
 	if err != nil {
 		return -1, trial, err
 	}
-	verdict, err := client.Send(ctx, p.Client, management.OpValidatePolicies.With(p.query), management.ValidatePolicies{Text: text})
+	result, err := client.Send(ctx, p.Client, management.OpValidatePolicies.With(p.query), management.ValidatePolicies{Text: text})
 	if err != nil {
 		return -1, trial, err
 	}
-	if !verdict.Valid {
+	if !result.Valid {
 		return -1, trial, nil // the server refuses the change and names the problems
 	}
 	tried, err := p.try(ctx, management.TryPolicies{Text: text})
 	if err == nil {
 		trial = *tried
 	}
-	return verdict.Policies, trial, err
+	return result.Policies, trial, err
 }

@@ -61,9 +61,9 @@ func WriteTrial(w io.Writer, trial *management.PolicyTrial) error {
 		return err
 	}
 	rows := cli.RowsOf(trial.Changed, func(c *management.ChangedDecision) []string {
-		verdict := "denied"
+		result := "denied"
 		if c.Allowed {
-			verdict = "allowed"
+			result = "allowed"
 		}
 		resource := "-"
 		if c.Resource != nil {
@@ -73,7 +73,7 @@ func WriteTrial(w io.Writer, trial *management.PolicyTrial) error {
 			}
 			resource = strings.TrimSpace(c.Resource.Kind + " " + c.Resource.Warehouse + " " + client.Name(path).String())
 		}
-		return []string{cli.TimeText(c.Time), c.Principal, c.PrincipalName, c.Action, resource, verdict, cli.OrDash(refsText(c.Policies)), cli.OrDash(refsText(c.Now))}
+		return []string{cli.TimeText(c.Time), c.Principal, c.PrincipalName, c.Action, resource, result, cli.OrDash(refsText(c.Policies)), cli.OrDash(refsText(c.Now))}
 	})
 	return cli.WriteSection(w, []string{"TIME", "PRINCIPAL", "NAME", "ACTION", "RESOURCE", "WOULD BE", "BY", "NOW BY"}, rows)
 }

@@ -137,14 +137,14 @@ func (p *plan) tryPolicies(ctx context.Context) error {
 		if !exists {
 			query = nil
 		}
-		verdict, err := client.Send(ctx, p.client, management.OpValidatePolicies.With(query), management.ValidatePolicies{Text: s.policies.text})
+		result, err := client.Send(ctx, p.client, management.OpValidatePolicies.With(query), management.ValidatePolicies{Text: s.policies.text})
 		switch {
 		case err != nil:
 			return err
-		case len(verdict.Problems) > 0:
-			return s.policies.errorAt(verdict.Problems[0].Line, verdict.Problems[0].Message)
+		case len(result.Problems) > 0:
+			return s.policies.errorAt(result.Problems[0].Line, result.Problems[0].Message)
 		}
-		for _, warning := range verdict.Warnings {
+		for _, warning := range result.Warnings {
 			p.warnf("%v", s.policies.errorAt(warning.Line, warning.Message))
 		}
 		if !exists {

@@ -109,9 +109,9 @@ func listProblems(w io.Writer, files []string, err error) error {
 }
 
 func (r configReport) write(w io.Writer, online bool) error {
-	lines, verdict := []string{"Read " + cli.Printable(strings.Join(r.Files, " and ")) + "."}, "The settings are valid."
+	lines, result := []string{"Read " + cli.Printable(strings.Join(r.Files, " and ")) + "."}, "The settings are valid."
 	if len(r.Files) == 0 {
-		lines[0], verdict = "No configuration file was read: name one with --config.", "Flags and environment variables have no errors."
+		lines[0], result = "No configuration file was read: name one with --config.", "Flags and environment variables have no errors."
 	}
 	for _, f := range r.Findings {
 		level := "error: "
@@ -122,9 +122,9 @@ func (r configReport) write(w io.Writer, online bool) error {
 	}
 	switch {
 	case r.Valid && online:
-		lines = append(lines, verdict+" The online checks have passed.")
+		lines = append(lines, result+" The online checks have passed.")
 	case r.Valid:
-		lines = append(lines, verdict+" Buckets and credentials were not tested: add --online.")
+		lines = append(lines, result+" Buckets and credentials were not tested: add --online.")
 	}
 	_, err := fmt.Fprintln(w, strings.Join(lines, "\n"))
 	return err

@@ -219,14 +219,14 @@ func (w *world) restricts(as, name string) bool {
 	return as == eve && (w.masked[name] || w.forbidden[name])
 }
 
-// verdict has a reason for which a request must be refused, and reports whether it may be.
-type verdict struct {
+// result has a reason for which a request must be refused, and reports whether it may be.
+type result struct {
 	must string
 	may  bool
 }
 
 // evaluate returns the verdict on a request that gives directories to a table. replaced are the live tables that don't count.
-func (w *world) evaluate(as string, directories []string, replaced ...*table) (v verdict) {
+func (w *world) evaluate(as string, directories []string, replaced ...*table) (v result) {
 	for _, t := range w.tables {
 		v.may = v.may || t.status == live && !slices.Contains(replaced, t) && overlaps(t.directories(), directories...)
 		if slices.ContainsFunc(t.earlierNames, func(name string) bool { return w.restricts(as, name) }) {
@@ -250,7 +250,7 @@ func (w *world) evaluate(as string, directories []string, replaced ...*table) (v
 }
 
 // accepted checks a response against a verdict, and reports whether the request has succeeded.
-func (w *world) accepted(response *httptest.ResponseRecorder, v verdict) bool {
+func (w *world) accepted(response *httptest.ResponseRecorder, v result) bool {
 	w.T.Helper()
 	ok := response.Code < 300
 	if !ok {

@@ -124,7 +124,7 @@ func (w *world) newTable(name string) *table {
 
 // create makes a table with rows. A staged one writes them first, and its commit may come days later.
 func (w *world) create(as string, staged bool) bool {
-	t, v := w.newTable(w.freeName(as)), verdict{}
+	t, v := w.newTable(w.freeName(as)), result{}
 	if t.name == "" {
 		return false
 	}

@@ -170,12 +170,12 @@ func (f *Filler) offer(ctx context.Context, tx *command.Transaction, again bool)
 	if err := proto.Unmarshal(raw, &out); err != nil {
 		return true, err
 	}
-	if len(out.GetVerdicts()) != 1 {
-		return true, fmt.Errorf("%d results for one transaction", len(out.GetVerdicts()))
+	if len(out.GetResults()) != 1 {
+		return true, fmt.Errorf("%d results for one transaction", len(out.GetResults()))
 	}
-	v := out.GetVerdicts()[0]
+	v := out.GetResults()[0]
 	switch {
-	case v.GetStatus() != cluster.Verdict_FATE_DECIDED:
+	case v.GetStatus() != cluster.ProposalResult_STATUS_DECIDED:
 		return false, fmt.Errorf("a transaction was not decided: %v", v)
 	case v.GetOutcome() != uint32(command.Applied):
 		return true, fmt.Errorf("a transaction failed: %v", v)
