@@ -28,7 +28,7 @@ func FuzzCredentials(f *testing.F) {
 			h["X-Api-Key"] = []string{key}
 		}
 		c := middleware.Credentials(&http.Request{Header: h})
-		if c.Doubtful || c.Malformed && c.Key != "" {
+		if c.Suspicious || c.Malformed && c.Key != "" {
 			t.Fatalf("%q, %q are %+v", bearer, key, c)
 		}
 		if c.Key != "" && !(withBearer && strings.HasSuffix(strings.TrimSpace(bearer), c.Key)) && !(withKey && strings.TrimSpace(key) == c.Key) {

@@ -142,9 +142,9 @@ func (r *Rates) Failed(from netip.Addr) error {
 	return nil
 }
 
-// Doubtful reports whether there were so many failed authentications from an address
+// Suspicious reports whether there were so many failed authentications from an address
 // that it is not worth asking other nodes about its keys.
-func (r *Rates) Doubtful(from netip.Addr) bool {
+func (r *Rates) Suspicious(from netip.Addr) bool {
 	return r.failures.empty(Block(from), r.opts.Now)
 }
 

@@ -141,7 +141,7 @@ func TestFailuresFromAnAddress(t *testing.T) {
 	c := newClock()
 	r := rates(t, middleware.RateOptions{Failures: 1, Now: c.time})
 	addr := netip.MustParseAddr
-	if r.Doubtful(addr("1.2.3.4")) {
+	if r.Suspicious(addr("1.2.3.4")) {
 		t.Error("doubtful before anything failed")
 	}
 	for i := range 10 {
@@ -152,11 +152,11 @@ func TestFailuresFromAnAddress(t *testing.T) {
 	if n := wait(t, r.Failed(addr("::ffff:1.2.3.4"))); n != 1 {
 		t.Errorf("mapped into IPv6 it waits %d s", n)
 	}
-	if !r.Doubtful(addr("1.2.3.4")) || r.Doubtful(addr("1.2.3.5")) {
+	if !r.Suspicious(addr("1.2.3.4")) || r.Suspicious(addr("1.2.3.5")) {
 		t.Error("the wrong one is doubtful")
 	}
 	c.pass(time.Second)
-	if r.Doubtful(addr("1.2.3.4")) {
+	if r.Suspicious(addr("1.2.3.4")) {
 		t.Error("it stays doubtful")
 	}
 	// A line's own addresses are one.
@@ -193,7 +193,7 @@ func TestNoRates(t *testing.T) {
 			t.Fatalf("%v, %v", err, h)
 		}
 	}
-	if r.Doubtful(netip.Addr{}) {
+	if r.Suspicious(netip.Addr{}) {
 		t.Error("doubtful")
 	}
 }

@@ -34,8 +34,8 @@ type Tokens interface {
 
 // Rates limits failed authentications by client address.
 type Rates interface {
-	// Doubtful reports whether an address had too many failures lately.
-	Doubtful(from netip.Addr) bool
+	// Suspicious reports whether an address had too many failures lately.
+	Suspicious(from netip.Addr) bool
 	// Failed counts a failure and returns an error if there were too many.
 	Failed(from netip.Addr) error
 }
@@ -155,14 +155,14 @@ func (o OpenOptions) grant(g *gin.Context) (t *authn.Token, exchanged bool, err 
 		if client == nil {
 			return nil, false, badForm("client_secret is missing")
 		}
-		client.Doubtful = o.doubtful(g)
+		client.Suspicious = o.suspicious(g)
 		t, err = o.Tokens.ForCredentials(ctx, *client)
 		return t, false, err
 	case grantExchange:
 		if err := checkExchange(form); err != nil {
 			return nil, false, err
 		}
-		t, err = o.Tokens.ForToken(ctx, authn.Credentials{Key: form.Get("subject_token"), Doubtful: o.doubtful(g)}, client)
+		t, err = o.Tokens.ForToken(ctx, authn.Credentials{Key: form.Get("subject_token"), Suspicious: o.suspicious(g)}, client)
 		return t, true, err
 	case "":
 		return nil, false, badForm("grant_type is missing")
@@ -173,8 +173,8 @@ func (o OpenOptions) grant(g *gin.Context) (t *authn.Token, exchanged bool, err 
 	}
 }
 
-func (o OpenOptions) doubtful(g *gin.Context) bool {
-	return o.Rates != nil && o.Rates.Doubtful(middleware.Client(g.Request.Context()))
+func (o OpenOptions) suspicious(g *gin.Context) bool {
+	return o.Rates != nil && o.Rates.Suspicious(middleware.Client(g.Request.Context()))
 }
 
 // readForm parses a form and rejects repeated parameters. Unused ones such as scope are

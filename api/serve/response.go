@@ -124,7 +124,7 @@ func (s *server) authorize(g *gin.Context, c *Call) (err error) {
 
 func (s *server) authenticate(g *gin.Context, ctx context.Context) (authz.Principal, error) {
 	credentials, from := middleware.Credentials(g.Request), middleware.Client(ctx)
-	credentials.Doubtful = s.opts.Rates.Doubtful(from) || !middleware.HasSlot(ctx)
+	credentials.Suspicious = s.opts.Rates.Suspicious(from) || !middleware.HasSlot(ctx)
 	p, err := s.opts.Authenticator.Authenticate(ctx, credentials)
 	if err != nil {
 		if s.opts.Events.AuthFailed != nil {

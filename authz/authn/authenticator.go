@@ -92,9 +92,9 @@ type Credentials struct {
 	Malformed bool
 	// Certificate is the client certificate, verified by the listener, or nil.
 	Certificate *x509.Certificate
-	// Doubtful is true if many recent attempts from the same address failed. Then only the
+	// Suspicious is true if many recent attempts from the same address failed. Then only the
 	// local state is checked.
-	Doubtful bool
+	Suspicious bool
 }
 
 // Options configures Keys.
@@ -192,7 +192,7 @@ func (k *Keys) Prove(ctx context.Context, c Credentials) (Proof, error) {
 	}
 	hash := HashKey(c.Key)
 	p, err := k.proveIn(v, c.Key, hash)
-	if (errors.Is(err, ErrUnknownKey) || errors.Is(err, ErrUnknownSigner)) && !c.Doubtful {
+	if (errors.Is(err, ErrUnknownKey) || errors.Is(err, ErrUnknownSigner)) && !c.Suspicious {
 		p, err = k.lookUpCurrent(ctx, c.Key, hash)
 	}
 	if err == nil && k.opts.Used != nil && p.KeyID != "" {

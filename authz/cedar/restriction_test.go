@@ -72,12 +72,12 @@ func loadOf(groups ...string) authz.Request {
 func TestNoPermitTakesARestrictionAway(t *testing.T) {
 	t.Parallel()
 	const (
-		rows    = `@id("rows") ` + euRows + `permit (principal in Floeberg::Group::"g", action in Floeberg::Action::"Read", resource);`
-		columns = `@id("columns") ` + maskSSN + `permit (principal in Floeberg::Group::"h", action in Floeberg::Action::"Read", resource);`
-		plain   = `@id("plain") permit (principal, action, resource);`
-		doubt   = `@id("doubt") ` + maskSSN + `permit (principal, action in Floeberg::Action::"Read", resource) when { context.source_ip.isLoopback() };`
-		except  = `@id("except") ` + maskSSN + `permit (principal, action in Floeberg::Action::"Read", resource) unless { principal in Floeberg::Group::"hr" };`
-		closed  = `@id("closed") forbid (principal, action, resource) when { principal in Floeberg::Group::"x" };`
+		rows      = `@id("rows") ` + euRows + `permit (principal in Floeberg::Group::"g", action in Floeberg::Action::"Read", resource);`
+		columns   = `@id("columns") ` + maskSSN + `permit (principal in Floeberg::Group::"h", action in Floeberg::Action::"Read", resource);`
+		plain     = `@id("plain") permit (principal, action, resource);`
+		uncertain = `@id("doubt") ` + maskSSN + `permit (principal, action in Floeberg::Action::"Read", resource) when { context.source_ip.isLoopback() };`
+		except    = `@id("except") ` + maskSSN + `permit (principal, action in Floeberg::Action::"Read", resource) unless { principal in Floeberg::Group::"hr" };`
+		closed    = `@id("closed") forbid (principal, action, resource) when { principal in Floeberg::Group::"x" };`
 	)
 	for _, tc := range []struct {
 		name, cluster, warehouse string
@@ -91,8 +91,8 @@ func TestNoPermitTakesARestrictionAway(t *testing.T) {
 		{"it restricts others", plain + rows, "", []string{"h"}, "", false},
 		{"in the set of the warehouse", plain, rows, []string{"g"}, "warehouse/w/rows", false},
 		{"in both sets", columns, rows + plain, []string{"g", "h"}, "cluster/columns warehouse/w/rows", false},
-		{"one that fails might have applied", plain + doubt, "", nil, "cluster/doubt", false},
-		{"one that fails and would be the only one", doubt, "", nil, "", true},
+		{"one that fails might have applied", plain + uncertain, "", nil, "cluster/doubt", false},
+		{"one that fails and would be the only one", uncertain, "", nil, "", true},
 		{"an exception", plain + except, "", []string{"hr"}, "", false},
 		{"no exception", plain + except, "", []string{"g"}, "cluster/except", false},
 		{"what is forbidden is not restricted", plain + rows + closed, "", []string{"g", "x"}, "", true},

@@ -21,8 +21,8 @@ var (
 // the secret.
 type ClientCredentials struct {
 	ID, Secret string
-	// Doubtful is as in authn.Credentials.
-	Doubtful bool
+	// Suspicious is as in authn.Credentials.
+	Suspicious bool
 }
 
 // Prover verifies credentials.
@@ -99,7 +99,7 @@ func (g *Grants) client(ctx context.Context, c ClientCredentials) (authn.Proof, 
 	if authn.IsToken(c.Secret) {
 		return authn.Proof{}, refusedAs(ErrInvalidClient, authn.ErrMalformed)
 	}
-	p, err := g.prover.Prove(ctx, authn.Credentials{Key: c.Secret, Doubtful: c.Doubtful})
+	p, err := g.prover.Prove(ctx, authn.Credentials{Key: c.Secret, Suspicious: c.Suspicious})
 	if err != nil {
 		return authn.Proof{}, refusedAs(ErrInvalidClient, err)
 	}

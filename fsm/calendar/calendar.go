@@ -9,8 +9,8 @@ import "slices"
 const (
 	// MaxStepMs is the largest step of the clocks that is no leap. Iceberg's Java client accepts metadata that is twice as far ahead.
 	MaxStepMs = 30_000
-	// DoubtMs is how long the cluster must run after a leap or a start until it trusts the clocks.
-	DoubtMs = 24 * 60 * 60 * 1000
+	// TrustDelayMs is how long the cluster must run after a leap or a start until it trusts the clocks.
+	TrustDelayMs = 24 * 60 * 60 * 1000
 	// maxGaps bounds the gaps of a calendar.
 	maxGaps = 32
 )
@@ -60,14 +60,14 @@ func (gaps Gaps) Leap(fromMs, toMs uint64, off bool) Gaps {
 	return next
 }
 
-// startDoubtMs is how long after a start the clocks may take it back. Most starts follow a time that has really passed.
-const startDoubtMs = 60 * 60 * 1000
+// startTrustDelayMs is how long after a start the clocks may take it back. Most starts follow a time that has really passed.
+const startTrustDelayMs = 60 * 60 * 1000
 
 // TakenBack reports whether clocks that are behind replicated time only take back recent leaps or starts.
 func (gaps Gaps) TakenBack(nowMs, clocksMs uint64) bool {
 	var skipped uint64
 	for _, g := range gaps {
-		if nowMs < gaps.TrustedFrom(g) && (!g.Off || nowMs < gaps.skip(g.ToMs, startDoubtMs)) {
+		if nowMs < gaps.TrustedFrom(g) && (!g.Off || nowMs < gaps.skip(g.ToMs, startTrustDelayMs)) {
 			skipped += g.ToMs - g.FromMs
 		}
 	}

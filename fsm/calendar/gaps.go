@@ -40,8 +40,8 @@ func (gaps Gaps) Before(nowMs, delayMs uint64) uint64 {
 	return since
 }
 
-// TrustedFrom returns the time at which the cluster has run for DoubtMs after a gap.
-func (gaps Gaps) TrustedFrom(g Gap) uint64 { return gaps.skip(g.ToMs, DoubtMs) }
+// TrustedFrom returns the time at which the cluster has run for TrustDelayMs after a gap.
+func (gaps Gaps) TrustedFrom(g Gap) uint64 { return gaps.skip(g.ToMs, TrustDelayMs) }
 
 // At returns the gaps that don't count at a time.
 func (gaps Gaps) At(nowMs uint64) (open Gaps) {

@@ -76,12 +76,12 @@ func (in *Installation) checkEarlierSource(related []storedCluster) error {
 	if in.Source == "" || in.request.ClusterID != "" || continues {
 		return nil
 	}
-	production, doubt := findProduction(related, in.request.ToTime)
-	if doubt == nil && production.ClusterID == in.Source {
+	production, warning := findProduction(related, in.request.ToTime)
+	if warning == nil && production.ClusterID == in.Source {
 		return nil
 	}
-	doubt = cmp.Or(doubt, fmt.Errorf("cluster %s was in production", production.ClusterID))
-	return fmt.Errorf("this machine began to restore cluster %s, but %w; to keep the source, add --cluster-id %s; %s", in.Source, doubt, in.Source, startOver)
+	warning = cmp.Or(warning, fmt.Errorf("cluster %s was in production", production.ClusterID))
+	return fmt.Errorf("this machine began to restore cluster %s, but %w; to keep the source, add --cluster-id %s; %s", in.Source, warning, in.Source, startOver)
 }
 
 // checkNotMember refuses a drill at an address to which production's proxies send requests.

@@ -142,12 +142,12 @@ func selectSource(related []storedCluster, id string, toTime time.Time) (storedC
 		}
 		choices = append(choices, "--cluster-id "+c.describe())
 	}
-	source, doubt := findProduction(related, toTime)
+	source, warning := findProduction(related, toTime)
 	if id != "" {
-		doubt = fmt.Errorf("cluster %s has no backup here", id)
+		warning = fmt.Errorf("cluster %s has no backup here", id)
 	}
-	if doubt != nil {
-		return storedCluster{}, fmt.Errorf("%w; name the cluster that was in production:\n  %s", doubt, strings.Join(choices, "\n  "))
+	if warning != nil {
+		return storedCluster{}, fmt.Errorf("%w; name the cluster that was in production:\n  %s", warning, strings.Join(choices, "\n  "))
 	}
 	return source, nil
 }

@@ -325,7 +325,7 @@ func TestPauseEndsARun(t *testing.T) {
 	})
 }
 
-func TestDoubtsKeepSnapshotsAndFiles(t *testing.T) {
+func TestSkippedPartsKeepSnapshotsAndFiles(t *testing.T) {
 	t.Parallel()
 	// continued writes the metadata file that another catalog would write next.
 	continued := func(l *lake, uuid string) {

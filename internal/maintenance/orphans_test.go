@@ -103,7 +103,7 @@ func TestOrphansByTheStoresClock(t *testing.T) {
 	})
 }
 
-func TestDoubtsAboutOrphans(t *testing.T) {
+func TestUncertainOrphansAreSkipped(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		harm   func(*lake, snapshot)

@@ -55,12 +55,12 @@ func TestRetentionWaitsForTheEndOfAPartition(t *testing.T) {
 func TestRetentionKeepsFilesWithoutProof(t *testing.T) {
 	t.Parallel()
 	inEvents(t, func(_ *testing.T, l *lake) {
-		unpartitioned, doubtful := l.dataFiles(1), l.filesIn(longAgo, longAgo, longAgo, 360)
+		unpartitioned, suspicious := l.dataFiles(1), l.filesIn(longAgo, longAgo, longAgo, 360)
 		l.add(unpartitioned...)
-		doubtful[0].Bounds[1] = []manifest.Pair[string]{{ID: 3, Value: binaryLong(today * microsPerDay)}}
-		doubtful[1].Counts[manifest.NullCount] = []manifest.Pair[int64]{{ID: 3, Value: 1}}
-		doubtful[2].Partition[0] = manifest.PartitionValue{}
-		l.appendFiles(append(l.filesIn(today-11), doubtful...))
+		suspicious[0].Bounds[1] = []manifest.Pair[string]{{ID: 3, Value: binaryLong(today * microsPerDay)}}
+		suspicious[1].Counts[manifest.NullCount] = []manifest.Pair[int64]{{ID: 3, Value: 1}}
+		suspicious[2].Partition[0] = manifest.PartitionValue{}
+		l.appendFiles(append(l.filesIn(today-11), suspicious...))
 		l.retain("10d")
 		l.partitionBy("month", 3)
 		months := l.appendTo(358, 359)
@@ -76,7 +76,7 @@ func TestRetentionKeepsFilesWithoutProof(t *testing.T) {
 		if !slices.IsSortedFunc(l.manifests(), func(a, b manifest.Listed) int { return a.SpecID - b.SpecID }) {
 			l.t.Error("the specs have changed their order in the manifest list")
 		}
-		l.wantLive(unpartitioned, doubtful, months[1:], bucket, void, otherColumn)
+		l.wantLive(unpartitioned, suspicious, months[1:], bucket, void, otherColumn)
 		l.contains(l.retention().LastRun, "4 files not partitioned", "3 files whose partition value", "1 file with a null")
 		l.contains(l.retention().Rule.Column.Path, "renamed")
 	})

@@ -181,7 +181,7 @@ func (t *Tokens) Authenticate(ctx context.Context, c authn.Credentials) (authz.P
 	if !known {
 		return authz.Principal{}, refusal(wordIssuer, "issuer %q is not trusted", name)
 	}
-	try := &attempt{noFetch: c.Doubtful}
+	try := &attempt{noFetch: c.Suspicious}
 	token, err := from.verifier.Verify(context.WithValue(ctx, attemptKey{}, try), c.Key)
 	switch {
 	case try.failed != nil:

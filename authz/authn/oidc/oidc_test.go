@@ -372,11 +372,11 @@ func TestNewKeyIsAcceptedRightAfterAFetch(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.publish(first, second)
-	doubtful := authn.Credentials{Key: second.sign(t, p.claims(c, nil)), Doubtful: true}
-	if _, err := tokens.Authenticate(t.Context(), doubtful); word(t, err) != "token_signature" {
+	suspicious := authn.Credentials{Key: second.sign(t, p.claims(c, nil)), Suspicious: true}
+	if _, err := tokens.Authenticate(t.Context(), suspicious); word(t, err) != "token_signature" {
 		t.Errorf("from an address with many failures: %v", err)
 	}
-	if _, err := ask(tokens, doubtful.Key); err != nil {
+	if _, err := ask(tokens, suspicious.Key); err != nil {
 		t.Errorf("a new key: %v", err)
 	}
 	if n := p.asked.Load(); n != 2 {
@@ -655,7 +655,7 @@ func FuzzToken(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, token string) {
-		p, err := tokens.Authenticate(t.Context(), authn.Credentials{Key: token, Doubtful: true})
+		p, err := tokens.Authenticate(t.Context(), authn.Credentials{Key: token, Suspicious: true})
 		if word(t, err) == "" || p.ID != "" {
 			t.Fatalf("%q is %+v", token, p)
 		}

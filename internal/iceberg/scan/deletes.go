@@ -13,8 +13,8 @@ import (
 // Deletes are the delete files of a scan. They are immutable.
 type Deletes struct {
 	files map[deleteScope][]deleteFile // ordered by sequence number
-	// doubted is nil unless DoubtedDeletes has made the index.
-	doubted *Doubted
+	// unverified is nil unless UnverifiedDeletes has made the index.
+	unverified *Unverified
 }
 
 // deleteScope has the data files to which delete files apply: those of a partition, or one
@@ -82,7 +82,7 @@ func (s *Scan) index(d *Deletes, p *plan, i int) error {
 			f.ReferencedFile = lower
 		}
 	}
-	if d.doubted != nil && d.doubted.setAside(f, p, i) {
+	if d.unverified != nil && d.unverified.setAside(f, p, i) {
 		return nil
 	}
 	scope := deleteScope{content: f.Content, path: f.ReferencedFile}
@@ -115,7 +115,7 @@ func (s *Scan) index(d *Deletes, p *plan, i int) error {
 
 // addTo gives the task of data file i the delete files that apply to it.
 func (d *Deletes) addTo(t *Task, p *plan, i int) error {
-	if d.doubted != nil {
+	if d.unverified != nil {
 		t.Scope = p.scope(EqualityDeletes).partition
 	}
 	if len(d.files) == 0 {

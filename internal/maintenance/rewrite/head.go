@@ -43,7 +43,7 @@ func (s *source) fillHead(ctx context.Context, head *rows.Head) error {
 	if err != nil {
 		return refusal(err, "delete files")
 	}
-	_, doubted, err := plan.DoubtedDeletes(ofDeletes)
+	_, unverified, err := plan.UnverifiedDeletes(ofDeletes)
 	if err != nil {
 		return refusal(err, "delete files")
 	}
@@ -51,13 +51,13 @@ func (s *source) fillHead(ctx context.Context, head *rows.Head) error {
 	if err != nil {
 		return err
 	}
-	equality := sequenceDeletes(doubted.Equality)
+	equality := sequenceDeletes(unverified.Equality)
 	addManifest := func(l *manifest.Listed, body []byte) error {
 		m, err := readManifest(l, body)
 		if err != nil {
 			return err
 		}
-		others, err := s.indexOtherSpecs(ctx, l.SpecID, doubted.Positions)
+		others, err := s.indexOtherSpecs(ctx, l.SpecID, unverified.Positions)
 		if err != nil {
 			return err
 		}

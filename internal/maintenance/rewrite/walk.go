@@ -49,12 +49,12 @@ func (s *source) walk(ctx context.Context, visit func(*visited) error) error {
 	if err != nil {
 		return err
 	}
-	deletes, doubted, err := plan.DoubtedDeletes(ofDeletes)
+	deletes, unverified, err := plan.UnverifiedDeletes(ofDeletes)
 	if err != nil {
 		return refusal(err, "delete files")
 	}
-	s.equality = indexEquality(doubted.Equality)
-	if s.positions, err = s.deleteTargets.indexPositions(ctx, s.store, doubted.Positions); err != nil {
+	s.equality = indexEquality(unverified.Equality)
+	if s.positions, err = s.deleteTargets.indexPositions(ctx, s.store, unverified.Positions); err != nil {
 		return err
 	}
 	return s.fetch(ctx, s.manifestsOf(false), func(l *manifest.Listed, body []byte) error {

@@ -156,7 +156,7 @@ func (w *worker) replace(ctx context.Context, done []*rewrite.Compacted, total *
 			return void
 		case errors.As(err, &conflict):
 			void = fmt.Errorf("%w; the next run tries again", err)
-		case errors.Is(err, errOvertaken), errors.Is(err, errPostponed), isDoubt(refused):
+		case errors.Is(err, errOvertaken), errors.Is(err, errPostponed), isSkipError(refused):
 			void = err
 		default:
 			return err

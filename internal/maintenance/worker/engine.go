@@ -14,7 +14,7 @@ func (w *worker) clearForEngine(ctx context.Context, t *iceberg.Table) (bool, er
 	if err := w.requireOwnIntactFiles(ctx, t); err != nil {
 		return false, err
 	}
-	if err := rewrite.CheckForEngine(ctx, w.inputs(), t); isDoubt(err) {
+	if err := rewrite.CheckForEngine(ctx, w.inputs(), t); isSkipError(err) {
 		return false, nil // The worker can still compact some files.
 	} else if err != nil {
 		return false, err
@@ -32,8 +32,8 @@ func (w *worker) offerToEngine(ctx context.Context, refusal error) error {
 	if err == nil {
 		err = rewrite.CheckForEngine(ctx, w.inputs(), t.meta)
 	}
-	if isDoubt(err) {
-		return doubtAs(codeOf(err), "%v; no engine gets the table: %v", refusal, err)
+	if isSkipError(err) {
+		return skipErrorf(codeOf(err), "%v; no engine gets the table: %v", refusal, err)
 	}
 	return cmp.Or(err, refusal)
 }

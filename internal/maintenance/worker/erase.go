@@ -182,7 +182,7 @@ func (w *worker) findLeftovers(ctx context.Context) (*leftovers, error) {
 		return nil, err
 	}
 	if outside != "" {
-		return nil, doubtOutside(outside)
+		return nil, skipOutside(outside)
 	}
 	current, _ := storepath.CanonicalObject(t.MetadataLocation) // addTable has checked it
 	var unused []storage.Object

@@ -72,7 +72,7 @@ func (w *worker) readUnlogged(ctx context.Context, t *table, o storage.Object) (
 	case errors.Is(err, storage.ErrNotFound), damaged && (isRecent(t, o) || o.Size == 0) && !errors.Is(damage.Cause, storage.ErrTooLarge):
 		return nil, nil
 	case damaged:
-		return nil, doubtAs(CodeFile, "%s can't be read, so it may belong to another table; delete it if nobody needs it: %v", o.Location, damage.Cause)
+		return nil, skipErrorf(CodeFile, "%s can't be read, so it may belong to another table; delete it if nobody needs it: %v", o.Location, damage.Cause)
 	}
 	return other, err
 }

@@ -61,5 +61,5 @@ func (o *Order) guarded(g Guard, format string, args ...any) error {
 	if o.ignores(g) {
 		return nil
 	}
-	return doubtAs(string(g), "%s %s", fmt.Sprintf(format, args...), g.advice())
+	return skipErrorf(string(g), "%s %s", fmt.Sprintf(format, args...), g.advice())
 }

@@ -37,7 +37,7 @@ func refuseUnreadable(err error) error {
 		return unreadableError(err.Error() + "; restore the file, or remove it from the table")
 	case errors.Is(err, storage.ErrTooShort), errors.Is(err, storage.ErrTooLarge):
 		return unreadableError(err.Error() + "; the table's metadata has another size for the file")
-	case isDoubt(err), errors.Is(err, storage.ErrLink):
+	case isSkipError(err), errors.Is(err, storage.ErrLink):
 		return unreadableError(err.Error())
 	}
 	return err

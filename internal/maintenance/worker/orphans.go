@@ -136,7 +136,7 @@ func (w *worker) survey(ctx context.Context, t *table, live *liveFiles) (*survey
 			return nil, err
 		}
 		if path, err := storepath.CanonicalObject(o.Location); err != nil || path != o.Location || !reach.Inside(location, path) {
-			return nil, doubtAs(CodeFile, "the table's directory has a file whose path can't be compared with others: %q", o.Location)
+			return nil, skipErrorf(CodeFile, "the table's directory has a file whose path can't be compared with others: %q", o.Location)
 		}
 		delete(expected, reach.DigestOf(o.Location))
 		if o.Location == current {
@@ -161,7 +161,7 @@ func (w *worker) survey(ctx context.Context, t *table, live *liveFiles) (*survey
 			example = f.Location
 		}
 	})
-	return nil, cmp.Or(err, doubtAs(CodeFile, "the store does not list %s of the table, such as %s", counted(len(expected), "file"), example))
+	return nil, cmp.Or(err, skipErrorf(CodeFile, "the store does not list %s of the table, such as %s", counted(len(expected), "file"), example))
 }
 
 // writtenDirectories returns the directories in which Iceberg writes a table's files: the defaults, and those of its properties.

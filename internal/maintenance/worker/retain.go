@@ -32,9 +32,9 @@ type Retention struct {
 // Date formats a day that is counted from 1970.
 func Date(day int64) string { return time.Unix(day*24*60*60, 0).UTC().Format(time.DateOnly) }
 
-// doubt returns why a removal needs a confirmation, or "". With a short retention, each new partition may be most of the table.
+// confirmationReason returns why a removal needs a confirmation, or "". With a short retention, each new partition may be most of the table.
 // So one confirmation also covers the partitions that expire later under the same rule.
-func (r *Retention) doubt(e *rewrite.Expired) string {
+func (r *Retention) confirmationReason(e *rewrite.Expired) string {
 	switch last := r.Last; {
 	case r.Registered && !last.Confirmed:
 		return "the table was registered or imported, so the rule may be outdated"
@@ -75,9 +75,9 @@ func (w *worker) retain(ctx context.Context, result *state.JobResult) error {
 		if found, err = rewrite.FindExpired(ctx, w.store, t, int(w.Retention.Last.FieldId), w.Retention.CutoffDay); err != nil || found.Files == 0 {
 			return nil, err
 		}
-		if reason := w.Retention.doubt(found); reason != "" && !w.ignores(GuardExpiredRows) {
+		if reason := w.Retention.confirmationReason(found); reason != "" && !w.ignores(GuardExpiredRows) {
 			clauses := append(describeUnproven(found), w.Retention.describe("would remove", found), reason)
-			err = doubtAs(string(GuardExpiredRows), "%s; to confirm, run floeberg table maintain NAME --only retain --ignore %s", strings.Join(clauses, "; "), GuardExpiredRows)
+			err = skipErrorf(string(GuardExpiredRows), "%s; to confirm, run floeberg table maintain NAME --only retain --ignore %s", strings.Join(clauses, "; "), GuardExpiredRows)
 		}
 		if w.Retention.Scheduled {
 			err = cmp.Or(err, w.RequireNoBranchAtMain(t, "row retention"))
@@ -116,7 +116,7 @@ func (w *worker) previewRetention(ctx context.Context, t *iceberg.Table) (*Previ
 	if found.Files > 0 {
 		summary = append(summary, fmt.Sprintf("these partitions are from %s to %s", Date(found.FirstDay), Date(found.LastDay)))
 	}
-	reason := w.Retention.doubt(found)
+	reason := w.Retention.confirmationReason(found)
 	if reason != "" {
 		summary = append(summary, "the removal will need a second confirmation: "+reason)
 	}

@@ -19,15 +19,15 @@ var errOvertaken = errors.New("other commits came first too often; the next run 
 // errPostponed is returned if a scheduled run has outlasted the gap between two jobs.
 var errPostponed = doubtf("a job may be updating the table now; the next run follows its commit")
 
-// isDoubt reports whether an error is a reason to skip a part, and no failure.
-func isDoubt(err error) bool {
-	var d *doubt
+// isSkipError reports whether an error is a reason to skip a part, and no failure.
+func isSkipError(err error) bool {
+	var d *skipError
 	return errors.As(err, &d) || errors.Is(err, rewrite.ErrRefused)
 }
 
 // needsEngine reports whether an error is a limit of the worker, and no doubt about the table.
 func needsEngine(err error) bool {
-	var d *doubt
+	var d *skipError
 	return errors.Is(err, rewrite.ErrRefused) && !errors.Is(err, rewrite.ErrUnsafe) && !errors.As(err, &d)
 }
 

@@ -36,20 +36,20 @@ type table struct {
 	meta *iceberg.Table
 }
 
-// doubt is a reason to skip a part.
-type doubt struct{ code, reason string }
+// skipError is a reason to skip a part.
+type skipError struct{ code, reason string }
 
-func (d *doubt) Error() string { return d.reason }
+func (d *skipError) Error() string { return d.reason }
 
-func doubtf(format string, args ...any) error { return doubtAs(CodeOther, format, args...) }
+func doubtf(format string, args ...any) error { return skipErrorf(CodeOther, format, args...) }
 
-func doubtAs(code, format string, args ...any) error {
-	return &doubt{code, fmt.Sprintf(format, args...)}
+func skipErrorf(code, format string, args ...any) error {
+	return &skipError{code, fmt.Sprintf(format, args...)}
 }
 
 // codeOf returns the code of a part that an error has ended. Errors other than doubts come from reading and writing files.
 func codeOf(err error) string {
-	if d, ok := errors.AsType[*doubt](err); ok {
+	if d, ok := errors.AsType[*skipError](err); ok {
 		return d.code
 	}
 	if errors.Is(err, errOvertaken) {
@@ -108,7 +108,7 @@ func (w *worker) runPart(ctx context.Context, part Part) error {
 	}
 	if err != nil {
 		switch {
-		case !isDoubt(err):
+		case !isSkipError(err):
 			result.Outcome = Failed
 		case result.FilesBefore > 0:
 			result.Outcome = Partial
@@ -131,7 +131,7 @@ func (w *worker) call(ctx context.Context, c *Call) (reply *Reply, err error) {
 	case w.lost != nil:
 		return nil, w.lost
 	case reply.Refused != "":
-		return nil, &doubt{reply.RefusedCode, reply.Refused}
+		return nil, &skipError{reply.RefusedCode, reply.Refused}
 	}
 	return reply, nil
 }

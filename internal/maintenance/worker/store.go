@@ -23,7 +23,7 @@ type ownStore struct {
 func canonical(location string) (string, error) {
 	path, err := storepath.CanonicalObject(location)
 	if err != nil {
-		return "", doubtAs(CodeFile, "the path %.300q can't be compared with others: it needs a known scheme such as s3: or file:, and no \".\" or \"..\" segment", location)
+		return "", skipErrorf(CodeFile, "the path %.300q can't be compared with others: it needs a known scheme such as s3: or file:, and no \".\" or \"..\" segment", location)
 	}
 	return path, nil
 }
@@ -31,13 +31,13 @@ func canonical(location string) (string, error) {
 func confine(folders []string, location string) (string, error) {
 	path, err := canonical(location)
 	if err == nil && !reach.Inside(folders, path) {
-		err = doubtOutside(location)
+		err = skipOutside(location)
 	}
 	return path, err
 }
 
-func doubtOutside(location string) error {
-	return doubtAs(CodeFile, "%s is not in a directory that the table has alone (floeberg table folders lists them)", location)
+func skipOutside(location string) error {
+	return skipErrorf(CodeFile, "%s is not in a directory that the table has alone (floeberg table folders lists them)", location)
 }
 
 // Get reads a whole file in the table's folders.

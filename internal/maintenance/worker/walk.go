@@ -41,27 +41,27 @@ func (k walk) run(ctx context.Context, snapshots []reach.Snapshot, visit func(re
 		}
 		switch {
 		case f.Damage != nil:
-			return k.doubtAbout(f.Damage)
+			return k.skipDamaged(f.Damage)
 		case !unread:
 			visit(f)
 		case k.lenient:
 		case f.Missing:
-			return doubtAs(CodeFile, "the table is damaged: %s is missing", spelled)
+			return skipErrorf(CodeFile, "the table is damaged: %s is missing", spelled)
 		default:
-			return doubtOutside(spelled)
+			return skipOutside(spelled)
 		}
 		return nil
 	})
 }
 
-func (k walk) doubtAbout(d *reach.Damage) error {
+func (k walk) skipDamaged(d *reach.Damage) error {
 	switch short, _ := errors.AsType[reach.Shortfall](d.Cause); {
 	case k.lenient:
-		return doubtAs(CodeFile, "%v; only expired snapshots need it, so you can delete it", d)
+		return skipErrorf(CodeFile, "%v; only expired snapshots need it, so you can delete it", d)
 	case short.OfList:
-		return doubtAs(string(GuardSummaryCounts), "%v; if no rows are missing, %s", d, GuardSummaryCounts.advice())
+		return skipErrorf(string(GuardSummaryCounts), "%v; if no rows are missing, %s", d, GuardSummaryCounts.advice())
 	}
-	return doubtAs(CodeFile, "%v", d)
+	return skipErrorf(CodeFile, "%v", d)
 }
 
 func ignore(reach.File) {}

@@ -5,8 +5,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// Doubted has the delete files that a caller must read to match them with data files.
-type Doubted struct {
+// Unverified has the delete files that a caller must read to match them with data files.
+type Unverified struct {
 	// Positions lacks the deletion vectors that name their data file.
 	Positions []PositionFile
 	Equality  []EqualityFile
@@ -28,18 +28,18 @@ type EqualityFile struct {
 	Scope string
 }
 
-// DoubtedDeletes is Deletes for a caller that reads the files, because it must not rely on their manifests. Tasks lack
+// UnverifiedDeletes is Deletes for a caller that reads the files, because it must not rely on their manifests. Tasks lack
 // equality deletes, and position deletes in Parquet.
-func (s *Scan) DoubtedDeletes(manifests []*manifest.Manifest) (*Deletes, *Doubted, error) {
-	d := &Deletes{doubted: &Doubted{}}
+func (s *Scan) UnverifiedDeletes(manifests []*manifest.Manifest) (*Deletes, *Unverified, error) {
+	d := &Deletes{unverified: &Unverified{}}
 	if err := s.indexAll(d, manifests); err != nil {
 		return nil, nil, err
 	}
-	return d, d.doubted, nil
+	return d, d.unverified, nil
 }
 
 // setAside records file i of a manifest. It reports whether the file stays out of the index.
-func (d *Doubted) setAside(f deleteFile, p *plan, i int) bool {
+func (d *Unverified) setAside(f deleteFile, p *plan, i int) bool {
 	switch {
 	case f.Content == EqualityDeletes:
 		e := EqualityFile{File: f.File, Sequence: f.sequence}
