@@ -139,7 +139,7 @@ func (c *Call) Recheck(ctx context.Context) error {
 	if err := c.server.opts.Authorizer.Recheck(ctx, c.authorization.readSet); err != nil {
 		return err
 	}
-	return c.recheckDormant(ctx)
+	return c.recheckInapplicable(ctx)
 }
 
 // AuthzRequest returns the authorization request for an action on a resource in this call.

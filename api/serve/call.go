@@ -72,8 +72,8 @@ type authorization struct {
 	readSet []authz.KeyRevision
 	// loads are the tables for which ActionLoadTable was allowed.
 	loads []load
-	// dormant are the restrictions that were found not to apply.
-	dormant []dormant
+	// inapplicable are the restrictions that were found not to apply.
+	inapplicable []inapplicable
 	// grantedIn is the warehouse in which a grant has allowed a write, or nil.
 	grantedIn *string
 }

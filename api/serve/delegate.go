@@ -44,7 +44,7 @@ func (d Delegate) Lineage(document [][]byte, name Document) (*types.Lineage, err
 }
 
 // Split is restriction.Set.Split for the table or view that has a name in a state.
-func (d Delegate) Split(v *state.View, on authz.Resource, set restriction.Set) (applying, dormant restriction.Set, err error) {
+func (d Delegate) Split(v *state.View, on authz.Resource, set restriction.Set) (applying, inapplicable restriction.Set, err error) {
 	return d.call.server.splitIn(v, on, set)
 }
 

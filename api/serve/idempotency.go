@@ -82,7 +82,7 @@ func (c *Call) guards() (all []ledger.Guard) {
 	for _, e := range slices.Concat(c.Principal.ReadSet, c.authorization.readSet) {
 		all = append(all, ledger.Guard{Key: e.Key, Revision: e.Revision})
 	}
-	if c.recheckDormant(c.Request.Context()) != nil {
+	if c.recheckInapplicable(c.Request.Context()) != nil {
 		// No record has this revision, so the call starts over.
 		all = append(all, ledger.Guard{Key: state.RulesMarkKey(c.Warehouse), Revision: math.MaxUint64})
 	}

@@ -54,7 +54,7 @@ func (p permissions) RequireUsable(path []string, view bool, columns func() ([]s
 		kind = catalog.ViewObject
 	}
 	on := Resource(kind, c.Warehouse, catalog.LabelledName{Path: path})
-	set := c.dormantOn(on)
+	set := c.inapplicableOn(on)
 	if len(set) == 0 || !view && c.server.opts.ReadRestrictions && supportsRestrictions(c.Request.Header) {
 		return nil
 	}

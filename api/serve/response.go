@@ -181,7 +181,7 @@ func (s *server) handle(ctx context.Context, c *Call) (*Reply, error) {
 	switch {
 	case !c.Route.Change && c.Read.Consistency == cluster.Stale:
 		// This node's own state has authorized the read, but another table may have taken the name since.
-		recheck = c.recheckDormant(ctx)
+		recheck = c.recheckInapplicable(ctx)
 	case !c.Route.Change || dependsOnState(err):
 		recheck = c.Recheck(ctx)
 	}

@@ -28,10 +28,10 @@ const readRestrictions = "read-restrictions"
 // access to its files requires one. So a reader that does not apply restrictions gets
 // nothing.
 type Reading struct {
-	table    authz.Resource
-	set      restriction.Set
-	dormant  restriction.Set
-	lineages *newest.Cache[*types.Lineage]
+	table        authz.Resource
+	set          restriction.Set
+	inapplicable restriction.Set
+	lineages     *newest.Cache[*types.Lineage]
 	// outline is set only by Call.ReadingOrOutline.
 	outline catalog.Visibility
 }
@@ -57,14 +57,14 @@ func (r Reading) Identity() string {
 // of the table may be read. Name is the document's name in Reply. For a document of the past, today is the table's
 // current one if that differs, and otherwise nil.
 func (r Reading) Bind(document [][]byte, name Document, today [][]byte) (*restriction.Bound, error) {
-	if len(r.set)+len(r.dormant) == 0 {
+	if len(r.set)+len(r.inapplicable) == 0 {
 		return nil, nil
 	}
 	lineage, err := r.lineage(document, name)
 	if err != nil {
 		return nil, err
 	}
-	if applying, _ := r.dormant.Split(lineage); len(applying) > 0 {
+	if applying, _ := r.inapplicable.Split(lineage); len(applying) > 0 {
 		return nil, authn.ErrChanged
 	}
 	bound, err := r.bind(lineage, today)
@@ -103,7 +103,7 @@ func (r Reading) lineage(document [][]byte, name Document) (*types.Lineage, erro
 // change was made, so instead of an error the reader is told to skip every row if the
 // restrictions no longer fit the schema.
 func (r Reading) RestrictionsAfter(document [][]byte, name Document) ([]byte, error) {
-	r.set, r.dormant = slices.Concat(r.set, r.dormant), nil
+	r.set, r.inapplicable = slices.Concat(r.set, r.inapplicable), nil
 	bound, err := r.Bind(document, name, nil)
 	if ledger.KindOf(err) == ledger.KindReadRestricted {
 		bound, err = restriction.NoRows(), nil
@@ -119,7 +119,7 @@ func (c *Call) Reading(ctx context.Context, table authz.Resource) (Reading, erro
 	if err != nil {
 		return Reading{}, err
 	}
-	reading := Reading{table: table, set: set, dormant: c.dormantOn(table), lineages: c.server.lineages}
+	reading := Reading{table: table, set: set, inapplicable: c.inapplicableOn(table), lineages: c.server.lineages}
 	var why string
 	switch {
 	case len(set) == 0:

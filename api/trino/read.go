@@ -50,7 +50,7 @@ func (q *request) readMetadataTable(n name) error {
 
 // readRows returns the restrictions with which the user may read the rows of a table or view. Trino reads a table's files for
 // the user, so the user needs that access too.
-func (q *request) readRows(on authz.Resource) (set, dormant restriction.Set, err error) {
+func (q *request) readRows(on authz.Resource) (set, inapplicable restriction.Set, err error) {
 	load, err := q.needAccess(on.Kind.LoadAction(), on, authz.AccessNone)
 	var files authz.Decision
 	if err == nil && on.Kind == authz.KindTable {
@@ -59,11 +59,11 @@ func (q *request) readRows(on authz.Resource) (set, dormant restriction.Set, err
 	if err != nil {
 		return nil, nil, err
 	}
-	set, dormant, err = q.user.Split(q.state, on, slices.Concat(load.Restrictions, files.Restrictions))
-	if len(dormant) > 0 {
+	set, inapplicable, err = q.user.Split(q.state, on, slices.Concat(load.Restrictions, files.Restrictions))
+	if len(inapplicable) > 0 {
 		q.decision.Decision.Restrictions = set
 	}
-	return set, dormant, err
+	return set, inapplicable, err
 }
 
 // RequireUnrestricted implements authz.Checker. The user must also be allowed to read the table, because Trino's key does the work.

@@ -29,15 +29,15 @@ func (q *request) restrictions(n name) (*sqltext.Restrictions, error) {
 	if err != nil {
 		return nil, err
 	}
-	set, dormant, err := q.readRows(o.Resource)
-	if err != nil || len(set)+len(dormant) == 0 {
+	set, inapplicable, err := q.readRows(o.Resource)
+	if err != nil || len(set)+len(inapplicable) == 0 {
 		return nil, err
 	}
 	if len(set) > 0 && !q.mapping.appliesRestrictions {
 		return nil, deniedNotApplied
 	}
 	if q.action.Operation == "GetRowFilters" {
-		if err := q.checkNoFilterLost(o.Resource, dormant); err != nil {
+		if err := q.checkNoFilterLost(o.Resource, inapplicable); err != nil {
 			return nil, err
 		}
 	}
@@ -46,7 +46,7 @@ func (q *request) restrictions(n name) (*sqltext.Restrictions, error) {
 		return nil, err
 	}
 	// With the dormant ones, masks fail for the columns of another table, which Trino has loaded before a swap of names.
-	translated, err := sqltext.Translate(slices.Concat(set, dormant), lineage)
+	translated, err := sqltext.Translate(slices.Concat(set, inapplicable), lineage)
 	if errors.Is(err, restriction.ErrUnfit) || errors.Is(err, sqltext.ErrUntranslatable) {
 		return nil, deniedUnfit
 	}
@@ -58,8 +58,8 @@ const swapWindowMs = 30_000
 
 // checkNoFilterLost fails a query if a dormant filter applied to the name a moment ago. Trino may have loaded that table or view,
 // and its request for filters has no columns that would show this.
-func (q *request) checkNoFilterLost(on authz.Resource, dormant restriction.Set) error {
-	filters := slices.DeleteFunc(slices.Clone(dormant), func(r *restriction.Restriction) bool { return r.Filter == nil })
+func (q *request) checkNoFilterLost(on authz.Resource, inapplicable restriction.Set) error {
+	filters := slices.DeleteFunc(slices.Clone(inapplicable), func(r *restriction.Restriction) bool { return r.Filter == nil })
 	lost, err := q.appliedRecently(on, filters)
 	if len(lost) > 0 {
 		return serve.BadRequest("The name %s had a table or view with a row filter a moment ago, run the query again in %d seconds", on.Name, swapWindowMs/1000)
@@ -68,8 +68,8 @@ func (q *request) checkNoFilterLost(on authz.Resource, dormant restriction.Set) 
 }
 
 // appliedRecently returns some dormant restrictions that applied to a table or view that had the name within swapWindowMs.
-func (q *request) appliedRecently(on authz.Resource, dormant restriction.Set) (restriction.Set, error) {
-	if len(dormant) == 0 {
+func (q *request) appliedRecently(on authz.Resource, inapplicable restriction.Set) (restriction.Set, error) {
+	if len(inapplicable) == 0 {
 		return nil, nil
 	}
 	nowMs := q.opts.NowIn(q.state)
@@ -86,7 +86,7 @@ func (q *request) appliedRecently(on authz.Resource, dormant restriction.Set) (r
 		}
 		on.Kind = kind
 		for _, revision := range earlier {
-			if applying, _, err := q.user.Split(q.state.At(max(revision, since)), on, dormant); err != nil || len(applying) > 0 {
+			if applying, _, err := q.user.Split(q.state.At(max(revision, since)), on, inapplicable); err != nil || len(applying) > 0 {
 				return applying, err
 			}
 		}

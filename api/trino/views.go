@@ -38,9 +38,9 @@ func (q *request) checkOpenToViews(on authz.Resource) error {
 	if err != nil {
 		return ledger.Unreadable(err)
 	}
-	applying, dormant, err := q.user.Split(q.state, on, rules.Restrictions())
+	applying, inapplicable, err := q.user.Split(q.state, on, rules.Restrictions())
 	if err == nil && len(applying) == 0 {
-		applying, err = q.appliedRecently(on, dormant)
+		applying, err = q.appliedRecently(on, inapplicable)
 	}
 	if err != nil || len(applying) == 0 {
 		return err

@@ -46,16 +46,16 @@ func (s Set) DependsOnColumns() bool {
 }
 
 // Split separates the restrictions that apply to a table or view from those whose columns it never had.
-func (s Set) Split(versions ...*types.Lineage) (applying, dormant Set) {
+func (s Set) Split(versions ...*types.Lineage) (applying, inapplicable Set) {
 	for _, r := range s {
 		labelled := slices.ContainsFunc(r.Masks, func(m Mask) bool { return m.Field != 0 })
 		if !r.IfPresent || labelled || slices.ContainsFunc(versions, r.HasColumnIn) {
 			applying = append(applying, r)
 		} else {
-			dormant = append(dormant, r)
+			inapplicable = append(inapplicable, r)
 		}
 	}
-	return applying, dormant
+	return applying, inapplicable
 }
 
 // FilterFor returns the filter with the names and types of a table or view, or nil if there is none for it.

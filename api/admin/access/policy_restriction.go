@@ -29,8 +29,8 @@ func (a *API) explainRestrictions(ctx context.Context, c *serve.Call, e *policy.
 		}
 	}
 	if lineage != nil {
-		_, dormant := e.Restricted().Split(lineage)
-		e.Restrictions = slices.DeleteFunc(e.Restrictions, func(r cedar.Restricting) bool { return slices.Contains(dormant, r.Restriction) })
+		_, inapplicable := e.Restricted().Split(lineage)
+		e.Restrictions = slices.DeleteFunc(e.Restrictions, func(r cedar.Restricting) bool { return slices.Contains(inapplicable, r.Restriction) })
 		e.Closed, _ = e.Closed.Split(lineage)
 	}
 	if len(e.Closed) > 0 {

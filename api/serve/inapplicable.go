@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// dormant is the restrictions on a name that a call has ignored, because no table or view with their columns had the name.
-type dormant struct {
+// inapplicable is the restrictions on a name that a call has ignored, because no table or view with their columns had the name.
+type inapplicable struct {
 	on  authz.Resource
 	set restriction.Set
 	// revision is that of the state that showed this.
@@ -54,24 +54,24 @@ func (c *Call) narrow(ctx context.Context, on authz.Resource, decision *authz.De
 		return err
 	}
 	decision.Restrictions = applying
-	known := func(d dormant) bool { return d.on.Is(on) && slices.Equal(d.set, rest.set) }
-	if len(rest.set) > 0 && c.Read.Revision == 0 && !slices.ContainsFunc(c.authorization.dormant, known) {
-		c.authorization.dormant = append(c.authorization.dormant, rest)
+	known := func(d inapplicable) bool { return d.on.Is(on) && slices.Equal(d.set, rest.set) }
+	if len(rest.set) > 0 && c.Read.Revision == 0 && !slices.ContainsFunc(c.authorization.inapplicable, known) {
+		c.authorization.inapplicable = append(c.authorization.inapplicable, rest)
 	}
 	return nil
 }
 
-func (c *Call) split(ctx context.Context, on authz.Resource, set restriction.Set) (restriction.Set, dormant, error) {
+func (c *Call) split(ctx context.Context, on authz.Resource, set restriction.Set) (restriction.Set, inapplicable, error) {
 	if !set.DependsOnColumns() {
-		return set, dormant{}, nil
+		return set, inapplicable{}, nil
 	}
 	v, err := c.server.opts.Ledger.View(ctx, ledger.Read{Consistency: cluster.Local, Revision: c.Read.Revision})
 	if err != nil {
-		return set, dormant{}, err
+		return set, inapplicable{}, err
 	}
 	defer v.Close()
 	applying, rest, err := c.server.splitIn(v, on, set)
-	return applying, dormant{on, rest, v.Revision}, err
+	return applying, inapplicable{on, rest, v.Revision}, err
 }
 
 // warehouseOf returns the warehouse of a resource, also for a path without a prefix.
@@ -123,10 +123,10 @@ func (s *server) applyingTo(ctx context.Context, seen *catalog.ObjectVersion, se
 	return applying, nil
 }
 
-// recheckDormant returns authn.ErrChanged if an ignored restriction has applied since. The table's record is no evidence, because
+// recheckInapplicable returns authn.ErrChanged if an ignored restriction has applied since. The table's record is no evidence, because
 // each commit changes it.
-func (c *Call) recheckDormant(ctx context.Context) error {
-	if len(c.authorization.dormant) == 0 {
+func (c *Call) recheckInapplicable(ctx context.Context) error {
+	if len(c.authorization.inapplicable) == 0 {
 		return nil
 	}
 	v, err := c.server.opts.Ledger.View(ctx, ledger.Read{Consistency: cluster.Local})
@@ -134,7 +134,7 @@ func (c *Call) recheckDormant(ctx context.Context) error {
 		return err
 	}
 	defer v.Close()
-	for _, d := range c.authorization.dormant {
+	for _, d := range c.authorization.inapplicable {
 		if d.revision == v.Revision {
 			continue
 		}
@@ -158,9 +158,9 @@ func (c *Call) recheckDormant(ctx context.Context) error {
 	return nil
 }
 
-// dormantOn returns the restrictions on a table that the call has ignored.
-func (c *Call) dormantOn(table authz.Resource) (set restriction.Set) {
-	for _, d := range c.authorization.dormant {
+// inapplicableOn returns the restrictions on a table that the call has ignored.
+func (c *Call) inapplicableOn(table authz.Resource) (set restriction.Set) {
+	for _, d := range c.authorization.inapplicable {
 		if d.on.Is(table) {
 			set = append(set, d.set...)
 		}
