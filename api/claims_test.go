@@ -112,14 +112,14 @@ func TestUndoTakesNoFolderOfAHiddenPurge(t *testing.T) {
 	t.Parallel()
 	l := newSharedLake(t)
 	l.create("n.mine", "here")
-	moment := l.now()
+	at := l.now()
 	l.doAs("writer", 204, "DELETE", tableAt("n.mine"), nil)
 	l.create("n.hidden", "here")
 	l.hide("n.hidden")
 	l.do(204, "DELETE", tableAt("n.hidden")+"?purgeRequested=true", nil)
 	l.doAs("writer", 403, "POST", ownPath+"/undrop", undropOf("n.mine"))
-	if problem := l.preview("writer", "n.mine", moment, "").Steps[0].Problem; problem == nil || !strings.Contains(*problem, "has left files") {
+	if problem := l.preview("writer", "n.mine", at, "").Steps[0].Problem; problem == nil || !strings.Contains(*problem, "has left files") {
 		t.Errorf("the problem is %v", problem)
 	}
-	l.do(200, "POST", ownPath+"/undo", l.undoOf("n.mine", moment))
+	l.do(200, "POST", ownPath+"/undo", l.undoOf("n.mine", at))
 }

@@ -32,11 +32,11 @@ func TestPrincipalSeesItsOwnDropsAndNoOthers(t *testing.T) {
 	l := newSharedLake(t)
 	l.create("n.mine", "")
 	l.create("n.theirs", "")
-	moment := l.now()
+	at := l.now()
 	l.doAs("writer", 204, "DELETE", tableAt("n.mine")+"?purgeRequested=true", nil)
 	l.do(204, "DELETE", tableAt("n.theirs"), nil)
-	events, _ := l.feed("writer", "default@"+moment, client.Object{})
-	for _, told := range []string{fmt.Sprint(events), fmt.Sprint(l.dropped("writer")), l.doAs("writer", 200, "GET", "/v1/default@"+moment+"/namespaces/n/tables", nil).Body.String()} {
+	events, _ := l.feed("writer", "default@"+at, client.Object{})
+	for _, told := range []string{fmt.Sprint(events), fmt.Sprint(l.dropped("writer")), l.doAs("writer", 200, "GET", "/v1/default@"+at+"/namespaces/n/tables", nil).Body.String()} {
 		if !strings.Contains(told, "mine") || strings.Contains(told, "theirs") {
 			t.Errorf("the writer is told: %s", told)
 		}
@@ -44,8 +44,8 @@ func TestPrincipalSeesItsOwnDropsAndNoOthers(t *testing.T) {
 	if others := l.dropped("reader"); len(others) > 0 {
 		t.Errorf("another principal sees %+v", others)
 	}
-	l.doAs("writer", 200, "GET", pathOf("default@"+moment, "table", "n.mine"), nil)
-	l.doAs("writer", 404, "GET", pathOf("default@"+moment, "table", "n.theirs"), nil)
+	l.doAs("writer", 200, "GET", pathOf("default@"+at, "table", "n.mine"), nil)
+	l.doAs("writer", 404, "GET", pathOf("default@"+at, "table", "n.theirs"), nil)
 	l.doAs("writer", 403, "POST", ownPath+"/undrop", undropOf("n.theirs"))
 	l.doAs("writer", 403, "POST", ownPath+"/purge", management.PurgeNow{Path: levels("n.mine"), ID: l.dropped("writer")[0].ID})
 
@@ -107,11 +107,11 @@ func TestPrincipalIsToldOfItsOwnPurge(t *testing.T) {
 	l := newLake(t)
 	l.PutPolicies("", allWrite)
 	l.create("n.t", "")
-	moment := l.now()
+	at := l.now()
 	l.doAs("writer", 204, "DELETE", tableAt("n.t")+"?purgeRequested=true", nil)
-	l.doAs("writer", 410, "GET", pathOf("default@"+moment, "table", "n.t"), nil)
-	l.doAs("reader", 404, "GET", pathOf("default@"+moment, "table", "n.t"), nil)
-	if events, _ := l.feed("writer", "default@"+moment, client.Object{}); !slices.Equal(typesOf(events), []string{"drop-table"}) {
+	l.doAs("writer", 410, "GET", pathOf("default@"+at, "table", "n.t"), nil)
+	l.doAs("reader", 404, "GET", pathOf("default@"+at, "table", "n.t"), nil)
+	if events, _ := l.feed("writer", "default@"+at, client.Object{}); !slices.Equal(typesOf(events), []string{"drop-table"}) {
 		t.Errorf("%+v", events)
 	}
 }

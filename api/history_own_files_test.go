@@ -94,19 +94,19 @@ func TestOnlyAnotherCatalogsNewerFileStopsUndropAndPurge(t *testing.T) {
 			t.Parallel()
 			l := newSharedLake(t)
 			tc.before(l, l.create("n.t", "").MetadataLocation)
-			moment := l.now()
+			at := l.now()
 			drop := func() { l.do(204, "DELETE", tableAt("n.t")+"?purgeRequested=true", nil) }
 			purge := management.PurgeNow{Path: levels("n.t")}
 			if drop(); tc.foreign {
 				l.refused(422, "newer metadata file", "POST", ownPath+"/undrop", undropOf("n.t"))
-				l.refused(409, "newer metadata file", "POST", ownPath+"/undo", l.undoOf("n", moment))
+				l.refused(409, "newer metadata file", "POST", ownPath+"/undo", l.undoOf("n", at))
 				l.refused(422, "newer metadata file", "POST", ownPath+"/purge", purge)
 				l.wantHeldThenCancelled()
 				return
 			}
 			l.do(204, "POST", ownPath+"/undrop", undropOf("n.t"))
 			drop()
-			l.do(200, "POST", ownPath+"/undo", l.undoOf("n", moment))
+			l.do(200, "POST", ownPath+"/undo", l.undoOf("n", at))
 			drop()
 			if l.pass(time.Hour); l.purges() != 1 {
 				t.Errorf("%d purges", l.purges())

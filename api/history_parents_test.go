@@ -92,7 +92,7 @@ func TestHistoryKeepsASnapshotThatForgetsItsParent(t *testing.T) {
 	l.update(toFormat3 + "," + upsertsOn)
 	l.addSnapshot(1, `"operation":"append"`)
 	l.addSnapshot(2, `"operation":"append"`)
-	moment, tag := l.now(), l.do(200, "GET", tableAt("n.t"), nil).Header().Get("ETag")
+	at, tag := l.now(), l.do(200, "GET", tableAt("n.t"), nil).Header().Get("ETag")
 	l.addSnapshot(3, `"operation":"append"`)
 	_, token := l.feed("admin", "default", client.Object{})
 	l.update(expire1)
@@ -103,10 +103,10 @@ func TestHistoryKeepsASnapshotThatForgetsItsParent(t *testing.T) {
 	if w := l.do(200, "GET", tableAt("n.t"), nil); w.Header().Get("ETag") == tag {
 		t.Errorf("the ETag is still %s", tag)
 	}
-	if w := l.do(200, "GET", pathOf("default@"+moment, "table", "n.t"), nil); !strings.Contains(w.Body.String(), `"parent-snapshot-id":1,`) {
+	if w := l.do(200, "GET", pathOf("default@"+at, "table", "n.t"), nil); !strings.Contains(w.Body.String(), `"parent-snapshot-id":1,`) {
 		t.Errorf("the past has changed: %s", w.Body)
 	}
-	l.do(200, "POST", ownPath+"/undo", l.undoOf("n.t", moment))
+	l.do(200, "POST", ownPath+"/undo", l.undoOf("n.t", at))
 	if main := l.load("n.t").Metadata.Refs["main"].SnapshotID; main != 2 || !slices.Equal(l.parents(), []int64{0, 2}) {
 		t.Errorf("after the undo, main is at %d and the parents are %v", main, l.parents())
 	}

@@ -170,8 +170,8 @@ func TestRandomHistories(t *testing.T) {
 			for i := range 240 {
 				if l.change(r); i%12 == 11 {
 					seen[l.now()] = l.responses("default")
-					moments := slices.Sorted(maps.Keys(seen))
-					to := moments[r.IntN(len(moments))]
+					times := slices.Sorted(maps.Keys(seen))
+					to := times[r.IntN(len(times))]
 					undone += apitest.Decode[management.UndoResult](t, l.do(200, "POST", ownPath+"/undo", l.undoOf("n", to))).Done
 					if diff := cmp.Diff(content(t, seen[to]), content(t, l.responses("default"))); diff != "" {
 						t.Fatalf("after the undo to %s (-then +now):\n%s", to, diff)
@@ -181,9 +181,9 @@ func TestRandomHistories(t *testing.T) {
 					seen[now] = l.responses("default")
 				}
 			}
-			for moment, want := range seen {
-				if diff := cmp.Diff(want, l.responses("default@"+moment)); diff != "" {
-					t.Fatalf("at %s (-then +now):\n%s", moment, diff)
+			for at, want := range seen {
+				if diff := cmp.Diff(want, l.responses("default@"+at)); diff != "" {
+					t.Fatalf("at %s (-then +now):\n%s", at, diff)
 				}
 			}
 			if undone < 20 {

@@ -65,10 +65,10 @@ func TestHistoryDoesNotCopyWhatIsUnchanged(t *testing.T) {
 			if grown := l.history().Bytes - before; grown > 2*size { // A rare change keeps a whole value.
 				t.Errorf("%d changes take %d bytes", changes, grown)
 			}
-			for moment, i := range then {
-				got := l.do(200, "GET", "/v1/default@"+moment+"/namespaces/n"+c.path, nil).Body.String()
+			for at, i := range then {
+				got := l.do(200, "GET", "/v1/default@"+at+"/namespaces/n"+c.path, nil).Body.String()
 				if !strings.Contains(got, large) || !strings.Contains(got, fmt.Sprintf(`"z":"v%d"`, i)) {
-					t.Errorf("%s does not have change %d", moment, i)
+					t.Errorf("%s does not have change %d", at, i)
 				}
 			}
 		})
@@ -88,12 +88,12 @@ func crowdedLake(t *testing.T) *lake {
 }
 
 // flood adds 100 KB of history with each commit, and returns the moments after them.
-func (l *lake) flood(warehouse string, commits int) (moments []string) {
+func (l *lake) flood(warehouse string, commits int) (times []string) {
 	for i := range commits {
 		l.do(200, "POST", pathOf(warehouse, "table", "n.t"), commitOf(client.SetProperty("p", noise(i, 100_000))))
-		moments = append(moments, l.now())
+		times = append(times, l.now())
 	}
-	return moments
+	return times
 }
 
 func TestNoWarehousePushesOutTheLastDayOfAnother(t *testing.T) {
@@ -111,7 +111,7 @@ func TestNoWarehousePushesOutTheLastDayOfAnother(t *testing.T) {
 	if h := l.history(); h.CutBySize {
 		t.Errorf("before the limit is reached: %+v", h)
 	}
-	moments := l.flood("busy", 25)
+	times := l.flood("busy", 25)
 	l.pass(0)
 
 	h := l.history()
@@ -119,12 +119,12 @@ func TestNoWarehousePushesOutTheLastDayOfAnother(t *testing.T) {
 		t.Fatalf("%+v", h)
 	}
 	oldest := fmt.Sprint("r", h.Shortened[0].OldestRevision)
-	kept := slices.Index(moments, oldest)
-	for i, moment := range moments {
+	kept := slices.Index(times, oldest)
+	for i, at := range times {
 		if i >= kept {
-			l.refused(200, noise(i, 100_000), "GET", pathOf("busy@"+moment, "table", "n.t"), nil)
+			l.refused(200, noise(i, 100_000), "GET", pathOf("busy@"+at, "table", "n.t"), nil)
 		} else {
-			l.refused(410, "("+oldest+")", "GET", pathOf("busy@"+moment, "table", "n.t"), nil)
+			l.refused(410, "("+oldest+")", "GET", pathOf("busy@"+at, "table", "n.t"), nil)
 		}
 	}
 	l.refused(410, "of warehouse busy", "GET", "/v1/config?warehouse=busy@2h", nil)
@@ -133,7 +133,7 @@ func TestNoWarehousePushesOutTheLastDayOfAnother(t *testing.T) {
 	l.refused(410, oldest, "POST", "/v1/busy/events", client.Object{"continuation-token": busyToken})
 	l.refused(410, oldest, "POST", "/v1/busy/events", client.Object{"since-timestamp-ms": time.Now().Add(2 * day).UnixMilli()})
 	l.refused(200, "commit", "GET", "/management/v1/warehouses/busy/namespaces/n/tables/t/history", nil)
-	if events, _ := l.feed("admin", "busy", client.Object{}); len(events) != len(moments)-1-kept {
+	if events, _ := l.feed("admin", "busy", client.Object{}); len(events) != len(times)-1-kept {
 		t.Errorf("%d events after %s, in %+v", len(events), oldest, h)
 	}
 
@@ -158,9 +158,9 @@ func TestBusyWarehousesShareTheSizeLimit(t *testing.T) {
 	l := crowdedLake(t)
 	own, other := l.flood("default", 12), l.flood("busy", 24)
 	l.pass(0)
-	for warehouse, moments := range map[string][]string{"default": own, "busy": other} {
-		l.do(200, "GET", pathOf(warehouse+"@"+moments[len(moments)-5], "table", "n.t"), nil)
-		l.do(410, "GET", pathOf(warehouse+"@"+moments[len(moments)-7], "table", "n.t"), nil)
+	for warehouse, times := range map[string][]string{"default": own, "busy": other} {
+		l.do(200, "GET", pathOf(warehouse+"@"+times[len(times)-5], "table", "n.t"), nil)
+		l.do(410, "GET", pathOf(warehouse+"@"+times[len(times)-7], "table", "n.t"), nil)
 	}
 	l.do(204, "PATCH", "/management/v1/history", client.Object{"max_bytes": 2 << 20})
 	if h := l.history(); h.CutBySize || len(h.Shortened) != 2 {

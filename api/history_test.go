@@ -129,14 +129,14 @@ func TestHistoryEndsWithItsLimits(t *testing.T) {
 	l := newLake(t)
 	l.create("n.t", "")
 	l.rename("n.t", "n.u")
-	moment := l.now()
+	at := l.now()
 	_, behind := l.feed("admin", "default", client.Object{})
 	l.do(204, "DELETE", tableAt("n.u"), nil)
 	_, current := l.feed("admin", "default", client.Object{})
 	l.pass(7*day - time.Minute)
-	l.do(200, "GET", pathOf("default@"+moment, "table", "n.u"), nil)
+	l.do(200, "GET", pathOf("default@"+at, "table", "n.u"), nil)
 	l.pass(2 * time.Minute)
-	l.refused(410, "oldest", "GET", pathOf("default@"+moment, "table", "n.u"), nil)
+	l.refused(410, "oldest", "GET", pathOf("default@"+at, "table", "n.u"), nil)
 	l.do(404, "POST", ownPath+"/undrop", undropOf("n.u"))
 	l.do(410, "POST", "/v1/default/events", client.Object{"continuation-token": behind})
 	l.do(410, "POST", "/v1/default/events", client.Object{"since-timestamp-ms": 1})
@@ -173,7 +173,7 @@ func TestUndoRemovesOnlyWhatItsCallerKnows(t *testing.T) {
 	for _, name := range []string{"n.a", "n.b", "n.c", "n.d"} {
 		l.create(name, "")
 	}
-	moment := l.now()
+	at := l.now()
 	set := func(as, name string) {
 		l.doAs(as, 200, "POST", tableAt(name), commitOf(client.SetProperty(as, "was here")))
 	}
@@ -181,11 +181,11 @@ func TestUndoRemovesOnlyWhatItsCallerKnows(t *testing.T) {
 	set("writer", "n.b")
 	set("admin", "n.b")
 	set("admin", "n.c")
-	p := l.preview("admin", "n", moment, "writer")
+	p := l.preview("admin", "n", at, "writer")
 	if len(p.Steps) != 2 || p.Steps[0].Skipped != nil || p.Steps[1].Skipped == nil || len(p.Changes) != 3 || p.Changes[2].By.Name != "admin" || p.Changes[0].Summary != "set writer" {
 		t.Fatalf("%+v", p)
 	}
-	req := l.undoOf("n", moment)
+	req := l.undoOf("n", at)
 	req.By = "writer"
 	l.append("n.c", "main")
 	l.append("n.b", "main")
@@ -195,13 +195,13 @@ func TestUndoRemovesOnlyWhatItsCallerKnows(t *testing.T) {
 	}
 
 	set("writer", "n.d")
-	req = l.undoOf("n", moment)
+	req = l.undoOf("n", at)
 	req.By = "writer"
 	set("admin", "n.d")
 	l.refused(409, "n.d has changed since the preview", "POST", ownPath+"/undo", req)
 
 	for _, meanwhile := range []func(){func() { l.append("n.b", "main") }, func() { l.create("n.new", "") }} {
-		req = l.undoOf("n", moment)
+		req = l.undoOf("n", at)
 		meanwhile()
 		before := l.now()
 		if l.refused(409, "has changed since the preview", "POST", ownPath+"/undo", req); l.now() != before {
@@ -215,17 +215,17 @@ func TestUndoKeepsCountersAndLabels(t *testing.T) {
 	l := newLake(t)
 	l.create("n.t", "")
 	kept := l.append("n.t", "main")
-	moment := l.now()
+	at := l.now()
 	_, streamed := l.load("n.t").Append("main", client.NewSnapshotID())
 	streamed[0]["snapshot"].(client.Object)["summary"] = client.Object{"operation": "append", "flink.job-id": "1"}
 	l.do(200, "POST", tableAt("n.t"), commitOf(streamed...))
 	l.do(200, "POST", tableAt("n.t"), `{"requirements":[],"updates":[{"action":"upgrade-format-version","format-version":3},`+
 		`{"action":"add-schema","schema":{"type":"struct","fields":[{"id":2,"name":"b","type":"int","required":false}]}},{"action":"set-current-schema","schema-id":-1}]}`)
 	l.label("n.t", "pii")
-	if p := l.preview("admin", "n.t", moment, ""); !strings.Contains(fmt.Sprint(p.Steps[0].Warnings), "streaming writer") || p.Changes[1].Summary != "format version 3; schema 1 (+b, -a)" {
+	if p := l.preview("admin", "n.t", at, ""); !strings.Contains(fmt.Sprint(p.Steps[0].Warnings), "streaming writer") || p.Changes[1].Summary != "format version 3; schema 1 (+b, -a)" {
 		t.Errorf("%+v", p)
 	}
-	l.do(200, "POST", ownPath+"/undo", l.undoOf("n.t", moment))
+	l.do(200, "POST", ownPath+"/undo", l.undoOf("n.t", at))
 	for _, want := range []string{`"format-version":3`, `"last-sequence-number":2`, `"last-column-id":2`, `"current-schema-id":0`, fmt.Sprint(`"current-snapshot-id":`, kept), "pii"} {
 		l.refused(200, want, "GET", tableAt("n.t"), nil)
 	}
@@ -239,13 +239,13 @@ func TestUndoKeepsRowIDsAndPartitionIDs(t *testing.T) {
 		return fmt.Sprintf(`{"type":"struct","fields":[{"id":1,"name":"a","type":"int","required":%t}]}`, required)
 	}
 	l.do(200, "POST", "/v1/default/namespaces/n/tables", `{"name":"t","properties":{"format-version":"3"},"schema":`+schema(true)+`}`)
-	moment := l.now()
+	at := l.now()
 	l.do(200, "POST", tableAt("n.t"), fmt.Sprintf(`{"requirements":[],"updates":[{"action":"add-schema","schema":%s},{"action":"set-current-schema","schema-id":-1},
 		{"action":"add-spec","spec":{"fields":[{"source-id":1,"name":"a","transform":"identity"}]}},{"action":"set-default-spec","spec-id":-1},
 		{"action":"add-encryption-key","encryption-key":{"key-id":"k","encrypted-key-metadata":"AA=="}},
 		{"action":"add-snapshot","snapshot":{"snapshot-id":7,"sequence-number":1,"timestamp-ms":%d,"manifest-list":%q,"first-row-id":0,"added-rows":20,"summary":{"operation":"append"}}},
 		{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":7}]}`, schema(false), time.Now().UnixMilli(), l.load("n.t").Metadata.Location+"/list"))
-	l.do(200, "POST", ownPath+"/undo", l.undoOf("n.t", moment))
+	l.do(200, "POST", ownPath+"/undo", l.undoOf("n.t", at))
 	for _, want := range []string{`"next-row-id":20`, `"last-partition-id":1000`, `"key-id":"k"`, `"current-schema-id":1`, `"default-spec-id":0`, `"total-records":"0"`} {
 		l.refused(200, want, "GET", tableAt("n.t"), nil)
 	}
@@ -257,19 +257,19 @@ func TestPreviewWarns(t *testing.T) {
 	l.PutPolicies("", `permit (principal, action, resource); forbid (principal in Floeberg::Group::"writer", action, resource) when { resource has top && resource.top == "hr" };`)
 	l.do(200, "POST", "/v1/default/namespaces", client.Object{"namespace": levels("hr")})
 	l.do(200, "POST", "/v1/default/namespaces/n/tables", `{"name":"t","properties":{"format-version":"1"},"schema":`+column+`}`)
-	moment := l.now()
+	at := l.now()
 	l.rename("n.t", "hr.t")
 	l.do(200, "POST", tableAt("hr.t"), `{"requirements":[],"updates":[
 		{"action":"add-schema","schema":{"type":"struct","fields":[{"id":2,"name":"b","type":"int","required":false}]}},{"action":"set-current-schema","schema-id":-1},
 		{"action":"add-spec","spec":{"fields":[{"source-id":2,"name":"b","transform":"identity"}]}},{"action":"set-default-spec","spec-id":-1}]}`)
 	l.rename("hr.t", "n.t")
-	told := fmt.Sprint(l.preview("writer", "n.t", moment, "").Steps[0].Warnings)
+	told := fmt.Sprint(l.preview("writer", "n.t", at, "").Steps[0].Warnings)
 	for _, want := range []string{"partitioning by b", "format 2", "hidden from you"} {
 		if !strings.Contains(told, want) {
 			t.Errorf("no %q in %s", want, told)
 		}
 	}
-	l.refused(404, "has the name n.typo", "GET", ownPath+"/undo?path=n%1Ftypo&to="+moment, nil)
+	l.refused(404, "has the name n.typo", "GET", ownPath+"/undo?path=n%1Ftypo&to="+at, nil)
 }
 
 func TestPurgeOfADroppedTableSparesItsSuccessor(t *testing.T) {
@@ -296,10 +296,10 @@ func TestEventCountLeavesOutHiddenTables(t *testing.T) {
 		changes = append(changes, change)
 	}
 	l.label("n.hidden", "pii")
-	moment := l.now()
+	at := l.now()
 	l.do(204, "POST", "/v1/default/transactions/commit", client.Object{"table-changes": changes})
 	for as, want := range map[string]int{"admin": 2, "reader": 1} {
-		if events, _ := l.feed(as, "default@"+moment, client.Object{"page-size": 1}); len(events) != want || events[0].Count != want {
+		if events, _ := l.feed(as, "default@"+at, client.Object{"page-size": 1}); len(events) != want || events[0].Count != want {
 			t.Errorf("%s gets %+v", as, events)
 		}
 	}
@@ -327,20 +327,20 @@ func TestWhatCantComeBackIsNamed(t *testing.T) {
 		l.create(name, "")
 	}
 	old := l.append("n.expired", "main")
-	moment := l.now()
+	at := l.now()
 	l.append("n.expired", "main")
 	l.do(200, "POST", tableAt("n.expired"), commitOf(client.Object{"action": "remove-snapshots", "snapshot-ids": []int64{old}}))
 	removed := l.append("n.fine", "main")
 	l.do(204, "DELETE", tableAt("n.replaced")+"?purgeRequested=true", nil)
 	successor := l.create("n.replaced", "")
-	l.refused(410, "has expired", "GET", pathOf("default@"+moment, "table", "n.expired"), nil)
-	l.refused(410, "purged", "GET", pathOf("default@"+moment, "table", "n.replaced"), nil)
-	req := l.undoOf("n", moment)
+	l.refused(410, "has expired", "GET", pathOf("default@"+at, "table", "n.expired"), nil)
+	l.refused(410, "purged", "GET", pathOf("default@"+at, "table", "n.replaced"), nil)
+	req := l.undoOf("n", at)
 	l.refused(409, "has expired", "POST", ownPath+"/undo", req)
 	req.Partial = true
 	l.do(200, "POST", ownPath+"/undo", req)
 	if l.load("n.fine").Metadata.Current() == removed || l.load("n.expired").Metadata.Current() == 0 || l.load("n.replaced").Metadata.UUID != successor.Metadata.UUID {
-		t.Errorf("%+v", l.preview("admin", "n", moment, ""))
+		t.Errorf("%+v", l.preview("admin", "n", at, ""))
 	}
 }
 
@@ -348,12 +348,12 @@ func TestLargeUndoTakesSteps(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
 	l := newLake(t)
-	moment := l.now()
+	at := l.now()
 	l.do(200, "POST", "/v1/default/namespaces", client.Object{"namespace": levels("n.many")})
 	for i := range 1001 {
 		l.create(fmt.Sprint("n.many.t", i), "")
 	}
-	req := l.undoOf("n", moment)
+	req := l.undoOf("n", at)
 	for _, want := range [][2]int{{1000, 2}, {2, 0}, {0, 0}} {
 		if got := apitest.Decode[management.UndoResult](t, l.do(200, "POST", ownPath+"/undo", req)); [2]int{got.Done, got.Left} != want {
 			t.Fatalf("%+v, want %v", got, want)
@@ -377,7 +377,7 @@ func TestThePastHidesWhatIsHiddenToday(t *testing.T) {
 		l.create(name, "")
 	}
 	l.label("n.secret_once", "pii")
-	moment := l.now()
+	at := l.now()
 	l.rename("n.secret_moved", "hr.secret")
 	l.label("n.secret_labelled", "pii")
 	l.label("n.secret_dropped", "pii")
@@ -392,14 +392,14 @@ func TestThePastHidesWhatIsHiddenToday(t *testing.T) {
 	l.append("n.secret_labelled", "main")
 	for as, seesDropped := range map[string]bool{"reader": false, "auditor": true} {
 		events, _ := l.feed(as, "default", client.Object{})
-		told := fmt.Sprint(events, l.dropped(as), l.preview(as, "n", moment, ""), l.doAs(as, 200, "GET", "/v1/default@"+moment+"/namespaces/n/tables", nil).Body)
+		told := fmt.Sprint(events, l.dropped(as), l.preview(as, "n", at, ""), l.doAs(as, 200, "GET", "/v1/default@"+at+"/namespaces/n/tables", nil).Body)
 		if strings.Contains(told, "secret") || !strings.Contains(told, "open") || strings.Contains(told, "gone") != seesDropped {
 			t.Errorf("%s is told: %s", as, told)
 		}
 		for _, name := range hidden {
 			for _, ask := range []func(string) string{
 				func(name string) string {
-					return seen(l.send(as, "GET", pathOf("default@"+moment, "table", name), nil))
+					return seen(l.send(as, "GET", pathOf("default@"+at, "table", name), nil))
 				},
 				func(name string) string { return seen(l.send(as, "POST", ownPath+"/undrop", undropOf(name))) },
 				func(name string) string {
@@ -420,14 +420,14 @@ func TestUndoNeedsThePermissionsOfItsSteps(t *testing.T) {
 	l.PutPolicies("", `permit (principal in Floeberg::Group::"admin", action, resource); permit (principal, action in Floeberg::Action::"Read", resource);
 		forbid (principal, action == Floeberg::Action::"DropTable", resource) when { resource.labels.contains("protected") };`)
 	l.create("n.old", "")
-	moment := l.now()
+	at := l.now()
 	l.append("n.old", "main")
-	if w := l.doAs("reader", 409, "POST", ownPath+"/undo", l.undoOf("n", moment)); !strings.Contains(w.Body.String(), "CommitTable") {
+	if w := l.doAs("reader", 409, "POST", ownPath+"/undo", l.undoOf("n", at)); !strings.Contains(w.Body.String(), "CommitTable") {
 		t.Error(w.Body)
 	}
 	l.create("n.new", "")
 	l.label("n.new", "protected")
-	l.refused(409, "DropTable", "POST", ownPath+"/undo", l.undoOf("n", moment))
+	l.refused(409, "DropTable", "POST", ownPath+"/undo", l.undoOf("n", at))
 	l.do(403, "POST", ownPath+"/purge", management.PurgeNow{Path: levels("n.new")})
 }
 
@@ -437,10 +437,10 @@ func TestUndoLeavesNoNameEmptyForLackOfPermissions(t *testing.T) {
 	l.PutPolicies("", `permit (principal in Floeberg::Group::"admin", action, resource);
 		permit (principal, action in [Floeberg::Action::"Read", Floeberg::Action::"Write"], resource);`)
 	l.create("n.t", "")
-	moment := l.now()
+	at := l.now()
 	l.do(204, "DELETE", tableAt("n.t"), nil)
 	l.create("n.t", "")
-	if w := l.doAs("writer", 409, "POST", ownPath+"/undo", l.undoOf("n", moment)); !strings.Contains(w.Body.String(), "LoadDropped") {
+	if w := l.doAs("writer", 409, "POST", ownPath+"/undo", l.undoOf("n", at)); !strings.Contains(w.Body.String(), "LoadDropped") {
 		t.Error(w.Body)
 	}
 }
@@ -473,7 +473,7 @@ func TestForgetEndsWhatIsOlderThanTheHistory(t *testing.T) {
 	}
 }
 
-func TestMoments(t *testing.T) {
+func TestPointsInTime(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)
 	l.create("n.t", "")
@@ -481,8 +481,8 @@ func TestMoments(t *testing.T) {
 	revision := l.now()
 	then := time.UnixMilli(int64(l.Log.NowMs())).Add(-time.Minute).In(time.FixedZone("", 3600)).Format(time.RFC3339)
 	l.rename("n.t", "n.u")
-	for _, moment := range []string{revision, "1m", then, strings.Replace(then, "+", "%2B", 1)} {
-		l.refused(200, `"prefix":"default@`+revision+`"`, "GET", "/v1/config?warehouse=default@"+moment, nil)
+	for _, at := range []string{revision, "1m", then, strings.Replace(then, "+", "%2B", 1)} {
+		l.refused(200, `"prefix":"default@`+revision+`"`, "GET", "/v1/config?warehouse=default@"+at, nil)
 	}
 	l.do(204, "HEAD", pathOf("default%40"+revision, "table", "n.t"), nil)
 	l.refused(403, "as it was", "DELETE", pathOf("default@"+revision, "table", "n.t"), nil)
@@ -501,12 +501,12 @@ func TestANewWarehouseHasNoPastOfItsName(t *testing.T) {
 	create := client.Object{"name": "w", "root": l.Made() + "/w"}
 	l.do(200, "POST", "/management/v1/warehouses", create)
 	l.do(200, "POST", "/v1/w/namespaces", client.Object{"namespace": levels("secret")})
-	moment := l.now()
+	at := l.now()
 	_, token := l.feed("admin", "w", client.Object{})
 	l.do(204, "DELETE", "/v1/w/namespaces/secret", nil)
 	l.do(204, "DELETE", "/management/v1/warehouses/w", nil)
 	l.do(200, "POST", "/management/v1/warehouses", create)
-	l.refused(410, "before warehouse w", "GET", "/v1/w@"+moment+"/namespaces", nil)
+	l.refused(410, "before warehouse w", "GET", "/v1/w@"+at+"/namespaces", nil)
 	l.do(410, "POST", "/v1/w/events", client.Object{"continuation-token": token})
 	l.refused(200, `"dropped":[]`, "GET", "/management/v1/warehouses/w/dropped?kind=namespace", nil)
 	l.refused(200, `"events":[]`, "POST", "/v1/w/events", nil)
@@ -516,7 +516,7 @@ func TestFeedFiltersWaitsAndRefusesLostPositions(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)
 	id := l.create("n.t", "").Metadata.UUID
-	committed, moment := l.history().NewestRevision, l.now()
+	committed, at := l.history().NewestRevision, l.now()
 	l.create("n.other", "")
 	l.rename("n.t", "n.u")
 	l.label("n.u", "a")
@@ -532,9 +532,9 @@ func TestFeedFiltersWaitsAndRefusesLostPositions(t *testing.T) {
 			t.Errorf("%v: %v, want %s", *query, typesOf(events), want)
 		}
 	}
-	events, token := l.feed("admin", "default@"+moment, client.Object{"operation-types": []string{"create-table", "drop-table"}})
+	events, token := l.feed("admin", "default@"+at, client.Object{"operation-types": []string{"create-table", "drop-table"}})
 	if len(events) != 1 {
-		t.Errorf("since %s: %v", moment, events)
+		t.Errorf("since %s: %v", at, events)
 	}
 	l.do(400, "POST", "/v1/default/events", client.Object{"object-types": []string{"tabel"}})
 	l.do(400, "POST", "/v1/other/events", client.Object{"continuation-token": token})
@@ -559,7 +559,7 @@ func TestFeedFiltersWaitsAndRefusesLostPositions(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.refused(410, "recovery", "POST", "/v1/default/events", client.Object{"continuation-token": token})
-	if events, _ := l.feed("admin", "default@"+moment, client.Object{}); len(events) != 5 {
+	if events, _ := l.feed("admin", "default@"+at, client.Object{}); len(events) != 5 {
 		t.Errorf("after the recovery: %v", typesOf(events))
 	}
 }

@@ -133,7 +133,7 @@ func newTenants(t *testing.T, adjust ...func(*serve.Options)) *tenants {
 	out := &tenants{Site: s, routes: append(protocol, managed...)}
 	opts := s.Options("n1")
 	opts.ReadRestrictions = true
-	opts.Audit, opts.Moments = log, c.History
+	opts.Audit, opts.Timeline = log, c.History
 	opts.Metrics = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "up 1") })
 	opts.Open = append(rest.Open(rest.OpenOptions{}), described...)
 	for _, a := range adjust {

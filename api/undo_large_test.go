@@ -16,14 +16,14 @@ func TestWhatAnUndoKeepsDoesNotStopItsNextTransaction(t *testing.T) {
 	l := newLake(t)
 	l.create("n.a", "")
 	l.create("n.b", "")
-	moment := l.now()
+	at := l.now()
 	const property = `{"action":"set-properties","updates":{"k":"v"}}`
 	l.alter("n.a", `{"action":"upgrade-format-version","format-version":3}`, property)
 	l.alter("n.b", property)
 	for i := range 999 {
 		l.create(fmt.Sprint("n.t", i), "")
 	}
-	req := l.undoOf("n", moment)
+	req := l.undoOf("n", at)
 	for _, want := range [][2]int{{1000, 1}, {1, 0}} {
 		if got := apitest.Decode[management.UndoResult](t, l.do(200, "POST", ownPath+"/undo", req)); [2]int{got.Done, got.Left} != want {
 			t.Fatalf("%+v, want %v", got, want)

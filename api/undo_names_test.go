@@ -30,12 +30,12 @@ func TestUndoOfASwapLeavesTheNameFilled(t *testing.T) {
 			l := newLake(t)
 			l.PutPolicies("", adminAndWriters)
 			old, built := l.create("n.t", ""), l.create("n.tmp", "")
-			moment := l.now()
+			at := l.now()
 			l.rename("n.t", "n.backup")
 			l.rename("n.tmp", "n.t")
 			l.do(204, "DELETE", tableAt("n.backup")+tc.drop, nil)
-			req, want := l.undoOf("n.t", moment), old
-			if p := l.preview(tc.as, "n.t", moment, ""); p.Whole() != tc.back {
+			req, want := l.undoOf("n.t", at), old
+			if p := l.preview(tc.as, "n.t", at, ""); p.Whole() != tc.back {
 				t.Errorf("%+v", p)
 			}
 			if !tc.back {
@@ -55,13 +55,13 @@ func TestUndoFillsTheNamesThatItVacates(t *testing.T) {
 	l := newLake(t)
 	a, b := l.create("n.a", ""), l.create("n.b", "")
 	l.create("n.other", "")
-	moment := l.now()
+	at := l.now()
 	l.rename("n.b", "n.c")
 	l.rename("n.a", "n.b")
 	other := l.append("n.other", "main")
-	l.undo("n.a", moment)
+	l.undo("n.a", at)
 	if l.load("n.a").Metadata.UUID != a.Metadata.UUID || l.load("n.b").Metadata.UUID != b.Metadata.UUID || l.load("n.other").Metadata.Current() != other {
-		t.Errorf("%+v", l.preview("admin", "n", moment, ""))
+		t.Errorf("%+v", l.preview("admin", "n", at, ""))
 	}
 }
 
@@ -70,10 +70,10 @@ func TestUndoByOnePrincipalLeavesNoNameEmpty(t *testing.T) {
 	l := newLake(t)
 	l.PutPolicies("", adminAndWriters)
 	l.create("n.t", "")
-	moment := l.now()
+	at := l.now()
 	l.do(204, "DELETE", tableAt("n.t"), nil)
 	l.doAs("writer", 200, "POST", "/v1/default/namespaces/n/tables", `{"name":"t","schema":`+column+`}`)
-	req := l.undoOf("n", moment)
+	req := l.undoOf("n", at)
 	req.By = "writer"
 	l.refused(200, "does not come back", "POST", ownPath+"/undo", req)
 	l.load("n.t")
@@ -84,13 +84,13 @@ func TestEachStepOfALargeUndoLeavesNamesFilled(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)
 	old := l.create("n.a", "")
-	moment := l.now()
+	at := l.now()
 	l.do(204, "DELETE", tableAt("n.a"), nil)
 	l.create("n.a", "")
 	for i := range 1000 {
 		l.create(fmt.Sprint("n.t", i), "")
 	}
-	result := apitest.Decode[management.UndoResult](t, l.do(200, "POST", ownPath+"/undo", l.undoOf("n", moment)))
+	result := apitest.Decode[management.UndoResult](t, l.do(200, "POST", ownPath+"/undo", l.undoOf("n", at)))
 	if result.Left != 1 || l.load("n.a").Metadata.UUID != old.Metadata.UUID {
 		t.Errorf("%+v", result)
 	}
@@ -103,10 +103,10 @@ func TestUndoTellsOfObjectsWhosePastIsHidden(t *testing.T) {
 	l.do(200, "POST", "/v1/default/namespaces", client.Object{"namespace": levels("hr")})
 	l.create("hr.secret", "")
 	l.create("n.gone", "")
-	moment := l.now()
+	at := l.now()
 	l.rename("hr.secret", "n.open")
 	l.do(204, "DELETE", tableAt("n.gone"), nil)
-	p := l.preview("writer", "n", moment, "")
+	p := l.preview("writer", "n", at, "")
 	told := fmt.Sprint(p.Remarks(func(path []string) string { return strings.Join(path, ".") }), p)
 	if !strings.Contains(told, "not back: n.open") || !strings.Contains(told, "LoadDropped") || strings.Contains(told, "secret") || strings.Contains(told, "gone") {
 		t.Error(told)
@@ -127,16 +127,16 @@ func TestAnEnginesCompactionIsNoAuthor(t *testing.T) {
 	l.create("n.t", "")
 	l.create("n.faked", "")
 	good, genuine := write("admin", "n.t", "append"), write("admin", "n.faked", "append")
-	moment := l.now()
+	at := l.now()
 	write("writer", "n.t", "append")
 	write("admin", "n.t", "replace")
-	req := l.undoOf("n", moment)
+	req := l.undoOf("n", at)
 	req.By = "writer"
 	if l.do(200, "POST", ownPath+"/undo", req); l.load("n.t").Metadata.Current() != good {
 		t.Error("the writer's rows stay")
 	}
 	write("writer", "n.faked", "replace")
-	if l.undo("n", moment); l.load("n.faked").Metadata.Current() != genuine {
+	if l.undo("n", at); l.load("n.faked").Metadata.Current() != genuine {
 		t.Error("a commit that only claims to be maintenance stays")
 	}
 }
@@ -147,12 +147,12 @@ func TestUndoOfATableBringsItsNamespacesBack(t *testing.T) {
 	l.do(200, "POST", "/v1/default/namespaces", client.Object{"namespace": levels("n.in")})
 	l.create("n.in.t", "")
 	l.create("n.in.other", "")
-	moment := l.now()
+	at := l.now()
 	for _, path := range []string{tableAt("n.in.t"), tableAt("n.in.other"), "/v1/default/namespaces/n%1Fin", "/v1/default/namespaces/n"} {
 		l.do(204, "DELETE", path, nil)
 	}
 	l.refused(404, "namespace undrop", "POST", ownPath+"/undrop", undropOf("n.in.t"))
-	l.undo("n.in.t", moment)
+	l.undo("n.in.t", at)
 	l.load("n.in.t")
 	l.do(404, "GET", tableAt("n.in.other"), nil)
 }
@@ -170,10 +170,10 @@ func TestPreviewOfASwapFollowsTheName(t *testing.T) {
 		}
 		l.do(200, "POST", tableAt(name), commitOf(updates...))
 	}
-	moment := l.now()
+	at := l.now()
 	l.do(204, "DELETE", tableAt("n.t")+"?purgeRequested=true", nil)
 	l.rename("n.tmp", "n.t")
-	p := l.preview("admin", "n.t", moment, "")
+	p := l.preview("admin", "n.t", at, "")
 	s := &p.Steps[1]
 	now, after := p.RowsByName()(s)
 	if told := fmt.Sprint(s.Warnings); now != "3" || after != "1000" || !strings.Contains(told, "Streaming readers") || !strings.Contains(told, "purge") {
@@ -187,9 +187,9 @@ func TestUndoIsNotWholeWithoutATableThatLeftItsCallersSight(t *testing.T) {
 	l.PutPolicies("", adminAndWriters+`forbid (principal in Floeberg::Group::"writer", action, resource) when { resource has top && resource.top == "hr" };`)
 	l.do(200, "POST", "/v1/default/namespaces", client.Object{"namespace": levels("hr")})
 	l.create("n.t", "")
-	moment := l.now()
+	at := l.now()
 	l.rename("n.t", "hr.t")
-	if w := l.doAs("writer", 409, "POST", ownPath+"/undo", l.undoOf("n", moment)); strings.Contains(w.Body.String(), "hr") {
+	if w := l.doAs("writer", 409, "POST", ownPath+"/undo", l.undoOf("n", at)); strings.Contains(w.Body.String(), "hr") {
 		t.Error(w.Body)
 	}
 }

@@ -115,20 +115,20 @@ func TestUndoNarrowsNoColumn(t *testing.T) {
 			l := newLake(t)
 			l.do(200, "POST", "/v1/default/namespaces/n/tables", `{"name":"t","schema":`+tc.then+`}`)
 			l.write("n.t")
-			moment := l.now()
+			at := l.now()
 			for _, schema := range tc.later {
 				l.alter("n.t", removeMain+setSchema(schema))
 				l.write("n.t")
 			}
-			if kept := fmt.Sprint(l.preview("admin", "n.t", moment, "").Steps[0].Kept); kept != tc.kept {
+			if kept := fmt.Sprint(l.preview("admin", "n.t", at, "").Steps[0].Kept); kept != tc.kept {
 				t.Errorf("the preview keeps %s, want %s", kept, tc.kept)
 			}
-			l.undo("n.t", moment)
+			l.undo("n.t", at)
 			if got := l.layout("n.t").columns(); got != tc.after {
 				t.Errorf("got %s, want %s", got, tc.after)
 			}
 			done := l.now()
-			if l.undo("n.t", moment); l.now() != done {
+			if l.undo("n.t", at); l.now() != done {
 				t.Error("the same undo has changed the table again")
 			}
 		})
@@ -139,9 +139,9 @@ func TestUndoSaysThatAnOptionalColumnIdentifiesNoRow(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)
 	l.do(200, "POST", "/v1/default/namespaces/n/tables", `{"name":"t","schema":{"type":"struct","identifier-field-ids":[1],"fields":[`+field(1, "int", true)+`]}}`)
-	moment := l.now()
+	at := l.now()
 	l.alter("n.t", setSchema(structOf(field(1, "int", false))))
-	p := l.preview("admin", "n.t", moment, "")
+	p := l.preview("admin", "n.t", at, "")
 	if s := p.Steps[0]; !strings.Contains(fmt.Sprint(s.Warnings), "identifier fields") || len(s.Actions) > 0 || !p.Whole() {
 		t.Errorf("%+v", p)
 	}
@@ -168,13 +168,13 @@ func TestUndoRemovesWhatDoesNotFitAndCanBeUndone(t *testing.T) {
 			t.Parallel()
 			l := newLake(t)
 			l.do(200, "POST", "/v1/default/namespaces/n/tables", `{"name":"t","schema":`+structOf(field(1, "string", false))+`}`)
-			good, moment := l.write("n.t"), l.now()
+			good, at := l.write("n.t"), l.now()
 			l.alter("n.t", tc.change)
 			bad, changed, before := l.write("n.t"), l.now(), l.layout("n.t")
-			if told := fmt.Sprint(l.preview("admin", "n.t", moment, "").Steps[0].Warnings); strings.Contains(told, "removes 1 of the later snapshots") != (tc.snapshots == 1) {
+			if told := fmt.Sprint(l.preview("admin", "n.t", at, "").Steps[0].Warnings); strings.Contains(told, "removes 1 of the later snapshots") != (tc.snapshots == 1) {
 				t.Error(told)
 			}
-			l.undo("n.t", moment)
+			l.undo("n.t", at)
 			m, fields := l.layout("n.t"), 0
 			for _, spec := range m.Specs {
 				fields += len(spec.Fields)
@@ -204,14 +204,14 @@ func TestTagWithoutItsSnapshotStopsNoUndo(t *testing.T) {
 	old := l.write("n.t")
 	tag("moved", old)
 	tag("removed", old)
-	good, moment := l.write("n.t"), l.now()
+	good, at := l.write("n.t"), l.now()
 	tag("moved", good)
 	l.alter("n.t", fmt.Sprintf(`{"action":"remove-snapshots","snapshot-ids":[%d]}`, old))
 	l.write("n.t")
-	if kept := fmt.Sprint(l.preview("admin", "n", moment, "").Steps[0].Kept); kept != "[today's tag moved the removal of tag removed]" {
+	if kept := fmt.Sprint(l.preview("admin", "n", at, "").Steps[0].Kept); kept != "[today's tag moved the removal of tag removed]" {
 		t.Error(kept)
 	}
-	if l.undo("n", moment); l.layout("n.t").Current != good {
+	if l.undo("n", at); l.layout("n.t").Current != good {
 		t.Errorf("%+v", l.layout("n.t"))
 	}
 }
@@ -226,9 +226,9 @@ func TestPreviewCountsRowsAndNamesStreams(t *testing.T) {
 		l.do(200, "POST", tableAt("n.t"), commitOf(updates...))
 	}
 	write(client.Object{"operation": "append", "total-records": "10", "flink.job-id": "early"})
-	moment := l.now()
+	at := l.now()
 	write(client.Object{"operation": "delete", "total-records": "10", "total-position-deletes": "7", "total-delete-files": "1", "flink.job-id": "late"})
-	p := l.preview("admin", "n.t", moment, "")
+	p := l.preview("admin", "n.t", at, "")
 	s := &p.Steps[0]
 	if now, after := p.RowsByName()(s); now != "about 3" || after != "10" {
 		t.Errorf("%s rows become %s", now, after)
@@ -242,10 +242,10 @@ func TestUndoKeepsTheProtectionOfSharedFiles(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)
 	l.create("n.t", "")
-	moment := l.now()
+	at := l.now()
 	l.alter("n.t", `{"action":"set-properties","updates":{"gc.enabled":"false","a":"b"}}`)
-	kept := l.preview("admin", "n.t", moment, "").Steps[0].Kept
-	l.undo("n.t", moment)
+	kept := l.preview("admin", "n.t", at, "").Steps[0].Kept
+	l.undo("n.t", at)
 	if left := l.load("n.t").Metadata.Properties; left["gc.enabled"] != "false" || left["a"] != "" || fmt.Sprint(kept) != "[gc.enabled=false]" {
 		t.Errorf("the table has %v, and the preview keeps %v", left, kept)
 	}
@@ -256,8 +256,8 @@ func TestNoColumnGetsTheNameOfAnEarlierPartitionField(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)
 	l.do(200, "POST", "/v1/default/namespaces/n/tables", `{"name":"t","schema":`+structOf(field(1, "int", false))+`}`)
-	moment := l.now()
+	at := l.now()
 	l.alter("n.t", `{"action":"add-spec","spec":{"fields":[{"source-id":1,"name":"c2","transform":"bucket[2]"}]}},{"action":"set-default-spec","spec-id":-1}`)
-	l.undo("n.t", moment)
+	l.undo("n.t", at)
 	l.refused(400, "give the column another one", "POST", tableAt("n.t"), `{"requirements":[],"updates":[`+setSchema(structOf(field(1, "int", false), field(2, "int", false)))+`]}`)
 }

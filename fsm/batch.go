@@ -14,9 +14,9 @@ import (
 type batch struct {
 	rows   *pebble.Batch
 	recent *recent
-	pos    moment
+	pos    appliedState
 	// before is the stored bookkeeping at the start of the batch.
-	before moment
+	before appliedState
 	// marks are the positions of the state after each entry.
 	marks []position
 	// moved is set once an entry is in the batch, heard once one of the entries had a time.
@@ -41,7 +41,7 @@ type batch struct {
 	pending [][]byte
 }
 
-func newBatch(s *store, from *moment, nextExpiry uint64) *batch {
+func newBatch(s *store, from *appliedState, nextExpiry uint64) *batch {
 	return &batch{
 		rows:       s.db.NewIndexedBatch(),
 		recent:     &s.recent,

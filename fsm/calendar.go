@@ -12,7 +12,7 @@ import (
 )
 
 // replicatedMs returns replicated time.
-func (m *moment) replicatedMs() uint64 { return m.calendar.Time(m.steadyMs) }
+func (m *appliedState) replicatedMs() uint64 { return m.calendar.Time(m.steadyMs) }
 
 // calendarKey is the row of SpaceSystem with the calendar. A cluster whose time was never set has no such row.
 //
@@ -128,7 +128,7 @@ func (b *batch) moveTimelineBack(nowMs, byMs uint64, gaps calendar.Gaps) error {
 
 // continueTime takes over the calendar of a restored state. The cluster keeps its own times, and the restored values expire at the
 // same replicated times as they would have.
-func (b *batch) continueTime(restored moment) error {
+func (b *batch) continueTime(restored appliedState) error {
 	if b.pos.version < command.SetTimeVersion {
 		b.pos.steadyMs = max(b.pos.steadyMs, restored.steadyMs)
 		return nil

@@ -38,7 +38,7 @@ type Machine struct {
 
 	// pos is the current position. commits is odd while a batch is being written to the store. If it is even and
 	// unchanged before and after a snapshot of the store was taken, pos belongs to that snapshot.
-	pos     atomic.Pointer[moment]
+	pos     atomic.Pointer[appliedState]
 	commits atomic.Uint64
 
 	history history
@@ -50,8 +50,8 @@ type Machine struct {
 
 var _ raft.BatchingFSM = (*Machine)(nil)
 
-// moment is a position of the state and the time at which this node reached it.
-type moment struct {
+// appliedState is a position of the state and the time at which this node reached it.
+type appliedState struct {
 	position
 	counters
 	// version is the command version in use.
@@ -77,7 +77,7 @@ func Open(opts Options) (_ *Machine, err error) {
 		return nil, err
 	}
 	m := &Machine{opts: opts, folder: f, cache: pebble.NewCache(opts.CacheBytes), halted: make(chan struct{})}
-	m.pos.Store(&moment{})
+	m.pos.Store(&appliedState{})
 	defer func() {
 		if err != nil {
 			m.closing.Store(true)
@@ -89,7 +89,7 @@ func Open(opts Options) (_ *Machine, err error) {
 	if err != nil {
 		return nil, err
 	}
-	pos, err := readMoment(s.db)
+	pos, err := readAppliedState(s.db)
 	if err != nil {
 		err = m.openError(f.path(name), err)
 	} else {
@@ -106,9 +106,9 @@ func Open(opts Options) (_ *Machine, err error) {
 	return m, nil
 }
 
-// readMoment reads the position from a store. A new store has the zero position.
-func readMoment(r pebble.Reader) (moment, error) {
-	var out moment
+// readAppliedState reads the position from a store. A new store has the zero position.
+func readAppliedState(r pebble.Reader) (appliedState, error) {
+	var out appliedState
 	err := readRow(r, positionKey, func(raw []byte) (err error) {
 		out.position, err = parsePosition(raw)
 		return err
@@ -146,7 +146,7 @@ func readMoment(r pebble.Reader) (moment, error) {
 
 // checkVersion returns an error if the state uses a newer command version than this machine supports: the next entry
 // might have such a command.
-func (m *Machine) checkVersion(pos moment) error {
+func (m *Machine) checkVersion(pos appliedState) error {
 	if pos.version <= m.opts.NewestCommand {
 		return nil
 	}

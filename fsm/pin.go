@@ -13,9 +13,9 @@ import (
 type pinnedState struct {
 	store *store
 	snap  *pebble.Snapshot
-	pos   moment
+	pos   appliedState
 	// from is the machine's position if the state is exactly the one there, or nil.
-	from *moment
+	from *appliedState
 	refs atomic.Int64
 	// unpin is release, for views.
 	unpin func()
@@ -59,7 +59,7 @@ func (m *Machine) pinState() (*pinnedState, error) {
 		h.pos, h.from = *pos, pos
 		return h, nil
 	}
-	h.pos, err = readMoment(h.snap)
+	h.pos, err = readAppliedState(h.snap)
 	if err != nil {
 		h.release()
 		return nil, err

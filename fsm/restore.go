@@ -98,7 +98,7 @@ func (m *Machine) includes(h Header) bool {
 }
 
 // buildStore creates a store from the rest of a stream.
-func (m *Machine) buildStore(name string, header Header, in io.Reader) (_ *store, pos moment, err error) {
+func (m *Machine) buildStore(name string, header Header, in io.Reader) (_ *store, pos appliedState, err error) {
 	next, err := m.openStore(name)
 	if err != nil {
 		return nil, pos, err
@@ -124,7 +124,7 @@ func (m *Machine) buildStore(name string, header Header, in io.Reader) (_ *store
 	if err := next.db.Ingest(context.Background(), tables.paths); err != nil {
 		return nil, pos, fmt.Errorf("fsm: ingest restored tables: %w", err)
 	}
-	pos, err = readMoment(next.db)
+	pos, err = readAppliedState(next.db)
 	if err != nil {
 		return nil, pos, err
 	}
@@ -135,7 +135,7 @@ func (m *Machine) buildStore(name string, header Header, in io.Reader) (_ *store
 }
 
 // replaceStore replaces the old store by a restored one.
-func (m *Machine) replaceStore(old, next *store, pos moment) {
+func (m *Machine) replaceStore(old, next *store, pos appliedState) {
 	pos.at, pos.permissionsVersion = m.opts.Now(), max(m.pos.Load().permissionsVersion, pos.permissionsVersion)+1
 	pos.caches = state.NewCaches()
 	old.closed = func(err error) {

@@ -94,7 +94,7 @@ type staging struct {
 }
 
 // buildReplacement builds the store that replaces the current one, from the stream in the rows.
-func (s staging) buildReplacement(rows *pebble.Batch, nowMs uint64, r *command.Restore) (_ *store, pos moment, err error) {
+func (s staging) buildReplacement(rows *pebble.Batch, nowMs uint64, r *command.Restore) (_ *store, pos appliedState, err error) {
 	m := s.machine
 	next, stop := iter.Pull2(scan(rows, r.GetStream().GetStart(), r.GetStream().GetEnd()))
 	defer stop()

@@ -14,7 +14,7 @@ import (
 )
 
 // keepsHistory reports whether the machine keeps old values and a timeline.
-func (m *moment) keepsHistory() bool { return m.version >= command.HistoryVersion }
+func (m *appliedState) keepsHistory() bool { return m.version >= command.HistoryVersion }
 
 // beginHistory makes the current state the oldest one that can be read. The timeline replaces the last events.
 func (b *batch) beginHistory(id uint64) error {
@@ -198,7 +198,7 @@ func (b *batch) removeEntry(e *state.TimelineEntry, seen func(key, raw []byte) e
 
 // continueHistory continues the history of a restored state, after the revision was advanced. The revisions in
 // between are marked as lost.
-func (b *batch) continueHistory(restored moment, id []byte) (err error) {
+func (b *batch) continueHistory(restored appliedState, id []byte) (err error) {
 	switch {
 	case !b.pos.keepsHistory():
 		return nil

@@ -57,7 +57,7 @@ func newOperationsTest(t *testing.T) *operationsTest {
 	o := &operationsTest{Site: apitest.NewSite(t), fill: strings.NewReplacer()}
 	o.Log.RaiseVersion(t)
 	opts := o.Options("n1")
-	opts.ReadRestrictions, opts.Moments = true, o.Catalog().History
+	opts.ReadRestrictions, opts.Timeline = true, o.Catalog().History
 	o.h = handler(o.Site, opts, o.Catalog(), policy.Options{ReadRestrictions: true})
 	o.GiveKey("ann", "staff")
 	for _, path := range []string{`"a"`, `"b"`, `"a","n"`} {

@@ -204,7 +204,7 @@ func settings(r *http.Request, t *catalog.Table, f fileAccess) map[string]string
 func tablePath(t *catalog.Table, table authz.Resource) string {
 	// The server reads a plus sign as a space, as old Java clients write it.
 	escape := func(name string) string { return strings.ReplaceAll(url.PathEscape(name), "+", "%2B") }
-	return "v1/" + escape(prefixOf(t.Warehouse, t.Moment)) + "/namespaces/" + escape(strings.Join(table.Namespace, serve.Separator)) + "/tables/" + escape(table.Name)
+	return "v1/" + escape(prefixOf(t.Warehouse, t.PastRevision)) + "/namespaces/" + escape(strings.Join(table.Namespace, serve.Separator)) + "/tables/" + escape(table.Name)
 }
 
 // tableForCredentials loads the table of a request. If the request names a staged location, that is the

@@ -60,8 +60,8 @@ func tag(c *serve.Call, t *catalog.Table, what string) string {
 	if t.Labels.Revision != 0 {
 		addNumber(t.Labels.Revision)
 	}
-	if t.Moment != 0 {
-		addText(string(catalog.AtRevision(t.Moment)))
+	if t.PastRevision != 0 {
+		addText(string(catalog.AtRevision(t.PastRevision)))
 	}
 	if t.TodayRevision != 0 {
 		addNumber(t.TodayRevision)

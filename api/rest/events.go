@@ -104,7 +104,7 @@ func parseFeedQuery(c *serve.Call) (q catalog.FeedQuery, filters wire.EventFilte
 	case body.Size != nil:
 		q.Size = int(min(*body.Size, maxEvents))
 	}
-	switch moment := c.LeavePast(); {
+	switch pastRevision := c.LeavePast(); {
 	case body.Token != "":
 		token, err := parseFeedToken(body.Token, c.Warehouse)
 		if err != nil {
@@ -113,8 +113,8 @@ func parseFeedQuery(c *serve.Call) (q catalog.FeedQuery, filters wire.EventFilte
 		if q.After = &token.Position; len(filters.OperationTypes)+len(filters.Names)+len(filters.UUIDs)+len(filters.ObjectTypes) == 0 {
 			filters = token.Filters
 		}
-	case moment != 0:
-		q.After = &catalog.Position{Revision: moment}
+	case pastRevision != 0:
+		q.After = &catalog.Position{Revision: pastRevision}
 	case body.Since != nil:
 		q.Since = time.UnixMilli(max(int64(*body.Since), 0))
 	}

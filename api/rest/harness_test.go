@@ -91,7 +91,7 @@ func (s *site) node(id string, adjust ...func(*nodeOptions)) http.Handler {
 		a(&opts)
 	}
 	if c, ok := opts.Catalog.(*catalog.Catalog); ok && opts.History == nil { // a spy has no past
-		opts.History, opts.Moments = c.History, c.History
+		opts.History, opts.Timeline = c.History, c.History
 	}
 	opts.Events.RequestDone = noted(opts.Events.RequestDone)
 	routes, err := rest.Routes(opts.restOptions)

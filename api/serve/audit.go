@@ -142,10 +142,10 @@ func (c *Call) decisionRecord(action authz.Action, resource authz.Resource, deci
 
 // circumstances returns what else the policies could depend on at the time of the
 // decision.
-func (c *Call) circumstances(moment time.Time) audit.Circumstances {
+func (c *Call) circumstances(at time.Time) audit.Circumstances {
 	under := c.AuthzRequest("", authz.Resource{})
 	out := audit.Circumstances{
-		Time: moment.UTC(), Authentication: string(under.Principal.Proof), Access: string(under.Context.Access), ViewedAs: c.viewedAs,
+		Time: at.UTC(), Authentication: string(under.Principal.Proof), Access: string(under.Context.Access), ViewedAs: c.viewedAs,
 	}
 	for _, view := range under.Context.ReferencedBy {
 		out.ReferencedBy = append(out.ReferencedBy, c.AuditResource(view))

@@ -26,8 +26,8 @@ type Options struct {
 	Ledger Ledger
 	// FindPerson returns the user of an identity provider that ViewAsHeader names, or nil. Optional.
 	FindPerson func(ctx context.Context, read ledger.Read, by authz.Principal, text string) (*authz.Principal, error)
-	// Moments lets clients read a warehouse as it was. It needs Ledger. Optional.
-	Moments Moments
+	// Timeline lets clients read a warehouse as it was. It needs Ledger. Optional.
+	Timeline Timeline
 	// ProvenAt returns when this node's state was last known to be current; zero if that is unknown.
 	// Without the function it is always unknown.
 	ProvenAt func() time.Time

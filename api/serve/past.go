@@ -16,23 +16,23 @@ import (
 // ConfigPath is the route whose parameter warehouse is what the others have as their prefix.
 const ConfigPath = "/v1/config"
 
-// Moments finds the revisions of earlier moments.
-type Moments interface {
+// Timeline finds the revisions of earlier moments.
+type Timeline interface {
 	// Warehouse returns a warehouse by name.
 	Warehouse(ctx context.Context, read ledger.Read, name string) (*catalog.WarehouseInfo, error)
 	// Resolve returns the revision of a moment in the history of a warehouse.
-	Resolve(ctx context.Context, warehouse string, m catalog.Moment) (uint64, error)
+	Resolve(ctx context.Context, warehouse string, m catalog.PointInTime) (uint64, error)
 }
 
 // enterPast makes a call for the warehouse NAME@MOMENT read the state of that moment, and decides its rights accordingly.
 func (c *Call) enterPast(ctx context.Context) error {
 	opts := &c.server.opts
 	at := strings.LastIndexByte(c.prefix, '@')
-	if at < 0 || opts.Moments == nil {
+	if at < 0 || opts.Timeline == nil {
 		return nil
 	}
 	c.Warehouse, c.Read.Revision = c.prefix, 0
-	if _, err := opts.Moments.Warehouse(ctx, c.Read, c.prefix); ledger.KindOf(err) != ledger.KindNoSuchWarehouse {
+	if _, err := opts.Timeline.Warehouse(ctx, c.Read, c.prefix); ledger.KindOf(err) != ledger.KindNoSuchWarehouse {
 		return err // an existing name wins
 	}
 	c.Warehouse = c.prefix[:at]
@@ -49,7 +49,7 @@ func (c *Call) enterPast(ctx context.Context) error {
 	if c.Route.Change {
 		return ledger.Refuse(ledger.KindReadOnly, "Forbidden: %s is the catalog as it was, which can't be changed; use warehouse %s, or floeberg undo", c.prefix, c.Warehouse)
 	}
-	revision, err := opts.Moments.Resolve(ctx, c.Warehouse, catalog.Moment(c.prefix[at+1:]))
+	revision, err := opts.Timeline.Resolve(ctx, c.Warehouse, catalog.PointInTime(c.prefix[at+1:]))
 	if err != nil {
 		return err
 	}

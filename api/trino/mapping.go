@@ -58,21 +58,21 @@ func ParseMapping(catalogs []string, others string) (Mapping, error) {
 	return m, nil
 }
 
-// namesMoment reports whether a warehouse has the form NAME@TIME or NAME@REVISION.
-func namesMoment(warehouse string) bool {
+// namesPointInTime reports whether a warehouse has the form NAME@TIME or NAME@REVISION.
+func namesPointInTime(warehouse string) bool {
 	at := strings.LastIndexByte(warehouse, '@')
 	if at < 0 {
 		return false
 	}
 	_, isRevision := timetext.ParseRevision(warehouse[at+1:])
-	_, err := timetext.ParseMoment(warehouse[at+1:], time.Time{})
+	_, err := timetext.ParsePointInTime(warehouse[at+1:], time.Time{})
 	return isRevision || err == nil
 }
 
 // CheckPresent refuses a catalog of the past, in which all statements would be denied.
 func (m Mapping) CheckPresent() error {
 	for _, catalog := range m.catalogs() {
-		if namesMoment(m.Warehouses[catalog]) {
+		if namesPointInTime(m.Warehouses[catalog]) {
 			return fmt.Errorf("access control does not work in the past, as in %s=%s: leave this catalog out, and query tables with FOR TIMESTAMP AS OF", catalog, m.Warehouses[catalog])
 		}
 	}

@@ -122,7 +122,7 @@ func (q *request) checkOtherCatalog(n name) error {
 // isPast reports whether a catalog has a warehouse NAME@TIME. Names and restrictions are only looked up in the present.
 func (q *request) isPast(n name) bool {
 	warehouse := q.mapping.Warehouses[n.Catalog]
-	if !namesMoment(warehouse) {
+	if !namesPointInTime(warehouse) {
 		return false
 	}
 	_, exists, _ := q.state.Get(state.WarehouseKey(warehouse))

@@ -48,9 +48,9 @@ func (a *acks) lastContact(peer raft.ServerID, term uint64) time.Time {
 
 // since reports whether a peer has accepted a request of the term that was sent
 // after the moment.
-func (a *acks) since(peer raft.ServerID, term, moment uint64) bool {
+func (a *acks) since(peer raft.ServerID, term, mark uint64) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	got := a.last[peer]
-	return got.term == term && got.sent > moment
+	return got.term == term && got.sent > mark
 }

@@ -68,7 +68,7 @@ func TestConsoleFollowsNames(t *testing.T) {
 	n.consolePage(t, table, nil, "does not exist", "It can come back until")
 	n.undoFirst(t, n.consolePage(t, changes, nil, "drop-table"), "<bdi>Undone</bdi>")
 
-	good := n.newestMoment(t)
+	good := n.newestPointInTime(t)
 	n.says(t, exitDone, "table drop a.t__tmp --purge --now --yes")
 	n.says(t, exitDone, "table rename a.t a.u")
 	n.consolePage(t, table, nil, "renamed it to a.u")

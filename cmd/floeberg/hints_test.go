@@ -49,7 +49,7 @@ func TestWaitFollowsTheRowsOfAName(t *testing.T) {
 	n.says(t, exitDone, "namespace create a")
 	n.newTable(t, "a", "t")
 	n.write(t, "t", 1, `"operation":"append"`)
-	since := n.newestMoment(t)
+	since := n.newestPointInTime(t)
 	n.write(t, "t", 2, `"operation":"replace"`)
 	n.swap(t, "t")
 	n.says(t, exitDone, "table wait a.t --since "+since, "rename-table", "from a.t__tmp")
@@ -101,7 +101,7 @@ func TestPrintedCommandsKeepTheWarehouse(t *testing.T) {
 	n := serveInProcess(t, "warehouse-locations", lake)
 	n.runAll(t, "warehouse create finance --root "+lake+"/finance", "namespace create a --warehouse finance")
 	n.post(t, "/v1/finance/namespaces/a/tables", `{"name":"t","schema":`+ordersSchema+`}`)
-	before := n.newestMoment(t)
+	before := n.newestPointInTime(t)
 	n.says(t, exitDone, "table drop a.t --warehouse finance --yes", "floeberg table undrop a.t --warehouse finance")
 	n.says(t, exitDone, "undo a.t --warehouse finance --yes --to "+before, "floeberg undo a.t --warehouse finance --to r")
 }

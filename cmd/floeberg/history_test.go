@@ -19,7 +19,7 @@ func (n *served) says(t *testing.T, code int, line string, texts ...string) {
 	}
 }
 
-func (n *served) newestMoment(t *testing.T) string {
+func (n *served) newestPointInTime(t *testing.T) string {
 	t.Helper()
 	var h management.History
 	n.asJSON(t, &h, "history", "show")
@@ -60,13 +60,13 @@ func TestUndoAndEventCommands(t *testing.T) {
 	n.says(t, exitDone, "namespace create a")
 	n.newTable(t, "a", "first")
 	n.says(t, exitDone, "search first", "a.first")
-	good := n.newestMoment(t)
+	good := n.newestPointInTime(t)
 	n.says(t, exitDone, "table rename a.first a.second")
 	n.newTable(t, "a", "third")
 	n.post(t, "/v1/default/namespaces/a/tables/second", `{"requirements":[],"updates":[
 		{"action":"add-snapshot","snapshot":{"snapshot-id":7,"sequence-number":1,"timestamp-ms":1,"manifest-list":"file://`+n.root+`/a/list","summary":{"operation":"append","added-records":"3"}}},
 		{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":7}]}`)
-	bad := n.newestMoment(t)
+	bad := n.newestPointInTime(t)
 	n.says(t, exitDone, "search second", "a.second")
 	n.says(t, exitDone, "table history a.second --limit 2", "append +3 rows", "from a.first", "older changes")
 	n.says(t, exitDone, "table wait a.second --since "+good, "update-table", "append +3 rows")

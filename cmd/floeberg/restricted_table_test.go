@@ -23,7 +23,7 @@ func serveWithSecrets(t *testing.T) (n *served, start string) {
 	n.post(t, "/v1/default/namespaces/a/tables", `{"name":"t","properties":{"format-version":"3","comment":"people","previous_metadata_location":"s3://b/SECRET",
 		"spark.sql.statistics.colStats.id.max":"SECRET","numRows":"54321"},"schema":{"type":"struct","fields":[
 		{"id":1,"name":"id","type":"long","required":true},{"id":2,"name":"email","type":"string","required":false,"initial-default":"SECRET"}]}}`)
-	start = n.newestMoment(t)
+	start = n.newestPointInTime(t)
 	n.post(t, "/v1/default/namespaces/a/tables/t", fmt.Sprintf(`{"requirements":[],"updates":[
 		{"action":"add-snapshot","snapshot":{"snapshot-id":1,"sequence-number":1,"timestamp-ms":%d,"manifest-list":%q,"first-row-id":0,"added-rows":54321,
 			"summary":{"operation":"append","added-records":"54321","total-records":"54321","partitions.email=SECRET":"added-records=1"}}},

@@ -52,7 +52,7 @@ func TestRowRetentionAsksFirst(t *testing.T) {
 	wantNoRule()
 	n.says(t, exitDone, setRetention+" --yes", "--only retain --ignore expired-rows")
 	n.says(t, exitDone, "table maintain a.t", "most of the table")
-	before := n.newestMoment(t)
+	before := n.newestPointInTime(t)
 	n.says(t, exitDone, "table maintain a.t --only retain --ignore expired-rows", "removed 1 partition")
 	n.says(t, exitDone, "table show a.t", "400d by at", "last run: removed 1 partition")
 	n.says(t, exitDone, "table history a.t", "delete -3 rows")
@@ -94,7 +94,7 @@ func TestOnlyOwnersChangeRowRetention(t *testing.T) {
 	n.asJSON(t, &writer, "key", "create", "will")
 	n.says(t, exitDone, "grant own a.t --to key:olga")
 	n.says(t, exitDone, "grant write a --to key:will")
-	before := n.newestMoment(t)
+	before := n.newestPointInTime(t)
 	n.runAs(t, exitDone, setRetention+" --yes --key "+owner.Key)
 
 	const rule = `{"floeberg.retain-rows":"1d","floeberg.retain-by":"at"}`

@@ -69,7 +69,7 @@ func TestTableHead(t *testing.T) {
 	n.says(t, exitDone, "table head a.large", "row 2 exceeds the size limit")
 	n.says(t, exitUsage, "table head a.t --limit 1001", "from 1 to 1000")
 	n.says(t, exitFailed, "table head a.nothing", "does not exist")
-	n.says(t, exitFailed, "table head a.t --warehouse default@"+n.newestMoment(t), "only current rows")
+	n.says(t, exitFailed, "table head a.t --warehouse default@"+n.newestPointInTime(t), "only current rows")
 
 	n.tableWithRows(t, "borrower", location, rows...)
 	n.says(t, exitFailed, "table head a.borrower", "Cannot preview", "table folders")

@@ -42,7 +42,7 @@ func TestRowsAndSizeOfTables(t *testing.T) {
 	n.says(t, exitDone, "table show a.exact -o json", `"rows": 54321`, `"size_bytes": 2500000`, `"uuid"`)
 	n.says(t, exitDone, "table show a.keys -o json", `"rows": null`, `"max_rows": 54321`)
 
-	before := n.newestMoment(t)
+	before := n.newestPointInTime(t)
 	n.write(t, "exact", 2, `"operation":"append","total-records":"77777"`)
 	if stdout, stderr := n.run(t, exitDone, "table", "list", "--warehouse", "default@"+before); strings.Contains(stdout, "77777") || stderr != "" {
 		t.Errorf("a past moment has today's rows, or a warning: %s%s", stdout, stderr)

@@ -13,7 +13,7 @@ func TestUndoSaysWhatIsNotBack(t *testing.T) {
 	for _, name := range []string{"lost", "upgraded", "renamed"} {
 		n.newTable(t, "a", name)
 	}
-	good := n.newestMoment(t)
+	good := n.newestPointInTime(t)
 	n.post(t, "/v1/default/namespaces/a/tables/upgraded", `{"requirements":[],"updates":[{"action":"upgrade-format-version","format-version":3}]}`)
 	n.says(t, exitDone, "undo a.upgraded --yes --before "+n.lastChange(t, "a.upgraded"), "nothing was changed", "kept: a.upgraded (format version 3)")
 	n.says(t, exitDone, "table drop a.lost --purge --yes")
@@ -39,7 +39,7 @@ func TestUndoByOnePrincipalFailsIfItSkipsATable(t *testing.T) {
 	n.newTable(t, "a", "shared")
 	var key struct{ Key string }
 	n.asJSON(t, &key, "key", "create", "leaked", "--group", "writer")
-	good := n.newestMoment(t)
+	good := n.newestPointInTime(t)
 	for _, name := range []string{"a.alone", "a.shared"} {
 		if code, _, stderr := command(t, "table", "rename", name, name+"2", "--addr", n.url, "--key", key.Key); code != exitDone {
 			t.Fatal(stderr)

@@ -99,7 +99,7 @@ func (a *services) serveAPI(context.Context) error {
 		HasMember:        a.hasMember,
 		Ledger:           a.ledger,
 		FindPerson:       a.newGrants().FindPerson,
-		Moments:          cat.History,
+		Timeline:         cat.History,
 		ProvenAt:         a.node.ProvenAt,
 		Audit:            a.audit,
 		DefaultWarehouse: a.setup.Load().DefaultWarehouse,

@@ -26,7 +26,7 @@ func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table, may P
 			return nil, err
 		}
 	}
-	if len(paths) == 1 && len(t.RecordedFolders) == 0 && t.Revision != 0 && t.Moment == 0 {
+	if len(paths) == 1 && len(t.RecordedFolders) == 0 && t.Revision != 0 && t.PastRevision == 0 {
 		return folders.Folders{folders.Location(t.Location, paths)}, nil
 	}
 	v, wh, err := c.view(ctx, read, t.Warehouse)
@@ -43,7 +43,7 @@ func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table, may P
 		}
 	}
 	all, err := index.Of(&state.Table{Id: t.ID, Location: t.Location, Folders: t.RecordedFolders}, paths)
-	if err != nil || t.Moment == 0 && t.Revision != 0 {
+	if err != nil || t.PastRevision == 0 && t.Revision != 0 {
 		return all, err
 	}
 	// The location of then may belong to another table or to a namespace now.

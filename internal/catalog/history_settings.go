@@ -127,7 +127,7 @@ func (h *History) Configure(ctx context.Context, ch ledger.Change, req SetHistor
 
 // Forget erases the history before a moment, and what was dropped before it, except for tables that wait for their
 // purge. An empty moment erases all. It takes several transactions, and can be repeated.
-func (h *History) Forget(ctx context.Context, ch ledger.Change, before Moment) error {
+func (h *History) Forget(ctx context.Context, ch ledger.Change, before PointInTime) error {
 	ch.Key = ""
 	through, err := h.forgetThrough(ctx, before)
 	if err != nil {
@@ -173,7 +173,7 @@ func (h *History) Forget(ctx context.Context, ch ledger.Change, before Moment) e
 }
 
 // forgetThrough returns the revision of a moment, or 0 if nothing before it is known.
-func (h *History) forgetThrough(ctx context.Context, before Moment) (uint64, error) {
+func (h *History) forgetThrough(ctx context.Context, before PointInTime) (uint64, error) {
 	v, err := h.ledger.View(ctx, ledger.Read{})
 	if err != nil {
 		return 0, err

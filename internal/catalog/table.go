@@ -100,7 +100,7 @@ func (c *Catalog) loadTable(ctx context.Context, warehouse string, id Identifier
 	if err != nil {
 		return nil, err
 	}
-	if t.Moment = opts.Revision; v.IsPast() {
+	if t.PastRevision = opts.Revision; v.IsPast() {
 		today, err := locate(v.Present(), wh.Name, TableObject, e.record.Id, id.Path())
 		if err == nil {
 			err = c.requireSnapshot(v, id, e, today)

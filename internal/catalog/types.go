@@ -51,8 +51,8 @@ type Table struct {
 	// ID and Revision identify the generation on all nodes.
 	ID       []byte
 	Revision uint64
-	// Moment is the revision of an earlier state from which the generation was read, or 0.
-	Moment uint64
+	// PastRevision is the revision of an earlier state from which the generation was read, or 0.
+	PastRevision uint64
 	// Today is the document that such a table has now, and TodayRevision its revision, if LoadOptions.WithToday is set and the
 	// table has changed since.
 	Today         [][]byte

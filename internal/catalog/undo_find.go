@@ -16,7 +16,7 @@ import (
 // Undo asks to bring a table, a view, or a namespace with all below it back to a moment.
 type Undo struct {
 	Path Path
-	To   Moment
+	To   PointInTime
 	// By limits the undo to what this principal has changed, by its id or its name. Optional.
 	By          string
 	Permissions Permissions

@@ -317,7 +317,7 @@ func TestUndropWhileAnEarlierPurgeWaits(t *testing.T) {
 		l.recreate()
 		l.overwrite("")
 		l.trimAfter(8 * day)
-		then := l.moment()
+		then := l.pointInTime()
 		l.dropPlainly()
 		if err := l.undo(then); err != nil {
 			t.Errorf("the undrop of today's build: %v", err)

@@ -212,7 +212,7 @@ func TestReclaimLeavesOutTablesThatOthersHave(t *testing.T) {
 	for name, leave := range map[string]func(*lake){
 		"unregistered": func(l *lake) { l.try(l.cat.UnregisterTable(l.t.Context(), ledger.Change{}, "", ident("t"))) },
 		"imported":     func(l *lake) { l.reregister(true); l.dropPlainly() },
-		"undropped":    func(l *lake) { then := l.moment(); l.dropPlainly(); l.check(l.undo(then)) },
+		"undropped":    func(l *lake) { then := l.pointInTime(); l.dropPlainly(); l.check(l.undo(then)) },
 		"registered again": func(l *lake) {
 			last, _ := l.load()
 			l.dropPlainly()

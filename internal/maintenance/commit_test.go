@@ -110,14 +110,14 @@ const (
 // The new files lack a column that returns before they are committed.
 func TestCompactionNeedsTheSchemaOfItsPlan(t *testing.T) {
 	t.Parallel()
-	for moment, matches := range map[string]func(*worker.Call) bool{"rewriting": atStep("group 1"), "commit": atCommit} {
+	for at, matches := range map[string]func(*worker.Call) bool{"rewriting": atStep("group 1"), "commit": atCommit} {
 		for name, change := range map[string]func(*lake){
 			"column returns":    func(l *lake) { l.commit("t", restoreColumn) },
 			"after an append":   func(l *lake) { l.appendRows(1); l.commit("t", restoreColumn) },
 			"new name mapping":  func(l *lake) { l.set("schema.name-mapping.default", `[{"field-id":1,"names":["key"]}]`) },
 			"schema id returns": func(l *lake) { l.reuseSchemaID() },
 		} {
-			t.Run(moment+"/"+name, func(t *testing.T) {
+			t.Run(at+"/"+name, func(t *testing.T) {
 				t.Parallel()
 				inLake(t, func(t *testing.T, l *lake) {
 					l.appendRows(5)

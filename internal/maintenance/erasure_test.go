@@ -252,7 +252,7 @@ func TestErasureBeginsAgainAfterRollback(t *testing.T) {
 func TestErasureBeginsAgainAfterUndoOfExpiry(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
-		files, before := l.deleteOneRow(false), l.moment()
+		files, before := l.deleteOneRow(false), l.pointInTime()
 		l.maintain(maintenance.Request{Rewrite: true})
 		l.add(l.dataFiles(7)...)
 		l.pass(6 * day)

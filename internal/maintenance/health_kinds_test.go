@@ -122,7 +122,7 @@ func TestOverdueErasureOutlastsADropButNotAnUnregister(t *testing.T) {
 		l.compactAndExpire()
 		l.trimAfter(31 * day)
 		l.wantProblem("erasure-overdue", "ns.t")
-		then := l.moment()
+		then := l.pointInTime()
 		l.dropPlainly()
 		l.wantProblem("dropped-table-not-erased", "ns.t")
 		l.check(l.undo(then))

@@ -56,7 +56,7 @@ func TestPurgeOnDrop(t *testing.T) {
 			l.changeWarehouse(func(w *state.Warehouse) { w.Root += "/other" })
 			l.dropPlainly()
 		}, never},
-		"undrop": {func(l *lake) { then := l.moment(); l.dropPlainly(); l.check(l.undo(then)) }, never},
+		"undrop": {func(l *lake) { then := l.pointInTime(); l.dropPlainly(); l.check(l.undo(then)) }, never},
 		"register, and drop again": {func(l *lake) {
 			last, _ := l.load()
 			l.dropPlainly()

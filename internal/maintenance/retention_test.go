@@ -131,7 +131,7 @@ func TestRemovalOfMostRowsNeedsAConfirmation(t *testing.T) {
 		l.wantProblems(0, 1, "row-retention-blocked", "--ignore expired-rows")
 		l.contains(l.maintain(maintenance.Request{DryRun: true, Ignore: []string{"expired-rows"}}), "retain done: would remove 4 partitions")
 		l.wantLive(files)
-		before := l.moment()
+		before := l.pointInTime()
 		l.confirmRemoval()
 		l.wantLive(files[4:])
 		l.wantProblems(0, 0)
@@ -327,7 +327,7 @@ func TestUndoBringsExpiredRowsBack(t *testing.T) {
 			inEvents(t, func(t *testing.T, l *lake) {
 				files := l.appendTo(longAgo, today)
 				l.retain(c.then)
-				before := l.moment()
+				before := l.pointInTime()
 				l.retain("5d")
 				l.keepScheduling()
 				l.wantRunsAfter(time.Hour, 1)

@@ -15,16 +15,16 @@ func TestUndoLeavesNoAncestorBehindAGap(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			inLake(t, func(_ *testing.T, l *lake) {
-				first, early := l.overwrite(""), l.moment()
+				first, early := l.overwrite(""), l.pointInTime()
 				l.overwrite("")
-				last, late := l.overwrite(""), l.moment()
+				last, late := l.overwrite(""), l.pointInTime()
 				l.pass(6 * day)
 				if l.expect(worker.Expire, "expired 2 snapshots"); afterExpiry {
-					late = l.moment()
+					late = l.pointInTime()
 				}
 				l.check(l.undo(early))
 				l.wantSnapshots(last.id, first.id)
-				returned := l.moment()
+				returned := l.pointInTime()
 				l.check(l.undo(late))
 				l.wantSnapshots(last.id)
 
@@ -51,7 +51,7 @@ func TestBorrowedFileStaysWhileItsSnapshotCanReturn(t *testing.T) {
 			l.location = location
 		}
 		swap("source", "copy", copied)
-		good, then := l.overwrite("", lent.data), l.moment()
+		good, then := l.overwrite("", lent.data), l.pointInTime()
 		l.maintain(only(worker.Manifests))
 		wrong := l.expireBehind()
 		l.maintain(only(worker.Expire))

@@ -34,8 +34,8 @@ func (l *lake) carryOut(plan *catalog.UndoPlan) error {
 
 func (l *lake) undo(u catalog.Undo) error { return l.carryOut(l.planUndo(u)) }
 
-// moment returns the request that brings the namespace back to what it is now.
-func (l *lake) moment() catalog.Undo {
+// pointInTime returns the request that brings the namespace back to what it is now.
+func (l *lake) pointInTime() catalog.Undo {
 	t, _ := l.load()
 	return catalog.Undo{Path: catalog.Path{"ns"}, To: catalog.AtRevision(t.Revision)}
 }
@@ -52,7 +52,7 @@ func TestExpiredSnapshotReturnsAndKeepsItsFiles(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(_ *testing.T, l *lake) {
 		l.overwrite("")
-		good, then := l.overwrite(""), l.moment()
+		good, then := l.overwrite(""), l.pointInTime()
 		wrong := l.expireBehind()
 		l.wantSnapshots(wrong.id)
 		l.check(l.undo(then))
@@ -70,7 +70,7 @@ func TestPositionOfAWriterReturnsWithItsBranch(t *testing.T) {
 	inLake(t, func(_ *testing.T, l *lake) {
 		l.overwrite("")
 		position := l.overwrite(`,"flink.job-id":"a"`)
-		good, then := l.overwrite(""), l.moment()
+		good, then := l.overwrite(""), l.pointInTime()
 		wrong := l.overwrite(`,"flink.job-id":"a"`)
 		l.pass(6 * day)
 		l.expect(worker.Expire, "expired 3 snapshots")
@@ -86,7 +86,7 @@ func TestExpiredSnapshotWithoutAFileStaysAway(t *testing.T) {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			t.Parallel()
 			inLake(t, func(_ *testing.T, l *lake) {
-				good, then := l.overwrite(""), l.moment()
+				good, then := l.overwrite(""), l.pointInTime()
 				l.expireBehind()
 				l.check(os.Remove(path(good.files()[i])))
 				l.contains(fmt.Sprint(l.undo(then)), "is gone or damaged: "+good.files()[i])
@@ -103,7 +103,7 @@ func TestMissingFileAmongManyIsFound(t *testing.T) {
 			files = append(files, l.write(fmt.Sprintf("%s/data/%d.parquet", l.location, i), nil))
 		}
 		l.overwrite("", files...)
-		then := l.moment()
+		then := l.pointInTime()
 		l.expireBehind()
 		if problem := l.planUndo(then).Steps[0].Problem; problem != "" {
 			t.Error(problem)
@@ -126,7 +126,7 @@ func TestUndoBesideTheDeletionOfItsFiles(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			inLake(t, func(t *testing.T, l *lake) {
-				good, then := l.overwrite(""), l.moment()
+				good, then := l.overwrite(""), l.pointInTime()
 				wrong := l.expireBehind()
 				l.withoutDelay()
 				plan, outcome := l.planUndo(then), errors.New("not tried")
@@ -149,7 +149,7 @@ func TestMaintenanceIsNoAuthor(t *testing.T) {
 	inLake(t, func(t *testing.T, l *lake) {
 		l.overwrite("")
 		l.overwrite("")
-		then := l.moment()
+		then := l.pointInTime()
 		l.pass(6 * day)
 		updates, err := iceberg.OwnUpdates(t.Context(), map[string]any{"action": "set-properties", "updates": map[string]string{"a": "b"}})
 		l.check(err)
@@ -169,7 +169,7 @@ func TestMaintenanceIsNoAuthor(t *testing.T) {
 func TestFilesOfSnapshotsThatAnUndoRemovesAreDeletedLater(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(_ *testing.T, l *lake) {
-		good, then := l.overwrite(""), l.moment()
+		good, then := l.overwrite(""), l.pointInTime()
 		l.commit("t", `[{"action":"add-schema","schema":{"type":"struct","fields":[{"id":9,"name":"late","type":"int","required":false}]}},{"action":"set-current-schema","schema-id":-1},
 			{"action":"add-spec","spec":{"fields":[{"source-id":9,"name":"late","transform":"identity"}]}},{"action":"set-default-spec","spec-id":-1}]`)
 		wrong := l.overwrite("")
@@ -189,7 +189,7 @@ func TestUndoLooksForFilesThatWereAddedFromElsewhere(t *testing.T) {
 	inLake(t, func(t *testing.T, l *lake) {
 		added := l.write(l.root+"/landing/a.parquet", nil)
 		l.overwrite("", added, "s3://another/b.parquet")
-		then := l.moment()
+		then := l.pointInTime()
 		l.expireBehind()
 		if problem := l.planUndo(then).Steps[0].Problem; problem != "" {
 			t.Error(problem)

@@ -101,7 +101,7 @@ const never = -1
 // task is then run once, neither early nor late, and the index ends empty.
 func TestWritesOfOlderPrograms(t *testing.T) {
 	t.Parallel()
-	for moment, around := range map[string]func(s *site, n *node, write func()){
+	for at, around := range map[string]func(s *site, n *node, write func()){
 		"in a mixed cluster": func(s *site, n *node, write func()) {
 			n.start()
 			s.settle()
@@ -125,7 +125,7 @@ func TestWritesOfOlderPrograms(t *testing.T) {
 	} {
 		for name, change := range olderWrites {
 			for creator, indexed := range map[string]bool{"own task": false, "task of this program": true} {
-				t.Run(moment+"/"+creator+"/"+name, func(t *testing.T) {
+				t.Run(at+"/"+creator+"/"+name, func(t *testing.T) {
 					t.Parallel()
 					inMixedSite(t, func(t *testing.T, s *site) {
 						n, task := s.node("a", quick), dueIn(0)

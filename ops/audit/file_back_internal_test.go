@@ -27,7 +27,7 @@ func TestAFileIsReadBack(t *testing.T) {
 			t.Fatal(err)
 		}
 		var file bytes.Buffer
-		var moments []time.Time
+		var times []time.Time
 		now := begin
 		for range rapid.IntRange(0, 60).Draw(t, "lines") {
 			switch rapid.IntRange(0, 9).Draw(t, "line") {
@@ -35,7 +35,7 @@ func TestAFileIsReadBack(t *testing.T) {
 				file.WriteString(rapid.SampledFrom([]string{"\n", "gone\n", `{"seq":1}` + "\n", strings.Repeat("x", MaxLine+100) + "\n", strings.Repeat("y", 3*readBackBytes) + "\n"}).Draw(t, "junk"))
 			default:
 				now = now.Add(time.Duration(rapid.IntRange(1, 1000).Draw(t, "later")) * time.Millisecond)
-				moments = append(moments, now)
+				times = append(times, now)
 				r := &Record{Time: now, Node: "n1", Event: Decision, Principal: strings.Repeat("p", rapid.SampledFrom([]int{1, 100, 500}).Draw(t, "size"))}
 				file.Write(c.link(nil, appendRecord(nil, r)))
 			}
@@ -47,9 +47,9 @@ func TestAFileIsReadBack(t *testing.T) {
 		}
 		most := rapid.IntRange(1, 100).Draw(t, "most")
 		var want, got []time.Time
-		for _, moment := range slices.Backward(moments) {
-			if len(want) < most && (until.IsZero() || !moment.After(until)) {
-				want = append(want, moment)
+		for _, at := range slices.Backward(times) {
+			if len(want) < most && (until.IsZero() || !at.After(until)) {
+				want = append(want, at)
 			}
 		}
 		more, err := readFileBack(context.Background(), bytes.NewReader(file.Bytes()), int64(file.Len()), until, func(raw []byte) bool {

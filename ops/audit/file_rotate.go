@@ -91,11 +91,11 @@ func olderFiles(path string) ([]string, error) {
 // isOlder reports whether rest is the end of a name from olderName. No other file in the folder may be deleted.
 func isOlder(rest, ext string) bool {
 	rest, ok := strings.CutSuffix(rest, ext)
-	moment, first, found := strings.Cut(rest, "-")
+	at, first, found := strings.Cut(rest, "-")
 	if !ok || !found {
 		return false
 	}
-	_, err := time.Parse(olderForm, moment)
+	_, err := time.Parse(olderForm, at)
 	_, numErr := strconv.ParseUint(first, 10, 64)
 	return err == nil && numErr == nil
 }

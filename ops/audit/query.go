@@ -199,8 +199,8 @@ func (l *Log) Find(ctx context.Context, q Query, after Position, most int) (*Fou
 }
 
 // earliest returns the earliest of the given times, ignoring zero ones.
-func earliest(moments ...time.Time) (out time.Time) {
-	for _, t := range moments {
+func earliest(times ...time.Time) (out time.Time) {
+	for _, t := range times {
 		if out.IsZero() || !t.IsZero() && t.Before(out) {
 			out = t
 		}

@@ -126,7 +126,7 @@ func TestInstallMovesSettings(t *testing.T) {
 	s := newInstallation(t)
 	s.install(certificateFlags)
 	s.writeRow("before the restored time")
-	moment := time.Now().UTC().Format(time.RFC3339Nano)
+	at := time.Now().UTC().Format(time.RFC3339Nano)
 	s.paste("floeberg namespace create later")
 	s.write(recoveryFile, s.paste(`jq 'del(.cluster) | .settings["proxy-cert"] = "/etc/floeberg/proxy.crt" | .settings["proxy-key"] = "/etc/floeberg/proxy.key" |
 	.files["/etc/floeberg/proxy.crt"] = ($cert | @base64) | .files["/etc/floeberg/proxy.key"] = ($key | @base64)' \
@@ -135,7 +135,7 @@ func TestInstallMovesSettings(t *testing.T) {
 	s.lose(s.hosts()...)
 	first := s.startMachine(0)
 	first.Upload(s.at(recoveryFile))
-	join := s.joinCommand(s.follow(first.Run, manual.Block{Text: "floeberg init --yes --restore " + recoveryFile + " --to-time " + moment}))
+	join := s.joinCommand(s.follow(first.Run, manual.Block{Text: "floeberg init --yes --restore " + recoveryFile + " --to-time " + at}))
 	s.startMachine(1).Run(join)
 	s.startMachine(2).Run(join)
 	s.awaitNodes()

@@ -34,7 +34,7 @@ type Histories interface {
 	// Status, Configure and Forget show, limit and erase the history of the cluster.
 	Status(ctx context.Context, read ledger.Read) (*catalog.HistoryStatus, error)
 	Configure(ctx context.Context, change ledger.Change, req catalog.SetHistory) (uint64, error)
-	Forget(ctx context.Context, change ledger.Change, before catalog.Moment) error
+	Forget(ctx context.Context, change ledger.Change, before catalog.PointInTime) error
 }
 
 // leastHistoryBytes keeps an operator from writing megabytes as bytes.
@@ -87,5 +87,5 @@ func (a *API) forgetHistory(ctx context.Context, c *serve.Call) (*serve.Reply, e
 	if err := jsonbody.Decode(c.Body, &body); err != nil {
 		return nil, err
 	}
-	return serve.NoContent(0, a.History.Forget(ctx, c.Change(), catalog.Moment(body.Before)))
+	return serve.NoContent(0, a.History.Forget(ctx, c.Change(), catalog.PointInTime(body.Before)))
 }

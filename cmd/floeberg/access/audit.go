@@ -55,8 +55,8 @@ The column RIGHT names the permission that the policies checked, if it differs f
 	}
 	changes := flags.Bool("changes", false, "only changes, with their results; also those that were denied or failed")
 	resource := flags.String("resource", "", "only records about this namespace and everything in it, or this table, view, key or node")
-	since := cli.MomentFlag(flags, "since", "only records from this time on: "+cli.MomentForms)
-	until := cli.MomentFlag(flags, "until", "only records before this time, date or age")
+	since := cli.TimeFlag(flags, "since", "only records from this time on: "+cli.TimeForms)
+	until := cli.TimeFlag(flags, "until", "only records before this time, date or age")
 	limit := flags.Int("limit", 100, "maximum number of records; 0 is all")
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, _ []string) error {
 		if err := refuseSecret(*plain["principal"], *resource); err != nil {
@@ -75,9 +75,9 @@ The column RIGHT names the permission that the policies checked, if it differs f
 			}
 			query.Set("resource", cli.PathParam(name))
 		}
-		for name, moment := range map[string]*time.Time{"since": since, "until": until} {
-			if !moment.IsZero() {
-				query.Set(name, moment.Format(time.RFC3339Nano))
+		for name, at := range map[string]*time.Time{"since": since, "until": until} {
+			if !at.IsZero() {
+				query.Set(name, at.Format(time.RFC3339Nano))
 			}
 		}
 		if *changes {

@@ -22,7 +22,7 @@ may have followed within an hour of LAST READ.`,
 		Example: "  floeberg audit readers sales --since 30d",
 		Args:    cli.AtMostOneArg,
 	}
-	since := cli.MomentFlag(cmd.Flags(), "since", "only reads from this time on (default 7d): "+cli.MomentForms)
+	since := cli.TimeFlag(cmd.Flags(), "since", "only reads from this time on (default 7d): "+cli.TimeForms)
 	cmd.RunE = cli.Connected(connect, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
 		query := url.Values{}
 		if len(args) > 0 {

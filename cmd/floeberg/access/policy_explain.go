@@ -42,7 +42,7 @@ and the tenant of the API key with this name or id, or of the user's last sign-i
 	resource := flags.String("resource", "", "resource of the request")
 	source := flags.String("source-ip", "", "address of the client (default unknown)")
 	access := flags.String("access", "", "requested access to files: none, read or write")
-	at := cli.MomentFlag(flags, "time", "time of the request, if not now: "+cli.MomentForms)
+	at := cli.TimeFlag(flags, "time", "time of the request, if not now: "+cli.TimeForms)
 	cmd.RunE = cli.Connected(open, func(cmd *cobra.Command, p *policySet, _ []string) error {
 		err := cli.RequireFlags(cmd, "principal", "action", "resource")
 		if err != nil {

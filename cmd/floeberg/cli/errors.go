@@ -36,7 +36,7 @@ func FlagError(cmd *cobra.Command, err error) error {
 	var invalid *pflag.InvalidValueError
 	if errors.As(err, &invalid) {
 		switch f := invalid.GetFlag(); f.Value.(type) {
-		case *durationValue, *lifetimeValue, *momentValue, *pastValue, *RevisionValue: // their errors already quote the value
+		case *durationValue, *lifetimeValue, *timeValue, *pastValue, *RevisionValue: // their errors already quote the value
 			return Usagef("--%s: %w", f.Name, invalid.Unwrap())
 		}
 	}

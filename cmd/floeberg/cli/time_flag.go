@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
-// MomentForms belongs into the usage of each MomentFlag.
-const MomentForms = "2026-01-31T12:00Z, 2026-01-31 (00:00 UTC), or an age such as 2d"
+// TimeForms belongs into the usage of each TimeFlag.
+const TimeForms = "2026-01-31T12:00Z, 2026-01-31 (00:00 UTC), or an age such as 2d"
 
 // DurationFlag adds a flag for a duration, which may have days. The caller checks the range.
 func DurationFlag(flags *pflag.FlagSet, name string, value time.Duration, usage string) *time.Duration {
@@ -52,7 +52,7 @@ func (v *lifetimeValue) Set(text string) error {
 		return nil
 	}
 	now := time.Now().Truncate(time.Second)
-	end, err := timetext.ParseMoment(text, now)
+	end, err := timetext.ParsePointInTime(text, now)
 	switch {
 	case err != nil:
 		return fmt.Errorf("expected a duration such as 90d, a date such as 2030-01-31, or a time such as 2030-01-31T12:00Z, not %q", text)
@@ -65,18 +65,18 @@ func (v *lifetimeValue) Set(text string) error {
 	return nil
 }
 
-// MomentFlag adds a flag for a time, a date or an age. The time is zero if the flag is missing or
+// TimeFlag adds a flag for a time, a date or an age. The time is zero if the flag is missing or
 // empty, else in UTC.
-func MomentFlag(flags *pflag.FlagSet, name, usage string) *time.Time {
-	v := &momentValue{}
+func TimeFlag(flags *pflag.FlagSet, name, usage string) *time.Time {
+	v := &timeValue{}
 	flags.Var(v, name, usage)
 	return &v.at
 }
 
-type momentValue struct{ at time.Time }
+type timeValue struct{ at time.Time }
 
 // String implements pflag.Value.
-func (v *momentValue) String() string {
+func (v *timeValue) String() string {
 	if v.at.IsZero() {
 		return ""
 	}
@@ -84,19 +84,19 @@ func (v *momentValue) String() string {
 }
 
 // Set implements pflag.Value.
-func (v *momentValue) Set(text string) (err error) {
+func (v *timeValue) Set(text string) (err error) {
 	if text == "" {
 		v.at = time.Time{}
 		return nil
 	}
-	if v.at, err = timetext.ParseMoment(text, time.Now()); err == nil && v.at.IsZero() {
+	if v.at, err = timetext.ParsePointInTime(text, time.Now()); err == nil && v.at.IsZero() {
 		return errors.New("expected a time after the year 1") // it would count as missing
 	}
 	return err
 }
 
 // Type implements pflag.Value.
-func (*momentValue) Type() string { return "time" }
+func (*timeValue) Type() string { return "time" }
 
 // PastFlag adds a flag for a moment of history: a time, a date, an age or a revision. It keeps the text, so that the
 // cluster's clock decides about an age.
@@ -115,7 +115,7 @@ func (v *pastValue) Set(text string) error {
 	if _, ok := timetext.ParseRevision(text); ok {
 		return nil
 	}
-	if _, err := timetext.ParseMoment(text, time.Now()); err != nil {
+	if _, err := timetext.ParsePointInTime(text, time.Now()); err != nil {
 		return fmt.Errorf("%w; a revision such as r1234 is possible too", err)
 	}
 	return nil

@@ -53,7 +53,7 @@ backups, and --restore with --drill starts a read-only copy on a spare machine.`
 	restore := flags.String("restore", "", "rebuild the cluster of this recovery file from its latest archived state")
 	drill := flags.Bool("drill", false, "with --restore, start a read-only copy that can't affect production")
 	flags.StringVar(&request.ClusterID, "cluster-id", "", "with --restore, the cluster whose backups to use (default the file's, or its last activated successor)")
-	toTime := cli.MomentFlag(flags, "to-time", "with --restore, the point in time to return to: "+cli.MomentForms)
+	toTime := cli.TimeFlag(flags, "to-time", "with --restore, the point in time to return to: "+cli.TimeForms)
 	confirm := cli.AskAtTerminal(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		switch {

@@ -50,7 +50,7 @@ read-only permanently: it changes no warehouse, gives clients no write access an
 	body := management.RestoreRequest{}
 	cmd.Flags().StringVar(&body.From, "from", "", "the backup store, such as s3://BUCKET/PATH (default the cluster's own)")
 	cmd.Flags().StringVar(&body.ClusterID, "cluster-id", "", "the cluster whose backups to use (default this one, or one from which it was recovered)")
-	toTime := cli.MomentFlag(cmd.Flags(), "to-time", "restore the state at this time: "+cli.MomentForms)
+	toTime := cli.TimeFlag(cmd.Flags(), "to-time", "restore the state at this time: "+cli.TimeForms)
 	toIndex := cmd.Flags().String("to-index", "", "restore the state after this log entry, or latest for everything that is archived")
 	cmd.Flags().BoolVar(&body.Drill, "drill", false, "restore a read-only copy that can't affect production")
 	confirm := cli.YesFlag(cmd)

@@ -200,7 +200,7 @@ func writeClusterStatus(w io.Writer, s *management.ClusterStatus) error {
 	err := cli.WriteFields(w, []cli.Field{
 		{"cluster", cli.OrDash(cli.OrEmpty(s.ClusterID))}, {"leader", cli.OrDash(cli.OrEmpty(s.Leader))}, {"term", strconv.FormatUint(s.Term, 10)},
 		{"commit index", strconv.FormatUint(s.CommitIndex, 10)}, {"failure tolerance", strconv.Itoa(s.FailureTolerance)},
-		{"backup age", age}, {"oldest moment", tables.OldestMoment(s.History)}, {"history cut", tables.HistoryCut(s.History)},
+		{"backup age", age}, {"oldest moment", tables.OldestPointInTime(s.History)}, {"history cut", tables.HistoryCut(s.History)},
 	})
 	if err != nil {
 		return err

@@ -65,7 +65,7 @@ func undropCommand(connect cli.Connect, kind client.Kind, use string) *cobra.Com
 		cmd.Flags().BoolVar(&req.Force, "force", false, "also if its files are missing, or its directory has a newer metadata file")
 	case client.KindNamespace:
 		cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "also bring back the namespaces, tables and views below it")
-		since = cli.MomentFlag(cmd.Flags(), "since", "with --recursive: only the drops since this time or age, such as 10m, with or without a purge")
+		since = cli.TimeFlag(cmd.Flags(), "since", "with --recursive: only the drops since this time or age, such as 10m, with or without a purge")
 		cmd.Flags().BoolVar(&below.dryRun, "dry-run", false, "with --recursive: only list what would come back")
 		below.confirm = cli.AskAtTerminal(cmd)
 		cmd.Long = `Bring the newest dropped namespace of a name back. --recursive first lists what comes back, and

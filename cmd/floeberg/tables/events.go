@@ -51,7 +51,7 @@ func EventsCommand() *cobra.Command {
 // feedFrom returns the query for the changes since a moment. Without one, they are those from now on, or all.
 func feedFrom(since string, now bool) client.EventQuery {
 	q := client.EventQuery{Size: 1000, After: since}
-	if at, err := timetext.ParseMoment(since, time.Now()); err == nil {
+	if at, err := timetext.ParsePointInTime(since, time.Now()); err == nil {
 		q.After, q.SinceMs = "", max(at.UnixMilli(), 1) // unlike a moment, this may be before the warehouse
 	} else if since == "" && now {
 		q.After = "0s"

@@ -90,16 +90,16 @@ func HistoryCommand() *cobra.Command {
 	return cmd
 }
 
-// OldestMoment formats the oldest point in time of the history, or returns "" for nil.
-func OldestMoment(h *management.History) string {
+// OldestPointInTime formats the oldest point in time of the history, or returns "" for nil.
+func OldestPointInTime(h *management.History) string {
 	if h == nil {
 		return ""
 	}
-	return momentText(h.OldestAt, h.OldestRevision)
+	return pointInTimeText(h.OldestAt, h.OldestRevision)
 }
 
-// momentText rounds the time up, so that it can be used as a moment.
-func momentText(at time.Time, revision uint64) string {
+// pointInTimeText rounds the time up, so that it can be used as a moment.
+func pointInTimeText(at time.Time, revision uint64) string {
 	return fmt.Sprintf("%s (r%d)", cli.TimeText(at.Add(time.Second-1)), revision)
 }
 
@@ -118,7 +118,7 @@ func HistoryCut(h *management.History) string {
 
 func writeHistory(w io.Writer, h *management.History) error {
 	err := cli.WriteFields(w, []cli.Field{
-		{"oldest moment", OldestMoment(h)}, {"newest revision", fmt.Sprint("r", h.NewestRevision)},
+		{"oldest moment", OldestPointInTime(h)}, {"newest revision", fmt.Sprint("r", h.NewestRevision)},
 		{"size", strconv.FormatFloat(float64(h.Bytes)/(1<<20), 'f', 1, 64) + " MB"}, {"max size", fmt.Sprint(h.MaxBytes>>20, " MB")},
 		{"max age", timetext.FormatDuration(time.Duration(h.MaxAgeSeconds) * time.Second)}, {"history cut", HistoryCut(h)},
 		{"purges on hold", cli.YesOrEmpty(h.PurgesOnHold)},
@@ -127,7 +127,7 @@ func writeHistory(w io.Writer, h *management.History) error {
 		return err
 	}
 	return cli.WriteSection(w, []string{"SHORTENED WAREHOUSE", "OLDEST MOMENT"}, cli.RowsOf(h.Shortened, func(s *management.ShortenedHistory) []string {
-		return []string{s.Warehouse, momentText(s.OldestAt, s.OldestRevision)}
+		return []string{s.Warehouse, pointInTimeText(s.OldestAt, s.OldestRevision)}
 	}))
 }
 

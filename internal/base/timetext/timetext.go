@@ -65,9 +65,9 @@ func FormatDuration(d time.Duration) string {
 	return out.String()
 }
 
-// ParseMoment parses a time with its zone (2026-12-01T06:00Z, seconds are optional), a date
+// ParsePointInTime parses a time with its zone (2026-12-01T06:00Z, seconds are optional), a date
 // (2026-12-01, which means 00:00 UTC), or an age before now (10m, 2d). The result is in UTC.
-func ParseMoment(text string, now time.Time) (time.Time, error) {
+func ParsePointInTime(text string, now time.Time) (time.Time, error) {
 	if age, ok := parseDuration(text); ok && age >= 0 {
 		return now.Add(-age).UTC(), nil
 	}

@@ -40,7 +40,7 @@ func TestFormatDuration(t *testing.T) {
 	})
 }
 
-func TestParseMoment(t *testing.T) {
+func TestParsePointInTime(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 12, 3, 7, 0, 0, 0, time.FixedZone("", 3600))
 	for text, want := range map[string]string{
@@ -51,7 +51,7 @@ func TestParseMoment(t *testing.T) {
 		"2d":                          "2026-12-01T06:00:00Z",
 		"10m":                         "2026-12-03T05:50:00Z",
 	} {
-		if got, err := timetext.ParseMoment(text, now); err != nil || got.Format(time.RFC3339Nano) != want {
+		if got, err := timetext.ParsePointInTime(text, now); err != nil || got.Format(time.RFC3339Nano) != want {
 			t.Errorf("%q: %v, %v; want %s", text, got, err, want)
 		}
 	}
@@ -59,7 +59,7 @@ func TestParseMoment(t *testing.T) {
 		"2026-12-01T06:00": "no zone", "2026-12-01 06:00:00": "no zone",
 		"": "expected", "-1h": "expected", "2026-02-30": "expected", "yesterday": "expected", "9999-12-31T23:00-05:00": "expected",
 	} {
-		if _, err := timetext.ParseMoment(text, now); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := timetext.ParsePointInTime(text, now); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v; want an error with %q", text, err, want)
 		}
 	}

@@ -54,9 +54,9 @@ func hexText(v any) []string {
 	return []string{text(strings.ToUpper(hex.EncodeToString([]byte(v.(string)))))}
 }
 
-// moment returns the forms of a date or timestamp: a number of days or microseconds, and a
+// instant returns the forms of a date or timestamp: a number of days or microseconds, and a
 // text. Only the text is exact for nanoseconds.
-func moment(perDay int64, layout string) func(any) []string {
+func instant(perDay int64, layout string) func(any) []string {
 	return func(v any) []string {
 		n := v.(int64)
 		day := n / perDay
@@ -128,13 +128,13 @@ var (
 				return []string{text(fmt.Sprintf("%s%d.%02d", sign, n/100, n%100))}
 			},
 		},
-		{name: "date", samples: []any{int64(-400), int64(-1), int64(0), int64(1), int64(58), int64(59), int64(18262)}, avro: `{"type":"int","logicalType":"date"}`, encode: int4, literal: moment(1, "2006-01-02"), perDay: 1, transforms: bucketAnd("year", "month", "day")},
+		{name: "date", samples: []any{int64(-400), int64(-1), int64(0), int64(1), int64(58), int64(59), int64(18262)}, avro: `{"type":"int","logicalType":"date"}`, encode: int4, literal: instant(1, "2006-01-02"), perDay: 1, transforms: bucketAnd("year", "month", "day")},
 		{name: "time", samples: []any{int64(0), int64(1), int64(3600e6), int64(86400e6 - 1)}, avro: `"long"`, encode: int8s, transforms: bucketAnd(), literal: func(v any) []string {
 			return []string{text(time.UnixMicro(v.(int64)).UTC().Format("15:04:05.000000")), fmt.Sprint(v)}
 		}},
-		{name: "timestamp", samples: momentsOf(86400e6), avro: `"long"`, encode: int8s, literal: moment(86400e6, "2006-01-02T15:04:05.000000"), perDay: 86400e6, transforms: times},
-		{name: "timestamptz", samples: momentsOf(86400e6), avro: `"long"`, encode: int8s, literal: moment(86400e6, "2006-01-02T15:04:05.000000-07:00"), perDay: 86400e6, transforms: times},
-		{name: "timestamp_ns", samples: momentsOf(86400e9), avro: `"long"`, encode: int8s, literal: moment(86400e9, "2006-01-02T15:04:05.000000000"), perDay: 86400e9, transforms: times},
+		{name: "timestamp", samples: instantsOf(86400e6), avro: `"long"`, encode: int8s, literal: instant(86400e6, "2006-01-02T15:04:05.000000"), perDay: 86400e6, transforms: times},
+		{name: "timestamptz", samples: instantsOf(86400e6), avro: `"long"`, encode: int8s, literal: instant(86400e6, "2006-01-02T15:04:05.000000-07:00"), perDay: 86400e6, transforms: times},
+		{name: "timestamp_ns", samples: instantsOf(86400e9), avro: `"long"`, encode: int8s, literal: instant(86400e9, "2006-01-02T15:04:05.000000000"), perDay: 86400e9, transforms: times},
 		{name: "string", samples: []any{"", "a", "ab", "abc", "abcd", "ac", "b", "é", "éa", "z\U0010FFFF"}, avro: `"string"`, encode: stringBytes, literal: func(v any) []string { return []string{text(v.(string))} }, transforms: bucketAnd("truncate[2]")},
 		{name: "uuid", samples: []any{"0123456789abcdef", "\x00123456789abcdef", "\xFF123456789abcdef", "\x80123456789abcdef"}, avro: `{"type":"fixed","name":"u%d","size":16}`, encode: fixedBytes, transforms: bucketAnd(), literal: func(v any) []string {
 			h := hex.EncodeToString([]byte(v.(string)))
@@ -151,7 +151,7 @@ var (
 	}
 )
 
-func momentsOf(perDay int64) []any {
+func instantsOf(perDay int64) []any {
 	return []any{-40 * perDay, -perDay, -perDay / 2, int64(-1), int64(0), int64(1), perDay / 24, perDay - 1, perDay, 59 * perDay, 18262*perDay + perDay/3}
 }
 

@@ -34,9 +34,9 @@ func (t *Type) filterValue(l literal) (v Value, exact, ok bool) {
 		return t.parseDecimal(text)
 	case KindDate, KindTime, KindTimestamp, KindTimestamptz, KindTimestampNs, KindTimestamptzNs:
 		if isText {
-			return t.parseMoment(text)
+			return t.parseTime(text)
 		}
-		v, ok = t.countedMoment(l)
+		v, ok = t.countedTime(l)
 	case KindUUID:
 		if raw, err := hex.DecodeString(text); err == nil && isText && len(raw) == 16 {
 			return Value{text: string(raw)}, true, true
@@ -73,8 +73,8 @@ func (t *Type) parseFloatText(text string) (Value, bool) {
 	return t.parseFloat([]byte(text)), true
 }
 
-// countedMoment converts a number of days, for a date, or of microseconds.
-func (t *Type) countedMoment(l literal) (v Value, ok bool) {
+// countedTime converts a number of days, for a date, or of microseconds.
+func (t *Type) countedTime(l literal) (v Value, ok bool) {
 	if l.dataType != nil && l.dataType.perDay() != 0 && (l.dataType.perDay() != t.perDay() || t.nanos()) {
 		return v, false // The number has another unit.
 	}
@@ -89,9 +89,9 @@ func (t *Type) countedMoment(l literal) (v Value, ok bool) {
 
 func (t *Type) nanos() bool { return t.perDay() == 24*int64(time.Hour) }
 
-// parseMoment parses a date, a time or a timestamp. A timestamp without an offset is in UTC, as
+// parseTime parses a date, a time or a timestamp. A timestamp without an offset is in UTC, as
 // PyIceberg sends it. For a date column it stands for its day, as in Iceberg's libraries.
-func (t *Type) parseMoment(text string) (v Value, exact, ok bool) {
+func (t *Type) parseTime(text string) (v Value, exact, ok bool) {
 	date, clock, hasClock := strings.Cut(text, "T")
 	offset := 0
 	if i := strings.IndexAny(clock, "Z+-"); i >= 0 && (t.Kind == KindTimestamptz || t.Kind == KindTimestamptzNs) {

@@ -19,12 +19,12 @@ func (l *Load) LongestGap(from, to time.Time) time.Duration {
 
 // Gaps returns the longest time without an acknowledged change between each moment and the next
 // one, and between the last one and the end.
-func (l *Load) Gaps(moments []time.Time, end time.Time) Gaps {
-	gaps := make(Gaps, len(moments))
-	for i, from := range moments {
+func (l *Load) Gaps(times []time.Time, end time.Time) Gaps {
+	gaps := make(Gaps, len(times))
+	for i, from := range times {
 		to := end
-		if i+1 < len(moments) {
-			to = moments[i+1]
+		if i+1 < len(times) {
+			to = times[i+1]
 		}
 		gaps[i] = l.LongestGap(from, to)
 	}

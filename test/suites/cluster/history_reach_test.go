@@ -63,20 +63,20 @@ func TestHistoryAcrossAnUpgrade(t *testing.T) {
 		must.Do(t, c, http.StatusOK, client.CreateTableRequest(c, "n", "t"))
 		set(c, "large", large)
 	}
-	var moments []string
+	var times []string
 	write := func() {
 		for i := range nodes.Nodes {
-			set(in("default", i), "count", fmt.Sprint(len(moments)))
-			set(in("busy", i), "count", fmt.Sprint(len(moments)))
-			moments = append(moments, fmt.Sprint("@r", historyOf(t, nodes.At(i)).NewestRevision))
+			set(in("default", i), "count", fmt.Sprint(len(times)))
+			set(in("busy", i), "count", fmt.Sprint(len(times)))
+			times = append(times, fmt.Sprint("@r", historyOf(t, nodes.At(i)).NewestRevision))
 		}
 	}
 	read := func(warehouse string) {
 		t.Helper()
-		for count, moment := range moments {
+		for count, at := range times {
 			for i := range nodes.Nodes {
-				if got := must.Load(t, in(warehouse+moment, i), "n", "t").Metadata.Properties; got["count"] != fmt.Sprint(count) || got["large"] != large {
-					t.Fatalf("%s%s on node %d has change %s, want %d", warehouse, moment, i, got["count"], count)
+				if got := must.Load(t, in(warehouse+at, i), "n", "t").Metadata.Properties; got["count"] != fmt.Sprint(count) || got["large"] != large {
+					t.Fatalf("%s%s on node %d has change %s, want %d", warehouse, at, i, got["count"], count)
 				}
 			}
 		}
@@ -124,7 +124,7 @@ func TestHistoryAcrossAnUpgrade(t *testing.T) {
 		}
 		read("default")
 		for i := range nodes.Nodes {
-			c := in("busy"+moments[len(moments)-1], i)
+			c := in("busy"+times[len(times)-1], i)
 			must.Do(t, c, http.StatusGone, client.Get(c.TablePath("n", "t")))
 		}
 		noErrors(t, nodes.Verify(trial.Context(t)))

@@ -209,7 +209,7 @@ func TestBackupPage(t *testing.T) {
 	o := cluster.Options{Nodes: 1, Args: []string{"--snapshot-store", store, "--log-archive-interval", "100ms"}}
 	old := startWithOrders(t, o)
 	pastedPage{name: "backup.md", except: []string{"recovery.json", "OLD-ID", "systemctl ", "table verify"}}.paste(t, old.URL)
-	moment := time.Now().UTC().Format(time.RFC3339Nano)
+	at := time.Now().UTC().Format(time.RFC3339Nano)
 	if code, _, stderr := floeberg(t, old.URL, "table", "drop", "sales.orders", "--yes"); code != 0 {
 		t.Fatal(stderr)
 	}
@@ -226,7 +226,7 @@ func TestBackupPage(t *testing.T) {
 	pastedPage{
 		name:   "backup.md",
 		except: []string{"recovery.json", "backup create", "backup verify", "--to-index", "systemctl ", "table verify"},
-		words:  []string{"OLD-ID", ids[0].Name(), "2026-05-04T11:59:00Z", moment},
+		words:  []string{"OLD-ID", ids[0].Name(), "2026-05-04T11:59:00Z", at},
 	}.paste(t, restored)
 	if code, _, stderr := floeberg(t, restored, "table", "show", "sales.orders"); code != 0 {
 		t.Errorf("the restore lacks the table: %s", stderr)

@@ -31,14 +31,14 @@ func TestRestoreAcrossARecovery(t *testing.T) {
 	var first listed
 	asJSON(t, &first, strings.Join(s.URLs(), ","), "backup", "create")
 	// moment creates two namespaces, and returns their names, and a time and an index in between.
-	moment := func(c *client.Client) (wanted, later, at, index string) {
+	when := func(c *client.Client) (wanted, later, at, index string) {
 		t.Helper()
 		wanted = must.Namespace(t, c)
 		index = fmt.Sprint(indexNow(t, c, wanted))
-		at = passedMoment(t, c, wanted).Format(time.RFC3339Nano)
+		at = passedPointInTime(t, c, wanted).Format(time.RFC3339Nano)
 		return wanted, must.Namespace(t, c), at, index
 	}
-	before, later, beforeAt, _ := moment(c)
+	before, later, beforeAt, _ := when(c)
 	archived(t, s, indexNow(t, c, later))
 
 	survivor := s.Follower(t)
@@ -83,7 +83,7 @@ func TestRestoreAcrossARecovery(t *testing.T) {
 	if from := backups(t, "", "--from", store); len(from) < len(list) {
 		t.Errorf("read from the store, the list has %+v, the cluster's %+v", from, list)
 	}
-	after, last, afterAt, afterIndex := moment(c)
+	after, last, afterAt, afterIndex := when(c)
 	await.Success(t, "the archive of the recovered cluster", func() error {
 		m, err := left.Metrics(t.Context())
 		if at := indexNow(t, c, last); err == nil && m["floeberg_log_archive_index"] < float64(at) {

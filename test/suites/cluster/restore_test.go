@@ -55,20 +55,20 @@ func archived(t *testing.T, s *cluster.Cluster, index uint64) {
 	})
 }
 
-// passedMoment returns the present time once replicated time has passed it, so that the next change is later. Replicated
+// passedPointInTime returns the present time once replicated time has passed it, so that the next change is later. Replicated
 // time lags by as long as the voters took to tell their clocks. A staged table shows it without a change.
-func passedMoment(t *testing.T, c *client.Client, ns string) time.Time {
+func passedPointInTime(t *testing.T, c *client.Client, ns string) time.Time {
 	t.Helper()
-	moment := time.Now().UTC()
+	at := time.Now().UTC()
 	stage := client.CreateTableRequest(c, ns, client.NewName("staged"))
 	stage.Body.(client.Object)["stage-create"] = true
-	await.Success(t, "replicated time to pass "+moment.String(), func() error {
-		if now := time.UnixMilli(must.TableOf(t, must.Do(t, c, http.StatusOK, stage)).Metadata.LastUpdatedMs); !now.After(moment) {
+	await.Success(t, "replicated time to pass "+at.String(), func() error {
+		if now := time.UnixMilli(must.TableOf(t, must.Do(t, c, http.StatusOK, stage)).Metadata.LastUpdatedMs); !now.After(at) {
 			return fmt.Errorf("it is %s", now)
 		}
 		return nil
 	})
-	return moment
+	return at
 }
 
 // indexNow returns the log index that a read reflects.
@@ -107,7 +107,7 @@ func TestLoseAllMachines(t *testing.T) {
 	var first, second listed
 	asJSON(t, &first, addr, "backup", "create")
 	early, _ := must.Table(t, c, ns)
-	moment := passedMoment(t, c, ns)
+	at := passedPointInTime(t, c, ns)
 	must.Do(t, c, http.StatusNoContent, client.Request{Method: http.MethodDelete, Path: c.TablePath(ns, victim)})
 	asJSON(t, &second, addr, "backup", "create")
 	late, made := must.Table(t, c, ns)
@@ -144,9 +144,9 @@ func TestLoseAllMachines(t *testing.T) {
 		}
 	}
 	var got restored
-	asJSON(t, &got, addr, "backup", "restore", "--yes", "--cluster-id", first.ClusterID, "--to-time", moment.Format(time.RFC3339Nano))
+	asJSON(t, &got, addr, "backup", "restore", "--yes", "--cluster-id", first.ClusterID, "--to-time", at.Format(time.RFC3339Nano))
 	if got.Status != "done" || got.Backup != first.ID || got.Index <= first.Index || got.Index >= second.Index || got.Tables != 3 || got.Checked != 3 || got.MissingCount != 0 {
-		t.Errorf("to %s: %+v", moment, got)
+		t.Errorf("to %s: %+v", at, got)
 	}
 	for i := range s.Nodes {
 		for name, want := range map[string]int{kept: http.StatusOK, victim: http.StatusOK, early: http.StatusOK, late: http.StatusNotFound} {

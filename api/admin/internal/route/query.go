@@ -73,7 +73,7 @@ func TimeParam(c *serve.Call, name string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
-	t, err := timetext.ParseMoment(text, time.Now())
+	t, err := timetext.ParsePointInTime(text, time.Now())
 	if err != nil {
 		return t, serve.BadRequest("Invalid query: %s: %v", name, err)
 	}

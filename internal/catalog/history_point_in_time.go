@@ -11,14 +11,16 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Moment is a time, an age or a revision, as users write it: 2026-12-01T06:00Z, 10m or r1234.
-type Moment string
+// PointInTime is a time, an age or a revision, as users write it: 2026-12-01T06:00Z, 10m or r1234.
+type PointInTime string
 
 // AtRevision returns the moment of a revision.
-func AtRevision(revision uint64) Moment { return Moment("r" + strconv.FormatUint(revision, 10)) }
+func AtRevision(revision uint64) PointInTime {
+	return PointInTime("r" + strconv.FormatUint(revision, 10))
+}
 
 // revision returns the revision of a moment in a state, which may not have that one.
-func (m Moment) revision(v *state.View, nowMs uint64) (uint64, error) {
+func (m PointInTime) revision(v *state.View, nowMs uint64) (uint64, error) {
 	if revision, ok := timetext.ParseRevision(string(m)); ok {
 		return revision, nil
 	}
@@ -37,11 +39,11 @@ func (m Moment) revision(v *state.View, nowMs uint64) (uint64, error) {
 }
 
 // time returns the time of a moment that is no revision.
-func (m Moment) time(now time.Time) (time.Time, error) {
-	at, err := timetext.ParseMoment(string(m), now)
+func (m PointInTime) time(now time.Time) (time.Time, error) {
+	at, err := timetext.ParsePointInTime(string(m), now)
 	if i := strings.LastIndexByte(string(m), ' '); err != nil && i > len(time.DateOnly) {
 		// The plus sign of a zone arrives as a space if a client does not escape it.
-		at, err = timetext.ParseMoment(string(m[:i]+"+"+m[i+1:]), now)
+		at, err = timetext.ParsePointInTime(string(m[:i]+"+"+m[i+1:]), now)
 	}
 	switch {
 	case err != nil:
@@ -53,7 +55,7 @@ func (m Moment) time(now time.Time) (time.Time, error) {
 }
 
 // Resolve returns the revision of a moment in the history of a warehouse. It is never 0.
-func (h *History) Resolve(ctx context.Context, warehouse string, m Moment) (uint64, error) {
+func (h *History) Resolve(ctx context.Context, warehouse string, m PointInTime) (uint64, error) {
 	v, wh, err := h.viewOf(ctx, ledger.Read{}, warehouse)
 	if err != nil {
 		return 0, err
@@ -62,7 +64,7 @@ func (h *History) Resolve(ctx context.Context, warehouse string, m Moment) (uint
 	return h.resolve(v, wh, m)
 }
 
-func (h *History) resolve(v *state.View, wh *WarehouseInfo, m Moment) (uint64, error) {
+func (h *History) resolve(v *state.View, wh *WarehouseInfo, m PointInTime) (uint64, error) {
 	v, err := ledger.InWarehouse(v, wh.Name)
 	if err != nil {
 		return 0, err
