@@ -16,17 +16,17 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// provingLedger counts the waits for changes, and records when a view has renewed the proof.
-type provingLedger struct {
+// confirmingLedger counts the waits for changes, and records when a view has renewed the proof.
+type confirmingLedger struct {
 	serve.Ledger
-	waits    int
-	provenAt time.Time
+	waits     int
+	currentAt time.Time
 }
 
-func (l *provingLedger) AwaitAcknowledged(context.Context) { l.waits++ }
+func (l *confirmingLedger) AwaitAcknowledged(context.Context) { l.waits++ }
 
-func (l *provingLedger) View(ctx context.Context, read ledger.Read) (*state.View, error) {
-	l.provenAt = time.Now().Add(-time.Hour)
+func (l *confirmingLedger) View(ctx context.Context, read ledger.Read) (*state.View, error) {
+	l.currentAt = time.Now().Add(-time.Hour)
 	return l.Ledger.View(ctx, read)
 }
 
@@ -38,8 +38,8 @@ func TestAgeOfResponses(t *testing.T) {
 		t.Fatal(err)
 	}
 	opts := site.Options("n1")
-	l := &provingLedger{Ledger: opts.Ledger}
-	opts.Ledger, opts.ProvenAt, opts.MaxStaleness = l, func() time.Time { return l.provenAt }, 24*time.Hour
+	l := &confirmingLedger{Ledger: opts.Ledger}
+	opts.Ledger, opts.CurrentAt, opts.MaxStaleness = l, func() time.Time { return l.currentAt }, 24*time.Hour
 	h := site.Handler(opts, routes)
 	const tables = "/v1/default/namespaces/a/tables"
 	apitest.Ask{Method: http.MethodPost, Path: "/v1/default/namespaces", Body: `{"namespace":["a"]}`}.Want(t, h, http.StatusOK)

@@ -16,8 +16,8 @@ type Principal struct {
 	Tenant string
 	// Groups are the groups that it belongs to.
 	Groups []string
-	// Proof is how it authenticated.
-	Proof Proof
+	// AuthMethod is how it authenticated.
+	AuthMethod AuthMethod
 	// Type distinguishes persons from programs.
 	Type PrincipalType
 	// BreakGlass gives the right to read and change policies, whatever they permit. It gives no
@@ -36,23 +36,23 @@ type Principal struct {
 // principal without a tenant may know about all tenants, any other only about its own.
 func (p Principal) Knows(tenant string) bool { return p.Tenant == "" || p.Tenant == tenant }
 
-// Proof is a method of authentication. Policies contain the names, so they never change.
-type Proof string
+// AuthMethod is a method of authentication. Policies contain the names, so they never change.
+type AuthMethod string
 
 // The methods.
 const (
-	// ProofNone means that authentication is off.
-	ProofNone Proof = "none"
-	// ProofKey is an API key.
-	ProofKey Proof = "key"
-	// ProofToken is a token that a node issued for an API key.
-	ProofToken Proof = "token"
-	// ProofOIDC is a token of an identity provider.
-	ProofOIDC Proof = "oidc"
-	// ProofCertificate is a client certificate.
-	ProofCertificate Proof = "certificate"
-	// ProofTrino is the word of a Trino that has authenticated its user.
-	ProofTrino Proof = "trino"
+	// AuthNone means that authentication is off.
+	AuthNone AuthMethod = "none"
+	// AuthKey is an API key.
+	AuthKey AuthMethod = "key"
+	// AuthToken is a token that a node issued for an API key.
+	AuthToken AuthMethod = "token"
+	// AuthOIDC is a token of an identity provider.
+	AuthOIDC AuthMethod = "oidc"
+	// AuthCertificate is a client certificate.
+	AuthCertificate AuthMethod = "certificate"
+	// AuthTrino is the word of a Trino that has authenticated its user.
+	AuthTrino AuthMethod = "trino"
 )
 
 // TrinoPrefix starts the ids of the users of Trino, unless they are principals of an identity provider.

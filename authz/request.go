@@ -19,7 +19,7 @@ type Request struct {
 func (r *Request) AppendKey(key []byte) []byte {
 	p, to := &r.Principal, &r.Resource
 	for _, texts := range [][]string{
-		{string(r.Action), string(to.Kind), to.Warehouse, to.Name, p.ID, p.Name, p.VerifiedName, p.Tenant, string(p.Proof), string(p.Type)}, to.Namespace, p.Groups,
+		{string(r.Action), string(to.Kind), to.Warehouse, to.Name, p.ID, p.Name, p.VerifiedName, p.Tenant, string(p.AuthMethod), string(p.Type)}, to.Namespace, p.Groups,
 	} {
 		key = binary.AppendUvarint(key, uint64(len(texts)))
 		for _, text := range texts {

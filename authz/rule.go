@@ -126,7 +126,7 @@ func (r Rule) String() string {
 
 // Reaches reports whether the rule restricts a principal. A trusted engine is exempt, because it applies the rules of its users.
 func (r Rule) Reaches(p *Principal) bool {
-	if p.Proof != ProofTrino && slices.Contains(p.Groups, GroupTrustedEngine) {
+	if p.AuthMethod != AuthTrino && slices.Contains(p.Groups, GroupTrustedEngine) {
 		return false
 	}
 	holders, inTenant := p.Holders(), r.GetTenant() == "" || r.GetTenant() == p.Tenant
@@ -140,7 +140,7 @@ func (r Rule) Reaches(p *Principal) bool {
 // mayHaveName reports whether a holder is a name at the principal's issuer, and the principal's token has no name to compare.
 // A user of Trino may be the person of that name at any issuer.
 func (p *Principal) mayHaveName(holder string) bool {
-	if _, name, ok := SplitID(holder, HolderUser+NamePrefix); ok && p.Proof == ProofTrino && name == FoldName(p.Name) {
+	if _, name, ok := SplitID(holder, HolderUser+NamePrefix); ok && p.AuthMethod == AuthTrino && name == FoldName(p.Name) {
 		return true
 	}
 	issuer, _, ok := SplitID(p.ID, SubjectPrefix)

@@ -16,10 +16,10 @@ func TestWhomRulesReach(t *testing.T) {
 		p    authz.Principal
 		want bool
 	}{
-		"the engine":               {&state.Rule{}, authz.Principal{Groups: engine, Proof: authz.ProofKey}, false},
-		"a user in its group":      {&state.Rule{}, authz.Principal{Groups: engine, Proof: authz.ProofTrino}, true},
+		"the engine":               {&state.Rule{}, authz.Principal{Groups: engine, AuthMethod: authz.AuthKey}, false},
+		"a user in its group":      {&state.Rule{}, authz.Principal{Groups: engine, AuthMethod: authz.AuthTrino}, true},
 		"the name":                 {&state.Rule{For: ann}, authz.Principal{ID: "oidc:idp#1", VerifiedName: "ann@example.com"}, true},
-		"the name in Trino":        {&state.Rule{For: ann}, authz.Principal{ID: "trino:Ann@example.com", Name: "Ann@example.com", Proof: authz.ProofTrino}, true},
+		"the name in Trino":        {&state.Rule{For: ann}, authz.Principal{ID: "trino:Ann@example.com", Name: "Ann@example.com", AuthMethod: authz.AuthTrino}, true},
 		"another name":             {&state.Rule{For: ann}, authz.Principal{ID: "oidc:idp#2", VerifiedName: "bob@example.com"}, false},
 		"no name":                  {&state.Rule{For: ann}, authz.Principal{ID: "oidc:idp#1"}, true},
 		"no name, another issuer":  {&state.Rule{For: ann}, authz.Principal{ID: "oidc:id#1"}, false},

@@ -40,7 +40,7 @@ func TestAgeOfAReplica(t *testing.T) {
 		wantAge := func(when string, least, most time.Duration) {
 			t.Helper()
 			n := c.Node(replica)
-			if age, err := time.Since(n.ProvenAt()), n.ReadyForReads(); age < least || age > most || err != nil {
+			if age, err := time.Since(n.CurrentAt()), n.ReadyForReads(); age < least || age > most || err != nil {
 				t.Errorf("%s: the age is %s, want %s to %s; %v", when, age, least, most, err)
 			}
 		}
@@ -62,8 +62,8 @@ func TestAgeOfAReplica(t *testing.T) {
 		c.StopNode(replica)
 		c.StartNode(replica)
 		time.Sleep(3 * time.Second)
-		if n := c.Node(replica); !n.ProvenAt().IsZero() || n.ReadyForReads() != nil {
-			t.Errorf("restarted without a leader: proven at %s; %v", n.ProvenAt(), n.ReadyForReads())
+		if n := c.Node(replica); !n.CurrentAt().IsZero() || n.ReadyForReads() != nil {
+			t.Errorf("restarted without a leader: proven at %s; %v", n.CurrentAt(), n.ReadyForReads())
 		}
 		c.Heal(replica)
 		c.WaitReady()

@@ -27,7 +27,7 @@ type probe struct {
 	caller *calls.Caller
 	// askOnce makes one request for a read index, and learn gets the index with the time of the request.
 	askOnce func(context.Context) (uint64, error)
-	learn   func(proof)
+	learn   func(readIndex)
 
 	// began is the start of the probe that is under way; nil between two probes.
 	began atomic.Pointer[time.Time]
@@ -72,7 +72,7 @@ func (p *probe) once(ctx context.Context) error {
 	asked := time.Now()
 	index, err := p.askOnce(ctx)
 	if err == nil {
-		p.learn(proof{asked, index})
+		p.learn(readIndex{asked, index})
 	}
 	return err
 }

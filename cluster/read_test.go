@@ -57,7 +57,7 @@ func TestBoundedReads(t *testing.T) {
 		if got := mustRead(t, n, "a"); got != "1" {
 			t.Fatalf("read %q", got)
 		}
-		proven := time.Now()
+		confirmed := time.Now()
 		c.Isolate(follower)
 
 		// As long as the last proof is recent enough it needs nobody.
@@ -67,7 +67,7 @@ func TestBoundedReads(t *testing.T) {
 		}
 		view.Close()
 		c.Await("the proof to be old", func() string {
-			if d := time.Since(proven); d < 50*time.Millisecond {
+			if d := time.Since(confirmed); d < 50*time.Millisecond {
 				return d.String()
 			}
 			return ""

@@ -120,7 +120,7 @@ func (r *readIndexes) handleReadIndex(ctx context.Context, _ *ReadIndexRequest) 
 // leaderIndex returns a read index if this node leads. The askers had the term after the read began. If it is this
 // node's, and they are a quorum together, this node asks no others.
 func (r *readIndexes) leaderIndex(ctx context.Context, term uint64, askers ...string) (uint64, error) {
-	index, err := r.provenIndex(term, func(servers []raft.Server) error {
+	index, err := r.confirmedIndex(term, func(servers []raft.Server) error {
 		if missing(servers, append(askers, r.self)...) > 0 {
 			return errNotLeader
 		}
@@ -138,12 +138,12 @@ func (r *readIndexes) confirm(ctx context.Context) (uint64, error) {
 		return 0, errNotLeader
 	}
 	term := r.consensus.openedTerm()
-	return r.provenIndex(term, func(servers []raft.Server) error { return r.voters.confirm(ctx, term, servers) })
+	return r.confirmedIndex(term, func(servers []raft.Server) error { return r.voters.confirm(ctx, term, servers) })
 }
 
-// provenIndex returns an index that contains everything acknowledged before the call if this node leads in the
+// confirmedIndex returns an index that contains everything acknowledged before the call if this node leads in the
 // term. A quorum must have the term after the call began, and confirm checks that. DESIGN.md proves each step.
-func (r *readIndexes) provenIndex(term uint64, confirm func([]raft.Server) error) (uint64, error) {
+func (r *readIndexes) confirmedIndex(term uint64, confirm func([]raft.Server) error) (uint64, error) {
 	if !r.consensus.leadsIn(term) {
 		return 0, errNotLeader
 	}

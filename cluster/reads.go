@@ -48,12 +48,12 @@ type reads struct {
 	readyDelay time.Duration
 	checkDisk  func() error
 
-	// proven is the latest proof that this node has applied, and pending a later one that it had not.
-	proven, pending atomic.Pointer[proof]
+	// confirmed is the latest proof that this node has applied, and pending a later one that it had not.
+	confirmed, pending atomic.Pointer[readIndex]
 }
 
-// proof is an index that contains everything acknowledged before a moment.
-type proof struct {
+// readIndex is an index that contains everything acknowledged before a moment.
+type readIndex struct {
 	at    time.Time
 	index uint64
 }
@@ -79,7 +79,7 @@ func (r *reads) view(ctx context.Context, c Consistency, maxStaleness time.Durat
 	case Local:
 		return r.machine.View()
 	case Bounded:
-		if p := r.lastProof(); p != nil && time.Since(p.at) <= maxStaleness {
+		if p := r.lastReadIndex(); p != nil && time.Since(p.at) <= maxStaleness {
 			return r.machine.View()
 		}
 	case Linearizable:
@@ -94,20 +94,20 @@ func (r *reads) view(ctx context.Context, c Consistency, maxStaleness time.Durat
 	if err := r.waitApplied(ctx, index); err != nil {
 		return nil, err
 	}
-	r.prove(proof{start, index})
+	r.recordReadIndex(readIndex{start, index})
 	return r.machine.View()
 }
 
-// Proven returns a state that has everything that any read on this node has shown. A
+// MonotonicView returns a state that has everything that any read on this node has shown. A
 // node that was restarted may have shown more than it had on disk, so a member asks
 // the leader once after each start. After that, the applied state is enough. The
 // caller closes the view.
-func (n *Node) Proven(ctx context.Context) (*state.View, error) {
-	return n.reads.provenView(ctx)
+func (n *Node) MonotonicView(ctx context.Context) (*state.View, error) {
+	return n.reads.monotonicView(ctx)
 }
 
-func (r *reads) provenView(ctx context.Context) (*state.View, error) {
-	if r.lastProof() != nil || !r.inCluster() || r.life.isRemoved() {
+func (r *reads) monotonicView(ctx context.Context) (*state.View, error) {
+	if r.lastReadIndex() != nil || !r.inCluster() || r.life.isRemoved() {
 		return r.machine.View()
 	}
 	return r.view(ctx, Linearizable, 0)
@@ -198,22 +198,22 @@ func (r *reads) cannotFollow(waited time.Duration) string {
 	return ""
 }
 
-// ProvenAt returns when this node's state was last known to be current: the state has everything that
+// CurrentAt returns when this node's state was last known to be current: the state has everything that
 // was acknowledged before. It is zero if the node has not caught up with a leader since its start.
-func (n *Node) ProvenAt() time.Time {
-	if p := n.reads.lastProof(); p != nil {
+func (n *Node) CurrentAt() time.Time {
+	if p := n.reads.lastReadIndex(); p != nil {
 		return p.at
 	}
 	return time.Time{}
 }
 
-// lastProof returns the latest proof that the state has; nil if there is none.
-func (r *reads) lastProof() *proof {
+// lastReadIndex returns the latest proof that the state has; nil if there is none.
+func (r *reads) lastReadIndex() *readIndex {
 	if p := r.pending.Load(); r.holds(p) {
-		r.prove(*p)
+		r.recordReadIndex(*p)
 		r.pending.CompareAndSwap(p, nil)
 	}
-	if p := r.proven.Load(); r.holds(p) {
+	if p := r.confirmed.Load(); r.holds(p) {
 		return p
 	}
 	return nil
@@ -221,14 +221,14 @@ func (r *reads) lastProof() *proof {
 
 // learn remembers a proof that counts once this node has applied it. It keeps an earlier one that is
 // still pending: otherwise a node that is always behind would never reach any.
-func (r *reads) learn(p proof) {
+func (r *reads) learn(p readIndex) {
 	r.progress.learn(p.index)
-	r.lastProof()
+	r.lastReadIndex()
 	r.pending.CompareAndSwap(nil, &p)
 }
 
 // holds reports whether the state still has everything up to a proof; nil means no proof.
-func (r *reads) holds(p *proof) bool {
+func (r *reads) holds(p *readIndex) bool {
 	if p == nil {
 		return false
 	}
@@ -236,11 +236,11 @@ func (r *reads) holds(p *proof) bool {
 	return applied >= p.index
 }
 
-// prove remembers a proof unless there is a later one.
-func (r *reads) prove(p proof) {
+// recordReadIndex remembers a proof unless there is a later one.
+func (r *reads) recordReadIndex(p readIndex) {
 	for {
-		was := r.proven.Load()
-		if was != nil && was.at.After(p.at) || r.proven.CompareAndSwap(was, &p) {
+		was := r.confirmed.Load()
+		if was != nil && was.at.After(p.at) || r.confirmed.CompareAndSwap(was, &p) {
 			return
 		}
 	}

@@ -115,9 +115,9 @@ func accountPage(r *request, me *management.Caller) templ.Component {
 				return templ_7745c5c3_Err
 			}
 			var templ_7745c5c3_Var6 string
-			templ_7745c5c3_Var6, templ_7745c5c3_Err = templ.JoinStringErrs(proofs[authz.Proof(me.Authentication)])
+			templ_7745c5c3_Var6, templ_7745c5c3_Err = templ.JoinStringErrs(authMethods[authz.AuthMethod(me.Authentication)])
 			if templ_7745c5c3_Err != nil {
-				return templ.Error{Err: templ_7745c5c3_Err, FileName: `account.templ`, Line: 32, Col: 47}
+				return templ.Error{Err: templ_7745c5c3_Err, FileName: `account.templ`, Line: 32, Col: 57}
 			}
 			_, templ_7745c5c3_Err = templ_7745c5c3_Buffer.WriteString(templ.EscapeString(templ_7745c5c3_Var6))
 			if templ_7745c5c3_Err != nil {
@@ -201,9 +201,9 @@ func accountPage(r *request, me *management.Caller) templ.Component {
 	})
 }
 
-var proofs = map[authz.Proof]string{
-	authz.ProofNone: "nothing: authentication is off", authz.ProofKey: "an API key", authz.ProofToken: "a token for an API key",
-	authz.ProofOIDC: "an identity provider", authz.ProofCertificate: "a client certificate",
+var authMethods = map[authz.AuthMethod]string{
+	authz.AuthNone: "nothing: authentication is off", authz.AuthKey: "an API key", authz.AuthToken: "a token for an API key",
+	authz.AuthOIDC: "an identity provider", authz.AuthCertificate: "a client certificate",
 }
 
 func actionList(title string, actions []string) templ.Component {

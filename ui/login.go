@@ -15,7 +15,7 @@ const loginPath = management.LoginPage
 
 // fromProvider reports whether the user signed in at the identity provider.
 func (r *request) fromProvider() bool {
-	return r.permissionsAt(r.here()).caller.Authentication == string(authz.ProofOIDC)
+	return r.permissionsAt(r.here()).caller.Authentication == string(authz.AuthOIDC)
 }
 
 // login lets the user confirm or deny the code of "floeberg login".

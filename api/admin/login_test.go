@@ -80,7 +80,7 @@ func newLoginSite(t *testing.T, singleSignOn bool) *loginSite {
 func (s *loginSite) keysFor(issuers ...string) *authn.Keys {
 	s.t.Helper()
 	view := func(context.Context) (*state.View, error) { return s.Log.State() }
-	keys, err := authn.NewKeys(authn.Options{Local: view, Proven: view, Current: view, NowMs: s.Log.NowMs, Issuers: issuers})
+	keys, err := authn.NewKeys(authn.Options{Local: view, MonotonicView: view, Current: view, NowMs: s.Log.NowMs, Issuers: issuers})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ func (s *loginSite) signIn(name string) string {
 func (s *loginSite) Authenticate(_ context.Context, c authn.Credentials) (authz.Principal, error) {
 	name := strings.Split(c.Key, ".")[2]
 	p := authz.Principal{
-		ID: "oidc:" + loginIssuer + "#" + name, Name: name, VerifiedName: name + "@lake.test", Tenant: "acme", Groups: []string{"crew"}, Proof: authz.ProofOIDC, Type: authz.TypeUser,
+		ID: "oidc:" + loginIssuer + "#" + name, Name: name, VerifiedName: name + "@lake.test", Tenant: "acme", Groups: []string{"crew"}, AuthMethod: authz.AuthOIDC, Type: authz.TypeUser,
 	}
 	if name == "pod" {
 		p.Type = authz.TypeService
@@ -278,7 +278,7 @@ func TestLoginTokensEndWithARestore(t *testing.T) {
 		}
 		return v, err
 	}
-	keys, err := authn.NewKeys(authn.Options{Local: restored, Proven: restored, Current: restored, NowMs: s.Log.NowMs, Issuers: []string{loginIssuer}})
+	keys, err := authn.NewKeys(authn.Options{Local: restored, MonotonicView: restored, Current: restored, NowMs: s.Log.NowMs, Issuers: []string{loginIssuer}})
 	if err != nil {
 		t.Fatal(err)
 	}

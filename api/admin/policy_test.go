@@ -182,7 +182,7 @@ func TestExplainPolicies(t *testing.T) {
 		@id("people") forbid (principal, action == Floeberg::Action::"ShowCluster", resource) when { principal.type == "user" };
 		@id("tokens") forbid (principal, action == Floeberg::Action::"ShowCluster", resource) when { context.authentication == "token" };`})
 	put.Want(t, h, 200)
-	for _, tc := range []struct{ principal, proof, want string }{
+	for _, tc := range []struct{ principal, authMethod, want string }{
 		{`"groups":["admin"]`, ``, "admin"},
 		{`"groups":["admin"]`, `key`, "admin"},
 		{`"groups":["admin"]`, `certificate`, "admin"},
@@ -193,9 +193,9 @@ func TestExplainPolicies(t *testing.T) {
 		{`"groups":["admin"],"type":"user"`, `certificate`, "people"},
 		{`"type":"user"`, ``, "people"},
 	} {
-		e := explain(fmt.Sprintf(`{"principal":{"id":"id-admin",%s},"action":"ShowCluster","resource":{"type":"Cluster"},"context":{"authentication":%q}}`, tc.principal, tc.proof))
+		e := explain(fmt.Sprintf(`{"principal":{"id":"id-admin",%s},"action":"ShowCluster","resource":{"type":"Cluster"},"context":{"authentication":%q}}`, tc.principal, tc.authMethod))
 		if len(e.Policies) != 1 || e.Policies[0].Policy != tc.want {
-			t.Errorf("%s, %q: got %+v", tc.principal, tc.proof, e)
+			t.Errorf("%s, %q: got %+v", tc.principal, tc.authMethod, e)
 		}
 	}
 	for says, body := range map[string]string{

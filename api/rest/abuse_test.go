@@ -244,10 +244,10 @@ func TestFailedAuthenticationSlowsAnAddress(t *testing.T) {
 	var asked atomic.Int32
 	h := s.node("n1", limitedBy(t, middleware.RateOptions{Failures: 1}), func(o *nodeOptions) {
 		keys, err := authn.NewKeys(authn.Options{
-			Local:   func(context.Context) (*state.View, error) { return s.Log.State() },
-			Proven:  func(context.Context) (*state.View, error) { return s.Log.State() },
-			Current: func(context.Context) (*state.View, error) { asked.Add(1); return s.Log.State() },
-			NowMs:   s.Log.NowMs,
+			Local:         func(context.Context) (*state.View, error) { return s.Log.State() },
+			MonotonicView: func(context.Context) (*state.View, error) { return s.Log.State() },
+			Current:       func(context.Context) (*state.View, error) { asked.Add(1); return s.Log.State() },
+			NowMs:         s.Log.NowMs,
 		})
 		if err != nil {
 			t.Fatal(err)

@@ -101,7 +101,7 @@ func TestOutdatedNodeVendsOnlyReadAccess(t *testing.T) {
 		s, f := newSite(t), newFakeStore()
 		h, _, _ := audited(t, s, func(o *nodeOptions) {
 			f.gives(t)(o)
-			o.ProvenAt = func() time.Time { return time.Now().Add(-age) }
+			o.CurrentAt = func() time.Time { return time.Now().Add(-age) }
 		})
 		createNamespace(t, h, "a")
 		none := http.Header{"X-Iceberg-Access-Delegation": {"none"}}

@@ -71,7 +71,7 @@ func (d *desk) nowMs() uint64 { return d.Log.NowMs() + uint64(d.ahead.Load()) }
 func (d *desk) node(id string) http.Handler {
 	d.t.Helper()
 	view := func(context.Context) (*state.View, error) { return d.Log.State() }
-	keys, err := authn.NewKeys(authn.Options{Local: view, Proven: view, Current: view, NowMs: d.nowMs})
+	keys, err := authn.NewKeys(authn.Options{Local: view, MonotonicView: view, Current: view, NowMs: d.nowMs})
 	if err != nil {
 		d.t.Fatal(err)
 	}

@@ -47,14 +47,14 @@ func (s *server) beginOldRead(g *gin.Context, c *Call) (err error) {
 	if err == nil {
 		s.opts.Ledger.AwaitAcknowledged(ctx)
 	}
-	c.provenAt = s.opts.ProvenAt()
+	c.currentAt = s.opts.CurrentAt()
 	return err
 }
 
-// renewProof gets a new proof if the last one is too old for a bounded read. The handler would do
+// renewReadIndex gets a new proof if the last one is too old for a bounded read. The handler would do
 // that too, but the answer would have the age of the old proof.
-func (s *server) renewProof(ctx context.Context, c *Call) error {
-	if !c.acceptsOldState() || c.Read.Consistency != cluster.Bounded || time.Since(c.provenAt) <= c.Read.MaxStaleness {
+func (s *server) renewReadIndex(ctx context.Context, c *Call) error {
+	if !c.acceptsOldState() || c.Read.Consistency != cluster.Bounded || time.Since(c.currentAt) <= c.Read.MaxStaleness {
 		return nil
 	}
 	v, err := s.opts.Ledger.View(ctx, c.Read)
@@ -62,7 +62,7 @@ func (s *server) renewProof(ctx context.Context, c *Call) error {
 		return err
 	}
 	v.Close()
-	c.provenAt = s.opts.ProvenAt()
+	c.currentAt = s.opts.CurrentAt()
 	return nil
 }
 
@@ -71,7 +71,7 @@ const outdatedAfter = time.Minute
 
 // MayBeOutdated reports whether this is a stale read on a node that has long been without a leader.
 func (c *Call) MayBeOutdated() bool {
-	return c.acceptsOldState() && c.Read.Consistency == cluster.Stale && time.Since(c.provenAt) > outdatedAfter
+	return c.acceptsOldState() && c.Read.Consistency == cluster.Stale && time.Since(c.currentAt) > outdatedAfter
 }
 
 // setAge sets the age of a bounded or stale answer, rounded up to milliseconds. Errors have it too,
@@ -81,8 +81,8 @@ func (c *Call) setAge(h http.Header) {
 		return
 	}
 	age := "unknown"
-	if !c.provenAt.IsZero() {
-		age = strconv.FormatFloat((time.Since(c.provenAt) + time.Millisecond - 1).Truncate(time.Millisecond).Seconds(), 'f', 3, 64)
+	if !c.currentAt.IsZero() {
+		age = strconv.FormatFloat((time.Since(c.currentAt) + time.Millisecond - 1).Truncate(time.Millisecond).Seconds(), 'f', 3, 64)
 	}
 	h.Set(AgeHeader, age)
 }

@@ -145,7 +145,7 @@ func (c *Call) decisionRecord(action authz.Action, resource authz.Resource, deci
 func (c *Call) circumstances(at time.Time) audit.Circumstances {
 	under := c.AuthzRequest("", authz.Resource{})
 	out := audit.Circumstances{
-		Time: at.UTC(), Authentication: string(under.Principal.Proof), Access: string(under.Context.Access), ViewedAs: c.viewedAs,
+		Time: at.UTC(), Authentication: string(under.Principal.AuthMethod), Access: string(under.Context.Access), ViewedAs: c.viewedAs,
 	}
 	for _, view := range under.Context.ReferencedBy {
 		out.ReferencedBy = append(out.ReferencedBy, c.AuditResource(view))

@@ -44,8 +44,8 @@ type Call struct {
 	account  budget.Account
 	params   gin.Params
 	accepted accepted
-	// provenAt is when the state of a bounded or stale read was last known to be current; zero if unknown.
-	provenAt time.Time
+	// currentAt is when the state of a bounded or stale read was last known to be current; zero if unknown.
+	currentAt time.Time
 	// idempotencyKey is "" if the client sent none.
 	idempotencyKey string
 	// referencedBy are the views that the client says it reads through.

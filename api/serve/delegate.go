@@ -73,7 +73,7 @@ func (d Delegate) Record(of Decision) {
 	}
 	r.Policies, r.PolicyVersion, r.Restrictions = of.Decision.Policies, versions(of.Decision.Versions), of.Decision.Restrictions.Policies()
 	r.Context = audit.Circumstances{
-		Time: of.Decision.Time.UTC(), Authentication: string(d.user.Proof), Access: string(of.Access), Engine: c.Principal.ID, EngineOperation: of.Operation,
+		Time: of.Decision.Time.UTC(), Authentication: string(d.user.AuthMethod), Access: string(of.Access), Engine: c.Principal.ID, EngineOperation: of.Operation,
 	}.Raw()
 	if !of.Allowed {
 		r.Decision = audit.Deny

@@ -28,9 +28,9 @@ type Options struct {
 	FindPerson func(ctx context.Context, read ledger.Read, by authz.Principal, text string) (*authz.Principal, error)
 	// Timeline lets clients read a warehouse as it was. It needs Ledger. Optional.
 	Timeline Timeline
-	// ProvenAt returns when this node's state was last known to be current; zero if that is unknown.
+	// CurrentAt returns when this node's state was last known to be current; zero if that is unknown.
 	// Without the function it is always unknown.
-	ProvenAt func() time.Time
+	CurrentAt func() time.Time
 	// Audit is the audit log; nil discards all records.
 	Audit Auditor
 	// DefaultWarehouse returns the warehouse that the audit log names for a request without one. Optional.
@@ -123,8 +123,8 @@ func (o *Options) complete() error {
 	if o.ReadyForReads == nil {
 		o.ReadyForReads = o.Ready
 	}
-	if o.ProvenAt == nil {
-		o.ProvenAt = func() time.Time { return time.Time{} }
+	if o.CurrentAt == nil {
+		o.CurrentAt = func() time.Time { return time.Time{} }
 	}
 	if o.Warnings == nil {
 		o.Warnings = func() []string { return nil }

@@ -160,7 +160,7 @@ func (s *server) handle(ctx context.Context, c *Call) (*Reply, error) {
 	ctx, cancel := context.WithDeadline(ctx, now.Add(max(s.opts.RequestTimeout, c.Route.Timeout)))
 	defer cancel()
 	ctx = context.WithValue(ctx, budget.ContextKey{}, &c.account)
-	if err := s.renewProof(ctx, c); err != nil {
+	if err := s.renewReadIndex(ctx, c); err != nil {
 		return nil, err
 	}
 	rep, err := c.Route.Handle(ctx, c)

@@ -33,10 +33,10 @@ func (c *Call) viewAs(ctx context.Context) error {
 	}
 	other := authz.Principal{
 		ID: described.Get("id"), Name: described.Get("name"), Tenant: described.Get("tenant"), Groups: described["group"],
-		Proof: authz.ProofKey, Type: authz.TypeService,
+		AuthMethod: authz.AuthKey, Type: authz.TypeService,
 	}
 	if described.Get("type") == string(authz.TypeUser) {
-		other.Proof, other.Type = authz.ProofOIDC, authz.TypeUser
+		other.AuthMethod, other.Type = authz.AuthOIDC, authz.TypeUser
 	}
 	c.viewedAs = other.ID
 	// The answers reveal the rights of others.

@@ -25,7 +25,7 @@ func (u Users) principal(of identity) (authz.Principal, error) {
 	if prefix == "" {
 		prefix = authz.TrinoPrefix
 	}
-	p := authz.Principal{ID: prefix + of.User, Name: of.User, Proof: authz.ProofTrino, Type: authz.TypeUser}
+	p := authz.Principal{ID: prefix + of.User, Name: of.User, AuthMethod: authz.AuthTrino, Type: authz.TypeUser}
 	if prefix != authz.TrinoPrefix && authz.IsPersonName(of.User, u.NameClaim) {
 		p.VerifiedName = authz.FoldName(of.User)
 	}

@@ -101,9 +101,9 @@ type Credentials struct {
 type Options struct {
 	// Local returns this node's state, which may be behind. Required.
 	Local func(context.Context) (*state.View, error)
-	// Proven returns a state that includes everything that reads on this node have returned.
+	// MonotonicView returns a state that includes everything that reads on this node have returned.
 	// Required.
-	Proven func(context.Context) (*state.View, error)
+	MonotonicView func(context.Context) (*state.View, error)
 	// Current returns a state that includes all changes acknowledged before the call. Required.
 	Current func(context.Context) (*state.View, error)
 	// NowMs returns the replicated time. It advances without commands, so keys expire on an
@@ -125,13 +125,13 @@ type Options struct {
 }
 
 // The memory of a cached proof, and of each of its groups.
-const proofSize, groupSize = 512, 64
+const sessionSize, groupSize = 512, 64
 
 // Keys authenticates by API keys in the replicated state, by tokens issued for them, and by login tokens.
 type Keys struct {
 	opts Options
-	// proofs has the proofs of valid credentials by their hash and the state's Rights.
-	proofs *newest.Cache[Proof]
+	// sessions has the proofs of valid credentials by their hash and the state's Rights.
+	sessions *newest.Cache[Session]
 	// cutoffs has the cutoffs by person and the state's Rights.
 	cutoffs *newest.Cache[Cutoff]
 	confirm chan struct{}
@@ -140,7 +140,7 @@ type Keys struct {
 
 // NewKeys returns an authenticator that uses the replicated state.
 func NewKeys(opts Options) (*Keys, error) {
-	if opts.Local == nil || opts.Proven == nil || opts.Current == nil || opts.NowMs == nil {
+	if opts.Local == nil || opts.MonotonicView == nil || opts.Current == nil || opts.NowMs == nil {
 		return nil, errors.New("authn: Local, Proven, Current and NowMs are required")
 	}
 	if opts.MaxConfirmations <= 0 {
@@ -149,7 +149,7 @@ func NewKeys(opts Options) (*Keys, error) {
 	if opts.ConfirmTimeout <= 0 {
 		opts.ConfirmTimeout = 5 * time.Second
 	}
-	proofs, err := newest.New[Proof](cmp.Or(opts.CacheBytes, 8<<20))
+	sessions, err := newest.New[Session](cmp.Or(opts.CacheBytes, 8<<20))
 	if err != nil {
 		return nil, fmt.Errorf("authn: cache of proofs: %w", err)
 	}
@@ -157,11 +157,11 @@ func NewKeys(opts Options) (*Keys, error) {
 	if err != nil {
 		return nil, fmt.Errorf("authn: cache of cutoffs: %w", err)
 	}
-	return &Keys{opts: opts, proofs: proofs, cutoffs: cutoffs, confirm: make(chan struct{}, opts.MaxConfirmations)}, nil
+	return &Keys{opts: opts, sessions: sessions, cutoffs: cutoffs, confirm: make(chan struct{}, opts.MaxConfirmations)}, nil
 }
 
-// Proof is an authenticated principal and the end of its credentials.
-type Proof struct {
+// Session is an authenticated principal and the end of its credentials.
+type Session struct {
 	authz.Principal
 	// EndsMs is the replicated time at which the API key expires, or 0.
 	EndsMs uint64
@@ -172,26 +172,26 @@ type Proof struct {
 // Authenticate returns the principal of the credentials. It returns ErrUnauthenticated, or
 // ErrUnavailable if they can't be verified now.
 func (k *Keys) Authenticate(ctx context.Context, c Credentials) (authz.Principal, error) {
-	p, err := k.Prove(ctx, c)
+	p, err := k.Verify(ctx, c)
 	return p.Principal, err
 }
 
-// Prove authenticates and also returns when the credentials expire.
+// Verify authenticates and also returns when the credentials expire.
 //
 // A key in the local state is accepted at once, although it may have been revoked on another
 // node: the evidence in the principal lets later steps detect that. A key that is missing
 // locally may have been created on another node a moment ago. So it is looked up once more in
 // the current state, unless the credentials are doubtful.
-func (k *Keys) Prove(ctx context.Context, c Credentials) (Proof, error) {
+func (k *Keys) Verify(ctx context.Context, c Credentials) (Session, error) {
 	if err := checkForm(c); err != nil {
-		return Proof{}, err
+		return Session{}, err
 	}
 	v, err := k.opts.Local(ctx)
 	if err != nil {
-		return Proof{}, unavailable(err)
+		return Session{}, unavailable(err)
 	}
 	hash := HashKey(c.Key)
-	p, err := k.proveIn(v, c.Key, hash)
+	p, err := k.lookUpSession(v, c.Key, hash)
 	if (errors.Is(err, ErrUnknownKey) || errors.Is(err, ErrUnknownSigner)) && !c.Suspicious {
 		p, err = k.lookUpCurrent(ctx, c.Key, hash)
 	}
@@ -212,32 +212,32 @@ func checkForm(c Credentials) error {
 	return nil
 }
 
-// proveIn looks up credentials in a view and closes it. A cached proof is valid while the records that it
+// lookUpSession looks up credentials in a view and closes it. A cached proof is valid while the records that it
 // depends on are unchanged.
-func (k *Keys) proveIn(v *state.View, text string, hash []byte) (p Proof, err error) {
+func (k *Keys) lookUpSession(v *state.View, text string, hash []byte) (p Session, err error) {
 	defer v.Close()
-	p, ok := k.proofs.Get(string(hash), v.PermissionsVersion)
+	p, ok := k.sessions.Get(string(hash), v.PermissionsVersion)
 	if ok && max(k.opts.NowMs(), v.TimeMs) < p.validMs {
 		return p, nil
 	}
 	switch {
 	case IsToken(text):
-		p, err = k.proveToken(v, text)
+		p, err = k.tokenSession(v, text)
 	case IsLoginToken(text):
-		p, err = k.proveLogin(v, hash)
+		p, err = k.loginSession(v, hash)
 	default:
-		p, err = k.proveKey(v, hash)
+		p, err = k.keySession(v, hash)
 	}
 	if err == nil && v.PermissionsVersion != 0 {
-		k.proofs.Keep(string(hash), v.PermissionsVersion, p, proofSize+groupSize*len(p.Groups))
+		k.sessions.Keep(string(hash), v.PermissionsVersion, p, sessionSize+groupSize*len(p.Groups))
 	}
 	return p, err
 }
 
-func (k *Keys) lookUpCurrent(ctx context.Context, text string, hash []byte) (Proof, error) {
+func (k *Keys) lookUpCurrent(ctx context.Context, text string, hash []byte) (Session, error) {
 	defer k.inQueue.Add(-1)
 	if k.inQueue.Add(1) > int64(2*k.opts.MaxConfirmations) {
-		return Proof{}, fmt.Errorf("%w: too many unknown keys", ErrUnavailable)
+		return Session{}, fmt.Errorf("%w: too many unknown keys", ErrUnavailable)
 	}
 	ctx, cancel := context.WithTimeout(ctx, k.opts.ConfirmTimeout)
 	defer cancel()
@@ -248,40 +248,40 @@ func (k *Keys) lookUpCurrent(ctx context.Context, text string, hash []byte) (Pro
 	}
 	// If both cases are ready, select may have taken the place after the deadline.
 	if err := ctx.Err(); err != nil {
-		return Proof{}, unavailable(err)
+		return Session{}, unavailable(err)
 	}
 	v, err := k.opts.Current(ctx)
 	if err != nil {
-		return Proof{}, unavailable(err)
+		return Session{}, unavailable(err)
 	}
-	return k.proveIn(v, text, hash)
+	return k.lookUpSession(v, text, hash)
 }
 
-// proveKey looks up the principal of an API key in a state.
-func (k *Keys) proveKey(v *state.View, hash []byte) (Proof, error) {
+// keySession looks up the principal of an API key in a state.
+func (k *Keys) keySession(v *state.View, hash []byte) (Session, error) {
 	rec, revision, ok, err := v.APIKey(hash)
 	switch {
 	case err != nil:
-		return Proof{}, unavailable(err)
+		return Session{}, unavailable(err)
 	case !ok:
-		return Proof{}, ErrUnknownKey
+		return Session{}, ErrUnknownKey
 	}
 	p := authz.Principal{ID: rec.PrincipalID(), Name: rec.Name, Tenant: rec.Tenant, Groups: rec.Groups, KeyID: rec.Id, Type: authz.TypeService}
 	switch {
 	case rec.RevokedMs != 0:
-		return Proof{}, &KeyError{Owner: p, Err: ErrRevokedKey}
+		return Session{}, &KeyError{Owner: p, Err: ErrRevokedKey}
 	case rec.ExpiresMs != 0 && max(k.opts.NowMs(), v.TimeMs) >= rec.ExpiresMs:
-		return Proof{}, &KeyError{Owner: p, Err: ErrExpiredKey}
+		return Session{}, &KeyError{Owner: p, Err: ErrExpiredKey}
 	}
-	p.Proof, p.BreakGlass, p.ReadSet = authz.ProofKey, rec.BreakGlass, []authz.KeyRevision{authz.Seen(v, state.APIKeyKey(hash), revision)}
-	return Proof{Principal: p, EndsMs: rec.ExpiresMs, validMs: cmp.Or(rec.ExpiresMs, math.MaxUint64)}, nil
+	p.AuthMethod, p.BreakGlass, p.ReadSet = authz.AuthKey, rec.BreakGlass, []authz.KeyRevision{authz.Seen(v, state.APIKeyKey(hash), revision)}
+	return Session{Principal: p, EndsMs: rec.ExpiresMs, validMs: cmp.Or(rec.ExpiresMs, math.MaxUint64)}, nil
 }
 
 // Recheck returns ErrChanged if a principal's evidence has changed in the newest state that
 // this node has shown. After a linearizable read, that state includes every revocation
 // acknowledged before the read began.
 func (k *Keys) Recheck(ctx context.Context, p authz.Principal) error {
-	v, err := k.opts.Proven(ctx)
+	v, err := k.opts.MonotonicView(ctx)
 	if err != nil {
 		return unavailable(err)
 	}

@@ -89,7 +89,7 @@ func (n *fakeState) view(ctx context.Context) (*state.View, error) {
 
 func newKeys(t *testing.T, local, current *fakeState, mend ...func(*authn.Options)) *authn.Keys {
 	t.Helper()
-	opts := authn.Options{Local: local.view, Proven: local.view, Current: current.view, NowMs: func() uint64 { return 1000 }}
+	opts := authn.Options{Local: local.view, MonotonicView: local.view, Current: current.view, NowMs: func() uint64 { return 1000 }}
 	for _, f := range mend {
 		f(&opts)
 	}
@@ -117,7 +117,7 @@ func TestKeyOfThisNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := authz.Principal{
-		ID: "key-1", Name: "etl", Tenant: "acme", Groups: []string{"writer"}, KeyID: "key-1", Proof: authz.ProofKey, Type: authz.TypeService,
+		ID: "key-1", Name: "etl", Tenant: "acme", Groups: []string{"writer"}, KeyID: "key-1", AuthMethod: authz.AuthKey, Type: authz.TypeService,
 		ReadSet: []authz.KeyRevision{{Key: state.APIKeyKey(authn.HashKey(secret)), Revision: 7}},
 	}
 	if diff := cmp.Diff(want, p); diff != "" {
@@ -184,7 +184,7 @@ func TestRefusals(t *testing.T) {
 }
 
 // Keys that cache proofs answer like ones that can't, whatever changes in between.
-func TestCachedProofs(t *testing.T) {
+func TestCachedSessions(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(r *rapid.T) {
 		n, now := &fakeState{}, uint64(1000)
@@ -194,7 +194,7 @@ func TestCachedProofs(t *testing.T) {
 				v.PermissionsVersion = permissions()
 				return v, err
 			}
-			keys, err := authn.NewKeys(authn.Options{Local: view, Proven: view, Current: view, NowMs: func() uint64 { return now }})
+			keys, err := authn.NewKeys(authn.Options{Local: view, MonotonicView: view, Current: view, NowMs: func() uint64 { return now }})
 			if err != nil {
 				r.Fatal(err)
 			}
@@ -287,7 +287,7 @@ func TestRecheckGoesByWhatWasShown(t *testing.T) {
 	local, shown := &fakeState{}, &fakeState{}
 	local.put(t, secret, 7, &state.APIKey{Id: "key-1"})
 	shown.put(t, secret, 7, &state.APIKey{Id: "key-1"})
-	keys := newKeys(t, local, &fakeState{}, func(o *authn.Options) { o.Proven = shown.view })
+	keys := newKeys(t, local, &fakeState{}, func(o *authn.Options) { o.MonotonicView = shown.view })
 	p, err := keys.Authenticate(t.Context(), authn.Credentials{Key: secret})
 	if err != nil {
 		t.Fatal(err)
@@ -310,7 +310,7 @@ func TestOff(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(authz.Principal{ID: "anonymous", Name: "anonymous", Groups: []string{"admin"}, Proof: authz.ProofNone, Type: authz.TypeUser}, p); diff != "" {
+	if diff := cmp.Diff(authz.Principal{ID: "anonymous", Name: "anonymous", Groups: []string{"admin"}, AuthMethod: authz.AuthNone, Type: authz.TypeUser}, p); diff != "" {
 		t.Error(diff)
 	}
 	if err := (authn.Off{}).Recheck(t.Context(), p); err != nil {

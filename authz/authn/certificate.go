@@ -63,7 +63,7 @@ func (w WithCertificates) Authenticate(ctx context.Context, c Credentials) (auth
 		return authz.Principal{}, &TokenError{Word: wordCertificate, Err: err}
 	}
 	return authz.Principal{
-		ID: "cert:" + string(w.Name) + ":" + name, Name: name, Groups: w.Groups[name], Proof: authz.ProofCertificate, Type: w.Name.principalType(),
+		ID: "cert:" + string(w.Name) + ":" + name, Name: name, Groups: w.Groups[name], AuthMethod: authz.AuthCertificate, Type: w.Name.principalType(),
 	}, nil
 }
 

@@ -71,7 +71,7 @@ func (k *Keys) cachedCutoff(ctx context.Context, p authz.Principal) (Cutoff, err
 	}
 	cutoff, err := ReadCutoff(v, p)
 	if err == nil && v.PermissionsVersion != 0 {
-		k.cutoffs.Keep(person, v.PermissionsVersion, cutoff, proofSize)
+		k.cutoffs.Keep(person, v.PermissionsVersion, cutoff, sessionSize)
 	}
 	return cutoff, err
 }

@@ -73,42 +73,42 @@ func TokenSubject(text string) string {
 	return c.Subject
 }
 
-// proveToken looks up the principal of a token in a state.
-func (k *Keys) proveToken(v *state.View, text string) (Proof, error) {
+// tokenSession looks up the principal of a token in a state.
+func (k *Keys) tokenSession(v *state.View, text string) (Session, error) {
 	t, err := parseToken(text)
 	if err != nil {
-		return Proof{}, err
+		return Session{}, err
 	}
 	signer := t.Headers[0].KeyID
 	signing, signingRevision, ok, err := v.SigningKey(signer)
 	if err != nil {
-		return Proof{}, unavailable(err)
+		return Session{}, unavailable(err)
 	}
 	if !ok || len(signing.PublicKey) != ed25519.PublicKeySize {
-		return Proof{}, ErrUnknownSigner
+		return Session{}, ErrUnknownSigner
 	}
 	var c claims
 	if err := t.Claims(ed25519.PublicKey(signing.PublicKey), &c); err != nil {
-		return Proof{}, ErrBadToken
+		return Session{}, ErrBadToken
 	}
 	if err := k.checkClaims(v, signing, &c); err != nil {
-		return Proof{}, err
+		return Session{}, err
 	}
 	entry, _, ok, err := v.KeyEntry(c.KeyID)
 	if err != nil {
-		return Proof{}, unavailable(err)
+		return Session{}, unavailable(err)
 	}
 	if !ok {
-		return Proof{}, ErrUnknownKey
+		return Session{}, ErrUnknownKey
 	}
-	p, err := k.proveKey(v, entry.Hash)
+	p, err := k.keySession(v, entry.Hash)
 	if err != nil {
-		return Proof{}, err
+		return Session{}, err
 	}
 	if p.KeyID != c.KeyID || p.ID != c.Subject {
-		return Proof{}, ErrBadToken
+		return Session{}, ErrBadToken
 	}
-	p.Proof, p.validMs = authz.ProofToken, min(p.validMs, uint64(c.Expires)*1000, signing.ExpiresMs)
+	p.AuthMethod, p.validMs = authz.AuthToken, min(p.validMs, uint64(c.Expires)*1000, signing.ExpiresMs)
 	p.ReadSet = append(p.ReadSet, authz.Seen(v, state.SigningKeyKey(signer), signingRevision))
 	return p, nil
 }

@@ -81,7 +81,7 @@ func NewIssuer(opts IssuerOptions) (*Issuer, error) {
 
 // Issue signs a token for an authenticated principal. The token expires with the API key at the
 // latest. It returns ErrUnavailable if no token can be signed now.
-func (i *Issuer) Issue(ctx context.Context, p Proof) (*Token, error) {
+func (i *Issuer) Issue(ctx context.Context, p Session) (*Token, error) {
 	if p.LoginHash != nil {
 		return nil, &KeyError{Owner: p.Principal, Err: ErrLoginToken}
 	}

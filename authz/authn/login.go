@@ -24,30 +24,30 @@ func IsLoginToken(text string) bool {
 func LoginPrincipal(p *state.LoginPerson) authz.Principal {
 	return authz.Principal{
 		ID: p.GetId(), Name: p.GetName(), VerifiedName: p.GetVerifiedName(), Tenant: p.GetTenant(), Groups: p.GetGroups(),
-		Proof: authz.ProofOIDC, Type: authz.TypeUser,
+		AuthMethod: authz.AuthOIDC, Type: authz.TypeUser,
 	}
 }
 
-// proveLogin looks up the principal of a login token in a state.
-func (k *Keys) proveLogin(v *state.View, hash []byte) (Proof, error) {
+// loginSession looks up the principal of a login token in a state.
+func (k *Keys) loginSession(v *state.View, hash []byte) (Session, error) {
 	rec, revision, ok, err := v.LoginToken(hash)
 	switch {
 	case err != nil:
-		return Proof{}, unavailable(err)
+		return Session{}, unavailable(err)
 	case !ok:
-		return Proof{}, ErrUnknownKey
+		return Session{}, ErrUnknownKey
 	}
 	p := LoginPrincipal(rec.Person)
 	issuer, _, _ := authz.SplitID(p.ID, authz.SubjectPrefix)
 	cutoff, err := ReadCutoff(v, p)
 	switch {
 	case err != nil:
-		return Proof{}, unavailable(err)
+		return Session{}, unavailable(err)
 	case revision <= cutoff.Revision, !slices.Contains(k.opts.Issuers, issuer):
-		return Proof{}, &KeyError{Owner: p, Err: ErrRevokedKey}
+		return Session{}, &KeyError{Owner: p, Err: ErrRevokedKey}
 	case max(k.opts.NowMs(), v.TimeMs) >= rec.ExpiresMs:
-		return Proof{}, &KeyError{Owner: p, Err: ErrExpiredToken}
+		return Session{}, &KeyError{Owner: p, Err: ErrExpiredToken}
 	}
 	p.LoginHash, p.ReadSet = hash, slices.Clip(append(cutoff.ReadSet, authz.Seen(v, state.LoginTokenKey(hash), revision)))
-	return Proof{Principal: p, EndsMs: rec.ExpiresMs, validMs: rec.ExpiresMs}, nil
+	return Session{Principal: p, EndsMs: rec.ExpiresMs, validMs: rec.ExpiresMs}, nil
 }

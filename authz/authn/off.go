@@ -15,7 +15,7 @@ type Off struct{}
 
 // Authenticate returns the administrator.
 func (Off) Authenticate(context.Context, Credentials) (authz.Principal, error) {
-	return authz.Principal{ID: AnonymousID, Name: AnonymousID, Groups: []string{authz.GroupAdmin}, Proof: authz.ProofNone, Type: authz.TypeUser}, nil
+	return authz.Principal{ID: AnonymousID, Name: AnonymousID, Groups: []string{authz.GroupAdmin}, AuthMethod: authz.AuthNone, Type: authz.TypeUser}, nil
 }
 
 // Recheck returns nil, because the administrator never changes.

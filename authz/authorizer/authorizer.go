@@ -19,9 +19,9 @@ import (
 type Options struct {
 	// Local returns this node's state, which may be behind. Required.
 	Local func(context.Context) (*state.View, error)
-	// Proven returns a state that includes everything that reads on this node have returned.
+	// MonotonicView returns a state that includes everything that reads on this node have returned.
 	// Required.
-	Proven func(context.Context) (*state.View, error)
+	MonotonicView func(context.Context) (*state.View, error)
 	// Current returns a state that includes all changes acknowledged before the call. Required.
 	Current func(context.Context) (*state.View, error)
 	// NowMs returns the replicated time. Required.
@@ -45,7 +45,7 @@ type Authorizer struct {
 
 // New returns a judge that uses the replicated state.
 func New(opts Options) (*Authorizer, error) {
-	if opts.Local == nil || opts.Proven == nil || opts.Current == nil || opts.NowMs == nil {
+	if opts.Local == nil || opts.MonotonicView == nil || opts.Current == nil || opts.NowMs == nil {
 		return nil, errors.New("judge: Local, Proven, Current and NowMs are required")
 	}
 	if opts.Logger == nil {
@@ -103,7 +103,7 @@ func (j *Authorizer) Recheck(ctx context.Context, readSet []authz.KeyRevision) e
 	if len(readSet) == 0 {
 		return nil
 	}
-	v, err := j.opts.Proven(ctx)
+	v, err := j.opts.MonotonicView(ctx)
 	if err != nil {
 		return unavailable(err)
 	}

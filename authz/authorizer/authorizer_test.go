@@ -69,7 +69,7 @@ func (n *fakeState) policies(t *testing.T, scope, text string, revision uint64) 
 func newAuthorizer(t *testing.T, local, current *fakeState) *authorizer.Authorizer {
 	t.Helper()
 	j, err := authorizer.New(authorizer.Options{
-		Local: local.view, Proven: local.view, Current: current.view, NowMs: func() uint64 { return 1_700_000_000_000 },
+		Local: local.view, MonotonicView: local.view, Current: current.view, NowMs: func() uint64 { return 1_700_000_000_000 },
 		DefaultWarehouse: func() string { return "prod" }, Logger: slog.New(slog.DiscardHandler), ConfirmTimeout: time.Minute,
 	})
 	if err != nil {

@@ -53,7 +53,7 @@ func TestCachedDecisions(t *testing.T) {
 			return v, err
 		}
 		without, err := authorizer.New(authorizer.Options{
-			Local: uncached, Proven: uncached, Current: uncached, NowMs: func() uint64 { return 1_700_000_000_000 },
+			Local: uncached, MonotonicView: uncached, Current: uncached, NowMs: func() uint64 { return 1_700_000_000_000 },
 			DefaultWarehouse: func() string { return "prod" },
 		})
 		if err != nil {

@@ -202,7 +202,7 @@ func contextRecord(r *authz.Request) types.Record {
 	}
 	m := types.RecordMap{
 		"time":           types.NewDatetime(r.Context.Time),
-		"authentication": types.String(cmp.Or(r.Principal.Proof, authz.ProofNone)),
+		"authentication": types.String(cmp.Or(r.Principal.AuthMethod, authz.AuthNone)),
 		"access":         types.String(cmp.Or(r.Context.Access, authz.AccessNone)),
 		"referenced_by":  types.NewSet(referring...),
 	}

@@ -31,7 +31,7 @@ var theCluster = authz.Resource{Kind: authz.KindCluster}
 // about is a request of a user, who may be in groups.
 func about(user string, action authz.Action, r authz.Resource, groups ...string) authz.Request {
 	return authz.Request{
-		Principal: authz.Principal{ID: user, Name: user, Groups: groups, Proof: authz.ProofKey}, Action: action, Resource: r,
+		Principal: authz.Principal{ID: user, Name: user, Groups: groups, AuthMethod: authz.AuthKey}, Action: action, Resource: r,
 		Context: authz.Context{Time: time.UnixMilli(1_700_000_000_000), Source: netip.MustParseAddr("192.0.2.7")},
 	}
 }

@@ -229,7 +229,7 @@ func (g *Grants) FindPerson(ctx context.Context, read ledger.Read, by authz.Prin
 	if !ok {
 		return nil, err
 	}
-	out := &authz.Principal{ID: h.ID, Name: name, Proof: authz.ProofOIDC, Type: authz.TypeUser}
+	out := &authz.Principal{ID: h.ID, Name: name, AuthMethod: authz.AuthOIDC, Type: authz.TypeUser}
 	seen, err := people(v, by, h.ID)
 	switch {
 	case err != nil:

@@ -25,26 +25,26 @@ type ClientCredentials struct {
 	Suspicious bool
 }
 
-// Prover verifies credentials.
-type Prover interface {
-	// Prove returns the principal and how long the proof is valid.
-	Prove(ctx context.Context, c authn.Credentials) (authn.Proof, error)
+// Verifier verifies credentials.
+type Verifier interface {
+	// Verify returns the principal and how long the proof is valid.
+	Verify(ctx context.Context, c authn.Credentials) (authn.Session, error)
 }
 
 // Signer signs tokens.
 type Signer interface {
 	// Issue issues a token for an authenticated principal.
-	Issue(ctx context.Context, p authn.Proof) (*authn.Token, error)
+	Issue(ctx context.Context, p authn.Session) (*authn.Token, error)
 }
 
 // Grants issues short-lived tokens for API keys, and for tokens that are about to expire.
 type Grants struct {
-	prover Prover
+	prover Verifier
 	signer Signer
 }
 
 // NewGrants makes a Grants.
-func NewGrants(prover Prover, signer Signer) (*Grants, error) {
+func NewGrants(prover Verifier, signer Signer) (*Grants, error) {
 	if prover == nil || signer == nil {
 		return nil, errors.New("identity: a prover and a signer are required")
 	}
@@ -69,7 +69,7 @@ func (g *Grants) ForToken(ctx context.Context, subject authn.Credentials, c *Cli
 	if authn.IsToken(subject.Key) && !authn.IsIssued(subject.Key) {
 		return nil, refusedAs(ErrInvalidGrant, authn.ErrForeignToken)
 	}
-	p, err := g.prover.Prove(ctx, subject)
+	p, err := g.prover.Verify(ctx, subject)
 	if c == nil {
 		if err != nil {
 			return nil, refusedAs(ErrInvalidGrant, err)
@@ -95,21 +95,21 @@ func (g *Grants) ForToken(ctx context.Context, subject authn.Credentials, c *Cli
 
 // client authenticates a client by its API key. A token is refused: it could be renewed
 // forever.
-func (g *Grants) client(ctx context.Context, c ClientCredentials) (authn.Proof, error) {
+func (g *Grants) client(ctx context.Context, c ClientCredentials) (authn.Session, error) {
 	if authn.IsToken(c.Secret) {
-		return authn.Proof{}, refusedAs(ErrInvalidClient, authn.ErrMalformed)
+		return authn.Session{}, refusedAs(ErrInvalidClient, authn.ErrMalformed)
 	}
-	p, err := g.prover.Prove(ctx, authn.Credentials{Key: c.Secret, Suspicious: c.Suspicious})
+	p, err := g.prover.Verify(ctx, authn.Credentials{Key: c.Secret, Suspicious: c.Suspicious})
 	if err != nil {
-		return authn.Proof{}, refusedAs(ErrInvalidClient, err)
+		return authn.Session{}, refusedAs(ErrInvalidClient, err)
 	}
 	if c.ID != "" && subtle.ConstantTimeCompare([]byte(c.ID), []byte(p.KeyID)) != 1 {
-		return authn.Proof{}, refusedAs(ErrInvalidClient, &authn.KeyError{Owner: p.Principal, Err: authn.ErrUnknownKey})
+		return authn.Session{}, refusedAs(ErrInvalidClient, &authn.KeyError{Owner: p.Principal, Err: authn.ErrUnknownKey})
 	}
 	return p, nil
 }
 
-func (g *Grants) issue(ctx context.Context, p authn.Proof, refusal error) (*authn.Token, error) {
+func (g *Grants) issue(ctx context.Context, p authn.Session, refusal error) (*authn.Token, error) {
 	t, err := g.signer.Issue(ctx, p)
 	if err != nil {
 		return nil, refusedAs(refusal, err)

@@ -61,7 +61,7 @@ func (v *harness) ledger() *ledger.Ledger { return ledger.New(v.clock, ledger.Op
 func (v *harness) authenticator(used func(string, uint64)) *authn.Keys {
 	v.t.Helper()
 	keys, err := authn.NewKeys(authn.Options{
-		Local: v.view, Proven: v.view, Current: v.view, NowMs: v.clock.NowMs, Used: used,
+		Local: v.view, MonotonicView: v.view, Current: v.view, NowMs: v.clock.NowMs, Used: used,
 	})
 	if err != nil {
 		v.t.Fatal(err)

@@ -59,7 +59,7 @@ func FindPrincipal(v *state.View, by authz.Principal, nameOrID string, nowMs uin
 
 // PrincipalOf returns the principal of a key, for questions about its rights.
 func PrincipalOf(rec *state.APIKey) authz.Principal {
-	return authz.Principal{ID: rec.PrincipalID(), Name: rec.Name, Tenant: rec.Tenant, Groups: rec.Groups, Proof: authz.ProofKey, Type: authz.TypeService}
+	return authz.Principal{ID: rec.PrincipalID(), Name: rec.Name, Tenant: rec.Tenant, Groups: rec.Groups, AuthMethod: authz.AuthKey, Type: authz.TypeService}
 }
 
 // Principal is FindPrincipal in the state of a read.

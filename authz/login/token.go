@@ -51,7 +51,7 @@ func signInFirst() error {
 }
 
 func (l *Logins) requirePerson(by authz.Principal) error {
-	if by.Proof != authz.ProofOIDC || by.Type != authz.TypeUser {
+	if by.AuthMethod != authz.AuthOIDC || by.Type != authz.TypeUser {
 		return signInFirst()
 	}
 	return l.requireSingleSignOn()

@@ -131,19 +131,19 @@ func (s *survey) accessOf(c *candidate) (Access, bool) {
 
 // principalOf returns the principal that stands for a holder. Only the groups of keys are known.
 func (s *survey) principalOf(c *candidate) authz.Principal {
-	p := authz.Principal{ID: c.ID, Name: c.KeyName, Tenant: c.key.GetTenant(), Groups: c.key.GetGroups(), Proof: authz.ProofKey, Type: authz.TypeService}
+	p := authz.Principal{ID: c.ID, Name: c.KeyName, Tenant: c.key.GetTenant(), Groups: c.key.GetGroups(), AuthMethod: authz.AuthKey, Type: authz.TypeService}
 	if c.Kind == grant.KindGroup {
 		p.ID, p.Groups = "", []string{c.ID}
 	}
 	switch {
 	case strings.HasPrefix(p.ID, "cert:email:"):
-		p.Proof, p.Type = authz.ProofCertificate, authz.TypeUser
+		p.AuthMethod, p.Type = authz.AuthCertificate, authz.TypeUser
 	case strings.HasPrefix(p.ID, "cert:"):
-		p.Proof = authz.ProofCertificate
+		p.AuthMethod = authz.AuthCertificate
 	case strings.HasPrefix(p.ID, authz.TrinoPrefix):
-		p.Proof, p.Type = authz.ProofTrino, authz.TypeUser
+		p.AuthMethod, p.Type = authz.AuthTrino, authz.TypeUser
 	case c.Kind == grant.KindUser, c.Kind == grant.KindGroup && s.people:
-		p.Proof, p.Type = authz.ProofOIDC, authz.TypeUser
+		p.AuthMethod, p.Type = authz.AuthOIDC, authz.TypeUser
 	}
 	return p
 }
@@ -184,7 +184,7 @@ func (s *survey) decide(p authz.Principal) (a Access, listed bool) {
 // possibleExemption returns the exempt groups of a rule for a user, whose groups are unknown, and otherwise "".
 func possibleExemption(rule authz.Rule, p *authz.Principal) string {
 	groups := slices.DeleteFunc(slices.Clone(rule.GetExcept()), func(holder string) bool { return !strings.HasPrefix(holder, authz.HolderGroup) })
-	if len(groups) == 0 || p.ID == "" || p.Proof == authz.ProofKey {
+	if len(groups) == 0 || p.ID == "" || p.AuthMethod == authz.AuthKey {
 		return ""
 	}
 	return " (unless in " + strings.Join(groups, " or ") + ")"

@@ -30,8 +30,8 @@ forbid (principal, action, resource);
 )
 
 var (
-	ann      = policy.By{Principal: authz.Principal{ID: "key-ann", Name: "ann", Groups: []string{"admin"}, Proof: authz.ProofKey}}
-	breaking = policy.By{Principal: authz.Principal{ID: "key-root", Name: "bootstrap", BreakGlass: true, Proof: authz.ProofKey}}
+	ann      = policy.By{Principal: authz.Principal{ID: "key-ann", Name: "ann", Groups: []string{"admin"}, AuthMethod: authz.AuthKey}}
+	breaking = policy.By{Principal: authz.Principal{ID: "key-root", Name: "bootstrap", BreakGlass: true, AuthMethod: authz.AuthKey}}
 )
 
 // harness is the policies of a site with the warehouses "default" and "other".

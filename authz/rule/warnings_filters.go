@@ -82,7 +82,7 @@ func (s *survey) knownReaders() (map[string]authz.Principal, error) {
 		}
 		if p := e.Record; s.By.Knows(p.GetTenant()) {
 			readers[authz.HolderUser+cmp.Or(p.GetVerifiedName(), p.GetId())] = authz.Principal{
-				ID: p.GetId(), VerifiedName: p.GetVerifiedName(), Tenant: p.GetTenant(), Groups: p.GetGroups(), Proof: authz.ProofOIDC, Type: authz.TypeUser,
+				ID: p.GetId(), VerifiedName: p.GetVerifiedName(), Tenant: p.GetTenant(), Groups: p.GetGroups(), AuthMethod: authz.AuthOIDC, Type: authz.TypeUser,
 			}
 		}
 	}
@@ -109,7 +109,7 @@ func inBoth(a, b authz.Rule) string {
 	}
 	for _, first := range holders(a) {
 		for _, second := range holders(b) {
-			p := authz.Principal{Tenant: cmp.Or(a.Tenant, b.Tenant), Proof: authz.ProofTrino}
+			p := authz.Principal{Tenant: cmp.Or(a.Tenant, b.Tenant), AuthMethod: authz.AuthTrino}
 			var named []string
 			for _, holder := range sortedSet([]string{first, second}) {
 				if group, ok := strings.CutPrefix(holder, authz.HolderGroup); ok {

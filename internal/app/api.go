@@ -100,7 +100,7 @@ func (a *services) serveAPI(context.Context) error {
 		Ledger:           a.ledger,
 		FindPerson:       a.newGrants().FindPerson,
 		Timeline:         cat.History,
-		ProvenAt:         a.node.ProvenAt,
+		CurrentAt:        a.node.CurrentAt,
 		Audit:            a.audit,
 		DefaultWarehouse: a.setup.Load().DefaultWarehouse,
 		Warnings:         a.collector.Public,

@@ -28,7 +28,7 @@ func (a *App) currentView(ctx context.Context) (*state.View, error) {
 func (a *services) newAuthorizer() (*authorizer.Authorizer, error) {
 	return authorizer.New(authorizer.Options{
 		Local:            a.localView,
-		Proven:           a.node.Proven,
+		MonotonicView:    a.node.MonotonicView,
 		Current:          a.currentView,
 		NowMs:            a.node.NowMs,
 		DefaultWarehouse: a.setup.Load().DefaultWarehouse,
@@ -59,12 +59,12 @@ func (a *services) acceptKeys() (authn.Authenticator, *identity.Grants, error) {
 	uses := identity.NewUses(a.ledger, a.logger.With("component", "identity"))
 	a.cleanup.background("recording when API keys were used", a.logger, uses.Run)
 	keys, err := authn.NewKeys(authn.Options{
-		Local:   a.localView,
-		Proven:  a.node.Proven,
-		Current: a.currentView,
-		NowMs:   a.node.NowMs,
-		Used:    uses.Note,
-		Issuers: a.config.OIDC.Issuers,
+		Local:         a.localView,
+		MonotonicView: a.node.MonotonicView,
+		Current:       a.currentView,
+		NowMs:         a.node.NowMs,
+		Used:          uses.Note,
+		Issuers:       a.config.OIDC.Issuers,
 
 		CacheBytes: a.config.MemoryShare(128),
 	})

@@ -233,7 +233,7 @@ const storeService = "stores"
 // key of a new cluster in the background.
 func (a *services) openStores(ctx context.Context) (err error) {
 	a.stores, err = warehouse.NewStores(warehouse.StoresOptions{
-		Latest: a.machine.View, Proven: a.node.Proven, Config: a.storageConfig(), Secrets: a.secrets,
+		Latest: a.machine.View, MonotonicView: a.node.MonotonicView, Config: a.storageConfig(), Secrets: a.secrets,
 		Failed: a.metrics.WarehouseStoreFailed,
 	})
 	if err != nil {

@@ -379,7 +379,7 @@ func TestStagedCreate(t *testing.T) {
 	}
 }
 
-func TestRefusalsComeFromTheProvenPresent(t *testing.T) {
+func TestRefusalsComeFromTheCurrentState(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	c := s.node()

@@ -135,24 +135,24 @@ func (l *Ledger) transactInQueue(ctx context.Context, ch Change, attempt func(co
 
 // attemptUntilDecided repeats attempts, with the turns of busy entities.
 func (l *Ledger) attemptUntilDecided(ctx context.Context, ch Change, held *heldTurns, attempt func(context.Context, *Plan) error) (Result, error) {
-	read, proven := local, false // proven: the state is newer than the request
+	read, current := local, false // proven: the state is newer than the request
 	last := conflict
 	for tries := 0; ; tries++ {
 		if tries == maxAttempts {
 			attempt = giveUp
 		}
 		if last == conflict && held.take(ctx) {
-			read, proven = Read{}, true // the last turn's change may not have reached this node yet
+			read, current = Read{}, true // the last turn's change may not have reached this node yet
 		}
 		v, err := l.latestOwn(ctx, read)
 		if err != nil {
 			return Result{}, err
 		}
-		res, next, err := l.try(ctx, ch, v, proven, attempt)
+		res, next, err := l.try(ctx, ch, v, current, attempt)
 		switch next {
 		case finished:
 			return res, err
-		case prove:
+		case retryOnCurrent:
 			read = Read{}
 		case conflict:
 			// The conflicting entry came after the request, so this node's own state is
@@ -163,7 +163,7 @@ func (l *Ledger) attemptUntilDecided(ctx context.Context, ch Change, held *heldT
 				backoff.Sleep(ctx, time.Duration(1+rand.IntN(2*tries))*time.Millisecond)
 			}
 		}
-		proven, last = true, next
+		current, last = true, next
 	}
 }
 
@@ -191,13 +191,13 @@ func (l *Ledger) latestOwn(ctx context.Context, read Read) (*state.View, error) 
 type next uint8
 
 const (
-	finished next = iota
-	prove         // repeat the attempt on a state that is proven current
-	conflict      // another change came first: repeat the attempt
+	finished       next = iota
+	retryOnCurrent      // repeat the attempt on a state that is proven current
+	conflict            // another change came first: repeat the attempt
 )
 
 // try makes one attempt on one state, which it closes.
-func (l *Ledger) try(ctx context.Context, ch Change, v *state.View, proven bool, attempt func(context.Context, *Plan) error) (Result, next, error) {
+func (l *Ledger) try(ctx context.Context, ch Change, v *state.View, current bool, attempt func(context.Context, *Plan) error) (Result, next, error) {
 	defer v.Close()
 	// First the guards: nothing may be written for a caller without the right to it.
 	ch.updateGuards()
@@ -208,9 +208,9 @@ func (l *Ledger) try(ctx context.Context, ch Change, v *state.View, proven bool,
 		}
 		response, found, failed := findIdempotencyRecord(v, ch)
 		switch {
-		case found && !proven:
+		case found && !current:
 			// An old state must not answer a caller whose right was revoked since.
-			return Result{}, prove, nil
+			return Result{}, retryOnCurrent, nil
 		case found || failed != nil:
 			return Result{IdempotencyRecord: response, Index: v.Index}, finished, failed
 		}
@@ -224,16 +224,16 @@ func (l *Ledger) try(ctx context.Context, ch Change, v *state.View, proven bool,
 	}
 	switch {
 	case err == nil && p.Nothing && ch.Key == "":
-		if !proven {
-			return Result{}, prove, nil
+		if !current {
+			return Result{}, retryOnCurrent, nil
 		}
 		return p.finish(Result{Index: v.Index}), finished, nil
 	case err == nil:
 		return l.propose(ctx, ch, p)
 	case !dependsOnState(err):
 		return Result{}, finished, err
-	case !proven:
-		return Result{}, prove, nil
+	case !current:
+		return Result{}, retryOnCurrent, nil
 	case ch.Key == "" || KindOf(err) == KindRevoked || KindOf(err) == KindCommitUnknown || KindOf(err) == KindReadOnly:
 		// None of these is an answer that a repeat of the request should get.
 		return Result{}, finished, err

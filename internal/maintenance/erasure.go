@@ -126,7 +126,7 @@ func (r *run) doErasure(ctx context.Context, c *worker.Call, reply *worker.Reply
 		lists := e.StoreBlocker == "" || r.order.Rewrite || !r.attempt.Task.Scheduled || slices.Contains(r.parts, worker.Orphans)
 		switch {
 		case c.Op == worker.OpErased:
-			m.recordProof(c.Round, c.Caveats, c.Blocker)
+			m.recordErasure(c.Round, c.Caveats, c.Blocker)
 		case c.Op == worker.OpRounds && lists:
 			reply.Rounds, err = m.provableRounds(t)
 		}
@@ -154,12 +154,12 @@ func (u *unusedFiles) waitsFor(round *state.ErasureRound) bool {
 	})
 }
 
-// recordProof advances the date, unless the table has got a stale snapshot back during the listing. proven may be nil.
-func (m *maintained) recordProof(proven *state.ErasureRound, caveats []string, blocker string) {
+// recordErasure advances the date, unless the table has got a stale snapshot back during the listing. proven may be nil.
+func (m *maintained) recordErasure(verified *state.ErasureRound, caveats []string, blocker string) {
 	e := m.erasure()
 	e.StoreBlocker = tasks.Shorten(blocker, maxMessageBytes)
 	for i, round := range slices.Backward(e.Rounds) {
-		if proven != nil && round.ThroughMs == proven.ThroughMs && round.ExpiredMs == proven.ExpiredMs {
+		if verified != nil && round.ThroughMs == verified.ThroughMs && round.ExpiredMs == verified.ExpiredMs {
 			e.ThroughMs, e.Rounds = max(e.ThroughMs, round.ThroughMs), e.Rounds[i+1:]
 			e.Caveats = nil
 			for _, caveat := range caveats[:min(len(caveats), maxCaveats)] {

@@ -15,7 +15,7 @@ func TestWarehouseKeepsItsOwnEncryption(t *testing.T) {
 	t.Parallel()
 	site := apitest.NewSite(t)
 	stores, err := warehouse.NewStores(warehouse.StoresOptions{
-		Latest: site.Log.State, Proven: func(context.Context) (*state.View, error) { return site.Log.State() }, Secrets: apitest.Seals{},
+		Latest: site.Log.State, MonotonicView: func(context.Context) (*state.View, error) { return site.Log.State() }, Secrets: apitest.Seals{},
 		Config: storage.Config{S3: storage.S3Config{
 			Endpoint: newFakeS3(t, "id").URL, AccessKeyID: "id", SecretAccessKey: plainSecret, Encryption: "aws:kms", KMSKeyID: "nodes",
 		}},

@@ -28,9 +28,9 @@ type StoresOptions struct {
 	// Latest returns the newest state that is there without waiting. The caller closes it.
 	// Required.
 	Latest func() (*state.View, error)
-	// Proven returns a state at least as new as any that a read on this node has returned.
+	// MonotonicView returns a state at least as new as any that a read on this node has returned.
 	// It is used if Latest lacks the warehouse. The caller closes it. Required.
-	Proven func(context.Context) (*state.View, error)
+	MonotonicView func(context.Context) (*state.View, error)
 	// Config has this node's settings for object stores.
 	Config storage.Config
 	// Secrets decrypts the warehouses' credentials. Required.
@@ -93,7 +93,7 @@ var errStopping = fmt.Errorf("%w: this node is stopping", storage.ErrUnavailable
 
 // NewStores creates Stores. Each store is opened when it is first used.
 func NewStores(opts StoresOptions) (*Stores, error) {
-	if opts.Latest == nil || opts.Proven == nil || opts.Secrets == nil {
+	if opts.Latest == nil || opts.MonotonicView == nil || opts.Secrets == nil {
 		return nil, errors.New("warehouse: Latest, Proven and Secrets are required")
 	}
 	return &Stores{opts: opts, kept: make(map[string]kept)}, nil
@@ -129,7 +129,7 @@ func (s *Stores) findRecord(ctx context.Context, name string) (record string, er
 		record, err = s.recordIn(v, name)
 	}
 	if err == nil && record == "" {
-		if v, err = s.opts.Proven(ctx); err == nil {
+		if v, err = s.opts.MonotonicView(ctx); err == nil {
 			record, err = s.recordIn(v, name)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 func principalOfUser(p *state.Person) authz.Principal {
-	return authz.Principal{ID: p.Id, Name: p.DisplayName, VerifiedName: p.VerifiedName, Tenant: p.Tenant, Groups: p.Groups, Proof: authz.ProofOIDC}
+	return authz.Principal{ID: p.Id, Name: p.DisplayName, VerifiedName: p.VerifiedName, Tenant: p.Tenant, Groups: p.Groups, AuthMethod: authz.AuthOIDC}
 }
 
 func shownPerson(p authz.Principal) management.Person {
@@ -68,7 +68,7 @@ func (a *API) showPersonAccess(ctx context.Context, c *serve.Call) (*serve.Reply
 		Person: shownPerson(p), Partial: !c.May(ctx, authz.ActionManageGrants, route.OnCluster(c)),
 		Grants: []management.Grant{}, Restrictions: []management.Restriction{}, Keys: []management.Key{}, LoginsUntil: []time.Time{},
 	}
-	if p.Proof == authz.ProofKey {
+	if p.AuthMethod == authz.AuthKey {
 		err = a.addKeys(ctx, c, v, &out)
 	} else {
 		err = addLogins(v, a.Grants.Ledger.NowIn(v), &out)

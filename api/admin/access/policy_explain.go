@@ -32,9 +32,9 @@ func explainedRequest(q *management.ExplainPolicies, scope string) (authz.Reques
 	if q.Principal.ID == "" {
 		return r, jsonbody.Fault("principal.id", "must name the principal")
 	}
-	r.Principal = authz.Principal{ID: q.Principal.ID, Name: q.Principal.Name, Tenant: q.Principal.Tenant, Groups: groups, Proof: authz.ProofKey}
+	r.Principal = authz.Principal{ID: q.Principal.ID, Name: q.Principal.Name, Tenant: q.Principal.Tenant, Groups: groups, AuthMethod: authz.AuthKey}
 	if name, ok := strings.CutPrefix(q.Principal.ID, authz.TrinoPrefix); ok {
-		r.Principal.Name, r.Principal.Proof = cmp.Or(q.Principal.Name, name), authz.ProofTrino
+		r.Principal.Name, r.Principal.AuthMethod = cmp.Or(q.Principal.Name, name), authz.AuthTrino
 	}
 	if r.Action = authz.Action(q.Action); r.Action.Class() == authz.ClassNone {
 		return r, jsonbody.Fault("action", "must be an action such as LoadTable, not %q", q.Action)
@@ -49,10 +49,10 @@ func explainedRequest(q *management.ExplainPolicies, scope string) (authz.Reques
 	if err != nil {
 		return r, err
 	}
-	switch proof := authz.Proof(q.Context.Authentication); proof {
+	switch authMethod := authz.AuthMethod(q.Context.Authentication); authMethod {
 	case "":
-	case authz.ProofKey, authz.ProofToken, authz.ProofOIDC, authz.ProofCertificate, authz.ProofTrino, authz.ProofNone:
-		r.Principal.Proof = proof
+	case authz.AuthKey, authz.AuthToken, authz.AuthOIDC, authz.AuthCertificate, authz.AuthTrino, authz.AuthNone:
+		r.Principal.AuthMethod = authMethod
 	default:
 		return r, jsonbody.Fault("context.authentication", "must be key, token, oidc, certificate, trino or none, not %q", q.Context.Authentication)
 	}
@@ -61,7 +61,7 @@ func explainedRequest(q *management.ExplainPolicies, scope string) (authz.Reques
 		r.Principal.Type = of
 	case "":
 		r.Principal.Type = authz.TypeService
-		if r.Principal.Proof == authz.ProofOIDC || r.Principal.Proof == authz.ProofTrino || r.Principal.Proof == authz.ProofNone {
+		if r.Principal.AuthMethod == authz.AuthOIDC || r.Principal.AuthMethod == authz.AuthTrino || r.Principal.AuthMethod == authz.AuthNone {
 			r.Principal.Type = authz.TypeUser
 		}
 	default:

@@ -100,7 +100,7 @@ func recordedRequest(r *audit.Record) (request authz.Request, ok bool) {
 	request = authz.Request{
 		Principal: authz.Principal{
 			ID: r.Principal, Name: r.PrincipalName, VerifiedName: r.VerifiedName, Tenant: r.Tenant, Groups: r.Groups,
-			Proof: cmp.Or(authz.Proof(under.Authentication), authz.ProofKey),
+			AuthMethod: cmp.Or(authz.AuthMethod(under.Authentication), authz.AuthKey),
 			// Old records lack the type; most are of API keys, which are services.
 			Type: authz.PrincipalType(cmp.Or(r.PrincipalType, string(authz.TypeService))),
 		},

@@ -40,7 +40,7 @@ func (a *API) listUsers(ctx context.Context, c *serve.Call) (*serve.Reply, error
 func explainedPerson(ctx context.Context, c *serve.Call, body *management.ExplainPolicies, asked, found authz.Principal, asOwner bool) (authz.Principal, error) {
 	found.Name, found.Tenant = cmp.Or(asked.Name, found.Name), cmp.Or(asked.Tenant, found.Tenant)
 	if body.Context.Authentication != "" {
-		found.Proof = asked.Proof
+		found.AuthMethod = asked.AuthMethod
 	}
 	if body.Principal.Type != "" {
 		found.Type = asked.Type

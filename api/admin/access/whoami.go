@@ -29,7 +29,7 @@ func (a *API) showCaller(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	}
 	p := c.Principal
 	out := management.Caller{
-		ID: p.ID, Name: p.Name, Tenant: p.Tenant, Groups: append([]string{}, p.Groups...), Authentication: string(p.Proof), Holder: a.asHolder(p),
+		ID: p.ID, Name: p.Name, Tenant: p.Tenant, Groups: append([]string{}, p.Groups...), Authentication: string(p.AuthMethod), Holder: a.asHolder(p),
 		OnCluster:   allowedActions(ctx, c, route.OnCluster(c), authz.Resource{Kind: authz.KindPolicySet}),
 		OnWarehouse: []string{}, OnLevels: [][]string{},
 	}

@@ -21,6 +21,6 @@ func (a *API) showConnection(ctx context.Context, c *serve.Call) (*serve.Reply, 
 	clienthost.Expand(found.Settings, c.Request.Host)
 	return serve.JSON(wh.Index, management.Connection{
 		Store: found.Scheme, Credentials: management.ClientAccess(found.Credentials), Delegation: management.Delegation(found.Delegation), Settings: found.Settings,
-		NeedsKey: c.Principal.Proof != authz.ProofNone,
+		NeedsKey: c.Principal.AuthMethod != authz.AuthNone,
 	})
 }

@@ -100,7 +100,7 @@ func (m Mapping) principal(issuer, subject string, all claims, omit func(group s
 		return authz.Principal{}, refusal(wordClaims, "sub: %w", err)
 	}
 	// An issuer contains no fragment, so the first # ends it and ids are unique.
-	p := authz.Principal{ID: IDPrefix + issuer + "#" + subject, Name: displayName(subject, all), Proof: authz.ProofOIDC}
+	p := authz.Principal{ID: IDPrefix + issuer + "#" + subject, Name: displayName(subject, all), AuthMethod: authz.AuthOIDC}
 	p.VerifiedName, p.Email = authz.FoldName(m.verifiedName(subject, all)), authz.FoldName(all.name("email"))
 	var err error
 	if p.Tenant, err = m.tenant(all); err != nil {

@@ -105,13 +105,13 @@ type Tokens struct {
 	opts    Options
 	issuers map[string]*issuer
 	fetches fetches
-	// proofs has the proofs of valid tokens by their hash and fetches.done.
-	proofs *newest.Cache[proof]
-	warned sync.Map // the logged problems of tokens
+	// sessions has the proofs of valid tokens by their hash and fetches.done.
+	sessions *newest.Cache[session]
+	warned   sync.Map // the logged problems of tokens
 }
 
-// proof is the result of verifying a token. It holds until the token expires or the keys are no longer cached.
-type proof struct {
+// session is the result of verifying a token. It holds until the token expires or the keys are no longer cached.
+type session struct {
 	authz.Principal
 	expires time.Time
 	keys    *keySet
@@ -128,11 +128,11 @@ func New(opts Options) (*Tokens, error) {
 	if err := opts.setDefaults(); err != nil {
 		return nil, err
 	}
-	proofs, err := newest.New[proof](opts.CacheBytes)
+	sessions, err := newest.New[session](opts.CacheBytes)
 	if err != nil {
 		return nil, fmt.Errorf("oidc: cache of proofs: %w", err)
 	}
-	t := &Tokens{opts: opts, issuers: make(map[string]*issuer, len(opts.Issuers)), proofs: proofs}
+	t := &Tokens{opts: opts, issuers: make(map[string]*issuer, len(opts.Issuers)), sessions: sessions}
 	t.fetches.ctx, t.fetches.cancel = context.WithCancel(context.Background())
 	algorithms := make([]string, len(Algorithms))
 	for i, a := range Algorithms {
@@ -170,7 +170,7 @@ func (t *Tokens) Authenticate(ctx context.Context, c authn.Credentials) (authz.P
 	// A proof from UserInfo is not cached: the token alone proves less.
 	signIn, _ := authn.SignInOf(ctx)
 	alone := signIn.UserInfo == nil || signIn.IDToken != c.Key
-	if p, ok := t.proofs.Get(hash, fetched); ok && alone && t.opts.Now().Before(p.expires) && p.keys.cached() != nil {
+	if p, ok := t.sessions.Get(hash, fetched); ok && alone && t.opts.Now().Before(p.expires) && p.keys.cached() != nil {
 		return p.Principal, nil
 	}
 	name, err := issuerOf(c.Key)
@@ -210,7 +210,7 @@ func (t *Tokens) Authenticate(ctx context.Context, c authn.Credentials) (authz.P
 		t.warnOnce(name, token.Subject, errOverage)
 	}
 	if err == nil && alone {
-		t.proofs.Keep(hash, fetched, proof{p, expires, from.keys}, 2*len(c.Key))
+		t.sessions.Keep(hash, fetched, session{p, expires, from.keys}, 2*len(c.Key))
 	}
 	if err == nil && t.opts.Verified != nil {
 		t.opts.Verified(p)

@@ -35,7 +35,7 @@ func TestEveryAlgorithmThatIsTaken(t *testing.T) {
 		if err != nil {
 			t.Errorf("%s: %v", s.algorithm, err)
 		}
-		want := authz.Principal{Proof: authz.ProofOIDC, Type: authz.TypeUser, ID: "oidc:" + p.URL + "#nansen", Name: "Fridtjof", Groups: []string{"explorers"}}
+		want := authz.Principal{AuthMethod: authz.AuthOIDC, Type: authz.TypeUser, ID: "oidc:" + p.URL + "#nansen", Name: "Fridtjof", Groups: []string{"explorers"}}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Error(diff)
 		}
@@ -239,7 +239,7 @@ func TestHowClaimsBecomeAPrincipal(t *testing.T) {
 				}
 				return
 			}
-			want := authz.Principal{Proof: authz.ProofOIDC, Type: authz.TypeUser, ID: "oidc:" + p.URL + "#nansen", Name: "nansen", Tenant: tc.tenant, Groups: tc.groups}
+			want := authz.Principal{AuthMethod: authz.AuthOIDC, Type: authz.TypeUser, ID: "oidc:" + p.URL + "#nansen", Name: "nansen", Tenant: tc.tenant, Groups: tc.groups}
 			if diff := cmp.Diff(want, got); diff != "" || err != nil {
 				t.Errorf("%v %s", err, diff)
 			}
@@ -332,7 +332,7 @@ func TestKubernetesServiceAccounts(t *testing.T) {
 			"serviceaccount": map[string]any{"name": "spark", "uid": "2"}, "warnafter": c.time().Add(time.Hour).Unix(),
 		},
 	}, nil))
-	want := authz.Principal{Proof: authz.ProofOIDC, Type: authz.TypeService, ID: "oidc:" + p.URL + "#system:serviceaccount:lake:spark", Name: "system:serviceaccount:lake:spark"}
+	want := authz.Principal{AuthMethod: authz.AuthOIDC, Type: authz.TypeService, ID: "oidc:" + p.URL + "#system:serviceaccount:lake:spark", Name: "system:serviceaccount:lake:spark"}
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {
 		t.Errorf("%v %s", err, diff)
 	}

@@ -27,7 +27,7 @@ func TestARealProvider(t *testing.T) {
 	}
 	first := server.Login(t)
 	want := authz.Principal{
-		Proof: authz.ProofOIDC, Type: authz.TypeUser, ID: "oidc:" + server.Issuer + "#" + oidcserver.Subject, Name: oidcserver.Username,
+		AuthMethod: authz.AuthOIDC, Type: authz.TypeUser, ID: "oidc:" + server.Issuer + "#" + oidcserver.Subject, Name: oidcserver.Username,
 		Groups: []string{oidcserver.Client, authz.GroupWriter}, VerifiedName: "test-user@zitadel.ch", Email: "test-user@zitadel.ch",
 	}
 	is := func(token string) {

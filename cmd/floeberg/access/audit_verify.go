@@ -115,11 +115,11 @@ func auditVerifyFiles(cmd *cobra.Command, connect cli.Connect, files []string, o
 
 func writeAuditVerification(w io.Writer, v *audit.Verification) error {
 	if err := cli.WriteTable(w, []string{"NODE", "FIRST", "LAST", "PROVEN TO"}, cli.RowsOf(v.Nodes, func(n *audit.VerifiedNode) []string {
-		proven := "-"
+		verified := "-"
 		if n.ProvenTo > 0 {
-			proven = strconv.FormatUint(n.ProvenTo, 10)
+			verified = strconv.FormatUint(n.ProvenTo, 10)
 		}
-		return []string{n.Node, strconv.FormatUint(n.First, 10), strconv.FormatUint(n.Last, 10), proven}
+		return []string{n.Node, strconv.FormatUint(n.First, 10), strconv.FormatUint(n.Last, 10), verified}
 	})); err != nil {
 		return err
 	}

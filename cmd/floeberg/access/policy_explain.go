@@ -37,7 +37,7 @@ and the tenant of the API key with this name or id, or of the user's last sign-i
 	groups := flags.StringSlice("group", nil, "groups of the principal, comma-separated")
 	tenant := flags.String("tenant", "", "tenant of the principal")
 	kind := flags.String("type", "", "type of the principal: user or service (default according to --authentication)")
-	proof := flags.String("authentication", "", "method of authentication: key, token, oidc, certificate, trino or none (default trino for trino:NAME, otherwise key)")
+	authMethod := flags.String("authentication", "", "method of authentication: key, token, oidc, certificate, trino or none (default trino for trino:NAME, otherwise key)")
 	action := flags.String("action", "", "requested action")
 	resource := flags.String("resource", "", "resource of the request")
 	source := flags.String("source-ip", "", "address of the client (default unknown)")
@@ -53,7 +53,7 @@ and the tenant of the API key with this name or id, or of the user's last sign-i
 		}
 		q := management.ExplainPolicies{
 			Principal: management.PolicyPrincipal{ID: *principal, Tenant: *tenant, Type: *kind},
-			Action:    *action, Context: management.PolicyContext{SourceIP: *source, Access: *access, Authentication: *proof},
+			Action:    *action, Context: management.PolicyContext{SourceIP: *source, Access: *access, Authentication: *authMethod},
 		}
 		if flags.Changed("group") || *tenant != "" {
 			q.Principal.Groups = []*string{}

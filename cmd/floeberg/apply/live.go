@@ -204,11 +204,11 @@ func (l *live) restrictions(ctx context.Context, on place) []management.Restrict
 // decide evaluates policies for the caller, without grants. A policy that needs an address or labels fails here, so it counts as allowing.
 func (l *live) decide(ctx context.Context, sets cedar.Sets, action authz.Action, on authz.Resource) cedar.Result {
 	c := l.caller(ctx)
-	who := authz.Principal{ID: c.ID, Name: c.Name, Tenant: c.Tenant, Groups: c.Groups, Proof: authz.Proof(c.Authentication), Type: authz.TypeService}
-	if who.Proof == authz.ProofOIDC {
+	who := authz.Principal{ID: c.ID, Name: c.Name, Tenant: c.Tenant, Groups: c.Groups, AuthMethod: authz.AuthMethod(c.Authentication), Type: authz.TypeService}
+	if who.AuthMethod == authz.AuthOIDC {
 		who.Type = authz.TypeUser
 	}
 	d := sets.Decide(authz.Request{Principal: who, Action: action, Resource: on, Context: authz.Context{Time: time.Now()}})
-	d.Allowed = d.Allowed || len(d.Failures) > 0 || who.Proof == authz.ProofNone
+	d.Allowed = d.Allowed || len(d.Failures) > 0 || who.AuthMethod == authz.AuthNone
 	return d
 }

@@ -145,7 +145,7 @@ func (n *Node) stateMachine() ops.Gauges {
 // stateAge returns the age of stale answers. An unknown age is above the threshold of any alert.
 func (n *Node) stateAge() ops.Gauges {
 	age := math.Inf(1)
-	if at := n.Cluster.ProvenAt(); !at.IsZero() {
+	if at := n.Cluster.CurrentAt(); !at.IsZero() {
 		age = time.Since(at).Seconds()
 	}
 	return ops.Gauges{ops.StateAge: age}

@@ -108,7 +108,7 @@ func (s *Settings) warehouses(ctx context.Context) (roots []string, samples map[
 func (s *Settings) openStores(c *config.Config) (*warehouse.Stores, error) {
 	return warehouse.NewStores(warehouse.StoresOptions{
 		Latest: s.opts.Ledger.Local, Config: c.Storage(), Secrets: s.opts.Secrets,
-		Proven: func(ctx context.Context) (*state.View, error) { return s.opts.Ledger.View(ctx, ledger.Read{}) },
+		MonotonicView: func(ctx context.Context) (*state.View, error) { return s.opts.Ledger.View(ctx, ledger.Read{}) },
 	})
 }
 

@@ -24,8 +24,8 @@ type Expired struct {
 	LastDay  int64 `json:"LastDay"`
 	// HasDeletes is true if the table has delete files.
 	HasDeletes bool `json:"HasDeletes"`
-	// Unproven counts the files that stay whatever their age is, by the reason.
-	Unproven map[string]int `json:"Unproven"`
+	// Undecided counts the files that stay whatever their age is, by the reason.
+	Undecided map[string]int `json:"Unproven"`
 
 	source        *source
 	column        *types.Field
@@ -42,7 +42,7 @@ func FindExpired(ctx context.Context, store Store, t *iceberg.Table, fieldID int
 		return nil, err
 	}
 	e := &Expired{
-		FirstDay: math.MaxInt64, LastDay: math.MinInt64, Unproven: map[string]int{},
+		FirstDay: math.MaxInt64, LastDay: math.MinInt64, Undecided: map[string]int{},
 		column: &types.Field{ID: fieldID, Type: typ}, cutoffDay: cutoffDay, paths: map[string]bool{}, partitions: map[string]bool{},
 		rowsByLastDay: map[int64]int64{},
 	}
@@ -57,21 +57,21 @@ func FindExpired(ctx context.Context, store Store, t *iceberg.Table, fieldID int
 func (e *Expired) addManifest(l *manifest.Listed, body []byte) error {
 	e.AllRows += l.AddedRows + l.ExistingRows
 	if !e.source.hasLayout(l.SpecID) {
-		e.Unproven["of a partitioning that maintenance can't rewrite"] += int(l.Files())
+		e.Undecided["of a partitioning that maintenance can't rewrite"] += int(l.Files())
 		return nil
 	}
 	transforms := iceberg.TimeTransforms(e.source.spec(l.SpecID), e.column)
 	if len(transforms) == 0 {
-		e.Unproven["not partitioned by the column's time"] += int(l.Files())
+		e.Undecided["not partitioned by the column's time"] += int(l.Files())
 		return nil
 	}
 	return e.source.readRecords(l, body, func(r *manifest.Record) error {
 		switch first, last, known := e.daysOf(r, transforms); {
 		case !known:
-			e.Unproven["with a null partition value"]++
+			e.Undecided["with a null partition value"]++
 		case last >= e.cutoffDay:
 		case e.mayBeMisplaced(r, last):
-			e.Unproven["whose partition value may be wrong"]++
+			e.Undecided["whose partition value may be wrong"]++
 		default:
 			e.add(r.Size)
 			e.Rows += r.Records

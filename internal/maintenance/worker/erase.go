@@ -106,9 +106,9 @@ func BoundOf(t *iceberg.Table) (*state.SnapshotBound, error) {
 	return bound, nil
 }
 
-// proveErasure checks by a listing that the old files of some rounds are gone, and reports the newest such round. A failed call
+// verifyErasure checks by a listing that the old files of some rounds are gone, and reports the newest such round. A failed call
 // only leaves the date as it is.
-func (w *worker) proveErasure(ctx context.Context) {
+func (w *worker) verifyErasure(ctx context.Context) {
 	if !w.Erases || w.DryRun {
 		return
 	}
@@ -116,20 +116,20 @@ func (w *worker) proveErasure(ctx context.Context) {
 	if err != nil || len(reply.Rounds) == 0 {
 		return
 	}
-	proof := &Call{Op: OpErased}
+	report := &Call{Op: OpErased}
 	left, err := w.findLeftovers(ctx)
 	for i := 0; i < len(reply.Rounds) && err == nil; i++ {
 		if err = left.requireNoneOf(reply.Rounds[i]); err == nil {
-			proof.Round = reply.Rounds[i]
+			report.Round = reply.Rounds[i]
 		}
 	}
 	if err != nil {
-		proof.Blocker = err.Error()
+		report.Blocker = err.Error()
 	}
-	if proof.Round != nil {
-		proof.Caveats = slices.DeleteFunc([]string{left.versionsCaveat, w.metadataCaveat(ctx, left, proof.Round)}, func(c string) bool { return c == "" })
+	if report.Round != nil {
+		report.Caveats = slices.DeleteFunc([]string{left.versionsCaveat, w.metadataCaveat(ctx, left, report.Round)}, func(c string) bool { return c == "" })
 	}
-	_, _ = w.call(ctx, proof)
+	_, _ = w.call(ctx, report)
 }
 
 // metadataCaveat returns "" if no metadata file with a stale snapshot has partition values in its summaries.

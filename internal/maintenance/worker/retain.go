@@ -59,9 +59,9 @@ func (r *Retention) describe(verb string, e *rewrite.Expired) string {
 	return fmt.Sprintf("%s %s before %s, with %d of %s", verb, counted(e.Partitions, "partition"), Date(r.CutoffDay), e.Rows, rows)
 }
 
-func describeUnproven(e *rewrite.Expired) (clauses []string) {
-	for _, reason := range slices.Sorted(maps.Keys(e.Unproven)) {
-		clauses = append(clauses, fmt.Sprintf("kept for lack of proof: %s %s", counted(e.Unproven[reason], "file"), reason))
+func describeUndecided(e *rewrite.Expired) (clauses []string) {
+	for _, reason := range slices.Sorted(maps.Keys(e.Undecided)) {
+		clauses = append(clauses, fmt.Sprintf("kept for lack of proof: %s %s", counted(e.Undecided[reason], "file"), reason))
 	}
 	return clauses
 }
@@ -76,7 +76,7 @@ func (w *worker) retain(ctx context.Context, result *state.JobResult) error {
 			return nil, err
 		}
 		if reason := w.Retention.confirmationReason(found); reason != "" && !w.ignores(GuardExpiredRows) {
-			clauses := append(describeUnproven(found), w.Retention.describe("would remove", found), reason)
+			clauses := append(describeUndecided(found), w.Retention.describe("would remove", found), reason)
 			err = skipErrorf(string(GuardExpiredRows), "%s; to confirm, run floeberg table maintain NAME --only retain --ignore %s", strings.Join(clauses, "; "), GuardExpiredRows)
 		}
 		if w.Retention.Scheduled {
@@ -92,7 +92,7 @@ func (w *worker) retain(ctx context.Context, result *state.JobResult) error {
 		return err
 	}
 	addCounts(result, found.Count, rewrite.Count{})
-	result.Message = strings.Join(append([]string{w.Retention.describe(w.did("removed", "remove"), found)}, describeUnproven(found)...), "; ")
+	result.Message = strings.Join(append([]string{w.Retention.describe(w.did("removed", "remove"), found)}, describeUndecided(found)...), "; ")
 	if len(branches) > 0 {
 		report(result, "the branch %.200q keeps the rows, so main can't be fast-forwarded to it until you create it again", branches[0])
 	}
@@ -120,5 +120,5 @@ func (w *worker) previewRetention(ctx context.Context, t *iceberg.Table) (*Previ
 	if reason != "" {
 		summary = append(summary, "the removal will need a second confirmation: "+reason)
 	}
-	return &Preview{Retention: &RetentionPreview{found, append(summary, describeUnproven(found)...), reason != ""}}, nil
+	return &Preview{Retention: &RetentionPreview{found, append(summary, describeUndecided(found)...), reason != ""}}, nil
 }

@@ -85,7 +85,7 @@ func RunParallel(ctx context.Context, node Node, parallelism int) error {
 			return errors.Join(err, store.Close())
 		}
 	}
-	w.proveErasure(ctx)
+	w.verifyErasure(ctx)
 	return errors.Join(w.measureTables(ctx), store.Close())
 }
 

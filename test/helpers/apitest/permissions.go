@@ -15,7 +15,7 @@ func NewAuthorizer(t testing.TB, view func() (*state.View, error)) *authorizer.A
 	t.Helper()
 	states := func(context.Context) (*state.View, error) { return view() }
 	j, err := authorizer.New(authorizer.Options{
-		Local: states, Proven: states, Current: states, DefaultWarehouse: func() string { return "default" },
+		Local: states, MonotonicView: states, Current: states, DefaultWarehouse: func() string { return "default" },
 		NowMs:  func() uint64 { return uint64(time.Now().UnixMilli()) },
 		Logger: slog.New(slog.DiscardHandler),
 	})

@@ -114,7 +114,7 @@ func (s *Site) Catalog(adjust ...func(*catalog.Options)) *catalog.Catalog {
 func (s *Site) Options(id string) serve.Options {
 	s.T.Helper()
 	view := func(context.Context) (*state.View, error) { return s.Log.State() }
-	keys, err := authn.NewKeys(authn.Options{Local: view, Proven: view, Current: view, NowMs: s.Log.NowMs})
+	keys, err := authn.NewKeys(authn.Options{Local: view, MonotonicView: view, Current: view, NowMs: s.Log.NowMs})
 	if err != nil {
 		s.T.Fatal(err)
 	}

@@ -22,7 +22,7 @@ func (s *Site) Made() string { return s.Root + "/made" }
 // WarehouseStores opens the stores of the warehouses in the site's state.
 func (s *Site) WarehouseStores() *warehouse.Stores {
 	s.T.Helper()
-	stores, err := warehouse.NewStores(warehouse.StoresOptions{Latest: s.Log.State, Proven: s.state, Secrets: Seals{}})
+	stores, err := warehouse.NewStores(warehouse.StoresOptions{Latest: s.Log.State, MonotonicView: s.state, Secrets: Seals{}})
 	if err != nil {
 		s.T.Fatal(err)
 	}
