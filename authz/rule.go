@@ -156,7 +156,7 @@ func (r Rule) Restriction() *restriction.Restriction {
 
 // Covers reports whether a table or view has, or had, the rule's column. It also returns restriction.ErrUnfit if the rule can't
 // be applied, and so denies reading.
-func (r Rule) Covers(l *types.Lineage, renamed ...*state.RenamedColumn) (bool, error) {
+func (r Rule) Covers(l *types.SchemaHistory, renamed ...*state.RenamedColumn) (bool, error) {
 	rules := append(Rules{r}, r.copiesFor(renamed)...)
 	bound, err := rules.Restrictions().Bind(l)
 	return bound != nil || err != nil, err

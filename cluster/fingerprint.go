@@ -22,7 +22,7 @@ func (n *Node) fingerprintAt(index, term uint64) fsm.Fingerprint {
 	if entries, err := n.Committed(index, 1, 0); err == nil && len(entries) == 1 {
 		f.Term, f.Content = entries[0].Term, xxh3.Hash(entries[0].Data)|1
 	}
-	spans := n.handshakes.lineage.list()
+	spans := n.handshakes.termHistory.list()
 	if i := slices.IndexFunc(spans, func(s *TermSpan) bool { return s.GetTerm() == term }); i >= 0 {
 		f.Opening = spans[i].GetOpening()
 	}
@@ -38,5 +38,5 @@ func (n *Node) HasApplied(f fsm.Fingerprint) bool {
 	own := n.fingerprintAt(f.Index, f.Term)
 	differ := func(a, b uint64) bool { return a != 0 && b != 0 && a != b }
 	return !differ(own.Term, f.Term) && !differ(own.Content, f.Content) && !differ(own.Opening, f.Opening) &&
-		contradiction(n.handshakes.lineage.list(), []*TermSpan{{Term: f.Term, First: f.Index, Last: f.Index}}) == 0
+		contradiction(n.handshakes.termHistory.list(), []*TermSpan{{Term: f.Term, First: f.Index, Last: f.Index}}) == 0
 }

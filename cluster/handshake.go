@@ -30,13 +30,13 @@ var (
 // handshakes finds what Raft assumes never to happen: a node that has forgotten entries or votes, and two nodes that
 // have committed different entries. The section "Old copies" of DESIGN.md has the reasons.
 type handshakes struct {
-	self      string
-	identity  *identity
-	admission *admission
-	lineage   *lineage
-	witness   *witness
-	log       *raftstore.Log
-	caller    *calls.Caller
+	self        string
+	identity    *identity
+	admission   *admission
+	termHistory *termHistory
+	witness     *witness
+	log         *raftstore.Log
+	caller      *calls.Caller
 	// raft is nil until it has started. It may dial before that.
 	raft atomic.Pointer[raft.Raft]
 	// stop stops this node for good.
@@ -63,8 +63,8 @@ func (h *handshakes) leadingTerm() uint64 {
 // introduce describes this node to another one.
 func (h *handshakes) introduce(to string) *Introduction {
 	r := h.raft.Load()
-	spans := h.lineage.list()
-	applied, _ := h.lineage.machine.Applied()
+	spans := h.termHistory.list()
+	applied, _ := h.termHistory.machine.Applied()
 	own := &Introduction{
 		Id: h.self, To: to, ClusterId: h.identity.clusterID(), Recovered: h.identity.recovered.Load(), HasLog: r.LastIndex() > 0,
 		Leads: h.leadingTerm() > 0, Spans: spans, Remembered: h.witness.markOf(to), Readmitted: h.admission.readmitted.Load(),
@@ -138,7 +138,7 @@ func (h *handshakes) compare(own, peer *Introduction) (lacks uint64, err error) 
 	h.checkOwnMark(peer)
 	h.witness.recordMark(peer)
 	if sameCluster && peer.GetLeads() {
-		h.lineage.adopt(peer.GetSpans())
+		h.termHistory.adopt(peer.GetSpans())
 	}
 	return 0, nil
 }
@@ -178,7 +178,7 @@ func (h *handshakes) missingInLog(known uint64, peer *Introduction) (lacks uint6
 // checkOwnMark takes this node out of Raft if a peer has once seen it further than it is now.
 func (h *handshakes) checkOwnMark(peer *Introduction) {
 	r, was := h.raft.Load(), peer.GetRemembered()
-	applied, _ := h.lineage.machine.Applied() // a snapshot reaches the state before raft counts it
+	applied, _ := h.termHistory.machine.Applied() // a snapshot reaches the state before raft counts it
 	term, last := r.CurrentTerm(), max(applied, r.LastIndex())
 	if (term < was.GetTerm() || last < was.GetIndex()) && h.admission.markOldCopy() {
 		h.logger.Warn(oldCopyHint, "witness", peer.GetId(), "term", term, "had_term", was.GetTerm(), "last_index", last, "had_index", was.GetIndex())

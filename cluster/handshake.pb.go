@@ -289,28 +289,28 @@ func (x *LogMark) GetIndex() uint64 {
 	return 0
 }
 
-// LineageNote is a node's lineage on disk.
-type LineageNote struct {
+// TermHistoryNote is a node's lineage on disk.
+type TermHistoryNote struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Spans         []*TermSpan            `protobuf:"bytes,1,rep,name=spans,proto3" json:"spans,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *LineageNote) Reset() {
-	*x = LineageNote{}
+func (x *TermHistoryNote) Reset() {
+	*x = TermHistoryNote{}
 	mi := &file_cluster_handshake_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *LineageNote) String() string {
+func (x *TermHistoryNote) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*LineageNote) ProtoMessage() {}
+func (*TermHistoryNote) ProtoMessage() {}
 
-func (x *LineageNote) ProtoReflect() protoreflect.Message {
+func (x *TermHistoryNote) ProtoReflect() protoreflect.Message {
 	mi := &file_cluster_handshake_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -322,12 +322,12 @@ func (x *LineageNote) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use LineageNote.ProtoReflect.Descriptor instead.
-func (*LineageNote) Descriptor() ([]byte, []int) {
+// Deprecated: Use TermHistoryNote.ProtoReflect.Descriptor instead.
+func (*TermHistoryNote) Descriptor() ([]byte, []int) {
 	return file_cluster_handshake_proto_rawDescGZIP(), []int{3}
 }
 
-func (x *LineageNote) GetSpans() []*TermSpan {
+func (x *TermHistoryNote) GetSpans() []*TermSpan {
 	if x != nil {
 		return x.Spans
 	}
@@ -428,8 +428,8 @@ const file_cluster_handshake_proto_rawDesc = "" +
 	"\aopening\x18\x05 \x01(\x04R\aopening\"3\n" +
 	"\aLogMark\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index\"B\n" +
-	"\vLineageNote\x123\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\"F\n" +
+	"\x0fTermHistoryNote\x123\n" +
 	"\x05spans\x18\x01 \x03(\v2\x1d.floeberg.cluster.v1.TermSpanR\x05spans\"\xd0\x02\n" +
 	"\vWitnessNote\x12A\n" +
 	"\x05marks\x18\x01 \x03(\v2+.floeberg.cluster.v1.WitnessNote.MarksEntryR\x05marks\x12M\n" +
@@ -457,19 +457,19 @@ func file_cluster_handshake_proto_rawDescGZIP() []byte {
 
 var file_cluster_handshake_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_cluster_handshake_proto_goTypes = []any{
-	(*Introduction)(nil), // 0: floeberg.cluster.v1.Introduction
-	(*TermSpan)(nil),     // 1: floeberg.cluster.v1.TermSpan
-	(*LogMark)(nil),      // 2: floeberg.cluster.v1.LogMark
-	(*LineageNote)(nil),  // 3: floeberg.cluster.v1.LineageNote
-	(*WitnessNote)(nil),  // 4: floeberg.cluster.v1.WitnessNote
-	nil,                  // 5: floeberg.cluster.v1.WitnessNote.MarksEntry
-	nil,                  // 6: floeberg.cluster.v1.WitnessNote.ConflictsEntry
+	(*Introduction)(nil),    // 0: floeberg.cluster.v1.Introduction
+	(*TermSpan)(nil),        // 1: floeberg.cluster.v1.TermSpan
+	(*LogMark)(nil),         // 2: floeberg.cluster.v1.LogMark
+	(*TermHistoryNote)(nil), // 3: floeberg.cluster.v1.TermHistoryNote
+	(*WitnessNote)(nil),     // 4: floeberg.cluster.v1.WitnessNote
+	nil,                     // 5: floeberg.cluster.v1.WitnessNote.MarksEntry
+	nil,                     // 6: floeberg.cluster.v1.WitnessNote.ConflictsEntry
 }
 var file_cluster_handshake_proto_depIdxs = []int32{
 	1, // 0: floeberg.cluster.v1.Introduction.spans:type_name -> floeberg.cluster.v1.TermSpan
 	2, // 1: floeberg.cluster.v1.Introduction.own:type_name -> floeberg.cluster.v1.LogMark
 	2, // 2: floeberg.cluster.v1.Introduction.remembered:type_name -> floeberg.cluster.v1.LogMark
-	1, // 3: floeberg.cluster.v1.LineageNote.spans:type_name -> floeberg.cluster.v1.TermSpan
+	1, // 3: floeberg.cluster.v1.TermHistoryNote.spans:type_name -> floeberg.cluster.v1.TermSpan
 	5, // 4: floeberg.cluster.v1.WitnessNote.marks:type_name -> floeberg.cluster.v1.WitnessNote.MarksEntry
 	6, // 5: floeberg.cluster.v1.WitnessNote.conflicts:type_name -> floeberg.cluster.v1.WitnessNote.ConflictsEntry
 	2, // 6: floeberg.cluster.v1.WitnessNote.MarksEntry.value:type_name -> floeberg.cluster.v1.LogMark

@@ -76,7 +76,7 @@ type watchedMachine struct {
 	// configuration gets a committed change before raft answers the caller that made it.
 	configuration *configuration
 	catchUp       *catchUp
-	lineage       *lineage
+	termHistory   *termHistory
 	before        func()
 	after         func(took time.Duration)
 	// damaged is called if a snapshot could not be written because the state does not
@@ -96,7 +96,7 @@ func (m *watchedMachine) ApplyBatch(logs []*raft.Log) []any {
 		applied, term := m.Applied()
 		part := m.log.LoadCommitted(logs[len(results):], applied)
 		results = append(results, m.Machine.ApplyBatch(part)...)
-		m.lineage.observe(applied, term, part)
+		m.termHistory.observe(applied, term, part)
 		m.configuration.applyEntries(part)
 		m.catchUp.deliver(part)
 	}

@@ -13,16 +13,16 @@ import (
 
 // The notes of memory.
 const (
-	lineageNote = "lineage"
-	witnessNote = "witness"
+	termHistoryNote = "lineage"
+	witnessNote     = "witness"
 )
 
 // memory keeps the results of handshakes on disk. No commit waits for it, because a lost result causes no false alarm.
 type memory struct {
-	notes     notes
-	lineage   *lineage
-	witness   *witness
-	admission *admission
+	notes       notes
+	termHistory *termHistory
+	witness     *witness
+	admission   *admission
 	// failing reports whether the log can't be written.
 	failing  func() bool
 	saveSoon <-chan struct{}
@@ -34,9 +34,9 @@ type memory struct {
 
 // load reads the notes, before the node takes part in Raft.
 func (m *memory) load() error {
-	spans, peers := &LineageNote{}, &WitnessNote{}
+	spans, peers := &TermHistoryNote{}, &WitnessNote{}
 	m.saved = make(map[string][]byte)
-	for name, note := range map[string]proto.Message{lineageNote: spans, witnessNote: peers} {
+	for name, note := range map[string]proto.Message{termHistoryNote: spans, witnessNote: peers} {
 		data, err := m.notes.Note(name)
 		if err != nil {
 			return err
@@ -46,7 +46,7 @@ func (m *memory) load() error {
 		}
 		m.saved[name] = data
 	}
-	m.lineage.add(spans.GetSpans()...)
+	m.termHistory.add(spans.GetSpans()...)
 	m.witness.load(peers)
 	m.admission.oldCopy.Store(peers.GetOldCopy())
 	return nil
@@ -69,7 +69,7 @@ func (m *memory) run(ctx context.Context) {
 
 // save writes the notes that have changed. Only one goroutine at a time may call it.
 func (m *memory) save() {
-	spans := m.lineage.list()
+	spans := m.termHistory.list()
 	if n := len(spans); n > 0 {
 		// The state has the end of the last term. Without it, the note changes only with the term.
 		last := proto.CloneOf(spans[n-1])
@@ -78,7 +78,7 @@ func (m *memory) save() {
 	}
 	peers := m.witness.export()
 	peers.OldCopy = m.admission.oldCopy.Load()
-	m.saveNote(lineageNote, &LineageNote{Spans: spans})
+	m.saveNote(termHistoryNote, &TermHistoryNote{Spans: spans})
 	m.saveNote(witnessNote, peers)
 }
 

@@ -29,13 +29,13 @@ func newNode(opts *Options, machine Machine) *Node {
 // makeHandshakes makes the handshakes and loads their notes. Raft needs them for its first stream.
 func (n *Node) makeHandshakes() error {
 	saveSoon := make(chan struct{}, 1)
-	terms, members := &lineage{machine: n.machine, saveSoon: saveSoon}, newWitness()
+	terms, members := &termHistory{machine: n.machine, saveSoon: saveSoon}, newWitness()
 	n.handshakes = &handshakes{
-		self: n.opts.ID, identity: n.identity, admission: n.admission, lineage: terms, witness: members, log: n.store.Log(),
+		self: n.opts.ID, identity: n.identity, admission: n.admission, termHistory: terms, witness: members, log: n.store.Log(),
 		caller: n.caller, stop: n.stopForLoss, saveSoon: saveSoon, roundSoon: make(chan struct{}, 1), logger: n.logger,
 	}
 	n.memory = &memory{
-		notes: n.store, lineage: terms, witness: members, admission: n.admission, failing: n.store.Writes().Failing,
+		notes: n.store, termHistory: terms, witness: members, admission: n.admission, failing: n.store.Writes().Failing,
 		saveSoon: saveSoon, logger: n.logger,
 	}
 	n.admission.floor.notes = n.store
@@ -154,7 +154,7 @@ func (n *Node) makeMembership() {
 	n.memberCheck = &memberCheck{
 		self: o.ID, advertise: n.port.Address(), life: n.life, consensus: n.consensus, machine: n.machine, configuration: n.configuration,
 		caller: n.caller, clusterID: n.clusterID, otherAddresses: n.peers.otherAddresses, requestAdd: n.greeter.requestAdd, admission: n.admission,
-		change: changer.change, confirm: n.readIndexes.confirming.join, spans: n.handshakes.lineage.list, stop: n.stopForLoss, logger: n.logger,
+		change: changer.change, confirm: n.readIndexes.confirming.join, spans: n.handshakes.termHistory.list, stop: n.stopForLoss, logger: n.logger,
 	}
 	n.upgrades = &upgrades{
 		began: time.Now(), consensus: n.consensus, machine: n.machine, gossip: n.gossip, changes: changer,

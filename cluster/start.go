@@ -145,7 +145,7 @@ func (n *Node) startRaft(streams *raftStreams, logger *logging.Raft) (err error)
 	watched := &watchedMachine{
 		Machine: n.machine, log: n.store.Log(), configuration: n.configuration, catchUp: n.catchUp,
 		before: n.transport.Announce, after: n.opts.Events.Applied,
-		damaged: n.stopForGood, lineage: n.handshakes.lineage,
+		damaged: n.stopForGood, termHistory: n.handshakes.termHistory,
 	}
 	if n.raft, err = n.store.Start(n.raftConfig(logger), watched, n.transport); err != nil {
 		return fmt.Errorf("cluster: raft: %w", err)

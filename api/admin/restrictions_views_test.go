@@ -44,12 +44,12 @@ func newViewsBeforeUpgrade(t *testing.T) teams {
 // wantOpenViews checks the only warning for the cluster's status, or that there is none.
 func (m teams) wantOpenViews(parts ...string) {
 	m.t.Helper()
-	finder := &rule.OpenViews{Ledger: m.Ledger(), TableLineage: func(ctx context.Context, on authz.Resource) (*types.Lineage, error) {
+	finder := &rule.OpenViews{Ledger: m.Ledger(), TableSchemaHistory: func(ctx context.Context, on authz.Resource) (*types.SchemaHistory, error) {
 		t, err := m.Catalog().LoadTable(ctx, on.Warehouse, catalog.Identifier{Namespace: on.Namespace, Name: on.Name}, catalog.LoadOptions{})
 		if err != nil {
 			return nil, err
 		}
-		return iceberg.ReadLineage(t.Metadata...)
+		return iceberg.ReadSchemaHistory(t.Metadata...)
 	}}
 	got := healthtest.Lines(m.t, finder.Problems)
 	if len(got) != min(len(parts), 1) {

@@ -33,7 +33,7 @@ type Authorizer interface {
 	// changed.
 	Recheck(ctx context.Context, readSet []authz.KeyRevision) error
 	// LiftedPolicySets returns the sets with a policy that forbids or restricts reading one name, but not the other.
-	LiftedPolicySets(v *state.View, from, to authz.Resource, viewColumns *types.Lineage) ([]string, error)
+	LiftedPolicySets(v *state.View, from, to authz.Resource, viewColumns *types.SchemaHistory) ([]string, error)
 }
 
 // Authorize checks that the principal may do something, and returns an error if it

@@ -38,9 +38,9 @@ func (d Delegate) Filter(ctx context.Context, action authz.Action, in authz.Reso
 	return filter, err
 }
 
-// Lineage returns the schemas of a table's document, from the cache of restricted tables if possible.
-func (d Delegate) Lineage(document [][]byte, name Document) (*types.Lineage, error) {
-	return Reading{lineages: d.call.server.lineages}.lineage(document, name)
+// SchemaHistory returns the schemas of a table's document, from the cache of restricted tables if possible.
+func (d Delegate) SchemaHistory(document [][]byte, name Document) (*types.SchemaHistory, error) {
+	return Reading{schemaHistories: d.call.server.schemaHistories}.schemaHistory(document, name)
 }
 
 // Split is restriction.Set.Split for the table or view that has a name in a state.

@@ -28,8 +28,8 @@ func (c *Call) Applying(ctx context.Context, on authz.Resource, set restriction.
 	return set, err
 }
 
-// Lineage returns the schemas of a table or view, or nil if it does not exist. It checks no permission.
-func (c *Call) Lineage(ctx context.Context, of authz.Resource) (*types.Lineage, error) {
+// SchemaHistory returns the schemas of a table or view, or nil if it does not exist. It checks no permission.
+func (c *Call) SchemaHistory(ctx context.Context, of authz.Resource) (*types.SchemaHistory, error) {
 	v, err := c.server.opts.Ledger.View(ctx, c.Read)
 	if err != nil {
 		return nil, err
@@ -40,7 +40,7 @@ func (c *Call) Lineage(ctx context.Context, of authz.Resource) (*types.Lineage, 
 	if seen == nil {
 		return nil, err
 	}
-	all, err := seen.Lineages(v, c.server.lineages)
+	all, err := seen.SchemaHistories(v, c.server.schemaHistories)
 	if err != nil {
 		return nil, err
 	}
@@ -102,11 +102,11 @@ func (s *server) splitIn(v *state.View, on authz.Resource, set restriction.Set) 
 
 // splitForVersion lets all restrictions apply if the schemas can't be read, so that one damaged table fails no listing.
 func (s *server) splitForVersion(v *state.View, seen *catalog.ObjectVersion, set restriction.Set) (applying, rest restriction.Set) {
-	lineages, err := seen.Lineages(v, s.lineages)
-	if err != nil || len(lineages) == 0 {
+	schemaHistories, err := seen.SchemaHistories(v, s.schemaHistories)
+	if err != nil || len(schemaHistories) == 0 {
 		return set, nil
 	}
-	return set.Split(lineages...)
+	return set.Split(schemaHistories...)
 }
 
 // applyingTo returns those of the restrictions that apply to an object of the history.

@@ -198,7 +198,7 @@ func (a pastAuthorizer) authorizeIn(ctx context.Context, then *state.View, r aut
 // authorizeEarlierBuild allows a dropped object only to a reader of its successor, and only if it has all restrictions of that.
 // It may escape some, because it has its own labels and lacks the later columns and their later names.
 func (a pastAuthorizer) authorizeEarlierBuild(ctx context.Context, today *state.View, r authz.Request, s *catalog.ObjectVersion, firm bool) (authz.Decision, error) {
-	successor, err := s.NoteRebuild(today, a.server.lineages)
+	successor, err := s.NoteRebuild(today, a.server.schemaHistories)
 	if successor == nil {
 		return authz.Decision{}, err
 	}

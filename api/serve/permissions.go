@@ -62,7 +62,7 @@ func (p permissions) RequireUsable(path []string, view bool, columns func() ([]s
 	if err != nil {
 		return err
 	}
-	set, _ = set.Split(types.LineageOfNames(names))
+	set, _ = set.Split(types.SchemaHistoryOfNames(names))
 	if set, err = authz.Binding(checker{ctx: c.Request.Context(), call: c}, on, set); err != nil || len(set) == 0 {
 		return err
 	}
@@ -73,11 +73,11 @@ func (p permissions) RequireUsable(path []string, view bool, columns func() ([]s
 func (p permissions) LiftedPolicySets(
 	v *state.View, warehouse string, from, to []string, labels, newLabels *state.Labels, viewColumns func() ([]string, error),
 ) ([]string, error) {
-	kind, columns := catalog.TableObject, (*types.Lineage)(nil)
+	kind, columns := catalog.TableObject, (*types.SchemaHistory)(nil)
 	if viewColumns != nil {
 		kind = catalog.ViewObject
 		if names, err := viewColumns(); err == nil { // For a damaged view, all policies count.
-			columns = types.LineageOfNames(names)
+			columns = types.SchemaHistoryOfNames(names)
 		}
 	}
 	named := func(path []string, labels *state.Labels) authz.Resource {

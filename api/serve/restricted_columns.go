@@ -36,12 +36,12 @@ func (c *Call) RestrictedColumns(ctx context.Context, table authz.Resource) (out
 	if len(set) == 0 {
 		return nil, nil
 	}
-	lineage, err := c.Lineage(ctx, table)
-	if lineage == nil {
+	schemas, err := c.SchemaHistory(ctx, table)
+	if schemas == nil {
 		return nil, err
 	}
 	for _, r := range set {
-		for _, column := range restrictedColumnsOf(r, lineage) {
+		for _, column := range restrictedColumnsOf(r, schemas) {
 			if !slices.Contains(out, column) {
 				out = append(out, column)
 			}
@@ -51,7 +51,7 @@ func (c *Call) RestrictedColumns(ctx context.Context, table authz.Resource) (out
 }
 
 // restrictedColumnsOf ignores a restriction that does not fit the table, because a read reports that.
-func restrictedColumnsOf(r *restriction.Restriction, l *types.Lineage) (out []management.RestrictedColumn) {
+func restrictedColumnsOf(r *restriction.Restriction, l *types.SchemaHistory) (out []management.RestrictedColumn) {
 	bound, _ := restriction.Set{r}.Bind(l)
 	for _, id := range bound.Masked() {
 		out = append(out, management.RestrictedColumn{FieldID: id, Mask: string(bound.MaskOf(id))})

@@ -28,10 +28,10 @@ const readRestrictions = "read-restrictions"
 // access to its files requires one. So a reader that does not apply restrictions gets
 // nothing.
 type Reading struct {
-	table        authz.Resource
-	set          restriction.Set
-	inapplicable restriction.Set
-	lineages     *newest.Cache[*types.Lineage]
+	table           authz.Resource
+	set             restriction.Set
+	inapplicable    restriction.Set
+	schemaHistories *newest.Cache[*types.SchemaHistory]
 	// outline is set only by Call.ReadingOrOutline.
 	outline catalog.Visibility
 }
@@ -60,14 +60,14 @@ func (r Reading) Bind(document [][]byte, name Document, today [][]byte) (*restri
 	if len(r.set)+len(r.inapplicable) == 0 {
 		return nil, nil
 	}
-	lineage, err := r.lineage(document, name)
+	schemas, err := r.schemaHistory(document, name)
 	if err != nil {
 		return nil, err
 	}
-	if applying, _ := r.inapplicable.Split(lineage); len(applying) > 0 {
+	if applying, _ := r.inapplicable.Split(schemas); len(applying) > 0 {
 		return nil, authn.ErrChanged
 	}
-	bound, err := r.bind(lineage, today)
+	bound, err := r.bind(schemas, today)
 	if errors.Is(err, restriction.ErrUnfit) {
 		return nil, ledger.Refuse(ledger.KindReadRestricted, "Forbidden: %s what you may read of %s, in a way that does not fit its current schema, so nothing of it may be read; "+
 			"explaining LoadTable on it shows the reason to those who manage the policies", restrictedBy(r.set), r.table)
@@ -75,26 +75,26 @@ func (r Reading) Bind(document [][]byte, name Document, today [][]byte) (*restri
 	return bound, err
 }
 
-func (r Reading) bind(lineage *types.Lineage, today [][]byte) (*restriction.Bound, error) {
+func (r Reading) bind(schemas *types.SchemaHistory, today [][]byte) (*restriction.Bound, error) {
 	if today == nil {
-		return r.set.Bind(lineage)
+		return r.set.Bind(schemas)
 	}
-	later, err := iceberg.ReadLineage(today...)
+	later, err := iceberg.ReadSchemaHistory(today...)
 	if err != nil {
 		return nil, err
 	}
-	return r.set.BindPast(lineage, later)
+	return r.set.BindPast(schemas, later)
 }
 
-// lineage parses the schemas of a document. The result is cached if the document has a
+// schemaHistory parses the schemas of a document. The result is cached if the document has a
 // name.
-func (r Reading) lineage(document [][]byte, name Document) (*types.Lineage, error) {
-	if kept, ok := r.lineages.Get(name.Name, name.Revision); ok {
+func (r Reading) schemaHistory(document [][]byte, name Document) (*types.SchemaHistory, error) {
+	if kept, ok := r.schemaHistories.Get(name.Name, name.Revision); ok {
 		return kept, nil
 	}
-	l, err := iceberg.ReadLineage(document...)
+	l, err := iceberg.ReadSchemaHistory(document...)
 	if err == nil && name != (Document{}) {
-		r.lineages.Keep(name.Name, name.Revision, l, l.Bytes())
+		r.schemaHistories.Keep(name.Name, name.Revision, l, l.Bytes())
 	}
 	return l, err
 }
@@ -119,7 +119,7 @@ func (c *Call) Reading(ctx context.Context, table authz.Resource) (Reading, erro
 	if err != nil {
 		return Reading{}, err
 	}
-	reading := Reading{table: table, set: set, inapplicable: c.inapplicableOn(table), lineages: c.server.lineages}
+	reading := Reading{table: table, set: set, inapplicable: c.inapplicableOn(table), schemaHistories: c.server.schemaHistories}
 	var why string
 	switch {
 	case len(set) == 0:

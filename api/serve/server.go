@@ -28,9 +28,9 @@ type server struct {
 	bodies middleware.Bodies
 	shares *shares
 	packer *packer
-	// lineages caches the schemas of tables that were loaded with restrictions.
-	lineages *newest.Cache[*types.Lineage]
-	reads    recordedReads
+	// schemaHistories caches the schemas of tables that were loaded with restrictions.
+	schemaHistories *newest.Cache[*types.SchemaHistory]
+	reads           recordedReads
 }
 
 // New returns the handler of all HTTP paths of this node.
@@ -42,11 +42,11 @@ func New(opts Options, routes []Route) (http.Handler, error) {
 	if err != nil {
 		return nil, err
 	}
-	lineages, err := newest.New[*types.Lineage](opts.PackedBytes / 2)
+	schemaHistories, err := newest.New[*types.SchemaHistory](opts.PackedBytes / 2)
 	if err != nil {
 		return nil, fmt.Errorf("serve: cache of schemas: %w", err)
 	}
-	s := &server{opts: opts, shares: newShares(&opts), packer: packer, lineages: lineages, reads: newRecordedReads()}
+	s := &server{opts: opts, shares: newShares(&opts), packer: packer, schemaHistories: schemaHistories, reads: newRecordedReads()}
 	s.bodies = middleware.Bodies{MaxBytes: opts.MaxBodyBytes, Copies: iceberg.BodyCopies}
 
 	gin.SetMode(gin.ReleaseMode)

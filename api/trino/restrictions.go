@@ -41,12 +41,12 @@ func (q *request) restrictions(n name) (*sqltext.Restrictions, error) {
 			return nil, err
 		}
 	}
-	lineage, err := q.lineage(o.Resource)
+	schemas, err := q.schemaHistory(o.Resource)
 	if err != nil {
 		return nil, err
 	}
 	// With the dormant ones, masks fail for the columns of another table, which Trino has loaded before a swap of names.
-	translated, err := sqltext.Translate(slices.Concat(set, inapplicable), lineage)
+	translated, err := sqltext.Translate(slices.Concat(set, inapplicable), schemas)
 	if errors.Is(err, restriction.ErrUnfit) || errors.Is(err, sqltext.ErrUntranslatable) {
 		return nil, deniedUnfit
 	}
@@ -94,14 +94,14 @@ func (q *request) appliedRecently(on authz.Resource, inapplicable restriction.Se
 	return nil, nil
 }
 
-// lineage returns the schemas of the table or view that has a name in the question's state.
-func (q *request) lineage(table authz.Resource) (*types.Lineage, error) {
+// schemaHistory returns the schemas of the table or view that has a name in the question's state.
+func (q *request) schemaHistory(table authz.Resource) (*types.SchemaHistory, error) {
 	if table.Kind == authz.KindView {
 		rec, _, _, err := q.state.View(table.Warehouse, table.Namespace, table.Name)
 		if err != nil {
 			return nil, ledger.Unreadable(err)
 		}
-		return iceberg.ReadViewLineage(rec.GetMetadata())
+		return iceberg.ReadViewSchemaHistory(rec.GetMetadata())
 	}
 	rec, _, _, err := q.state.Table(table.Warehouse, table.Namespace, table.Name)
 	if err != nil {
@@ -115,7 +115,7 @@ func (q *request) lineage(table authz.Resource) (*types.Lineage, error) {
 	if err != nil {
 		return nil, err
 	}
-	return q.user.Lineage(t.Metadata, serve.Document{Name: "trino/" + string(t.ID), Revision: t.Revision})
+	return q.user.SchemaHistory(t.Metadata, serve.Document{Name: "trino/" + string(t.ID), Revision: t.Revision})
 }
 
 // restrictionsAnywhere is restrictions for a table of any catalog.

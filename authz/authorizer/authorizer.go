@@ -119,7 +119,7 @@ func (j *Authorizer) Recheck(ctx context.Context, readSet []authz.KeyRevision) e
 }
 
 // LiftedPolicySets returns the sets with a policy that limits reading one name of a warehouse, but not the other; see [cedar.Sets.LiftedByRename].
-func (j *Authorizer) LiftedPolicySets(v *state.View, from, to authz.Resource, viewColumns *types.Lineage) ([]string, error) {
+func (j *Authorizer) LiftedPolicySets(v *state.View, from, to authz.Resource, viewColumns *types.SchemaHistory) ([]string, error) {
 	f, err := j.policySets(v, from.Warehouse)
 	if err != nil {
 		return nil, err

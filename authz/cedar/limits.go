@@ -84,7 +84,7 @@ func (s Sets) RestrictionsByName(on authz.Resource) (out []Restricting) {
 
 // LiftedByRename returns the policies that forbid or restrict reading a table or view under one name, unless a policy does the same
 // to the same principals under the other. viewColumns is nil for a table, and if a view's columns are unknown.
-func (s Sets) LiftedByRename(from, to authz.Resource, viewColumns *schema.Lineage) (lifted []Ref) {
+func (s Sets) LiftedByRename(from, to authz.Resource, viewColumns *schema.SchemaHistory) (lifted []Ref) {
 	// A policy that exempts a model by its name does not mean to keep dbt from building it.
 	if state.DbtModel(from.Name) == to.Name && slices.Equal(from.Namespace, to.Namespace) {
 		return nil

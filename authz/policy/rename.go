@@ -18,7 +18,7 @@ type Rename struct {
 	// Dropped is true for an undrop under another name. The labels are then unknown.
 	Dropped bool
 	// ViewColumns is nil for a table, and if the view's schemas are unknown.
-	ViewColumns *types.Lineage
+	ViewColumns *types.SchemaHistory
 	// ShowsPolicies is true if the caller may know the names of the policies.
 	ShowsPolicies bool
 }

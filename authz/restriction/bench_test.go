@@ -24,7 +24,7 @@ func BenchmarkBind(b *testing.B) {
 				restrict(b, "r", `{"type":"not-null","term":"c4"}`, `{"c5":"mask-alphanum"}`),
 			}
 			for b.Loop() {
-				l, err := iceberg.ReadLineage(document)
+				l, err := iceberg.ReadSchemaHistory(document)
 				if err != nil {
 					b.Fatal(err)
 				}

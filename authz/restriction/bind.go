@@ -34,7 +34,7 @@ func NoRows() *Bound { return &Bound{filter: []byte("false")} }
 // Bind combines the restrictions for a table. Rows must satisfy all filters. A column gets the
 // strictest of its masks, which also covers its nested fields and all other fields that ever
 // had its name. It returns nil if no restriction applies.
-func (s Set) Bind(l *types.Lineage) (*Bound, error) {
+func (s Set) Bind(l *types.SchemaHistory) (*Bound, error) {
 	if s, _ = s.Split(l); len(s) == 0 {
 		return nil, nil
 	}
@@ -91,7 +91,7 @@ func (s Set) Bind(l *types.Lineage) (*Bound, error) {
 }
 
 // columns returns the columns that a mask is for. One with a label may have been dropped.
-func (m *Mask) columns(l *types.Lineage, ifPresent bool) ([]types.Column, error) {
+func (m *Mask) columns(l *types.SchemaHistory, ifPresent bool) ([]types.Column, error) {
 	if m.Nested {
 		return m.columnsAnywhere(l)
 	}
@@ -109,7 +109,7 @@ func (m *Mask) columns(l *types.Lineage, ifPresent bool) ([]types.Column, error)
 }
 
 // columnsAnywhere returns the fields of a nested mask. Readers can't mask a part of a list or map, so they get all of it.
-func (m *Mask) columnsAnywhere(l *types.Lineage) (out []types.Column, _ error) {
+func (m *Mask) columnsAnywhere(l *types.SchemaHistory) (out []types.Column, _ error) {
 	for _, field := range l.IDsAnywhere(m.Column) {
 		for _, id := range l.Maskable(field) {
 			c, err := l.ColumnByID(id)
@@ -134,7 +134,7 @@ func (r *Restriction) bindError(err error) error {
 }
 
 // isCovered reports whether a field is nested in another masked field.
-func isCovered(l *types.Lineage, id int, masked []int) (bool, error) {
+func isCovered(l *types.SchemaHistory, id int, masked []int) (bool, error) {
 	covered := false
 	for _, outer := range masked {
 		always, ever := l.Within(id, outer)

@@ -13,7 +13,7 @@ func FuzzColumnMask(f *testing.F) {
 	for _, seed := range []string{`{"card":"show-last-4"}`, `{"user.ssn":"replace-with-null","user":"mask-to-fixed-value"}`, `{"a":1}`, `[]`, `{"tags.element":"mask-alphanum"}`} {
 		f.Add(seed)
 	}
-	l := lineage(f, fields)
+	l := schemaHistory(f, fields)
 	f.Fuzz(func(t *testing.T, text string) {
 		r, err := restriction.Parse(nil, &text)
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 )
 
 // BindPast is Bind for an earlier version of a table. A name also stands for the fields that have got it since.
-func (s Set) BindPast(then, today *types.Lineage) (*Bound, error) {
+func (s Set) BindPast(then, today *types.SchemaHistory) (*Bound, error) {
 	if _, err := s.Bind(then); err != nil {
 		return nil, err
 	}

@@ -69,7 +69,7 @@ func drawnRestriction(t *rapid.T) *restriction.Restriction {
 // masked no less strictly, by itself or with what it is in, and no condition is gone.
 func TestRestrictionsOnlyAdd(t *testing.T) {
 	t.Parallel()
-	l := lineage(t, fields)
+	l := schemaHistory(t, fields)
 	rapid.Check(t, func(t *rapid.T) {
 		set := restriction.Set(rapid.SliceOfN(rapid.Custom(drawnRestriction), 0, 5).Draw(t, "set"))
 		more := slices.Insert(slices.Clone(set), rapid.IntRange(0, len(set)).Draw(t, "at"), drawnRestriction(t))

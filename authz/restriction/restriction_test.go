@@ -32,12 +32,12 @@ func restrict(t interface{ Fatal(...any) }, policy, filter, masks string) *restr
 	return &r
 }
 
-func lineage(t interface{ Fatal(...any) }, schemas ...string) *types.Lineage {
+func schemaHistory(t interface{ Fatal(...any) }, schemas ...string) *types.SchemaHistory {
 	all := make([]string, len(schemas))
 	for i, fields := range schemas {
 		all[i] = fmt.Sprintf(`{"type":"struct","schema-id":%d,"fields":[%s]}`, i, fields)
 	}
-	l, err := iceberg.ReadLineage([]byte(fmt.Sprintf(`{"schemas":[%s],"current-schema-id":%d}`, strings.Join(all, ","), len(all)-1)))
+	l, err := iceberg.ReadSchemaHistory([]byte(fmt.Sprintf(`{"schemas":[%s],"current-schema-id":%d}`, strings.Join(all, ","), len(all)-1)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func TestAnnotationsThatAreNone(t *testing.T) {
 // Golden: what readers are told, to the byte.
 func TestBoundRestrictions(t *testing.T) {
 	t.Parallel()
-	l := lineage(t, fields)
+	l := schemaHistory(t, fields)
 	const isEU = `{"type":"eq","term":"region","value":"EU"}`
 	for _, tc := range []struct {
 		name string
@@ -126,7 +126,7 @@ func TestBoundRestrictions(t *testing.T) {
 
 func TestWhatDoesNotFitATable(t *testing.T) {
 	t.Parallel()
-	l := lineage(t, fields)
+	l := schemaHistory(t, fields)
 	for _, tc := range []struct{ filter, masks, want string }{
 		{"", `{"ssn":"replace-with-null"}`, "policy p: there is no column ssn"},
 		{"", `{"CARD":"replace-with-null"}`, "no column CARD"},
@@ -145,7 +145,7 @@ func TestWhatDoesNotFitATable(t *testing.T) {
 	if _, err := unreadable.Bind(l); !errors.Is(err, restriction.ErrUnfit) || !strings.Contains(err.Error(), "newer program") {
 		t.Errorf("what can't be read: %v", err)
 	}
-	moved := lineage(t,
+	moved := schemaHistory(t,
 		`{"id":1,"name":"a","required":false,"type":{"type":"struct","fields":[{"id":2,"name":"b","type":"string","required":false}]}}`,
 		`{"id":1,"name":"a","required":false,"type":{"type":"struct","fields":[]}},{"id":2,"name":"b","type":"string","required":false}`)
 	if _, err := (restriction.Set{restrict(t, "p", "", `{"a":"replace-with-null","b":"replace-with-null"}`)}).Bind(moved); !errors.Is(err, restriction.ErrUnfit) || !strings.Contains(err.Error(), "was moved") {
@@ -171,7 +171,7 @@ func TestMasksFollowRenamedColumns(t *testing.T) {
 		// Readers that travel back in time find it.
 		"dropped": {[]string{column(1, "ssn"), column(3, "y")}, `[1]`},
 	} {
-		bound, err := mask.Bind(lineage(t, tc.schemas...))
+		bound, err := mask.Bind(schemaHistory(t, tc.schemas...))
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue

@@ -36,7 +36,7 @@ func (r *Restriction) Columns() (names []string) {
 }
 
 // HasColumnIn reports whether a table or view ever had one of the masked or filtered columns.
-func (r *Restriction) HasColumnIn(l *types.Lineage) bool {
+func (r *Restriction) HasColumnIn(l *types.SchemaHistory) bool {
 	return slices.ContainsFunc(r.Columns(), l.Had) || slices.ContainsFunc(r.Masks, func(m Mask) bool { return m.Nested && l.HadAnywhere(m.Column) })
 }
 
@@ -46,7 +46,7 @@ func (s Set) DependsOnColumns() bool {
 }
 
 // Split separates the restrictions that apply to a table or view from those whose columns it never had.
-func (s Set) Split(versions ...*types.Lineage) (applying, inapplicable Set) {
+func (s Set) Split(versions ...*types.SchemaHistory) (applying, inapplicable Set) {
 	for _, r := range s {
 		labelled := slices.ContainsFunc(r.Masks, func(m Mask) bool { return m.Field != 0 })
 		if !r.IfPresent || labelled || slices.ContainsFunc(versions, r.HasColumnIn) {
@@ -59,7 +59,7 @@ func (s Set) Split(versions ...*types.Lineage) (applying, inapplicable Set) {
 }
 
 // FilterFor returns the filter with the names and types of a table or view, or nil if there is none for it.
-func (r *Restriction) FilterFor(l *types.Lineage) (*types.Predicate, error) {
+func (r *Restriction) FilterFor(l *types.SchemaHistory) (*types.Predicate, error) {
 	switch {
 	case r.Filter == nil || !r.IfPresent:
 		return r.Filter, nil
@@ -69,7 +69,7 @@ func (r *Restriction) FilterFor(l *types.Lineage) (*types.Predicate, error) {
 	return r.Filter.Adapt(l)
 }
 
-func (r *Restriction) bindFilter(l *types.Lineage) ([]byte, error) {
+func (r *Restriction) bindFilter(l *types.SchemaHistory) ([]byte, error) {
 	filter, err := r.FilterFor(l)
 	if filter == nil {
 		return nil, err

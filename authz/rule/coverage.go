@@ -84,9 +84,9 @@ type survey struct {
 
 // object is a table or view. Its lineage is nil if it could not be read.
 type object struct {
-	lineage     *types.Lineage
-	layout      layout
-	runsAsOwner bool
+	schemaHistory *types.SchemaHistory
+	layout        layout
+	runsAsOwner   bool
 }
 
 func (s *Rules) newSurvey(v *state.View, named int) *survey {
@@ -108,12 +108,12 @@ func (s *survey) cover(ctx context.Context, r *Rule, within ...authz.Resource) *
 		}
 		o := s.load(on)
 		renamed, err := s.view.RenamedColumns(on.RuleScope())
-		if o.lineage == nil || err != nil {
+		if o.schemaHistory == nil || err != nil {
 			c.Incomplete = true
 			return
 		}
-		s.addNestedFields(c, r, on, o.lineage)
-		covered, err := rule.Covers(o.lineage, renamed...)
+		s.addNestedFields(c, r, on, o.schemaHistory)
+		covered, err := rule.Covers(o.schemaHistory, renamed...)
 		switch {
 		case err != nil:
 			_, cause, _ := strings.Cut(err.Error(), rule.String()+": ")
@@ -140,7 +140,7 @@ func (s *survey) cover(ctx context.Context, r *Rule, within ...authz.Resource) *
 }
 
 // addNestedFields adds the nested fields of an object that have the name of a mask's column.
-func (s *survey) addNestedFields(c *Coverage, r *Rule, on authz.Resource, l *types.Lineage) {
+func (s *survey) addNestedFields(c *Coverage, r *Rule, on authz.Resource, l *types.SchemaHistory) {
 	if r.Type != Mask {
 		return
 	}
@@ -204,10 +204,10 @@ func (s *survey) load(on authz.Resource) object {
 	}
 	if on.Kind == authz.KindTable {
 		if pieces, err := s.TableMetadata(on); err == nil && json.Unmarshal(slices.Concat(pieces...), &o.layout) == nil {
-			o.lineage, _ = iceberg.ReadLineage(pieces...)
+			o.schemaHistory, _ = iceberg.ReadSchemaHistory(pieces...)
 		}
 	} else if view := s.parseView(on); view != nil {
-		o.lineage, _ = view.Lineage()
+		o.schemaHistory, _ = view.SchemaHistory()
 		o.runsAsOwner = runsAsOwner(view)
 	}
 	s.objects[key] = o

@@ -30,13 +30,13 @@ var kindBypassed = health.Register(health.Kind{
 // one in a policy.
 type OpenViews struct {
 	Ledger *ledger.Ledger
-	// TableLineage returns the schemas of a table.
-	TableLineage func(context.Context, authz.Resource) (*types.Lineage, error)
+	// TableSchemaHistory returns the schemas of a table.
+	TableSchemaHistory func(context.Context, authz.Resource) (*types.SchemaHistory, error)
 }
 
 // Problems is a health.Check with a problem for each such restriction. It reads all views.
 func (o *OpenViews) Problems(ctx context.Context) ([]health.Problem, error) {
-	s := &openSearch{ctx: ctx, lineageOf: o.TableLineage, found: map[bypassed][]string{}}
+	s := &openSearch{ctx: ctx, schemaHistoryOf: o.TableSchemaHistory, found: map[bypassed][]string{}}
 	err := s.run(o.Ledger)
 	return kindBypassed.Problems(s.lines()...), err
 }
@@ -45,10 +45,10 @@ func (o *OpenViews) Problems(ctx context.Context) ([]health.Problem, error) {
 type bypassed struct{ name, fix string }
 
 type openSearch struct {
-	ctx       context.Context
-	lineageOf func(context.Context, authz.Resource) (*types.Lineage, error)
-	view      *state.View
-	found     map[bypassed][]string
+	ctx             context.Context
+	schemaHistoryOf func(context.Context, authz.Resource) (*types.SchemaHistory, error)
+	view            *state.View
+	found           map[bypassed][]string
 }
 
 func (s *openSearch) run(l *ledger.Ledger) (err error) {
@@ -140,14 +140,14 @@ func (s *openSearch) check(on authz.Resource, sets cedar.Sets, views []string) e
 	if len(open) == 0 {
 		return nil
 	}
-	lineage, err := s.lineage(on)
+	schemas, err := s.schemaHistory(on)
 	if err != nil {
 		return err
 	}
-	if denying, _ := closed.Split(lineage); len(denying) > 0 {
+	if denying, _ := closed.Split(schemas); len(denying) > 0 {
 		return nil
 	}
-	applying, _ := restriction.Set(slices.Collect(maps.Keys(open))).Split(lineage)
+	applying, _ := restriction.Set(slices.Collect(maps.Keys(open))).Split(schemas)
 	for _, r := range applying {
 		b := open[r]
 		b.name += " in warehouse " + on.Warehouse
@@ -156,15 +156,15 @@ func (s *openSearch) check(on authz.Resource, sets cedar.Sets, views []string) e
 	return nil
 }
 
-func (s *openSearch) lineage(on authz.Resource) (*types.Lineage, error) {
+func (s *openSearch) schemaHistory(on authz.Resource) (*types.SchemaHistory, error) {
 	if on.Kind == authz.KindTable {
-		return s.lineageOf(s.ctx, on)
+		return s.schemaHistoryOf(s.ctx, on)
 	}
 	rec, _, _, err := s.view.View(on.Warehouse, on.Namespace, on.Name)
 	if err != nil {
 		return nil, err
 	}
-	return iceberg.ReadViewLineage(rec.GetMetadata())
+	return iceberg.ReadViewSchemaHistory(rec.GetMetadata())
 }
 
 func (s *openSearch) closingCommand(r authz.Rule) string {

@@ -208,7 +208,7 @@ func (s *Rules) RenameWarnings(ctx context.Context, read ledger.Read, from, to a
 	}
 	survey := s.newSurvey(v, maxNamed)
 	for _, r := range before {
-		id, l := idOf(r.Rule), survey.load(from).lineage
+		id, l := idOf(r.Rule), survey.load(from).schemaHistory
 		unknown := dropped || l == nil
 		needsNested := r.Nested && (unknown || len(l.NestedPaths(r.Column)) > 0)
 		if slices.ContainsFunc(after, func(other authz.Rule) bool { return idOf(other.Rule) == id && (other.Nested || !needsNested) }) {

@@ -34,12 +34,12 @@ func (a *services) trinoRoutes() []serve.Route {
 
 // openViews returns the check for views that bypass masks and filters.
 func (a *services) openViews() health.Check {
-	return (&rule.OpenViews{Ledger: a.ledger, TableLineage: func(ctx context.Context, on authz.Resource) (*types.Lineage, error) {
+	return (&rule.OpenViews{Ledger: a.ledger, TableSchemaHistory: func(ctx context.Context, on authz.Resource) (*types.SchemaHistory, error) {
 		id := catalog.Identifier{Namespace: on.Namespace, Name: on.Name}
 		t, err := a.catalog.LoadTable(ctx, on.Warehouse, id, catalog.LoadOptions{Read: ledger.Read{Consistency: cluster.Local}, RefsOnly: true})
 		if err != nil {
 			return nil, err
 		}
-		return iceberg.ReadLineage(t.Metadata...)
+		return iceberg.ReadSchemaHistory(t.Metadata...)
 	}}).Problems
 }

@@ -105,7 +105,7 @@ func New(opts Options) (*Catalog, error) {
 	if err != nil {
 		return nil, err
 	}
-	schemas, err := newest.New[*types.Lineage](max(opts.CacheBytes/16, 1))
+	schemas, err := newest.New[*types.SchemaHistory](max(opts.CacheBytes/16, 1))
 	if err != nil {
 		return nil, err
 	}

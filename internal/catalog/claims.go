@@ -26,7 +26,7 @@ func (p *plan) describe(warehouse string, o *object) *state.Claim {
 	id := o.path.Identifier()
 	c := &state.Claim{Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name, Labels: o.labels}
 	if t, err := p.core.cache.Outline(p.View, o.record.GetId(), o.revision); err == nil {
-		if l, err := t.Lineage(); err == nil {
+		if l, err := t.SchemaHistory(); err == nil {
 			c.Columns = l.Names()
 		}
 	}

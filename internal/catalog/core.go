@@ -25,7 +25,7 @@ type core struct {
 	files  *metadata.Files
 	cache  *metadata.Cache
 	// schemas caches the schemas of the tables and views that have labelled columns.
-	schemas *newest.Cache[*types.Lineage]
+	schemas *newest.Cache[*types.SchemaHistory]
 	// calls limits the requests that work on the files of many tables.
 	calls parallel.Limit
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
-	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/inherit"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -63,7 +63,7 @@ func (p *plan) write(ctx context.Context, d *draft) error {
 	if err != nil {
 		return err
 	}
-	mark, err := lineage.MarkOf(p.View, d.record.Id)
+	mark, err := provenance.MarkOf(p.View, d.record.Id)
 	if err != nil {
 		return ledger.Unreadable(err)
 	}

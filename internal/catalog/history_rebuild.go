@@ -10,7 +10,7 @@ import (
 
 // NoteRebuild sets Rebuilt if dbt has replaced a table or view by one with its name and all its columns, and returns that, or
 // else nil. A successor that lacks a column may have been made to get rid of it, and that column's mask may be gone since.
-func (s *ObjectVersion) NoteRebuild(today *state.View, cache *newest.Cache[*types.Lineage]) (*ObjectVersion, error) {
+func (s *ObjectVersion) NoteRebuild(today *state.View, cache *newest.Cache[*types.SchemaHistory]) (*ObjectVersion, error) {
 	if !s.Dropped || s.Kind == NamespaceObject {
 		return nil, nil
 	}
@@ -34,12 +34,12 @@ func (s *ObjectVersion) NoteRebuild(today *state.View, cache *newest.Cache[*type
 }
 
 // hasColumnsOf is false if a schema can't be read, so that one damaged table fails no listing.
-func (s *ObjectVersion) hasColumnsOf(other *ObjectVersion, v *state.View, cache *newest.Cache[*types.Lineage]) bool {
-	own, err := s.Lineages(v, cache)
+func (s *ObjectVersion) hasColumnsOf(other *ObjectVersion, v *state.View, cache *newest.Cache[*types.SchemaHistory]) bool {
+	own, err := s.SchemaHistories(v, cache)
 	if err != nil {
 		return false
 	}
-	others, err := other.Lineages(v, cache)
+	others, err := other.SchemaHistories(v, cache)
 	lacks := func(column string) bool { return !own[0].Had(column) }
-	return err == nil && !slices.ContainsFunc(others, func(l *types.Lineage) bool { return slices.ContainsFunc(l.Names(), lacks) })
+	return err == nil && !slices.ContainsFunc(others, func(l *types.SchemaHistory) bool { return slices.ContainsFunc(l.Names(), lacks) })
 }

@@ -100,7 +100,7 @@ func (k *kind[R]) labels(ctx context.Context, c *core, read ledger.Read, warehou
 }
 
 // noSchemas stands for the schemas of a vacant name.
-func noSchemas() (*types.Lineage, error) { return types.LineageOfNames(nil), nil }
+func noSchemas() (*types.SchemaHistory, error) { return types.SchemaHistoryOfNames(nil), nil }
 
 // vacantLabels returns the labels of a name, or nil if a table or view has it.
 func vacantLabels(v *state.View, warehouse string, id Identifier) (*state.Labels, error) {
@@ -138,7 +138,7 @@ func (k *kind[R]) changeLabels(ctx context.Context, c *core, ch ledger.Change, w
 		}
 		// The table may have been dropped and created again, or have lost the column.
 		p.Require(command.KeyUnchanged(e.key, e.revision))
-		err = p.changeLabels(id, change, func() (*types.Lineage, error) { return c.schemasOf(p.View, e.asObject(id)) })
+		err = p.changeLabels(id, change, func() (*types.SchemaHistory, error) { return c.schemasOf(p.View, e.asObject(id)) })
 		if err != nil || p.Nothing {
 			return err
 		}
@@ -148,7 +148,7 @@ func (k *kind[R]) changeLabels(ctx context.Context, c *core, ch ledger.Change, w
 	return res.Index, WithoutConflict(id, err)
 }
 
-func (p *plan) changeLabels(id Identifier, change LabelsChange, readSchemas func() (*types.Lineage, error)) error {
+func (p *plan) changeLabels(id Identifier, change LabelsChange, readSchemas func() (*types.SchemaHistory, error)) error {
 	labels, err := p.labelsAt(id)
 	if err != nil {
 		return err
@@ -181,7 +181,7 @@ func (p *plan) changeLabels(id Identifier, change LabelsChange, readSchemas func
 }
 
 // changeColumnLabels modifies a record. Each column that gets a label must be in the current schema.
-func (p *plan) changeColumnLabels(rec *state.Labels, change LabelsChange, schemas *types.Lineage) error {
+func (p *plan) changeColumnLabels(rec *state.Labels, change LabelsChange, schemas *types.SchemaHistory) error {
 	for _, id := range slices.Sorted(maps.Keys(change.Fields)) {
 		var err error
 		switch changed := change.Fields[id]; {
@@ -212,7 +212,7 @@ func (p *plan) changeColumnLabels(rec *state.Labels, change LabelsChange, schema
 }
 
 // changeField changes the labels of a field under each name that it has had, unless another column has that name now.
-func changeField(rec *state.Labels, schemas *types.Lineage, id int, change map[string]*string) error {
+func changeField(rec *state.Labels, schemas *types.SchemaHistory, id int, change map[string]*string) error {
 	current := types.FoldName(schemas.CurrentPathOf(id))
 	for path, column := range rec.Columns {
 		if path == current || !slices.Contains(schemas.IDs(path), id) {

@@ -14,12 +14,12 @@ import (
 // This file translates between the column paths of stored labels, and the field ids of the API and of older records.
 
 // columnName returns the folded path that a field has now, or had last. It is "" if no schema has the field.
-func columnName(schemas *types.Lineage, id int) string {
+func columnName(schemas *types.SchemaHistory, id int) string {
 	return types.FoldName(cmp.Or(schemas.CurrentPathOf(id), schemas.PathOf(id)))
 }
 
 // labelsByField returns the labels of all names that each field has had. The values of its current name win.
-func labelsByField(rec *state.Labels, schemas *types.Lineage) map[int32]*state.FieldLabels {
+func labelsByField(rec *state.Labels, schemas *types.SchemaHistory) map[int32]*state.FieldLabels {
 	fields := map[int32]*state.FieldLabels{}
 	maps.Copy(fields, rec.GetFields())
 	for _, path := range slices.Sorted(maps.Keys(rec.GetColumns())) {
@@ -33,7 +33,7 @@ func labelsByField(rec *state.Labels, schemas *types.Lineage) map[int32]*state.F
 
 // withColumnNames returns a record without field ids, in which each labelled field also has its labels under its latest name.
 // before and after are versions of one table, or the same one.
-func withColumnNames(rec *state.Labels, before, after *types.Lineage) *state.Labels {
+func withColumnNames(rec *state.Labels, before, after *types.SchemaHistory) *state.Labels {
 	out := state.MergeLabels(rec)
 	clear(out.Fields)
 	fields := labelsByField(rec, before)
@@ -85,7 +85,7 @@ func (p *plan) recordColumnNames(o *object) error {
 
 // followColumns labels the new names of renamed columns, so that the old schemas can be removed. Both versions must have the
 // same field ids.
-func (p *plan) followColumns(id Identifier, base, next hasLineage) error {
+func (p *plan) followColumns(id Identifier, base, next hasSchemaHistory) error {
 	if !p.labelsStayWithNames() {
 		return nil
 	}
@@ -93,11 +93,11 @@ func (p *plan) followColumns(id Identifier, base, next hasLineage) error {
 	if err != nil || !labels.record.HasColumns() {
 		return err
 	}
-	before, err := base.Lineage()
+	before, err := base.SchemaHistory()
 	if err != nil {
 		return metadata.Refusal(err)
 	}
-	after, err := next.Lineage()
+	after, err := next.SchemaHistory()
 	if err != nil {
 		return metadata.Refusal(err)
 	}
@@ -109,12 +109,12 @@ func (p *plan) followColumns(id Identifier, base, next hasLineage) error {
 }
 
 // schemasOf returns the schemas of a table or view, from the cache if possible.
-func (c *core) schemasOf(v *state.View, o *object) (*types.Lineage, error) {
+func (c *core) schemasOf(v *state.View, o *object) (*types.SchemaHistory, error) {
 	id := string(o.record.GetId())
 	if cached, ok := c.schemas.Get(id, o.revision); ok {
 		return cached, nil
 	}
-	schemas, err := o.lineage(v)
+	schemas, err := o.schemaHistory(v)
 	if err != nil {
 		return nil, ledger.Unreadable(err)
 	}
@@ -124,11 +124,11 @@ func (c *core) schemasOf(v *state.View, o *object) (*types.Lineage, error) {
 
 // labelsOf returns the labels of a stored table or view.
 func (c *core) labelsOf(v *state.View, o *object) (Labels, error) {
-	return resolveLabels(o.labels, o.labelsRevision, func() (*types.Lineage, error) { return c.schemasOf(v, o) })
+	return resolveLabels(o.labels, o.labelsRevision, func() (*types.SchemaHistory, error) { return c.schemasOf(v, o) })
 }
 
 // resolveLabels returns a record's labels by field id. It reads the schemas only if they are needed.
-func resolveLabels(rec *state.Labels, revision uint64, readSchemas func() (*types.Lineage, error)) (Labels, error) {
+func resolveLabels(rec *state.Labels, revision uint64, readSchemas func() (*types.SchemaHistory, error)) (Labels, error) {
 	out := Labels{Object: rec.GetObject(), Revision: revision}
 	if !rec.HasColumns() {
 		return out, nil
@@ -150,12 +150,12 @@ func resolveLabels(rec *state.Labels, revision uint64, readSchemas func() (*type
 }
 
 // addLabels gives the result of a plan the labels of its name.
-func (p *plan) addLabels(result *Table, id Identifier, version hasLineage) error {
+func (p *plan) addLabels(result *Table, id Identifier, version hasSchemaHistory) error {
 	labels, err := p.labelsAt(id)
 	if err != nil {
 		return err
 	}
-	result.Labels, err = resolveLabels(labels.record, labels.revision, version.Lineage)
+	result.Labels, err = resolveLabels(labels.record, labels.revision, version.SchemaHistory)
 	if err != nil {
 		return metadata.Refusal(err)
 	}

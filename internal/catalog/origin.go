@@ -6,7 +6,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/deletion"
-	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -74,7 +74,7 @@ func viewOrigin(v *state.View, wh *WarehouseInfo, id Identifier) (Origin, error)
 	if err != nil {
 		return Origin{}, err
 	}
-	own, err := lineage.OwnOf(v, &state.Table{Id: e.record.Id})
+	own, err := provenance.OwnOf(v, &state.Table{Id: e.record.Id})
 	if err != nil {
 		return Origin{}, ledger.Unreadable(err)
 	}

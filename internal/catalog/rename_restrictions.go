@@ -69,7 +69,7 @@ func (p *plan) checkRulesFollow(o *object, to Identifier, mode liftMode) error {
 	if err != nil {
 		return err
 	}
-	schemas, err := o.lineage(p.View)
+	schemas, err := o.schemaHistory(p.View)
 	if err != nil {
 		return metadata.Refusal(err)
 	}

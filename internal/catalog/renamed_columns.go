@@ -45,7 +45,7 @@ func (p *plan) recordRenamedColumns(o *object) error {
 }
 
 // renamedColumns returns the current columns that would lose a rule without the old schemas.
-func renamedColumns(rules []*state.Rule, schemas *types.Lineage) (renamed []*state.RenamedColumn) {
+func renamedColumns(rules []*state.Rule, schemas *types.SchemaHistory) (renamed []*state.RenamedColumn) {
 	for _, rule := range rules {
 		for _, field := range fieldsOf(rule, schemas) {
 			name := schemas.CurrentPathOf(field)
@@ -61,7 +61,7 @@ func renamedColumns(rules []*state.Rule, schemas *types.Lineage) (renamed []*sta
 
 // namesColumn reports whether a rule applies to a column that has only ever had this path.
 func namesColumn(rule *state.Rule, path string) bool {
-	only := types.LineageOfNames([]string{types.FoldName(path)})
+	only := types.SchemaHistoryOfNames([]string{types.FoldName(path)})
 	if rule.Nested {
 		return only.HadAnywhere(rule.Column)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/folders"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
-	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -176,14 +176,14 @@ func (r *registration) overwrite(p *plan, old *tableEntry, rec *state.Table) err
 		return err
 	}
 	if old.record.Uuid == rec.Uuid { // The field ids of another table mean other columns.
-		if err := p.checkRulesStay(id, storedLineage{o, p.View}, r.table); err != nil {
+		if err := p.checkRulesStay(id, storedSchemaHistory{o, p.View}, r.table); err != nil {
 			return err
 		}
-		if err := p.followColumns(id, storedLineage{o, p.View}, r.table); err != nil {
+		if err := p.followColumns(id, storedSchemaHistory{o, p.View}, r.table); err != nil {
 			return err
 		}
 	}
-	rec.CreatedMs, rec.Overwritten = old.record.CreatedMs, lineage.Overwritten(old.record, rec)
+	rec.CreatedMs, rec.Overwritten = old.record.CreatedMs, provenance.Overwritten(old.record, rec)
 	if err := p.removeTable(id, old, false); err != nil {
 		return err
 	}

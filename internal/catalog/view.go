@@ -6,7 +6,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
-	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -84,7 +84,7 @@ func (p *plan) writeView(ctx context.Context, rec *state.ViewEntry, base, view *
 	if err != nil {
 		return err
 	}
-	mark, err := lineage.MarkOf(p.View, rec.Id)
+	mark, err := provenance.MarkOf(p.View, rec.Id)
 	if err != nil {
 		return ledger.Unreadable(err)
 	}

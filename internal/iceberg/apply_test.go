@@ -264,18 +264,18 @@ func TestStaleCommits(t *testing.T) {
 	commit(t, testEnv(testNow+9), table, list(`{"action":"remove-snapshot-ref","ref-name":"main"}`, addSnapshot(9, 3, testNow+4, ``), setMain(9)))
 	refuse(t, testEnv(testNow), table, list(addSnapshot(3, 4, testNow, ``)), formaterr.ErrInvalid, "Snapshot already exists for id: 3")
 
-	lineage := newTable(t, "3", nil)
+	schemas := newTable(t, "3", nil)
 	rows := func(first, added int64) string {
 		return fmt.Sprintf(`,"first-row-id":%d,"added-rows":%d`, first, added)
 	}
-	lineage, _ = commit(t, testEnv(testNow), lineage, list(addSnapshot(1, 1, testNow, rows(0, 100))))
-	if n := lineage.NextRowID(); n != 100 {
+	schemas, _ = commit(t, testEnv(testNow), schemas, list(addSnapshot(1, 1, testNow, rows(0, 100))))
+	if n := schemas.NextRowID(); n != 100 {
 		t.Errorf("next row id %d, want 100", n)
 	}
-	refuse(t, testEnv(testNow), lineage, list(addSnapshot(2, 2, testNow, rows(99, 1))), formaterr.ErrStale, "first-row-id is behind table next-row-id: 99 < 100")
-	refuse(t, testEnv(testNow), lineage, list(addSnapshot(2, 2, testNow, "")), formaterr.ErrInvalid, "first-row-id is null")
-	refuse(t, testEnv(testNow), lineage, list(addSnapshot(2, 2, testNow, rows(100, 1<<63-1))), formaterr.ErrInvalid, "exceed the range")
-	refuse(t, testEnv(testNow), lineage, list(addSnapshot(2, 2, testNow, `,"first-row-id":100`)), formaterr.ErrInvalid, "added-rows (required")
+	refuse(t, testEnv(testNow), schemas, list(addSnapshot(2, 2, testNow, rows(99, 1))), formaterr.ErrStale, "first-row-id is behind table next-row-id: 99 < 100")
+	refuse(t, testEnv(testNow), schemas, list(addSnapshot(2, 2, testNow, "")), formaterr.ErrInvalid, "first-row-id is null")
+	refuse(t, testEnv(testNow), schemas, list(addSnapshot(2, 2, testNow, rows(100, 1<<63-1))), formaterr.ErrInvalid, "exceed the range")
+	refuse(t, testEnv(testNow), schemas, list(addSnapshot(2, 2, testNow, `,"first-row-id":100`)), formaterr.ErrInvalid, "added-rows (required")
 }
 
 func TestRemoveSnapshotsTakesEverythingAlong(t *testing.T) {

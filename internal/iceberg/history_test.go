@@ -44,7 +44,7 @@ func TestLongHistory(t *testing.T) {
 			if paths, err := iceberg.ReadPaths(pieces...); err != nil || len(paths) != 1 || paths[0].Location == "" {
 				t.Errorf("%v, %v", paths, err)
 			}
-			if _, err := iceberg.ReadLineage(pieces...); err != nil {
+			if _, err := iceberg.ReadSchemaHistory(pieces...); err != nil {
 				t.Error(err)
 			}
 		}

@@ -122,7 +122,7 @@ func FuzzParsePredicate(f *testing.F) {
 	} {
 		f.Add([]byte(seed))
 	}
-	lineage, err := iceberg.ReadLineage([]byte(`{"current-schema-id":0,"schemas":[` + schemaJSON(0, wideFields) + `]}`))
+	schemas, err := iceberg.ReadSchemaHistory([]byte(`{"current-schema-id":0,"schemas":[` + schemaJSON(0, wideFields) + `]}`))
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -139,7 +139,7 @@ func FuzzParsePredicate(f *testing.F) {
 		if string(again.JSON()) != string(p.JSON()) {
 			t.Fatalf("%s becomes %s", p.JSON(), again.JSON())
 		}
-		bound, err := p.Bind(lineage)
+		bound, err := p.Bind(schemas)
 		if err != nil {
 			checkClass(t, err)
 			return

@@ -15,7 +15,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance"
@@ -55,7 +55,7 @@ func (l *lake) reregister(imported bool) {
 }
 
 func (l *lake) metadataFiles() []string {
-	return slices.DeleteFunc(l.files(), func(f string) bool { return !lineage.IsMetadataFile(f) })
+	return slices.DeleteFunc(l.files(), func(f string) bool { return !provenance.IsMetadataFile(f) })
 }
 
 // purgeDropped purges t now if it is dropped, and reports whether it was.

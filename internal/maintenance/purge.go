@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/deletion"
-	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
@@ -72,7 +72,7 @@ type purging struct {
 	// tombstone are nil for a purge from before command version 7.
 	tombstone *state.Tombstone
 	expired   []*state.ExpiredFiles
-	own       lineage.Own
+	own       provenance.Own
 	// last is the table's metadata file, and updated its time. No commit will name a file from before longAgo.
 	last             reach.File
 	updated, longAgo time.Time
@@ -132,7 +132,7 @@ func (g *purging) readState() error {
 	if g.tombstone, _, err = v.Tombstone(g.attempt.Task.Warehouse, g.work.TableId); err != nil {
 		return err
 	}
-	if g.own, err = lineage.OwnOf(v, &state.Table{Id: g.work.TableId}); err != nil {
+	if g.own, err = provenance.OwnOf(v, &state.Table{Id: g.work.TableId}); err != nil {
 		return err
 	}
 	hold, err := deletion.ClusterHold(v, true)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
-	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/storage/storepath"
@@ -115,7 +115,7 @@ func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ e
 		if err != nil {
 			return 0, err
 		}
-		sweeps = sweeps && (!lineage.IsMetadataFile(o.Location) || g.own.Wrote(o)) // Another table or catalog has written it.
+		sweeps = sweeps && (!provenance.IsMetadataFile(o.Location) || g.own.Wrote(o)) // Another table or catalog has written it.
 		switch {
 		case o.Location == g.last.Location:
 			// A staged table may have the location since the drop. Stores round times down to a second.
@@ -153,7 +153,7 @@ func (g *purging) droppedAt() time.Time {
 
 // mayBeItsOwn reports whether a file in a directory of several tables may have been written for this one.
 func (g *purging) mayBeItsOwn(o storage.Object, skew time.Duration) bool {
-	if lineage.IsMetadataFile(o.Location) {
+	if provenance.IsMetadataFile(o.Location) {
 		return g.own.Wrote(o)
 	}
 	rec, written := g.tombstone.GetDropped().GetTable(), o.Modified.Add(-skew)

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -112,7 +112,7 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 			Metadata: t.Document(), MetadataLocation: m.Record.MetadataLocation, NowMs: int64(m.tx.NowMs()), MetadataVersion: int(m.schedule.MetadataVersion),
 			Gaps: m.tx.View.Calendar.Gaps, CreatedMs: int64(m.Record.CreatedMs), RanMs: int64(m.schedule.RanMs), ReadMs: readMs,
 		}
-		if out.Own, err = lineage.OwnOf(m.tx.View, m.Record); err != nil {
+		if out.Own, err = provenance.OwnOf(m.tx.View, m.Record); err != nil {
 			return err
 		}
 		added, err := m.tx.Folders.Added(m.Record)

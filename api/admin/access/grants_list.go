@@ -137,7 +137,7 @@ func (a *API) LiftedRestrictions(ctx context.Context, c *serve.Call, from, to au
 		ShowsPolicies: c.Sees(ctx, authz.ActionShowGrants, from) || c.Sees(ctx, authz.ActionShowPolicies, authz.Resource{Kind: authz.KindPolicySet, Warehouse: from.Warehouse}),
 	}
 	if from.Kind == authz.KindView && !dropped {
-		move.ViewColumns, _ = c.Lineage(ctx, from) // A damaged view gets all warnings.
+		move.ViewColumns, _ = c.SchemaHistory(ctx, from) // A damaged view gets all warnings.
 	}
 	ofPolicies, err := a.Policies.RenameWarnings(ctx, c.Read, move)
 	return append(ofRules, ofPolicies...), err

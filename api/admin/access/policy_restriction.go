@@ -21,17 +21,17 @@ import (
 func (a *API) explainRestrictions(ctx context.Context, c *serve.Call, e *policy.Explanation, out *management.PolicyExplanation) error {
 	on := e.Request.Resource
 	sees := len(e.Restrictions)+len(e.Closed) > 0 && c.Sees(ctx, on.Kind.LoadAction(), on)
-	var lineage *types.Lineage
+	var schemas *types.SchemaHistory
 	if sees {
 		var err error
-		if lineage, err = c.Lineage(ctx, on); err != nil {
+		if schemas, err = c.SchemaHistory(ctx, on); err != nil {
 			return err
 		}
 	}
-	if lineage != nil {
-		_, inapplicable := e.Restricted().Split(lineage)
+	if schemas != nil {
+		_, inapplicable := e.Restricted().Split(schemas)
 		e.Restrictions = slices.DeleteFunc(e.Restrictions, func(r cedar.Restricting) bool { return slices.Contains(inapplicable, r.Restriction) })
-		e.Closed, _ = e.Closed.Split(lineage)
+		e.Closed, _ = e.Closed.Split(schemas)
 	}
 	if len(e.Closed) > 0 {
 		out.DefinerViewProblem = fmt.Sprintf("a view that Trino runs as its creator may not read this %s, because of the %s. "+
@@ -66,10 +66,10 @@ func (a *API) explainRestrictions(ctx context.Context, c *serve.Call, e *policy.
 		out.RestrictionProblem = &problem
 		return nil
 	}
-	if lineage == nil {
+	if schemas == nil {
 		return nil
 	}
-	bound, err := e.Restricted().Bind(lineage)
+	bound, err := e.Restricted().Bind(schemas)
 	if errors.Is(err, restriction.ErrUnfit) {
 		problem := err.Error()
 		out.RestrictionProblem = &problem

@@ -20,7 +20,7 @@ type Restrictions struct {
 }
 
 // Translate returns restriction.ErrUnfit or ErrUntranslatable if nothing of the table may be read.
-func Translate(set restriction.Set, l *types.Lineage) (*Restrictions, error) {
+func Translate(set restriction.Set, l *types.SchemaHistory) (*Restrictions, error) {
 	bound, err := set.Bind(l)
 	if err != nil {
 		return nil, err

@@ -39,7 +39,7 @@ func FuzzText(f *testing.F) {
 			raw, _ := json.Marshal(text)
 			return raw
 		}
-		lineage, err := iceberg.ReadLineage(fmt.Appendf(nil,
+		schemas, err := iceberg.ReadSchemaHistory(fmt.Appendf(nil,
 			`{"current-schema-id":0,"schemas":[{"type":"struct","schema-id":0,"fields":[{"id":1,"name":%s,"type":"string","required":false}]}]}`, inJSON(name)))
 		if err != nil {
 			t.Fatal(err)
@@ -48,7 +48,7 @@ func FuzzText(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		translated, err := sqltext.Translate(restriction.Set{&r}, lineage)
+		translated, err := sqltext.Translate(restriction.Set{&r}, schemas)
 		if err != nil {
 			t.Fatal(err)
 		}

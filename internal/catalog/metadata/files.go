@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/internal/base/usertext"
-	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -102,7 +102,7 @@ func (f *Files) deleteNow(ctx context.Context, warehouse, location string) error
 // WriteTable writes the metadata file of a table's generation and returns its location
 // and its document. The file is numbered after the version before it; -1 is none. An unknown
 // codec, which a registered table can have, counts as none.
-func (f *Files) WriteTable(ctx context.Context, warehouse string, t *iceberg.Table, folder, codec string, before int, mark lineage.Mark) (location string, doc [][]byte, err error) {
+func (f *Files) WriteTable(ctx context.Context, warehouse string, t *iceberg.Table, folder, codec string, before int, mark provenance.Mark) (location string, doc [][]byte, err error) {
 	doc = t.Pieces(false)
 	if n := Size(doc); int64(n) > f.opts.MaxBytes {
 		return "", nil, ledger.Refuse(ledger.KindTooLarge, "The table's metadata is too large: %d bytes, at most %d are possible; expire snapshots", n, f.opts.MaxBytes)
@@ -113,7 +113,7 @@ func (f *Files) WriteTable(ctx context.Context, warehouse string, t *iceberg.Tab
 
 // WriteView is WriteTable for a view. As in Iceberg, the file is compressed unless the
 // properties say otherwise.
-func (f *Files) WriteView(ctx context.Context, warehouse string, view *iceberg.View, folder string, before int, mark lineage.Mark) (location string, doc []byte, err error) {
+func (f *Files) WriteView(ctx context.Context, warehouse string, view *iceberg.View, folder string, before int, mark provenance.Mark) (location string, doc []byte, err error) {
 	doc = view.Document()
 	if err := CheckViewSize(doc); err != nil {
 		return "", nil, err

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -43,7 +43,7 @@ func (f *Files) CheckComplete(ctx context.Context, v *state.View, warehouse stri
 	if err != nil {
 		return err
 	}
-	newer, err := f.firstForeign(ctx, warehouse, lineage.New(own, t, rec.MetadataLocation, listed))
+	newer, err := f.firstForeign(ctx, warehouse, provenance.New(own, t, rec.MetadataLocation, listed))
 	if err == nil && newer != "" {
 		err = ledger.Refuse(ledger.KindUnprocessable, "The table has a newer metadata file, so it may have been registered in this or another catalog: %s", newer)
 	}
@@ -68,10 +68,10 @@ func (f *Files) ForeignCommit(ctx context.Context, v *state.View, warehouse stri
 	if err != nil {
 		return "", err
 	}
-	return f.firstForeign(ctx, warehouse, lineage.New(own, t, rec.MetadataLocation, listed))
+	return f.firstForeign(ctx, warehouse, provenance.New(own, t, rec.MetadataLocation, listed))
 }
 
-func (f *Files) firstForeign(ctx context.Context, warehouse string, history *lineage.History) (string, error) {
+func (f *Files) firstForeign(ctx context.Context, warehouse string, history *provenance.History) (string, error) {
 	// Higher versions come first, so that other files can't push them beyond the limit.
 	var higher, others []storage.Object
 	for _, o := range history.Suspects(nil) {
@@ -98,7 +98,7 @@ func (f *Files) LaterCommit(ctx context.Context, v *state.View, warehouse string
 // IsAsRegistered reports whether a table has certainly had no commit in this catalog. Older releases have not marked their files,
 // so the file of a table that they have registered must also be older than the record.
 func IsAsRegistered(v *state.View, rec *state.Table, file *iceberg.Table) (bool, error) {
-	own, err := lineage.OwnOf(v, rec)
+	own, err := provenance.OwnOf(v, rec)
 	if err != nil {
 		return false, ledger.Unreadable(err)
 	}
@@ -115,7 +115,7 @@ func (f *Files) AllGone(ctx context.Context, warehouse, file string) (bool, erro
 	var others []storage.Object
 	exists, err := store.Exists(ctx, file)
 	if err == nil && !exists {
-		others, err = lineage.List(ctx, store, file)
+		others, err = provenance.List(ctx, store, file)
 	}
 	if err != nil {
 		return false, StoreFailed(err, "The metadata files can't be listed")
@@ -124,8 +124,8 @@ func (f *Files) AllGone(ctx context.Context, warehouse, file string) (bool, erro
 }
 
 // list returns the metadata files beside a table's current one, the highest version first.
-func (f *Files) list(ctx context.Context, v *state.View, warehouse string, rec *state.Table) (lineage.Own, []storage.Object, error) {
-	own, err := lineage.OwnOf(v, rec)
+func (f *Files) list(ctx context.Context, v *state.View, warehouse string, rec *state.Table) (provenance.Own, []storage.Object, error) {
+	own, err := provenance.OwnOf(v, rec)
 	if err != nil {
 		return own, nil, ledger.Unreadable(err)
 	}
@@ -133,7 +133,7 @@ func (f *Files) list(ctx context.Context, v *state.View, warehouse string, rec *
 	if err != nil {
 		return own, nil, err
 	}
-	listed, err := lineage.List(ctx, store, rec.MetadataLocation)
+	listed, err := provenance.List(ctx, store, rec.MetadataLocation)
 	if err != nil {
 		return own, nil, StoreFailed(err, "The table's metadata files can't be listed")
 	}
@@ -141,7 +141,7 @@ func (f *Files) list(ctx context.Context, v *state.View, warehouse string, rec *
 }
 
 // listNewer is list for the files with higher versions than the current one.
-func (f *Files) listNewer(ctx context.Context, v *state.View, warehouse string, rec *state.Table) (lineage.Own, []storage.Object, error) {
+func (f *Files) listNewer(ctx context.Context, v *state.View, warehouse string, rec *state.Table) (provenance.Own, []storage.Object, error) {
 	own, listed, err := f.list(ctx, v, warehouse, rec)
 	current := iceberg.MetadataVersion(rec.MetadataLocation)
 	return own, slices.DeleteFunc(listed, func(o storage.Object) bool { return current < 0 || iceberg.MetadataVersion(o.Location) <= current }), err

@@ -14,9 +14,9 @@ type merger struct {
 	to         sink
 	result     Result
 
-	deleted []bool // for each row of a batch
-	lineage values
-	buffers readBuffers
+	deleted    []bool // for each row of a batch
+	rowLineage values
+	buffers    readBuffers
 }
 
 // copyFile copies the rows of a data file that are not deleted.
@@ -58,8 +58,8 @@ func (m *merger) copyFile(ctx context.Context, in *Input, fetch func() (*source,
 			if err != nil {
 				return err
 			}
-			if c.isLineage() {
-				m.inheritLineage(v, c, in, first)
+			if c.isRowLineage() {
+				m.inheritRowLineage(v, c, in, first)
 			}
 			if kept == 0 {
 				continue
@@ -84,10 +84,10 @@ func (m *merger) copyFile(ctx context.Context, in *Input, fetch func() (*source,
 // sinkError is an error of copyFile that the data file has not caused.
 type sinkError struct{ error }
 
-// inheritLineage replaces the nulls of a lineage column by the values that the rows inherit from
+// inheritRowLineage replaces the nulls of a lineage column by the values that the rows inherit from
 // their file. Row ids stay null if the file has no first row id: the rows then get their first ids
 // from the new file.
-func (m *merger) inheritLineage(v *vector, c *column, in *Input, first int64) {
+func (m *merger) inheritRowLineage(v *vector, c *column, in *Input, first int64) {
 	next, step := in.SequenceNumber, int64(0)
 	if c.field.ID == rowIDField {
 		if in.Task.File.FirstRowID < 0 {
@@ -95,7 +95,7 @@ func (m *merger) inheritLineage(v *vector, c *column, in *Input, first int64) {
 		}
 		next, step = in.Task.File.FirstRowID+first, 1
 	}
-	filled := &m.lineage
+	filled := &m.rowLineage
 	filled.reset(8)
 	stored := 0
 	for i, def := range v.def {

@@ -30,7 +30,7 @@ func setMetricsModes(columns []*column, properties map[string]string) error {
 		return err
 	}
 	// Without a default, only the first columns have statistics. Outer columns come first, as in Java.
-	columns = slices.DeleteFunc(slices.Clone(columns), (*column).isLineage)
+	columns = slices.DeleteFunc(slices.Clone(columns), (*column).isRowLineage)
 	slices.SortStableFunc(columns, func(a, b *column) int { return cmp.Compare(len(a.path), len(b.path)) })
 	for i, c := range columns {
 		text := "truncate(16)"

@@ -42,7 +42,7 @@ type column struct {
 	pages sync.Pool
 }
 
-func (c *column) isLineage() bool { return c.field.ID == rowIDField || c.field.ID == sequenceField }
+func (c *column) isRowLineage() bool { return c.field.ID == rowIDField || c.field.ID == sequenceField }
 
 func reservedField(id int, name string, kind types.Kind, required bool) *types.Field {
 	return &types.Field{ID: id, Name: name, Required: required, Type: &types.Type{Kind: kind}}

@@ -26,7 +26,7 @@ func (p *Predicate) Columns() (names []string) {
 
 // Adapt returns the predicate with the current names of the columns that had its names in any letter case. Texts become numbers
 // or booleans where a column needs that.
-func (p *Predicate) Adapt(l *Lineage) (*Predicate, error) {
+func (p *Predicate) Adapt(l *SchemaHistory) (*Predicate, error) {
 	out := &Predicate{op: p.op}
 	for _, operand := range p.operands {
 		adapted, err := operand.Adapt(l)

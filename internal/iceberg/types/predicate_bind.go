@@ -10,7 +10,7 @@ import (
 // Bind returns the predicate as JSON with field ids instead of column names. It returns
 // an error if a name does not identify exactly one current column, or if an operation or
 // literal does not match the column's type.
-func (p *Predicate) Bind(l *Lineage) ([]byte, error) {
+func (p *Predicate) Bind(l *SchemaHistory) ([]byte, error) {
 	ids := map[string]int{}
 	for _, leaf := range p.columnPredicates(nil) {
 		f, err := l.currentField(leaf.column)

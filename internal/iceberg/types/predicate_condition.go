@@ -20,7 +20,7 @@ type Condition struct {
 }
 
 // Resolve returns the predicate with the fields of a table. It returns the errors of [Predicate.Bind].
-func (p *Predicate) Resolve(l *Lineage) (Condition, error) {
+func (p *Predicate) Resolve(l *SchemaHistory) (Condition, error) {
 	out := Condition{Op: p.op}
 	for _, operand := range p.operands {
 		resolved, err := operand.Resolve(l)
@@ -66,7 +66,7 @@ func (v literal) canonical(t *Type) (text string, ok bool) {
 }
 
 // Schemas returns the top-level columns of each schema, oldest first.
-func (l *Lineage) Schemas() [][]Field {
+func (l *SchemaHistory) Schemas() [][]Field {
 	out := make([][]Field, len(l.schemas))
 	for i, b := range l.schemas {
 		out[i] = b.Root.Fields

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
@@ -194,7 +194,7 @@ func (w *worker) findLeftovers(ctx context.Context) (*leftovers, error) {
 				return nil, err
 			case o.Location == current:
 				listsCurrent, left.ahead = true, max(0, o.Modified.Sub(time.UnixMilli(t.meta.LastUpdatedMs())))
-			case lineage.IsMetadataFile(o.Location):
+			case provenance.IsMetadataFile(o.Location):
 				left.metadata = append(left.metadata, o)
 			case mayHaveValues(o) && !live.has(o.Location):
 				unused = append(unused, o)

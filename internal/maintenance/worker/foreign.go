@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -17,7 +17,7 @@ func (w *worker) listMetadata(ctx context.Context, t *table) ([]storage.Object, 
 	if err != nil {
 		return nil, err
 	}
-	return lineage.List(ctx, w.store.store, current)
+	return provenance.List(ctx, w.store.store, current)
 }
 
 // predecessors are the other tables that had the table's folder before it, as after a drop without a purge.
@@ -34,7 +34,7 @@ func (p predecessors) mayNeed(o storage.Object) bool {
 // requireAlone returns a doubt if listed metadata files show that another table uses the folder, or that another catalog
 // continues this table. t must have been loaded after the listing.
 func (w *worker) requireAlone(ctx context.Context, t *table, listed []storage.Object, toDelete func(storage.Object) bool) (p predecessors, _ error) {
-	history := lineage.New(t.Own, t.meta, t.MetadataLocation, listed)
+	history := provenance.New(t.Own, t.meta, t.MetadataLocation, listed)
 	for _, o := range history.Suspects(toDelete) {
 		if p.mayNeed(o) {
 			break
@@ -61,7 +61,7 @@ func (w *worker) requireAlone(ctx context.Context, t *table, listed []storage.Ob
 
 // isRecent reports whether the commit of a metadata file can still be under way.
 func isRecent(t *table, o storage.Object) bool {
-	return o.Modified.After(time.UnixMilli(t.NowMs).Add(-lineage.CommitTime))
+	return o.Modified.After(time.UnixMilli(t.NowMs).Add(-provenance.CommitTime))
 }
 
 // readUnlogged returns nil for a metadata file that is gone, or is being written.

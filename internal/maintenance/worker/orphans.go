@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -142,7 +142,7 @@ func (w *worker) survey(ctx context.Context, t *table, live *liveFiles) (*survey
 		if o.Location == current {
 			s.ahead = o.Modified.Sub(time.UnixMilli(t.meta.LastUpdatedMs()))
 		}
-		if lineage.IsMetadataFile(o.Location) {
+		if provenance.IsMetadataFile(o.Location) {
 			s.metadata = append(s.metadata, o)
 		}
 		if name := subject(o.Location); live.has(name) {
@@ -223,7 +223,7 @@ func (w *worker) requireNoCheckpoint(t *iceberg.Table, orphans []storage.Object)
 func (w *worker) requireFew(orphans []storage.Object, used int) error {
 	others := 0
 	for _, o := range orphans {
-		if !lineage.IsMetadataFile(subject(o.Location)) {
+		if !provenance.IsMetadataFile(subject(o.Location)) {
 			others++
 		}
 	}

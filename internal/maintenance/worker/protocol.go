@@ -9,7 +9,7 @@ import (
 
 	"github.com/floeberg/floeberg/fsm/calendar"
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
@@ -137,7 +137,7 @@ type Table struct {
 	// Dropped is set only in a measurement.
 	Dropped bool `json:"Dropped,omitempty"`
 	// Own is empty from an older node.
-	Own lineage.Own `json:"Own"`
+	Own provenance.Own `json:"Own"`
 	// Folders are the canonical folders that the table has alone, first its location.
 	Folders []string `json:"Folders"`
 	// AddedFolders are further ones, in which files are only read.

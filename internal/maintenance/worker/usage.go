@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/floeberg/floeberg/fsm/state"
-	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
@@ -197,7 +197,7 @@ func (y *tally) holderOf(location string) holder {
 		return h
 	}
 	switch version := iceberg.MetadataVersion(location); {
-	case !lineage.IsMetadataFile(location) || version < 0:
+	case !provenance.IsMetadataFile(location) || version < 0:
 	case version < y.recorded:
 		return byRecords
 	case version < y.oldestLogged:

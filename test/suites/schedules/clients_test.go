@@ -106,7 +106,7 @@ func (p *process) read(ctx context.Context, c cluster.Consistency) (point, error
 		return point{}, err
 	}
 	p.model.checkRead(p.id, f, seen)
-	if seen.lineage == nil {
+	if seen.timeline == nil {
 		return seen, errNoCluster
 	}
 	if c == cluster.Linearizable {
@@ -117,9 +117,9 @@ func (p *process) read(ctx context.Context, c cluster.Consistency) (point, error
 }
 
 // plan returns the next change of a table in a state, and its transaction.
-func (p *process) plan(v *state.View, table int, key string) (*lineage, *change, *command.Transaction, error) {
+func (p *process) plan(v *state.View, table int, key string) (*timeline, *change, *command.Transaction, error) {
 	seen, err := p.model.observe(p.id, v)
-	if err != nil || seen.lineage == nil {
+	if err != nil || seen.timeline == nil {
 		return nil, nil, nil, errors.Join(err, errNoCluster)
 	}
 	c := p.model.newChange(v, table, seen.tables[table], key)
@@ -129,7 +129,7 @@ func (p *process) plan(v *state.View, table int, key string) (*lineage, *change,
 		return nil, nil, nil, err
 	}
 	value, err := state.Encode(&state.Table{MetadataLocation: c.String()})
-	return seen.lineage, c, &command.Transaction{
+	return seen.timeline, c, &command.Transaction{
 		Preconditions: []*command.Precondition{command.KeyUnchanged(at, was.Revision)},
 		Writes:        []*command.Write{command.PutValue(at, value)},
 	}, err
@@ -142,10 +142,10 @@ type repeat struct {
 	key   string
 
 	// The others belong to a transaction. first is its first result, or the zero value if that is unknown.
-	lineage *lineage
-	change  *change
-	tx      *command.Transaction
-	first   command.Result
+	timeline *timeline
+	change   *change
+	tx       *command.Transaction
+	first    command.Result
 }
 
 // offerRepeat queues each request with an unknown outcome, and some of the others.
@@ -191,7 +191,7 @@ func (p *process) propose(ctx context.Context, table int) error {
 		p.model.refused(p.id, l, c)
 	}
 	if result.Outcome != command.Expired {
-		p.model.offerRepeat(repeat{lineage: l, change: c, tx: tx, first: result}, unknown)
+		p.model.offerRepeat(repeat{timeline: l, change: c, tx: tx, first: result}, unknown)
 	}
 	return err
 }
@@ -199,7 +199,7 @@ func (p *process) propose(ctx context.Context, table int) error {
 // resend sends a transaction again, and checks I3.
 func (p *process) resend(ctx context.Context, r repeat) {
 	// A transaction ends with the process that made it. After a loss, its revisions may name other changes.
-	if p.node.ClusterID() != r.lineage.id || p.model.mayFork() {
+	if p.node.ClusterID() != r.timeline.id || p.model.mayFork() {
 		return
 	}
 	result, err := p.node.Propose(ctx, proto.CloneOf(r.tx))
@@ -212,17 +212,17 @@ func (p *process) resend(ctx context.Context, r repeat) {
 		// After a clock jump, the cluster may have forgotten the first copy.
 		if seen, err := p.read(ctx, cluster.Linearizable); err == nil && seen.timeMs <= r.tx.GetDeadlineMs() {
 			p.model.update(func() {
-				p.model.contradiction(r.lineage, "I3: change %v expires on %s before its deadline", r.change, p.id)
+				p.model.contradiction(r.timeline, "I3: change %v expires on %s before its deadline", r.change, p.id)
 			})
 		}
 	case r.first != command.Result{} && result != r.first:
 		p.model.update(func() {
-			p.model.contradiction(r.lineage, "I3: change %v gets %+v on %s, and got %+v first", r.change, result, p.id, r.first)
+			p.model.contradiction(r.timeline, "I3: change %v gets %+v on %s, and got %+v first", r.change, result, p.id, r.first)
 		})
 	case result.Outcome == command.Applied:
-		p.model.acknowledged(p.id, r.lineage, r.change, result.Revision)
+		p.model.acknowledged(p.id, r.timeline, r.change, result.Revision)
 	default:
-		p.model.refused(p.id, r.lineage, r.change)
+		p.model.refused(p.id, r.timeline, r.change)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 
 // isSound reports whether a node has undamaged data of the current cluster.
 func (r *run) isSound(n *node) bool {
-	return !n.damaged && !n.forgetful && r.model.shownBy(n.id).lineage == r.model.currentLineage()
+	return !n.damaged && !n.forgetful && r.model.shownBy(n.id).timeline == r.model.currentTimeline()
 }
 
 // mayLose reports whether a node may lose files: another one must remain from which the cluster can be recovered.

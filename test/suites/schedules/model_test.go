@@ -26,7 +26,7 @@ type change struct {
 	// repeatsExpired is set if an ancestor has the same key, and its answer may be gone.
 	repeatsExpired bool
 	// refusedIn is the cluster that said that the change will never apply. The model's lock guards it.
-	refusedIn *lineage
+	refusedIn *timeline
 }
 
 // includes reports whether other is the change or one of its ancestors.
@@ -54,7 +54,7 @@ func (c *change) String() string {
 
 // point is a state that a node has shown. The zero value is that of a new node.
 type point struct {
-	lineage       *lineage
+	timeline      *timeline
 	index, timeMs uint64 // timeMs is steady time
 	tables        [tables]*change
 }
@@ -66,15 +66,15 @@ func (p point) covers(earlier point) bool {
 			return false
 		}
 	}
-	return p.lineage != earlier.lineage || p.index >= earlier.index && p.timeMs >= earlier.timeMs
+	return p.timeline != earlier.timeline || p.index >= earlier.index && p.timeMs >= earlier.timeMs
 }
 
 func (p point) String() string {
 	return fmt.Sprintf("entry %d (changes %v, time %d)", p.index, p.tables, p.timeMs)
 }
 
-// lineage is the history of one cluster id. A recovery and a restore each begin a new one.
-type lineage struct {
+// timeline is the history of one cluster id. A recovery and a restore each begin a new one.
+type timeline struct {
 	id string
 	// known has every change that was acknowledged or shown.
 	known point
@@ -97,10 +97,10 @@ type model struct {
 	// rush makes all clients send a request now.
 	rush signal
 
-	mu       sync.Mutex
-	lineages []*lineage
+	mu        sync.Mutex
+	timelines []*timeline
 	// current is the cluster that the operator keeps; nil while a new one is expected.
-	current   *lineage
+	current   *timeline
 	changes   []*change // by id
 	revisions map[revision]*change
 	// shown is the newest state that each node has shown since it last lost files.
@@ -130,7 +130,7 @@ func (m *model) update(change func()) {
 	change()
 }
 
-func (m *model) currentLineage() *lineage { return locked(m, func() *lineage { return m.current }) }
+func (m *model) currentTimeline() *timeline { return locked(m, func() *timeline { return m.current }) }
 
 func (m *model) shownBy(node string) point { return locked(m, func() point { return m.shown[node] }) }
 
@@ -140,11 +140,11 @@ func (m *model) mayFork() bool {
 
 // isForked reports whether a legitimate loss has happened.
 func (m *model) isForked() bool {
-	return locked(m, func() bool { return slices.ContainsFunc(m.lineages, func(l *lineage) bool { return l.forked }) })
+	return locked(m, func() bool { return slices.ContainsFunc(m.timelines, func(l *timeline) bool { return l.forked }) })
 }
 
 // contradiction reports answers that no single history explains. The caller holds m.mu.
-func (m *model) contradiction(l *lineage, format string, args ...any) {
+func (m *model) contradiction(l *timeline, format string, args ...any) {
 	switch {
 	case l.forked:
 	case l.mayFork:
@@ -171,16 +171,16 @@ func (m *model) newChange(v *state.View, table int, parent *change, key string) 
 	return c
 }
 
-// lineageOf returns the lineage of a cluster id. The caller holds m.mu.
-func (m *model) lineageOf(node, id string) *lineage {
-	for _, l := range m.lineages {
+// timelineOf returns the lineage of a cluster id. The caller holds m.mu.
+func (m *model) timelineOf(node, id string) *timeline {
+	for _, l := range m.timelines {
 		if l.id == id {
 			return l
 		}
 	}
-	l := &lineage{id: id, sums: make(map[uint64]checksum)}
-	l.known.lineage = l
-	m.lineages = append(m.lineages, l)
+	l := &timeline{id: id, sums: make(map[uint64]checksum)}
+	l.known.timeline = l
+	m.timelines = append(m.timelines, l)
 	if m.current != nil {
 		m.journal.violation("%s is in a new cluster %s, which nobody asked for", node, id)
 	}
@@ -196,8 +196,8 @@ func (m *model) observe(node string, v *state.View) (p point, err error) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	l := m.lineageOf(node, record.GetId())
-	p = point{lineage: l, index: v.Index, timeMs: v.Calendar.Steady(v.TimeMs)}
+	l := m.timelineOf(node, record.GetId())
+	p = point{timeline: l, index: v.Index, timeMs: v.Calendar.Steady(v.TimeMs)}
 	for i := range p.tables {
 		table, number, ok, err := v.Table(warehouse, namespace, tableName(i))
 		if err != nil {
@@ -242,7 +242,7 @@ func (m *model) checkResponses(node string, v *state.View, p point) error {
 }
 
 // commit records that a change was applied with a revision. The caller holds m.mu.
-func (m *model) commit(node string, l *lineage, c *change, number uint64) {
+func (m *model) commit(node string, l *timeline, c *change, number uint64) {
 	at := revision{c.table, number}
 	if other, ok := m.revisions[at]; ok && other != c {
 		m.contradiction(l, "revision %d names change %v on %s, and named change %v before", number, c, node, other)
@@ -268,13 +268,13 @@ func (m *model) commit(node string, l *lineage, c *change, number uint64) {
 }
 
 // acknowledged records that a client was told that its change was applied.
-func (m *model) acknowledged(node string, l *lineage, c *change, number uint64) {
+func (m *model) acknowledged(node string, l *timeline, c *change, number uint64) {
 	totals.add("acknowledged change")
 	m.update(func() { m.commit(node, l, c, number) })
 }
 
 // refused records that a client was told that its change will never apply.
-func (m *model) refused(node string, l *lineage, c *change) {
+func (m *model) refused(node string, l *timeline, c *change) {
 	totals.add("refused change")
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -295,7 +295,7 @@ func (m *model) floorOf(node string, linearizable bool) floor {
 	defer m.mu.Unlock()
 	f := floor{shown: m.shown[node]}
 	if linearizable {
-		for _, l := range m.lineages {
+		for _, l := range m.timelines {
 			f.known = append(f.known, l.known)
 		}
 	}
@@ -310,18 +310,18 @@ func (m *model) checkRead(node string, f floor, p point) {
 	if !p.covers(f.shown) {
 		m.journal.violation("%s goes back from %v to %v", node, f.shown, p)
 	}
-	if shown := m.shown[node]; p.lineage != nil && (p.lineage != shown.lineage || p.index > shown.index) {
+	if shown := m.shown[node]; p.timeline != nil && (p.timeline != shown.timeline || p.index > shown.index) {
 		m.shown[node] = p
 	}
 	for _, known := range f.known {
-		if known.lineage == p.lineage && !p.covers(known) {
-			m.contradiction(p.lineage, "I6: a linearizable read on %s shows %v after %v", node, p, known)
+		if known.timeline == p.timeline && !p.covers(known) {
+			m.contradiction(p.timeline, "I6: a linearizable read on %s shows %v after %v", node, p, known)
 		}
 	}
 }
 
 // checkSum checks I1 for one entry.
-func (m *model) checkSum(l *lineage, index uint64, own checksum) {
+func (m *model) checkSum(l *timeline, index uint64, own checksum) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	first, ok := l.sums[index]

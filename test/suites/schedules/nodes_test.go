@@ -110,7 +110,7 @@ func (p *process) end() {
 // check makes a stale read, and compares the checksums of all entries since the last check.
 func (p *process) check() {
 	applied, _ := p.machine.Applied()
-	if p.seen.lineage == nil || p.seen.index != applied {
+	if p.seen.timeline == nil || p.seen.index != applied {
 		seen, err := p.read(context.Background(), cluster.Stale)
 		if err != nil {
 			return
@@ -119,7 +119,7 @@ func (p *process) check() {
 	}
 	for ; p.summed < applied; p.summed++ {
 		if sum, term, ok := p.machine.ChecksumAt(p.summed + 1); ok {
-			p.model.checkSum(p.seen.lineage, p.summed+1, checksum{sum, term, p.id})
+			p.model.checkSum(p.seen.timeline, p.summed+1, checksum{sum, term, p.id})
 		}
 	}
 	// A node may have counted the time that a leader skips, so it can go back with a new offset, and until it has caught up.

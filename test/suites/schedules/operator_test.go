@@ -175,7 +175,7 @@ func (r *run) verify(admin *cluster.Node) string {
 	for _, n := range nodes {
 		if err := request(func(ctx context.Context) error {
 			seen, err := n.process.read(ctx, cluster.Linearizable)
-			if err == nil && seen.lineage != r.model.currentLineage() {
+			if err == nil && seen.timeline != r.model.currentTimeline() {
 				return errors.New("it is in another cluster")
 			}
 			if err != nil || r.restoring {
@@ -213,7 +213,7 @@ func (r *run) empty(n *node) {
 // are no majority.
 func (r *run) hasLostMajority() bool {
 	members := r.matching(func(n *node) bool { return isRunning(n) && !isRemoved(n) && len(n.voters()) > 0 })
-	if r.model.currentLineage() == nil {
+	if r.model.currentTimeline() == nil {
 		return false
 	}
 	return len(members) == 0 || slices.ContainsFunc(members, func(n *node) bool { return !r.hasMajority(n, isRunning) })
@@ -302,7 +302,7 @@ func (r *run) recoverFrom(survivor *node, split bool) {
 	r.model.update(func() { r.model.current = nil })
 	r.start(survivor)
 	r.await("the recovered cluster", func() string {
-		if r.model.currentLineage() == nil {
+		if r.model.currentTimeline() == nil {
 			return survivor.id + " shows no new cluster"
 		}
 		return ""
@@ -312,15 +312,15 @@ func (r *run) recoverFrom(survivor *node, split bool) {
 // endSplit demands that both clusters work, that they warn of each other, and that the old one refuses changes. Then it
 // gives one of them up.
 func (r *run) endSplit() {
-	recovered := r.model.currentLineage()
-	isIn := func(l *lineage) func(*node) bool {
+	recovered := r.model.currentTimeline()
+	isIn := func(l *timeline) func(*node) bool {
 		return func(n *node) bool { return isRunning(n) && n.process.node.ClusterID() == l.id }
 	}
 	isOld := func(n *node) bool {
-		l := r.model.shownBy(n.id).lineage
+		l := r.model.shownBy(n.id).timeline
 		return l != nil && l != recovered && isRunning(n) && !isRemoved(n)
 	}
-	var kept *lineage
+	var kept *timeline
 	r.await("two working clusters", func() string {
 		kept = recovered
 		newer, older := r.matching(isIn(recovered)), r.matching(isOld)
@@ -335,7 +335,7 @@ func (r *run) endSplit() {
 			return "the old cluster takes changes"
 		case slices.ContainsFunc(older, isLeader):
 			totals.add("old majority beside a recovered cluster")
-			kept = oneOf(r.random, recovered, r.model.shownBy(older[0].id).lineage)
+			kept = oneOf(r.random, recovered, r.model.shownBy(older[0].id).timeline)
 		case !slices.ContainsFunc(older, func(n *node) bool { return !r.hasMajority(n, isOld) }):
 			return "the old majority has no leader"
 		}
@@ -392,7 +392,7 @@ func (r *run) backUp() {
 	}
 	has := r.model.shownBy(n.id)
 	repository, err := backup.Open(backup.Options{
-		Store: r.place.Store, Root: r.place.Root, ClusterID: has.lineage.id, FullSpeed: true, Log: n.process.node,
+		Store: r.place.Store, Root: r.place.Root, ClusterID: has.timeline.id, FullSpeed: true, Log: n.process.node,
 		Reverted: func(_ context.Context, found backup.Revert) error {
 			if r.journal.step("new line of backups", "%+v", found); !r.mayHaveLost {
 				r.journal.violation("false alarm: no machine was reverted")

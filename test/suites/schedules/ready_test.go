@@ -42,7 +42,7 @@ func (r *run) mustWrite(n *node) bool {
 
 // checkServes retries a request until it succeeds, or the node no longer promises to serve it.
 func (r *run) checkServes(n *node, what string, promises func(*node) bool, request func(context.Context) error) {
-	if !promises(n) || r.model.currentLineage() == nil {
+	if !promises(n) || r.model.currentTimeline() == nil {
 		return
 	}
 	limit := settlingTime

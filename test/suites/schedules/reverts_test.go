@@ -12,7 +12,7 @@ import (
 
 // images are copies of all folders, like snapshots of virtual machines, with the model's knowledge at that time.
 type images struct {
-	lineage *lineage
+	timeline *timeline
 	// kept was acknowledged or shown before the first image, so no revert may lose it.
 	kept     point
 	machines []machineImage
@@ -21,7 +21,7 @@ type images struct {
 	known     point
 	sums      map[uint64]checksum
 	revisions map[revision]*change
-	refused   []*lineage
+	refused   []*timeline
 }
 
 // machineImage is what the test knew of a node at its image.
@@ -35,14 +35,14 @@ func (r *run) imageDir(n *node) string { return r.c.Dir(n.index) + ".image" }
 // takeImages copies all folders. It calls wait between two machines.
 func (r *run) takeImages(wait func()) *images {
 	m := r.model
-	all := &images{lineage: m.currentLineage(), machines: make([]machineImage, len(r.nodes))}
-	all.kept = locked(m, func() point { return all.lineage.known })
+	all := &images{timeline: m.currentTimeline(), machines: make([]machineImage, len(r.nodes))}
+	all.kept = locked(m, func() point { return all.timeline.known })
 	for i, n := range r.shuffled(isUsed) {
 		if i > 0 {
 			wait()
 		}
 		m.update(func() {
-			all.known, all.sums, all.revisions = all.lineage.known, maps.Clone(all.lineage.sums), maps.Clone(m.revisions)
+			all.known, all.sums, all.revisions = all.timeline.known, maps.Clone(all.timeline.sums), maps.Clone(m.revisions)
 			all.refused = nil
 			for _, c := range m.changes {
 				all.refused = append(all.refused, c.refusedIn)
@@ -66,7 +66,7 @@ func (r *run) revertTo(all *images, mayFork bool) {
 		}
 	}
 	r.backup, r.mayHaveLost = nil, true
-	m, l := r.model, all.lineage
+	m, l := r.model, all.timeline
 	m.update(func() {
 		l.known, l.sums, l.mayFork = all.known, maps.Clone(all.sums), mayFork
 		m.revisions, m.repeats = maps.Clone(all.revisions), nil
@@ -93,7 +93,7 @@ func (r *run) imageAll() {
 // revertAll goes back to images of the same moment. For the nodes that is a crash, so all invariants hold from there.
 // The backup store stays as it is.
 func (r *run) revertAll() {
-	if r.images == nil || r.images.lineage != r.model.currentLineage() {
+	if r.images == nil || r.images.timeline != r.model.currentTimeline() {
 		if !r.isCalm() {
 			return
 		}

@@ -148,7 +148,7 @@ func (r *run) jumpClocks() {
 // isCalm reports whether the operator may change members and folders: there is one cluster, and no undetected loss.
 // Otherwise a step could destroy the witness of a loss.
 func (r *run) isCalm() bool {
-	return r.model.currentLineage() != nil && !r.split && !r.model.mayFork()
+	return r.model.currentTimeline() != nil && !r.split && !r.model.mayFork()
 }
 
 // changeMember asks any node for a change. A short deadline leaves the change under way during the next step.

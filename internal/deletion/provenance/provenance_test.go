@@ -1,4 +1,4 @@
-package lineage_test
+package provenance_test
 
 import (
 	"fmt"
@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/internal/deletion/lineage"
+	"github.com/floeberg/floeberg/internal/deletion/provenance"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/storage"
 )
@@ -17,7 +17,7 @@ const (
 	hourMs    = 3_600_000
 )
 
-var own = lineage.Own{Mark: lineage.Mark{Table: "aaaaaaaa", Cluster: "cccccccc"}}
+var own = provenance.Own{Mark: provenance.Mark{Table: "aaaaaaaa", Cluster: "cccccccc"}}
 
 func ownFile(version int) string {
 	return dir + iceberg.MetadataFileName(version, own.Mark.Apply(tableUUID), false)
@@ -50,7 +50,7 @@ func TestForeignCommits(t *testing.T) {
 	line := []string{file(5, "source"), file(6, "source"), ownFile(7)}
 	table := metadata(t, tableUUID, 5, 2, slices.Clone(line)...)
 	// Some catalogs put no version into the names.
-	unnumbered := lineage.New(own, table, dir+"a.metadata.json", nil)
+	unnumbered := provenance.New(own, table, dir+"a.metadata.json", nil)
 	if !unnumbered.IsForeign(storage.Object{Location: dir + "b.metadata.json"}, metadata(t, tableUUID, 5, 2, dir+"a.metadata.json")) {
 		t.Error("a commit on top of the current file is not foreign")
 	}
@@ -78,7 +78,7 @@ func TestForeignCommits(t *testing.T) {
 		for _, location := range append([]string{tc.location, ownFile(8)}, line...) {
 			listed = append(listed, storage.Object{Location: location})
 		}
-		h := lineage.New(own, table, ownFile(8), listed)
+		h := provenance.New(own, table, ownFile(8), listed)
 		if got := slices.ContainsFunc(h.Suspects(nil), func(o storage.Object) bool { return h.IsForeign(o, tc.content) }); got != tc.foreign {
 			t.Errorf("%s: foreign is %t", name, got)
 		}

@@ -20,15 +20,15 @@ func field(id int, name, of string, required ...bool) string {
 	return fmt.Sprintf(`{"id":%d,"name":%q,"type":%s,"required":%v}`, id, name, of, len(required) > 0)
 }
 
-// lineage is that of a table with the given schemas, of which the last is in use.
-func lineage(t testing.TB, schemas ...string) *types.Lineage {
+// schemaHistory is that of a table with the given schemas, of which the last is in use.
+func schemaHistory(t testing.TB, schemas ...string) *types.SchemaHistory {
 	t.Helper()
 	all := make([]string, len(schemas))
 	for i, fields := range schemas {
 		all[i] = schemaJSON(i, fields)
 	}
 	document := fmt.Sprintf(`{"format-version":3,"schemas":[%s],"current-schema-id":%d,"snapshots":[]}`, strings.Join(all, ","), len(all)-1)
-	l, err := iceberg.ReadLineage([]byte(document))
+	l, err := iceberg.ReadSchemaHistory([]byte(document))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +47,7 @@ var wideFields = strings.Join([]string{
 
 func TestBoundPredicates(t *testing.T) {
 	t.Parallel()
-	l := lineage(t, wideFields)
+	l := schemaHistory(t, wideFields)
 	for text, want := range map[string]string{
 		`false`:                                 `false`,
 		`{"type":"eq","term":"s","value":"EU"}`: `{"type":"eq","left":{"type":"reference","id":1},"right":{"type":"literal","value":"EU"}}`,
@@ -104,7 +104,7 @@ func TestBoundPredicates(t *testing.T) {
 // A name is what it ever was: renaming a column takes nothing out of a policy's reach.
 func TestNamesThroughTheHistoryOfATable(t *testing.T) {
 	t.Parallel()
-	ids := func(l *types.Lineage, path string) string {
+	ids := func(l *types.SchemaHistory, path string) string {
 		t.Helper()
 		columns, err := l.ColumnsNamed(path)
 		if err != nil {
@@ -116,7 +116,7 @@ func TestNamesThroughTheHistoryOfATable(t *testing.T) {
 		}
 		return strings.Join(out, " ")
 	}
-	l := lineage(t,
+	l := schemaHistory(t,
 		field(1, "ssn", `"int"`, true)+","+field(2, "zip", `"string"`)+","+field(3, "user", `{"type":"struct","fields":[`+field(4, "ssn", `"string"`)+`]}`)+","+field(5, "gone", `"string"`),
 		field(1, "social", `"int"`)+","+field(2, "zip", `"string"`)+","+field(3, "person", `{"type":"struct","fields":[`+field(4, "number", `"string"`)+`]}`)+","+field(6, "user.ssn", `"string"`),
 		field(1, "social", `"long"`)+","+field(2, "zip", `"string"`)+","+field(3, "person", `{"type":"struct","fields":[`+field(4, "number", `"string"`)+`]}`)+","+field(6, "user.ssn", `"string"`)+","+field(7, "ssn", `"string"`, true),
@@ -162,24 +162,24 @@ func TestNamesThroughTheHistoryOfATable(t *testing.T) {
 			t.Errorf("%d within %d: %v %v", tc.inner, tc.outer, always, ever)
 		}
 	}
-	moved := lineage(t, field(1, "a", `{"type":"struct","fields":[`+field(2, "b", `"int"`)+`]}`), field(1, "a", `{"type":"struct","fields":[]}`)+","+field(2, "b", `"int"`))
+	moved := schemaHistory(t, field(1, "a", `{"type":"struct","fields":[`+field(2, "b", `"int"`)+`]}`), field(1, "a", `{"type":"struct","fields":[]}`)+","+field(2, "b", `"int"`))
 	if always, ever := moved.Within(2, 1); always || !ever {
 		t.Errorf("a field that was moved: %v %v", always, ever)
 	}
-	hidden := lineage(t, field(2, "b", `"int"`), field(1, "a", `{"type":"list","element-id":2,"element":"int","element-required":false}`))
+	hidden := schemaHistory(t, field(2, "b", `"int"`), field(1, "a", `{"type":"list","element-id":2,"element":"int","element-required":false}`))
 	if got := ids(hidden, "b"); !strings.Contains(got, "within the list a") {
 		t.Errorf("a column that became an element: %s", got)
 	}
 }
 
-func TestDocumentsWithoutALineage(t *testing.T) {
+func TestDocumentsWithoutASchemaHistory(t *testing.T) {
 	t.Parallel()
 	for _, document := range []string{
 		``, `{}`, `{"schemas":[]}`, `{"current-schema-id":0}`, `{"schemas":[],"current-schema-id":0}`, `{"schemas":{},"current-schema-id":0}`,
 		`{"schemas":[` + schemaJSON(1, "") + `],"current-schema-id":0}`, `{"schemas":[{"schema-id":0}],"current-schema-id":0}`, `{"schemas":[1],"current-schema-id":0}`,
 		`{"schemas":[` + schemaJSON(0, "") + `],"current-schema-id":"0"}`,
 	} {
-		if _, err := iceberg.ReadLineage([]byte(document)); !errors.Is(err, formaterr.ErrCorrupt) {
+		if _, err := iceberg.ReadSchemaHistory([]byte(document)); !errors.Is(err, formaterr.ErrCorrupt) {
 			t.Errorf("%s: %v", document, err)
 		}
 	}

@@ -15,9 +15,9 @@ import (
 // maxSpans is how many terms a lineage keeps: 6 KB in a handshake.
 const maxSpans = 256
 
-// lineage knows which committed entries belong to which term, also after the log was cut. It may have gaps. Each
+// termHistory knows which committed entries belong to which term, also after the log was cut. It may have gaps. Each
 // span is a fact, so two nodes whose spans contradict each other have committed different entries.
-type lineage struct {
+type termHistory struct {
 	machine applier
 	// saveSoon gets a message when a term has begun.
 	saveSoon chan<- struct{}
@@ -31,7 +31,7 @@ func openingOf(entry *raft.Log) uint64 { return xxh3.Hash(entry.Data) | 1 }
 
 // observe records the terms that begin in entries which the state machine has just got. Before them, it had applied
 // the entry with this index and term.
-func (l *lineage) observe(index, term uint64, entries []*raft.Log) {
+func (l *termHistory) observe(index, term uint64, entries []*raft.Log) {
 	applied, _ := l.machine.Applied()
 	for _, e := range entries {
 		if e.Index <= index || e.Index > applied {
@@ -47,7 +47,7 @@ func (l *lineage) observe(index, term uint64, entries []*raft.Log) {
 }
 
 // add merges spans of committed entries.
-func (l *lineage) add(spans ...*TermSpan) {
+func (l *termHistory) add(spans ...*TermSpan) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, s := range spans {
@@ -70,7 +70,7 @@ func (l *lineage) add(spans ...*TermSpan) {
 }
 
 // list returns the spans up to the last applied entry. The caller must not change them.
-func (l *lineage) list() []*TermSpan {
+func (l *termHistory) list() []*TermSpan {
 	index, term := l.machine.Applied()
 	l.add(&TermSpan{Term: term, First: index, Last: index})
 	l.mu.Lock()
@@ -79,7 +79,7 @@ func (l *lineage) list() []*TermSpan {
 }
 
 // adopt fills gaps with the leader's spans, as far as this node has applied them. A snapshot leaves such a gap.
-func (l *lineage) adopt(leaders []*TermSpan) {
+func (l *termHistory) adopt(leaders []*TermSpan) {
 	applied, _ := l.machine.Applied()
 	var spans []*TermSpan
 	for _, s := range leaders {

@@ -11,10 +11,10 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Lineages returns the schemas of a table or view, as it was and as it is. The state must be at least as new as the sighting.
-func (s *ObjectVersion) Lineages(v *state.View, cache *newest.Cache[*types.Lineage]) (all []*types.Lineage, err error) {
+// SchemaHistories returns the schemas of a table or view, as it was and as it is. The state must be at least as new as the sighting.
+func (s *ObjectVersion) SchemaHistories(v *state.View, cache *newest.Cache[*types.SchemaHistory]) (all []*types.SchemaHistory, err error) {
 	if len(s.columns) > 0 {
-		return []*types.Lineage{types.LineageOfNames(s.columns)}, nil
+		return []*types.SchemaHistory{types.SchemaHistoryOfNames(s.columns)}, nil
 	}
 	for _, o := range s.versions {
 		if o == nil {
@@ -23,7 +23,7 @@ func (s *ObjectVersion) Lineages(v *state.View, cache *newest.Cache[*types.Linea
 		name := "columns/" + string(o.record.GetId())
 		l, ok := cache.Get(name, o.revision)
 		if !ok {
-			if l, err = o.lineage(v.Present()); err != nil {
+			if l, err = o.schemaHistory(v.Present()); err != nil {
 				return nil, err
 			}
 			if o.revision != 0 {
@@ -35,9 +35,9 @@ func (s *ObjectVersion) Lineages(v *state.View, cache *newest.Cache[*types.Linea
 	return all, nil
 }
 
-func (o *object) lineage(v *state.View) (*types.Lineage, error) {
+func (o *object) schemaHistory(v *state.View) (*types.SchemaHistory, error) {
 	if o.kind == ViewObject {
-		return iceberg.ReadViewLineage(o.asView().record.Metadata)
+		return iceberg.ReadViewSchemaHistory(o.asView().record.Metadata)
 	}
 	if o.revision != 0 {
 		today, _, err := v.Get(o.key)
@@ -52,21 +52,23 @@ func (o *object) lineage(v *state.View) (*types.Lineage, error) {
 	if err != nil {
 		return nil, err
 	}
-	return t.Lineage()
+	return t.SchemaHistory()
 }
 
-// hasLineage is a version of a table or view.
-type hasLineage interface {
-	Lineage() (*types.Lineage, error)
+// hasSchemaHistory is a version of a table or view.
+type hasSchemaHistory interface {
+	SchemaHistory() (*types.SchemaHistory, error)
 }
 
-// storedLineage reads the schemas of an object only if they are needed.
-type storedLineage struct {
+// storedSchemaHistory reads the schemas of an object only if they are needed.
+type storedSchemaHistory struct {
 	of *object
 	in *state.View
 }
 
-func (s storedLineage) Lineage() (*types.Lineage, error) { return s.of.lineage(s.in) }
+func (s storedSchemaHistory) SchemaHistory() (*types.SchemaHistory, error) {
+	return s.of.schemaHistory(s.in)
+}
 
 func (p *plan) rulesOver(id Identifier) ([]*state.Rule, error) {
 	rules, err := p.View.RulesOver(state.RuleScope{Warehouse: p.wh.Name, Namespace: id.Namespace, Entry: id.Name})
@@ -77,14 +79,14 @@ func (p *plan) rulesOver(id Identifier) ([]*state.Rule, error) {
 }
 
 // requireUsable refuses new columns with which a mask or filter would keep their writer from filling and dropping a table or view.
-func (p *plan) requireUsable(id Identifier, kind ObjectKind, next hasLineage) error {
+func (p *plan) requireUsable(id Identifier, kind ObjectKind, next hasSchemaHistory) error {
 	return p.may.RequireUsable(id.Path(), kind == ViewObject, columnsOf(next))
 }
 
 // columnsOf returns a function that reads all names that an object's columns have had.
-func columnsOf(o hasLineage) func() ([]string, error) {
+func columnsOf(o hasSchemaHistory) func() ([]string, error) {
 	return func() ([]string, error) {
-		l, err := o.Lineage()
+		l, err := o.SchemaHistory()
 		if err != nil {
 			return nil, metadata.Refusal(err)
 		}
@@ -108,16 +110,16 @@ func (p *plan) protectViewColumns(id Identifier, base, next *iceberg.View) error
 }
 
 // checkRulesStay refuses to forget the old name by which a mask or filter still applies, unless the new name has the same rule.
-func (p *plan) checkRulesStay(id Identifier, base, next hasLineage) error {
+func (p *plan) checkRulesStay(id Identifier, base, next hasSchemaHistory) error {
 	rules, err := p.rulesOver(id)
 	if len(rules) == 0 {
 		return err
 	}
-	before, err := base.Lineage()
+	before, err := base.SchemaHistory()
 	if err != nil {
 		return metadata.Refusal(err)
 	}
-	after, err := next.Lineage()
+	after, err := next.SchemaHistory()
 	if err != nil {
 		return metadata.Refusal(err)
 	}
@@ -145,7 +147,7 @@ func (p *plan) checkRulesStay(id Identifier, base, next hasLineage) error {
 func (p *plan) liftedPolicySets(o *object, to Identifier, labels *state.Labels) ([]string, error) {
 	var viewColumns func() ([]string, error)
 	if o.kind == ViewObject {
-		viewColumns = columnsOf(storedLineage{o, p.View})
+		viewColumns = columnsOf(storedSchemaHistory{o, p.View})
 	}
 	sets, err := p.may.LiftedPolicySets(p.View, p.wh.Name, o.path, to.Path(), o.labels, labels, viewColumns)
 	if err != nil || o.dropped == nil {
@@ -161,7 +163,7 @@ func (p *plan) liftedPolicySets(o *object, to Identifier, labels *state.Labels) 
 }
 
 // fieldsOf returns the ids of the fields that a rule names.
-func fieldsOf(rule *state.Rule, l *types.Lineage) []int {
+func fieldsOf(rule *state.Rule, l *types.SchemaHistory) []int {
 	if rule.GetNested() {
 		return l.IDsAnywhere(rule.GetColumn())
 	}

@@ -44,14 +44,14 @@ func foldedIDs(schemas ...*SchemaIndex) map[string][]int {
 	return out
 }
 
-// LineageOfView returns a view's current schema, with the names that its columns had in all of the view's schemas.
-func LineageOfView(schema *Schema, all []*Schema) (*Lineage, error) {
+// SchemaHistoryOfView returns a view's current schema, with the names that its columns had in all of the view's schemas.
+func SchemaHistoryOfView(schema *Schema, all []*Schema) (*SchemaHistory, error) {
 	current, err := schema.Index()
 	if err != nil {
 		return nil, err
 	}
 	today := foldedIDs(current)
-	l := &Lineage{schemas: []*SchemaIndex{current}, current: current, bytes: len(schema.raw), names: foldedIDs(current)}
+	l := &SchemaHistory{schemas: []*SchemaIndex{current}, current: current, bytes: len(schema.raw), names: foldedIDs(current)}
 	for _, s := range all {
 		b, err := s.Index()
 		if err != nil {
@@ -73,17 +73,17 @@ func LineageOfView(schema *Schema, all []*Schema) (*Lineage, error) {
 }
 
 // Had reports whether a column ever had this path, in any letter case.
-func (l *Lineage) Had(path string) bool {
+func (l *SchemaHistory) Had(path string) bool {
 	_, ok := l.names[FoldName(path)]
 	return ok
 }
 
 // Names returns the folded paths of all columns that the table has had, in order.
-func (l *Lineage) Names() []string { return slices.Sorted(maps.Keys(l.names)) }
+func (l *SchemaHistory) Names() []string { return slices.Sorted(maps.Keys(l.names)) }
 
-// LineageOfNames returns a lineage without schemas. Only its methods Had and HadAnywhere are useful.
-func LineageOfNames(folded []string) *Lineage {
-	l := &Lineage{names: make(map[string][]int, len(folded))}
+// SchemaHistoryOfNames returns a lineage without schemas. Only its methods Had and HadAnywhere are useful.
+func SchemaHistoryOfNames(folded []string) *SchemaHistory {
+	l := &SchemaHistory{names: make(map[string][]int, len(folded))}
 	for _, name := range folded {
 		l.names[name] = nil
 	}
@@ -91,7 +91,7 @@ func LineageOfNames(folded []string) *Lineage {
 }
 
 // ColumnsLike is ColumnsNamed in any letter case. An unknown name is no error.
-func (l *Lineage) ColumnsLike(path string) (out []Column, _ error) {
+func (l *SchemaHistory) ColumnsLike(path string) (out []Column, _ error) {
 	for _, id := range l.names[FoldName(path)] {
 		c, err := l.ColumnByID(id)
 		if err != nil {
@@ -103,10 +103,10 @@ func (l *Lineage) ColumnsLike(path string) (out []Column, _ error) {
 }
 
 // IDs returns the ids of the fields that ever had a path, in any letter case.
-func (l *Lineage) IDs(path string) []int { return l.names[FoldName(path)] }
+func (l *SchemaHistory) IDs(path string) []int { return l.names[FoldName(path)] }
 
 // PathOf returns the last path of a field, or "" if no schema has it.
-func (l *Lineage) PathOf(id int) string {
+func (l *SchemaHistory) PathOf(id int) string {
 	for _, b := range slices.Backward(l.schemas) {
 		if f := b.FieldByID(id); f != nil {
 			return f.Path
@@ -116,7 +116,7 @@ func (l *Lineage) PathOf(id int) string {
 }
 
 // CurrentPathOf returns the path of a field in the current schema, or "" if that lacks it.
-func (l *Lineage) CurrentPathOf(id int) string {
+func (l *SchemaHistory) CurrentPathOf(id int) string {
 	if f := l.current.FieldByID(id); f != nil {
 		return f.Path
 	}

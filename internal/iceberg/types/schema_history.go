@@ -8,9 +8,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// Lineage holds all schemas of a table. It resolves a column name to every field that
+// SchemaHistory holds all schemas of a table. It resolves a column name to every field that
 // ever had this name. It is immutable.
-type Lineage struct {
+type SchemaHistory struct {
 	schemas []*SchemaIndex // oldest first
 	current *SchemaIndex
 	bytes   int
@@ -31,9 +31,9 @@ type Column struct {
 	Required bool
 }
 
-// ParseLineage reads the stored JSON array of a table's schemas.
-func ParseLineage(schemas []byte, currentID int) (*Lineage, error) {
-	l := &Lineage{bytes: len(schemas)}
+// ParseSchemaHistory reads the stored JSON array of a table's schemas.
+func ParseSchemaHistory(schemas []byte, currentID int) (*SchemaHistory, error) {
+	l := &SchemaHistory{bytes: len(schemas)}
 	items := jsonread.WalkArray(schemas)
 	for items.Next() {
 		s, err := StoredSchema(items.Value)
@@ -57,19 +57,19 @@ func ParseLineage(schemas []byte, currentID int) (*Lineage, error) {
 }
 
 // WithLater returns a lineage that also has the schemas of a later version of the table. The current schema stays.
-func (l *Lineage) WithLater(later *Lineage) *Lineage {
+func (l *SchemaHistory) WithLater(later *SchemaHistory) *SchemaHistory {
 	all := slices.Concat(l.schemas, later.schemas)
-	return &Lineage{schemas: all, current: l.current, bytes: l.bytes + later.bytes, names: foldedIDs(all...)}
+	return &SchemaHistory{schemas: all, current: l.current, bytes: l.bytes + later.bytes, names: foldedIDs(all...)}
 }
 
 // Bytes returns the approximate memory size. A decoded schema takes about six times the
 // size of its JSON.
-func (l *Lineage) Bytes() int { return 6 * l.bytes }
+func (l *SchemaHistory) Bytes() int { return 6 * l.bytes }
 
 // ColumnsNamed returns all fields that ever had this name, ordered by id. The name is the
 // full path with dots. It returns an error if no schema has the name, or if the field is
 // within a list or a map.
-func (l *Lineage) ColumnsNamed(path string) ([]Column, error) {
+func (l *SchemaHistory) ColumnsNamed(path string) ([]Column, error) {
 	var ids []int
 	for _, id := range l.IDs(path) {
 		hasExactPath := func(b *SchemaIndex) bool {
@@ -96,7 +96,7 @@ func (l *Lineage) ColumnsNamed(path string) ([]Column, error) {
 }
 
 // ColumnByID returns a field, or nil if no schema has it. It returns an error if the field is within a list or a map.
-func (l *Lineage) ColumnByID(id int) (*Column, error) {
+func (l *SchemaHistory) ColumnByID(id int) (*Column, error) {
 	out := &Column{ID: id}
 	for _, b := range l.schemas {
 		i, ok := b.byID[id]
@@ -120,7 +120,7 @@ func (l *Lineage) ColumnByID(id int) (*Column, error) {
 
 // Within reports whether one field contains another: always if this holds in all schemas
 // that have the inner field, ever if it holds in at least one.
-func (l *Lineage) Within(inner, outer int) (always, ever bool) {
+func (l *SchemaHistory) Within(inner, outer int) (always, ever bool) {
 	always = true
 	for _, b := range l.schemas {
 		i, ok := b.byID[inner]
@@ -137,7 +137,7 @@ func (l *Lineage) Within(inner, outer int) (always, ever bool) {
 }
 
 // HasMovedField reports whether a field contains another one in some of that one's schemas, but not in all.
-func (l *Lineage) HasMovedField(outer int) bool {
+func (l *SchemaHistory) HasMovedField(outer int) bool {
 	seen := map[int]bool{}
 	for _, b := range l.schemas {
 		for id := range b.byID {
@@ -154,7 +154,7 @@ func (l *Lineage) HasMovedField(outer int) bool {
 
 // currentField returns the current field with this name. It returns an error if the name
 // is ambiguous across schemas or the column was dropped.
-func (l *Lineage) currentField(path string) (Field, error) {
+func (l *SchemaHistory) currentField(path string) (Field, error) {
 	columns, err := l.ColumnsNamed(path)
 	if err != nil {
 		return Field{}, err

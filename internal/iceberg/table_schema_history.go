@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// ReadLineage reads the schemas of a table's metadata document; see Table.Pieces.
-func ReadLineage(pieces ...[]byte) (*types.Lineage, error) {
+// ReadSchemaHistory reads the schemas of a table's metadata document; see Table.Pieces.
+func ReadSchemaHistory(pieces ...[]byte) (*types.SchemaHistory, error) {
 	document := withoutHistory(pieces)
 	var schemas, current []byte
 	c := jsonread.WalkObject(document)
@@ -25,29 +25,31 @@ func ReadLineage(pieces ...[]byte) (*types.Lineage, error) {
 	if c.Bad || schemas == nil || !ok {
 		return nil, formaterr.Corrupt(formaterr.Invalidf("Document has no schemas: %s", jsonread.Excerpt(document)))
 	}
-	return types.ParseLineage(schemas, int(id))
+	return types.ParseSchemaHistory(schemas, int(id))
 }
 
-// Lineage returns the view's current schema, with the earlier names of its columns. Engines number the columns of each version
+// SchemaHistory returns the view's current schema, with the earlier names of its columns. Engines number the columns of each version
 // anew. So a column counts as renamed only if its name is gone, and a new name has its id.
-func (v *View) Lineage() (*types.Lineage, error) {
+func (v *View) SchemaHistory() (*types.SchemaHistory, error) {
 	schema := v.Schema()
 	if schema == nil {
 		return nil, formaterr.Corrupt(formaterr.Invalidf("View has no schema for its current version"))
 	}
-	return types.LineageOfView(schema, v.schemas)
+	return types.SchemaHistoryOfView(schema, v.schemas)
 }
 
-// Lineage returns the schemas of the table.
-func (t *Table) Lineage() (*types.Lineage, error) { return ReadLineage(t.Pieces(false)...) }
+// SchemaHistory returns the schemas of the table.
+func (t *Table) SchemaHistory() (*types.SchemaHistory, error) {
+	return ReadSchemaHistory(t.Pieces(false)...)
+}
 
-// ReadViewLineage is View.Lineage for a view's document.
-func ReadViewLineage(document []byte) (*types.Lineage, error) {
+// ReadViewSchemaHistory is View.Lineage for a view's document.
+func ReadViewSchemaHistory(document []byte) (*types.SchemaHistory, error) {
 	v, err := ParseView(document)
 	if err != nil {
 		return nil, err
 	}
-	return v.Lineage()
+	return v.SchemaHistory()
 }
 
 // WithSchemasOf returns the view as if the schemas of an earlier version had not expired, or nil if none has.

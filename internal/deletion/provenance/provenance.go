@@ -1,5 +1,5 @@
-// Package lineage finds the commits of other catalogs among a table's metadata files.
-package lineage
+// Package provenance finds the commits of other catalogs among a table's metadata files.
+package provenance
 
 import (
 	"context"

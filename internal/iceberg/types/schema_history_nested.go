@@ -7,7 +7,7 @@ import (
 
 // NestedPaths returns the folded paths, in order, of the nested fields whose path ever ended in this one. The element of
 // a list and the key and value of a map have no names of their own, so "value" does not match each map.
-func (l *Lineage) NestedPaths(path string) (out []string) {
+func (l *SchemaHistory) NestedPaths(path string) (out []string) {
 	l.findDotted.Do(func() {
 		for name := range l.names {
 			if strings.Contains(name, ".") {
@@ -31,7 +31,7 @@ func (l *Lineage) NestedPaths(path string) (out []string) {
 	return out
 }
 
-func (l *Lineage) hasOwnName(id int) bool {
+func (l *SchemaHistory) hasOwnName(id int) bool {
 	return slices.ContainsFunc(l.schemas, func(b *SchemaIndex) bool {
 		f := b.FieldByID(id)
 		return f != nil && (f.Parent < 0 || b.Fields[f.Parent].Type.Kind == KindStruct)
@@ -39,10 +39,12 @@ func (l *Lineage) hasOwnName(id int) bool {
 }
 
 // HadAnywhere is Had, also for nested fields.
-func (l *Lineage) HadAnywhere(path string) bool { return l.Had(path) || len(l.NestedPaths(path)) > 0 }
+func (l *SchemaHistory) HadAnywhere(path string) bool {
+	return l.Had(path) || len(l.NestedPaths(path)) > 0
+}
 
 // IDsAnywhere is IDs, also for nested fields.
-func (l *Lineage) IDsAnywhere(path string) []int {
+func (l *SchemaHistory) IDsAnywhere(path string) []int {
 	ids := slices.Clone(l.IDs(path))
 	for _, nested := range l.NestedPaths(path) {
 		ids = append(ids, l.names[nested]...)
@@ -52,7 +54,7 @@ func (l *Lineage) IDsAnywhere(path string) []int {
 
 // Maskable returns the fields that a reader must mask to hide a field: the field itself, or the outermost list or map
 // around it. There are several only if the field was moved.
-func (l *Lineage) Maskable(id int) (ids []int) {
+func (l *SchemaHistory) Maskable(id int) (ids []int) {
 	for _, b := range l.schemas {
 		i, ok := b.byID[id]
 		if !ok {
