@@ -34,7 +34,7 @@ type handshakes struct {
 	identity    *identity
 	admission   *admission
 	termHistory *termHistory
-	witness     *witness
+	divergence  *divergenceDetector
 	log         *raftstore.Log
 	caller      *calls.Caller
 	// raft is nil until it has started. It may dial before that.
@@ -67,7 +67,7 @@ func (h *handshakes) introduce(to string) *Introduction {
 	applied, _ := h.termHistory.machine.Applied()
 	own := &Introduction{
 		Id: h.self, To: to, ClusterId: h.identity.clusterID(), Recovered: h.identity.recovered.Load(), HasLog: r.LastIndex() > 0,
-		Leads: h.leadingTerm() > 0, Spans: spans, Remembered: h.witness.markOf(to), Readmitted: h.admission.readmitted.Load(),
+		Leads: h.leadingTerm() > 0, Spans: spans, Remembered: h.divergence.markOf(to), Readmitted: h.admission.readmitted.Load(),
 	}
 	if own.GetHasLog() {
 		// The term is read last, so each entry of the spans was committed in it or before.
@@ -128,7 +128,7 @@ func (h *handshakes) compare(own, peer *Introduction) (lacks uint64, err error) 
 		}
 	}
 	if lacks > 0 {
-		if h.witness.recordConflict(peer.GetId(), lacks) {
+		if h.divergence.recordConflict(peer.GetId(), lacks) {
 			h.logger.Error(lostChangesWarning, "id", peer.GetId(), "index", lacks)
 			wake.One(h.roundSoon)
 			wake.One(h.saveSoon)
@@ -136,7 +136,7 @@ func (h *handshakes) compare(own, peer *Introduction) (lacks uint64, err error) 
 		return lacks, fmt.Errorf("%s, entry %d: %w", peer.GetId(), lacks, errConflict)
 	}
 	h.checkOwnMark(peer)
-	h.witness.recordMark(peer)
+	h.divergence.recordMark(peer)
 	if sameCluster && peer.GetLeads() {
 		h.termHistory.adopt(peer.GetSpans())
 	}
@@ -216,6 +216,6 @@ func (h *handshakes) run(ctx context.Context, members func() ([]raft.Server, err
 			}
 			return err // the next round tries again
 		})
-		h.witness.keepOnly(servers)
+		h.divergence.keepOnly(servers)
 	}
 }

@@ -334,8 +334,8 @@ func (x *TermHistoryNote) GetSpans() []*TermSpan {
 	return nil
 }
 
-// WitnessNote is what a node knows of the members, on disk.
-type WitnessNote struct {
+// DivergenceNote is what a node knows of the members, on disk.
+type DivergenceNote struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Marks map[string]*LogMark    `protobuf:"bytes,1,rep,name=marks,proto3" json:"marks,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The members whose committed entries differ from this node's, each with such an entry.
@@ -346,20 +346,20 @@ type WitnessNote struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *WitnessNote) Reset() {
-	*x = WitnessNote{}
+func (x *DivergenceNote) Reset() {
+	*x = DivergenceNote{}
 	mi := &file_cluster_handshake_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *WitnessNote) String() string {
+func (x *DivergenceNote) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*WitnessNote) ProtoMessage() {}
+func (*DivergenceNote) ProtoMessage() {}
 
-func (x *WitnessNote) ProtoReflect() protoreflect.Message {
+func (x *DivergenceNote) ProtoReflect() protoreflect.Message {
 	mi := &file_cluster_handshake_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -371,26 +371,26 @@ func (x *WitnessNote) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use WitnessNote.ProtoReflect.Descriptor instead.
-func (*WitnessNote) Descriptor() ([]byte, []int) {
+// Deprecated: Use DivergenceNote.ProtoReflect.Descriptor instead.
+func (*DivergenceNote) Descriptor() ([]byte, []int) {
 	return file_cluster_handshake_proto_rawDescGZIP(), []int{4}
 }
 
-func (x *WitnessNote) GetMarks() map[string]*LogMark {
+func (x *DivergenceNote) GetMarks() map[string]*LogMark {
 	if x != nil {
 		return x.Marks
 	}
 	return nil
 }
 
-func (x *WitnessNote) GetConflicts() map[string]uint64 {
+func (x *DivergenceNote) GetConflicts() map[string]uint64 {
 	if x != nil {
 		return x.Conflicts
 	}
 	return nil
 }
 
-func (x *WitnessNote) GetOldCopy() bool {
+func (x *DivergenceNote) GetOldCopy() bool {
 	if x != nil {
 		return x.OldCopy
 	}
@@ -430,10 +430,10 @@ const file_cluster_handshake_proto_rawDesc = "" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\"F\n" +
 	"\x0fTermHistoryNote\x123\n" +
-	"\x05spans\x18\x01 \x03(\v2\x1d.floeberg.cluster.v1.TermSpanR\x05spans\"\xd0\x02\n" +
-	"\vWitnessNote\x12A\n" +
-	"\x05marks\x18\x01 \x03(\v2+.floeberg.cluster.v1.WitnessNote.MarksEntryR\x05marks\x12M\n" +
-	"\tconflicts\x18\x02 \x03(\v2/.floeberg.cluster.v1.WitnessNote.ConflictsEntryR\tconflicts\x12\x19\n" +
+	"\x05spans\x18\x01 \x03(\v2\x1d.floeberg.cluster.v1.TermSpanR\x05spans\"\xd9\x02\n" +
+	"\x0eDivergenceNote\x12D\n" +
+	"\x05marks\x18\x01 \x03(\v2..floeberg.cluster.v1.DivergenceNote.MarksEntryR\x05marks\x12P\n" +
+	"\tconflicts\x18\x02 \x03(\v22.floeberg.cluster.v1.DivergenceNote.ConflictsEntryR\tconflicts\x12\x19\n" +
 	"\bold_copy\x18\x03 \x01(\bR\aoldCopy\x1aV\n" +
 	"\n" +
 	"MarksEntry\x12\x10\n" +
@@ -461,18 +461,18 @@ var file_cluster_handshake_proto_goTypes = []any{
 	(*TermSpan)(nil),        // 1: floeberg.cluster.v1.TermSpan
 	(*LogMark)(nil),         // 2: floeberg.cluster.v1.LogMark
 	(*TermHistoryNote)(nil), // 3: floeberg.cluster.v1.TermHistoryNote
-	(*WitnessNote)(nil),     // 4: floeberg.cluster.v1.WitnessNote
-	nil,                     // 5: floeberg.cluster.v1.WitnessNote.MarksEntry
-	nil,                     // 6: floeberg.cluster.v1.WitnessNote.ConflictsEntry
+	(*DivergenceNote)(nil),  // 4: floeberg.cluster.v1.DivergenceNote
+	nil,                     // 5: floeberg.cluster.v1.DivergenceNote.MarksEntry
+	nil,                     // 6: floeberg.cluster.v1.DivergenceNote.ConflictsEntry
 }
 var file_cluster_handshake_proto_depIdxs = []int32{
 	1, // 0: floeberg.cluster.v1.Introduction.spans:type_name -> floeberg.cluster.v1.TermSpan
 	2, // 1: floeberg.cluster.v1.Introduction.own:type_name -> floeberg.cluster.v1.LogMark
 	2, // 2: floeberg.cluster.v1.Introduction.remembered:type_name -> floeberg.cluster.v1.LogMark
 	1, // 3: floeberg.cluster.v1.TermHistoryNote.spans:type_name -> floeberg.cluster.v1.TermSpan
-	5, // 4: floeberg.cluster.v1.WitnessNote.marks:type_name -> floeberg.cluster.v1.WitnessNote.MarksEntry
-	6, // 5: floeberg.cluster.v1.WitnessNote.conflicts:type_name -> floeberg.cluster.v1.WitnessNote.ConflictsEntry
-	2, // 6: floeberg.cluster.v1.WitnessNote.MarksEntry.value:type_name -> floeberg.cluster.v1.LogMark
+	5, // 4: floeberg.cluster.v1.DivergenceNote.marks:type_name -> floeberg.cluster.v1.DivergenceNote.MarksEntry
+	6, // 5: floeberg.cluster.v1.DivergenceNote.conflicts:type_name -> floeberg.cluster.v1.DivergenceNote.ConflictsEntry
+	2, // 6: floeberg.cluster.v1.DivergenceNote.MarksEntry.value:type_name -> floeberg.cluster.v1.LogMark
 	7, // [7:7] is the sub-list for method output_type
 	7, // [7:7] is the sub-list for method input_type
 	7, // [7:7] is the sub-list for extension type_name

@@ -14,14 +14,14 @@ import (
 // The notes of memory.
 const (
 	termHistoryNote = "lineage"
-	witnessNote     = "witness"
+	divergenceNote  = "witness"
 )
 
 // memory keeps the results of handshakes on disk. No commit waits for it, because a lost result causes no false alarm.
 type memory struct {
 	notes       notes
 	termHistory *termHistory
-	witness     *witness
+	divergence  *divergenceDetector
 	admission   *admission
 	// failing reports whether the log can't be written.
 	failing  func() bool
@@ -34,9 +34,9 @@ type memory struct {
 
 // load reads the notes, before the node takes part in Raft.
 func (m *memory) load() error {
-	spans, peers := &TermHistoryNote{}, &WitnessNote{}
+	spans, peers := &TermHistoryNote{}, &DivergenceNote{}
 	m.saved = make(map[string][]byte)
-	for name, note := range map[string]proto.Message{termHistoryNote: spans, witnessNote: peers} {
+	for name, note := range map[string]proto.Message{termHistoryNote: spans, divergenceNote: peers} {
 		data, err := m.notes.Note(name)
 		if err != nil {
 			return err
@@ -47,7 +47,7 @@ func (m *memory) load() error {
 		m.saved[name] = data
 	}
 	m.termHistory.add(spans.GetSpans()...)
-	m.witness.load(peers)
+	m.divergence.load(peers)
 	m.admission.oldCopy.Store(peers.GetOldCopy())
 	return nil
 }
@@ -76,10 +76,10 @@ func (m *memory) save() {
 		last.Last = max(last.GetFirst(), last.GetOpenedAt())
 		spans[n-1] = last
 	}
-	peers := m.witness.export()
+	peers := m.divergence.export()
 	peers.OldCopy = m.admission.oldCopy.Load()
 	m.saveNote(termHistoryNote, &TermHistoryNote{Spans: spans})
-	m.saveNote(witnessNote, peers)
+	m.saveNote(divergenceNote, peers)
 }
 
 func (m *memory) saveNote(name string, note proto.Message) {

@@ -69,17 +69,17 @@ func TestOldCopyAbstains(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{})
 		identified(c)
 		whole := c.Leader()
-		old, witness := (whole+1)%3, (whole+2)%3
+		old, observer := (whole+1)%3, (whole+2)%3
 		putBack := copyFolder(t, c, old)
 		putMany(t, c.Node(whole), "seen", 3)
 		time.Sleep(5 * time.Second)
-		c.KillNode(witness)
+		c.KillNode(observer)
 		putMany(t, c.Node(whole), "gold", 5)
 		c.KillNodes(whole, old)
 		putBack()
 		for range 2 {
 			c.StartNode(old)
-			c.StartNode(witness)
+			c.StartNode(observer)
 			time.Sleep(5 * time.Second)
 			if err := c.Node(old).Ready(); err == nil || !strings.Contains(err.Error(), "old copy") {
 				t.Fatalf("the old copy is ready: %v", err)
@@ -87,13 +87,13 @@ func TestOldCopyAbstains(t *testing.T) {
 			if err := c.Node(old).ReadyForReads(); err == nil {
 				t.Error("the old copy is ready for stale reads")
 			}
-			if leader := c.Node(witness).LeaderID(); leader != "" {
+			if leader := c.Node(observer).LeaderID(); leader != "" {
 				t.Fatalf("%s was elected", leader)
 			}
-			if text := warningsOf(t, c.Node(witness)); !strings.Contains(text, "old copy") {
+			if text := warningsOf(t, c.Node(observer)); !strings.Contains(text, "old copy") {
 				t.Errorf("warnings: %s", text)
 			}
-			c.KillNodes(old, witness)
+			c.KillNodes(old, observer)
 		}
 		// The old copy knows it without the witness.
 		c.StartNode(old)

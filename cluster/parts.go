@@ -29,13 +29,13 @@ func newNode(opts *Options, machine Machine) *Node {
 // makeHandshakes makes the handshakes and loads their notes. Raft needs them for its first stream.
 func (n *Node) makeHandshakes() error {
 	saveSoon := make(chan struct{}, 1)
-	terms, members := &termHistory{machine: n.machine, saveSoon: saveSoon}, newWitness()
+	terms, members := &termHistory{machine: n.machine, saveSoon: saveSoon}, newDivergenceDetector()
 	n.handshakes = &handshakes{
-		self: n.opts.ID, identity: n.identity, admission: n.admission, termHistory: terms, witness: members, log: n.store.Log(),
+		self: n.opts.ID, identity: n.identity, admission: n.admission, termHistory: terms, divergence: members, log: n.store.Log(),
 		caller: n.caller, stop: n.stopForLoss, saveSoon: saveSoon, roundSoon: make(chan struct{}, 1), logger: n.logger,
 	}
 	n.memory = &memory{
-		notes: n.store, termHistory: terms, witness: members, admission: n.admission, failing: n.store.Writes().Failing,
+		notes: n.store, termHistory: terms, divergence: members, admission: n.admission, failing: n.store.Writes().Failing,
 		saveSoon: saveSoon, logger: n.logger,
 	}
 	n.admission.floor.notes = n.store

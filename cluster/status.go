@@ -144,7 +144,7 @@ func (n *Node) handleStatus(_ context.Context, req *StatusRequest) (*StatusRespo
 		resp.LastTerm = n.lastTerm()
 		resp.OffersTakeover = n.takeover.isOffered(s.Term)
 	}
-	lost := kindChangesLost.Problems(n.handshakes.witness.warnings()...)
+	lost := kindChangesLost.Problems(n.handshakes.divergence.warnings()...)
 	resp.LacksCommitted = len(lost) > 0
 	resp.Problems, resp.Warnings = encodeProblems(slices.Concat(wrongClock, lost, n.machineProblems()))
 	return resp, nil
@@ -217,7 +217,7 @@ func (n *Node) Stats() (Stats, error) {
 	if v := n.Verified(); v != nil {
 		f.Different, f.VerifiedIndex = len(v.Different()), v.Index
 	}
-	f.Different = max(f.Different, len(n.handshakes.witness.warnings()))
+	f.Different = max(f.Different, len(n.handshakes.divergence.warnings()))
 	var err error
 	f.LogFirst, err = n.logFirst.Get(time.Second, n.store.Log().FirstIndex) // a write holds its lock
 	return f, err

@@ -42,7 +42,7 @@ const (
 	whole = "whole"
 	// refused: the damaged node stopped, and the repair in its message worked.
 	refused = "refused"
-	// reported: commits were lost, and the node that has them says so and keeps them; see runWithoutWitness.
+	// reported: commits were lost, and the node that has them says so and keeps them; see runWithoutObserver.
 	reported = "reported"
 )
 

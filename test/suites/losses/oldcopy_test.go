@@ -20,9 +20,9 @@ func (tr *trial) isOldCopy() bool {
 	return tr.loss.Kind == damage.Older && (tr.loss.Path == "." || tr.loss.Path == "raft" && !tr.from.snapshots)
 }
 
-// runWithoutWitness is the one loss that no node can prevent: an old copy forms a majority with a node that has been down
+// runWithoutObserver is the one loss that no node can prevent: an old copy forms a majority with a node that has been down
 // since before the copy. When the node with the later commits returns, it must stop, name the loss, and keep them.
-func (tr *trial) runWithoutWitness() string {
+func (tr *trial) runWithoutObserver() string {
 	holder := 3 - tr.victim - tr.from.third
 	tr.acknowledged = append(commits{}, tr.shown[tr.victim]...)
 	tr.start(tr.from.third)

@@ -68,7 +68,7 @@ func (tr *trial) run(o others) string {
 	if tr.isOldCopy() {
 		tr.shown[tr.victim] = tr.from.shownByCopy[tr.victim]
 		if o == behind {
-			return tr.runWithoutWitness()
+			return tr.runWithoutObserver()
 		}
 	}
 	switch o {

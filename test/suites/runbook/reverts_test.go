@@ -18,20 +18,20 @@ func TestRunbookOldCopy(t *testing.T) {
 	t.Parallel()
 	m := prepare(t, 3).boot()
 	m.twice(func() {
-		witness, down, old := m.Nodes[0], m.Nodes[1], m.Nodes[2]
+		observer, down, old := m.Nodes[0], m.Nodes[1], m.Nodes[2]
 		m.stop(old)
 		revert := m.copyDisks(old)
 		m.start(old)
 		m.awaitReady(old)
 		m.kill(down)
-		m.showProgress(old, witness)
+		m.showProgress(old, observer)
 		m.kill(old)
 		revert()
 		m.start(old)
-		m.awaitWarning(witness, "started from an old copy")
+		m.awaitWarning(observer, "started from an old copy")
 		s := m.open(operations, "A node is an old copy")
 		s.wantUnfinished()
-		s.asRoot(witness, down)
+		s.asRoot(observer, down)
 		s.finish()
 	})
 }

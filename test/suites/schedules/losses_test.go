@@ -112,12 +112,12 @@ func (r *run) rollBackSeen() {
 }
 
 // forgetChanges makes a node forget changes that only it and a witness have, and leaves it with the third node.
-func (r *run) forgetChanges(forgets, witness, behind *node, seen bool) {
+func (r *run) forgetChanges(forgets, observer, behind *node, seen bool) {
 	r.end(behind)
 	common := max(r.model.shownBy(behind.id).index, r.model.shownBy(forgets.id).index)
 	r.pause(between(r.random, 500*time.Millisecond, 2*time.Second))
-	r.end(witness)
-	witness.hasOnlyCopy = !seen && r.model.shownBy(witness.id).index > common
+	r.end(observer)
+	observer.hasOnlyCopy = !seen && r.model.shownBy(observer.id).index > common
 	r.end(forgets)
 	r.lose(forgets, wholeFolder, !seen)
 	r.start(forgets)

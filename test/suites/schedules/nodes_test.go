@@ -259,13 +259,13 @@ func (r *run) detach(n *node) {
 func (r *run) refuses(n *node, err error) {
 	n.refusal = err
 	r.journal.step("refusal", "%s: %v", n, err)
-	isWitness := r.model.mayFork() && strings.Contains(err.Error(), cluster.ErrLostChanges.Error())
+	isObserver := r.model.mayFork() && strings.Contains(err.Error(), cluster.ErrLostChanges.Error())
 	// An unnoticed old copy can vote twice in a term. Both histories then have the same terms, and only their states differ.
 	hasOtherHistory := r.model.isForked() && strings.Contains(err.Error(), cluster.ErrDiverged.Error())
-	if !n.damaged && !isWitness && !hasOtherHistory {
+	if !n.damaged && !isObserver && !hasOtherHistory {
 		r.journal.violation("false alarm: %s has lost nothing", n)
 	}
-	if isWitness && (n.reverted || n.hasOnlyCopy) { // Its entries may change no table, so the model can't see their loss.
+	if isObserver && (n.reverted || n.hasOnlyCopy) { // Its entries may change no table, so the model can't see their loss.
 		r.model.update(func() { r.model.contradiction(r.model.current, "%s has entries that the others lack", n) })
 	}
 }

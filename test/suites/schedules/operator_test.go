@@ -65,11 +65,11 @@ func (r *run) mend() {
 // demandWhole follows the advice of the nodes until all are ready voters with equal states.
 func (r *run) demandWhole() {
 	led := time.Now()
-	var witnesses []*node
+	var observers []*node
 	r.await("a whole cluster", func() string {
 		for _, n := range r.nodes {
 			if n.refusal != nil && !n.damaged {
-				witnesses = append(witnesses, n)
+				observers = append(observers, n)
 			}
 		}
 		leader := r.pick(isLeader)
@@ -83,8 +83,8 @@ func (r *run) demandWhole() {
 		led = time.Now()
 		return r.repair(leader)
 	})
-	if len(witnesses) > 0 && !r.model.isForked() {
-		r.fatalf("false alarm: %s has lost nothing, and the cluster has lost nothing either", witnesses[0])
+	if len(observers) > 0 && !r.model.isForked() {
+		r.fatalf("false alarm: %s has lost nothing, and the cluster has lost nothing either", observers[0])
 	}
 	for _, n := range r.nodes {
 		n.hasOnlyCopy = false

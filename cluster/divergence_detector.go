@@ -11,26 +11,26 @@ import (
 	"github.com/floeberg/floeberg/cluster/raftstore"
 )
 
-// witness remembers how far each member has come, and which members have committed other entries than this node.
-type witness struct {
+// divergenceDetector remembers how far each member has come, and which members have committed other entries than this node.
+type divergenceDetector struct {
 	mu        sync.Mutex
 	marks     map[string]*LogMark // the values never change
 	conflicts map[string]uint64
 }
 
-func newWitness() *witness {
-	return &witness{marks: make(map[string]*LogMark), conflicts: make(map[string]uint64)}
+func newDivergenceDetector() *divergenceDetector {
+	return &divergenceDetector{marks: make(map[string]*LogMark), conflicts: make(map[string]uint64)}
 }
 
 // markOf returns how far a member has come; nil if this node has not seen it.
-func (w *witness) markOf(id string) *LogMark {
+func (w *divergenceDetector) markOf(id string) *LogMark {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.marks[id]
 }
 
 // recordMark records a member whose entries agree with this node's. Its mark goes back only after a leader has admitted it again.
-func (w *witness) recordMark(peer *Introduction) {
+func (w *divergenceDetector) recordMark(peer *Introduction) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	id, now := peer.GetId(), peer.GetOwn()
@@ -43,7 +43,7 @@ func (w *witness) recordMark(peer *Introduction) {
 }
 
 // recordConflict records that a member has committed another entry at an index. It reports whether the conflict is new.
-func (w *witness) recordConflict(id string, index uint64) bool {
+func (w *divergenceDetector) recordConflict(id string, index uint64) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	_, known := w.conflicts[id]
@@ -52,7 +52,7 @@ func (w *witness) recordConflict(id string, index uint64) bool {
 }
 
 // keepOnly forgets the nodes that are no members.
-func (w *witness) keepOnly(servers []raft.Server) {
+func (w *divergenceDetector) keepOnly(servers []raft.Server) {
 	isGone := func(id string) bool {
 		_, in := find(servers, id)
 		return !in
@@ -64,7 +64,7 @@ func (w *witness) keepOnly(servers []raft.Server) {
 }
 
 // warnings returns a line for each member that has committed other entries than this node.
-func (w *witness) warnings() []string {
+func (w *divergenceDetector) warnings() []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var out []string
@@ -75,13 +75,13 @@ func (w *witness) warnings() []string {
 	return out
 }
 
-func (w *witness) export() *WitnessNote {
+func (w *divergenceDetector) export() *DivergenceNote {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return &WitnessNote{Marks: maps.Clone(w.marks), Conflicts: maps.Clone(w.conflicts)}
+	return &DivergenceNote{Marks: maps.Clone(w.marks), Conflicts: maps.Clone(w.conflicts)}
 }
 
-func (w *witness) load(note *WitnessNote) {
+func (w *divergenceDetector) load(note *DivergenceNote) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	maps.Copy(w.marks, note.GetMarks())
