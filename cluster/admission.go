@@ -33,9 +33,9 @@ type admission struct {
 	// oldCopy is set while this node has forgotten entries or votes, and may still count as a voter.
 	oldCopy atomic.Bool
 	// readmitted is set once a leader has made this process a nonvoter. Forgotten entries and votes no longer matter then.
-	readmitted atomic.Bool
-	changing   sync.Mutex // of these two
-	floor      floor
+	readmitted   atomic.Bool
+	changing     sync.Mutex // of these two
+	minVoteIndex minVoteIndex
 }
 
 // markOldCopy takes this node out of Raft until readmit. It reports whether that is a change. A node that was
@@ -48,7 +48,7 @@ func (a *admission) markOldCopy() bool {
 
 // readmit lets this node take part after a leader has made it a nonvoter, with the leader's commit index.
 func (a *admission) readmit(commitIndex uint64, clusterID string) error {
-	if err := a.floor.set(commitIndex, clusterID); err != nil {
+	if err := a.minVoteIndex.set(commitIndex, clusterID); err != nil {
 		return err
 	}
 	a.changing.Lock()

@@ -104,7 +104,7 @@ func (h *handshakes) handleHandshake(_ context.Context, peer *Introduction) (*In
 		return nil, fmt.Errorf("%w: %q", errOtherNode, peer.GetTo())
 	}
 	own := h.introduce(peer.GetId())
-	if err := h.admission.floor.check(max(own.GetOwn().GetIndex(), h.raft.Load().LastIndex()), peer); err != nil {
+	if err := h.admission.minVoteIndex.check(max(own.GetOwn().GetIndex(), h.raft.Load().LastIndex()), peer); err != nil {
 		return nil, err
 	}
 	if index := peer.GetLacks(); index > 0 && index <= lastOf(own.GetSpans()) {

@@ -38,8 +38,8 @@ func (n *Node) makeHandshakes() error {
 		notes: n.store, termHistory: terms, divergence: members, admission: n.admission, failing: n.store.Writes().Failing,
 		saveSoon: saveSoon, logger: n.logger,
 	}
-	n.admission.floor.notes = n.store
-	return errors.Join(n.memory.load(), n.admission.floor.load())
+	n.admission.minVoteIndex.notes = n.store
+	return errors.Join(n.memory.load(), n.admission.minVoteIndex.load())
 }
 
 // makeParts makes the parts that need raft and gossip. Each part gets only the parts and options that it uses.

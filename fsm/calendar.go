@@ -78,15 +78,15 @@ func (b *batch) leapFrom(fromMs uint64, off bool) error {
 // moveTimelineBack moves the history that is after nowMs back, as far as replicated time went back without the later gaps. Its times stay sorted.
 func (b *batch) moveTimelineBack(nowMs, byMs uint64, gaps calendar.Gaps) error {
 	var later []uint64
-	var floor uint64
+	var lowest uint64
 	if b.pos.past.OldestMs <= nowMs {
-		floor = b.pos.past.OldestMs
+		lowest = b.pos.past.OldestMs
 	}
 	err := eachEntry(b.rows, 0, func(e *state.TimelineEntry) (bool, error) {
 		if e.TimeMs > nowMs {
 			later = append(later, e.Revision)
 		} else {
-			floor = e.TimeMs
+			lowest = e.TimeMs
 		}
 		return true, nil
 	})
@@ -98,7 +98,7 @@ func (b *batch) moveTimelineBack(nowMs, byMs uint64, gaps calendar.Gaps) error {
 			return ms
 		}
 		back := byMs - min(gaps.After(ms), byMs)
-		return min(max(ms-min(back, ms), floor), nowMs)
+		return min(max(ms-min(back, ms), lowest), nowMs)
 	}
 	b.pos.past.OldestMs = move(b.pos.past.OldestMs)
 	for _, revision := range later {

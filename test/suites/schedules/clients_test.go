@@ -95,7 +95,7 @@ func (p *process) startClient(seeds *rand.Rand, request func(context.Context, *r
 
 // read reads the tables, and has the model check the result.
 func (p *process) read(ctx context.Context, c cluster.Consistency) (point, error) {
-	f := p.model.floorOf(p.id, c == cluster.Linearizable)
+	f := p.model.lowerBoundOf(p.id, c == cluster.Linearizable)
 	v, err := p.node.View(ctx, c, 0)
 	if err != nil {
 		return point{}, err

@@ -284,16 +284,16 @@ func (m *model) refused(node string, l *timeline, c *change) {
 	}
 }
 
-// floor is what a read must show, as of the moment at which it begins.
-type floor struct {
+// lowerBound is what a read must show, as of the moment at which it begins.
+type lowerBound struct {
 	shown point
 	known []point // of all lineages, because a new node has none yet; empty for a stale read
 }
 
-func (m *model) floorOf(node string, linearizable bool) floor {
+func (m *model) lowerBoundOf(node string, linearizable bool) lowerBound {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	f := floor{shown: m.shown[node]}
+	f := lowerBound{shown: m.shown[node]}
 	if linearizable {
 		for _, l := range m.timelines {
 			f.known = append(f.known, l.known)
@@ -304,7 +304,7 @@ func (m *model) floorOf(node string, linearizable bool) floor {
 
 // checkRead checks the result of a read. Not even a legitimate loss lets a node drop changes that it has shown: it is the
 // only witness of the loss.
-func (m *model) checkRead(node string, f floor, p point) {
+func (m *model) checkRead(node string, f lowerBound, p point) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !p.covers(f.shown) {
