@@ -15,7 +15,7 @@ import (
 // promotes nonvoters that have been fit for a while and, if RemoveDeadAfter is set,
 // removes voters that have been down for long.
 type autopilot struct {
-	// These are SurveyInterval, StabilizeAfter, RemoveDeadAfter and ProposeTimeout of Options.
+	// These are StatusInterval, StabilizeAfter, RemoveDeadAfter and ProposeTimeout of Options.
 	interval, stabilizeAfter, removeDeadAfter, timeout time.Duration
 
 	consensus interface {

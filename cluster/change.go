@@ -40,7 +40,7 @@ type changer struct {
 	configuration *configuration
 	records       *memberRecords
 	greeter       *greeter
-	survey        *survey
+	statusPoller  *statusPoller
 	voterCheck    *voterCheck
 	handOver      func(ctx context.Context, id string) error
 	finishUpgrade func(ctx context.Context) error
@@ -185,7 +185,7 @@ func (c *changer) add(ctx context.Context, b *basis, id, address string) error {
 	}
 	if known && string(was.Address) != address {
 		// The node at the old address may be the same one, reachable at both.
-		there, err := c.survey.status(ctx, id, string(was.Address))
+		there, err := c.statusPoller.status(ctx, id, string(was.Address))
 		if err == nil && there.GetClusterAddress() != address {
 			return refuse("%s is a member already, at %s, and responds there: each node needs an id of its own", id, was.Address)
 		}
@@ -278,7 +278,7 @@ func (c *changer) promote(ctx context.Context, b *basis, id string) error {
 	if isVoter(s) {
 		return c.records.put(ctx, id, nil)
 	}
-	member := c.survey.statuses(ctx, []raft.Server{s})[0]
+	member := c.statusPoller.statuses(ctx, []raft.Server{s})[0]
 	commit := c.consensus.commitIndex()
 	switch {
 	case member.err != nil:

@@ -24,7 +24,7 @@ func (c *clocks) set(i int, off time.Duration) { c[i].Store(int64(off)) }
 // longer for a leader.
 func (c *clocks) adjust(i int, o *cluster.Options) {
 	o.Wall = func() time.Time { return time.Now().Add(time.Duration(c[i].Load())) }
-	o.SurveyInterval = 20 * time.Millisecond
+	o.StatusInterval = 20 * time.Millisecond
 	if i > 0 {
 		o.HeartbeatTimeout = 2 * time.Second
 	}

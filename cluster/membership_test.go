@@ -19,7 +19,7 @@ import (
 // quick shortens the autopilot's intervals, and makes n1 bootstrap a cluster that the others join.
 func quick(founders int, more ...func(i int, o *cluster.Options)) func(int, *cluster.Options) {
 	return func(i int, o *cluster.Options) {
-		o.SurveyInterval, o.StabilizeAfter = 20*time.Millisecond, 100*time.Millisecond
+		o.StatusInterval, o.StabilizeAfter = 20*time.Millisecond, 100*time.Millisecond
 		o.BootstrapExpect = founders
 		switch {
 		case i >= founders:

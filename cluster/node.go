@@ -60,23 +60,23 @@ type Node struct {
 	succession    *succession
 
 	// These do the node's work.
-	greeter     *greeter
-	peers       *peers
-	survey      *survey
-	readIndexes *readIndexes
-	reads       *reads
-	probe       *probe
-	leaderLog   *leaderLog
-	proposals   *proposals
-	joining     *joining
-	handover    *handover
-	autopilot   *autopilot
-	memberCheck *memberCheck
-	upgrades    *upgrades
-	compaction  *compaction
-	diskGuard   *diskGuard
-	detector    *failureDetector
-	takeover    *takeover
+	greeter      *greeter
+	peers        *peers
+	statusPoller *statusPoller
+	readIndexes  *readIndexes
+	reads        *reads
+	probe        *probe
+	leaderLog    *leaderLog
+	proposals    *proposals
+	joining      *joining
+	handover     *handover
+	autopilot    *autopilot
+	memberCheck  *memberCheck
+	upgrades     *upgrades
+	compaction   *compaction
+	diskGuard    *diskGuard
+	detector     *failureDetector
+	takeover     *takeover
 
 	services      sync.Map // the Service for each name; see HandleService
 	leaderChanges atomic.Uint64

@@ -83,8 +83,8 @@ type Options struct {
 	// of that if necessary. Default: 1 GiB.
 	LogBytes int64
 
-	// SurveyInterval is how often a leader asks all members for their status. Default: 1 s.
-	SurveyInterval time.Duration
+	// StatusInterval is how often a leader asks all members for their status. Default: 1 s.
+	StatusInterval time.Duration
 	// StabilizeAfter is how long a new member must have been healthy without a break before
 	// the autopilot promotes it. Default: 10 s, enough to notice an unstable node.
 	StabilizeAfter time.Duration
@@ -159,20 +159,20 @@ func (o *Options) raftElectionTimeout() time.Duration {
 }
 
 const (
-	defaultHeartbeat     = 350 * time.Millisecond
-	defaultCommitTimeout = 50 * time.Millisecond
-	defaultThreshold     = 32768
-	defaultInterval      = 2 * time.Minute
-	defaultTrailing      = 65536
-	defaultLogBytes      = 1 << 30
-	defaultTimeout       = 30 * time.Second
-	defaultQueueLength   = 4096
-	defaultQueueBytes    = 64 << 20
-	defaultReadyLag      = 1024
-	defaultReadyDelay    = 2 * time.Second
-	defaultSurvey        = time.Second
-	defaultStabilize     = 10 * time.Second
-	defaultLeapAfter     = 10 * time.Minute
+	defaultHeartbeat      = 350 * time.Millisecond
+	defaultCommitTimeout  = 50 * time.Millisecond
+	defaultThreshold      = 32768
+	defaultInterval       = 2 * time.Minute
+	defaultTrailing       = 65536
+	defaultLogBytes       = 1 << 30
+	defaultTimeout        = 30 * time.Second
+	defaultQueueLength    = 4096
+	defaultQueueBytes     = 64 << 20
+	defaultReadyLag       = 1024
+	defaultReadyDelay     = 2 * time.Second
+	defaultStatusInterval = time.Second
+	defaultStabilize      = 10 * time.Second
+	defaultLeapAfter      = 10 * time.Minute
 )
 
 func orDefault[T comparable](v *T, otherwise T) {
@@ -198,7 +198,7 @@ func (o Options) withDefaults() (Options, error) {
 	orDefault(&o.QueueBytes, defaultQueueBytes)
 	orDefault(&o.ReadyLag, defaultReadyLag)
 	orDefault(&o.ReadyDelay, defaultReadyDelay)
-	orDefault(&o.SurveyInterval, defaultSurvey)
+	orDefault(&o.StatusInterval, defaultStatusInterval)
 	orDefault(&o.StabilizeAfter, defaultStabilize)
 	orDefault(&o.LeapAfter, defaultLeapAfter)
 	orDefault(&o.Logger, slog.Default())

@@ -162,7 +162,7 @@ func (n *Node) overview(ctx context.Context) (Overview, []memberStatus) {
 	if err != nil {
 		return Overview{ClusterID: n.ClusterID()}, nil
 	}
-	members := n.survey.statuses(ctx, servers)
+	members := n.statusPoller.statuses(ctx, servers)
 	o := Overview{ClusterID: n.ClusterID(), Term: n.raft.CurrentTerm(), CommitIndex: n.raft.CommitIndex()}
 	if n.consensus.leads() {
 		o.Leader = n.opts.ID

@@ -48,11 +48,11 @@ func (n *Node) makeParts(streams *raftStreams) {
 	n.peers = &peers{
 		self: Peer{ID: o.ID, Cluster: n.port.Address(), HTTP: o.HTTPAdvertise, Version: o.Version}, servers: n.consensus.servers, gossip: n.gossip,
 	}
-	n.survey = &survey{consensus: n.consensus, clock: n.clock, machine: n.machine, caller: n.caller, ownStatus: n.handleStatus}
+	n.statusPoller = &statusPoller{consensus: n.consensus, clock: n.clock, machine: n.machine, caller: n.caller, ownStatus: n.handleStatus}
 	n.diskGuard = &diskGuard{
 		self: o.ID, dir: o.Dir, hangAfter: max(minHang, hangHeartbeats*o.HeartbeatTimeout), watch: o.Disk, consensus: n.consensus,
 		setCandidacy: n.transport.SetCandidacy, logFails: n.store.Writes().Failing, lastSync: n.store.LastSync,
-		status: n.survey.status, logger: n.logger,
+		status: n.statusPoller.status, logger: n.logger,
 	}
 	n.makeFailover(streams)
 	n.makeReads(streams)
@@ -75,18 +75,18 @@ func (n *Node) makeParts(streams *raftStreams) {
 func (n *Node) makeFailover(streams *raftStreams) {
 	n.takeover = &takeover{
 		self: n.opts.ID, timeout: n.opts.HeartbeatTimeout, raft: n.raft, transport: n.transport, servers: n.consensus.servers,
-		statuses: n.survey.statuses, canLead: n.canLead, logger: n.logger,
+		statuses: n.statusPoller.statuses, canLead: n.canLead, logger: n.logger,
 	}
 	n.detector = &failureDetector{
 		timeout: n.opts.HeartbeatTimeout, raft: n.raft, nextChange: n.consensus.nextChange, streamEnded: streams.ended,
-		status: n.survey.status, longestWait: n.caller.LongestWait, votes: n.takeover.votes, replace: n.takeover.replace, logger: n.logger,
+		status: n.statusPoller.status, longestWait: n.caller.LongestWait, votes: n.takeover.votes, replace: n.takeover.replace, logger: n.logger,
 	}
 }
 
 func (n *Node) makeReads(streams *raftStreams) {
 	n.readIndexes = &readIndexes{
 		self: n.opts.ID, life: n.life, consensus: n.consensus, machine: n.machine, clock: n.clock, caller: n.caller,
-		openStream: streams.openTerms, status: n.survey.status, onRequest: n.opts.Events.ReadIndex, logger: n.logger,
+		openStream: streams.openTerms, status: n.statusPoller.status, onRequest: n.opts.Events.ReadIndex, logger: n.logger,
 	}
 	n.readIndexes.open()
 	n.reads = &reads{
@@ -106,7 +106,7 @@ func (n *Node) makeProposals() {
 		succession: n.succession, proposed: o.Events.Proposed, logger: n.logger,
 	}
 	n.timekeeper = &timekeeper{
-		leapAfter: o.LeapAfter, clock: n.clock, machine: n.machine, statuses: n.survey.statuses,
+		leapAfter: o.LeapAfter, clock: n.clock, machine: n.machine, statuses: n.statusPoller.statuses,
 		awaitApplied: n.leaderLog.awaitApplied, write: n.leaderLog.write, logger: n.logger,
 	}
 	n.proposals = &proposals{
@@ -126,16 +126,16 @@ func (n *Node) makeMembership() {
 		clusterID: n.clusterID, adoptRecovered: n.identity.adoptRecovered, recoveredAt: n.store.RecoveredAt, logger: n.logger,
 	}
 	n.handover = &handover{
-		self: o.ID, timeout: o.HeartbeatTimeout, raft: n.raft, list: n.peers.list, status: n.survey.status, setHandingOver: n.transport.SetHandingOver,
+		self: o.ID, timeout: o.HeartbeatTimeout, raft: n.raft, list: n.peers.list, status: n.statusPoller.status, setHandingOver: n.transport.SetHandingOver,
 	}
 	records := &memberRecords{machine: n.machine, propose: n.proposals.propose}
 	changer := &changer{
 		self: o.ID, enqueueTimeout: o.ElectionTimeout, readyLag: o.ReadyLag,
 		raft: n.raft, consensus: n.consensus, machine: n.machine, configuration: n.configuration, records: records,
-		greeter: n.greeter, survey: n.survey, handOver: n.handover.handOver, clusterID: n.clusterID, nowMs: n.NowMs, logger: n.logger,
+		greeter: n.greeter, statusPoller: n.statusPoller, handOver: n.handover.handOver, clusterID: n.clusterID, nowMs: n.NowMs, logger: n.logger,
 		voterCheck: &voterCheck{
 			self: o.ID, life: n.life, silence: n.consensus.silence, term: n.consensus.term,
-			statuses: n.survey.statuses, lastContact: n.transport.LastContact,
+			statuses: n.statusPoller.statuses, lastContact: n.transport.LastContact,
 		},
 		finishUpgrade: func(ctx context.Context) error { return n.upgrades.raise(ctx, finalVersion) },
 		setTime:       n.timekeeper.setNow,
@@ -146,9 +146,9 @@ func (n *Node) makeMembership() {
 		gossip: n.gossip, configuration: n.configuration, notJoined: n.joining.why,
 	}
 	n.autopilot = &autopilot{
-		interval: o.SurveyInterval, stabilizeAfter: o.StabilizeAfter, removeDeadAfter: o.RemoveDeadAfter, timeout: o.ProposeTimeout,
+		interval: o.StatusInterval, stabilizeAfter: o.StabilizeAfter, removeDeadAfter: o.RemoveDeadAfter, timeout: o.ProposeTimeout,
 		consensus: n.consensus, configuration: n.configuration, timekeeper: n.timekeeper, record: records.get,
-		statuses: n.survey.statuses, change: changer.change, clusterID: n.clusterID, logger: n.logger,
+		statuses: n.statusPoller.statuses, change: changer.change, clusterID: n.clusterID, logger: n.logger,
 		unreached: &unreached{handOver: n.handover.handOver, pauses: unreachedPauses(), logger: n.logger},
 	}
 	n.memberCheck = &memberCheck{
@@ -158,6 +158,6 @@ func (n *Node) makeMembership() {
 	}
 	n.upgrades = &upgrades{
 		began: time.Now(), consensus: n.consensus, machine: n.machine, gossip: n.gossip, changes: changer,
-		statuses: n.survey.statuses, write: n.leaderLog.write, logger: n.logger,
+		statuses: n.statusPoller.statuses, write: n.leaderLog.write, logger: n.logger,
 	}
 }

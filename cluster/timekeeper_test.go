@@ -29,7 +29,7 @@ func inLeaping(t *testing.T, test func(*testing.T, *leaping)) {
 		c := &leaping{t: t}
 		c.Cluster = clustertest.Start(t, clustertest.Options{Adjust: func(i int, o *cluster.Options) {
 			c.off.adjust(i, o)
-			o.SurveyInterval, o.LeapAfter = time.Second, leapAfter
+			o.StatusInterval, o.LeapAfter = time.Second, leapAfter
 		}})
 		c.Await("the newest commands", func() string {
 			if v := c.Node(c.Leader()).Status().CommandVersion; v < command.SetTimeVersion {

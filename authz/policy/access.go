@@ -73,7 +73,7 @@ func (p *Policies) Access(ctx context.Context, read ledger.Read, q AccessQuery, 
 	defer v.Close()
 	now := max(p.ledger.NowMs(), v.TimeMs)
 	q.Context.Time = state.Time(now)
-	s, err := p.newSurvey(v, q)
+	s, err := p.newAccessScan(v, q)
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +111,7 @@ func (p *Policies) Access(ctx context.Context, read ledger.Read, q AccessQuery, 
 }
 
 // candidates returns the holders that grants, policies and keys name, in the order of the list.
-func (s *survey) candidates(v *state.View, nowMs uint64) ([]*candidate, error) {
+func (s *accessScan) candidates(v *state.View, nowMs uint64) ([]*candidate, error) {
 	found := map[string]*candidate{}
 	add := func(stored string) *candidate {
 		if found[stored] == nil {
@@ -165,7 +165,7 @@ func (s *survey) candidates(v *state.View, nowMs uint64) ([]*candidate, error) {
 }
 
 // namedByPolicies returns the holders in the policies, if these count.
-func (s *survey) namedByPolicies() []string {
+func (s *accessScan) namedByPolicies() []string {
 	if !s.SeesPolicies {
 		return nil
 	}

@@ -66,8 +66,8 @@ func testsOn(r authz.Resource) []test {
 	return append(tests, test{authz.LevelOwn, authz.ActionManageLabels, entry}, test{authz.LevelOwn, authz.ActionManageGrants, r})
 }
 
-// survey decides about the rights of many holders on one resource.
-type survey struct {
+// accessScan decides about the rights of many holders on one resource.
+type accessScan struct {
 	AccessQuery
 	sets   cedar.Sets
 	grants grantsOver
@@ -79,11 +79,11 @@ type survey struct {
 	listedGroups map[string]bool
 }
 
-func (p *Policies) newSurvey(v *state.View, q AccessQuery) (s *survey, err error) {
+func (p *Policies) newAccessScan(v *state.View, q AccessQuery) (s *accessScan, err error) {
 	if _, err := q.Resource.ReadLabels(v); err != nil {
 		return nil, ledger.Unreadable(err)
 	}
-	s = &survey{AccessQuery: q, tests: testsOn(q.Resource), people: len(p.opts.Issuers) > 0, listedGroups: map[string]bool{}}
+	s = &accessScan{AccessQuery: q, tests: testsOn(q.Resource), people: len(p.opts.Issuers) > 0, listedGroups: map[string]bool{}}
 	if s.grants, err = grant.Over(v, q.Resource, q.SeesGrantsOf); err != nil {
 		return nil, err
 	}
@@ -104,7 +104,7 @@ func (p *Policies) newSurvey(v *state.View, q AccessQuery) (s *survey, err error
 }
 
 // accessOf returns the rights of a holder, and reports whether it belongs in the list.
-func (s *survey) accessOf(c *candidate) (Access, bool) {
+func (s *accessScan) accessOf(c *candidate) (Access, bool) {
 	// A caller with a tenant does not see all keys.
 	if c.ended || c.Kind == grant.KindKey && c.key == nil && s.SeesKeys && s.Principal.Tenant == "" {
 		return Access{Holder: c.Holder, Ended: true, Grants: s.grants[c.stored]}, len(s.grants[c.stored]) > 0
@@ -130,7 +130,7 @@ func (s *survey) accessOf(c *candidate) (Access, bool) {
 }
 
 // principalOf returns the principal that stands for a holder. Only the groups of keys are known.
-func (s *survey) principalOf(c *candidate) authz.Principal {
+func (s *accessScan) principalOf(c *candidate) authz.Principal {
 	p := authz.Principal{ID: c.ID, Name: c.KeyName, Tenant: c.key.GetTenant(), Groups: c.key.GetGroups(), AuthMethod: authz.AuthKey, Type: authz.TypeService}
 	if c.Kind == grant.KindGroup {
 		p.ID, p.Groups = "", []string{c.ID}
@@ -149,7 +149,7 @@ func (s *survey) principalOf(c *candidate) authz.Principal {
 }
 
 // decide makes all tests for a principal, and reports whether it has a right or a grant.
-func (s *survey) decide(p authz.Principal) (a Access, listed bool) {
+func (s *accessScan) decide(p authz.Principal) (a Access, listed bool) {
 	decisions := make([]cedar.Result, len(s.tests))
 	for i, t := range s.tests {
 		if decisions[i] = s.sets.Decide(authz.Request{Principal: p, Action: t.action, Resource: t.on, Context: s.Context}); decisions[i].Allowed {

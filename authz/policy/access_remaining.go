@@ -22,7 +22,7 @@ func (p *Policies) Remaining(ctx context.Context, r authz.Request, holder grant.
 	defer v.Close()
 	now := max(p.ledger.NowMs(), v.TimeMs)
 	r.Context.Time = state.Time(now)
-	s, err := p.newSurvey(v, AccessQuery{
+	s, err := p.newAccessScan(v, AccessQuery{
 		Request: r, SeesKeys: holder.Kind == grant.KindKey, SeesPolicies: true,
 		SeesGrantsOf: func(stored, _ string) bool {
 			return holder.Kind != grant.KindGroup && strings.HasPrefix(stored, authz.HolderGroup)

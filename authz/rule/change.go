@@ -159,14 +159,14 @@ func (s *Rules) report(ctx context.Context, q *Change) (*Result, *state.Rule, er
 	if err != nil {
 		return nil, nil, ledger.Unreadable(err)
 	}
-	out, survey := &Result{Rule: wanted, Index: v.Index}, s.newSurvey(v, maxAffected)
+	out, coverageScan := &Result{Rule: wanted, Index: v.Index}, s.newCoverageScan(v, maxAffected)
 	if err := q.addTo(rec, wanted.Record, out); err != nil {
 		return nil, nil, err
 	}
-	out.Rule.Coverage = survey.cover(ctx, &wanted, q.On)
-	survey.addDefinerViews(ctx, &out.Rule)
-	if out.Warnings, err = survey.creationWarnings(ctx, &out.Rule); err != nil || survey.err != nil {
-		return nil, nil, cmp.Or(err, survey.err)
+	out.Rule.Coverage = coverageScan.cover(ctx, &wanted, q.On)
+	coverageScan.addDefinerViews(ctx, &out.Rule)
+	if out.Warnings, err = coverageScan.creationWarnings(ctx, &out.Rule); err != nil || coverageScan.err != nil {
+		return nil, nil, cmp.Or(err, coverageScan.err)
 	}
 	if !q.AllowDefinerViews && !wanted.Record.DeniesDefinerViews() {
 		out.Warnings = append(out.Warnings, "views that run as their creator can still read the covered tables: repeat this command when all nodes run release 0.6")

@@ -70,8 +70,8 @@ func kindOf(r authz.Resource) string { return strings.ToLower(string(r.Kind)) }
 
 func nameOf(r authz.Resource) string { return strings.TrimPrefix(r.String(), kindOf(r)+" ") }
 
-// survey computes the coverage of the rules in one response.
-type survey struct {
+// coverageScan computes the coverage of the rules in one response.
+type coverageScan struct {
 	*Rules
 	view    *state.View
 	objects map[string]object
@@ -89,18 +89,18 @@ type object struct {
 	runsAsOwner   bool
 }
 
-func (s *Rules) newSurvey(v *state.View, named int) *survey {
-	return &survey{Rules: s, view: v, named: named, objects: map[string]object{}}
+func (s *Rules) newCoverageScan(v *state.View, named int) *coverageScan {
+	return &coverageScan{Rules: s, view: v, named: named, objects: map[string]object{}}
 }
 
 // step reports whether the survey may go on.
-func (s *survey) step(ctx context.Context) bool {
+func (s *coverageScan) step(ctx context.Context) bool {
 	s.steps, s.err = s.steps+1, cmp.Or(s.err, ctx.Err())
 	return s.err == nil && s.steps <= maxSteps
 }
 
 // cover returns the coverage of a rule within parts of its scope.
-func (s *survey) cover(ctx context.Context, r *Rule, within ...authz.Resource) *Coverage {
+func (s *coverageScan) cover(ctx context.Context, r *Rule, within ...authz.Resource) *Coverage {
 	c, rule := &Coverage{}, authz.Rule{Rule: r.Record, On: r.On.Resource}
 	visit := func(on authz.Resource) {
 		if !s.May(on.Kind.LoadAction(), on) {
@@ -140,7 +140,7 @@ func (s *survey) cover(ctx context.Context, r *Rule, within ...authz.Resource) *
 }
 
 // addNestedFields adds the nested fields of an object that have the name of a mask's column.
-func (s *survey) addNestedFields(c *Coverage, r *Rule, on authz.Resource, l *types.SchemaHistory) {
+func (s *coverageScan) addNestedFields(c *Coverage, r *Rule, on authz.Resource, l *types.SchemaHistory) {
 	if r.Type != Mask {
 		return
 	}
@@ -160,7 +160,7 @@ func (s *survey) addNestedFields(c *Coverage, r *Rule, on authz.Resource, l *typ
 }
 
 // walk visits the views, and optionally the tables, that have a name or are below it.
-func (s *survey) walk(ctx context.Context, in authz.Resource, withTables bool, visit func(authz.Resource)) {
+func (s *coverageScan) walk(ctx context.Context, in authz.Resource, withTables bool, visit func(authz.Resource)) {
 	each := func(all state.KeyRange, do func(name string)) {
 		keys := all
 		if in.Name != "" {
@@ -196,7 +196,7 @@ func (s *survey) walk(ctx context.Context, in authz.Resource, withTables bool, v
 }
 
 // load reads a table or view once. It returns no error, because a damaged object must not prevent a mask on the others.
-func (s *survey) load(on authz.Resource) object {
+func (s *coverageScan) load(on authz.Resource) object {
 	key := string(on.RuleScope().Key())
 	o, loaded := s.objects[key]
 	if loaded || len(s.objects) == maxLoads {
@@ -215,7 +215,7 @@ func (s *survey) load(on authz.Resource) object {
 }
 
 // validKeys returns one record for each valid key of the caller's tenant, sorted by name.
-func (s *survey) validKeys() []*state.APIKey {
+func (s *coverageScan) validKeys() []*state.APIKey {
 	if s.keys == nil && s.err == nil {
 		s.keys, s.err = identity.VisibleKeys(s.view, s.By)
 		nowMs, seen := max(s.Grants.Ledger.NowMs(), s.view.TimeMs), map[string]bool{}
@@ -233,7 +233,7 @@ func (s *survey) validKeys() []*state.APIKey {
 
 // restrictedKeys returns the keys that a rule restricts on one of the objects. An owner learns the names of her readers,
 // because she needs them for --except.
-func (s *survey) restrictedKeys(ctx context.Context, rule authz.Rule, objects []authz.Resource) (out Sample) {
+func (s *coverageScan) restrictedKeys(ctx context.Context, rule authz.Rule, objects []authz.Resource) (out Sample) {
 	listsKeys := s.listsKeys()
 	for _, key := range s.validKeys() {
 		p := identity.PrincipalOf(key)

@@ -36,7 +36,7 @@ func sourcesOf(all []transforms) (ids []int) {
 }
 
 // revealingUses returns the uses of a masked column that let readers infer its values. The rule is the mask, or such a filter.
-func (s *survey) revealingUses(r *state.Rule, on authz.Resource, o object) (uses []string) {
+func (s *coverageScan) revealingUses(r *state.Rule, on authz.Resource, o object) (uses []string) {
 	l := o.schemaHistory
 	hides := func(mask *state.Rule, fields []int) bool {
 		masked := l.IDs(mask.Column)

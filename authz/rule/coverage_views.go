@@ -12,12 +12,12 @@ import (
 
 // addDefinerViews adds the views of the whole warehouse that run as their creator, and whose query names a restricted
 // object or another such view. It only counts those that the caller may not load.
-func (s *survey) addDefinerViews(ctx context.Context, r *Rule) {
+func (s *coverageScan) addDefinerViews(ctx context.Context, r *Rule) {
 	c := r.Coverage
 	if len(c.restricted) == 0 {
 		return
 	}
-	search := s.newSurvey(s.view, s.named) // with a budget of its own
+	search := s.newCoverageScan(s.view, s.named) // with a budget of its own
 	var views []authz.Resource
 	namedBy := map[string][]int{}
 	search.walk(ctx, authz.Resource{Kind: authz.KindWarehouse, Warehouse: r.On.Warehouse}, false, func(on authz.Resource) {
@@ -59,7 +59,7 @@ func (s *survey) addDefinerViews(ctx context.Context, r *Rule) {
 }
 
 // parseView returns nil if the view can't be read.
-func (s *survey) parseView(on authz.Resource) *iceberg.View {
+func (s *coverageScan) parseView(on authz.Resource) *iceberg.View {
 	rec, _, _, err := s.view.View(on.Warehouse, on.Namespace, on.Name)
 	if err != nil {
 		return nil

@@ -123,7 +123,7 @@ func (s *Rules) List(ctx context.Context, read ledger.Read, asked []authz.Resour
 	}
 	defer v.Close()
 	out := &List{Index: v.Index}
-	var surveyed [][]authz.Resource
+	var scanned [][]authz.Resource
 	out.Next, err = ledger.ScanPageIn(v, state.RuleScope{Warehouse: asked[0].Warehouse}.Tree(), rangesAround(asked), page, func(key []byte, value state.Value) (func(), error) {
 		scope, err := state.ParseRuleKey(key)
 		if err != nil {
@@ -149,21 +149,21 @@ func (s *Rules) List(ctx context.Context, read ledger.Read, asked []authz.Resour
 		}
 		return func() {
 			for _, r := range wanted {
-				out.Rules, surveyed = append(out.Rules, s.describe(v, on, r)), append(surveyed, within)
+				out.Rules, scanned = append(out.Rules, s.describe(v, on, r)), append(scanned, within)
 			}
 		}, nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	survey := s.newSurvey(v, maxNamed)
+	coverageScan := s.newCoverageScan(v, maxNamed)
 	for i := range out.Rules {
 		r := &out.Rules[i]
-		if r.Coverage = survey.cover(ctx, r, surveyed[i]...); r.Coverage.MissedFields.Count > 0 {
+		if r.Coverage = coverageScan.cover(ctx, r, scanned[i]...); r.Coverage.MissedFields.Count > 0 {
 			out.Warnings = append(out.Warnings, missedFieldsWarning(v, r))
 		}
 	}
-	return out, survey.err
+	return out, coverageScan.err
 }
 
 // rangesAround returns sorted ranges with the rules on, above and below some names.
@@ -206,9 +206,9 @@ func (s *Rules) RenameWarnings(ctx context.Context, read ledger.Read, from, to a
 	if err != nil {
 		return nil, ledger.Unreadable(err)
 	}
-	survey := s.newSurvey(v, maxNamed)
+	coverageScan := s.newCoverageScan(v, maxNamed)
 	for _, r := range before {
-		id, l := idOf(r.Rule), survey.load(from).schemaHistory
+		id, l := idOf(r.Rule), coverageScan.load(from).schemaHistory
 		unknown := dropped || l == nil
 		needsNested := r.Nested && (unknown || len(l.NestedPaths(r.Column)) > 0)
 		if slices.ContainsFunc(after, func(other authz.Rule) bool { return idOf(other.Rule) == id && (other.Nested || !needsNested) }) {

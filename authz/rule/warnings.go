@@ -15,7 +15,7 @@ import (
 )
 
 // creationWarnings returns the likely mistakes and side effects of a new rule. It refuses a holder that can't exist.
-func (s *survey) creationWarnings(ctx context.Context, r *Rule) ([]string, error) {
+func (s *coverageScan) creationWarnings(ctx context.Context, r *Rule) ([]string, error) {
 	v := s.view
 	warnings, err := s.othersOnColumn(v, r)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 
 // noRowsWarnings warns if a new filter and others on its column have no value in common for someone. It checks the known
 // keys and users. The groups of Trino's users are unknown, so it also checks the holders that the filters name.
-func (s *survey) noRowsWarnings(ctx context.Context, r *Rule) ([]string, error) {
+func (s *coverageScan) noRowsWarnings(ctx context.Context, r *Rule) ([]string, error) {
 	if r.Type != Filter {
 		return nil, nil
 	}
@@ -63,7 +63,7 @@ func (s *survey) noRowsWarnings(ctx context.Context, r *Rule) ([]string, error) 
 	return warnings, nil
 }
 
-func (s *survey) sampleOf(names map[string]bool) (out Sample) {
+func (s *coverageScan) sampleOf(names map[string]bool) (out Sample) {
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		out.add(name, s.named)
 	}
@@ -71,7 +71,7 @@ func (s *survey) sampleOf(names map[string]bool) (out Sample) {
 }
 
 // knownReaders returns the valid keys, and the users as of their last sign-in, by their names as holders.
-func (s *survey) knownReaders() (map[string]authz.Principal, error) {
+func (s *coverageScan) knownReaders() (map[string]authz.Principal, error) {
 	readers := map[string]authz.Principal{}
 	for _, key := range s.validKeys() {
 		readers["key:"+key.GetName()] = identity.PrincipalOf(key)

@@ -58,7 +58,7 @@ func TestClusterRecover(t *testing.T) {
 	refused(exitUsage, "--yes", "--data-dir", dir)
 
 	code, stdout, stderr := command(t, "cluster", "recover", "--survey", "--data-dir", dir, "--output", "json")
-	var survey operate.SurveyInfo
+	var survey operate.Inspection
 	if err := json.Unmarshal([]byte(stdout), &survey); err != nil || code != exitDone || survey.Best != dir || len(survey.Folders) != 1 || survey.Folders[0].NodeID != "n1" {
 		t.Fatalf("%d %v %s %s", code, err, stdout, stderr)
 	}

@@ -99,7 +99,7 @@ func TestSurveyOnlyReads(t *testing.T) {
 		p.end(t, signal)
 		before := describeFiles(t, n.dir)
 		code, stdout, stderr := command(t, "cluster", "recover", "--survey", "--data-dir", n.dir, "-o", "json")
-		var survey operate.SurveyInfo
+		var survey operate.Inspection
 		if err := json.Unmarshal([]byte(stdout), &survey); err != nil || code != exitDone || stderr != "" || survey.Folders[0].LastIndex <= last {
 			t.Fatalf("%v: %d %s %s", signal, code, stdout, stderr)
 		}

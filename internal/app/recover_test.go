@@ -42,7 +42,7 @@ func TestRecovery(t *testing.T) {
 	}
 	n.stop(t)
 
-	all, best, err := recovery.Survey([]string{dir}, "test", nowhere)
+	all, best, err := recovery.Inspect([]string{dir}, "test", nowhere)
 	if err != nil || best != all[0] || best.NodeID != "n1" || best.ClusterID == "" || best.LastIndex < 3 || best.LastChange == nil || len(best.Members) != 1 {
 		t.Fatalf("%+v, %v", best, err)
 	}
@@ -171,7 +171,7 @@ func TestRefusedRecovery(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(dir, "x")); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("a slip made a folder: %v", err)
 	}
-	if _, _, err := recovery.Survey([]string{dir, other}, "test", nowhere); !errors.Is(err, recovery.ErrOtherCluster) || !strings.Contains(err.Error(), other) {
+	if _, _, err := recovery.Inspect([]string{dir, other}, "test", nowhere); !errors.Is(err, recovery.ErrOtherCluster) || !strings.Contains(err.Error(), other) {
 		t.Errorf("folders of two clusters: %v", err)
 	}
 	// Old versions did not write the owner of a folder.

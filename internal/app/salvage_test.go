@@ -19,7 +19,7 @@ func TestRecoveryWithoutTheLog(t *testing.T) {
 	n := startReady(t, dir, flags{"bootstrap-key": adminKey})
 	n.must(t, 200, "POST", "/v1/default/namespaces", `{"namespace":["polar"]}`)
 	n.stop(t)
-	_, was, err := recovery.Survey([]string{dir}, "test", nowhere)
+	_, was, err := recovery.Inspect([]string{dir}, "test", nowhere)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +64,7 @@ func TestOldStateAfterAnInterruptedRecovery(t *testing.T) {
 	if err := tryStart(); !errors.Is(err, cluster.ErrLogLost) {
 		t.Errorf("a start without a log: %v", err)
 	}
-	if _, _, err := recovery.Survey([]string{dir}, "test", nowhere); err == nil || !strings.Contains(err.Error(), "a recovery was interrupted") {
+	if _, _, err := recovery.Inspect([]string{dir}, "test", nowhere); err == nil || !strings.Contains(err.Error(), "a recovery was interrupted") {
 		t.Errorf("a survey without a log: %v", err)
 	}
 	move("raft", build, dir)

@@ -84,7 +84,7 @@ func (i *Import) examinePresent(ctx context.Context, it *Item, e *entry, have *l
 	if err := i.completeLabels(ctx, it, e, have); err != nil || it.Status != Present || it.Kind != client.KindTable {
 		return err
 	}
-	return i.surveyPresent(ctx, it)
+	return i.locatePresent(ctx, it)
 }
 
 // examineBehind checks that the source's version can replace the one here.

@@ -59,8 +59,8 @@ type Item struct {
 	// listed is the entry from the listing, or nil if that has only names.
 	listed *entry
 	// file is the metadata file at the source, and here the one in the warehouse, if any.
-	file, here string
-	survey     *survey
+	file, here    string
+	fileLocations *fileLocations
 	// laterCommit is the last metadata file that the table had here, if it got commits after its move and has left since.
 	laterCommit string
 	// folders are the location and the paths in a metastore's entry.
@@ -152,7 +152,7 @@ func (i *Import) planAll(ctx context.Context) error {
 		return err
 	}
 	all := slices.Concat(i.items, others)
-	if err := i.surveyStaying(ctx, all); err != nil {
+	if err := i.locateStaying(ctx, all); err != nil {
 		return err
 	}
 	separate(all)

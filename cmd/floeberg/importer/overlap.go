@@ -70,23 +70,23 @@ func (i *Item) claims() (all []claim) {
 			all = append(all, claim{i, folder, asLeftOut})
 		}
 	}
-	if i.survey == nil {
+	if i.fileLocations == nil {
 		return all
 	}
-	for _, f := range i.survey.OutsideFolders {
+	for _, f := range i.fileLocations.OutsideFolders {
 		all = append(all, claim{i, f.Location, asBorrowed})
 	}
 	if !i.isWanted() {
 		return all
 	}
-	for n, f := range i.survey.folders {
+	for n, f := range i.fileLocations.folders {
 		if n == 0 {
 			all = append(all, claim{i, f.Location, asLocation})
 		} else if !f.Shared && !f.Outside {
 			all = append(all, claim{i, f.Location, asPath})
 		}
 	}
-	for _, f := range i.survey.OutsideFolders {
+	for _, f := range i.fileLocations.OutsideFolders {
 		if f.Obstacle == "" {
 			all = append(all, claim{i, f.Location, asOutside})
 		}
@@ -101,8 +101,8 @@ func (i *Item) foldersAtSource() []string {
 		file = i.listed.file
 	}
 	all := append(slices.Clone(i.folders), tableFolderOf(file))
-	if i.survey != nil {
-		for _, f := range i.survey.folders {
+	if i.fileLocations != nil {
+		for _, f := range i.fileLocations.folders {
 			if !f.Shared && !f.Added {
 				all = append(all, f.Location)
 			}
@@ -114,7 +114,7 @@ func (i *Item) foldersAtSource() []string {
 
 // hasAdded reports whether a folder was added to the table. Maintenance deletes no file there.
 func (i *Item) hasAdded(folder string) bool {
-	return slices.ContainsFunc(i.survey.folders, func(f management.Folder) bool { return f.Added && f.Location == folder })
+	return slices.ContainsFunc(i.fileLocations.folders, func(f management.Folder) bool { return f.Added && f.Location == folder })
 }
 
 // meet records an overlap with another table's folder in the table of this claim.

@@ -43,9 +43,9 @@ func (i *Import) listOthers(ctx context.Context) (others []*Item, err error) {
 	return others, err
 }
 
-// surveyStaying finds the folders in which the excluded tables and those of other databases have files. A node refuses to look
+// locateStaying finds the folders in which the excluded tables and those of other databases have files. A node refuses to look
 // into a table that it would not register. Only the folders in the metastore's entry count then.
-func (i *Import) surveyStaying(ctx context.Context, all []*Item) error {
+func (i *Import) locateStaying(ctx context.Context, all []*Item) error {
 	var staying, unchecked []*Item
 	for _, it := range all {
 		// A table that has moved here has all of its files in its own folders.
@@ -62,7 +62,7 @@ func (i *Import) surveyStaying(ctx context.Context, all []*Item) error {
 		})
 		switch {
 		case err == nil:
-			it.survey = &survey{it.listed.file, found.Folders, found.OutsideFiles}
+			it.fileLocations = &fileLocations{it.listed.file, found.Folders, found.OutsideFiles}
 		case !stillResponds(ctx, i.Target, err):
 			return fmt.Errorf("%s can't be checked for files in the directories of the imported tables: %w", it.Name, err)
 		default:

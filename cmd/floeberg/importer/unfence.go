@@ -84,8 +84,8 @@ func (i *Import) checkRemoved(ctx context.Context, it *Item) error {
 	if err != nil {
 		return fmt.Errorf("it may have been renamed or purged here; give it this name again, or leave it out with --exclude: %w", err)
 	}
-	if it.survey != nil && it.survey.Unreadable != "" {
-		return &obstacle{Skipped, "its version in the metastore can no longer be read: " + it.survey.Unreadable}
+	if it.fileLocations != nil && it.fileLocations.Unreadable != "" {
+		return &obstacle{Skipped, "its version in the metastore can no longer be read: " + it.fileLocations.Unreadable}
 	}
 	return i.checkNotDropped(ctx, it, raw)
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/floeberg/floeberg/ops/recovery"
 )
 
-// SurveyInfo is the output of --survey.
-type SurveyInfo struct {
+// Inspection is the output of --survey.
+type Inspection struct {
 	// Best is the data folder with the most entries: the one to recover from.
 	Best    string                 `json:"best"`
 	Folders []*recovery.FolderInfo `json:"folders"`
@@ -63,7 +63,7 @@ JSON list:
 	dirs := flags.StringArray("data-dir", nil, "data directory of a stopped node; may be repeated with --survey")
 	peers := flags.String("peers", "", "file with the members of the recovered cluster (default only this node)")
 	nodeID := flags.String("node-id", "", "id of the node, if its data directory does not contain it")
-	survey := flags.Bool("survey", false, "show which directory has the most entries, and recover nothing")
+	inspect := flags.Bool("survey", false, "show which directory has the most entries, and recover nothing")
 	force := flags.Bool("force", false, "recover even if the old cluster still has a quorum")
 	confirm := cli.YesFlag(cmd)
 	cli.RunLocally(cmd, func(cmd *cobra.Command, p *cli.Printer, _ []string) error {
@@ -74,8 +74,8 @@ JSON list:
 		switch {
 		case len(*dirs) == 0:
 			return cli.Usagef("--data-dir is required (see %s --help)", cmd.CommandPath())
-		case *survey:
-			return surveyFolders(p, *dirs, cmd.Root().Version, logger)
+		case *inspect:
+			return inspectDirectories(p, *dirs, cmd.Root().Version, logger)
 		case len(*dirs) > 1:
 			return cli.Usagef("expected one --data-dir: find the directory with the most entries with --survey, recover that node, and let the others join it")
 		}
@@ -101,8 +101,8 @@ func recoveryError(err error) error {
 	return err
 }
 
-func surveyFolders(p *cli.Printer, dirs []string, version string, logger *slog.Logger) error {
-	all, best, err := recovery.Survey(dirs, version, logger)
+func inspectDirectories(p *cli.Printer, dirs []string, version string, logger *slog.Logger) error {
+	all, best, err := recovery.Inspect(dirs, version, logger)
 	if err != nil {
 		return recoveryError(err)
 	}
@@ -116,7 +116,7 @@ func surveyFolders(p *cli.Printer, dirs []string, version string, logger *slog.L
 			strconv.FormatUint(r.SnapshotIndex, 10), strconv.FormatUint(r.AppliedIndex, 10), peerNames(r.Members), r.ClusterID, mark,
 		}
 	})
-	return p.Print(SurveyInfo{Best: best.DataDir, Folders: all}, func(w io.Writer) error {
+	return p.Print(Inspection{Best: best.DataDir, Folders: all}, func(w io.Writer) error {
 		return cli.WriteTable(w, []string{"DIRECTORY", "NODE", "LAST TERM", "LAST ENTRY", "LAST CHANGE", "RAFT SNAPSHOT", "APPLIED", "MEMBERS", "CLUSTER", ""}, rows)
 	})
 }

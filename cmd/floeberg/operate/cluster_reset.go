@@ -94,7 +94,7 @@ func printReset(p *cli.Printer, info *ResetInfo, version string) error {
 	var last, then, undo string
 	if info.KeptIn != "" {
 		data := "the node's data"
-		if _, old, err := recovery.Survey([]string{info.KeptIn}, version, slog.New(slog.DiscardHandler)); err != nil {
+		if _, old, err := recovery.Inspect([]string{info.KeptIn}, version, slog.New(slog.DiscardHandler)); err != nil {
 			last = "unknown: floeberg cluster recover --survey --data-dir " + info.KeptIn + " shows why"
 		} else {
 			info.LastChange = old.LastChange

@@ -32,8 +32,8 @@ const (
 // attempt, checkpoint, counter, and the UUID of a dynamic sink.
 var flinkManifest = regexp.MustCompile(`^[0-9a-f]{32}-(.+-)?\d{5,}-\d+-\d+-\d{5,}(-.+)?\.avro$`)
 
-// survey is the result of one listing of a table's location.
-type survey struct {
+// listing is the result of one listing of a table's location.
+type listing struct {
 	// unused are the files that were not live before the listing, and metadata the metadata files.
 	unused, metadata []storage.Object
 	used             int
@@ -48,7 +48,7 @@ func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) err
 		return err
 	}
 	live := w.newLiveFiles()
-	s, err := w.survey(ctx, t, live)
+	s, err := w.listLocation(ctx, t, live)
 	if err != nil {
 		return err
 	}
@@ -115,9 +115,9 @@ func (w *worker) keep(g Guard, orphans []storage.Object, protects func(storage.O
 	return others, kept
 }
 
-// survey adds the table's files to live, and lists its location. All files of its snapshots there must be in the listing:
+// listLocation adds the table's files to live, and lists its location. All files of its snapshots there must be in the listing:
 // otherwise the listing may name them differently.
-func (w *worker) survey(ctx context.Context, t *table, live *liveFiles) (*survey, error) {
+func (w *worker) listLocation(ctx context.Context, t *table, live *liveFiles) (*listing, error) {
 	w.step(ctx, "orphans: reading the manifests")
 	location, expected := t.Folders[:1], map[reach.Digest]struct{}{}
 	err := live.addTable(ctx, t, func(f reach.File) {
@@ -130,7 +130,7 @@ func (w *worker) survey(ctx context.Context, t *table, live *liveFiles) (*survey
 	}
 	w.step(ctx, "orphans: listing the files")
 	current, _ := storepath.CanonicalObject(t.MetadataLocation) // addTable has checked it
-	s, partitions, searched := &survey{}, partitionNames(t.meta), writtenDirectories(t)
+	s, partitions, searched := &listing{}, partitionNames(t.meta), writtenDirectories(t)
 	for o, err := range w.store.store.List(ctx, location[0]) {
 		if err != nil {
 			return nil, err

@@ -64,7 +64,7 @@ func (r *recording) syncedDir(i int) string { return r.dir(i) + ".synced" }
 
 func newCluster(t *testing.T, logger *slog.Logger) *clustertest.Cluster {
 	return clustertest.Start(t, clustertest.Options{Stopped: true, Logger: logger, Adjust: func(_ int, o *cluster.Options) {
-		o.TrailingLogs, o.StabilizeAfter, o.SurveyInterval = 4, 250*time.Millisecond, 250*time.Millisecond
+		o.TrailingLogs, o.StabilizeAfter, o.StatusInterval = 4, 250*time.Millisecond, 250*time.Millisecond
 	}})
 }
 

@@ -267,7 +267,7 @@ func (r *run) recoverBest() {
 	for _, n := range sound {
 		dirs = append(dirs, r.c.Dir(n.index))
 	}
-	all, best, err := recovery.Survey(dirs, "test", r.journal.logger)
+	all, best, err := recovery.Inspect(dirs, "test", r.journal.logger)
 	r.must(err)
 	if best == nil {
 		r.fatalf("no folder is left for a recovery")

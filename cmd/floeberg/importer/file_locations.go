@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// survey says in which folders a table has files.
-type survey struct {
+// fileLocations says in which folders a table has files.
+type fileLocations struct {
 	// file is the metadata file that the node has read.
 	file string
 	// folders are the table's own, beginning with its location.
@@ -38,7 +38,7 @@ func (i *Import) preview(ctx context.Context, it *Item, overwrite bool) (json.Ra
 		}
 		return nil, err
 	}
-	i.record(it, &survey{it.file, found.Folders, found.OutsideFiles})
+	i.record(it, &fileLocations{it.file, found.Folders, found.OutsideFiles})
 	it.laterCommit = found.LaterCommit
 	var table metadata
 	err = json.Unmarshal(found.Metadata, &table)
@@ -51,9 +51,9 @@ func isUnknownRoute(err error) bool {
 	return ok && (refusal.Type == "NoSuchEndpointException" || refusal.Status == http.StatusMethodNotAllowed)
 }
 
-// surveyPresent surveys a table in the warehouse, unless that was done for its metadata file.
-func (i *Import) surveyPresent(ctx context.Context, it *Item) error {
-	if it.survey != nil && it.survey.file == it.here {
+// locatePresent surveys a table in the warehouse, unless that was done for its metadata file.
+func (i *Import) locatePresent(ctx context.Context, it *Item) error {
+	if it.fileLocations != nil && it.fileLocations.file == it.here {
 		return nil
 	}
 	var folders []management.Folder
@@ -67,13 +67,13 @@ func (i *Import) surveyPresent(ctx context.Context, it *Item) error {
 		verified.Warning, err = "its files were not checked: "+err.Error(), nil
 	}
 	if err == nil {
-		i.record(it, &survey{it.here, folders, verified.OutsideFiles})
+		i.record(it, &fileLocations{it.here, folders, verified.OutsideFiles})
 	}
 	return err
 }
 
-func (i *Import) record(it *Item, s *survey) {
-	it.survey, it.OutsideFolders = s, nil
+func (i *Import) record(it *Item, s *fileLocations) {
+	it.fileLocations, it.OutsideFolders = s, nil
 	for _, f := range s.OutsideFolders {
 		it.OutsideFolders = append(it.OutsideFolders, f.Location)
 		if f.OutsideWarehouse {
@@ -92,10 +92,10 @@ func (i *Item) obstacleTo(f management.OutsideFolder) string {
 
 // foldersToAdd returns the folders outside of a table that the import adds to it.
 func (i *Import) foldersToAdd(it *Item) (folders []string) {
-	if !i.AddFolders || it.survey == nil {
+	if !i.AddFolders || it.fileLocations == nil {
 		return nil
 	}
-	for _, f := range it.survey.OutsideFolders {
+	for _, f := range it.fileLocations.OutsideFolders {
 		if it.obstacleTo(f) == "" {
 			folders = append(folders, f.Location)
 		}
@@ -114,11 +114,11 @@ func (i *Import) addFolders(ctx context.Context, it *Item) error {
 
 // unreadable returns why clients can't read all files of a table after the import, or "".
 func (i *Import) unreadable(it *Item) string {
-	if it.survey == nil {
+	if it.fileLocations == nil {
 		return ""
 	}
 	var reasons, addable []string
-	for _, f := range it.survey.OutsideFolders {
+	for _, f := range it.fileLocations.OutsideFolders {
 		if obstacle := it.obstacleTo(f); obstacle != "" {
 			reasons = append(reasons, fmt.Sprintf("it has files in %s, which can't be added to its directories: %s", f.Location, obstacle))
 		} else if !i.AddFolders {
@@ -128,12 +128,12 @@ func (i *Import) unreadable(it *Item) string {
 	if len(addable) > 0 {
 		reasons = append(reasons, fmt.Sprintf("it has files outside of its directories, in %s: repeat the command with --add-folders", strings.Join(addable, ", ")))
 	}
-	for _, f := range it.survey.folders {
+	for _, f := range it.fileLocations.folders {
 		if f.Current && it.isShared(f) {
 			reasons = append(reasons, fmt.Sprintf(`clients get no access to its directory %s, which it shares (see "Shared directories" in the manual)`, f.Location))
 		}
 	}
-	return strings.Join(filled(append(reasons, it.survey.Unreadable)), "; ")
+	return strings.Join(filled(append(reasons, it.fileLocations.Unreadable)), "; ")
 }
 
 func (i *Item) isShared(f management.Folder) bool { return f.Shared || i.rivals[f.Location] != nil }
@@ -143,7 +143,7 @@ func (i *Import) conclude(it *Item) {
 	switch {
 	case it.Status == Skipped && it.Fenced && !i.Unfence:
 		it.remark("it is FENCED in the metastore: fix this and repeat the command with --fence, or use --unfence")
-	case it.Status == Skipped, it.Status == Omitted, it.Status == Gone, it.survey == nil, i.Unfence:
+	case it.Status == Skipped, it.Status == Omitted, it.Status == Gone, it.fileLocations == nil, i.Unfence:
 	default:
 		if problem := i.unreadable(it); problem != "" {
 			it.Status = Unreadable
@@ -152,7 +152,7 @@ func (i *Import) conclude(it *Item) {
 		if folders := i.foldersToAdd(it); len(folders) > 0 {
 			it.remark("with the added directories " + strings.Join(folders, ", "))
 		}
-		for _, f := range it.survey.folders {
+		for _, f := range it.fileLocations.folders {
 			if !f.Current && it.isShared(f) {
 				it.remark(fmt.Sprintf("clients get no access to its earlier directory %s, which it shares", f.Location))
 			}
@@ -167,6 +167,6 @@ func (i *Import) conclude(it *Item) {
 		if it.keepsFiles {
 			it.remark("it has gc.enabled=false, so maintenance and purges free no space; if no other table uses its files, set the property to true after the migration")
 		}
-		it.remark(it.survey.Warning)
+		it.remark(it.fileLocations.Warning)
 	}
 }

@@ -54,11 +54,11 @@ func (f *FolderInfo) member(id string) (Peer, bool) {
 // ErrOtherCluster is returned if folders belong to different clusters.
 var ErrOtherCluster = errors.New("the directories belong to different clusters")
 
-// Survey describes the data folders of stopped nodes and returns the one with the most
+// Inspect describes the data folders of stopped nodes and returns the one with the most
 // entries. It returns ErrOtherCluster if they belong to different clusters. It only reads the folders.
-func Survey(dirs []string, version string, logger *slog.Logger) (all []*FolderInfo, best *FolderInfo, err error) {
+func Inspect(dirs []string, version string, logger *slog.Logger) (all []*FolderInfo, best *FolderInfo, err error) {
 	for _, dir := range dirs {
-		f, err := surveyFolder(dir, version, logger)
+		f, err := inspectDirectory(dir, version, logger)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -73,8 +73,8 @@ func Survey(dirs []string, version string, logger *slog.Logger) (all []*FolderIn
 	return all, best, nil
 }
 
-// surveyFolder describes one folder. The log and the state write when they are opened, so it opens a temporary copy.
-func surveyFolder(dir, version string, logger *slog.Logger) (_ *FolderInfo, err error) {
+// inspectDirectory describes one folder. The log and the state write when they are opened, so it opens a temporary copy.
+func inspectDirectory(dir, version string, logger *slog.Logger) (_ *FolderInfo, err error) {
 	if dir, err = findFolder(dir); err != nil {
 		return nil, err
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 )
 
-// survey asks members for their status. A leader's request has its commit index and its time.
-type survey struct {
+// statusPoller asks members for their status. A leader's request has its commit index and its time.
+type statusPoller struct {
 	consensus interface {
 		leads() bool
 		commitIndex() uint64
@@ -37,7 +37,7 @@ type memberStatus struct {
 
 // statuses asks members for their status, all at the same time. This node may be
 // among them.
-func (s *survey) statuses(ctx context.Context, servers []raft.Server) []memberStatus {
+func (s *statusPoller) statuses(ctx context.Context, servers []raft.Server) []memberStatus {
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
 	majorityMs := s.clock.announce()
@@ -51,12 +51,12 @@ func (s *survey) statuses(ctx context.Context, servers []raft.Server) []memberSt
 }
 
 // status asks a member for its status. It fails if another node answers at the address.
-func (s *survey) status(ctx context.Context, id, address string) (*StatusResponse, error) {
+func (s *statusPoller) status(ctx context.Context, id, address string) (*StatusResponse, error) {
 	return s.statusWith(ctx, id, address, 0)
 }
 
 // statusWith is status with majorityMs, the time of most clocks. Only a leader sends it; 0 means that there is none.
-func (s *survey) statusWith(ctx context.Context, id, address string, majorityMs uint64) (*StatusResponse, error) {
+func (s *statusPoller) statusWith(ctx context.Context, id, address string, majorityMs uint64) (*StatusResponse, error) {
 	req := &StatusRequest{}
 	if s.consensus.leads() {
 		req.LeaderCommit, req.NowMs, req.MajorityMs = s.consensus.commitIndex(), s.clock.known(), majorityMs
