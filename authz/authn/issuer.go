@@ -45,7 +45,7 @@ type IssuerOptions struct {
 // the state, its log or a backup.
 type Issuer struct {
 	opts IssuerOptions
-	turn chan struct{} // holds one value while current is not in use
+	lock chan struct{} // holds one value while current is not in use
 	// current is this node's signing key; nil before the first token.
 	current *signingKey
 }
@@ -74,8 +74,8 @@ func NewIssuer(opts IssuerOptions) (*Issuer, error) {
 	if opts.Lifetime <= 0 {
 		opts.Lifetime = time.Hour
 	}
-	i := &Issuer{opts: opts, turn: make(chan struct{}, 1)}
-	i.turn <- struct{}{}
+	i := &Issuer{opts: opts, lock: make(chan struct{}, 1)}
+	i.lock <- struct{}{}
 	return i, nil
 }
 
@@ -122,11 +122,11 @@ func (i *Issuer) Issue(ctx context.Context, p Session) (*Token, error) {
 // currentKey returns the signing key, after making sure that the state contains its public key.
 func (i *Issuer) currentKey(ctx context.Context, nowMs uint64) (*signingKey, error) {
 	select {
-	case <-i.turn:
+	case <-i.lock:
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	defer func() { i.turn <- struct{}{} }()
+	defer func() { i.lock <- struct{}{} }()
 	// After the time was set back, the old key must end, and with it the tokens that last too long.
 	if i.current == nil || nowMs >= i.current.until || nowMs+calendar.MaxStepMs < i.current.record.CreatedMs {
 		key, err := i.newSigningKey(nowMs)

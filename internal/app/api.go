@@ -39,8 +39,8 @@ import (
 // idempotencyLifetime is how long an Idempotency-Key is remembered. No client retries for so long.
 const idempotencyLifetime = 30 * time.Minute
 
-// turnService is the name of the service by which the leader hands out turns at busy tables.
-const turnService = "turn"
+// lockService is the name of the service by which the leader hands out turns at busy tables.
+const lockService = "turn"
 
 // serveAPI gives the HTTP listener its routes.
 func (a *services) serveAPI(context.Context) error {

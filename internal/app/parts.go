@@ -121,11 +121,11 @@ func (a *App) joinCluster(ctx context.Context) error {
 	}
 	a.ledger = ledger.New(node, ledger.Options{
 		IdempotencyLifetime: idempotencyLifetime, MaxChangeBytes: a.config.MaxChangeBytes(), Conflict: a.metrics.CommitConflict, Leads: node.Leads,
-		AskForTurn: func(ctx context.Context, request []byte) ([]byte, error) {
-			return node.AskLeader(ctx, turnService, request)
+		RequestLock: func(ctx context.Context, request []byte) ([]byte, error) {
+			return node.AskLeader(ctx, lockService, request)
 		},
 	})
-	node.HandleService(turnService, a.ledger.HandleLock)
+	node.HandleService(lockService, a.ledger.HandleLock)
 	a.cleanup.add("leaving the cluster", func(ctx context.Context) error {
 		// No error of the stop: leadership is already handed over, all acknowledged changes are
 		// on disk, and the other nodes notice that this one is gone.

@@ -32,7 +32,7 @@ func (p *plan) aroundMaintenance(ctx context.Context, req CommitTable, e *tableE
 	if first := appends[0]; !first.IsLate(t) || !first.Maintenance && !first.MissedOnlyMaintenance(t) {
 		return req.Requirements, req.Updates
 	}
-	reqs, ups, err := p.rebaseInTurn(ctx, appends, e, t)
+	reqs, ups, err := p.rebaseInOrder(ctx, appends, e, t)
 	if err != nil {
 		return req.Requirements, req.Updates
 	}
@@ -43,8 +43,8 @@ func (p *plan) aroundMaintenance(ctx context.Context, req CommitTable, e *tableE
 	return reqs, ups
 }
 
-// rebaseInTurn returns one commit that puts some appends behind the current snapshot of their branch.
-func (p *plan) rebaseInTurn(ctx context.Context, appends []*iceberg.Append, e *tableEntry, t *iceberg.Table) (allReqs []iceberg.Requirement, allUps []iceberg.Update, err error) {
+// rebaseInOrder returns one commit that puts some appends behind the current snapshot of their branch.
+func (p *plan) rebaseInOrder(ctx context.Context, appends []*iceberg.Append, e *tableEntry, t *iceberg.Table) (allReqs []iceberg.Requirement, allUps []iceberg.Update, err error) {
 	parent, ok := t.Snapshot(appends[0].Parent())
 	if !ok {
 		return nil, nil, errNotRebased

@@ -45,10 +45,10 @@ type Options struct {
 	MaxChangeBytes int
 	// Conflict is called each time another change invalidates a proposal. Optional.
 	Conflict func()
-	// AskForTurn sends a question to HandleLock on the leader, and Leads reports whether this node is the leader.
+	// RequestLock sends a question to HandleLock on the leader, and Leads reports whether this node is the leader.
 	// Without them, the changes of a busy entity take turns only on this node.
-	AskForTurn func(ctx context.Context, request []byte) (response []byte, err error)
-	Leads      func() bool
+	RequestLock func(ctx context.Context, request []byte) (response []byte, err error)
+	Leads       func() bool
 }
 
 // Ledger reads and changes the replicated state. It is safe for concurrent use.
@@ -58,8 +58,8 @@ type Ledger struct {
 
 	queues            *Queues // by entity
 	idempotencyQueues *Queues // by Idempotency-Key
-	turns             *turns
-	desk              *turnDesk
+	locks             *entityLocks
+	desk              *lockQueue
 
 	// proposed is the newest log entry of this node's own changes. Changes start from
 	// a state that contains it, so that a client of one node causes no conflict with
@@ -82,9 +82,9 @@ func New(log Log, opts Options) *Ledger {
 	}
 	l := &Ledger{
 		log: log, opts: opts, queues: NewQueues(opts.MaxWaiters), idempotencyQueues: NewQueues(opts.MaxWaiters),
-		desk: &turnDesk{queues: NewQueues(opts.MaxWaiters)},
+		desk: &lockQueue{queues: NewQueues(opts.MaxWaiters)},
 	}
-	l.turns = &turns{send: l.sendTurn, busy: make(map[string]*busyEntity)}
+	l.locks = &entityLocks{send: l.sendLockRequest, busy: make(map[string]*busyEntity)}
 	return l
 }
 

@@ -19,7 +19,7 @@ type Queues struct {
 }
 
 type queue struct {
-	turn  chan struct{} // holds a token while nobody has the turn
+	lock  chan struct{} // holds a token while nobody has the turn
 	users int           // having the turn or waiting for it
 }
 
@@ -33,8 +33,8 @@ func (q *Queues) Enter(ctx context.Context, name string) (leave func(), err erro
 	q.mu.Lock()
 	own, ok := q.byName[name]
 	if !ok {
-		own = &queue{turn: make(chan struct{}, 1)}
-		own.turn <- struct{}{}
+		own = &queue{lock: make(chan struct{}, 1)}
+		own.lock <- struct{}{}
 		q.byName[name] = own
 	}
 	if own.users > q.maxWaiters {
@@ -46,8 +46,8 @@ func (q *Queues) Enter(ctx context.Context, name string) (leave func(), err erro
 
 	defer trace.Begin(ctx, trace.Queue).End()
 	select {
-	case <-own.turn:
-		return func() { own.turn <- struct{}{}; q.done(name, own) }, nil
+	case <-own.lock:
+		return func() { own.lock <- struct{}{}; q.done(name, own) }, nil
 	case <-ctx.Done():
 		q.done(name, own)
 		return nil, RefuseBecause(KindUnavailable, ctx.Err(), "Other changes of the same entity took too long; nothing was changed")

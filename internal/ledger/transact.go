@@ -122,11 +122,11 @@ func (l *Ledger) transactInQueue(ctx context.Context, ch Change, attempt func(co
 		}
 		defer leave()
 	}
-	held := &heldTurns{turns: l.turns, names: ch.names}
+	held := &heldLocks{locks: l.locks, names: ch.names}
 	res, err = l.attemptUntilDecided(ctx, ch, held, attempt)
 	lost := KindOf(err) == KindCommitFailed
 	if lost && len(ch.names) == 1 {
-		l.turns.noteConflict(ch.names[0])
+		l.locks.noteConflict(ch.names[0])
 	}
 	contended = slices.ContainsFunc(held.entities, func(e *busyEntity) bool { return l.queues.hasWaiters(string(e.name)) })
 	held.end(ctx, lost)
@@ -134,7 +134,7 @@ func (l *Ledger) transactInQueue(ctx context.Context, ch Change, attempt func(co
 }
 
 // attemptUntilDecided repeats attempts, with the turns of busy entities.
-func (l *Ledger) attemptUntilDecided(ctx context.Context, ch Change, held *heldTurns, attempt func(context.Context, *Plan) error) (Result, error) {
+func (l *Ledger) attemptUntilDecided(ctx context.Context, ch Change, held *heldLocks, attempt func(context.Context, *Plan) error) (Result, error) {
 	read, current := local, false // proven: the state is newer than the request
 	last := conflict
 	for tries := 0; ; tries++ {
@@ -316,7 +316,7 @@ func (l *Ledger) propose(ctx context.Context, ch Change, p *Plan) (Result, next,
 		if res.Outcome == command.Rejected && res.Failed < len(tx.Preconditions) {
 			key := tx.Preconditions[res.Failed].GetAtRevision().GetKey()
 			if slices.ContainsFunc(ch.names, func(name []byte) bool { return bytes.Equal(name, key) }) {
-				l.turns.noteConflict(key)
+				l.locks.noteConflict(key)
 			}
 		}
 		return Result{}, conflict, nil

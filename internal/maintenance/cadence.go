@@ -12,7 +12,7 @@ const (
 	// After a pause of so many intervals, earlier updates predict nothing.
 	longestPauseIntervals = 48
 	// A job has stopped if it has missed so many turns.
-	missedTurns = 2
+	missedIntervals = 2
 )
 
 // cadence predicts a table's next update from the times of its last ones. Times are in milliseconds.
@@ -27,7 +27,7 @@ type cadence struct {
 }
 
 // stops returns the time from which no further update is expected.
-func (c cadence) stops() uint64 { return c.opens + missedTurns*c.pause }
+func (c cadence) stops() uint64 { return c.opens + missedIntervals*c.pause }
 
 // cadenceOf gets updates with the newest first.
 func cadenceOf(updates []iceberg.Activity, intervalMs uint64) cadence {

@@ -57,7 +57,7 @@ func (g writeGaps) isOpen() bool { return g.next() == g.nowMs }
 // activeUpdates returns the sequence numbers of the last jobs' updates, or nil if no further one is expected.
 func (g writeGaps) activeUpdates() (sequences []int64) {
 	for _, a := range g.updates {
-		if g.pause > 0 && uint64(a.TimestampMs)+missedTurns*g.pause > g.nowMs {
+		if g.pause > 0 && uint64(a.TimestampMs)+missedIntervals*g.pause > g.nowMs {
 			sequences = append(sequences, a.SequenceNumber)
 		}
 	}

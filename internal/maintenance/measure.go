@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// measureTurn is how long one worker gets further tables. Runs that wait for it come first then.
-	measureTurn = 5 * time.Second
+	// measureTimeSlice is how long one worker gets further tables. Runs that wait for it come first then.
+	measureTimeSlice = 5 * time.Second
 )
 
 // MeasureKind returns the kind of task that measures the tables of a warehouse or of a namespace.
@@ -119,7 +119,7 @@ func (s *measurement) do(ctx context.Context, c *worker.Call) (*worker.Reply, er
 		return &worker.Reply{}, nil
 	case c.Op == worker.OpUsage:
 		err := s.accept(ctx, c.Usage)
-		if len(s.left) == 0 || time.Since(s.begun) > measureTurn {
+		if len(s.left) == 0 || time.Since(s.begun) > measureTimeSlice {
 			s.begun = time.Time{}
 		}
 		return &worker.Reply{More: !s.begun.IsZero()}, err

@@ -43,7 +43,7 @@ type operations struct {
 	ctx   context.Context
 	stop  context.CancelFunc
 	group sync.WaitGroup
-	turn  chan struct{}
+	lock  chan struct{}
 
 	mu   sync.Mutex
 	all  []*operation // oldest first
@@ -58,7 +58,7 @@ type operation struct {
 }
 
 func newOperations(node string, now func() time.Time, logger *slog.Logger) *operations {
-	o := &operations{node: node, now: now, logger: logger, turn: make(chan struct{}, 1)}
+	o := &operations{node: node, now: now, logger: logger, lock: make(chan struct{}, 1)}
 	o.ctx, o.stop = context.WithCancel(context.Background())
 	return o
 }
@@ -152,8 +152,8 @@ func (o *operations) run(op *operation, work func(context.Context, *operation) e
 // exclusive waits for its turn and then does work. A panic of work becomes an error.
 func (o *operations) exclusive(ctx context.Context, work func(context.Context) error) (err error) {
 	select {
-	case o.turn <- struct{}{}:
-		defer func() { <-o.turn }()
+	case o.lock <- struct{}{}:
+		defer func() { <-o.lock }()
 		defer background.Recover(o.logger, &err)
 		return work(ctx)
 	case <-ctx.Done():

@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	// pollInterval is how often a node compares its version with the state, and turnInterval how often it asks for its turn.
-	pollInterval, turnInterval = time.Second, 100 * time.Millisecond
-	// maxTurnWait is how long a node waits for those before it.
-	maxTurnWait = time.Minute
+	// pollInterval is how often a node compares its version with the state, and rolloutInterval how often it asks for its turn.
+	pollInterval, rolloutInterval = time.Second, 100 * time.Millisecond
+	// maxRolloutWait is how long a node waits for those before it.
+	maxRolloutWait = time.Minute
 	// retryInterval is the pause before a node tries a version again with which its services did not start.
 	retryInterval = time.Minute
 )
@@ -128,8 +128,8 @@ func (f *follower) step(ctx context.Context) time.Duration {
 		err = f.apply(ctx, nil) // The copy is another cluster's.
 	case rec.GetClusterId() != f.opts.ClusterID():
 		err = f.adopt(ctx, rec)
-	case f.settled.Load() && time.Since(f.seen) < maxTurnWait && !f.hasTurn(ctx, rec):
-		return turnInterval
+	case f.settled.Load() && time.Since(f.seen) < maxRolloutWait && !f.isNextInRollout(ctx, rec):
+		return rolloutInterval
 	default:
 		err = f.apply(ctx, rec)
 	}
@@ -165,8 +165,8 @@ func (f *follower) adopt(ctx context.Context, restored *state.SettingsVersion) e
 	return nil // another node was first
 }
 
-// hasTurn reports whether each member with a smaller id has the version, has failed with it, or does not respond.
-func (f *follower) hasTurn(ctx context.Context, rec *state.SettingsVersion) bool {
+// isNextInRollout reports whether each member with a smaller id has the version, has failed with it, or does not respond.
+func (f *follower) isNextInRollout(ctx context.Context, rec *state.SettingsVersion) bool {
 	earlier := slices.DeleteFunc(f.opts.Peers.Nodes(), func(id string) bool { return id >= f.opts.Config.NodeID })
 	for _, r := range f.ask(ctx, earlier) {
 		// A node that has checked the version takes it back when it fails.
@@ -219,7 +219,7 @@ func (f *follower) saveCopy(c *config.Config) {
 // takeBack returns all nodes to the values before a version. Only a node that has accepted the version may do that:
 // one that returns after a week must not change what works for the others.
 func (f *follower) takeBack(ctx context.Context, rec *state.SettingsVersion, reason error) error {
-	fresh := time.Duration(f.opts.Ledger.NowMs()-rec.GetCreatedMs())*time.Millisecond < 10*maxTurnWait
+	fresh := time.Duration(f.opts.Ledger.NowMs()-rec.GetCreatedMs())*time.Millisecond < 10*maxRolloutWait
 	if !fresh || ctx.Err() != nil || !slices.Contains(rec.GetCheckedBy(), f.opts.Config.NodeID) {
 		return ctx.Err()
 	}

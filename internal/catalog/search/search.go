@@ -93,18 +93,18 @@ type Index struct {
 	ledger *ledger.Ledger
 	bytes  int64
 
-	turn    chan struct{} // has one slot: who fills it may use the fields below
+	lock    chan struct{} // has one slot: who fills it may use the fields below
 	content content
 	forget  *time.Timer
 }
 
 // New returns an index that needs no more than about this many bytes. With more content, it has only names.
 func New(l *ledger.Ledger, bytes int64) *Index {
-	x := &Index{ledger: l, bytes: bytes, turn: make(chan struct{}, 1)}
+	x := &Index{ledger: l, bytes: bytes, lock: make(chan struct{}, 1)}
 	x.forget = time.AfterFunc(keptFor, func() {
-		x.turn <- struct{}{}
+		x.lock <- struct{}{}
 		x.content = content{}
-		<-x.turn
+		<-x.lock
 	})
 	return x
 }
@@ -162,8 +162,8 @@ func (x *Index) current(ctx context.Context, read ledger.Read) (content, error) 
 	}
 	defer v.Close()
 	select {
-	case x.turn <- struct{}{}:
-		defer func() { <-x.turn }()
+	case x.lock <- struct{}{}:
+		defer func() { <-x.lock }()
 	case <-ctx.Done():
 		return content{}, ctx.Err()
 	}

@@ -35,7 +35,7 @@ func newBusyTable(t *testing.T, nodes int, link func(request []byte) error) *bus
 	for range nodes - 1 {
 		b.nodes = append(b.nodes, ledger.New(log, ledger.Options{
 			Leads: func() bool { return false },
-			AskForTurn: func(ctx context.Context, request []byte) ([]byte, error) {
+			RequestLock: func(ctx context.Context, request []byte) ([]byte, error) {
 				time.Sleep(time.Millisecond)
 				if err := link(request); err != nil {
 					return nil, err
@@ -129,7 +129,7 @@ func TestBusyEntity(t *testing.T) {
 }
 
 // Changes go on if the leader knows no turns, and if the followers never give theirs back.
-func TestBrokenTurns(t *testing.T) {
+func TestBrokenLocks(t *testing.T) {
 	t.Parallel()
 	for name, lost := range map[string]func(request []byte) bool{
 		"older leader":   func([]byte) bool { return true },
