@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/aws"
 )
 
-// awsKeeper is a key in AWS Key Management Service.
-type awsKeeper struct {
+// awsKeyWrapper is a key in AWS Key Management Service.
+type awsKeyWrapper struct {
 	key, region, endpoint string
 	cloud                 Cloud
 }
@@ -24,8 +24,8 @@ var awsContext = map[string]string{"purpose": "floeberg data key"}
 
 // openAWS parses awskms://KEY, where KEY is an id, alias or ARN. Parameters are region
 // and, for services that are compatible with AWS KMS, endpoint.
-func openAWS(u *url.URL, cloud Cloud) (keeper, error) {
-	k := awsKeeper{key: strings.Trim(path.Join(u.Host, u.Path), "/"), cloud: cloud}
+func openAWS(u *url.URL, cloud Cloud) (keyWrapper, error) {
+	k := awsKeyWrapper{key: strings.Trim(path.Join(u.Host, u.Path), "/"), cloud: cloud}
 	for name, values := range u.Query() {
 		switch name {
 		case "region":
@@ -55,7 +55,7 @@ func openAWS(u *url.URL, cloud Cloud) (keeper, error) {
 	return k, nil
 }
 
-func (k awsKeeper) encrypt(ctx context.Context, plain []byte) ([]byte, error) {
+func (k awsKeyWrapper) encrypt(ctx context.Context, plain []byte) ([]byte, error) {
 	var out struct {
 		CiphertextBlob []byte
 	}
@@ -66,7 +66,7 @@ func (k awsKeeper) encrypt(ctx context.Context, plain []byte) ([]byte, error) {
 	return out.CiphertextBlob, err
 }
 
-func (k awsKeeper) decrypt(ctx context.Context, wrapped []byte) ([]byte, error) {
+func (k awsKeyWrapper) decrypt(ctx context.Context, wrapped []byte) ([]byte, error) {
 	var out struct {
 		Plaintext []byte
 	}
@@ -75,7 +75,7 @@ func (k awsKeeper) decrypt(ctx context.Context, wrapped []byte) ([]byte, error) 
 	return out.Plaintext, err
 }
 
-func (k awsKeeper) ask(ctx context.Context, what string, in, out any) error {
+func (k awsKeyWrapper) ask(ctx context.Context, what string, in, out any) error {
 	if k.cloud.AWS == nil {
 		return errNoIdentity
 	}

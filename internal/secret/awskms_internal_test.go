@@ -47,7 +47,7 @@ func TestAWSServer(t *testing.T) {
 		t.Fatal("no key was made")
 	}
 	address := "awskms://" + id + "?region=eu-central-1&endpoint=" + url.QueryEscape(server.Endpoint)
-	k := keeperAt(t, address, cloud)
+	k := keyWrapperAt(t, address, cloud)
 	key := bytes.Repeat([]byte{7}, keyBytes)
 	wrapped, err := k.encrypt(t.Context(), key)
 	if err != nil || bytes.Contains(wrapped, key) {
@@ -61,7 +61,7 @@ func TestAWSServer(t *testing.T) {
 	if _, err := k.decrypt(t.Context(), changed); err == nil {
 		t.Error("what was changed is unwrapped")
 	}
-	if _, err := keeperAt(t, strings.Replace(address, id, "alias/none", 1), cloud).encrypt(t.Context(), key); err == nil || !strings.Contains(err.Error(), "NotFound") {
+	if _, err := keyWrapperAt(t, strings.Replace(address, id, "alias/none", 1), cloud).encrypt(t.Context(), key); err == nil || !strings.Contains(err.Error(), "NotFound") {
 		t.Errorf("with a key that is not there: %v", err)
 	}
 

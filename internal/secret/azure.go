@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// azureKeeper is an RSA key in Azure Key Vault.
-type azureKeeper struct {
+// azureKeyWrapper is an RSA key in Azure Key Vault.
+type azureKeyWrapper struct {
 	endpoint, key string
 	audience      string // of its tokens
 	cloud         Cloud
@@ -26,14 +26,14 @@ const (
 )
 
 // openAzure parses azurekeyvault://VAULT.vault.azure.net/keys/KEY, optionally with /VERSION.
-func openAzure(u *url.URL, cloud Cloud) (keeper, error) {
+func openAzure(u *url.URL, cloud Cloud) (keyWrapper, error) {
 	name, ok := strings.CutPrefix(strings.Trim(u.Path, "/"), "keys/")
 	// Azure's tokens are sent to Azure's domains only, whatever the URL says.
 	vault := slices.IndexFunc(azureVaults, func(suffix string) bool { return strings.HasSuffix(u.Host, suffix) })
 	if !ok || vault < 0 || name == "" || strings.Count(name, "/") > 1 || u.RawQuery != "" {
 		return nil, errors.New("the URL names no key")
 	}
-	return azureKeeper{endpoint: "https://" + u.Host, key: name, audience: "https://" + azureVaults[vault][1:], cloud: cloud}, nil
+	return azureKeyWrapper{endpoint: "https://" + u.Host, key: name, audience: "https://" + azureVaults[vault][1:], cloud: cloud}, nil
 }
 
 type azureOperation struct {
@@ -49,7 +49,7 @@ type azureResult struct {
 
 // encrypt returns the key's version with the ciphertext: decryption needs that version,
 // and the key may have a newer one by then.
-func (k azureKeeper) encrypt(ctx context.Context, plain []byte) ([]byte, error) {
+func (k azureKeyWrapper) encrypt(ctx context.Context, plain []byte) ([]byte, error) {
 	out, err := k.ask(ctx, k.key, "encrypt", base64.RawURLEncoding.EncodeToString(plain))
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func (k azureKeeper) encrypt(ctx context.Context, plain []byte) ([]byte, error) 
 	return []byte(version + " " + out.Value), nil
 }
 
-func (k azureKeeper) decrypt(ctx context.Context, wrapped []byte) ([]byte, error) {
+func (k azureKeyWrapper) decrypt(ctx context.Context, wrapped []byte) ([]byte, error) {
 	version, value, ok := strings.Cut(string(wrapped), " ")
 	if !ok {
 		return nil, errors.New("unknown format of a wrapped data key")
@@ -78,7 +78,7 @@ func (k azureKeeper) decrypt(ctx context.Context, wrapped []byte) ([]byte, error
 	return plain, nil
 }
 
-func (k azureKeeper) ask(ctx context.Context, key, what, value string) (out azureResult, err error) {
+func (k azureKeyWrapper) ask(ctx context.Context, key, what, value string) (out azureResult, err error) {
 	if k.cloud.Azure == nil {
 		return out, errNoIdentity
 	}

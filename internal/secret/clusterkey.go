@@ -31,7 +31,7 @@ type service struct {
 	// form shows the form of its URLs, for messages.
 	form string
 	// open parses a URL. It makes no request.
-	open func(*url.URL, Cloud) (keeper, error)
+	open func(*url.URL, Cloud) (keyWrapper, error)
 }
 
 // settingPrefix is the prefix of environment variables that are settings.
@@ -49,8 +49,8 @@ type clusterKey struct {
 	// name identifies the key in status and logs; it is not secret.
 	name string
 	// scheme identifies the service.
-	scheme string
-	keeper keeper
+	scheme     string
+	keyWrapper keyWrapper
 }
 
 func parseURL(address string, cloud Cloud) (*clusterKey, error) {
@@ -94,18 +94,18 @@ func parseURL(address string, cloud Cloud) (*clusterKey, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: expected %s: %w", ErrBadKey, service.form, err)
 	}
-	return &clusterKey{name: u.Scheme + "://" + u.Host + u.Path, scheme: u.Scheme, keeper: k}, nil
+	return &clusterKey{name: u.Scheme + "://" + u.Host + u.Path, scheme: u.Scheme, keyWrapper: k}, nil
 }
 
 // keyForms are the forms of a secret key's URL, for messages.
 const keyForms = "file:///PATH, env://NAME, hashivault://KEY, awskms://…, gcpkms://… or azurekeyvault://…"
 
 func localKey(key []byte) (*clusterKey, error) {
-	k, err := newLocalKeeper(key)
+	k, err := newLocalKeyWrapper(key)
 	if err != nil {
 		return nil, err
 	}
-	return &clusterKey{name: localName(key), scheme: schemeFile, keeper: k}, nil
+	return &clusterKey{name: localName(key), scheme: schemeFile, keyWrapper: k}, nil
 }
 
 // local reports whether the node holds the key itself. If a local key fails to unwrap a
@@ -118,7 +118,7 @@ const serviceTimeout = 10 * time.Second
 func (k *clusterKey) wrap(ctx context.Context, key []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, serviceTimeout)
 	defer cancel()
-	wrapped, err := k.keeper.encrypt(ctx, key)
+	wrapped, err := k.keyWrapper.encrypt(ctx, key)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", k.name, err)
 	}
@@ -128,7 +128,7 @@ func (k *clusterKey) wrap(ctx context.Context, key []byte) ([]byte, error) {
 func (k *clusterKey) unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, serviceTimeout)
 	defer cancel()
-	key, err := k.keeper.decrypt(ctx, wrapped)
+	key, err := k.keyWrapper.decrypt(ctx, wrapped)
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", k.name, err)

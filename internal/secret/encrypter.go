@@ -345,7 +345,7 @@ func (b *Encrypter) checkKeys(ctx context.Context, known *state.DataKeys) {
 		_, err = b.newDataKey(ctx)
 	}
 	for _, k := range ring {
-		if vault, ok := k.keeper.(vaultKeeper); ok && err == nil {
+		if vault, ok := k.keyWrapper.(vaultKeyWrapper); ok && err == nil {
 			next, err = vault.renew(ctx)
 		}
 	}

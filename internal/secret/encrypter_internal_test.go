@@ -126,35 +126,37 @@ func TestWrongKey(t *testing.T) {
 	}
 }
 
-// farKeeper is a key that somebody else holds.
-type farKeeper struct {
-	keeper
+// farKeyWrapper is a key that somebody else holds.
+type farKeyWrapper struct {
+	keyWrapper
 	down  atomic.Bool
 	asked atomic.Int64
 }
 
 var errDown = errors.New("connection refused")
 
-func (k *farKeeper) encrypt(ctx context.Context, plain []byte) ([]byte, error) {
+func (k *farKeyWrapper) encrypt(ctx context.Context, plain []byte) ([]byte, error) {
 	k.asked.Add(1)
 	if k.down.Load() {
 		return nil, errDown
 	}
-	return k.keeper.encrypt(ctx, plain)
+	return k.keyWrapper.encrypt(ctx, plain)
 }
 
-func (k *farKeeper) decrypt(ctx context.Context, wrapped []byte) ([]byte, error) {
+func (k *farKeyWrapper) decrypt(ctx context.Context, wrapped []byte) ([]byte, error) {
 	k.asked.Add(1)
 	if k.down.Load() {
 		return nil, errDown
 	}
-	return k.keeper.decrypt(ctx, wrapped)
+	return k.keyWrapper.decrypt(ctx, wrapped)
 }
 
-func ringOf(k keeper) keyring { return keyring{{name: "test://key", scheme: "test", keeper: k}} }
+func ringOf(k keyWrapper) keyring {
+	return keyring{{name: "test://key", scheme: "test", keyWrapper: k}}
+}
 
 // startWith starts a box with a key of somebody else.
-func startWith(t *testing.T, log testLog, k keeper) *Encrypter {
+func startWith(t *testing.T, log testLog, k keyWrapper) *Encrypter {
 	t.Helper()
 	opts := options(log, "")
 	opts.setDefaults()
@@ -169,11 +171,11 @@ func TestServiceIsDown(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		log := newTestLog(t)
-		local, err := newLocalKeeper(make([]byte, keyBytes))
+		local, err := newLocalKeyWrapper(make([]byte, keyBytes))
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := &farKeeper{keeper: local}
+		s := &farKeyWrapper{keyWrapper: local}
 		s.down.Store(true)
 		b := startWith(t, log, s)
 		await.True(t, "the first attempt", func() bool { return healthtest.Public(b.Problems()) != "" })
@@ -193,7 +195,7 @@ func TestServiceIsDown(t *testing.T) {
 		}
 
 		// Another node, started while they are away again.
-		later := &farKeeper{keeper: local}
+		later := &farKeyWrapper{keyWrapper: local}
 		later.down.Store(true)
 		second := startWith(t, log, later)
 		await.True(t, "the attempt to open", func() bool { return healthtest.Public(second.Problems()) != "" })

@@ -12,8 +12,8 @@ import (
 // gcpEndpoint is the address of Google Cloud KMS.
 const gcpEndpoint = "https://cloudkms.googleapis.com"
 
-// gcpKeeper is a key in Google Cloud KMS.
-type gcpKeeper struct {
+// gcpKeyWrapper is a key in Google Cloud KMS.
+type gcpKeyWrapper struct {
 	key, endpoint string
 	cloud         Cloud
 }
@@ -21,15 +21,15 @@ type gcpKeeper struct {
 var gcpKey = regexp.MustCompile(`^projects/[^/]+/locations/[^/]+/keyRings/[^/]+/cryptoKeys/[^/]+$`)
 
 // openGCP parses gcpkms://projects/P/locations/L/keyRings/R/cryptoKeys/K.
-func openGCP(u *url.URL, cloud Cloud) (keeper, error) {
-	k := gcpKeeper{key: path.Join(u.Host, u.Path), endpoint: gcpEndpoint, cloud: cloud}
+func openGCP(u *url.URL, cloud Cloud) (keyWrapper, error) {
+	k := gcpKeyWrapper{key: path.Join(u.Host, u.Path), endpoint: gcpEndpoint, cloud: cloud}
 	if !gcpKey.MatchString(k.key) || u.RawQuery != "" {
 		return nil, errors.New("the URL names no key")
 	}
 	return k, nil
 }
 
-func (k gcpKeeper) encrypt(ctx context.Context, plain []byte) ([]byte, error) {
+func (k gcpKeyWrapper) encrypt(ctx context.Context, plain []byte) ([]byte, error) {
 	var out struct {
 		Ciphertext []byte `json:"ciphertext"`
 	}
@@ -40,7 +40,7 @@ func (k gcpKeeper) encrypt(ctx context.Context, plain []byte) ([]byte, error) {
 	return out.Ciphertext, err
 }
 
-func (k gcpKeeper) decrypt(ctx context.Context, wrapped []byte) ([]byte, error) {
+func (k gcpKeyWrapper) decrypt(ctx context.Context, wrapped []byte) ([]byte, error) {
 	var out struct {
 		Plaintext []byte `json:"plaintext"`
 	}
@@ -48,7 +48,7 @@ func (k gcpKeeper) decrypt(ctx context.Context, wrapped []byte) ([]byte, error) 
 	return out.Plaintext, err
 }
 
-func (k gcpKeeper) ask(ctx context.Context, what string, in, out any) error {
+func (k gcpKeyWrapper) ask(ctx context.Context, what string, in, out any) error {
 	if k.cloud.Google == nil {
 		return errNoIdentity
 	}

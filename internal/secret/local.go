@@ -43,7 +43,7 @@ func localCipher(keyURL string) (cipher.AEAD, error) {
 	if err != nil {
 		return nil, err
 	}
-	local, ok := key.keeper.(localKeeper)
+	local, ok := key.keyWrapper.(localKeyWrapper)
 	if !ok {
 		return nil, ErrNoKey
 	}

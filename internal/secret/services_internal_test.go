@@ -83,17 +83,17 @@ func turned(text any, form *base64.Encoding) string {
 	return form.EncodeToString(out)
 }
 
-func keeperAt(t *testing.T, address string, cloud Cloud) keeper {
+func keyWrapperAt(t *testing.T, address string, cloud Cloud) keyWrapper {
 	t.Helper()
 	k, err := parseURL(address, cloud)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return k.keeper
+	return k.keyWrapper
 }
 
 // wraps tries that what is wrapped comes back, and what a refusal says.
-func wraps(t *testing.T, k keeper, f *fakeService, refusal, says string) {
+func wraps(t *testing.T, k keyWrapper, f *fakeService, refusal, says string) {
 	t.Helper()
 	key := bytes.Repeat([]byte{7}, keyBytes)
 	wrapped, err := k.encrypt(t.Context(), key)
@@ -138,7 +138,7 @@ func TestAWS(t *testing.T) {
 		r.Header.Set("Authorization", region+" "+service)
 		return failed
 	}}
-	k := keeperAt(t, "awskms://alias/floeberg?region=eu-central-1&endpoint="+url.QueryEscape(f.URL), cloud)
+	k := keyWrapperAt(t, "awskms://alias/floeberg?region=eu-central-1&endpoint="+url.QueryEscape(f.URL), cloud)
 	wraps(t, k, f, `{"__type":"AccessDeniedException","message":"not yours"}`, "status 403: AccessDeniedException: not yours")
 	if f.last().Header.Get("Authorization") != "eu-central-1 kms" {
 		t.Errorf("signed %v", f.last().Header)
@@ -147,7 +147,7 @@ func TestAWS(t *testing.T) {
 	if _, err := k.encrypt(t.Context(), nil); !errors.Is(err, failed) {
 		t.Errorf("without keys: %v", err)
 	}
-	k = keeperAt(t, "awskms://alias/floeberg?region=eu-central-1", Cloud{})
+	k = keyWrapperAt(t, "awskms://alias/floeberg?region=eu-central-1", Cloud{})
 	if _, err := k.encrypt(t.Context(), nil); !errors.Is(err, errNoIdentity) {
 		t.Errorf("without an identity: %v", err)
 	}
@@ -157,7 +157,7 @@ func TestAWS(t *testing.T) {
 		"awskms://alias/x?region=eusc-de-east-1":  "https://kms.eusc-de-east-1.amazonaws.eu",
 		"awskms://alias/x?region=us-east-1":       "https://kms.us-east-1.amazonaws.com",
 	} {
-		if got := keeperAt(t, address, Cloud{}).(awsKeeper).endpoint; got != want {
+		if got := keyWrapperAt(t, address, Cloud{}).(awsKeyWrapper).endpoint; got != want {
 			t.Errorf("%s is asked at %s", address, got)
 		}
 	}
@@ -196,7 +196,7 @@ func TestGoogle(t *testing.T) {
 		return map[string]any{"plaintext": turned(in["ciphertext"], base64.StdEncoding)}
 	})
 	const name = "projects/p/locations/eu/keyRings/r/cryptoKeys/k"
-	k := keeperAt(t, "gcpkms://"+name, Cloud{Google: func(context.Context) (string, error) { return "the-token", nil }}).(gcpKeeper)
+	k := keyWrapperAt(t, "gcpkms://"+name, Cloud{Google: func(context.Context) (string, error) { return "the-token", nil }}).(gcpKeyWrapper)
 	if k.endpoint != "https://cloudkms.googleapis.com" {
 		t.Errorf("tokens go to %s", k.endpoint)
 	}
@@ -205,7 +205,7 @@ func TestGoogle(t *testing.T) {
 	if r := f.asked[0]; r.URL.Path != "/v1/"+name+":encrypt" || r.Header.Get("Authorization") != "Bearer the-token" {
 		t.Errorf("asked for %s with %v", r.URL.Path, r.Header)
 	}
-	if _, err := keeperAt(t, "gcpkms://"+name, Cloud{}).encrypt(t.Context(), nil); !errors.Is(err, errNoIdentity) {
+	if _, err := keyWrapperAt(t, "gcpkms://"+name, Cloud{}).encrypt(t.Context(), nil); !errors.Is(err, errNoIdentity) {
 		t.Errorf("without an identity: %v", err)
 	}
 }
@@ -223,7 +223,7 @@ func TestAzure(t *testing.T) {
 		audience = of
 		return "the-token", nil
 	}}
-	k := keeperAt(t, "azurekeyvault://v.vault.azure.net/keys/k", cloud).(azureKeeper)
+	k := keyWrapperAt(t, "azurekeyvault://v.vault.azure.net/keys/k", cloud).(azureKeyWrapper)
 	if k.endpoint != "https://v.vault.azure.net" {
 		t.Errorf("tokens go to %s", k.endpoint)
 	}
@@ -237,13 +237,13 @@ func TestAzure(t *testing.T) {
 		t.Errorf("asked for %s", r.URL.Path)
 	}
 	for _, domain := range []string{"vault.azure.net", "managedhsm.azure.net", "vault.azure.cn", "vault.usgovcloudapi.net"} {
-		other := keeperAt(t, "azurekeyvault://v."+domain+"/keys/k", cloud).(azureKeeper)
+		other := keyWrapperAt(t, "azurekeyvault://v."+domain+"/keys/k", cloud).(azureKeyWrapper)
 		other.endpoint = f.URL
 		if _, _ = other.encrypt(t.Context(), nil); audience != "https://"+domain {
 			t.Errorf("the token for %s is for %s", domain, audience)
 		}
 	}
-	if _, err := keeperAt(t, "azurekeyvault://v.vault.azure.net/keys/k", Cloud{}).encrypt(t.Context(), nil); !errors.Is(err, errNoIdentity) {
+	if _, err := keyWrapperAt(t, "azurekeyvault://v.vault.azure.net/keys/k", Cloud{}).encrypt(t.Context(), nil); !errors.Is(err, errNoIdentity) {
 		t.Errorf("without an identity: %v", err)
 	}
 }

@@ -18,15 +18,15 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// vaultKeeper is a key in the transit engine of HashiCorp Vault or OpenBao.
-type vaultKeeper struct {
+// vaultKeyWrapper is a key in the transit engine of HashiCorp Vault or OpenBao.
+type vaultKeyWrapper struct {
 	engine, key string
 }
 
 // openVault parses hashivault://KEY, with ?engine=NAME if the engine's path is not
 // "transit". Vault's address and the token come from the environment.
-func openVault(u *url.URL, _ Cloud) (keeper, error) {
-	k := vaultKeeper{engine: "transit", key: strings.Trim(path.Join(u.Host, u.Path), "/")}
+func openVault(u *url.URL, _ Cloud) (keyWrapper, error) {
+	k := vaultKeyWrapper{engine: "transit", key: strings.Trim(path.Join(u.Host, u.Path), "/")}
 	for name, values := range u.Query() {
 		if name != "engine" {
 			return nil, errors.New("the only parameter is engine")
@@ -39,12 +39,12 @@ func openVault(u *url.URL, _ Cloud) (keeper, error) {
 	return k, nil
 }
 
-func (k vaultKeeper) encrypt(ctx context.Context, plain []byte) ([]byte, error) {
+func (k vaultKeyWrapper) encrypt(ctx context.Context, plain []byte) ([]byte, error) {
 	text, err := k.ask(ctx, "encrypt", "plaintext", base64.StdEncoding.EncodeToString(plain), "ciphertext")
 	return []byte(text), err
 }
 
-func (k vaultKeeper) decrypt(ctx context.Context, wrapped []byte) ([]byte, error) {
+func (k vaultKeyWrapper) decrypt(ctx context.Context, wrapped []byte) ([]byte, error) {
 	text, err := k.ask(ctx, "decrypt", "ciphertext", string(wrapped), "plaintext")
 	if err != nil {
 		return nil, err
@@ -58,7 +58,7 @@ func (k vaultKeeper) decrypt(ctx context.Context, wrapped []byte) ([]byte, error
 }
 
 // ask sends a field to the transit engine and returns another one of the answer.
-func (k vaultKeeper) ask(ctx context.Context, what, field, value, wanted string) (string, error) {
+func (k vaultKeyWrapper) ask(ctx context.Context, what, field, value, wanted string) (string, error) {
 	client, err := newVaultClient()
 	if err != nil {
 		return "", err
@@ -76,7 +76,7 @@ func (k vaultKeeper) ask(ctx context.Context, what, field, value, wanted string)
 }
 
 // renew extends the life of the token, and returns the time until the next renewal.
-func (k vaultKeeper) renew(ctx context.Context) (time.Duration, error) {
+func (k vaultKeyWrapper) renew(ctx context.Context) (time.Duration, error) {
 	client, err := newVaultClient()
 	if err != nil {
 		return checkInterval, err

@@ -40,7 +40,7 @@ func TestVault(t *testing.T) {
 	t.Setenv("VAULT_ADDR", f.URL+"/")
 	t.Setenv("VAULT_TOKEN", "the-token")
 	t.Setenv("VAULT_NAMESPACE", "team")
-	k := keeperAt(t, "hashivault://floe/b%20erg?engine=keys/transit", Cloud{})
+	k := keyWrapperAt(t, "hashivault://floe/b%20erg?engine=keys/transit", Cloud{})
 	wraps(t, k, f, `{"errors":["permission denied"]}`, "status 403: permission denied")
 	r := f.asked[0]
 	if r.URL.EscapedPath() != "/v1/keys/transit/encrypt/floe/b%20erg" || r.Header.Get("X-Vault-Token") != "the-token" || r.Header.Get("X-Vault-Namespace") != "team" {
@@ -86,7 +86,7 @@ func TestVaultEnvironment(t *testing.T) {
 	t.Setenv("VAULT_CLIENT_CERT", authority)
 	t.Setenv("VAULT_CLIENT_KEY", key)
 	t.Setenv("VAULT_TOKEN_FILE", token)
-	k := keeperAt(t, "hashivault://floeberg", Cloud{})
+	k := keyWrapperAt(t, "hashivault://floeberg", Cloud{})
 	for _, want := range []string{"hvs.one", "hvs.two"} {
 		write(token, []byte(want+"\n"))
 		if _, err := k.encrypt(t.Context(), bytes.Repeat([]byte{7}, keyBytes)); err != nil {
@@ -111,7 +111,7 @@ func TestVaultRenewals(t *testing.T) {
 	f := newFakeVault(t)
 	t.Setenv("VAULT_ADDR", f.URL)
 	t.Setenv("VAULT_TOKEN", "hvs.token")
-	k := keeperAt(t, "hashivault://floeberg", Cloud{}).(vaultKeeper)
+	k := keyWrapperAt(t, "hashivault://floeberg", Cloud{}).(vaultKeyWrapper)
 	for _, tc := range []struct {
 		status   int
 		response string

@@ -19,7 +19,7 @@ type comparisons struct {
 
 // compare makes a leader look for a revert: at once, and then at intervals, because an idle cluster writes nothing. It
 // reports whether the newest known snapshot is of an earlier line.
-func (k *Keeper) compare(ctx context.Context, v *Repository) (newLine bool) {
+func (k *Scheduler) compare(ctx context.Context, v *Repository) (newLine bool) {
 	c := &k.comparisons
 	if !k.opts.Leading() {
 		c.next = time.Time{}
@@ -48,4 +48,4 @@ func (k *Keeper) compare(ctx context.Context, v *Repository) (newLine bool) {
 
 // Compared is closed once this node has looked for a revert as the leader, or has failed to for ten minutes. A leader
 // starts no deletions before, because those of an old image are overdue.
-func (k *Keeper) Compared() <-chan struct{} { return k.comparisons.ended }
+func (k *Scheduler) Compared() <-chan struct{} { return k.comparisons.ended }

@@ -152,7 +152,7 @@ func TestDeletionsWaitForTheComparison(t *testing.T) {
 				back := time.AfterFunc(tc.outage, func() { s.store.set(func(f *faultyStore) { f.down = false }) })
 				defer back.Stop()
 				began := time.Now()
-				k, err := backup.StartKeeper(backup.KeeperOptions{
+				k, err := backup.StartScheduler(backup.SchedulerOptions{
 					Store: s.store, Root: s.root, ClusterID: func() string { return clusterID }, Log: &history{content: 1, applied: 900},
 					Source: s.log.Machine(), Revision: func() (uint64, error) { return 0, nil }, About: func() backup.About { return about },
 					Leading: func() bool { return true }, LeaderID: func() string { return about.Node }, Peers: &crew{},

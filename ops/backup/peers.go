@@ -53,7 +53,7 @@ type remoteError struct {
 func (s *remoteError) Error() string { return s.text }
 func (s *remoteError) Unwrap() error { return s.kind }
 
-func (k *Keeper) callNode(ctx context.Context, node string, q request) (*response, error) {
+func (k *Scheduler) callNode(ctx context.Context, node string, q request) (*response, error) {
 	data, err := json.Marshal(q)
 	if err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func (k *Keeper) callNode(ctx context.Context, node string, q request) (*respons
 }
 
 // Handle answers a question of another node's keeper.
-func (k *Keeper) Handle(_ context.Context, data []byte) ([]byte, error) {
+func (k *Scheduler) Handle(_ context.Context, data []byte) ([]byte, error) {
 	var q request
 	if err := json.Unmarshal(data, &q); err != nil {
 		return nil, fmt.Errorf("malformed question: %w", err)
@@ -117,7 +117,7 @@ func (k *Keeper) Handle(_ context.Context, data []byte) ([]byte, error) {
 
 // Create makes the leader create a snapshot, and returns once that is started. If key is not "" it identifies the
 // request: a repetition starts nothing new.
-func (k *Keeper) Create(ctx context.Context, key string) (*Operation, error) {
+func (k *Scheduler) Create(ctx context.Context, key string) (*Operation, error) {
 	leader := k.opts.LeaderID()
 	if leader == "" {
 		return nil, fmt.Errorf("%w: there is no leader", ErrNotNow)
@@ -129,7 +129,7 @@ func (k *Keeper) Create(ctx context.Context, key string) (*Operation, error) {
 	return a.Operation, nil
 }
 
-func (k *Keeper) startCreate(key string) (Operation, error) {
+func (k *Scheduler) startCreate(key string) (Operation, error) {
 	v, err := k.Repository()
 	if err != nil {
 		return Operation{}, err
@@ -146,7 +146,7 @@ func (k *Keeper) startCreate(key string) (Operation, error) {
 
 // Verify starts a test restore of a snapshot into a scratch state on this node, and returns once that is started. The
 // key works as in Create.
-func (k *Keeper) Verify(ctx context.Context, id, key string) (*Operation, error) {
+func (k *Scheduler) Verify(ctx context.Context, id, key string) (*Operation, error) {
 	v, err := k.Repository()
 	if err != nil {
 		return nil, err
@@ -174,7 +174,7 @@ const (
 )
 
 // checkRoom returns an error if there may not be enough disk space for a test restore.
-func (k *Keeper) checkRoom(m *Manifest) error {
+func (k *Scheduler) checkRoom(m *Manifest) error {
 	if k.opts.Room == nil {
 		return nil
 	}
@@ -190,7 +190,7 @@ func (k *Keeper) checkRoom(m *Manifest) error {
 }
 
 // Operation returns the state of an operation of any node.
-func (k *Keeper) Operation(ctx context.Context, id string) (*Operation, error) {
+func (k *Scheduler) Operation(ctx context.Context, id string) (*Operation, error) {
 	_, node, ok := strings.Cut(id, "@")
 	if !ok || node == "" {
 		return nil, fmt.Errorf("%w: %q is not a valid id", ErrNoOperation, id)
@@ -206,7 +206,7 @@ func (k *Keeper) Operation(ctx context.Context, id string) (*Operation, error) {
 }
 
 // Operations returns the operations that the nodes remember, the latest first. It leaves out nodes that do not answer.
-func (k *Keeper) Operations(ctx context.Context) []Operation {
+func (k *Scheduler) Operations(ctx context.Context) []Operation {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	out := []Operation{}
@@ -227,7 +227,7 @@ func (k *Keeper) Operations(ctx context.Context) []Operation {
 }
 
 // Find returns a snapshot by its id.
-func (k *Keeper) Find(ctx context.Context, id string) (*Manifest, error) {
+func (k *Scheduler) Find(ctx context.Context, id string) (*Manifest, error) {
 	v, err := k.Repository()
 	if err != nil {
 		return nil, err
@@ -236,7 +236,7 @@ func (k *Keeper) Find(ctx context.Context, id string) (*Manifest, error) {
 }
 
 // List lists the snapshots of this cluster and of those from which it was recovered.
-func (k *Keeper) List(ctx context.Context) (*Listing, error) {
+func (k *Scheduler) List(ctx context.Context) (*Listing, error) {
 	v, err := k.Repository()
 	if err != nil {
 		return nil, err

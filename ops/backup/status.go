@@ -40,12 +40,12 @@ type Status struct {
 
 // overdue is the age from which a snapshot is too old. It exceeds the interval, because the next snapshot has to be
 // written first.
-func (k *Keeper) overdue() time.Duration {
+func (k *Scheduler) overdue() time.Duration {
 	return k.opts.Interval + max(k.opts.Interval/2, time.Minute)
 }
 
 // Status returns this node's view, without asking other nodes.
-func (k *Keeper) Status() Status {
+func (k *Scheduler) Status() Status {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	s := Status{Store: k.opts.Root, Newest: k.newest, Writing: k.writing, Failures: k.failures}

@@ -15,7 +15,7 @@ func (s *Store) Create(ctx context.Context, key string) (*backup.Operation, erro
 	if s.opts.Drill() {
 		return nil, ledger.DrillRefusal()
 	}
-	return s.Keeper.Create(ctx, key)
+	return s.Scheduler.Create(ctx, key)
 }
 
 // Status returns this node's view of the backups. A restore drill has none, and misses none.
@@ -23,5 +23,5 @@ func (s *Store) Status() backup.Status {
 	if s.opts.Drill() {
 		return backup.Status{Store: s.Place.Root, Warnings: []string{}}
 	}
-	return s.Keeper.Status()
+	return s.Scheduler.Status()
 }

@@ -45,7 +45,7 @@ type Options struct {
 
 // Store is a node's connection to the snapshot store.
 type Store struct {
-	*backup.Keeper
+	*backup.Scheduler
 	// Place is the store as a restore reads it.
 	Place *restore.Place
 
@@ -81,7 +81,7 @@ func Start(opts Options) (_ *Store, err error) {
 	if err := os.MkdirAll(opts.Scratch, 0o700); err != nil {
 		return nil, fmt.Errorf("data-dir: %w", err)
 	}
-	s.Keeper, err = backup.StartKeeper(backup.KeeperOptions{
+	s.Scheduler, err = backup.StartScheduler(backup.SchedulerOptions{
 		Store: store, Root: root, Keys: keys,
 		ClusterID: opts.Node.ClusterID,
 		Source:    opts.Machine,
@@ -120,8 +120,8 @@ func (s *Store) Stop(ctx context.Context) error {
 	if archiver := s.archiver.Load(); archiver != nil {
 		errs = append(errs, archiver.Stop(ctx))
 	}
-	if s.Keeper != nil {
-		errs = append(errs, s.Keeper.Stop(ctx))
+	if s.Scheduler != nil {
+		errs = append(errs, s.Scheduler.Stop(ctx))
 	}
 	return errors.Join(append(errs, s.store.Close())...)
 }

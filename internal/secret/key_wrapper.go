@@ -9,17 +9,17 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 )
 
-// keeper wraps data keys, with a key that the node holds or one in a key management service.
-type keeper interface {
+// keyWrapper wraps data keys, with a key that the node holds or one in a key management service.
+type keyWrapper interface {
 	// encrypt wraps a data key.
 	encrypt(ctx context.Context, plain []byte) ([]byte, error)
 	// decrypt unwraps it.
 	decrypt(ctx context.Context, wrapped []byte) ([]byte, error)
 }
 
-// localKeeper is a key that the node holds. A wrapped key consists of a version, a random
+// localKeyWrapper is a key that the node holds. A wrapped key consists of a version, a random
 // nonce, and the encrypted data key with its tag (XChaCha20-Poly1305).
-type localKeeper struct{ key cipher.AEAD }
+type localKeyWrapper struct{ key cipher.AEAD }
 
 const (
 	wrappedVersion = 1
@@ -27,19 +27,19 @@ const (
 	wrappedFor = "floeberg data key\x00\x01"
 )
 
-func newLocalKeeper(key []byte) (localKeeper, error) {
+func newLocalKeyWrapper(key []byte) (localKeyWrapper, error) {
 	aead, err := chacha20poly1305.NewX(key)
-	return localKeeper{aead}, err
+	return localKeyWrapper{aead}, err
 }
 
-func (k localKeeper) encrypt(_ context.Context, plain []byte) ([]byte, error) {
+func (k localKeyWrapper) encrypt(_ context.Context, plain []byte) ([]byte, error) {
 	out := make([]byte, 1+chacha20poly1305.NonceSizeX, 1+chacha20poly1305.NonceSizeX+len(plain)+chacha20poly1305.Overhead)
 	out[0] = wrappedVersion
 	_, _ = rand.Read(out[1:]) // never fails
 	return k.key.Seal(out, out[1:], plain, []byte(wrappedFor)), nil
 }
 
-func (k localKeeper) decrypt(_ context.Context, wrapped []byte) ([]byte, error) {
+func (k localKeyWrapper) decrypt(_ context.Context, wrapped []byte) ([]byte, error) {
 	if len(wrapped) < 1+chacha20poly1305.NonceSizeX || wrapped[0] != wrappedVersion {
 		return nil, errors.New("unknown format of a wrapped data key")
 	}

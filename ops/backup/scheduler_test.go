@@ -24,9 +24,9 @@ import (
 // crew is the keepers of some nodes over one state and one store.
 type crew struct {
 	*harness
-	keepers map[string]*backup.Keeper
-	offset  atomic.Int64 // of their clock from that of the test
-	scratch string
+	schedulers map[string]*backup.Scheduler
+	offset     atomic.Int64 // of their clock from that of the test
+	scratch    string
 
 	mu     sync.Mutex
 	leader string
@@ -38,7 +38,7 @@ type crew struct {
 
 func newCrew(t testing.TB, nodes ...string) *crew {
 	t.Helper()
-	c := &crew{harness: newHarness(t), keepers: map[string]*backup.Keeper{}, gone: map[string]bool{}, scratch: t.TempDir()}
+	c := &crew{harness: newHarness(t), schedulers: map[string]*backup.Scheduler{}, gone: map[string]bool{}, scratch: t.TempDir()}
 	c.room.Store(1 << 40)
 	for _, node := range nodes {
 		c.start(node)
@@ -48,7 +48,7 @@ func newCrew(t testing.TB, nodes ...string) *crew {
 
 func (c *crew) start(node string) {
 	c.t.Helper()
-	k, err := backup.StartKeeper(backup.KeeperOptions{
+	k, err := backup.StartScheduler(backup.SchedulerOptions{
 		Store: c.store, Root: c.root,
 		ClusterID: func() string { return clusterID },
 		Source:    c.log.Machine(),
@@ -78,7 +78,7 @@ func (c *crew) start(node string) {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	c.keepers[node] = k
+	c.schedulers[node] = k
 	c.t.Cleanup(func() {
 		if err := k.Stop(context.Background()); err != nil {
 			c.t.Error(err)
@@ -87,7 +87,7 @@ func (c *crew) start(node string) {
 }
 
 // Nodes implements backup.Peers.
-func (c *crew) Nodes() []string { return slices.Sorted(maps.Keys(c.keepers)) }
+func (c *crew) Nodes() []string { return slices.Sorted(maps.Keys(c.schedulers)) }
 
 func (c *crew) LeaderID() string {
 	c.mu.Lock()
@@ -100,7 +100,7 @@ func (c *crew) Ask(ctx context.Context, node string, request []byte) ([]byte, er
 	c.mu.Lock()
 	gone := c.gone[node]
 	c.mu.Unlock()
-	k := c.keepers[node]
+	k := c.schedulers[node]
 	switch {
 	case k == nil:
 		return nil, backup.ErrNoNode
@@ -170,7 +170,7 @@ func TestLeaderWritesEachInterval(t *testing.T) {
 		// It is in the store a moment before its writer knows that all is well.
 		var s backup.Status
 		await.True(t, "the status", func() bool {
-			s = c.keepers["b"].Status()
+			s = c.schedulers["b"].Status()
 			return s.Newest != nil && s.Newest.ID == newest.ID
 		})
 		if s.AgeSeconds == nil || *s.AgeSeconds != 0 || len(s.Warnings) != 0 {
@@ -192,16 +192,16 @@ func TestStoreAwayAndBack(t *testing.T) {
 		c.elect("a")
 		await.True(t, "the first snapshot", func() bool { return len(c.list()) == 1 })
 		first := c.list()[0]
-		await.True(t, "the status", func() bool { return c.keepers["a"].Status().AgeSeconds != nil })
+		await.True(t, "the status", func() bool { return c.schedulers["a"].Status().AgeSeconds != nil })
 		looks()
 		c.store.set(func(f *faultyStore) { f.down = true })
-		if c.keepers["b"].Status().AgeSeconds == nil {
+		if c.schedulers["b"].Status().AgeSeconds == nil {
 			t.Error("the other node has not noticed the first snapshot, so it would know no age as the leader")
 		}
 		c.addRows(1)
 		c.pass(2 * time.Hour)
 		await.True(t, "three failures", func() bool { return c.failed.Load() >= 3 })
-		s := c.keepers["a"].Status()
+		s := c.schedulers["a"].Status()
 		if s.Failures == 0 || s.LastError == nil || *s.AgeSeconds < 7000 || s.Newest.ID != first.ID {
 			t.Errorf("status %+v", s)
 		}
@@ -215,7 +215,7 @@ func TestStoreAwayAndBack(t *testing.T) {
 			t.Errorf("hints %q", hints)
 		}
 		// A job of an operator's fails with what the store says.
-		op, err := c.keepers["b"].Create(t.Context(), "")
+		op, err := c.schedulers["b"].Create(t.Context(), "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -225,8 +225,8 @@ func TestStoreAwayAndBack(t *testing.T) {
 
 		c.store.set(func(f *faultyStore) { f.down = false })
 		await.True(t, "the second snapshot", func() bool { return len(c.list()) == 2 })
-		await.True(t, "an end of warnings", func() bool { return len(c.keepers["a"].Status().Warnings) == 0 })
-		if s := c.keepers["a"].Status(); s.Failures != 0 || s.LastError != nil {
+		await.True(t, "an end of warnings", func() bool { return len(c.schedulers["a"].Status().Warnings) == 0 })
+		if s := c.schedulers["a"].Status(); s.Failures != 0 || s.LastError != nil {
 			t.Errorf("status %+v", s)
 		}
 		for _, name := range c.files() {
@@ -243,7 +243,7 @@ func (c *crew) end(node, id string) *backup.Operation {
 	var op *backup.Operation
 	await.True(c.t, "the end of "+id, func() bool {
 		var err error
-		if op, err = c.keepers[node].Operation(c.t.Context(), id); err != nil {
+		if op, err = c.schedulers[node].Operation(c.t.Context(), id); err != nil {
 			c.t.Fatal(err)
 		}
 		return op.FinishedAt != nil
@@ -255,13 +255,13 @@ func TestOperations(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCrew(t, "a", "b")
-		if _, err := c.keepers["b"].Create(t.Context(), ""); !errors.Is(err, backup.ErrNotNow) {
+		if _, err := c.schedulers["b"].Create(t.Context(), ""); !errors.Is(err, backup.ErrNotNow) {
 			t.Fatalf("without a leader: %v", err)
 		}
 		c.elect("a")
 		await.True(t, "the first snapshot", func() bool { return len(c.list()) == 1 })
 		c.addRows(3)
-		op, err := c.keepers["b"].Create(t.Context(), "key1")
+		op, err := c.schedulers["b"].Create(t.Context(), "key1")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -269,15 +269,15 @@ func TestOperations(t *testing.T) {
 		if made.Status != backup.StatusDone || made.Manifest == nil || made.Manifest.Node != "a" || made.Backup != c.list()[0].ID {
 			t.Fatalf("ended as %+v", made)
 		}
-		again, err := c.keepers["b"].Create(t.Context(), "key1")
+		again, err := c.schedulers["b"].Create(t.Context(), "key1")
 		if err != nil || again.ID != op.ID || len(c.list()) != 2 {
 			t.Errorf("the same request again: %+v, %v", again, err)
 		}
-		if _, err := c.keepers["a"].Verify(t.Context(), backup.NewestID, "key1"); !errors.Is(err, backup.ErrKeyReused) {
+		if _, err := c.schedulers["a"].Verify(t.Context(), backup.NewestID, "key1"); !errors.Is(err, backup.ErrKeyReused) {
 			t.Errorf("its key for something else: %v", err)
 		}
 
-		op, err = c.keepers["b"].Verify(t.Context(), backup.NewestID, "")
+		op, err = c.schedulers["b"].Verify(t.Context(), backup.NewestID, "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -286,7 +286,7 @@ func TestOperations(t *testing.T) {
 			t.Errorf("ended as %+v", tried)
 		}
 		c.room.Store(100 << 20)
-		if op, err = c.keepers["b"].Verify(t.Context(), made.Backup, ""); err != nil {
+		if op, err = c.schedulers["b"].Verify(t.Context(), made.Backup, ""); err != nil {
 			t.Fatal(err)
 		}
 		if tried = c.end("b", op.ID); tried.Status != backup.StatusFailed || tried.Error == nil || !strings.Contains(*tried.Error, "100 MB free") {
@@ -294,33 +294,33 @@ func TestOperations(t *testing.T) {
 		}
 		c.room.Store(1 << 40)
 		c.damage(made.Manifest.Object, func(b []byte) []byte { b[len(b)/2] ^= 1; return b })
-		if op, err = c.keepers["b"].Verify(t.Context(), made.Backup, ""); err != nil {
+		if op, err = c.schedulers["b"].Verify(t.Context(), made.Backup, ""); err != nil {
 			t.Fatal(err)
 		}
 		if tried = c.end("b", op.ID); tried.Status != backup.StatusFailed || tried.Error == nil {
 			t.Errorf("of a flipped byte: %+v", tried)
 		}
-		if _, err := c.keepers["b"].Verify(t.Context(), "nothing", ""); !errors.Is(err, backup.ErrNoSnapshot) {
+		if _, err := c.schedulers["b"].Verify(t.Context(), "nothing", ""); !errors.Is(err, backup.ErrNoSnapshot) {
 			t.Errorf("of nothing: %v", err)
 		}
 
 		for id, want := range map[string]error{"": backup.ErrNoOperation, "x": backup.ErrNoOperation, "x@a": backup.ErrNoOperation, "x@nobody": backup.ErrNoOperation} {
-			if _, err := c.keepers["b"].Operation(t.Context(), id); !errors.Is(err, want) {
+			if _, err := c.schedulers["b"].Operation(t.Context(), id); !errors.Is(err, want) {
 				t.Errorf("operation %q: %v, want %v", id, err, want)
 			}
 		}
 		var kinds []backup.Kind
-		for _, op := range c.keepers["a"].Operations(t.Context()) {
+		for _, op := range c.schedulers["a"].Operations(t.Context()) {
 			kinds = append(kinds, op.Kind)
 		}
 		if diff := cmp.Diff([]backup.Kind{backup.KindVerify, backup.KindVerify, backup.KindVerify, backup.KindCreate}, kinds); diff != "" {
 			t.Errorf("operations of all nodes: %s", diff)
 		}
 		c.lose("a")
-		if got := c.keepers["b"].Operations(t.Context()); len(got) != 3 {
+		if got := c.schedulers["b"].Operations(t.Context()); len(got) != 3 {
 			t.Errorf("%d operations without the lost node's, want 3", len(got))
 		}
-		if _, err := c.keepers["b"].Operation(t.Context(), made.ID); !errors.Is(err, backup.ErrNotNow) {
+		if _, err := c.schedulers["b"].Operation(t.Context(), made.ID); !errors.Is(err, backup.ErrNotNow) {
 			t.Errorf("of a node that is gone: %v", err)
 		}
 	})
@@ -349,11 +349,11 @@ func TestRequestsShareTheNext(t *testing.T) {
 		hold := make(chan struct{})
 		c.store.set(func(f *faultyStore) { f.during = func() { <-hold } })
 		c.elect("a")
-		await.True(t, "the first upload", func() bool { return c.keepers["a"].Status().Writing })
+		await.True(t, "the first upload", func() bool { return c.schedulers["a"].Status().Writing })
 		c.addRows(1)
 		ids := map[string]bool{}
 		for range 5 {
-			op, err := c.keepers["a"].Create(t.Context(), "")
+			op, err := c.schedulers["a"].Create(t.Context(), "")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -382,7 +382,7 @@ func TestStopInAnUpload(t *testing.T) {
 		c.store.set(func(f *faultyStore) { f.during = sync.OnceFunc(func() { close(started) }) })
 		c.elect("a")
 		<-started
-		if err := c.keepers["a"].Stop(t.Context()); err != nil {
+		if err := c.schedulers["a"].Stop(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		whole := c.list()
@@ -394,7 +394,7 @@ func TestStopInAnUpload(t *testing.T) {
 		if c.failed.Load() != 0 {
 			t.Error("it was counted as a failure")
 		}
-		if _, err := c.keepers["a"].Create(t.Context(), ""); !errors.Is(err, backup.ErrNotNow) {
+		if _, err := c.schedulers["a"].Create(t.Context(), ""); !errors.Is(err, backup.ErrNotNow) {
 			t.Errorf("Create after the stop: %v", err)
 		}
 	})
@@ -413,7 +413,7 @@ func TestFailureEndsWithAnothersSuccess(t *testing.T) {
 		m := c.create(c.repository())
 		// It looks again when it leads again, at the latest.
 		c.elect("a")
-		await.True(t, "an end of warnings", func() bool { return len(c.keepers["a"].Status().Warnings) == 0 })
+		await.True(t, "an end of warnings", func() bool { return len(c.schedulers["a"].Status().Warnings) == 0 })
 		if !slices.ContainsFunc(c.list(), func(o *backup.Manifest) bool { return o.ID == m.ID }) {
 			t.Error("it is gone")
 		}
@@ -425,20 +425,20 @@ func TestRequestsOfOtherVersions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCrew(t, "a")
 		for _, request := range []string{"", "{", `{"do":"fly"}`, `[]`} {
-			if response, err := c.keepers["a"].Handle(t.Context(), []byte(request)); err == nil {
+			if response, err := c.schedulers["a"].Handle(t.Context(), []byte(request)); err == nil {
 				t.Errorf("%q was answered with %s", request, response)
 			}
 		}
-		response, err := c.keepers["a"].Handle(t.Context(), []byte(`{"do":"status","new":1}`))
+		response, err := c.schedulers["a"].Handle(t.Context(), []byte(`{"do":"status","new":1}`))
 		if err != nil || !strings.Contains(string(response), `"store"`) {
 			t.Errorf("%s %v", response, err)
 		}
 	})
 }
 
-func TestKeeperOptions(t *testing.T) {
+func TestSchedulerOptions(t *testing.T) {
 	t.Parallel()
-	if _, err := backup.StartKeeper(backup.KeeperOptions{}); err == nil {
+	if _, err := backup.StartScheduler(backup.SchedulerOptions{}); err == nil {
 		t.Error("a keeper of nothing was started")
 	}
 	for _, o := range []backup.Options{{}, {Root: "file:///x", ClusterID: "x"}, {Store: &faultyStore{}, Root: "file:///x"}, {Store: &faultyStore{}, ClusterID: "x"}} {
@@ -492,8 +492,8 @@ func TestFailuresEnd(t *testing.T) {
 		c.addRows(1)
 		c.pass(2 * time.Hour)
 		c.start("c")
-		await.True(t, "a failed snapshot", func() bool { return c.keepers["a"].Status().Failures > 0 })
-		reported := func(node string) string { return healthtest.Public(c.keepers[node].Status().Problems) }
+		await.True(t, "a failed snapshot", func() bool { return c.schedulers["a"].Status().Failures > 0 })
+		reported := func(node string) string { return healthtest.Public(c.schedulers[node].Status().Problems) }
 		await.True(t, "a failed listing", func() bool { return strings.Contains(reported("c"), "can't be read") })
 		c.elect("b")
 		await.True(t, "the former leader to report nothing of its own", func() bool { return !strings.Contains(reported("a"), "can't be written") })

@@ -17,8 +17,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// KeeperOptions configure a Keeper.
-type KeeperOptions struct {
+// SchedulerOptions configure a Keeper.
+type SchedulerOptions struct {
 	// Store and Root are the destination of the snapshots. Required. Keys encrypt them unless they are nil.
 	Store Store
 	Root  string
@@ -81,10 +81,10 @@ const (
 	maxRetry     = 5 * time.Minute
 )
 
-// Keeper is a node's part in keeping snapshots. The leader's keeper writes one at each interval; the others only
+// Scheduler is a node's part in keeping snapshots. The leader's keeper writes one at each interval; the others only
 // observe the store. A keeper never delays the log: it works in goroutines of its own, on a snapshot of the state.
-type Keeper struct {
-	opts KeeperOptions
+type Scheduler struct {
+	opts SchedulerOptions
 	ops  *operations
 
 	mu         sync.Mutex
@@ -107,8 +107,8 @@ type Keeper struct {
 	comparisons comparisons
 }
 
-// StartKeeper starts a node's keeper.
-func StartKeeper(opts KeeperOptions) (*Keeper, error) {
+// StartScheduler starts a node's keeper.
+func StartScheduler(opts SchedulerOptions) (*Scheduler, error) {
 	switch {
 	case opts.Store == nil, opts.Root == "", opts.ClusterID == nil, opts.Source == nil, opts.Revision == nil, opts.About == nil,
 		opts.Leading == nil, opts.LeaderID == nil, opts.Peers == nil, opts.Now == nil, opts.Interval <= 0, opts.Scratch == "", opts.Logger == nil:
@@ -116,7 +116,7 @@ func StartKeeper(opts KeeperOptions) (*Keeper, error) {
 	}
 	opts.PollInterval = cmp.Or(opts.PollInterval, 2*time.Second)
 	opts.RetryAfter = cmp.Or(opts.RetryAfter, 5*time.Second)
-	k := &Keeper{opts: opts, ops: newOperations(opts.About().Node, time.Now, opts.Logger), started: time.Now()}
+	k := &Scheduler{opts: opts, ops: newOperations(opts.About().Node, time.Now, opts.Logger), started: time.Now()}
 	k.offsetMs = k.calendar().OffsetMs
 	compared := make(chan struct{})
 	k.comparisons = comparisons{ended: compared, end: sync.OnceFunc(func() { close(compared) })}
@@ -125,9 +125,9 @@ func StartKeeper(opts KeeperOptions) (*Keeper, error) {
 }
 
 // Stop stops all work, and waits for it no longer than ctx. An interrupted upload leaves no snapshot.
-func (k *Keeper) Stop(ctx context.Context) error { return k.ops.close(ctx) }
+func (k *Scheduler) Stop(ctx context.Context) error { return k.ops.close(ctx) }
 
-func (k *Keeper) run(ctx context.Context) {
+func (k *Scheduler) run(ctx context.Context) {
 	for {
 		k.poll(ctx)
 		select {
@@ -139,7 +139,7 @@ func (k *Keeper) run(ctx context.Context) {
 }
 
 // poll starts a snapshot if one is due.
-func (k *Keeper) poll(ctx context.Context) {
+func (k *Scheduler) poll(ctx context.Context) {
 	v, err := k.Repository()
 	if err != nil {
 		return // The node does not know its cluster yet.
@@ -182,7 +182,7 @@ func (k *Keeper) poll(ctx context.Context) {
 }
 
 // Repository returns the cluster's repository once the node knows its cluster.
-func (k *Keeper) Repository() (*Repository, error) {
+func (k *Scheduler) Repository() (*Repository, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	id := k.opts.ClusterID()
@@ -204,7 +204,7 @@ func (k *Keeper) Repository() (*Repository, error) {
 }
 
 // refresh lists the store.
-func (k *Keeper) refresh(ctx context.Context, v *Repository) {
+func (k *Scheduler) refresh(ctx context.Context, v *Repository) {
 	l, err := v.List(ctx)
 	if ctx.Err() != nil {
 		return
@@ -229,7 +229,7 @@ func (k *Keeper) refresh(ctx context.Context, v *Repository) {
 }
 
 // due reports whether a snapshot should be written now.
-func (k *Keeper) due(now time.Time) bool {
+func (k *Scheduler) due(now time.Time) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.failures > 0 {
@@ -244,7 +244,7 @@ func (k *Keeper) due(now time.Time) bool {
 	return (age >= k.opts.Interval || age < -calendar.MaxStepMs*time.Millisecond) && k.changed(k.newest)
 }
 
-func (k *Keeper) calendar() calendar.Calendar {
+func (k *Scheduler) calendar() calendar.Calendar {
 	if k.opts.Calendar == nil {
 		return calendar.Calendar{}
 	}
@@ -252,13 +252,13 @@ func (k *Keeper) calendar() calendar.Calendar {
 }
 
 // changed reports whether the state has changed since a snapshot.
-func (k *Keeper) changed(since *Manifest) bool {
+func (k *Scheduler) changed(since *Manifest) bool {
 	revision, err := k.opts.Revision()
 	return err != nil || revision != since.Revision
 }
 
 // write creates a snapshot and records the result.
-func (k *Keeper) write(ctx context.Context, v *Repository, progress Progress) (*Manifest, error) {
+func (k *Scheduler) write(ctx context.Context, v *Repository, progress Progress) (*Manifest, error) {
 	k.mu.Lock()
 	k.writing = true
 	k.mu.Unlock()
@@ -289,7 +289,7 @@ func (k *Keeper) write(ctx context.Context, v *Repository, progress Progress) (*
 }
 
 // create creates a snapshot. A panic is a failed attempt.
-func (k *Keeper) create(ctx context.Context, v *Repository, progress Progress) (m *Manifest, err error) {
+func (k *Scheduler) create(ctx context.Context, v *Repository, progress Progress) (m *Manifest, err error) {
 	defer background.Recover(k.opts.Logger, &err)
 	m, err = v.Create(ctx, k.opts.Source, k.opts.About(), progress)
 	if errors.Is(err, storage.ErrConflict) {
@@ -298,7 +298,7 @@ func (k *Keeper) create(ctx context.Context, v *Repository, progress Progress) (
 	return m, err
 }
 
-func (k *Keeper) recordResult(ctx context.Context, m *Manifest, err error) {
+func (k *Scheduler) recordResult(ctx context.Context, m *Manifest, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.writing = false
