@@ -34,8 +34,8 @@ func dropNote(t *testing.T, c *clustertest.Cluster, i int, name string) {
 func TestMajorityReturnsFromACrashAfterARecovery(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
-	for _, program := range []string{"this program", "an older program"} {
-		t.Run(program, func(t *testing.T) {
+	for _, memberVersion := range []string{"this program", "an older program"} {
+		t.Run(memberVersion, func(t *testing.T) {
 			t.Parallel()
 			clustertest.Run(t, func(t *testing.T) {
 				c := clustertest.Start(t, clustertest.Options{})
@@ -50,7 +50,7 @@ func TestMajorityReturnsFromACrashAfterARecovery(t *testing.T) {
 				c.StartNode(2)
 				awaitReady(c, 2)
 				for i := range 2 {
-					if program == "an older program" {
+					if memberVersion == "an older program" {
 						dropNote(t, c, i, "cluster-id")
 						if err := os.RemoveAll(filepath.Join(c.Dir(i), "raft", "acknowledged")); err != nil {
 							t.Fatal(err)

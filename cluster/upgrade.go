@@ -123,12 +123,12 @@ func (u *upgrades) raise(ctx context.Context, rule versionRule) error {
 
 // decide applies a rule to the members' programs.
 func (u *upgrades) decide(ctx context.Context, rule versionRule) (inUse, to uint32, err error) {
-	programs, err := u.programs(ctx)
+	versions, err := u.memberVersions(ctx)
 	if err != nil {
 		return 0, 0, err
 	}
 	inUse = commandVersion(u.machine)
-	to, err = rule(programs, inUse)
+	to, err = rule(versions, inUse)
 	return inUse, to, err
 }
 

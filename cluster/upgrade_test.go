@@ -22,15 +22,15 @@ const (
 	newer = command.FirstVersion + 1
 )
 
-// programs are the newest command versions of the nodes' programs.
-type programs []atomic.Uint32
+// binaries are the newest command versions of the nodes' programs.
+type binaries []atomic.Uint32
 
-func (p programs) options() clustertest.Options {
+func (p binaries) options() clustertest.Options {
 	return clustertest.Options{Nodes: len(p), NewestCommand: func(i int) uint32 { return p[i].Load() }}
 }
 
 // replace restarts a node with another program.
-func (p programs) replace(c *clustertest.Cluster, i int, version uint32) {
+func (p binaries) replace(c *clustertest.Cluster, i int, version uint32) {
 	c.StopNode(i)
 	p[i].Store(version)
 	c.StartNode(i)
@@ -75,7 +75,7 @@ func awaitVersion(c *clustertest.Cluster, version uint32) {
 func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
-		p := make(programs, 3)
+		p := make(binaries, 3)
 		for i := range p {
 			p[i].Store(older)
 		}
@@ -131,7 +131,7 @@ func TestRollingUpgrade(t *testing.T) {
 func TestUpgradeWithAStoppedNode(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
-		p := make(programs, 3)
+		p := make(binaries, 3)
 		for i := range p {
 			p[i].Store(older)
 		}
@@ -154,7 +154,7 @@ func TestUpgradeWithAStoppedNode(t *testing.T) {
 func TestVersionOfANewCluster(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
-		p := make(programs, 3)
+		p := make(binaries, 3)
 		for i, version := range []uint32{newer, newer + 1, newer + 2} {
 			p[i].Store(version)
 		}
@@ -164,7 +164,7 @@ func TestVersionOfANewCluster(t *testing.T) {
 }
 
 // manualOn returns the options for nodes of which some run with ManualUpgrade.
-func (p programs) manualOn(nodes ...int) clustertest.Options {
+func (p binaries) manualOn(nodes ...int) clustertest.Options {
 	opts := p.options()
 	opts.Adjust = func(i int, o *cluster.Options) { o.ManualUpgrade = slices.Contains(nodes, i) }
 	return opts
@@ -173,7 +173,7 @@ func (p programs) manualOn(nodes ...int) clustertest.Options {
 func TestNewClusterWithManualUpgrade(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
-		c := clustertest.Start(t, make(programs, 3).manualOn(0, 1, 2))
+		c := clustertest.Start(t, make(binaries, 3).manualOn(0, 1, 2))
 		awaitVersion(c, command.NewestVersion)
 	})
 }
@@ -183,7 +183,7 @@ func TestNewClusterWithManualUpgrade(t *testing.T) {
 func TestManualUpgrade(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
-		p := make(programs, 3)
+		p := make(binaries, 3)
 		for i := range p {
 			p[i].Store(older)
 		}
@@ -243,7 +243,7 @@ func TestManualUpgrade(t *testing.T) {
 func TestManualUpgradeWithANewDisk(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
-		c := clustertest.Start(t, make(programs, 3).manualOn(0, 1, 2))
+		c := clustertest.Start(t, make(binaries, 3).manualOn(0, 1, 2))
 		awaitVersion(c, command.NewestVersion)
 		i := c.Follower()
 		c.StopNode(i)
@@ -260,7 +260,7 @@ func TestManualUpgradeWithANewDisk(t *testing.T) {
 func TestUpgradeWithNonvoters(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
-		p := make(programs, 2)
+		p := make(binaries, 2)
 		for i := range p {
 			p[i].Store(older)
 		}

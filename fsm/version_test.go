@@ -61,7 +61,7 @@ func TestCommandVersionIsState(t *testing.T) {
 
 // An older program stops at the raise, with everything before it and nothing of
 // it or after it, and a newer program goes on from there.
-func TestAnOlderProgramStopsAtTheRaise(t *testing.T) {
+func TestAnOlderBinaryStopsAtTheRaise(t *testing.T) {
 	t.Parallel()
 	for name, entry := range map[string]func(t *testing.T) *raft.Log{
 		"raise": func(t *testing.T) *raft.Log {
@@ -105,7 +105,7 @@ func TestAnOlderProgramStopsAtTheRaise(t *testing.T) {
 
 // A state and a snapshot of a cluster that has gone on are refused by an older
 // program, which says what it takes.
-func TestAnOlderProgramRefusesANewerState(t *testing.T) {
+func TestAnOlderBinaryRefusesANewerState(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	m := open(t, fs)

@@ -13,9 +13,9 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// programActions reads the actions from the source, so that a new one can't be
+// builtInActions reads the actions from the source, so that a new one can't be
 // forgotten here.
-func programActions(t testing.TB) []authz.Action {
+func builtInActions(t testing.TB) []authz.Action {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), "../action.go", nil, 0)
 	if err != nil {
@@ -42,8 +42,8 @@ func programActions(t testing.TB) []authz.Action {
 
 func TestTheSchemaHasEveryActionInTheGroupOfItsClass(t *testing.T) {
 	t.Parallel()
-	if known := Actions(); !slices.Equal(known, programActions(t)) {
-		t.Errorf("floeberg.cedarschema has the actions %v, the program has %v", known, programActions(t))
+	if known := Actions(); !slices.Equal(known, builtInActions(t)) {
+		t.Errorf("floeberg.cedarschema has the actions %v, the program has %v", known, builtInActions(t))
 	}
 	groups := map[authz.Class]types.String{authz.ClassRead: groupRead, authz.ClassWrite: groupWrite, authz.ClassManage: groupManage, authz.ClassAudit: groupAudit, authz.ClassGrant: groupGrant}
 	for _, a := range Actions() {

@@ -46,7 +46,7 @@ func (r *applyRepository) shell(t *testing.T, code int, script string, env ...st
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "bash", "-e", "-c", script)
 	cmd.Dir = r.dir
-	cmd.Env = append(os.Environ(), asProgram+"=1", "PATH="+r.binDir+":"+os.Getenv("PATH"))
+	cmd.Env = append(os.Environ(), asBinary+"=1", "PATH="+r.binDir+":"+os.Getenv("PATH"))
 	cmd.Env = append(cmd.Env, env...)
 	output, err := cmd.CombinedOutput()
 	if cmd.ProcessState.ExitCode() != code {

@@ -91,7 +91,7 @@ func rootCommand() *cobra.Command {
 		Use:               "floeberg",
 		Short:             "A highly available Apache Iceberg REST catalog",
 		Long:              rootHelp,
-		Version:           programVersion(),
+		Version:           binaryVersion(),
 		SilenceErrors:     true,
 		SilenceUsage:      true,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},

@@ -17,12 +17,12 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// asProgram makes the test's binary behave as the program: tests of processes
+// asBinary makes the test's binary behave as the program: tests of processes
 // need nothing built.
-const asProgram = "RUN_AS_PROGRAM"
+const asBinary = "RUN_AS_PROGRAM"
 
 func TestMain(m *testing.M) {
-	if os.Getenv(asProgram) != "" {
+	if os.Getenv(asBinary) != "" {
 		main()
 		return
 	}

@@ -28,7 +28,7 @@ func TestManPages(t *testing.T) {
 	root := rootCommand()
 	root.DisableAutoGenTag = true
 	markDown(root)
-	header := &doc.GenManHeader{Source: "floeberg " + programVersion(), Manual: "floeberg"}
+	header := &doc.GenManHeader{Source: "floeberg " + binaryVersion(), Manual: "floeberg"}
 	if err := doc.GenManTree(root, header, dir); err != nil {
 		t.Fatal(err)
 	}

@@ -18,17 +18,17 @@ func TestRootKeepsTheOwnerOfADataFolder(t *testing.T) {
 	t.Parallel()
 	const user = 4321
 	top := t.TempDir()
-	n, program := newLoneNode(t, filepath.Join(top, "volume")), filepath.Join(top, "floeberg")
+	n, binary := newLoneNode(t, filepath.Join(top, "volume")), filepath.Join(top, "floeberg")
 	volume := filepath.Join(n.dir, "lost+found")
 	self, err := os.ReadFile("/proc/self/exe")
-	err = errors.Join(err, os.WriteFile(program, self, 0o755), os.Chmod(program, 0o755), os.Chmod(top, 0o755), os.Chmod(filepath.Dir(top), 0o755),
+	err = errors.Join(err, os.WriteFile(binary, self, 0o755), os.Chmod(binary, 0o755), os.Chmod(top, 0o755), os.Chmod(filepath.Dir(top), 0o755),
 		os.Mkdir(n.dir, 0o755), os.Chown(n.dir, user, user), os.Mkdir(volume, 0o700))
 	if err != nil {
 		t.Fatalf("this test needs root: %v", err)
 	}
 	serve := func() {
 		t.Helper()
-		node := exec.Command(program, n.serve...)
+		node := exec.Command(binary, n.serve...)
 		node.Dir, node.SysProcAttr = top, &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: user, Gid: user}}
 		p := launchCommand(t, node)
 		n.awaitReady(t)

@@ -42,7 +42,7 @@ func launch(t *testing.T, args ...string) *process {
 func launchCommand(t *testing.T, cmd *exec.Cmd) *process {
 	t.Helper()
 	p := &process{Cmd: cmd, ended: make(chan error, 1)}
-	p.Env = append(cmd.Environ(), asProgram+"=yes", "FLOEBERG_BOOTSTRAP_KEY="+testKey)
+	p.Env = append(cmd.Environ(), asBinary+"=yes", "FLOEBERG_BOOTSTRAP_KEY="+testKey)
 	p.Stdout, p.Stderr = &p.stdout, &p.stderr
 	if err := p.Start(); err != nil {
 		t.Fatal(err)

@@ -23,16 +23,16 @@ func atTerminal(t *testing.T, response string, args ...string) (code int, seen s
 	if err != nil {
 		t.Fatal(err)
 	}
-	person, program := output.OpenTerminal(t)
+	person, binary := output.OpenTerminal(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, self, args...)
-	cmd.Env = append(os.Environ(), asProgram+"=yes")
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = program, program, program
+	cmd.Env = append(os.Environ(), asBinary+"=yes")
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = binary, binary, binary
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	program.Close()
+	binary.Close()
 	screen := &output.Buffer{}
 	read := make(chan struct{})
 	go func() {

@@ -22,10 +22,10 @@ func TestAdminKeyIsPrintedOnlyOnATerminal(t *testing.T) {
 		dir, screen := t.TempDir(), &output.Buffer{}
 		cmd := exec.CommandContext(t.Context(), self, "serve", "--node-id", "n1", "--data-dir", dir,
 			"--http-listen", "127.0.0.1:0", "--cluster-listen", "127.0.0.1:0", "--gossip-listen", "127.0.0.1:0")
-		cmd.Env, cmd.Stdout = append(os.Environ(), asProgram+"=yes"), screen
+		cmd.Env, cmd.Stdout = append(os.Environ(), asBinary+"=yes"), screen
 		if terminal {
-			person, program := output.OpenTerminal(t)
-			cmd.Stdout = program
+			person, binary := output.OpenTerminal(t)
+			cmd.Stdout = binary
 			go func() { _, _ = io.Copy(screen, person) }() // ends with an error when the terminal is closed
 		}
 		if err := cmd.Start(); err != nil {

@@ -24,12 +24,12 @@ func TestTableHeadFitsTheTerminal(t *testing.T) {
 		50: "id  data\n1   " + narrow[:45] + "…\n2   " + strings.Repeat("氷", 22) + "…\n",
 		39: "id\n1\n2\n\n1 more column: data\nTo see all, add -o json or | less -S\n",
 	} {
-		person, program := output.OpenTerminal(t)
-		if err := unix.IoctlSetWinsize(int(program.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Col: columns}); err != nil {
+		person, binary := output.OpenTerminal(t)
+		if err := unix.IoctlSetWinsize(int(binary.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Col: columns}); err != nil {
 			t.Fatal(err)
 		}
-		code := run(t.Context(), []string{"table", "head", "a.t", "--addr", n.url, "--key", testKey}, program, program)
-		program.Close()
+		code := run(t.Context(), []string{"table", "head", "a.t", "--addr", n.url, "--key", testKey}, binary, binary)
+		binary.Close()
 		seen, _ := io.ReadAll(person) // It ends with an error, because the other end is closed.
 		if got := strings.ReplaceAll(string(seen), "\r", ""); code != exitDone || got != want {
 			t.Errorf("%d columns: exit code %d:\n%s\nwant:\n%s", columns, code, got, want)

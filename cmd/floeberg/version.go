@@ -21,8 +21,8 @@ const release = "0.7"
 // is built with make. In an archive of the source, git replaces the placeholders.
 var version = "$Format:%H %ct %h %(describe:tags=true)$"
 
-// programVersion returns the version of the program: its tag, or the number of the next release with the commit.
-func programVersion() string {
+// binaryVersion returns the version of the program: its tag, or the number of the next release with the commit.
+func binaryVersion() string {
 	name, _ := sourceVersion()
 	switch {
 	case name == "":
@@ -73,7 +73,7 @@ func versionCommand() *cobra.Command {
 	cli.RunLocally(cmd, func(_ *cobra.Command, p *cli.Printer, _ []string) error {
 		_, revision := sourceVersion()
 		info := versionInfo{
-			Version: programVersion(), Commit: revision, Go: runtime.Version(), OS: runtime.GOOS, Arch: runtime.GOARCH, Formats: app.KnownFormats(),
+			Version: binaryVersion(), Commit: revision, Go: runtime.Version(), OS: runtime.GOOS, Arch: runtime.GOARCH, Formats: app.KnownFormats(),
 		}
 		return p.Print(info, func(w io.Writer) error {
 			return cli.WriteFields(w, []cli.Field{

@@ -96,7 +96,7 @@ func checkAlerts(t *testing.T, series map[string]float64, ownAlertsFire bool) {
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "rules.yml"), []byte(prometheus.File(t, "deploy/prometheus/floeberg.rules.yml")))
 	write(t, filepath.Join(dir, "test.yml"), test)
-	out, err := exec.Command(prometheus.Program(t, "promtool"), "test", "rules", filepath.Join(dir, "test.yml")).CombinedOutput()
+	out, err := exec.Command(prometheus.Binary(t, "promtool"), "test", "rules", filepath.Join(dir, "test.yml")).CombinedOutput()
 	if err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

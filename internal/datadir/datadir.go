@@ -56,8 +56,8 @@ var (
 type Dir struct {
 	path string
 	lock *os.File // nil if the folder is only read and has no lock file
-	// program is the second line of the format file; "" if this process does not write that file.
-	program string
+	// version is the second line of the format file; "" if this process does not write that file.
+	version string
 }
 
 // Open locks a data folder until Close and checks its format. It creates the folder if it
@@ -215,7 +215,7 @@ func (d *Dir) Close() error {
 	if d.lock == nil {
 		return nil
 	}
-	if _, err := os.Lstat(d.Join(journalFile)); errors.Is(err, fs.ErrNotExist) && d.program != "" {
+	if _, err := os.Lstat(d.Join(journalFile)); errors.Is(err, fs.ErrNotExist) && d.version != "" {
 		// If this fails, as on a full disk, only the last release refuses the folder.
 		_ = disk.Replace(d.Join(formatFile), d.format(withoutJournal))
 	}

@@ -55,7 +55,7 @@ func (d *Dir) updateFormat(version string) error {
 	if err := checkFormat(d.path, version); err != nil {
 		return err
 	}
-	d.program = writtenBy + version
+	d.version = writtenBy + version
 	path := d.Join(formatFile)
 	if raw, _ := os.ReadFile(path); string(raw) == d.format(Format) {
 		return nil
@@ -68,7 +68,7 @@ func (d *Dir) updateFormat(version string) error {
 
 // format returns the content of the format file.
 func (d *Dir) format(number int) string {
-	return fmt.Sprintf("%s%d\n%s\n", formatMagic, number, d.program)
+	return fmt.Sprintf("%s%d\n%s\n", formatMagic, number, d.version)
 }
 
 // readFormat returns an error if this program does not know the format in text. A newer

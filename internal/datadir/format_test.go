@@ -27,8 +27,8 @@ func oneLine(t *testing.T, err error, want ...string) {
 
 func TestDataFolderFormat(t *testing.T) {
 	t.Parallel()
-	open := func(dir, program string) error {
-		f, err := Open(dir, program)
+	open := func(dir, version string) error {
+		f, err := Open(dir, version)
 		if err != nil {
 			return err
 		}

@@ -99,7 +99,7 @@ const never = -1
 
 // An older program writes a task that has an entry in the index or has none, at each moment at which it can. The
 // task is then run once, neither early nor late, and the index ends empty.
-func TestWritesOfOlderPrograms(t *testing.T) {
+func TestWritesOfOlderBinaries(t *testing.T) {
 	t.Parallel()
 	for at, around := range map[string]func(s *site, n *node, write func()){
 		"in a mixed cluster": func(s *site, n *node, write func()) {

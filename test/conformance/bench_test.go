@@ -17,11 +17,11 @@ import (
 func TestBench(t *testing.T) {
 	t.Parallel()
 	ref := startReference(t)
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), program, "bench", "--addr", ref.URL, "--duration", "200ms", "--connections", "1", "--output", "json")
+	cmd := exec.CommandContext(t.Context(), binary, "bench", "--addr", ref.URL, "--duration", "200ms", "--connections", "1", "--output", "json")
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)

@@ -106,10 +106,10 @@ type shell struct {
 // newShell returns a shell with floeberg, an address and the admin's key.
 func newShell(t *testing.T, url string) shell {
 	t.Helper()
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	s := shell{folder: t.TempDir(), env: []string{"FLOEBERG_ADDR=" + url, "FLOEBERG_KEY=" + cluster.Key}}
 	if err == nil {
-		err = os.Symlink(program, filepath.Join(s.folder, "floeberg"))
+		err = os.Symlink(binary, filepath.Join(s.folder, "floeberg"))
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -22,8 +22,8 @@ type coprocess struct {
 	responses *json.Decoder
 }
 
-// startProgram runs a program until the test ends, and logs its output if the test fails.
-func startProgram(t *testing.T, name string, cmd *exec.Cmd) {
+// startBinary runs a program until the test ends, and logs its output if the test fails.
+func startBinary(t *testing.T, name string, cmd *exec.Cmd) {
 	t.Helper()
 	var printed output.Buffer
 	if cmd.Stderr = &printed; cmd.Stdout == nil {
@@ -48,7 +48,7 @@ func startCoprocess(t *testing.T, name string, cmd *exec.Cmd) *coprocess {
 	if err := errors.Join(errIn, errOut); err != nil {
 		t.Fatal(err)
 	}
-	startProgram(t, name, cmd)
+	startBinary(t, name, cmd)
 	return &coprocess{name: name, requests: json.NewEncoder(in), responses: json.NewDecoder(out)}
 }
 

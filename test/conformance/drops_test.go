@@ -39,12 +39,12 @@ func newDropSite(t *testing.T) dropSite {
 // run runs a command as the admin, and decodes its output into the results.
 func (s dropSite) run(t *testing.T, line string, results ...any) {
 	t.Helper()
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
 	var stderr strings.Builder
-	cmd := exec.CommandContext(t.Context(), program, append(strings.Fields(line), "--addr", s.url, "--key", cluster.Key, "--output", "json")...)
+	cmd := exec.CommandContext(t.Context(), binary, append(strings.Fields(line), "--addr", s.url, "--key", cluster.Key, "--output", "json")...)
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	for _, result := range results {

@@ -16,7 +16,7 @@ func TestHiveOnPostgres(t *testing.T) {
 	t.Parallel()
 	for version, schema := range map[string]string{"3": "3.1.0", "4": "4.0.0"} {
 		t.Run(version, func(t *testing.T) {
-			database := &hiveserver.Postgres{Programs: tool(t, "postgres.sh"), Jars: tool(t, "maven.sh", "../hiveserver/postgres.xml"), Schema: schema}
+			database := &hiveserver.Postgres{Binaries: tool(t, "postgres.sh"), Jars: tool(t, "maven.sh", "../hiveserver/postgres.xml"), Schema: schema}
 			s := newHiveSite(t, hiveserver.Options{Jars: hiveJars(t, version), JavaFlags: javaFlags(), Postgres: database}, 1)
 			s.startClients(t, version)
 			t.Run("entries", func(t *testing.T) { s.checkEntries(t, version) })
@@ -101,7 +101,7 @@ func (s *hiveSite) fenceAsReleased(t *testing.T, database string) {
 		t.Fatal(err)
 	}
 	cmd := s.command(t, "import", s.metastore.URL, "--namespace", database, "--fence")
-	cmd.Path = release.Program(t)
+	cmd.Path = release.MustBinary(t)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -122,11 +122,11 @@ func (s *hiveSite) refused(t *testing.T, text string, call ...any) {
 // command returns a command of the program for the cluster.
 func (s *hiveSite) command(t testing.TB, args ...string) *exec.Cmd {
 	t.Helper()
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd := exec.CommandContext(t.Context(), binary, args...)
 	cmd.Env = append(os.Environ(), "FLOEBERG_ADDR="+strings.Join(s.cluster.URLs(), ","), "FLOEBERG_KEY="+cluster.Key)
 	return cmd
 }

@@ -26,9 +26,9 @@ type reader struct {
 func newReader(t *testing.T, c *cluster.Cluster) *reader {
 	t.Helper()
 	folder := t.TempDir()
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err == nil {
-		err = os.Symlink(program, filepath.Join(folder, "floeberg"))
+		err = os.Symlink(binary, filepath.Join(folder, "floeberg"))
 	}
 	scripts, errPath := filepath.Abs("hive")
 	if err != nil || errPath != nil {

@@ -73,12 +73,12 @@ func TestImport(t *testing.T) {
 	}
 	want := fillReference(t, ref, count)
 	c := cluster.Start(t, cluster.Options{Args: []string{"--allow-locations", ref.Warehouse}})
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
 	command := func(address string) (*exec.Cmd, *strings.Builder) {
-		cmd := exec.CommandContext(t.Context(), program, "import", address, "--output", "json")
+		cmd := exec.CommandContext(t.Context(), binary, "import", address, "--output", "json")
 		cmd.Env = append(os.Environ(), "FLOEBERG_ADDR="+strings.Join(c.URLs(), ","), "FLOEBERG_KEY="+cluster.Key)
 		out := &strings.Builder{}
 		cmd.Stdout, cmd.Stderr = out, os.Stderr

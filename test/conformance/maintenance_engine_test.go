@@ -27,14 +27,14 @@ func TestHandOver(t *testing.T) {
 		Nodes: 1, Warehouse: "s3://lake/warehouse", Args: []string{"--s3-sts-endpoint", store.Endpoint},
 		S3: &cluster.S3{Endpoint: store.Endpoint, Region: store.Region, AccessKey: store.AccessKey, SecretKey: store.SecretKey},
 	})
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
 	url := c.Nodes[0].URL
 	check := func(t *testing.T, table, engine, wrong string) {
 		t.Helper()
-		runJob(t, spark.python, "maintenance/hand_over.py", map[string]any{"uri": url, "token": cluster.Key, "program": program, "table": table, "engine": engine, "wrong": wrong})
+		runJob(t, spark.python, "maintenance/hand_over.py", map[string]any{"uri": url, "token": cluster.Key, "program": binary, "table": table, "engine": engine, "wrong": wrong})
 	}
 	t.Run("Spark", func(t *testing.T) {
 		engine := "sc://" + spark.startConnect(t, properties(t, snippet(t, "Spark", url, cluster.Key)))

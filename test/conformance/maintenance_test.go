@@ -18,13 +18,13 @@ func TestMaintenance(t *testing.T) {
 	t.Parallel()
 	spark, duckdb := newSparkTools(t), tool(t, "python.sh", "pyiceberg/requirements.txt", "duckdb/requirements.txt")
 	c := cluster.Start(t, cluster.Options{Nodes: 1})
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
 	url, tables := c.Nodes[0].URL, numberOf(t, "MAINTENANCE_TABLES", 3)
 	config := map[string]any{
-		"uri": url, "token": cluster.Key, "program": program, "seed": numberOf(t, "MAINTENANCE_SEED", 1), "tables": tables,
+		"uri": url, "token": cluster.Key, "program": binary, "seed": numberOf(t, "MAINTENANCE_SEED", 1), "tables": tables,
 		"attach": snippet(t, "DuckDB", url, cluster.Key), "duckdb_tables": numberOf(t, "MAINTENANCE_DUCKDB_TABLES", 2+tables/10), "filters": filepath.Join(t.TempDir(), "filters.json"),
 		"duckdb": duckdb, "types": cmp.Or(os.Getenv("MAINTENANCE_TYPES"), long.Size("none", "uuid")),
 		"absent": cmp.Or(os.Getenv("MAINTENANCE_ABSENT"), long.Size("none", "int")),

@@ -25,12 +25,12 @@ func TestMonths(t *testing.T) {
 		Warehouse: "s3://lake/warehouse", Args: []string{"--s3-sts-endpoint", store.Endpoint},
 		S3: &cluster.S3{Endpoint: store.Endpoint, Region: store.Region, AccessKey: store.AccessKey, SecretKey: store.SecretKey},
 	})
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
 	config, err := json.Marshal(map[string]any{
-		"uris": c.URLs(), "admin": cluster.Key, "program": program, "days": days,
+		"uris": c.URLs(), "admin": cluster.Key, "program": binary, "days": days,
 		"store": map[string]string{"endpoint_override": store.Endpoint, "region": store.Region, "access_key": store.AccessKey, "secret_key": store.SecretKey},
 	})
 	if err != nil {

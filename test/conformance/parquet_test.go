@@ -19,13 +19,13 @@ func TestParquetFiles(t *testing.T) {
 		interpreters = append(interpreters, tool(t, "python.sh", folder+"/requirements.txt"))
 	}
 	c := cluster.Start(t, cluster.Options{Nodes: 1})
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
 	url := c.Nodes[0].URL
 	runJob(t, spark.python, "parquet/start.py", map[string]any{
-		"uri": url, "token": cluster.Key, "program": program, "session": spark.session(t, properties(t, snippet(t, "Spark", url, cluster.Key))),
+		"uri": url, "token": cluster.Key, "program": binary, "session": spark.session(t, properties(t, snippet(t, "Spark", url, cluster.Key))),
 		"seed": numberOf(t, "PARQUET_SEED", 0), "tables": numberOf(t, "PARQUET_TABLES", long.Size(5, 20)),
 		"interpreters": interpreters, "rows": long.Size(300, 6000), "filters": long.Size(45, 150), "spark_filters": long.Size(5, 30),
 	})

@@ -30,7 +30,7 @@ func BenchmarkPreview(b *testing.B) {
 		Warehouse: "s3://lake/warehouse", Args: []string{"--s3-sts-endpoint", store.Endpoint},
 		S3: &cluster.S3{Endpoint: counted.URL, Region: store.Region, AccessKey: store.AccessKey, SecretKey: store.SecretKey},
 	})
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func BenchmarkPreview(b *testing.B) {
 	read.Store(0)
 	requests.Store(0)
 	for i := 0; b.Loop(); i++ {
-		head := exec.CommandContext(b.Context(), program, "table", "head", "lake.orders", "--addr", c.Nodes[i%len(c.Nodes)].URL, "--key", cluster.Key)
+		head := exec.CommandContext(b.Context(), binary, "table", "head", "lake.orders", "--addr", c.Nodes[i%len(c.Nodes)].URL, "--key", cluster.Key)
 		if printed, err := head.CombinedOutput(); err != nil || bytes.Count(printed, []byte("\n")) != 21 {
 			b.Fatalf("%v: %s", err, printed)
 		}

@@ -28,12 +28,12 @@ func TestReadme(t *testing.T) {
 	if made, err := exec.Command("make", "-n", "-C", "../..", "run").Output(); err != nil || steps[0].text != "make run\n" || !bytes.Contains(made, []byte("\nbin/floeberg dev --demo\n")) {
 		t.Fatalf("the README begins with %q, which runs %s, %v", steps[0].text, made, err)
 	}
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
 	var out output.Buffer
-	dev := exec.Command(program, "dev", "--demo", "--port", fmt.Sprint(port.Row(t, 204)))
+	dev := exec.Command(binary, "dev", "--demo", "--port", fmt.Sprint(port.Row(t, 204)))
 	dev.Stdout, dev.Stderr = &out, &out
 	if err := dev.Start(); err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func TestReadme(t *testing.T) {
 		snippet = code.FindString(out.String())
 		return snippet != ""
 	})
-	followReadme(t, steps[1:], python, program, &out)
+	followReadme(t, steps[1:], python, binary, &out)
 	// Users run the program more than once.
 	for _, want := range []int{3, 6} {
 		printed, err := exec.CommandContext(t.Context(), python, "-c", snippet).CombinedOutput()
@@ -116,7 +116,7 @@ func readmeSteps(t *testing.T) []paste {
 
 // followReadme pastes the steps into a shell, or into another one while Python runs in the first. The packages that
 // they install are there already.
-func followReadme(t *testing.T, steps []paste, python, program string, dev *output.Buffer) {
+func followReadme(t *testing.T, steps []paste, python, binary string, dev *output.Buffer) {
 	t.Helper()
 	folder, home := t.TempDir(), t.TempDir()
 	installed := filepath.Dir(python)
@@ -138,7 +138,7 @@ for file in "$2"/../lib/python3*/site-packages/duckdb_extension_*/extensions/*/*
 	ln -s "$file" "$to"
 done
 # INSTALL does nothing if the extension is there. Otherwise it would call DuckDB's server.
-HOME=$3 "$2/python" -c 'import duckdb; duckdb.sql("SET autoinstall_known_extensions = false"); duckdb.sql("LOAD iceberg")'`, "prepare", program, installed, home)
+HOME=$3 "$2/python" -c 'import duckdb; duckdb.sql("SET autoinstall_known_extensions = false"); duckdb.sql("LOAD iceberg")'`, "prepare", binary, installed, home)
 	prepare.Dir = folder
 	if printed, err := prepare.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, printed)

@@ -20,7 +20,7 @@ func TestRetention(t *testing.T) {
 	t.Parallel()
 	spark, c := newSparkTools(t), cluster.Start(t, cluster.Options{Nodes: 1})
 	url := c.Nodes[0].URL
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +32,7 @@ func TestRetention(t *testing.T) {
 	conf["spark.sql.shuffle.partitions"], conf["spark.sql.leafNodeDefaultParallelism"], conf["spark.sql.adaptive.enabled"] = "1", "1", "false"
 	conf["spark.sql.session.timeZone"] = "Pacific/Auckland"
 	runJob(t, spark.python, "maintenance/retention.py", map[string]any{
-		"uri": url, "token": cluster.Key, "program": program, "session": spark.session(t, conf),
+		"uri": url, "token": cluster.Key, "program": binary, "session": spark.session(t, conf),
 		"duckdb": environment(t, "duckdb"), "attach": snippet(t, "DuckDB", url, cluster.Key),
 		"recipe": manual.Blocks(t, "maintenance.md", "## Keep 400 days of rows")[1].Text,
 		"cases":  long.Size([]string{"v3"}, []string{"v1", "v2", "v2_hours", "v3"}), "removals": long.Size(0, 10),

@@ -43,8 +43,8 @@ type trinoSite struct {
 func newTrinoSite(t testing.TB, opts cluster.Options, store string, recorder *trinoRecorder) *trinoSite {
 	t.Helper()
 	s := &trinoSite{t: t, folder: t.TempDir()}
-	program, err := cluster.Binary()
-	s.check(err, os.Symlink(program, s.at("floeberg")))
+	binary, err := cluster.Binary()
+	s.check(err, os.Symlink(binary, s.at("floeberg")))
 	s.env = append(os.Environ(), "PATH="+s.folder+":"+os.Getenv("PATH"), "SSL_CERT_FILE="+s.at("https-ca/ca.crt"), "FLOEBERG_KEY="+cluster.Key)
 	s.shell("floeberg cert ca --out https-ca; floeberg cert node --ca https-ca --id https --host 127.0.0.1 --out https")
 	authority, err := os.ReadFile(s.at("https-ca/ca.crt"))

@@ -13,12 +13,12 @@ import (
 // snippet returns the settings that floeberg connect prints for an engine, so that the test runs what users copy.
 func snippet(t *testing.T, engine, url, key string, flags ...string) string {
 	t.Helper()
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
 	var notes strings.Builder
-	cmd := exec.CommandContext(t.Context(), program, append([]string{"connect", engine, "--addr", url, "--key", key, "--with-key"}, flags...)...)
+	cmd := exec.CommandContext(t.Context(), binary, append([]string{"connect", engine, "--addr", url, "--key", key, "--with-key"}, flags...)...)
 	cmd.Stderr = &notes
 	text, err := cmd.Output()
 	if err != nil {

@@ -33,11 +33,11 @@ func onMinIO(t *testing.T, nodes int, args ...string) cluster.Options {
 
 // command runs floeberg as the cluster's administrator, and returns its output.
 func command(c *cluster.Cluster, args ...string) (string, error) {
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		return "", err
 	}
-	cmd := exec.Command(program, args...)
+	cmd := exec.Command(binary, args...)
 	cmd.Env = append(os.Environ(), "FLOEBERG_ADDR="+strings.Join(c.URLs(), ","), "FLOEBERG_KEY="+cluster.Key)
 	var messages strings.Builder
 	cmd.Stderr = &messages

@@ -29,7 +29,7 @@ func TestTogether(t *testing.T) {
 	t.Parallel()
 	spark, backups := newSparkTools(t), t.TempDir()
 	c := cluster.Start(t, cluster.Options{Args: []string{"--snapshot-store", "file://" + backups}})
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func TestTogether(t *testing.T) {
 	conf["spark.sql.shuffle.partitions"], conf["spark.sql.catalog.floeberg.cache-enabled"] = "1", "false"
 	conf["spark.sql.leafNodeDefaultParallelism"], conf["spark.sql.adaptive.enabled"] = "1", "false"
 	config, err := json.Marshal(map[string]any{
-		"uri": front.URL, "token": cluster.Key, "program": program, "warehouse": c.WarehouseDir(), "backups": backups,
+		"uri": front.URL, "token": cluster.Key, "program": binary, "warehouse": c.WarehouseDir(), "backups": backups,
 		"duckdb": environment(t, "duckdb"), "attach": snippet(t, "DuckDB", front.URL, cluster.Key), "session": spark.session(t, conf),
 		"seed": numberOf(t, "TOGETHER_SEED", 1), "steps": numberOf(t, "TOGETHER_STEPS", long.Size(40, 1000)),
 	})

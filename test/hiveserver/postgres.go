@@ -19,8 +19,8 @@ import (
 
 // Postgres describes a PostgreSQL database with Hive's official schema.
 type Postgres struct {
-	// Programs is the directory that postgres.sh prints, and Jars the one of postgres.xml.
-	Programs, Jars string
+	// Binaries is the directory that postgres.sh prints, and Jars the one of postgres.xml.
+	Binaries, Jars string
 	// Schema is the version of the schema, such as 4.0.0.
 	Schema string
 }
@@ -31,7 +31,7 @@ func (p *Postgres) start(t testing.TB) string {
 	directory, owner := dataDirectory(t)
 	host, number, _ := net.SplitHostPort(port.Address(t))
 	command := func(name string, args ...string) *exec.Cmd {
-		cmd := exec.Command(filepath.Join(p.Programs, name), args...)
+		cmd := exec.Command(filepath.Join(p.Binaries, name), args...)
 		cmd.Dir, cmd.SysProcAttr = directory, &syscall.SysProcAttr{Credential: owner}
 		cmd.Env = []string{"PGDATA=" + directory, "PGHOST=" + host, "PGPORT=" + number, "PGUSER=hive", "PGDATABASE=postgres"}
 		return cmd

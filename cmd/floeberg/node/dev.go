@@ -50,13 +50,13 @@ The command also takes the flags of serve, except --config, --node-id, --data-di
 			if opts.Demo && cmd.Flags().Changed("warehouse") {
 				return cli.Usagef("--demo writes only into the cluster's own directory: remove --warehouse or --demo")
 			}
-			program, err := os.Executable()
+			binary, err := os.Executable()
 			if err != nil {
 				return fmt.Errorf("finding this binary's file: %w", err)
 			}
 			opts.Dir = usertext.Path(opts.Dir)
 			opts.PortChosen = cmd.Flags().Changed("port")
-			opts.Program, opts.Out, opts.Environ = program, cmd.OutOrStdout(), os.Environ()
+			opts.Binary, opts.Out, opts.Environ = binary, cmd.OutOrStdout(), os.Environ()
 			// The second place is for a signal that arrives while the first one is handled.
 			signals := make(chan os.Signal, 2)
 			signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)

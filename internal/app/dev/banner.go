@@ -59,7 +59,7 @@ func (c *cluster) banner() error {
 	c.writeCommands(&b, settings)
 	if c.folder.temporary {
 		fmt.Fprintf(&b, "\nCtrl-C stops the nodes and deletes the tables and backups in %s.\n", c.folder.dir)
-		fmt.Fprintf(&b, "To keep them, run %s dev --dir DIR instead.\n\n", usertext.ShellWord(c.opts.Program))
+		fmt.Fprintf(&b, "To keep them, run %s dev --dir DIR instead.\n\n", usertext.ShellWord(c.opts.Binary))
 	} else {
 		b.WriteString("\nCtrl-C stops the nodes.\n\n")
 	}
@@ -69,13 +69,13 @@ func (c *cluster) banner() error {
 
 // writeCommands prints commands to try.
 func (c *cluster) writeCommands(b *strings.Builder, settings map[string]string) {
-	program := usertext.ShellWord(c.opts.Program)
+	binary := usertext.ShellWord(c.opts.Binary)
 	b.WriteString("\nMore to try in the other terminal:\n\n")
-	fmt.Fprintf(b, "  %s cluster status\n", program)
+	fmt.Fprintf(b, "  %s cluster status\n", binary)
 	if _, chosen := c.opts.Settings["warehouse-locations"]; !chosen {
-		fmt.Fprintf(b, "  %s warehouse create second --root %s\n", program, usertext.ShellWord(filepath.Join(c.folder.dir, "second")))
+		fmt.Fprintf(b, "  %s warehouse create second --root %s\n", binary, usertext.ShellWord(filepath.Join(c.folder.dir, "second")))
 	}
 	if settings["backup-store"] != "" {
-		fmt.Fprintf(b, "  %[1]s backup create\n  %[1]s backup verify\n", program)
+		fmt.Fprintf(b, "  %[1]s backup create\n  %[1]s backup verify\n", binary)
 	}
 }

@@ -26,8 +26,8 @@ type Options struct {
 	Dir string
 	// Demo fills a new cluster with sample tables. Settings must not choose the warehouse.
 	Demo bool
-	// Program is the path of floeberg. Required.
-	Program string
+	// Binary is the path of floeberg. Required.
+	Binary string
 	// Out receives messages for the user. Required.
 	Out io.Writer
 	// Environ is the environment of the nodes. Of floeberg's settings in it, only those of the log

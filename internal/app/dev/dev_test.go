@@ -118,12 +118,12 @@ const rowLength = 204
 // start runs a cluster.
 func start(t *testing.T, opts dev.Options) *session {
 	t.Helper()
-	program, err := os.Executable()
+	binary, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
 	s := &session{signals: make(chan os.Signal, 2), ended: make(chan error, 1)}
-	opts.Program, opts.Out = program, &s.screen
+	opts.Binary, opts.Out = binary, &s.screen
 	if opts.Environ == nil {
 		opts.Environ = append(os.Environ(), asNode+"=yes")
 	}

@@ -21,7 +21,7 @@ type node struct {
 	id, address, url string
 	logFile          string
 	key              string
-	program          string
+	binary           string
 	args, environ    []string
 
 	mu      sync.Mutex
@@ -50,7 +50,7 @@ func newNode(opts Options, p *folder, i int) *node {
 		address: at.HTTP,
 		url:     "http://" + at.HTTP,
 		logFile: filepath.Join(p.dir, id+".log"),
-		program: opts.Program,
+		binary:  opts.Binary,
 		args: []string{
 			"serve",
 			"--node-id", id,
@@ -94,7 +94,7 @@ func (n *node) start() error {
 		return fmt.Errorf("opening the log of %s: %w", n.id, err)
 	}
 	defer log.Close() // the child has a copy
-	cmd := exec.Command(n.program, n.args...)
+	cmd := exec.Command(n.binary, n.args...)
 	cmd.Env = n.environ
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := launch(cmd); err != nil {

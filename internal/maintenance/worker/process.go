@@ -47,13 +47,13 @@ const maxStderrBytes = 4096
 
 // Run starts a worker with a low priority, and passes its calls to a node until it ends.
 func (p Process) Run(ctx context.Context, node Node) error {
-	program, err := ownProgram()
+	binary, err := ownBinary()
 	if err != nil {
 		return err
 	}
 	ctx, kill := context.WithCancel(ctx)
 	defer kill()
-	cmd := exec.CommandContext(ctx, program, append(append([]string{}, p.Args...), strconv.Itoa(p.MemoryMB), "--worker-cpus", strconv.Itoa(p.CPUs))...)
+	cmd := exec.CommandContext(ctx, binary, append(append([]string{}, p.Args...), strconv.Itoa(p.MemoryMB), "--worker-cpus", strconv.Itoa(p.CPUs))...)
 	cmd.Args[0] = os.Args[0]
 	stderr := &firstBytes{}
 	cmd.Stderr, cmd.SysProcAttr = stderr, ownGroup()

@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// ownProgram returns the running program. An upgrade may have replaced its file.
-func ownProgram() (string, error) {
+// ownBinary returns the running program. An upgrade may have replaced its file.
+func ownBinary() (string, error) {
 	if runtime.GOOS == "linux" {
 		return "/proc/self/exe", nil
 	}

@@ -59,9 +59,9 @@ func (w *worker) requireNoBranchAhead(t *iceberg.Table) error {
 }
 
 // RequireNoBranchAtMain returns a doubt if a branch equals main, and the commit comes from a program that moves only main.
-func (o *Order) RequireNoBranchAtMain(t *iceberg.Table, program string) error {
+func (o *Order) RequireNoBranchAtMain(t *iceberg.Table, binary string) error {
 	if names := t.BranchesAtMain(); len(names) > 0 {
-		return o.guarded(GuardBranchAhead, "%s would move only main, and so prevent a fast-forward to the branch %.200q; drop that branch, or", program, names[0])
+		return o.guarded(GuardBranchAhead, "%s would move only main, and so prevent a fast-forward to the branch %.200q; drop that branch, or", binary, names[0])
 	}
 	return nil
 }

@@ -29,8 +29,8 @@ type Docker struct {
 
 // Image describes a local stand-in for an image of a registry. Each has BusyBox in /bin.
 type Image struct {
-	// Programs appear in /usr/bin. Each is the name of a binary of test/tools/runtimes.sh, or a path in the tools or in Box.Dir.
-	Programs []string
+	// Binaries appear in /usr/bin. Each is the name of a binary of test/tools/runtimes.sh, or a path in the tools or in Box.Dir.
+	Binaries []string
 	// Setup is a script whose working directory becomes the root of the image.
 	Setup string
 	// Changes are instructions of a Containerfile, such as "USER 99".
@@ -68,7 +68,7 @@ func (b *Box) Docker() *Docker {
 func (d *Docker) StandIn(name string, image Image) {
 	d.box.t.Helper()
 	root := d.machine.In(d.machine.Run("mktemp -d"))
-	root.Run(quote("bash", d.box.script("standin.sh")) + " " + quote(image.Programs...) + "\n" + image.Setup)
+	root.Run(quote("bash", d.box.script("standin.sh")) + " " + quote(image.Binaries...) + "\n" + image.Setup)
 	command := []string{"docker", "import", "--change", "ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
 	for _, change := range image.Changes {
 		command = append(command, "--change", change)

@@ -69,7 +69,7 @@ func (b *Box) startKubernetes(workstation *Docker, addresses network) *Kubernete
 	api := "https://" + net.JoinHostPort(addresses.box, "6443")
 	b.In(b.path("kubernetes")).Start("kubernetes", k.serverCommand("controlplane.sh", addresses.box, api, addresses.services))
 	workstation.StandIn(Busybox, Image{})
-	workstation.StandIn(pauseImage, Image{Programs: []string{"catatonit"}, Changes: []string{`ENTRYPOINT ["catatonit", "-P"]`, "USER 65535"}})
+	workstation.StandIn(pauseImage, Image{Binaries: []string{"catatonit"}, Changes: []string{`ENTRYPOINT ["catatonit", "-P"]`, "USER 65535"}})
 	k.Await("the control plane", "test -e ~/.kube/config; kubectl get serviceaccount default")
 
 	for number := 1; number <= kubelets; number++ {

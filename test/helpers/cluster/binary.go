@@ -43,8 +43,8 @@ func buildCheckout(name string, flags ...string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	program := filepath.Join(root, "bin", "test", name)
-	return program, locked(program, func() error { return build(root, program, flags...) })
+	binary := filepath.Join(root, "bin", "test", name)
+	return binary, locked(binary, func() error { return build(root, binary, flags...) })
 }
 
 // buildCommit builds the program of a commit in the folder of the tools, unless it is there.
@@ -53,9 +53,9 @@ func buildCommit(commit string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("finding a folder for the released program: %w", err)
 	}
-	program := filepath.Join(tools, "releases", fmt.Sprintf("floeberg-%s-%s-%s", commit, runtime.Version(), runtime.GOARCH))
-	return program, locked(program, func() error {
-		if _, err := os.Stat(program); err == nil {
+	binary := filepath.Join(tools, "releases", fmt.Sprintf("floeberg-%s-%s-%s", commit, runtime.Version(), runtime.GOARCH))
+	return binary, locked(binary, func() error {
+		if _, err := os.Stat(binary); err == nil {
 			return nil
 		}
 		source, err := os.MkdirTemp("", "floeberg-released-")
@@ -67,10 +67,10 @@ func buildCommit(commit string) (string, error) {
 			return err
 		}
 		// An interrupted build must not leave half a program under the final name.
-		if err := build(source, program+".new", "-buildvcs=false"); err != nil {
+		if err := build(source, binary+".new", "-buildvcs=false"); err != nil {
 			return err
 		}
-		return os.Rename(program+".new", program)
+		return os.Rename(binary+".new", binary)
 	})
 }
 
@@ -97,11 +97,11 @@ func export(commit, folder string) error {
 }
 
 // locked calls write while no other test process writes the same program.
-func locked(program string, write func() error) error {
-	if err := os.MkdirAll(filepath.Dir(program), 0o755); err != nil {
+func locked(binary string, write func() error) error {
+	if err := os.MkdirAll(filepath.Dir(binary), 0o755); err != nil {
 		return fmt.Errorf("creating a folder for the program: %w", err)
 	}
-	lock, err := os.Create(program + ".lock")
+	lock, err := os.Create(binary + ".lock")
 	if err != nil {
 		return err
 	}
@@ -112,8 +112,8 @@ func locked(program string, write func() error) error {
 	return write()
 }
 
-func build(source, program string, flags ...string) error {
-	args := append([]string{"build", "-trimpath", "-ldflags", "-s -w", "-o", program}, flags...)
+func build(source, binary string, flags ...string) error {
+	args := append([]string{"build", "-trimpath", "-ldflags", "-s -w", "-o", binary}, flags...)
 	cmd := exec.Command("go", append(args, "./cmd/floeberg")...)
 	cmd.Dir = source
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")

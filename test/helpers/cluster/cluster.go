@@ -99,7 +99,7 @@ func Prepare(o Options) (*Cluster, error) {
 		if err != nil {
 			return nil, errors.Join(err, c.Close())
 		}
-		n.Program = o.Program
+		n.Binary = o.Binary
 		c.Nodes = append(c.Nodes, n)
 		gossip = append(gossip, n.gossip)
 	}

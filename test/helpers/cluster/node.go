@@ -25,8 +25,8 @@ import (
 type Node struct {
 	// ID is the node's --node-id, Dir its --data-dir, URL its HTTP address.
 	ID, Dir, URL string
-	// Program is the program for the next start; "" uses Binary.
-	Program string
+	// Binary is the program for the next start; "" uses Binary.
+	Binary string
 	// Args are added to the command line at the next start.
 	Args []string
 	// Env is added to the environment of the next start, and overrides Options.Env.
@@ -100,7 +100,7 @@ func (n *Node) Start() error {
 	if n.proc != nil {
 		return fmt.Errorf("node %s runs already", n.ID)
 	}
-	path, err := n.Program, error(nil)
+	path, err := n.Binary, error(nil)
 	if path == "" {
 		if path, err = Binary(); err != nil {
 			return err

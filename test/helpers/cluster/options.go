@@ -14,8 +14,8 @@ const Key = "fb_test_0123456789abcdef0123456789abcdef0123456789abcdef"
 type Options struct {
 	// Nodes is the number of nodes; the default is 3.
 	Nodes int
-	// Program is the program that the nodes are started with first; "" uses Binary.
-	Program string
+	// Binary is the program that the nodes are started with first; "" uses Binary.
+	Binary string
 	// Dir holds the data folders, the logs and the local warehouse. The default is a temporary
 	// folder, which Close removes.
 	Dir string

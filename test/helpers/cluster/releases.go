@@ -44,12 +44,12 @@ func FindRelease(number string) (Release, error) {
 	return Release{}, fmt.Errorf("%s is not a release: use one of %s", number, strings.Join(known, ", "))
 }
 
-// Program is Binary for a test.
-func (r Release) Program(t testing.TB) string {
+// MustBinary is Binary for a test.
+func (r Release) MustBinary(t testing.TB) string {
 	t.Helper()
-	program, err := r.Binary()
+	binary, err := r.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return program
+	return binary
 }

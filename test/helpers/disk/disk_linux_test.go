@@ -181,7 +181,7 @@ func TestMapped(t *testing.T) {
 // of a disk keeps the disk busy.
 func TestMountBesideStarts(t *testing.T) {
 	dir := t.TempDir()
-	var programs []*exec.Cmd
+	var binaries []*exec.Cmd
 	started := make(chan error, 1)
 	go func() {
 		for range 200 {
@@ -190,7 +190,7 @@ func TestMountBesideStarts(t *testing.T) {
 				started <- err
 				return
 			}
-			programs = append(programs, cmd)
+			binaries = append(binaries, cmd)
 		}
 		started <- nil
 	}()
@@ -200,7 +200,7 @@ func TestMountBesideStarts(t *testing.T) {
 	if err := <-started; err != nil {
 		t.Error(err)
 	}
-	for _, cmd := range programs {
+	for _, cmd := range binaries {
 		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", cmd.Process.Pid)) // the pattern is valid
 		for _, file := range files {
 			if path, err := os.Readlink(file); err == nil && strings.HasPrefix(path, filepath.Join(dir, "disks")) {

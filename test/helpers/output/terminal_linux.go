@@ -9,7 +9,7 @@ import (
 )
 
 // OpenTerminal makes a terminal: what is written to one end is read at the other.
-func OpenTerminal(t *testing.T) (person, program *os.File) {
+func OpenTerminal(t *testing.T) (person, binary *os.File) {
 	t.Helper()
 	person, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	if err != nil {
@@ -23,10 +23,10 @@ func OpenTerminal(t *testing.T) (person, program *os.File) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	program, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR, 0)
+	binary, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { program.Close() })
-	return person, program
+	t.Cleanup(func() { binary.Close() })
+	return person, binary
 }

@@ -31,9 +31,9 @@ func Tool(t testing.TB, script string, path ...string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	program := filepath.Join(append([]string{tools}, path...)...)
-	if _, err := os.Stat(program); err != nil {
+	binary := filepath.Join(append([]string{tools}, path...)...)
+	if _, err := os.Stat(binary); err != nil {
 		t.Fatalf("a tool is not installed: %v; run test/tools/%s", err, script)
 	}
-	return program
+	return binary
 }

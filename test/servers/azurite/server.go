@@ -40,7 +40,7 @@ func Start(t testing.TB, containers ...string) *Server {
 	if err != nil {
 		t.Fatal("Azurite needs Node.js: there is no node in PATH (Debian: apt-get install nodejs npm)")
 	}
-	program := process.Tool(t, "azurite.sh", "azurite-"+lockSum(), "node_modules", "azurite", "dist", "src", "blob", "main.js")
+	binary := process.Tool(t, "azurite.sh", "azurite-"+lockSum(), "node_modules", "azurite", "dist", "src", "blob", "main.js")
 	folder := t.TempDir()
 	key := sha256.Sum256([]byte(rand.Text()))
 	s := &Server{
@@ -50,7 +50,7 @@ func Start(t testing.TB, containers ...string) *Server {
 		AccountKey: base64.StdEncoding.EncodeToString(key[:]),
 	}
 	s.Service = process.Serve(t, "Azurite", func(port int) *exec.Cmd {
-		cmd := exec.Command(node, program,
+		cmd := exec.Command(node, binary,
 			"--blobHost", "127.0.0.1", "--blobPort", fmt.Sprint(port),
 			"--location", folder, "--silent", "--disableTelemetry",
 		)

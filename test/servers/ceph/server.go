@@ -97,8 +97,8 @@ func startCluster(t testing.TB) *cluster {
 	return c
 }
 
-func (c *cluster) command(ctx context.Context, program string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, filepath.Join(c.tools, "usr", "bin", program), args...)
+func (c *cluster) command(ctx context.Context, binary string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, filepath.Join(c.tools, "usr", "bin", binary), args...)
 	cmd.Dir, cmd.Env = c.dir, []string{
 		"CEPH_CONF=" + c.dir + "/ceph.conf",
 		fmt.Sprintf("LD_LIBRARY_PATH=%s:%[1]s/ceph:%s", c.libraries, filepath.Join(c.tools, "lib", filepath.Base(c.libraries))),
@@ -107,25 +107,25 @@ func (c *cluster) command(ctx context.Context, program string, args ...string) *
 }
 
 // run runs a program to its end. It waits for the monitor and the OSD, if it needs them.
-func (c *cluster) run(program string, args ...string) {
+func (c *cluster) run(binary string, args ...string) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), await.Patience)
 	defer cancel()
-	if out, err := c.command(ctx, program, args...).CombinedOutput(); err != nil {
-		c.t.Fatalf("%s %s: %v\n%s", program, args, err, out)
+	if out, err := c.command(ctx, binary, args...).CombinedOutput(); err != nil {
+		c.t.Fatalf("%s %s: %v\n%s", binary, args, err, out)
 	}
 }
 
 // start runs a program until the test ends.
-func (c *cluster) start(program string, args ...string) {
+func (c *cluster) start(binary string, args ...string) {
 	c.t.Helper()
 	ctx, kill := context.WithCancel(context.Background())
-	cmd, printed := c.command(ctx, program, args...), new(output.Buffer)
+	cmd, printed := c.command(ctx, binary, args...), new(output.Buffer)
 	cmd.Stdout, cmd.Stderr = printed, printed
 	c.t.Cleanup(func() {
 		kill()
 		if err := cmd.Wait(); c.t.Failed() {
-			c.t.Logf("%s: %v\n%s", program, err, printed)
+			c.t.Logf("%s: %v\n%s", binary, err, printed)
 		}
 	})
 	if err := process.Start(cmd); err != nil {

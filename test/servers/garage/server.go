@@ -41,9 +41,9 @@ type Server struct {
 // Start runs a server with some buckets until the test ends.
 func Start(t testing.TB, buckets ...string) *Server {
 	t.Helper()
-	program, folder, rpc := process.Tool(t, "garage.sh", "garage-"+Version, "bin", "garage"), t.TempDir(), port.Address(t)
+	binary, folder, rpc := process.Tool(t, "garage.sh", "garage-"+Version, "bin", "garage"), t.TempDir(), port.Address(t)
 	command := func(args ...string) *exec.Cmd {
-		cmd := exec.Command(program, append([]string{"--config", "garage.toml"}, args...)...)
+		cmd := exec.Command(binary, append([]string{"--config", "garage.toml"}, args...)...)
 		cmd.Dir = folder
 		return cmd
 	}

@@ -62,7 +62,7 @@ func (loopback) Dial(ctx context.Context, network, address string) (net.Conn, er
 // StartOn is like Start on another host. Clients must connect with the host's Dial.
 func StartOn(t testing.TB, host Host, nodes [3]string, frontend ...string) *Proxy {
 	t.Helper()
-	program := program(t)
+	binary := binary(t)
 	listen := port.Address(t)
 	config, err := configuration(listen, nodes, frontend)
 	if err != nil {
@@ -75,7 +75,7 @@ func StartOn(t testing.TB, host Host, nodes [3]string, frontend ...string) *Prox
 	p := &Proxy{URL: "http://" + listen, Socket: filepath.Join(dir, "socket")}
 	cmd := exec.Command("sh", "-c", "exec "+manual.Blocks(t, "security.md", "## Load balancer and virtual IP")[0].Text)
 	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"))
+	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(binary)+":"+os.Getenv("PATH"))
 	cmd.Stdout, cmd.Stderr = &p.printed, &p.printed
 	if err := host.Start(cmd); err != nil {
 		t.Fatalf("starting HAProxy: %v", err)
@@ -177,7 +177,7 @@ func configuration(listen string, nodes [3]string, frontend []string) (string, e
 	).Replace(string(raw)), nil
 }
 
-func program(t testing.TB) string {
+func binary(t testing.TB) string {
 	t.Helper()
 	root, err := cluster.ModuleRoot()
 	if err != nil {

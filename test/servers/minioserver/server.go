@@ -39,11 +39,11 @@ func Start(t testing.TB, buckets ...string) *Server {
 // StartIn is like Start, with a data directory that outlasts the test. The buckets must be new.
 func StartIn(t testing.TB, folder string, buckets ...string) *Server {
 	t.Helper()
-	program := process.Tool(t, "minio.sh", "minio-"+Version, "minio")
+	binary := process.Tool(t, "minio.sh", "minio-"+Version, "minio")
 	// ClickHouse signs for no other region.
 	s := &Server{Region: "us-east-1", AccessKey: "floeberg-test", SecretKey: "floeberg-test-secret"}
 	s.Service = process.Serve(t, "MinIO", func(port int) *exec.Cmd {
-		cmd := exec.Command(program, "server", "--quiet", "--address", fmt.Sprintf("127.0.0.1:%d", port), folder)
+		cmd := exec.Command(binary, "server", "--quiet", "--address", fmt.Sprintf("127.0.0.1:%d", port), folder)
 		cmd.Env = append(os.Environ(), "MINIO_ROOT_USER="+s.AccessKey, "MINIO_ROOT_PASSWORD="+s.SecretKey,
 			"MINIO_SITE_REGION="+s.Region, "MINIO_BROWSER=off", "MINIO_UPDATE=off", "MINIO_CI_CD=on", "HOME="+folder)
 		return cmd

@@ -35,12 +35,12 @@ type Collector struct {
 // Start runs a Collector until the test ends.
 func Start(t testing.TB) *Collector {
 	t.Helper()
-	program := process.Tool(t, "otelcol.sh", "otelcol-"+Version, "collector")
+	binary := process.Tool(t, "otelcol.sh", "otelcol-"+Version, "collector")
 	c := &Collector{}
 	next := httptest.NewServer(c)
 	t.Cleanup(next.Close)
 	service := process.Serve(t, "the Collector", func(port int) *exec.Cmd {
-		return exec.Command(program, "--config", fmt.Sprintf(`yaml:{receivers: {otlp: {protocols: {http: {endpoint: "127.0.0.1:%d"}}}},
+		return exec.Command(binary, "--config", fmt.Sprintf(`yaml:{receivers: {otlp: {protocols: {http: {endpoint: "127.0.0.1:%d"}}}},
 			exporters: {otlp_http: {endpoint: %q, encoding: json, compression: none, sending_queue: {enabled: false}}},
 			service: {pipelines: {traces: {receivers: [otlp], exporters: [otlp_http]}}}}`, port, next.URL))
 	}, func(port int) (string, int) {

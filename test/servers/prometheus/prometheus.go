@@ -45,9 +45,9 @@ func Start(t testing.TB, nodes []string, hasty bool) *Server {
 			t.Fatal(err)
 		}
 	}
-	program := Program(t, "prometheus")
+	binary := Binary(t, "prometheus")
 	return &Server{process.Serve(t, "Prometheus", func(port int) *exec.Cmd {
-		return exec.Command(program, "--config.file", filepath.Join(dir, "prometheus.yml"), "--storage.tsdb.path", filepath.Join(dir, "data"),
+		return exec.Command(binary, "--config.file", filepath.Join(dir, "prometheus.yml"), "--storage.tsdb.path", filepath.Join(dir, "data"),
 			"--web.listen-address", fmt.Sprintf("127.0.0.1:%d", port), "--log.level", "warn")
 	}, func(port int) (string, int) { return fmt.Sprintf("http://127.0.0.1:%d/-/ready", port), http.StatusOK })}
 }
@@ -130,8 +130,8 @@ func Rules(t testing.TB) []Rule {
 	return out
 }
 
-// Program returns the path of prometheus or promtool.
-func Program(t testing.TB, name string) string {
+// Binary returns the path of prometheus or promtool.
+func Binary(t testing.TB, name string) string {
 	t.Helper()
 	cmd := exec.Command(filepath.Join(root(t), "test", "tools", "prometheus.sh"))
 	cmd.Stderr = os.Stderr

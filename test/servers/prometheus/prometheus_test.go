@@ -15,7 +15,7 @@ import (
 // TestAlerts checks with made-up metrics when each alert fires, and what it says.
 func TestAlerts(t *testing.T) {
 	t.Parallel()
-	out, err := exec.Command(prometheus.Program(t, "promtool"), "test", "rules", "rules.test.yml").CombinedOutput()
+	out, err := exec.Command(prometheus.Binary(t, "promtool"), "test", "rules", "rules.test.yml").CombinedOutput()
 	if err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

@@ -47,7 +47,7 @@ type Server struct {
 // Start runs a server with at least one bucket until the test ends.
 func Start(t testing.TB, buckets ...string) *Server {
 	t.Helper()
-	program := process.Tool(t, "seaweedfs.sh", "seaweedfs-"+Version, "bin", "weed")
+	binary := process.Tool(t, "seaweedfs.sh", "seaweedfs-"+Version, "bin", "weed")
 	folder := t.TempDir()
 	config := filepath.Join(folder, "iam.json")
 	if err := os.WriteFile(config, iam, 0o600); err != nil {
@@ -67,7 +67,7 @@ func Start(t testing.TB, buckets ...string) *Server {
 		t.Cleanup(func() { removeSocket(first + i) })
 	}
 	service := process.Serve(t, "SeaweedFS", func(port int) *exec.Cmd {
-		cmd := exec.Command(program, append(args, fmt.Sprintf("-s3.port=%d", port))...)
+		cmd := exec.Command(binary, append(args, fmt.Sprintf("-s3.port=%d", port))...)
 		cmd.Dir, cmd.Env = folder, append(os.Environ(), "HOME="+folder)
 		return cmd
 	}, func(port int) (string, int) {

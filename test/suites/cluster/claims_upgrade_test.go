@@ -25,13 +25,13 @@ func TestUpgradeKeepsEachKindOfDrop(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	released := release.Program(t)
+	released := release.MustBinary(t)
 	options := func(t *testing.T, nodes int) cluster.Options {
-		return cluster.Options{Nodes: nodes, Program: released, Warehouse: "file://" + t.TempDir(), Args: []string{"--backup-store", "file://" + t.TempDir()}}
+		return cluster.Options{Nodes: nodes, Binary: released, Warehouse: "file://" + t.TempDir(), Args: []string{"--backup-store", "file://" + t.TempDir()}}
 	}
 	upgrade := func(t *testing.T, s *cluster.Cluster, n *cluster.Node, args ...string) {
 		t.Helper()
-		n.Program, n.Args = "", args
+		n.Binary, n.Args = "", args
 		if err := errors.Join(n.Term(await.Patience), n.Start()); err != nil {
 			t.Fatal(err)
 		}
@@ -57,7 +57,7 @@ func TestUpgradeKeepsEachKindOfDrop(t *testing.T) {
 		if err := old.Nodes[0].Kill9(); err != nil {
 			t.Fatal(err)
 		}
-		o.Program = ""
+		o.Binary = ""
 		d.cluster = start(t, o)
 		d.run("backup restore --yes --cluster-id " + backup.ClusterID + " " + backup.ID)
 		d.run("cluster activate --yes")

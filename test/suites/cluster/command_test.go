@@ -22,7 +22,7 @@ import (
 // listens at the address, not even one of the developer's own.
 func floeberg(t testing.TB, addr string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func floeberg(t testing.TB, addr string, args ...string) (code int, stdout, stde
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), await.Patience)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, program, args...)
+	cmd := exec.CommandContext(ctx, binary, args...)
 	cmd.Env = append(os.Environ(), "FLOEBERG_ADDR="+addr, "FLOEBERG_KEY="+cluster.Key)
 	var out, errs strings.Builder
 	cmd.Stdout, cmd.Stderr = &out, &errs

@@ -123,12 +123,12 @@ func TestDrillNeedsFinalUpgrade(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	node := start(t, cluster.Options{Nodes: 1, Program: release.Program(t), Args: []string{"--upgrade", "manual"}}).Nodes[0]
+	node := start(t, cluster.Options{Nodes: 1, Binary: release.MustBinary(t), Args: []string{"--upgrade", "manual"}}).Nodes[0]
 	refusedRun(t, node, `would ignore "drill"`, "backup", "restore", "--drill", "--yes")
 	if err := node.Term(await.Patience); err != nil {
 		t.Fatal(err)
 	}
-	if node.Program, err = cluster.Binary(); err != nil {
+	if node.Binary, err = cluster.Binary(); err != nil {
 		t.Fatal(err)
 	}
 	if err := node.Start(); err != nil {

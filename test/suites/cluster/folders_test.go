@@ -220,7 +220,7 @@ func TestFoldersOfTheSecondRelease(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
 	needProcesses(t)
-	s, store := startLake(t, cluster.Options{Program: cluster.SecondRelease.Program(t)})
+	s, store := startLake(t, cluster.Options{Binary: cluster.SecondRelease.MustBinary(t)})
 	l := newLake(t, s.Client(), store)
 	shared := client.Object{"write.data.path": l.location("shared")}
 	done := l.create("salaries", "salaries", shared) && l.create("clicks", "clicks", shared) &&
@@ -231,7 +231,7 @@ func TestFoldersOfTheSecondRelease(t *testing.T) {
 		if err := n.Term(await.Patience); err != nil {
 			t.Fatal(err)
 		}
-		n.Program = ""
+		n.Binary = ""
 		if err := n.Start(); err != nil {
 			t.Fatal(err)
 		}

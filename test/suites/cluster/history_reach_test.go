@@ -31,7 +31,7 @@ func TestHistoryAcrossAnUpgrade(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
 	root := t.TempDir()
-	options := cluster.Options{Program: cluster.ThirdRelease.Program(t), Warehouse: "file://" + root + "/default", Args: []string{
+	options := cluster.Options{Binary: cluster.ThirdRelease.MustBinary(t), Warehouse: "file://" + root + "/default", Args: []string{
 		"--warehouse-locations", "file://" + root, "--snapshot-store", "file://" + t.TempDir(),
 	}}
 	nodes := start(t, options)
@@ -85,7 +85,7 @@ func TestHistoryAcrossAnUpgrade(t *testing.T) {
 		write()
 		read("busy")
 		noErrors(t, n.Term(await.Patience))
-		n.Program = ""
+		n.Binary = ""
 		noErrors(t, n.Start())
 		noErrors(t, nodes.AwaitReady(trial.Context(t)))
 	}
@@ -118,7 +118,7 @@ func TestHistoryAcrossAnUpgrade(t *testing.T) {
 	asJSON(t, &backup, nodes.Nodes[0].URL, "backup", "create")
 	for restored := range 2 {
 		if restored == 1 {
-			options.Program = ""
+			options.Binary = ""
 			nodes = start(t, options)
 			run("backup restore --yes --cluster-id " + backup.ClusterID + " " + backup.ID)
 		}
@@ -143,8 +143,8 @@ func BenchmarkHistoryBesideTheRelease(b *testing.B) {
 			var clients [2]*client.Client
 			var tables [2]*client.Table
 			var bytes, took [2]float64
-			for i, program := range []string{cluster.ThirdRelease.Program(b), ""} {
-				at := start(b, cluster.Options{Nodes: 1, Program: program}).Client()
+			for i, binary := range []string{cluster.ThirdRelease.MustBinary(b), ""} {
+				at := start(b, cluster.Options{Nodes: 1, Binary: binary}).Client()
 				await.True(b, "history", func() bool { return must.Send(b, at, client.Get("/management/v1/history")).Status == http.StatusOK })
 				must.Do(b, at, http.StatusOK, client.NamespaceRequest(at, nil, "n"))
 				must.Do(b, at, http.StatusOK, client.CreateTableRequest(at, "n", "t"))

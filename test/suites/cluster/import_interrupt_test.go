@@ -34,11 +34,11 @@ func TestInterruptedFence(t *testing.T) {
 		must.Do(t, c, http.StatusOK, client.Request{Method: http.MethodPost, Path: pathOf(n) + "/unregister"})
 		metastore.PutTable(hivetest.Iceberg("sales", fmt.Sprint("t", n), made.File))
 	}
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), program, "import", metastore.URL, "--fence", "--addr", nodes.Nodes[0].URL, "--key", cluster.Key)
+	cmd := exec.CommandContext(t.Context(), binary, "import", metastore.URL, "--fence", "--addr", nodes.Nodes[0].URL, "--key", cluster.Key)
 	var printed bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &printed, &printed
 	started := make(chan *os.Process, 1)

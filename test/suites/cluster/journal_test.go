@@ -68,20 +68,20 @@ func TestReturnToTheFirstRelease(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
 	needProcesses(t)
-	released := cluster.FirstRelease.Program(t)
-	s := start(t, cluster.Options{Program: released})
+	released := cluster.FirstRelease.MustBinary(t)
+	s := start(t, cluster.Options{Binary: released})
 	c, i := s.Client(), s.Follower(t)
 	n := s.Nodes[i]
 	ns := must.Namespace(t, c)
-	run := func(program string) {
+	run := func(binary string) {
 		t.Helper()
-		n.Program = program
+		n.Binary = binary
 		if err := errors.Join(n.Start(), s.AwaitReady(patient(t))); err != nil {
 			t.Fatal(err)
 		}
 		name, _ := must.Table(t, s.At(i), ns)
 		if got := must.Load(t, s.At(i), ns, name); got.MetadataLocation != must.Load(t, c, ns, name).MetadataLocation {
-			t.Errorf("with %q the node has another table", program)
+			t.Errorf("with %q the node has another table", binary)
 		}
 	}
 	stop := func(by func() error) {
@@ -94,7 +94,7 @@ func TestReturnToTheFirstRelease(t *testing.T) {
 	stop(term)
 	run("")
 	stop(n.Kill9)
-	n.Program = released
+	n.Binary = released
 	if err := n.Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -33,7 +33,7 @@ func TestOlderNodesIgnoreNoInput(t *testing.T) {
 	for _, release := range cluster.Releases {
 		t.Run(release.Number, func(t *testing.T) {
 			t.Parallel()
-			node := start(t, cluster.Options{Nodes: 1, Program: release.Program(t)}).Nodes[0]
+			node := start(t, cluster.Options{Nodes: 1, Binary: release.MustBinary(t)}).Nodes[0]
 			for _, c := range commands {
 				if release.Version < c.since {
 					refusedRun(t, node, `would ignore "`+c.input+`", so the request was not sent`, strings.Fields(c.line)...)

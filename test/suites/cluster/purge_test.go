@@ -474,7 +474,7 @@ func TestPurgesOfAReleaseAreFinished(t *testing.T) {
 			t.Run(release.Number+"/"+way, func(t *testing.T) {
 				t.Parallel()
 				l := newPurgeLake(t)
-				options := cluster.Options{Nodes: 1, Program: release.Program(t), Warehouse: purgeLakeRoot, S3: l.s3, Args: []string{
+				options := cluster.Options{Nodes: 1, Binary: release.MustBinary(t), Warehouse: purgeLakeRoot, S3: l.s3, Args: []string{
 					"--snapshot-store", "file://" + t.TempDir(),
 				}}
 				old := start(t, options)
@@ -495,10 +495,10 @@ func TestPurgesOfAReleaseAreFinished(t *testing.T) {
 				l.proxy.Set()
 
 				if way == "upgrade" {
-					n.Program = ""
+					n.Binary = ""
 					l.must(n.Start())
 				} else {
-					options.Program = ""
+					options.Binary = ""
 					next := start(t, options)
 					c = next.Client()
 					asJSON(t, &restored{}, next.Nodes[0].URL, "backup", "restore", "--yes", "--cluster-id", backup.ClusterID, backup.ID)
@@ -528,12 +528,12 @@ func TestPurgesInAMixedCluster(t *testing.T) {
 
 func purgeInAMixedCluster(t *testing.T, release cluster.Release) {
 	l := newPurgeLake(t)
-	s := start(t, cluster.Options{Program: release.Program(t), Warehouse: purgeLakeRoot, S3: l.s3})
+	s := start(t, cluster.Options{Binary: release.MustBinary(t), Warehouse: purgeLakeRoot, S3: l.s3})
 	upgrade := func(n *cluster.Node) {
 		if n.Running() {
 			l.must(n.Term(await.Patience))
 		}
-		n.Program = ""
+		n.Binary = ""
 		l.must(n.Start())
 		l.must(s.AwaitReady(within(t, await.Patience)))
 	}

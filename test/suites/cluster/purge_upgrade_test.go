@@ -20,13 +20,13 @@ func TestImportOfAnOlderReleaseIsNotPurged(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := start(t, cluster.Options{Nodes: 1, Program: release.Program(t), Args: []string{"--upgrade", "manual"}})
+	s := start(t, cluster.Options{Nodes: 1, Binary: release.MustBinary(t), Args: []string{"--upgrade", "manual"}})
 	c, n := s.Client(), s.Nodes[0]
 	ns := must.Namespace(t, c)
 	name, table := must.Table(t, c, ns)
 	must.Do(t, c, http.StatusOK, client.Request{Method: http.MethodPost, Path: c.TablePath(ns, name) + "/unregister"})
 	must.Do(t, c, http.StatusOK, client.Request{Method: http.MethodPost, Path: c.NamespacePath(ns) + "/register", Body: client.Object{"name": name, "metadata-location": table.MetadataLocation}})
-	n.Program = ""
+	n.Binary = ""
 	if err := errors.Join(n.Kill9(), n.Start()); err != nil {
 		t.Fatal(err)
 	}

@@ -29,14 +29,14 @@ func TestRestoreAcrossReleases(t *testing.T) {
 }
 
 func restoreAcross(t *testing.T, release cluster.Release) {
-	released := release.Program(t)
+	released := release.MustBinary(t)
 	dir := t.TempDir()
 	key := filepath.Join(dir, "key")
 	if code, _, stderr := floeberg(t, "", "backup", "keygen", "--out", key); code != 0 {
 		t.Fatal(stderr)
 	}
-	options := func(nodes int, program string) cluster.Options {
-		return cluster.Options{Nodes: nodes, Program: program, Warehouse: "file://" + filepath.Join(dir, "warehouse"), Args: []string{
+	options := func(nodes int, binary string) cluster.Options {
+		return cluster.Options{Nodes: nodes, Binary: binary, Warehouse: "file://" + filepath.Join(dir, "warehouse"), Args: []string{
 			"--snapshot-store", "file://" + filepath.Join(dir, "store"), "--snapshot-key", key, "--log-archive-interval", "1s",
 		}}
 	}

@@ -38,7 +38,7 @@ func follow(t *testing.T, address string, blocks []manual.Block) []string {
 			t.Fatalf("the commands of the page use %s; install it: %v", tool, err)
 		}
 	}
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +60,7 @@ func follow(t *testing.T, address string, blocks []manual.Block) []string {
 	cmd.Dir = t.TempDir()
 	// The commands call the program by its name.
 	bin := t.TempDir()
-	if err := os.Symlink(program, filepath.Join(bin, "floeberg")); err != nil {
+	if err := os.Symlink(binary, filepath.Join(bin, "floeberg")); err != nil {
 		t.Fatal(err)
 	}
 	cmd.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"))

@@ -34,7 +34,7 @@ func (r *results) writeBenchmarks(w io.Writer) {
 			if res.Requests == 0 {
 				continue
 			}
-			fmt.Fprintf(w, "BenchmarkRequest/operation=%s/nodes=%d/connections=%d/program=%s %d %.0f ns/op", res.Operation, one.nodes, res.Connections, one.program, res.Requests, res.MeanMs*1e6)
+			fmt.Fprintf(w, "BenchmarkRequest/operation=%s/nodes=%d/connections=%d/program=%s %d %.0f ns/op", res.Operation, one.nodes, res.Connections, one.binary, res.Requests, res.MeanMs*1e6)
 			if res.CPUMs != nil {
 				fmt.Fprintf(w, " %.0f cpu-ns/op", *res.CPUMs*1e6)
 			}

@@ -22,8 +22,8 @@ func TestProcessorTime(t *testing.T) {
 		}}}
 	}
 	all := results{servers: []string{"rustberg", "3 nodes"}, connections: []int{1}, runs: []run{
-		measured(&server{program: rustbergProgram}, 2, 10, 1, 1),
-		measured(&server{program: thisProgram, nodes: 3}, 1, 1, 3, 9),
+		measured(&server{binary: rustbergBinary}, 2, 10, 1, 1),
+		measured(&server{binary: thisBinary, nodes: 3}, 1, 1, 3, 9),
 	}}
 	page := all.markdown()
 	for _, row := range []string{
@@ -45,7 +45,7 @@ func TestPlot(t *testing.T) {
 		}}}
 	}
 	all := results{servers: []string{"rustberg", "3 nodes"}, connections: []int{1, 10}, runs: []run{
-		measured(&server{program: rustbergProgram}, 50, 100), measured(&server{program: thisProgram, nodes: 3}, 20, 40),
+		measured(&server{binary: rustbergBinary}, 50, 100), measured(&server{binary: thisBinary, nodes: 3}, 20, 40),
 	}}
 	var plot struct {
 		Bars []struct {

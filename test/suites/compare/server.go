@@ -19,7 +19,7 @@ import (
 
 // server is a running catalog.
 type server struct {
-	program   string // "this", "released" or "rustberg"
+	binary    string // "this", "released" or "rustberg"
 	nodes     int
 	key       string
 	addresses []string
@@ -28,22 +28,22 @@ type server struct {
 }
 
 const (
-	thisProgram     = "this"
-	releasedProgram = "released"
-	rustbergProgram = "rustberg"
+	thisBinary     = "this"
+	releasedBinary = "released"
+	rustbergBinary = "rustberg"
 )
 
 // name returns the column of a server in tables.
 func (s *server) name() string {
-	if s.program == rustbergProgram {
-		return s.program
+	if s.binary == rustbergBinary {
+		return s.binary
 	}
 	name := "one node"
 	if s.nodes > 1 {
 		name = fmt.Sprint(s.nodes, " nodes")
 	}
-	if s.program != thisProgram {
-		name += ", " + s.program
+	if s.binary != thisBinary {
+		name += ", " + s.binary
 	}
 	return name
 }
@@ -83,15 +83,15 @@ func startAll(ctx context.Context, what setup, store *distantStore) (all []*serv
 		}
 		all = append(all, s)
 	}
-	programs := []string{thisProgram}
-	paths := map[string]string{releasedProgram: what.baseline}
+	binaries := []string{thisBinary}
+	paths := map[string]string{releasedBinary: what.baseline}
 	if what.baseline != "" {
-		programs = []string{releasedProgram, thisProgram}
+		binaries = []string{releasedBinary, thisBinary}
 	}
 	for _, nodes := range what.nodes {
-		for _, program := range programs {
+		for _, binary := range binaries {
 			began := time.Now()
-			opts := cluster.Options{Nodes: nodes, Program: paths[program]}
+			opts := cluster.Options{Nodes: nodes, Binary: paths[binary]}
 			if store != nil {
 				opts.Warehouse = newWarehouse()
 				opts.S3 = &cluster.S3{Endpoint: store.endpoint, Region: storeRegion, AccessKey: storeKey, SecretKey: storeSecret}
@@ -101,7 +101,7 @@ func startAll(ctx context.Context, what setup, store *distantStore) (all []*serv
 				return nil, stop, err
 			}
 			stops = append(stops, c.Close)
-			s := &server{program: program, nodes: nodes, key: cluster.Key, addresses: c.URLs(), started: time.Since(began)}
+			s := &server{binary: binary, nodes: nodes, key: cluster.Key, addresses: c.URLs(), started: time.Since(began)}
 			for _, n := range c.Nodes {
 				s.pids = append(s.pids, n.PID())
 			}
@@ -140,7 +140,7 @@ const rustbergStore = `[storage.properties]
 "s3.access-key-id" = %q
 "s3.secret-access-key" = %q`
 
-func startRustberg(ctx context.Context, program string, store *distantStore) (_ *server, stop func() error, err error) {
+func startRustberg(ctx context.Context, binary string, store *distantStore) (_ *server, stop func() error, err error) {
 	stop = func() error { return nil }
 	number, err := port.Take()
 	if err != nil {
@@ -170,7 +170,7 @@ func startRustberg(ctx context.Context, program string, store *distantStore) (_ 
 	}
 	defer log.Close()
 	const key = "rb_0123456789abcdef0123456789abcdef0123456789abcdef"
-	cmd := exec.Command(program, "--config", settings, "--insecure-http", "--log-level", "warn")
+	cmd := exec.Command(binary, "--config", settings, "--insecure-http", "--log-level", "warn")
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, log, log
 	cmd.Env = append(os.Environ(), "RUSTBERG_KEY="+key, "AWS_EC2_METADATA_DISABLED=true")
 	began := time.Now()
@@ -182,7 +182,7 @@ func startRustberg(ctx context.Context, program string, store *distantStore) (_ 
 		_ = cmd.Wait() // it reports the kill
 		return errors.Join(err, os.RemoveAll(dir))
 	}
-	s := &server{program: rustbergProgram, nodes: 1, key: key, addresses: []string{fmt.Sprintf("http://127.0.0.1:%d", number)}, pids: []int{cmd.Process.Pid}}
+	s := &server{binary: rustbergBinary, nodes: 1, key: key, addresses: []string{fmt.Sprintf("http://127.0.0.1:%d", number)}, pids: []int{cmd.Process.Pid}}
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	err = await.Check(ctx, "an answer", func(ctx context.Context) error {

@@ -45,7 +45,7 @@ type distantStore struct {
 
 func newWarehouse() string { return "s3://" + storeBucket + "/" + strings.ToLower(rand.Text()) }
 
-func startStore(ctx context.Context, program string) (_ *distantStore, err error) {
+func startStore(ctx context.Context, binary string) (_ *distantStore, err error) {
 	number, err := port.Take()
 	if err != nil {
 		return nil, err
@@ -55,7 +55,7 @@ func startStore(ctx context.Context, program string) (_ *distantStore, err error
 		return nil, err
 	}
 	address := fmt.Sprintf("127.0.0.1:%d", number)
-	cmd := exec.Command(program, "server", "--quiet", "--address", address, dir)
+	cmd := exec.Command(binary, "server", "--quiet", "--address", address, dir)
 	cmd.Env = append(os.Environ(), "MINIO_ROOT_USER="+storeKey, "MINIO_ROOT_PASSWORD="+storeSecret,
 		"MINIO_BROWSER=off", "MINIO_UPDATE=off", "MINIO_CI_CD=on", "HOME="+dir)
 	if err := process.Start(cmd); err != nil {

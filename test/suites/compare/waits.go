@@ -88,7 +88,7 @@ func measureWaits(ctx context.Context, s *server, store *distantStore, duration 
 	if w.plain, err = c.busy(ctx, tables[manyTables], false, busyTimes*duration); err != nil {
 		return nil, err
 	}
-	w.rebased, err = c.busy(ctx, tables[manyTables+1], s.program != rustbergProgram, busyTimes*duration)
+	w.rebased, err = c.busy(ctx, tables[manyTables+1], s.binary != rustbergBinary, busyTimes*duration)
 	return w, err
 }
 

@@ -28,7 +28,7 @@ func TestBoxWithDocker(t *testing.T) {
 	}
 	d.Run("docker compose version")
 	d.Run("docker run --rm " + d.ClientImage() + " " + box.Python(t) + " -c 'import duckdb, pyiceberg, ssl'")
-	d.StandIn("curl:1", box.Image{Programs: []string{"curl"}, Changes: []string{"USER 99"}})
+	d.StandIn("curl:1", box.Image{Binaries: []string{"curl"}, Changes: []string{"USER 99"}})
 	s3 := b.S3()
 	d.Run("docker run --rm curl:1 curl -fsS --aws-sigv4 aws:amz:eu-central-1:s3 --user " + s3.AccessKey + ":" + s3.SecretKey + " " + s3.Endpoint + "/lake")
 }

@@ -57,7 +57,7 @@ func (c *chartCluster) installLastRelease() {
 	if err != nil {
 		c.t.Fatalf("%v: %s", err, out)
 	}
-	c.run("tar -xf old.tar; install -D " + cluster.LastRelease.Program(c.t) + " old/bin/floeberg")
+	c.run("tar -xf old.tar; install -D " + cluster.LastRelease.MustBinary(c.t) + " old/bin/floeberg")
 	c.workstation.Run("docker build -f old/deploy/container/Containerfile -t " + chartOldImage + " old/bin")
 	c.kubernetes.Load(chartOldImage)
 

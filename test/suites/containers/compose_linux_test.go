@@ -64,12 +64,12 @@ func createComposeStandIns(t *testing.T, d *box.Docker) {
 	page := manual.Page(t, containersPage)
 	for name, image := range map[string]box.Image{
 		"chrislusf/seaweedfs:4.18": {
-			Programs: []string{box.Tool(t, "seaweedfs.sh")},
+			Binaries: []string{box.Tool(t, "seaweedfs.sh")},
 			Setup:    "cp --parents /lib*/ld-linux-* .", // it needs the loader, but ldd lists nothing
 		},
-		"haproxy:3.2-alpine": {Programs: []string{"haproxy"}, Changes: []string{"USER 99"}},
+		"haproxy:3.2-alpine": {Binaries: []string{"haproxy"}, Changes: []string{"USER 99"}},
 		"prom/prometheus:v3.5.0": {
-			Programs: []string{filepath.Join(box.Tool(t, "prometheus.sh"), "prometheus")},
+			Binaries: []string{filepath.Join(box.Tool(t, "prometheus.sh"), "prometheus")},
 			Setup:    "install -d -o 65534 prometheus",
 			Changes:  []string{"USER 65534", `CMD ["prometheus", "--config.file=/etc/prometheus/prometheus.yml", "--storage.tsdb.path=/prometheus"]`},
 		},

@@ -84,7 +84,7 @@ func buildImage06(t *testing.T, d *box.Docker, engine string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d.Run(fmt.Sprintf("install -D '%s' old/floeberg", release.Program(t)))
+	d.Run(fmt.Sprintf("install -D '%s' old/floeberg", release.MustBinary(t)))
 	d.Run(fmt.Sprintf("git -c 'safe.directory=*' -C '%s' show %s:deploy/container/Containerfile >old/Dockerfile", root, release.Commit))
 	d.Run("BUILDAH_FORMAT=docker " + engine + " build --tag floeberg:0.6 old")
 }
@@ -93,7 +93,7 @@ func buildImage06(t *testing.T, d *box.Docker, engine string) {
 func TestImageAsFixture(t *testing.T) {
 	d := newWorkstation(t)
 	d.Run("make image")
-	d.StandIn("minio", box.Image{Programs: []string{box.Tool(t, "minio.sh")}, Setup: "mkdir -p data/lake", Changes: []string{"VOLUME /data"}})
+	d.StandIn("minio", box.Image{Binaries: []string{box.Tool(t, "minio.sh")}, Setup: "mkdir -p data/lake", Changes: []string{"VOLUME /data"}})
 	client := d.With("FLOEBERG_ADDR="+publishedCatalog, "FLOEBERG_KEY="+rand.Text())
 	withStoreKey := client.With("AWS_ACCESS_KEY_ID=tester", "AWS_SECRET_ACCESS_KEY="+rand.Text())
 	withStoreKey.Run(`docker network create ci

@@ -146,7 +146,7 @@ func BenchmarkBesideEtcd(b *testing.B) {
 	systems := []system{
 		newCatalog(b, cluster.Start(b, cluster.Options{})),
 		startEtcd(b),
-		newCatalog(b, cluster.Start(b, cluster.Options{Program: cluster.LastRelease.Program(b)})),
+		newCatalog(b, cluster.Start(b, cluster.Options{Binary: cluster.LastRelease.MustBinary(b)})),
 		mixedCatalog{newCatalog(b, startMixed(b))},
 	}
 	const idle = 20 * time.Second

@@ -25,7 +25,7 @@ func TestLabelsSurviveTheUpgrade(t *testing.T) {
 	must(t, err)
 	args := []string{"--read-restrictions", "--snapshot-store", "file://" + t.TempDir()}
 	warehouse := "file://" + t.TempDir()
-	c := cluster.Start(t, cluster.Options{Program: release.Program(t), Warehouse: warehouse, Args: args})
+	c := cluster.Start(t, cluster.Options{Binary: release.MustBinary(t), Warehouse: warehouse, Args: args})
 	awaitVersion(t, c, float64(release.Version))
 	old := createLabelled(t, c)
 	var backup struct {

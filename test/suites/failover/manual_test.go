@@ -41,10 +41,10 @@ func TestManualUpgrade(t *testing.T) {
 }
 
 func goBackAndFinish(t *testing.T, release cluster.Release) {
-	released := release.Program(t)
+	released := release.MustBinary(t)
 	_, err := cluster.Binary() // so that no node waits for it
 	must(t, err)
-	c := cluster.Start(t, cluster.Options{Program: released, Args: []string{
+	c := cluster.Start(t, cluster.Options{Binary: released, Args: []string{
 		"--snapshot-store", "file://" + t.TempDir(), "--log-archive-interval", "1s",
 		"--raft-snapshot-threshold", "50", "--raft-snapshot-interval", "1s",
 	}})
@@ -63,15 +63,15 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 		}
 		awaitVersion(t, c, old)
 	}
-	installOnAll := func(program string, args ...string) {
+	installOnAll := func(binary string, args ...string) {
 		t.Helper()
 		leader := c.MustLeader(t)
 		for _, i := range []int{(leader + 1) % 3, (leader + 2) % 3} {
 			must(t, c.Nodes[i].Term(await.Patience))
-			startWith(t, c, i, program, args...)
+			startWith(t, c, i, binary, args...)
 		}
 		tr.Inject(func() error { return c.Nodes[leader].Term(await.Patience) })
-		startWith(t, c, leader, program, args...)
+		startWith(t, c, leader, binary, args...)
 	}
 
 	installOnAll("", manual...)
@@ -143,12 +143,12 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 func TestManualUpgradeBesideARelease(t *testing.T) {
 	long.Only(t)
 	parallel(t)
-	c := cluster.Start(t, cluster.Options{Program: cluster.FirstRelease.Program(t)})
+	c := cluster.Start(t, cluster.Options{Binary: cluster.FirstRelease.MustBinary(t)})
 	must(t, c.Nodes[2].Term(await.Patience))
 	startWith(t, c, 2, "", manual...)
 	for i := range 2 {
 		must(t, c.Nodes[i].Term(await.Patience))
-		startWith(t, c, i, cluster.SecondRelease.Program(t))
+		startWith(t, c, i, cluster.SecondRelease.MustBinary(t))
 	}
 	run(t, c, "cluster", "transfer", "n1")
 	const held = "n3 knows command versions up to 1"
@@ -198,9 +198,9 @@ func useFeatures(t *testing.T, c *cluster.Cluster) (checkAll func()) {
 }
 
 // startWith starts a stopped node with a program; "" is the program under test.
-func startWith(t *testing.T, c *cluster.Cluster, i int, program string, args ...string) {
+func startWith(t *testing.T, c *cluster.Cluster, i int, binary string, args ...string) {
 	t.Helper()
-	c.Nodes[i].Program, c.Nodes[i].Args = program, args
+	c.Nodes[i].Binary, c.Nodes[i].Args = binary, args
 	must(t, c.Nodes[i].Start())
 	must(t, c.AwaitReady(trial.Context(t)))
 }
@@ -208,7 +208,7 @@ func startWith(t *testing.T, c *cluster.Cluster, i int, program string, args ...
 // wantRefusal checks that a release refuses the folder of a stopped node.
 func wantRefusal(t *testing.T, n *cluster.Node, released, reason string) {
 	t.Helper()
-	n.Program, n.Args = released, nil
+	n.Binary, n.Args = released, nil
 	must(t, n.Start())
 	code, err := n.Exit(trial.Context(t))
 	must(t, err)
@@ -232,9 +232,9 @@ func awaitWarning(t *testing.T, c *cluster.Cluster, text string) {
 // run runs a command of the program under test against the cluster, and returns its output.
 func run(t *testing.T, c *cluster.Cluster, args ...string) string {
 	t.Helper()
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	must(t, err)
-	cmd := exec.CommandContext(trial.Context(t), program, args...)
+	cmd := exec.CommandContext(trial.Context(t), binary, args...)
 	cmd.Env = append(os.Environ(), "FLOEBERG_ADDR="+strings.Join(c.URLs(), ","), "FLOEBERG_KEY="+cluster.Key)
 	var stderr strings.Builder
 	cmd.Stderr = &stderr

@@ -11,10 +11,10 @@ import (
 
 // startMixed starts a cluster in which only the first node still runs the last release.
 func startMixed(t testing.TB) *cluster.Cluster {
-	c := cluster.Start(t, cluster.Options{Program: cluster.LastRelease.Program(t)})
+	c := cluster.Start(t, cluster.Options{Binary: cluster.LastRelease.MustBinary(t)})
 	for _, node := range c.Nodes[1:] {
 		must(t, node.Term(time.Minute))
-		node.Program = ""
+		node.Binary = ""
 		must(t, node.Start())
 		must(t, c.AwaitReady(trial.Context(t)))
 	}

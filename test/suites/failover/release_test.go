@@ -63,10 +63,10 @@ func verifyWide(t *testing.T, all *client.Client, ns string) {
 func TestUpgradeFromTheFirstRelease(t *testing.T) {
 	long.Only(t)
 	parallel(t)
-	released := cluster.FirstRelease.Program(t)
+	released := cluster.FirstRelease.MustBinary(t)
 	_, err := cluster.Binary() // so that no node waits for it
 	must(t, err)
-	c := cluster.Start(t, cluster.Options{Program: released})
+	c := cluster.Start(t, cluster.Options{Binary: released})
 	ctx, all := t.Context(), c.Client()
 	do := func(request client.Request) *client.Response {
 		t.Helper()
@@ -145,7 +145,7 @@ func TestUpgradeFromTheFirstRelease(t *testing.T) {
 	label := client.Request{Method: http.MethodPatch, Path: "/management/v1/labels?namespace=ns&table=wide", Body: client.Object{"labels": client.Object{"pii": "yes"}}}
 	for i, n := range c.Nodes {
 		must(t, n.Term(await.Patience))
-		n.Program = ""
+		n.Binary = ""
 		must(t, n.Start())
 		must(t, c.AwaitReady(trial.Context(t)))
 		if i+1 == len(c.Nodes) {
@@ -199,11 +199,11 @@ func TestReadsBesideTheFirstRelease(t *testing.T) {
 	parallel(t)
 	_, err := cluster.Binary() // so that no node waits for it
 	must(t, err)
-	c, tr := trial.Start(t, cluster.Options{Program: cluster.FirstRelease.Program(t)})
+	c, tr := trial.Start(t, cluster.Options{Binary: cluster.FirstRelease.MustBinary(t)})
 	upgraded := c.Follower(t)
 	n := c.Nodes[upgraded]
 	must(t, n.Term(await.Patience))
-	n.Program = ""
+	n.Binary = ""
 	must(t, n.Start())
 	must(t, c.AwaitReady(trial.Context(t)))
 

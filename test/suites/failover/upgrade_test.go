@@ -26,7 +26,7 @@ func TestRollingUpgrade(t *testing.T) {
 				long.Only(t)
 			}
 			t.Parallel()
-			upgrade(t, release.Program(t), "", float64(command.NewestVersion))
+			upgrade(t, release.MustBinary(t), "", float64(command.NewestVersion))
 		})
 	}
 	t.Run("to the next release", func(t *testing.T) {
@@ -50,16 +50,16 @@ func upgradeToNext(t testing.TB) load.Gaps {
 func upgrade(t testing.TB, older, newer string, raised float64) load.Gaps {
 	_, err := cluster.Binary() // so that no node waits for it
 	must(t, err)
-	c, tr := trial.Start(t, cluster.Options{Program: older})
+	c, tr := trial.Start(t, cluster.Options{Binary: older})
 	metrics, err := c.Nodes[0].Metrics(t.Context())
 	must(t, err)
 	old := metrics["floeberg_newest_command_version"]
-	install := func(i int, program string) {
+	install := func(i int, binary string) {
 		t.Helper()
 		n := c.Nodes[i]
 		tr.Inject(func() error { return n.Term(await.Patience) })
 		tr.AwaitProgress()
-		n.Program = program
+		n.Binary = binary
 		must(t, n.Start())
 		must(t, c.AwaitReady(trial.Context(t)))
 	}
@@ -98,7 +98,7 @@ func upgrade(t testing.TB, older, newer string, raised float64) load.Gaps {
 
 	back := c.Nodes[c.Follower(t)]
 	must(t, back.Term(await.Patience))
-	back.Program = older
+	back.Binary = older
 	must(t, back.Start())
 	code, err := back.Exit(trial.Context(t))
 	must(t, err)
@@ -107,7 +107,7 @@ func upgrade(t testing.TB, older, newer string, raised float64) load.Gaps {
 		!strings.Contains(said, fmt.Sprintf("version %v", raised)) || !strings.Contains(said, fmt.Sprintf("up to %v", old)) {
 		t.Errorf("the old program with the new data folder: exit code %d, %q", code, said)
 	}
-	back.Program = newer
+	back.Binary = newer
 	must(t, back.Start())
 	must(t, c.AwaitReady(trial.Context(t)))
 	return tr.Gaps()

@@ -28,9 +28,9 @@ func TestIcebergGo(t *testing.T) {
 	t.Run("snippet", func(t *testing.T) {
 		c := cluster.Start(t, cluster.Options{})
 		shown := manual.Blocks(t, "clients.md", "## iceberg-go")[0].Text
-		program := strings.NewReplacer("http://127.0.0.1:8181", c.Nodes[c.Follower(t)].URL, "fb_…", cluster.Key).Replace(shown)
+		binary := strings.NewReplacer("http://127.0.0.1:8181", c.Nodes[c.Follower(t)].URL, "fb_…", cluster.Key).Replace(shown)
 		file := filepath.Join(t.TempDir(), "main.go")
-		if err := os.WriteFile(file, []byte(program), 0o600); err != nil {
+		if err := os.WriteFile(file, []byte(binary), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		goInSuite(t, "run", file)

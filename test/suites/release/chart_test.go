@@ -27,8 +27,8 @@ const (
 // needed are the values without a default.
 var needed = []string{"image=registry.example.com/floeberg:1", "settings.warehouse=file:///var/lib/floeberg/warehouse"}
 
-// helmProgram returns the path of helm. The chart is tested with the release, because building helm takes minutes.
-func helmProgram(t *testing.T) string {
+// helmBinary returns the path of helm. The chart is tested with the release, because building helm takes minutes.
+func helmBinary(t *testing.T) string {
 	t.Helper()
 	if *dist == "" {
 		t.Skip("make release tests the chart")
@@ -43,7 +43,7 @@ func helm(t *testing.T, command []string, values ...string) (string, error) {
 	for _, value := range values {
 		args = append(args, "--set", value)
 	}
-	out, err := exec.Command(helmProgram(t), args...).Output()
+	out, err := exec.Command(helmBinary(t), args...).Output()
 	var exit *exec.ExitError
 	if errors.As(err, &exit) {
 		err = errors.New(string(exit.Stderr))

@@ -13,12 +13,12 @@ import (
 // TestChartUpgrade upgrades an installation of the first chart, with the real controller of StatefulSets. Each
 // step has a new tag for the image, which shows the pods that were replaced.
 func TestChartUpgrade(t *testing.T) {
-	program, root, old := helmProgram(t), moduleRoot(t), t.TempDir()
+	binary, root, old := helmBinary(t), moduleRoot(t), t.TempDir()
 	run(t, root, "git", "archive", "--output", filepath.Join(old, "source.tar"), cluster.SecondRelease.Commit, "deploy")
 	run(t, old, "tar", "-xf", "source.tar")
 	k := startKubernetes(t)
 	upgrade := func(source string, values ...string) error {
-		return says(exec.Command(program, "upgrade", "--install", "--reuse-values", chartRelease, filepath.Join(source, chartFolder),
+		return says(exec.Command(binary, "upgrade", "--install", "--reuse-values", chartRelease, filepath.Join(source, chartFolder),
 			"--kubeconfig", k.config, "--namespace", chartNamespace, "--set", strings.Join(values, ",")).CombinedOutput())
 	}
 	accepted := func(source string, values ...string) {
@@ -94,7 +94,7 @@ func TestChartUpgrade(t *testing.T) {
 	k.awaitImages("e e e")
 
 	// The same holds for a cluster that began with this chart.
-	run(t, "", program, "uninstall", chartRelease, "--kubeconfig", k.config, "--namespace", chartNamespace)
+	run(t, "", binary, "uninstall", chartRelease, "--kubeconfig", k.config, "--namespace", chartNamespace)
 	k.kubectl("delete", "pods", "--all", "--wait=false") // no garbage collector runs
 	accepted(root, needed[1], "image=f")
 	k.awaitImages("f f f")

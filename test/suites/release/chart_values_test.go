@@ -48,17 +48,17 @@ func TestChartKeepsItsRequests(t *testing.T) {
 }
 
 func TestChartAsDependency(t *testing.T) {
-	program, parent := helmProgram(t), t.TempDir()
+	binary, parent := helmBinary(t), t.TempDir()
 	const chart = `{apiVersion: v2, name: platform, version: 1.0.0, dependencies: [{name: floeberg, version: "*", condition: floeberg.enabled}]}`
 	if err := os.WriteFile(filepath.Join(parent, "Chart.yaml"), []byte(chart), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	run(t, parent, program, "package", filepath.Join(moduleRoot(t), chartFolder), "--destination", "charts")
+	run(t, parent, binary, "package", filepath.Join(moduleRoot(t), chartFolder), "--destination", "charts")
 	for values, want := range map[string]bool{
 		"floeberg.enabled=false": false,
 		"floeberg.enabled=true,floeberg." + strings.Join(needed, ",floeberg."): true,
 	} {
-		manifest := run(t, parent, program, "template", chartRelease, ".", "--set", values)
+		manifest := run(t, parent, binary, "template", chartRelease, ".", "--set", values)
 		if strings.Contains(manifest, "kind: StatefulSet") != want {
 			t.Errorf("%s gives:\n%s", values, manifest)
 		}

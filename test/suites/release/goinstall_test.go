@@ -21,11 +21,11 @@ func TestGoInstall(t *testing.T) {
 	run(t, bin, "env", "GOBIN="+bin, "GOPRIVATE="+module,
 		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://"+source+".insteadOf", "GIT_CONFIG_VALUE_0=https://"+module,
 		"go", "install", module+"/cmd/floeberg@"+version)
-	program := filepath.Join(bin, "floeberg")
-	if got := run(t, "", program, "version"); !strings.Contains(got, version+"\n") {
+	binary := filepath.Join(bin, "floeberg")
+	if got := run(t, "", binary, "version"); !strings.Contains(got, version+"\n") {
 		t.Errorf("the installed program has the version:\n%s", got)
 	}
-	c := cluster.Start(t, cluster.Options{Nodes: 1, Program: program}).Client()
+	c := cluster.Start(t, cluster.Options{Nodes: 1, Binary: binary}).Client()
 	if res, err := c.CreateNamespace(t.Context(), nil, "ns"); err != nil || res.Status != http.StatusOK {
 		t.Errorf("%v, %v", res, err)
 	}

@@ -102,7 +102,7 @@ type loneMachine struct {
 
 func newLoneMachine(t *testing.T, store *s3server.Server) *loneMachine {
 	t.Helper()
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +127,7 @@ FLOEBERG_S3_ENDPOINT=%s
 FLOEBERG_DATA_DIR=/var/lib/floeberg
 FLOEBERG_CLUSTER_LISTEN=%s
 FLOEBERG_GOSSIP_LISTEN=%s
-EOF`, program, store.AccessKey, store.SecretKey, store.Endpoint, port.Address(t), port.Address(t)))
+EOF`, binary, store.AccessKey, store.SecretKey, store.Endpoint, port.Address(t), port.Address(t)))
 	return m
 }
 

@@ -21,7 +21,7 @@ import (
 // which are ready.
 type kubernetes struct {
 	t        *testing.T
-	programs string // a folder
+	binaries string // a folder
 	config   string // the file for clients
 }
 
@@ -29,7 +29,7 @@ type kubernetes struct {
 func startKubernetes(t *testing.T) *kubernetes {
 	t.Helper()
 	dir := t.TempDir()
-	k := &kubernetes{t: t, programs: run(t, moduleRoot(t), "test/tools/kubernetes.sh"), config: filepath.Join(dir, "config")}
+	k := &kubernetes{t: t, binaries: run(t, moduleRoot(t), "test/tools/kubernetes.sh"), config: filepath.Join(dir, "config")}
 	etcd, peers, api, token := "http://"+port.Address(t), "http://"+port.Address(t), port.Address(t), rand.Text()
 	host, number, err := net.SplitHostPort(api)
 	if err != nil {
@@ -58,10 +58,10 @@ func startKubernetes(t *testing.T) *kubernetes {
 }
 
 // start runs a server until the test ends.
-func (k *kubernetes) start(program string, args ...string) {
+func (k *kubernetes) start(binary string, args ...string) {
 	k.t.Helper()
 	var log output.Buffer
-	cmd := exec.Command(filepath.Join(k.programs, program), args...)
+	cmd := exec.Command(filepath.Join(k.binaries, binary), args...)
 	cmd.Stdout, cmd.Stderr = &log, &log
 	if err := process.Start(cmd); err != nil {
 		k.t.Fatal(err)
@@ -70,14 +70,14 @@ func (k *kubernetes) start(program string, args ...string) {
 		_ = cmd.Process.Kill() // fails if it has ended
 		_ = cmd.Wait()
 		if text := log.String(); k.t.Failed() {
-			k.t.Logf("end of the log of %s:\n%s", program, text[max(0, len(text)-2000):])
+			k.t.Logf("end of the log of %s:\n%s", binary, text[max(0, len(text)-2000):])
 		}
 	})
 }
 
 func (k *kubernetes) command(args ...string) *exec.Cmd {
 	own := []string{"--kubeconfig=" + k.config, "--cache-dir=" + filepath.Dir(k.config)}
-	return exec.Command(filepath.Join(k.programs, "kubectl"), append(own, args...)...)
+	return exec.Command(filepath.Join(k.binaries, "kubectl"), append(own, args...)...)
 }
 
 // kubectl returns the output of a command that must succeed.

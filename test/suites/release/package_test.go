@@ -41,13 +41,13 @@ func TestReproducible(t *testing.T) {
 // packReleased builds today's packages, but with the program of the last release.
 func packReleased(t *testing.T) (dir string) {
 	t.Helper()
-	program, root, work := cluster.LastRelease.Program(t), moduleRoot(t), t.TempDir()
+	binary, root, work := cluster.LastRelease.MustBinary(t), moduleRoot(t), t.TempDir()
 	dir = filepath.Join(work, "dist")
 	files := filepath.Join(dir, "files")
 	run(t, "", "mkdir", "-p", files)
 	run(t, root, "cp", "-r", "--parents", "deploy/package", work)
 	run(t, files, "tar", "-xf", built(t, *dist, ".tar.gz"), "--strip-components=1")
-	run(t, files, "cp", program, "floeberg")
+	run(t, files, "cp", binary, "floeberg")
 	for _, format := range []string{"deb", "rpm"} {
 		run(t, files, "env", "ARCH=amd64", "PACKAGE_VERSION=0~0", run(t, root, "test/tools/nfpm.sh"), "package",
 			"--config", "../../deploy/package/nfpm.yaml", "--packager", format, "--target", "../floeberg_0_linux_amd64."+format)

@@ -173,15 +173,15 @@ func TestFormat(t *testing.T) {
 	}
 }
 
-// TestProgram checks that the program links no heavy library, nothing that needs cgo,
+// TestBinary checks that the program links no heavy library, nothing that needs cgo,
 // and no package for tests.
-func TestProgram(t *testing.T) {
+func TestBinary(t *testing.T) {
 	t.Parallel()
-	program, ok := packages(t)[module+"/cmd/floeberg"]
+	binary, ok := packages(t)[module+"/cmd/floeberg"]
 	if !ok {
 		t.Fatal("the package cmd/floeberg is missing")
 	}
-	for _, dep := range program.Deps {
+	for _, dep := range binary.Deps {
 		for _, unwanted := range []string{
 			"github.com/apache/iceberg-go", "github.com/apache/arrow", "gocloud.dev", "cloud.google.com/go/storage", "github.com/aws/aws-sdk-go",
 			"google.golang.org/api",

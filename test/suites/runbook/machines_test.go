@@ -55,10 +55,10 @@ func prepare(t *testing.T, nodes int) *machines {
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	check(t, os.Chmod(dir, 0o755))
 	m := &machines{t: t, dir: dir}
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	check(t, err)
-	m.run("install", program, m.path("floeberg"))
-	m.Cluster, err = cluster.Prepare(cluster.Options{Nodes: nodes, Dir: dir, Program: m.path("floeberg")})
+	m.run("install", binary, m.path("floeberg"))
+	m.Cluster, err = cluster.Prepare(cluster.Options{Nodes: nodes, Dir: dir, Binary: m.path("floeberg")})
 	check(t, err)
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -218,10 +218,10 @@ func (m *machines) awaitExit(n *cluster.Node, text string) {
 }
 
 // run runs a program of this machine.
-func (m *machines) run(program string, args ...string) {
+func (m *machines) run(binary string, args ...string) {
 	m.t.Helper()
-	if out, err := exec.CommandContext(m.t.Context(), program, args...).CombinedOutput(); err != nil {
-		m.t.Fatalf("%s %v: %v\n%s", program, args, err, out)
+	if out, err := exec.CommandContext(m.t.Context(), binary, args...).CombinedOutput(); err != nil {
+		m.t.Fatalf("%s %v: %v\n%s", binary, args, err, out)
 	}
 }
 

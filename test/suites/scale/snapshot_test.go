@@ -130,11 +130,11 @@ func must(t *testing.T, c *client.Client, r client.Request) *client.Response {
 // run runs a command and parses the JSON that it prints.
 func run(t *testing.T, into any, addr string, args ...string) {
 	t.Helper()
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd := exec.CommandContext(t.Context(), binary, args...)
 	cmd.Env = append(os.Environ(), "FLOEBERG_ADDR="+addr, "FLOEBERG_KEY="+cluster.Key)
 	var stderr strings.Builder
 	cmd.Stderr = &stderr

@@ -62,13 +62,13 @@ func TestSoak(t *testing.T) {
 
 // startCluster starts nodes whose backups and maintenance come within minutes.
 func startCluster(t *testing.T) *cluster.Cluster {
-	program, err := cluster.Binary()
+	binary, err := cluster.Binary()
 	if err != nil {
 		t.Fatal(err)
 	}
 	env := append(os.Environ(), "FLOEBERG_KEY="+cluster.Key)
 	run := func(args ...string) {
-		cmd := exec.CommandContext(t.Context(), program, args...)
+		cmd := exec.CommandContext(t.Context(), binary, args...)
 		cmd.Env = env
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%v: %v: %s", args, err, out)

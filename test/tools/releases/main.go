@@ -10,11 +10,11 @@ import (
 
 func main() {
 	for _, release := range cluster.Releases {
-		program, err := release.Binary()
+		binary, err := release.Binary()
 		if err != nil {
 			fmt.Fprintln(os.Stderr, "releases:", err)
 			os.Exit(1)
 		}
-		fmt.Println(program)
+		fmt.Println(binary)
 	}
 }

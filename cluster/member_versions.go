@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 )
 
-// program describes the program of a member.
-type program struct {
+// memberVersion describes the program of a member.
+type memberVersion struct {
 	id string
 	// newest is the newest command version that it applies; 0 if that is unknown.
 	newest uint32
@@ -27,40 +27,40 @@ func advertisedVersions(machine versioned, manual bool) (offered, held uint32) {
 	return newestCommand(machine), 0
 }
 
-// programFrom is the reverse of advertisedVersions.
-func programFrom(id string, offered, held uint32) program {
-	return program{id: id, newest: orFirstVersion(max(offered, held)), manual: held > 0}
+// memberVersionFrom is the reverse of advertisedVersions.
+func memberVersionFrom(id string, offered, held uint32) memberVersion {
+	return memberVersion{id: id, newest: orFirstVersion(max(offered, held)), manual: held > 0}
 }
 
-// programs returns the programs of all members, voters or not. It asks the members, because one may run an older
+// memberVersions returns the programs of all members, voters or not. It asks the members, because one may run an older
 // program than it last gossiped. For a member that is down, its last gossip counts.
-func (u *upgrades) programs(ctx context.Context) ([]program, error) {
+func (u *upgrades) memberVersions(ctx context.Context) ([]memberVersion, error) {
 	servers, err := u.consensus.servers()
 	if err != nil {
 		return nil, fmt.Errorf("the members are unknown: %w", err)
 	}
-	var out []program
+	var out []memberVersion
 	for _, m := range u.statuses(ctx, servers) {
 		id := string(m.server.ID)
-		p := program{id: id}
+		p := memberVersion{id: id}
 		if m.err == nil {
-			p = programFrom(id, m.status.GetNewestCommand(), m.status.GetHeldCommand())
+			p = memberVersionFrom(id, m.status.GetNewestCommand(), m.status.GetHeldCommand())
 		} else if last, seen := u.gossip.Last(id); seen {
-			p = programFrom(id, last.GetNewestCommand(), last.GetHeldCommand())
+			p = memberVersionFrom(id, last.GetNewestCommand(), last.GetHeldCommand())
 		}
 		p.down = m.err != nil
 		out = append(out, p)
 	}
-	slices.SortFunc(out, func(a, b program) int { return strings.Compare(a.id, b.id) })
+	slices.SortFunc(out, func(a, b memberVersion) int { return strings.Compare(a.id, b.id) })
 	return out, nil
 }
 
 // versionRule returns the command version for a cluster with these programs, or why it stays at the one in use.
-type versionRule func(programs []program, inUse uint32) (uint32, error)
+type versionRule func(versions []memberVersion, inUse uint32) (uint32, error)
 
 // commonVersion is the rule for a new cluster: the newest version that every member applies.
-func commonVersion(programs []program, inUse uint32) (to uint32, _ error) {
-	for _, p := range programs {
+func commonVersion(versions []memberVersion, inUse uint32) (to uint32, _ error) {
+	for _, p := range versions {
 		switch {
 		case p.newest == 0:
 			return 0, refuse("%s is down and its version is unknown: start it, or remove it", p.id)
@@ -74,10 +74,10 @@ func commonVersion(programs []program, inUse uint32) (to uint32, _ error) {
 }
 
 // automaticVersion is the rule without an operator: the common version, unless a member has ManualUpgrade.
-func automaticVersion(programs []program, inUse uint32) (uint32, error) {
-	to, err := commonVersion(programs, inUse)
+func automaticVersion(versions []memberVersion, inUse uint32) (uint32, error) {
+	to, err := commonVersion(versions, inUse)
 	var manual []string
-	for _, p := range programs {
+	for _, p := range versions {
 		if p.manual {
 			manual = append(manual, p.id)
 		}
@@ -90,13 +90,13 @@ func automaticVersion(programs []program, inUse uint32) (uint32, error) {
 }
 
 // finalVersion is the rule for an operator: the newest version of any member, which all must confirm.
-func finalVersion(programs []program, inUse uint32) (uint32, error) {
+func finalVersion(versions []memberVersion, inUse uint32) (uint32, error) {
 	to := inUse
-	for _, p := range programs {
+	for _, p := range versions {
 		to = max(to, p.newest)
 	}
 	var faults []string
-	for _, p := range programs {
+	for _, p := range versions {
 		if p.down {
 			faults = append(faults, p.id+" does not respond: start it, or remove it")
 		} else if p.newest < to {
@@ -109,6 +109,6 @@ func finalVersion(programs []program, inUse uint32) (uint32, error) {
 	return to, nil
 }
 
-func (p program) tooOld() string {
+func (p memberVersion) tooOld() string {
 	return fmt.Sprintf("%s knows command versions up to %d: upgrade it", p.id, p.newest)
 }
