@@ -17,8 +17,8 @@ type Certificate = port.Certificate
 const (
 	// CertificateNode is this node's certificate.
 	CertificateNode = port.CertificateNode
-	// CertificateAuthority is the certificate of its authority.
-	CertificateAuthority = port.CertificateAuthority
+	// CertificateCA is the certificate of its authority.
+	CertificateCA = port.CertificateCA
 	// CertificateProxy is the certificate of the proxy on this node's machine.
 	CertificateProxy = port.CertificateProxy
 	// CertificateTrino is the client certificate of a Trino that calls this node.

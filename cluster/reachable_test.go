@@ -17,7 +17,7 @@ import (
 // dead host.
 func TestResponses(t *testing.T) {
 	t.Parallel()
-	ca := newAuthority(t)
+	ca := newTestCA(t)
 	secured := clustertest.Start(t, clustertest.Options{TCP: true, Nodes: 1, Adjust: func(_ int, o *cluster.Options) { o.TLS = ca.issue(o.ID, 2) }})
 	plain := clustertest.Start(t, clustertest.Options{TCP: true, Nodes: 1})
 	accepting := func(then func(net.Conn)) string {

@@ -72,7 +72,7 @@ func replaceFile(t *testing.T, path string, parts ...string) {
 func TestCertificateReload(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
-		ca, foreign := newAuthority(t), newAuthority(t)
+		ca, foreign := newTestCA(t), newTestCA(t)
 		var read, refused atomic.Int64
 		c := clustertest.Start(t, clustertest.Options{Nodes: 1, Adjust: func(_ int, o *cluster.Options) {
 			o.TLS = ca.issue("n1", 100)
@@ -134,10 +134,10 @@ func orMissing(there bool) string {
 
 // A change of the authority takes three steps without an interruption: trust both, replace the
 // certificates, trust only the new one. Then nodes with an old certificate are disconnected.
-func TestAuthorityRotation(t *testing.T) {
+func TestCARotation(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
-		before, after := newAuthority(t), newAuthority(t)
+		before, after := newTestCA(t), newTestCA(t)
 		dir := t.TempDir()
 		oldCA, newCA := filepath.Join(before.dir, "ca.pem"), filepath.Join(after.dir, "ca.pem")
 		files := make([]*cluster.TLSFiles, 3)
@@ -217,7 +217,7 @@ func TestAuthorityRotation(t *testing.T) {
 
 func TestInvalidCertificates(t *testing.T) {
 	t.Parallel()
-	ca, foreign := newAuthority(t), newAuthority(t)
+	ca, foreign := newTestCA(t), newTestCA(t)
 	both := []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth}
 	foreignNode := foreign.issue("n1", 7)
 	foreignNode.CA = filepath.Join(ca.dir, "ca.pem")
@@ -256,10 +256,10 @@ func TestInvalidCertificates(t *testing.T) {
 func TestCertificateWarnings(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
-		ca := newAuthority(t)
+		ca := newTestCA(t)
 		c := clustertest.Start(t, clustertest.Options{Nodes: 1, Adjust: func(_ int, o *cluster.Options) { o.TLS = ca.issue("n1", 5) }})
 		got := c.Node(0).Certificates()
-		if len(got) != 2 || got[0].Use != cluster.CertificateNode || got[0].Subject != "CN=n1" || got[1].Use != cluster.CertificateAuthority || got[1].Subject != "CN=cluster CA" {
+		if len(got) != 2 || got[0].Use != cluster.CertificateNode || got[0].Subject != "CN=n1" || got[1].Use != cluster.CertificateCA || got[1].Subject != "CN=cluster CA" {
 			t.Fatalf("%+v", got)
 		}
 		identified(c)

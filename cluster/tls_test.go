@@ -22,17 +22,17 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// authority is a CA that writes certificate files for nodes.
-type authority struct {
+// testCA is a CA that writes certificate files for nodes.
+type testCA struct {
 	t    *testing.T
 	dir  string
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 }
 
-func newAuthority(t *testing.T) *authority {
+func newTestCA(t *testing.T) *testCA {
 	t.Helper()
-	a := &authority{t: t, dir: t.TempDir()}
+	a := &testCA{t: t, dir: t.TempDir()}
 	a.key = newKey(t)
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "cluster CA"}, NotAfter: time.Now().Add(time.Hour),
@@ -58,7 +58,7 @@ func newKey(t *testing.T) *ecdsa.PrivateKey {
 	return key
 }
 
-func (a *authority) write(name, kind string, der []byte) string {
+func (a *testCA) write(name, kind string, der []byte) string {
 	a.t.Helper()
 	path := filepath.Join(a.dir, name)
 	if err := os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600); err != nil {
@@ -68,7 +68,7 @@ func (a *authority) write(name, kind string, der []byte) string {
 }
 
 // issue writes a node's files. The certificate deliberately has no address.
-func (a *authority) issue(name string, serial int64) *cluster.TLSFiles {
+func (a *testCA) issue(name string, serial int64) *cluster.TLSFiles {
 	a.t.Helper()
 	return a.issueLike(name, &x509.Certificate{
 		SerialNumber: big.NewInt(serial), NotAfter: time.Now().Add(time.Hour),
@@ -76,7 +76,7 @@ func (a *authority) issue(name string, serial int64) *cluster.TLSFiles {
 	})
 }
 
-func (a *authority) issueLike(name string, template *x509.Certificate) *cluster.TLSFiles {
+func (a *testCA) issueLike(name string, template *x509.Certificate) *cluster.TLSFiles {
 	a.t.Helper()
 	key := newKey(a.t)
 	template.Subject = pkix.Name{CommonName: name}
@@ -121,7 +121,7 @@ const http2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 
 func TestMutualTLS(t *testing.T) {
 	t.Parallel()
-	ca, foreign := newAuthority(t), newAuthority(t)
+	ca, foreign := newTestCA(t), newTestCA(t)
 	c := clustertest.Start(t, clustertest.Options{TCP: true, Adjust: func(i int, o *cluster.Options) {
 		o.TLS = ca.issue(o.ID, int64(i+2))
 	}})
@@ -198,7 +198,7 @@ func TestMutualTLS(t *testing.T) {
 func TestForeignServerIsRefused(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
-		ours, foreign := newAuthority(t), newAuthority(t)
+		ours, foreign := newTestCA(t), newTestCA(t)
 		c := clustertest.Start(t, clustertest.Options{Stopped: true, Adjust: func(i int, o *cluster.Options) {
 			o.TLS = ours.issue(o.ID, int64(i+2))
 			if i == 2 {

@@ -18,8 +18,8 @@ const (
 	caPath      = connectPath + "/ca.crt"
 )
 
-// engineAuthority is the path at which the examples expect a private CA.
-const engineAuthority = "/etc/floeberg-ca.crt"
+// engineCA is the path at which the examples expect a private CA.
+const engineCA = "/etc/floeberg-ca.crt"
 
 // example has the settings of an engine, or the reason why it can't work with the warehouse.
 type example struct {
@@ -40,7 +40,7 @@ func (c *console) connect(r *request) (templ.Component, error) {
 	}
 	// A node can't know which CAs an engine trusts, so the user chooses.
 	if address.Scheme == "https" && r.FormValue("authority") != "public" {
-		target.Authority = engineAuthority
+		target.CA = engineCA
 	}
 	target.LoginToken = c.Provider != nil && r.fromProvider()
 	var examples []example
@@ -62,7 +62,7 @@ func (c *console) connect(r *request) (templ.Component, error) {
 // loginCommand returns the command that logs a terminal in to the target.
 func loginCommand(target engines.Target) string {
 	command := "floeberg login " + usertext.ShellWord(target.Address)
-	if target.Authority != "" {
+	if target.CA != "" {
 		command += " --ca ca.crt"
 	}
 	return command

@@ -424,7 +424,7 @@ func describeNoResponse(base string, r *request, err error) error {
 	}
 	switch {
 	case errors.As(err, &x509.UnknownAuthorityError{}), errors.As(err, &x509.SystemRootsError{}):
-		err = fmt.Errorf("%w: %s", err, authorityAdvice())
+		err = fmt.Errorf("%w: %s", err, caAdvice())
 	case errors.As(err, &x509.HostnameError{}):
 		err = fmt.Errorf("%w: use a name that the certificate has, or issue the certificate for this name too", err)
 	case errors.Is(err, http.ErrSchemeMismatch):
@@ -443,8 +443,8 @@ func describeNoResponse(base string, r *request, err error) error {
 	return fmt.Errorf("%s: %w", base, err)
 }
 
-// authorityAdvice says how to trust the authority that signed a server's certificate.
-func authorityAdvice() string {
+// caAdvice says how to trust the authority that signed a server's certificate.
+func caAdvice() string {
 	const variable = "SSL_CERT_FILE"
 	file := os.Getenv(variable)
 	if file == "" {

@@ -22,7 +22,7 @@ func clickhouse(d *draft) {
 	if d.private() {
 		d.noteLines("Put this into ClickHouse's config.d/floeberg.xml:",
 			"<clickhouse><openSSL><client>",
-			"  <caConfig>"+html.EscapeString(d.Authority)+"</caConfig>",
+			"  <caConfig>"+html.EscapeString(d.CA)+"</caConfig>",
 			"  <loadDefaultCAFile>true</loadDefaultCAFile>",
 			"</client></openSSL></clickhouse>")
 	}

@@ -18,9 +18,9 @@ func duckdb(d *draft) {
 	d.line("SET GLOBAL TimeZone = 'UTC';\nSET TimeZone = 'UTC';")
 	if d.private() {
 		// The file replaces the system's authorities, also for the object store.
-		bundle := d.besideAuthority("-trust.pem")
+		bundle := d.besideCA("-trust.pem")
 		d.noteCommands("Make a file with the system's CAs and the catalog's. Red Hat has its own in /etc/pki/tls/certs/ca-bundle.crt:",
-			fmt.Sprintf("cat /etc/ssl/certs/ca-certificates.crt %s > %s", usertext.ShellWord(d.Authority), usertext.ShellWord(bundle)))
+			fmt.Sprintf("cat /etc/ssl/certs/ca-certificates.crt %s > %s", usertext.ShellWord(d.CA), usertext.ShellWord(bundle)))
 		d.line("SET ca_cert_file = %s;", sqlText(bundle))
 	}
 	options := "AUTHORIZATION_TYPE 'none'"

@@ -91,7 +91,7 @@ func (e Engine) Snippet(t Target) (*Snippet, error) {
 	}
 	d.noteStore()
 	e.write(d)
-	if t.secure() && t.Authority == "" {
+	if t.secure() && t.CA == "" {
 		d.note("If the catalog's certificate is from a private CA, run floeberg connect %s --engine-ca ca.crt instead.", e.ID)
 	}
 	return &d.out, nil

@@ -24,8 +24,8 @@ func setting(key, value string) change {
 	return func(t *engines.Target) { t.Settings[key] = value }
 }
 
-func authority(path string) change {
-	return func(t *engines.Target) { t.Address, t.Authority = "https://catalog.test", path }
+func testCA(path string) change {
+	return func(t *engines.Target) { t.Address, t.CA = "https://catalog.test", path }
 }
 
 // printed returns the text and the notes of an engine for a warehouse in MinIO with some changes, or the error.
@@ -108,15 +108,15 @@ func TestAccessFitsTheEngine(t *testing.T) {
 	want(t, printed(t, "duckdb", own), "ENDPOINT 'store.test:9000', USE_SSL false, URL_STYLE 'path'")
 }
 
-func TestKeyAndAuthority(t *testing.T) {
+func TestKeyAndCA(t *testing.T) {
 	t.Parallel()
 	for _, id := range engines.IDs() {
 		want(t, printed(t, id), "an API key", "!authorit")
 		want(t, printed(t, id, func(t *engines.Target) { t.Key = "fb_secret" }), "fb_secret", "!an API key", "!FLOEBERG_KEY")
 		want(t, printed(t, id, func(t *engines.Target) { t.NeedsKey = false }), "!fb_", "!FLOEBERG_KEY")
-		want(t, printed(t, id, authority("/pki/ca.crt")), "/pki/ca.crt", "!--engine-ca")
-		want(t, printed(t, id, authority("")), "--engine-ca", "!trust")
-		want(t, printed(t, id, func(t *engines.Target) { t.Authority = "/pki/ca.crt" }), "!/pki")
+		want(t, printed(t, id, testCA("/pki/ca.crt")), "/pki/ca.crt", "!--engine-ca")
+		want(t, printed(t, id, testCA("")), "--engine-ca", "!trust")
+		want(t, printed(t, id, func(t *engines.Target) { t.CA = "/pki/ca.crt" }), "!/pki")
 	}
 }
 
@@ -133,10 +133,10 @@ func TestOddCharactersStayText(t *testing.T) {
 			want(t, printed(t, id, setting("s3.endpoint", endpoint)), "error: ", "s3.endpoint")
 		}
 	}
-	path := authority("/ann's <pki>/ca.crt")
+	path := testCA("/ann's <pki>/ca.crt")
 	want(t, printed(t, "spark", path), `Options="-Djavax.net.ssl.trustStore=/ann's <pki>/ca-trust.jks" -D`, `-file '/ann'\''s <pki>/ca.crt'`)
 	want(t, printed(t, "clickhouse", path), "/ann&#39;s &lt;pki&gt;/ca.crt")
-	want(t, printed(t, "spark", authority(`/a"b/ca.crt`)), "error: ", "move the file")
+	want(t, printed(t, "spark", testCA(`/a"b/ca.crt`)), "error: ", "move the file")
 }
 
 func TestVersions(t *testing.T) {

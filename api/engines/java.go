@@ -28,18 +28,18 @@ func (d *draft) noteJars(text string, jars []string) {
 	d.noteLines(text, d.out.Jars...)
 }
 
-// besideAuthority returns the path of a file that is made from the authority's.
-func (d *draft) besideAuthority(suffix string) string {
-	return strings.TrimSuffix(d.Authority, path.Ext(d.Authority)) + suffix
+// besideCA returns the path of a file that is made from the authority's.
+func (d *draft) besideCA(suffix string) string {
+	return strings.TrimSuffix(d.CA, path.Ext(d.CA)) + suffix
 }
 
 // trustStore adds the commands that make a trust store, and returns Java's options for it. The store begins
 // as a copy of Java's own, because it replaces that one also for the object store and for Maven Central.
 func (d *draft) trustStore() []string {
-	store := d.besideAuthority("-trust.jks")
+	store := d.besideCA("-trust.jks")
 	d.noteCommands(fmt.Sprintf("On each machine of %s, make a trust store with Java's CAs and the catalog's, which must be the first in its file:", d.engine.Name),
 		`install -m 0644 "$(dirname "$(readlink -f "$(command -v keytool)")")/../lib/security/cacerts" `+usertext.ShellWord(store),
-		fmt.Sprintf("keytool -importcert -noprompt -alias floeberg-catalog -file %s -keystore %s -storepass changeit", usertext.ShellWord(d.Authority), usertext.ShellWord(store)))
+		fmt.Sprintf("keytool -importcert -noprompt -alias floeberg-catalog -file %s -keystore %s -storepass changeit", usertext.ShellWord(d.CA), usertext.ShellWord(store)))
 	return []string{"-Djavax.net.ssl.trustStore=" + store, "-Djavax.net.ssl.trustStorePassword=changeit"}
 }
 

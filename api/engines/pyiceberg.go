@@ -101,7 +101,7 @@ func pyiceberg(d *draft) {
 	d.noteCommands("Install PyIceberg:", `pip install "pyiceberg[`+extras+`]"`)
 	d.pythonImports()
 	if d.private() {
-		d.line(pythonTrust, quote(d.Authority))
+		d.line(pythonTrust, quote(d.CA))
 	}
 	if d.noTrailers() {
 		d.line("# The store refuses checksum trailers.")

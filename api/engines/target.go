@@ -24,9 +24,9 @@ type Target struct {
 	TokenCommand []string
 	// LoginToken is true if the engine may get a login token, which can't be refreshed.
 	LoginToken bool
-	// Authority is the absolute path of the catalog's private certificate authority on the engine's
+	// CA is the absolute path of the catalog's private certificate authority on the engine's
 	// machines, or "". Files that are made from it lie beside it.
-	Authority string
+	CA string
 	// Version is the engine's, such as 3.5 or 3.5.1, or "" for the default.
 	Version string
 	// OwnCredentials is true if the engine has credentials for the store.
@@ -65,14 +65,14 @@ const (
 func (t *Target) secure() bool { return strings.HasPrefix(t.Address, "https:") }
 
 // private reports whether the engine must be told to trust the catalog's authority.
-func (t *Target) private() bool { return t.secure() && t.Authority != "" }
+func (t *Target) private() bool { return t.secure() && t.CA != "" }
 
 func (t *Target) pathStyle() bool { return strings.EqualFold(t.Settings[s3PathStyle], "true") }
 
 // check refuses the values that no quoting protects. Spark, Trino and Kafka Connect replace ${…} by
 // their own secrets, and a warehouse's manager must not be able to send these to another store.
 func (t *Target) check() error {
-	values := [][2]string{{"the address", t.Address}, {"the warehouse's name", t.Warehouse}, {"the key", t.Key}, {"the CA's path", t.Authority}}
+	values := [][2]string{{"the address", t.Address}, {"the warehouse's name", t.Warehouse}, {"the key", t.Key}, {"the CA's path", t.CA}}
 	for _, key := range []string{s3Endpoint, s3Region, gcsEndpoint} {
 		values = append(values, [2]string{"the warehouse's client setting " + key, t.Settings[key]})
 	}
@@ -81,8 +81,8 @@ func (t *Target) check() error {
 			return fmt.Errorf(`%s contains "${" or an invisible character, which engines would not read as text: change it`, v[0])
 		}
 	}
-	if strings.ContainsAny(t.Authority, `"\`) {
-		return fmt.Errorf("the path %s has a double quote or a backslash, which Java's options can't hold: move the file", t.Authority)
+	if strings.ContainsAny(t.CA, `"\`) {
+		return fmt.Errorf("the path %s has a double quote or a backslash, which Java's options can't hold: move the file", t.CA)
 	}
 	return nil
 }

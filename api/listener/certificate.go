@@ -43,7 +43,7 @@ func (t *TLS) parse(files tlsfiles.Files) (*tls.Config, error) {
 	if files.CA == "" {
 		return config, nil
 	}
-	if config.ClientCAs, err = tlsfiles.ReadAuthorities(files.CA); err != nil {
+	if config.ClientCAs, err = tlsfiles.ReadCAs(files.CA); err != nil {
 		return nil, fmt.Errorf("tls-client-ca: %w", err)
 	}
 	config.ClientAuth = tls.RequireAndVerifyClientCert

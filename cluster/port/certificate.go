@@ -10,8 +10,8 @@ import (
 const (
 	// CertificateNode is this node's certificate.
 	CertificateNode = "cluster_node"
-	// CertificateAuthority is the certificate of its authority.
-	CertificateAuthority = "cluster_ca"
+	// CertificateCA is the certificate of its authority.
+	CertificateCA = "cluster_ca"
 	// CertificateProxy is the certificate of the proxy on this node's machine.
 	CertificateProxy = "proxy"
 	// CertificateTrino is the client certificate of a Trino that calls this node.
@@ -41,7 +41,7 @@ func (c Certificate) Warning(now time.Time) string {
 		what = "the certificate in --proxy-cert"
 	case CertificateTrino:
 		what = "Trino's client certificate"
-	case CertificateAuthority:
+	case CertificateCA:
 		what = "the CA of the cluster certificates"
 	}
 	left := c.Expires.Sub(now)
@@ -73,7 +73,7 @@ func (c *credentials) certificates() []Certificate {
 			own.Expires = chain[i].NotAfter
 		}
 	}
-	return []Certificate{own, {Use: CertificateAuthority, Subject: root.Subject.String(), Expires: root.NotAfter}}
+	return []Certificate{own, {Use: CertificateCA, Subject: root.Subject.String(), Expires: root.NotAfter}}
 }
 
 // warn logs certificates that have expired or will soon, once in warnInterval.

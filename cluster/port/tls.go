@@ -56,7 +56,7 @@ func readIdentity(files tlsfiles.Files) (*identity, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cluster: %w", err)
 	}
-	ca, err := readAuthorities(files.CA)
+	ca, err := readCAs(files.CA)
 	if err != nil {
 		return nil, err
 	}
@@ -98,10 +98,10 @@ func readIdentity(files tlsfiles.Files) (*identity, error) {
 
 // explainRefusal says how to replace this node's certificate if other nodes would refuse it.
 func explainRefusal(err error, files tlsfiles.Files) error {
-	var authority x509.UnknownAuthorityError
+	var unknownCA x509.UnknownAuthorityError
 	var invalid x509.CertificateInvalidError
 	switch {
-	case errors.As(err, &authority):
+	case errors.As(err, &unknownCA):
 		return fmt.Errorf("no CA in %s signed it: create one with floeberg cert node, or add its CA to that file", files.CA)
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return fmt.Errorf("%w: renew it with floeberg cert node --renew", err)
@@ -111,9 +111,9 @@ func explainRefusal(err error, files tlsfiles.Files) error {
 	return err
 }
 
-// readAuthorities reads a bundle of certificates. An invalid one is an error: if it were skipped,
+// readCAs reads a bundle of certificates. An invalid one is an error: if it were skipped,
 // its nodes would be refused without a reason.
-func readAuthorities(path string) (*x509.CertPool, error) {
+func readCAs(path string) (*x509.CertPool, error) {
 	raw, err := tlsfiles.ReadPEM(path)
 	if err != nil {
 		return nil, fmt.Errorf("cluster: %w", err)

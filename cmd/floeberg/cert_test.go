@@ -31,7 +31,7 @@ func TestCertCommands(t *testing.T) {
 	}
 	code, stdout, _ = command(t, "cert", "show", filepath.Join(ca, "ca.crt"), "--output", "json")
 	var shown []certs.Info
-	if err := json.Unmarshal([]byte(stdout), &shown); err != nil || code != exitDone || len(shown) != 1 || !shown[0].Authority {
+	if err := json.Unmarshal([]byte(stdout), &shown); err != nil || code != exitDone || len(shown) != 1 || !shown[0].CA {
 		t.Errorf("exit code %d, %v, %q", code, err, stdout)
 	}
 	for name, tc := range map[string]struct {

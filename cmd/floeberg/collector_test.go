@@ -84,10 +84,10 @@ func collect(t *testing.T, address, ca, cert, key string) *output.Buffer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	authorities := x509.NewCertPool()
-	authorities.AppendCertsFromPEM(text)
+	caPool := x509.NewCertPool()
+	caPool.AppendCertsFromPEM(text)
 	collector, err := tls.Listen("tcp", address, &tls.Config{
-		MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: authorities,
+		MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: caPool,
 	})
 	if err != nil {
 		t.Fatal(err)

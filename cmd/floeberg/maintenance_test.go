@@ -168,11 +168,11 @@ func TestEngineSecret(t *testing.T) {
 		fmt.Fprintf(w, `{"id":"q","error":{"message":"%s has sent %d characters"}}`, user, len(password))
 	}))
 	defer trino.Close()
-	authority := filepath.Join(t.TempDir(), "ca.crt")
-	if err := os.WriteFile(authority, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: trino.Certificate().Raw}), 0o600); err != nil {
+	ca := filepath.Join(t.TempDir(), "ca.crt")
+	if err := os.WriteFile(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: trino.Certificate().Raw}), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("SSL_CERT_FILE", authority)
+	t.Setenv("SSL_CERT_FILE", ca)
 	n, _ := serveAsProcess(t, "--maintenance-engine-secret", "hunter2")
 	n.says(t, exitDone, "namespace create a")
 	n.post(t, "/v1/default/namespaces/a/tables", `{"name":"t","schema":`+ordersSchema+`,"properties":{"write.format.default":"orc"}}`)

@@ -100,11 +100,11 @@ func (a *services) logins() login.Logins {
 // comes, so the node also starts without it.
 func (a *services) acceptTokens(others authn.Authenticator, keys *authn.Keys) (authn.Authenticator, error) {
 	c := a.config.OIDC
-	authorities, err := issuerAuthorities(c.CAFile)
+	caPool, err := issuerCAs(c.CAFile)
 	if err != nil {
 		return nil, err
 	}
-	a.issuers = oidc.NewClient(authorities)
+	a.issuers = oidc.NewClient(caPool)
 	audiences := c.Audiences
 	if c.ClientID != "" {
 		audiences = append(slices.Clip(audiences), c.ClientID)
@@ -140,15 +140,15 @@ func (a *services) newGrants() *grant.Grants {
 	}
 }
 
-// issuerAuthorities reads the authorities that sign the certificates of identity providers.
+// issuerCAs reads the authorities that sign the certificates of identity providers.
 // Without a file it returns nil, which means the authorities that this machine trusts.
-func issuerAuthorities(file string) (*x509.CertPool, error) {
+func issuerCAs(file string) (*x509.CertPool, error) {
 	if file == "" {
 		return nil, nil
 	}
-	authorities, err := tlsfiles.ReadAuthorities(file)
+	caPool, err := tlsfiles.ReadCAs(file)
 	if err != nil {
 		return nil, fmt.Errorf("oidc-ca: %w", err)
 	}
-	return authorities, nil
+	return caPool, nil
 }

@@ -35,7 +35,7 @@ func (n *node) requestToken(t *testing.T) string {
 // data. A key, certificate or token with the same name or id can't.
 func TestBreakGlass(t *testing.T) {
 	t.Parallel()
-	ca, files := newAuthority(t), t.TempDir()
+	ca, files := newTestCA(t), t.TempDir()
 	at := func(name string) string { return filepath.Join(files, name) }
 	ca.issue(t, at("cert"), at("key"), "server")
 	write(t, at("ca"), ca.pem)

@@ -16,8 +16,8 @@ import (
 func TestNodeRenewsItsCertificate(t *testing.T) {
 	t.Parallel()
 	dir, past := t.TempDir(), time.Now().AddDate(-2, 0, 0)
-	_, errMake := certs.MakeAuthority(certs.AuthorityOptions{Dir: dir, Now: past})
-	ca, err := certs.OpenAuthority(dir, past)
+	_, errMake := certs.MakeCA(certs.CAOptions{Dir: dir, Now: past})
+	ca, err := certs.OpenCA(dir, past)
 	if err != nil {
 		t.Fatal(errMake, err)
 	}

@@ -31,7 +31,7 @@ func (n *node) applyConfig(t *testing.T, version uint64, body string) (response 
 
 func TestClusterSettingsKeepTokensWorking(t *testing.T) {
 	t.Parallel()
-	ca := newAuthority(t)
+	ca := newTestCA(t)
 	provider, file := newIssuer(t, ca), filepath.Join(t.TempDir(), "ca")
 	write(t, file, ca.pem)
 	n := startReady(t, t.TempDir(), withSecretKey(t, flags{"oidc-ca": file}))
@@ -64,7 +64,7 @@ func TestClusterSettingsKeepTokensWorking(t *testing.T) {
 
 func TestClusterSettingsKeepTheSignOnWorking(t *testing.T) {
 	t.Parallel()
-	ca := newAuthority(t)
+	ca := newTestCA(t)
 	provider, file := newIssuer(t, ca), filepath.Join(t.TempDir(), "ca")
 	write(t, file, ca.pem)
 	n := startReady(t, t.TempDir(), withSecretKey(t, flags{

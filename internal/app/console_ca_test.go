@@ -11,14 +11,14 @@ import (
 // The console offers the cluster's CA only if it helps clients, and never a key from the same file.
 func TestConsoleOffersCA(t *testing.T) {
 	t.Parallel()
-	ours, company, dir := newAuthority(t), newAuthority(t), t.TempDir()
+	ours, company, dir := newTestCA(t), newTestCA(t), t.TempDir()
 	ours.issue(t, dir+"/node.crt", dir+"/node.key", "n1")
 	key, err := os.ReadFile(dir + "/node.key")
 	if err != nil {
 		t.Fatal(err)
 	}
 	write(t, dir+"/ca.crt", slices.Concat(ours.pem, key))
-	for _, c := range []struct{ node, proxy *authority }{{ours, nil}, {company, nil}, {ours, company}} {
+	for _, c := range []struct{ node, proxy *testCA }{{ours, nil}, {company, nil}, {ours, company}} {
 		c.node.issue(t, dir+"/https.crt", dir+"/https.key", "n1")
 		settings := flags{
 			"auth": "off", "node-id": "n1", "tls-cert": dir + "/https.crt", "tls-key": dir + "/https.key", "gossip-key": strings.Repeat("A", 32),

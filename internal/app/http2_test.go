@@ -28,7 +28,7 @@ func onBoth(t *testing.T, test func(t *testing.T, n *node)) {
 	t.Parallel()
 	t.Run("with TLS", func(t *testing.T) {
 		t.Parallel()
-		ca, files := newAuthority(t), t.TempDir()
+		ca, files := newTestCA(t), t.TempDir()
 		certFile, keyFile := filepath.Join(files, "cert.pem"), filepath.Join(files, "key.pem")
 		ca.issue(t, certFile, keyFile, "node")
 		n := start(t, t.TempDir(), flags{"bootstrap-key": adminKey, "tls-cert": certFile, "tls-key": keyFile})

@@ -26,7 +26,7 @@ type issuer struct {
 }
 
 // newIssuer starts an issuer with a certificate of the authority.
-func newIssuer(t *testing.T, by *authority) *issuer {
+func newIssuer(t *testing.T, by *testCA) *issuer {
 	t.Helper()
 	public, secret, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {

@@ -46,7 +46,7 @@ func noJoinError(t *testing.T, err error) {
 func newBundle(t *testing.T) *bundle.Bundle {
 	t.Helper()
 	root := t.TempDir()
-	_, err := certs.MakeAuthority(certs.AuthorityOptions{Dir: root + bundle.Dir, Now: time.Now()})
+	_, err := certs.MakeCA(certs.CAOptions{Dir: root + bundle.Dir, Now: time.Now()})
 	noJoinError(t, err)
 	b := &bundle.Bundle{Files: map[string][]byte{}, Settings: map[string]string{
 		"cluster-ca": bundle.Dir + "/ca.crt", "cluster-ca-key": bundle.Dir + "/ca.key", "gossip-key": strings.Repeat("A", 32),
@@ -68,7 +68,7 @@ func startFromBundle(t *testing.T, b *bundle.Bundle, id, ip string, more flags) 
 	for file, content := range b.Files {
 		noJoinError(t, os.WriteFile(root+file, content, 0o600))
 	}
-	ca, err := certs.OpenAuthority(root+bundle.Dir, time.Now())
+	ca, err := certs.OpenCA(root+bundle.Dir, time.Now())
 	noJoinError(t, err)
 	own, err := ca.Issue(certs.NodeOptions{Dir: root + bundle.Dir + "/node", ID: id, Hosts: []string{ip}, Now: time.Now()})
 	noJoinError(t, err)

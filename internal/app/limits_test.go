@@ -17,9 +17,9 @@ import (
 )
 
 // secured starts a node with TLS, and returns its certificate authority.
-func secured(t *testing.T, more flags) (n *node, ca *authority, certFile, keyFile string) {
+func secured(t *testing.T, more flags) (n *node, ca *testCA, certFile, keyFile string) {
 	t.Helper()
-	ca, files := newAuthority(t), t.TempDir()
+	ca, files := newTestCA(t), t.TempDir()
 	certFile, keyFile = filepath.Join(files, "cert.pem"), filepath.Join(files, "key.pem")
 	ca.issue(t, certFile, keyFile, "first")
 	set := flags{"bootstrap-key": adminKey, "tls-cert": certFile, "tls-key": keyFile}

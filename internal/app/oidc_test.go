@@ -15,7 +15,7 @@ import (
 // SIGHUP reloads the authorities of identity providers. An invalid file changes nothing.
 func TestReloadOfIdentityProviderCA(t *testing.T) {
 	t.Parallel()
-	first, second, dir := newAuthority(t), newAuthority(t), t.TempDir()
+	first, second, dir := newTestCA(t), newTestCA(t), t.TempDir()
 	provider, file := newIssuer(t, second), filepath.Join(t.TempDir(), "ca")
 	write(t, file, first.pem)
 	set := flags{
@@ -49,7 +49,7 @@ func TestReloadOfIdentityProviderCA(t *testing.T) {
 // Policies see the principal type from a claim, with the mapped name.
 func TestPrincipalTypeFromToken(t *testing.T) {
 	t.Parallel()
-	ca := newAuthority(t)
+	ca := newTestCA(t)
 	provider, file := newIssuer(t, ca), filepath.Join(t.TempDir(), "ca")
 	write(t, file, ca.pem)
 	n := startReady(t, t.TempDir(), flags{
@@ -72,7 +72,7 @@ func TestPrincipalTypeFromToken(t *testing.T) {
 // With --oidc-tenant-claim, tokens without that claim are refused.
 func TestTenantFromToken(t *testing.T) {
 	t.Parallel()
-	ca := newAuthority(t)
+	ca := newTestCA(t)
 	provider, file := newIssuer(t, ca), filepath.Join(t.TempDir(), "ca")
 	write(t, file, ca.pem)
 	set := flags{

@@ -26,7 +26,7 @@ type peopleSite struct {
 
 func newPeopleSite(t *testing.T, providers int, more flags) *peopleSite {
 	t.Helper()
-	s, ca, file := &peopleSite{}, newAuthority(t), filepath.Join(t.TempDir(), "ca")
+	s, ca, file := &peopleSite{}, newTestCA(t), filepath.Join(t.TempDir(), "ca")
 	write(t, file, ca.pem)
 	var urls []string
 	for i := range providers {

@@ -105,14 +105,14 @@ func TestProblemsOfTheAuditLog(t *testing.T) {
 
 func TestProblemsOfAForeignCertificate(t *testing.T) {
 	t.Parallel()
-	dir, own := t.TempDir(), newAuthority(t)
+	dir, own := t.TempDir(), newTestCA(t)
 	cfg := &config.Config{}
 	cfg.Proxy.Name = "catalog.test"
 	cfg.ClusterTLS.CA = filepath.Join(dir, "ca")
 	cfg.TLS.Cert, cfg.TLS.Key = filepath.Join(dir, "cert"), filepath.Join(dir, "key")
 	write(t, cfg.ClusterTLS.CA, own.pem)
 	watch := &bootstrap.Watch{Setup: &bootstrap.Setup{Options: bootstrap.Options{Config: cfg}}}
-	for _, ca := range []*authority{newAuthority(t), own} {
+	for _, ca := range []*testCA{newTestCA(t), own} {
 		ca.issue(t, cfg.TLS.Cert, cfg.TLS.Key, "n1")
 		got := fmt.Sprint(healthtest.Lines(t, watch.CertificateProblems))
 		if strings.Contains(got, "certificate-wrong-ca: ") == (ca == own) {

@@ -27,10 +27,10 @@ func (n *node) awaitResponse(t *testing.T, path string, status int, text string)
 // The other nodes have not seen a token yet, so they must test the provider on request.
 func TestNodeWithoutProviderLeavesTheRotation(t *testing.T) {
 	t.Parallel()
-	ca, right, wrong := newAuthority(t), filepath.Join(t.TempDir(), "ca"), filepath.Join(t.TempDir(), "ca")
+	ca, right, wrong := newTestCA(t), filepath.Join(t.TempDir(), "ca"), filepath.Join(t.TempDir(), "ca")
 	provider := newIssuer(t, ca)
 	write(t, right, ca.pem)
-	write(t, wrong, newAuthority(t).pem)
+	write(t, wrong, newTestCA(t).pem)
 	nodes := threeNodes(t, flags{"bootstrap-key": adminKey, "oidc-issuer": provider.URL, "oidc-audience": "lake", "oidc-ca": right})
 	set := maps.Clone(nodes[2].set)
 	set["oidc-ca"] = wrong

@@ -34,11 +34,11 @@ func (a *services) reloadIssuers(file string) error {
 	if a.issuers == nil || file == "" {
 		return nil
 	}
-	authorities, err := issuerAuthorities(file)
+	caPool, err := issuerCAs(file)
 	a.metrics.CertificatesRead("oidc_ca", err == nil)
 	if err != nil {
 		return err
 	}
-	a.issuers.Trust(authorities)
+	a.issuers.Trust(caPool)
 	return nil
 }

@@ -21,7 +21,7 @@ import (
 // in the support data of all nodes, also in compressed files.
 func TestSupportHasNoSecrets(t *testing.T) {
 	t.Parallel()
-	ca, files := newAuthority(t), t.TempDir()
+	ca, files := newTestCA(t), t.TempDir()
 	at := func(name string) string { return filepath.Join(files, name) }
 	ca.issue(t, at("cert"), at("key"), "node")
 	write(t, at("ca"), ca.pem)

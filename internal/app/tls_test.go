@@ -25,14 +25,14 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// authority is a certificate authority.
-type authority struct {
+// testCA is a certificate authority.
+type testCA struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 	pem  []byte
 }
 
-func newAuthority(t *testing.T) *authority {
+func newTestCA(t *testing.T) *testCA {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -51,17 +51,17 @@ func newAuthority(t *testing.T) *authority {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &authority{cert: cert, key: key, pem: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})}
+	return &testCA{cert: cert, key: key, pem: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})}
 }
 
-func (a *authority) pool() *x509.CertPool {
+func (a *testCA) pool() *x509.CertPool {
 	pool := x509.NewCertPool()
 	pool.AddCert(a.cert)
 	return pool
 }
 
 // issue writes a certificate for loopback addresses with a common name.
-func (a *authority) issue(t *testing.T, certFile, keyFile, name string) {
+func (a *testCA) issue(t *testing.T, certFile, keyFile, name string) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -101,7 +101,7 @@ func withTLS(config *tls.Config) *http.Client {
 
 func TestTLS(t *testing.T) {
 	t.Parallel()
-	ca, dir, files := newAuthority(t), t.TempDir(), t.TempDir()
+	ca, dir, files := newTestCA(t), t.TempDir(), t.TempDir()
 	certFile, keyFile := filepath.Join(files, "cert.pem"), filepath.Join(files, "key.pem")
 	ca.issue(t, certFile, keyFile, "first")
 	set := flags{"bootstrap-key": adminKey, "tls-cert": certFile, "tls-key": keyFile}
@@ -160,9 +160,9 @@ func TestTLS(t *testing.T) {
 	}
 }
 
-func TestTLSClientAuthority(t *testing.T) {
+func TestTLSClientCA(t *testing.T) {
 	t.Parallel()
-	ca, foreign, files := newAuthority(t), newAuthority(t), t.TempDir()
+	ca, foreign, files := newTestCA(t), newTestCA(t), t.TempDir()
 	at := func(name string) string { return filepath.Join(files, name) }
 	ca.issue(t, at("cert"), at("key"), "server")
 	ca.issue(t, at("client-cert"), at("client-key"), "client")
@@ -196,7 +196,7 @@ func TestTLSClientAuthority(t *testing.T) {
 // without a certificate of the authority can't connect.
 func TestTLSClientCertificatesAsIdentity(t *testing.T) {
 	t.Parallel()
-	ca, files := newAuthority(t), t.TempDir()
+	ca, files := newTestCA(t), t.TempDir()
 	at := func(name string) string { return filepath.Join(files, name) }
 	ca.issue(t, at("cert"), at("key"), "server")
 	write(t, at("ca"), ca.pem)
@@ -223,7 +223,7 @@ func TestTLSClientCertificatesAsIdentity(t *testing.T) {
 
 func TestUnreadableCertificates(t *testing.T) {
 	t.Parallel()
-	ca, files := newAuthority(t), t.TempDir()
+	ca, files := newTestCA(t), t.TempDir()
 	cert, key, junk := filepath.Join(files, "cert"), filepath.Join(files, "key"), filepath.Join(files, "junk")
 	ca.issue(t, cert, key, "server")
 	write(t, junk, []byte("junk"))
@@ -240,7 +240,7 @@ func TestUnreadableCertificates(t *testing.T) {
 
 func TestClusterWithCertificatesAndGossipKey(t *testing.T) {
 	t.Parallel()
-	ca, files := newAuthority(t), t.TempDir()
+	ca, files := newTestCA(t), t.TempDir()
 	at := func(name string) string { return filepath.Join(files, name) }
 	ca.issue(t, at("cert"), at("key"), "node")
 	write(t, at("ca"), ca.pem)

@@ -28,7 +28,7 @@ func (n *node) withKey(t *testing.T, name, groups string) *node {
 
 func TestOnlyTrinoNeedsACertificate(t *testing.T) {
 	t.Parallel()
-	ca, foreign, files := newAuthority(t), newAuthority(t), t.TempDir()
+	ca, foreign, files := newTestCA(t), newTestCA(t), t.TempDir()
 	at := func(name string) string { return filepath.Join(files, name) }
 	ca.issue(t, at("cert"), at("key"), "server")
 	write(t, at("ca"), ca.pem)
@@ -36,7 +36,7 @@ func TestOnlyTrinoNeedsACertificate(t *testing.T) {
 		"bootstrap-key": adminKey, "tls-cert": at("cert"), "tls-key": at("key"), "tls-client-ca": at("ca"), "tls-client-optional": "on",
 		"tls-client-name": "cn", "tls-client-groups": "trino=trusted-engine", "trino-access-control": "on",
 	})
-	as := func(signer *authority, name string) *node {
+	as := func(signer *testCA, name string) *node {
 		signer.issue(t, at("client-cert"), at("client-key"), name)
 		pair, err := tls.LoadX509KeyPair(at("client-cert"), at("client-key"))
 		if err != nil {

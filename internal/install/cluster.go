@@ -158,7 +158,7 @@ func (c Cluster) newBundle(scratch string) (*bundle.Bundle, error) {
 		}
 	}
 	c.AddTo(b)
-	if _, err := certs.MakeAuthority(certs.AuthorityOptions{Dir: scratch, Now: time.Now()}); err != nil {
+	if _, err := certs.MakeCA(certs.CAOptions{Dir: scratch, Now: time.Now()}); err != nil {
 		return nil, err
 	}
 	for setting, path := range map[string]string{"cluster-ca": CAFile, "cluster-ca-key": caKeyFile} {

@@ -129,12 +129,12 @@ func (in *Installation) issueCertificate() error {
 		return err
 	}
 	s := in.Bundle.Settings
-	for name, setting := range map[string]string{certs.AuthorityCertificate: "cluster-ca", certs.AuthorityKey: "cluster-ca-key"} {
+	for name, setting := range map[string]string{certs.CACertificate: "cluster-ca", certs.CAKey: "cluster-ca-key"} {
 		if err := os.WriteFile(filepath.Join(dir, name), in.Bundle.Files[s[setting]], 0o600); err != nil {
 			return err
 		}
 	}
-	ca, err := certs.OpenAuthority(dir, time.Now())
+	ca, err := certs.OpenCA(dir, time.Now())
 	if err != nil {
 		return fmt.Errorf("the cluster's CA can't issue a certificate: %w", err)
 	}

@@ -68,22 +68,22 @@ func TestVaultEnvironment(t *testing.T) {
 		http.Redirect(w, r, active.URL+r.URL.Path, http.StatusTemporaryRedirect)
 	}))
 	defer standby.Close()
-	authority, token, key := filepath.Join(t.TempDir(), "ca.pem"), filepath.Join(t.TempDir(), "token"), filepath.Join(t.TempDir(), "key.pem")
+	ca, token, key := filepath.Join(t.TempDir(), "ca.pem"), filepath.Join(t.TempDir(), "token"), filepath.Join(t.TempDir(), "key.pem")
 	write := func(file string, content []byte) {
 		t.Helper()
 		if err := os.WriteFile(file, content, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	write(authority, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: active.Certificate().Raw}))
+	write(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: active.Certificate().Raw}))
 	der, err := x509.MarshalPKCS8PrivateKey(active.TLS.Certificates[0].PrivateKey)
 	if err != nil {
 		t.Fatal(err)
 	}
 	write(key, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
 	t.Setenv("VAULT_ADDR", standby.URL)
-	t.Setenv("VAULT_CACERT", authority)
-	t.Setenv("VAULT_CLIENT_CERT", authority)
+	t.Setenv("VAULT_CACERT", ca)
+	t.Setenv("VAULT_CLIENT_CERT", ca)
 	t.Setenv("VAULT_CLIENT_KEY", key)
 	t.Setenv("VAULT_TOKEN_FILE", token)
 	k := keyWrapperAt(t, "hashivault://floeberg", Cloud{})

@@ -158,11 +158,11 @@ func NewTransport(cfg Config) *http.Transport {
 // or no credentials.
 func ClassifyTransport(err error) error {
 	var (
-		authority   x509.UnknownAuthorityError
+		unknownCA   x509.UnknownAuthorityError
 		hostname    x509.HostnameError
 		certificate x509.CertificateInvalidError
 	)
-	hopeless := errors.As(err, &authority) || errors.As(err, &hostname) || errors.As(err, &certificate) ||
+	hopeless := errors.As(err, &unknownCA) || errors.As(err, &hostname) || errors.As(err, &certificate) ||
 		errors.Is(err, ErrNoCredentials) || errors.Is(err, context.Canceled) ||
 		strings.Contains(err.Error(), "server gave HTTP response to HTTPS client")
 	return &Failure{Kind: ErrUnavailable, Cause: err, Retry: !hopeless}

@@ -204,7 +204,7 @@ func getOverTLS(endpoint string) {
 
 // A store behind a private certificate authority is trusted when SSL_CERT_FILE
 // names it. Go reads that once per process, so processes are what it takes.
-func TestPrivateCertificateAuthority(t *testing.T) {
+func TestPrivateCA(t *testing.T) {
 	t.Parallel()
 	fake := newUnstartedFakeS3(nil)
 	fake.set("x", "over TLS")

@@ -194,12 +194,12 @@ func restartCollector(t *testing.T, scheme string, read int, start func(address 
 func TestSyslogOverTLS(t *testing.T) {
 	server := httptest.NewTLSServer(nil)
 	defer server.Close()
-	authority := filepath.Join(t.TempDir(), "ca.crt")
+	ca := filepath.Join(t.TempDir(), "ca.crt")
 	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
-	if err := os.WriteFile(authority, text, 0o600); err != nil {
+	if err := os.WriteFile(ca, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("SSL_CERT_FILE", authority)
+	t.Setenv("SSL_CERT_FILE", ca)
 	start := func(address string) net.Listener { return tls.NewListener(listen(t, address), server.TLS) }
 	restartCollector(t, "syslog+tls", 4, start)
 

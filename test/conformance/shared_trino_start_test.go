@@ -47,10 +47,10 @@ func newTrinoSite(t testing.TB, opts cluster.Options, store string, recorder *tr
 	s.check(err, os.Symlink(binary, s.at("floeberg")))
 	s.env = append(os.Environ(), "PATH="+s.folder+":"+os.Getenv("PATH"), "SSL_CERT_FILE="+s.at("https-ca/ca.crt"), "FLOEBERG_KEY="+cluster.Key)
 	s.shell("floeberg cert ca --out https-ca; floeberg cert node --ca https-ca --id https --host 127.0.0.1 --out https")
-	authority, err := os.ReadFile(s.at("https-ca/ca.crt"))
+	ca, err := os.ReadFile(s.at("https-ca/ca.crt"))
 	s.check(err)
 	trusted := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
-	trusted.RootCAs.AppendCertsFromPEM(authority)
+	trusted.RootCAs.AppendCertsFromPEM(ca)
 
 	opts.Args = []string{"--tls-cert", s.at("https/node.crt"), "--tls-key", s.at("https/node.key"), "--secret-key", secretKey(t)}
 	c, err := cluster.Prepare(opts)

@@ -47,7 +47,7 @@ type Client struct {
 }
 
 // NewClient returns a client that trusts the authorities; nil stands for the operating system's.
-func NewClient(authorities *x509.CertPool) *Client {
+func NewClient(caPool *x509.CertPool) *Client {
 	t := &transport{}
 	c := &Client{transport: t, Client: &http.Client{
 		Timeout:   fetchTimeout,
@@ -63,16 +63,16 @@ func NewClient(authorities *x509.CertPool) *Client {
 			return nil
 		},
 	}}
-	c.Trust(authorities)
+	c.Trust(caPool)
 	return c
 }
 
 // Trust replaces the trusted authorities; nil stands for the operating system's.
-func (c *Client) Trust(authorities *x509.CertPool) {
+func (c *Client) Trust(caPool *x509.CertPool) {
 	c.transport.current.Store(&http.Transport{
 		Proxy:                  http.ProxyFromEnvironment,
 		DialContext:            (&net.Dialer{Timeout: 5 * time.Second}).DialContext,
-		TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: authorities},
+		TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: caPool},
 		TLSHandshakeTimeout:    5 * time.Second,
 		ResponseHeaderTimeout:  5 * time.Second,
 		MaxResponseHeaderBytes: 64 << 10,

@@ -293,7 +293,7 @@ func TestPeopleAndPrograms(t *testing.T) {
 }
 
 // Whom the client trusts can be changed while it is in use, and holds for the next question.
-func TestOtherAuthorities(t *testing.T) {
+func TestOtherCAs(t *testing.T) {
 	t.Parallel()
 	p, c := newProvider(t), newClock()
 	key := ecdsaKey(t, "k")

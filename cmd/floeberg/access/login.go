@@ -49,7 +49,7 @@ API key is replaced only if it has ended, or by its successor from floeberg key 
   floeberg login https://catalog.example.com --key - --name admin`, login)
 	cmd.Args = cli.AtMostOneArg
 	cmd.Flags().String("key", "", "API key to save instead of a token; - reads it from the terminal or standard input")
-	cmd.Flags().String("ca", "", "file with the certificate of the cluster's private CA (default the saved one, else $"+cli.AuthorityEnv+")")
+	cmd.Flags().String("ca", "", "file with the certificate of the cluster's private CA (default the saved one, else $"+cli.CAEnv+")")
 	cmd.Flags().String("name", "", "name of the context (default the host of URL)")
 	return cmd
 }
@@ -101,7 +101,7 @@ func loginTarget(cmd *cobra.Command, args []string) (contexts.Context, error) {
 		c.Name = host + "-key"
 	}
 	if scheme == "https" {
-		c.CAFile = cmp.Or(cmd.Flag("ca").Value.String(), old.CAFile, os.Getenv(cli.AuthorityEnv))
+		c.CAFile = cmp.Or(cmd.Flag("ca").Value.String(), old.CAFile, os.Getenv(cli.CAEnv))
 	}
 	if err := contexts.CheckName(c.Name); err != nil {
 		return c, cli.AsUsage(err)

@@ -86,5 +86,5 @@ func trustedCAs(file string) (*x509.CertPool, error) {
 	return pool, nil
 }
 
-// AuthorityEnv is the variable that names a file with CA certificates.
-const AuthorityEnv = "SSL_CERT_FILE"
+// CAEnv is the variable that names a file with CA certificates.
+const CAEnv = "SSL_CERT_FILE"

@@ -31,7 +31,7 @@ ca/ca.crt (--cluster-ca), its certificate node.crt (--cluster-cert) and its TLS 
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(certAuthorityCommand(), certNodeCommand(), certShowCommand())
+	cmd.AddCommand(certCACommand(), certNodeCommand(), certShowCommand())
 	return cmd
 }
 
@@ -57,8 +57,8 @@ func certError(err error) error {
 	return err
 }
 
-func certAuthorityCommand() *cobra.Command {
-	opts := certs.AuthorityOptions{}
+func certCACommand() *cobra.Command {
+	opts := certs.CAOptions{}
 	cmd := &cobra.Command{
 		Use:   "ca",
 		Short: "Create a cluster's CA: ca.crt and ca.key",
@@ -66,8 +66,8 @@ func certAuthorityCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&opts.Dir, "out", "", "directory for ca.crt and ca.key, created if missing; existing files are not overwritten")
-	flags.StringVar(&opts.Name, "name", certs.DefaultAuthorityName, "name of the CA")
-	flags.IntVar(&opts.Days, "days", certs.DefaultAuthorityDays, "days of validity")
+	flags.StringVar(&opts.Name, "name", certs.DefaultCAName, "name of the CA")
+	flags.IntVar(&opts.Days, "days", certs.DefaultCADays, "days of validity")
 	cli.RunLocally(cmd, func(cmd *cobra.Command, p *cli.Printer, _ []string) error {
 		if err := cli.RequireFlags(cmd, "out", "name"); err != nil {
 			return err
@@ -76,7 +76,7 @@ func certAuthorityCommand() *cobra.Command {
 			return cli.Usagef("--days: expected 1 to %d, not %d", certs.MaxDays, opts.Days)
 		}
 		opts.Dir, opts.Now = usertext.Path(opts.Dir), time.Now()
-		made, err := certs.MakeAuthority(opts)
+		made, err := certs.MakeCA(opts)
 		if err != nil {
 			return certError(err)
 		}
@@ -95,7 +95,7 @@ when they change.`,
 		Args: cli.NoArgs,
 	}
 	flags := cmd.Flags()
-	authority := flags.String("ca", "", "directory of the CA, from floeberg cert ca")
+	ca := flags.String("ca", "", "directory of the CA, from floeberg cert ca")
 	flags.StringVar(&opts.ID, "id", "", "the node's --node-id")
 	hosts := flags.String("host", "", "names and addresses of the node, comma-separated, without ports")
 	flags.StringVar(&opts.Dir, "out", "", "directory for node.crt and node.key, created if missing; only --renew overwrites existing files")
@@ -109,7 +109,7 @@ when they change.`,
 			return cli.Usagef("--days: expected 1 to %d, not %d", certs.MaxDays, opts.Days)
 		}
 		opts.Dir, opts.Hosts, opts.Now = usertext.Path(opts.Dir), strings.Split(*hosts, ","), time.Now()
-		signer, err := certs.OpenAuthority(usertext.Path(*authority), opts.Now)
+		signer, err := certs.OpenCA(usertext.Path(*ca), opts.Now)
 		if err != nil {
 			return err
 		}

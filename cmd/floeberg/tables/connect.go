@@ -36,7 +36,7 @@ error says what else to do. Every key that may connect to the warehouse can run 
 	withKey := flags.Bool("with-key", false, "write the key of this command into the configuration")
 	version := flags.String("version", "", "version of the engine, such as 3.5 for Spark, which selects the jars")
 	own := flags.Bool("own-credentials", false, "the engine has its own credentials for the store")
-	flags.String("engine-ca", "", "path of the catalog's private CA file on the engine's machines (default $"+cli.AuthorityEnv+", unless it is the system's bundle)")
+	flags.String("engine-ca", "", "path of the catalog's private CA file on the engine's machines (default $"+cli.CAEnv+", unless it is the system's bundle)")
 	cmd.RunE = cli.Connected(open, func(cmd *cobra.Command, r *cli.Remote, args []string) error {
 		engine, err := engines.Find(args[0])
 		if err != nil {
@@ -64,14 +64,14 @@ error says what else to do. Every key that may connect to the warehouse can run 
 			target.TokenCommand = []string{ownCommand(), "token", "--addr", addresses[0], "--context", active.Name}
 		}
 		target.LoginToken = authn.IsLoginToken(active.Token)
-		if target.Authority, err = engineAuthority(cmd); err != nil {
+		if target.CA, err = engineCA(cmd); err != nil {
 			return err
 		}
 		if active.CAFile != "" && !cmd.Flags().Changed("engine-ca") {
-			target.Authority = active.CAFile
+			target.CA = active.CAFile
 		}
 		if companyCertificate && !cmd.Flags().Changed("engine-ca") {
-			target.Authority = ""
+			target.CA = ""
 		}
 		snippet, err := engine.Snippet(target)
 		if err != nil {
@@ -118,10 +118,10 @@ func ownCommand() string {
 // systemBundles are the file names under which distributions, conda and certifi ship the public CAs.
 var systemBundles = []string{"ca-certificates.crt", "ca-bundle.crt", "ca-bundle.pem", "tls-ca-bundle.pem", "cacert.pem", "cert.pem"}
 
-// engineAuthority returns the absolute path of the file with the private CA, or "" if there is none.
-func engineAuthority(cmd *cobra.Command) (string, error) {
-	source, file := cli.FlagOrEnv(cmd, "engine-ca", cli.AuthorityEnv)
-	if source == cli.AuthorityEnv {
+// engineCA returns the absolute path of the file with the private CA, or "" if there is none.
+func engineCA(cmd *cobra.Command) (string, error) {
+	source, file := cli.FlagOrEnv(cmd, "engine-ca", cli.CAEnv)
+	if source == cli.CAEnv {
 		text, _ := os.ReadFile(file) // a file that can't be read has no certificate
 		count := bytes.Count(text, []byte("-----BEGIN CERTIFICATE-----"))
 		ofSystem := count > 1 && slices.Contains(systemBundles, filepath.Base(file))

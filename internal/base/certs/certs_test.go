@@ -18,13 +18,13 @@ import (
 
 var now = time.Date(2031, 5, 7, 12, 0, 0, 0, time.UTC)
 
-func authority(t *testing.T, days int) (dir string, a *certs.Authority) {
+func testCA(t *testing.T, days int) (dir string, a *certs.CA) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "deep", "ca")
-	if _, err := certs.MakeAuthority(certs.AuthorityOptions{Dir: dir, Days: days, Now: now}); err != nil {
+	if _, err := certs.MakeCA(certs.CAOptions{Dir: dir, Days: days, Now: now}); err != nil {
 		t.Fatal(err)
 	}
-	a, err := certs.OpenAuthority(dir, now)
+	a, err := certs.OpenCA(dir, now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func mode(t *testing.T, path string) fs.FileMode {
 
 func TestNodeCertificate(t *testing.T) {
 	t.Parallel()
-	dir, a := authority(t, 0)
+	dir, a := testCA(t, 0)
 	out := filepath.Join(t.TempDir(), "node1")
 	made, err := a.Issue(certs.NodeOptions{Dir: out, ID: "node1", Hosts: []string{"Node1.example.com", " 10.0.0.1", "[fd00::1]", "node_1", ""}, Now: now})
 	if err != nil {
@@ -92,14 +92,14 @@ func TestNodeCertificate(t *testing.T) {
 	if diff := cmp.Diff([]string{"node1.example.com", "node_1", "10.0.0.1", "fd00::1"}, got.Hosts); diff != "" {
 		t.Error(diff)
 	}
-	if got.Authority || !got.Server || !got.Client || got.State != certs.Valid || !strings.Contains(got.GoodFor, "server and client") || got.Key != "ECDSA P-256" {
+	if got.CA || !got.Server || !got.Client || got.State != certs.Valid || !strings.Contains(got.GoodFor, "server and client") || got.Key != "ECDSA P-256" {
 		t.Errorf("%+v", got)
 	}
 	if want := now.AddDate(0, 0, certs.DefaultNodeDays); !got.NotAfter.Equal(want) {
 		t.Errorf("valid until %s, want %s", got.NotAfter, want)
 	}
 	ca, err := certs.Describe(filepath.Join(dir, "ca.crt"), now.AddDate(20, 0, 0))
-	if err != nil || !ca[0].Authority || ca[0].State != certs.Expired || !strings.Contains(ca[0].GoodFor, "signing") {
+	if err != nil || !ca[0].CA || ca[0].State != certs.Expired || !strings.Contains(ca[0].GoodFor, "signing") {
 		t.Errorf("%v %+v", err, ca)
 	}
 }
@@ -120,12 +120,12 @@ func leftovers(t *testing.T, dir string) []string {
 
 func TestExistingFilesAreNotOverwritten(t *testing.T) {
 	t.Parallel()
-	dir, a := authority(t, 0)
+	dir, a := testCA(t, 0)
 	before, err := os.ReadFile(filepath.Join(dir, "ca.key"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := certs.MakeAuthority(certs.AuthorityOptions{Dir: dir, Now: now}); !errors.Is(err, certs.ErrExists) {
+	if _, err := certs.MakeCA(certs.CAOptions{Dir: dir, Now: now}); !errors.Is(err, certs.ErrExists) {
 		t.Errorf("got %v", err)
 	}
 	after, err := os.ReadFile(filepath.Join(dir, "ca.key"))
@@ -161,7 +161,7 @@ func TestExistingFilesAreNotOverwritten(t *testing.T) {
 
 func TestRenewal(t *testing.T) {
 	t.Parallel()
-	_, a := authority(t, 0)
+	_, a := testCA(t, 0)
 	out := t.TempDir()
 	opts := certs.NodeOptions{Dir: out, ID: "n1", Hosts: []string{"n1"}, Renew: true, Now: now}
 	if _, err := a.Issue(opts); err == nil || !strings.Contains(err.Error(), "nothing to renew") {
@@ -194,7 +194,7 @@ func TestRenewal(t *testing.T) {
 
 func TestInvalidOptions(t *testing.T) {
 	t.Parallel()
-	_, a := authority(t, 100)
+	_, a := testCA(t, 100)
 	for name, tc := range map[string]struct {
 		opts certs.NodeOptions
 		says string
@@ -233,16 +233,16 @@ func TestInvalidOptions(t *testing.T) {
 	}
 }
 
-func TestInvalidAuthorities(t *testing.T) {
+func TestInvalidCAs(t *testing.T) {
 	t.Parallel()
-	dir, a := authority(t, 10)
-	if _, err := certs.OpenAuthority(dir, now.AddDate(0, 0, 10)); !errors.Is(err, certs.ErrExpired) {
+	dir, a := testCA(t, 10)
+	if _, err := certs.OpenCA(dir, now.AddDate(0, 0, 10)); !errors.Is(err, certs.ErrExpired) {
 		t.Errorf("got %v", err)
 	}
-	if _, err := certs.OpenAuthority(t.TempDir(), now); err == nil || !strings.Contains(err.Error(), "floeberg cert ca") {
+	if _, err := certs.OpenCA(t.TempDir(), now); err == nil || !strings.Contains(err.Error(), "floeberg cert ca") {
 		t.Errorf("got %v", err)
 	}
-	other, _ := authority(t, 10)
+	other, _ := testCA(t, 10)
 	move := func(from, to string) {
 		t.Helper()
 		raw, err := os.ReadFile(from)
@@ -254,7 +254,7 @@ func TestInvalidAuthorities(t *testing.T) {
 		}
 	}
 	move(filepath.Join(dir, "ca.key"), filepath.Join(other, "ca.key"))
-	if _, err := certs.OpenAuthority(other, now); !errors.Is(err, certs.ErrKeyMismatch) {
+	if _, err := certs.OpenCA(other, now); !errors.Is(err, certs.ErrKeyMismatch) {
 		t.Errorf("got %v", err)
 	}
 	node, err := a.Issue(certs.NodeOptions{Dir: t.TempDir(), ID: "n1", Hosts: []string{"n1"}, Now: now})
@@ -262,14 +262,14 @@ func TestInvalidAuthorities(t *testing.T) {
 		t.Fatal(err)
 	}
 	move(node.Certificate, filepath.Join(other, "ca.crt"))
-	if _, err := certs.OpenAuthority(other, now); !errors.Is(err, certs.ErrNotAuthority) {
+	if _, err := certs.OpenCA(other, now); !errors.Is(err, certs.ErrNotCA) {
 		t.Errorf("got %v", err)
 	}
 	move(filepath.Join(dir, "ca.crt"), filepath.Join(other, "ca.crt"))
 	if err := os.WriteFile(filepath.Join(other, "ca.key"), []byte("garbage"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := certs.OpenAuthority(other, now); err == nil || !strings.Contains(err.Error(), "ca.key") {
+	if _, err := certs.OpenCA(other, now); err == nil || !strings.Contains(err.Error(), "ca.key") {
 		t.Errorf("got %v", err)
 	}
 	if _, err := certs.Describe(node.Key, now); !errors.Is(err, certs.ErrNoCertificate) || !strings.Contains(err.Error(), "PRIVATE KEY") {
@@ -278,9 +278,9 @@ func TestInvalidAuthorities(t *testing.T) {
 	if _, err := certs.Describe(filepath.Join(other, "ca.key"), now); !errors.Is(err, certs.ErrNoCertificate) {
 		t.Errorf("got %v", err)
 	}
-	for _, opts := range []certs.AuthorityOptions{{Name: strings.Repeat("x", 65)}, {Name: " "}, {Days: -1}} {
+	for _, opts := range []certs.CAOptions{{Name: strings.Repeat("x", 65)}, {Name: " "}, {Days: -1}} {
 		opts.Dir, opts.Now = filepath.Join(t.TempDir(), "ca"), now
-		if _, err := certs.MakeAuthority(opts); !errors.Is(err, certs.ErrInput) {
+		if _, err := certs.MakeCA(opts); !errors.Is(err, certs.ErrInput) {
 			t.Errorf("%+v: got %v", opts, err)
 		}
 	}

@@ -16,8 +16,8 @@ import (
 type Info struct {
 	Subject string `json:"subject"`
 	Issuer  string `json:"issuer"`
-	// Authority is true if it can sign other certificates.
-	Authority bool `json:"authority"`
+	// CA is true if it can sign other certificates.
+	CA bool `json:"authority"`
 	// Hosts are the names and addresses for which it is valid.
 	Hosts     []string  `json:"hosts"`
 	NotBefore time.Time `json:"not_before"`
@@ -63,8 +63,8 @@ func describe(cert *x509.Certificate, now time.Time) Info {
 	sum := sha256.Sum256(cert.Raw)
 	info := Info{
 		Subject: cert.Subject.String(), Issuer: cert.Issuer.String(),
-		Authority: cert.IsCA && cert.KeyUsage&x509.KeyUsageCertSign != 0,
-		Hosts:     append([]string{}, cert.DNSNames...), NotBefore: cert.NotBefore.UTC(), NotAfter: cert.NotAfter.UTC(),
+		CA:    cert.IsCA && cert.KeyUsage&x509.KeyUsageCertSign != 0,
+		Hosts: append([]string{}, cert.DNSNames...), NotBefore: cert.NotBefore.UTC(), NotAfter: cert.NotAfter.UTC(),
 		Server: usableAs(cert, x509.ExtKeyUsageServerAuth), Client: usableAs(cert, x509.ExtKeyUsageClientAuth),
 		Key: keyKind(cert), Serial: cert.SerialNumber.Text(16), Fingerprint: hex.EncodeToString(sum[:]),
 		State: Valid,
@@ -100,7 +100,7 @@ func keyKind(cert *x509.Certificate) string {
 
 func (i *Info) goodFor() string {
 	switch {
-	case i.Authority:
+	case i.CA:
 		return "signing the certificates of nodes"
 	case i.Server && i.Client:
 		return "a node, as server and client"

@@ -11,8 +11,8 @@ var (
 	ErrKeyMismatch = errors.New("does not belong to")
 	// ErrNoCertificate is returned if a file has no certificate.
 	ErrNoCertificate = errors.New("holds no certificate")
-	// ErrNotAuthority is returned if a certificate can't sign others.
-	ErrNotAuthority = errors.New("is not the certificate of a CA")
+	// ErrNotCA is returned if a certificate can't sign others.
+	ErrNotCA = errors.New("is not the certificate of a CA")
 	// ErrInput is returned if an option is not valid in a certificate.
 	ErrInput = errors.New("not valid in a certificate")
 )

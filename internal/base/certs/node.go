@@ -43,7 +43,7 @@ type NodeOptions struct {
 }
 
 // Issue creates a node's key and certificate and writes them.
-func (a *Authority) Issue(opts NodeOptions) (*Files, error) {
+func (a *CA) Issue(opts NodeOptions) (*Files, error) {
 	// --node-id would refuse such an id, but only later.
 	if strings.ContainsFunc(opts.ID, unicode.IsSpace) {
 		return nil, fmt.Errorf("the node's id %q is %w: expected one word, as for --node-id", opts.ID, ErrInput)
@@ -88,7 +88,7 @@ func (a *Authority) Issue(opts NodeOptions) (*Files, error) {
 }
 
 // end returns the end of the certificate's validity, which is never after the authority's.
-func (a *Authority) end(opts NodeOptions) (time.Time, error) {
+func (a *CA) end(opts NodeOptions) (time.Time, error) {
 	if opts.Days == 0 {
 		end := opts.Now.AddDate(0, 0, DefaultNodeDays)
 		if end.After(a.cert.NotAfter) {

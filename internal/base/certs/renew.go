@@ -34,7 +34,7 @@ func Renew(path, caFile, caKeyFile string, now time.Time, hosts ...string) (bool
 	if usable && old.NotAfter.Sub(now) > renewBefore {
 		return false, nil
 	}
-	ca, err := authorityWithKey(caFile, caKeyFile)
+	ca, err := caWithKey(caFile, caKeyFile)
 	if err != nil {
 		return false, err
 	}
@@ -71,8 +71,8 @@ func Renew(path, caFile, caKeyFile string, now time.Time, hosts ...string) (bool
 	return err == nil, err
 }
 
-// authorityWithKey returns the CA in a bundle to which a key belongs.
-func authorityWithKey(caFile, keyFile string) (*Authority, error) {
+// caWithKey returns the CA in a bundle to which a key belongs.
+func caWithKey(caFile, keyFile string) (*CA, error) {
 	key, err := readKey(keyFile)
 	if err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func authorityWithKey(caFile, keyFile string) (*Authority, error) {
 	}
 	for _, cert := range bundle {
 		if key.PublicKey.Equal(cert.PublicKey) {
-			return &Authority{cert: cert, key: key, path: caFile}, nil
+			return &CA{cert: cert, key: key, path: caFile}, nil
 		}
 	}
 	return nil, fmt.Errorf("the key %s %w a certificate in %s", keyFile, ErrKeyMismatch, caFile)

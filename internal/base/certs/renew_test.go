@@ -24,12 +24,12 @@ func TestSelfRenewal(t *testing.T) {
 	other, own, bundle := t.TempDir(), t.TempDir(), t.TempDir()+"/ca.crt"
 	var both []byte
 	for _, dir := range []string{other, own} {
-		_, errMake := certs.MakeAuthority(certs.AuthorityOptions{Dir: dir, Now: on(0)})
+		_, errMake := certs.MakeCA(certs.CAOptions{Dir: dir, Now: on(0)})
 		text, err := os.ReadFile(dir + "/ca.crt")
 		both = append(both, text...)
 		check(errMake, err, os.WriteFile(bundle, both, 0o600))
 	}
-	roots, err := tlsfiles.ReadAuthorities(bundle)
+	roots, err := tlsfiles.ReadCAs(bundle)
 	check(err)
 	for name, test := range map[string]struct {
 		issuer                 string
@@ -47,7 +47,7 @@ func TestSelfRenewal(t *testing.T) {
 		"ends with the CA":     {own, 3600, 3610, 3610, false, false},
 		"another CA":           {other, 0, 300, 300, false, true},
 	} {
-		ca, err := certs.OpenAuthority(test.issuer, on(0))
+		ca, err := certs.OpenCA(test.issuer, on(0))
 		check(err)
 		files, err := ca.Issue(certs.NodeOptions{Dir: t.TempDir(), ID: "n", Hosts: []string{"10.0.0.1"}, Now: on(test.issued)})
 		check(err)
@@ -67,8 +67,8 @@ func TestSelfRenewal(t *testing.T) {
 func TestRenewalAddsHosts(t *testing.T) {
 	t.Parallel()
 	dir, now := t.TempDir(), time.Now()
-	_, errMake := certs.MakeAuthority(certs.AuthorityOptions{Dir: dir, Now: now})
-	ca, err := certs.OpenAuthority(dir, now)
+	_, errMake := certs.MakeCA(certs.CAOptions{Dir: dir, Now: now})
+	ca, err := certs.OpenCA(dir, now)
 	if err != nil {
 		t.Fatal(errMake, err)
 	}

@@ -34,15 +34,15 @@ func (f Files) ReadPair() (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// ReadAuthorities reads a file of authorities.
-func ReadAuthorities(path string) (*x509.CertPool, error) {
+// ReadCAs reads a file of authorities.
+func ReadCAs(path string) (*x509.CertPool, error) {
 	text, err := ReadPEM(path)
 	if err != nil {
 		return nil, err
 	}
-	authorities := x509.NewCertPool()
-	if !authorities.AppendCertsFromPEM(text) {
+	caPool := x509.NewCertPool()
+	if !caPool.AppendCertsFromPEM(text) {
 		return nil, errors.New("the file holds no certificate")
 	}
-	return authorities, nil
+	return caPool, nil
 }

@@ -26,7 +26,7 @@ func TestSavedInAnEditor(t *testing.T) {
 	}
 	var files []tlsfiles.Files // of two authorities
 	for _, name := range []string{"a", "b"} {
-		made, err := certs.MakeAuthority(certs.AuthorityOptions{Dir: filepath.Join(dir, name), Now: time.Now()})
+		made, err := certs.MakeCA(certs.CAOptions{Dir: filepath.Join(dir, name), Now: time.Now()})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,7 +57,7 @@ func TestSavedInAnEditor(t *testing.T) {
 			for _, f := range files {
 				want.AppendCertsFromPEM([]byte(read(f.CA)))
 			}
-			got, err := tlsfiles.ReadAuthorities(saved.CA)
+			got, err := tlsfiles.ReadCAs(saved.CA)
 			if err != nil || !got.Equal(want) {
 				t.Errorf("not both authorities are read: %v", err)
 			}
@@ -73,7 +73,7 @@ func TestSavedInAnEditor(t *testing.T) {
 	if err := os.WriteFile(utf16, []byte("\xff\xfe-\x00"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := tlsfiles.ReadAuthorities(utf16); err == nil || !strings.Contains(err.Error(), utf16+": the text is UTF-16: save it as UTF-8") {
+	if _, err := tlsfiles.ReadCAs(utf16); err == nil || !strings.Contains(err.Error(), utf16+": the text is UTF-16: save it as UTF-8") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -24,9 +24,9 @@ func TestOf(t *testing.T) {
 	}
 	root := t.TempDir()
 	dir := root + bundle.Dir
-	_, err := certs.MakeAuthority(certs.AuthorityOptions{Dir: dir, Now: time.Now()})
+	_, err := certs.MakeCA(certs.CAOptions{Dir: dir, Now: time.Now()})
 	check(err)
-	ca, err := certs.OpenAuthority(dir, time.Now())
+	ca, err := certs.OpenCA(dir, time.Now())
 	check(err)
 	own, err := ca.Issue(certs.NodeOptions{Dir: dir + "/node", ID: "n1", Hosts: []string{"127.0.0.1"}, Now: time.Now()})
 	check(err)

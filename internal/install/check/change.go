@@ -40,11 +40,11 @@ func providerClient(c config.OIDC) (*oidc.Client, error) {
 	if c.CAFile == "" {
 		return oidc.NewClient(nil), nil
 	}
-	authorities, err := tlsfiles.ReadAuthorities(c.CAFile)
+	caPool, err := tlsfiles.ReadCAs(c.CAFile)
 	if err != nil {
 		return nil, err
 	}
-	return oidc.NewClient(authorities), nil
+	return oidc.NewClient(caPool), nil
 }
 
 // SignIn asks the first issuer whether it accepts the console's client ID and secret; see oidc.SignIn.CheckClient.

@@ -41,7 +41,7 @@ func Certificate(cfg *config.Config, haproxyFile string) []Finding {
 // hasOtherCA reports whether a certificate does not lead to caFile. A node's start reports invalid files.
 func hasOtherCA(files tlsfiles.Files, caFile string) bool {
 	pair, invalid := files.ReadPair()
-	roots, err := tlsfiles.ReadAuthorities(caFile)
+	roots, err := tlsfiles.ReadCAs(caFile)
 	if invalid != nil || err != nil {
 		return false
 	}

@@ -44,7 +44,7 @@ func TestParse(t *testing.T) {
 // The CA's certificate is public, so a server that returns it has proven nothing.
 func TestFetchVerifiesBeforeItSendsTheSecret(t *testing.T) {
 	t.Parallel()
-	files, err := certs.MakeAuthority(certs.AuthorityOptions{Dir: t.TempDir(), Now: time.Now()})
+	files, err := certs.MakeCA(certs.CAOptions{Dir: t.TempDir(), Now: time.Now()})
 	if err != nil {
 		t.Fatal(err)
 	}

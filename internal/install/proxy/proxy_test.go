@@ -24,7 +24,7 @@ type host struct {
 	proxy.Machine
 	t       *testing.T
 	cfg     *config.Config
-	ca      *certs.Authority
+	ca      *certs.CA
 	calls   string
 	failing string // the start of commands that fail
 }
@@ -42,9 +42,9 @@ func newHost(t *testing.T) *host {
 	}
 	// The settings name the same files inside and outside of the root.
 	h.check(os.MkdirAll(filepath.Dir(h.Root+dir), 0o700), os.Symlink(dir, h.Root+dir))
-	_, err := certs.MakeAuthority(certs.AuthorityOptions{Dir: dir, Now: time.Now()})
+	_, err := certs.MakeCA(certs.CAOptions{Dir: dir, Now: time.Now()})
 	h.check(err)
-	h.ca, err = certs.OpenAuthority(dir, time.Now())
+	h.ca, err = certs.OpenCA(dir, time.Now())
 	h.check(err)
 	node, company := h.issue(dir), h.issue(dir+"/company")
 	h.cfg, err = config.Load(config.Sources{Flags: map[string]string{

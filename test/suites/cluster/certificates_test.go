@@ -53,10 +53,10 @@ func (p *pki) node(id, host string) {
 }
 
 // trust replaces the CA bundle of a node.
-func (p *pki) trust(id string, authorities ...string) {
+func (p *pki) trust(id string, cas ...string) {
 	p.t.Helper()
 	var bundle []byte
-	for _, ca := range authorities {
+	for _, ca := range cas {
 		raw, err := os.ReadFile(p.at(ca, "ca.crt"))
 		if err != nil {
 			p.t.Fatal(err)
@@ -177,11 +177,11 @@ func TestCertificates(t *testing.T) {
 		t.Helper()
 		return scrape(t, n)[fmt.Sprintf(`floeberg_certificate_reloads_total{result=%q,use="cluster"}`, result)]
 	}
-	trust := func(authorities ...string) {
+	trust := func(cas ...string) {
 		t.Helper()
 		for i, id := range ids {
 			before := reads(c.Nodes[i], "ok")
-			p.trust(id, authorities...)
+			p.trust(id, cas...)
 			if err := c.Nodes[i].Hangup(); err != nil {
 				t.Fatal(err)
 			}
@@ -189,12 +189,12 @@ func TestCertificates(t *testing.T) {
 		}
 	}
 	// renew sends no SIGHUP: the nodes find the new files by themselves.
-	renew := func(authority string) {
+	renew := func(ca string) {
 		t.Helper()
 		var before []string
 		for i, id := range ids {
 			before = append(before, serial(c.Nodes[i]))
-			p.cert("node", "--ca", p.at(authority), "--id", id, "--host", "127.0.0.1", "--out", p.at(id), "--renew")
+			p.cert("node", "--ca", p.at(ca), "--id", id, "--host", "127.0.0.1", "--out", p.at(id), "--renew")
 		}
 		for i, n := range c.Nodes {
 			await.True(t, n.ID+" to present another certificate", func() bool { return serial(n) != before[i] })

@@ -28,12 +28,12 @@ func TestContainer(t *testing.T) {
 	}
 	run(t, dir, "tar", "-xf", archive, "--strip-components=1")
 	// build returns a container of a new image, which must trust the authorities in a file.
-	build := func(authorities string, args ...string) string {
+	build := func(cas string, args ...string) string {
 		run(t, root, buildah(append(append([]string{"build", "--pull=never", "--isolation", "chroot", "--format", "docker"}, args...),
 			"--file", "deploy/container/Containerfile", "--tag", "floeberg", dir)...)...)
 		container := run(t, root, buildah("from", "--pull=never", "floeberg")...)
 		t.Cleanup(func() { run(t, root, buildah("rm", container)...) })
-		run(t, dir, "cmp", authorities, run(t, root, buildah("mount", container)...)+bundle)
+		run(t, dir, "cmp", cas, run(t, root, buildah("mount", container)...)+bundle)
 		return container
 	}
 	run(t, dir, "./floeberg", "cert", "ca", "--out", "own")

@@ -17,15 +17,15 @@ import (
 
 // The files of an authority.
 const (
-	AuthorityCertificate = "ca.crt"
-	AuthorityKey         = "ca.key"
+	CACertificate = "ca.crt"
+	CAKey         = "ca.key"
 )
 
 const (
-	// DefaultAuthorityName is the default name of an authority.
-	DefaultAuthorityName = "floeberg cluster CA"
-	// DefaultAuthorityDays is long, because a new authority means new certificates for all nodes.
-	DefaultAuthorityDays = 3650
+	// DefaultCAName is the default name of an authority.
+	DefaultCAName = "floeberg cluster CA"
+	// DefaultCADays is long, because a new authority means new certificates for all nodes.
+	DefaultCADays = 3650
 	// MaxDays limits the validity, because some software misreads dates far in the future.
 	MaxDays = 36500
 
@@ -35,21 +35,21 @@ const (
 	skew = time.Hour
 )
 
-// AuthorityOptions describe a new authority.
-type AuthorityOptions struct {
+// CAOptions describe a new authority.
+type CAOptions struct {
 	// Dir is the folder for ca.crt and ca.key, created if missing. Required.
 	Dir string
-	// Name identifies the authority. Default: DefaultAuthorityName.
+	// Name identifies the authority. Default: DefaultCAName.
 	Name string
-	// Days is the validity. Default: DefaultAuthorityDays.
+	// Days is the validity. Default: DefaultCADays.
 	Days int
 	// Now is the time. Required.
 	Now time.Time
 }
 
-// Authority signs the certificates of one cluster's nodes. It must not sign others, because
+// CA signs the certificates of one cluster's nodes. It must not sign others, because
 // every holder of such a certificate is accepted as a node.
-type Authority struct {
+type CA struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 	path string // of the certificate
@@ -62,10 +62,10 @@ type Files struct {
 	Info
 }
 
-// MakeAuthority creates an authority and writes its files. It overwrites no file.
-func MakeAuthority(opts AuthorityOptions) (*Files, error) {
-	opts.Name = cmp.Or(opts.Name, DefaultAuthorityName)
-	opts.Days = cmp.Or(opts.Days, DefaultAuthorityDays)
+// MakeCA creates an authority and writes its files. It overwrites no file.
+func MakeCA(opts CAOptions) (*Files, error) {
+	opts.Name = cmp.Or(opts.Name, DefaultCAName)
+	opts.Days = cmp.Or(opts.Days, DefaultCADays)
 	if err := checkName("name", opts.Name); err != nil {
 		return nil, err
 	}
@@ -89,7 +89,7 @@ func MakeAuthority(opts AuthorityOptions) (*Files, error) {
 	if err != nil {
 		return nil, fmt.Errorf("making the certificate: %w", err)
 	}
-	made := &Files{Certificate: filepath.Join(opts.Dir, AuthorityCertificate), Key: filepath.Join(opts.Dir, AuthorityKey)}
+	made := &Files{Certificate: filepath.Join(opts.Dir, CACertificate), Key: filepath.Join(opts.Dir, CAKey)}
 	return made, made.write(der, key, opts.Now, writeNew)
 }
 
@@ -111,9 +111,9 @@ func (m *Files) write(der []byte, key *ecdsa.PrivateKey, now time.Time, by func(
 	return by(secret, certificateFile(m.Certificate, der))
 }
 
-// OpenAuthority reads an authority from the folder that MakeAuthority created.
-func OpenAuthority(dir string, now time.Time) (*Authority, error) {
-	path := filepath.Join(dir, AuthorityCertificate)
+// OpenCA reads an authority from the folder that MakeCA created.
+func OpenCA(dir string, now time.Time) (*CA, error) {
+	path := filepath.Join(dir, CACertificate)
 	certs, err := readCertificates(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s holds no CA: make one with floeberg cert ca --out %s", dir, dir)
@@ -121,15 +121,15 @@ func OpenAuthority(dir string, now time.Time) (*Authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &Authority{cert: certs[0], path: path}
+	a := &CA{cert: certs[0], path: path}
 	switch {
 	case !a.cert.IsCA || a.cert.KeyUsage&x509.KeyUsageCertSign == 0:
-		return nil, fmt.Errorf("%s %w", path, ErrNotAuthority)
+		return nil, fmt.Errorf("%s %w", path, ErrNotCA)
 	case !now.Before(a.cert.NotAfter):
 		return nil, fmt.Errorf("the CA %s %w on %s: make a new one with floeberg cert ca, and let the nodes trust both until all have new certificates",
 			path, ErrExpired, day(a.cert.NotAfter))
 	}
-	keyPath := filepath.Join(dir, AuthorityKey)
+	keyPath := filepath.Join(dir, CAKey)
 	if a.key, err = readKey(keyPath); err != nil {
 		return nil, err
 	}
