@@ -169,7 +169,7 @@ func TestSlowDisksCauseNoElection(t *testing.T) {
 				for k, seconds := range takes {
 					c.SlowDisk((leader+k)%3, seconds*time.Second)
 				}
-				c.HangAccess(leader, disk.Access{Part: disk.RaftLog, Patience: 5 * time.Second}) // a write with many syncs
+				c.HangAccess(leader, disk.Access{Part: disk.RaftLog, Timeout: 5 * time.Second}) // a write with many syncs
 				for k := range 3 {
 					if _, err := n.Propose(within(t, time.Minute), put("a", fmt.Sprint(k))); err != nil {
 						t.Fatal(err)

@@ -94,7 +94,7 @@ func (n *Node) makeReads(streams *raftStreams) {
 		writes: n.store.Writes(), progress: n.catchUp, readyDelay: n.opts.ReadyDelay, checkDisk: n.consensus.checkDisk,
 	}
 	n.probe = &probe{
-		self: n.opts.ID, life: n.life, patience: max(n.opts.ReadyDelay, n.consensus.silence), consensus: n.consensus, caller: n.caller,
+		self: n.opts.ID, life: n.life, timeout: max(n.opts.ReadyDelay, n.consensus.silence), consensus: n.consensus, caller: n.caller,
 		askOnce: n.readIndexes.askOnce, learn: n.reads.learn,
 	}
 }

@@ -18,8 +18,8 @@ const probeInterval = time.Second
 type probe struct {
 	self string
 	life *lifetime
-	// patience is how long a probe may be unanswered on a node that is ready.
-	patience  time.Duration
+	// timeout is how long a probe may be unanswered on a node that is ready.
+	timeout   time.Duration
 	consensus interface {
 		leader() (id, address string)
 		nextChange() <-chan struct{}
@@ -80,7 +80,7 @@ func (p *probe) once(ctx context.Context) error {
 // failing reports whether a probe has been unanswered for too long.
 func (p *probe) failing() bool {
 	began := p.began.Load()
-	return began != nil && time.Since(*began) > p.patience
+	return began != nil && time.Since(*began) > p.timeout
 }
 
 // why returns the reason why a node is not ready whose probe fails.

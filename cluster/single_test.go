@@ -139,7 +139,7 @@ func TestShutdownWithUnappliedEntries(t *testing.T) {
 			if err != nil {
 				t.Error(err)
 			}
-		case <-time.After(await.Patience):
+		case <-time.After(await.Timeout):
 			t.Fatal("the node does not end")
 		}
 		for range 2 {

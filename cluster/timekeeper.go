@@ -75,16 +75,16 @@ func (k *timekeeper) observe(term uint64, members []memberStatus) {
 		k.seen, k.term = clocks, term
 		k.logger.Warn(k.leapWarning(clocks.ms))
 	}
-	if wait := k.patience(clocks.ms); wait > 0 && time.Since(k.seen.at) >= wait {
+	if wait := k.timeout(clocks.ms); wait > 0 && time.Since(k.seen.at) >= wait {
 		if err := k.set(clocks, false); err != nil {
 			k.logger.Info("the cluster's time was not set", "error", err)
 		}
 	}
 }
 
-// patience returns how long a leap must last until replicated time follows it, or 0 if that needs an operator. Clocks that are wrong
+// timeout returns how long a leap must last until replicated time follows it, or 0 if that needs an operator. Clocks that are wrong
 // must not take time back: the repair of the tables would lose the times of their snapshots.
-func (k *timekeeper) patience(clocksMs uint64) time.Duration {
+func (k *timekeeper) timeout(clocksMs uint64) time.Duration {
 	dates := k.clock.calendar()
 	switch now := dates.Time(k.clock.now()); {
 	case !k.canSet():
@@ -173,7 +173,7 @@ func (k *timekeeper) leapWarning(clocksMs uint64) string {
 	if ahead < 0 {
 		text = fmt.Sprintf("the clocks of most voters are %s ahead of the cluster's time", leapText(-ahead))
 	}
-	if wait := k.patience(clocksMs); wait > 0 {
+	if wait := k.timeout(clocksMs); wait > 0 {
 		text += ", which follows them if that lasts for " + timetext.FormatDuration(wait)
 	}
 	return text + ": check NTP or chrony on all nodes; if the clocks are right, run floeberg cluster time update"

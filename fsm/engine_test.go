@@ -107,7 +107,7 @@ func TestCompactionAfterOpening(t *testing.T) {
 	}))
 	select {
 	case <-compacting:
-	case <-time.After(await.Patience):
+	case <-time.After(await.Timeout):
 		t.Error("no compaction started")
 	}
 	verify(t, m)

@@ -161,7 +161,7 @@ func TestCloseDoesNotWaitForADiskThatStaysFull(t *testing.T) {
 		if !errors.Is(err, syscall.ENOSPC) {
 			t.Errorf("closed with %v", err)
 		}
-	case <-time.After(await.Patience):
+	case <-time.After(await.Timeout):
 		full.Store(false)
 		t.Errorf("it waits for room, and closes with %v once there is some", <-closed)
 	}

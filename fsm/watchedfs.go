@@ -10,7 +10,7 @@ import (
 
 // Watch carries out a call that waits for the disk. The call transfers or syncs some bytes, and patience is how long
 // it may take on a good disk besides.
-type Watch func(bytes int64, patience time.Duration, do func() error) error
+type Watch func(bytes int64, timeout time.Duration, do func() error) error
 
 // WatchedFS returns the operating system's file system for Options.FS, with its accesses in a watch. It watches single
 // system calls, so a flush or a restore may take any time while it makes progress. Pebble's own detection of slow disks

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// outputPatience is how long a log line waits for its output.
-	outputPatience = 500 * time.Millisecond
+	// outputTimeout is how long a log line waits for its output.
+	outputTimeout = 500 * time.Millisecond
 	// maxWaitingBytes limits the lines that wait for an output that hangs.
 	maxWaitingBytes = 1 << 20
 )
@@ -40,7 +40,7 @@ func (o *LogOutput) Write(line []byte) (int, error) {
 		o.dropped++
 	}
 	if o.written == nil {
-		o.written, o.due = make(chan struct{}), time.Now().Add(outputPatience)
+		o.written, o.due = make(chan struct{}), time.Now().Add(outputTimeout)
 		go o.drain()
 	}
 	written, late := o.written, time.NewTimer(time.Until(o.due))

@@ -75,7 +75,7 @@ func (a *acceptor) connect(from string) (conn net.Conn, limit string) {
 			a.t.Errorf("a refused connection reads %d bytes, %v", n, err)
 		}
 		return nil, limit
-	case <-time.After(await.Patience):
+	case <-time.After(await.Timeout):
 		a.t.Fatal("the connection was neither accepted nor refused")
 		return nil, ""
 	}

@@ -146,7 +146,7 @@ func TestResponsesThatAreNotTaken(t *testing.T) {
 			dial(t, address, "GET "+table+" HTTP/1.1\r\nHost: h\r\nAuthorization: Bearer "+keyOf("admin")+"\r\n\r\n")
 			select {
 			case <-ended:
-			case <-time.After(await.Patience):
+			case <-time.After(await.Timeout):
 				t.Error("it is still being written to who does not read")
 			}
 		})

@@ -129,7 +129,7 @@ func TestResponsesThatAreNotTakenOverHTTP2(t *testing.T) {
 	}
 	defer func() { _ = left.Body.Close() }()
 	// As long as the answer that is left waits, and once more, others are taken.
-	deadline := time.Now().Add(await.Patience)
+	deadline := time.Now().Add(await.Timeout)
 	for others := int64(0); responded.Load() <= others; others++ {
 		if time.Now().After(deadline) {
 			t.Fatal("an answer that is not taken still waits")

@@ -12,7 +12,7 @@ import (
 // waits for another write.
 
 // backgroundWrite is a move of the journal: hundreds of system calls, for which nobody waits.
-var backgroundWrite = disk.Access{Part: disk.RaftLog, Patience: 5 * time.Second}
+var backgroundWrite = disk.Access{Part: disk.RaftLog, Timeout: 5 * time.Second}
 
 // valueWrite is a write of the term, the vote or the marks.
 var valueWrite = disk.Access{Part: disk.RaftLog}

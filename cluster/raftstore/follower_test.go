@@ -28,7 +28,7 @@ func newFollower(t *testing.T, s *Store) *follower {
 	conf := raft.DefaultConfig()
 	conf.LocalID, conf.Logger = "follower", hclog.NewNullLogger()
 	conf.HeartbeatTimeout, conf.ElectionTimeout = time.Hour, time.Hour
-	_, network := raft.NewInmemTransportWithTimeout("follower", await.Patience)
+	_, network := raft.NewInmemTransportWithTimeout("follower", await.Timeout)
 	network.Connect("follower", network)
 	f.leader = network
 	var err error

@@ -51,7 +51,7 @@ func (w *wire) next(t *testing.T) *reply {
 	select {
 	case r := <-w.calls:
 		return r
-	case <-time.After(await.Patience):
+	case <-time.After(await.Timeout):
 		t.Fatal("nothing was sent")
 		return nil
 	}
@@ -110,7 +110,7 @@ func (s *stage) received(t *testing.T) raft.AppendFuture {
 	select {
 	case f := <-s.p.Consumer():
 		return f
-	case <-time.After(await.Patience):
+	case <-time.After(await.Timeout):
 		t.Fatal("raft got no answer")
 		return nil
 	}

@@ -57,7 +57,7 @@ func launchCommand(t *testing.T, cmd *exec.Cmd) *process {
 		_ = p.Process.Signal(syscall.SIGTERM)
 		select {
 		case <-done:
-		case <-time.After(await.Patience):
+		case <-time.After(await.Timeout):
 			_ = p.Process.Kill()
 			<-done
 		}
@@ -83,7 +83,7 @@ func (p *process) exit(t *testing.T) int {
 			t.Fatal(err)
 		}
 		return 0
-	case <-time.After(await.Patience):
+	case <-time.After(await.Timeout):
 		t.Fatalf("it did not end:\n%s", p.stderr.String())
 		return -1
 	}

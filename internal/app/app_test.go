@@ -108,7 +108,7 @@ func TestStopCompletesRequests(t *testing.T) {
 	conn := n.sendHalf(t, namespaces, body)
 	stopped := make(chan error, 1)
 	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), await.Patience)
+		ctx, cancel := context.WithTimeout(context.Background(), await.Timeout)
 		defer cancel()
 		stopped <- n.Stop(ctx)
 	}()

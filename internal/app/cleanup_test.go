@@ -65,7 +65,7 @@ func TestFatalErrorDuringAStuckStop(t *testing.T) {
 		if !errors.Is(err, reason) {
 			t.Errorf("it ended with %v", err)
 		}
-	case <-time.After(await.Patience):
+	case <-time.After(await.Timeout):
 		t.Error("it waits for ever")
 	}
 	close(release)

@@ -20,7 +20,7 @@ func overHTTP2(config *tls.Config) *http.Client {
 	p := &http.Protocols{}
 	p.SetHTTP2(config != nil)
 	p.SetUnencryptedHTTP2(config == nil)
-	return &http.Client{Transport: &http.Transport{Protocols: p, TLSClientConfig: config}, Timeout: await.Patience}
+	return &http.Client{Transport: &http.Transport{Protocols: p, TLSClientConfig: config}, Timeout: await.Timeout}
 }
 
 // onBoth runs a test with TLS and without.
@@ -139,7 +139,7 @@ func TestStopWithHTTP2(t *testing.T) {
 		n.must(t, 200, "GET", "/ready", "")
 		stopped := make(chan error, 1)
 		go func() {
-			ctx, cancel := context.WithTimeout(context.Background(), await.Patience)
+			ctx, cancel := context.WithTimeout(context.Background(), await.Timeout)
 			defer cancel()
 			stopped <- n.Stop(ctx)
 		}()

@@ -34,7 +34,7 @@ func secured(t *testing.T, more flags) (n *node, ca *testCA, certFile, keyFile s
 
 // handshake returns the TLS parameters of a new connection.
 func (n *node) handshake(config *tls.Config) (tls.ConnectionState, error) {
-	conn, err := tls.DialWithDialer(&net.Dialer{Timeout: await.Patience}, "tcp", n.Addr(), config)
+	conn, err := tls.DialWithDialer(&net.Dialer{Timeout: await.Timeout}, "tcp", n.Addr(), config)
 	if err != nil {
 		return tls.ConnectionState{}, err
 	}
@@ -206,7 +206,7 @@ func TestConnectionLimits(t *testing.T) {
 		var first []net.Conn
 		await.True(t, "all places to be taken", func() bool {
 			conn := n.dial(t, "GET /health HTTP/1.1\r\nHost: h\r\n\r\n")
-			if err := conn.SetReadDeadline(time.Now().Add(await.Patience)); err != nil {
+			if err := conn.SetReadDeadline(time.Now().Add(await.Timeout)); err != nil {
 				t.Fatal(err)
 			}
 			if n, err := conn.Read(make([]byte, 12)); n > 0 && err == nil {

@@ -56,7 +56,7 @@ func settings(t *testing.T, dir string, more flags) *config.Config {
 func newNode(t *testing.T, dir string, more flags) *node {
 	t.Helper()
 	n := &node{dir: dir, set: more, key: more["bootstrap-key"], log: &output.Buffer{}, out: &output.Buffer{}}
-	n.client = &http.Client{Transport: &http.Transport{}, Timeout: await.Patience}
+	n.client = &http.Client{Transport: &http.Transport{}, Timeout: await.Timeout}
 	a, err := app.New(app.Options{Config: settings(t, dir, more), Version: "test", Log: n.log, Out: n.out})
 	if err != nil {
 		t.Fatal(err)
@@ -92,7 +92,7 @@ func startReady(t *testing.T, dir string, more flags) *node {
 func (n *node) stop(t *testing.T) {
 	t.Helper()
 	n.client.CloseIdleConnections()
-	ctx, cancel := context.WithTimeout(context.Background(), await.Patience)
+	ctx, cancel := context.WithTimeout(context.Background(), await.Timeout)
 	defer cancel()
 	if err := n.Stop(ctx); err != nil {
 		t.Errorf("stopping: %v", err)

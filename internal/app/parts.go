@@ -90,8 +90,8 @@ func (a *App) openState(ctx context.Context) error {
 	return nil
 }
 
-func (a *App) watchState(bytes int64, patience time.Duration, do func() error) error {
-	return a.disk.Do(disk.Access{Part: disk.State, Bytes: bytes, Patience: patience}, do)
+func (a *App) watchState(bytes int64, timeout time.Duration, do func() error) error {
+	return a.disk.Do(disk.Access{Part: disk.State, Bytes: bytes, Timeout: timeout}, do)
 }
 
 // stateReplaced is called after a snapshot from another node has replaced the whole state, which

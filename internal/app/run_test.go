@@ -41,7 +41,7 @@ func (r *running) wait(t *testing.T) error {
 	select {
 	case err := <-r.ended:
 		return err
-	case <-time.After(await.Patience):
+	case <-time.After(await.Timeout):
 		t.Fatal("it did not end")
 		return nil
 	}

@@ -96,7 +96,7 @@ func write(t *testing.T, path string, data []byte) {
 }
 
 func withTLS(config *tls.Config) *http.Client {
-	return &http.Client{Transport: &http.Transport{TLSClientConfig: config, ForceAttemptHTTP2: true, DisableKeepAlives: true}, Timeout: await.Patience}
+	return &http.Client{Transport: &http.Transport{TLSClientConfig: config, ForceAttemptHTTP2: true, DisableKeepAlives: true}, Timeout: await.Timeout}
 }
 
 func TestTLS(t *testing.T) {

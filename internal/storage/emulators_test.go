@@ -49,7 +49,7 @@ func responseLost(pass func() *http.Response) error {
 // configuration that reaches them through a script.
 func webStores(t *testing.T) map[string]func(t *testing.T, w *faultInjector) (root string, cfg storage.Config) {
 	t.Helper()
-	impatient := storage.Timeouts{Attempt: await.Patience, BackoffBase: time.Millisecond, BackoffMax: 4 * time.Millisecond}
+	impatient := storage.Timeouts{Attempt: await.Timeout, BackoffBase: time.Millisecond, BackoffMax: 4 * time.Millisecond}
 	google, azure := gcsserver.Start(t, "bucket"), azurite.Start(t, "container")
 	own := func(t *testing.T, w *faultInjector) string {
 		transport := http.DefaultTransport.(*http.Transport).Clone()

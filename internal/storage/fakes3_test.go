@@ -62,7 +62,7 @@ func (f *fakeS3) config() storage.Config {
 	return storage.Config{
 		S3: storage.S3Config{Endpoint: f.URL, AccessKeyID: "key", SecretAccessKey: "very-secret", PathStyle: true},
 		Timeouts: storage.Timeouts{
-			Attempt:     await.Patience,
+			Attempt:     await.Timeout,
 			BackoffBase: time.Millisecond,
 			BackoffMax:  4 * time.Millisecond,
 		},

@@ -84,7 +84,7 @@ func gcsIssuer(t *testing.T, f *fakeGoogle) storage.Issuer {
 
 func issuerOf(t *testing.T, root string, cfg storage.Config) storage.Issuer {
 	t.Helper()
-	cfg.Timeouts = storage.Timeouts{Attempt: await.Patience, BackoffBase: 1}
+	cfg.Timeouts = storage.Timeouts{Attempt: await.Timeout, BackoffBase: 1}
 	issuer, err := provider.OpenIssuer(root, cfg, false)
 	if err != nil || issuer == nil {
 		t.Fatal(issuer, err)

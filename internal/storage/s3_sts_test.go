@@ -65,7 +65,7 @@ const (
 func openIssuer(t *testing.T, f *fakeSTS, s3 storage.S3Config) storage.Issuer {
 	t.Helper()
 	s3.AccessKeyID, s3.SecretAccessKey, s3.Transport = "own-key", ownSecret, f
-	issuer, err := provider.OpenIssuer("s3://lake/wh", storage.Config{S3: s3, Timeouts: storage.Timeouts{Attempt: await.Patience, BackoffBase: 1}}, false)
+	issuer, err := provider.OpenIssuer("s3://lake/wh", storage.Config{S3: s3, Timeouts: storage.Timeouts{Attempt: await.Timeout, BackoffBase: 1}}, false)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -108,7 +108,7 @@ func open(t testing.TB, opts audit.Options) *audit.Log {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), await.Patience) // the test's own has ended
+		ctx, cancel := context.WithTimeout(context.Background(), await.Timeout) // the test's own has ended
 		defer cancel()
 		if err := log.Close(ctx); err != nil && !errors.Is(err, errTrial) {
 			t.Logf("closing the log: %v", err)

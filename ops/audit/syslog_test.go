@@ -100,7 +100,7 @@ func accept(t *testing.T, collector net.Listener) net.Conn {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	if err := conn.SetDeadline(time.Now().Add(await.Patience)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(await.Timeout)); err != nil {
 		t.Fatal(err)
 	}
 	return conn
@@ -138,7 +138,7 @@ func listen(t *testing.T, address string) *net.TCPListener {
 	}
 	t.Cleanup(func() { _ = collector.Close() })
 	tcp, _ := collector.(*net.TCPListener)
-	if err := tcp.SetDeadline(time.Now().Add(await.Patience)); err != nil {
+	if err := tcp.SetDeadline(time.Now().Add(await.Timeout)); err != nil {
 		t.Fatal(err)
 	}
 	return tcp

@@ -93,7 +93,7 @@ func TestImport(t *testing.T) {
 		}
 		select {
 		case <-closed:
-		case <-time.After(await.Patience):
+		case <-time.After(await.Timeout):
 			t.Error("the import does not get to the point at which it is killed")
 		}
 		if err := cmd.Process.Kill(); err != nil {

@@ -151,7 +151,7 @@ func (s *installation) commitMeanwhile() (check func()) {
 	commits.Go(working, c, 3)
 	return func() {
 		s.t.Helper()
-		ctx, cancel := context.WithTimeout(s.t.Context(), await.Patience)
+		ctx, cancel := context.WithTimeout(s.t.Context(), await.Timeout)
 		defer cancel()
 		errProgress := commits.AwaitProgress(ctx)
 		stop()

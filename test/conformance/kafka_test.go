@@ -134,7 +134,7 @@ func startKafka(t *testing.T) *kafka {
 // call repeats a request to Kafka Connect until it succeeds.
 func (k *kafka) call(t *testing.T, method, path string, body any) (res *client.Response) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), await.Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), await.Timeout)
 	defer cancel()
 	err := await.Check(ctx, "Kafka Connect to answer "+path, func(ctx context.Context) (err error) {
 		if res, err = k.connect.Do(ctx, client.Request{Method: method, Path: path, Body: body}); err == nil && res.Status >= http.StatusMultipleChoices {

@@ -66,7 +66,7 @@ func TestLargePlan(t *testing.T) {
 	}
 	runJob(t, python, "planning/large.py", config)
 	// A restarted node has no manifests in memory.
-	if err := c.Nodes[0].Term(await.Patience); err != nil {
+	if err := c.Nodes[0].Term(await.Timeout); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.Nodes[0].Start(); err != nil {

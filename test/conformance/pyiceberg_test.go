@@ -116,13 +116,13 @@ func killLeader(ctx context.Context, t *testing.T, c *cluster.Cluster, pause tim
 	if err := victim.Start(); err != nil {
 		return err
 	}
-	ready, cancel := context.WithTimeout(context.Background(), await.Patience)
+	ready, cancel := context.WithTimeout(context.Background(), await.Timeout)
 	defer cancel()
 	return c.AwaitReady(ready)
 }
 
 func awaitLeader(c *cluster.Cluster) (int, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), await.Patience)
+	ctx, cancel := context.WithTimeout(context.Background(), await.Timeout)
 	defer cancel()
 	return c.Leader(ctx)
 }

@@ -73,7 +73,7 @@ func TestRCKWhileLeadersDie(t *testing.T) {
 // term returns the Raft term, which every election increases.
 func term(t *testing.T, c *cluster.Cluster) int {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), await.Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), await.Timeout)
 	defer cancel()
 	metrics, err := c.Nodes[c.MustLeader(t)].Metrics(ctx)
 	if err != nil {
@@ -90,8 +90,8 @@ const (
 	kitNotRun = 10
 )
 
-// kitPatience bounds a run, which takes about half a minute.
-const kitPatience = 5 * time.Minute
+// kitTimeout bounds a run, which takes about half a minute.
+const kitTimeout = 5 * time.Minute
 
 // kit has the settings for one run.
 type kit struct {
@@ -196,7 +196,7 @@ func (k kit) run(t *testing.T, url string, want kitOutcome) {
 	if err := process.Start(java); err != nil {
 		t.Fatalf("starting the kit: %v", err)
 	}
-	overdue := time.AfterFunc(kitPatience, func() { _ = java.Process.Kill() })
+	overdue := time.AfterFunc(kitTimeout, func() { _ = java.Process.Kill() })
 	defer overdue.Stop()
 	// The exit code is 1 if tests failed; the report has the details.
 	if err := java.Wait(); err != nil && java.ProcessState.ExitCode() != 1 {

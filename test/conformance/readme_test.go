@@ -79,7 +79,7 @@ func TestReadme(t *testing.T) {
 		if err != nil {
 			t.Errorf("after Ctrl-C: %v", err)
 		}
-	case <-time.After(await.Patience):
+	case <-time.After(await.Timeout):
 		t.Fatal("floeberg dev does not end after Ctrl-C")
 	}
 	for _, m := range pids.FindAllStringSubmatch(out.String(), -1) {

@@ -47,7 +47,7 @@ func (p *Postgres) start(t testing.TB) string {
 		_ = server.Process.Signal(syscall.SIGQUIT)
 		_ = server.Wait()
 	})
-	ctx, cancel := context.WithTimeout(t.Context(), await.Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), await.Timeout)
 	defer cancel()
 	if err := await.Check(ctx, "PostgreSQL", func(context.Context) error { return command("pg_isready").Run() }); err != nil {
 		t.Fatalf("%v\n%s", err, printed.String())

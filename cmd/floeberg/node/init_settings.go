@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/internal/install"
 )
 
-// problemPatience is how long init lets the node retry, because the end of a restore causes passing errors.
-const problemPatience = 15 * time.Second
+// problemTimeout is how long init lets the node retry, because the end of a restore causes passing errors.
+const problemTimeout = 15 * time.Second
 
 // awaitFirstSettings waits until the node has stored its copy of the cluster settings, on top of the restored ones, and
 // runs with the result.
@@ -33,7 +33,7 @@ func awaitFirstSettings(ctx context.Context, r *cli.Remote, in *install.Installa
 		switch n := state.Nodes[i]; {
 		case n.Current:
 			return reportReplaced(ctx, r, in)
-		case n.Problem == "" || time.Since(began) < problemPatience:
+		case n.Problem == "" || time.Since(began) < problemTimeout:
 		case n.CannotDecrypt: // the key may be lost for good, and the tables don't need it
 			r.Warn([]string{"the restored cluster settings, such as single sign-on and the company's certificate, are not in effect: " + n.Problem})
 			return nil

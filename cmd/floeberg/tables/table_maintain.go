@@ -16,8 +16,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// workerPatience is how long a task may wait before the command says that no worker is free.
-const workerPatience = 10 * time.Second
+// workerTimeout is how long a task may wait before the command says that no worker is free.
+const workerTimeout = 10 * time.Second
 
 func tableMaintainCommand(connect cli.Connect) *cobra.Command {
 	cmd := &cobra.Command{
@@ -114,7 +114,7 @@ func AwaitRun(ctx context.Context, r *cli.Remote, show management.Operation[mana
 		step := cmp.Or(task.Step, task.Status)
 		if task.LastError != nil && task.Node == nil {
 			step = "waiting for a retry after: " + *task.LastError
-		} else if task.Node == nil && time.Since(begun) > workerPatience {
+		} else if task.Node == nil && time.Since(begun) > workerTimeout {
 			step = "waiting for a free worker; nodes have none with --worker-memory-mb 0 or in a small container"
 		}
 		shown.Show(step, cli.Printable(step), 0, 0)

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// forecastPatience is how long a command that has switched maintenance on waits for the measurement.
-	forecastPatience = 5 * time.Second
+	// forecastTimeout is how long a command that has switched maintenance on waits for the measurement.
+	forecastTimeout = 5 * time.Second
 	// forecastRows bounds each list of tables in the text of a forecast.
 	forecastRows = 20
 )
@@ -46,7 +46,7 @@ func announceMaintenance(ctx context.Context, r *cli.Remote, wh *management.Ware
 	if !strings.Contains(wh.Maintenance, "expire") && !strings.Contains(wh.Maintenance, "orphans") && wh.Maintenance != "all" {
 		return
 	}
-	patient, cancel := context.WithTimeout(ctx, forecastPatience)
+	patient, cancel := context.WithTimeout(ctx, forecastTimeout)
 	defer cancel()
 	quiet := &cli.Remote{Client: r.Client, Printer: &cli.Printer{Err: io.Discard}}
 	unfinished := measure(patient, quiet, usageScope{warehouse: wh.Name})

@@ -145,7 +145,7 @@ func (s *session) wait(t *testing.T) {
 		if err != nil {
 			t.Errorf("it ended with %v", err)
 		}
-	case <-time.After(await.Patience):
+	case <-time.After(await.Timeout):
 		t.Fatalf("it did not end:\n%s", s.String())
 	}
 }
@@ -239,7 +239,7 @@ func TestClusterInAKeptFolder(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "already running") {
 			t.Errorf("a second one in the same folder: %v", err)
 		}
-	case <-time.After(await.Patience):
+	case <-time.After(await.Timeout):
 		t.Fatal("a second one runs in the same folder")
 	}
 	first.stop(t)
@@ -272,7 +272,7 @@ func TestPortOfAnotherProgram(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "another process responds at http://127.0.0.1:") {
 			t.Errorf("got %v", err)
 		}
-	case <-time.After(await.Patience):
+	case <-time.After(await.Timeout):
 		t.Fatal("it goes on")
 	}
 }
@@ -285,7 +285,7 @@ func TestNodeThatCannotStart(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "the disk is gone") {
 			t.Errorf("got %v", err)
 		}
-	case <-time.After(await.Patience):
+	case <-time.After(await.Timeout):
 		t.Fatal("it goes on")
 	}
 }

@@ -41,8 +41,8 @@ type Node struct {
 const (
 	// gaugeTimeout is how long a scrape waits for a figure that needs the disk. Then it gets the one before.
 	gaugeTimeout = time.Second
-	// countPatience is the same for the numbers of records, which may need a scan of the state.
-	countPatience = 5 * time.Second
+	// countTimeout is the same for the numbers of records, which may need a scan of the state.
+	countTimeout = 5 * time.Second
 )
 
 // Sources returns the values of the node's metrics, and those of more.
@@ -184,7 +184,7 @@ func (n *Node) freeSpace() ops.Gauges {
 }
 
 func (n *Node) recentEntities(ctx context.Context) (ops.EntityGauges, error) {
-	return n.entities.Get(countPatience, func() (ops.EntityGauges, error) { return n.countEntities(ctx) })
+	return n.entities.Get(countTimeout, func() (ops.EntityGauges, error) { return n.countEntities(ctx) })
 }
 
 // countEntities counts the records in this node's state.

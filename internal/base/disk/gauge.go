@@ -26,10 +26,10 @@ type reading struct {
 
 // Get returns the result of read. If that takes longer than patience, it returns the result before, and so do further
 // calls at once until read has ended.
-func (f *Gauge[T]) Get(patience time.Duration, read func() (T, error)) (T, error) {
+func (f *Gauge[T]) Get(timeout time.Duration, read func() (T, error)) (T, error) {
 	f.mu.Lock()
 	if f.reading == nil {
-		f.reading = &reading{due: time.Now().Add(patience), done: make(chan struct{})}
+		f.reading = &reading{due: time.Now().Add(timeout), done: make(chan struct{})}
 		go f.read(read)
 	}
 	r := f.reading

@@ -22,8 +22,8 @@ type Access struct {
 	Part Part
 	// Bytes is how much it writes or syncs. It matters only if that is megabytes.
 	Bytes int64
-	// Patience is how long it may take on a good disk, if that is more than a moment.
-	Patience time.Duration
+	// Timeout is how long it may take on a good disk, if that is more than a moment.
+	Timeout time.Duration
 }
 
 const (
@@ -49,7 +49,7 @@ type access struct {
 
 // Do carries out an access.
 func (w *Watch) Do(a Access, do func() error) error {
-	takes := a.Patience + time.Duration(float64(a.Bytes)/slowestRate*float64(time.Second))
+	takes := a.Timeout + time.Duration(float64(a.Bytes)/slowestRate*float64(time.Second))
 	mine := &access{part: a.Part, due: time.Now().Add(takes), large: a.Bytes >= largeBytes}
 	w.mu.Lock()
 	w.underWay = append(w.underWay, mine)

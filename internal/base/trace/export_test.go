@@ -54,7 +54,7 @@ func next(t *testing.T, calls <-chan call) call {
 	select {
 	case c := <-calls:
 		return c
-	case <-time.After(await.Patience):
+	case <-time.After(await.Timeout):
 		t.Error("the collector was not called")
 		return call{}
 	}

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// Patience is how long a test waits. It is no limit of speed: it only ends a test that would hang.
-	Patience = 2 * time.Minute
+	// Timeout is how long a test waits. It is no limit of speed: it only ends a test that would hang.
+	Timeout = 2 * time.Minute
 	// longestPause is the longest time between two checks.
 	longestPause = 50 * time.Millisecond
 )
@@ -37,7 +37,7 @@ func Check(ctx context.Context, what string, holds func(context.Context) error) 
 // Success calls holds until it returns nil. After Patience it fails the test with the last error.
 func Success(t testing.TB, what string, holds func() error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), Patience)
+	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 	defer cancel()
 	if err := Check(ctx, what, func(context.Context) error { return holds() }); err != nil {
 		t.Fatal(err)

@@ -256,7 +256,7 @@ func (c *Cluster) Leader(ctx context.Context) (int, error) {
 // MustLeader is like Leader, but fails the test if there is none.
 func (c *Cluster) MustLeader(t testing.TB) int {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), await.Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), await.Timeout)
 	defer cancel()
 	i, err := c.Leader(ctx)
 	if err != nil {

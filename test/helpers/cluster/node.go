@@ -169,7 +169,7 @@ func (n *Node) current() *life {
 }
 
 // Kill9 kills the process, as a power cut would, and waits until it has ended.
-func (n *Node) Kill9() error { return n.end(syscall.SIGKILL, await.Patience) }
+func (n *Node) Kill9() error { return n.end(syscall.SIGKILL, await.Timeout) }
 
 // Term sends SIGTERM and waits until the process has ended. It returns an error unless the exit
 // code is 0. If the process does not end in time, it is killed.

@@ -48,7 +48,7 @@ func (o Options) withDefaults() Options {
 		o.Nodes = 3
 	}
 	if o.ReadyWithin == 0 {
-		o.ReadyWithin = await.Patience
+		o.ReadyWithin = await.Timeout
 	}
 	return o
 }

@@ -167,7 +167,7 @@ func (c *Cluster) TryStartNode(i int) error {
 	if c.opts.Adjust != nil {
 		c.opts.Adjust(i, &opts)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), await.Patience)
+	ctx, cancel := context.WithTimeout(context.Background(), await.Timeout)
 	defer cancel()
 	var seen cluster.Machine = machine
 	if c.opts.Machine != nil {
@@ -222,7 +222,7 @@ func (c *Cluster) stop(i int, hard bool) {
 		return
 	}
 	c.HealDisk(i)
-	ctx, cancel := context.WithTimeout(context.Background(), await.Patience)
+	ctx, cancel := context.WithTimeout(context.Background(), await.Timeout)
 	defer cancel()
 	if hard {
 		if err := node.Abort(); err != nil {

@@ -61,8 +61,8 @@ func (d *delayedDisk) Do(a disk.Access, do func() error) error {
 }
 
 // watchState watches an access to the state, as the program does. It has no delay, because Pebble holds mutexes.
-func (d *delayedDisk) watchState(bytes int64, patience time.Duration, do func() error) error {
-	return d.Watch.Do(disk.Access{Part: disk.State, Bytes: bytes, Patience: patience}, do)
+func (d *delayedDisk) watchState(bytes int64, timeout time.Duration, do func() error) error {
+	return d.Watch.Do(disk.Access{Part: disk.State, Bytes: bytes, Timeout: timeout}, do)
 }
 
 func (d *delayedDisk) wait() {

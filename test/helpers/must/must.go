@@ -13,7 +13,7 @@ import (
 // Send sends a request and returns the answer whatever its status.
 func Send(t testing.TB, c *client.Client, r client.Request) *client.Response {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), await.Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), await.Timeout)
 	defer cancel()
 	res, err := c.Do(ctx, r)
 	if err != nil {

@@ -40,10 +40,10 @@ func echo(t *testing.T, h *Host) (address string) {
 }
 
 // ask sends a byte and waits until it comes back.
-func ask(t *testing.T, conn net.Conn, patience time.Duration) (time.Duration, error) {
+func ask(t *testing.T, conn net.Conn, timeout time.Duration) (time.Duration, error) {
 	t.Helper()
 	began := time.Now()
-	if err := conn.SetDeadline(began.Add(patience)); err != nil {
+	if err := conn.SetDeadline(began.Add(timeout)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := conn.Write([]byte{1}); err != nil {

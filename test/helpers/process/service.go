@@ -19,8 +19,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// stopPatience is how long a service may take to exit before it is killed.
-const stopPatience = 5 * time.Second
+// stopTimeout is how long a service may take to exit before it is killed.
+const stopTimeout = 5 * time.Second
 
 // Service is a server that a test starts and can stop at any time.
 type Service struct {
@@ -152,7 +152,7 @@ func (s *Service) stop() {
 	_ = s.cmd.Process.Signal(syscall.SIGCONT) // A frozen process hears nothing.
 	select {
 	case <-s.exited:
-	case <-time.After(stopPatience):
+	case <-time.After(stopTimeout):
 		_ = s.cmd.Process.Kill()
 		<-s.exited
 	}

@@ -61,7 +61,7 @@ func New(t testing.TB, c *cluster.Cluster, through *client.Client, o load.Option
 
 // Context returns a context for one step of a test. It ends after await.Patience.
 func Context(t testing.TB) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), await.Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), await.Timeout)
 	t.Cleanup(cancel)
 	return ctx
 }

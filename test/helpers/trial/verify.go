@@ -36,7 +36,7 @@ func (tr *Trial) Verify(expect Expectation) {
 		tr.reportErrors("failed request", report.Failed)
 	}
 	began := time.Now()
-	if err := l.History.Check(await.Patience); err != nil {
+	if err := l.History.Check(await.Timeout); err != nil {
 		t.Error(err)
 	}
 	t.Logf("checked %d operations in %s", l.History.Len(), time.Since(began).Round(time.Millisecond))

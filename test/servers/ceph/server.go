@@ -109,7 +109,7 @@ func (c *cluster) command(ctx context.Context, binary string, args ...string) *e
 // run runs a program to its end. It waits for the monitor and the OSD, if it needs them.
 func (c *cluster) run(binary string, args ...string) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), await.Patience)
+	ctx, cancel := context.WithTimeout(c.t.Context(), await.Timeout)
 	defer cancel()
 	if out, err := c.command(ctx, binary, args...).CombinedOutput(); err != nil {
 		c.t.Fatalf("%s %s: %v\n%s", binary, args, err, out)

@@ -23,8 +23,8 @@ import (
 )
 
 const (
-	startPatience = 10 * time.Second
-	stopPatience  = 5 * time.Second
+	startTimeout = 10 * time.Second
+	stopTimeout  = 5 * time.Second
 )
 
 // Proxy is a running HAProxy.
@@ -92,7 +92,7 @@ func StartOn(t testing.TB, host Host, nodes [3]string, frontend ...string) *Prox
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		select {
 		case <-exited:
-		case <-time.After(stopPatience):
+		case <-time.After(stopTimeout):
 			_ = cmd.Process.Kill()
 			<-exited
 		}
@@ -100,7 +100,7 @@ func StartOn(t testing.TB, host Host, nodes [3]string, frontend ...string) *Prox
 			t.Logf("HAProxy's log ends with\n%s", p.log(60))
 		}
 	})
-	ctx, cancel := context.WithTimeout(t.Context(), startPatience)
+	ctx, cancel := context.WithTimeout(t.Context(), startTimeout)
 	defer cancel()
 	err = await.Check(ctx, "HAProxy to listen", func(ctx context.Context) error {
 		select {

@@ -71,7 +71,7 @@ func evict(path string, entry fs.DirEntry, err error) error {
 
 func (s *site) measureStart() {
 	n := s.Nodes[s.Follower(s.b)]
-	term := func() error { return n.Term(await.Patience) }
+	term := func() error { return n.Term(await.Timeout) }
 	cold := func() error { return errors.Join(term(), filepath.WalkDir(n.Dir, evict)) }
 	for _, end := range []struct {
 		name string

@@ -88,7 +88,7 @@ func open(b *testing.B, dir string, args ...string) *site {
 }
 
 func (s *site) stop() {
-	s.each(len(s.Nodes), func(i int) error { return s.Nodes[i].Term(await.Patience) })
+	s.each(len(s.Nodes), func(i int) error { return s.Nodes[i].Term(await.Timeout) })
 }
 
 // each calls f concurrently for 0 to n-1.
@@ -109,7 +109,7 @@ func (s *site) send(requests ...client.Request) error {
 			r.Key = uuid.NewString()
 		}
 		res, err := s.admin.Do(s.b.Context(), r)
-		for began := time.Now(); err == nil && res.Status >= http.StatusTooManyRequests && time.Since(began) < await.Patience; {
+		for began := time.Now(); err == nil && res.Status >= http.StatusTooManyRequests && time.Since(began) < await.Timeout; {
 			time.Sleep(time.Second)
 			res, err = s.admin.Do(s.b.Context(), r)
 		}

@@ -54,7 +54,7 @@ func startNode(t *testing.T, settings map[string]string) *node {
 // stop can be repeated.
 func (n *node) stop(t *testing.T) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), await.Patience)
+	ctx, cancel := context.WithTimeout(context.Background(), await.Timeout)
 	defer cancel()
 	if err := n.app.Stop(ctx); err != nil {
 		t.Error(err)

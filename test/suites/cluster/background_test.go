@@ -44,7 +44,7 @@ func repeat(t testing.TB, work func()) (stop func()) {
 func keepCommitting(t testing.TB, c *client.Client, ns, name string) (stop func() []time.Duration) {
 	var took []time.Duration
 	end := repeat(t, func() {
-		ctx, cancel := context.WithTimeout(t.Context(), await.Patience)
+		ctx, cancel := context.WithTimeout(t.Context(), await.Timeout)
 		defer cancel()
 		began := time.Now()
 		res, err := c.Commit(ctx, ns, name, nil, []client.Object{client.SetProperty("at", began.String())})
@@ -87,7 +87,7 @@ func startLoad(t *testing.T, c *cluster.Cluster) (finish func()) {
 		if report.Codes["200"] == 0 {
 			t.Error("no request succeeded")
 		}
-		if err := l.History.Check(await.Patience); err != nil {
+		if err := l.History.Check(await.Timeout); err != nil {
 			t.Error(err)
 		}
 		if err := c.Verify(patient(t)); err != nil {

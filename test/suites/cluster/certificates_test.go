@@ -103,7 +103,7 @@ const hello = "\x02PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00\x00\x04\x00\x00\x00\
 // replyOn returns what the other side sends, up to the first byte or the end of the connection.
 func replyOn(conn net.Conn) (string, error) {
 	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(await.Patience)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(await.Timeout)); err != nil {
 		return "", err
 	}
 	if _, err := io.WriteString(conn, hello); err != nil {

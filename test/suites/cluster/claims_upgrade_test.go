@@ -32,7 +32,7 @@ func TestUpgradeKeepsEachKindOfDrop(t *testing.T) {
 	upgrade := func(t *testing.T, s *cluster.Cluster, n *cluster.Node, args ...string) {
 		t.Helper()
 		n.Binary, n.Args = "", args
-		if err := errors.Join(n.Term(await.Patience), n.Start()); err != nil {
+		if err := errors.Join(n.Term(await.Timeout), n.Start()); err != nil {
 			t.Fatal(err)
 		}
 		awaitCluster(t, s)
@@ -186,7 +186,7 @@ func (d *oldDrops) awaitPurge(name string) {
 	await.True(d.t, "the purge of "+name, func() bool {
 		return !slices.ContainsFunc(d.files[name], func(file string) bool { _, err := os.Stat(file); return err == nil })
 	})
-	awaitTask(d.t, d.cluster.Client(), d.ns, name, "done", await.Patience)
+	awaitTask(d.t, d.cluster.Client(), d.ns, name, "done", await.Timeout)
 	delete(d.files, name)
 }
 

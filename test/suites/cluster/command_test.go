@@ -29,7 +29,7 @@ func floeberg(t testing.TB, addr string, args ...string) (code int, stdout, stde
 	if addr == "" {
 		addr = "http://" + port.Address(t)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), await.Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), await.Timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, binary, args...)
 	cmd.Env = append(os.Environ(), "FLOEBERG_ADDR="+addr, "FLOEBERG_KEY="+cluster.Key)

@@ -101,7 +101,7 @@ func TestDamagedFiles(t *testing.T) {
 	n := s.Nodes[i]
 	// From here on, ask only the others.
 	c = c.With(func(o *client.Options) { o.URLs = []string{s.Nodes[(i+1)%3].URL, s.Nodes[(i+2)%3].URL} })
-	if err := n.Term(await.Patience); err != nil {
+	if err := n.Term(await.Timeout); err != nil {
 		t.Fatal(err)
 	}
 	whole := t.TempDir()
@@ -235,7 +235,7 @@ func TestOddNodeIsStoppedAndReplaced(t *testing.T) {
 
 	leader := s.MustLeader(t)
 	odd, other := s.Nodes[(leader+1)%3], s.Nodes[(leader+2)%3]
-	if err := odd.Term(await.Patience); err != nil {
+	if err := odd.Term(await.Timeout); err != nil {
 		t.Fatal(err)
 	}
 	fsmtest.Tamper(t, filepath.Join(odd.Dir, "state"), []byte("\x70odd"), []byte("\x01\x00\x00\x00\x00\x00\x00\x00\x00\x01x"), true)
@@ -283,7 +283,7 @@ func TestOddNodeIsStoppedAndReplaced(t *testing.T) {
 	}
 
 	// Now the disk goes bad under a running node that clients use.
-	if err := errors.Join(other.Term(await.Patience), other.Start()); err != nil {
+	if err := errors.Join(other.Term(await.Timeout), other.Start()); err != nil {
 		t.Fatal(err)
 	}
 	awaitNode(t, other)

@@ -64,7 +64,7 @@ func TestDrillChangesNothing(t *testing.T) {
 	outputOf(t, production.Nodes[0], "warehouse update default --purge-delay 7d")
 	outputOf(t, production.Nodes[0], "table drop --purge --yes "+ns+"."+dropped)
 	restore := backUpForDrill(t, production.Nodes[0])
-	if err := production.Nodes[0].Term(await.Patience); err != nil {
+	if err := production.Nodes[0].Term(await.Timeout); err != nil {
 		t.Fatal(err)
 	}
 	warehouse := modifications(t, production.WarehouseDir())
@@ -106,7 +106,7 @@ func TestDrillChangesNothing(t *testing.T) {
 		}
 		// Any other leader would archive this change when it stops.
 		outputOf(t, node, "key create reader-after-"+after+" --group reader")
-		if err := node.Term(await.Patience); err != nil {
+		if err := node.Term(await.Timeout); err != nil {
 			t.Fatal(err)
 		}
 		if diff := cmp.Diff(warehouse, modifications(t, production.WarehouseDir())) + cmp.Diff(stored, modifications(t, backups)); diff != "" {
@@ -125,7 +125,7 @@ func TestDrillNeedsFinalUpgrade(t *testing.T) {
 	}
 	node := start(t, cluster.Options{Nodes: 1, Binary: release.MustBinary(t), Args: []string{"--upgrade", "manual"}}).Nodes[0]
 	refusedRun(t, node, `would ignore "drill"`, "backup", "restore", "--drill", "--yes")
-	if err := node.Term(await.Patience); err != nil {
+	if err := node.Term(await.Timeout); err != nil {
 		t.Fatal(err)
 	}
 	if node.Binary, err = cluster.Binary(); err != nil {

@@ -228,7 +228,7 @@ func TestFoldersOfTheSecondRelease(t *testing.T) {
 		l.commit("moved", client.SetProperty("write.data.path", l.location("data2"))) &&
 		l.commit("clicks", client.SetProperty("write.data.path", l.location("clicks-data")))
 	for i, n := range s.Nodes {
-		if err := n.Term(await.Patience); err != nil {
+		if err := n.Term(await.Timeout); err != nil {
 			t.Fatal(err)
 		}
 		n.Binary = ""

@@ -57,7 +57,7 @@ func BenchmarkLimitRestart(b *testing.B) {
 	node := c.Nodes[c.Follower(b)]
 	for b.Loop() {
 		b.StopTimer()
-		if err := node.Term(await.Patience); err != nil {
+		if err := node.Term(await.Timeout); err != nil {
 			b.Fatal(err)
 		}
 		b.StartTimer()

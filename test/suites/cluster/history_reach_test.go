@@ -84,7 +84,7 @@ func TestHistoryAcrossAnUpgrade(t *testing.T) {
 	for _, n := range nodes.Nodes {
 		write()
 		read("busy")
-		noErrors(t, n.Term(await.Patience))
+		noErrors(t, n.Term(await.Timeout))
 		n.Binary = ""
 		noErrors(t, n.Start())
 		noErrors(t, nodes.AwaitReady(trial.Context(t)))

@@ -88,12 +88,12 @@ func gzipped(t *testing.T, text string, more int) string {
 
 // send sends the text and returns an error if the answers are not the expected ones.
 func (r raw) send(address string) error {
-	conn, err := net.DialTimeout("tcp", address, await.Patience)
+	conn, err := net.DialTimeout("tcp", address, await.Timeout)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(await.Patience)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(await.Timeout)); err != nil {
 		return err
 	}
 	// If the server closes the connection early, its answer has the reason.

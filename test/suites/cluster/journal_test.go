@@ -90,7 +90,7 @@ func TestReturnToTheFirstRelease(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	term := func() error { return n.Term(await.Patience) }
+	term := func() error { return n.Term(await.Timeout) }
 	stop(term)
 	run("")
 	stop(n.Kill9)

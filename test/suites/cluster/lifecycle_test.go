@@ -51,7 +51,7 @@ func TestLeaderLeavesInOrder(t *testing.T) {
 	ns := must.Namespace(t, c)
 	name, _ := must.Table(t, c, ns)
 	stop := keepCommitting(t, c, ns, name)
-	if err := s.Nodes[s.MustLeader(t)].Term(await.Patience); err != nil {
+	if err := s.Nodes[s.MustLeader(t)].Term(await.Timeout); err != nil {
 		t.Error(err)
 	}
 	s.MustLeader(t)
@@ -251,7 +251,7 @@ func TestKeyOutlivesNodes(t *testing.T) {
 	first := must.Do(t, c, http.StatusOK, r)
 
 	leader := s.Nodes[s.MustLeader(t)]
-	if err := leader.Term(await.Patience); err != nil {
+	if err := leader.Term(await.Timeout); err != nil {
 		t.Fatal(err)
 	}
 	if again := must.Do(t, c, http.StatusOK, r); !first.SameBody(again) {

@@ -83,7 +83,7 @@ func crashAfterHistory(t *testing.T, old, victimLeads, thirdLags bool) *crashedC
 	n := c.Nodes[victim]
 	restart := func(env ...string) {
 		n.Env = env
-		noErrors(t, n.Term(await.Patience))
+		noErrors(t, n.Term(await.Timeout))
 		c.audited = auditRecords(t, n)
 		noErrors(t, n.Start())
 		awaitCluster(t, c.Cluster)

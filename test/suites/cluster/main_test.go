@@ -34,7 +34,7 @@ func within(t testing.TB, d time.Duration) context.Context {
 }
 
 // patient returns a context for one step of a test. It only ends a step that would hang.
-func patient(t testing.TB) context.Context { return within(t, await.Patience) }
+func patient(t testing.TB) context.Context { return within(t, await.Timeout) }
 
 // awaitCluster waits until all nodes are ready.
 func awaitCluster(t testing.TB, c *cluster.Cluster) {

@@ -271,7 +271,7 @@ func TestNodesComeAndGo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := moved.Term(await.Patience); err != nil {
+	if err := moved.Term(await.Timeout); err != nil {
 		t.Error(err)
 	}
 	if err := moved.Move(); err != nil {

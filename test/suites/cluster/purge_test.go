@@ -62,10 +62,10 @@ func taskOf(ctx context.Context, c *client.Client, ns, name string) (task, error
 	return task{}, fmt.Errorf("no task for %s.%s in %s", ns, name, res)
 }
 
-func awaitTask(t testing.TB, c *client.Client, ns, name, status string, patience time.Duration) task {
+func awaitTask(t testing.TB, c *client.Client, ns, name, status string, timeout time.Duration) task {
 	t.Helper()
 	var last task
-	err := await.Check(within(t, patience), "the task of "+name+" to be "+status, func(ctx context.Context) (err error) {
+	err := await.Check(within(t, timeout), "the task of "+name+" to be "+status, func(ctx context.Context) (err error) {
 		if last, err = taskOf(ctx, c, ns, name); err == nil && last.Status != status {
 			err = fmt.Errorf("got %+v", last)
 		}
@@ -172,7 +172,7 @@ func TestPurgeOfManyFiles(t *testing.T) {
 	responded := time.Since(began)
 	must.Refuse(t, all, http.StatusNotFound, "NoSuchTableException", client.Get(all.TablePath(ns, "events")))
 
-	done := awaitTask(t, all, ns, "events", "done", await.Patience)
+	done := awaitTask(t, all, ns, "events", "done", await.Timeout)
 	t.Logf("answered after %s, %d files gone after %s", responded, total, time.Since(began).Round(time.Millisecond))
 	if left := filesBelow(t, location); len(left) > 0 {
 		t.Errorf("%d files are left, such as %s", len(left), left[0])
@@ -222,7 +222,7 @@ func TestPurgeOutlivesItsWorkers(t *testing.T) {
 		// After the later kills, the node resumes its own task without waiting for the lease.
 		lake.must(worker.Start())
 	}
-	if done := awaitTask(t, all, lake.ns, "events", "done", await.Patience); done.Failures != 0 || done.FilesKept != 0 {
+	if done := awaitTask(t, all, lake.ns, "events", "done", await.Timeout); done.Failures != 0 || done.FilesKept != 0 {
 		t.Errorf("the task ended as %+v", done)
 	}
 	lake.wantPurged(all)
@@ -238,7 +238,7 @@ func TestPurgeIsGivenBackOnDrain(t *testing.T) {
 	fill(t, all, ns, "t", 15, 1000)
 	must.Do(t, all, http.StatusNoContent, purgeRequest(all, ns, "t"))
 	var worker *cluster.Node
-	err := await.Check(within(t, await.Patience), "a worker", func(ctx context.Context) error {
+	err := await.Check(within(t, await.Timeout), "a worker", func(ctx context.Context) error {
 		i, err := taskOf(ctx, all, ns, "t")
 		for _, n := range c.Nodes {
 			if n.ID == i.Node || i.Status == "done" {
@@ -251,13 +251,13 @@ func TestPurgeIsGivenBackOnDrain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := worker.Term(await.Patience); err != nil {
+	if err := worker.Term(await.Timeout); err != nil {
 		t.Fatal(err)
 	}
 	if i := awaitTaskThat(t, all, ns, "t", func(task) bool { return true }); i.Node == worker.ID {
 		t.Errorf("the stopped node still has the lease: %+v", i)
 	}
-	if done := awaitTask(t, all, ns, "t", "done", await.Patience); done.Failures != 0 {
+	if done := awaitTask(t, all, ns, "t", "done", await.Timeout); done.Failures != 0 {
 		t.Errorf("the task ended as %+v", done)
 	}
 }
@@ -298,7 +298,7 @@ func TestPurgeTraps(t *testing.T) {
 		requirements, updates := own.Append("main", id)
 		must.Do(t, all, http.StatusOK, client.CommitRequest(all, ns, "t", requirements, updates))
 		must.Do(t, all, http.StatusNoContent, purgeRequest(all, ns, "t"))
-		done := awaitTask(t, all, ns, "t", "done", await.Patience)
+		done := awaitTask(t, all, ns, "t", "done", await.Timeout)
 		if done.FilesKept != len(stays) || done.FilesDeleted != 4 {
 			t.Errorf("the task ended as %+v", done)
 		}
@@ -456,7 +456,7 @@ func (l *purgeLake) wantPurged(c *client.Client) {
 	l.t.Helper()
 	for name, files := range l.files {
 		if name != "stays" {
-			awaitTask(l.t, c, l.ns, name, "done", await.Patience)
+			awaitTask(l.t, c, l.ns, name, "done", await.Timeout)
 		}
 		for _, file := range files {
 			if exists, err := l.store.Exists(l.t.Context(), file); err != nil || exists != (name == "stays") {
@@ -488,7 +488,7 @@ func TestPurgesOfAReleaseAreFinished(t *testing.T) {
 				// A node has four slots.
 				l.create(c, "waiting")
 				must.Do(t, c, http.StatusNoContent, purgeRequest(c, l.ns, "waiting"))
-				awaitTask(t, c, l.ns, "running1", "running", await.Patience)
+				awaitTask(t, c, l.ns, "running1", "running", await.Timeout)
 				var backup listed
 				asJSON(t, &backup, n.URL, "backup", "create")
 				l.must(n.Kill9())
@@ -531,15 +531,15 @@ func purgeInAMixedCluster(t *testing.T, release cluster.Release) {
 	s := start(t, cluster.Options{Binary: release.MustBinary(t), Warehouse: purgeLakeRoot, S3: l.s3})
 	upgrade := func(n *cluster.Node) {
 		if n.Running() {
-			l.must(n.Term(await.Patience))
+			l.must(n.Term(await.Timeout))
 		}
 		n.Binary = ""
 		l.must(n.Start())
-		l.must(s.AwaitReady(within(t, await.Patience)))
+		l.must(s.AwaitReady(within(t, await.Timeout)))
 	}
 	// stop stops a node, and lets only the others' purges go on.
 	stop := func(n *cluster.Node) {
-		l.must(n.Term(await.Patience))
+		l.must(n.Term(await.Timeout))
 		l.proxy.Down() // ends the reads that wait
 		l.proxy.Set()
 		l.proxy.Up(t)

@@ -149,7 +149,7 @@ func TestRecoverBesideTheMajority(t *testing.T) {
 	leader := s.MustLeader(t)
 	i := (leader + 1) % len(s.Nodes)
 	lone, others := s.Nodes[i], s.But(i)
-	if err := lone.Term(await.Patience); err != nil {
+	if err := lone.Term(await.Timeout); err != nil {
 		t.Fatal(err)
 	}
 	recover := []string{"cluster", "recover", "--data-dir", lone.Dir, "--yes"}
@@ -197,7 +197,7 @@ func TestRecoverBesideTheMajority(t *testing.T) {
 	follower := s.Nodes[(leader+2)%len(s.Nodes)]
 	wantSuperseded(s.Nodes[leader])
 	wantSuperseded(follower)
-	if err := errors.Join(follower.Term(await.Patience), follower.Start()); err != nil {
+	if err := errors.Join(follower.Term(await.Timeout), follower.Start()); err != nil {
 		t.Fatal(err)
 	}
 	wantSuperseded(follower)

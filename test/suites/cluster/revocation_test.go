@@ -137,7 +137,7 @@ type revoker struct {
 // again sends a request through one node until the answer is neither 503 nor 500.
 func (r revoker) again(i int, token string, q client.Request) (*client.Response, error) {
 	at := r.nodes[i%len(r.nodes)].With(func(o *client.Options) { o.Token = token })
-	ctx, cancel := context.WithTimeout(r.t.Context(), await.Patience)
+	ctx, cancel := context.WithTimeout(r.t.Context(), await.Timeout)
 	defer cancel()
 	var res *client.Response
 	err := await.Check(ctx, "an answer to "+q.Method+" "+q.Path, func(ctx context.Context) (err error) {

@@ -28,7 +28,7 @@ func TestPlannedRestartsLogNoWarnings(t *testing.T) {
 	name, _ := must.Table(t, c, ns)
 	stop := keepCommitting(t, c, ns, name)
 	for _, n := range s.Nodes {
-		if err := n.Term(await.Patience); err != nil {
+		if err := n.Term(await.Timeout); err != nil {
 			t.Fatal(err)
 		}
 		if err := n.Start(); err != nil {

@@ -100,7 +100,7 @@ func TestClusterKeyIsChanged(t *testing.T) {
 	}
 	restart := func(n *cluster.Node, present, previous string) {
 		t.Helper()
-		if err := n.Term(await.Patience); err != nil {
+		if err := n.Term(await.Timeout); err != nil {
 			t.Fatal(err)
 		}
 		k.give(n.ID, present, previous)
@@ -172,7 +172,7 @@ func TestClusterKeyIsChanged(t *testing.T) {
 		t.Error(err)
 	}
 	for _, n := range c.Nodes {
-		if err := n.Term(await.Patience); err != nil {
+		if err := n.Term(await.Timeout); err != nil {
 			t.Error(err)
 		}
 	}

@@ -47,7 +47,7 @@ func TestLogEntryDoesNotGrowWithHistory(t *testing.T) {
 		must.Do(t, at, http.StatusOK, client.CommitRequest(at, ns, name, requirements, updates))
 		appends[name] = [2]uint64{before, indexNow(t, at, ns)}
 	}
-	if err := c.Nodes[0].Term(await.Patience); err != nil {
+	if err := c.Nodes[0].Term(await.Timeout); err != nil {
 		t.Fatal(err)
 	}
 	for name, span := range appends {
@@ -182,7 +182,7 @@ func TestLogStaysBelowItsLimit(t *testing.T) {
 	if info.Size() > 2*limit<<20 {
 		t.Errorf("the log has %d MB, the limit is %d", info.Size()>>20, limit)
 	}
-	if err := c.Nodes[0].Term(await.Patience); err != nil {
+	if err := c.Nodes[0].Term(await.Timeout); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.Nodes[0].Start(); err != nil {

@@ -94,5 +94,5 @@ func TestPurgesWaitForTheSuccessorCheck(t *testing.T) {
 		t.Error("the purge has not waited")
 	}
 	l.proxy.Set()
-	awaitTask(t, c, ns, name, "done", await.Patience)
+	awaitTask(t, c, ns, name, "done", await.Timeout)
 }

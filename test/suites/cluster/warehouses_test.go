@@ -181,7 +181,7 @@ func (y *yard) comeBack() {
 	y.ns = must.Namespace(y.t, y.in(0))
 	y.table, _ = must.Table(y.t, y.in(1), y.ns)
 	for _, n := range y.nodes.Nodes {
-		if err := n.Term(await.Patience); err != nil {
+		if err := n.Term(await.Timeout); err != nil {
 			y.t.Fatal(err)
 		}
 	}
@@ -225,7 +225,7 @@ func (y *yard) replaceKey() {
 func (y *yard) keepSecret() {
 	y.t.Helper()
 	for _, n := range y.nodes.Nodes {
-		if err := n.Term(await.Patience); err != nil {
+		if err := n.Term(await.Timeout); err != nil {
 			y.t.Fatal(err)
 		}
 	}

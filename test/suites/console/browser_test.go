@@ -135,7 +135,7 @@ next:
 // fail if the page is loading: use await.
 func (b *browser) do(what string, actions ...chromedp.Action) {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, await.Patience)
+	ctx, cancel := context.WithTimeout(b.ctx, await.Timeout)
 	defer cancel()
 	if err := chromedp.Run(ctx, actions...); err != nil {
 		b.t.Fatalf("%s: %v", what, err)
@@ -159,7 +159,7 @@ const inLoadedPage = `(() => {
 // await runs the body of a function in the loaded page until it throws nothing. It must not leave the page.
 func (b *browser) await(what, body string, result any) {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, await.Patience)
+	ctx, cancel := context.WithTimeout(b.ctx, await.Timeout)
 	defer cancel()
 	script := chromedp.Evaluate(fmt.Sprintf(inLoadedPage, body), result, func(p *runtime.EvaluateParams) *runtime.EvaluateParams { return p.WithAwaitPromise(true) })
 	if err := await.Check(ctx, what, func(ctx context.Context) error { return chromedp.Run(ctx, script) }); err != nil {

@@ -55,7 +55,7 @@ func openData(t *testing.T, release cluster.Release) {
 
 	run(t, c, "cluster", "upgrade", "finish")
 	awaitVersion(t, c, float64(command.NewestVersion))
-	must(t, c.Nodes[0].Term(await.Patience))
+	must(t, c.Nodes[0].Term(await.Timeout))
 	startWith(t, c, 0, "")
 	checkAll()
 	check.Append(t, all, ns, "wide")

@@ -35,12 +35,12 @@ func TestLabelsSurviveTheUpgrade(t *testing.T) {
 	must(t, json.Unmarshal([]byte(run(t, c, "backup", "create", "--output", "json")), &backup))
 
 	for i := 1; i < len(c.Nodes); i++ {
-		must(t, c.Nodes[i].Term(await.Patience))
+		must(t, c.Nodes[i].Term(await.Timeout))
 		startWith(t, c, i, "")
 	}
 	checkMixedLabels(old, old.through(c.At(1)))
 
-	must(t, c.Nodes[0].Term(await.Patience))
+	must(t, c.Nodes[0].Term(await.Timeout))
 	startWith(t, c, 0, "")
 	awaitVersion(t, c, float64(command.NewestVersion))
 	old.wantEmailAt("tables/mixed", 2)

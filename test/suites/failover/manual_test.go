@@ -67,10 +67,10 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 		t.Helper()
 		leader := c.MustLeader(t)
 		for _, i := range []int{(leader + 1) % 3, (leader + 2) % 3} {
-			must(t, c.Nodes[i].Term(await.Patience))
+			must(t, c.Nodes[i].Term(await.Timeout))
 			startWith(t, c, i, binary, args...)
 		}
-		tr.Inject(func() error { return c.Nodes[leader].Term(await.Patience) })
+		tr.Inject(func() error { return c.Nodes[leader].Term(await.Timeout) })
 		startWith(t, c, leader, binary, args...)
 	}
 
@@ -130,7 +130,7 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 		return errors.New("no node has a record")
 	})
 	back := c.Follower(t)
-	must(t, c.Nodes[back].Term(await.Patience))
+	must(t, c.Nodes[back].Term(await.Timeout))
 	if older {
 		wantRefusal(t, c.Nodes[back], released, fmt.Sprint("version ", command.NewestVersion))
 	} else {
@@ -144,10 +144,10 @@ func TestManualUpgradeBesideARelease(t *testing.T) {
 	long.Only(t)
 	parallel(t)
 	c := cluster.Start(t, cluster.Options{Binary: cluster.FirstRelease.MustBinary(t)})
-	must(t, c.Nodes[2].Term(await.Patience))
+	must(t, c.Nodes[2].Term(await.Timeout))
 	startWith(t, c, 2, "", manual...)
 	for i := range 2 {
-		must(t, c.Nodes[i].Term(await.Patience))
+		must(t, c.Nodes[i].Term(await.Timeout))
 		startWith(t, c, i, cluster.SecondRelease.MustBinary(t))
 	}
 	run(t, c, "cluster", "transfer", "n1")

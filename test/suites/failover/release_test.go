@@ -144,7 +144,7 @@ func TestUpgradeFromTheFirstRelease(t *testing.T) {
 	}()
 	label := client.Request{Method: http.MethodPatch, Path: "/management/v1/labels?namespace=ns&table=wide", Body: client.Object{"labels": client.Object{"pii": "yes"}}}
 	for i, n := range c.Nodes {
-		must(t, n.Term(await.Patience))
+		must(t, n.Term(await.Timeout))
 		n.Binary = ""
 		must(t, n.Start())
 		must(t, c.AwaitReady(trial.Context(t)))
@@ -202,7 +202,7 @@ func TestReadsBesideTheFirstRelease(t *testing.T) {
 	c, tr := trial.Start(t, cluster.Options{Binary: cluster.FirstRelease.MustBinary(t)})
 	upgraded := c.Follower(t)
 	n := c.Nodes[upgraded]
-	must(t, n.Term(await.Patience))
+	must(t, n.Term(await.Timeout))
 	n.Binary = ""
 	must(t, n.Start())
 	must(t, c.AwaitReady(trial.Context(t)))

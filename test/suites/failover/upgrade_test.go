@@ -57,7 +57,7 @@ func upgrade(t testing.TB, older, newer string, raised float64) load.Gaps {
 	install := func(i int, binary string) {
 		t.Helper()
 		n := c.Nodes[i]
-		tr.Inject(func() error { return n.Term(await.Patience) })
+		tr.Inject(func() error { return n.Term(await.Timeout) })
 		tr.AwaitProgress()
 		n.Binary = binary
 		must(t, n.Start())
@@ -97,7 +97,7 @@ func upgrade(t testing.TB, older, newer string, raised float64) load.Gaps {
 	}
 
 	back := c.Nodes[c.Follower(t)]
-	must(t, back.Term(await.Patience))
+	must(t, back.Term(await.Timeout))
 	back.Binary = older
 	must(t, back.Start())
 	code, err := back.Exit(trial.Context(t))

@@ -270,7 +270,7 @@ func (c *chaos) resetClocks() {
 
 // handOver asks a node to become the leader. The cluster may refuse.
 func (c *chaos) handOver(ctx context.Context, i int) error {
-	ctx, cancel := context.WithTimeout(ctx, await.Patience)
+	ctx, cancel := context.WithTimeout(ctx, await.Timeout)
 	defer cancel()
 	return c.ask(ctx, c.Client(), "transfer", client.Object{"to": c.Nodes[i].ID})
 }
@@ -288,7 +288,7 @@ func (c *chaos) joinAndLeave(ctx context.Context, _ int) error {
 	if err != nil {
 		return fmt.Errorf("%w; its log:\n%s", err, n.Log(40))
 	}
-	ctx, cancel := context.WithTimeout(ctx, await.Patience)
+	ctx, cancel := context.WithTimeout(ctx, await.Timeout)
 	defer cancel()
 	if err := c.ask(ctx, c.At(len(was)), "leave", client.Object{}); err != nil {
 		return err

@@ -114,7 +114,7 @@ func (h hanging) stopFollower(t *testing.T) {
 	defer h.disks[i].Set(disk.Faults{})
 	awaitUnready(t, n, "disk hangs")
 	var exit *exec.ExitError
-	if err := n.Term(await.Patience); !errors.As(err, &exit) || exit.ExitCode() != 1 || !strings.Contains(lastWords(n), "the disk hangs") {
+	if err := n.Term(await.Timeout); !errors.As(err, &exit) || exit.ExitCode() != 1 || !strings.Contains(lastWords(n), "the disk hangs") {
 		t.Errorf("the stop: %v: %s", err, lastWords(n))
 	}
 	h.disks[i].Set(disk.Faults{})

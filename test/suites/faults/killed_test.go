@@ -64,7 +64,7 @@ func termLeader(t testing.TB, c *cluster.Cluster, tr *trial.Trial) {
 	for range 2 {
 		must(t, c.AwaitReady(trial.Context(t)))
 		leader := c.Nodes[c.MustLeader(t)]
-		tr.Inject(func() error { return leader.Term(await.Patience) })
+		tr.Inject(func() error { return leader.Term(await.Timeout) })
 		tr.AwaitProgress()
 		hold(time.Second)
 		must(t, leader.Start())
@@ -76,7 +76,7 @@ func termLeader(t testing.TB, c *cluster.Cluster, tr *trial.Trial) {
 func rollingRestart(t testing.TB, c *cluster.Cluster, tr *trial.Trial) {
 	for _, n := range c.Nodes {
 		must(t, c.AwaitReady(trial.Context(t)))
-		tr.Inject(func() error { return n.Term(await.Patience) })
+		tr.Inject(func() error { return n.Term(await.Timeout) })
 		must(t, n.Start())
 		tr.AwaitProgress()
 	}

@@ -193,7 +193,7 @@ func letIn(t testing.TB, n *cluster.Node) (status int, body string) {
 func TestSlowReturn(t *testing.T) {
 	long.Only(t)
 	parallel(t)
-	slowReturn(t, await.Patience)
+	slowReturn(t, await.Timeout)
 }
 
 func BenchmarkLimitSlowReturn(b *testing.B) {

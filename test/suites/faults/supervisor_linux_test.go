@@ -115,7 +115,7 @@ func (s *supervisor) stop(t testing.TB, i int) {
 	n := s.cluster.Nodes[i]
 	status, _, err := n.Get(t.Context(), "/metrics")
 	starting := errors.Is(err, syscall.ECONNREFUSED) || err == nil && status == http.StatusServiceUnavailable
-	err = n.Term(await.Patience)
+	err = n.Term(await.Timeout)
 	var exit *exec.ExitError
 	if errors.As(err, &exit) && (starting || s.diskFailed(i)) {
 		t.Logf("%v, starting: %t, disk failed: %t", err, starting, s.diskFailed(i))

@@ -152,7 +152,7 @@ func askUntilDone(ctx context.Context, c *client.Client, l *load.Load, hangs boo
 			request = client.NamespaceRequest(c, nil, fmt.Sprintf("%s_%d", l.Namespace(), i))
 		}
 		began := time.Now()
-		own, cancel := context.WithTimeout(context.WithoutCancel(ctx), await.Patience)
+		own, cancel := context.WithTimeout(context.WithoutCancel(ctx), await.Timeout)
 		res, err := c.Do(own, request)
 		cancel()
 		if err != nil {

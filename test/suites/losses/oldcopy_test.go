@@ -31,7 +31,7 @@ func (tr *trial) runWithoutObserver() string {
 	tr.write()
 
 	tr.c.StartNode(holder)
-	for end := time.Now().Add(patience); tr.c.Halted(holder) == nil; time.Sleep(step / 10) {
+	for end := time.Now().Add(timeout); tr.c.Halted(holder) == nil; time.Sleep(step / 10) {
 		if tr.isReady(holder) || time.Now().After(end) {
 			tr.t.Fatalf("the node with the lost commits does not stop: %+v", tr.c.Node(holder).Status())
 		}

@@ -23,8 +23,8 @@ const (
 	step = 200 * time.Millisecond
 	// exposure is how long nodes stay down. It is enough for several elections without them.
 	exposure = 3 * time.Second
-	// patience is how long a cluster may take to become whole.
-	patience = 30 * time.Second
+	// timeout is how long a cluster may take to become whole.
+	timeout = 30 * time.Second
 )
 
 // trial is one case of the table.
@@ -152,10 +152,10 @@ func (tr *trial) write() {
 
 // await takes steps until a condition holds.
 func (tr *trial) await(what string, holds func() error) {
-	end := time.Now().Add(patience)
+	end := time.Now().Add(timeout)
 	for err := holds(); err != nil; err = holds() {
 		if time.Now().After(end) {
-			tr.t.Fatalf("waited %s for %s: %v", patience, what, err)
+			tr.t.Fatalf("waited %s for %s: %v", timeout, what, err)
 		}
 		tr.step()
 	}

@@ -72,10 +72,10 @@ func TestManyWritersOneTable(t *testing.T) {
 func appendUntilLanded(t *testing.T, c *client.Client, ns, name string, maxConflicts int) (id int64, conflicts int, err error) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	timeout := time.AfterFunc(await.Patience, cancel)
+	timeout := time.AfterFunc(await.Timeout, cancel)
 	defer timeout.Stop()
 	for {
-		timeout.Reset(await.Patience)
+		timeout.Reset(await.Timeout)
 		res, err := c.LoadTable(ctx, ns, name)
 		if err != nil {
 			return 0, conflicts, err

@@ -96,7 +96,7 @@ func (c *cluster) start() (err error) {
 		}
 		c.Nodes = append(c.Nodes, node{a, id})
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), await.Patience)
+	ctx, cancel := context.WithTimeout(context.Background(), await.Timeout)
 	defer cancel()
 	return c.each(func(n node) error {
 		if err := n.Start(ctx); err != nil {
@@ -107,7 +107,7 @@ func (c *cluster) start() (err error) {
 }
 
 func (c *cluster) stop() error {
-	ctx, cancel := context.WithTimeout(context.Background(), await.Patience)
+	ctx, cancel := context.WithTimeout(context.Background(), await.Timeout)
 	defer cancel()
 	return errors.Join(c.each(func(n node) error { return n.Stop(ctx) }), os.RemoveAll(c.dir))
 }
@@ -160,7 +160,7 @@ func resourcesInUse() resources {
 // awaitFreed waits until the running nodes use about as many goroutines and as much memory as before.
 func (c *cluster) awaitFreed(before resources) error {
 	const moreGoroutines, moreMemory = 75, 96 << 20
-	ctx, cancel := context.WithTimeout(context.Background(), await.Patience)
+	ctx, cancel := context.WithTimeout(context.Background(), await.Timeout)
 	defer cancel()
 	return await.Check(ctx, "the nodes to free their resources", func(context.Context) error {
 		c.http.CloseIdleConnections()

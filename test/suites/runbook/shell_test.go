@@ -66,7 +66,7 @@ func (m *machines) systemctl(n *cluster.Node, args string) error {
 			return nil
 		}
 		// A node that is still starting ends by the signal. That is no failure of systemctl.
-		if err := n.Term(await.Patience); !errors.As(err, new(*exec.ExitError)) {
+		if err := n.Term(await.Timeout); !errors.As(err, new(*exec.ExitError)) {
 			return err
 		}
 		return nil

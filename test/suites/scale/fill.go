@@ -120,12 +120,12 @@ func must(data []byte, err error) []byte {
 	return data
 }
 
-const patience = 30 * time.Second
+const timeout = 30 * time.Second
 
 // propose sends a transaction to one node after the other until the state machine has decided
 // it. Its id makes sure that it is applied once.
 func (f *Filler) propose(ctx context.Context, tx *command.Transaction) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for again := false; ; again = true {
 		decided, err := f.offer(ctx, tx, again)
@@ -145,7 +145,7 @@ func (f *Filler) propose(ctx context.Context, tx *command.Transaction) error {
 // pointless.
 func (f *Filler) offer(ctx context.Context, tx *command.Transaction, again bool) (decided bool, err error) {
 	body, err := proto.Marshal(&cluster.ProposeRequest{
-		Proposals: []*cluster.Proposal{{Transaction: tx, Again: again}}, TimeoutMs: uint64(patience.Milliseconds()),
+		Proposals: []*cluster.Proposal{{Transaction: tx, Again: again}}, TimeoutMs: uint64(timeout.Milliseconds()),
 	})
 	if err != nil {
 		return true, err

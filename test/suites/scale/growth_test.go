@@ -70,14 +70,14 @@ func TestGrowth(t *testing.T) {
 // restart restarts a node, so that its tables are in files and its caches are empty, and waits until it is idle.
 func restart(t *testing.T, node *cluster.Node, count int) {
 	t.Helper()
-	if err := node.Term(patience(count)); err != nil {
+	if err := node.Term(timeout(count)); err != nil {
 		t.Fatal(err)
 	}
 	if err := node.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("ready %s after a restart with %d tables", timeUntil(t, patience(count), "the node to be ready", node.Ready), count)
-	timeUntil(t, patience(count), "the database to finish its work", func(ctx context.Context) error {
+	t.Logf("ready %s after a restart with %d tables", timeUntil(t, timeout(count), "the node to be ready", node.Ready), count)
+	timeUntil(t, timeout(count), "the database to finish its work", func(ctx context.Context) error {
 		before := processorTime(t, node)
 		select {
 		case <-time.After(time.Second):
@@ -100,7 +100,7 @@ func findTable(t *testing.T, node *cluster.Node, c *client.Client, count int) {
 	name := scale.Name(count / 2)
 	for _, which := range []string{"first", "second"} {
 		began := time.Now()
-		ctx, cancel := context.WithTimeout(t.Context(), patience(count))
+		ctx, cancel := context.WithTimeout(t.Context(), timeout(count))
 		defer cancel()
 		search := client.Request{Method: http.MethodGet, Path: "/management/v1/search?q=" + name}
 		res, err := c.Do(ctx, search)

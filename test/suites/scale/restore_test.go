@@ -33,8 +33,8 @@ type restored struct {
 	MissingCount  uint64 `json:"missing_count"`
 }
 
-// patience bounds a step. With the default number of tables, each step takes seconds.
-func patience(count int) time.Duration {
+// timeout bounds a step. With the default number of tables, each step takes seconds.
+func timeout(count int) time.Duration {
 	return 2*time.Minute + time.Duration(count)*5*time.Millisecond
 }
 
@@ -99,7 +99,7 @@ func TestRestore(t *testing.T) {
 	run(t, &first, addr, "backup", "create", "--output", "json")
 	t.Logf("commits before: %s", load.during(t.Context(), func() { time.Sleep(calmTime(count)) }, leader))
 	for _, n := range s.Nodes {
-		timeUntil(t, patience(count), n.ID+" to cut its log", func(ctx context.Context) error { return isCut(ctx, n) })
+		timeUntil(t, timeout(count), n.ID+" to cut its log", func(ctx context.Context) error { return isCut(ctx, n) })
 	}
 	t.Logf("commits meanwhile: %s", load.during(t.Context(), func() { join(t, s, count) }, leader))
 	run(t, &second, addr, "backup", "create", "--output", "json")
@@ -151,7 +151,7 @@ func join(t *testing.T, s *cluster.Cluster, count int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	took := timeUntil(t, patience(count), "the new node to be a voter", func(context.Context) error {
+	took := timeUntil(t, timeout(count), "the new node to be a voter", func(context.Context) error {
 		var members []struct {
 			ID   string `json:"id"`
 			Role string `json:"role"`
@@ -164,7 +164,7 @@ func join(t *testing.T, s *cluster.Cluster, count int) {
 		}
 		return fmt.Errorf("members: %+v", members)
 	})
-	ready := timeUntil(t, patience(count), "the new node to be ready", node.Ready)
+	ready := timeUntil(t, timeout(count), "the new node to be ready", node.Ready)
 	t.Logf("a node with an empty disk became a voter %s after its start, and ready %s later", took, ready)
 	c := client.New(client.Options{URLs: []string{node.URL}, Token: cluster.Key})
 	must(t, c, client.Request{Method: http.MethodGet, Path: c.TablePath("many", "pattern")})
