@@ -157,9 +157,9 @@ func (j *joining) try(ctx context.Context) (waiting string, err error) {
 		}
 	}
 	j.foundNoCluster.Store(searched && len(inside) == 0 && silent == "")
-	obstacle := j.gossip.Obstacle()
-	if obstacle != "" {
-		obstacle = "; " + obstacle
+	problem := j.gossip.ConfigError()
+	if problem != "" {
+		problem = "; " + problem
 	}
 	switch {
 	case len(inside) > 0:
@@ -169,12 +169,12 @@ func (j *joining) try(ctx context.Context) (waiting string, err error) {
 	case disagrees != "":
 		return disagrees, nil
 	case j.expect == 0:
-		return "this node does not bootstrap a cluster, and no cluster member was found: check --join" + obstacle, nil
+		return "this node does not bootstrap a cluster, and no cluster member was found: check --join" + problem, nil
 	case expect == 1:
 		return "no cluster member was found: for a new cluster, set --bootstrap-expect on each node to the number of nodes, such as 3; " +
-			"for an existing one, check --join" + obstacle, nil
+			"for an existing one, check --join" + problem, nil
 	case len(founders) < expect:
-		return fmt.Sprintf("%d of the %d nodes that bootstrap-expect names are there%s", len(founders), expect, obstacle), nil
+		return fmt.Sprintf("%d of the %d nodes that bootstrap-expect names are there%s", len(founders), expect, problem), nil
 	case len(founders) > expect:
 		return fmt.Sprintf("%d new nodes have bootstrap-expect %d, so it is unclear which of them to use: start %d of them, "+
 			"the others can join later", len(founders), expect, expect), nil

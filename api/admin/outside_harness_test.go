@@ -107,13 +107,13 @@ func (m teams) wantOutside(got management.OutsideFiles, want ...string) {
 	for i, f := range got.OutsideFolders {
 		line := fmt.Sprint(strings.TrimPrefix(f.Location, m.at("")), " ", f.Files)
 		if f.Obstacle != "" {
-			obstacle := f.Obstacle
+			blocker := f.Obstacle
 			if i < len(want) {
-				if part, ok := strings.CutPrefix(want[i], line+" "); ok && strings.Contains(obstacle, part) {
-					obstacle = part
+				if part, ok := strings.CutPrefix(want[i], line+" "); ok && strings.Contains(blocker, part) {
+					blocker = part
 				}
 			}
-			line += " " + obstacle
+			line += " " + blocker
 		}
 		lines = append(lines, line)
 	}

@@ -83,7 +83,7 @@ func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 // that has moved until it finds nobody there.
 func (d delegate) NotifyConflict(existing, other *memberlist.Node) {
 	if existing.Name == d.gossip.opts.ID {
-		d.gossip.obstacle.Store(&obstacle{fmt.Sprintf("another node has the same --node-id %s: give each new node its own id, "+
+		d.gossip.configError.Store(&configError{fmt.Sprintf("another node has the same --node-id %s: give each new node its own id, "+
 			"with a certificate for it and an empty data directory", other.Name), time.Now()})
 	}
 	meta := &NodeMeta{}

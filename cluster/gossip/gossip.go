@@ -89,26 +89,26 @@ type Gossip struct {
 	known map[string]Member // other nodes that were ever seen, with their last metadata
 	moved map[string]string // cluster addresses that nodes gossip from another address than the known one
 
-	foreign   map[string]lastSeen // nodes of other clusters that were refused, by id; guarded by mu
-	cancel    context.CancelFunc
-	wg        sync.WaitGroup
-	abandoned atomic.Bool
-	searched  atomic.Bool
-	obstacle  atomic.Pointer[obstacle]
+	foreign     map[string]lastSeen // nodes of other clusters that were refused, by id; guarded by mu
+	cancel      context.CancelFunc
+	wg          sync.WaitGroup
+	abandoned   atomic.Bool
+	searched    atomic.Bool
+	configError atomic.Pointer[configError]
 }
 
-// obstacle is a wrong setting that keeps new nodes apart, and when it was last noticed.
-type obstacle struct {
+// configError is a wrong setting that keeps new nodes apart, and when it was last noticed.
+type configError struct {
 	text string
 	at   time.Time
 }
 
-// Obstacle returns why a node that is in no cluster yet does not see others, with the fix; "" if nothing is known.
-func (g *Gossip) Obstacle() string {
+// ConfigError returns why a node that is in no cluster yet does not see others, with the fix; "" if nothing is known.
+func (g *Gossip) ConfigError() string {
 	if g == nil {
 		return ""
 	}
-	if o := g.obstacle.Load(); o != nil && time.Since(o.at) < foreignMemory {
+	if o := g.configError.Load(); o != nil && time.Since(o.at) < foreignMemory {
 		return o.text
 	}
 	return ""
@@ -294,7 +294,7 @@ func (g *Gossip) join(ctx context.Context, list *memberlist.Memberlist) {
 			case err != nil:
 				g.logger.Debug("no other node reached by gossip", "addresses", missing, "error", err)
 				if why := keyMismatch(err); why != "" {
-					g.obstacle.Store(&obstacle{"the gossip keys differ: give all nodes the same --gossip-key, and restart them", time.Now()})
+					g.configError.Store(&configError{"the gossip keys differ: give all nodes the same --gossip-key, and restart them", time.Now()})
 					if _, ok := g.warnings.Pass(why); ok {
 						g.logger.Warn(why, "addresses", missing, "keys", g.ring.IDs())
 					}

@@ -98,7 +98,7 @@ func TestImport(t *testing.T) {
 }
 
 // A dry run finds the same obstacles as an import.
-func TestImportObstacles(t *testing.T) {
+func TestImportItemErrors(t *testing.T) {
 	t.Parallel()
 	old := serveInProcess(t)
 	old.fill(t)

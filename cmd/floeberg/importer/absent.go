@@ -115,7 +115,7 @@ func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[stri
 			return err
 		}
 		if _, err := i.preview(ctx, &Item{Kind: old.Kind, Name: successor.Name, file: successor.file}, true); client.IsForbidden(err) {
-			return &obstacle{Skipped, fmt.Sprintf("the source has renamed it to %s, which you may not import: ask an admin to repeat the command", successor.Name)}
+			return &itemError{Skipped, fmt.Sprintf("the source has renamed it to %s, which you may not import: ask an admin to repeat the command", successor.Name)}
 		}
 		old.Reason = fmt.Sprintf("the source has renamed it to %s", successor.Name)
 		if i.DryRun {
@@ -151,6 +151,6 @@ func (i *Import) checkSameAccess(ctx context.Context, from, to client.Name) erro
 	if err != nil || len(preview.Warnings) == 0 {
 		return err
 	}
-	return &obstacle{Skipped, fmt.Sprintf("the source has renamed it, but %s. To accept that, run floeberg table rename %s %s, and repeat the command",
+	return &itemError{Skipped, fmt.Sprintf("the source has renamed it, but %s. To accept that, run floeberg table rename %s %s, and repeat the command",
 		strings.Join(preview.Warnings, "; "), from, to)}
 }

@@ -25,10 +25,10 @@ func (i *Import) checkNotDropped(ctx context.Context, it *Item, raw json.RawMess
 	}
 	i.dropped.once.Do(func() { i.dropped.byUUID, i.dropped.err = i.listDropped(ctx) })
 	if d, found := i.dropped.byUUID[strings.ToLower(source.Metadata.TableUUID)]; found {
-		return &obstacle{Skipped, fmt.Sprintf("it was dropped here: bring it back with floeberg table undrop %s, or leave it out with --exclude", client.Name(d.Path))}
+		return &itemError{Skipped, fmt.Sprintf("it was dropped here: bring it back with floeberg table undrop %s, or leave it out with --exclude", client.Name(d.Path))}
 	}
 	if it.laterCommit != "" {
-		return &obstacle{Skipped, fmt.Sprintf("it was changed here since its fence, and then unregistered or dropped: leave it out with --exclude, "+
+		return &itemError{Skipped, fmt.Sprintf("it was changed here since its fence, and then unregistered or dropped: leave it out with --exclude, "+
 			"or run floeberg table register with %s to keep those commits, or with %s to give them up", it.laterCommit, it.file)}
 	}
 	return i.dropped.err

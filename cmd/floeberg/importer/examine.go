@@ -25,7 +25,7 @@ func (i *Import) plan(ctx context.Context, it *Item) (err error) {
 func (i *Import) examine(ctx context.Context, it *Item, e *entry) error {
 	it.Status, it.Reason, it.Fenced, it.file, it.here = Importable, "", e.fenced, e.file, ""
 	if e.file == "" && (it.Kind == client.KindTable || e.metadata == nil && e.unconvertible == nil) {
-		return &obstacle{Skipped, "the source names no metadata file"}
+		return &itemError{Skipped, "the source names no metadata file"}
 	}
 	if err := i.checkMovedHere(e); err != nil {
 		return skipped(err)
@@ -69,7 +69,7 @@ func (i *Import) examineNew(ctx context.Context, it *Item, e *entry) error {
 		return i.checkNotDropped(ctx, it, raw)
 	}
 	if _, err := client.Load[struct{}](ctx, i.Target, client.KindTable, it.Name); err == nil {
-		return &obstacle{Skipped, "the name is taken by a table"}
+		return &itemError{Skipped, "the name is taken by a table"}
 	}
 	return nil
 }

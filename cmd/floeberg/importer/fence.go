@@ -133,14 +133,14 @@ func (i *Import) arrive(ctx context.Context, it *Item, e *entry, wasFenced bool)
 	}
 	switch problem := i.unreadable(it); {
 	case problem != "" && !wasFenced:
-		return &obstacle{Skipped, "clients could not read it here: " + problem}
+		return &itemError{Skipped, "clients could not read it here: " + problem}
 	case it.Status == Present:
 		return nil
 	case i.checkMovedHere(e) != nil:
 		return skipped(i.checkMovedHere(e))
 	}
 	err = i.store(ctx, it, e)
-	if _, certain := errors.AsType[*obstacle](err); err != nil && !certain && !isRefusal(err) {
+	if _, certain := errors.AsType[*itemError](err); err != nil && !certain && !isRefusal(err) {
 		return fmt.Errorf("%w: %w", errUnknownOutcome, err)
 	}
 	return err

@@ -82,8 +82,8 @@ func (i *Import) record(it *Item, s *fileLocations) {
 	}
 }
 
-// obstacleTo returns why a folder can't be added to the table, or "".
-func (i *Item) obstacleTo(f management.OutsideFolder) string {
+// blockerFor returns why a folder can't be added to the table, or "".
+func (i *Item) blockerFor(f management.OutsideFolder) string {
 	if rival := i.rivals[f.Location]; rival != nil && f.Obstacle == "" {
 		return fmt.Sprintf("%s has files there too", rival.Name)
 	}
@@ -96,7 +96,7 @@ func (i *Import) foldersToAdd(it *Item) (folders []string) {
 		return nil
 	}
 	for _, f := range it.fileLocations.OutsideFolders {
-		if it.obstacleTo(f) == "" {
+		if it.blockerFor(f) == "" {
 			folders = append(folders, f.Location)
 		}
 	}
@@ -119,8 +119,8 @@ func (i *Import) unreadable(it *Item) string {
 	}
 	var reasons, addable []string
 	for _, f := range it.fileLocations.OutsideFolders {
-		if obstacle := it.obstacleTo(f); obstacle != "" {
-			reasons = append(reasons, fmt.Sprintf("it has files in %s, which can't be added to its directories: %s", f.Location, obstacle))
+		if blocker := it.blockerFor(f); blocker != "" {
+			reasons = append(reasons, fmt.Sprintf("it has files in %s, which can't be added to its directories: %s", f.Location, blocker))
 		} else if !i.AddFolders {
 			addable = append(addable, f.Location)
 		}

@@ -264,7 +264,7 @@ func (i *Import) settle(ctx context.Context, it *Item, err error) error {
 		return nil
 	}
 	it.Status, it.Reason = Skipped, err.Error()
-	if o, ok := errors.AsType[*obstacle](err); ok {
+	if o, ok := errors.AsType[*itemError](err); ok {
 		it.Status = o.status
 		return nil
 	}

@@ -126,7 +126,7 @@ func (s metastoreSource) load(ctx context.Context, it *Item) (*entry, error) {
 		return nil, ofMetastore(err)
 	}
 	if now := itemOf(it.Name, t); now.Kind != it.Kind || now.Status != "" {
-		return nil, &obstacle{Skipped, "it was replaced by a " + string(t.Kind) + " during the import"}
+		return nil, &itemError{Skipped, "it was replaced by a " + string(t.Kind) + " during the import"}
 	}
 	return entryOf(t), nil
 }
@@ -134,7 +134,7 @@ func (s metastoreSource) load(ctx context.Context, it *Item) (*entry, error) {
 // ofMetastore returns the refusal of one call as an obstacle.
 func ofMetastore(err error) error {
 	if errors.Is(err, hive.ErrNotFound) {
-		return &obstacle{Gone, err.Error()}
+		return &itemError{Gone, err.Error()}
 	}
 	if hive.IsRefusal(err) {
 		return skipped(err)

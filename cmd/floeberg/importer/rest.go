@@ -89,7 +89,7 @@ func (s restSource) load(ctx context.Context, it *Item) (*entry, error) {
 	}
 	e := &entry{file: doc.MetadataLocation, metadata: doc.Metadata, labels: doc.Labels}
 	if err := json.Unmarshal(e.metadata, &metadata{}); err != nil {
-		return nil, &obstacle{Skipped, explain(err)}
+		return nil, &itemError{Skipped, explain(err)}
 	}
 	return e, nil
 }
@@ -102,16 +102,16 @@ func (s restSource) classify(ctx context.Context, kind client.Kind, name client.
 	case !stillResponds(ctx, s.Client, err):
 		return errors.New(explain(err))
 	case client.MissingKind(err) == "":
-		return &obstacle{Skipped, explain(err)}
+		return &itemError{Skipped, explain(err)}
 	}
 	// The source may have an item that it can't serve: because of characters in its name, for example.
 	switch listed, listErr := s.isListed(ctx, kind, name); {
 	case listErr != nil:
 		return errors.New(explain(listErr))
 	case listed:
-		return &obstacle{Skipped, "it is listed, but " + explain(err)}
+		return &itemError{Skipped, "it is listed, but " + explain(err)}
 	}
-	return &obstacle{Gone, explain(err)}
+	return &itemError{Gone, explain(err)}
 }
 
 // isListed reports whether a new listing has a name. A dropped namespace has none.

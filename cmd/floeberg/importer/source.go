@@ -43,20 +43,20 @@ func (e *entry) document(raw json.RawMessage) (*loaded, error) {
 	return doc, json.Unmarshal(raw, &doc.Metadata)
 }
 
-// obstacle is an error that concerns one item. The import goes on with the others.
-type obstacle struct {
+// itemError is an error that concerns one item. The import goes on with the others.
+type itemError struct {
 	status Status
 	reason string
 }
 
-func (o *obstacle) Error() string { return o.reason }
+func (o *itemError) Error() string { return o.reason }
 
 // skipped returns an error as an obstacle, or nil for nil.
 func skipped(err error) error {
 	if err == nil {
 		return nil
 	}
-	return &obstacle{Skipped, err.Error()}
+	return &itemError{Skipped, err.Error()}
 }
 
 // sourceFailure is an error of the source that ends the import.
@@ -64,7 +64,7 @@ type sourceFailure struct{ error }
 
 // ofSource marks an error of the source, so that it does not count as one of the cluster.
 func ofSource(err error) error {
-	if _, ok := errors.AsType[*obstacle](err); ok || err == nil {
+	if _, ok := errors.AsType[*itemError](err); ok || err == nil {
 		return err
 	}
 	return sourceFailure{err}

@@ -26,7 +26,7 @@ func (i *Import) listOthers(ctx context.Context) (others []*Item, err error) {
 	})
 	err = eachWithProgress(ctx, i, "other databases checked", databases, func(ctx context.Context, database client.Name) error {
 		for it, err := range i.Source.items(ctx, database, func(string) {}) {
-			if _, refused := errors.AsType[*obstacle](err); refused {
+			if _, refused := errors.AsType[*itemError](err); refused {
 				i.warnUnchecked("the database "+database.String(), err)
 				return nil
 			}

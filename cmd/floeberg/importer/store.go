@@ -79,7 +79,7 @@ func (i *Import) checkStored(ctx context.Context, it *Item, e *entry, failed err
 	case err != nil, have.MetadataLocation == it.here:
 		return failed
 	case !descendsFrom(have, e.file) && (e.file != "" || !isAsCreated(have)):
-		return &obstacle{Skipped, "it was changed both here and at the source, here during the move"}
+		return &itemError{Skipped, "it was changed both here and at the source, here during the move"}
 	}
 	return i.addFolders(ctx, it)
 }

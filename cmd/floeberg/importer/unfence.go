@@ -20,7 +20,7 @@ const maxReturns = 20
 // unfence gives an item back to the metastore.
 func (i *Import) unfence(ctx context.Context, it *Item) error {
 	if !it.wasFenced() {
-		return &obstacle{Omitted, "it has no fence, so it stays as it is in both catalogs"}
+		return &itemError{Omitted, "it has no fence, so it stays as it is in both catalogs"}
 	}
 	if err := i.checkMovedHere(it.listed); err != nil {
 		return skipped(err)
@@ -85,7 +85,7 @@ func (i *Import) checkRemoved(ctx context.Context, it *Item) error {
 		return fmt.Errorf("it may have been renamed or purged here; give it this name again, or leave it out with --exclude: %w", err)
 	}
 	if it.fileLocations != nil && it.fileLocations.Unreadable != "" {
-		return &obstacle{Skipped, "its version in the metastore can no longer be read: " + it.fileLocations.Unreadable}
+		return &itemError{Skipped, "its version in the metastore can no longer be read: " + it.fileLocations.Unreadable}
 	}
 	return i.checkNotDropped(ctx, it, raw)
 }
@@ -115,14 +115,14 @@ func (i *Import) chooseVersion(ctx context.Context, it *Item, have *loaded) erro
 			it.remark("the metastore keeps its own version; the unchanged copy here was " + it.here)
 			return nil
 		case lacksCommits:
-			return &obstacle{Skipped, "it lacks commits of the metastore: copy the rows that were written here, run floeberg table register --overwrite with " + it.file + ", and repeat the command"}
+			return &itemError{Skipped, "it lacks commits of the metastore: copy the rows that were written here, run floeberg table register --overwrite with " + it.file + ", and repeat the command"}
 		case unadopted:
-			return &obstacle{Skipped, "it may lack commits of the metastore: run floeberg table register --overwrite with " + it.file +
+			return &itemError{Skipped, "it may lack commits of the metastore: run floeberg table register --overwrite with " + it.file +
 				" to return that version, or floeberg table maintain --adopt to return this one, and repeat the command"}
 		}
 	}
 	if verified.Problem != nil || len(verified.Differences) > 0 {
-		return &obstacle{Skipped, "its metadata file is unreadable or differs from the catalog: run floeberg table verify"}
+		return &itemError{Skipped, "its metadata file is unreadable or differs from the catalog: run floeberg table verify"}
 	}
 	it.file = it.here
 	return i.checkBorrowed(ctx, verified.OutsideFolders)
@@ -142,7 +142,7 @@ func (i *Import) checkBorrowed(ctx context.Context, outside []management.Outside
 			}
 		}
 		if f.Obstacle != "" && !f.OutsideWarehouse {
-			return &obstacle{Skipped, fmt.Sprintf("it has files in %s, which this catalog could delete later (%s): first return their table, or rewrite this one", f.Location, f.Obstacle)}
+			return &itemError{Skipped, fmt.Sprintf("it has files in %s, which this catalog could delete later (%s): first return their table, or rewrite this one", f.Location, f.Obstacle)}
 		}
 	}
 	return err
@@ -160,7 +160,7 @@ func (i *Import) handOver(ctx context.Context, it *Item, have *loaded) error {
 		}
 		if have, err = client.Load[metadata](ctx, i.Target, it.Kind, it.Name); client.IsNotFound(err) {
 			// An earlier attempt or another client has removed it, and that client may have renamed it.
-			return &obstacle{Skipped, "it is no longer here under this name, and still FENCED in the metastore; repeat the command"}
+			return &itemError{Skipped, "it is no longer here under this name, and still FENCED in the metastore; repeat the command"}
 		} else if err != nil {
 			return err
 		}
@@ -169,7 +169,7 @@ func (i *Import) handOver(ctx context.Context, it *Item, have *loaded) error {
 		}
 		it.file, it.here = have.MetadataLocation, have.MetadataLocation
 	}
-	return &obstacle{Skipped, "it keeps changing here: stop its writers, and repeat the command"}
+	return &itemError{Skipped, "it keeps changing here: stop its writers, and repeat the command"}
 }
 
 // listLeftBehind adds an item for each table and view that the warehouse has in some databases, and the metastore lacks.

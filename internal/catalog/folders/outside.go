@@ -41,13 +41,13 @@ type Tally struct {
 	files    map[string]int64
 	overflow int64
 	counted  map[uint64]struct{}
-	// obstacles caches the results of obstacle.
-	obstacles map[string]error
+	// blockers caches the results of obstacle.
+	blockers map[string]error
 }
 
 // Tally returns an empty tally for the table, which has some folders.
 func (s *Set) Tally(has Folders) *Tally {
-	return &Tally{set: s, has: has, files: map[string]int64{}, counted: map[uint64]struct{}{}, obstacles: map[string]error{}}
+	return &Tally{set: s, has: has, files: map[string]int64{}, counted: map[uint64]struct{}{}, blockers: map[string]error{}}
 }
 
 // Count counts a file, as the metadata spells it, unless it is in the table's folders.
@@ -73,7 +73,7 @@ func (t *Tally) Count(file string) {
 }
 
 // MayRead reports whether the table could get the folder of a canonical file.
-func (t *Tally) MayRead(file string) bool { return t.obstacle(claims.DirectoryOf(file)) == nil }
+func (t *Tally) MayRead(file string) bool { return t.blocker(claims.DirectoryOf(file)) == nil }
 
 // Folders returns the folders of the counted files, and warnings about them.
 func (t *Tally) Folders() (found []Outside, warnings []string, err error) {
@@ -81,7 +81,7 @@ func (t *Tally) Folders() (found []Outside, warnings []string, err error) {
 	own := t.has.Own().Locations()
 	t.merge(
 		func(folder string) bool {
-			return t.mayJoin(folder) && (t.obstacle(folder) == nil || t.isOutsideWarehouse(folder))
+			return t.mayJoin(folder) && (t.blocker(folder) == nil || t.isOutsideWarehouse(folder))
 		},
 		func() bool { return fitCredential(slices.AppendSeq(slices.Clone(own), maps.Keys(t.files))) },
 	)
@@ -92,7 +92,7 @@ func (t *Tally) Folders() (found []Outside, warnings []string, err error) {
 			continue
 		}
 		f := Outside{Location: folder, Files: t.files[folder], OutsideWarehouse: t.isOutsideWarehouse(folder)}
-		switch err := t.obstacle(folder); {
+		switch err := t.blocker(folder); {
 		case err == nil:
 			reached = append(reached, folder)
 		case isRefusal(err):
@@ -130,7 +130,7 @@ func (t *Tally) merge(allowed func(folder string) bool, fewEnough func() bool) {
 	for _, folder := range slices.Sorted(maps.Keys(t.files)) {
 		deepest = max(deepest, strings.Count(folder, "/"))
 		for above := range foldersAbove(folder) {
-			if t.files[above] > 0 && t.mayJoin(above) && t.obstacle(above) == nil {
+			if t.files[above] > 0 && t.mayJoin(above) && t.blocker(above) == nil {
 				t.join(above, folder)
 				break
 			}
@@ -186,9 +186,9 @@ func (t *Tally) isOutsideWarehouse(folder string) bool {
 	return ledger.KindOf(err) == ledger.KindForbiddenLocation
 }
 
-// obstacle returns the reason why a folder is not offered to the table, or nil.
-func (t *Tally) obstacle(folder string) error {
-	err, known := t.obstacles[folder]
+// blocker returns the reason why a folder is not offered to the table, or nil.
+func (t *Tally) blocker(folder string) error {
+	err, known := t.blockers[folder]
 	if known {
 		return err
 	}
@@ -196,8 +196,8 @@ func (t *Tally) obstacle(folder string) error {
 		err = ledger.Refuse(ledger.KindAlreadyExists, "Invalid directory %q: it belongs to a whole Hive database; "+
 			"rewrite this table's files with a client that has its own keys", usertext.Excerpt(folder))
 	}
-	if len(t.obstacles) < maxTallied {
-		t.obstacles[folder] = err
+	if len(t.blockers) < maxTallied {
+		t.blockers[folder] = err
 	}
 	return err
 }

@@ -56,12 +56,12 @@ func TestActivationStopsOldClusters(t *testing.T) {
 	commitsAfterRestart()
 
 	check(old.Kill9())
-	obstacle := filepath.Join(backups, "successors")
-	check(os.WriteFile(obstacle, nil, 0o600))
+	blocker := filepath.Join(backups, "successors")
+	check(os.WriteFile(blocker, nil, 0o600))
 	if _, _, stderr := floeberg(t, latest.URL, "cluster", "activate", "--yes"); !strings.Contains(stderr, "will not stop") {
 		t.Errorf("an activation that can't write to the store says %q", stderr)
 	}
-	check(os.Remove(obstacle))
+	check(os.Remove(blocker))
 	outputOf(t, latest, "cluster activate --yes")
 	awaitStopped(held)
 	check(os.RemoveAll(filepath.Join(backups, oldID)))
