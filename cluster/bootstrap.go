@@ -45,11 +45,11 @@ type joining struct {
 		inCluster() bool
 		servers() ([]raft.Server, error)
 	}
-	machine   versioned
-	admission *admission
-	greeter   *greeter
-	gossip    *gossip.Gossip // nil without gossip
-	clusterID func() string
+	machine     versioned
+	admission   *admission
+	helloClient *helloClient
+	gossip      *gossip.Gossip // nil without gossip
+	clusterID   func() string
 	// adoptRecovered makes the id of a recovered cluster this node's.
 	adoptRecovered func(id string)
 	// recoveredAt returns the last entry that this node had when the cluster was recovered from its data.
@@ -146,7 +146,7 @@ func (j *joining) try(ctx context.Context) (waiting string, err error) {
 		if m.GetId() == j.self {
 			continue
 		}
-		hello, err := j.greeter.hello(ctx, m.GetId(), m.GetClusterAddress())
+		hello, err := j.helloClient.hello(ctx, m.GetId(), m.GetClusterAddress())
 		switch {
 		case err != nil:
 			silent = fmt.Sprintf("%s is seen but does not respond on %s (%v)", m.GetId(), m.GetClusterAddress(), err)
@@ -186,7 +186,7 @@ func (j *joining) try(ctx context.Context) (waiting string, err error) {
 			continue
 		}
 		// A node that agrees votes from then on.
-		other, err := j.greeter.hello(ctx, f.GetId(), f.GetClusterAddress(), founders...)
+		other, err := j.helloClient.hello(ctx, f.GetId(), f.GetClusterAddress(), founders...)
 		switch {
 		case err != nil:
 			return fmt.Sprintf("%s does not respond yet (%v)", f.GetId(), err), nil

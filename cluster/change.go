@@ -39,7 +39,7 @@ type changer struct {
 	machine       versioned
 	configuration *configuration
 	records       *memberRecords
-	greeter       *greeter
+	helloClient   *helloClient
 	statusPoller  *statusPoller
 	voterCheck    *voterCheck
 	handOver      func(ctx context.Context, id string) error
@@ -169,7 +169,7 @@ func (c *changer) add(ctx context.Context, b *basis, id, address string) error {
 		return refuse("a node is let in by id and cluster address")
 	}
 	was, known := find(b.servers, id)
-	hello, err := c.greeter.hello(ctx, id, address)
+	hello, err := c.helloClient.hello(ctx, id, address)
 	switch {
 	case errors.Is(err, port.ErrOtherCluster):
 		return refuse("%s at %s belongs to another cluster; %s", id, address, foreignDataHint)

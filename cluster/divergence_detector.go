@@ -30,7 +30,7 @@ func (w *divergenceDetector) markOf(id string) *LogMark {
 }
 
 // recordMark records a member whose entries agree with this node's. Its mark goes back only after a leader has admitted it again.
-func (w *divergenceDetector) recordMark(peer *Introduction) {
+func (w *divergenceDetector) recordMark(peer *Handshake) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	id, now := peer.GetId(), peer.GetOwn()

@@ -61,11 +61,11 @@ func (h *handshakes) leadingTerm() uint64 {
 }
 
 // introduce describes this node to another one.
-func (h *handshakes) introduce(to string) *Introduction {
+func (h *handshakes) introduce(to string) *Handshake {
 	r := h.raft.Load()
 	spans := h.termHistory.list()
 	applied, _ := h.termHistory.machine.Applied()
-	own := &Introduction{
+	own := &Handshake{
 		Id: h.self, To: to, ClusterId: h.identity.clusterID(), Recovered: h.identity.recovered.Load(), HasLog: r.LastIndex() > 0,
 		Leads: h.leadingTerm() > 0, Spans: spans, Remembered: h.divergence.markOf(to), Readmitted: h.admission.readmitted.Load(),
 	}
@@ -89,7 +89,7 @@ func (h *handshakes) call(ctx context.Context, id, address string, lacks uint64)
 	}
 	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
 	defer cancel()
-	own, peer := h.introduce(id), &Introduction{}
+	own, peer := h.introduce(id), &Handshake{}
 	own.Lacks = lacks
 	if err := h.caller.Call(ctx, address, pathHandshake, own, peer); errors.Is(err, calls.ErrUnknownCall) {
 		return 0, nil
@@ -99,7 +99,7 @@ func (h *handshakes) call(ctx context.Context, id, address string, lacks uint64)
 	return h.compare(own, peer)
 }
 
-func (h *handshakes) handleHandshake(_ context.Context, peer *Introduction) (*Introduction, error) {
+func (h *handshakes) handleHandshake(_ context.Context, peer *Handshake) (*Handshake, error) {
 	if peer.GetTo() != h.self {
 		return nil, fmt.Errorf("%w: %q", errOtherNode, peer.GetTo())
 	}
@@ -117,7 +117,7 @@ func (h *handshakes) handleHandshake(_ context.Context, peer *Introduction) (*In
 }
 
 // compare checks the other node's committed entries against this node's, and this node against its mark there.
-func (h *handshakes) compare(own, peer *Introduction) (lacks uint64, err error) {
+func (h *handshakes) compare(own, peer *Handshake) (lacks uint64, err error) {
 	if predates(own, peer) || predates(peer, own) {
 		return 0, port.ErrOtherCluster
 	}
@@ -145,13 +145,13 @@ func (h *handshakes) compare(own, peer *Introduction) (lacks uint64, err error) 
 
 // predates reports whether a node has the log of the cluster from which another one's was recovered. A recovered
 // cluster begins with a snapshot, so its members have no log without its id.
-func predates(node, other *Introduction) bool {
+func predates(node, other *Handshake) bool {
 	return node.GetClusterId() == "" && node.GetHasLog() && other.GetRecovered()
 }
 
 // missingInLog returns an entry after known that a peer has committed, and that this node lacks although it leads;
 // 0 if there is none. A leader has all entries that were committed in its term or before.
-func (h *handshakes) missingInLog(known uint64, peer *Introduction) (lacks uint64) {
+func (h *handshakes) missingInLog(known uint64, peer *Handshake) (lacks uint64) {
 	term := h.leadingTerm()
 	if term == 0 || term < peer.GetOwn().GetTerm() {
 		return 0
@@ -176,7 +176,7 @@ func (h *handshakes) missingInLog(known uint64, peer *Introduction) (lacks uint6
 }
 
 // checkOwnMark takes this node out of Raft if a peer has once seen it further than it is now.
-func (h *handshakes) checkOwnMark(peer *Introduction) {
+func (h *handshakes) checkOwnMark(peer *Handshake) {
 	r, was := h.raft.Load(), peer.GetRemembered()
 	applied, _ := h.termHistory.machine.Applied() // a snapshot reaches the state before raft counts it
 	term, last := r.CurrentTerm(), max(applied, r.LastIndex())

@@ -24,8 +24,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Introduction is the request and the response of a handshake.
-type Introduction struct {
+// Handshake is the request and the response of a handshake.
+type Handshake struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The sender and the receiver.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -49,20 +49,20 @@ type Introduction struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Introduction) Reset() {
-	*x = Introduction{}
+func (x *Handshake) Reset() {
+	*x = Handshake{}
 	mi := &file_cluster_handshake_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Introduction) String() string {
+func (x *Handshake) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Introduction) ProtoMessage() {}
+func (*Handshake) ProtoMessage() {}
 
-func (x *Introduction) ProtoReflect() protoreflect.Message {
+func (x *Handshake) ProtoReflect() protoreflect.Message {
 	mi := &file_cluster_handshake_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -74,82 +74,82 @@ func (x *Introduction) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Introduction.ProtoReflect.Descriptor instead.
-func (*Introduction) Descriptor() ([]byte, []int) {
+// Deprecated: Use Handshake.ProtoReflect.Descriptor instead.
+func (*Handshake) Descriptor() ([]byte, []int) {
 	return file_cluster_handshake_proto_rawDescGZIP(), []int{0}
 }
 
-func (x *Introduction) GetId() string {
+func (x *Handshake) GetId() string {
 	if x != nil {
 		return x.Id
 	}
 	return ""
 }
 
-func (x *Introduction) GetTo() string {
+func (x *Handshake) GetTo() string {
 	if x != nil {
 		return x.To
 	}
 	return ""
 }
 
-func (x *Introduction) GetClusterId() string {
+func (x *Handshake) GetClusterId() string {
 	if x != nil {
 		return x.ClusterId
 	}
 	return ""
 }
 
-func (x *Introduction) GetRecovered() bool {
+func (x *Handshake) GetRecovered() bool {
 	if x != nil {
 		return x.Recovered
 	}
 	return false
 }
 
-func (x *Introduction) GetHasLog() bool {
+func (x *Handshake) GetHasLog() bool {
 	if x != nil {
 		return x.HasLog
 	}
 	return false
 }
 
-func (x *Introduction) GetLeads() bool {
+func (x *Handshake) GetLeads() bool {
 	if x != nil {
 		return x.Leads
 	}
 	return false
 }
 
-func (x *Introduction) GetSpans() []*TermSpan {
+func (x *Handshake) GetSpans() []*TermSpan {
 	if x != nil {
 		return x.Spans
 	}
 	return nil
 }
 
-func (x *Introduction) GetOwn() *LogMark {
+func (x *Handshake) GetOwn() *LogMark {
 	if x != nil {
 		return x.Own
 	}
 	return nil
 }
 
-func (x *Introduction) GetRemembered() *LogMark {
+func (x *Handshake) GetRemembered() *LogMark {
 	if x != nil {
 		return x.Remembered
 	}
 	return nil
 }
 
-func (x *Introduction) GetReadmitted() bool {
+func (x *Handshake) GetReadmitted() bool {
 	if x != nil {
 		return x.Readmitted
 	}
 	return false
 }
 
-func (x *Introduction) GetLacks() uint64 {
+func (x *Handshake) GetLacks() uint64 {
 	if x != nil {
 		return x.Lacks
 	}
@@ -401,8 +401,8 @@ var File_cluster_handshake_proto protoreflect.FileDescriptor
 
 const file_cluster_handshake_proto_rawDesc = "" +
 	"\n" +
-	"\x17cluster/handshake.proto\x12\x13floeberg.cluster.v1\"\xf3\x02\n" +
-	"\fIntroduction\x12\x0e\n" +
+	"\x17cluster/handshake.proto\x12\x13floeberg.cluster.v1\"\xf0\x02\n" +
+	"\tHandshake\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x1d\n" +
 	"\n" +
@@ -457,7 +457,7 @@ func file_cluster_handshake_proto_rawDescGZIP() []byte {
 
 var file_cluster_handshake_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_cluster_handshake_proto_goTypes = []any{
-	(*Introduction)(nil),    // 0: floeberg.cluster.v1.Introduction
+	(*Handshake)(nil),       // 0: floeberg.cluster.v1.Handshake
 	(*TermSpan)(nil),        // 1: floeberg.cluster.v1.TermSpan
 	(*LogMark)(nil),         // 2: floeberg.cluster.v1.LogMark
 	(*TermHistoryNote)(nil), // 3: floeberg.cluster.v1.TermHistoryNote
@@ -466,9 +466,9 @@ var file_cluster_handshake_proto_goTypes = []any{
 	nil,                     // 6: floeberg.cluster.v1.DivergenceNote.ConflictsEntry
 }
 var file_cluster_handshake_proto_depIdxs = []int32{
-	1, // 0: floeberg.cluster.v1.Introduction.spans:type_name -> floeberg.cluster.v1.TermSpan
-	2, // 1: floeberg.cluster.v1.Introduction.own:type_name -> floeberg.cluster.v1.LogMark
-	2, // 2: floeberg.cluster.v1.Introduction.remembered:type_name -> floeberg.cluster.v1.LogMark
+	1, // 0: floeberg.cluster.v1.Handshake.spans:type_name -> floeberg.cluster.v1.TermSpan
+	2, // 1: floeberg.cluster.v1.Handshake.own:type_name -> floeberg.cluster.v1.LogMark
+	2, // 2: floeberg.cluster.v1.Handshake.remembered:type_name -> floeberg.cluster.v1.LogMark
 	1, // 3: floeberg.cluster.v1.TermHistoryNote.spans:type_name -> floeberg.cluster.v1.TermSpan
 	5, // 4: floeberg.cluster.v1.DivergenceNote.marks:type_name -> floeberg.cluster.v1.DivergenceNote.MarksEntry
 	6, // 5: floeberg.cluster.v1.DivergenceNote.conflicts:type_name -> floeberg.cluster.v1.DivergenceNote.ConflictsEntry

@@ -43,7 +43,7 @@ func (j *joining) join(ctx context.Context, seen []clusterNode) (waiting string)
 	}
 	reasons := make([]string, 0, len(seen))
 	for _, s := range seen {
-		index, err := j.greeter.requestAdd(ctx, s.member.GetClusterAddress())
+		index, err := j.helloClient.requestAdd(ctx, s.member.GetClusterAddress())
 		if err == nil {
 			err = j.admission.readmit(index, ids[0]) // as a nonvoter, so it does not matter what it may have forgotten
 		}

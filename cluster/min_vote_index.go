@@ -40,7 +40,7 @@ func (f *minVoteIndex) set(index uint64, clusterID string) error {
 }
 
 // check returns an error if both this node's last entry and a peer's last applied one are below the floor.
-func (f *minVoteIndex) check(last uint64, peer *Introduction) error {
+func (f *minVoteIndex) check(last uint64, peer *Handshake) error {
 	m := f.mark.Load()
 	if m == nil || max(last, peer.GetOwn().GetIndex()) >= m.index {
 		return nil

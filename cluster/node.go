@@ -60,7 +60,7 @@ type Node struct {
 	succession    *succession
 
 	// These do the node's work.
-	greeter      *greeter
+	helloClient  *helloClient
 	peers        *peers
 	statusPoller *statusPoller
 	readIndexes  *readIndexes

@@ -122,7 +122,7 @@ func (n *Node) makeMembership() {
 	o := n.opts
 	n.joining = &joining{
 		self: o.ID, advertise: n.port.Address(), gossipAdvertise: o.GossipAdvertise, expect: o.expects(),
-		raft: n.raft, consensus: n.consensus, machine: n.machine, admission: n.admission, greeter: n.greeter, gossip: n.gossip,
+		raft: n.raft, consensus: n.consensus, machine: n.machine, admission: n.admission, helloClient: n.helloClient, gossip: n.gossip,
 		clusterID: n.clusterID, adoptRecovered: n.identity.adoptRecovered, recoveredAt: n.store.RecoveredAt, logger: n.logger,
 	}
 	n.handover = &handover{
@@ -132,7 +132,7 @@ func (n *Node) makeMembership() {
 	changer := &changer{
 		self: o.ID, enqueueTimeout: o.ElectionTimeout, readyLag: o.ReadyLag,
 		raft: n.raft, consensus: n.consensus, machine: n.machine, configuration: n.configuration, records: records,
-		greeter: n.greeter, statusPoller: n.statusPoller, handOver: n.handover.handOver, clusterID: n.clusterID, nowMs: n.NowMs, logger: n.logger,
+		helloClient: n.helloClient, statusPoller: n.statusPoller, handOver: n.handover.handOver, clusterID: n.clusterID, nowMs: n.NowMs, logger: n.logger,
 		voterCheck: &voterCheck{
 			self: o.ID, life: n.life, silence: n.consensus.silence, term: n.consensus.term,
 			statuses: n.statusPoller.statuses, lastContact: n.transport.LastContact,
@@ -153,7 +153,7 @@ func (n *Node) makeMembership() {
 	}
 	n.memberCheck = &memberCheck{
 		self: o.ID, advertise: n.port.Address(), life: n.life, consensus: n.consensus, machine: n.machine, configuration: n.configuration,
-		caller: n.caller, clusterID: n.clusterID, otherAddresses: n.peers.otherAddresses, requestAdd: n.greeter.requestAdd, admission: n.admission,
+		caller: n.caller, clusterID: n.clusterID, otherAddresses: n.peers.otherAddresses, requestAdd: n.helloClient.requestAdd, admission: n.admission,
 		change: changer.change, confirm: n.readIndexes.confirming.join, spans: n.handshakes.termHistory.list, stop: n.stopForLoss, logger: n.logger,
 	}
 	n.upgrades = &upgrades{

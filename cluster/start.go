@@ -116,14 +116,14 @@ func (n *Node) openPort(found *atomic.Pointer[gossip.Gossip]) (_ *raftStreams, e
 	}
 	n.caller = calls.NewCaller(n.opts.ID, n.port, n.clusterID, n.logger)
 	n.caller.MetSuccessor = n.succession.meet
-	n.greeter = &greeter{self: n.opts.ID, advertise: n.port.Address(), clusterID: n.clusterID, caller: n.caller}
+	n.helloClient = &helloClient{self: n.opts.ID, advertise: n.port.Address(), clusterID: n.clusterID, caller: n.caller}
 	if err := n.makeHandshakes(); err != nil {
 		return nil, err
 	}
 	ended := make(chan struct{}, 1)
 	return &raftStreams{
 		Listener: n.admission.guard(servedListener{n.port.Raft(), ended}), ended: ended,
-		self: n.opts.ID, clusterID: n.clusterID, dial: n.port.Dial, locate: n.greeter.locate,
+		self: n.opts.ID, clusterID: n.clusterID, dial: n.port.Dial, locate: n.helloClient.locate,
 		addresses: func(node, configured string) []string { return found.Load().Addresses(node, configured) },
 		handshake: n.handshakes.exchange, leadingTerm: n.handshakes.leadingTerm, takesPart: n.admission.takesPart,
 	}, nil

@@ -137,7 +137,7 @@ func (n *Node) watchSuccession(ctx context.Context) {
 	for {
 		if s.successor() == nil {
 			for id, address := range n.gossip.ForeignAddresses() {
-				_, _ = n.greeter.hello(ctx, id, address) // the refusal of a successor leads to meet
+				_, _ = n.helloClient.hello(ctx, id, address) // the refusal of a successor leads to meet
 			}
 		} else if s.record().GetSuccessor() == nil {
 			if err := n.updateRecord(ctx, func(rec *state.Cluster) { rec.Successor = s.successorIn(rec) }); err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/cluster/calls"
 )
 
-// greeter introduces this node to others. It works before raft runs, and before the node is a member.
-type greeter struct {
+// helloClient introduces this node to others. It works before raft runs, and before the node is a member.
+type helloClient struct {
 	self string
 	// advertise is where others reach this node's cluster port.
 	advertise string
@@ -20,7 +20,7 @@ type greeter struct {
 
 // hello asks a node whether it belongs to a cluster, or to bootstrap one with this node. It fails
 // if another node answers at the address.
-func (g *greeter) hello(ctx context.Context, id, address string, founders ...*Founder) (*HelloResponse, error) {
+func (g *helloClient) hello(ctx context.Context, id, address string, founders ...*Founder) (*HelloResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
 	defer cancel()
 	resp := &HelloResponse{}
@@ -33,7 +33,7 @@ func (g *greeter) hello(ctx context.Context, id, address string, founders ...*Fo
 
 // locate returns the first of several addresses at which a node answers. Each gets an equal share of
 // the time to the deadline, and one share is left for the caller.
-func (g *greeter) locate(ctx context.Context, id string, addresses []string) (address string, err error) {
+func (g *helloClient) locate(ctx context.Context, id string, addresses []string) (address string, err error) {
 	deadline, _ := ctx.Deadline()
 	share := time.Until(deadline) / time.Duration(len(addresses)+1)
 	for _, address = range addresses {
@@ -52,7 +52,7 @@ const addTimeout = 10 * time.Second
 
 // requestAdd asks the node at an address to have the leader add this node, or take over
 // its new address.
-func (g *greeter) requestAdd(ctx context.Context, address string) (commitIndex uint64, _ error) {
+func (g *helloClient) requestAdd(ctx context.Context, address string) (commitIndex uint64, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, addTimeout)
 	defer cancel()
 	req := &MembershipRequest{
