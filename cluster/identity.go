@@ -209,14 +209,14 @@ func proposeID(ctx context.Context, nowMs func() uint64, propose proposeFunc) er
 	return err
 }
 
-// belonging gives Node and its exported parts the same two methods.
-type belonging struct {
+// clusterIdentity gives Node and its exported parts the same two methods.
+type clusterIdentity struct {
 	clusterID func() string
 	inCluster func() bool
 }
 
 // ClusterID returns the cluster's id; "" if it has none yet.
-func (b belonging) ClusterID() string { return b.clusterID() }
+func (b clusterIdentity) ClusterID() string { return b.clusterID() }
 
 // InCluster reports whether this node belongs to a cluster, as far as it knows.
-func (b belonging) InCluster() bool { return b.inCluster() }
+func (b clusterIdentity) InCluster() bool { return b.inCluster() }

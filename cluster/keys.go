@@ -32,7 +32,7 @@ type GossipKeys struct {
 // They return a *Refusal, and change nothing, if a node does not answer: it could no
 // longer gossip with the others.
 type KeyRotation struct {
-	belonging
+	clusterIdentity
 	self      string
 	timeout   time.Duration // of a change
 	consensus interface {

@@ -103,7 +103,7 @@ func (m *memberCheck) maybeRemoved() bool {
 // askLeader asks other nodes whether this node is a member, until a leader answers that has proven
 // its leadership. Without such an answer it returns nil. A node that does not know its cluster's id asks
 // nobody, because the leader of any cluster would answer it.
-func (m *memberCheck) askLeader(ctx context.Context) *BelongingResponse {
+func (m *memberCheck) askLeader(ctx context.Context) *MemberCheckResponse {
 	if m.clusterID() == "" {
 		return nil
 	}
@@ -151,23 +151,23 @@ func (m *memberCheck) askLeaderToAdd(ctx context.Context) (commitIndex uint64, e
 	return commitIndex, err
 }
 
-func (m *memberCheck) askMember(ctx context.Context, address string) (*BelongingResponse, error) {
+func (m *memberCheck) askMember(ctx context.Context, address string) (*MemberCheckResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, memberCheckTimeout)
 	defer cancel()
-	req, resp := &BelongingRequest{Id: m.self, TimeoutMs: calls.RemainingMs(ctx), Spans: m.spans()}, &BelongingResponse{}
-	err := m.caller.Call(ctx, address, pathBelonging, req, resp)
+	req, resp := &MemberCheckRequest{Id: m.self, TimeoutMs: calls.RemainingMs(ctx), Spans: m.spans()}, &MemberCheckResponse{}
+	err := m.caller.Call(ctx, address, pathMemberCheck, req, resp)
 	return resp, err
 }
 
 // handleMember answers another node that asks whether it is a member. The leader first proves its
 // leadership and applies all committed entries, and then reads the configuration. It gives no answer
 // unless both nodes know their cluster's id, because the other node may belong to another cluster.
-func (m *memberCheck) handleMember(ctx context.Context, req *BelongingRequest) (*BelongingResponse, error) {
+func (m *memberCheck) handleMember(ctx context.Context, req *MemberCheckRequest) (*MemberCheckResponse, error) {
 	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
 	if !m.consensus.isLeader() || m.clusterID() == "" || calls.MayBeForeign(ctx) {
 		_, address := m.consensus.leader()
-		return &BelongingResponse{LeaderAddress: address}, nil
+		return &MemberCheckResponse{LeaderAddress: address}, nil
 	}
 	index, err := m.confirm(ctx)
 	if err == nil {
@@ -175,11 +175,11 @@ func (m *memberCheck) handleMember(ctx context.Context, req *BelongingRequest) (
 	}
 	if err != nil {
 		m.logger.Debug("membership check rejected: leadership is not confirmed", "id", req.GetId(), "error", err)
-		return &BelongingResponse{}, nil
+		return &MemberCheckResponse{}, nil
 	}
 	_, servers := m.configuration.committed()
 	if _, in := find(servers, req.GetId()); in {
-		return &BelongingResponse{Certain: true, Member: true}, nil
+		return &MemberCheckResponse{Certain: true, Member: true}, nil
 	}
 	// Handshakes compare only members. This leader has applied all that was committed before the node asked.
 	ours := m.spans()
@@ -190,7 +190,7 @@ func (m *memberCheck) handleMember(ctx context.Context, req *BelongingRequest) (
 	if lacks > 0 {
 		m.logger.Error(lostChangesWarning, "id", req.GetId(), "index", lacks)
 	}
-	return &BelongingResponse{Certain: true, Lacks: lacks}, nil
+	return &MemberCheckResponse{Certain: true, Lacks: lacks}, nil
 }
 
 // updateAddress has the leader take over this node's address if that has changed. It

@@ -17,7 +17,7 @@ import (
 // if the change would cost the quorum, ErrUnavailable if nothing was changed, and
 // ErrUnknown if the outcome is unknown. Each call can be repeated.
 type Membership struct {
-	belonging
+	clusterIdentity
 	self      string
 	life      *lifetime
 	consensus interface {

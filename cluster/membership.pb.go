@@ -298,8 +298,8 @@ func (x *MembershipResponse) GetCommitIndex() uint64 {
 	return 0
 }
 
-// BelongingRequest asks whether a node is a member.
-type BelongingRequest struct {
+// MemberCheckRequest asks whether a node is a member.
+type MemberCheckRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Id        string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	TimeoutMs uint64                 `protobuf:"varint,2,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
@@ -309,20 +309,20 @@ type BelongingRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *BelongingRequest) Reset() {
-	*x = BelongingRequest{}
+func (x *MemberCheckRequest) Reset() {
+	*x = MemberCheckRequest{}
 	mi := &file_cluster_membership_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *BelongingRequest) String() string {
+func (x *MemberCheckRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*BelongingRequest) ProtoMessage() {}
+func (*MemberCheckRequest) ProtoMessage() {}
 
-func (x *BelongingRequest) ProtoReflect() protoreflect.Message {
+func (x *MemberCheckRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_cluster_membership_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -334,33 +334,33 @@ func (x *BelongingRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use BelongingRequest.ProtoReflect.Descriptor instead.
-func (*BelongingRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use MemberCheckRequest.ProtoReflect.Descriptor instead.
+func (*MemberCheckRequest) Descriptor() ([]byte, []int) {
 	return file_cluster_membership_proto_rawDescGZIP(), []int{2}
 }
 
-func (x *BelongingRequest) GetId() string {
+func (x *MemberCheckRequest) GetId() string {
 	if x != nil {
 		return x.Id
 	}
 	return ""
 }
 
-func (x *BelongingRequest) GetTimeoutMs() uint64 {
+func (x *MemberCheckRequest) GetTimeoutMs() uint64 {
 	if x != nil {
 		return x.TimeoutMs
 	}
 	return 0
 }
 
-func (x *BelongingRequest) GetSpans() []*TermSpan {
+func (x *MemberCheckRequest) GetSpans() []*TermSpan {
 	if x != nil {
 		return x.Spans
 	}
 	return nil
 }
 
-type BelongingResponse struct {
+type MemberCheckResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Whether the answer counts: it is a leader's, which has proven that it leads.
 	Certain bool `protobuf:"varint,1,opt,name=certain,proto3" json:"certain,omitempty"`
@@ -374,20 +374,20 @@ type BelongingResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *BelongingResponse) Reset() {
-	*x = BelongingResponse{}
+func (x *MemberCheckResponse) Reset() {
+	*x = MemberCheckResponse{}
 	mi := &file_cluster_membership_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *BelongingResponse) String() string {
+func (x *MemberCheckResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*BelongingResponse) ProtoMessage() {}
+func (*MemberCheckResponse) ProtoMessage() {}
 
-func (x *BelongingResponse) ProtoReflect() protoreflect.Message {
+func (x *MemberCheckResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_cluster_membership_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -399,33 +399,33 @@ func (x *BelongingResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use BelongingResponse.ProtoReflect.Descriptor instead.
-func (*BelongingResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use MemberCheckResponse.ProtoReflect.Descriptor instead.
+func (*MemberCheckResponse) Descriptor() ([]byte, []int) {
 	return file_cluster_membership_proto_rawDescGZIP(), []int{3}
 }
 
-func (x *BelongingResponse) GetCertain() bool {
+func (x *MemberCheckResponse) GetCertain() bool {
 	if x != nil {
 		return x.Certain
 	}
 	return false
 }
 
-func (x *BelongingResponse) GetMember() bool {
+func (x *MemberCheckResponse) GetMember() bool {
 	if x != nil {
 		return x.Member
 	}
 	return false
 }
 
-func (x *BelongingResponse) GetLeaderAddress() string {
+func (x *MemberCheckResponse) GetLeaderAddress() string {
 	if x != nil {
 		return x.LeaderAddress
 	}
 	return ""
 }
 
-func (x *BelongingResponse) GetLacks() uint64 {
+func (x *MemberCheckResponse) GetLacks() uint64 {
 	if x != nil {
 		return x.Lacks
 	}
@@ -745,13 +745,13 @@ const file_cluster_membership_proto_rawDesc = "" +
 	"\x12OUTCOME_NOT_LEADER\x10\x02\x12\x18\n" +
 	"\x14OUTCOME_NO_SUCH_NODE\x10\x03\x12\x13\n" +
 	"\x0fOUTCOME_REFUSED\x10\x04\x12\x13\n" +
-	"\x0fOUTCOME_UNKNOWN\x10\x05\"v\n" +
-	"\x10BelongingRequest\x12\x0e\n" +
+	"\x0fOUTCOME_UNKNOWN\x10\x05\"x\n" +
+	"\x12MemberCheckRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\x02 \x01(\x04R\ttimeoutMs\x123\n" +
-	"\x05spans\x18\x03 \x03(\v2\x1d.floeberg.cluster.v1.TermSpanR\x05spans\"\x82\x01\n" +
-	"\x11BelongingResponse\x12\x18\n" +
+	"\x05spans\x18\x03 \x03(\v2\x1d.floeberg.cluster.v1.TermSpanR\x05spans\"\x84\x01\n" +
+	"\x13MemberCheckResponse\x12\x18\n" +
 	"\acertain\x18\x01 \x01(\bR\acertain\x12\x16\n" +
 	"\x06member\x18\x02 \x01(\bR\x06member\x12%\n" +
 	"\x0eleader_address\x18\x03 \x01(\tR\rleaderAddress\x12\x14\n" +
@@ -802,8 +802,8 @@ var file_cluster_membership_proto_goTypes = []any{
 	(MembershipResponse_Outcome)(0), // 1: floeberg.cluster.v1.MembershipResponse.Outcome
 	(*MembershipRequest)(nil),       // 2: floeberg.cluster.v1.MembershipRequest
 	(*MembershipResponse)(nil),      // 3: floeberg.cluster.v1.MembershipResponse
-	(*BelongingRequest)(nil),        // 4: floeberg.cluster.v1.BelongingRequest
-	(*BelongingResponse)(nil),       // 5: floeberg.cluster.v1.BelongingResponse
+	(*MemberCheckRequest)(nil),      // 4: floeberg.cluster.v1.MemberCheckRequest
+	(*MemberCheckResponse)(nil),     // 5: floeberg.cluster.v1.MemberCheckResponse
 	(*OverviewRequest)(nil),         // 6: floeberg.cluster.v1.OverviewRequest
 	(*OverviewResponse)(nil),        // 7: floeberg.cluster.v1.OverviewResponse
 	(*MemberState)(nil),             // 8: floeberg.cluster.v1.MemberState
@@ -812,7 +812,7 @@ var file_cluster_membership_proto_goTypes = []any{
 var file_cluster_membership_proto_depIdxs = []int32{
 	0, // 0: floeberg.cluster.v1.MembershipRequest.kind:type_name -> floeberg.cluster.v1.MembershipRequest.Kind
 	1, // 1: floeberg.cluster.v1.MembershipResponse.outcome:type_name -> floeberg.cluster.v1.MembershipResponse.Outcome
-	9, // 2: floeberg.cluster.v1.BelongingRequest.spans:type_name -> floeberg.cluster.v1.TermSpan
+	9, // 2: floeberg.cluster.v1.MemberCheckRequest.spans:type_name -> floeberg.cluster.v1.TermSpan
 	8, // 3: floeberg.cluster.v1.OverviewResponse.members:type_name -> floeberg.cluster.v1.MemberState
 	4, // [4:4] is the sub-list for method output_type
 	4, // [4:4] is the sub-list for method input_type

@@ -27,7 +27,7 @@ const maxAppendEntries = 64
 // Node is one member of the cluster. It makes, starts and stops its parts. Membership, Verifier and KeyRotation have
 // the methods for operators.
 type Node struct {
-	belonging
+	clusterIdentity
 	*Membership
 	*Verifier
 	*KeyRotation

@@ -22,7 +22,7 @@ func newNode(opts *Options, machine Machine) *Node {
 		resigned: wake.NewSignal(),
 	}
 	n.configuration, n.catchUp = newConfiguration(), &catchUp{machine: machine}
-	n.belonging = belonging{clusterID: n.identity.clusterID, inCluster: n.consensus.inCluster}
+	n.clusterIdentity = clusterIdentity{clusterID: n.identity.clusterID, inCluster: n.consensus.inCluster}
 	return n
 }
 
@@ -63,11 +63,11 @@ func (n *Node) makeParts(streams *raftStreams) {
 		threshold: o.SnapshotThreshold, trailing: o.TrailingLogs, logBytes: o.LogBytes, interval: o.SnapshotInterval,
 	}
 	n.Verifier = &Verifier{
-		belonging: n.belonging, self: o.ID, interval: o.VerifyInterval, life: n.life, consensus: n.consensus, machine: n.machine,
+		clusterIdentity: n.clusterIdentity, self: o.ID, interval: o.VerifyInterval, life: n.life, consensus: n.consensus, machine: n.machine,
 		caller: n.caller, logger: n.logger, log: n.store.Log(), stop: n.stopForGood,
 	}
 	n.KeyRotation = &KeyRotation{
-		belonging: n.belonging, self: o.ID, timeout: o.ProposeTimeout, consensus: n.consensus, keyring: n.gossip.Keys(),
+		clusterIdentity: n.clusterIdentity, self: o.ID, timeout: o.ProposeTimeout, consensus: n.consensus, keyring: n.gossip.Keys(),
 		list: n.peers.list, caller: n.caller, logger: n.logger,
 	}
 }
@@ -142,7 +142,7 @@ func (n *Node) makeMembership() {
 		changing:      make(chan struct{}, 1),
 	}
 	n.Membership = &Membership{
-		commitIndex: n.raft.CommitIndex, belonging: n.belonging, self: o.ID, life: n.life, consensus: n.consensus, caller: n.caller, change: changer.change,
+		commitIndex: n.raft.CommitIndex, clusterIdentity: n.clusterIdentity, self: o.ID, life: n.life, consensus: n.consensus, caller: n.caller, change: changer.change,
 		gossip: n.gossip, configuration: n.configuration, notJoined: n.joining.why,
 	}
 	n.autopilot = &autopilot{

@@ -8,25 +8,25 @@ import (
 
 // The node-to-node calls. Old and new programs share these paths.
 const (
-	pathBelonging  = "/cluster/v1/belonging"
-	pathHandshake  = "/cluster/v1/handshake"
-	pathHello      = "/cluster/v1/hello"
-	pathKeyring    = "/cluster/v1/keyring"
-	pathMembership = "/cluster/v1/membership"
-	pathOverview   = "/cluster/v1/overview"
-	pathPropose    = "/cluster/v1/propose"
-	pathReadIndex  = "/cluster/v1/read-index"
-	pathService    = "/cluster/v1/service"
-	pathStatus     = "/cluster/v1/status"
-	pathVerify     = "/cluster/v1/verify"
-	pathCondemn    = "/cluster/v1/condemn"
+	pathMemberCheck = "/cluster/v1/belonging"
+	pathHandshake   = "/cluster/v1/handshake"
+	pathHello       = "/cluster/v1/hello"
+	pathKeyring     = "/cluster/v1/keyring"
+	pathMembership  = "/cluster/v1/membership"
+	pathOverview    = "/cluster/v1/overview"
+	pathPropose     = "/cluster/v1/propose"
+	pathReadIndex   = "/cluster/v1/read-index"
+	pathService     = "/cluster/v1/service"
+	pathStatus      = "/cluster/v1/status"
+	pathVerify      = "/cluster/v1/verify"
+	pathCondemn     = "/cluster/v1/condemn"
 )
 
 // serveCalls begins to answer the calls of other nodes.
 func (n *Node) serveCalls() *calls.Server {
 	s := calls.NewServer(n.ClusterID, n.opts.Logger, n.opts.Tracer)
 	s.CalledBy = n.succession.calledBy
-	calls.Handle(s, pathBelonging, n.memberCheck.handleMember)
+	calls.Handle(s, pathMemberCheck, n.memberCheck.handleMember)
 	calls.Handle(s, pathHandshake, n.handshakes.handleHandshake)
 	calls.Handle(s, pathHello, n.joining.handleHello)
 	calls.Handle(s, pathKeyring, n.handleKeyring)

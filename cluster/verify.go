@@ -99,7 +99,7 @@ func (v *Verification) node(id string) *NodeVerification {
 
 // Verifier compares the states of all members, and stops a node whose state is wrong.
 type Verifier struct {
-	belonging
+	clusterIdentity
 	self      string
 	interval  time.Duration // between the leader's comparisons
 	life      *lifetime
