@@ -66,8 +66,8 @@ func (f *fileAccess) identity(t *catalog.Table) string {
 	return out
 }
 
-// handout describes credentials for the files of a table in the audit log.
-type handout struct {
+// credentialAudit describes credentials for the files of a table in the audit log.
+type credentialAudit struct {
 	Access    authz.Access `json:"access"`
 	Locations []string     `json:"locations"`
 	ID        string       `json:"id,omitempty"`
@@ -108,7 +108,7 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 	if err != nil {
 		return nil, err
 	}
-	given := handout{Access: f.permissions, Locations: issued.Locations, ID: issued.ID}
+	given := credentialAudit{Access: f.permissions, Locations: issued.Locations, ID: issued.ID}
 	if !issued.Write {
 		given.Access = authz.AccessRead
 	}

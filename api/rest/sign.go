@@ -141,11 +141,11 @@ func (a *api) sign(ctx context.Context, c *serve.Call, req *access.SignRequest, 
 	if err != nil {
 		return nil, err
 	}
-	return signed, a.recordSigning(ctx, c, handout{Access: needed, Locations: locations})
+	return signed, a.recordSigning(ctx, c, credentialAudit{Access: needed, Locations: locations})
 }
 
 // recordSigning writes one record for all signatures that a caller gets for a table in a period.
-func (a *api) recordSigning(ctx context.Context, c *serve.Call, given handout) error {
+func (a *api) recordSigning(ctx context.Context, c *serve.Call, given credentialAudit) error {
 	key := strings.Join(append([]string{c.Principal.ID, string(given.Access)}, given.Locations...), "\x00")
 	if last, ok := a.signings.GetIfPresent(key); ok && time.Since(last) < signingPeriod {
 		return nil
