@@ -239,7 +239,7 @@ func TestFilterOlderRecords(t *testing.T) {
 }
 
 // A mistake in a filter never looks like a log in which nothing has happened.
-func TestMistakesInAuditFilters(t *testing.T) {
+func TestErrorsInAuditFilters(t *testing.T) {
 	t.Parallel()
 	_, h := auditNode(t, logs{"n1": openLog(t, "n1")})
 	for status, cases := range map[int]map[string]string{

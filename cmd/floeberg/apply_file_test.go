@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestApplyReportsMistakesWithTheirLine(t *testing.T) {
+func TestApplyReportsErrorsWithTheirLine(t *testing.T) {
 	t.Parallel()
 	n := serveInProcess(t)
 	n.runAll(t, "key create old", "key revoke old --yes")

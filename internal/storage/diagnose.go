@@ -6,21 +6,21 @@ import (
 	"strings"
 )
 
-// Mistake is a failure that a wrong setting usually causes.
-type Mistake struct {
+// ConfigError is a failure that a wrong setting usually causes.
+type ConfigError struct {
 	Cause error
 	Fix   string
 }
 
 // Error returns the cause and the fix.
-func (m *Mistake) Error() string { return strings.TrimSuffix(m.Cause.Error(), ".") + "; " + m.Fix }
+func (m *ConfigError) Error() string { return strings.TrimSuffix(m.Cause.Error(), ".") + "; " + m.Fix }
 
 // Unwrap returns the cause.
-func (m *Mistake) Unwrap() error { return m.Cause }
+func (m *ConfigError) Unwrap() error { return m.Cause }
 
 // Diagnose returns the short cause and the fix of an error that a wrong setting usually causes, and else nothing.
 func Diagnose(err error) (cause, fix string) {
-	if m, ok := errors.AsType[*Mistake](err); ok {
+	if m, ok := errors.AsType[*ConfigError](err); ok {
 		return strings.TrimSuffix(m.Cause.Error(), "."), m.Fix
 	}
 	if unreached, ok := errors.AsType[*net.OpError](err); ok {

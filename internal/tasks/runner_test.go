@@ -197,7 +197,7 @@ func TestEndedTasksVanish(t *testing.T) {
 	})
 }
 
-func TestMistakesOfTheCaller(t *testing.T) {
+func TestErrorsOfTheCaller(t *testing.T) {
 	t.Parallel()
 	queue := tasks.NewQueue(&ledger.Ledger{}, "")
 	queue.Register(quick)

@@ -57,7 +57,7 @@ func readPolicies(cmd *cobra.Command, on place, section value) *policies {
 		if problems, ok := cedar.IsInvalid(err); ok {
 			err = out.errorAt(&problems[0].Line, problems[0].Message)
 		}
-		f.mistakes = append(f.mistakes, err)
+		f.errs = append(f.errs, err)
 	}
 	return &out
 }

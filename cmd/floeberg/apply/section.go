@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// maxMistakes is the number of mistakes that one error lists.
-const maxMistakes = 10
+// maxErrors is the number of mistakes that one error lists.
+const maxErrors = 10
 
 // section is the wanted state of a place.
 type section struct {
@@ -56,8 +56,8 @@ func readFiles(cmd *cobra.Command, paths []string) (all []*section, _ error) {
 			}
 			all = append(all, s)
 		}
-		if len(f.mistakes) > 0 {
-			return nil, errors.Join(f.mistakes[:min(len(f.mistakes), maxMistakes)]...)
+		if len(f.errs) > 0 {
+			return nil, errors.Join(f.errs[:min(len(f.errs), maxErrors)]...)
 		}
 	}
 	slices.SortFunc(all, func(a, b *section) int { return a.compare(b.place) })

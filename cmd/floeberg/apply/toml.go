@@ -20,8 +20,8 @@ import (
 type file struct {
 	name, text string
 	// offsets has the position of each key and list item, by value.path.
-	offsets  map[string]int
-	mistakes []error
+	offsets map[string]int
+	errs    []error
 }
 
 // value is a part of a file. Its methods record a mistake if it has the wrong type.
@@ -103,7 +103,7 @@ func (v value) errorf(format string, args ...any) error {
 }
 
 func (v value) refuse(format string, args ...any) {
-	v.file.mistakes = append(v.file.mistakes, v.errorf(format, args...))
+	v.file.errs = append(v.file.errs, v.errorf(format, args...))
 }
 
 func as[T any](v value, expected string) T {

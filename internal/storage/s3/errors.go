@@ -29,13 +29,13 @@ func classify(err error) error {
 	case "NoSuchKey", "NoSuchVersion":
 		return storage.ErrNotFound
 	case "NoSuchBucket":
-		return &storage.Failure{Kind: storage.ErrDenied, Cause: &storage.Mistake{Cause: errors.New("the bucket does not exist"), Fix: "create it, or correct its name"}}
+		return &storage.Failure{Kind: storage.ErrDenied, Cause: &storage.ConfigError{Cause: errors.New("the bucket does not exist"), Fix: "create it, or correct its name"}}
 	case "SignatureDoesNotMatch":
-		return &storage.Failure{Kind: storage.ErrDenied, Cause: &storage.Mistake{Cause: cause, Fix: "correct the secret access key (s3-secret-access-key, or the warehouse's credentials)"}}
+		return &storage.Failure{Kind: storage.ErrDenied, Cause: &storage.ConfigError{Cause: cause, Fix: "correct the secret access key (s3-secret-access-key, or the warehouse's credentials)"}}
 	case "InvalidAccessKeyId":
-		return &storage.Failure{Kind: storage.ErrDenied, Cause: &storage.Mistake{Cause: cause, Fix: "correct the access key id (s3-access-key-id, or the warehouse's credentials)"}}
+		return &storage.Failure{Kind: storage.ErrDenied, Cause: &storage.ConfigError{Cause: cause, Fix: "correct the access key id (s3-access-key-id, or the warehouse's credentials)"}}
 	case "RequestTimeTooSkewed":
-		return &storage.Failure{Kind: storage.ErrDenied, Cause: &storage.Mistake{Cause: cause, Fix: "synchronize the clocks of this machine and the store"}}
+		return &storage.Failure{Kind: storage.ErrDenied, Cause: &storage.ConfigError{Cause: cause, Fix: "synchronize the clocks of this machine and the store"}}
 	case "PreconditionFailed":
 		return &storage.Failure{Kind: storage.ErrExists, Cause: storage.ErrTaken}
 	case "KeyTooLongError", "KeyTooLong", "InvalidURI", "XMinioInvalidObjectName":
@@ -52,7 +52,7 @@ func classify(err error) error {
 		return &storage.Failure{Kind: storage.ErrUnavailable, Cause: fmt.Errorf("%w: %w", storage.ErrConflict, cause), Retry: true}
 	case "AuthorizationHeaderMalformed", "InvalidRegion":
 		// With the bucket's region in the answer, the library corrects the next request.
-		return &storage.Failure{Kind: storage.ErrDenied, Cause: &storage.Mistake{Cause: cause, Fix: "set the bucket's region (s3-region)"}, Retry: response.Region != ""}
+		return &storage.Failure{Kind: storage.ErrDenied, Cause: &storage.ConfigError{Cause: cause, Fix: "set the bucket's region (s3-region)"}, Retry: response.Region != ""}
 	case "MethodNotAllowed":
 		return &storage.Failure{Kind: storage.ErrDenied, Cause: cause}
 	case "NotImplemented":
@@ -68,16 +68,16 @@ func classify(err error) error {
 // explainTLS shortens the error of a failed handshake with S3 or its STS, and adds the fix. It returns nil for others.
 func explainTLS(err error) error {
 	if cause, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
-		return &storage.Mistake{Cause: cause, Fix: "set s3-ca to the file of the CA that signed the store's certificate (floeberg init: --store-ca)"}
+		return &storage.ConfigError{Cause: cause, Fix: "set s3-ca to the file of the CA that signed the store's certificate (floeberg init: --store-ca)"}
 	}
 	if cause, ok := errors.AsType[x509.HostnameError](err); ok {
-		return &storage.Mistake{Cause: cause, Fix: "use a name from the store's certificate in the endpoint (s3-endpoint, s3-sts-endpoint)"}
+		return &storage.ConfigError{Cause: cause, Fix: "use a name from the store's certificate in the endpoint (s3-endpoint, s3-sts-endpoint)"}
 	}
 	if cause, ok := errors.AsType[x509.CertificateInvalidError](err); ok {
-		return &storage.Mistake{Cause: cause, Fix: "check this machine's clock, and renew the store's certificate or the one in s3-ca"}
+		return &storage.ConfigError{Cause: cause, Fix: "check this machine's clock, and renew the store's certificate or the one in s3-ca"}
 	}
 	if errors.Is(err, http.ErrSchemeMismatch) {
-		return &storage.Mistake{Cause: http.ErrSchemeMismatch, Fix: "enable TLS in the store, or start the endpoint with http://"}
+		return &storage.ConfigError{Cause: http.ErrSchemeMismatch, Fix: "enable TLS in the store, or start the endpoint with http://"}
 	}
 	return nil
 }

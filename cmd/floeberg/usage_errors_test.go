@@ -87,7 +87,7 @@ func newCertificate(t *testing.T) string {
 }
 
 // Each typical mistake of a manual installation is named with its fix.
-func TestInstallationMistakes(t *testing.T) {
+func TestInstallationErrors(t *testing.T) {
 	t.Parallel()
 	store := startPrivateStore(t)
 	online := func(more ...string) []string {
