@@ -123,8 +123,8 @@ func (b *boundBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	if errors.Is(err, io.EOF) {
 		b.ended = true
-		if mend := b.setDeadline(time.Time{}); mend != nil {
-			return n, mend
+		if fix := b.setDeadline(time.Time{}); fix != nil {
+			return n, fix
 		}
 	}
 	return n, err

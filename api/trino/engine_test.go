@@ -93,7 +93,7 @@ func TestFiltersOfAMissingTableFailTheQuery(t *testing.T) {
 	l.request("rows", "ann", object{"operation": "GetRowFilters", "resource": on("lake/sales/gone")}).Want(t, l.handler, 400)
 }
 
-func TestWrongAddressesNameTheMend(t *testing.T) {
+func TestWrongAddressesNameTheFix(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)
 	for _, tc := range []struct{ query, address, operation, want string }{

@@ -87,10 +87,10 @@ func (n *fakeState) view(ctx context.Context) (*state.View, error) {
 	return state.NewView(copied, 1, n.timeMs, func() { n.open.Add(-1) }), nil
 }
 
-func newKeys(t *testing.T, local, current *fakeState, mend ...func(*authn.Options)) *authn.Keys {
+func newKeys(t *testing.T, local, current *fakeState, fix ...func(*authn.Options)) *authn.Keys {
 	t.Helper()
 	opts := authn.Options{Local: local.view, MonotonicView: local.view, Current: current.view, NowMs: func() uint64 { return 1000 }}
-	for _, f := range mend {
+	for _, f := range fix {
 		f(&opts)
 	}
 	keys, err := authn.NewKeys(opts)

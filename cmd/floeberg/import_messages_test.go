@@ -8,7 +8,7 @@ import (
 )
 
 // A repetition can't mend a wrong argument, so its error does not ask for one.
-func TestImportNamesTheMendOfAWrongArgument(t *testing.T) {
+func TestImportNamesTheFixOfAWrongArgument(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)
 	list := strings.TrimPrefix(l.list(l.table("orders"))[1], "file://")

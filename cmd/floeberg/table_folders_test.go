@@ -32,11 +32,11 @@ func TestVerifyGivesTheCommandThatAddsAFolder(t *testing.T) {
 
 	n.says(t, exitFailed, "table verify --all", hive, "1 of 1 tables", "--add")
 	stdout, stderr := n.run(t, exitFailed, "table", "verify", "a.t")
-	_, mend, _ := strings.Cut(stderr, "run floeberg ")
-	if strings.Contains(stdout, "matches") || !strings.Contains(stdout, hive+"  2") || mend == "" {
+	_, fix, _ := strings.Cut(stderr, "run floeberg ")
+	if strings.Contains(stdout, "matches") || !strings.Contains(stdout, hive+"  2") || fix == "" {
 		t.Fatal(stdout, stderr)
 	}
-	n.says(t, exitDone, mend, hive, "added")
+	n.says(t, exitDone, fix, hive, "added")
 	n.says(t, exitDone, "table verify a.t", "matches")
 	n.says(t, exitDone, "table directories a.t --yes --release "+hive)
 	n.says(t, exitFailed, "table verify a.t", hive)

@@ -286,8 +286,8 @@ func TestNewBootstrapKeyAfterLockout(t *testing.T) {
 	same.must(t, 401, "GET", keysPath, "")
 	same.stop(t)
 
-	const mend = "fb_another_0123456789abcdef"
-	other := startReady(t, dir, flags{"bootstrap-key": mend})
+	const fix = "fb_another_0123456789abcdef"
+	other := startReady(t, dir, flags{"bootstrap-key": fix})
 	await.True(t, "the new key", func() bool { code, _ := other.try(t, "GET", keysPath, ""); return code == 200 })
 }
 

@@ -116,14 +116,14 @@ func TestVerifyAndRebuild(t *testing.T) {
 
 	var events int
 	s.log.ahead(func(tx *command.Transaction) { events = len(tx.Events) })
-	mended, err := b.RebuildTable(t.Context(), ledger.Change{}, "", id)
+	fixed, err := b.RebuildTable(t.Context(), ledger.Change{}, "", id)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(mended.Differences) != len(want) || mended.Revision <= good.Revision || events != 1 {
-		t.Errorf("%+v with %d events", mended, events)
+	if len(fixed.Differences) != len(want) || fixed.Revision <= good.Revision || events != 1 {
+		t.Errorf("%+v with %d events", fixed, events)
 	}
-	if got := verify(t, a, id); !got.Matches || got.Revision != mended.Revision {
+	if got := verify(t, a, id); !got.Matches || got.Revision != fixed.Revision {
 		t.Errorf("after it: %+v", got)
 	}
 	now := mustLoad(t, a, "ns", "t")

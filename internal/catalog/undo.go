@@ -45,9 +45,9 @@ func (h *History) Undo(ctx context.Context, ch ledger.Change, undo *UndoPlan, un
 
 // checkWhole refuses an undo that does less than was asked.
 func (p *UndoPlan) checkWhole() error {
-	const mend = "With --partial the undo leaves such objects out"
+	const fix = "With --partial the undo leaves such objects out"
 	if p.HiddenDrops {
-		return ledger.Refuse(ledger.KindUndoRefused, "Nothing was undone: others have dropped some objects, or moved them out of your sight. To bring a dropped one back, you need the permission LoadDropped. %s", mend)
+		return ledger.Refuse(ledger.KindUndoRefused, "Nothing was undone: others have dropped some objects, or moved them out of your sight. To bring a dropped one back, you need the permission LoadDropped. %s", fix)
 	}
 	i := slices.IndexFunc(p.Steps, func(s *UndoStep) bool { return s.Problem != "" })
 	if i < 0 && !p.selective {
@@ -57,7 +57,7 @@ func (p *UndoPlan) checkWhole() error {
 		return nil
 	}
 	s := p.Steps[i]
-	return ledger.Refuse(ledger.KindUndoRefused, "Nothing was undone: %s %s: %s. %s", s.Kind, s.Path(), cmp.Or(s.Problem, s.Skipped), mend)
+	return ledger.Refuse(ledger.KindUndoRefused, "Nothing was undone: %s %s: %s. %s", s.Kind, s.Path(), cmp.Or(s.Problem, s.Skipped), fix)
 }
 
 // checkAgreed refuses a step that the caller has not seen.

@@ -69,17 +69,17 @@ func TestParseTableRefuses(t *testing.T) {
 	}
 }
 
-func TestParseTableMends(t *testing.T) {
+func TestParseTableFixes(t *testing.T) {
 	t.Parallel()
 	// Some writers put null where Iceberg's readers want nothing or a map.
 	doc := string(readFile(t, "testdata/golden/metadata/v2_statistics_full.json"))
 	doc = strings.Replace(doc, `"ndv"`, `"\u006edv"`, 1)
-	mended := mustParse(t, []byte(strings.Replace(doc, `"type": "apache-datasketches-theta-v1"`, `"properties": null, "type": "x"`, 1)))
-	if !strings.Contains(string(mended.Document()), `{"type":"x"`) {
-		t.Fatalf("not the document that was meant: %s", mended.Document())
+	fixed := mustParse(t, []byte(strings.Replace(doc, `"type": "apache-datasketches-theta-v1"`, `"properties": null, "type": "x"`, 1)))
+	if !strings.Contains(string(fixed.Document()), `{"type":"x"`) {
+		t.Fatalf("not the document that was meant: %s", fixed.Document())
 	}
-	if strings.Contains(string(mended.Document()), "null") {
-		t.Errorf("null was kept: %s", mended.Document())
+	if strings.Contains(string(fixed.Document()), "null") {
+		t.Errorf("null was kept: %s", fixed.Document())
 	}
 }
 

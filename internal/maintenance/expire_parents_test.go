@@ -12,7 +12,7 @@ import (
 )
 
 // Another program has expired the parent of the only snapshot, so Flink's upserts fail, and nothing more expires.
-func TestExpiryMendsUpsertsWithoutExpiringMore(t *testing.T) {
+func TestExpiryFixesUpsertsWithoutExpiringMore(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {
 		list := l.write(l.location+"/metadata/snap-2.avro", manifesttest.List(2, nil))

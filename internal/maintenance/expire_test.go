@@ -396,7 +396,7 @@ func TestSkippedPartsKeepSnapshotsAndFiles(t *testing.T) {
 	}
 }
 
-func TestDamagedExpiredFileNamesItsMend(t *testing.T) {
+func TestDamagedExpiredFileNamesItsFix(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(_ *testing.T, l *lake) {
 		l.withoutDelay()

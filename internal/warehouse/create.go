@@ -63,7 +63,7 @@ func (w *Warehouses) Create(ctx context.Context, ch ledger.Change, q Create) (*I
 		if err := checkHostStyle(v, rec); err != nil {
 			return err
 		}
-		if err := CheckUpkeep(v, rec); err != nil {
+		if err := CheckMaintenance(v, rec); err != nil {
 			return err
 		}
 		if err := changeProperties(v, rec, q.Properties, nil); err != nil {
@@ -144,8 +144,8 @@ func checkHostStyle(v *state.View, rec *state.Warehouse) error {
 	return nil
 }
 
-// CheckUpkeep refuses a new warehouse with a purge delay or maintenance while older nodes would ignore them.
-func CheckUpkeep(v *state.View, rec *state.Warehouse) error {
+// CheckMaintenance refuses a new warehouse with a purge delay or maintenance while older nodes would ignore them.
+func CheckMaintenance(v *state.View, rec *state.Warehouse) error {
 	if rec.GetPurgeDelayMs() == 0 && rec.GetMaintenance() == "" {
 		return nil
 	}

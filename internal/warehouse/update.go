@@ -85,7 +85,7 @@ func (w *Warehouses) Update(ctx context.Context, ch ledger.Change, q Update) (*I
 		if q.AllowedRoots != nil {
 			next.AllowedRoots = allowed
 		}
-		if err := updateUpkeep(p, q, next); err != nil {
+		if err := updateMaintenance(p, q, next); err != nil {
 			return err
 		}
 		if err := updateClients(q, next); err != nil {
@@ -146,8 +146,8 @@ func (t *storeCheck) runForUpdate(ctx context.Context, q Update, rec, next *stat
 	return err
 }
 
-// updateUpkeep changes the settings of purges and maintenance in a record.
-func updateUpkeep(p *ledger.Plan, q Update, next *state.Warehouse) error {
+// updateMaintenance changes the settings of purges and maintenance in a record.
+func updateMaintenance(p *ledger.Plan, q Update, next *state.Warehouse) error {
 	if q.PurgeDelay != nil {
 		if err := ledger.RequireHistory(p.View); err != nil {
 			return err

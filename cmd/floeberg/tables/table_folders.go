@@ -101,8 +101,8 @@ func outsideLocations(folders []management.OutsideFolder) (locations []string) {
 	return locations
 }
 
-// mendOutside says how a table gets the folders of its outside files.
-func mendOutside(cmd *cobra.Command, name client.Name, folders []management.OutsideFolder) string {
+// fixForOutside says how a table gets the folders of its outside files.
+func fixForOutside(cmd *cobra.Command, name client.Name, folders []management.OutsideFolder) string {
 	var steps []string
 	var add string
 	for _, f := range folders {

@@ -142,7 +142,7 @@ func verifyOne(cmd *cobra.Command, r verifier, name client.Name) error {
 	case v.Problem != nil:
 		return fmt.Errorf("%s can't be compared with its metadata file", name)
 	case len(v.OutsideFolders) > 0:
-		return fmt.Errorf("clients get no access to some files of %s: %s", name, mendOutside(cmd, name, v.OutsideFolders))
+		return fmt.Errorf("clients get no access to some files of %s: %s", name, fixForOutside(cmd, name, v.OutsideFolders))
 	case !v.Matches:
 		return fmt.Errorf("%s differs from its metadata file", name)
 	}

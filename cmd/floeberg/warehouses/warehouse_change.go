@@ -92,13 +92,13 @@ func warehouseCreateCommand(connect cli.Connect) *cobra.Command {
 		if *root == "" {
 			return cli.Usagef("--root is required: the storage location of the tables, such as s3://lake/%s (see %s --help)", args[0], cmd.CommandPath())
 		}
-		var upkeep management.UpdateWarehouse
-		err := given.setUpkeep(cmd.Flags(), &upkeep)
+		var maintenance management.UpdateWarehouse
+		err := given.setMaintenance(cmd.Flags(), &maintenance)
 		if err != nil {
 			return err
 		}
 		if *given.recommended {
-			Recommend(&upkeep, &management.Warehouse{})
+			Recommend(&maintenance, &management.Warehouse{})
 		}
 		body := management.CreateWarehouse{
 			Name: args[0], Root: usertext.LocalLocation(*root), AllowedRoots: locations(*given.allowed),
@@ -106,7 +106,7 @@ func warehouseCreateCommand(connect cli.Connect) *cobra.Command {
 			STSEndpoint: *given.stsEndpoint, STSRole: *given.stsRole, STSExternalID: *given.stsExternalID,
 			Delegation: management.Delegation(*given.delegation), ShareCredentials: *given.share,
 			ServerPlanning: *given.planning, MaxFormatVersion: *given.maxFormat,
-			PurgeDelaySeconds: *cmp.Or(upkeep.PurgeDelaySeconds, new(jsonbody.Integer)), Maintenance: upkeep.Maintenance, Properties: upkeep.Properties,
+			PurgeDelaySeconds: *cmp.Or(maintenance.PurgeDelaySeconds, new(jsonbody.Integer)), Maintenance: maintenance.Maintenance, Properties: maintenance.Properties,
 		}
 		if body.ClientDefaults, err = cli.KeyValues("client-default", *given.defaults); err != nil {
 			return err
@@ -166,7 +166,7 @@ be dropped afterwards.
 		body.ServerPlanning = cli.Changed(flags, "server-planning", given.planning)
 		body.MaxFormatVersion = cli.Changed(flags, "max-format-version", given.maxFormat)
 		body.ReadOnly = cli.Changed(flags, "read-only", readOnly)
-		if err := given.setUpkeep(flags, &body); err != nil {
+		if err := given.setMaintenance(flags, &body); err != nil {
 			return err
 		}
 		body.MaintenanceEngine = cli.Changed(flags, "maintenance-engine", engine)

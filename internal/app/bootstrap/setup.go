@@ -261,7 +261,7 @@ func (s *Setup) createWarehouse(ctx context.Context) error {
 			if found = rec != nil; found {
 				return s.openStore(ctx, rec)
 			}
-			if err := warehouse.CheckUpkeep(v, first); err != nil {
+			if err := warehouse.CheckMaintenance(v, first); err != nil {
 				return err
 			}
 			value, _, err := v.Get(state.WarehousesChangedKey())

@@ -7,7 +7,7 @@ import (
 )
 
 // lookalikes are characters that word processors, chats and web pages put in place of ASCII.
-var lookalikes = []struct{ characters, name, plain, mend string }{
+var lookalikes = []struct{ characters, name, plain, fix string }{
 	{"\u00a0\u2007\u202f", "a no-break space", " ", "type a plain space, or remove it"},
 	{"\u2002\u2003\u2009\u3000", "a typographic space", " ", "type a plain space, or remove it"},
 	{"\u00ad\u200b\u200e\u200f\u2060\ufeff", "an invisible character", "", "remove it"},
@@ -22,7 +22,7 @@ func Lookalike(text string) error {
 	for _, r := range text {
 		for _, l := range lookalikes {
 			if strings.ContainsRune(l.characters, r) {
-				return fmt.Errorf("has %s (%U): %s", l.name, r, l.mend)
+				return fmt.Errorf("has %s (%U): %s", l.name, r, l.fix)
 			}
 		}
 	}

@@ -41,14 +41,14 @@ func PlanErasure(ctx context.Context, store Store, t *iceberg.Table, anyEquality
 	if err := p.walk(ctx, func(v *visited) error {
 		uses.visit(v)
 		for i := range v.files {
-			kept = Gravest(kept, v.files[i].kept)
+			kept = MostSevere(kept, v.files[i].kept)
 		}
 		return p.visit(v)
 	}); err != nil {
 		return e, err
 	}
 	p.smallBytes = 0 // No file is rewritten for its size.
-	if kept = Gravest(kept, p.findDropped(ctx, e.isDropped)); isFailure(kept) {
+	if kept = MostSevere(kept, p.findDropped(ctx, e.isDropped)); isFailure(kept) {
 		return e, kept
 	}
 	e.Groups, err = p.groups(ctx, uses)
@@ -60,7 +60,7 @@ func PlanErasure(ctx context.Context, store Store, t *iceberg.Table, anyEquality
 			e.leaving[f.File.Path] = true
 		}
 	}
-	return e, Gravest(kept, err)
+	return e, MostSevere(kept, err)
 }
 
 func (c *candidate) hasDeletedData() bool {
@@ -80,7 +80,7 @@ func (p *planner) findDropped(ctx context.Context, isDropped func(id int) bool) 
 		}
 		return nil
 	})
-	return cmp.Or(err, Gravest(refusals...))
+	return cmp.Or(err, MostSevere(refusals...))
 }
 
 // CleanManifests follows the commits of the groups. It returns a snapshot whose manifests have no values of removed files.

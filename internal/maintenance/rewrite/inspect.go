@@ -30,7 +30,7 @@ func (p *planner) inspect(ctx context.Context, files []*candidate) (fit []*candi
 		return nil, err
 	}
 	for _, f := range files {
-		if err = Gravest(err, f.refused); f.refused == nil {
+		if err = MostSevere(err, f.refused); f.refused == nil {
 			fit = append(fit, f)
 		}
 	}
@@ -49,7 +49,7 @@ func (p *planner) inspectFile(ctx context.Context, f *candidate) error {
 		}
 		opened = p.inspector.Inspect(ctx, &file, f.keys)
 	}
-	return Gravest(p.checkEntry(f), opened)
+	return MostSevere(p.checkEntry(f), opened)
 }
 
 // checkEntry returns the refusals that follow from the manifests.

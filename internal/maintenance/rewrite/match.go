@@ -41,7 +41,7 @@ func (p *planner) matchKeys(ctx context.Context, files []*candidate) error {
 		return err
 	}
 	for i, m := range matches {
-		if fit[i].matched, fit[i].refused, kept = m.Deleted, m.Refused, Gravest(kept, m.Refused); m.Deleted != nil {
+		if fit[i].matched, fit[i].refused, kept = m.Deleted, m.Refused, MostSevere(kept, m.Refused); m.Deleted != nil {
 			m.Deleted.RunOptimize()
 			p.matchedBytes += int64(m.Deleted.GetSizeInBytes())
 		}

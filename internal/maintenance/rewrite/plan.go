@@ -44,7 +44,7 @@ func (p *planner) groups(ctx context.Context, uses *deleteUses) ([]Group, error)
 	}
 	var kept error
 	for _, files := range p.candidates {
-		if kept = Gravest(kept, p.planPartition(ctx, files)); isFailure(kept) {
+		if kept = MostSevere(kept, p.planPartition(ctx, files)); isFailure(kept) {
 			return nil, kept
 		}
 	}
@@ -69,7 +69,7 @@ func (p *planner) planPartition(ctx context.Context, files []*candidate) error {
 	}
 	for _, group := range p.choose(slices.Clone(files)) {
 		fit, err := p.inspect(ctx, group)
-		if kept, fit = Gravest(kept, err), worthRewriting(fit, minFilesLeft); fit != nil {
+		if kept, fit = MostSevere(kept, err), worthRewriting(fit, minFilesLeft); fit != nil {
 			p.rewriting = append(p.rewriting, p.newGroup(fit, false))
 		}
 	}
@@ -77,7 +77,7 @@ func (p *planner) planPartition(ctx context.Context, files []*candidate) error {
 	if fit != nil {
 		p.keeping = append(p.keeping, p.newGroup(fit, true))
 	}
-	return Gravest(kept, err)
+	return MostSevere(kept, err)
 }
 
 func checkCompactable(t *iceberg.Table) error {

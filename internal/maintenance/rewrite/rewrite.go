@@ -74,9 +74,9 @@ func unsafely(format string, args ...any) error {
 // isFailure reports whether an error is no refusal, so that a retry may succeed.
 func isFailure(err error) bool { return err != nil && !errors.Is(err, ErrRefused) }
 
-// Gravest returns the first of the errors that decide how a compaction ends. A failure comes before a risk for the
+// MostSevere returns the first of the errors that decide how a compaction ends. A failure comes before a risk for the
 // rows, and that before a mere refusal, after which an engine would get the whole table.
-func Gravest(errs ...error) (gravest error) {
+func MostSevere(errs ...error) (mostSevere error) {
 	rank := func(err error) int {
 		switch {
 		case err == nil:
@@ -89,11 +89,11 @@ func Gravest(errs ...error) (gravest error) {
 		return 3
 	}
 	for _, err := range errs {
-		if rank(err) > rank(gravest) {
-			gravest = err
+		if rank(err) > rank(mostSevere) {
+			mostSevere = err
 		}
 	}
-	return gravest
+	return mostSevere
 }
 
 // refusal turns an error about the content of a file into a refusal, because a retry would fail again.

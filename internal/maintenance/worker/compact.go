@@ -102,7 +102,7 @@ func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, fitForEng
 	case w.DryRun:
 		made = planned
 	default:
-		err = rewrite.Gravest(w.compactGroups(ctx, t, groups, &made), err)
+		err = rewrite.MostSevere(w.compactGroups(ctx, t, groups, &made), err)
 	}
 	if w.reportProgress(result, &made); result.Message == "" && err == nil {
 		report(result, "nothing to compact")
@@ -112,7 +112,7 @@ func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, fitForEng
 
 // compactGroups goes on after a group that is refused or void, and returns the gravest such reason. The groups that keep their
 // files get the last commit together, because equality deletes can apply to all of them.
-func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewrite.Group, made *progress) (gravest error) {
+func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewrite.Group, made *progress) (mostSevere error) {
 	pool := w.newCompactPool(t, groups)
 	defer pool.drain(ctx)
 	rewriting, cancel := context.WithCancel(ctx)
@@ -124,7 +124,7 @@ func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []r
 		if err != nil && !errors.Is(err, rewrite.ErrRefused) {
 			return cmp.Or(w.replace(ctx, done, made), err)
 		}
-		if gravest = rewrite.Gravest(gravest, err); c != nil {
+		if mostSevere = rewrite.MostSevere(mostSevere, err); c != nil {
 			done, bytes = append(done, c), bytes+c.Group.Before.Bytes
 		}
 		if i < len(groups)-1 && groups[i+1].KeepsFiles == g.KeepsFiles && (g.KeepsFiles || len(done) < commitGroups && bytes < commitBytes) {
@@ -134,9 +134,9 @@ func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []r
 		if err != nil && !errors.Is(err, rewrite.ErrConflict) {
 			return err
 		}
-		gravest, done, bytes = rewrite.Gravest(gravest, err), nil, 0
+		mostSevere, done, bytes = rewrite.MostSevere(mostSevere, err), nil, 0
 	}
-	return gravest
+	return mostSevere
 }
 
 // replace commits the groups that are still valid, and deletes the new files of the others.

@@ -48,12 +48,12 @@ func (p *compactPool) next(ctx context.Context) (*rewrite.Compacted, error) {
 		if err := p.worker.discard(ctx, a.uploaded); err != nil {
 			return nil, err
 		}
-		gravest := rewrite.Gravest(a.earlier, a.err)
+		mostSevere := rewrite.MostSevere(a.earlier, a.err)
 		g, more := a.group.Without(a.err)
 		if !more {
-			return nil, gravest
+			return nil, mostSevere
 		}
-		p.start(ctx, g, gravest)
+		p.start(ctx, g, mostSevere)
 	}
 }
 

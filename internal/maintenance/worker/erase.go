@@ -39,7 +39,7 @@ func (w *worker) rewriteAndCompact(ctx context.Context, t *table, fitForEngine b
 			return err
 		}
 	}
-	return rewrite.Gravest(incomplete, w.planAndCompact(ctx, t.meta, fitForEngine, alreadyCounted, result))
+	return rewrite.MostSevere(incomplete, w.planAndCompact(ctx, t.meta, fitForEngine, alreadyCounted, result))
 }
 
 // rewriteDeleted takes the deleted rows and dropped columns out of main, and has the node record a round of erasure.
@@ -57,7 +57,7 @@ func (w *worker) rewriteDeleted(ctx context.Context, t *table, replaced map[stri
 			}
 		}
 	} else {
-		err = rewrite.Gravest(w.compactGroups(ctx, t.meta, plan.Groups, &made), err)
+		err = rewrite.MostSevere(w.compactGroups(ctx, t.meta, plan.Groups, &made), err)
 	}
 	addCounts(result, made.data.before, made.data.after)
 	report(result, "%s %s with deleted rows or dropped columns", w.did("rewrote", "rewrite"), counted(made.data.before.Files, "data file"))

@@ -195,7 +195,7 @@ func (c *chaos) inject(l *load.Load, f fault, patient bool) {
 	must(c.t, f.begin(c.t.Context(), node))
 	endBurst()
 	hold(lasts)
-	c.mend()
+	c.repair()
 }
 
 // awaitReady waits until the cluster has recovered.
@@ -209,8 +209,8 @@ func (c *chaos) awaitProgress(l *load.Load) {
 	must(c.t, c.nodes.during(c.t, func() error { return l.AwaitProgress(trial.Context(c.t)) }))
 }
 
-// mend removes all faults except wrong clocks, and starts the nodes that have ended.
-func (c *chaos) mend() {
+// repair removes all faults except wrong clocks, and starts the nodes that have ended.
+func (c *chaos) repair() {
 	c.network.Heal()
 	for i, n := range c.Nodes {
 		c.nodes.disks[i].Set(disk.Faults{})

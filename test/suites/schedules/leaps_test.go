@@ -64,8 +64,8 @@ func (r *run) setTime() {
 	}
 }
 
-// mendTime returns why the time is not right after the operator's word; "" if it is. All clocks must be right.
-func (r *run) mendTime(leader *cluster.Node) string {
+// healTime returns why the time is not right after the operator's word; "" if it is. All clocks must be right.
+func (r *run) healTime(leader *cluster.Node) string {
 	if err := request(leader.SetTime); err != nil {
 		return "the time can't be set: " + err.Error()
 	}

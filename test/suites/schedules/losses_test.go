@@ -100,7 +100,7 @@ func (r *run) rollBackSeen() {
 	if len(r.matching(isUsed)) != 3 || !r.isCalm() {
 		return
 	}
-	r.mend()
+	r.restoreHealth()
 	nodes := r.shuffled(isRunning)
 	if !r.mayLose(nodes[0]) {
 		return

@@ -20,21 +20,21 @@ import (
 )
 
 const (
-	// mendingTime is how long a cluster without faults may take to become whole.
-	mendingTime = 2 * time.Minute
+	// healingTime is how long a cluster without faults may take to become whole.
+	healingTime = 2 * time.Minute
 	// leaderlessTime is how long the operator waits for a leader before a recovery.
 	leaderlessTime = 3 * time.Second
 )
 
-// await polls until missing returns "", and ends the schedule after mendingTime.
+// await polls until missing returns "", and ends the schedule after healingTime.
 func (r *run) await(what string, missing func() string) {
 	for began := time.Now(); ; r.pause(100 * time.Millisecond) {
 		why := missing()
 		if why == "" {
 			return
 		}
-		if time.Since(began) > mendingTime {
-			r.fatalf("waited %s for %s: %s", mendingTime, what, why)
+		if time.Since(began) > healingTime {
+			r.fatalf("waited %s for %s: %s", healingTime, what, why)
 		}
 	}
 }
@@ -46,8 +46,8 @@ func request(do func(context.Context) error) error {
 	return do(ctx)
 }
 
-// mend ends all faults, and demands a whole cluster.
-func (r *run) mend() {
+// restoreHealth ends all faults, and demands a whole cluster.
+func (r *run) restoreHealth() {
 	r.journal.step("mend", "network, disks and clocks; all nodes start")
 	for _, n := range r.nodes {
 		r.c.Heal(n.index)
@@ -134,7 +134,7 @@ func (r *run) repair(leader *node) string {
 			}
 		}
 	}
-	if why := r.mendTime(admin); why != "" {
+	if why := r.healTime(admin); why != "" {
 		return why
 	}
 	return r.verify(admin)
@@ -424,7 +424,7 @@ func (r *run) restore() {
 	}
 	r.model.update(func() { r.model.current = nil })
 	r.founders, r.restoring = 3, true
-	r.mend()
+	r.restoreHealth()
 	interruptions := r.random.IntN(3)
 	r.await("the end of the restore", func() string {
 		n := r.pick(isReady)

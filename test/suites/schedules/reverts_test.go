@@ -120,7 +120,7 @@ func (r *run) revertApart() {
 	if !r.isCalm() {
 		return
 	}
-	if r.mend(); slices.ContainsFunc(r.nodes, func(n *node) bool { return n.used && !r.isSound(n) }) {
+	if r.restoreHealth(); slices.ContainsFunc(r.nodes, func(n *node) bool { return n.used && !r.isSound(n) }) {
 		return
 	}
 	r.journal.step("images apart", "of all machines")
@@ -137,7 +137,7 @@ func (r *run) revertApart() {
 	for _, n := range r.nodes {
 		n.reverted = true
 	}
-	r.mend()
+	r.restoreHealth()
 	for _, n := range r.nodes {
 		n.reverted = false
 	}

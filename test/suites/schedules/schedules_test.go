@@ -150,7 +150,7 @@ func (r *run) play() {
 			r.checkReadyServes()
 		}
 	}
-	r.mend()
+	r.restoreHealth()
 }
 
 // pause lets time pass, and checks the nodes meanwhile. It ends the test after a violation.

@@ -18,7 +18,7 @@ type step struct {
 // families are the steps, in groups that a schedule has or lacks together. A schedule with few families gets deeper into
 // each of them. All schedules have the first.
 var families = [][]step{
-	{{3, (*run).crashSome}, {2, (*run).crashAndStart}, {1, (*run).stopOne}, {1, (*run).restartOne}, {6, (*run).startSome}, {1, (*run).mend}},
+	{{3, (*run).crashSome}, {2, (*run).crashAndStart}, {1, (*run).stopOne}, {1, (*run).restartOne}, {6, (*run).startSome}, {1, (*run).restoreHealth}},
 	{{2, (*run).cutOneWay}, {2, (*run).cutAllWays}, {3, (*run).partition}, {4, (*run).heal}},
 	{{2, (*run).jumpClocks}, {4, (*run).leapClocks}, {2, (*run).correctClocks}, {1, (*run).setTime}},
 	{{2, (*run).hangDisk}, {1, (*run).hangState}, {1, (*run).slowDisks}, {3, (*run).healDisks}},

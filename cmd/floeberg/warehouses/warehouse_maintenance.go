@@ -18,8 +18,8 @@ import (
 	"github.com/floeberg/floeberg/internal/inherit"
 )
 
-// setUpkeep adds the flags for purges, maintenance and properties to a request.
-func (f *warehouseFlags) setUpkeep(flags *pflag.FlagSet, body *management.UpdateWarehouse) error {
+// setMaintenance adds the flags for purges, maintenance and properties to a request.
+func (f *warehouseFlags) setMaintenance(flags *pflag.FlagSet, body *management.UpdateWarehouse) error {
 	body.PurgeDelaySeconds = cli.Changed(flags, "purge-delay", new(jsonbody.Integer(*f.purgeDelay/time.Second)))
 	body.Maintenance = cli.Changed(flags, "maintenance", f.maintenance)
 	change, err := cli.KeyChanges("property", *f.properties)

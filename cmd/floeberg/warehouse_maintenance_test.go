@@ -13,7 +13,7 @@ import (
 
 const week = 7 * 24 * 60 * 60
 
-func (n *served) wantUpkeep(t *testing.T, warehouse string, delaySeconds int64, maintenance string) {
+func (n *served) wantMaintenance(t *testing.T, warehouse string, delaySeconds int64, maintenance string) {
 	t.Helper()
 	var got management.Warehouse
 	if n.asJSON(t, &got, "warehouse", "show", warehouse); got.PurgeDelaySeconds != delaySeconds || got.Maintenance != maintenance {
@@ -21,10 +21,10 @@ func (n *served) wantUpkeep(t *testing.T, warehouse string, delaySeconds int64, 
 	}
 }
 
-func TestUpkeepOfTheFirstWarehouse(t *testing.T) {
+func TestMaintenanceOfTheFirstWarehouse(t *testing.T) {
 	t.Parallel()
 	n := serveInProcess(t, "warehouse-purge-delay", "7d", "warehouse-maintenance", "all")
-	n.wantUpkeep(t, "default", week, "all")
+	n.wantMaintenance(t, "default", week, "all")
 	n.says(t, exitDone, "namespace create a")
 	n.newTable(t, "a", "t")
 	n.says(t, exitDone, "table drop a.t --purge --yes")
@@ -32,31 +32,31 @@ func TestUpkeepOfTheFirstWarehouse(t *testing.T) {
 	n.says(t, exitDone, "table show a.t")
 }
 
-func TestUpkeepOfANewWarehouse(t *testing.T) {
+func TestMaintenanceOfANewWarehouse(t *testing.T) {
 	t.Parallel()
 	place := t.TempDir()
 	n := serveInProcess(t, "warehouse-locations", "file://"+place)
 	create := func(name string) string { return "warehouse create " + name + " --root " + filepath.Join(place, name) }
 	n.says(t, exitDone, create("plain"), "can't be undone", "off (small files")
-	n.wantUpkeep(t, "plain", 0, "off")
+	n.wantMaintenance(t, "plain", 0, "off")
 	n.says(t, exitDone, create("kept")+" --purge-delay 7d --maintenance all")
-	n.wantUpkeep(t, "kept", week, "all")
+	n.wantMaintenance(t, "kept", week, "all")
 	n.says(t, exitDone, create("partly")+" --maintenance expire,compact", "compact,expire (off: manifests, orphans)")
 	n.says(t, exitFailed, create("wrong")+" --maintenance some", "expected all, off or a list")
 	n.says(t, exitFailed, create("wrong")+" --purge-delay -1d", "0 or more")
 	n.says(t, exitFailed, "warehouse show wrong")
 
 	n.says(t, exitDone, create("good")+" --recommended --property gc.enabled=false", "gc.enabled=false", "codec=gzip")
-	n.wantUpkeep(t, "good", week, "all")
+	n.wantMaintenance(t, "good", week, "all")
 
 	n.consolePage(t, "/ui/warehouses/new", nil, " checked", `value="7d"`)
 	form := url.Values{"name": {"team"}, "root": {filepath.Join(place, "team")}, "recommended": {"yes"}, "purge_delay": {"a week"}}
 	n.consolePage(t, "/ui/warehouses/new", form, "purge delay: expected a duration", `value="a week"`)
 	form.Set("purge_delay", "7d")
 	n.consolePage(t, "/ui/warehouses/new", form, `value="7d"`, "codec=gzip")
-	n.wantUpkeep(t, "team", week, "all")
+	n.wantMaintenance(t, "team", week, "all")
 	n.consolePage(t, "/ui/warehouses/settings?name=team", url.Values{"purge_delay_shown": {"7d"}, "purge_delay": {""}}, "can't be undone")
-	n.wantUpkeep(t, "team", 0, "all")
+	n.wantMaintenance(t, "team", 0, "all")
 }
 
 func TestRecommendedSettings(t *testing.T) {
@@ -65,9 +65,9 @@ func TestRecommendedSettings(t *testing.T) {
 	const update = "warehouse update default --recommended"
 	n.says(t, exitDone, update+" --dry-run", "compression-codec", "nothing was changed")
 	n.says(t, exitUsage, update, "--yes")
-	n.wantUpkeep(t, "default", 2*week, "off")
+	n.wantMaintenance(t, "default", 2*week, "off")
 	n.says(t, exitDone, update+" --yes")
-	n.wantUpkeep(t, "default", 2*week, "all")
+	n.wantMaintenance(t, "default", 2*week, "all")
 	n.says(t, exitDone, "namespace create a")
 	n.newTable(t, "a", "t")
 	n.says(t, exitDone, "table show a.t", ".gz.metadata.json")
@@ -117,7 +117,7 @@ func TestPropertiesAreInherited(t *testing.T) {
 	n.says(t, exitFailed, "namespace create c --property gc.enabled=no", "true or false")
 	n.says(t, exitFailed, levels[0]+" --property owner=me", "don't inherit", name)
 	n.says(t, exitDone, levels[0]+" --property floeberg.maintenance=compact")
-	n.wantUpkeep(t, "default", 0, "compact")
+	n.wantMaintenance(t, "default", 0, "compact")
 }
 
 func TestMoveKeepsInheritedGCEnabled(t *testing.T) {
