@@ -123,7 +123,7 @@ func TestPolicyExamplesOfTheManual(t *testing.T) {
 		}
 		id, _, _ := strings.Cut(strings.TrimPrefix(block.Text, `@id("`), `"`)
 		if examplePermissions[id] == nil {
-			t.Fatalf("exampleRights lacks the example %q", id)
+			t.Fatalf("examplePermissions lacks the example %q", id)
 		}
 		text := strings.ReplaceAll(block.Text, "key-0123456789abcdef", s.keys["owner"].ID)
 		if id != "admin" {

@@ -35,9 +35,9 @@ var tested = map[string]string{
 
 	"warehouse":                 "internal/app TestWarehouseSettings",
 	"warehouse-name":            "internal/app TestWarehouseSettings",
-	"warehouse-purge-delay":     "cmd/floeberg TestUpkeepOfTheFirstWarehouse",
+	"warehouse-purge-delay":     "cmd/floeberg TestMaintenanceOfTheFirstWarehouse",
 	"warehouse-client-endpoint": "cmd/floeberg TestClientEndpointOfTheFirstWarehouse",
-	"warehouse-maintenance":     "cmd/floeberg TestUpkeepOfTheFirstWarehouse",
+	"warehouse-maintenance":     "cmd/floeberg TestMaintenanceOfTheFirstWarehouse",
 	"warehouse-locations":       "cmd/floeberg TestWarehouseCommands",
 	"allow-locations":           "internal/app TestWarehouseSettings",
 	"verify-metadata":           "internal/app TestVerifyMetadata",
@@ -107,7 +107,7 @@ var tested = map[string]string{
 
 	"tls-cert":          "internal/app TestTLS",
 	"tls-key":           "internal/app TestTLS",
-	"tls-client-ca":     "internal/app TestTLSClientAuthority",
+	"tls-client-ca":     "internal/app TestTLSClientCA",
 	"tls-client-name":   "internal/app TestTLSClientCertificatesAsIdentity",
 	"tls-client-groups": "internal/app TestTLSClientCertificatesAsIdentity",
 	"tls-min-version":   "internal/app TestTLSVersionsAndCiphers",
@@ -146,7 +146,7 @@ var tested = map[string]string{
 
 	"cluster-ca-key":     "internal/app TestNodeRenewsItsCertificate",
 	"proxy-members-file": "internal/app TestMembersAreListedAndTrusted",
-	"proxy-name":         "cmd/floeberg TestInstallationMistakes",
+	"proxy-name":         "cmd/floeberg TestInstallationErrors",
 	"proxy-cert":         "internal/install/proxy TestUpdate",
 	"proxy-key":          "internal/install/proxy TestUpdate",
 	"proxy-virtual-ip":   "internal/install/proxy TestUpdate",
