@@ -19,7 +19,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
-// TestClientsPage pastes the examples of docs/clients.md with a writer's key, for a node with its own authority and MinIO.
+// TestClientsPage pastes the examples of docs/clients.md with a writer's key, for a node with its own CA and MinIO.
 func TestClientsPage(t *testing.T) {
 	t.Parallel()
 	pyiceberg, duckdb := environment(t, "pyiceberg"), environment(t, "duckdb")
@@ -60,7 +60,7 @@ func TestClientsPage(t *testing.T) {
 	})
 }
 
-// TestTrinoOnAFolder runs Trino with the settings for a warehouse that is a folder.
+// TestTrinoOnAFolder runs Trino with the settings for a warehouse that is a directory.
 func TestTrinoOnAFolder(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
@@ -70,7 +70,7 @@ func TestTrinoOnAFolder(t *testing.T) {
 	j.run(t, environment(t, "pyiceberg"), "trino/job.py", map[string]any{"url": url})
 }
 
-// startWithTLS starts a node with a certificate of its own authority, and returns the shell of its admin.
+// startWithTLS starts a node with a certificate of its own CA, and returns the shell of its admin.
 func startWithTLS(t *testing.T, options cluster.Options) shell {
 	t.Helper()
 	s := newShell(t, "")
@@ -96,10 +96,10 @@ func startWithTLS(t *testing.T, options cluster.Options) shell {
 	return s
 }
 
-// shell runs commands in one folder.
+// shell runs commands in one directory.
 type shell struct {
 	folder string
-	// env has the variables that it adds. The last value of a name holds.
+	// env holds additional environment variables. If a name is repeated, its last value wins.
 	env []string
 }
 
@@ -148,7 +148,7 @@ func (s shell) decode(t *testing.T, script string, into any) {
 	}
 }
 
-// paste runs the example in a section of docs/clients.md in the environment of a Python, and checks its output.
+// paste runs the example in a section of docs/clients.md with the given Python interpreter, and checks its output.
 func (s shell) paste(t *testing.T, heading, python string) {
 	t.Helper()
 	blocks := manual.Blocks(t, "clients.md", heading)

@@ -38,7 +38,7 @@ type difference struct {
 	want string
 }
 
-// runJob runs a Python program with a configuration file.
+// runJob runs a Python script with a configuration file.
 func runJob(t *testing.T, python, binary string, config map[string]any) {
 	t.Helper()
 	raw, err := json.Marshal(config)
@@ -114,7 +114,7 @@ func compare(t *testing.T, reference, floeberg []step, listed map[string]differe
 	t.Logf("%d steps, %d of them listed as differences", len(expected), len(listed))
 }
 
-// byName returns the results of a job by step. There must be some.
+// byName returns the results of a job by step. It fails the test if there are no steps.
 func byName(t *testing.T, steps []step) map[string]any {
 	t.Helper()
 	if len(steps) == 0 {

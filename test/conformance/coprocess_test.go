@@ -15,14 +15,14 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
-// coprocess is a program that answers each line of JSON with a list of strings, or with an error as one string.
+// coprocess is a child process that responds to each line of JSON with a list of strings, or with one string for an error.
 type coprocess struct {
 	name      string
 	requests  *json.Encoder
 	responses *json.Decoder
 }
 
-// startBinary runs a program until the test ends, and logs its output if the test fails.
+// startBinary runs a command until the test ends, and logs its output if the test fails.
 func startBinary(t *testing.T, name string, cmd *exec.Cmd) {
 	t.Helper()
 	var printed output.Buffer
@@ -33,7 +33,7 @@ func startBinary(t *testing.T, name string, cmd *exec.Cmd) {
 		t.Fatalf("starting %s: %v", name, err)
 	}
 	t.Cleanup(func() {
-		// The errors only report the kill, or an earlier end.
+		// The errors only say that the process was killed, or had already exited.
 		_, _ = cmd.Process.Kill(), cmd.Wait()
 		if t.Failed() {
 			t.Logf("%s printed:\n%s", name, printed.String())
@@ -52,7 +52,7 @@ func startCoprocess(t *testing.T, name string, cmd *exec.Cmd) *coprocess {
 	return &coprocess{name: name, requests: json.NewEncoder(in), responses: json.NewDecoder(out)}
 }
 
-// ask sends a request and returns the answer. An error fails the test.
+// ask sends a request and returns the response. An error fails the test.
 func (p *coprocess) ask(t *testing.T, request any) []string {
 	t.Helper()
 	response, err := p.try(request)
@@ -62,7 +62,7 @@ func (p *coprocess) ask(t *testing.T, request any) []string {
 	return response
 }
 
-// try sends a request and returns the answer.
+// try sends a request and returns the response.
 func (p *coprocess) try(request any) (response []string, err error) {
 	var raw json.RawMessage
 	if err := errors.Join(p.requests.Encode(request), p.responses.Decode(&raw)); err != nil {
@@ -83,13 +83,13 @@ func startPython(t *testing.T, name, python string, args ...string) *coprocess {
 	return startCoprocess(t, name, cmd)
 }
 
-// startDuckDB returns a DuckDB that answers queries of the catalog floeberg.
+// startDuckDB starts a DuckDB process that runs queries against the catalog "floeberg".
 func startDuckDB(t *testing.T, url string) *coprocess {
 	t.Helper()
 	return startPython(t, "DuckDB", environment(t, "duckdb"), "duckdb/reader.py", snippet(t, "DuckDB", url, cluster.Key))
 }
 
-// startSpark returns a session of Spark that answers queries of the catalog floeberg.
+// startSpark starts a Spark session that runs queries against the catalog "floeberg".
 func startSpark(t *testing.T, url string) *coprocess {
 	t.Helper()
 	spark := newSparkTools(t)

@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// dropSite is a node whose purges wait for a second. Only its namespace "purging" has purge on drop.
+// dropSite is a node with a purge delay of one second. Only its namespace "purging" has purge on drop.
 type dropSite struct {
 	url, root string
 }
@@ -57,7 +57,7 @@ func (s dropSite) run(t *testing.T, line string, results ...any) {
 	}
 }
 
-// awaitPurges waits until no purge of a namespace waits or runs.
+// awaitPurges waits until a namespace has no pending or running purge.
 func (s dropSite) awaitPurges(t *testing.T, ns string) {
 	t.Helper()
 	await.Success(t, "the purges", func() error {
@@ -93,7 +93,7 @@ func (s dropSite) reclaim(t *testing.T, ns string) {
 	s.awaitPurges(t, ns)
 }
 
-// wantDataFiles checks whether the tables of a name have Parquet files in their own directories.
+// wantDataFiles checks whether the tables with the given name have Parquet files in their own directories.
 func (s dropSite) wantDataFiles(t *testing.T, ns, table string, want bool) {
 	t.Helper()
 	var found []string
@@ -115,7 +115,7 @@ func TestTrinoUnregisters(t *testing.T) {
 	s := newDropSite(t)
 	other := cluster.Start(t, cluster.Options{Nodes: 1, Args: []string{"--allow-locations", "file://" + s.root}})
 	catalogs := map[string]string{"other": snippet(t, "Trino", other.URLs()[0], cluster.Key)}
-	// The keys of docs/clients.md and of docs/trino.md.
+	// Create the keys that docs/clients.md and docs/trino.md describe.
 	for catalog, args := range map[string]string{"unshared": "trino --group writer", "shared": "engine --group writer,trusted-engine"} {
 		var created struct{ Key string }
 		s.run(t, "key create "+args, &created)
@@ -198,7 +198,7 @@ func TestSparkTakesFiles(t *testing.T) {
 				do("CREATE TABLE floeberg.~alone USING iceberg AS SELECT 'alone' AS v")
 
 				if how == "purge" {
-					// A purge of a migrated table asks for the deletion of its source, unless another table uses the files.
+					// Purging a migrated table also deletes its source files, unless another table uses them.
 					addFiles("heir", "parquet.`file://"+filepath.Join(s.root, ns, "sources", prefix+"migrated")+"`")
 					rows["floeberg.~heir"] = "source"
 				}

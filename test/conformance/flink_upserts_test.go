@@ -13,7 +13,8 @@ import (
 
 const (
 	checkpointsPerMinute = 30
-	// backlog is the number of checkpoints whose files and snapshots a table may have at its best moment in each minute.
+	// backlog limits a table's files and snapshots: at least once a minute, it must have no more than this many
+	// checkpoints produce.
 	backlog = 20
 	// killPause is the time before a leader is killed, and before it returns. Another node can so take over its tasks between two kills.
 	killPause = 25 * time.Second

@@ -90,7 +90,7 @@ func (r *grantsRun) fatalf(format string, args ...any) {
 	r.t.Fatalf("%s\nsteps:\n%s\nmodel: %+v", fmt.Sprintf(format, args...), strings.Join(r.steps, "\n"), r.model)
 }
 
-// ask sends a request, which must succeed if it is allowed, and else be denied. It decodes the answer of a success.
+// ask sends a request, which must succeed if allowed is set and be denied otherwise. It decodes a successful response.
 func (r *grantsRun) ask(p grantee, node int, allowed bool, method, path string, body, into any) {
 	r.t.Helper()
 	c := r.cluster.At(node).With(func(o *client.Options) { o.Token = p.key })

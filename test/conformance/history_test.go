@@ -7,8 +7,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestHistory moves money between two tables in DuckDB's transactions, and sums both at earlier moments with DuckDB, PyIceberg
-// and Spark. Then Spark changes tables by drawn statements: each moment, and each undo to it, must have the rows of then.
+// TestHistory moves money between two tables in DuckDB's transactions, and sums both at earlier points in time with
+// DuckDB, PyIceberg and Spark. Then Spark changes tables with random statements. A read at each point in time, and an
+// undo to it, must yield the rows that the table had then.
 //
 // HISTORY_ROUNDS=30 makes more statements and undos. HISTORY_SEED draws others.
 func TestHistory(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/test/hiveserver"
 )
 
-// TestHiveOnPostgres migrates a database and returns it, with the metastore's official schema.
+// TestHiveOnPostgres migrates a database out of a metastore and back. The metastore uses its official schema.
 func TestHiveOnPostgres(t *testing.T) {
 	long.Only(t)
 	t.Parallel()

@@ -40,7 +40,7 @@ func TestHiveWithManyTables(t *testing.T) {
 	}
 }
 
-// measure runs an import whose output must have a text, and returns its peak memory in bytes.
+// measure runs an import whose output must contain want, and returns its peak memory in bytes.
 func (s *hiveSite) measure(t *testing.T, want string, args ...string) (peak int) {
 	t.Helper()
 	cmd := s.command(t, append([]string{"import", s.metastore.URL}, args...)...)
@@ -50,7 +50,7 @@ func (s *hiveSite) measure(t *testing.T, want string, args ...string) (peak int)
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	// The figure of wait4 would include the memory of the test itself.
+	// The peak memory that wait4 reports would include the memory of the test itself.
 	status := fmt.Sprintf("/proc/%d/status", cmd.Process.Pid)
 	done := make(chan error)
 	go func() { done <- cmd.Wait() }()
@@ -72,7 +72,7 @@ func (s *hiveSite) measure(t *testing.T, want string, args ...string) (peak int)
 	}
 }
 
-// fill creates a database with tables. Clients would need minutes for each thousand.
+// fill creates a database and its tables directly in the metastore. Engines would need minutes per thousand tables.
 func (s *hiveSite) fill(t *testing.T, database string, tables int) {
 	t.Helper()
 	conn, err := net.Dial("tcp", strings.TrimPrefix(s.metastore.URL, "thrift://"))

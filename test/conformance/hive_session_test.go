@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/test/hiveserver"
 )
 
-// TestHiveSessionCatalog tries the fence with Spark's session catalog, which takes a fenced table for a plain table of Hive.
+// TestHiveSessionCatalog tries the fence with Spark's session catalog, which treats a fenced table as a plain Hive table.
 // That catalog needs a JVM of its own.
 func TestHiveSessionCatalog(t *testing.T) {
 	long.Only(t)

@@ -24,11 +24,11 @@ type hiveSite struct {
 	store     *minioserver.Server
 	cluster   *cluster.Cluster
 	clients   *coprocess
-	// dropError is in the error for the drop of a fenced table. It is empty for Hive 2, which drops them.
+	// dropError is part of the error from dropping a fenced table. It is empty for Hive 2, which allows such drops.
 	dropError string
 }
 
-// sitePackages returns the folder of the packages of an interpreter.
+// sitePackages returns the site-packages directory of a Python interpreter.
 func sitePackages(t testing.TB, python string) string {
 	t.Helper()
 	found, err := filepath.Glob(filepath.Join(python, "../../lib/python*/site-packages"))
@@ -111,7 +111,7 @@ func (s *hiveSite) do(t *testing.T, call ...any) []string {
 	return s.clients.ask(t, call)
 }
 
-// refused calls a method that must fail with a text in its error.
+// refused calls a method that must fail with an error that contains text.
 func (s *hiveSite) refused(t *testing.T, text string, call ...any) {
 	t.Helper()
 	if got := s.do(t, append([]any{"fails"}, call...)...); len(got) == 0 || !strings.Contains(got[0], text) {
@@ -119,7 +119,7 @@ func (s *hiveSite) refused(t *testing.T, text string, call ...any) {
 	}
 }
 
-// command returns a command of the program for the cluster.
+// command returns a floeberg command that connects to the cluster.
 func (s *hiveSite) command(t testing.TB, args ...string) *exec.Cmd {
 	t.Helper()
 	binary, err := cluster.Binary()
@@ -140,7 +140,7 @@ type hiveItem struct {
 	OutsideFolders []string `json:"outside_folders"`
 }
 
-// runImport runs an import that must end with an exit code, and returns the items by their names.
+// runImport runs an import that must end with the given exit code, and returns the items by their names.
 func (s *hiveSite) runImport(t *testing.T, code int, args ...string) map[string]hiveItem {
 	t.Helper()
 	cmd := s.command(t, append([]string{"import", s.metastore.URL, "--output", "json"}, args...)...)
@@ -167,7 +167,7 @@ func (s *hiveSite) bucket(t testing.TB) *minio.Client {
 	return client
 }
 
-// keepsFiles runs f, which must delete no file and no folder.
+// keepsFiles runs f, which must delete no file and no directory.
 func (s *hiveSite) keepsFiles(t *testing.T, f func()) {
 	t.Helper()
 	list := func() map[string]bool {

@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/minioserver"
 )
 
-// reader is a user of the manual, with the program and PyIceberg in a folder.
+// reader simulates a user who follows the manual, with the binary and PyIceberg in a working directory.
 type reader struct {
 	t      *testing.T
 	folder string
@@ -52,7 +52,7 @@ func secretKey(t testing.TB) string {
 	return "file://" + file
 }
 
-// paste runs a shell script that must end with an exit code, and returns its standard output.
+// paste runs a shell script that must end with the given exit code, and returns its standard output.
 func (r *reader) paste(code int, script string, args ...string) string {
 	r.t.Helper()
 	cmd := exec.CommandContext(r.t.Context(), "bash", append([]string{"-euc", script, "bash"}, args...)...)

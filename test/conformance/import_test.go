@@ -30,8 +30,7 @@ import (
 // importTables is the number of tables that TestImport imports, unless IMPORT_TABLES is set.
 const importTables = 50
 
-// newGate starts a proxy that stops answering after a number of loaded tables. It closes the
-// channel then.
+// newGate starts a proxy that stops responding after the given number of table loads, and then closes the channel.
 func newGate(t *testing.T, target string, loads int) (address string, closed chan struct{}) {
 	t.Helper()
 	to, err := url.Parse(target)

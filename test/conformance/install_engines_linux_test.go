@@ -32,7 +32,7 @@ func (s *installation) writeRow(row string) {
 	}
 }
 
-// connect returns the output of floeberg connect for the page's key, after it has run the commands in its notes.
+// connect runs floeberg connect with the key from the manual, runs the commands in the printed notes, and returns the snippet.
 func (s *installation) connect(engine string) (snippet engines.Snippet) {
 	s.t.Helper()
 	s.check(json.Unmarshal([]byte(s.paste("FLOEBERG_KEY="+s.key+" floeberg connect "+engine+" --with-key --output json")), &snippet))
@@ -40,7 +40,7 @@ func (s *installation) connect(engine string) (snippet engines.Snippet) {
 		if note.Shell && !strings.HasPrefix(note.Code, "pip ") {
 			s.paste(note.Code)
 		}
-		// The Java of a company has its CA already.
+		// In a company, Java's trust store already contains the company's CA.
 		if store := regexp.MustCompile(`-keystore .*`).FindString(note.Code); store != "" {
 			s.paste(`keytool -importcert -noprompt -alias company -file "$SITE/company-ca.crt" ` + store)
 		}
@@ -73,7 +73,7 @@ func (s *installation) startSpark() appender {
 func (s *installation) shareTrino(storeSettings string) (key string) {
 	s.t.Helper()
 	command, _, _ := strings.Cut(s.step("trino.md", "floeberg trino config").Text, "\n")
-	command = strings.Replace(command, "--catalog floeberg=", "--catalog lake=", 1) // trinoClient's
+	command = strings.Replace(command, "--catalog floeberg=", "--catalog lake=", 1) // the catalog name that trinoClient uses
 	var steps []trinoapi.Step
 	s.check(json.Unmarshal([]byte(s.paste(command+" --output json")), &steps))
 	s.paste(steps[0].Text)

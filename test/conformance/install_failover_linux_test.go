@@ -100,7 +100,7 @@ func (s *installation) restartNodesDuringQueries(trino trinoClient) {
 	}
 }
 
-// checkAuditedAddress checks that the audit log has the clients' address, also if a client names another one.
+// checkAuditedAddress checks that the audit log has the clients' address, even if a client claims another address.
 func (s *installation) checkAuditedAddress() {
 	s.t.Helper()
 	c := s.client()
@@ -122,7 +122,7 @@ func (s *installation) checkAuditedAddress() {
 	}
 }
 
-// checkKeptConnections cuts off a node to which HAProxy has an open connection. A request on it gets no answer and no
+// checkKeptConnections cuts off a node to which HAProxy has an open connection. A request on it gets no response and no
 // reset, and must go to another node.
 func (s *installation) checkKeptConnections() {
 	s.t.Helper()
@@ -140,8 +140,8 @@ func (s *installation) checkKeptConnections() {
 	s.awaitNodes()
 }
 
-// commitMeanwhile keeps requests without an Idempotency-Key in progress. The result ends them, and checks that no
-// commit was lost or made twice.
+// commitMeanwhile keeps requests without an Idempotency-Key in progress. The returned function stops them, and checks
+// that no commit was lost or made twice.
 func (s *installation) commitMeanwhile() (check func()) {
 	s.t.Helper()
 	c := s.client()

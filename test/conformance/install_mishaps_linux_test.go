@@ -82,7 +82,7 @@ kill -9 $!`)
 	run(first, "floeberg cluster recovery-file --out "+recoveryFile+" --key "+key)
 }
 
-// TestInstallByDialog answers the questions of init on a terminal, with no virtual IP and a store without STS.
+// TestInstallByDialog responds to the prompts of init on a terminal, with no virtual IP and a store without STS.
 func TestInstallByDialog(t *testing.T) {
 	long.Only(t)
 	t.Parallel()

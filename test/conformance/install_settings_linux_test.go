@@ -48,7 +48,7 @@ func TestInstallChangesSettings(t *testing.T) {
 		files[host] = m.Run(listFiles)
 	}
 
-	// Each request verifies the certificate again.
+	// Without keep-alives, each request verifies the certificate again.
 	c := s.clientWith(&http.Transport{DisableKeepAlives: true}, s.read(s.at("company-ca.crt")))
 	commits, err := load.New(t.Context(), c, load.Options{Pause: 50 * time.Millisecond})
 	s.check(err)
@@ -89,7 +89,7 @@ func TestInstallChangesSettings(t *testing.T) {
 	s.machines[1].Run("systemctl start floeberg")
 	s.awaitSetting(`"token-lifetime":"2h"`)
 
-	// node3 applies a change last.
+	// node3 is the last node to apply a settings change.
 	s.poll("node3 to lead", func() error { _, err := s.try("floeberg cluster transfer node3"); return err })
 	leader, ended := s.machines[2], make(chan error)
 	go func() { _, err := s.try("floeberg config set token-lifetime=3h --timeout 20s"); ended <- err }()
@@ -162,7 +162,7 @@ floeberg cluster status`, Prints: "…in effect on node1, node2, node3, node4\nn
 	replica.Run(admin + "floeberg table head first.pyiceberg; ! systemctl is-active keepalived")
 }
 
-// whileWriting runs a script on the workstation. PyIceberg appends rows until it has ended, and one more.
+// whileWriting runs a script on the workstation. PyIceberg appends rows while the script runs, and one more row afterwards.
 func (s *installation) whileWriting(script string) error {
 	s.t.Helper()
 	ended := make(chan error, 1)
@@ -192,7 +192,7 @@ func (s *installation) copyOf(host int) string {
 	return plain
 }
 
-// awaitSetting waits until all machines are healthy and have the same cluster settings, with a text.
+// awaitSetting waits until all machines are healthy and have the same cluster settings, which contain text.
 func (s *installation) awaitSetting(text string) {
 	s.t.Helper()
 	s.awaitNodes()

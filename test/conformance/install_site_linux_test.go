@@ -154,7 +154,7 @@ func (s *installation) uploadInput(m *machine.Machine) {
 	m.Upload(s.at("key.json"), s.at("company-ca.crt"), s.at("catalog.crt"), s.at("catalog.key"))
 }
 
-// lose turns machines off for good.
+// lose shuts machines down permanently.
 func (s *installation) lose(hosts ...int) {
 	s.t.Helper()
 	for _, host := range hosts {

@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/haproxy"
 )
 
-// jobs are jobs of engines that know one address, that of HAProxy, and one key.
+// jobs runs jobs in engines that are configured with only HAProxy's address and one key.
 type jobs struct {
 	proxy *haproxy.Proxy
 	// pause is the time between two rounds.
@@ -35,7 +35,7 @@ func balance(t *testing.T, c *cluster.Cluster) *haproxy.Proxy {
 	return haproxy.Start(t, nodes)
 }
 
-// newJobs prepares jobs in whose middle the leader is killed.
+// newJobs prepares jobs that kill the leader halfway through.
 func newJobs(t *testing.T, c *cluster.Cluster) *jobs {
 	t.Helper()
 	var killing sync.Mutex
@@ -46,7 +46,7 @@ func newJobs(t *testing.T, c *cluster.Cluster) *jobs {
 	}}
 }
 
-// run runs a program that works in rounds, as steps/rounds.py describes.
+// run runs a Python script that works in rounds, as steps/rounds.py describes.
 func (j *jobs) run(t *testing.T, python, binary string, config map[string]any) {
 	t.Helper()
 	folder := t.TempDir()
@@ -103,12 +103,12 @@ func (j *jobs) spark(t *testing.T, spark sparkTools, delegation string) {
 	j.run(t, spark.python, "spark/without_credentials.py", map[string]any{"session": spark.session(t, conf), "catalog": "floeberg"})
 }
 
-// trino runs Trino. Two more catalogs show that it knows the manual's settings for tokens. It returns Trino's address.
+// trino runs Trino. Two more catalogs show that Trino accepts the manual's settings for tokens. It returns Trino's address.
 func (j *jobs) trino(t *testing.T, tools trinoTools, python string) string {
 	t.Helper()
 	printed := snippet(t, "Trino", j.proxy.URL, cluster.Key)
 	provided := withProvider(t, "Trino", printed, j.proxy.URL+"/v1/oauth/tokens")
-	provided = strings.Replace(provided, "iceberg.rest-catalog.oauth2.token-exchange-enabled=false\n", "", 1) // Trino knows it since version 479
+	provided = strings.Replace(provided, "iceberg.rest-catalog.oauth2.token-exchange-enabled=false\n", "", 1) // Trino supports it since version 479
 	url := tools.start(t, map[string]string{"floeberg": printed, "keyed": withCredential(t, printed), "provided": provided})
 	j.run(t, python, "trino/job.py", map[string]any{"url": url})
 	return url

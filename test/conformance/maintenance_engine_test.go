@@ -18,7 +18,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/minioserver"
 )
 
-// TestHandOver has the catalog start compactions in Spark and in Trino. They keep the order and apply deletes, and their errors reach the task.
+// TestHandOver has the catalog start compactions in Spark and in Trino. The compactions must keep the sort order and
+// apply deletes, and the task must report their errors.
 func TestHandOver(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
@@ -47,8 +48,8 @@ func TestHandOver(t *testing.T) {
 	})
 }
 
-// startConnect runs a Spark Connect server with a configuration, and returns its address. The catalogs of its sessions are
-// those of the whole JVM, so it can't share that with other tests.
+// startConnect runs a Spark Connect server with a configuration, and returns its address. Its sessions use the catalogs
+// of the whole JVM, so it can't share a JVM with other tests.
 func (s sparkTools) startConnect(t *testing.T, conf map[string]string) string {
 	t.Helper()
 	folder, address := t.TempDir(), port.Address(t)

@@ -10,8 +10,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// TestMaintenance has Spark, PyIceberg and DuckDB write drawn tables, and the catalog expire, merge and compact them. The
-// engines must then read the same rows and row ids as before in each snapshot that is kept. maintenance/rule.py judges filters.
+// TestMaintenance has Spark, PyIceberg and DuckDB write random tables, and the catalog expire, merge and compact them.
+// The engines must then read the same rows and row ids as before in each snapshot that is kept. maintenance/rule.py
+// checks filters.
 //
 // MAINTENANCE_TABLES=100 makes more tables. MAINTENANCE_SEED selects the first one.
 func TestMaintenance(t *testing.T) {

@@ -7,8 +7,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// TestParquetFiles has PyArrow, DuckDB, Polars, Spark and ClickHouse write drawn values with each of their encodings, page versions
-// and codecs. After a compaction, other readers must find the same values, also by the page index and the Bloom filters.
+// TestParquetFiles has PyArrow, DuckDB, Polars, Spark and ClickHouse write random values with each of their encodings,
+// page versions and codecs. After a compaction, other readers must find the same values, also by the page index and the
+// Bloom filters.
 //
 // PARQUET_TABLES=100 makes more tables. PARQUET_SEED selects the first one.
 func TestParquetFiles(t *testing.T) {

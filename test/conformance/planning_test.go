@@ -17,9 +17,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// TestPlanning lets the server plan, with another node for each request. Spark must get the same rows as
-// with its own planner, in drawn statements on drawn tables. The plans must also have the files that
-// Iceberg's Java library and PyIceberg find by themselves.
+// TestPlanning tests server-side scan planning, with a different node for each request. Spark must get the same rows as
+// with its own planner, for random statements on random tables. The plans must also have the files that Iceberg's Java
+// library and PyIceberg find by themselves.
 //
 // PLANNING_STATEMENTS=2000 runs only the statements, and more of them. PLANNING_SEED selects the first table.
 func TestPlanning(t *testing.T) {
@@ -48,8 +48,8 @@ func numberOf(t *testing.T, variable string, otherwise int) int {
 	return n
 }
 
-// largeManifests is the number of manifests in TestLargePlan, with 100 files each, unless
-// PLANNING_MANIFESTS is set. The files don't fit into one answer.
+// largeManifests is the number of manifests in TestLargePlan, with 100 files each, unless PLANNING_MANIFESTS is set. The
+// files don't fit into one response.
 const largeManifests = 80
 
 // TestLargePlan plans scans of a table with many files, and logs the time and the node's memory beside

@@ -18,11 +18,11 @@ type provider struct {
 	issuer, tokenURL string
 }
 
-// The provider's configuration: a program that gets tokens and is their audience.
+// The provider's configuration: a service client that gets tokens and is their audience.
 const (
 	providedID     = "sid1"
 	providedSecret = "verysecret"
-	// providedScope adds providedGroups to the tokens, which contains the program's name.
+	// providedScope adds the claim providedGroups to the tokens. That claim contains the client's name.
 	providedScope  = "openid custom_scope"
 	providedGroups = "custom_claim.client"
 )

@@ -46,7 +46,7 @@ func TestPyIceberg(t *testing.T) {
 			"FLOEBERG_TEST_S3_ACCESS_KEY=" + server.AccessKey,
 			"FLOEBERG_TEST_S3_SECRET_KEY=" + server.SecretKey,
 			s3server.PyArrowSetting,
-		}}.run(t, c, "test_data.py", "test_purge.py") // the others don't depend on the store
+		}}.run(t, c, "test_data.py", "test_purge.py") // the other suites don't depend on the store
 	})
 }
 
@@ -127,7 +127,7 @@ func awaitLeader(c *cluster.Cluster) (int, error) {
 	return c.Leader(ctx)
 }
 
-// wait reports false if ctx ends before the time has passed.
+// wait sleeps for d. It returns false if ctx ends first.
 func wait(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
@@ -143,7 +143,7 @@ type suite struct {
 	env    []string
 }
 
-// run runs test files against a cluster, with another node for every request.
+// run runs test files against a cluster, with a different node for every request.
 func (s suite) run(t *testing.T, c *cluster.Cluster, files ...string) {
 	t.Helper()
 	rotation := c.Rotate(t)
@@ -169,7 +169,7 @@ func (s suite) pytest(t *testing.T, url string, env, files []string) {
 		"FLOEBERG_TEST_TOKEN="+cluster.Key,
 	)
 	printed, err := cmd.CombinedOutput()
-	_, _ = os.Stdout.Write(printed) // at once, since other tests may print too
+	_, _ = os.Stdout.Write(printed) // in one write, because other tests may print too
 	if err != nil {
 		t.Errorf("pytest %s: %v", strings.Join(files, " "), err)
 	}

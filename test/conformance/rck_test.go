@@ -23,9 +23,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
-// TestRCK runs Iceberg's REST Compatibility Kit against a follower. All tests must pass, but for one
-// with the default settings: nodes then serve a table from the replicated state even if its metadata
-// file is lost, and that test expects an error.
+// TestRCK runs Iceberg's REST Compatibility Kit against a follower. All tests must pass, except one with the default
+// settings: nodes then serve a table from the replicated state even if its metadata file is lost, and that test expects
+// an error.
 func TestRCK(t *testing.T) {
 	t.Parallel()
 	for _, run := range []struct {
@@ -82,9 +82,9 @@ func term(t *testing.T, c *cluster.Cluster) int {
 	return int(metrics["floeberg_raft_term"])
 }
 
-// The number of tests in the kit's version that rck/pom.xml names. Ten of them run against no
-// catalog: the kit has no switch for five about the empty namespace, two about names with
-// slashes and two about nested namespaces, and one is disabled.
+// The number of tests in the kit's version that rck/pom.xml names. Ten of them are skipped for every catalog: the kit has
+// no switch for five about the empty namespace, two about names with slashes and two about nested namespaces, and one is
+// disabled.
 const (
 	kitTests  = 157
 	kitNotRun = 10
@@ -96,24 +96,24 @@ const kitTimeout = 5 * time.Minute
 // kit has the settings for one run.
 type kit struct {
 	jars string
-	// temp is the folder for the kit's temporary folders. Some views have their location there.
+	// temp is the directory for the kit's temporary directories. Some views have their location there.
 	temp string
 }
 
 // kitFolders are the locations that the kit uses for some tables, whatever the warehouse is.
 var kitFolders = []string{"/tmp/ns", "/tmp/newdb"}
 
-// openKit waits until no other test process on this machine uses the kit, and removes the files
-// from the kit's folders after the test.
+// openKit waits until no other test process on this machine uses the kit, and removes the files from the kit's
+// directories after the test.
 func openKit(t *testing.T) kit {
 	t.Helper()
 	k := kit{jars: tool(t, "maven.sh", "rck/pom.xml"), temp: t.TempDir()}
-	// Other versions of the kit use the same folders.
+	// Other versions of the kit use the same directories.
 	lock, err := os.OpenFile(filepath.Join(filepath.Dir(k.jars), "kit-running.lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = lock.Close() }) // gives the lock back
+	t.Cleanup(func() { _ = lock.Close() }) // releases the lock
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
 		t.Fatalf("waiting for other runs of the kit: %v", err)
 	}
@@ -123,7 +123,7 @@ func openKit(t *testing.T) kit {
 	}
 	t.Cleanup(func() {
 		left := inKitFolders(t)
-		slices.Reverse(left) // what is in a folder comes before it
+		slices.Reverse(left) // remove a directory's contents before the directory
 		for _, path := range left {
 			if foreign[path] {
 				continue
@@ -136,7 +136,7 @@ func openKit(t *testing.T) kit {
 	return k
 }
 
-// inKitFolders returns the kit's folders and everything in them.
+// inKitFolders returns the kit's directories and everything in them.
 func inKitFolders(t *testing.T) []string {
 	t.Helper()
 	var paths []string

@@ -19,8 +19,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// TestReadme follows the README from "make run" on, runs the program that `floeberg dev` prints,
-// reads the demo's tables, and ends it with Ctrl-C.
+// TestReadme follows the README from "make run" on, runs the script that `floeberg dev` prints, reads the demo's tables,
+// and ends it with Ctrl-C.
 func TestReadme(t *testing.T) {
 	t.Parallel()
 	python := tool(t, "python.sh", "pyiceberg/requirements.txt", "duckdb/requirements.txt")
@@ -55,7 +55,7 @@ func TestReadme(t *testing.T) {
 		return snippet != ""
 	})
 	followReadme(t, steps[1:], python, binary, &out)
-	// Users run the program more than once.
+	// Users run the script more than once.
 	for _, want := range []int{3, 6} {
 		printed, err := exec.CommandContext(t.Context(), python, "-c", snippet).CombinedOutput()
 		if err != nil {
@@ -91,7 +91,7 @@ func TestReadme(t *testing.T) {
 
 // paste is something that a reader of the README pastes into a terminal.
 type paste struct {
-	language string // "" if the text begins a line or command that `floeberg dev` prints
+	language string // "" if text is the prefix of a line or command that `floeberg dev` prints
 	text     string
 }
 
@@ -114,8 +114,8 @@ func readmeSteps(t *testing.T) []paste {
 	return steps
 }
 
-// followReadme pastes the steps into a shell, or into another one while Python runs in the first. The packages that
-// they install are there already.
+// followReadme pastes the steps into a shell. While Python runs in that shell, it uses a second one. The packages that
+// the steps install are already present.
 func followReadme(t *testing.T, steps []paste, python, binary string, dev *output.Buffer) {
 	t.Helper()
 	folder, home := t.TempDir(), t.TempDir()

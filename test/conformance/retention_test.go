@@ -53,7 +53,7 @@ func TestRetention(t *testing.T) {
 }
 
 // TestRetentionBesideFlink removes partitions between Flink's load of a table and its commit of upserts, which also go to
-// those partitions. No commit may get a conflict, and only the expired rows of earlier commits may go.
+// those partitions. No commit may get a conflict, and only the expired rows of earlier commits may be deleted.
 func TestRetentionBesideFlink(t *testing.T) {
 	long.Only(t)
 	t.Parallel()

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// TestRetriesOfPyIceberg breaks the requests of a program that begins with the output of floeberg connect.
+// TestRetriesOfPyIceberg injects faults into the requests of a script that begins with the output of floeberg connect.
 func TestRetriesOfPyIceberg(t *testing.T) {
 	t.Parallel()
 	j := startRetryingJob(t, "pyiceberg")
@@ -73,7 +73,7 @@ type retryingJob struct {
 	rows            []string
 }
 
-// startRetryingJob also fails the engine's first request.
+// startRetryingJob starts an engine behind the proxy, and makes the engine's first request fail.
 func startRetryingJob(t *testing.T, engine string) *retryingJob {
 	t.Helper()
 	url := cluster.Start(t, cluster.Options{Nodes: 1}).Nodes[0].URL
@@ -114,7 +114,7 @@ func (j *retryingJob) revokeKey() error {
 	return err
 }
 
-// appendOnce appends a row with a fault for each attempt to commit. The table must have the row once, even after an error.
+// appendOnce appends a row, and injects one fault into each commit attempt. The table must have the row once, even after an error.
 func (j *retryingJob) appendOnce(row string, faults ...requestFault) error {
 	j.t.Helper()
 	for _, fault := range faults {

@@ -14,9 +14,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// TestSchemathesis generates valid and invalid requests from the OpenAPI description that a
-// node serves, and checks the answers: status codes and bodies match the description, there are
-// no server errors, and clients without a key learn nothing.
+// TestSchemathesis generates valid and invalid requests from the OpenAPI description that a node serves, and checks the
+// responses: status codes and bodies match the description, there are no server errors, and clients without a key learn
+// nothing.
 func TestSchemathesis(t *testing.T) {
 	t.Parallel()
 	python := environment(t, "schemathesis")
@@ -40,7 +40,7 @@ func TestSchemathesis(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The last two phases draw from the node's answers, which have random ids, so a seed does not repeat them.
+	// The last two phases take values from the node's responses, which have random ids, so a seed does not repeat them.
 	phases := long.Size("examples,coverage", "examples,coverage,fuzzing,stateful")
 	run := func(selection string) {
 		cmd := exec.CommandContext(ctx, python, "-m", "schemathesis.cli", "--config-file", config, "run", c.Nodes[0].URL+"/openapi.json",
@@ -53,7 +53,7 @@ func TestSchemathesis(t *testing.T) {
 			t.Errorf("schemathesis: %v: %.1000s\n%s", err, strings.Join(strings.Fields(strings.TrimLeft(failures, "=")), " "), printed)
 		}
 	}
-	// A forced change of the policies takes its rights, so those come last.
+	// A forced policy change removes the test's own permissions, so those operations run last.
 	run("--exclude-operation-id-regex")
 	if res, err := c.Client().Do(ctx, client.Request{Method: http.MethodGet, Path: "/management/v1/keys"}); err != nil || res.Status != http.StatusOK {
 		t.Errorf("it has locked itself out: %s, %v", res, err)

@@ -14,7 +14,7 @@ import (
 type trinoRow [3]any
 
 var (
-	// trinoHolders has the holders of grants that each user is or belongs to.
+	// trinoHolders maps each user to the grant holders that apply to it: the user itself and its groups.
 	trinoHolders = map[string][]string{"ann": {"user:trino:ann", "group:analysts"}, "bob": {"user:trino:bob", "group:analysts", "group:etl"}, "cy": {"user:trino:cy"}}
 	trinoUsers   = slices.Sorted(maps.Keys(trinoHolders))
 	trinoTables  = []string{"a.b.t", "a.u", "c.v"}
@@ -34,12 +34,12 @@ var (
 	}
 )
 
-// trinoModel draws rights and statements, and knows their results.
+// trinoModel generates random permissions and statements, and predicts their results.
 type trinoModel struct {
 	*trinoSite
 	trinoClient
 	random *rand.Rand
-	// grants has level, name and holder.
+	// grants is the set of grants, keyed by level, name and holder.
 	grants map[[3]string]bool
 	// filters has the filter of each holder and table, and masks the mask of each user and table. Their policies permit loading.
 	filters, masks map[[2]string]string
@@ -52,7 +52,7 @@ type trinoModel struct {
 
 var firstRows = []trinoRow{{1, "EU", "ab-1001"}, {2, "US", "ab-2002"}, {3, nil, "ab-3003"}, {4, "EU", nil}}
 
-// inSQL returns the SQL of a dotted name with a suffix, and of its schema.
+// inSQL returns the quoted SQL names of a table and its schema, given the table's dotted name and a suffix for it.
 func inSQL(name, suffix string) (table, schema string) {
 	at := strings.LastIndexByte(name, '.')
 	return fmt.Sprintf("%q.%q", name[:at], name[at+1:]+suffix), fmt.Sprintf("%q", name[:at])

@@ -18,14 +18,15 @@ import (
 // trinoRecording is the file that TestRecordedTrino of internal/app replays.
 const trinoRecording = "../../internal/app/testdata/trino.jsonl"
 
-// trinoRecorder is a proxy that keeps each different question of Trino with its answer, and the changes that the answers depend on.
+// trinoRecorder is a proxy that records each distinct authorization request from Trino with its response, and the catalog
+// changes that the responses depend on.
 type trinoRecorder struct {
 	mu    sync.Mutex
 	lines [][]byte
 	seen  map[string]bool
 }
 
-// start returns the address of a proxy for a node. It shows Trino's certificate.
+// start returns the address of a proxy for a node. The proxy presents Trino's certificate.
 func (r *trinoRecorder) start(s *trinoSite, node string, trusted *tls.Config) string {
 	r.seen = map[string]bool{}
 	target, errURL := url.Parse(node)
@@ -39,7 +40,7 @@ func (r *trinoRecorder) start(s *trinoSite, node string, trusted *tls.Config) st
 	proxy := httputil.NewSingleHostReverseProxy(target)
 	proxy.Transport = &http.Transport{TLSClientConfig: asTrino}
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		body, _ := io.ReadAll(req.Body) // The node refuses a body that is cut.
+		body, _ := io.ReadAll(req.Body) // The node refuses a truncated body.
 		req.Body = io.NopCloser(bytes.NewReader(body))
 		req.Header.Del("Accept-Encoding")
 		response := httptest.NewRecorder()

@@ -22,7 +22,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
-// trinoGroups is the file of Trino's group provider. A map makes ops admins; the group admin must give nothing.
+// trinoGroups is the file of Trino's group provider. The group ops is mapped to the admins; Trino's group admin must get
+// no permissions.
 const trinoGroups = "analysts:ann,bob\netl:bob\nops:root\nadmin:cy\nsales:dbt\n"
 
 // trinoSite is a cluster that was set up by the steps of floeberg trino config.
@@ -31,9 +32,9 @@ type trinoSite struct {
 	// folder has the certificates and Trino's files.
 	folder string
 	env    []string
-	// admin calls another node than Trino does, if there are several.
+	// admin connects to a different node than Trino, if there are several nodes.
 	admin *client.Client
-	// key is Trino's.
+	// key is Trino's API key.
 	key string
 	// config has more lines for Trino's config.properties.
 	config string
@@ -158,11 +159,11 @@ func (s *trinoSite) putPolicies(text string) {
 	s.check(s.send(http.MethodPut, "/management/v1/policies?warehouse=default", client.Object{"text": text}))
 }
 
-// startTrino runs Trino's distribution with the files in the folder.
+// startTrino runs Trino's distribution with the files in the directory.
 func (s *trinoSite) startTrino(flags ...string) trinoClient {
 	s.t.Helper()
 	java, home := tool(s.t, "java25.sh"), tool(s.t, "trino.sh")
-	// The connector trusts only the authorities of Java itself.
+	// The connector trusts only the CAs in Java's trust store.
 	s.shell("[ -e trusted ] || " + filepath.Join(filepath.Dir(java), "keytool") + " -importcert -noprompt -file https-ca/ca.crt -keystore trusted -storepass changeit")
 	service := process.Serve(s.t, "Trino", func(port int) *exec.Cmd {
 		s.write("config.properties", trinoConfig(port)+s.config+"plugin.dir="+filepath.Join(home, "plugin")+"\n")
@@ -214,7 +215,7 @@ func (c trinoClient) query(user, sql string, header ...string) (rows []string, e
 	return rows, nil
 }
 
-// The results that are no rows.
+// Expected results of statements that return no rows.
 const (
 	trinoDenies  = "denied"
 	trinoAccepts = "accepted"
@@ -239,7 +240,7 @@ func (c trinoClient) want(user, sql, want string, header ...string) {
 	}
 }
 
-// first returns the only value of a query of the admin.
+// first runs a query as the admin and returns its single value.
 func (c trinoClient) first(sql string) string {
 	c.t.Helper()
 	rows, err := c.query("root", sql)
@@ -249,7 +250,8 @@ func (c trinoClient) first(sql string) string {
 	return strings.Trim(rows[0], "[]")
 }
 
-// restricting returns a policy that lets a principal, such as Group::"etl", load a dotted table with annotations.
+// restricting returns a policy that lets a principal, such as Group::"etl", load a table with a row filter and masks. The
+// table name is dotted.
 func restricting(principal, table, filter, masks string) (text string) {
 	for _, annotation := range [][2]string{{"row_filter", filter}, {"column_mask", masks}} {
 		if annotation[1] != "" {

@@ -66,7 +66,7 @@ func trinoOtherCatalogs(c trinoClient) {
 
 const ordersPolicy = `{"Salary":"replace-with-null","card":"show-last-4","orders.ssn":"mask-alphanum"}`
 
-// trinoRestrictions tries each way around a filter and a mask. The analysts ann and bob read sales, and cy has no rights.
+// trinoRestrictions tries each way around a filter and a mask. The analysts ann and bob read sales, and cy has no permissions.
 func trinoRestrictions(s *trinoSite, c trinoClient) {
 	for _, sql := range []string{"CREATE SCHEMA sales", "CREATE SCHEMA hr", "CREATE TABLE hr.pay AS SELECT 1 id"} {
 		c.want("root", sql, trinoAccepts)
@@ -211,7 +211,7 @@ func trinoWrites(s *trinoSite, c trinoClient) {
 	c.want("cy", "SELECT id FROM marts.m ORDER BY 1", "[1] [3]")
 	c.want("cy", "SELECT * FROM marts.definer", "[1]")
 	c.want("cy", "SELECT * FROM marts.invoker", trinoDenies)
-	// A view of the admin must not lend its rights to a query of bob.
+	// A view of the admin must not lend its permissions to a query of bob.
 	c.want("root", "CREATE VIEW marts.of_root AS SELECT id FROM marts.invoker", trinoAccepts)
 	c.want("bob", "SELECT * FROM marts.of_root", trinoDenies)
 	c.want("bob", "CREATE OR REPLACE VIEW marts.of_root SECURITY INVOKER AS SELECT id FROM sales.orders", trinoAccepts)

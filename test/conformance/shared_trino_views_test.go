@@ -31,7 +31,7 @@ func TestDbtViews(t *testing.T) {
 	t.Parallel()
 	dbt := dbtCommand(t)
 	s := newTrinoSiteOnS3(t, nil)
-	// The connector fixes the moment when it first connects.
+	// The connector pins the point in time when it first connects.
 	s.shell("sed 's/warehouse=default/&@0s/' etc/catalog/lake.properties > etc/catalog/past.properties")
 	c := s.startTrino(javaFlags()...)
 	c.want("root", "CREATE SCHEMA raw", trinoAccepts)
@@ -104,7 +104,7 @@ func trinoExplainsDeniedViews(s *trinoSite) {
 	}
 }
 
-// trinoViewOfChanges tries a view over table_changes, which only an admin can create. Its question names no table.
+// trinoViewOfChanges tries a view over table_changes, which only an admin can create. Its authorization request names no table.
 func trinoViewOfChanges(c trinoClient) {
 	snapshot := func() string {
 		return c.first(`SELECT max_by(snapshot_id, committed_at) FROM raw."people$snapshots"`)

@@ -21,7 +21,7 @@ import (
 
 // This file has the parts that the tests of Flink and Kafka Connect share. Their tables are in the namespace "streams".
 
-// onMinIO starts MinIO, and returns the settings of a cluster that gives its clients temporary credentials for it.
+// onMinIO starts MinIO, and returns the settings of a cluster that vends credentials for it.
 func onMinIO(t *testing.T, nodes int, args ...string) cluster.Options {
 	t.Helper()
 	store := minioserver.Start(t, "lake")
@@ -64,7 +64,7 @@ func withGzip(t *testing.T, c *cluster.Cluster) *cluster.Cluster {
 	return c
 }
 
-// javaCommand returns a JVM that writes only into the test's folders, and does not search for credentials of AWS.
+// javaCommand returns a JVM that writes only into the test's directories, and does not search for credentials of AWS.
 func javaCommand(t *testing.T, classPath []string, args ...string) *exec.Cmd {
 	t.Helper()
 	flags := javaFlags("-Xmx1g", "-XX:-UsePerfData", "-Djava.io.tmpdir="+t.TempDir(), "-Daws.disableEc2Metadata=true",
@@ -72,7 +72,7 @@ func javaCommand(t *testing.T, classPath []string, args ...string) *exec.Cmd {
 	return exec.Command("java", append(flags, args...)...)
 }
 
-// printedJars returns the folder with the jars of a pom. The list of floeberg connect for S3 must be the same.
+// printedJars returns the directory with the jars of a pom. It checks that floeberg connect lists the same jars for S3.
 func printedJars(t *testing.T, name, pom string) string {
 	t.Helper()
 	engine, err := engines.Find(name)

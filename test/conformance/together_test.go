@@ -21,8 +21,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
-// TestTogether lets PyIceberg, DuckDB and Spark change tables by drawn steps, among maintenance, undos, killed leaders and
-// restores. After each step, the tables and their past must have the rows of a model. together/kinds.py lists the steps.
+// TestTogether lets PyIceberg, DuckDB and Spark change tables in random steps, interleaved with maintenance, undos,
+// killed leaders and restores. After each step, the tables and their history must have the rows of a model.
+// together/kinds.py lists the steps.
 //
 // TOGETHER_STEPS=20000 makes more steps. TOGETHER_SEED selects the first round.
 func TestTogether(t *testing.T) {
@@ -66,7 +67,7 @@ func TestTogether(t *testing.T) {
 	}
 }
 
-// untilDefinite repeats a request with one Idempotency-Key while its outcome is unknown, so that a model can follow each answer.
+// untilDefinite repeats a request with one Idempotency-Key while its outcome is unknown, so that a model can follow each response.
 func untilDefinite(next http.Handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
@@ -78,7 +79,7 @@ func untilDefinite(next http.Handler) http.HandlerFunc {
 			r.Header.Set("Idempotency-Key", uuid.NewString())
 		}
 		var response *httptest.ResponseRecorder
-		// After a timeout, the client gets the last answer.
+		// After a timeout, the client gets the last response.
 		_ = await.Check(r.Context(), "a definite answer", func(context.Context) error {
 			response, r.Body = httptest.NewRecorder(), io.NopCloser(bytes.NewReader(body))
 			if next.ServeHTTP(response, r); response.Code >= http.StatusBadGateway {
@@ -92,7 +93,7 @@ func untilDefinite(next http.Handler) http.HandlerFunc {
 	}
 }
 
-// action answers a request with the error of a function.
+// action returns a handler that calls do and responds with its error.
 func action(do func(context.Context) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if err := do(r.Context()); err != nil {

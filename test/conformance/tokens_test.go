@@ -32,10 +32,10 @@ func TestPyIcebergWithACredential(t *testing.T) {
 // credential is the id and secret of every cluster's admin key.
 var credential = authn.KeyID(cluster.Key) + ":" + cluster.Key
 
-// providedSeconds is longer than a provider's short token is accepted, including the tolerated clock difference.
+// providedSeconds exceeds the time for which a provider's short-lived token is accepted, including the allowed clock skew.
 const providedSeconds = 38
 
-// issuedSeconds is the lifetime of the cluster's tokens below. They have no tolerance, and Java's client
+// issuedSeconds is the lifetime of the cluster's tokens below. No clock skew is allowed for them, and Java's client
 // renews a token only in the last tenth of its lifetime, so that tenth must be longer than any pause of the JVM.
 const issuedSeconds = 60
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// tool runs a script of test/tools, which installs a program, and returns the path that it prints.
+// tool runs a script of test/tools, which installs a tool, and returns the path that it prints.
 func tool(t testing.TB, script string, args ...string) string {
 	t.Helper()
 	if testing.Short() {
@@ -31,7 +31,7 @@ func javaFlags(more ...string) []string {
 		"-XX:+UseSerialGC",
 		// The classes come from released jars.
 		"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
-		// Hadoop runs chmod for each local file. This starts it without a helper program.
+		// Hadoop runs chmod for each local file. This flag makes Java start it without a helper process.
 		"-Djdk.lang.Process.launchMechanism=VFORK",
 	}, more...)
 }

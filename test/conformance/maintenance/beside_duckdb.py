@@ -55,7 +55,7 @@ class Turn(NamedTuple):
 
 program, cluster, turns = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
 catalog = load_catalog("python", type="rest", uri=os.environ["FLOEBERG_ADDR"], token=os.environ["FLOEBERG_KEY"])
-# With its cache of files, DuckDB would read from the store only in the first turn.
+# With its cache of files, DuckDB would read from the store only in the first round.
 db = duckdb.connect(config={"threads": 1, "enable_external_file_cache": False})
 db.sql("SET enable_progress_bar = false")
 if endpoint := os.environ.get("AWS_ENDPOINT_URL"):

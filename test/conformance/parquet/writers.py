@@ -140,12 +140,12 @@ def by_clickhouse(rows: pa.Table, path: Path, options: Options) -> None:
 class Writer:
     name: str
     write: Callable[[pa.Table, Path, Options], None]
-    # The program can't write these columns.
+    # The library can't write these columns.
     lacks: set[str]
     # Some of its files must have these encodings.
     encodings: set[str]
     null_groups: bool = True
-    # The program's dictionaries take 0.0 and -0.0 for one value, so its files differ from the drawn values.
+    # The library's dictionary encoding treats 0.0 and -0.0 as one value, so its files differ from the generated values.
     merges_zeros: bool = False
 
 

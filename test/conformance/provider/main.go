@@ -1,5 +1,5 @@
-// Command provider is the OpenID Connect provider that comes with zitadel/oidc, with two
-// additions: programs get signed tokens with a short lifetime, and the signing key is rotated.
+// Command provider is the OpenID Connect provider that comes with zitadel/oidc, with two additions: service clients get
+// signed tokens with a short lifetime, and the signing key is rotated.
 //
 // usage: provider PORT TOKEN_LIFETIME KEY_LIFETIME
 package main
@@ -47,7 +47,7 @@ func run(args []string) error {
 	return server.ListenAndServe()
 }
 
-// provider extends the example's storage with programs' tokens and rotating keys.
+// provider extends the example's storage with tokens for service clients, and with rotating keys.
 type provider struct {
 	*storage.Storage
 	tokenLifetime, keyLifetime time.Duration
@@ -56,7 +56,7 @@ type provider struct {
 	keys []*key // the newest last
 }
 
-// program is a client that gets tokens for itself.
+// program is a service client: it gets tokens for itself, not for a user.
 type program struct{ op.Client }
 
 // AccessTokenType selects signed tokens (JWT).

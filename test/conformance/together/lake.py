@@ -15,7 +15,7 @@ from sql_clients import DuckDB, Spark
 
 T = TypeVar("T")
 Client = PyIceberg | DuckDB | Spark
-# The number of moments that are read after each step.
+# The number of points in time that are read after each step.
 MOMENTS = 4
 DONE = "done"
 TODAY = date.today()

@@ -69,7 +69,7 @@ class Moment:
     tables: dict[str, Table]
     # The length of Model.changes at that time.
     changes: int
-    # The current snapshot of each table by its UUID, as a load of the moment has shown it.
+    # The current snapshot of each table by its UUID, as returned by a load at this point in time.
     snapshots: dict[str, int | None] = field(default_factory=dict)
 
 

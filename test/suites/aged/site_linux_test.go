@@ -44,7 +44,7 @@ type site struct {
 	store *minio.Client
 }
 
-// tlsHost is this machine, with TLS on each connection of a client.
+// tlsHost is the local machine as a host whose clients always connect with TLS.
 type tlsHost struct{ dialer tls.Dialer }
 
 func (*tlsHost) Address() string           { return "127.0.0.1" }
@@ -102,7 +102,7 @@ func (s *site) each(n int, f func(i int) error) {
 	check(s.b, group.Wait())
 }
 
-// send makes changes in turn as the admin, and waits while the cluster is overloaded.
+// send sends requests one after the other as the admin, and waits while the cluster is overloaded.
 func (s *site) send(requests ...client.Request) error {
 	for _, r := range requests {
 		if r.Key == "" {

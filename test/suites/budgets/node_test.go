@@ -51,7 +51,7 @@ func startNode(t *testing.T, settings map[string]string) *node {
 	return n
 }
 
-// stop can be repeated.
+// stop stops the node. It is idempotent.
 func (n *node) stop(t *testing.T) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), await.Timeout)

@@ -40,12 +40,12 @@ type table struct {
 	earlierNames []string // before each registration
 	status       status
 	added        []string // the directories of `table folders --add`
-	// written has its own files, also those of failed writes. used has all files that it has ever needed.
+	// written holds the files that the table wrote, including those of failed writes. used holds all files that it ever needed.
 	written, used                                        map[string]bool
 	generated, registered, imported, adopted, rolledBack bool
-	// claims is true if the catalog may believe that it has files.
+	// claims is true if the catalog may believe that the table still has files.
 	claims bool
-	// These describe its last drop. It can be undropped before until.
+	// These fields describe the table's last drop. until is the deadline for an undrop.
 	dropID            string
 	left, until       time.Time
 	requested, forced bool
@@ -159,8 +159,8 @@ func (w *world) checkKept() {
 	before := w.exists
 	w.exists = found
 	for _, t := range w.tables {
-		// A purge deletes the metadata file last, and then looks once for leftovers. It can't recognize the files of other tables
-		// if they are staged, or if its own table was registered.
+		// A purge deletes the metadata file last, and then looks once for leftovers. It can't recognize another table's
+		// files if that table is staged, or if the purged table was registered.
 		if before[t.MetadataLocation] {
 			t.claims = slices.ContainsFunc(keys(found), func(file string) bool {
 				return t.written[file] || (t.registered || w.staged[file]) && within(t.Metadata.Location, file)
@@ -204,8 +204,8 @@ func (w *world) checkPurged() {
 		listed := t.generated && !slices.ContainsFunc(neighbors, func(o *table) bool { return overlaps(o.directories(), t.Metadata.Location) })
 		needed := w.needs(&t.Table)
 		for _, file := range keys(t.written) {
-			// Only a listing finds orphans: failed writes, and the files that an expiry has kept for another table.
-			// With a name mapping, it keeps all files while a neighbor is external.
+			// Only a listing finds orphans: failed writes, and the files that an expiry has kept for another table. With
+			// a name mapping, a purge keeps all files while a neighbor is external.
 			orphan := !t.used[file] || slices.ContainsFunc(neighbors, func(o *table) bool { return o.used[file] || t.mapped() })
 			known := slices.Contains(needed, file) || !t.registered && (listed || !orphan)
 			if known && w.exists[file] && !isUsed(file) && (!keptOne || path.Ext(file) == ".parquet") {
@@ -219,13 +219,14 @@ func (w *world) restricts(as, name string) bool {
 	return as == eve && (w.masked[name] || w.forbidden[name])
 }
 
-// result has a reason for which a request must be refused, and reports whether it may be.
+// result is the model's prediction for a request. If must is not empty, the request must be refused for that reason. If
+// may is set, a refusal is acceptable.
 type result struct {
 	must string
 	may  bool
 }
 
-// evaluate returns the verdict on a request that gives directories to a table. replaced are the live tables that don't count.
+// evaluate predicts the result of a request that assigns directories to a table. It ignores the live tables in replaced.
 func (w *world) evaluate(as string, directories []string, replaced ...*table) (v result) {
 	for _, t := range w.tables {
 		v.may = v.may || t.status == live && !slices.Contains(replaced, t) && overlaps(t.directories(), directories...)
@@ -249,7 +250,7 @@ func (w *world) evaluate(as string, directories []string, replaced ...*table) (v
 	return v
 }
 
-// accepted checks a response against a verdict, and reports whether the request has succeeded.
+// accepted checks a response against the predicted result, and reports whether the request has succeeded.
 func (w *world) accepted(response *httptest.ResponseRecorder, v result) bool {
 	w.T.Helper()
 	ok := response.Code < 300

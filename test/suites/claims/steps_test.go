@@ -38,7 +38,7 @@ func (w *world) live() []*table {
 	return filter(w.tables, func(t *table) bool { return t.status == live })
 }
 
-// freeName returns a name that no table has and that does not restrict a principal, or "".
+// freeName returns an unused table name on which the principal has no restriction, or "" if there is none.
 func (w *world) freeName(as string) string {
 	return pick(w, filter(names, func(name string) bool {
 		return !w.restricts(as, name) && !slices.ContainsFunc(w.live(), func(t *table) bool { return t.name == name })
@@ -71,7 +71,7 @@ func (w *world) writeData(t *table) string {
 	return w.data[len(w.data)-1]
 }
 
-// manifests returns those of a table's current snapshot.
+// manifests returns the manifests of a table's current snapshot.
 func (w *world) manifests(t *table) []string {
 	for _, s := range t.Metadata.Snapshots {
 		if s.ID == t.Metadata.Current() {
@@ -81,7 +81,7 @@ func (w *world) manifests(t *table) []string {
 	return nil
 }
 
-// snapshot writes a new manifest with some data files, and a list with it and the kept ones.
+// snapshot writes a new manifest with some data files, and a manifest list with the new and the kept manifests.
 func (w *world) snapshot(t *table, operation string, kept []string, files ...string) object {
 	id, directory := w.serial+1, t.Metadata.Location+"/metadata"
 	var entries []manifesttest.Entry
@@ -122,7 +122,7 @@ func (w *world) newTable(name string) *table {
 	return &table{number: len(w.tables) + 1, name: name, status: live, written: map[string]bool{}, used: map[string]bool{}}
 }
 
-// create makes a table with rows. A staged one writes them first, and its commit may come days later.
+// create makes a table with rows. A staged create writes the rows first, and its commit may come days later.
 func (w *world) create(as string, staged bool) bool {
 	t, v := w.newTable(w.freeName(as)), result{}
 	if t.name == "" {
@@ -178,7 +178,7 @@ func (w *world) failWrite(t *table) bool {
 	return true
 }
 
-// addFiles takes one of some files that the table did not write. It may be an orphan, or wait for its deletion.
+// addFiles adds one of the given files, which the table did not write. The file may be an orphan, or be pending deletion.
 func (w *world) addFiles(t *table, from []string) bool {
 	file := pick(w, filter(from, func(file string) bool { return w.exists[file] && !t.written[file] && !t.used[file] })...)
 	if file == "" {
@@ -215,7 +215,7 @@ func (w *world) leave(t *table, s status, undrop time.Duration) {
 	t.status, t.left, t.until, t.dropID = s, w.now(), w.now().Add(undrop-time.Minute), w.newestDrop(t.name)
 }
 
-// newestDrop returns the id of the last drop of a name that history has, or "".
+// newestDrop returns the id of a name's latest drop in the history, or "" if there is none.
 func (w *world) newestDrop(name string) string {
 	list := apitest.Decode[management.DroppedList](w.T, w.must(admin, "GET", warehousePath+"/dropped?page_size=1000", nil)).Dropped
 	if d := management.NewestDropped(list, []string{"n", name}); d != nil {
@@ -443,7 +443,7 @@ func (w *world) restart() bool {
 	return true
 }
 
-// reclaim checks the list of reclaimable tables, and purges about one in so many as the command does.
+// reclaim checks the list of reclaimable tables, and purges each with a probability of 1/oneIn, as the command would.
 func (w *world) reclaim(oneIn int) (purgedAny bool) {
 	list := apitest.Decode[management.ReclaimableList](w.T, w.must(admin, "GET", warehousePath+"/reclaimable?page_size=1000", nil)).Tables
 	for _, t := range filter(w.tables, func(t *table) bool { return t.status == dropped }) {

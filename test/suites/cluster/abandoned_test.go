@@ -19,8 +19,8 @@ import (
 
 const streamedSnapshots, bodyLimit = 100_000, 64 << 20
 
-// TestWorkEndsWithItsRequest closes the connections of requests that take minutes. The node must not
-// compute on. Then it expires 100,000 snapshots as engines do, with one update for each.
+// TestWorkEndsWithItsRequest closes the connections of requests that take minutes. The node must stop working on them.
+// Then the test expires 100,000 snapshots as engines do, with one update for each.
 func TestWorkEndsWithItsRequest(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
@@ -45,7 +45,7 @@ func TestWorkEndsWithItsRequest(t *testing.T) {
 	})
 }
 
-// BenchmarkLimitExpiry measures the processor time of expiring 100,000 snapshots with one update for each.
+// BenchmarkLimitExpiry measures the CPU time of expiring 100,000 snapshots with one update for each.
 func BenchmarkLimitExpiry(b *testing.B) {
 	c := start(b, cluster.Options{Nodes: 1})
 	var took []time.Duration
@@ -58,8 +58,8 @@ func BenchmarkLimitExpiry(b *testing.B) {
 	limitMedian(b, "processor", took, 5*time.Second)
 }
 
-// registerStreamed registers the table "streamed". The returned commit removes all its snapshots but
-// one, and has more updates after each removal.
+// registerStreamed registers the table "streamed". The returned commit removes all its snapshots but one, and inserts the
+// updates in each after every removal.
 func registerStreamed(t testing.TB, c *cluster.Cluster, ns string) (commit func(each string) client.Request) {
 	t.Helper()
 	at := c.At(0)
@@ -99,8 +99,8 @@ func manySnapshots(location string, n int) []byte {
 		uuid.NewString(), location, now, n, n, n, strings.Join(list, ","))
 }
 
-// teamOfManyPolicies returns the key of a group that may list a namespace. Each table in it is hidden,
-// which takes thousands of policies to find out.
+// teamOfManyPolicies returns the key of a group that may list a namespace. Each table in it is hidden, and the node must
+// evaluate thousands of policies to find that out.
 func teamOfManyPolicies(t *testing.T, at *client.Client, ns string) string {
 	t.Helper()
 	text := adminsMay + `permit (principal in Floeberg::Group::"team", action == Floeberg::Action::"ListTables", resource == Floeberg::Namespace::"default/` + ns + `");` + "\n"
@@ -123,10 +123,10 @@ func abandon(t *testing.T, at *client.Client, node *cluster.Node, r client.Reque
 	responses := make(chan *client.Response, 1)
 	before := computed(t, node)
 	go func() {
-		res, _ := at.Do(ctx, r) // without an answer, as its client gives up
+		res, _ := at.Do(ctx, r) // there is no response, because the client cancels
 		responses <- res
 	}()
-	// Each look at the metrics takes processor time too, so there is only one in a window.
+	// Scraping the metrics takes CPU time too, so scrape only once per window.
 	const window = 500 * time.Millisecond
 	last := before
 	sample := func() (spent time.Duration) {
@@ -152,7 +152,7 @@ func abandon(t *testing.T, at *client.Client, node *cluster.Node, r client.Reque
 	}
 }
 
-// computed returns the processor time that a node has used.
+// computed returns the CPU time that a node has used.
 func computed(t testing.TB, n *cluster.Node) time.Duration {
 	t.Helper()
 	seconds, ok := scrape(t, n)["process_cpu_seconds_total"]

@@ -17,8 +17,7 @@ import (
 // client and the nodes would take all processors.
 const pace = 10 * time.Millisecond
 
-// repeat calls work now and after each pause, until stop is called or the test ends. stop returns
-// after the last call has.
+// repeat calls work now and after each pause, until stop is called or the test ends. stop waits for the last call to return.
 func repeat(t testing.TB, work func()) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
@@ -59,8 +58,8 @@ func keepCommitting(t testing.TB, c *client.Client, ns, name string) (stop func(
 	}
 }
 
-// startLoad starts clients that read and change tables through all nodes. finish lets them send some
-// more requests, stops them, and checks that every request was answered as if nothing had happened.
+// startLoad starts clients that read and change tables through all nodes. finish lets them send some more requests, stops
+// them, and checks that every request got a normal response.
 func startLoad(t *testing.T, c *cluster.Cluster) (finish func()) {
 	t.Helper()
 	l, err := load.New(patient(t), c.Client(), load.Options{Pause: 5 * pace})

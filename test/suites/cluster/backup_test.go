@@ -235,9 +235,9 @@ func TestSnapshotStoreAway(t *testing.T) {
 	must.Do(t, c, http.StatusOK, client.NamespaceRequest(c, nil, client.NewName("after")))
 }
 
-// withoutRanges starts a proxy in front of an S3 server. It answers each GET of an object as stores do that know no ranges:
-// with 200 and the whole object in chunks, without Content-Length. The returned counter has the number of such answers to
-// requests for a range.
+// withoutRanges starts a proxy in front of an S3 server. It responds to each GET of an object like a store without range
+// support: with 200 and the whole object in chunks, without Content-Length. The returned counter counts such responses to
+// range requests.
 func withoutRanges(t *testing.T, endpoint string) (address string, whole *atomic.Int64) {
 	t.Helper()
 	target, err := url.Parse(endpoint)

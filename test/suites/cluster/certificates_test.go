@@ -19,7 +19,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// pki is a folder of certificates that `floeberg cert` made, as in docs/install-manual.md.
+// pki is a directory of certificates that `floeberg cert` made, as in docs/install-manual.md.
 type pki struct {
 	t   *testing.T
 	dir string
@@ -88,7 +88,7 @@ func (p *pki) pair(id string) []tls.Certificate {
 
 // shownSerial returns the serial number of the certificate that a node presents.
 func shownSerial(n *cluster.Node) (string, error) {
-	conn, err := tls.Dial("tcp", n.ClusterAddress(), &tls.Config{InsecureSkipVerify: true}) // it is looked at, not trusted
+	conn, err := tls.Dial("tcp", n.ClusterAddress(), &tls.Config{InsecureSkipVerify: true}) // the test only inspects the certificate
 	if err != nil {
 		return "", err
 	}
@@ -96,8 +96,7 @@ func shownSerial(n *cluster.Node) (string, error) {
 	return conn.ConnectionState().PeerCertificates[0].SerialNumber.String(), nil
 }
 
-// hello begins a call of another node: the byte that selects the protocol, and the preface and
-// settings of HTTP/2.
+// hello is the start of a call between nodes: the byte that selects the protocol, and the preface and settings of HTTP/2.
 const hello = "\x02PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00\x00\x04\x00\x00\x00\x00\x00"
 
 // replyOn returns what the other side sends, up to the first byte or the end of the connection.
@@ -246,7 +245,7 @@ func TestOffLoopback(t *testing.T) {
 	needProcesses(t)
 	ip := outside(t)
 	if ip == "" {
-		ip = "192.0.2.1" // of nobody: enough to be refused
+		ip = "192.0.2.1" // a documentation address suffices to test the refusal
 	}
 	address := func() string {
 		number, err := port.Take()

@@ -89,7 +89,7 @@ type oldDrops struct {
 	ns      string
 	// files has the files of each table that must not be deleted yet.
 	files map[string][]string
-	// writer is the key that a mask restricts, and masked the last metadata file of that mask's table.
+	// writer is a key that is restricted by a mask. masked is the last metadata file of the masked table.
 	writer, masked string
 }
 
@@ -160,7 +160,7 @@ func makeDrops(t *testing.T, s *cluster.Cluster, released string) *oldDrops {
 		t.Fatal(err)
 	}
 	create("due", "")
-	// On a calm machine, this delay ends after the caller has stopped the release.
+	// On an idle machine, this delay ends only after the caller has stopped the nodes of the old release.
 	run("warehouse update default --purge-delay 2s")
 	purge("held")
 	purge("due")

@@ -18,8 +18,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// floeberg runs the program with the address and key in the environment. If addr is "", no node
-// listens at the address, not even one of the developer's own.
+// floeberg runs the binary with the address and key in the environment. If addr is "", it uses an address at which no
+// node listens, not even the developer's own.
 func floeberg(t testing.TB, addr string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	binary, err := cluster.Binary()
@@ -43,8 +43,8 @@ func floeberg(t testing.TB, addr string, args ...string) (code int, stdout, stde
 	return cmd.ProcessState.ExitCode(), out.String(), errs.String()
 }
 
-// TestCommandsWithOneNodeGone runs commands against three nodes after the leader was killed.
-// The others must answer, and carry out each change once.
+// TestCommandsWithOneNodeGone runs commands against three nodes after the leader was killed. The others must respond, and
+// carry out each change once.
 func TestCommandsWithOneNodeGone(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{})

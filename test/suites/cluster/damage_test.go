@@ -20,7 +20,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// flipAt flips a bit of a file in place, even if a program has it open.
+// flipAt flips a bit of a file in place, even if a process has it open.
 func flipAt(t *testing.T, path string, at int64) {
 	t.Helper()
 	file, err := os.OpenFile(path, os.O_RDWR, 0)
@@ -85,8 +85,8 @@ func readyOrEnded(t *testing.T, n *cluster.Node) (ready bool, words string) {
 	return false, lastWords(t, n, code)
 }
 
-// TestDamagedFiles damages the folder of a follower in one way after the other and starts it.
-// The node must name the damaged file and exit, or serve correct data. The other nodes go on.
+// TestDamagedFiles damages the directory of a follower in one way after the other and starts it. The node must name the
+// damaged file and exit, or serve correct data. The other nodes go on.
 func TestDamagedFiles(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{})
@@ -133,7 +133,7 @@ func TestDamagedFiles(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		damage func(t *testing.T)
-		// ends must be part of the last log line. If it is "", the node may also become ready.
+		// ends is a text that the node's last log line must contain. If it is "", the node may also become ready.
 		ends string
 	}{
 		"an entry":              {func(t *testing.T) { inLog(t, tables[3], 0) }, "raft/raft.db: log entry "},
@@ -165,7 +165,7 @@ func TestDamagedFiles(t *testing.T) {
 			if err := n.Start(); err != nil {
 				t.Fatal(err)
 			}
-			added, _ := must.Table(t, c, ns) // meanwhile
+			added, _ := must.Table(t, c, ns) // a change while the node is down
 			ready, words := readyOrEnded(t, n)
 			if tc.ends != "" && (ready || !strings.Contains(words, tc.ends)) {
 				t.Errorf("ready: %t, last log line: %s", ready, words)
@@ -319,14 +319,14 @@ func TestOddNodeIsStoppedAndReplaced(t *testing.T) {
 	}
 }
 
-// writeUntilItEnds creates namespaces through one node until the node has ended. After that,
-// made returns the status for each name; 0 means no answer.
+// writeUntilItEnds creates namespaces through one node until the node has ended. After that, made returns the status for
+// each name; 0 means no response.
 func writeUntilItEnds(t *testing.T, s *cluster.Cluster, i int) (made func() map[string]int) {
 	t.Helper()
 	c := s.At(i)
 	var mu sync.Mutex
 	statuses := make(map[string]int)
-	begun := make(chan struct{}) // at least one has its answer
+	begun := make(chan struct{}) // closed after the first response
 	var once sync.Once
 	var writers sync.WaitGroup
 	ctx, cancel := context.WithCancel(t.Context())
@@ -334,8 +334,8 @@ func writeUntilItEnds(t *testing.T, s *cluster.Cluster, i int) (made func() map[
 		writers.Go(func() {
 			for k := 0; ctx.Err() == nil && s.Nodes[i].Running(); k++ {
 				ns := fmt.Sprintf("w%d_%d", w, k)
-				// Without a key the client sends the request once, so the answer is about this
-				// attempt. It retries refused connections until ctx ends.
+				// Without an Idempotency-Key the client sends the request once, so the response is about this attempt. It
+				// retries refused connections until ctx ends.
 				req := client.NamespaceRequest(c, nil, ns)
 				req.Key = client.NoKey
 				res, err := c.Do(ctx, req)

@@ -17,7 +17,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// modifications returns the size and time of everything in a directory. The times of directories reveal files that came and went.
+// modifications returns the size and modification time of everything in a directory. The times of directories reveal
+// files that came and went.
 func modifications(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	found := map[string]string{}
@@ -115,7 +116,7 @@ func TestDrillChangesNothing(t *testing.T) {
 	}
 }
 
-// A node of release 0.4 would not obey a drill.
+// A node of release 0.4 would ignore that its cluster is a drill.
 func TestDrillNeedsFinalUpgrade(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)

@@ -34,7 +34,7 @@ type lake struct {
 	c     *client.Client
 	store *minioserver.Server
 	ns    string
-	// files has for each table the folders in which it has a file. The file is named after the table's UUID.
+	// files maps each table to the folders in which it has a file. The file is named after the table's UUID.
 	files map[string]map[string]string
 }
 
@@ -131,7 +131,7 @@ func (l *lake) check() {
 		for owner, files := range l.files {
 			for folder, key := range files {
 				if owner == reader && !l.exclusive(owner, folder) {
-					continue // the other table's turn shows that it does not reach the file
+					continue // the iteration for the other table checks that it can't read the file
 				}
 				_, err := vended.StatObject(l.t.Context(), "lake", key, minio.StatObjectOptions{})
 				if err != nil && minio.ToErrorResponse(err).StatusCode != http.StatusForbidden {
@@ -156,7 +156,7 @@ func (l *lake) check() {
 func TestRandomFolders(t *testing.T) {
 	t.Parallel()
 	s, store := startLake(t, cluster.Options{Nodes: 1})
-	// A new cluster keeps folders from the moment at which it has raised its command version.
+	// A new cluster tracks table folders only after it has raised its command version.
 	await.Success(t, "the newest command version", func() error {
 		m, err := s.Nodes[0].Metrics(t.Context())
 		if err == nil && m["floeberg_command_version"] != m["floeberg_newest_command_version"] {
@@ -214,8 +214,8 @@ func TestRandomFolders(t *testing.T) {
 	}
 }
 
-// TestFoldersOfTheSecondRelease upgrades a cluster node by node whose tables have moved, and go on
-// moving, and share a folder. The second release knows only their current locations.
+// TestFoldersOfTheSecondRelease upgrades a cluster node by node. Its tables move before and during the upgrade, and share
+// a folder. The second release knows only their current locations.
 func TestFoldersOfTheSecondRelease(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
@@ -263,7 +263,7 @@ func TestFoldersOfTheSecondRelease(t *testing.T) {
 		t.Error("a table was created on top of another one's files")
 	}
 
-	// MinIO takes a star for a wildcard, so no credential can have that folder. The others are not affected.
+	// MinIO treats an asterisk as a wildcard, so no credential can cover that folder. The other folders are not affected.
 	if !l.commit("moved", client.SetProperty("write.data.path", l.location("st*r"))) || !l.commit("moved", client.SetProperty("write.data.path", l.location("data2"))) {
 		t.Fatal("a change was refused")
 	}

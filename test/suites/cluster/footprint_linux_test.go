@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// idleLimit is the most memory of its own that an idle node may have.
+// idleLimit is the maximum anonymous memory of an idle node.
 const idleLimit = 32 << 20
 
 // startWithTables starts three nodes that have 300 tables.
@@ -30,7 +30,7 @@ func startWithTables(t testing.TB) *cluster.Cluster {
 	return c
 }
 
-// TestIdleMemory checks the memory of idle nodes. It counts RssAnon, because the rest is pages of the program's file,
+// TestIdleMemory checks the memory of idle nodes. It counts RssAnon, because the rest is pages of the binary's file,
 // which the system shares and can drop.
 func TestIdleMemory(t *testing.T) {
 	t.Parallel()
@@ -39,7 +39,7 @@ func TestIdleMemory(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// Nodes return the memory of the start and of the requests when they have been idle for ten seconds.
+		// After ten idle seconds, a node releases the memory that it used for startup and requests.
 		var status procfs.ProcStatus
 		await.Success(t, "an idle node to return memory", func() error {
 			if status, err = process.NewStatus(); err == nil && status.RssAnon > idleLimit {
@@ -51,7 +51,7 @@ func TestIdleMemory(t *testing.T) {
 	}
 }
 
-// BenchmarkLimitRestart measures how long a node with data takes until it is ready, and the size of the program.
+// BenchmarkLimitRestart measures how long a node with data takes until it is ready, and the size of the binary.
 func BenchmarkLimitRestart(b *testing.B) {
 	c := startWithTables(b)
 	node := c.Nodes[c.Follower(b)]

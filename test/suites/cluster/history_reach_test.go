@@ -25,8 +25,8 @@ func randomText(seed, size int) string {
 	return string(text)
 }
 
-// TestHistoryAcrossAnUpgrade writes history with the last release, in a mixed cluster and after the upgrade. Each moment
-// stays readable, also after a restore, until one warehouse exceeds the size limit and loses its own.
+// TestHistoryAcrossAnUpgrade writes history with the last release, in a mixed cluster and after the upgrade. Each point
+// in time stays readable, also after a restore, until one warehouse exceeds the size limit and loses its history.
 func TestHistoryAcrossAnUpgrade(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
@@ -131,8 +131,8 @@ func TestHistoryAcrossAnUpgrade(t *testing.T) {
 	}
 }
 
-// BenchmarkHistoryBesideTheRelease sends the same commits in turn to a node of the last release and to one of this program.
-// It reports the bytes of history and the time of a commit, with their ratios to those of the release.
+// BenchmarkHistoryBesideTheRelease sends the same commits alternately to a node of the last release and to one of this
+// version. It reports the bytes of history and the time of a commit, with their ratios to those of the release.
 func BenchmarkHistoryBesideTheRelease(b *testing.B) {
 	for _, c := range []struct {
 		name     string

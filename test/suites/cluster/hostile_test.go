@@ -21,13 +21,12 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// raw is the text to send over a connection, and the expected answers.
+// raw is the text to send over a connection, and the expected responses.
 type raw struct {
 	what, text string
-	// statuses are the expected status codes, in order. None means that the connection ends
-	// without an answer.
+	// statuses are the expected status codes, in order. None means that the connection ends without a response.
 	statuses []int
-	// plain is true if the answer comes before the path is parsed and has no error body.
+	// plain is true if the response comes before the path is parsed and has no error body.
 	plain bool
 	// cut closes the sending side after the text.
 	cut bool
@@ -74,7 +73,7 @@ func raws(t *testing.T, c *client.Client, ns string) []raw {
 	}
 }
 
-// gzipped compresses a text followed by that many more bytes.
+// gzipped compresses text, followed by the given number of padding bytes.
 func gzipped(t *testing.T, text string, more int) string {
 	t.Helper()
 	var out bytes.Buffer
@@ -86,7 +85,7 @@ func gzipped(t *testing.T, text string, more int) string {
 	return out.String()
 }
 
-// send sends the text and returns an error if the answers are not the expected ones.
+// send sends the text and returns an error if the responses are not the expected ones.
 func (r raw) send(address string) error {
 	conn, err := net.DialTimeout("tcp", address, await.Timeout)
 	if err != nil {
@@ -96,7 +95,7 @@ func (r raw) send(address string) error {
 	if err := conn.SetDeadline(time.Now().Add(await.Timeout)); err != nil {
 		return err
 	}
-	// If the server closes the connection early, its answer has the reason.
+	// If the server closes the connection early, its response has the reason.
 	_, _ = io.WriteString(conn, r.text)
 	if r.cut {
 		if err := conn.(*net.TCPConn).CloseWrite(); err != nil {
@@ -129,8 +128,8 @@ func (r raw) send(address string) error {
 	return nil
 }
 
-// TestHostileRequests sends many invalid requests at once. Each must get its expected answer,
-// valid requests must work meanwhile, and the node must free all resources afterwards.
+// TestHostileRequests sends many invalid requests at once. Each must get its expected response, valid requests must work
+// meanwhile, and the node must free all resources afterwards.
 func TestHostileRequests(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{Nodes: 1})

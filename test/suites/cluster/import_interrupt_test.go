@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/hivetest"
 )
 
-// Ctrl-C during a move leaves each table in exactly one catalog, and none locked.
+// Ctrl-C during a migration leaves each table in exactly one catalog, and none locked.
 func TestInterruptedFence(t *testing.T) {
 	t.Parallel()
 	const tables = 30

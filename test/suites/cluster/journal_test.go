@@ -63,7 +63,7 @@ func TestKilledAgainAndAgain(t *testing.T) {
 }
 
 // TestReturnToTheFirstRelease upgrades one node and goes back. After a crash, the first release would miss the entries in
-// the journal, so it must refuse the folder. After a clean stop it can use it.
+// the journal, so it must refuse the directory. After a clean stop it can use it.
 func TestReturnToTheFirstRelease(t *testing.T) {
 	long.Only(t)
 	t.Parallel()

@@ -81,8 +81,7 @@ func BenchmarkLimitLoadOfLongHistory(b *testing.B) {
 	}
 }
 
-// BenchmarkLongHistory measures appends to tables with many snapshots. Their answers are not
-// decompressed.
+// BenchmarkLongHistory measures appends to tables with many snapshots. Their responses are not decompressed.
 func BenchmarkLongHistory(b *testing.B) {
 	for _, snapshots := range []int{10_000, 100_000} {
 		for _, codec := range []string{"none", "gzip"} {

@@ -58,8 +58,8 @@ func TestLeaderLeavesInOrder(t *testing.T) {
 	t.Logf("the slowest write took %s", slices.Max(stop()).Round(time.Millisecond))
 }
 
-// TestWithoutMajority kills two of three nodes. The third must answer 503 only if a change was
-// not made, and 500 if it may have been made.
+// TestWithoutMajority kills two of three nodes. The third must respond with 503 only if a change was not made, and 500 if
+// it may have been made.
 func TestWithoutMajority(t *testing.T) {
 	const staleness = 500 * time.Millisecond
 	s := start(t, cluster.Options{Args: []string{"--max-staleness", staleness.String()}})
@@ -97,7 +97,7 @@ func TestWithoutMajority(t *testing.T) {
 	<-tooOld
 	changes["third"] = ask(t.Context(), c, create("third"))
 	bounded := ask(t.Context(), c, read("bounded"))
-	t.Parallel() // only now, so that other tests run while these requests wait 30 seconds for a leader
+	t.Parallel() // called late, so that other tests run while these requests wait 30 seconds for a leader
 
 	outcomes := map[string]int{}
 	for name, change := range changes {
@@ -158,7 +158,7 @@ type response struct {
 	err error
 }
 
-// ask sends a request and returns a channel for its answer.
+// ask sends a request and returns a channel for its response.
 func ask(ctx context.Context, c *client.Client, r client.Request) <-chan response {
 	responses := make(chan response, 1)
 	go func() {
@@ -168,8 +168,8 @@ func ask(ctx context.Context, c *client.Client, r client.Request) <-chan respons
 	return responses
 }
 
-// TestPausedLeader stops the leader's process until the others have a new one, and continues
-// it. Its first answer must include the writes made meanwhile.
+// TestPausedLeader pauses the leader's process until the others have elected a new leader, and resumes it. Its first
+// response must include the writes made meanwhile.
 func TestPausedLeader(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{})

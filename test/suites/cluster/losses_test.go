@@ -21,9 +21,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestLosses is the table of losses for the files that only a whole node has; test/suites/losses has the log and the state.
-// A cluster crashes, one node loses a file, and all start again. The loss has no effect, or it is reported with a
-// repair that works.
+// TestLosses tests the loss of each file outside the log and the state, which test/suites/losses covers. A cluster
+// crashes, one node loses a file, and all start again. The loss has no effect, or it is reported with a repair that
+// works.
 func TestLosses(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
@@ -59,23 +59,23 @@ func TestLosses(t *testing.T) {
 // The nodes of a crashedCluster. The victim and the holder have all commits; the third node may lack some.
 const victim, holder, third = 0, 1, 2
 
-// crashedCluster is a stopped cluster with copies of its folders.
+// crashedCluster is a stopped cluster with copies of its directories.
 type crashedCluster struct {
 	*cluster.Cluster
-	// copies has the folders after the crash, and old the victim's from the middle of the history.
+	// copies holds the data directories after the crash. old is the victim's directory from the middle of the history.
 	copies, old string
 	gossipKey   string
 	namespace   string
 	tables      []string
-	// audited are the victim's audit records of which the cluster knows.
+	// audited are the victim's audit records that the cluster knows about.
 	audited []string
 }
 
-// crashAfterHistory runs a cluster and kills it. An old one has changed its gossip key and rotated an audit log.
+// crashAfterHistory runs a cluster and kills it. If old is set, the cluster first changes its gossip key and rotates an audit log.
 func crashAfterHistory(t *testing.T, old, victimLeads, thirdLags bool) *crashedCluster {
 	c := &crashedCluster{copies: t.TempDir(), old: t.TempDir(), gossipKey: strings.Repeat("A", 43) + "="}
 	dir := t.TempDir()
-	// With a pending key in their folders, the nodes keep the first admin key in a file, as if they had generated it.
+	// With a pending key in their directories, the nodes keep the first admin key in a file, as if they had generated it.
 	for _, id := range []string{"n1", "n2", "n3"} {
 		noErrors(t, os.Mkdir(filepath.Join(dir, id), 0o700), os.WriteFile(filepath.Join(dir, id, "admin.key.pending"), []byte(cluster.Key), 0o600))
 	}
@@ -120,8 +120,9 @@ func crashAfterHistory(t *testing.T, old, victimLeads, thirdLags bool) *crashedC
 	return c
 }
 
-// awaitAuditHead waits until the cluster remembers the audited records. It may not notice the loss of later ones.
-// A node that stops tries to report its position for only a second, so the report of its next start may be the first.
+// awaitAuditHead waits until the cluster has recorded the position of the records in c.audited. The loss of later records
+// may go unnoticed. A node that stops tries to report its position for only a second, so the first report may come only
+// after its restart.
 func (c *crashedCluster) awaitAuditHead(t *testing.T) {
 	var last uint64
 	for _, line := range c.audited {
@@ -223,7 +224,7 @@ func (c *crashedCluster) lose(t *testing.T, loss damage.Loss, others string) (ou
 	return outcome
 }
 
-// startOrRefusal starts a node, and waits until it answers or has ended. It returns the last words of one that ended.
+// startOrRefusal starts a node, and waits until it responds or exits. If the node exited, it returns the last log line.
 func startOrRefusal(t *testing.T, n *cluster.Node) string {
 	noErrors(t, n.Start())
 	await.True(t, n.ID+" to answer or to end", func() bool {
@@ -266,8 +267,8 @@ func (c *crashedCluster) checkServes(t *testing.T, i int) {
 	must.Namespace(t, c.At(i))
 }
 
-// repairKeyring waits until the victim gossips with the key of the others. It reports whether that needed the repair
-// which the node's log advises, after its first bytes.
+// repairKeyring waits until the victim gossips with the key of the others. It reports whether that needed the repair that
+// the node's log advises. It reads the log from the offset logged.
 func (c *crashedCluster) repairKeyring(t *testing.T, logged int) (repaired bool) {
 	n := c.Nodes[victim]
 	await.Success(t, "all nodes to have the same gossip key", func() error {

@@ -33,7 +33,7 @@ func within(t testing.TB, d time.Duration) context.Context {
 	return ctx
 }
 
-// patient returns a context for one step of a test. It only ends a step that would hang.
+// patient returns a context for one step of a test. Its timeout is long, and only stops a step that hangs.
 func patient(t testing.TB) context.Context { return within(t, await.Timeout) }
 
 // awaitCluster waits until all nodes are ready.
@@ -50,7 +50,7 @@ func awaitNode(t testing.TB, n *cluster.Node) {
 	await.Success(t, n.ID+" to be ready", func() error { return n.Ready(t.Context()) })
 }
 
-// scrape returns the metrics of a running node, which may be too busy to answer at once.
+// scrape returns the metrics of a running node, which may be too busy to respond at once.
 func scrape(t testing.TB, n *cluster.Node) (m cluster.Metrics) {
 	t.Helper()
 	await.Success(t, "the metrics of "+n.ID, func() (err error) {

@@ -227,7 +227,7 @@ func TestNodesComeAndGo(t *testing.T) {
 		}
 	}
 
-	// A leader that leaves serves no requests any more, and its error says how it can rejoin.
+	// A leader that has left the cluster stops serving requests, and its error says how it can rejoin.
 	leader := s.Nodes[s.MustLeader(t)]
 	for range 2 {
 		mustRun(t, leader, "cluster", "leave", "--yes")

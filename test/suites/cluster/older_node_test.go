@@ -11,11 +11,11 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestOlderNodesIgnoreNoInput runs this program's commands against each release.
+// TestOlderNodesIgnoreNoInput runs this version's commands against each release.
 func TestOlderNodesIgnoreNoInput(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
-	// Each command has its input that is new, and the first command version whose release knows it.
+	// Each case has a command, its new input, and the first command version whose release supports that input.
 	commands := []struct {
 		line, input string
 		since       uint32

@@ -26,7 +26,7 @@ import (
 
 const ssoHeading, retentionHeading = "## Set up SSO with OIDC", "## Keep 400 days of rows"
 
-// pastedPage is a page of the manual, with all that its reader would supply.
+// pastedPage is a page of the manual, with the inputs that its reader would supply.
 type pastedPage struct {
 	name string
 	// heading selects one section, and exceptHeading omits one that another test runs.
@@ -35,7 +35,7 @@ type pastedPage struct {
 	setup string
 	// words has pairs of a text on the page and its replacement.
 	words []string
-	// except has a text of each block that another test runs.
+	// except identifies, by a substring each, the blocks to skip because another test runs them.
 	except []string
 }
 
@@ -201,8 +201,8 @@ func TestStoragePage(t *testing.T) {
 	}.paste(t, address)
 }
 
-// TestBackupPage follows docs/backup.md to a moment before a drop. The loss of all machines is in test/suites/runbook,
-// and the recovery file in test/conformance.
+// TestBackupPage follows docs/backup.md to restore a point in time before a drop. The loss of all machines is in
+// test/suites/runbook, and the recovery file in test/conformance.
 func TestBackupPage(t *testing.T) {
 	t.Parallel()
 	store := t.TempDir()

@@ -121,14 +121,14 @@ func fill(t testing.TB, c *client.Client, ns, name string, manifests, files int)
 	return written
 }
 
-// filesBelow returns the files below a folder.
+// filesBelow returns the files below a directory.
 func filesBelow(t testing.TB, location string) []string {
 	t.Helper()
 	var found []string
 	err := filepath.WalkDir(strings.TrimPrefix(location, "file://"), func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
-			return nil // gone meanwhile
+			return nil // deleted during the walk
 		case err == nil && !d.IsDir():
 			found = append(found, path)
 		}
@@ -187,8 +187,8 @@ func TestPurgeOfManyFiles(t *testing.T) {
 	}
 }
 
-// A purge continues after each node that works on it is killed. The store serves the manifests of one more batch to each worker, so that none
-// can finish before its kill.
+// A purge continues after each node that works on it is killed. The store serves each worker the manifests of only one
+// more batch, so that no worker can finish before it is killed.
 func TestPurgeOutlivesItsWorkers(t *testing.T) {
 	t.Parallel()
 	lake := newPurgeLake(t)
@@ -228,7 +228,7 @@ func TestPurgeOutlivesItsWorkers(t *testing.T) {
 	lake.wantPurged(all)
 }
 
-// A node that is stopped returns its task, so that another one continues at once.
+// A node that is stopped releases its task, so that another one continues at once.
 func TestPurgeIsGivenBackOnDrain(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{})
@@ -262,8 +262,7 @@ func TestPurgeIsGivenBackOnDrain(t *testing.T) {
 	}
 }
 
-// Mistakes of other catalogs: purges that deleted files of other tables, or failed after the
-// table was gone.
+// TestPurgeTraps covers bugs of other catalogs: purges that deleted files of other tables, or failed after the table was gone.
 func TestPurgeTraps(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{})
@@ -340,7 +339,7 @@ type purgeLake struct {
 	t     *testing.T
 	proxy *storeproxy.Proxy
 	s3    *cluster.S3
-	store storage.Store // past the proxy
+	store storage.Store // bypasses the proxy
 	ns    string
 	files map[string][]string // by table
 }
@@ -390,7 +389,8 @@ func (l *purgeLake) create(c *client.Client, name string) (list string, body []b
 	return list, body
 }
 
-// createBatches makes a table that a purge deletes in several batches. Only the first data file of each exists, and is returned.
+// createBatches makes a table that a purge deletes in several batches. It writes only the first data file of each batch,
+// and returns these files.
 func (l *purgeLake) createBatches(c *client.Client, name string, batches int) (data []string) {
 	l.t.Helper()
 	l.ns = must.Namespace(l.t, c)
@@ -402,7 +402,7 @@ func (l *purgeLake) createBatches(c *client.Client, name string, batches int) (d
 	}
 	id, location := client.NewSnapshotID(), made.Metadata.Location
 	var listed []manifesttest.File
-	const manifests, files = 16, 250 // what a purge reads and deletes at a time
+	const manifests, files = 16, 250 // the size of one batch of a purge
 	for m := range batches * manifests {
 		entries := make([]manifesttest.Entry, files)
 		for i := range entries {
@@ -431,7 +431,7 @@ func (l *purgeLake) dropFailing(c *client.Client, name string) {
 	replace([]byte("not Avro"))
 	must.Do(l.t, c, http.StatusNoContent, purgeRequest(c, l.ns, name))
 	awaitTaskThat(l.t, c, l.ns, name, func(i task) bool { return i.Failures > 0 })
-	// From now on the store answers no read of a manifest list, so no attempt sees that the file is missing.
+	// From now on all reads of manifest lists hang, so no attempt sees that the file is missing.
 	l.hold()
 	replace(body)
 }
@@ -466,7 +466,7 @@ func (l *purgeLake) wantPurged(c *client.Client) {
 	}
 }
 
-// The purges of a released program are finished by this one: failed, running and waiting ones.
+// This version finishes the failed, running and waiting purges of each release.
 func TestPurgesOfAReleaseAreFinished(t *testing.T) {
 	t.Parallel()
 	for _, release := range cluster.Releases {
@@ -485,7 +485,7 @@ func TestPurgesOfAReleaseAreFinished(t *testing.T) {
 					l.create(c, name)
 					must.Do(t, c, http.StatusNoContent, purgeRequest(c, l.ns, name))
 				}
-				// A node has four slots.
+				// A node runs at most four tasks at once, so this purge must wait.
 				l.create(c, "waiting")
 				must.Do(t, c, http.StatusNoContent, purgeRequest(c, l.ns, "waiting"))
 				awaitTask(t, c, l.ns, "running1", "running", await.Timeout)
@@ -512,7 +512,7 @@ func TestPurgesOfAReleaseAreFinished(t *testing.T) {
 	}
 }
 
-// In a cluster with both programs, each finishes the purges that the other has begun.
+// In a mixed cluster, each version finishes the purges that the other one began.
 func TestPurgesInAMixedCluster(t *testing.T) {
 	t.Parallel()
 	for _, release := range cluster.Releases[1:] {

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// A leader of 0.4 would ignore a hold, so the drop is refused until the upgrade is final.
+// A leader of release 0.4 would ignore a hold on the purge, so the drop is refused until the upgrade is final.
 func TestImportOfAnOlderReleaseIsNotPurged(t *testing.T) {
 	t.Parallel()
 	release, err := cluster.FindRelease("0.4")

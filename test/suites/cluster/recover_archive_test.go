@@ -30,7 +30,7 @@ func TestRestoreAcrossARecovery(t *testing.T) {
 	c := s.Client()
 	var first listed
 	asJSON(t, &first, strings.Join(s.URLs(), ","), "backup", "create")
-	// moment creates two namespaces, and returns their names, and a time and an index in between.
+	// This function creates two namespaces, and returns their names, and a time and an index between the two creations.
 	when := func(c *client.Client) (wanted, later, at, index string) {
 		t.Helper()
 		wanted = must.Namespace(t, c)
@@ -117,7 +117,7 @@ func TestRestoreAcrossARecovery(t *testing.T) {
 	clear(before, later, after)
 	check(second.ClusterID, after, last, "--to-time", afterAt)
 
-	// A new cluster must be told which history to restore. It offers the commands.
+	// A new cluster must be told which history to restore. The output suggests the commands for that.
 	fresh := start(t, cluster.Options{Nodes: 1, Warehouse: options.Warehouse, Args: options.Args})
 	addr := fresh.Nodes[0].URL
 	code, _, stderr := floeberg(t, "", "backup", "restore", "--addr", addr, "--yes", "--to-time", beforeAt)

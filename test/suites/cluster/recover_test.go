@@ -46,7 +46,7 @@ func TestRecover(t *testing.T) {
 		defer mu.Unlock()
 		return len(acknowledged) >= 100
 	})
-	survivor := s.MustLeader(t) // it has whatever was acknowledged
+	survivor := s.MustLeader(t) // the leader has all acknowledged changes
 	left := s.Nodes[survivor]
 	var folders []string
 	var killed sync.WaitGroup

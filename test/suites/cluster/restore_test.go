@@ -55,8 +55,9 @@ func archived(t *testing.T, s *cluster.Cluster, index uint64) {
 	})
 }
 
-// passedPointInTime returns the present time once replicated time has passed it, so that the next change is later. Replicated
-// time lags by as long as the voters took to tell their clocks. A staged table shows it without a change.
+// passedPointInTime returns the present time once replicated time has passed it, so that the next change is later.
+// Replicated time lags by the time that voters need to report their clocks. A staged create reveals it without changing
+// the catalog.
 func passedPointInTime(t *testing.T, c *client.Client, ns string) time.Time {
 	t.Helper()
 	at := time.Now().UTC()
@@ -81,10 +82,9 @@ func indexNow(t *testing.T, c *client.Client, ns string) uint64 {
 	return index
 }
 
-// TestLoseAllMachines backs up a cluster, loses all its machines and restores it into new ones.
-// It restores a moment between two snapshots, with a table that was dropped later; the exact
-// index of the newer snapshot from the older one, where the checksums must match; and
-// everything in the archive. It also checks that invalid restores are refused.
+// TestLoseAllMachines backs up a cluster, loses all its machines and restores it into new ones. It restores a point in
+// time between two snapshots, with a table that was dropped later; the exact index of the newer snapshot from the older
+// one, where the checksums must match; and everything in the archive. It also checks that invalid restores are refused.
 func TestLoseAllMachines(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
@@ -122,7 +122,7 @@ func TestLoseAllMachines(t *testing.T) {
 		}
 	}
 
-	// Restore the moment before the drop into three new machines.
+	// Restore the point in time before the drop into three new machines.
 	s := start(t, options(3, key))
 	addr = strings.Join(s.URLs(), ",")
 	c = s.Client()

@@ -134,7 +134,7 @@ type revoker struct {
 	ns, table string
 }
 
-// again sends a request through one node until the answer is neither 503 nor 500.
+// again sends a request through one node until the response is neither 503 nor 500.
 func (r revoker) again(i int, token string, q client.Request) (*client.Response, error) {
 	at := r.nodes[i%len(r.nodes)].With(func(o *client.Options) { o.Token = token })
 	ctx, cancel := context.WithTimeout(r.t.Context(), await.Timeout)
@@ -150,7 +150,7 @@ func (r revoker) again(i int, token string, q client.Request) (*client.Response,
 	return res, err
 }
 
-// status returns an error unless an answer has a status.
+// status returns an error unless the response has the wanted status.
 func status(res *client.Response, err error, want int) error {
 	if err == nil && res.Status != want {
 		err = fmt.Errorf("want %d, got %s", want, res)
@@ -158,9 +158,9 @@ func status(res *client.Response, err error, want int) error {
 	return err
 }
 
-// make creates a key of a group through a node.
+// make creates a key in a group, through node n.
 func (r revoker) make(n int, group string) (id, secret string, err error) {
-	// Without an Idempotency-Key: if the answer is lost, the new key is simply not used.
+	// Without an Idempotency-Key: if the response is lost, the new key is simply not used.
 	q := client.Request{Method: http.MethodPost, Path: "/management/v1/keys", Body: client.Object{"name": fmt.Sprint("k", n), "groups": []string{group}}}
 	for range 20 {
 		res, err := r.again(n, cluster.Key, q)
@@ -172,7 +172,7 @@ func (r revoker) make(n int, group string) (id, secret string, err error) {
 		case http.StatusOK:
 			err := res.Decode(&made)
 			return made.ID, made.Key, err
-		case http.StatusConflict: // made, and its answer was lost with a leader
+		case http.StatusConflict: // the key was created, but the response was lost when a leader died
 		default:
 			return "", "", fmt.Errorf("creating a key: %s", res)
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// routineWarnings are what Raft and memberlist would warn of when nodes stop, return and join in order.
+// routineWarnings are the warnings that Raft and memberlist would log when nodes stop, restart and join normally.
 var routineWarnings = []string{
 	"failed to heartbeat to", "failed to appendEntries to", "failed to pipeline appendEntries", "failed to start pipeline replication",
 	"failed to make requestVote RPC", "failed to decode incoming command", "failed to flush response", "failed to accept connection",

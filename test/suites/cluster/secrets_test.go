@@ -79,8 +79,7 @@ func TestClusterKeyIsChanged(t *testing.T) {
 		}
 		return s
 	}
-	// opened waits until all nodes can decrypt the only data key, which this cluster key
-	// encrypts.
+	// opened waits until all nodes can decrypt the only data key, and the cluster key named by encrypts it.
 	opened := func(by string) (id string) {
 		t.Helper()
 		await.Success(t, "all nodes to open the data key", func() error {
@@ -144,7 +143,7 @@ func TestClusterKeyIsChanged(t *testing.T) {
 		t.Error("the data key is the same")
 	}
 
-	// The nodes need the old key no more, and report a wrong one.
+	// The nodes no longer need the old key. A node with a wrong key reports it.
 	for _, n := range c.Nodes {
 		restart(n, next, next)
 	}
@@ -179,7 +178,7 @@ func TestClusterKeyIsChanged(t *testing.T) {
 	nowhere(t, dir, old, next)
 }
 
-// nowhere checks that no file in a folder contains a key, as text or in its binary form.
+// nowhere checks that no file in a directory contains a key, as text or in its binary form.
 func nowhere(t *testing.T, dir string, keys ...string) {
 	t.Helper()
 	var wanted [][]byte

@@ -110,7 +110,7 @@ func entrySizes(t *testing.T, dir string, after, upTo uint64) int {
 	return size
 }
 
-// logFile returns the path of the only bolt file in a data folder.
+// logFile returns the path of the only bolt file in a data directory.
 func logFile(t *testing.T, dir string) string {
 	t.Helper()
 	var found []string
@@ -129,8 +129,7 @@ func logFile(t *testing.T, dir string) string {
 	return found[0]
 }
 
-// TestLargeCommitBody commits 32 MB, as large as engines send, and more than the limit, which
-// must get a proper error.
+// TestLargeCommitBody sends a commit of 32 MB, a size that engines do send, and one above the limit, which must get a proper error.
 func TestLargeCommitBody(t *testing.T) {
 	t.Parallel()
 	c := start(t, cluster.Options{Nodes: 1})
@@ -149,7 +148,7 @@ func TestLargeCommitBody(t *testing.T) {
 	r.Body = body(80 << 20)
 	res, err := at.Do(patient(t), r)
 	if err != nil {
-		// The server may answer and close the connection while the client still sends.
+		// The server may respond and close the connection while the client still sends.
 		t.Logf("the oversized body was cut off: %v", err)
 	} else if res.Status != http.StatusRequestEntityTooLarge || res.Error().Code != http.StatusRequestEntityTooLarge {
 		t.Errorf("a body of 80 MiB: want 413 in an Iceberg error body, got %s", res)

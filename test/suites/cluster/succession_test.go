@@ -14,7 +14,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/storeproxy"
 )
 
-// TestActivationStopsOldClusters restores a cluster, and then its copy. The first is off during the activation, the second runs.
+// TestActivationStopsOldClusters restores a cluster, and then restores the restored cluster. The first old cluster is
+// down while its successor is activated; the second is running.
 func TestActivationStopsOldClusters(t *testing.T) {
 	t.Parallel()
 	check := func(err error) {
@@ -77,7 +78,7 @@ func TestActivationStopsOldClusters(t *testing.T) {
 	commitsAfterRestart()
 }
 
-// A node that can't check for a successor takes commits, but deletes nothing.
+// A node that can't check for a successor accepts commits, but deletes nothing.
 func TestPurgesWaitForTheSuccessorCheck(t *testing.T) {
 	t.Parallel()
 	l := newPurgeLake(t)

@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestResponseArrivesWhole checks that there is no moment at which a killed node would leave half an answer.
-// The answers fit into one packet on loopback, so the first read must return all of each.
+// TestResponseArrivesWhole checks that a killed node can never leave a partial response. The responses fit into one
+// packet on loopback, so the first read must return the whole response.
 func TestResponseArrivesWhole(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, cluster.Options{Nodes: 1})

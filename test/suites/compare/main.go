@@ -1,6 +1,6 @@
-// Command compare measures this program beside a release or another catalog, on one machine
-// and in one run: each operation on one server after the other, or on all at once, so that all meet the same conditions.
-// It prints Go's benchmark format for benchstat, or Markdown tables.
+// Command compare benchmarks this version against a release or another catalog, on one machine and in one run. It runs
+// each operation on one server after the other, or on all at once, so that all have the same conditions. It prints Go's
+// benchmark format for benchstat, or Markdown tables.
 package main
 
 import (
@@ -100,7 +100,7 @@ func parseNumbers(list string) (numbers []int, _ error) {
 
 // setup describes the servers of a run.
 type setup struct {
-	baseline, rustberg, minio string // paths of programs; each is optional
+	baseline, rustberg, minio string // paths of binaries; each is optional
 	nodes                     []int
 	together                  bool
 }

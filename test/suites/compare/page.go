@@ -12,12 +12,12 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/bench"
 )
 
-// run is what one run has measured of a server.
+// run holds the measurements of one server in one run.
 type run struct {
 	*server
 	*bench.Report
 	memory int         // in bytes, after the run
-	waits  *storeWaits // nil with a local folder
+	waits  *storeWaits // nil with a local directory
 }
 
 // results has the results of all runs.
@@ -43,7 +43,7 @@ func (r *results) writeBenchmarks(w io.Writer) {
 	}
 }
 
-// median returns the median of a figure in the runs of a server. The figure reports false for runs without it.
+// median returns the median of a metric over a server's runs. The callback returns false for runs without the metric.
 func (r *results) median(server string, figure func(one run) (value float64, ok bool)) (float64, bool) {
 	var all []float64
 	for _, one := range r.runs {
@@ -60,7 +60,7 @@ func (r *results) median(server string, figure func(one run) (value float64, ok 
 
 const impossible = "not possible"
 
-// text formats the median of a figure.
+// text formats the median of a metric.
 func (r *results) text(server, format string, figure func(one run) (float64, bool)) string {
 	if value, ok := r.median(server, figure); ok {
 		return fmt.Sprintf(format, value)
@@ -68,7 +68,7 @@ func (r *results) text(server, format string, figure func(one run) (float64, boo
 	return impossible
 }
 
-// figureOf selects a figure of one operation with a number of connections.
+// figureOf selects a metric of one operation with a number of connections.
 func figureOf(operation string, connections int, of func(bench.Result) float64) func(run) (float64, bool) {
 	return func(one run) (float64, bool) {
 		i := slices.IndexFunc(one.Results, func(res bench.Result) bool { return res.Operation == operation && res.Connections == connections })
@@ -102,10 +102,10 @@ func perSecond(res bench.Result) float64 { return res.PerSecond }
 
 func processorTime(res bench.Result) float64 { return *cmp.Or(res.CPUMs, new(float64)) }
 
-// mixed is the operation whose reads and writes run together. They have one processor time.
+// mixed is the operation whose reads and writes run together. Their CPU time is measured together.
 const mixed = "mixed"
 
-// measuredAs returns the name of the measurement that gave an operation its processor time.
+// measuredAs returns the name of the measurement that includes an operation's CPU time.
 func measuredAs(operation string) string {
 	if strings.HasPrefix(operation, mixed+"-") {
 		return mixed
@@ -113,7 +113,7 @@ func measuredAs(operation string) string {
 	return operation
 }
 
-// cell has one figure for each number of connections.
+// cell returns a table cell with one value for each number of connections.
 func (r *results) cell(server, operation string, t table) string {
 	var all []string
 	for _, n := range r.connections {
@@ -122,7 +122,7 @@ func (r *results) cell(server, operation string, t table) string {
 	return strings.Join(all, " / ")
 }
 
-// relative returns the best and the worst ratio of a server's processor time to the first server's, for all reads or all changes.
+// relative returns the best and the worst ratio of a server's CPU time to the first server's, for all reads or all changes.
 func (r *results) relative(server string, write bool) string {
 	var ratios []float64
 	for _, res := range r.runs[0].Results {
@@ -165,7 +165,7 @@ func (s *sheet) begin(title string) {
 	s.row("---", func(string) string { return "---" })
 }
 
-// write writes a table with a figure for each number of connections.
+// write writes a table with a value for each number of connections.
 func (r *results) write(s *sheet, t table) {
 	s.begin(t.title + ", with " + strings.Trim(strings.ReplaceAll(fmt.Sprint(r.connections), " ", " / "), "[]") + " connections")
 	var done []string
@@ -177,7 +177,7 @@ func (r *results) write(s *sheet, t table) {
 	}
 }
 
-// markdown returns the tables for warehouses in local folders.
+// markdown returns the tables for warehouses in local directories.
 func (r *results) markdown() string {
 	b := &sheet{servers: r.servers}
 	row, begin := b.row, b.begin
@@ -197,7 +197,7 @@ func (r *results) markdown() string {
 	return b.String()
 }
 
-// replaceSection replaces what a page has between the two marks with a name.
+// replaceSection replaces the text between the named begin and end markers of a page.
 func replaceSection(page, name, section string) error {
 	sectionBegin, sectionEnd := "<!-- "+name+": begin -->\n", "<!-- "+name+": end -->\n"
 	old, err := os.ReadFile(page)

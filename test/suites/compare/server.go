@@ -24,7 +24,7 @@ type server struct {
 	key       string
 	addresses []string
 	pids      []int
-	started   time.Duration // from the start of its first process until it answered
+	started   time.Duration // from the start of its first process until it responded
 }
 
 const (
@@ -64,8 +64,8 @@ func (s *server) memory() (sum int, err error) {
 	return sum, nil
 }
 
-// startAll starts all servers, each with a warehouse in the store, or in a local folder if that is nil. The caller must
-// call stop in any case.
+// startAll starts all servers, each with a warehouse in the store, or in a local directory if that is nil. The caller
+// must call stop in any case.
 func startAll(ctx context.Context, what setup, store *distantStore) (all []*server, stop func(), err error) {
 	var stops []func() error
 	stop = func() {
@@ -111,7 +111,7 @@ func startAll(ctx context.Context, what setup, store *distantStore) (all []*serv
 	return all, stop, nil
 }
 
-// rustbergSettings turns off what would refuse requests: the limit on their rate.
+// rustbergSettings disables the rate limit, which would refuse requests.
 const rustbergSettings = `[server]
 host = "127.0.0.1"
 port = %d
@@ -179,7 +179,7 @@ func startRustberg(ctx context.Context, binary string, store *distantStore) (_ *
 	}
 	stop = func() error {
 		err := cmd.Process.Kill()
-		_ = cmd.Wait() // it reports the kill
+		_ = cmd.Wait() // the error only reports the kill
 		return errors.Join(err, os.RemoveAll(dir))
 	}
 	s := &server{binary: rustbergBinary, nodes: 1, key: key, addresses: []string{fmt.Sprintf("http://127.0.0.1:%d", number)}, pids: []int{cmd.Process.Pid}}

@@ -66,7 +66,7 @@ func startStore(ctx context.Context, binary string) (_ *distantStore, err error)
 	s.endpoint, s.stop = proxy.URL, func() {
 		proxy.Close()
 		_ = cmd.Process.Kill()
-		_ = cmd.Wait() // it reports the kill
+		_ = cmd.Wait() // the error only reports the kill
 		_ = os.RemoveAll(dir)
 	}
 	defer func() {
@@ -88,7 +88,7 @@ func startStore(ctx context.Context, binary string) (_ *distantStore, err error)
 	})
 }
 
-// delayed passes requests on to an address with their host, which is a part of the signature.
+// delayed forwards requests to an address after a delay. It keeps their Host header, which is part of the signature.
 func (s *distantStore) delayed(address string) http.Handler {
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: address})
 	proxy.Transport = &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: 256}
@@ -102,7 +102,7 @@ func (s *distantStore) delayed(address string) http.Handler {
 	})
 }
 
-// processorSeconds returns the processor time that MinIO has used.
+// processorSeconds returns the CPU time that MinIO has used.
 func (s *distantStore) processorSeconds() (float64, error) {
 	process, err := procfs.NewProc(s.pid)
 	if err != nil {

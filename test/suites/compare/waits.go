@@ -25,7 +25,7 @@ const (
 	writers, busyTimes = 16, 5
 )
 
-// storeWaits has the measurements in which the round trips to the store decide.
+// storeWaits holds the measurements that are dominated by round trips to the store.
 type storeWaits struct {
 	putMs, manyPutsMs, oneTableMs, manyTablesMs float64 // medians
 	plain, rebased                              busyTable
@@ -36,9 +36,9 @@ type busyTable struct {
 	perSecond float64
 	// filesPerAppend counts metadata files.
 	filesPerAppend float64
-	// storeMs is the store's processor time for each append, also for the requests of the writers.
+	// storeMs is the store's CPU time for each append, including the writers' own requests.
 	storeMs float64
-	// least and most are the numbers of appends of one writer.
+	// least and most are the lowest and highest number of appends by one writer.
 	least, most float64
 }
 
@@ -92,7 +92,7 @@ func measureWaits(ctx context.Context, s *server, store *distantStore, duration 
 	return w, err
 }
 
-// barePuts writes files of the size of a new table's metadata, side by side.
+// barePuts writes files of the size of a new table's metadata, concurrently.
 func barePuts(ctx context.Context, store *distantStore, files int) error {
 	var g errgroup.Group
 	for range files {

@@ -31,7 +31,7 @@ var emptyPanels = map[string]string{
 }
 
 // TestAlerts lets Prometheus watch a cluster. All series of the alerts and of the dashboard exist. After the loss of a
-// node, only the right alerts fire.
+// node, only the expected alerts fire.
 func TestAlerts(t *testing.T) {
 	t.Parallel()
 	s := start(t, cluster.Options{Args: []string{

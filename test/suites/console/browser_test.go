@@ -21,26 +21,26 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// alias is a name for this machine in the browser. It trusts a plain HTTP page less under a name
-// than under a loopback address.
+// alias is a name for this machine in the browser. The browser trusts a plain HTTP page less under a name than under a
+// loopback address.
 const alias = "node.test"
 
 // browser is Chromium with one page. It reaches this machine only.
 //
-// Pages load, refresh themselves and leave while a test runs, so no step relies on timing. Each step waits for a
-// loaded page and for its element. An action ends when it has had its effect: the click has hit the element, and
-// the next page is loaded. A text that is shown only for a moment is recorded with watch.
+// Pages load, refresh themselves and leave while a test runs, so no step relies on timing. Each step waits for a loaded
+// page and for its element. An action ends when it has had its effect: the click has hit the element, and the next page
+// is loaded. A text that is shown only briefly is recorded with watch.
 type browser struct {
 	t   *testing.T
 	ctx context.Context
-	// axe makes look check the pages with axe, which takes most of its time.
+	// axe enables the accessibility checks of axe in the method look. They take most of that method's time.
 	axe bool
 
 	mu sync.Mutex
-	// expected are texts of errors that belong to the test.
+	// expected holds the texts of errors that the test provokes on purpose.
 	expected []string
 	errors   []string
-	// seen are the texts of watch that a page has shown.
+	// seen holds the texts passed to watch that a page has shown.
 	seen []string
 }
 
@@ -56,7 +56,7 @@ func newBrowser(t *testing.T, axe bool) *browser {
 		options = append(options, chromedp.Flag(flag, true))
 	}
 	options = append(options, chromedp.Flag("host-resolver-rules", "MAP "+alias+" 127.0.0.1, MAP localhost 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"))
-	// Chromium would load the popups of its address bar while the first pages load, with a second of processor time.
+	// Chromium would load the popups of its address bar while the first pages load, which costs a second of CPU time.
 	options = append(options, chromedp.Flag("disable-features", "WebUIOmniboxPopup,WebUIOmniboxAimPopup"))
 	ctx, stop := chromedp.NewExecAllocator(t.Context(), options...)
 	t.Cleanup(stop)
@@ -108,7 +108,7 @@ func (b *browser) listen(event any) {
 	}
 }
 
-// expect allows errors with a text.
+// expect allows errors that contain text.
 func (b *browser) expect(text string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -203,8 +203,8 @@ func (b *browser) read(text string) {
 	b.await(fmt.Sprintf("the page to show %q", text), fmt.Sprintf(`if (!shown().includes(%q)) throw shown()`, text), nil)
 }
 
-// watch begins to look for a text that the page will show only for a moment, which read could miss. It returns
-// a function that waits until the page has shown it.
+// watch begins to look for a text that the page will show only briefly, which read could miss. It returns a function that
+// waits until the page has shown it.
 func (b *browser) watch(text string) (awaitShown func()) {
 	b.t.Helper()
 	b.await("the page", fmt.Sprintf(`new MutationObserver(() => shown().includes(%[1]q) && reportSeen(%[1]q))
@@ -226,7 +226,7 @@ func (b *browser) textOf(selector string) (text string) {
 	return text
 }
 
-// fill pastes a value into a field, which is faster than to type it.
+// fill pastes a value into a field, which is faster than typing it.
 func (b *browser) fill(selector, value string) {
 	b.t.Helper()
 	b.await(selector, fmt.Sprintf(`find(%q).value = %q`, selector, value), nil)

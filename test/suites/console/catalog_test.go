@@ -24,7 +24,7 @@ import (
 
 var manyTables = flag.Int("tables", 0, "tables in the large catalog (default 300, and 10,000 in make long)")
 
-// reversed is a comment that would turn the text after it around.
+// reversed is a comment that would reverse the text after it.
 const reversed = "invoice\u202egpj.exe"
 
 // TestConsoleWithManyTables works in a large catalog as an admin, a reader and an auditor.

@@ -26,7 +26,7 @@ func TestConsole(t *testing.T) {
 	provider := dexserver.Start(t)
 	c := start(t, cluster.Options{Args: []string{
 		"--oidc-issuer", provider.Issuer, "--oidc-client-id", dexserver.Console, "--oidc-client-secret", dexserver.ConsoleSecret, "--oidc-groups-map", dexserver.Group + "=reader",
-		// A transfer is refused if the successor does not answer in this time.
+		// A transfer is refused if the successor does not respond in this time.
 		"--raft-heartbeat-timeout", "2s",
 	}})
 	addTable(t, c)
@@ -84,7 +84,7 @@ func TestConsole(t *testing.T) {
 
 	other := b.transferLeadership(c)
 
-	// The page of the killed leader goes on at another node, still signed in.
+	// A page served by the killed leader fails over to another node, and stays signed in.
 	b.followElement("#node-" + other.ID)
 	b.read("Served by\n" + other.ID)
 	b.expect(strings.TrimPrefix(other.URL, "http://"))
@@ -100,7 +100,7 @@ func TestConsole(t *testing.T) {
 	b.follow("Sign out")
 	b.read("API key")
 
-	// Operators must get in without a leader too.
+	// Operators must be able to sign in without a leader too.
 	for _, n := range c.Nodes {
 		if n != first && n != other {
 			if err := n.Kill9(); err != nil {
@@ -117,8 +117,8 @@ func TestConsole(t *testing.T) {
 	b.checkErrors()
 }
 
-// transferLeadership makes another node than the first one the leader, and returns it. A busy machine causes
-// elections at any time, so no step depends on which node leads.
+// transferLeadership makes a node other than the first the leader, and returns it. A busy machine causes elections at any
+// time, so no step depends on which node leads.
 func (b *browser) transferLeadership(c *cluster.Cluster) *cluster.Node {
 	b.t.Helper()
 	status := func(i int) (s management.ClusterStatus) {

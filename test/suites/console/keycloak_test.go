@@ -31,7 +31,7 @@ func TestKeycloak(t *testing.T) {
 	}
 	c := start(t, cluster.Options{Nodes: 1, Args: []string{"--secret-key", "file://" + file}})
 	addTable(t, c)
-	// Under this name, the console is another site than Keycloak.
+	// Under this host name, the browser treats the console and Keycloak as different sites.
 	node := c.Nodes[0].URL
 	console := strings.Replace(node, "127.0.0.1", "localhost", 1)
 

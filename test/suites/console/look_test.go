@@ -34,8 +34,8 @@ var axeOptions = map[string]string{
 	"phone dark":    `runOnly: ['scrollable-region-focusable', 'button-name', 'link-name']`,
 }
 
-// measure returns the bytes of a page and its files without compression, and the milliseconds until
-// the node had begun to answer, the browser had painted, and the answer was complete.
+// measure returns the bytes of a page and its files without compression, and the milliseconds until the node had begun to
+// respond, the browser had painted, and the response was complete.
 const measure = `return (async () => {
 	const files = [...document.querySelectorAll('link, script, img')].map((e) => e.href ?? e.src);
 	const sizes = [...new Set(files)].map(async (file) => (await (await fetch(file)).blob()).size);

@@ -74,7 +74,7 @@ func TestBoxEndsWithAKilledTest(t *testing.T) {
 	if err := errors.Join(errRead, errDir, errKill); err != nil {
 		t.Fatal(err)
 	}
-	// The directory is removed only after the cgroups, and these only after their last process.
+	// The directory is removed only after the cgroups, and the cgroups only after their last process has exited.
 	await.True(t, "the removal of "+dir, func() bool {
 		_, err := os.Stat(dir)
 		return errors.Is(err, os.ErrNotExist)

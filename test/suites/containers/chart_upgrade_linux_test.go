@@ -12,7 +12,8 @@ import (
 
 const chartOldImage = "registry.example.com/floeberg:old"
 
-// TestChartFromLastRelease upgrades the last release's chart and image, and then does planned work on all machines under a writer.
+// TestChartFromLastRelease upgrades the last release's chart and image, and then does planned maintenance on all machines
+// while a client writes.
 func TestChartFromLastRelease(t *testing.T) {
 	c := startChartCluster(t)
 	c.installLastRelease()

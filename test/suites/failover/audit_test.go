@@ -10,7 +10,7 @@ import (
 	check "github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// auditBesideARelease checks the audit log and the creators of keys in a cluster of two programs.
+// auditBesideARelease checks the audit log and the creators of keys in a cluster with two versions.
 func auditBesideARelease(t *testing.T, released, current *client.Client) {
 	t.Helper()
 	const keys, audit = "/management/v1/keys", "/management/v1/audit"

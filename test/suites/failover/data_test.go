@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// TestDataOfEachRelease kills a node of each release and opens its folder with this program. All records are there,
+// TestDataOfEachRelease kills a node of each release and opens its directory with this version. All records are there,
 // before and after the command version is raised.
 func TestDataOfEachRelease(t *testing.T) {
 	parallel(t)

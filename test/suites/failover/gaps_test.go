@@ -72,7 +72,7 @@ func (c *catalog) write(ctx context.Context, node int) bool {
 	return err == nil && res.Status == http.StatusOK
 }
 
-// mixedCatalog has one node of the last release, which is a follower at each fault.
+// mixedCatalog has one node of the last release, which is a follower whenever a fault is injected.
 type mixedCatalog struct{ *catalog }
 
 func (c mixedCatalog) leader(b *testing.B) int {
@@ -139,8 +139,8 @@ func cpuTime(b *testing.B, s system) (total time.Duration) {
 	return total
 }
 
-// BenchmarkBesideEtcd measures the CPU time of idle clusters, and then the pause of writes after the loss of the leader. All clusters run
-// side by side, and get each fault in turns.
+// BenchmarkBesideEtcd measures the CPU time of idle clusters, and then the pause of writes after the loss of the leader.
+// All clusters run side by side, and each fault is injected into one cluster after the other.
 func BenchmarkBesideEtcd(b *testing.B) {
 	names := []string{"floeberg", "etcd", "released", "mixed"}
 	systems := []system{
@@ -150,7 +150,7 @@ func BenchmarkBesideEtcd(b *testing.B) {
 		mixedCatalog{newCatalog(b, startMixed(b))},
 	}
 	const idle = 20 * time.Second
-	time.Sleep(idle) // for the work after a start
+	time.Sleep(idle) // let the startup work finish
 	var before []time.Duration
 	for _, s := range systems {
 		before = append(before, cpuTime(b, s))

@@ -22,11 +22,11 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// manual are the arguments of this program. The first two releases don't know them.
+// manual holds the flags for a manual upgrade. The first two releases don't support them.
 var manual = []string{"--upgrade", "manual"}
 
 // TestManualUpgrade upgrades all nodes of each release with --upgrade manual, goes back to the release in the same
-// folders, upgrades again and finishes. Each program reads what the other one has written, and no request fails.
+// directories, upgrades again and finishes. Each version reads what the other one has written, and no request fails.
 func TestManualUpgrade(t *testing.T) {
 	parallel(t)
 	for _, release := range cluster.Releases {
@@ -42,7 +42,7 @@ func TestManualUpgrade(t *testing.T) {
 
 func goBackAndFinish(t *testing.T, release cluster.Release) {
 	released := release.MustBinary(t)
-	_, err := cluster.Binary() // so that no node waits for it
+	_, err := cluster.Binary() // build it now, so that no node waits for the build
 	must(t, err)
 	c := cluster.Start(t, cluster.Options{Binary: released, Args: []string{
 		"--snapshot-store", "file://" + t.TempDir(), "--log-archive-interval", "1s",
@@ -54,7 +54,7 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 	must(t, err)
 	old := metrics["floeberg_newest_command_version"]
 	awaitVersion(t, c, old)
-	var written []func() // each checks what one program has written
+	var written []func() // each function checks the records that one version wrote
 	useAndCheck := func() {
 		t.Helper()
 		written = append(written, useFeatures(t, c))
@@ -116,7 +116,7 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 	for _, again := range written {
 		again()
 	}
-	// The first two releases have written the records without a verb of their own.
+	// The first two releases wrote audit records without a specific verb.
 	listed := run(t, c, "audit", "list", "--principal", "bootstrap", "--action", "ManageKeys", "--changes")
 	if strings.Contains(listed, " ManageKeys ") != (release.Version <= cluster.SecondRelease.Version) || !strings.Contains(listed, " CreateKey ") {
 		t.Errorf("the changes of keys by both programs:\n%s", listed)
@@ -139,7 +139,8 @@ func goBackAndFinish(t *testing.T, release cluster.Release) {
 }
 
 // TestManualUpgradeBesideARelease has one node with --upgrade manual, and a leader of the second release, which knows
-// nothing of that setting. The leader does not raise the version of the first release, also while that node is down.
+// nothing of that setting. The leader does not raise the command version above that of the first release, even while that
+// node is down.
 func TestManualUpgradeBesideARelease(t *testing.T) {
 	long.Only(t)
 	parallel(t)
@@ -160,7 +161,7 @@ func TestManualUpgradeBesideARelease(t *testing.T) {
 	auditBesideARelease(t, c.At(0), c.At(2))
 	must(t, c.Verify(trial.Context(t)))
 	must(t, c.Nodes[2].Kill9())
-	// The reason of the next leader is not from before the kill.
+	// Change the leader, so that the reason in the warning can't date from before the kill.
 	run(t, c, "cluster", "transfer", "n2")
 	awaitWarning(t, c, held)
 	must(t, uses(t.Context(), c, 1, 1))
@@ -197,7 +198,7 @@ func useFeatures(t *testing.T, c *cluster.Cluster) (checkAll func()) {
 	}
 }
 
-// startWith starts a stopped node with a program; "" is the program under test.
+// startWith starts a stopped node with a binary; "" is the binary under test.
 func startWith(t *testing.T, c *cluster.Cluster, i int, binary string, args ...string) {
 	t.Helper()
 	c.Nodes[i].Binary, c.Nodes[i].Args = binary, args
@@ -205,7 +206,7 @@ func startWith(t *testing.T, c *cluster.Cluster, i int, binary string, args ...s
 	must(t, c.AwaitReady(trial.Context(t)))
 }
 
-// wantRefusal checks that a release refuses the folder of a stopped node.
+// wantRefusal checks that a release refuses the directory of a stopped node.
 func wantRefusal(t *testing.T, n *cluster.Node, released, reason string) {
 	t.Helper()
 	n.Binary, n.Args = released, nil
@@ -229,7 +230,7 @@ func awaitWarning(t *testing.T, c *cluster.Cluster, text string) {
 	})
 }
 
-// run runs a command of the program under test against the cluster, and returns its output.
+// run runs a command of the binary under test against the cluster, and returns its output.
 func run(t *testing.T, c *cluster.Cluster, args ...string) string {
 	t.Helper()
 	binary, err := cluster.Binary()

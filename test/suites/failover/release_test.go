@@ -64,7 +64,7 @@ func TestUpgradeFromTheFirstRelease(t *testing.T) {
 	long.Only(t)
 	parallel(t)
 	released := cluster.FirstRelease.MustBinary(t)
-	_, err := cluster.Binary() // so that no node waits for it
+	_, err := cluster.Binary() // build it now, so that no node waits for the build
 	must(t, err)
 	c := cluster.Start(t, cluster.Options{Binary: released})
 	ctx, all := t.Context(), c.Client()
@@ -102,8 +102,8 @@ func TestUpgradeFromTheFirstRelease(t *testing.T) {
 		appended++
 		return nil
 	}
-	// logOf returns the bytes that the leader's log grows with an append. Other entries disturb some measurements. New
-	// entries get into the log's database with a delay.
+	// logOf returns the number of bytes that an append adds to the leader's log. Other entries disturb some measurements.
+	// New entries get into the log's database with a delay.
 	logOf := func() float64 {
 		t.Helper()
 		least, leader := math.Inf(1), c.Nodes[c.MustLeader(t)]
@@ -197,7 +197,7 @@ func TestUpgradeFromTheFirstRelease(t *testing.T) {
 func TestReadsBesideTheFirstRelease(t *testing.T) {
 	long.Only(t)
 	parallel(t)
-	_, err := cluster.Binary() // so that no node waits for it
+	_, err := cluster.Binary() // build it now, so that no node waits for the build
 	must(t, err)
 	c, tr := trial.Start(t, cluster.Options{Binary: cluster.FirstRelease.MustBinary(t)})
 	upgraded := c.Follower(t)

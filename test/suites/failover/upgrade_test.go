@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// TestRollingUpgrade upgrades from the later releases to this program, and from this program to the next release.
+// TestRollingUpgrade upgrades from the later releases to this version, and from this version to the next release.
 func TestRollingUpgrade(t *testing.T) {
 	parallel(t)
 	for _, release := range cluster.Releases[1:] {
@@ -43,12 +43,12 @@ func upgradeToNext(t testing.TB) load.Gaps {
 	return upgrade(t, "", next, float64(command.NewestVersion+1))
 }
 
-// upgrade installs a newer program on one node after the other, under load; "" is the program under
-// test. The newer program writes log entries of the raised command version, but only after all nodes
-// run it. Until then nodes can go back, and one does. No request may fail. The change feed
-// works once the version is raised. Afterwards the older program refuses to start, unless it knows that version.
+// upgrade installs a newer binary on one node after the other, under load; "" is the binary under test. The newer binary
+// writes log entries of the raised command version, but only after all nodes run it. Until then nodes can go back, and
+// one does. No request may fail. The change feed works once the version is raised. Afterwards the older binary refuses to
+// start, unless it knows that version.
 func upgrade(t testing.TB, older, newer string, raised float64) load.Gaps {
-	_, err := cluster.Binary() // so that no node waits for it
+	_, err := cluster.Binary() // build it now, so that no node waits for the build
 	must(t, err)
 	c, tr := trial.Start(t, cluster.Options{Binary: older})
 	metrics, err := c.Nodes[0].Metrics(t.Context())
@@ -63,7 +63,7 @@ func upgrade(t testing.TB, older, newer string, raised float64) load.Gaps {
 		must(t, n.Start())
 		must(t, c.AwaitReady(trial.Context(t)))
 	}
-	// The leader last, as one does it.
+	// Upgrade the leader last, as operators do.
 	last := c.MustLeader(t)
 	order := []int{(last + 1) % 3, (last + 2) % 3, last}
 	install(order[0], newer)
@@ -85,7 +85,7 @@ func upgrade(t testing.TB, older, newer string, raised float64) load.Gaps {
 	install(last, newer)
 	awaitVersion(t, c, raised)
 	verifyFeed := tr.Follow()
-	// Entries of the new version, across another election.
+	// Force another election while the log has entries of the new version.
 	install(c.MustLeader(t), newer)
 	if old == raised {
 		install(c.Follower(t), older)

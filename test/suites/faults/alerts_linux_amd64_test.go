@@ -30,7 +30,7 @@ const (
 	// election is for alerts that are pending for some seconds after an election, and must not fire.
 	election cause = "an election"
 
-	// These last from the beginning of a fault until all nodes are ready again.
+	// These causes last from the beginning of a fault until all nodes are ready again.
 	anyFault    cause = "a fault"
 	fullDisk    cause = "a full disk"
 	hangingDisk cause = "a hanging disk"
@@ -38,7 +38,8 @@ const (
 	// wrongClock lasts until the end of the round.
 	wrongClock cause = "a wrong clock"
 
-	// These are in the answers to the clients, or in the logs. Their alerts count over many minutes, so they last until the test ends.
+	// These causes appear in the responses to the clients, or in the logs. Their alerts count over many minutes, so they
+	// last until the test ends.
 	failedRequests cause = "failed requests"
 	failedBackups  cause = "backups that met a failing disk"
 	slowRequests   cause = "slow requests"
@@ -95,7 +96,7 @@ type period struct{ begin, end time.Time }
 // periods are the times of each cause, in their order.
 type periods map[cause][]period
 
-// begin records that causes are present from a time on, unless they are already.
+// begin records that the causes are present from the given time on. It skips causes that are already present.
 func (p periods) begin(at time.Time, causes ...cause) {
 	for _, c := range causes {
 		if n := len(p[c]); n == 0 || !p[c][n-1].end.IsZero() {
@@ -202,7 +203,7 @@ var failedBackup = regexp.MustCompile(`writing a backup failed.*(no space left o
 // addRound records the causes that the clients of a round have seen, and the nodes have logged.
 func (w *watch) addRound(began time.Time, r load.Report, logs string) {
 	for c, seen := range map[cause]bool{
-		failedRequests: float64(len(r.Failed)) > 0.003*float64(r.Requests), // half of the rules' lower limit
+		failedRequests: float64(len(r.Failed)) > 0.003*float64(r.Requests), // half of the lowest threshold in the alert rules
 		failedBackups:  failedBackup.MatchString(logs),
 		slowRequests:   r.Slowest > 500*time.Millisecond,
 		conflicts:      r.Codes["409 CommitFailedException"] > 0,
@@ -213,7 +214,7 @@ func (w *watch) addRound(began time.Time, r load.Report, logs string) {
 	}
 }
 
-// awaitEnd waits until the alerts end whose causes are gone.
+// awaitEnd waits until every alert whose cause is gone has resolved.
 func (w *watch) awaitEnd(t *testing.T) {
 	t.Helper()
 	var ending []string
@@ -231,8 +232,8 @@ func (w *watch) awaitEnd(t *testing.T) {
 	}))
 }
 
-// evaluate reports the alerts that fired without their cause. It reports gaps in the log archive, and the alerts that never
-// have a cause, even if they were there for a moment only.
+// evaluate reports the alerts that fired without their cause. It reports gaps in the log archive, and the alerts that
+// never have a cause, even if they appeared only briefly.
 func (w *watch) evaluate(t *testing.T) {
 	t.Helper()
 	run := time.Since(w.since).Milliseconds()
@@ -249,7 +250,7 @@ func (w *watch) evaluate(t *testing.T) {
 			continue
 		}
 		for i, at := range a.Times {
-			// An alert that has ended must wait again.
+			// An alert that has resolved must be pending again before it fires.
 			if begins := i == 0 || at.Sub(a.Times[i-1]) > wait; begins && !w.explains(c, at, wait) {
 				t.Errorf("an alert fired at %s, although %s had not lasted for half of %s: %v", at.Format(clockTime), c, wait, a.Labels)
 			}

@@ -67,15 +67,15 @@ func TestChaos(t *testing.T) {
 // chaos is a cluster with all kinds of faults.
 type chaos struct {
 	meshed
-	t      *testing.T // of the round
+	t      *testing.T // the subtest of the current round
 	nodes  *supervisor
 	alerts *watch
 	clocks [3]takenClock
 	random *rand.Rand
-	memory uint64 // the most that a node had in this round, in bytes
+	memory uint64 // the peak of any node in this round, in bytes
 }
 
-// takenClock is the clock of a process. Each life of a node has its own.
+// takenClock controls the clock of one process. A restarted node needs a new one.
 type takenClock struct {
 	*clock.Clock
 	pid int
@@ -139,7 +139,7 @@ func (c *chaos) measureMemory() {
 	}
 }
 
-// fault is a kind of fault. It begins at a node, and mend ends it.
+// fault is a kind of fault. begin injects it at a node, and chaos.repair removes it.
 type fault struct {
 	name  string
 	begin func(ctx context.Context, node int) error
@@ -235,7 +235,8 @@ func (c *chaos) spoil(f disk.Faults, causes ...cause) func(context.Context, int)
 	}
 }
 
-// hangDisk lets a disk hang for about as long as a node needs to notice it, so that it returns at any step of the withdrawal.
+// hangDisk lets a disk hang for about as long as a node needs to notice it, so that the disk may recover at any step of
+// the node's withdrawal.
 func (c *chaos) hangDisk(_ context.Context, i int) error {
 	c.alerts.begin(time.Now(), hangingDisk, failingDisk)
 	c.nodes.disks[i].Set(disk.Faults{Hangs: true})
@@ -258,7 +259,7 @@ func (c *chaos) setClock(_ context.Context, i int) error {
 	return c.nodes.unlessExited(c.t, i, c.clocks[i].Set(offset))
 }
 
-// resetClocks gives all nodes the right time.
+// resetClocks gives all nodes the correct time.
 func (c *chaos) resetClocks() {
 	for i, taken := range c.clocks {
 		if taken.Clock != nil && taken.pid == c.Nodes[i].PID() {
@@ -299,7 +300,7 @@ func (c *chaos) joinAndLeave(ctx context.Context, _ int) error {
 	return os.RemoveAll(n.Dir)
 }
 
-// ask sends a command to the cluster and logs the answer.
+// ask sends a command to the cluster and logs the response.
 func (c *chaos) ask(ctx context.Context, at *client.Client, what string, body client.Object) error {
 	var res *client.Response
 	err := c.nodes.during(c.t, func() (err error) {

@@ -15,9 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// TestClocks changes the wall clocks of the leader and the followers by hours, ahead and
-// behind, under load. Then a node with a wrong clock takes over from one with a right clock,
-// and the other way round.
+// TestClocks changes the wall clocks of the leader and the followers by hours, ahead and behind, under load. Then a node
+// with a wrong clock takes over from one with a correct clock, and the other way round.
 func TestClocks(t *testing.T) {
 	parallel(t)
 	c := cluster.Start(t, cluster.Options{})
@@ -43,15 +42,15 @@ func TestClocks(t *testing.T) {
 	set(followers[0], 5*time.Hour)
 	set(leader, -3*time.Hour)
 	set(followers[1], -26*time.Hour)
-	// The next leader has a wrong clock. The old one restarts with a right clock.
+	// The next leader has a wrong clock. The old one restarts with a correct clock.
 	killAndStart(leader)
 	set(leader, 8*time.Hour)
 	killAndStart(c.MustLeader(t))
 	tr.Verify(trial.Trouble)
 }
 
-// TestClockOfLeader sets the leader's clock ten minutes ahead. New tables must get the right time,
-// and the status and the metrics must show the node with the wrong clock.
+// TestClockOfLeader sets the leader's clock ten minutes ahead. New tables must get the correct time, and the status and
+// the metrics must show the node with the wrong clock.
 func TestClockOfLeader(t *testing.T) {
 	parallel(t)
 	c := cluster.Start(t, cluster.Options{})

@@ -18,8 +18,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// TestDiskHangs lets the leader's disk hang under load: all of it, and then single files. The other nodes take over
-// without a failed request. The node answers everything, says why it is not ready, and continues when its disk does.
+// TestDiskHangs lets the leader's disk hang under load: first the whole disk, and then single files. The other nodes take
+// over without a failed request. The node responds to every request, says why it is not ready, and resumes when its disk
+// recovers.
 func TestDiskHangs(t *testing.T) {
 	parallel(t)
 	h := startHanging(t, "--raft-snapshot-threshold", "64", "--raft-snapshot-interval", "1s") // a snapshot writes the state
@@ -60,7 +61,7 @@ func startHanging(t testing.TB, args ...string) hanging {
 	return hanging{cluster.Start(t, cluster.Options{Dir: dir, Args: args}), disks}
 }
 
-// hangTimes are the longest time without a write, the time until the node was not ready, and its slowest answer.
+// hangTimes are the longest time without a write, the time until the node was not ready, and its slowest response.
 type hangTimes struct{ Gap, Unready, Response time.Duration }
 
 func (h hanging) hangLeader(t testing.TB, name, only, named string) (took hangTimes) {
@@ -122,7 +123,7 @@ func (h hanging) stopFollower(t *testing.T) {
 	tr.Verify(trial.NoFailure)
 }
 
-// awaitUnready waits until a node is not ready for a reason.
+// awaitUnready waits until a node reports that it is not ready, with the given reason.
 func awaitUnready(t testing.TB, n *cluster.Node, reason string) {
 	t.Helper()
 	await.Success(t, n.ID+" to be unready", func() error {

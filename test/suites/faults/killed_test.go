@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// killSeed makes killAnybody kill every node, and leave the cluster without a majority.
+// killSeed makes killAnybody kill every node, and leave the cluster without a quorum.
 const killSeed = 1
 
 // endings are the ways to end nodes, other than killing the leader.
@@ -106,8 +106,8 @@ func killAll(t testing.TB, c *cluster.Cluster, tr *trial.Trial) {
 	restart(t, c, every(c)...)
 }
 
-// killAnybody kills and starts nodes without waiting for the cluster: also nodes that are still
-// starting, and also if no majority is left.
+// killAnybody kills and starts nodes without waiting for the cluster: also nodes that are still starting, and also if no
+// quorum is left.
 func killAnybody(t testing.TB, c *cluster.Cluster, tr *trial.Trial) {
 	defer tr.Load.Burst()()
 	tr.AwaitProgress()

@@ -22,9 +22,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// TestLosses is the table of losses for files that hang; test/suites/losses has the other kinds. Each file of a running node
-// hangs in turn, under load. The node goes on serving, or is not ready and names the disk. The others go on if they
-// are a majority, and nothing is lost.
+// TestLosses tests files whose I/O hangs; test/suites/losses has the other kinds of loss. Each file of a running node
+// hangs in turn, under load. The node goes on serving, or is not ready and names the disk. The others go on if they are a
+// quorum, and nothing is lost.
 func TestLosses(t *testing.T) {
 	parallel(t)
 	var table damage.Table

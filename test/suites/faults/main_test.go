@@ -62,7 +62,7 @@ func others(c *cluster.Cluster, but int) []int {
 	return list
 }
 
-// kill kills nodes at the same moment.
+// kill kills nodes at the same time.
 func kill(c *cluster.Cluster, nodes ...int) error {
 	errs := make([]error, len(nodes))
 	var wg sync.WaitGroup
@@ -83,7 +83,7 @@ func restart(t testing.TB, c *cluster.Cluster, nodes ...int) {
 // hold lets a fault last, so that the nodes' timeouts pass. Tests wait for its effects in other ways.
 func hold(d time.Duration) { time.Sleep(d) }
 
-// unexpected returns an error for the answer of a probe that is not the expected one yet.
+// unexpected returns an error that describes a probe's unexpected response.
 func unexpected(status int, body string, err error) error {
 	if err != nil {
 		return err

@@ -15,17 +15,16 @@ import (
 // to the paused node.
 const pauseFor = 3 * time.Second
 
-// TestPaused stops the leader's process under load, as a live migration does, and continues it
-// after the others have elected another leader. It then still believes that it leads, and has
-// old answers of the followers in its sockets. Its answers must include all acknowledged
-// writes, and no write that it acknowledges may be lost.
+// TestPaused pauses the leader's process under load, as a live migration does, and resumes it after the others have
+// elected another leader. The old leader then still believes that it leads, and has old responses of the followers in its
+// sockets. Its responses must include all acknowledged writes, and no write that it acknowledges may be lost.
 func TestPaused(t *testing.T) {
 	parallel(t)
 	c := cluster.Start(t, cluster.Options{})
 	tr := trial.New(t, c, c.Client(), load.Options{})
 	old := c.MustLeader(t)
 
-	// The paused leader answers its open requests when it continues.
+	// The paused leader responds to its pending requests when it resumes.
 	before, stop := context.WithCancel(t.Context())
 	defer stop()
 	tr.Load.Go(before, c.Client(), trial.Workers/2)
@@ -33,11 +32,10 @@ func TestPaused(t *testing.T) {
 	tr.Inject(c.Nodes[old].Pause)
 	stop()
 	hold(pauseFor)
-	// The others acknowledge writes up to the moment at which the old leader continues.
+	// The other nodes acknowledge writes until the old leader resumes.
 	endBurst := tr.Load.Burst()
 	tr.AwaitProgress()
-	// These requests are in its sockets when it continues, so it answers them before it can
-	// learn of the new leader.
+	// These requests wait in the old leader's sockets, so it handles them on resuming, before it can learn of the new leader.
 	tr.Load.LoadAtOnce(t.Context(), c.At(old), 16)
 	hold(100 * time.Millisecond)
 	must(t, c.Nodes[old].Resume())

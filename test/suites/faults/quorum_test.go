@@ -13,22 +13,21 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// TestQuorumLost kills two of three nodes under load. The third refuses changes and has not
-// made them, serves reads that may be stale, and reports why it is not ready. When the others
-// are back, everything works again.
+// TestQuorumLost kills two of three nodes under load. The third refuses changes without applying them, serves reads that
+// may be stale, and reports why it is not ready. When the others are back, everything works again.
 func TestQuorumLost(t *testing.T) {
 	parallel(t)
 	loseQuorum(t)
 }
 
-// BenchmarkLimitQuorumLost checks that a node lets a request wait for a majority for 30 seconds at most.
+// BenchmarkLimitQuorumLost checks that a node lets a request wait for a quorum for 30 seconds at most.
 func BenchmarkLimitQuorumLost(b *testing.B) {
 	for b.Loop() {
 		trial.Limit(b, "answer", loseQuorum(b), 45*time.Second)
 	}
 }
 
-// loseQuorum returns how long the third node took to answer.
+// loseQuorum returns how long the third node took to respond.
 func loseQuorum(t testing.TB) time.Duration {
 	// Bounded reads work as long as the state may be this old.
 	c := cluster.Start(t, cluster.Options{Args: []string{"--max-staleness", "5m"}})
@@ -86,7 +85,7 @@ func loseQuorum(t testing.TB) time.Duration {
 	} {
 		res := <-response.res
 		if res == nil {
-			continue // said above
+			continue // already reported above
 		}
 		if res.Status != response.want || res.Status == http.StatusServiceUnavailable && res.Header.Get("Retry-After") == "" {
 			t.Errorf("%s without a majority: want %d, got %s, Retry-After %q", what, response.want, res, res.Header.Get("Retry-After"))

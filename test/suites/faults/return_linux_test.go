@@ -26,12 +26,12 @@ var (
 	returns = flag.Int("returns", 1, "how often one does")
 )
 
-// lackedOnReturn is how many entries a node must be behind to need longer, over a bad network,
-// than it waits for a leader.
+// lackedOnReturn is the number of entries that a returning node lacks. Over a bad network, fetching them takes longer
+// than the node waits for a leader.
 const lackedOnReturn = 700
 
-// shortLogs make the nodes truncate their logs early, so that a node that was down gets a
-// snapshot. The log level shows it.
+// shortLogs make the nodes truncate their logs early, so that a node that was down gets a snapshot. At this log level,
+// the node logs the snapshot.
 var shortLogs = []string{
 	"--raft-trailing-logs", "64", "--raft-snapshot-threshold", "128", "--raft-snapshot-interval", "1s", "--log-level", "debug",
 }
@@ -60,7 +60,7 @@ func BenchmarkLimitLongAway(b *testing.B) {
 // catchUps are the ways to catch up, and whether each needs a snapshot.
 var catchUps = map[string]bool{"log": false, "snapshot": true}
 
-// longAway returns the longest time without a write during each return.
+// longAway returns the longest time without a write during each restart of the follower.
 func longAway(t testing.TB, snapshot bool) (gaps load.Gaps) {
 	var o cluster.Options
 	if snapshot {
@@ -92,7 +92,7 @@ func longAway(t testing.TB, snapshot bool) (gaps load.Gaps) {
 	return gaps
 }
 
-// awaitEntries waits, in a burst, until the cluster has committed an index.
+// awaitEntries runs the load at full speed until the cluster has committed an index.
 func awaitEntries(t testing.TB, tr *trial.Trial, c *client.Client, index uint64) {
 	t.Helper()
 	defer tr.Load.Burst()()
@@ -138,7 +138,7 @@ func readStanding(t testing.TB, c *client.Client) (s standing) {
 	return s
 }
 
-// applied returns the last entry that a member has applied, or 0 if the member does not answer.
+// applied returns the last entry that a member has applied, or 0 if the member does not respond.
 func (s standing) applied(id string) uint64 {
 	for _, m := range s.Members {
 		if m.ID == id && m.Applied != nil {
@@ -148,7 +148,7 @@ func (s standing) applied(id string) uint64 {
 	return 0
 }
 
-// TestReplacedNodeRefusesConnections starts a node with an empty folder where clients know a member.
+// TestReplacedNodeRefusesConnections starts a node with an empty directory at the address of an existing member.
 func TestReplacedNodeRefusesConnections(t *testing.T) {
 	parallel(t)
 	c := cluster.Start(t, cluster.Options{})
@@ -174,7 +174,7 @@ func shutUntilReady(t testing.TB, n *cluster.Node) (opened time.Time) {
 	return opened
 }
 
-// letIn waits until a node answers. Until then it must refuse connections.
+// letIn waits until a node responds. Until then it must refuse connections.
 func letIn(t testing.TB, n *cluster.Node) (status int, body string) {
 	t.Helper()
 	must(t, await.Check(trial.Context(t), n.ID+" to accept clients", func(ctx context.Context) (err error) {
@@ -187,9 +187,9 @@ func letIn(t testing.TB, n *cluster.Node) (status int, body string) {
 	return status, body
 }
 
-// TestSlowReturn restarts a node over a bad network, so that it needs longer than it would wait
-// for a leader. While it makes progress, it refuses connections and the others report its
-// index. It can be stopped meanwhile, and if the others are lost, it serves its own state.
+// TestSlowReturn restarts a node over a bad network, so that catching up takes longer than it would wait for a leader.
+// While it makes progress, it refuses connections and the others report its index. It can be stopped meanwhile, and if
+// the others are lost, it serves its own state.
 func TestSlowReturn(t *testing.T) {
 	long.Only(t)
 	parallel(t)
@@ -268,7 +268,7 @@ func slowReturn(t testing.TB, stopWithin time.Duration) load.Gaps {
 	began := time.Now()
 	comingBack()
 	opened := shutUntilReady(t, n)
-	m.network.Heal() // what was slow from now on would be the wires
+	m.network.Heal() // from here on, the bad network would only slow the test down
 	t.Logf("clients were refused for %s", opened.Sub(began).Round(time.Millisecond))
 	calm.Stop()
 	gap := calm.Load.LongestGap(began, time.Now())

@@ -21,7 +21,7 @@ import (
 type supervisor struct {
 	cluster *cluster.Cluster
 	disks   []*disk.Disk // of the first nodes of the cluster
-	errors  []int        // how many each disk had returned when its node started
+	errors  []int        // the error count of each disk when its node started
 }
 
 func supervise(c *cluster.Cluster, disks []*disk.Disk) *supervisor {
@@ -93,8 +93,8 @@ func (s *supervisor) awaitReady(t testing.TB) {
 	}))
 }
 
-// unlessExited returns the error of an operation on a node's process, or nil if
-// the process had exited by itself, which restart judges.
+// unlessExited returns the error of an operation on a node's process, or nil if the process had exited by itself. The
+// method restart checks such exits.
 func (s *supervisor) unlessExited(t testing.TB, i int, err error) error {
 	t.Helper()
 	if err == nil {

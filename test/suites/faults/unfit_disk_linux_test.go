@@ -25,8 +25,8 @@ type unfitDisk struct {
 	name   string
 	faults disk.Faults
 	pick   func(*cluster.Cluster, testing.TB) int
-	reason string // of the node, a regular expression
-	warned string // what the status says of the disk
+	reason string // a regular expression for the node's reason
+	warned string // the status warning about the disk
 }
 
 var unfitDisks = []unfitDisk{
@@ -34,9 +34,9 @@ var unfitDisks = []unfitDisk{
 	{"full", disk.Faults{Full: true}, (*cluster.Cluster).MustLeader, "no space left on device", "no space left on device"},
 }
 
-// TestUnfitDisk makes a node unable to follow the others: the disk of a follower gets too slow, or
-// the disk of the leader gets full. The node must report that it is not ready, the status must
-// give the reason, and every request to the node must be answered.
+// TestUnfitDisk makes a node unable to follow the others: the disk of a follower gets too slow, or the disk of the leader
+// gets full. The node must report that it is not ready, the status must give the reason, and every request to the node
+// must get a response.
 func TestUnfitDisk(t *testing.T) {
 	parallel(t)
 	for _, unfit := range unfitDisks {
@@ -61,8 +61,8 @@ func BenchmarkLimitUnfitDisk(b *testing.B) {
 	}
 }
 
-// reactions are the times until a node was not ready, from then until the status gave the reason, and
-// until the node's slowest answer.
+// reactions holds three durations: until a node became unready, from then until the status gave the reason, and that of
+// the node's slowest response.
 type reactions struct{ Unready, Warning, Response time.Duration }
 
 func (u unfitDisk) run(t testing.TB) (took reactions) {
@@ -88,7 +88,7 @@ func (u unfitDisk) run(t testing.TB) (took reactions) {
 		slowest, err = askUntilDone(asking, c.At(i), tr.Load, false)
 		asked <- err
 	}()
-	// On a busy machine it may even keep up with a burst, so it gets slower until the node falls behind.
+	// On a busy machine the disk may even keep up with a burst, so slow it down further until the node falls behind.
 	worsen := func() {
 		faults := u.faults
 		faults.Slow *= 1 + time.Since(began)/(5*time.Second)
@@ -140,9 +140,9 @@ func warned(ctx context.Context, c *client.Client, id, text string) error {
 	return nil
 }
 
-// askUntilDone reads a table and creates namespaces until ctx ends, and returns the longest time until an
-// answer. It returns an error if an answer is neither a success nor a refusal with Retry-After. If the disk hangs,
-// a write may have an unknown outcome until the first one is refused: a leader can propose it before it notices its disk.
+// askUntilDone reads a table and creates namespaces until ctx ends, and returns the longest time until a response. It
+// returns an error if a response is neither a success nor a refusal with Retry-After. If the disk hangs, a write may have
+// an unknown outcome until the first one is refused: a leader can propose it before it notices its disk.
 func askUntilDone(ctx context.Context, c *client.Client, l *load.Load, hangs bool) (slowest time.Duration, err error) {
 	table := c.TablePath(l.Namespace(), l.Tables()[0])
 	refusesWrites := false

@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
-// TestIcebergGo runs the module in suite/, with another node for each request, and then the program
-// from docs/clients.md. They run in turn, so that the library is compiled once.
+// TestIcebergGo runs the module in suite/, with a different node for each request, and then the example from
+// docs/clients.md. They run one after the other, so that the library is compiled once.
 func TestIcebergGo(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes")

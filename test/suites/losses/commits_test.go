@@ -38,7 +38,7 @@ func commit(n *cluster.Node, name string) error {
 	return err
 }
 
-// read returns those of the commits that a node shows.
+// read returns the commits in c that are visible on a node.
 func (c commits) read(n *cluster.Node, consistency cluster.Consistency) (commits, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), responseTimeout)
 	defer cancel()
@@ -50,7 +50,7 @@ func (c commits) read(n *cluster.Node, consistency cluster.Consistency) (commits
 	return c.in(view)
 }
 
-// in returns those of the commits that a state has with the right value.
+// in returns the commits in c that have the correct value in a state.
 func (c commits) in(view *state.View) (found commits, err error) {
 	for _, name := range c {
 		value, ok, err := view.Get(state.WarehouseKey(name))

@@ -19,13 +19,13 @@ type history struct {
 	snapshots bool
 	// election changes the leader after the older copy was made, so that this copy lacks a term and a vote.
 	election bool
-	// stopped nodes have shut down in order. The others have crashed, with the last commits only in their journals.
+	// stopped makes the nodes shut down cleanly. Otherwise they crash, with the last commits only in their journals.
 	stopped bool
 	// powerCut makes all nodes also lose their last writes to unsyncedFile.
 	powerCut bool
 
-	// These choose the cases of the fixed part. fixedLog takes each loss of the log's files in the first column.
-	// fixedSample takes each file and each kind, spread over all columns.
+	// These fields select the cases that run without -all-losses. fixedLog selects each loss of the log's files in the
+	// first column. fixedSample selects each file and each kind of loss, spread over all columns.
 	fixedLog, fixedSample bool
 }
 
@@ -37,10 +37,10 @@ var histories = []history{
 	{name: "power_cut", powerCut: true, fixedLog: true},
 }
 
-// unsyncedFile is the only file that a node writes without a sync before it answers.
+// unsyncedFile is the only file that a node writes without a sync before it responds.
 const unsyncedFile = "raft/acknowledged"
 
-// recording has the folders that a history has left. Each case begins with a copy.
+// recording has the directories that a history has left. Each case begins with a copy.
 type recording struct {
 	history
 	root string
@@ -49,17 +49,17 @@ type recording struct {
 	acknowledged            commits
 	// shown is the result of each node's last stale read.
 	shown [3]commits
-	// shownByCopy is that result at the time of oldDir.
+	// shownByCopy is the result of each node's last stale read when oldDir was copied.
 	shownByCopy [3]commits
 	end         time.Time
 }
 
 func (r *recording) dir(i int) string { return filepath.Join(r.root, clustertest.ID(i)) }
 
-// oldDir is a copy of a node's folder from the middle of the history.
+// oldDir is a copy of a node's directory from the middle of the history.
 func (r *recording) oldDir(i int) string { return r.dir(i) + ".old" }
 
-// syncedDir is a copy of a node's folder from just before the last commits.
+// syncedDir is a copy of a node's directory from just before the last commits.
 func (r *recording) syncedDir(i int) string { return r.dir(i) + ".synced" }
 
 func newCluster(t *testing.T, logger *slog.Logger) *clustertest.Cluster {
@@ -112,7 +112,7 @@ func (h history) record(t *testing.T, lagging bool) *recording {
 	return r
 }
 
-// write makes some commits, reads them on all running nodes, and then takes snapshots if that is set.
+// write makes some commits, reads them on all running nodes, and then optionally takes snapshots.
 func (r *recording) write(t *testing.T, c *clustertest.Cluster, snapshots bool) {
 	for range 8 {
 		name := fmt.Sprint("before-", len(r.acknowledged))

@@ -1,5 +1,6 @@
-// Package losses tests that a node which has lost a file of its log or state never loses a commit in silence. It runs
-// whole clusters in virtual time. The other files of a node are in test/suites/cluster, and files that hang in test/suites/faults.
+// Package losses tests that a node which has lost a file of its log or state never silently loses a commit. It runs whole
+// clusters in virtual time. The other files of a node are in test/suites/cluster, and files that hang in
+// test/suites/faults.
 package losses
 
 import (
@@ -28,7 +29,7 @@ const (
 // column is a situation in which the victim loses a file.
 type column struct {
 	others others
-	// role is the one that the victim had last.
+	// role is the victim's last role before the loss.
 	role string
 }
 
@@ -46,8 +47,8 @@ const (
 	reported = "reported"
 )
 
-// TestLosses stops a cluster, damages one file or folder of one node, and starts the nodes again. The files are those
-// that the node really has, so a new file joins the table by itself.
+// TestLosses stops a cluster, damages one file or directory of one node, and starts the nodes again. The files are those
+// that the node really has, so a new file is covered automatically.
 func TestLosses(t *testing.T) {
 	var table damage.Table
 	t.Cleanup(func() { t.Log(&table) })

@@ -20,8 +20,8 @@ func (tr *trial) isOldCopy() bool {
 	return tr.loss.Kind == damage.Older && (tr.loss.Path == "." || tr.loss.Path == "raft" && !tr.from.snapshots)
 }
 
-// runWithoutObserver is the one loss that no node can prevent: an old copy forms a majority with a node that has been down
-// since before the copy. When the node with the later commits returns, it must stop, name the loss, and keep them.
+// runWithoutObserver runs the one loss that no node can prevent: an old copy forms a quorum with a node that has been
+// down since before the copy. When the node with the later commits returns, it must stop, name the loss, and keep them.
 func (tr *trial) runWithoutObserver() string {
 	holder := 3 - tr.victim - tr.from.third
 	tr.acknowledged = append(commits{}, tr.shown[tr.victim]...)
@@ -49,7 +49,7 @@ func (tr *trial) runWithoutObserver() string {
 	return reported
 }
 
-// recoverable returns the commits that a recovery finds in the folder of a node that was stopped for good.
+// recoverable returns the commits that a recovery finds in the directory of a node that was stopped for good.
 func (tr *trial) recoverable(i int) commits {
 	dir := filepath.Join(tr.c.Dir(i), "raft")
 	must(tr.t, os.Remove(filepath.Join(dir, raftstore.StoppedFile)))

@@ -23,7 +23,7 @@ const (
 	step = 200 * time.Millisecond
 	// exposure is how long nodes stay down. It is enough for several elections without them.
 	exposure = 3 * time.Second
-	// timeout is how long a cluster may take to become whole.
+	// timeout is how long a cluster may take to recover fully.
 	timeout = 30 * time.Second
 )
 
@@ -42,7 +42,7 @@ type trial struct {
 	outcome string
 }
 
-// newTrial returns a stopped cluster with the folders of a recording, and the loss.
+// newTrial returns a stopped cluster with the directories of a recording, and the loss.
 func newTrial(t *testing.T, from *recording, victim int, loss damage.Loss) *trial {
 	time.Sleep(time.Until(from.end) + time.Second)
 	var log output.Buffer
@@ -63,7 +63,7 @@ func newTrial(t *testing.T, from *recording, victim int, loss damage.Loss) *tria
 	}
 }
 
-// run starts the nodes, and returns the outcome when the cluster is whole.
+// run starts the nodes, and returns the outcome when the cluster has fully recovered.
 func (tr *trial) run(o others) string {
 	if tr.isOldCopy() {
 		tr.shown[tr.victim] = tr.from.shownByCopy[tr.victim]
@@ -97,8 +97,8 @@ func (tr *trial) run(o others) string {
 	return tr.outcome
 }
 
-// rebuildFromVictim finds damage that is still in the victim's files: it must be able to lead, and to give a node with
-// an empty folder everything.
+// rebuildFromVictim finds damage that is still in the victim's files: the victim must be able to lead, and to replicate
+// all data to a node with an empty directory.
 func (tr *trial) rebuildFromVictim() {
 	tr.await("the victim to lead", func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), responseTimeout)
@@ -118,13 +118,13 @@ func (tr *trial) startOthers() {
 	}
 }
 
-// start starts a node. If it refuses, it is started again, as a supervisor would: the first start must not destroy
-// the evidence of the loss.
+// start starts a node. If it refuses, it is started again, as a supervisor would: the first start must not destroy the
+// signs of the loss.
 func (tr *trial) start(i int) {
 	err := tr.c.TryStartNode(i)
 	if err != nil {
 		tr.checkRefusal(i, err)
-		// If bbolt panics while it opens a file, only the end of the process releases the lock. A copy has none.
+		// If bbolt panics while it opens a file, only the end of the process releases the lock. A copy of the file is not locked.
 		dir, moved := tr.c.Dir(i), tr.c.Dir(i)+".moved"
 		must(tr.t, errors.Join(damage.Copy(dir, moved), os.RemoveAll(dir), os.Rename(moved, dir)))
 		err = tr.c.TryStartNode(i)
@@ -207,7 +207,7 @@ func (tr *trial) isReady(i int) bool {
 	return tr.c.Running(i) && tr.c.Halted(i) == nil && tr.c.Node(i).Ready() == nil
 }
 
-// runningAreReady returns nil if a majority runs, and all running nodes are ready.
+// runningAreReady returns nil if a quorum runs, and all running nodes are ready.
 func (tr *trial) runningAreReady() error {
 	running := 0
 	for i := range tr.c.Len() {

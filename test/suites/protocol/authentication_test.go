@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestWhoAsks sends invalid keys. All get the same answer, and the probes need no key.
+// TestWhoAsks sends invalid keys. All get the same response, and the probes need no key.
 func TestWhoAsks(t *testing.T) {
 	t.Parallel()
 	s := shared(t)

@@ -14,10 +14,10 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// This file tests mistakes that other catalogs made with commits.
+// This file tests bugs that other catalogs had with commits.
 
-// TestRepeatedCommitThatLanded repeats a successful commit with another Idempotency-Key. The
-// answer is the current state, and nothing is added.
+// TestRepeatedCommitThatLanded repeats a successful commit with another Idempotency-Key. The response is the current
+// state, and nothing is added.
 func TestRepeatedCommitThatLanded(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()
@@ -67,8 +67,8 @@ func TestBranchesWithOneSequenceNumber(t *testing.T) {
 	must.Refuse(t, c, http.StatusConflict, "CommitFailedException", onto("b"))
 }
 
-// TestStaleFirstRowID commits to a v3 table with row ids that another commit has taken. The
-// answer is a conflict, because the writer can retry.
+// TestStaleFirstRowID commits to a v3 table with row ids that another commit has taken. The response is a conflict,
+// because the writer can retry.
 func TestStaleFirstRowID(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()

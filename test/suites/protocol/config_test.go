@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// TestConfig checks the answer that clients load first.
+// TestConfig checks the response that clients load first.
 func TestConfig(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()

@@ -283,8 +283,8 @@ func TestConcurrentNamespacePropertiesKeepAllKeys(t *testing.T) {
 	}
 }
 
-// together sends n requests at once, each to another node first, and counts the status codes.
-// Requests without an answer count as 0.
+// together sends n requests at once, each to a different node first, and counts the status codes. Requests without a
+// response count as 0.
 func together(t *testing.T, n int, request func(int) client.Request, c *client.Client) map[int]int {
 	t.Helper()
 	var mu sync.Mutex

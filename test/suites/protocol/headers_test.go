@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// This file tests mistakes that other catalogs made with headers and caches.
+// This file tests bugs that other catalogs had with headers and caches.
 
 // TestTagsAreEqualOnAllNodes loads a table from one node and revalidates it with the others.
 func TestTagsAreEqualOnAllNodes(t *testing.T) {
@@ -56,7 +56,7 @@ func TestTagsAreEqualOnAllNodes(t *testing.T) {
 	must.Do(t, c, http.StatusOK, asked(path, tag))
 }
 
-// TestHeadersOfResponses checks the headers of every answer.
+// TestHeadersOfResponses checks the headers of every response.
 func TestHeadersOfResponses(t *testing.T) {
 	t.Parallel()
 	s := shared(t)
@@ -88,7 +88,7 @@ func TestHeadersOfResponses(t *testing.T) {
 	if got := must.Do(t, c, http.StatusNotFound, named).Header.Get("X-Request-Id"); got != "a-name-of-mine" {
 		t.Errorf("X-Request-Id came back as %q", got)
 	}
-	// An answer without a body must say so, or clients wait for one.
+	// A response without a body must say so, or clients wait for one.
 	for _, r := range []client.Request{
 		{Method: http.MethodHead, Path: c.NamespacePath(ns)},
 		{Method: http.MethodHead, Path: c.TablePath(ns, name)},

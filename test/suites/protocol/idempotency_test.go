@@ -10,10 +10,10 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// This file tests mistakes that other catalogs made with the Idempotency-Key.
+// This file tests bugs that other catalogs had with the Idempotency-Key.
 
-// TestKeyRunsOnce repeats each kind of change with its key on every node. The change must be
-// made once, and every answer must equal the first.
+// TestKeyRunsOnce repeats each kind of change with its key on every node. The change must be made once, and every
+// response must equal the first.
 func TestKeyRunsOnce(t *testing.T) {
 	t.Parallel()
 	s := shared(t)
@@ -55,8 +55,8 @@ func TestKeyRunsOnce(t *testing.T) {
 	}
 }
 
-// TestKeyAtOnce sends one change with one key many times at once to all nodes. It must be made
-// once, and all answers must be equal.
+// TestKeyAtOnce sends one change with one key many times at once to all nodes. It must be made once, and all responses
+// must be equal.
 func TestKeyAtOnce(t *testing.T) {
 	t.Parallel()
 	c := shared(t).Client()

@@ -24,7 +24,7 @@ import (
 
 const adminKey = "fb_test_0123456789abcdef0123456789abcdef0123456789abcdef"
 
-// standing is the cluster of all tests.
+// standing is the cluster that all tests share.
 var standing cluster
 
 // cluster is three nodes in this process, with a local warehouse.
@@ -126,7 +126,7 @@ func (c *cluster) each(do func(node) error) error {
 // Warehouse returns the root of the default warehouse.
 func (c *cluster) Warehouse() string { return "file://" + filepath.Join(c.dir, "warehouse") }
 
-// Client returns a client that sends each request to another node.
+// Client returns a client that sends each request to a different node.
 func (c *cluster) Client() *client.Client { return c.clientOf(c.Nodes...) }
 
 // At returns a client of node i only.

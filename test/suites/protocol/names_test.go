@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// This file tests mistakes that other catalogs made with names.
+// This file tests bugs that other catalogs had with names.
 
 // TestNamesInPaths uses each encoding of names that released clients send.
 func TestNamesInPaths(t *testing.T) {

@@ -17,14 +17,14 @@ import (
 )
 
 const (
-	// Not the names in the manual, so that the chart can't depend on those.
+	// These names differ from those in the manual, so that the chart can't depend on the manual's names.
 	chartRelease   = "lake"
 	chartNamespace = "data"
 
 	chartFolder = "deploy/helm/floeberg"
 )
 
-// needed are the values without a default.
+// needed holds the chart values that have no default.
 var needed = []string{"image=registry.example.com/floeberg:1", "settings.warehouse=file:///var/lib/floeberg/warehouse"}
 
 // helmBinary returns the path of helm. The chart is tested with the release, because building helm takes minutes.
@@ -58,7 +58,7 @@ type object struct {
 	Spec     yaml.Node
 }
 
-// render returns the manifest that the chart makes of the values, and its objects by kind.
+// render returns the manifest that the chart renders from the values, and its objects by kind.
 func render(t *testing.T, values ...string) (manifest string, objects map[string]*object) {
 	t.Helper()
 	manifest, err := helm(t, []string{"template", chartRelease}, append(needed, values...)...)
@@ -77,7 +77,7 @@ func render(t *testing.T, values ...string) (manifest string, objects map[string
 	}
 }
 
-// TestChart checks what the chart makes of its defaults, and of all its options.
+// TestChart checks the rendered chart, with its defaults and with all its options.
 func TestChart(t *testing.T) {
 	for name, values := range map[string][]string{
 		"defaults": nil,
@@ -152,7 +152,7 @@ func TestChartRefusesValues(t *testing.T) {
 		"additional properties 'setting' no": append(needed, "setting.warehouse=s3://lake/warehouse"),
 	}
 	for _, s := range config.Settings() {
-		// Those are URLs, which can't contain a key.
+		// The secret-key settings are URLs, which can't contain a key.
 		if s.Secret && !strings.HasPrefix(s.Name, "secret-key") {
 			refused["floeberg-environment as "+s.Env()] = append(needed, "settings."+s.Name+"=x")
 		}

@@ -64,7 +64,7 @@ func TestChartUpgrade(t *testing.T) {
 		t.Errorf("with the values of the first chart, the pods have the user and groups %q", ids)
 	}
 
-	// Pod 0 needs the change: the steps of the manual.
+	// Follow the manual for the case that pod 0 needs the change.
 	k.setReady(false, 0)
 	refused(0)
 	k.kubectl("patch", "statefulset", chartRelease, "--patch", `{"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}}}`)
@@ -85,7 +85,7 @@ func TestChartUpgrade(t *testing.T) {
 	refused(1)
 	k.kubectl("patch", "pod", podName(1), "--patch", `{"metadata": {"finalizers": null}}`)
 
-	// No pod is ready: the steps of the manual.
+	// Follow the manual for the case that no pod is ready.
 	k.setReady(false, 0, 2)
 	k.awaitImages("d d d")
 	accepted(root, "image=e")

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestChartPlatformValues counts how often each value arrives: twice if nodes and workers get it.
+// TestChartPlatformValues counts how often each value appears in the manifest: twice if nodes and workers get it.
 func TestChartPlatformValues(t *testing.T) {
 	manifest, _ := render(t, append(platformValues, "workers.count=1")...)
 	for text, want := range map[string]int{
@@ -38,7 +38,8 @@ var platformValues = []string{
 	"affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0].matchExpressions[0].operator=Exists",
 }
 
-// TestChartKeepsItsRequests guards upgrades: a pod with a local volume can't move to a machine with more room.
+// TestChartKeepsItsRequests checks that an upgrade keeps the resource requests, because a pod with a local volume can't
+// move to a machine with more room.
 func TestChartKeepsItsRequests(t *testing.T) {
 	manifest, _ := render(t)
 	words := strings.Join(strings.Fields(manifest), " ")

@@ -9,10 +9,10 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// bundle is the file with the authorities in an image.
+// bundle is the path of the CA bundle in an image.
 const bundle = "/etc/ssl/certs/ca-certificates.crt"
 
-// TestContainer builds the image with the program of the release, and runs a node in it.
+// TestContainer builds the image with the binary of the release, and runs a node in it.
 func TestContainer(t *testing.T) {
 	archive := built(t, *dist, ".tar.gz")
 	if os.Getuid() != 0 {
@@ -27,7 +27,7 @@ func TestContainer(t *testing.T) {
 		return append([]string{"buildah", "--storage-driver", "vfs", "--root", filepath.Join(dir, "storage"), "--runroot", filepath.Join(dir, "run")}, args...)
 	}
 	run(t, dir, "tar", "-xf", archive, "--strip-components=1")
-	// build returns a container of a new image, which must trust the authorities in a file.
+	// build returns a container of a new image, which must trust the CAs in the given file.
 	build := func(cas string, args ...string) string {
 		run(t, root, buildah(append(append([]string{"build", "--pull=never", "--isolation", "chroot", "--format", "docker"}, args...),
 			"--file", "deploy/container/Containerfile", "--tag", "floeberg", dir)...)...)

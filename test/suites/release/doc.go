@@ -1,2 +1,2 @@
-// Package release tests the version of the program, the archives, the packages and the Helm chart.
+// Package release tests the version of the binary, the archives, the packages and the Helm chart.
 package release

@@ -9,13 +9,13 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 )
 
-// TestGoInstall installs a tagged version by its module path, from a git repository on this machine. The program must know
+// TestGoInstall installs a tagged version by its module path, from a git repository on this machine. The binary must know
 // its version, and serve a catalog.
 func TestGoInstall(t *testing.T) {
 	built(t, *dist, ".deb") // without the release it is skipped: compiling everything again takes minutes
 	const module = "github.com/floeberg/floeberg"
 	source, bin := clone(t), t.TempDir()
-	// Go keeps what it has downloaded, so that each commit needs a version of its own.
+	// Go caches downloaded modules, so each commit needs its own version.
 	version := "v1.2.3-g" + run(t, source, "git", "rev-parse", "--short", "HEAD")
 	run(t, source, "git", "tag", version)
 	run(t, bin, "env", "GOBIN="+bin, "GOPRIVATE="+module,

@@ -90,11 +90,11 @@ func followImport(t *testing.T, m *loneMachine, store *s3server.Server) {
 	}
 }
 
-// loneMachine stands for a machine with the package, in a folder and on loopback. It needs neither root nor systemd.
+// loneMachine simulates a machine with the package, in a directory and on loopback. It needs neither root nor systemd.
 type loneMachine struct {
 	t            *testing.T
 	dir, address string
-	// local replaces the folders and the address of the manual.
+	// local replaces the directories and the address of the manual.
 	local *strings.Replacer
 	node  *exec.Cmd
 	log   output.Buffer
@@ -131,7 +131,7 @@ EOF`, binary, store.AccessKey, store.SecretKey, store.Endpoint, port.Address(t),
 	return m
 }
 
-// shell returns a command that runs a script with the variables of the scripts before. It finds no credentials for AWS.
+// shell returns a command that runs a script with the variables that earlier scripts exported. It finds no credentials for AWS.
 func (m *loneMachine) shell(script string) *exec.Cmd {
 	cmd := exec.Command("bash", "-euc", "[ ! -e .exported ] || . ./.exported\n"+m.local.Replace(script))
 	cmd.Dir = m.dir

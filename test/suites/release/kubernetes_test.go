@@ -21,7 +21,7 @@ import (
 // which are ready.
 type kubernetes struct {
 	t        *testing.T
-	binaries string // a folder
+	binaries string // a directory
 	config   string // the file for clients
 }
 

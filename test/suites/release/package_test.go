@@ -28,7 +28,7 @@ func built(t *testing.T, dir, suffix string) string {
 	return found[0]
 }
 
-// TestReproducible builds a platform again, from an archive of the source in another folder.
+// TestReproducible builds a platform again, from an archive of the source in another directory.
 func TestReproducible(t *testing.T) {
 	built(t, *dist, ".deb")
 	source := t.TempDir()
@@ -38,7 +38,7 @@ func TestReproducible(t *testing.T) {
 	run(t, *dist, "sha256sum", "--check", "--strict", filepath.Join(source, "dist/SHA256SUMS"))
 }
 
-// packReleased builds today's packages, but with the program of the last release.
+// packReleased builds today's packages, but with the binary of the last release.
 func packReleased(t *testing.T) (dir string) {
 	t.Helper()
 	binary, root, work := cluster.LastRelease.MustBinary(t), moduleRoot(t), t.TempDir()
@@ -85,7 +85,7 @@ func TestPackages(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			s := newSystem(t)
 			manage, place := s.run, s.put
-			if tc.name == "rpm" { // the system has none, but rpm can work on its folder
+			if tc.name == "rpm" { // the system has no rpm, but the host's rpm can work on its root directory
 				manage = func(args ...string) string {
 					return run(t, "", append([]string{"rpm", "--root", s.root}, args[1:]...)...)
 				}
@@ -123,7 +123,7 @@ func TestPackages(t *testing.T) {
 			if s.exists("/usr/bin/floeberg") || !s.exists(data+"/raft") {
 				t.Error("the removal left the program, or removed data")
 			}
-			if tc.name == "rpm" { // has no purge
+			if tc.name == "rpm" { // rpm has no purge
 				return
 			}
 			if !s.exists(settings) {
@@ -152,7 +152,7 @@ func TestPackagesWithDNF(t *testing.T) {
 	if _, err := exec.LookPath("dnf"); err != nil {
 		run(t, root, "test/tools/apt.sh", "dnf")
 	}
-	// The system is Debian, so an empty package must tell rpm which programs it has.
+	// The system is Debian, so an empty package must tell rpm which binaries it has.
 	s.write("/base.yaml", "{name: base, version: 1.0.0, arch: all, provides: [/bin/sh, /usr/sbin/useradd]}")
 	run(t, s.root, run(t, root, "test/tools/nfpm.sh"), "package", "--config", "base.yaml", "--target", "base.rpm")
 	run(t, s.root, "rpm", "--root", s.root, "--install", "base.rpm")
@@ -184,10 +184,10 @@ func (s *system) checkPurge(deb string) {
 	if !strings.Contains(out, data+" is not empty and was kept") || !s.exists(data+"/raft") || s.exists(settings) {
 		s.t.Errorf("after the purge, data: %t, settings: %t; it says: %s", s.exists(data+"/raft"), s.exists(settings), out)
 	}
-	s.run("useradd", "--system", "other") // gets the highest free number
+	s.run("useradd", "--system", "other") // gets the highest free UID
 	installAgain()
 
-	// The purge of older packages went on like this. The new user has another number than the one that owns the files.
+	// Imitate the purge of older packages. The new user gets a different UID than the owner of the files.
 	purge()
 	s.run("sh", "-ec", "chown root:root /etc/floeberg "+data+"; userdel floeberg; useradd --system --user-group --uid 900 floeberg")
 	installAgain()
@@ -199,7 +199,7 @@ func (s *system) checkPurge(deb string) {
 	}
 }
 
-// checkPermissions compares the owners and rights of the installed files with those that the unit needs.
+// checkPermissions compares the owners and permissions of the installed files with those that the unit needs.
 func (s *system) checkPermissions() {
 	s.t.Helper()
 	const want = `/etc/floeberg root:floeberg 750

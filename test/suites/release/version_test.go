@@ -46,7 +46,7 @@ func clone(t *testing.T) string {
 	return dir
 }
 
-// TestVersion builds the program in a clone with a tag, and in an archive of a commit after it.
+// TestVersion builds the binary in a clone with a tag, and in an archive of a commit after it.
 func TestVersion(t *testing.T) {
 	long.Only(t)
 	source := clone(t)

@@ -29,8 +29,8 @@ func TestDesignPage(t *testing.T) {
 	}
 }
 
-// TestReadmeFigures checks that each figure of the README stands in the section that it links to,
-// which has its method, and that the README has no other measurements.
+// TestReadmeFigures checks that each measurement in the README appears in the linked section, which describes the method,
+// and that the README has no other measurements.
 func TestReadmeFigures(t *testing.T) {
 	t.Parallel()
 	readme := read(t, "README.md")
@@ -55,7 +55,7 @@ func TestReadmeFigures(t *testing.T) {
 	}
 }
 
-// TestMessagesNameHeadings checks that the manual has each section to which a message of the program refers.
+// TestMessagesNameHeadings checks that the manual has each section to which a message of the binary refers.
 func TestMessagesNameHeadings(t *testing.T) {
 	t.Parallel()
 	var manual string

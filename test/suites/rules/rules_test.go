@@ -1,5 +1,4 @@
-// Package rules checks which packages may import which, what the program links, and
-// how comments are written.
+// Package rules checks which packages may import which, what the binary links, and how comments are written.
 package rules
 
 import (
@@ -24,13 +23,12 @@ type pkg struct {
 	Imports      []string
 	TestImports  []string
 	XTestImports []string // of the tests in package x_test
-	Deps         []string // without those of tests
+	Deps         []string // without the dependencies of tests
 	CgoFiles     []string
 	Standard     bool
 }
 
-// listed returns the packages of the module and their dependencies, as they are
-// built for the program: without cgo.
+// listed returns the packages of the module and their dependencies, as they are built for the binary: without cgo.
 var listed = sync.OnceValues(func() (map[string]pkg, error) {
 	cmd := exec.Command("go", "list", "-deps", "-json=ImportPath,Imports,TestImports,XTestImports,Deps,CgoFiles,Standard", module+"/...")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
@@ -133,8 +131,8 @@ func TestHomes(t *testing.T) {
 	}
 }
 
-// TestClient checks that a program with the Go API links no server: no Raft, Pebble, Cedar or Gin. The client must also
-// be able to talk to a server of another version.
+// TestClient checks that a program that uses the Go API links no server: no Raft, Pebble, Cedar or Gin. The client must
+// also be able to talk to a server of another version.
 func TestClient(t *testing.T) {
 	t.Parallel()
 	all := packages(t)
@@ -173,8 +171,7 @@ func TestFormat(t *testing.T) {
 	}
 }
 
-// TestBinary checks that the program links no heavy library, nothing that needs cgo,
-// and no package for tests.
+// TestBinary checks that the binary links no heavy library, nothing that needs cgo, and no package for tests.
 func TestBinary(t *testing.T) {
 	t.Parallel()
 	binary, ok := packages(t)[module+"/cmd/floeberg"]

@@ -29,7 +29,7 @@ const nodeUser = 4321
 type machines struct {
 	*cluster.Cluster
 	t *testing.T
-	// dir has the program, and the settings, data and logs of all nodes.
+	// dir has the binary, and the settings, data and logs of all nodes.
 	dir string
 	// called are the nodes in the administrator's FLOEBERG_ADDR.
 	called []*cluster.Node
@@ -92,7 +92,7 @@ func (m *machines) boot() *machines {
 	return m
 }
 
-// twice lets an emergency happen twice. After each time the cluster must serve, with the last commit and the right owners.
+// twice runs an emergency twice. After each run the cluster must serve the last commit, and its files must have the correct owners.
 func (m *machines) twice(emergency func()) {
 	m.t.Helper()
 	for _, m.again = range []bool{false, true} {
@@ -122,7 +122,7 @@ func (m *machines) wantLastCommit(n *cluster.Node) {
 	}
 }
 
-// wantOwners checks that root's commands have left no file of root in a data folder.
+// wantOwners checks that root's commands have left no file owned by root in a data directory.
 func (m *machines) wantOwners() {
 	m.t.Helper()
 	for _, n := range m.Nodes {
@@ -148,7 +148,7 @@ func (m *machines) configure(n *cluster.Node, settings string) {
 	check(m.t, os.Chown(m.settingsOf(n), nodeUser, nodeUser))
 }
 
-// createFolder creates a folder of the nodes' user.
+// createFolder creates a directory of the nodes' user.
 func (m *machines) createFolder(path string) {
 	m.t.Helper()
 	check(m.t, errors.Join(os.Mkdir(path, 0o700), os.Chown(path, nodeUser, nodeUser)))
@@ -207,7 +207,7 @@ func (m *machines) awaitReady(nodes ...*cluster.Node) {
 	}
 }
 
-// awaitExit waits until a node ends by itself, with a text in its last lines.
+// awaitExit waits until a node exits by itself, and checks that its last log lines contain text.
 func (m *machines) awaitExit(n *cluster.Node, text string) {
 	m.t.Helper()
 	code, err := n.Exit(trial.Context(m.t))
@@ -217,7 +217,7 @@ func (m *machines) awaitExit(n *cluster.Node, text string) {
 	}
 }
 
-// run runs a program of this machine.
+// run runs a binary on the local machine.
 func (m *machines) run(binary string, args ...string) {
 	m.t.Helper()
 	if out, err := exec.CommandContext(m.t.Context(), binary, args...).CombinedOutput(); err != nil {

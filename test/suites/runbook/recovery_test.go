@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// TestRunbookMostMachinesAreLost loses one machine, and the disk of another one turns up without the last commit.
+// TestRunbookMostMachinesAreLost loses one machine, and the disk of another one is found without the last commit.
 func TestRunbookMostMachinesAreLost(t *testing.T) {
 	t.Parallel()
 	m := prepare(t, 3).boot()
@@ -39,10 +39,10 @@ func (m *machines) recoverCluster(remaining []*cluster.Node, lost ...*cluster.No
 	s.finish()
 }
 
-// surveyRow matches the last term and the last entry in the output of a survey.
+// surveyRow matches the last term and the last entry in the output of a command that inspects a data directory.
 var surveyRow = regexp.MustCompile(`(?m)^\S+ +node\d +(\d+) +(\d+) `)
 
-// choose returns the node whose survey wins by the rule of the manual, and the other nodes.
+// choose applies the manual's rule to each node's last term and entry. It returns the node to recover from, and the other nodes.
 func (m *machines) choose(nodes []*cluster.Node, surveys []string) (winner *cluster.Node, others []*cluster.Node) {
 	m.t.Helper()
 	best, bestTerm, bestEntry := 0, 0, 0

@@ -47,7 +47,7 @@ func (m *machines) showProgress(of, to *cluster.Node) {
 	m.commit(of, to)
 }
 
-// TestRunbookLostChanges lets an old copy form a majority with a node that has been down since before the copy.
+// TestRunbookLostChanges lets an old copy form a quorum with a node that has been down since before the copy.
 func TestRunbookLostChanges(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
@@ -75,7 +75,7 @@ func TestRunbookLostChanges(t *testing.T) {
 	})
 }
 
-// TestRunbookAllMachinesWereReverted reverts all machines to images of one moment, behind a backup.
+// TestRunbookAllMachinesWereReverted reverts all machines to images that were taken at the same time, before a backup.
 func TestRunbookAllMachinesWereReverted(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
@@ -103,7 +103,8 @@ func TestRunbookAllMachinesWereReverted(t *testing.T) {
 	})
 }
 
-// TestRunbookImagesSecondsApart reverts all machines to images of different moments. The newest remembers that the others were further.
+// TestRunbookImagesSecondsApart reverts all machines to images taken at different times. The node with the newest image
+// remembers that the others had progressed further.
 func TestRunbookImagesSecondsApart(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
@@ -128,7 +129,7 @@ func TestRunbookImagesSecondsApart(t *testing.T) {
 	})
 }
 
-// copyDisks takes images of stopped nodes. The result reverts the nodes, which must be stopped again.
+// copyDisks takes images of stopped nodes. The returned function reverts the nodes, which must be stopped again.
 func (m *machines) copyDisks(nodes ...*cluster.Node) (revert func()) {
 	m.t.Helper()
 	for _, n := range nodes {

@@ -66,8 +66,7 @@ func TestRunbookPlannedMove(t *testing.T) {
 	m.commit(second...)
 }
 
-// changeMembers runs commands and repeats one that fails, as the page says. The leader refuses a
-// change if a node answers late.
+// changeMembers runs commands and repeats one that fails, as the page says. The leader refuses a change if a node responds late.
 func (m *machines) changeMembers(commands string) {
 	m.t.Helper()
 	for line := range strings.Lines(commands) {
@@ -171,7 +170,7 @@ func (m *machines) awaitRoles(voters, replicas []*cluster.Node) {
 	})
 }
 
-// age returns the age of a stale answer.
+// age returns the age of a stale response.
 func (m *machines) age(n *cluster.Node, path string) string {
 	m.t.Helper()
 	r := client.Get(path)

@@ -15,11 +15,11 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
-// callSystemd passes the arguments of systemctl to the test, and waits for its answer.
+// callSystemd passes the arguments of systemctl to the test, and waits for its response.
 const callSystemd = `systemctl() { echo "$*" >&3; read -r _ <&4; }` + "\n"
 
-// shell runs a script as root and returns its output. On the machine of a node the shell has no key. On the
-// administrator's machine, which nil selects, it has a key and no data folder.
+// shell runs a script as root and returns its output. On the machine of a node the shell has no key. If on is nil, the
+// shell is on the administrator's machine, with a key and no data directory.
 func (m *machines) shell(on *cluster.Node, script string) (string, error) {
 	m.t.Helper()
 	calls, callsOfShell, err := os.Pipe()
@@ -65,7 +65,7 @@ func (m *machines) systemctl(n *cluster.Node, args string) error {
 		if !n.Running() {
 			return nil
 		}
-		// A node that is still starting ends by the signal. That is no failure of systemctl.
+		// A node that is still starting is killed by the signal. systemctl does not treat that as a failure.
 		if err := n.Term(await.Timeout); !errors.As(err, new(*exec.ExitError)) {
 			return err
 		}

@@ -20,9 +20,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// Filler creates tables without the catalog: it sends transactions to the port between nodes,
-// each with many tables and without metadata files. The replicated state is the same as if
-// clients had created the tables.
+// Filler creates tables without the catalog: it sends transactions to the cluster port, each with many tables and without
+// metadata files. The replicated state is the same as if clients had created the tables.
 type Filler struct {
 	addresses []string // the one that took the last transaction comes first
 	client    *http.Client
@@ -30,7 +29,7 @@ type Filler struct {
 	namespace string
 	location  string
 	pattern   *iceberg.Table
-	head      []byte // of the pattern
+	head      []byte // the head of the template document
 }
 
 // NewFiller fills a namespace of the default warehouse. It takes the cluster addresses of all
@@ -115,7 +114,7 @@ func (f *Filler) transaction(first, last int) *command.Transaction {
 
 func must(data []byte, err error) []byte {
 	if err != nil {
-		panic(err) // of records that are well-formed by what they are made of
+		panic(err) // the records are well-formed by construction
 	}
 	return data
 }

@@ -51,7 +51,7 @@ func filler(t *testing.T, s *cluster.Cluster) (fill func(first, last int), patte
 	}, pattern
 }
 
-// read parses the document in the answer to a load, a create or a commit.
+// read parses the document in the response to a load, a create or a commit.
 func read[T any](t *testing.T, res *client.Response) T {
 	t.Helper()
 	var shown struct {

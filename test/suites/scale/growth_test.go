@@ -25,7 +25,7 @@ const (
 	// The factors by which the work for a request may grow. A lookup reads blocks in each level of the database, and a
 	// larger database has more levels.
 	allocatedGrowth, blocksGrowth = 2, 5
-	// batches is how often the work is counted. A node's background work only adds to it, so the least count is the best.
+	// batches is how often the work is counted. A node's background work only adds to it, so the lowest count is the most accurate.
 	batches = 5
 )
 
@@ -131,7 +131,7 @@ func (w work) String() string {
 	return fmt.Sprintf("%.0f bytes allocated, %.1f blocks read", w.allocated, w.blocks)
 }
 
-// workOf returns the least work of a node during a batch, without that of reading its metrics.
+// workOf returns the minimum work of a node for a batch, excluding the work of serving its metrics.
 func workOf(t *testing.T, node *cluster.Node, batch func()) work {
 	t.Helper()
 	total := func() work {
@@ -155,11 +155,11 @@ func workOf(t *testing.T, node *cluster.Node, batch func()) work {
 	return work{busy.allocated - idle.allocated, max(0, busy.blocks-idle.blocks)}
 }
 
-// costs sends requests one after the other, and returns the work for one request of each kind. It logs the median
-// time and the node's processor time.
+// costs sends requests one after the other, and returns the work for one request of each kind. It logs the median time
+// and the node's CPU time.
 func costs(t *testing.T, node *cluster.Node, c *client.Client, count, requests int) map[string]work {
 	t.Helper()
-	// No table comes twice, because one in a cache would take less work.
+	// No table is used twice, because a cached table would take less work.
 	order := rand.New(rand.NewPCG(1, uint64(count))).Perm(count)
 	table := func() (name string) {
 		name, order = scale.Name(order[0]), order[1:]
@@ -203,7 +203,7 @@ func costs(t *testing.T, node *cluster.Node, c *client.Client, count, requests i
 			}
 		}
 		size := requests / batches
-		if kind.name == "load" { // Fewer loads would allocate less than the reading of the metrics varies by.
+		if kind.name == "load" { // With fewer loads, the noise from reading the metrics would hide their allocations.
 			size = few / 2 / batches
 		}
 		w := workOf(t, node, func() {
@@ -224,7 +224,7 @@ func processorTime(t *testing.T, node *cluster.Node) time.Duration {
 	return time.Duration(metricsOf(t, node)["process_cpu_seconds_total"] * float64(time.Second))
 }
 
-// metricsOf returns the metrics of a node, which may be too busy to answer at once.
+// metricsOf returns the metrics of a node, which may be too busy to respond at once.
 func metricsOf(t *testing.T, node *cluster.Node) (m cluster.Metrics) {
 	t.Helper()
 	await.Success(t, "the metrics of "+node.ID, func() (err error) {

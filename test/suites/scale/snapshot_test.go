@@ -101,7 +101,7 @@ func TestSnapshotAmongCommits(t *testing.T) {
 	t.Logf("restored into a scratch state in %s", time.Since(begun).Round(time.Millisecond))
 }
 
-// calmTime is long enough for a comparison.
+// calmTime returns how long to measure without a snapshot, as a baseline.
 func calmTime(count int) time.Duration {
 	return min(time.Minute, 2*time.Second+time.Duration(count)*50*time.Microsecond)
 }
@@ -228,8 +228,7 @@ type stats struct {
 	commits, missed    int
 	p50, p95, p99, max time.Duration
 	over               time.Duration
-	// In bytes: the resident memory of the process itself and of the files that it maps, at the
-	// beginning and at most.
+	// In bytes: the resident memory of the process itself and of the files that it maps, at the beginning and at the peak.
 	own, mapped, ownMax, mappedMax, residentMax float64
 }
 

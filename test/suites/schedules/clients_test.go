@@ -22,7 +22,7 @@ const (
 	principal = "client"
 	// requestTimeout is the deadline of the clients' requests.
 	requestTimeout = 4 * time.Second
-	// idempotencyLifetime is longer than a schedule, so no answer expires. Leaps of the clocks must not change that.
+	// idempotencyLifetime is longer than a schedule, so no idempotency record expires. Clock jumps must not change that.
 	idempotencyLifetime = time.Hour
 )
 
@@ -71,7 +71,7 @@ func (p *process) startClients(random *rand.Rand) {
 		case random.IntN(2) == 0:
 			p.transact(ctx, repeat{table: random.IntN(tables), key: fmt.Sprintf("%016x", random.Uint64())})
 		default:
-			_ = p.propose(ctx, random.IntN(tables)) // like a read
+			_ = p.propose(ctx, random.IntN(tables)) // a write may fail too
 		}
 	})
 }
@@ -141,7 +141,7 @@ type repeat struct {
 	table int
 	key   string
 
-	// The others belong to a transaction. first is its first result, or the zero value if that is unknown.
+	// The remaining fields belong to a transaction. first is its first result, or the zero value if that is unknown.
 	timeline *timeline
 	change   *change
 	tx       *command.Transaction
@@ -196,7 +196,7 @@ func (p *process) propose(ctx context.Context, table int) error {
 	return err
 }
 
-// resend sends a transaction again, and checks I3.
+// resend sends a transaction again, and checks invariant I3.
 func (p *process) resend(ctx context.Context, r repeat) {
 	// A transaction ends with the process that made it. After a loss, its revisions may name other changes.
 	if p.node.ClusterID() != r.timeline.id || p.model.mayFork() {
@@ -204,7 +204,7 @@ func (p *process) resend(ctx context.Context, r repeat) {
 	}
 	result, err := p.node.Propose(ctx, proto.CloneOf(r.tx))
 	if err != nil {
-		return // it says nothing about the first copy
+		return // this result says nothing about the first copy
 	}
 	totals.add("resent transaction")
 	switch {

@@ -1,6 +1,6 @@
-// Package schedules searches for faults of whole clusters in virtual time. A seed chooses a schedule of crashes, losses
-// of files, partitions, clock jumps, membership changes, recoveries and restores. Clients use all nodes meanwhile, and
-// a model compares each answer with all earlier ones.
+// Package schedules searches for bugs in whole clusters in virtual time. A seed chooses a schedule of crashes, losses of
+// files, partitions, clock jumps, membership changes, recoveries and restores. Clients use all nodes meanwhile, and a
+// model compares each response with all earlier ones.
 //
 //	steps_test.go     the list of steps; disks_test.go and losses_test.go have more of them
 //	model_test.go     the invariants of the replicated state

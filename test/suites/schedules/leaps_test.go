@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// leapAfter is short, so that some leaps of a schedule last and others don't.
+	// leapAfter is short, so that some clock jumps of a schedule outlast it and others don't.
 	leapAfter = 1500 * time.Millisecond
 	// keptFor is how long history and dropped objects are kept. It is longer than any schedule, and shorter than each leap.
 	keptFor = time.Hour
@@ -57,14 +57,15 @@ func (r *run) correctClocks() {
 	}
 }
 
-// setTime gives the operator's word, although the clocks may be wrong.
+// setTime confirms the time as an operator would, although the clocks may be wrong.
 func (r *run) setTime() {
 	if n := r.pick(isReady); n != nil {
 		r.journal.step("set time", "through %s: %v", named(n), request(n.process.node.SetTime))
 	}
 }
 
-// healTime returns why the time is not right after the operator's word; "" if it is. All clocks must be right.
+// healTime confirms the time as an operator would. It returns why the cluster's time is still wrong, or "" if it is
+// correct. All clocks must be correct.
 func (r *run) healTime(leader *cluster.Node) string {
 	if err := request(leader.SetTime); err != nil {
 		return "the time can't be set: " + err.Error()
@@ -77,7 +78,7 @@ func (r *run) healTime(leader *cluster.Node) string {
 	return ""
 }
 
-// dropNamespace leaves a dropped namespace, which waits like a table for its purge. Each of its requests may fail.
+// dropNamespace leaves a dropped namespace, which waits for its purge as a table does. Each request may fail.
 func (r *run) dropNamespace() {
 	n := r.pick(isReady)
 	if n == nil {
@@ -117,7 +118,7 @@ func (p *process) newCatalog(l *ledger.Ledger) *catalog.Catalog {
 	return c
 }
 
-// trimmer is a node that gives the catalog's trimming no way to the log. Nothing in a schedule is old enough to be deleted.
+// trimmer wraps a node so that the catalog's trimming can't write to the log. Nothing in a schedule is old enough to be deleted.
 type trimmer struct {
 	*cluster.Node
 	journal *journal
@@ -128,7 +129,7 @@ func (t trimmer) Propose(_ context.Context, tx *command.Transaction) (command.Re
 	return command.Result{}, cluster.ErrUnavailable
 }
 
-// startTrimming trims history and dropped objects on each node, because any may take itself for the leader.
+// startTrimming trims history and dropped objects on each node, because any node may believe that it is the leader.
 func (p *process) startTrimming(random *rand.Rand) {
 	c := p.newCatalog(ledger.New(trimmer{p.node, p.model.journal}, ledger.Options{}))
 	p.clients.Go(func() {

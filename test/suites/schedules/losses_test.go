@@ -20,7 +20,7 @@ func (r *run) mayLose(n *node) bool {
 	return n.used && r.isCalm() && slices.ContainsFunc(r.nodes, func(other *node) bool { return other != n && r.isSound(other) })
 }
 
-// replaceOne gives a node an empty folder without removing it first.
+// replaceOne gives a node an empty directory without removing the node from the cluster first.
 func (r *run) replaceOne() {
 	if n := r.pick(r.mayLose); n != nil {
 		r.journal.step("replace", "%s", named(n))
@@ -35,14 +35,14 @@ func (r *run) copyOne() {
 	}
 }
 
-// copyFolder copies the folder of a running node, like a snapshot of its machine.
+// copyFolder copies the directory of a running node, like a snapshot of its machine.
 func (r *run) copyFolder(n *node) {
 	r.journal.step("copy", "the folder of %s", named(n))
 	n.oldCopy, n.oldVoters = r.c.Dir(n.index)+".old", len(n.voters())
 	r.c.CopyDir(n.index, n.oldCopy)
 }
 
-// loseFile damages any file or folder of a node.
+// loseFile damages any file or directory of a node.
 func (r *run) loseFile() {
 	n := r.pick(r.mayLose)
 	if n == nil {
@@ -62,7 +62,7 @@ func (r *run) loseFile() {
 	r.start(n)
 }
 
-// end crashes a node or stops it in order.
+// end crashes a node or stops it cleanly.
 func (r *run) end(n *node) {
 	switch crashes := r.random.IntN(3) > 0; {
 	case !isRunning(n):
@@ -75,7 +75,7 @@ func (r *run) end(n *node) {
 	}
 }
 
-// rollBack starts a node from an old copy of its folder.
+// rollBack starts a node from an old copy of its directory.
 func (r *run) rollBack() {
 	if n := r.pick(func(n *node) bool { return n.oldCopy != "" && r.mayLose(n) }); n != nil {
 		r.end(n)
@@ -84,7 +84,7 @@ func (r *run) rollBack() {
 	}
 }
 
-// rollBackUnseen aims at a legitimate loss: the node that remains has not seen the other one beyond its copy.
+// rollBackUnseen tries to cause a legitimate loss: the remaining node never saw the reverted node progress beyond its old copy.
 func (r *run) rollBackUnseen() {
 	if nodes := r.shuffled(isRunning); len(nodes) == 3 && r.mayLose(nodes[0]) {
 		r.copyFolder(nodes[0])
@@ -92,10 +92,10 @@ func (r *run) rollBackUnseen() {
 	}
 }
 
-// memoryTime is enough for each node to see how far the others are, and to write that to its disk.
+// memoryTime is enough for each node to see the progress of the others, and to write that to its disk.
 const memoryTime = 5 * time.Second
 
-// rollBackSeen allows no loss: all nodes know that the copy is old.
+// rollBackSeen reverts a node to a copy that all nodes know to be old, so no change may be lost.
 func (r *run) rollBackSeen() {
 	if len(r.matching(isUsed)) != 3 || !r.isCalm() {
 		return
@@ -106,12 +106,12 @@ func (r *run) rollBackSeen() {
 		return
 	}
 	r.copyFolder(nodes[0])
-	r.demandWhole() // it writes
+	r.demandWhole() // this also writes changes
 	r.pause(memoryTime)
 	r.forgetChanges(nodes[0], nodes[1], nodes[2], true)
 }
 
-// forgetChanges makes a node forget changes that only it and a witness have, and leaves it with the third node.
+// forgetChanges makes a node forget changes that only it and the observer have, and leaves it with the third node.
 func (r *run) forgetChanges(forgets, observer, behind *node, seen bool) {
 	r.end(behind)
 	common := max(r.model.shownBy(behind.id).index, r.model.shownBy(forgets.id).index)
@@ -135,7 +135,7 @@ func (r *run) mayGoUnnoticed(n *node, loss damage.Loss) bool {
 	return olderLog && (n.oldVoters == 1 || !r.othersHaveAll(n))
 }
 
-// lose damages the folder of a stopped node.
+// lose damages the directory of a stopped node.
 func (r *run) lose(n *node, loss damage.Loss, mayFork bool) {
 	r.journal.step("loss "+string(loss.Kind), "%s of %s; it may go unnoticed: %t", loss.Path, n, mayFork)
 	r.must(loss.Apply(r.c.Dir(n.index), n.oldCopy))

@@ -21,9 +21,9 @@ type change struct {
 	parent    *change
 	// key is the Idempotency-Key of the request, or "".
 	key string
-	// responseUntilMs is the steady time until which the answer for key must be kept.
+	// responseUntilMs is the steady time until which the idempotency record for key must be kept.
 	responseUntilMs uint64
-	// repeatsExpired is set if an ancestor has the same key, and its answer may be gone.
+	// repeatsExpired is set if an ancestor has the same key, and its idempotency record may be gone.
 	repeatsExpired bool
 	// refusedIn is the cluster that said that the change will never apply. The model's lock guards it.
 	refusedIn *timeline
@@ -59,7 +59,7 @@ type point struct {
 	tables        [tables]*change
 }
 
-// covers reports whether the point has all changes of an earlier one, and in the same cluster no earlier time.
+// covers reports whether p has all changes of an earlier point. Within one cluster, p's time must not be earlier either.
 func (p point) covers(earlier point) bool {
 	for i, c := range p.tables {
 		if !c.includes(earlier.tables[i]) {
@@ -79,19 +79,19 @@ type timeline struct {
 	// known has every change that was acknowledged or shown.
 	known point
 	sums  map[uint64]checksum // by index
-	// mayFork is set while an old copy of a node can form a majority with nodes that lack what it has forgotten. No node
+	// mayFork is set while an old copy of a node can form a quorum with nodes that lack what it has forgotten. No node
 	// can notice that, so the loss is legitimate. forked is set once it has happened.
 	mayFork, forked bool
 }
 
-// checksum is that of the state after an entry, with the first node that had it.
+// checksum is the state's checksum after an entry, together with the first node that reported it.
 type checksum struct {
 	sum  [16]byte
 	term uint64
 	node string
 }
 
-// model compares the answers of all nodes. Its methods may be called concurrently.
+// model compares the responses of all nodes. Its methods may be called concurrently.
 type model struct {
 	journal *journal
 	// rush makes all clients send a request now.
@@ -117,7 +117,7 @@ func newModel(j *journal) *model {
 	return &model{journal: j, revisions: make(map[revision]*change), shown: make(map[string]point)}
 }
 
-// locked returns a value of the model or of a lineage.
+// locked returns a value of the model or of a timeline.
 func locked[T any](m *model, read func() T) T {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -143,7 +143,7 @@ func (m *model) isForked() bool {
 	return locked(m, func() bool { return slices.ContainsFunc(m.timelines, func(l *timeline) bool { return l.forked }) })
 }
 
-// contradiction reports answers that no single history explains. The caller holds m.mu.
+// contradiction reports responses that no single history explains. The caller holds m.mu.
 func (m *model) contradiction(l *timeline, format string, args ...any) {
 	switch {
 	case l.forked:
@@ -171,7 +171,7 @@ func (m *model) newChange(v *state.View, table int, parent *change, key string) 
 	return c
 }
 
-// timelineOf returns the lineage of a cluster id. The caller holds m.mu.
+// timelineOf returns the timeline of a cluster id. The caller holds m.mu.
 func (m *model) timelineOf(node, id string) *timeline {
 	for _, l := range m.timelines {
 		if l.id == id {
@@ -223,7 +223,7 @@ func (m *model) observe(node string, v *state.View) (p point, err error) {
 	return p, m.checkResponses(node, v, p)
 }
 
-// checkResponses checks I4 for the latest changes. The caller holds m.mu.
+// checkResponses checks invariant I4 for the latest changes. The caller holds m.mu.
 func (m *model) checkResponses(node string, v *state.View, p point) error {
 	for _, c := range m.changes[max(0, len(m.changes)-4):] {
 		if c.key == "" {
@@ -284,10 +284,10 @@ func (m *model) refused(node string, l *timeline, c *change) {
 	}
 }
 
-// lowerBound is what a read must show, as of the moment at which it begins.
+// lowerBound is the minimum state that a read must return. It is captured when the read begins.
 type lowerBound struct {
 	shown point
-	known []point // of all lineages, because a new node has none yet; empty for a stale read
+	known []point // for all timelines, because a new node has none yet; empty for a stale read
 }
 
 func (m *model) lowerBoundOf(node string, linearizable bool) lowerBound {
@@ -302,8 +302,8 @@ func (m *model) lowerBoundOf(node string, linearizable bool) lowerBound {
 	return f
 }
 
-// checkRead checks the result of a read. Not even a legitimate loss lets a node drop changes that it has shown: it is the
-// only witness of the loss.
+// checkRead checks the result of a read. Not even a legitimate loss lets a node drop changes that it has shown: only that
+// node can detect the loss.
 func (m *model) checkRead(node string, f lowerBound, p point) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -320,7 +320,7 @@ func (m *model) checkRead(node string, f lowerBound, p point) {
 	}
 }
 
-// checkSum checks I1 for one entry.
+// checkSum checks invariant I1 for one entry.
 func (m *model) checkSum(l *timeline, index uint64, own checksum) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// node is a machine with its data folder.
+// node is a machine with its data directory.
 type node struct {
 	index int
 	id    string
@@ -24,23 +24,23 @@ type node struct {
 	// process is nil while the node is stopped. refusal is then the error with which it has stopped itself, if any.
 	process *process
 	refusal error
-	// clock is the error of its wall clock.
+	// clock is the offset of the node's wall clock from the correct time.
 	clock atomic.Int64
 	// badDisk is set while its disk hangs or is slow. stateHang is not nil while its state hangs.
 	badDisk   bool
 	stateHang atomic.Pointer[hang]
 
-	// damaged is set from a loss until the folder is emptied: the node may refuse at any time.
+	// damaged is set from a loss until the directory is emptied: the node may refuse to run at any time.
 	damaged bool
-	// forgetful is set from a loss, or the emptying of its folder, until the node has caught up.
+	// forgetful is set from a loss, or the emptying of its directory, until the node has caught up.
 	forgetful bool
-	// reverted is set while the node may be an old copy, because the images of the machines were taken apart.
+	// reverted is set while the node may be an old copy, because the images of the machines were taken at different times.
 	reverted bool
 	// hasOnlyCopy is set while the node has applied entries that all other nodes have forgotten or missed.
 	hasOnlyCopy bool
 	// These are set once the operator has tried to remove or to demote the node.
 	removalAsked, demotionAsked bool
-	// oldCopy is a copy of its folder, or "". oldVoters is the number of voters then.
+	// oldCopy is a copy of its directory, or "". oldVoters is the number of voters then.
 	oldCopy   string
 	oldVoters int
 }
@@ -64,8 +64,8 @@ func isRemoved(n *node) bool {
 	return errors.Is(err, cluster.ErrRemoved)
 }
 
-// abstains reports whether a running node has lost data, and was told so by another. It may have caught up before, with a
-// leader that it should not have elected.
+// abstains reports whether a running node has lost data, and has learned that from another node. It may have caught up
+// before, with a leader that it should not have elected.
 func abstains(n *node) bool {
 	return (n.damaged || n.reverted) && strings.Contains(n.process.node.Status().NotReady, "old copy")
 }
@@ -80,7 +80,7 @@ func (n *node) voters() (ids []string) {
 	return ids
 }
 
-// process is one life of a node, with its clients.
+// process is one run of a node from start to stop, with its clients.
 type process struct {
 	id      string
 	node    *cluster.Node
@@ -101,7 +101,7 @@ type process struct {
 	offsetMs      int64
 }
 
-// end ends the clients.
+// end stops the clients and waits for them.
 func (p *process) end() {
 	p.cancel()
 	p.clients.Wait()
@@ -122,7 +122,8 @@ func (p *process) check() {
 			p.model.checkSum(p.seen.timeline, p.summed+1, checksum{sum, term, p.id})
 		}
 	}
-	// A node may have counted the time that a leader skips, so it can go back with a new offset, and until it has caught up.
+	// A node may have counted time that a leader skips. Its estimate can therefore go back when the offset changes, or
+	// while the node catches up.
 	offset, now := p.node.Calendar().OffsetMs, p.node.SteadyMs()
 	if now < p.seen.timeMs || now < p.nowMs && offset == p.offsetMs {
 		p.model.journal.violation("steady time on %s goes back to %d from %d, at %v", p.id, now, p.nowMs, p.seen)
@@ -209,7 +210,7 @@ func (r *run) startAll() {
 	}
 }
 
-// crash kills nodes at the same moment.
+// crash kills nodes at the same time.
 func (r *run) crash(nodes ...*node) {
 	var indexes []int
 	for _, n := range nodes {
@@ -221,7 +222,7 @@ func (r *run) crash(nodes ...*node) {
 	for _, i := range indexes {
 		r.detach(r.nodes[i])
 	}
-	// A hanging node ends only when its disk answers, which is after its files were copied.
+	// A hanging node ends only when its disk responds, which is after its files were copied.
 	for _, i := range indexes {
 		n := r.nodes[i]
 		n.badDisk = false
@@ -232,7 +233,7 @@ func (r *run) crash(nodes ...*node) {
 	r.c.KillNodes(indexes...)
 }
 
-// stop shuts a node down in order.
+// stop shuts a node down cleanly.
 func (r *run) stop(n *node) {
 	if !isRunning(n) {
 		return
@@ -270,7 +271,7 @@ func (r *run) refuses(n *node, err error) {
 	}
 }
 
-// checkNodes checks all running nodes, and ends those that have had a fatal error, as the program does.
+// checkNodes checks all running nodes, and ends those that have had a fatal error, as the binary does.
 func (r *run) checkNodes() {
 	for _, n := range r.matching(isRunning) {
 		if r.c.Halted(n.index) != nil {

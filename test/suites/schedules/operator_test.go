@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// healingTime is how long a cluster without faults may take to become whole.
+	// healingTime is how long a cluster without faults may take to recover fully.
 	healingTime = 2 * time.Minute
 	// leaderlessTime is how long the operator waits for a leader before a recovery.
 	leaderlessTime = 3 * time.Second
@@ -46,7 +46,7 @@ func request(do func(context.Context) error) error {
 	return do(ctx)
 }
 
-// restoreHealth ends all faults, and demands a whole cluster.
+// restoreHealth removes all faults, and requires the cluster to recover fully.
 func (r *run) restoreHealth() {
 	r.journal.step("mend", "network, disks and clocks; all nodes start")
 	for _, n := range r.nodes {
@@ -92,7 +92,7 @@ func (r *run) demandWhole() {
 	r.model.update(func() { r.model.current.mayFork = r.model.current.forked })
 }
 
-// repair does the next repair, and returns why the cluster is not whole; "" if it is.
+// repair performs the next repair. It returns why the cluster has not fully recovered, or "" if it has.
 func (r *run) repair(leader *node) string {
 	// This comes first, because both leaders would take the nodes that are emptied below.
 	if n := r.pick(r.isReplacedCopy); n != nil {
@@ -150,8 +150,8 @@ func (r *run) isReplacedCopy(n *node) bool {
 	return slices.ContainsFunc(r.matching(isLeader), func(other *node) bool { return !slices.Contains(other.voters(), n.id) })
 }
 
-// isRemovedFounder reports whether the operator has removed a node that crashed before it knew its cluster's id.
-// Such a node believes no leader about its removal, because that leader could belong to another cluster.
+// isRemovedFounder reports whether the operator has removed a node that crashed before it knew its cluster's id. Such a
+// node ignores a leader that reports its removal, because that leader could belong to another cluster.
 func isRemovedFounder(n, leader *node) bool {
 	if !n.removalAsked || !isRunning(n) || n.process.node.Status().ClusterID != "" {
 		return false
@@ -164,7 +164,7 @@ func isRemovedFounder(n, leader *node) bool {
 	return slices.Contains(n.voters(), n.id)
 }
 
-// verify returns why a cluster of ready nodes is not whole; "" if it is.
+// verify returns why a cluster of ready nodes has not fully recovered, or "" if it has.
 func (r *run) verify(admin *cluster.Node) string {
 	nodes := r.matching(isUsed)
 	for _, n := range nodes {
@@ -198,7 +198,7 @@ func (r *run) verify(admin *cluster.Node) string {
 	return ""
 }
 
-// empty stops a node and empties its folder.
+// empty stops a node and empties its directory.
 func (r *run) empty(n *node) {
 	if isRunning(n) {
 		r.detach(n)
@@ -209,8 +209,8 @@ func (r *run) empty(n *node) {
 	r.model.update(func() { delete(r.model.shown, n.id) })
 }
 
-// hasLostMajority reports whether losses excuse that there is no leader: for some node, the voters with all their data
-// are no majority.
+// hasLostMajority reports whether data loss explains the lack of a leader: in some node's configuration, the voters that
+// still have all their data don't form a quorum.
 func (r *run) hasLostMajority() bool {
 	members := r.matching(func(n *node) bool { return isRunning(n) && !isRemoved(n) && len(n.voters()) > 0 })
 	if r.model.currentTimeline() == nil {
@@ -229,7 +229,7 @@ func (r *run) hasMajority(n *node, belongs func(*node) bool) bool {
 	return len(able) > len(voters)/2
 }
 
-// otherHistories returns the nodes of which a node warns that it lacks their changes, after a legitimate loss.
+// otherHistories returns the nodes whose changes n lacks after a legitimate loss, according to n's warnings.
 func (r *run) otherHistories(n *node) map[string]bool {
 	apart := map[string]bool{}
 	if !r.model.mayFork() {
@@ -258,7 +258,7 @@ func (r *run) recoverOne() {
 	r.recoverFrom(survivor, r.random.IntN(2) == 0)
 }
 
-// recoverBest recovers the cluster from the undamaged folder with the most entries.
+// recoverBest recovers the cluster from the undamaged directory with the most entries.
 func (r *run) recoverBest() {
 	r.journal.printf("the majority is lost:\n%s", r.describe())
 	r.crash(r.nodes...)
@@ -281,8 +281,8 @@ func (r *run) recoverBest() {
 	r.startAll()
 }
 
-// recoverFrom makes a new cluster of a stopped node. The model demands all that this node has shown. The others keep
-// their folders if split is set.
+// recoverFrom makes a new cluster of a stopped node. The model requires the new cluster to have every change that this
+// node has shown. The others keep their directories if split is set.
 func (r *run) recoverFrom(survivor *node, split bool) {
 	r.journal.step("recovery", "from %s; the others keep their folders: %t", survivor, split)
 	rec, err := recovery.Open(recovery.Options{
@@ -371,7 +371,7 @@ func takesChanges(n *node) bool {
 // backedUp is a snapshot in the snapshot store.
 type backedUp struct {
 	manifest *backup.Manifest
-	// has is a state that the node had shown before.
+	// has is a state that the node had shown before the snapshot.
 	has point
 }
 
@@ -412,7 +412,7 @@ func (r *run) backUp() {
 	}
 }
 
-// restore loses all folders, and restores the backup into a new cluster. A crash may interrupt that.
+// restore loses all directories, and restores the backup into a new cluster. A crash may interrupt that.
 func (r *run) restore() {
 	if r.backup == nil || !r.isCalm() {
 		return
@@ -484,7 +484,7 @@ func (r *run) continueRestore(n *node, briefly bool) string {
 	case err != nil:
 		return err.Error()
 	case status.Status == restore.Failed:
-		// A restore fails if it loses the majority for long. It has changed nothing then.
+		// A restore fails if it loses its quorum for a long time. It has changed nothing then.
 		r.journal.step("failed restore", "%s", status.Error)
 		r.restores++
 	case status.Status == restore.Done && status.Checksum != b.manifest.StateChecksum:

@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
-// These are how long a node may say that it is ready while it can't serve. A node with a bad disk keeps its role for
-// longer if the others can't do without it.
+// These constants limit how long a node may say that it is ready while it can't serve. A node with a bad disk keeps its
+// role for longer if the others can't do without it.
 const (
 	settlingTime        = 5 * time.Second
 	settlingWithBadDisk = 20 * time.Second
@@ -28,7 +28,7 @@ func (r *run) checkReadyServes() {
 	}
 }
 
-// mustWrite reports whether a node must serve writes. "Ready" promises only reads, which need no disk of a majority.
+// mustWrite reports whether a node must serve writes. "Ready" promises only reads, which don't need a quorum of working disks.
 func (r *run) mustWrite(n *node) bool {
 	writes := func(voter *node) bool {
 		// After a recovery, a voter may be ready in another cluster.

@@ -10,21 +10,21 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/damage"
 )
 
-// images are copies of all folders, like snapshots of virtual machines, with the model's knowledge at that time.
+// images are copies of all directories, like snapshots of virtual machines, with the model's knowledge at that time.
 type images struct {
 	timeline *timeline
 	// kept was acknowledged or shown before the first image, so no revert may lose it.
 	kept     point
 	machines []machineImage
 
-	// These are from the last image. refused is by the id of the change.
+	// These fields are captured at the last image. refused is indexed by change id.
 	known     point
 	sums      map[uint64]checksum
 	revisions map[revision]*change
 	refused   []*timeline
 }
 
-// machineImage is what the test knew of a node at its image.
+// machineImage is the test's knowledge of a node when its image was taken.
 type machineImage struct {
 	used, damaged, forgetful bool
 	shown                    point
@@ -32,7 +32,7 @@ type machineImage struct {
 
 func (r *run) imageDir(n *node) string { return r.c.Dir(n.index) + ".image" }
 
-// takeImages copies all folders. It calls wait between two machines.
+// takeImages copies all directories. It calls wait between two machines.
 func (r *run) takeImages(wait func()) *images {
 	m := r.model
 	all := &images{timeline: m.currentTimeline(), machines: make([]machineImage, len(r.nodes))}
@@ -82,7 +82,7 @@ func (r *run) revertTo(all *images, mayFork bool) {
 	r.startAll()
 }
 
-// imageAll takes images of all machines at the same moment.
+// imageAll takes images of all machines at the same time.
 func (r *run) imageAll() {
 	if r.isCalm() {
 		r.journal.step("images", "of all machines at the same moment")
@@ -90,7 +90,7 @@ func (r *run) imageAll() {
 	}
 }
 
-// revertAll goes back to images of the same moment. For the nodes that is a crash, so all invariants hold from there.
+// revertAll goes back to images taken at the same time. For the nodes that is a crash, so all invariants hold from there.
 // The backup store stays as it is.
 func (r *run) revertAll() {
 	if r.images == nil || r.images.timeline != r.model.currentTimeline() {
@@ -124,7 +124,7 @@ func (r *run) revertApart() {
 		return
 	}
 	r.journal.step("images apart", "of all machines")
-	r.images = nil // their folders are used again
+	r.images = nil // their directories are used again
 	all := r.takeImages(func() {
 		if r.random.IntN(4) == 0 {
 			r.crashAndStart()
