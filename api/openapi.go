@@ -150,7 +150,7 @@ func usualErrors(r serve.Route) map[int]string {
 	if r.Change {
 		out[409] = "conflict"
 	}
-	if r.Change && !r.Operates { // only transactions keep their answers
+	if r.Change && !r.Operates { // only transactions store idempotency records
 		out[422] = "keyReused"
 	}
 	return out

@@ -25,7 +25,7 @@ import (
 	"github.com/floeberg/floeberg/ops/restore"
 )
 
-// Options configure the operations. Those up to Search are required.
+// Options configure the operations. The fields up to Search are required.
 type Options struct {
 	Catalog     *catalog.Catalog
 	History     history.Histories
@@ -51,15 +51,15 @@ type Options struct {
 	Config operate.Config
 	// Logins refuses all logins if it is zero.
 	Logins login.Logins
-	// Workers answers the messages of remote workers. It is nil if this node has no work for them.
+	// Workers handles the messages of remote workers. It is nil if this node has no work for them.
 	Workers func(context.Context, *worker.Message) (*worker.Response, error)
 	// Previews reads the first rows of tables. It may be nil.
 	Previews *maintenance.Previews
 	// Traffic reaches traffic.Service on the members. It may be nil.
 	Traffic peers.Peers
-	// StoreProblems returns for each node that can't use the store of a warehouse the reason. It may be nil.
+	// StoreProblems returns the reason for each node that can't use a warehouse's store. It may be nil.
 	StoreProblems func(ctx context.Context, warehouse string) map[string]string
-	// Supersede makes the clusters stop from which this one was restored or recovered. Optional.
+	// Supersede stops the clusters from which this one was restored or recovered. Optional.
 	Supersede func(context.Context) error
 }
 
@@ -96,9 +96,8 @@ func allRoutes(o Options) []serve.Route {
 	return routes
 }
 
-// recheckPermissions wraps the handler of a change that is no transaction and so can't carry
-// the evidence for the right to it. It checks the evidence again in a state with
-// everything that was acknowledged before.
+// recheckPermissions wraps the handler of a change that is not a transaction, and so can't have the authorization's
+// read set as a precondition. It waits until the node has all acknowledged changes, and then validates the read set.
 func recheckPermissions(cluster operate.Cluster, change serve.Handler) serve.Handler {
 	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 		if err := cluster.CatchUp(ctx); err != nil {

@@ -228,7 +228,7 @@ const (
 	KindView      Kind = "view"
 )
 
-// Document is the answer to a load of a table or a view.
+// Document is the response to a load of a table or a view.
 type Document[T any] struct {
 	MetadataLocation string       `json:"metadata-location"`
 	Metadata         T            `json:"metadata"`

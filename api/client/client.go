@@ -39,25 +39,23 @@ type Options struct {
 	Header http.Header
 	// Warehouse is the warehouse of catalog paths; default is the server's default one.
 	Warehouse string
-	// Timeout limits each call with all its retries. Default 45 s: a server answers
-	// within 30.
+	// Timeout limits each call with all its retries. Default 45 s: a server responds within 30 s.
 	Timeout time.Duration
 	// MaxPause limits the pauses that a server asks for by Retry-After. Default 5 s.
 	MaxPause time.Duration
 	// Transport sends the requests instead of the network. Optional.
 	Transport http.RoundTripper
-	// MaxAnswer limits the bytes of an answer that a call keeps in memory. A larger one fails
-	// with *http.MaxBytesError. Optional.
+	// MaxAnswer limits the bytes of a response that a call keeps in memory. A larger one fails with
+	// *http.MaxBytesError. Optional.
 	MaxAnswer int64
-	// Description returns this program's OpenAPI description as JSON. If it is set, a management request
-	// fails if an older node would ignore a part of it. Optional.
+	// Description returns this binary's OpenAPI description as JSON. If it is set, a management request fails when an
+	// older node would ignore a part of it. Optional.
 	Description func() ([]byte, error)
 }
 
 const (
 	defaultTimeout = 45 * time.Second
-	// dialTimeout is for one node: a dead machine does not refuse connections, it just
-	// never answers.
+	// dialTimeout limits the time to connect to one node. A dead machine never responds, not even with a refusal.
 	dialTimeout = 3 * time.Second
 	// maxRounds limits how often all nodes are tried: long enough for an election.
 	maxRounds = 5
@@ -65,7 +63,7 @@ const (
 	minPause, defaultMaxPause = time.Second, 5 * time.Second
 	// maxResponse is larger than any metadata document.
 	maxResponse = 512 << 20
-	// maxErrorText limits how much is shown of an answer that is not from a catalog.
+	// maxErrorText limits how much of a response an error shows if the response is not from a catalog.
 	maxErrorText = 200
 )
 
@@ -78,13 +76,13 @@ type Client struct {
 	// unclear whether the server got the change, and net/http would repeat it by
 	// itself.
 	changes *http.Client
-	// floeberg is true once a node has answered. Other catalogs refuse its extensions.
+	// floeberg is true once the server has responded as a floeberg node. Other catalogs refuse floeberg's extensions.
 	floeberg atomic.Bool
 	// descriptions has the *description of each node that was asked for it.
 	descriptions sync.Map
 
 	mu     sync.Mutex
-	first  int     // the node that answered last
+	first  int     // the node that responded last
 	config *config // nil until requested
 }
 
@@ -163,13 +161,12 @@ func ParseAddress(address string) (string, error) {
 	return strings.TrimRight(u.String(), "/"), nil
 }
 
-// Get requests a path and parses the answer into a value.
+// Get requests a path and parses the response into a value.
 func (c *Client) Get(ctx context.Context, path string, query url.Values, into any) error {
 	return c.call(ctx, &request{method: http.MethodGet, path: path, query: query}, into)
 }
 
-// Post sends a change with a new Idempotency-Key and parses the answer into a value,
-// unless that is nil.
+// Post sends a change with a new Idempotency-Key and parses the response into a value, unless that is nil.
 func (c *Client) Post(ctx context.Context, path string, body, into any) error {
 	return c.change(ctx, http.MethodPost, path, body, into)
 }
@@ -220,10 +217,9 @@ type request struct {
 	body   []byte
 	key    string // the Idempotency-Key of a change
 	header http.Header
-	// stream reads the body of a successful answer, which is then not kept. Each retry calls it
-	// again. Optional.
+	// stream reads the body of a successful response, which is then not kept. Each retry calls it again. Optional.
 	stream func(body io.Reader) error
-	// trim removes parts of an answer before it is parsed. Optional.
+	// trim removes parts of a response before it is parsed. Optional.
 	trim func(response []byte) []byte
 }
 
@@ -249,8 +245,8 @@ func (c *Client) call(ctx context.Context, r *request, into any) error {
 	return c.checkResponse(r, raw, into)
 }
 
-// send tries the nodes in turn until one gives a final answer. If none does, it returns
-// the last refusal of a node, or else why each node did not answer.
+// send tries the nodes in turn until one gives a final response. If none does, it returns the last refusal of a node,
+// or else why each node did not respond.
 func (c *Client) send(ctx context.Context, r *request) ([]byte, error) {
 	var before *Error // the last refusal in the previous round
 	for round := 1; ; round++ {
@@ -288,8 +284,7 @@ func (c *Client) send(ctx context.Context, r *request) ([]byte, error) {
 	}
 }
 
-// withRefusal adds an earlier refusal to the error of a retry that got no answer: it is
-// most often the actual reason.
+// withRefusal adds an earlier refusal to the error of a retry that got no response. The refusal is usually the real cause.
 func withRefusal(said *Error, err error) error {
 	if said == nil {
 		return err
@@ -297,7 +292,7 @@ func withRefusal(said *Error, err error) error {
 	return fmt.Errorf("%w; before that: %s", err, said.Error())
 }
 
-// nodeOrder returns the nodes, beginning with the one that answered last.
+// nodeOrder returns the nodes, beginning with the one that responded last.
 func (c *Client) nodeOrder() []int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -325,8 +320,8 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// mayRepeat reports whether a request without an answer may go to another node: always
-// for a read, but for a change only if it was certainly not sent.
+// mayRepeat reports whether a request without a response may go to another node: always for a read, but for a change
+// only if it was certainly not sent.
 func mayRepeat(r *request, err error) bool {
 	if _, notSent := errors.AsType[*notSentError](err); notSent || !r.change() {
 		return true
@@ -336,7 +331,7 @@ func mayRepeat(r *request, err error) bool {
 	return errors.As(err, &op) && op.Op == "dial" || errors.As(err, &untrusted) || errors.Is(err, http.ErrSchemeMismatch)
 }
 
-// sendOnce sends a request to one node. The error is an *Error if the node answered.
+// sendOnce sends a request to one node. The error is an *Error if the node responded.
 func (c *Client) sendOnce(ctx context.Context, base string, r *request) ([]byte, error) {
 	if err := c.checkBeforeSending(ctx, base, r); err != nil {
 		return nil, err
@@ -404,7 +399,7 @@ func (c *Client) NewRequest(ctx context.Context, method, address, path string, b
 	return req, err
 }
 
-// ReadAnswer reads an answer. The error is an *Error if the server refused the request.
+// ReadAnswer reads a response. The error is an *Error if the server refused the request.
 func ReadAnswer(address string, res *http.Response) ([]byte, error) {
 	raw, err := io.ReadAll(io.LimitReader(res.Body, maxResponse))
 	if err != nil {
@@ -443,7 +438,7 @@ func describeNoResponse(base string, r *request, err error) error {
 	return fmt.Errorf("%s: %w", base, err)
 }
 
-// caAdvice says how to trust the authority that signed a server's certificate.
+// caAdvice says how to trust the CA that signed a server's certificate.
 func caAdvice() string {
 	const variable = "SSL_CERT_FILE"
 	file := os.Getenv(variable)

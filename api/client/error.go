@@ -14,13 +14,13 @@ import (
 // typeNoEndpoint is the error type for an unknown path.
 const typeNoEndpoint = "NoSuchEndpointException"
 
-// Error is an error that a server answered with.
+// Error is an error response from a server.
 type Error struct {
 	// Type is the name by which Iceberg's clients choose their exception.
 	Status  int
 	Type    string
 	Message string
-	// Address is the node that answered. RequestID finds the request in its log.
+	// Address is the node that responded. RequestID identifies the request in that node's log.
 	Address   string
 	RequestID string
 	// Page is the refused page of a listing, from 1. It is 0 for other requests.
@@ -62,7 +62,7 @@ func (e *Error) retryable(r *request) bool {
 	return false
 }
 
-// IsNotFound reports whether a server answered that something does not exist.
+// IsNotFound reports whether a server responded that something does not exist.
 func IsNotFound(err error) bool {
 	var e *Error
 	return errors.As(err, &e) && e.Status == http.StatusNotFound && e.Type != ""
@@ -80,7 +80,7 @@ func IsUnauthenticated(err error) bool {
 	return errors.As(err, &e) && e.Status == http.StatusUnauthorized
 }
 
-// MissingKind returns the kind of object that a server answered not to have, or "".
+// MissingKind returns the kind of object that a server reported as not found, or "".
 func MissingKind(err error) Kind {
 	var e *Error
 	if !errors.As(err, &e) {
@@ -89,22 +89,22 @@ func MissingKind(err error) Kind {
 	return map[string]Kind{"NoSuchTableException": KindTable, "NoSuchViewException": KindView, "NoSuchNamespaceException": KindNamespace}[e.Type]
 }
 
-// IsForbidden reports whether a server answered that the caller lacks a right.
+// IsForbidden reports whether a server responded that the caller lacks a permission.
 func IsForbidden(err error) bool {
 	var e *Error
 	return errors.As(err, &e) && e.Status == http.StatusForbidden && e.Type != ""
 }
 
-// IsUnsupported reports whether a listing was refused because its subject or the feature is
-// missing. Catalogs without views or nested namespaces answer in one of these ways. They
-// do so at the first page: a later refusal means that the listing is incomplete.
+// IsUnsupported reports whether a listing was refused because its subject or the feature is missing. Catalogs without
+// views or nested namespaces respond with one of these statuses. Only the first page counts: a later refusal means that
+// the listing is incomplete.
 func IsUnsupported(err error) bool {
 	var e *Error
 	return errors.As(err, &e) && e.Page <= 1 && slices.Contains([]int{http.StatusNotFound, http.StatusBadRequest,
 		http.StatusMethodNotAllowed, http.StatusNotAcceptable, http.StatusNotImplemented}, e.Status)
 }
 
-// refusal parses the answer of a failed request.
+// refusal parses the response of a failed request.
 func refusal(base string, res *http.Response, raw []byte) *Error {
 	e := &Error{Status: res.StatusCode, Address: base, RequestID: res.Header.Get("X-Request-Id"), anonymous: res.Request.Header.Get("Authorization") == ""}
 	if text := res.Header.Get("Retry-After"); text != "" {

@@ -17,7 +17,7 @@ type EventQuery struct {
 	SinceMs int64 `json:"since-timestamp-ms,omitempty"`
 	// Names selects objects with all below them.
 	Names []Name `json:"catalog-objects-by-name,omitempty"`
-	// After is a moment after which the feed begins without a token. It replaces SinceMs.
+	// After is the point in time after which the feed begins if there is no token. It overrides SinceMs.
 	After string `json:"-"`
 	// Wait is how long the server may wait for an event.
 	Wait time.Duration `json:"-"`

@@ -36,9 +36,8 @@ type SnapshotDetails struct {
 // CreatedAt returns the time of the snapshot.
 func (e *HistoryEntry) CreatedAt() time.Time { return timeOfMs(e.TimestampMs) }
 
-// History returns all snapshots of a table, the newest first. It decodes the answer while it
-// arrives, so the metadata document is never in memory. The snapshot with the id detailed gets its
-// Details; 0 selects none.
+// History returns all snapshots of a table, the newest first. It decodes the response while it arrives, so the metadata
+// document is never in memory. The snapshot with the id detailed gets its Details; 0 selects none.
 func (c *Client) History(ctx context.Context, name Name, detailed int64) ([]HistoryEntry, error) {
 	path, err := c.entryPath(ctx, KindTable, name)
 	if err != nil {
@@ -47,7 +46,7 @@ func (c *Client) History(ctx context.Context, name Name, detailed int64) ([]Hist
 	var all []HistoryEntry
 	err = c.call(ctx, &request{method: http.MethodGet, path: path, header: acceptsOutline, stream: func(body io.Reader) (err error) {
 		if all, err = decodeHistory(json.NewDecoder(body), detailed); err == nil {
-			_, err = io.Copy(io.Discard, body) // otherwise the node logs a broken answer
+			_, err = io.Copy(io.Discard, body) // otherwise the node logs a broken response
 		}
 		return err
 	}}, nil)
@@ -80,7 +79,7 @@ func (c *Client) NewestSnapshots(ctx context.Context, name Name, limit int) (new
 	return newest, list.Total, nil
 }
 
-// decodeHistory reads the answer to a load up to its last snapshot.
+// decodeHistory decodes a load response, and stops after its last snapshot.
 func decodeHistory(d *json.Decoder, detailed int64) (all []HistoryEntry, err error) {
 	for _, name := range []string{"metadata", "snapshots"} {
 		if found, err := seekMember(d, name); !found {

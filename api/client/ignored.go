@@ -28,7 +28,7 @@ func (c *Client) checksInputs(r *request) bool {
 	return c.opts.Description != nil && strings.HasPrefix(r.path, managementPrefix)
 }
 
-// checkBeforeSending refuses a request with an input that is in this program's description of the API, but not in the node's.
+// checkBeforeSending refuses a request with an input that is in this binary's description of the API, but not in the node's.
 func (c *Client) checkBeforeSending(ctx context.Context, base string, r *request) error {
 	if !c.checksInputs(r) {
 		return nil
@@ -82,8 +82,9 @@ func (c *Client) descriptionOf(ctx context.Context, base string) (*description, 
 	return d, nil
 }
 
-// checkResponse returns an error if the answer to a change lacks a field that the request has set, and that this program's
-// type of the answer has. Behind a load balancer, the description may have come from a newer node than the answer.
+// checkResponse returns an error if the node seems to have ignored a field of a change: the request set it and this
+// binary's response type has it, but the response lacks it. Behind a load balancer, the API description may have come
+// from a newer node than the one that responded.
 func (c *Client) checkResponse(r *request, response []byte, parsed any) error {
 	if !c.checksInputs(r) || len(r.body) == 0 {
 		return nil

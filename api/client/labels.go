@@ -22,7 +22,7 @@ type Labels struct {
 	fields     []FieldLabels
 }
 
-// LoadedLabels are the labels in the answer to a load.
+// LoadedLabels are the labels in the response to a load.
 type LoadedLabels struct {
 	Object map[string]string `json:"object-labels"`
 	Fields []FieldLabels     `json:"fields"`

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// Table is a table in the form for people.
+// Table describes a table for display.
 type Table struct {
 	Namespace        []string          `json:"namespace"`
 	Name             string            `json:"name"`
@@ -184,8 +184,8 @@ func (c *Client) loadTable(ctx context.Context, name Name, query url.Values) (*T
 	return t, nil
 }
 
-// emptySnapshotLog removes the entries of the snapshot log from an answer, in place. Even with
-// snapshots=refs there is one for each snapshot, and encoding/json is slow to skip them.
+// emptySnapshotLog removes the entries of the snapshot log from a response, in place. Even with snapshots=refs there is
+// one for each snapshot, and encoding/json is slow to skip them.
 func emptySnapshotLog(response []byte) []byte {
 	_, rest, _ := bytes.Cut(response, []byte(`,"snapshot-log":[`))
 	entries, _, found := bytes.Cut(rest, []byte("]"))

@@ -17,7 +17,7 @@ func duckdb(d *draft) {
 	// The session may have its own zone, and further sessions get the global one.
 	d.line("SET GLOBAL TimeZone = 'UTC';\nSET TimeZone = 'UTC';")
 	if d.private() {
-		// The file replaces the system's authorities, also for the object store.
+		// The file replaces the system's CAs, also for the object store.
 		bundle := d.besideCA("-trust.pem")
 		d.noteCommands("Make a file with the system's CAs and the catalog's. Red Hat has its own in /etc/pki/tls/certs/ca-bundle.crt:",
 			fmt.Sprintf("cat /etc/ssl/certs/ca-certificates.crt %s > %s", usertext.ShellWord(d.CA), usertext.ShellWord(bundle)))

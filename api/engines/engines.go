@@ -11,7 +11,7 @@ import (
 type Engine struct {
 	// ID is the argument of the command, and Name is for people.
 	ID, Name string
-	// Place is the file or program for which the text is.
+	// Place says which file or session the text belongs in.
 	Place string
 
 	// signs is true if the engine can let the catalog sign its requests to S3.
@@ -22,7 +22,7 @@ type Engine struct {
 	java bool
 	// storeCA says how the engine trusts the private CA of a store.
 	storeCA string
-	// versions have their own jars. The first is the default.
+	// versions are the engine's supported versions, each with its own jars. The first is the default.
 	versions []string
 	write    func(*draft)
 }
@@ -76,7 +76,7 @@ type Note struct {
 	Shell bool `json:"shell,omitempty"`
 }
 
-// Snippet returns the engine's settings. If the engine can't work with the target, the error names the mend.
+// Snippet returns the engine's settings. If the engine can't work with the target, the error says how to fix that.
 func (e Engine) Snippet(t Target) (*Snippet, error) {
 	if err := t.check(); err != nil {
 		return nil, err

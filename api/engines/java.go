@@ -28,7 +28,7 @@ func (d *draft) noteJars(text string, jars []string) {
 	d.noteLines(text, d.out.Jars...)
 }
 
-// besideCA returns the path of a file that is made from the authority's.
+// besideCA returns the path of a file that is derived from the CA file and stored next to it.
 func (d *draft) besideCA(suffix string) string {
 	return strings.TrimSuffix(d.CA, path.Ext(d.CA)) + suffix
 }
@@ -54,7 +54,7 @@ func javaOptions(options []string) string {
 	return strings.Join(words, " ")
 }
 
-// trustByEnvironment lets an engine trust a private authority without a change of its own options.
+// trustByEnvironment lets an engine trust a private CA without a change of its own options.
 func (d *draft) trustByEnvironment() {
 	if d.private() {
 		options := javaOptions(d.trustStore())

@@ -90,7 +90,7 @@ func (d *draft) followsLogin() bool { return d.NeedsKey && d.Key == "" && d.Toke
 func (d *draft) noTrailers() bool { return d.Settings[s3Chunks] == "false" }
 
 func pyiceberg(d *draft) {
-	quote := strconv.QuoteToASCII // Python has all escapes of Go.
+	quote := strconv.QuoteToASCII // Python understands all of Go's escape sequences.
 	signing, extras := d.way == management.DelegateSigning, "pyarrow,pyiceberg-core"
 	switch {
 	case signing:

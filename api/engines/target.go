@@ -14,7 +14,7 @@ import (
 // Target is the warehouse that an engine connects to.
 type Target struct {
 	management.Connection
-	// Warehouse is the name, perhaps with a moment.
+	// Warehouse is the warehouse's name, optionally followed by @ and a point in time.
 	Warehouse string
 	// Address is the URL of a node or load balancer.
 	Address string
@@ -24,8 +24,8 @@ type Target struct {
 	TokenCommand []string
 	// LoginToken is true if the engine may get a login token, which can't be refreshed.
 	LoginToken bool
-	// CA is the absolute path of the catalog's private certificate authority on the engine's
-	// machines, or "". Files that are made from it lie beside it.
+	// CA is the absolute path of the catalog's private CA certificate on the engine's machines, or "". Files derived
+	// from it are stored next to it.
 	CA string
 	// Version is the engine's, such as 3.5 or 3.5.1, or "" for the default.
 	Version string
@@ -33,7 +33,7 @@ type Target struct {
 	OwnCredentials bool
 }
 
-// Load returns the warehouse of a client as a target at an address. It needs only the right to connect.
+// Load returns a Target for the client's warehouse at the given address. It needs only the permission to connect.
 func Load(ctx context.Context, c *client.Client, address string) (t Target, err error) {
 	t.Address = strings.TrimRight(address, "/")
 	if t.Warehouse, err = c.Warehouse(ctx); err != nil {
@@ -64,7 +64,7 @@ const (
 
 func (t *Target) secure() bool { return strings.HasPrefix(t.Address, "https:") }
 
-// private reports whether the engine must be told to trust the catalog's authority.
+// private reports whether the engine must be configured to trust the catalog's CA.
 func (t *Target) private() bool { return t.secure() && t.CA != "" }
 
 func (t *Target) pathStyle() bool { return strings.EqualFold(t.Settings[s3PathStyle], "true") }

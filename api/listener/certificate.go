@@ -9,7 +9,7 @@ import (
 
 // TLS are the settings of HTTPS.
 type TLS struct {
-	// Files are the certificate and, if clients must have certificates, their authorities.
+	// Files are the certificate and, if clients must have certificates, the CAs that sign those.
 	Files tlsfiles.Files
 	// Optional also accepts clients without a certificate.
 	Optional bool
@@ -29,7 +29,7 @@ var cipherSuites = []uint16{
 func (t *TLS) base() *tls.Config {
 	return &tls.Config{
 		MinVersion: t.MinVersion, CipherSuites: cipherSuites, NextProtos: []string{"h2", "http/1.1"},
-		DynamicRecordSizingDisabled: true, // Short records would split a small answer: see JoinWrites.
+		DynamicRecordSizingDisabled: true, // Short records would split a small response: see JoinWrites.
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 )
 
 // JoinWrites calls write, and passes all that it wrote to the operating system at once. The caller limits the size.
-// Otherwise net/http sends the first 4 KiB ahead. A node that is killed then leaves half an answer, and a load balancer
-// can no longer repeat the request. HTTP/2 is not joined, because its requests share a connection.
+// Otherwise net/http sends the first 4 KiB ahead. A node that is killed then leaves half a response, and a load
+// balancer can no longer repeat the request. HTTP/2 is not joined, because its requests share a connection.
 func JoinWrites(w http.ResponseWriter, r *http.Request, write func() error) (err error) {
 	c, ok := r.Context().Value(connKey{}).(*joiningConn)
 	if !ok || r.ProtoMajor != 1 {
@@ -63,7 +63,8 @@ func (c *joiningConn) hold() {
 	c.held.Reset()
 }
 
-// send closes the connection if it fails. The server takes the answer for sent, and would append the next one to a part of it.
+// send closes the connection if it fails. Otherwise the server, which considers the response sent, would append the
+// next one to a partial response.
 func (c *joiningConn) send() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package listener runs a node's HTTP server: its port, certificate and connection limits, and
-// the answers while the node starts.
+// Package listener runs a node's HTTP server: its port, certificate and connection limits, and the responses while the
+// node starts.
 package listener
 
 import (
@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 )
 
-// Limits of the HTTP server. Request bodies and answers have limits of their own in api/serve.
+// Limits of the HTTP server. Request bodies and responses have limits of their own in api/serve.
 const (
 	// headerTimeout bounds the time that a request's headers may take.
 	headerTimeout = 5 * time.Second
@@ -32,8 +32,7 @@ const (
 	// An HTTP/2 connection gets a ping after pingAfter without data, and is closed if it
 	// accepts no byte for writeTimeout. Request deadlines don't cover the connection.
 	pingAfter, writeTimeout = 30 * time.Second, 30 * time.Second
-	// responseGracePeriod is the time that Shutdown leaves requests for their answer after it has
-	// cancelled them.
+	// responseGracePeriod is how long requests have to send their response after Shutdown has cancelled them.
 	responseGracePeriod = 5 * time.Second
 	// firstRequestGrace is how long Shutdown waits for the first request on a new connection.
 	firstRequestGrace = 2 * time.Second
@@ -42,11 +41,11 @@ const (
 // A node that returns to its cluster refuses connections until it is ready, so that clients go
 // to another node instead of waiting for this one.
 const (
-	// maxStalled is how long it refuses them without progress. After that it may have no
-	// leader; it must answer probes and stale reads then.
+	// maxStalled is how long the node refuses connections while it makes no progress. The cluster may have no leader,
+	// and the node must then serve probes and stale reads.
 	maxStalled = 3 * time.Second
-	// maxRefusing is how long it refuses them at most. Otherwise a supervisor that
-	// restarts nodes without an answer might never let it start.
+	// maxRefusing is the longest time that the node refuses connections. Without this limit, a supervisor that restarts
+	// unresponsive nodes might never let it start.
 	maxRefusing = 2 * time.Minute
 
 	readyInterval = 5 * time.Millisecond
@@ -82,14 +81,14 @@ type Server struct {
 	tls      *tlsfiles.Reloader[tls.Config] // nil for plain HTTP
 	cancel   context.CancelFunc             // ends the contexts of all requests
 	stalled  *time.Timer                    // accepts connections if the node takes long to start
-	fresh    sync.Map                       // by new connection, a channel that is closed after its first request
+	fresh    sync.Map                       // maps each new connection to a channel that is closed after its first request
 
 	mu        sync.Mutex
 	accepting bool   // also set by Close
 	closePort func() // nil until the port is open
 }
 
-// New takes the port and, unless the node is returning, accepts connections.
+// New binds the port and, unless the node is returning, accepts connections.
 func New(ctx context.Context, opts Options) (*Server, error) {
 	requests, cancel := context.WithCancel(context.Background())
 	s := &Server{opts: opts, starting: newStartHandler(opts.NodeID), cancel: cancel}
@@ -121,8 +120,7 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 		s.http.TLSConfig = opts.TLS.base()
 		s.http.TLSConfig.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return certificate.Current(), nil }
 	}
-	// A returning node listens here too, for a moment: a taken port is found before the state
-	// is touched.
+	// A returning node also listens here briefly, to detect a port conflict before it touches its state.
 	l, err := listen(ctx, opts.Address)
 	if err != nil {
 		return nil, err
@@ -208,10 +206,9 @@ func (s *Server) URL() string {
 // Handle passes all requests to h from now on.
 func (s *Server) Handle(h http.Handler) { s.starting.serve(h) }
 
-// AwaitReady waits until the node is ready and accepts connections then. It gives up waiting
-// if the node makes no progress or takes too long; progress returns the time of the last
-// progress. It returns nil if the context ends: the node is complete then and is stopped like
-// any other.
+// AwaitReady waits until the node is ready and accepts connections then. It gives up waiting if the node makes no
+// progress or takes too long; progress returns the time of the last progress. It returns nil if the context ends: the
+// node is fully set up by then, and shuts down normally.
 func (s *Server) AwaitReady(ctx context.Context, ready func() error, progress func() time.Time) error {
 	if s.isAccepting() {
 		return nil
@@ -272,9 +269,8 @@ func (s *Server) reloaded(c *tls.Config, err error) {
 	s.opts.Logger.Info("HTTP certificate reloaded", "expires", expiry(c))
 }
 
-// Shutdown stops accepting connections and waits for the requests under way. It cancels them
-// responseGracePeriod before the deadline of ctx, so that clients still get an answer, and closes their
-// connections at the deadline.
+// Shutdown stops accepting connections and waits for the requests under way. It cancels them responseGracePeriod before
+// the deadline of ctx, so that clients still get a response, and closes their connections at the deadline.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.stopAccepting()
 	if deadline, ok := ctx.Deadline(); ok {

@@ -16,8 +16,7 @@ import (
 // see a pause instead of an error.
 const maxStartWait = 30 * time.Second
 
-// startHandler answers probes while the node starts. All other requests wait until the node
-// has its handler.
+// startHandler responds to probes while the node starts. All other requests wait until the node has its handler.
 type startHandler struct {
 	node    string
 	started chan struct{}

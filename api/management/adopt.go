@@ -5,7 +5,7 @@ type AdoptTable struct {
 	DryRun bool `json:"dry_run,omitempty" nullable:"true"`
 }
 
-// Adoption is the answer to AdoptTable.
+// Adoption is the response to AdoptTable.
 type Adoption struct {
 	Needed bool `json:"needed" doc:"False if the table was created in this catalog, or was adopted before."`
 }

@@ -21,7 +21,7 @@ type History struct {
 	Shortened []ShortenedHistory `json:"shortened_warehouses,omitempty" doc:"The warehouses whose history begins after oldest_revision."`
 }
 
-// ShortenedHistory is the oldest moment of a warehouse that has lost more history than the others.
+// ShortenedHistory is the oldest available point in time of a warehouse that has lost more history than the others.
 type ShortenedHistory struct {
 	Warehouse      string    `json:"warehouse"`
 	OldestRevision uint64    `json:"oldest_revision"`
@@ -35,7 +35,7 @@ type SetHistory struct {
 	ReleasePurges bool              `json:"release_purges,omitempty"`
 }
 
-// ForgetHistory erases the history before a moment, or all of it.
+// ForgetHistory erases the history before a point in time, or all of it.
 type ForgetHistory struct {
 	Before string `json:"before,omitempty" nullable:"true" doc:"A point in time. Default all."`
 }

@@ -3,7 +3,7 @@ package management
 // NodeKeys has the IDs of one node's gossip keys, never the keys.
 type NodeKeys struct {
 	Node string `json:"node" doc:"The id."`
-	// Primary is null if the node does not answer or does not encrypt.
+	// Primary is null if the node does not respond or does not encrypt.
 	Primary *string  `json:"primary" doc:"The id of the key that encrypts."`
 	Keys    []string `json:"keys" doc:"The ids of all keys that can decrypt."`
 	Error   *string  `json:"error" doc:"Why the node failed or does not respond."`

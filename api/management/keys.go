@@ -4,7 +4,7 @@ import (
 	"time"
 )
 
-// NewKey is a key that was just created. Only this answer has the secret.
+// NewKey is a key that was just created. Only this response has the secret.
 type NewKey struct {
 	ID     string   `json:"id"`
 	Name   string   `json:"name"`

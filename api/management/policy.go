@@ -47,7 +47,7 @@ type RollbackPolicies struct {
 type PolicyTerms struct {
 	ExpectedVersion *uint64 `json:"expected_version,omitempty" doc:"This version must be active before the change. Null accepts any."`
 	Comment         string  `json:"comment,omitempty" schema:"maxLength: 1024"`
-	// Force makes the change even if its author then lacks the right to undo it.
+	// Force makes the change even if its author then lacks the permission to undo it.
 	Force bool `json:"force,omitempty"`
 }
 
@@ -71,7 +71,7 @@ type PolicyChange struct {
 	PolicyWarnings
 }
 
-// PolicyWarnings are about the likely mistakes of a valid text.
+// PolicyWarnings list the likely errors in a policy text that is valid.
 type PolicyWarnings struct {
 	Warnings  []PolicyProblem `json:"warnings" doc:"Likely mistakes of a valid text: ids that match nothing that the caller may see, permits whose holders can't connect or find the resource, and forbids that leave out the tables of a namespace. At most 100."`
 	Unchecked int             `json:"unchecked" doc:"Number of ids that the caller may not look up, or that are too many."`

@@ -17,7 +17,7 @@ type MissingNode struct {
 	Reason string `json:"reason"`
 }
 
-// TrafficInterval has the requests that were answered in one interval.
+// TrafficInterval has the requests that were completed in one interval.
 type TrafficInterval struct {
 	Start        time.Time `json:"start"`
 	Nodes        int       `json:"nodes" schema:"minimum: 1" doc:"The number of nodes whose requests are counted."`

@@ -13,7 +13,7 @@ import (
 // Possible reports whether the step is to be made.
 func (s *UndoStep) Possible() bool { return s.Problem == nil && s.Skipped == nil }
 
-// LeftOut reports whether the object's rows or name may stay different from those of the moment.
+// LeftOut reports whether the object's rows or name may stay different from their state at the undo's point in time.
 func (s *UndoStep) LeftOut() bool { return !s.Possible() && len(s.Actions) > 0 }
 
 // String returns the number, which may be an estimate, or a question mark.

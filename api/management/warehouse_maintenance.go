@@ -23,7 +23,7 @@ func (wh *Warehouse) MaintenanceText() string {
 	switch {
 	case wh.Maintenance == "off":
 		return "off (small files and old snapshots pile up)"
-	case len(off) == 0 || len(on)+len(off) != len(parts): // all, or a part of a newer version
+	case len(off) == 0 || len(on)+len(off) != len(parts): // all parts are on, or one is known only to a newer version
 		return wh.Maintenance
 	}
 	return wh.Maintenance + " (off: " + strings.Join(off, ", ") + ")"

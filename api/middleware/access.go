@@ -28,13 +28,13 @@ func Access(logger *slog.Logger, events Events, slow time.Duration, tracer *trac
 		if tracer != nil {
 			request.Span = tracer.Begin("", c.Request.Header.Get(trace.ParentHeader))
 		}
-		// An aborted answer ends with a panic.
+		// An aborted response ends with a panic.
 		defer func() { accessed(c, logger, events, slowRequests, time.Since(start)) }()
 		c.Next()
 	}
 }
 
-// Waited takes a wait that the client has asked for out of the request's time in the metrics.
+// Waited excludes a wait that the client asked for from the request's duration in the metrics.
 func Waited(ctx context.Context, d time.Duration) { requestOf(ctx).waited += d }
 
 func accessed(c *gin.Context, logger *slog.Logger, events Events, slow *slowLog, elapsed time.Duration) {
@@ -54,7 +54,7 @@ func accessed(c *gin.Context, logger *slog.Logger, events Events, slow *slowLog,
 		if c.Request.TLS != nil {
 			scheme = "https"
 		}
-		// By OpenTelemetry's conventions. The log has the client and the principal.
+		// The attributes follow OpenTelemetry's conventions. The client and the principal are only in the log.
 		traced.EndResponse(strings.TrimSpace(method+" "+r.route), status >= http.StatusInternalServerError,
 			slog.String("http.request.method", method), slog.String("http.route", r.route), slog.Int("http.response.status_code", status),
 			slog.String("url.scheme", scheme), slog.String("url.path", c.Request.URL.EscapedPath()), slog.String("error.type", r.errorType),
@@ -102,8 +102,7 @@ func accessLevel(route, method string, status int) slog.Level {
 	return slog.LevelInfo
 }
 
-// isProbe reports whether a route is asked for a node's health. Such requests are frequent, and the
-// prober sees the answer.
+// isProbe reports whether a route is a health check. Such requests are frequent, and the prober sees the response.
 func isProbe(route string) bool { return route == "/ready" || route == "/health" }
 
 // knownMethod keeps invented methods out of logs and metric labels.

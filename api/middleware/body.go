@@ -28,15 +28,14 @@ var (
 	ErrBodySlow = errors.New("request body did not arrive in time")
 )
 
-// BodyEncodings lists the supported encodings, for the header Accept-Encoding of an
-// answer.
+// BodyEncodings lists the supported encodings, for the header Accept-Encoding of a response.
 const BodyEncodings = "gzip, identity"
 
 const (
 	// firstRead is the size of the first buffer, whatever size the header claims.
 	firstRead = 16 << 10
-	// drainFactor is how many times the limit is read and dropped: many clients report
-	// a broken connection instead of the answer if the server stops reading.
+	// drainFactor is how many times the limit is read and dropped: many clients report a broken connection instead of
+	// the response if the server stops reading.
 	drainFactor = 4
 	// decompressorBytes is the memory of a decompressor.
 	decompressorBytes = 64 << 10
@@ -69,7 +68,7 @@ func (b Bodies) Read(r *http.Request, account *budget.Account) ([]byte, error) {
 	}
 	refused := errors.Is(err, ErrBodyTooLarge) || errors.Is(err, budget.ErrTooLarge) || errors.Is(err, budget.ErrBusy)
 	if refused && r.ContentLength <= drainFactor*b.MaxBytes {
-		// The answer is the same whether this fails or not.
+		// The response is the same whether this fails or not.
 		_, _ = io.CopyN(io.Discard, r.Body, drainFactor*b.MaxBytes)
 	}
 	return nil, err

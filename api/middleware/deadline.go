@@ -12,9 +12,8 @@ import (
 // writePart is how much a client must read before its stall timeout starts again.
 const writePart = 128 << 10
 
-// BoundWrites limits the time in which the client must read an answer, and each part of
-// it. A client that stops reading, or reads a byte now and then, must not occupy its
-// connection and buffers for long.
+// BoundWrites limits the time in which the client must read a response, and each part of it. A client that stops
+// reading, or reads a byte now and then, must not occupy its connection and buffers for long.
 func BoundWrites(whole, stalled time.Duration) gin.HandlerFunc {
 	return func(c *gin.Context) {
 		w := &boundWriter{
@@ -34,7 +33,7 @@ func BoundWrites(whole, stalled time.Duration) gin.HandlerFunc {
 type boundWriter struct {
 	gin.ResponseWriter
 	control *http.ResponseController
-	end     time.Time // for the whole answer
+	end     time.Time // for the whole response
 	stalled time.Duration
 }
 
@@ -57,7 +56,7 @@ func (w *boundWriter) Write(p []byte) (n int, err error) {
 // WriteString implements io.StringWriter.
 func (w *boundWriter) WriteString(s string) (int, error) { return w.Write([]byte(s)) }
 
-// sooner returns the earlier of a time from now and the end.
+// sooner returns now plus the duration, or end if that is earlier.
 func sooner(end time.Time, while time.Duration) time.Time {
 	if next := time.Now().Add(while); next.Before(end) {
 		return next
@@ -65,9 +64,8 @@ func sooner(end time.Time, while time.Duration) time.Time {
 	return end
 }
 
-// unreadBody is how long the server reads a body that no handler needed before it sends
-// the answer and closes the connection. Many clients read the answer only after writing
-// everything.
+// unreadBody is how long the server reads a body that no handler needed before it sends the response and closes the
+// connection. Many clients read the response only after writing everything.
 const unreadBody = 2 * time.Second
 
 // BoundReads limits the time in which a body must arrive, and the time without any
@@ -130,6 +128,5 @@ func (b *boundBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// usable reports whether a deadline was set or is not supported: then there is no
-// connection to protect.
+// usable reports whether a deadline was set, or is not supported because there is no connection to protect.
 func usable(err error) bool { return err == nil || errors.Is(err, http.ErrNotSupported) }

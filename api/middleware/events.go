@@ -5,11 +5,11 @@ import "time"
 // Events are callbacks for metrics. Nil members are skipped. They are called
 // concurrently and must not block.
 type Events struct {
-	// RequestDone is called once for each request after its answer was written.
+	// RequestDone is called once for each request after its response was written.
 	RequestDone func(Done)
 	// AuthFailed is called when authentication fails; reason is from a small fixed set.
 	AuthFailed func(reason string)
-	// Denied is called when the principal lacks the right for an action.
+	// Denied is called when the principal lacks the permission for an action.
 	Denied func(action string)
 	// Panicked is called for each recovered panic.
 	Panicked func()

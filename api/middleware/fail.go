@@ -12,10 +12,9 @@ func Fail(c *gin.Context, err error) {
 	c.Abort()
 }
 
-// HandleErrors calls answer with the error that a request ended with, so that one
-// function decides the form of all errors. If a part of the answer was sent already, it
-// closes the connection instead, so that the client does not take the part for the
-// whole.
+// HandleErrors calls respond with the error that a request ended with, so that one function decides the form of all
+// errors. If a part of the response was sent already, it closes the connection instead, so that the client does not
+// treat a truncated response as complete.
 func HandleErrors(respond func(*gin.Context, error)) gin.HandlerFunc {
 	return func(c *gin.Context) {
 		c.Next()

@@ -10,9 +10,8 @@ import (
 // ErrHeaders is returned when a request has too many header fields.
 var ErrHeaders = errors.New("too many header fields")
 
-// SecureHeaders sets headers that keep browsers from rendering, running, framing or
-// sniffing an answer. A handler that serves a page sets its own
-// Content-Security-Policy. With TLS, browsers are told to use nothing else, because an
+// SecureHeaders sets headers that keep browsers from rendering, running, framing or sniffing a response. A handler that
+// serves a page sets its own Content-Security-Policy. With TLS, browsers are told to use nothing else, because an
 // attacker could redirect a first request in plain text.
 func SecureHeaders(h http.Header, encrypted bool) {
 	h.Set("X-Content-Type-Options", "nosniff")

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/budget"
 )
 
-// ErrBusy is returned when a client has its share of the concurrent requests. Nothing was done.
+// ErrBusy is returned when a client has used up its share of concurrent requests. Nothing was done.
 var ErrBusy = errors.New("too many requests are under way")
 
 // slot is the place of a request among the concurrent ones. Its pool is nil if the request has none.
@@ -26,11 +26,11 @@ func (s slot) release() {
 	}
 }
 
-// rejectionTimeout is the time in which an HTTP/2 client must take the answer to a request that got no slot.
+// rejectionTimeout is the time in which an HTTP/2 client must read the response to a request that got no slot.
 const rejectionTimeout = 250 * time.Millisecond
 
-// Admit gives a request a slot of its address, until MoveSlot gives it another one or its answer is
-// sent. A request that gets none goes on, because it may have a valid key, but it must not wait
+// Admit gives a request a slot in the pool of its client address. The request holds it until MoveSlot replaces it or
+// the response is sent. A request that gets no slot continues, because it may have a valid key, but it must not wait
 // for anything: see HasSlot.
 func Admit(byAddress *budget.Pool) gin.HandlerFunc {
 	return func(c *gin.Context) {
@@ -41,8 +41,8 @@ func Admit(byAddress *budget.Pool) gin.HandlerFunc {
 		if c.Request.ProtoMajor < 2 || c.Writer.Size() <= 0 {
 			return
 		}
-		// The server sends the end of an answer after the handler has returned. A client that takes
-		// no data would keep a goroutine for each of its streams, and no slot would count them.
+		// The server sends the end of a response after the handler has returned. A client that reads no data would keep
+		// a goroutine for each of its streams, and no slot would count them.
 		if r.slot.pool == nil {
 			// If this fails, the usual deadline stays.
 			_ = http.NewResponseController(c.Writer).SetWriteDeadline(time.Now().Add(rejectionTimeout))
@@ -51,8 +51,8 @@ func Admit(byAddress *budget.Pool) gin.HandlerFunc {
 	}
 }
 
-// MoveSlot exchanges the slot of a request for one in another pool. If the owner has its share of
-// that pool, it returns false, and the request keeps its slot.
+// MoveSlot exchanges the slot of a request for one in another pool. If the owner has used up its share of that pool, it
+// returns false, and the request keeps its slot.
 func MoveSlot(ctx context.Context, to *budget.Pool, owner budget.Owner) bool {
 	r, next := requestOf(ctx), slot{to, owner}
 	if r.slot == next {

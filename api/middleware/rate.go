@@ -44,8 +44,8 @@ const (
 	LimitFailures  = "failures"
 )
 
-// rateWindow is how much of a limit can be used at once: load comes in bursts, above
-// all from query planners.
+// rateWindow sets the burst size: a client may use this period's quota at once. Load comes in bursts, above all from
+// query planners.
 const rateWindow = 10 * time.Second
 
 // RateOptions are the limits, in requests per second for the whole cluster; 0 sets no
@@ -98,8 +98,7 @@ func NewRates(opts RateOptions) *Rates {
 	}
 }
 
-// LimitAddresses limits requests by client address, except for the exempt routes:
-// health checks must always get an answer.
+// LimitAddresses limits requests by client address, except for the exempt routes: health checks must always get a response.
 func (r *Rates) LimitAddresses(exempt ...string) gin.HandlerFunc {
 	free := make(map[string]bool, len(exempt))
 	for _, route := range exempt {

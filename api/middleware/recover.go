@@ -15,9 +15,8 @@ import (
 // ErrPanic is the error of a request whose handler panicked.
 var ErrPanic = errors.New("panic")
 
-// Recover logs a panic with its stack and ends the request with an error. If a part of
-// the answer was sent already, it closes the connection instead, so that the client
-// does not take the part for the whole.
+// Recover logs a panic with its stack and ends the request with an error. If a part of the response was sent already,
+// it closes the connection instead, so that the client does not treat a truncated response as complete.
 func Recover(logger *slog.Logger, events Events) gin.HandlerFunc {
 	return func(c *gin.Context) {
 		defer func() {

@@ -32,8 +32,7 @@ type fileAccess struct {
 	permissions authz.Access
 }
 
-// chooseAccess decides how the client gets access to the files of a table, and with which
-// rights.
+// chooseAccess decides how the client gets access to the files of a table, and with which permissions.
 func (a *api) chooseAccess(ctx context.Context, c *serve.Call, table authz.Resource, asked []warehouse.Delegation) (f fileAccess, err error) {
 	if a.Access == nil {
 		return f, nil
@@ -41,7 +40,7 @@ func (a *api) chooseAccess(ctx context.Context, c *serve.Call, table authz.Resou
 	f.offer, err = a.Access.Choose(ctx, c.Warehouse, asked)
 	if err != nil {
 		// The table itself can be shown, and clients may have settings of their own.
-		return f, nil //nolint:nilerr // the same
+		return f, nil //nolint:nilerr // see above
 	}
 	if f.offer.Way != warehouse.DelegateNothing {
 		f.permissions, err = c.FileAccess(ctx, table)
@@ -53,8 +52,7 @@ func (a *api) chooseAccess(ctx context.Context, c *serve.Call, table authz.Resou
 	return f, err
 }
 
-// identity distinguishes the ETags of answers with different access to files. It changes before
-// the credentials in an answer end.
+// identity returns the part of the ETag that depends on the access to files. It changes before the response's credentials expire.
 func (f *fileAccess) identity(t *catalog.Table) string {
 	if f.offer == nil || f.offer.Way == warehouse.DelegateNothing {
 		return ""
@@ -90,7 +88,7 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 		return nil, err
 	}
 	if all[0].Shared {
-		return out, nil // The table had this location at an earlier moment, and another one has it now.
+		return out, nil // The table had this location in the past, and another table has it now.
 	}
 	// A credential is for one kind of store.
 	scheme, _, _ := strings.Cut(t.Location, ":")
@@ -103,7 +101,7 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 		Locations: folders.Locations(), Write: f.permissions == authz.AccessWrite, Session: cmp.Or(c.Principal.Tenant, string(c.Principal.Type)),
 	}, current)
 	if errors.Is(err, storage.ErrNotIssued) {
-		return out, nil // The client may have its own.
+		return out, nil // The client may have its own credentials.
 	}
 	if err != nil {
 		return nil, err
@@ -133,8 +131,8 @@ func (a *api) access(ctx context.Context, c *serve.Call, table authz.Resource, t
 	return out, nil
 }
 
-// credentialPrefixes returns the prefixes under which a client gets a credential that reaches some
-// canonical locations. The first is the table's own, which its metadata spells in some way.
+// credentialPrefixes returns the prefixes to send with a credential that is valid for the canonical locations in
+// reached. The first location is the table's own, and spelled is its spelling in the table's metadata.
 func credentialPrefixes(r *http.Request, spelled string, reached []string) []string {
 	if !usesDuckDB(r) {
 		if len(reached) == 1 {
@@ -167,8 +165,8 @@ var refreshSettings = map[string]string{
 	"abfss": "adls.refresh-credentials-endpoint",
 }
 
-// accessAfter is access for an answer to a change that was made. Even with an error it returns
-// the settings, without credentials, because the client must learn that the change was made.
+// accessAfter is like access, for the response to a completed change. After an error it still returns the settings,
+// without credentials, because the client must learn that the change was made.
 func (a *api) accessAfter(ctx context.Context, c *serve.Call, table authz.Resource, t *catalog.Table) (*wire.Access, error) {
 	f, err := a.chooseAccess(ctx, c, table, accessDelegation(c.Request.Header))
 	if err == nil {

@@ -10,9 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// etag returns the ETag of a table in the form that this client sees. The read
-// restrictions follow from the table's generation and the policies. Access identifies the
-// access to files in the answer.
+// etag returns the ETag of a table in the form that this client sees. The read restrictions follow from the table's
+// generation and the policies. The argument access identifies the file access that the response grants.
 func etag(c *serve.Call, t *catalog.Table, refsOnly bool, reading serve.Reading, access string) string {
 	what := "all"
 	if refsOnly {
@@ -27,10 +26,9 @@ func viewTag(c *serve.Call, v *catalog.View) string {
 	return tag(c, v, "view")
 }
 
-// tag hashes everything that an answer depends on and that is equal on all nodes: the
-// warehouse and its settings, the table or view with its generation and labels, the requested
-// part, the principal and its groups, and the access delegation. Two principals never share
-// an ETag, because one may get credentials or columns that the other may not.
+// tag hashes everything that a response depends on and that is equal on all nodes: the warehouse and its settings, the
+// table or view with its generation and labels, the requested part, the principal and its groups, and the access
+// delegation. Two principals never share an ETag, because one may get credentials or columns that the other may not.
 func tag(c *serve.Call, t *catalog.Table, what string) string {
 	all := make([]byte, 0, 512)
 	addNumber := func(n uint64) { all = binary.BigEndian.AppendUint64(all, n) }

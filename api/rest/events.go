@@ -29,14 +29,14 @@ const (
 	maxFilterBytes = 32 << 10
 )
 
-// feedToken is the content of a continuation token. It gives no rights.
+// feedToken is the content of a continuation token. It gives no permissions.
 type feedToken struct {
 	catalog.Position
 	Warehouse string            `json:"w"`
 	Filters   wire.EventFilters `json:"f"`
 }
 
-// listEvents answers with one page of the change feed. If there is no event, it may wait for one.
+// listEvents responds with one page of the change feed. If there is no event, it may wait for one.
 func (a *api) listEvents(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	q, filters, err := parseFeedQuery(c)
 	if err != nil {
@@ -52,7 +52,7 @@ func (a *api) listEvents(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	defer context.AfterFunc(a.Serving, cancel)()
 	for read := c.Read; ; {
 		page, err := a.History.Feed(ctx, read, c.Warehouse, q)
-		// Also a stale read shows newer states here than the one that has authorized it.
+		// After a wait, even a stale read returns a newer state than the one that authorized it.
 		if wait > 0 && err == nil {
 			err = c.Recheck(ctx)
 		}
@@ -68,7 +68,7 @@ func (a *api) listEvents(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 				return feedReply(c, page, filters)
 			}
 		}
-		// The node was current when the call began, and has gone on since.
+		// The node was current when the call began, and its state has only advanced since.
 		read = ledger.Read{Consistency: cluster.Local}
 	}
 }

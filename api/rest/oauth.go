@@ -177,8 +177,8 @@ func (o OpenOptions) suspicious(g *gin.Context) bool {
 	return o.Rates != nil && o.Rates.Suspicious(middleware.Client(g.Request.Context()))
 }
 
-// readForm parses a form and rejects repeated parameters. Unused ones such as scope are
-// ignored: rights come from the API key's groups.
+// readForm parses a form and rejects repeated parameters. Unused ones such as scope are ignored: permissions come from
+// the API key's groups.
 func readForm(g *gin.Context) (url.Values, error) {
 	kind, _, err := mime.ParseMediaType(g.Request.Header.Get("Content-Type"))
 	if err != nil || kind != "application/x-www-form-urlencoded" {
@@ -200,9 +200,8 @@ func readForm(g *gin.Context) (url.Values, error) {
 	return form, nil
 }
 
-// credentials returns the client's credentials from the header or the form, or nil if
-// there are none. A bearer token in the header is the one to exchange, and no proof of
-// the client's identity.
+// credentials returns the client's credentials from the header or the form, or nil if there are none. A bearer token in
+// the header is the one to exchange, and does not authenticate the client.
 func credentials(r *http.Request, form url.Values) (*identity.ClientCredentials, error) {
 	id, secret, basic := r.BasicAuth()
 	if !basic {

@@ -78,7 +78,7 @@ func planReply(t *catalog.Table, out *wire.Planned) (*serve.Reply, error) {
 	return &serve.Reply{Status: http.StatusOK, Body: [][]byte{body}, Index: t.Index, Secret: len(out.Credentials) > 0}, nil
 }
 
-// wholePlan answers a request for all files of a scan.
+// wholePlan handles a request for all files of a scan.
 func (a *api) wholePlan(ctx context.Context, c *serve.Call, q *wire.PlanScan) (*serve.Reply, error) {
 	t, out, err := a.plan(ctx, c, q, planner.All)
 	if err != nil {
@@ -123,7 +123,7 @@ func (a *api) plan(ctx context.Context, c *serve.Call, q *wire.PlanScan, part pl
 	if err != nil {
 		return nil, nil, err
 	}
-	// The answer has paths, partition values and bounds, as the table's files do.
+	// The response reveals paths, partition values and bounds, so it requires access to the table's files.
 	if granted, err := c.FileAccess(ctx, onTable(c)); err != nil || granted == authz.AccessNone {
 		return nil, nil, cmp.Or[error](err, authz.FilesDenied(onTable(c), authz.AccessRead))
 	}
@@ -186,9 +186,9 @@ func (a *api) scan(ctx context.Context, c *serve.Call, q *wire.PlanScan, reading
 	return t, s, err
 }
 
-// planningModeOf returns who should plan the scans of a table, or "" to leave that to the client. A
-// plan has no sequence numbers, from which rows inherit their lineage. An engine that rewrites files
-// from a plan would lose it for good, so such a table overrides even the client's own setting.
+// planningModeOf returns the side that should plan a table's scans, or "" to leave that to the client. A plan has no
+// sequence numbers, from which rows inherit their row lineage. An engine that rewrites files from a plan would lose it
+// for good, so such a table overrides even the client's own setting.
 func planningModeOf(t *catalog.Table) string {
 	switch {
 	case iceberg.HasRowLineage(t.Metadata):
@@ -202,7 +202,7 @@ func planningModeOf(t *catalog.Table) string {
 // maxPlanID limits the length of a plan id, because proxies limit paths.
 const maxPlanID = 2000
 
-// maxRepeated limits the bytes of filters in an answer: each file and each plan task repeats the filter.
+// maxRepeated limits the bytes of filters in a response: each file and each plan task repeats the filter.
 const maxRepeated = 32 << 20
 
 // tasksOf returns plan tasks for parts of a scan. If the filter is long, they are fewer and larger.
@@ -218,8 +218,8 @@ func tasksOf(q *wire.PlanScan, rest []planner.Part) (out []string) {
 	return out
 }
 
-// taskOf returns the plan task for a part of a scan; that for all of it is the plan id. It contains
-// the request, so nodes keep nothing for a plan, and any node can answer. It gives no rights.
+// taskOf returns the plan task for a part of a scan. The task for the whole scan is the plan id. A task contains the
+// request, so nodes store nothing for a plan, and any node can respond. It grants no permissions.
 func taskOf(request string, part planner.Part) string {
 	return fmt.Sprintf("1.%d.%d.%s", part.From, part.To, request)
 }

@@ -28,7 +28,7 @@ type Options struct {
 	// IdempotencyLifetime is how long an Idempotency-Key is remembered. Clients are
 	// told; 0 means that keys are not supported.
 	IdempotencyLifetime time.Duration
-	// Serving ends when the node stops. Requests that wait for events answer then. Optional.
+	// Serving ends when the node stops. Requests that wait for events respond at that point. Optional.
 	Serving context.Context
 }
 

@@ -21,18 +21,17 @@ import (
 )
 
 const (
-	// signingPeriod is how long the audit log's record of a caller's signatures stands for
-	// further ones. A signature is valid as long.
+	// signingPeriod is how long one audit record covers a caller's further signatures. It is also the lifetime of a signature.
 	signingPeriod = 15 * time.Minute
 	// maxSignings limits how many such records a node remembers.
 	maxSignings = 10_000
 )
 
-// signingRead is the consistency of the state that signatures depend on. With it, a node asks
-// the leader once a second and not for each file, and a revoked right counts after a second.
+// signingRead is the consistency of the state that signatures depend on. With it, a node asks the leader once a second
+// and not for each file, and a revoked permission stops working within a second.
 var signingRead = ledger.Read{Consistency: cluster.Bounded, MaxStaleness: time.Second}
 
-// allowSigning adds the settings for remote signing to an answer.
+// allowSigning adds the settings for remote signing to a response.
 func (a *api) allowSigning(ctx context.Context, c *serve.Call, out *wire.Access, table authz.Resource, t *catalog.Table) error {
 	out.Signing = &wire.SigningConfig{}
 	endpoint := tablePath(t, table) + "/sign"
@@ -64,7 +63,7 @@ func (a *api) signRequest(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if err := jsonbody.Decode(c.Body, req); err != nil {
 		return nil, err
 	}
-	// The rights are rechecked at the end, whatever consistency the client asks for.
+	// The permissions are rechecked at the end, regardless of the consistency that the client asks for.
 	c.Read = ledger.Read{Revision: c.Read.Revision}
 	action, caching := authz.ActionCommitTable, "no-cache"
 	if req.Reads() {
@@ -87,7 +86,7 @@ func (a *api) signRequest(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	}{
 		{signingRead, false},
 		{signingRead, true},
-		{ledger.Read{}, true}, // The table may have been changed on another node a moment ago.
+		{ledger.Read{}, true}, // The table may just have been changed on another node.
 	} {
 		if signed, err = a.sign(ctx, c, req, try.Read, try.everywhere); err == nil {
 			break
@@ -103,8 +102,8 @@ func (a *api) signRequest(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	return rep, err
 }
 
-// sign signs a request for a file below the table's location, or also in its other folders,
-// which takes longer.
+// sign signs a request for a file below the table's location. If everywhere is true, it also accepts the table's other
+// directories, which takes longer.
 func (a *api) sign(ctx context.Context, c *serve.Call, req *access.SignRequest, read ledger.Read, everywhere bool) (*access.Signed, error) {
 	if read.Revision = c.Read.Revision; read.Revision != 0 {
 		everywhere = true // The location may have another owner now.

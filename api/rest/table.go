@@ -64,7 +64,7 @@ func (a *api) createTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	return rep, err
 }
 
-// tableReply returns the answer to a change of a table. Access is nil if the client has it already.
+// tableReply returns the response to a change of a table. Access is nil if the client has it already.
 func tableReply(c *serve.Call, t *catalog.Table, reading serve.Reading, access *wire.Access) (*serve.Reply, error) {
 	if visible, ok := reading.Outline(); ok {
 		return outlineReply(t, visible, "")
@@ -74,7 +74,7 @@ func tableReply(c *serve.Call, t *catalog.Table, reading serve.Reading, access *
 		return nil, err
 	}
 	if access == nil {
-		t.Labels = catalog.Labels{} // the answer to a commit has none, so it can't have the ETag of one with labels
+		t.Labels = catalog.Labels{} // a commit response has no labels, so its ETag must differ from that of a response with labels
 	}
 	rep := &serve.Reply{Status: http.StatusOK, Document: document(t, false), ETag: etag(c, t, false, reading, ""), Index: t.Index, Secret: access.HasSecrets()}
 	shown := wire.Loaded{MetadataLocation: t.MetadataLocation, Metadata: t.Metadata, Access: access, Restrictions: restrictions, Labels: labelsOf(&t.Labels)}

@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// AgeHeader carries the seconds since the state of a bounded or stale answer was last known to be
-// current, or "unknown". The standard header Age would mean that a cache has answered.
+// AgeHeader is set on responses to bounded and stale reads. It has the seconds since the node's state was last known to
+// be current, or "unknown". The standard header Age would mean that the response came from a cache.
 const AgeHeader = "Floeberg-Age"
 
 // Ledger is the part of ledger.Ledger that bounded and stale reads need.
@@ -32,17 +32,17 @@ func (c *Call) acceptsOldState() bool {
 	return c.Read.Consistency != cluster.Linearizable && !c.Route.Operates && c.server.opts.Ledger != nil
 }
 
-// beginOldRead prepares a bounded or stale read. It waits for the client's last change in a slot of the
-// principal, because many clients may share an address. The call is authenticated again afterwards, since
-// that change may have revoked a key. The time of the proof is taken before the state of the answer is read:
-// a later proof would make the answer look newer than it is.
+// beginOldRead prepares a bounded or stale read. It waits until the node has applied the client's last change. The wait
+// uses a slot of the principal, because many clients may share an address. The call is authenticated again afterwards,
+// since that change may have revoked a key. The time of the last read index is noted before the state is read: a later
+// read index would make the response look newer than it is.
 func (s *server) beginOldRead(g *gin.Context, c *Call) (err error) {
 	if !c.acceptsOldState() {
 		return nil
 	}
 	ctx := g.Request.Context()
 	if c.Principal, err = s.authenticate(g, ctx); err == nil && !s.shares.takeSlot(ctx, c) {
-		err = s.authorize(g, c) // for a slot for administration
+		err = s.authorize(g, c) // this may get a slot reserved for administration
 	}
 	if err == nil {
 		s.opts.Ledger.AwaitAcknowledged(ctx)
@@ -51,8 +51,8 @@ func (s *server) beginOldRead(g *gin.Context, c *Call) (err error) {
 	return err
 }
 
-// renewReadIndex gets a new proof if the last one is too old for a bounded read. The handler would do
-// that too, but the answer would have the age of the old proof.
+// renewReadIndex gets a new read index if the last one is too old for a bounded read. The handler would do that too,
+// but the response would then report the age of the old one.
 func (s *server) renewReadIndex(ctx context.Context, c *Call) error {
 	if !c.acceptsOldState() || c.Read.Consistency != cluster.Bounded || time.Since(c.currentAt) <= c.Read.MaxStaleness {
 		return nil
@@ -74,8 +74,8 @@ func (c *Call) MayBeOutdated() bool {
 	return c.acceptsOldState() && c.Read.Consistency == cluster.Stale && time.Since(c.currentAt) > outdatedAfter
 }
 
-// setAge sets the age of a bounded or stale answer, rounded up to milliseconds. Errors have it too,
-// because a 404 may be out of date.
+// setAge sets the age of a bounded or stale response, rounded up to milliseconds. Errors have it too, because a 404 may
+// be out of date.
 func (c *Call) setAge(h http.Header) {
 	if !c.acceptsOldState() {
 		return

@@ -28,7 +28,7 @@ type Auditor interface {
 	// Announce is AddBefore for an operation that needs preparations: it must not take
 	// effect before written has returned nil.
 	Announce(r audit.Record) (written func(context.Context) error, err error)
-	// Flush has the queued records written soon.
+	// Flush asks for the queued records to be written soon.
 	Flush()
 }
 
@@ -70,8 +70,8 @@ func FailureRecord(ctx context.Context, err error) audit.Record {
 	return r
 }
 
-// TokenRecord returns the audit record of a token that was issued to a principal. The
-// token has no more rights than the principal; grant is the OAuth grant type.
+// TokenRecord returns the audit record of a token that was issued to a principal. The token has no more permissions
+// than the principal; grant is the OAuth grant type.
 func TokenRecord(ctx context.Context, p *authz.Principal, grant string) audit.Record {
 	r := recordOf(ctx, p)
 	r.Event, r.Decision, r.Reason = audit.Credentials, audit.Allow, grant
@@ -109,7 +109,7 @@ func (c *Call) recordAllowed(ctx context.Context, action authz.Action, resource 
 	if c.Route.Operates {
 		return c.server.opts.Audit.AddBefore(ctx, r)
 	}
-	// The log writes in order, so the last record stands for those before it.
+	// The log writes records in order, so it is enough to wait for the last one.
 	var err error
 	c.written, err = c.server.opts.Audit.Announce(r)
 	return err
@@ -140,8 +140,7 @@ func (c *Call) decisionRecord(action authz.Action, resource authz.Resource, deci
 	return r
 }
 
-// circumstances returns what else the policies could depend on at the time of the
-// decision.
+// circumstances returns the request context that policies could use at the time of the decision.
 func (c *Call) circumstances(at time.Time) audit.Circumstances {
 	under := c.AuthzRequest("", authz.Resource{})
 	out := audit.Circumstances{
@@ -194,10 +193,10 @@ func recordOf(ctx context.Context, p *authz.Principal) audit.Record {
 	}
 }
 
-// Credentials must be called before the principal is given credentials for a resource,
-// and records that in the audit log. Kind is a word for them, and details is written as
-// JSON; they must not contain the credentials. If Credentials returns an error, they must
-// not be given: for a table's files they would bypass the read restrictions of policies.
+// Credentials must be called before the principal is given credentials for a resource, and records that in the audit
+// log. The argument kind names their type, and details is written as JSON. Neither may contain the credentials. If
+// Credentials returns an error, the caller must not vend them, because credentials for a table's files would bypass
+// read restrictions.
 func (c *Call) Credentials(ctx context.Context, kind string, resource authz.Resource, details any) error {
 	if resource.Kind == authz.KindTable {
 		if _, err := c.Reading(ctx, resource); err != nil {

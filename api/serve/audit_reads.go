@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// readPeriod is how long the record of a read stands for further ones of that caller and table.
+	// readPeriod is how long one audit record covers further reads of the same table by the same caller.
 	readPeriod = time.Hour
 	// maxReads limits how many such records a node remembers.
 	maxReads = 100_000

@@ -21,8 +21,8 @@ import (
 
 // Authorizer decides whether a principal may do something.
 type Authorizer interface {
-	// Authorize decides a request. If firm is true, a denial is based on state that is
-	// proven current, or an error is returned.
+	// Authorize decides a request. If firm is true, a denial is based on a state that is confirmed to be current, or an
+	// error is returned.
 	Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error)
 	// Filter returns a filter for the resources of a kind directly in the request's
 	// resource, and the records that it depends on.
@@ -36,10 +36,9 @@ type Authorizer interface {
 	LiftedPolicySets(v *state.View, from, to authz.Resource, viewColumns *types.SchemaHistory) ([]string, error)
 }
 
-// Authorize checks that the principal may do something, and returns an error if it
-// may not. A route's own action and resource are checked before its handler runs;
-// handlers check what only the request's body names. If the principal may not see
-// the resource, the error says that it does not exist.
+// Authorize checks that the principal may do something, and returns an error if it may not. A route's own action and
+// resource are checked before its handler runs; handlers check the resources that only the request's body names. If the
+// principal may not see the resource, the error says that it does not exist.
 func (c *Call) Authorize(ctx context.Context, action authz.Action, resource authz.Resource) error {
 	_, err := c.authorize(ctx, action, resource, true)
 	return err
@@ -93,7 +92,7 @@ func (c *Call) Sees(ctx context.Context, action authz.Action, resource authz.Res
 	return err == nil && decision.Allowed && c.addToReadSet(decision.ReadSet) == nil
 }
 
-// Decide returns a ruling by this node's state. It writes no audit record and keeps no evidence.
+// Decide returns a decision based on this node's state. It writes no audit record, and adds nothing to the call's read set.
 func (c *Call) Decide(ctx context.Context, action authz.Action, resource authz.Resource) (authz.Decision, error) {
 	if !c.Route.Change {
 		c.noteCheck(Check(action))
@@ -101,7 +100,8 @@ func (c *Call) Decide(ctx context.Context, action authz.Action, resource authz.R
 	return c.authorizer.Authorize(ctx, c.AuthzRequest(action, resource), false)
 }
 
-// consult is Decide for a ruling that the call depends on, even if it denies. The state may be old: the evidence covers that.
+// consult is like Decide, but adds the decision's read set to the call's, even for a denial. If the state was stale,
+// the later check of the read set detects that.
 func (c *Call) consult(ctx context.Context, action authz.Action, resource authz.Resource, access authz.Access) (authz.Decision, error) {
 	r := c.AuthzRequest(action, resource)
 	r.Context.Access = access
@@ -115,8 +115,8 @@ func (c *Call) consult(ctx context.Context, action authz.Action, resource authz.
 	return decision, c.addToReadSet(decision.ReadSet)
 }
 
-// May is like Sees for advice about many resources, such as warnings. The call is not repeated if
-// the right is withdrawn while it runs.
+// May is like Sees for advice about many resources, such as warnings. The call is not repeated if the permission is
+// revoked while it runs.
 func (c *Call) May(ctx context.Context, action authz.Action, resource authz.Resource) bool {
 	decision, err := c.Decide(ctx, action, resource)
 	return err == nil && decision.Allowed
@@ -130,8 +130,8 @@ func (c *Call) OtherMay(ctx context.Context, other authz.Principal, action authz
 	return err == nil && decision.Allowed
 }
 
-// Recheck returns an error if the principal's credentials or rights have changed
-// since they were checked, by this node's state.
+// Recheck returns an error if the principal's credentials or permissions have changed since they were checked. It uses
+// this node's state.
 func (c *Call) Recheck(ctx context.Context) error {
 	if err := c.server.opts.Authenticator.Recheck(ctx, c.Principal); err != nil {
 		return err

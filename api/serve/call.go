@@ -38,7 +38,7 @@ type Call struct {
 	Body []byte
 
 	server *server
-	// prefix is the warehouse as the client has named it, perhaps with a moment.
+	// prefix is the warehouse as the client has named it, optionally with a point in time.
 	prefix string
 	// account counts the memory of the call until it has a reply; it is opened once the call is authorized.
 	account  budget.Account
@@ -52,7 +52,7 @@ type Call struct {
 	referencedBy  []authz.Resource
 	authorization authorization
 	authorizer    Authorizer
-	// viewedAs is the id of the principal for whom a read is answered; "" is the caller.
+	// viewedAs is the id of the principal that ViewAsHeader names, or "" if the caller reads as itself.
 	viewedAs string
 	// allowed and denied are true if the audit log has such a decision about a change.
 	allowed, denied bool
@@ -60,15 +60,15 @@ type Call struct {
 	targets []Target
 	// parsed is the last result of Parsed.
 	parsed any
-	// written waits until the audit log has the records of a change; nil if it has.
+	// written waits until the audit records of a change are written. It is nil if none are pending.
 	written func(context.Context) error
 }
 
-// authorization are the results of the authorization checks of one attempt at a call.
+// authorization holds the results of the authorization checks of one attempt at a call.
 type authorization struct {
 	// checked is true once the handler has made Route.Checks.
 	checked bool
-	// readSet are the records that the results depend on.
+	// readSet lists the records that the results depend on.
 	readSet []authz.KeyRevision
 	// loads are the tables for which ActionLoadTable was allowed.
 	loads []load
@@ -81,7 +81,7 @@ type authorization struct {
 // Param returns a parameter of the route's path.
 func (c *Call) Param(name string) string { return c.params.ByName(name) }
 
-// NodeID returns the id of the node that answers.
+// NodeID returns the id of the node that handles the call.
 func (c *Call) NodeID() string { return c.server.opts.NodeID }
 
 // Identifier returns the table or view that the path names.

@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// Delegate decides for a user of the engine that makes a call. It keeps no evidence, so the handler must first
-// establish a current state. The user's address is unknown.
+// Delegate makes decisions for a user of the calling engine. It keeps no read set, so the handler must first wait for a
+// current state. The user's address is unknown.
 type Delegate struct {
 	call *Call
 	user authz.Principal
@@ -48,12 +48,12 @@ func (d Delegate) Split(v *state.View, on authz.Resource, set restriction.Set) (
 	return d.call.server.splitIn(v, on, set)
 }
 
-// Decision is the answer to a question of an engine.
+// Decision is the result of an engine's authorization request.
 type Decision struct {
-	// Operation is the engine's word for the question.
+	// Operation is the engine's name for the requested operation.
 	Operation string
 	Allowed   bool
-	// Reason is a fixed word if something other than the ruling denies.
+	// Reason is a fixed keyword that is set if the denial does not come from the authorizer.
 	Reason string
 	// Action is "" if no policy was asked.
 	Action   authz.Action

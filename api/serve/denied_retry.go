@@ -27,7 +27,8 @@ func (c *Call) protectCommittedFiles(ctx context.Context, refusal error) error {
 		// The expiry of a token does not stop an attempt that still runs. Other clients need the 401 to renew their token.
 		return unknown
 	}
-	// An unknown caller must cause no work on other nodes. A state with a revocation also has the commits before it.
+	// Read the local state, because an unknown caller must cause no work on other nodes. If that state has the
+	// revocation, it also has all earlier commits.
 	v, err := c.server.opts.Ledger.View(ctx, ledger.Read{Consistency: cluster.Local})
 	if err != nil {
 		return err

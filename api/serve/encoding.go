@@ -46,8 +46,7 @@ type accepted struct {
 // preference orders encodings of equal weight: zstd is faster and smaller.
 var preference = []encoding{encodingZstd, encodingGzip}
 
-// accept parses Accept-Encoding. Malformed items are skipped: at worst the answer is
-// not compressed.
+// accept parses Accept-Encoding. Malformed items are skipped: at worst the response is not compressed.
 func accept(h http.Header) (accepted, error) {
 	lines := h.Values("Accept-Encoding")
 	if len(lines) == 0 {

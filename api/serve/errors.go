@@ -60,7 +60,7 @@ func Unsupported(text string) error {
 	return &ledger.Error{Kind: ledger.KindUnsupported, Message: text}
 }
 
-// errorResponse is the answer to an error.
+// errorResponse is the response to an error.
 type errorResponse struct {
 	status int
 	// errorType is the name by which Iceberg's clients choose their exception.
@@ -192,8 +192,8 @@ var otherErrors = []struct {
 	{middleware.ErrBusy, errorResponse{status: http.StatusServiceUnavailable, errorType: "SlowDownException", message: "Too many requests are under way, and this client has its share of them; nothing was changed, try again", retryAfter: retryBusy}},
 	{budget.ErrBusy, errorResponse{status: http.StatusServiceUnavailable, errorType: "SlowDownException", retryAfter: retryBusy}},
 	{budget.ErrTooLarge, errorResponse{status: http.StatusRequestEntityTooLarge, errorType: "ContentTooLargeException"}},
-	// Once something was proposed, the catalog reports a deadline as an unknown
-	// outcome. So this one expired before.
+	// Once something was proposed, the catalog reports a deadline as an unknown outcome. So this deadline expired
+	// before any proposal.
 	{context.DeadlineExceeded, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "The request took too long; nothing was changed, try again", retryAfter: retryUnavailable}},
 	{context.Canceled, errorResponse{status: http.StatusServiceUnavailable, errorType: "ServiceUnavailableException", message: "The request was given up; nothing was changed, try again", retryAfter: retryUnavailable}},
 }

@@ -49,8 +49,8 @@ const ExpectedUUIDHeader = "Floeberg-Expected-Uuid"
 // Its value is escaped like a segment of a path.
 const expectedMetadataHeader = "Floeberg-Expected-Metadata"
 
-// Change returns the principal, the Idempotency-Key and the evidence of a change, for the
-// catalog. It panics if the route's check was not made.
+// Change returns the principal, the Idempotency-Key and the read set of a change, for the catalog. It panics if the
+// route's check was not made.
 func (c *Call) Change() ledger.Change {
 	c.mustHaveChecked()
 	c.server.opts.Audit.Flush()
@@ -77,7 +77,7 @@ func (c *Call) OwnChange() ledger.Change {
 	return c.Change()
 }
 
-// guards returns the records that the authentication and the checks of rights have depended on so far.
+// guards returns the read set of the call's authentication and authorization so far, as preconditions for a transaction.
 func (c *Call) guards() (all []ledger.Guard) {
 	for _, e := range slices.Concat(c.Principal.ReadSet, c.authorization.readSet) {
 		all = append(all, ledger.Guard{Key: e.Key, Revision: e.Revision})

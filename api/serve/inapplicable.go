@@ -14,15 +14,16 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// inapplicable is the restrictions on a name that a call has ignored, because no table or view with their columns had the name.
+// inapplicable holds the restrictions on a name that a call has ignored, because the name had no table or view with
+// their columns.
 type inapplicable struct {
 	on  authz.Resource
 	set restriction.Set
-	// revision is that of the state that showed this.
+	// revision is the revision of the state in which they did not apply.
 	revision uint64
 }
 
-// Applying returns those restrictions of a ruling that apply to the columns of its table or view, by this node's state.
+// Applying returns those restrictions of a decision that apply to the columns of its table or view. It uses this node's state.
 func (c *Call) Applying(ctx context.Context, on authz.Resource, set restriction.Set) (restriction.Set, error) {
 	set, _, err := c.split(ctx, on, set)
 	return set, err
@@ -47,7 +48,8 @@ func (c *Call) SchemaHistory(ctx context.Context, of authz.Resource) (*types.Sch
 	return all[0], nil
 }
 
-// narrow is Applying for a ruling that the call depends on. The call starts over if the name gets one of the columns.
+// narrow removes the inapplicable restrictions from a decision that the call depends on. The call starts over if the
+// table or view with that name gets one of their columns.
 func (c *Call) narrow(ctx context.Context, on authz.Resource, decision *authz.Decision) error {
 	applying, rest, err := c.split(ctx, on, decision.Restrictions)
 	if err != nil {
@@ -100,7 +102,8 @@ func (s *server) splitIn(v *state.View, on authz.Resource, set restriction.Set) 
 	return applying, rest, nil
 }
 
-// splitForVersion lets all restrictions apply if the schemas can't be read, so that one damaged table fails no listing.
+// splitForVersion is like splitIn for one version of an object. If the schemas can't be read, all restrictions apply,
+// so that one damaged table does not fail a listing.
 func (s *server) splitForVersion(v *state.View, seen *catalog.ObjectVersion, set restriction.Set) (applying, rest restriction.Set) {
 	schemaHistories, err := seen.SchemaHistories(v, s.schemaHistories)
 	if err != nil || len(schemaHistories) == 0 {
@@ -123,8 +126,8 @@ func (s *server) applyingTo(ctx context.Context, seen *catalog.ObjectVersion, se
 	return applying, nil
 }
 
-// recheckInapplicable returns authn.ErrChanged if an ignored restriction has applied since. The table's record is no evidence, because
-// each commit changes it.
+// recheckInapplicable returns authn.ErrChanged if an ignored restriction has become applicable since the decision. The
+// table's record is not in the read set, because each commit changes it.
 func (c *Call) recheckInapplicable(ctx context.Context) error {
 	if len(c.authorization.inapplicable) == 0 {
 		return nil

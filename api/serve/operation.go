@@ -13,7 +13,7 @@ func (c *Call) Require(ctx context.Context, change authz.Change) error {
 	return c.RequireOfDropped(ctx, change, nil)
 }
 
-// RequireOfDropped is Require for a change of a dropped object, or with nil of the one in the catalog.
+// RequireOfDropped is like Require for a change of the dropped object d. If d is nil, the change concerns the current object.
 func (c *Call) RequireOfDropped(ctx context.Context, change authz.Change, d *catalog.Dropped) error {
 	c.noteCheck(Check(change.Operation))
 	return change.Check(checker{ctx: ctx, call: c, audited: true, past: objectVersionOf(d)})
@@ -26,7 +26,7 @@ func objectVersionOf(d *catalog.Dropped) *catalog.ObjectVersion {
 	return &d.ObjectVersion
 }
 
-// Preview is Require by this node's state, and without records in the audit log.
+// Preview is like Require, but uses this node's state and writes no audit records.
 func (c *Call) Preview(ctx context.Context, change authz.Change) error {
 	if !c.Route.Change {
 		c.noteCheck(Check(change.Operation))
@@ -79,7 +79,7 @@ func (k checker) Require(action authz.Action, on authz.Resource, hide bool) (aut
 
 func (k checker) RequireUnrestricted(table authz.Resource) error {
 	if table.Kind == authz.KindView && k.call.May(k.ctx, authz.ActionDecideForUsers, authz.Resource{Kind: authz.KindCluster}) {
-		return nil // it reassigns views, and could create one that runs as any user
+		return nil // this caller reassigns views, and could create one that runs as any user
 	}
 	for _, access := range []authz.Access{authz.AccessNone, authz.AccessRead} {
 		decision, err := k.load(table, access)
@@ -101,7 +101,7 @@ func (k checker) RequireUnrestricted(table authz.Resource) error {
 	return nil
 }
 
-// load returns the ruling about loading the checker's object of the history, or else the object that has a name now.
+// load decides whether the principal may load k.past or, if that is nil, the object that has the name now.
 func (k checker) load(name authz.Resource, access authz.Access) (authz.Decision, error) {
 	if k.past != nil {
 		return k.call.consultPast(k.ctx, k.call.authorizer, k.past, access)

@@ -35,7 +35,7 @@ type Options struct {
 	Audit Auditor
 	// DefaultWarehouse returns the warehouse that the audit log names for a request without one. Optional.
 	DefaultWarehouse func() string
-	// NodeID is sent in a header of each answer. Required.
+	// NodeID is sent in a header of each response. Required.
 	NodeID string
 	Logger *slog.Logger
 	Events middleware.Events
@@ -48,12 +48,12 @@ type Options struct {
 	InRotation func() error
 	// Promoted returns an error while a ready node waits for its vote. Optional.
 	Promoted func() error
-	// HasMember reports whether a member of the cluster has an IP address. Without it, none has.
+	// HasMember reports whether a member of the cluster has an IP address. If it is nil, no address counts as a member's.
 	HasMember func(ip string) bool
 	// Warnings returns problems of a ready node, in words that anybody may read.
 	// Optional.
 	Warnings func() []string
-	// Metrics answers /metrics; nil omits that path.
+	// Metrics serves /metrics; nil omits that path.
 	Metrics http.Handler
 	// Console returns the handler of /ui/, which may call the API that it gets; nil omits it.
 	Console func(api http.Handler) http.Handler
@@ -83,14 +83,13 @@ type Options struct {
 	BodyTimeout time.Duration
 	// BodyStall limits the time in which nothing of a body arrives. Default 15 s.
 	BodyStall time.Duration
-	// SlowRequest is the time from which on a request is logged as slow; 0 disables that.
+	// SlowRequest is the threshold for logging a request as slow; 0 disables that.
 	SlowRequest time.Duration
 	// Tracer traces requests; nil traces none.
 	Tracer *trace.Tracer
-	// WriteTimeout limits the time in which the client must read the answer. Default 5
-	// min.
+	// WriteTimeout limits the time in which the client must read the response. Default 5 min.
 	WriteTimeout time.Duration
-	// WriteStall limits the time in which it must read the next 128 KiB. Default 1 min.
+	// WriteStall limits the time in which the client must read the next 128 KiB. Default 1 min.
 	WriteStall time.Duration
 	// MaxHeaders limits the header fields of a request. Default 128.
 	MaxHeaders int

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// VisibilityUnder returns how much of a table the restrictions that apply to it leave visible.
+// VisibilityUnder returns how much of a table is visible under the given restrictions.
 func VisibilityUnder(set restriction.Set) catalog.Visibility {
 	switch {
 	case len(set) == 0:

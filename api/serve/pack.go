@@ -26,19 +26,17 @@ const (
 	zstdWindow = 1 << 20
 )
 
-// packer compresses answers. It caches the compressed document and appends the rest of
-// the answer to it uncompressed, in the same gzip or zstd stream. A cache of whole
-// answers would compress 1 MB again, which takes 10 ms, after each commit and for each
-// client with a different rest, such as its read restrictions.
+// packer compresses responses. It caches the compressed document and appends the rest of the response to it
+// uncompressed, in the same gzip or zstd stream. A cache of whole responses would compress 1 MB again, which takes 10
+// ms, after each commit and for each client with a different rest, such as its read restrictions.
 type packer struct {
 	cache       *newest.Cache[packed]
 	packing     singleflight.Group
 	compressors [encodingZstd + 1]sync.Pool // each takes a megabyte
 }
 
-// Document names all pieces of an answer but the last. Answers with equal names and
-// revisions have equal bytes there. Only the newest revision is cached. The zero value
-// names none.
+// Document is the cache key for all pieces of a response except the last. These pieces are identical in responses with
+// the same name and revision. Only the newest revision is cached. The zero value names no document.
 type Document struct {
 	Name     string
 	Revision uint64

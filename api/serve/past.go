@@ -13,18 +13,19 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// ConfigPath is the route whose parameter warehouse is what the others have as their prefix.
+// ConfigPath is the route that takes the warehouse from a query parameter instead of the path prefix.
 const ConfigPath = "/v1/config"
 
-// Timeline finds the revisions of earlier moments.
+// Timeline resolves points in time to revisions.
 type Timeline interface {
 	// Warehouse returns a warehouse by name.
 	Warehouse(ctx context.Context, read ledger.Read, name string) (*catalog.WarehouseInfo, error)
-	// Resolve returns the revision of a moment in the history of a warehouse.
+	// Resolve returns the revision of a point in time in the history of a warehouse.
 	Resolve(ctx context.Context, warehouse string, m catalog.PointInTime) (uint64, error)
 }
 
-// enterPast makes a call for the warehouse NAME@MOMENT read the state of that moment, and decides its rights accordingly.
+// enterPast handles a warehouse name of the form NAME@TIME. The call then reads the state at that point in time, and is
+// authorized by pastAuthorizer.
 func (c *Call) enterPast(ctx context.Context) error {
 	opts := &c.server.opts
 	at := strings.LastIndexByte(c.prefix, '@')
@@ -58,7 +59,7 @@ func (c *Call) enterPast(ctx context.Context) error {
 	return nil
 }
 
-// LeavePast returns the revision of the call's moment, or 0, and makes the call one about the present.
+// LeavePast switches the call to the present state. It returns the past revision that the call had selected, or 0.
 func (c *Call) LeavePast() (revision uint64) {
 	if past, ok := c.authorizer.(pastAuthorizer); ok {
 		c.authorizer = past.Authorizer
@@ -67,7 +68,7 @@ func (c *Call) LeavePast() (revision uint64) {
 	return revision
 }
 
-// Resource returns an object of a sighting under one of its names.
+// Resource returns the resource for a catalog.ObjectVersion under one of its names.
 func Resource(kind catalog.ObjectKind, warehouse string, name catalog.LabelledName) authz.Resource {
 	if kind == catalog.NamespaceObject {
 		return authz.Resource{Kind: authz.KindNamespace, Warehouse: warehouse, Namespace: name.Path}
@@ -91,8 +92,9 @@ func objectOf(r authz.Resource) (catalog.ObjectKind, catalog.Path) {
 	return catalog.NamespaceObject, r.Namespace
 }
 
-// authorizeVersion decides a request under each name of an object, and joins the restrictions. An object that is dropped
-// also needs ActionLoadDropped, unless it is the principal's own drop, or was rebuilt. Then only a policy that forbids the action denies.
+// authorizeVersion decides a request under each name of an object, and joins the restrictions. A dropped object also
+// requires ActionLoadDropped. For the principal's own drop (see isOwnDrop) and for a rebuilt object, it is enough that
+// no policy forbids that action.
 func authorizeVersion(ctx context.Context, a Authorizer, r authz.Request, s *catalog.ObjectVersion, firm bool) (joint authz.Decision, err error) {
 	actions := []authz.Action{r.Action}
 	own, readSet, err := isOwnDrop(ctx, a, r, s, firm)
@@ -110,7 +112,7 @@ func authorizeVersion(ctx context.Context, a Authorizer, r authz.Request, s *cat
 			one.ReadSet = slices.Concat(one.ReadSet, readSet)
 			if waived := j > 0 && s.Rebuilt && one.LacksPermit(); err != nil || !one.Allowed && !waived {
 				if i+j > 0 {
-					one.Missing = &then // The answer must not reveal another name.
+					one.Missing = &then // The response must not reveal another name.
 				}
 				return one, err
 			}
@@ -153,7 +155,7 @@ var createActions = map[catalog.ObjectKind]authz.Action{
 	catalog.NamespaceObject: authz.ActionCreateNamespace, catalog.TableObject: authz.ActionCreateTable, catalog.ViewObject: authz.ActionCreateView,
 }
 
-// pastAuthorizer allows only reads, of objects that the principal may see as they were at a revision and as they are.
+// pastAuthorizer allows only reads, and only of objects that the principal may see both at the revision and now.
 type pastAuthorizer struct {
 	Authorizer
 	server   *server
@@ -195,8 +197,9 @@ func (a pastAuthorizer) authorizeIn(ctx context.Context, then *state.View, r aut
 	return decision, err
 }
 
-// authorizeEarlierBuild allows a dropped object only to a reader of its successor, and only if it has all restrictions of that.
-// It may escape some, because it has its own labels and lacks the later columns and their later names.
+// authorizeEarlierBuild decides about a dropped object that was rebuilt. The principal must be allowed to read the
+// successor, and all of the successor's restrictions must apply to the dropped object too. Some may not, because the
+// dropped object has its own labels, and lacks the columns that were added or renamed later.
 func (a pastAuthorizer) authorizeEarlierBuild(ctx context.Context, today *state.View, r authz.Request, s *catalog.ObjectVersion, firm bool) (authz.Decision, error) {
 	successor, err := s.NoteRebuild(today, a.server.schemaHistories)
 	if successor == nil {
@@ -206,7 +209,7 @@ func (a pastAuthorizer) authorizeEarlierBuild(ctx context.Context, today *state.
 	if err != nil || !earlier.Allowed {
 		return authz.Decision{}, err
 	}
-	// Without labels in the request, today's labels become evidence.
+	// The request has no labels, so the authorizer reads the current ones and adds them to the read set.
 	r.Resource = Resource(successor.Kind, s.Warehouse, catalog.LabelledName{Path: successor.Names[0].Path})
 	r.Action = r.Resource.Kind.LoadAction()
 	current, err := a.Authorizer.Authorize(ctx, r, firm)

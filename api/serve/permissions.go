@@ -118,7 +118,7 @@ func (p permissions) MayOwnViews(inherited bool) (bool, error) {
 	if !p.c.server.opts.GuardViewOwners {
 		return true, nil
 	}
-	// The evidence of the call has the cluster's policies and the caller's groups.
+	// The call's read set already covers the cluster's policies and the caller's groups.
 	decision, err := p.c.Decide(p.c.Request.Context(), authz.ActionDecideForUsers, authz.Resource{Kind: authz.KindCluster})
 	return decision.Allowed && !inherited, err
 }
@@ -174,7 +174,7 @@ func (p permissions) Loads(s catalog.ObjectVersion) (bool, error) {
 	return decision.Allowed, err
 }
 
-// UndoDenial requires the permissions of the same changes by other requests.
+// UndoDenial checks that the caller has the permissions to make the step's changes through ordinary requests.
 func (p permissions) UndoDenial(s *catalog.UndoStep) (_ string, err error) {
 	may, today := checker{ctx: p.c.Request.Context(), call: p.c, past: &s.ObjectVersion}, Resource(s.Kind, s.Warehouse, s.Names[len(s.Names)-1])
 	switch {

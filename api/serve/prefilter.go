@@ -43,15 +43,16 @@ func (c *Call) topNamespaces(warehouse string, actions ...authz.Action) (topName
 	return tops, err
 }
 
-// treeFilter returns nil in the past, and in a view as another principal.
+// treeFilter returns the caller's filter for a warehouse's namespaces. It returns nil if the call reads the past or
+// uses ViewAsHeader.
 func (c *Call) treeFilter(warehouse string) (authz.TreeFilter, error) {
 	filter, err := c.Filter(c.Request.Context(), authz.ActionLoadNamespace, authz.Resource{Kind: authz.KindWarehouse, Warehouse: warehouse}, authz.KindNamespace)
 	tree, _ := filter.(authz.TreeFilter)
 	return tree, err
 }
 
-// NamespaceDecisions saves a scan most decisions about single objects: it decides once for each action, kind and namespace.
-// Open the scanned state before the first question, because later changes of permissions are not noticed.
+// NamespaceDecisions speeds up a scan by deciding once for each action, kind and namespace, instead of once for each
+// object. Open the scanned state before the first decision, because later changes of permissions are not noticed.
 type NamespaceDecisions struct {
 	c     *Call
 	known map[string]*namespaceDecision
@@ -68,7 +69,7 @@ type warehouseAction struct {
 type namespaceDecision struct {
 	// ranges contain all names that can be allowed.
 	ranges []state.NameRange
-	// all is the result of uniform, which is asked only on demand and then set to nil.
+	// all caches the result of uniform, which is evaluated on first use and then set to nil.
 	all     bool
 	uniform authz.UniformFilter
 }
@@ -80,7 +81,8 @@ func (c *Call) ByNamespace() *NamespaceDecisions {
 	}
 }
 
-// MightAllow returns false only if an action on a namespace, table or view is denied. True permits nothing.
+// MightAllow returns false only if an action on a namespace, table or view is denied. If it returns true, the object
+// still needs its own decision.
 func (n *NamespaceDecisions) MightAllow(action authz.Action, on authz.Resource) (bool, error) {
 	if reaches, err := n.Reaches(action, on); err != nil || !reaches {
 		return false, err
@@ -114,8 +116,8 @@ func (n *NamespaceDecisions) Reaches(action authz.Action, on authz.Resource) (_ 
 	return found, nil
 }
 
-// SurelyAllows returns true only if actions on a table are allowed without a row filter. False denies nothing: the
-// table needs its own decision, which also reports errors.
+// SurelyAllows returns true only if actions on a table are allowed without a row filter. If it returns false, the table
+// needs its own decision, which also reports errors.
 func (n *NamespaceDecisions) SurelyAllows(table authz.Resource, actions ...authz.Action) bool {
 	for _, action := range actions {
 		if n.allowsWholeTop(action, table) {
@@ -162,7 +164,7 @@ func (n *NamespaceDecisions) decide(action authz.Action, on authz.Resource) (*na
 		return nil, err
 	}
 	d := &namespaceDecision{ranges: filter.Ranges()}
-	d.uniform, _ = filter.(authz.UniformFilter) // nil in the past, and in a view as another principal
+	d.uniform, _ = filter.(authz.UniformFilter) // nil if the call reads the past or uses ViewAsHeader
 	n.known[string(n.key)] = d
 	return d, nil
 }

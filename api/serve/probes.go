@@ -31,7 +31,7 @@ func (s *server) registerProbes(engine *gin.Engine) {
 	}
 }
 
-// unknownPath answers a path without a route. A browser at / gets the console.
+// unknownPath handles a path without a route. A browser at / gets the console.
 func (s *server) unknownPath(g *gin.Context) {
 	r := g.Request
 	browser := r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "text/html")

@@ -19,11 +19,10 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// IndexHeader carries the log index of the state that an answer shows.
+// IndexHeader carries the log index of the state that a response shows.
 const IndexHeader = "Floeberg-Index"
 
-// maxAttempts bounds how often a call is started over because the principal's rights
-// changed while it ran.
+// maxAttempts bounds how often a call is started over because the principal's permissions changed while it ran.
 const maxAttempts = 3
 
 // serve returns the handler of a route.
@@ -52,8 +51,7 @@ func (s *server) serve(r Route) gin.HandlerFunc {
 	}
 }
 
-// respondAndRecord answers a call and records the outcome of a change in the audit log
-// before the client sees it.
+// respondAndRecord handles a call and records the outcome of a change in the audit log before the client sees it.
 func (s *server) respondAndRecord(g *gin.Context, c *Call) (rep *Reply, err error) {
 	returned := false
 	defer func() {
@@ -67,9 +65,8 @@ func (s *server) respondAndRecord(g *gin.Context, c *Call) (rep *Reply, err erro
 	return rep, err
 }
 
-// respond authorizes a call and runs its handler. If the rights that the call was
-// authorized by have changed meanwhile, it starts over, so that the client gets the
-// answer that its current rights allow.
+// respond authorizes a call and runs its handler. If the principal's permissions change meanwhile, it starts over, so
+// that the response reflects the current permissions.
 func (s *server) respond(g *gin.Context, c *Call) (rep *Reply, err error) {
 	defer func() {
 		// The catalog keeps no part of the body, so a client that reads slowly does not hold it.
@@ -100,8 +97,8 @@ func (s *server) respond(g *gin.Context, c *Call) (rep *Reply, err error) {
 	return rep, err
 }
 
-// authorize authenticates the request and checks the right that the route requires. All that it may
-// wait for has its own limit.
+// authorize authenticates the request and checks the permission that the route requires. Each step that may block has
+// its own timeout.
 func (s *server) authorize(g *gin.Context, c *Call) (err error) {
 	ctx := g.Request.Context()
 	c.authorization = authorization{}
@@ -131,7 +128,7 @@ func (s *server) authenticate(g *gin.Context, ctx context.Context) (authz.Princi
 			s.opts.Events.AuthFailed(authn.Reason(err))
 		}
 		s.recordAuthFailure(g, err)
-		// A request without credentials is no attempt to guess any.
+		// A request without credentials does not count as an attempt to guess them.
 		if errors.Is(err, authn.ErrUnauthenticated) && !errors.Is(err, authn.ErrMissing) {
 			if !middleware.HasSlot(ctx) {
 				return p, middleware.ErrBusy // the key may be new: no other node was asked
@@ -152,8 +149,8 @@ func (s *server) authenticate(g *gin.Context, ctx context.Context) (authz.Princi
 	return p, nil
 }
 
-// handle runs the route's handler and then checks that the rights have not changed. A
-// change that was made needs no such check: its transaction carried the evidence.
+// handle runs the route's handler and then checks that the permissions have not changed. A change that was made needs
+// no such check: its transaction had the read set as a precondition.
 func (s *server) handle(ctx context.Context, c *Call) (*Reply, error) {
 	now := time.Now()
 	trace.Of(ctx).Authorized(now)
@@ -171,7 +168,7 @@ func (s *server) handle(ctx context.Context, c *Call) (*Reply, error) {
 		return rep, err
 	}
 	if err == nil {
-		// A change that proposed something has done this before.
+		// If the handler proposed a transaction, it has already waited for the audit records.
 		if err := c.awaitRecords(ctx); err != nil {
 			rep.drop()
 			return nil, err
@@ -262,12 +259,12 @@ func (s *server) writeHeaders(g *gin.Context, rep *Reply, e encoding) {
 	}
 }
 
-// maxPlainChange is the size from which the answer to a change is compressed. It is sent once, and
-// below this size compressing takes longer than sending it.
+// maxPlainChange is the size from which the response to a change is compressed. It is sent once, and below this size
+// compressing takes longer than sending it.
 const maxPlainChange = 64 << 10
 
-// encodingOf returns how to compress a reply. For reads it depends on the size of the document
-// alone, so that all answers with the same document derive their ETags in the same way.
+// encodingOf returns how to compress a reply. For reads it depends on the size of the document alone, so that all
+// responses with the same document derive their ETags in the same way.
 func (s *server) encodingOf(c *Call, rep *Reply) encoding {
 	longest, size := 0, 0
 	for _, piece := range rep.Body {

@@ -23,10 +23,9 @@ const CapabilitiesHeader = "X-Iceberg-Client-Capabilities"
 // readRestrictions is the capability of a client that applies read restrictions.
 const readRestrictions = "read-restrictions"
 
-// Reading is the right to be shown a table's metadata, with the read restrictions that
-// apply. Only a Call creates one, and every function that shows a table or gives
-// access to its files requires one. So a reader that does not apply restrictions gets
-// nothing.
+// Reading represents the permission to see a table's metadata, with the read restrictions that apply. Only a Call
+// creates one, and every function that shows a table or gives access to its files requires one. So a reader that does
+// not apply restrictions gets nothing.
 type Reading struct {
 	table           authz.Resource
 	set             restriction.Set
@@ -36,7 +35,7 @@ type Reading struct {
 	outline catalog.Visibility
 }
 
-// load has the read restrictions that came with the right to load a table.
+// load has the read restrictions that came with the permission to load a table.
 type load struct {
 	table    authz.Resource
 	set      restriction.Set
@@ -111,9 +110,8 @@ func (r Reading) RestrictionsAfter(document [][]byte, name Document) ([]byte, er
 	return bound.JSON(), err
 }
 
-// Reading returns the caller's right to be shown a table's metadata. It returns an
-// error if policies restrict the table's rows or columns for the caller, but the client
-// or this node does not support read restrictions.
+// Reading returns the caller's permission to see a table's metadata. It returns an error if policies restrict the
+// table's rows or columns for the caller, but the client or this node does not support read restrictions.
 func (c *Call) Reading(ctx context.Context, table authz.Resource) (Reading, error) {
 	set, asked, err := c.restrictions(ctx, table)
 	if err != nil {
@@ -138,7 +136,8 @@ func (c *Call) Reading(ctx context.Context, table authz.Resource) (Reading, erro
 	return Reading{}, ledger.Refuse(ledger.KindReadRestricted, "Forbidden: %s what you may read of %s, and %s", restrictedBy(set), table, why)
 }
 
-// restrictedBy begins a refusal. It names a mask or a filter, but no policy: readers may not see those.
+// restrictedBy returns the start of an error message. It names a mask or a filter, but never a policy, because readers
+// may not see policies.
 func restrictedBy(set restriction.Set) string {
 	for _, r := range set {
 		if r.IsRule {
@@ -148,9 +147,8 @@ func restrictedBy(set restriction.Set) string {
 	return "the policies restrict"
 }
 
-// restrictions returns the read restrictions of a table. They are empty if the
-// principal may not load the table: then it sees what another right allows, such as the
-// one to commit.
+// restrictions returns the read restrictions of a table. They are empty if the principal may not load the table: it
+// then sees only as much as its other permissions allow, such as the permission to commit.
 func (c *Call) restrictions(ctx context.Context, table authz.Resource) (set restriction.Set, asked map[string]uint64, err error) {
 	for _, k := range c.authorization.loads {
 		if k.table.Is(table) {

@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// Route is one operation. The tables of routes are the only place to add one: they
-// define the path and the right that it requires.
+// Route is one operation. The tables of routes are the only place to add one: they define the path and the permission
+// that it requires.
 type Route struct {
 	// Declaration is set by Bind. It is nil for the Iceberg protocol, which has its own description.
 	Declaration *management.Declaration
@@ -25,8 +25,7 @@ type Route struct {
 	Path string
 	// Query lists the parameters that the operation reads. Others are ignored.
 	Query []string
-	// Action and Resource define the right that is required. New returns an error if
-	// either is missing.
+	// Action and Resource define the permission that is required. New returns an error if either is missing.
 	Action   authz.Action
 	Resource func(*Call) authz.Resource
 	// Needs is checked on Resource instead of Action, which must be its first permission. Optional.
@@ -46,10 +45,9 @@ type Route struct {
 	// Store is true if a read waits for the object store. It then counts against the
 	// limit of changes, so that a slow store does not block other reads.
 	Store bool
-	// Operates is true if the operation works on the cluster itself instead of the
-	// replicated state. It must be possible without a leader, so the right is checked
-	// by this node's state. A change has no transaction to carry the evidence, so
-	// Handle must call Call.Recheck.
+	// Operates is true if the operation works on the cluster itself instead of the replicated state. It must be
+	// possible without a leader, so the permission is checked against this node's state. A change has no transaction to
+	// carry the read set, so Handle must call Call.Recheck.
 	Operates bool
 	// Sensitive is true if the audit log must have a record of an allowed read.
 	Sensitive bool
@@ -86,7 +84,7 @@ const (
 	ChecksNothing Check = "nothing"
 )
 
-// Handler runs an operation and returns its answer.
+// Handler runs an operation and returns its response.
 type Handler func(context.Context, *Call) (*Reply, error)
 
 // OpenRoute is an operation without authentication.
@@ -101,7 +99,7 @@ func ginPath(path string) string {
 	return strings.NewReplacer("{", ":", "}", "").Replace(path)
 }
 
-// Reply is an answer that is not written yet.
+// Reply is a response that is not written yet.
 type Reply struct {
 	Status int
 	// Body is written piece by piece; nil writes no body.
@@ -120,11 +118,11 @@ type Reply struct {
 	Secret bool
 	// ContentType is the type of the body. Default application/json.
 	ContentType string
-	// CacheControl replaces the usual header, which makes caches revalidate the answer.
+	// CacheControl replaces the usual header, which makes caches revalidate the response.
 	CacheControl string
 	// NoKeepAlive closes the connection after the response.
 	NoKeepAlive bool
-	// Index is the log index of the state that the answer shows; 0 omits the header.
+	// Index is the log index of the state that the response shows; 0 omits the header.
 	Index uint64
 }
 

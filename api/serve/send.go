@@ -13,7 +13,7 @@ import (
 // does that for smaller ones. Larger ones seldom fit into a socket at once.
 const minJoined, maxJoined = 2 << 10, 128 << 10
 
-// send writes a body of size bytes. It goes in parts if there is no memory for the copy.
+// send writes a body of size bytes. The body is written piece by piece if there is no memory for the copy.
 func (s *server) send(g *gin.Context, c *Call, body [][]byte, size int) error {
 	write := func() error { return writePieces(g.Writer, body) }
 	if size < minJoined || size > maxJoined {

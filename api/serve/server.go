@@ -1,5 +1,5 @@
-// Package serve has what all operations share: authentication, authorization, parsing
-// requests, writing answers and errors. It keeps no state besides caches.
+// Package serve has the code that all operations share: authentication, authorization, parsing requests, writing
+// responses and errors. It keeps no state besides caches.
 package serve
 
 import (
@@ -19,10 +19,10 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// NodeHeader names the node that answered.
+// NodeHeader names the node that responded.
 const NodeHeader = "Floeberg-Node"
 
-// server holds what all operations share.
+// server holds the state that all operations share.
 type server struct {
 	opts   Options
 	bodies middleware.Bodies
@@ -118,8 +118,8 @@ func setRoute(template string) gin.HandlerFunc {
 	return func(g *gin.Context) { middleware.SetRoute(g, template) }
 }
 
-// commonHeaders sets the headers of every answer. An answer is only for the principal
-// that asked, and caches must revalidate it.
+// commonHeaders sets the headers of every response. A response is only for the principal that asked, and caches must
+// revalidate it.
 func commonHeaders(nodeID string) gin.HandlerFunc {
 	plain := http.Header{}
 	plain.Set(NodeHeader, nodeID)
@@ -133,7 +133,7 @@ func commonHeaders(nodeID string) gin.HandlerFunc {
 		if g.Request.TLS != nil {
 			common = encrypted
 		}
-		// All answers share the values. Handlers replace them or add to copies.
+		// All responses share these value slices. Handlers replace them, or append to copies.
 		maps.Copy(g.Writer.Header(), common)
 	}
 }

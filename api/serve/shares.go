@@ -14,7 +14,8 @@ import (
 const (
 	// adminSlots and adminBytes are kept for administration, beyond Options.MaxRequests and Options.Memory.
 	adminSlots, adminBytes = 48, 8 << 20
-	// minHeldResponse is the size from which an answer counts as memory. The buffer of a socket takes a smaller one at once.
+	// minHeldResponse is the size from which a response counts against the memory limit. A smaller one fits into the
+	// socket's buffer.
 	minHeldResponse = 32 << 10
 	// compressorBytes is the memory of a compressor.
 	compressorBytes = 1 << 20
@@ -47,11 +48,11 @@ func (c *Call) owner() budget.Owner {
 // administers reports whether a route may use the slots and memory for administration, once the call is authorized.
 func (r *Route) administers() bool {
 	class := r.Action.Class()
-	// Trino's questions come with its queries, and must leave room for operators.
+	// Trino sends authorization requests for each query. They must not use the capacity that is reserved for operators.
 	return !r.ByBody && r.Action != authz.ActionDecideForUsers && (class == authz.ClassManage || class == authz.ClassAudit)
 }
 
-// takeSlot gives an authenticated call a slot of its principal, unless that has its share.
+// takeSlot gives an authenticated call a slot of its principal. It returns false if the principal has used up its share.
 func (s *shares) takeSlot(ctx context.Context, c *Call) bool {
 	pool := s.reads
 	if c.Route.Change || c.Route.Store {
@@ -88,7 +89,7 @@ func (s *shares) memoryOf(c *Call) *budget.Memory {
 	return s.memory
 }
 
-// holdResponse counts a large answer while the client reads it. Only that of an ordinary read can be refused.
+// holdResponse counts a large response against the memory limit while the client reads it. It can fail only for an ordinary read.
 func (s *shares) holdResponse(c *Call, body [][]byte, size int) (release func(), err error) {
 	if size < minHeldResponse {
 		return func() {}, nil

@@ -22,7 +22,7 @@ func (s *server) stream(g *gin.Context, c *Call, rep *Reply) {
 	w := &streamWriter{begin: func() (compressor, func(), error) {
 		e := c.accepted.best
 		if e != encodingNone {
-			// Without memory for a compressor the answer is sent as it is, if the client allows that.
+			// Without memory for a compressor the response is sent uncompressed, if the client allows that.
 			if err := account.Grow(compressorBytes); err != nil && c.accepted.only {
 				return nil, func() {}, err
 			} else if err != nil {
@@ -90,7 +90,7 @@ func (w *streamWriter) flush() (err error) {
 	return err
 }
 
-// finish sends the rest of the buffer if the answer was started before.
+// finish sends the rest of the buffer if the response was started before.
 func (w *streamWriter) finish() error {
 	if w.to == nil {
 		return nil

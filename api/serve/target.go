@@ -21,7 +21,7 @@ type Target struct {
 const (
 	// maxTargets is the number of tables that a transaction may have.
 	maxTargets = 1000
-	// maxDeniedTargets and maxDeniedBody limit the records and the memory for a principal without rights.
+	// maxDeniedTargets and maxDeniedBody limit the records and the memory for a principal without permissions.
 	maxDeniedTargets = 16
 	maxDeniedBody    = 64 << 10
 )
@@ -70,7 +70,7 @@ func (c *Call) readDeniedBody() {
 	}
 }
 
-// targetFor returns the object of a change for which a right on a resource is checked.
+// targetFor returns the object of a change for which a permission on a resource is checked.
 func (c *Call) targetFor(r authz.Resource) *Target {
 	targets := c.allTargets()
 	i := slices.IndexFunc(targets, func(t Target) bool {

@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// ViewAsHeader describes another principal as a query, such as "id=ann&group=reader". A read then
-// answers as it would answer that principal, but shows nothing that the caller may not see.
+// ViewAsHeader describes another principal as a query, such as "id=ann&group=reader". A read then returns the response
+// that this principal would get, but shows nothing that the caller may not see.
 const ViewAsHeader = "Floeberg-View-As"
 
 // viewAs makes the following checks of a call also apply to the principal in its header.
@@ -39,7 +39,7 @@ func (c *Call) viewAs(ctx context.Context) error {
 		other.AuthMethod, other.Type = authz.AuthOIDC, authz.TypeUser
 	}
 	c.viewedAs = other.ID
-	// The answers reveal the rights of others.
+	// The responses reveal the permissions of others.
 	if err := c.Authorize(ctx, authz.ActionShowPolicies, authz.Resource{Kind: authz.KindPolicySet}); err != nil {
 		return err
 	}
@@ -53,8 +53,8 @@ func (c *Call) viewAs(ctx context.Context) error {
 	return nil
 }
 
-// withPerson completes a user of an identity provider. If the header has no groups and the caller may list keys, the last
-// sign-in gives the groups and the tenant.
+// withPerson fills in a user of an identity provider. If the header has no groups and the caller may list keys, the
+// last sign-in gives the groups and the tenant.
 func (c *Call) withPerson(ctx context.Context, other authz.Principal) (authz.Principal, error) {
 	find := c.server.opts.FindPerson
 	if find == nil {
@@ -98,7 +98,7 @@ func (c *Call) withKey(ctx context.Context, other authz.Principal, onlyID bool) 
 	return other, nil
 }
 
-// Holders returns the holders of the caller's own grants. In a view as another principal there are none.
+// Holders returns the holders of the caller's own grants. It returns nil if the call uses ViewAsHeader.
 func (c *Call) Holders() []string {
 	if c.viewedAs != "" {
 		return nil
@@ -106,7 +106,7 @@ func (c *Call) Holders() []string {
 	return c.Principal.Holders()
 }
 
-// jointAuthorizer allows what both the caller and another principal may do.
+// jointAuthorizer allows a request only if both the caller and another principal may make it.
 type jointAuthorizer struct {
 	Authorizer
 	other authz.Principal

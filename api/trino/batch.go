@@ -37,7 +37,7 @@ func (q *request) batch() (any, error) {
 	return out, nil
 }
 
-// columns answers FilterColumns, whose indexes are those of the columns of one table. Masked columns are listed too.
+// columns handles FilterColumns. The returned indexes refer to the columns of one table. Masked columns are listed too.
 func (q *request) columns() ([]int, error) {
 	if len(q.action.Batch) != 1 {
 		return nil, serve.BadRequest("FilterColumns must have one table")

@@ -13,12 +13,12 @@ import (
 	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
-// The parameters of the addresses. Trino shows them to its users when a request fails.
+// The query parameters of the URLs that Trino calls. Trino shows them to its users when a request fails.
 const (
 	paramCatalogs = "catalogs"
 	paramOthers   = "other-catalogs"
 	paramApplies  = "applies"
-	// appliesBoth is the promise that Trino also calls the addresses for rows and masks.
+	// appliesBoth declares that Trino is also configured to call the URLs for row filters and masks.
 	appliesBoth = "rows,masks"
 )
 
@@ -29,7 +29,7 @@ const systemCatalog = "system"
 type Mapping struct {
 	// Warehouses has the warehouse of each catalog that floeberg serves.
 	Warehouses map[string]string
-	// AllowOthers gives all users all rights in the other catalogs. Otherwise only admins can use them.
+	// AllowOthers gives all users all permissions in the other catalogs. Otherwise only admins can use them.
 	AllowOthers bool
 
 	// chainsRules is true if Trino's own rules narrow AllowOthers. Only the setup differs.
@@ -69,7 +69,7 @@ func namesPointInTime(warehouse string) bool {
 	return isRevision || err == nil
 }
 
-// CheckPresent refuses a catalog of the past, in which all statements would be denied.
+// CheckPresent refuses a catalog that maps to a warehouse at a past point in time, because all statements in it would be denied.
 func (m Mapping) CheckPresent() error {
 	for _, catalog := range m.catalogs() {
 		if namesPointInTime(m.Warehouses[catalog]) {

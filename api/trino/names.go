@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// object is the namespace, table or view that a name of Trino means. A missing table or view counts as a table.
+// object is the namespace, table or view that a name from Trino refers to. A missing table or view counts as a table.
 type object struct {
 	authz.Resource
 	exists bool
@@ -21,7 +21,7 @@ type object struct {
 
 func (o object) isView() bool { return o.Kind == authz.KindView }
 
-// as returns the name of a table or a view as that of another kind.
+// as returns the object's resource with the given kind.
 func (o object) as(kind authz.Kind) authz.Resource {
 	o.Kind = kind
 	return o.Resource
@@ -31,7 +31,7 @@ func (q *request) warehouse(n name) authz.Resource {
 	return authz.Resource{Kind: authz.KindWarehouse, Warehouse: q.mapping.Warehouses[n.Catalog]}
 }
 
-// literally returns the resource that has exactly a name. It is empty outside of the warehouses.
+// literally returns the resource with exactly this name, without a lookup. It is empty if the catalog maps to no warehouse.
 func (q *request) literally(n name) authz.Resource {
 	r := q.warehouse(n)
 	if r.Warehouse == "" {
@@ -105,8 +105,8 @@ func (q *request) relationIn(in authz.Resource, table string) (object, error) {
 	return o, nil
 }
 
-// existing is relation for a table or a view that must exist. Trino has loaded it before it asks, so a missing one has just
-// been renamed or dropped, and the rights on its name say nothing about it.
+// existing is like relation for a table or a view that must exist. Trino has loaded it before it asks, so a missing one
+// has just been renamed or dropped, and the permissions on its name say nothing about it.
 func (q *request) existing(n name) (object, error) {
 	o, err := q.relation(n)
 	if err == nil && !o.exists {

@@ -66,7 +66,7 @@ var unsupported = []string{
 	"CreateMaterializedView", "RefreshMaterializedView", "SetMaterializedViewProperties", "DropMaterializedView", "RenameMaterializedView",
 }
 
-// enginePermissions has the operations on Trino itself, with the right on the cluster that they need; "" is none.
+// enginePermissions maps each operation on Trino itself to the cluster permission that it requires, or to "" if it requires none.
 var enginePermissions = map[string]authz.Action{
 	"ExecuteQuery":             "",
 	"SetSystemSessionProperty": "",
@@ -76,7 +76,7 @@ var enginePermissions = map[string]authz.Action{
 	"ViewQueryOwnedBy":         authz.ActionActAsEngine,
 	"FilterViewQueryOwnedBy":   authz.ActionActAsEngine,
 	"KillQueryOwnedBy":         authz.ActionActAsEngine,
-	// A new catalog could reach the tables under a name that the addresses don't have.
+	// A new catalog could reach the tables under a name that the mapping lacks.
 	"CreateCatalog": authz.ActionActAsEngine,
 	"DropCatalog":   authz.ActionActAsEngine,
 }
@@ -143,7 +143,7 @@ func onNamespace(action authz.Action) rule {
 	}
 }
 
-// actAsEngine is the rule of operations that use the rights of Trino's own key, without a check for each table.
+// actAsEngine is the rule of operations that use the permissions of Trino's own key, without a check for each table.
 func (q *request) actAsEngine(name) error { return q.need(authz.ActionActAsEngine, onCluster) }
 
 // executeFunction allows only the connector's function that reads nothing. Trino does not ask about its built-in ones.

@@ -4,7 +4,7 @@ import (
 	"github.com/floeberg/floeberg/api/jsonbody"
 )
 
-// input is a question of the plugin. Later versions of Trino add fields.
+// input is the body of a request from Trino's plugin. Later versions of Trino add fields.
 type input struct {
 	Context struct {
 		Identity identity `json:"identity"`

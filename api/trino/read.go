@@ -23,7 +23,7 @@ func (q *request) describe(n name) error {
 	return q.need(o.Kind.LoadAction(), o.Resource)
 }
 
-// read is the rule for reading rows. Restrictions must be possible to apply.
+// read is the rule for reading rows. It denies the read if the restrictions can't be applied.
 func (q *request) read(n name) error {
 	_, err := q.restrictions(n)
 	return err

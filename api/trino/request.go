@@ -21,11 +21,11 @@ type request struct {
 	user     serve.Delegate
 	// state is current. Names and labels are read from it.
 	state *state.View
-	// decision is for the audit log: the first right that was needed, or the one that is missing.
+	// decision is for the audit log: the first permission that was needed, or the one that is missing.
 	decision serve.Decision
 }
 
-// denial is a negative answer. Its text is the reason in the audit log.
+// denial is the error for a denied request. Its text is the reason in the audit log.
 type denial string
 
 func (d denial) Error() string { return "denied: " + string(d) }
@@ -56,7 +56,7 @@ func allowed(err error) (bool, error) {
 
 var onCluster = authz.Resource{Kind: authz.KindCluster}
 
-// need returns a denial unless the user has a right.
+// need returns a denial unless the user has a permission.
 func (q *request) need(action authz.Action, on authz.Resource) error {
 	_, err := q.needAccess(action, on, authz.AccessNone)
 	return err
@@ -90,7 +90,7 @@ func (q *request) needAccess(action authz.Action, on authz.Resource, access auth
 	return decision, nil
 }
 
-// allow answers whether the user may do one thing, and records that.
+// allow decides whether the user may do one operation, and writes the decision to the audit log.
 func (q *request) allow() (any, error) {
 	operation := q.action.Operation
 	if strings.HasPrefix(operation, "Filter") {
@@ -101,7 +101,7 @@ func (q *request) allow() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Trino asks AccessCatalog before each other question.
+	// Trino sends AccessCatalog before every other request, so only its denials are recorded.
 	if !ok || q.decision.Action != "" && operation != "AccessCatalog" {
 		var reason denial
 		errors.As(result, &reason)
@@ -117,8 +117,9 @@ func (q *request) allow() (any, error) {
 	return ok, nil
 }
 
-// unsettled turns the denial of a name that means no table, or two, into a failure of the query. After a denial Trino would go on
-// without the masks or with the filter false, and read the table that it has loaded if the name is back by then.
+// unsettled turns the denial of a missing or ambiguous table name into a failure of the query. After a denial Trino
+// would go on without the masks or with the filter false, and read the table that it has loaded if the name is back by
+// then.
 func unsettled(result error, n name) error {
 	switch {
 	case errors.Is(result, deniedMissing):

@@ -45,7 +45,8 @@ func (q *request) restrictions(n name) (*sqltext.Restrictions, error) {
 	if err != nil {
 		return nil, err
 	}
-	// With the dormant ones, masks fail for the columns of another table, which Trino has loaded before a swap of names.
+	// Include the inapplicable restrictions. If two tables have just swapped names, Trino may have loaded the other
+	// one, and the masks then fail for its columns.
 	translated, err := sqltext.Translate(slices.Concat(set, inapplicable), schemas)
 	if errors.Is(err, restriction.ErrUnfit) || errors.Is(err, sqltext.ErrUntranslatable) {
 		return nil, deniedUnfit
@@ -56,8 +57,8 @@ func (q *request) restrictions(n name) (*sqltext.Restrictions, error) {
 // swapWindowMs bounds the time between Trino's two consecutive requests for a table's masks and its filters.
 const swapWindowMs = 30_000
 
-// checkNoFilterLost fails a query if a dormant filter applied to the name a moment ago. Trino may have loaded that table or view,
-// and its request for filters has no columns that would show this.
+// checkNoFilterLost fails a query if a filter that is now inapplicable applied to the name recently. Trino may have
+// loaded that table or view, and its request for filters has no columns that would show this.
 func (q *request) checkNoFilterLost(on authz.Resource, inapplicable restriction.Set) error {
 	filters := slices.DeleteFunc(slices.Clone(inapplicable), func(r *restriction.Restriction) bool { return r.Filter == nil })
 	lost, err := q.appliedRecently(on, filters)
@@ -67,7 +68,8 @@ func (q *request) checkNoFilterLost(on authz.Resource, inapplicable restriction.
 	return err
 }
 
-// appliedRecently returns some dormant restrictions that applied to a table or view that had the name within swapWindowMs.
+// appliedRecently returns some of the inapplicable restrictions that did apply to a table or view of this name within
+// swapWindowMs.
 func (q *request) appliedRecently(on authz.Resource, inapplicable restriction.Set) (restriction.Set, error) {
 	if len(inapplicable) == 0 {
 		return nil, nil
@@ -94,7 +96,7 @@ func (q *request) appliedRecently(on authz.Resource, inapplicable restriction.Se
 	return nil, nil
 }
 
-// schemaHistory returns the schemas of the table or view that has a name in the question's state.
+// schemaHistory returns the schemas of the table or view that has a name in the request's state.
 func (q *request) schemaHistory(table authz.Resource) (*types.SchemaHistory, error) {
 	if table.Kind == authz.KindView {
 		rec, _, _, err := q.state.View(table.Warehouse, table.Namespace, table.Name)
@@ -134,7 +136,8 @@ func (q *request) rows() (any, error) {
 	}
 	found, err := q.restrictionsAnywhere(q.action.Resource)
 	if ok, failed := allowed(err); !ok {
-		// Trino asks for the right to read later. A right that is granted in between must not lack its filter.
+		// Trino checks the read permission later. Hide all rows, so that a permission granted in between can't be used
+		// without its filter.
 		return []expression{{"false"}}, cmp.Or(failed, unsettled(err, q.action.Resource.subject()))
 	}
 	out := []expression{}

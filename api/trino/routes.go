@@ -1,5 +1,5 @@
-// Package trino answers Trino's plugin for Open Policy Agent, so that each user of a shared Trino has their own rights.
-// DESIGN.md has the reasons for its rules.
+// Package trino serves Trino's plugin for Open Policy Agent, so that each user of a shared Trino has their own
+// permissions. DESIGN.md has the reasons for its rules.
 package trino
 
 import (

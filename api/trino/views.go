@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// readForView is the rule for the tables of a view that runs as its owner. The owner is the user of this question.
+// readForView is the rule for the tables of a view that runs as its owner. The user of this request is the owner.
 func (q *request) readForView(n name) error {
 	if err := q.read(n); err != nil {
 		return err
@@ -31,8 +31,8 @@ func (q *request) readForView(n name) error {
 	return deniedInvoker
 }
 
-// checkOpenToViews denies a table or view that has a mask or filter for anyone, because the view's reader is unknown. It ignores
-// the columns of the question, which Trino does not always name in full.
+// checkOpenToViews denies a table or view that has a mask or filter for anyone, because the view's reader is unknown.
+// It ignores the columns of the request, which Trino does not always name in full.
 func (q *request) checkOpenToViews(on authz.Resource) error {
 	rules, err := authz.ClosedRulesOver(q.state, on)
 	if err != nil {
@@ -49,7 +49,7 @@ func (q *request) checkOpenToViews(on authz.Resource) error {
 	return deniedDefiner
 }
 
-// executeForView is the rule for the functions of a view that runs as its owner. The question about table_changes names no table.
+// executeForView is the rule for the functions of a view that runs as its owner. The request about table_changes names no table.
 func (q *request) executeForView(n name) error {
 	if err := q.executeFunction(n); err != nil || q.action.Resource.functionName() != "table_changes" {
 		return err

@@ -48,12 +48,13 @@ func (q *request) claim(change authz.Change) error {
 	return cmp.Or(change.Check(q), checkNew(change.To.Name))
 }
 
-// replace is the rule for creating a table or a view whose name is taken, because Trino asks no more for CREATE OR REPLACE.
+// replace is the rule for creating a table or a view whose name is taken, because Trino makes no further check for
+// CREATE OR REPLACE.
 func (q *request) replace(kind authz.Kind, o object, n name) error {
 	if err := q.change(n); err != nil || o.Name == n.Table {
 		return err
 	}
-	// A Trino that matches names with case creates a second one.
+	// A Trino that matches names case-sensitively creates a second table or view.
 	o.Name = n.Table
 	return q.claim(authz.OpCreate.On(o.as(kind)))
 }
@@ -112,7 +113,8 @@ var plainProperties = []string{
 	"target_max_file_size",
 }
 
-// checkProperties keeps users from choosing locations or a row retention: the catalog would check them against the rights of Trino's key.
+// checkProperties keeps users from choosing locations or a row retention: the catalog would check them against the
+// permissions of Trino's key.
 func (q *request) checkProperties(n name) error {
 	for property, value := range n.Properties {
 		if !slices.Contains(plainProperties, property) && (property != "extra_properties" || needsPermission(value)) {
@@ -147,7 +149,7 @@ func (q *request) tableProcedure(n name) error {
 func (q *request) createSchema(n name) error {
 	o, err := q.namespace(n)
 	if err == nil {
-		// Also if the schema exists: it may be gone when Trino creates it.
+		// Check the properties even if the schema exists, because it may be dropped before Trino creates it.
 		err = q.checkProperties(n)
 	}
 	if err != nil {
@@ -166,7 +168,7 @@ func (q *request) createSchema(n name) error {
 	return cmp.Or(authz.OpCreate.On(o.Resource).Check(q), checkNew(o.Namespace[len(o.Namespace)-1]))
 }
 
-// dropSchema also needs the right to drop all that is in the schema, because Trino asks no more for CASCADE.
+// dropSchema also requires the permission to drop everything in the schema, because Trino makes no further check for CASCADE.
 func (q *request) dropSchema(n name) error {
 	o, err := q.namespace(n)
 	if err == nil {

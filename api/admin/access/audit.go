@@ -78,7 +78,7 @@ func (a *API) listAudit(ctx context.Context, c *serve.Call) (*serve.Reply, error
 }
 
 // defaultWarehouseIn returns the name of the default warehouse if the records have it anyway, and otherwise "": the
-// caller may have no right to see that warehouse.
+// caller may have no permission to see that warehouse.
 func defaultWarehouseIn(c *serve.Call, records []management.AuditRecord) string {
 	name := c.AuditResource(authz.Resource{Kind: authz.KindWarehouse}).Warehouse
 	for i := range records {

@@ -98,8 +98,8 @@ func checkCombination(q *audit.Query) error {
 	return serve.BadRequest("Invalid query: %s", problem)
 }
 
-// keyOwner returns the principal of the key with an id, or "" if there is no such key. Older programs recorded only
-// the principal, which a rotation keeps.
+// keyOwner returns the principal of the key with an id, or "" if there is no such key. Older versions recorded only the
+// principal, which a rotation keeps.
 func (a *API) keyOwner(ctx context.Context, c *serve.Call, id string) (string, error) {
 	if !authn.IsKeyID(id) {
 		return "", nil
@@ -133,8 +133,8 @@ func (a *API) formerNodes(ctx context.Context, q *audit.Query) (out []string) {
 	return slices.Compact(out)
 }
 
-// emptyReasons returns the possible mistakes in a filter that has found nothing. They can't be refused:
-// the audit log also names users of identity providers, and objects that were deleted.
+// emptyReasons returns the likely reasons why a filter matched no record. An unknown name is not an error, because the
+// audit log also names users of identity providers and deleted objects.
 func (a *API) emptyReasons(ctx context.Context, c *serve.Call, q *audit.Query) (out []string) {
 	if given := q.Caller; given != "" && c.Sees(ctx, authz.ActionListKeys, route.OnCluster(c)) {
 		if names, err := a.Keys.Names(ctx, localState, c.Principal); err == nil && !slices.Contains(names, given) {

@@ -70,7 +70,8 @@ func (a *API) findReaders(ctx context.Context, c *serve.Call, out *management.Re
 		after, incomplete = page.Next, incomplete || len(page.Missing) > 0
 		for i := range page.Records {
 			r := &page.Records[i]
-			// A change also checks the permission to read, and so does a question about a whole namespace.
+			// Skip changes and requests about a whole namespace. They check the read permission too, but are not reads
+			// of a table.
 			if r.Operation != "" || r.Resource == nil || r.Resource.Kind != string(authz.KindTable) || r.Resource.Name == "" {
 				continue
 			}

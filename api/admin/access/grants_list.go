@@ -54,7 +54,7 @@ func (a *API) listGrants(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 			shown = append(shown, r.Resource)
 		}
 	}
-	// floeberg apply takes any warning of this list for an absent name.
+	// "floeberg apply" interprets any warning in this list as "the name does not exist".
 	if !slices.ContainsFunc(readings, func(r grant.Reading) bool { return seesGranted(ctx, c, r.Place) }) {
 		out.Warnings = append(out.Warnings, "no namespace, table or view that you may see has this name")
 	}
@@ -82,7 +82,7 @@ func (a *API) listGrants(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 		return nil, err
 	}
 	for _, g := range list.Grants {
-		// One that is for another tenant's group of the same name is not the caller's own.
+		// A grant to another tenant's group of the same name is not one of the caller's own grants.
 		if g.Tenant == "" || g.Tenant == c.Principal.Tenant || c.May(ctx, authz.ActionShowGrants, g.On.Resource) || slices.ContainsFunc(shown, g.On.Covers) {
 			out.Grants = append(out.Grants, shownGrant(ctx, c, g))
 		}

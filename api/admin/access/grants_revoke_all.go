@@ -62,7 +62,7 @@ func (a *API) revocable(ctx context.Context, c *serve.Call, holder string) (*gra
 	}
 	defer v.Close()
 	manages := func(r authz.Resource) bool { return c.May(ctx, authz.ActionManageGrants, r) }
-	// A caller without a grant to revoke must manage this, or else it could probe for names.
+	// A caller that has no grant to revoke must manage the grants of this resource. Otherwise it could probe for names.
 	managed, warehouses := route.OnCluster(c), []string(nil)
 	for _, wh := range list.Warehouses {
 		if warehouses = append(warehouses, wh.Name); manages(route.OnWarehouseNamed(wh.Name)) {

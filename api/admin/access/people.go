@@ -143,7 +143,7 @@ func addLogins(v *state.View, nowMs uint64, out *management.PersonAccess) error 
 	return nil
 }
 
-// grantsOf returns the grants of a principal and its groups, as far as the caller may see them.
+// grantsOf returns those grants of a principal and its groups that the caller may see.
 func (a *API) grantsOf(ctx context.Context, c *serve.Call, warehouse string, p *authz.Principal) (grants []management.Grant, _ error) {
 	holders := p.Holders()
 	list, err := a.Grants.List(ctx, localState, grant.Query{

@@ -88,7 +88,7 @@ func (a *API) rollbackPolicies(ctx context.Context, c *serve.Call) (*serve.Reply
 		return nil, err
 	}
 	text := ""
-	if old, err := a.Policies.Get(ctx, ledger.Read{}, scope, &version); err == nil { // otherwise Rollback has the error
+	if old, err := a.Policies.Get(ctx, ledger.Read{}, scope, &version); err == nil { // if Get fails, Rollback reports the error
 		text = old.Text
 	}
 	return a.changePolicies(ctx, c, text, func() (*policy.Version, error) {
@@ -96,7 +96,7 @@ func (a *API) rollbackPolicies(ctx context.Context, c *serve.Call) (*serve.Reply
 	})
 }
 
-// changePolicies makes a change that activates a text, and answers with the warnings about it.
+// changePolicies runs a change that activates a policy text, and responds with the warnings about that text.
 func (a *API) changePolicies(ctx context.Context, c *serve.Call, text string, change func() (*policy.Version, error)) (*serve.Reply, error) {
 	// The ids are looked up first, because the new policies may hide their entities from the author.
 	result, err := a.Policies.Validate(ctx, ledger.Read{}, policyViewer(ctx, c), policyScope(c), text)
@@ -127,8 +127,7 @@ func parseTerms(t management.PolicyTerms, expected *jsonbody.Integer) (policy.Te
 	return out, err
 }
 
-// policyAuthor returns the principal that changes policies, with the circumstances of the
-// request.
+// policyAuthor returns the principal that changes policies, with the context of the request.
 func policyAuthor(c *serve.Call) policy.By {
 	return c.AuthzRequest(authz.ActionManagePolicies, onPolicies(c))
 }

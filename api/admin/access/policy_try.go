@@ -43,7 +43,7 @@ func (a *API) tryPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	case body.Last == 0:
 		body.Last = defaultDecisions
 	}
-	// The result shows what others did, so it requires the right to read the audit log.
+	// The result shows what others did, so it requires the permission to read the audit log.
 	if err := c.Authorize(ctx, authz.ActionReadAudit, route.OnCluster(c)); err != nil {
 		return nil, err
 	}
@@ -80,7 +80,7 @@ func (a *API) lastDecisions(ctx context.Context, q audit.Query, most int) (recor
 		if err != nil {
 			return nil, nil, err
 		}
-		// The parts of maintenance have records without a right.
+		// Skip the records of maintenance steps, which have no action.
 		records, missing = append(records, slices.DeleteFunc(page.Records, func(r audit.Record) bool { return r.Action == "" })...), page.Missing
 		if page.Next == nil {
 			break
@@ -90,8 +90,8 @@ func (a *API) lastDecisions(ctx context.Context, q audit.Query, most int) (recor
 	return records, missing, nil
 }
 
-// recordedRequest rebuilds the request of an audit record. Ok is false if a part of it
-// was not recorded. Old records lack the circumstances; the default is an API key.
+// recordedRequest rebuilds the request of an audit record. Ok is false if a part of it was not recorded. Old records
+// lack the request's context, and are assumed to come from an API key.
 func recordedRequest(r *audit.Record) (request authz.Request, ok bool) {
 	under, ok := r.Circumstances()
 	if !ok {

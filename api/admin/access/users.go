@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/authz/grant"
 )
 
-// listUsers serves forms and completion. Without the permission to grant, the list is empty, and the audit log records no denial.
+// listUsers lists users for forms and shell completion. Without the permission to grant, the list is empty, and the
+// audit log records no denial.
 func (a *API) listUsers(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	if _, err := a.Catalog.Warehouse(ctx, localState, c.Param("warehouse")); err != nil {
 		return nil, err
@@ -35,8 +36,8 @@ func (a *API) listUsers(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	return serve.JSON(index, out)
 }
 
-// explainedPerson completes a user of an identity provider by the last sign-in. The request's own values win. The groups
-// need the same permission as those of a key.
+// explainedPerson fills in a user of an identity provider from the user's last sign-in. Values in the request take
+// precedence. Seeing the user's groups requires the same permission as seeing a key's groups.
 func explainedPerson(ctx context.Context, c *serve.Call, body *management.ExplainPolicies, asked, found authz.Principal, asOwner bool) (authz.Principal, error) {
 	found.Name, found.Tenant = cmp.Or(asked.Name, found.Name), cmp.Or(asked.Tenant, found.Tenant)
 	if body.Context.Authentication != "" {

@@ -19,7 +19,7 @@ import (
 // maxLevels limits the decisions of one request. Names in a catalog have fewer levels.
 const maxLevels = 32
 
-// localState is the state that also decides about the permissions. It needs no leader.
+// localState reads this node's state, which authorization uses too. It needs no leader.
 var localState = ledger.Read{Consistency: cluster.Stale}
 
 func (a *API) showCaller(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
@@ -42,7 +42,7 @@ func (a *API) showCaller(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	if out.Warehouses, err = a.connectable(ctx, c); err != nil {
 		return nil, err
 	}
-	// A warehouse that does not exist gives no rights, so that it looks like a hidden one.
+	// The caller has no permissions on a missing warehouse, so it looks the same as a hidden one.
 	wh, err := a.Catalog.Warehouse(ctx, localState, c.Query.Get(route.WarehouseQuery))
 	if ledger.KindOf(err) == ledger.KindNoSuchWarehouse {
 		return serve.JSON(0, out)
@@ -61,7 +61,7 @@ func (a *API) showCaller(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	return serve.JSON(0, out)
 }
 
-// asHolder returns the words by which a grant names a principal.
+// asHolder returns the text that names a principal in a grant, such as "key:etl".
 func (a *API) asHolder(p authz.Principal) string {
 	switch {
 	case p.NameID() != "":
@@ -99,7 +99,7 @@ func (a *API) actionsOnName(ctx context.Context, c *serve.Call, warehouse string
 	id := catalog.Identifier{Namespace: name[:len(name)-1], Name: name[len(name)-1]}
 	for _, kind := range []authz.Kind{authz.KindTable, authz.KindView} {
 		entry := authz.Resource{Kind: kind, Warehouse: warehouse, Namespace: id.Namespace, Name: id.Name}
-		// Rights can depend on labels, so those on a hidden table would differ from those on a missing one.
+		// Permissions can depend on labels, so they could reveal the difference between a hidden table and a missing one.
 		labels, err := a.Catalog.Labels(ctx, localState, warehouse, id, kind == authz.KindView)
 		if err != nil || labels.Vacant || !c.Sees(ctx, kind.LoadAction(), entry) {
 			continue

@@ -111,7 +111,8 @@ func (a *API) undrop(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	return serve.NoContent(a.History.Undrop(ctx, c.Change(), c.Param("warehouse"), req))
 }
 
-// undropNothing answers the repeat of an undrop, and refuses any other request. The refusal does not reveal a hidden object.
+// undropNothing handles an undrop whose object was not found. It responds to the retry of a completed undrop, and
+// refuses any other request. The refusal does not reveal a hidden object.
 func (a *API) undropNothing(ctx context.Context, c *serve.Call, req catalog.Undrop, on authz.Resource) (*serve.Reply, error) {
 	if err := c.RequireNothing(ctx); err != nil {
 		return nil, err

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Histories has the use cases of history.
+// Histories provides the operations on the catalog's history.
 type Histories interface {
 	// ListDropped lists the dropped objects of a kind, and FindDropped returns the newest one of a name, or nil. FindEnded
 	// does the same for tables that can't come back.
@@ -24,7 +24,7 @@ type Histories interface {
 	ListReclaimable(ctx context.Context, read ledger.Read, warehouse string, below catalog.Path, page ledger.Page, may catalog.Permissions) ([]*catalog.Dropped, string, error)
 	// Undrop brings a dropped object back.
 	Undrop(ctx context.Context, change ledger.Change, warehouse string, req catalog.Undrop) (uint64, error)
-	// PurgeDropped has the files of a dropped table deleted now.
+	// PurgeDropped starts the deletion of a dropped table's files now.
 	PurgeDropped(ctx context.Context, change ledger.Change, warehouse string, path catalog.Path, d *catalog.Dropped, force bool) (uint64, error)
 	// Changes returns the changes at and below a name, the newest first.
 	Changes(ctx context.Context, read ledger.Read, warehouse string, q catalog.ListChanges) ([]*catalog.Change, uint64, error)
@@ -37,7 +37,7 @@ type Histories interface {
 	Forget(ctx context.Context, change ledger.Change, before catalog.PointInTime) error
 }
 
-// leastHistoryBytes keeps an operator from writing megabytes as bytes.
+// leastHistoryBytes is the smallest size limit. It catches a number of megabytes that was given instead of bytes.
 const leastHistoryBytes = 1 << 20
 
 func (a *API) showHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
@@ -48,7 +48,7 @@ func (a *API) showHistory(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	return serve.JSON(s.Index, Extent(s))
 }
 
-// Extent converts the status of history.
+// Extent converts the status of the history to its API type.
 func Extent(s *catalog.HistoryStatus) *management.History {
 	out := &management.History{
 		OldestRevision: s.Oldest, OldestAt: s.OldestAt, NewestRevision: s.Newest, Bytes: s.Bytes, MaxBytes: s.MaxBytes,

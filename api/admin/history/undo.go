@@ -18,7 +18,8 @@ import (
 // undoTimeout allows for the files of a thousand tables in a distant store.
 const undoTimeout = 5 * time.Minute
 
-// undone names the request's path as a namespace, until the handler has found the objects.
+// undone returns the audit target of an undo. It treats the request's path as a namespace until the handler has found
+// the objects.
 func undone(c *serve.Call) []serve.Target {
 	if path := route.LenientBody[management.UndoRequest](c).Path; len(path) > 0 {
 		return route.Target(c.AuditResource(route.OnNamed(c, catalog.NamespaceObject, path)))
@@ -86,7 +87,7 @@ func (a *API) undo(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 			out.LeftOut = append(out.LeftOut, stepOf(s))
 		}
 	}
-	if res.IdempotencyRecord != nil { // a repeat does nothing
+	if res.IdempotencyRecord != nil { // a retry changes nothing
 		out.Done, out.Left = 0, len(steps)+left
 	}
 	return serve.JSON(res.Index, out)

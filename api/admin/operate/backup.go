@@ -100,8 +100,7 @@ func (a *API) listBackupWork(ctx context.Context, _ *serve.Call) (*serve.Reply, 
 	return serve.JSON(0, management.BackupOperations{Operations: a.Backups.Operations(ctx)})
 }
 
-// operationReply answers the start of a long operation with its progress, for the client to
-// poll.
+// operationReply returns the response to the start of a long operation. It contains the progress, which the client then polls.
 func operationReply(c *serve.Call, op *backup.Operation, err error) (*serve.Reply, error) {
 	reply, err := route.JSONReply(op, err)
 	if err == nil {

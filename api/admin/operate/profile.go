@@ -18,7 +18,7 @@ import (
 
 const (
 	profileType = "application/octet-stream"
-	// maxProfileSeconds is below the time limit for writing an answer.
+	// maxProfileSeconds is below the time limit for writing a response.
 	maxProfileSeconds = 240
 )
 

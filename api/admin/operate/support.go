@@ -10,8 +10,7 @@ import (
 
 // Support collects diagnostic data.
 type Support interface {
-	// Gather collects the data of every node, without secrets. For a node that does not
-	// answer it returns the reason.
+	// Gather collects the data of every node, without secrets. For a node that does not respond, it returns the reason.
 	Gather(ctx context.Context) ([]management.NodeSupport, error)
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 )
 
-// listReports returns the reports that this node received: they are not replicated.
-// They show what others searched for, so the right to load the table is not enough.
+// listReports returns the reports that this node received: they are not replicated. They show what others searched for,
+// so the permission to load the table is not enough.
 func (a *API) listReports(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	if err := c.AuthorizeFileNames(ctx, route.OnTable(c)); err != nil {
 		return nil, err

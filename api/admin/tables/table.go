@@ -40,7 +40,7 @@ func (a *API) verifyTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	return serve.JSON(found.Index, out)
 }
 
-// rebuildTable answers with the differences before the rebuild.
+// rebuildTable rebuilds a table, and responds with the differences that existed before the rebuild.
 func (a *API) rebuildTable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	before, err := a.Catalog.RebuildTable(ctx, c.Change(), c.Param("warehouse"), c.Identifier())
 	if err != nil {

@@ -55,7 +55,7 @@ func (a *API) showMaintenanceTask(ctx context.Context, c *serve.Call) (*serve.Re
 	return serve.JSON(task.Index, out)
 }
 
-// limitResults removes what the caller's masks and filters hide from the results of a table's maintenance.
+// limitResults removes from a table's maintenance results the details that the caller's masks and filters hide.
 func limitResults(ctx context.Context, c *serve.Call, table authz.Resource, results []management.MaintenanceResult) catalog.Visibility {
 	visible := c.Visibility(ctx, table)
 	for i, r := range results {
@@ -67,7 +67,7 @@ func limitResults(ctx context.Context, c *serve.Call, table authz.Resource, resu
 	return visible
 }
 
-// parseMaintenance checks the parts of a warehouse, and returns their stored form.
+// parseMaintenance checks the maintenance parts that are set for a warehouse, and returns their stored form.
 func parseMaintenance(text *string) (*string, error) {
 	if text == nil {
 		return nil, nil

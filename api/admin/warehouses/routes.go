@@ -44,7 +44,7 @@ func (a *API) Routes() []serve.Route {
 		serve.Bind(management.OpShowMaintenance, serve.Route{Resource: route.OnCluster, Handle: a.showMaintenance}),
 		serve.Bind(management.OpShowOwnMaintenance, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionListTasks), Handle: a.showOwnMaintenance}),
 		serve.Bind(management.OpSetMaintenance, serve.Route{Resource: route.OnCluster, Handle: a.setMaintenance}),
-		// The changes of a worker are those of a task, which has its own author.
+		// A worker makes its changes on behalf of a task, which has its own author.
 		serve.Bind(management.OpExchangeWithWorker, serve.Route{Resource: route.OnCluster, Store: true, Handle: a.exchangeWithWorker}),
 	}
 }

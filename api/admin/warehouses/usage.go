@@ -63,7 +63,7 @@ func (a *API) showMeasurement(ctx context.Context, c *serve.Call) (*serve.Reply,
 	return route.TaskReply(a.Maintenance.Measurement(ctx, c.Read, c.Param("warehouse"), c.Param("task")))
 }
 
-// authorizeBelow checks the right to list a namespace's tables, unless the path is empty.
+// authorizeBelow checks the permission to list a namespace's tables, unless the path is empty.
 func authorizeBelow(ctx context.Context, c *serve.Call, warehouse string, path catalog.Namespace) error {
 	if len(path) == 0 {
 		return nil
@@ -113,7 +113,8 @@ func (a *API) showUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error
 			return nil, err
 		}
 		addReclaimable(out, warehouse, reclaimable)
-		// The prefixes have the names and sizes of former tables, and no policy can decide about those without a claim.
+		// The unowned prefixes reveal the names and sizes of former tables. Policies can't be evaluated for a prefix
+		// without a claim.
 		hasUnowned := usage.Unowned.GetFiles() > 0 || usage.Unowned.GetProblem() != ""
 		if hasUnowned && manages && len(visible) == len(usage.Tables) && !slices.ContainsFunc(visible, visibleTable.filtered) {
 			if err := addUnowned(out, usage, may); err != nil {
@@ -144,7 +145,7 @@ func (a *API) usageWarehouses(ctx context.Context, c *serve.Call, below catalog.
 	for _, wh := range list.Warehouses {
 		names = append(names, wh.Name)
 	}
-	if len(names) == 0 { // An empty answer would hide from the caller that it lacks all rights.
+	if len(names) == 0 { // An empty response would not show the caller that it has no permissions at all.
 		return nil, c.Authorize(ctx, authz.ActionListWarehouses, route.OnCluster(c))
 	}
 	return names, nil
@@ -154,7 +155,7 @@ func (a *API) usageWarehouses(ctx context.Context, c *serve.Call, below catalog.
 type visibleTable struct {
 	*maintenance.TableUsage
 	visibility catalog.Visibility
-	// problem is as much of the last measurement's problem as the caller may see.
+	// problem is the error of the last measurement, reduced to the part that the caller may see.
 	problem string
 }
 
@@ -189,7 +190,8 @@ func visibleTables(ctx context.Context, c *serve.Call, may catalog.Permissions, 
 	return visible, nil
 }
 
-// visibilityOf keeps no evidence. There may be thousands of tables, and the evidence for the warehouse has the policies.
+// visibilityOf returns how much of a table the caller may see. It adds nothing to the read set: there may be thousands
+// of tables, and the check on the warehouse has already added the policies.
 func visibilityOf(ctx context.Context, c *serve.Call, table authz.Resource) (catalog.Visibility, error) {
 	load, err := c.Decide(ctx, authz.ActionLoadTable, table)
 	if err != nil || !load.Allowed {
@@ -238,7 +240,7 @@ func addReclaimable(u *management.Usage, warehouse string, tables []visibleTable
 	}
 }
 
-// addUnowned adds files to the last warehouse.
+// addUnowned adds the files that belong to no table to the last warehouse in u.
 func addUnowned(u *management.Usage, usage *maintenance.Usage, may catalog.Permissions) error {
 	whole, rec := &u.Warehouses[len(u.Warehouses)-1], usage.Unowned
 	whole.Unowned = &management.UnownedFiles{Files: rec.Files, Bytes: rec.Bytes, Problem: rec.Problem, Prefixes: []management.UnownedPrefix{}}

@@ -1,5 +1,4 @@
-// Package wire defines the bodies of the Iceberg REST protocol, parses requests and
-// writes answers.
+// Package wire defines the bodies of the Iceberg REST protocol, parses requests and writes responses.
 package wire
 
 import (
@@ -7,7 +6,7 @@ import (
 	"time"
 )
 
-// Config is the first answer that a client requests.
+// Config is the response to a client's first request.
 type Config struct {
 	Defaults  map[string]string `json:"defaults"`
 	Overrides map[string]string `json:"overrides"`

@@ -6,7 +6,7 @@ type OAuthError struct {
 	Description string `json:"error_description"`
 }
 
-// OAuthToken is the answer of the token endpoint, as in OAuth 2.
+// OAuthToken is the response of the token endpoint, as in OAuth 2.
 type OAuthToken struct {
 	AccessToken string `json:"access_token"`
 	TokenType   string `json:"token_type"`

@@ -6,7 +6,7 @@ import (
 	"strconv"
 )
 
-// object appends JSON objects without reflection, for long answers and frequent ones.
+// object appends JSON objects without reflection, for long responses and frequent ones.
 type object struct{ dst []byte }
 
 func (o *object) begin() { o.dst = append(o.dst, '{') }

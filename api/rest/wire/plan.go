@@ -23,8 +23,8 @@ type PlanScan struct {
 	MinRows *jsonbody.Integer `json:"min-rows-requested,omitempty"`
 	// SchemaIDs is set in plan ids and plan tasks, in place of Select.
 	SchemaIDs []int `json:"schema-ids,omitempty"`
-	// Unfiltered is set in a plan id that lacks the filter because of its length. The client
-	// must apply the filter, so the answer has none.
+	// Unfiltered is set in a plan id that lacks the filter because of its length. The client must apply the filter, so
+	// the response has none.
 	Unfiltered bool `json:"unfiltered,omitempty"`
 }
 
@@ -61,9 +61,9 @@ func ParsePlanTask(body []byte) (string, error) {
 	return *raw.PlanTask, nil
 }
 
-// Planned is the answer to a request for a plan or a part of it.
+// Planned is the response to a request for a plan or a part of it.
 type Planned struct {
-	// PlanID is "" in the answer to a plan task.
+	// PlanID is "" in the response to a plan task.
 	PlanID      string
 	Credentials []StorageCredential
 	Tasks       []scan.Task
@@ -71,7 +71,7 @@ type Planned struct {
 	PlanTasks []string
 }
 
-// JSON returns the answer. There can be many files, so they are written without reflection.
+// JSON returns the response. There can be many files, so they are written without reflection.
 func (p *Planned) JSON() ([]byte, error) {
 	head, err := json.Marshal(struct {
 		Status      string              `json:"status,omitempty"`

@@ -112,17 +112,17 @@ type StorageCredential struct {
 	Config map[string]string `json:"config"`
 }
 
-// Credentials is the answer to a request for credentials alone.
+// Credentials is the response to a request for credentials alone.
 type Credentials struct {
 	StorageCredentials []StorageCredential `json:"storage-credentials"`
 }
 
-// Loaded is an answer that shows a table or a view.
+// Loaded is a response that shows a table or a view.
 type Loaded struct {
 	// MetadataLocation is "" for a staged table.
 	MetadataLocation string
 	Metadata         [][]byte
-	// Access is nil in answers to commits and removals. Clients keep their settings then.
+	// Access is nil in responses to commits and removals. Clients keep their settings then.
 	Access *Access
 	// Restrictions are the ones that a reader must apply, or nil.
 	Restrictions []byte
@@ -143,8 +143,8 @@ type FieldLabels struct {
 	Labels map[string]string `json:"labels"`
 }
 
-// Pieces returns the answer in pieces. The metadata may be large, so it is neither parsed nor
-// copied. All that depends on the client is in the last piece.
+// Pieces returns the response in pieces. The metadata may be large, so it is neither parsed nor copied. All that
+// depends on the client is in the last piece.
 func (l *Loaded) Pieces() ([][]byte, error) {
 	head := object{make([]byte, 0, 256)}
 	head.begin()

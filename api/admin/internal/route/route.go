@@ -5,6 +5,5 @@ import (
 	"time"
 )
 
-// VerifyTimeout allows for reading whole disks. It is below the time limit for writing
-// an answer.
+// VerifyTimeout allows for reading whole disks. It is below the time limit for writing a response.
 const VerifyTimeout = 4 * time.Minute
