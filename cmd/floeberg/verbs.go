@@ -26,7 +26,7 @@ var otherNouns = map[string]string{
 	"policies": "policy", "node": "cluster", "member": "cluster", "ns": "namespace", "schema": "namespace", "database": "namespace", "catalog": "warehouse",
 }
 
-// irregularCommands has the answers that don't follow from the synonyms, by noun and verb.
+// irregularCommands has the suggestions that don't follow from the synonyms, by noun and verb.
 var irregularCommands = map[string]string{
 	"cluster list": "floeberg cluster members", "cluster create": "floeberg serve", "key show": "floeberg key list",
 	"grant list": "floeberg grants", "grant show": "floeberg grants", "grant create": "floeberg grant", "grant drop": "floeberg revoke",

@@ -17,11 +17,11 @@ import (
 // release is the number of the release that this source becomes. The first section of CHANGELOG.md has it too.
 const release = "0.7"
 
-// version has the commit, its time and the version of the source. The linker sets it if the program
-// is built with make. In an archive of the source, git replaces the placeholders.
+// version has the commit, its time and the version of the source. The linker sets it if the binary is built with make.
+// In an archive of the source, git replaces the placeholders.
 var version = "$Format:%H %ct %h %(describe:tags=true)$"
 
-// binaryVersion returns the version of the program: its tag, or the number of the next release with the commit.
+// binaryVersion returns the version of the binary: its tag, or the number of the next release with the commit.
 func binaryVersion() string {
 	name, _ := sourceVersion()
 	switch {
@@ -36,7 +36,7 @@ func binaryVersion() string {
 // untaggedModule begins the version that Go records for a commit without a tag before it.
 const untaggedModule = "v0.0.0-"
 
-// sourceVersion returns the name that git or Go has for the program's source, and its commit. Each is "" if it is unknown.
+// sourceVersion returns the name that git or Go has for the binary's source, and its commit. Each is "" if it is unknown.
 func sourceVersion() (name, revision string) {
 	if fields := strings.Fields(version); len(fields) > 0 && !strings.HasPrefix(version, "$") {
 		if len(fields) > 1 {

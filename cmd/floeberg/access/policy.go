@@ -286,7 +286,7 @@ func warningLines(file string, w *management.PolicyWarnings) string {
 	return lines
 }
 
-// problemLines has problems in the format of compilers, so that editors find the line.
+// problemLines formats problems like compiler errors, so that editors find the line.
 func problemLines(file, level string, problems []management.PolicyProblem) string {
 	var lines strings.Builder
 	for _, p := range problems {

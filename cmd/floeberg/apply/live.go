@@ -103,7 +103,7 @@ func policyQuery(warehouse string) url.Values {
 	return url.Values{"warehouse": {warehouse}}
 }
 
-// policies returns those of a warehouse, or of the cluster for "". It returns nil if the caller sees no such set.
+// policies returns the policies of a warehouse, or of the cluster for "". It returns nil if the caller sees no such set.
 func (l *live) policies(ctx context.Context, warehouse string) *policies {
 	return cached(l, "policies "+warehouse, func() (*policies, error) {
 		v, err := client.Call(ctx, l.client, management.OpGetPolicies.With(policyQuery(warehouse)))
@@ -171,13 +171,14 @@ func (l *live) hasTable(ctx context.Context, on place) bool {
 	})
 }
 
-// grants returns the grants on, above and below a place. It fails if the caller may not see all that its section claims.
+// grants returns the grants on, above and below a place. It fails if the caller may not see all grants that the place's
+// section manages.
 func (l *live) grants(ctx context.Context, on place) []management.Grant {
 	if !l.hasWarehouse(ctx, on.warehouse) {
 		return nil
 	}
 	query := on.query()
-	if on.kind == kindNamespace { // Only this section claims the names below it.
+	if on.kind == kindNamespace { // Only a namespace's section manages the names below it.
 		query.Set("complete", "true")
 	}
 	return cached(l, "grants "+on.String(), func() ([]management.Grant, error) {

@@ -20,14 +20,14 @@ import (
 type policies struct {
 	text string
 	set  *cedar.Set
-	// version is set for those in the cluster.
+	// version is set only for policies that were read from the cluster.
 	version uint64
-	// file has the text after linesBefore other lines.
+	// file is the file that contains the text, and linesBefore is the number of lines before the text.
 	file        string
 	linesBefore int
 }
 
-// readPolicies returns nil if a section has none.
+// readPolicies returns the policies of a section, or nil if it has none.
 func readPolicies(cmd *cobra.Command, on place, section value) *policies {
 	inline, path, f := section.get("policies"), section.get("policy-file"), section.file
 	var out policies
@@ -72,7 +72,8 @@ func (p *policies) canonical() string {
 	return strings.TrimPrefix(strings.TrimSpace(text)+"\n", "\n")
 }
 
-// beyond returns the names of the policies that another set lacks, and whether any of them permits, or forbids or restricts.
+// beyond returns the names of the policies that another set lacks. It also reports whether any of them permits, and
+// whether any forbids or restricts.
 func (p *policies) beyond(other *policies) (names []string, permits, limits bool) {
 	restricting := p.set.Restricting()
 	for _, ref := range p.set.Without(other.set) {

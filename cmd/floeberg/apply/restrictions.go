@@ -154,8 +154,8 @@ func (p *plan) createRule(ctx context.Context, top, on place, r rule) *step {
 	return create
 }
 
-// findRule returns the index of a rule among the cluster's, or -1. If in doubt, it lets a node check the rule, and compute its id
-// and its coverage.
+// findRule returns the index of a rule among the cluster's, or -1. If the comparison is inconclusive, it asks a node to
+// check the rule and compute its id and its coverage.
 func (p *plan) findRule(ctx context.Context, on place, r rule, current []management.Restriction) (int, *management.Coverage) {
 	i := slices.IndexFunc(current, func(old management.Restriction) bool { return on.is(placeOf(old.On)) && r.same(p.ruleOf(ctx, old)) })
 	// Without the list of keys, an equal name may be that of an earlier key.

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// maxErrors is the number of mistakes that one error lists.
+// maxErrors limits how many problems one error message lists.
 const maxErrors = 10
 
 // section is the wanted state of a place.
@@ -29,7 +29,8 @@ type section struct {
 	dropped bool
 }
 
-// claimsProperties is false for a section with only permissions, which must not shorten a retention.
+// claimsProperties reports whether the section manages properties. A section with only permissions does not, because it
+// must not shorten a retention.
 func (s *section) claimsProperties() bool { return s.kind != "" && s.at.get("properties").raw != nil }
 
 // readFiles returns the sections of all files, parents first.

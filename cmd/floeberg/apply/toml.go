@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// file is a TOML file, with the mistakes found so far.
+// file is a TOML file, with the errors found so far.
 type file struct {
 	name, text string
 	// offsets has the position of each key and list item, by value.path.
@@ -24,7 +24,7 @@ type file struct {
 	errs    []error
 }
 
-// value is a part of a file. Its methods record a mistake if it has the wrong type.
+// value is a part of a file. Its methods record an error if it has the wrong type.
 type value struct {
 	file   *file
 	path   string
@@ -117,7 +117,7 @@ func as[T any](v value, expected string) T {
 func (v value) text() string { return as[string](v, "a text in quotes") }
 func (v value) flag() bool   { return as[bool](v, "true or false, without quotes") }
 
-// scalar also takes a whole number or a boolean for a text.
+// scalar is like text, but also accepts an integer or a boolean.
 func (v value) scalar() string {
 	switch v.raw.(type) {
 	case int64, bool:
@@ -145,7 +145,7 @@ func (v value) keys() []string {
 	return sortedKeys(as[map[string]any](v, "a section such as [namespace.WAREHOUSE.NAME], or {KEY = VALUE}"))
 }
 
-// allow refuses all other keys.
+// allow records an error for each key that is not in known.
 func (v value) allow(known ...string) {
 	for _, key := range v.keys() {
 		if slices.Contains(known, key) {

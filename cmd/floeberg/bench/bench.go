@@ -30,8 +30,8 @@ type Options struct {
 	Connections []int
 	// Duration is the time of each measurement.
 	Duration time.Duration
-	// Rate is the number of requests to begin per second. With 0, each connection sends its next
-	// request after the answer to the last.
+	// Rate is the number of requests to begin per second. With 0, each connection sends its next request after the
+	// previous response.
 	Rate float64
 	// Timeout limits a request, and an append to a shared table with all its attempts.
 	Timeout time.Duration
@@ -42,7 +42,7 @@ type Options struct {
 }
 
 const (
-	// minWorkers is the least number of workers: the tables of so many fill a page of a listing.
+	// minWorkers is the smallest number of workers whose tables fill one page of a listing.
 	minWorkers = 34
 	// setupRequests is the number of concurrent requests before and after the measurements.
 	setupRequests = 16
@@ -53,17 +53,17 @@ type run struct {
 	Options
 	http      *http.Client
 	addresses []string
-	prefix    string // of catalog paths, such as /v1/default
-	namespace string // of the tables; the names of all other namespaces begin with it
+	prefix    string // prefix of catalog paths, such as /v1/default
+	namespace string // contains the tables; the names of all other namespaces begin with it
 	names     atomic.Int64
 	shared    string // the table that all workers append to
 	local     bool   // whether the files of tables are on this machine
 	workers   []*worker
 
 	mu       sync.Mutex
-	head     *manifest.List // of the shared table, as last read
-	response []byte         // with the shared table, as last decoded
-	latest   *table         // in that answer
+	head     *manifest.List // the shared table's manifest list, as last read
+	response []byte         // the last decoded response for the shared table
+	latest   *table         // the table in that response
 	spare    []string       // paths that the create requests leave to the drop requests
 }
 
@@ -174,7 +174,7 @@ func (r *run) prepare(ctx context.Context, workers int) error {
 	}
 	_, err = os.Stat(localPath(first.Location))
 	r.local = err == nil
-	// It is the property of this project's catalog that lets many writers append at once.
+	// This floeberg property lets many writers append at once.
 	shared, err := r.workers[0].createTable(ctx, "floeberg.rebase-appends")
 	if err != nil {
 		return err

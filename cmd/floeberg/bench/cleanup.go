@@ -83,8 +83,8 @@ func (r *run) left(ctx context.Context) (names []client.Name, err error) {
 	return names, nil
 }
 
-// remove drops a table or a namespace. It removes the snapshots of a table before, because some
-// servers delete no files if they can't read the manifest lists, which this program never wrote.
+// remove drops a table or a namespace. It removes the snapshots of a table before, because some servers delete no files
+// if they can't read the manifest lists, which the benchmark never wrote.
 func (r *run) remove(ctx context.Context, name client.Name) error {
 	kind, location := client.KindNamespace, ""
 	if len(name) == 2 {

@@ -83,7 +83,7 @@ removes them at the end, also after Ctrl-C. The exit code is 1 if a request fail
 		}
 		ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 		defer stop()
-		context.AfterFunc(ctx, stop) // a second signal ends the program at once
+		context.AfterFunc(ctx, stop) // a second signal ends the process at once
 		bar := cli.NewProgress(r.Err)
 		opts.Client = r.Client
 		opts.Progress = func(text string, done, total int) { bar.Show(text, text, int64(done), int64(total)) }

@@ -20,10 +20,9 @@ type schedule struct {
 	begun      atomic.Int64
 }
 
-// next returns the moment from which the next request is measured. At a fixed rate, a request
-// that had to wait for a free connection is measured from the time at which it was due.
-// Otherwise a slow server would delay the requests that show how slow it is. All requests are
-// sent, even if that takes longer than planned.
+// next returns the time from which the next request is measured. At a fixed rate, a request that had to wait for a free
+// connection is measured from the time at which it was due. Otherwise a slow server would delay the requests that show
+// how slow it is. All requests are sent, even if that takes longer than planned.
 func (s *schedule) next(ctx context.Context) (due time.Time, ok bool) {
 	if s.rate == 0 {
 		now := time.Now()
@@ -43,7 +42,7 @@ func (s *schedule) next(ctx context.Context) (due time.Time, ok bool) {
 // maxLatency is the range of the histograms.
 const maxLatency = time.Hour
 
-// recorder collects the answers to one kind of request.
+// recorder collects the responses to one kind of request.
 type recorder struct {
 	mu     sync.Mutex
 	times  *hdrhistogram.Histogram // of successful requests, in microseconds

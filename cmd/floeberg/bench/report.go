@@ -42,7 +42,7 @@ type Result struct {
 	// nil if they are unknown.
 	CPUMs    *float64 `json:"cpu_ms,omitempty"`
 	MemoryMB *float64 `json:"memory_mb,omitempty"`
-	// Unsupported is the reason why the server can't do the operation. Then there are no figures.
+	// Unsupported is the reason why the server can't do the operation. Then there are no measurements.
 	Unsupported string `json:"unsupported,omitempty"`
 }
 

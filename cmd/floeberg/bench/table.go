@@ -56,14 +56,14 @@ type snapshot struct {
 	ManifestList string `json:"manifest-list"`
 }
 
-// sendTable sends a request that is answered with a table.
+// sendTable sends a request whose response is a table.
 func (w *worker) sendTable(ctx context.Context, method, path, name string, body any) (*table, error) {
 	raw, header, err := w.send(ctx, method, path, body)
 	if err != nil {
 		return nil, err
 	}
 	if name == w.run.shared {
-		// Many workers get the same answer, so it is decoded once.
+		// Many workers get the same response, so it is decoded once.
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		if bytes.Equal(w.response, raw) {
@@ -89,7 +89,7 @@ func (w *worker) tablePath(name string) string {
 func (w *worker) createTable(ctx context.Context, enabled ...string) (*table, error) {
 	name := w.newName()
 	properties := object{}
-	if !w.local { // removeFiles could not do it after the run
+	if !w.local { // removeFiles can't delete remote files after the run
 		properties["write.metadata.delete-after-commit.enabled"] = "true"
 	}
 	for _, name := range enabled {
@@ -137,7 +137,8 @@ func (t *table) manifestList(id any) string {
 	return fmt.Sprintf("%s/metadata/snap-%v-1-%s.avro", t.Location, id, t.UUID)
 }
 
-// localPath returns the path of a file if its location is on this machine. Otherwise no file has that path.
+// localPath returns the path of a file if its location is on this machine. For any other location, the result names no
+// existing file.
 func localPath(location string) string { return strings.TrimPrefix(location, "file://") }
 
 // writeList writes the manifest of an append, and its list with the manifests of the table's snapshot. A

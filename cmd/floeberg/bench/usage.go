@@ -18,7 +18,7 @@ var (
 	memoryMetric = regexp.MustCompile(`(?m)^process_resident_memory_bytes (\S+)`)
 )
 
-// usage reads the figures of local processes if some were named, else the metrics of each node.
+// usage reads the resource usage of the named local processes or, if there are none, the metrics of each node.
 func (r *run) usage(ctx context.Context) (*usage, error) {
 	all := &usage{}
 	for _, pid := range r.PIDs {

@@ -17,7 +17,7 @@ type worker struct {
 	*run
 	address      int // counts up when an address fails
 	sent         int
-	lastResponse time.Time // the end of the last answer
+	lastResponse time.Time // when the last response ended
 
 	// Only reads use the first table, so that its size stays the same. After a change with an
 	// unknown outcome, new tables replace the others.
@@ -75,7 +75,7 @@ func (w *worker) createNamespace(ctx context.Context, name string) error {
 	return err
 }
 
-// ensureTables creates the worker's tables, as far as they are missing.
+// ensureTables creates those of the worker's tables that are missing.
 func (w *worker) ensureTables(ctx context.Context) (err error) {
 	for _, t := range []**table{&w.read, &w.write, &w.second} {
 		if *t == nil && err == nil {

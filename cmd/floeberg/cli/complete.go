@@ -143,8 +143,8 @@ func isPlainWord(word string) bool {
 	})
 }
 
-// askNodes returns the choices of the first node that answers in time, or none. Errors are not
-// shown: the command itself reports them.
+// askNodes returns the choices of the first node that responds in time, or none. Errors are not shown: the command
+// itself reports them.
 func askNodes(cmd *cobra.Command, ask func(context.Context, *client.Client) ([]Choice, error)) []Choice {
 	all, err := newClient(cmd)
 	if err != nil {

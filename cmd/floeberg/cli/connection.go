@@ -26,7 +26,7 @@ func SavedContext(cmd *cobra.Command) (c contexts.Context, err error) {
 		if err == nil && (c.Name == "" || !c.Has(addresses)) {
 			err = fmt.Errorf("no context %q is saved for this cluster: run floeberg login %s --name %s", name.Value, cmp.Or(text, "URL"), ShellWord(name.Value.String()))
 		}
-	} else if cmd.Name() != "worker" { // A service must not follow its user's logins.
+	} else if cmd.Name() != "worker" { // A worker is a service, and must not use the saved logins of its user.
 		c, err = contexts.Find(addresses)
 	}
 	switch {
@@ -38,7 +38,7 @@ func SavedContext(cmd *cobra.Command) (c contexts.Context, err error) {
 	return c, err
 }
 
-// ActiveContext is SavedContext with the key of --key or its variable. Then the result has no name.
+// ActiveContext is like SavedContext, but prefers the key from --key or its variable. With such a key, the result has no name.
 func ActiveContext(cmd *cobra.Command) (contexts.Context, error) {
 	c, err := SavedContext(cmd)
 	source, key := FlagOrEnv(cmd, "key", KeyEnv)

@@ -21,7 +21,7 @@ func AsUsage(err error) error { return &UsageError{err} }
 // Usagef is fmt.Errorf for an invalid command line.
 func Usagef(format string, args ...any) error { return &UsageError{fmt.Errorf(format, args...)} }
 
-// DidYouMean returns a question with the commands whose names resemble a misspelled one, or "".
+// DidYouMean returns a suggestion with the commands whose names resemble a misspelled one, or "".
 func DidYouMean(group *cobra.Command, name, prefix string) string {
 	group.SuggestionsMinimumDistance = 2
 	similar := group.SuggestionsFor(name)

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
-// TimeForms belongs into the usage of each TimeFlag.
+// TimeForms lists the accepted formats, for the usage text of each TimeFlag.
 const TimeForms = "2026-01-31T12:00Z, 2026-01-31 (00:00 UTC), or an age such as 2d"
 
 // DurationFlag adds a flag for a duration, which may have days. The caller checks the range.
@@ -98,8 +98,8 @@ func (v *timeValue) Set(text string) (err error) {
 // Type implements pflag.Value.
 func (*timeValue) Type() string { return "time" }
 
-// PastFlag adds a flag for a moment of history: a time, a date, an age or a revision. It keeps the text, so that the
-// cluster's clock decides about an age.
+// PastFlag adds a flag for a point in time in the history: a time, a date, an age or a revision. It keeps the text, so
+// that the cluster's clock resolves an age.
 func PastFlag(flags *pflag.FlagSet, into *string, name, usage string) {
 	flags.Var((*pastValue)(into), name, usage+": an age such as 10m, a time such as 2026-01-31T12:00Z, or a revision such as r1234")
 }

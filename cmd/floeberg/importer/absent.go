@@ -44,8 +44,8 @@ func (i *Import) followAbsent(ctx context.Context) error {
 	})
 }
 
-// listCandidates returns the objects here that the source does not list, with the status Absent, and those whose names
-// may belong to other objects there.
+// listCandidates returns the warehouse's objects that the source does not list, with the status Absent. It also returns
+// those whose names may now belong to other objects in the source.
 func (i *Import) listCandidates(ctx context.Context) (all []*Item, _ error) {
 	listed := map[string]*Item{}
 	key := func(kind client.Kind, name client.Name) string { return string(kind) + " " + name.String() }
@@ -105,7 +105,7 @@ func (i *Import) removeAbsent(ctx context.Context, old *Item, skippedIn map[stri
 	case isRefusal(err), !origin.Unchanged && !isAsCreated(have):
 		old.Status = ""
 		return nil
-	case len(labelSet(have.Labels)) > 0: // Policies may depend on them, and the source may be rebuilding the table.
+	case len(labelSet(have.Labels)) > 0: // Policies may depend on the labels, and the source may be rebuilding the table.
 		old.Reason = "the source does not list it, but it has labels; it stays until you rename, unregister or drop it"
 		return nil
 	case origin.FilesGone && old.Status == Absent:

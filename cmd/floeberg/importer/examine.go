@@ -58,7 +58,7 @@ func (i *Import) examineNew(ctx context.Context, it *Item, e *entry) error {
 		if it.Reason = onlyCurrent; i.isMetastore() {
 			it.Reason = "" // Trino's views have no earlier versions
 		}
-	} else if err := i.checkLocations(it, e); err != nil && (i.DryRun || it.here != "") { // a register has the node's own reason
+	} else if err := i.checkLocations(it, e); err != nil && (i.DryRun || it.here != "") { // in a real register, the node reports the reason itself
 		return skipped(err)
 	}
 	if it.Kind == client.KindTable {

@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive"
 )
 
-// A move has three steps: the fence in the metastore, the register of the file that the fence returns, and the adoption
-// for maintenance. Each is idempotent, so the next run completes a move that was interrupted.
+// A move has three steps: fence the table in the metastore, register the metadata file that the fence returns, and
+// adopt the table for maintenance. Each is idempotent, so the next run completes a move that was interrupted.
 
 func (i *Import) isMetastore() bool {
 	_, ok := i.Source.(metastoreSource)
@@ -123,7 +123,7 @@ func (i *Import) warnOfMaintenance() {
 // errUnknownOutcome marks a register that may yet succeed. The fence then stays.
 var errUnknownOutcome = errors.New("it may be missing here")
 
-// arrive makes the warehouse have all commits of a fenced entry.
+// arrive makes sure that the warehouse has all commits of a fenced entry.
 func (i *Import) arrive(ctx context.Context, it *Item, e *entry, wasFenced bool) (err error) {
 	// A commit may have landed in either catalog since the first pass.
 	if it.Fenced = true; e.file != it.file || it.here != "" {
@@ -173,7 +173,7 @@ func (i *Import) liftFence(ctx context.Context, it *Item, refusal error) error {
 	return fmt.Errorf("%w; its fence was lifted again", refusal)
 }
 
-// withTransit adds the items that are in neither catalog to the error that ends the import.
+// withTransit adds to a fatal error the names of the items that may be usable in neither catalog.
 func (i *Import) withTransit(err error) error {
 	var names []string
 	for _, it := range i.items {

@@ -12,11 +12,11 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// fileLocations says in which folders a table has files.
+// fileLocations lists the directories in which a table has files.
 type fileLocations struct {
 	// file is the metadata file that the node has read.
 	file string
-	// folders are the table's own, beginning with its location.
+	// folders are the table's own directories, beginning with its location.
 	folders []management.Folder
 	management.OutsideFiles
 }
@@ -51,7 +51,7 @@ func isUnknownRoute(err error) bool {
 	return ok && (refusal.Type == "NoSuchEndpointException" || refusal.Status == http.StatusMethodNotAllowed)
 }
 
-// locatePresent surveys a table in the warehouse, unless that was done for its metadata file.
+// locatePresent finds the file locations of a table that is already in the warehouse, unless that was done for its metadata file.
 func (i *Import) locatePresent(ctx context.Context, it *Item) error {
 	if it.fileLocations != nil && it.fileLocations.file == it.here {
 		return nil
@@ -103,7 +103,7 @@ func (i *Import) foldersToAdd(it *Item) (folders []string) {
 	return folders
 }
 
-// addFolders adds them to a table that is in the warehouse.
+// addFolders adds the result of foldersToAdd to a table that is in the warehouse.
 func (i *Import) addFolders(ctx context.Context, it *Item) error {
 	folders := i.foldersToAdd(it)
 	if len(folders) == 0 {

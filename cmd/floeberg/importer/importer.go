@@ -29,7 +29,7 @@ type Status string
 
 // The statuses.
 const (
-	Importable Status = "importable" // of a dry run
+	Importable Status = "importable" // only in a dry run
 	Registered Status = "registered"
 	Created    Status = "created"    // a view without a metadata file
 	Present    Status = "present"    // the warehouse had it before
@@ -39,9 +39,9 @@ const (
 	Omitted    Status = "omitted"    // it is no Iceberg table or view, or the user has excluded it
 	Gone       Status = "gone"       // the source dropped it during the import
 	Absent     Status = "absent"     // the warehouse keeps an imported object that the source does not list
-	Removable  Status = "removable"  // of a dry run
+	Removable  Status = "removable"  // only in a dry run
 	Removed    Status = "removed"    // the source has dropped or renamed it
-	Returnable Status = "returnable" // of a dry run with Unfence
+	Returnable Status = "returnable" // only in a dry run with Unfence
 	Returned   Status = "returned"   // the metastore has it again, and the warehouse does not
 )
 
@@ -51,21 +51,21 @@ type Item struct {
 	Name   client.Name
 	Status Status
 	Reason string
-	// Fenced is true if the metastore refuses its clients.
+	// Fenced is true if the metastore's clients can no longer use the item.
 	Fenced bool
-	// OutsideFolders have files of the table, and were none of its folders before the import.
+	// OutsideFolders contain files of the table, but were not among its directories before the import.
 	OutsideFolders []string
 
 	// listed is the entry from the listing, or nil if that has only names.
 	listed *entry
-	// file is the metadata file at the source, and here the one in the warehouse, if any.
+	// file is the metadata file at the source. The field here is the metadata file in the warehouse, if any.
 	file, here    string
 	fileLocations *fileLocations
 	// laterCommit is the last metadata file that the table had here, if it got commits after its move and has left since.
 	laterCommit string
 	// folders are the location and the paths in a metastore's entry.
 	folders []string
-	// rivals has, by folder, another table of the source that has files there.
+	// rivals maps a directory to another table of the source that has files there.
 	rivals map[string]*Item
 	// neighbour is a table that has files in this one's folders, and stays in the source.
 	neighbour *Item
@@ -73,7 +73,7 @@ type Item struct {
 	lender *Item
 	// keepsFiles is true if the table has gc.enabled=false.
 	keepsFiles bool
-	// inTransit is true while the table may be fenced there and missing here.
+	// inTransit is true while the table may be fenced in the metastore and missing from the warehouse.
 	inTransit bool
 }
 
@@ -90,13 +90,13 @@ type Import struct {
 	Exclude []client.Name
 	// DryRun changes nothing.
 	DryRun bool
-	// AddFolders gives tables the folders in which they have files.
+	// AddFolders adds to each table the outside directories in which it has files.
 	AddFolders bool
 	// Fence makes the move from a metastore final, and Unfence takes it back.
 	Fence, Unfence bool
 	// Progress is called after each step of a phase, one call at a time.
 	Progress func(what string, done, total int)
-	// Warn is called with a remark that is no result, one call at a time.
+	// Warn is called with each warning, one call at a time.
 	Warn func(text string)
 
 	mu      sync.Mutex
@@ -105,7 +105,7 @@ type Import struct {
 	warned  []string
 	needed  map[string]bool // locations that the warehouse lacks
 	oldNode sync.Once
-	// dropped has the dropped tables of the warehouse, from when they were first needed.
+	// dropped caches the dropped tables of the warehouse. It is loaded on first use.
 	dropped struct {
 		once   sync.Once
 		byUUID map[string]management.Dropped
@@ -113,8 +113,8 @@ type Import struct {
 	}
 }
 
-// Run imports all tables and views, and returns them. It returns an error if the source or the
-// cluster no longer answers; the next run then continues.
+// Run imports all tables and views, and returns them. It returns an error if the source or the cluster no longer
+// responds; the next run then continues.
 func (i *Import) Run(ctx context.Context) ([]*Item, error) {
 	if err := i.listAll(ctx); err != nil {
 		return nil, err
@@ -212,7 +212,7 @@ func (i *Import) add(it *Item) *Item {
 func (i *Import) warn(text string) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if !slices.Contains(i.warned, text) { // Each child of a missing namespace comes across it.
+	if !slices.Contains(i.warned, text) { // Each child of a missing namespace would repeat the warning.
 		i.warned = append(i.warned, text)
 		i.Warn(text)
 	}
@@ -257,8 +257,8 @@ func eachWithProgress[T any](ctx context.Context, i *Import, what string, all []
 	})
 }
 
-// settle makes the error of a step the item's result. It returns the error if the source or the cluster no longer
-// answers: all further items would fail too.
+// settle records the error of a step as the item's result. It returns the error if the source or the cluster no longer
+// responds: all further items would fail too.
 func (i *Import) settle(ctx context.Context, it *Item, err error) error {
 	if err == nil {
 		return nil

@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 )
 
-// The protocol can't register a table together with its labels, and policies depend on them. So
-// the import checks its right first, sets the labels at once, and removes the table if that fails.
+// The protocol can't register a table together with its labels, and policies depend on them. So the import checks its
+// permission first, sets the labels at once, and removes the table if that fails.
 
 // maxNamedLabels limits the labels that a reason names.
 const maxNamedLabels = 5

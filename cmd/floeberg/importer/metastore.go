@@ -47,7 +47,7 @@ func namesDatabase(name client.Name, database string) bool {
 	return len(name) == 1 && strings.EqualFold(database, name[0])
 }
 
-// properties returns those that Iceberg's own client shows for a database.
+// properties returns the properties that Iceberg's own client shows for a database.
 func (s metastoreSource) properties(ctx context.Context, namespace client.Name) (map[string]string, error) {
 	database, err := s.Database(ctx, namespace[0])
 	if err != nil {
@@ -131,7 +131,7 @@ func (s metastoreSource) load(ctx context.Context, it *Item) (*entry, error) {
 	return entryOf(t), nil
 }
 
-// ofMetastore returns the refusal of one call as an obstacle.
+// ofMetastore converts the metastore's refusal of one call to an *itemError. Other errors end the import.
 func ofMetastore(err error) error {
 	if errors.Is(err, hive.ErrNotFound) {
 		return &itemError{Gone, err.Error()}

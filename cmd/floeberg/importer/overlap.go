@@ -9,18 +9,18 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// A node compares a table with those that it has. So it would accept the first of two tables of the import that share a
-// folder, and refuse the other. The import finds these pairs before it registers one.
+// A node compares a table only with registered tables. So it would accept the first of two tables of the import that
+// share a folder, and refuse the other. The import finds these pairs before it registers one.
 
-// use is the way in which a table has a folder.
+// use says how a table uses a directory.
 type use int
 
 const (
 	asLocation use = iota
 	asPath         // such as write.data.path, or an earlier location
-	asOutside      // it has files there, but not the folder
+	asOutside      // the table has files in the directory, but does not own it
 	asLeftOut      // a folder of a table that stays at the source
-	asBorrowed     // it has files there, whether or not it can get the folder
+	asBorrowed     // the table has files in the directory, whether or not that can be added to it
 	uses
 )
 
@@ -36,7 +36,7 @@ func separate(items []*Item) {
 	for _, it := range items {
 		claims = append(claims, it.claims()...)
 	}
-	// Two claims of each use show an overlap to all others. More would only take time.
+	// Two claims for each use are enough for every other claim to find an overlap. More would only take time.
 	const most = 2
 	byFolder := map[string]*[uses][]claim{}
 	for _, c := range claims {
@@ -117,7 +117,7 @@ func (i *Item) hasAdded(folder string) bool {
 	return slices.ContainsFunc(i.fileLocations.folders, func(f management.Folder) bool { return f.Added && f.Location == folder })
 }
 
-// meet records an overlap with another table's folder in the table of this claim.
+// meet records in this claim's item that it overlaps with another table's directory.
 func (c claim) meet(other claim) {
 	it := c.item
 	switch {

@@ -77,7 +77,7 @@ func (s restSource) hasNoViews(ctx context.Context, err error) bool {
 	if !client.IsUnsupported(err) || !errors.As(err, &refusal) {
 		return false
 	}
-	// These two also have other causes.
+	// These two statuses can have other causes too.
 	ambiguous := refusal.Status == http.StatusBadRequest || refusal.Status == http.StatusNotFound
 	return !ambiguous || !s.Announces(ctx, "GET /v1/{prefix}/namespaces/{namespace}/views")
 }
@@ -94,7 +94,7 @@ func (s restSource) load(ctx context.Context, it *Item) (*entry, error) {
 	return e, nil
 }
 
-// classify returns an error as an obstacle, unless the source no longer answers.
+// classify converts an error to an *itemError, unless the source no longer responds.
 func (s restSource) classify(ctx context.Context, kind client.Kind, name client.Name, err error) error {
 	switch {
 	case err == nil:

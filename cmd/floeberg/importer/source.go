@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 )
 
-// Source is a REST catalog, a Hive metastore or a list. An error of a method ends the import, unless it is an *obstacle.
+// Source is a REST catalog, a Hive metastore or a list. An error of a method ends the import, unless it is an *itemError.
 type Source interface {
 	// namespaces returns the given namespaces and those in them, or all if none are given.
 	namespaces(ctx context.Context, only []client.Name, warn func(string)) ([]client.Name, error)
@@ -34,7 +34,7 @@ type entry struct {
 	fenced  bool
 }
 
-// document returns the entry in the form of a load.
+// document returns the entry in the form of a load response.
 func (e *entry) document(raw json.RawMessage) (*loaded, error) {
 	doc := &loaded{MetadataLocation: e.file, Labels: e.labels}
 	if raw == nil {
@@ -51,7 +51,7 @@ type itemError struct {
 
 func (o *itemError) Error() string { return o.reason }
 
-// skipped returns an error as an obstacle, or nil for nil.
+// skipped converts an error to an *itemError with the status Skipped. It returns nil if err is nil.
 func skipped(err error) error {
 	if err == nil {
 		return nil

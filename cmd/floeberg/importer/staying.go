@@ -10,7 +10,8 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// The nodes don't know the tables that stay at the source. So the import must keep maintenance and added folders from their files.
+// The nodes don't know the tables that stay at the source. So the import must protect their files from maintenance, and
+// from being added to other tables' directories.
 
 // listOthers returns the entries of the metastore's databases that are not part of the import.
 func (i *Import) listOthers(ctx context.Context) (others []*Item, err error) {

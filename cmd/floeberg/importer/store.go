@@ -136,7 +136,7 @@ func (i *Import) createView(ctx context.Context, it *Item, raw json.RawMessage) 
 // maxAttempts limits how often a change with an unknown outcome is made.
 const maxAttempts = 4
 
-// repeat makes an idempotent change until its outcome is known.
+// repeat retries an idempotent change until its outcome is known.
 func repeat(change func() error) (err error) {
 	for range maxAttempts {
 		if err = change(); err == nil || isRefusal(err) {
@@ -146,7 +146,7 @@ func repeat(change func() error) (err error) {
 	return err
 }
 
-// isRefusal reports whether a server has refused a request for good.
+// isRefusal reports whether a server has refused a request permanently.
 func isRefusal(err error) bool {
 	var refusal *client.Error
 	return errors.As(err, &refusal) && refusal.Status < http.StatusInternalServerError

@@ -21,7 +21,7 @@ type trinoView struct {
 	RunAsInvoker    bool
 }
 
-// trinoOwnerProperty names the user with whose rights Trino runs a view.
+// trinoOwnerProperty names the user with whose permissions Trino runs a view.
 const trinoOwnerProperty = "trino.run-as-owner"
 
 // trinoViewMetadata returns the metadata of the Iceberg view that Trino would create in a REST catalog.

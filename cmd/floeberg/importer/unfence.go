@@ -11,8 +11,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// A return has three steps: save the current metadata file in the fenced entry, remove the item here if it still has that file,
-// and lift the fence. So the two catalogs never both accept commits, and one of them always has the last one.
+// Returning an item to the metastore has three steps: save the current metadata file in the fenced entry, remove the
+// item here if it still has that file, and lift the fence. So the two catalogs never both accept commits, and one of
+// them always has the last one.
 
 // maxReturns limits the attempts to return an item between the commits of its writers.
 const maxReturns = 20
@@ -90,8 +91,8 @@ func (i *Import) checkRemoved(ctx context.Context, it *Item) error {
 	return i.checkNotDropped(ctx, it, raw)
 }
 
-// chooseVersion chooses the table that has the name here, also a rebuilt one, unless an interrupted move has left it without
-// the last commits of the metastore.
+// chooseVersion decides which metadata file the metastore gets. It prefers the warehouse's table, even a rebuilt one,
+// unless an interrupted move has left that table without the metastore's last commits.
 func (i *Import) chooseVersion(ctx context.Context, it *Item, have *loaded) error {
 	unadopted, err := i.adopt(ctx, it, true)
 	if err != nil {
@@ -109,7 +110,7 @@ func (i *Import) chooseVersion(ctx context.Context, it *Item, have *loaded) erro
 		old, err := it.listed.document(raw)
 		sameTable := err == nil && strings.EqualFold(old.Metadata.TableUUID, have.Metadata.TableUUID)
 		lacksCommits := sameTable && (!isLater(it.here, it.file) || shareFile(&old.Metadata, &have.Metadata))
-		trialCopy := unadopted && old.Metadata.UpdatedMs >= have.Metadata.UpdatedMs // A newer table was registered by hand.
+		trialCopy := unadopted && old.Metadata.UpdatedMs >= have.Metadata.UpdatedMs // If the table here is newer, someone registered it by hand.
 		switch {
 		case (lacksCommits || trialCopy) && verified.AsRegistered:
 			it.remark("the metastore keeps its own version; the unchanged copy here was " + it.here)
@@ -128,8 +129,8 @@ func (i *Import) chooseVersion(ctx context.Context, it *Item, have *loaded) erro
 	return i.checkBorrowed(ctx, verified.OutsideFolders)
 }
 
-// checkBorrowed returns an error if a table has files in the directory of another one. Only a table in the catalog keeps
-// maintenance and purges from those files.
+// checkBorrowed returns an error if a table has files in the directory of another one. Those files are protected from
+// maintenance and purges only while the table is in this catalog.
 func (i *Import) checkBorrowed(ctx context.Context, outside []management.OutsideFolder) error {
 	if len(outside) == 0 {
 		return nil

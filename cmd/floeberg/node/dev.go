@@ -57,7 +57,7 @@ The command also takes the flags of serve, except --config, --node-id, --data-di
 			opts.Dir = usertext.Path(opts.Dir)
 			opts.PortChosen = cmd.Flags().Changed("port")
 			opts.Binary, opts.Out, opts.Environ = binary, cmd.OutOrStdout(), os.Environ()
-			// The second place is for a signal that arrives while the first one is handled.
+			// The second slot in the buffer is for a signal that arrives while the first one is handled.
 			signals := make(chan os.Signal, 2)
 			signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 			defer signal.Stop(signals)

@@ -21,7 +21,7 @@ type clusterFlag struct {
 	required, file       bool
 	// isSwitch is true for a flag without a value.
 	isSwitch bool
-	// empty is the meaning of an empty response. The dialog skips an optional flag without it.
+	// empty describes the effect of empty input. The dialog skips an optional flag that lacks this description.
 	empty string
 }
 
@@ -76,7 +76,7 @@ func describeCluster(cmd *cobra.Command, remoteSigning bool) (c install.Cluster,
 func (f clusterFlag) set(cmd *cobra.Command, c install.Cluster, value string) error {
 	switch {
 	case value == "", f.setting == "", f.isSwitch && value == "false":
-		delete(c.Settings, f.setting) // a rejected response
+		delete(c.Settings, f.setting) // remove an earlier, rejected input
 	case f.file:
 		data, err := cli.ReadText(cmd, value)
 		if err != nil {
@@ -89,7 +89,7 @@ func (f clusterFlag) set(cmd *cobra.Command, c install.Cluster, value string) er
 	return c.ValidateSettings()
 }
 
-// ask prompts until the response is valid.
+// ask prompts until the input is valid.
 func (f clusterFlag) ask(cmd *cobra.Command, c install.Cluster) error {
 	label := f.usage
 	if !f.required {

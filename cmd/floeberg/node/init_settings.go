@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/install"
 )
 
-// problemTimeout is how long init lets the node retry, because the end of a restore causes passing errors.
+// problemTimeout is how long init lets the node retry, because the end of a restore causes transient errors.
 const problemTimeout = 15 * time.Second
 
 // awaitFirstSettings waits until the node has stored its copy of the cluster settings, on top of the restored ones, and

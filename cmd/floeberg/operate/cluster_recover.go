@@ -21,7 +21,7 @@ import (
 
 // Inspection is the output of --survey.
 type Inspection struct {
-	// Best is the data folder with the most entries: the one to recover from.
+	// Best is the data directory with the most entries: the one to recover from.
 	Best    string                 `json:"best"`
 	Folders []*recovery.FolderInfo `json:"folders"`
 }

@@ -21,7 +21,7 @@ import (
 // ResetInfo is the output after a reset.
 type ResetInfo struct {
 	DataDir string `json:"data_dir"`
-	// Moved is false if the folder had no data. KeptIn is then that of the reset before, or empty.
+	// Moved is false if the directory had no data. KeptIn then refers to the previous reset, or is empty.
 	Moved        bool       `json:"moved"`
 	KeptIn       string     `json:"kept_in"`
 	LastChange   *time.Time `json:"last_change"`

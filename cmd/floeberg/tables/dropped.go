@@ -114,7 +114,7 @@ type undropping struct {
 
 func (u *undropping) one(ctx context.Context, req management.Undrop) error {
 	_, err := client.Send(ctx, u.Client, management.OpUndrop, req)
-	// A node refuses a purged object like one that others have dropped, so that it reveals neither.
+	// A node returns the same error for a purged object as for one that others have dropped, so that it reveals neither.
 	if client.IsForbidden(err) && strings.Contains(err.Error(), string(authz.ActionLoadDropped)) {
 		return fmt.Errorf("found no %s %s that you may undrop: if it was purged or has expired, it can't come back; otherwise ask an owner to undrop it (%w)",
 			req.Kind, client.Name(req.Path), err)

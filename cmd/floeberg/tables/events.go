@@ -48,19 +48,20 @@ func EventsCommand() *cobra.Command {
 	return cmd
 }
 
-// feedFrom returns the query for the changes since a moment. Without one, they are those from now on, or all.
+// feedFrom returns the query for the changes since a point in time. If since is empty, it selects only new changes if
+// now is true, and otherwise all changes.
 func feedFrom(since string, now bool) client.EventQuery {
 	q := client.EventQuery{Size: 1000, After: since}
 	if at, err := timetext.ParsePointInTime(since, time.Now()); err == nil {
-		q.After, q.SinceMs = "", max(at.UnixMilli(), 1) // unlike a moment, this may be before the warehouse
+		q.After, q.SinceMs = "", max(at.UnixMilli(), 1) // unlike After, SinceMs may precede the warehouse's creation
 	} else if since == "" && now {
 		q.After = "0s"
 	}
 	return q
 }
 
-// readFeed calls fn for each event until it returns false. Without a wait, it ends with the last event. With one, it outlasts
-// failures of the cluster once it has a position.
+// readFeed calls fn for each event until it returns false. Without a wait, it ends with the last event. With a wait, it
+// retries after failures of the cluster, once it has a position in the feed.
 func readFeed(ctx context.Context, r *cli.Remote, q client.EventQuery, fn func(*client.Event) (bool, error)) error {
 	wait := q.Wait
 	for q.Wait = 0; ; {

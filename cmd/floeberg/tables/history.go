@@ -98,7 +98,7 @@ func OldestPointInTime(h *management.History) string {
 	return pointInTimeText(h.OldestAt, h.OldestRevision)
 }
 
-// pointInTimeText rounds the time up, so that it can be used as a moment.
+// pointInTimeText formats a time and its revision. It rounds the time up, so that the result is a valid point in time.
 func pointInTimeText(at time.Time, revision uint64) string {
 	return fmt.Sprintf("%s (r%d)", cli.TimeText(at.Add(time.Second-1)), revision)
 }

@@ -47,8 +47,7 @@ nodes in --addr.`,
 	}
 }
 
-// getReports calls all nodes. It prints a warning for a node that does not answer, and
-// returns an error if none does.
+// getReports calls all nodes. It prints a warning for a node that does not respond, and returns an error if none does.
 func getReports(ctx context.Context, r *cli.Remote, name client.Name) ([]report, error) {
 	warehouse, err := r.Warehouse(ctx)
 	if err != nil {

@@ -39,7 +39,7 @@ and another table may then use the directory and read them.`,
 		if err != nil {
 			return err
 		}
-		if _, err := r.Warehouse(cmd.Context()); err != nil { // a wrong warehouse must fail before the question
+		if _, err := r.Warehouse(cmd.Context()); err != nil { // a wrong warehouse must fail before the confirmation prompt
 			return err
 		}
 		if cmd.Flags().Changed("release") {
@@ -101,7 +101,7 @@ func outsideLocations(folders []management.OutsideFolder) (locations []string) {
 	return locations
 }
 
-// fixForOutside says how a table gets the folders of its outside files.
+// fixForOutside returns advice on how to add the directories of a table's outside files to the table.
 func fixForOutside(cmd *cobra.Command, name client.Name, folders []management.OutsideFolder) string {
 	var steps []string
 	var add string

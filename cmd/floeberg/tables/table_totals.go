@@ -132,7 +132,7 @@ func printTables(ctx context.Context, r *cli.Remote, names []client.Name) error 
 // addTotals sets the totals of the tables in a namespace.
 func addTotals(ctx context.Context, r *cli.Remote, namespace client.Name, tables map[string]*listedTable) error {
 	for page, err := range client.List(ctx, r.Client, management.OpListTables.Of(namespace)) {
-		if client.IsUnsupported(err) || client.IsForbidden(err) { // other catalogs and past moments have no such list
+		if client.IsUnsupported(err) || client.IsForbidden(err) { // other catalogs and past points in time have no such list
 			return nil
 		}
 		if err != nil {

@@ -16,7 +16,7 @@ import (
 // statementGap is the longest pause between two drops of one statement, such as DROP SCHEMA … CASCADE.
 const statementGap = 2 * time.Second
 
-// recursion has the options of an undrop with all below.
+// recursion has the options of a recursive undrop.
 type recursion struct {
 	// since is the time of the oldest drop to undo. If it is zero, only earlier purges are left out.
 	since   time.Time
@@ -24,7 +24,7 @@ type recursion struct {
 	confirm func(prompt string) error
 }
 
-// lastStatement returns when the last run of drops began: those of one principal without a pause.
+// lastStatement returns when the last series of drops began. A series is made by one principal, without a pause.
 func lastStatement(drops []management.Dropped) (began time.Time) {
 	newest := slices.SortedFunc(slices.Values(drops), func(a, b management.Dropped) int { return b.DroppedAt.Compare(a.DroppedAt) })
 	for i, d := range newest {
@@ -36,8 +36,8 @@ func lastStatement(drops []management.Dropped) (began time.Time) {
 	return began
 }
 
-// choose returns the newest dropped object of each name below a namespace, the upper ones first: those that come back, and
-// those that stay dropped. A purge before the last statement was meant, and an undrop would call it off.
+// choose takes the newest dropped object of each name below a namespace, parents first, and splits them into those to
+// undrop and those that stay dropped. A purge before the last statement was intentional, and an undrop would cancel it.
 func (r recursion) choose(top client.Name, drops []management.Dropped) (back, stay []management.Dropped) {
 	began, seen := lastStatement(drops), map[string]bool{}
 	for _, d := range slices.SortedStableFunc(slices.Values(drops), func(a, b management.Dropped) int {
@@ -77,7 +77,7 @@ func (u *undropping) all(ctx context.Context, top management.Undrop, r recursion
 		if r.dryRun {
 			return missing
 		}
-		return u.one(ctx, top) // for the node's refusal
+		return u.one(ctx, top) // let the node report the error
 	}
 	back, stay := r.choose(top.Path, drops)
 	if missing != nil {

@@ -221,7 +221,7 @@ func ageText(age time.Duration) string {
 	return fmt.Sprintf("%dd ago", int(age.Hours()/24))
 }
 
-// usageNotes explains missing figures, and files that stay until the user acts.
+// usageNotes explains missing sizes, and files that stay until the user acts.
 func usageNotes(at usageScope, u *management.Usage) (notes []string) {
 	for _, sum := range u.Reclaimable {
 		notes = append(notes, fmt.Sprintf("Reclaimable: %s, dropped without a purge. To list them: %s", sizesText(sum.TableSizes), sum.Command(at.namespace)))

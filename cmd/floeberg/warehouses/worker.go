@@ -22,7 +22,7 @@ import (
 // childFlag is the hidden flag with which a parent starts a run, and gives it its memory in MB.
 const childFlag = "run-with-mb"
 
-// WorkerArgs make this program do one maintenance run for its parent.
+// WorkerArgs are the arguments that make this binary do one maintenance run for its parent process.
 var WorkerArgs = []string{"worker", "--" + childFlag}
 
 // WorkerCommand returns "floeberg worker".

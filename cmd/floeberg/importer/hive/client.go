@@ -97,7 +97,7 @@ type request struct {
 	args   thrift.Struct
 	// result is the type of the result, or zero if there is none.
 	result thrift.Type
-	// notFound is the field of the answer that has a NoSuchObjectException or the like, or zero.
+	// notFound is the field of the response that has a NoSuchObjectException or the like, or zero.
 	notFound int16
 	// once forbids a second attempt, because the first one may still take effect.
 	once bool
@@ -160,7 +160,7 @@ var ErrNotFound = errors.New("not found in the metastore")
 // errUnknownMethod matches the refusal of a version of Hive that lacks the call.
 var errUnknownMethod = errors.New("unknown method")
 
-// Refusal is an error of one call or table. The metastore still answers.
+// Refusal is an error of one call or table. The metastore still responds.
 type Refusal struct {
 	Message string
 	whole   string // the metastore's text with its nested errors

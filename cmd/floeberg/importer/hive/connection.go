@@ -32,14 +32,14 @@ type connection struct {
 	greeted  bool
 }
 
-// connect returns a connection to a server that has answered a call.
+// connect returns a connection to a server that has responded to a call.
 func connect(ctx context.Context, address string, timeout time.Duration) (*connection, error) {
 	socket, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, fmt.Errorf("can't connect to the metastore %s: %w", address, err)
 	}
 	c := &connection{Conn: socket, address: address, reader: bufio.NewReader(socket)}
-	// A metastore ignores the second field. An HTTP server answers only after the end of a line.
+	// The second field is for an HTTP server, which responds only after the end of a line. A metastore ignores it.
 	greeting := request{method: "get_database", args: thrift.Struct{1: thrift.Text("default"), 99: thrift.Text("\r\n\r\n")}}
 	if _, err := c.call(ctx, greeting, timeout); err != nil && !IsRefusal(err) {
 		c.Close()
@@ -69,7 +69,7 @@ func (c *connection) call(ctx context.Context, r request, timeout time.Duration)
 	return thrift.Value{}, fmt.Errorf("the metastore %s %w", c.address, err)
 }
 
-// exchange sends a call and reads the answer. Its errors are sentences without their subject.
+// exchange sends a call and reads the response. Its error messages lack a subject, which the caller adds.
 func (c *connection) exchange(r request, timeout time.Duration) (response thrift.Message, err error) {
 	c.sequence++
 	if _, err = c.Write(thrift.Message{Kind: thrift.Call, Method: r.method, Sequence: c.sequence, Body: r.args}.Encode()); err == nil {
@@ -117,7 +117,7 @@ func (c *connection) noResponse(r request, err error, timeout time.Duration) err
 	return fmt.Errorf("did not respond to %s: %w", r.method, err)
 }
 
-// otherProtocol names the protocol of an answer by its first bytes.
+// otherProtocol names the protocol of a response by its first bytes.
 func otherProtocol(begin []byte) error {
 	const saslBad, saslError, tlsAlert, tlsHandshake, compact = 3, 4, 0x15, 0x16, 0x82
 	switch first := begin[0]; {
@@ -135,7 +135,7 @@ func otherProtocol(begin []byte) error {
 	return fmt.Errorf("responded with %q, which is not Thrift. Check the port, which is 9083 by default, or %s", begin[:min(len(begin), 24)], useList)
 }
 
-// refusalIn returns the exception in an answer, or nil.
+// refusalIn returns the exception in a response, or nil.
 func refusalIn(response thrift.Message, r request) error {
 	const unknownMethod = 1
 	refusal := func(message thrift.Value, cause error) error {

@@ -115,8 +115,8 @@ func (c *Client) change(ctx context.Context, database, name string, next func(*e
 	return nil, refuse("%s.%s has changed in the metastore during each of %d attempts: stop its writers, and repeat the command", database, name, maxWrites)
 }
 
-// alter replaces an entry. Hive 2.3.10 and 4 refuse that if the entry has another pointer, which
-// protects the commits of writers without locks. An interruption waits for the answer.
+// alter replaces an entry. Hive 2.3.10 and 4 refuse that if the entry has another pointer, which protects the commits
+// of writers without locks. An interruption waits for the response.
 func (c *Client) alter(ctx context.Context, database, name, pointer string, e *entry) error {
 	environment := map[string]string{"DO_NOT_UPDATE_STATS": "true"} // or the metastore lists the table's folder
 	compares := !c.comparesNoPointers.Load()

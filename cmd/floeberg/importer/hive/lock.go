@@ -13,8 +13,8 @@ import (
 const (
 	// agent marks the locks of imports.
 	agent = "floeberg import"
-	// abandonedAfter is the age from which a lock of another import counts as left by a killed one.
-	// Many metastores never remove old locks by themselves.
+	// abandonedAfter is the age from which a lock of another import counts as abandoned by a killed process. Many
+	// metastores never remove old locks by themselves.
 	abandonedAfter = 20 * time.Second
 
 	// The values of Thrift's LockType, LockLevel and LockState.
@@ -35,7 +35,7 @@ func (c *Client) lock(ctx context.Context, database, name string) (*lock, error)
 	host, _ := os.Hostname()
 	component := thrift.Struct{1: thrift.I32(lockExclusive), 2: thrift.I32(lockOfTable), 3: thrift.Text(database), 4: thrift.Text(name)}
 	fields := thrift.Struct{1: thrift.List(thrift.TypeStruct, component.Value()), 3: thrift.Text("floeberg"), 4: thrift.Text(host), 5: thrift.Text(agent)}
-	// An interruption waits for the id, which is needed to release the lock.
+	// Ignore cancellation, because the id in the response is needed to release the lock.
 	response, err := c.call(context.WithoutCancel(ctx), request{method: "lock", args: thrift.Struct{1: fields.Value()}, result: thrift.TypeStruct, once: true})
 	if IsRefusal(err) {
 		// The refusal does not name its cause. If the metastore's database lacks the tables for locks,

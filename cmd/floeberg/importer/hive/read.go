@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
 )
 
-// tablesPerCall keeps the answers small: a metastore needs minutes for all tables of a large database.
+// tablesPerCall keeps the responses small: a metastore needs minutes for all tables of a large database.
 const tablesPerCall = 100
 
 // Database is a database of the metastore.

@@ -24,7 +24,7 @@ const (
 	Exception = 3
 )
 
-// Message is a call or its answer.
+// Message is a call or its response.
 type Message struct {
 	Kind     byte
 	Method   string
