@@ -77,7 +77,8 @@ const (
 	ClassManage
 	// ClassAudit reads the audit log.
 	ClassAudit
-	// ClassGrant lists and changes grants. It is no part of ClassManage, because its holder can give itself all other rights.
+	// ClassGrant lists and changes grants. It is no part of ClassManage, because its holder can give itself all other
+	// permissions.
 	ClassGrant
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Decision is the decision about a request, with its reasons.
+// Decision is the result of authorizing a request, with its reasons.
 type Decision struct {
 	Allowed bool
 	// Granted is true if only a grant allows the request.
@@ -16,10 +16,9 @@ type Decision struct {
 	// Missing is the resource to report as "not found" when access is denied; nil if the
 	// principal may know that the resource exists.
 	Missing *Resource
-	// Restrictions are the rows and columns of a table or view that an allowed principal must not read.
-	// They must go out with the table's metadata. Access to its files must be refused to
-	// readers that can't enforce them. A ruling knows no schemas, so it also has those that
-	// restriction.Set.Split finds dormant.
+	// Restrictions are the rows and columns of a table or view that an allowed principal must not read. They must go
+	// out with the table's metadata. Access to its files must be refused to readers that can't enforce them. A decision
+	// does not look at schemas, so it also has the restrictions that restriction.Set.Split finds inapplicable.
 	Restrictions restriction.Set
 	// Policies are the policies that decided, by scope and name. A denial has those that forbid, and
 	// none if only a permit is missing.
@@ -33,7 +32,7 @@ type Decision struct {
 	Contextual bool
 	// Time is the replicated time of the decision.
 	Time time.Time
-	// ReadSet is the records that the ruling depends on.
+	// ReadSet lists the records that the decision depends on.
 	ReadSet []KeyRevision
 }
 
@@ -56,10 +55,10 @@ type UniformFilter interface {
 	AllowsAllTables(ctx context.Context) bool
 }
 
-// TreeFilter is a Filter for loading the namespaces of a warehouse that can also rule out all that is in them.
+// TreeFilter is a Filter for a warehouse's top-level namespaces that can also decide about their entire contents.
 type TreeFilter interface {
-	// TopNamespaces returns, sorted, the top-level namespaces outside of which some actions are denied on each namespace,
-	// table and view. all is true if there is no such limit.
+	// TopNamespaces returns the sorted top-level namespaces in which the actions may be allowed. They are denied on
+	// every namespace, table and view elsewhere. all is true if no namespace can be ruled out.
 	TopNamespaces(actions ...Action) (names []string, all bool)
 	// AllowsTablesBelow returns a test that is true only if an action is allowed on each table below a top-level namespace,
 	// without a row filter.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// ErrDenied is returned when a principal lacks the right to perform an action.
+// ErrDenied is returned when a principal lacks the permission to perform an action.
 var ErrDenied = errors.New("authz: denied")
 
 // Denial is an ErrDenied that names the missing right. Clients get its text, so the resource must

@@ -22,7 +22,7 @@ func Levels() []Level { return []Level{LevelRead, LevelWrite, LevelOwn} }
 // Rank returns the position of the level in Levels, or -1 if it is unknown.
 func (l Level) Rank() int { return slices.Index(Levels(), l) }
 
-// The prefixes of holders. An API key holds its grants as the user that its principal is.
+// The prefixes of holders. The grants of an API key use HolderUser and the id of the key's principal.
 const (
 	HolderGroup = "group:"
 	HolderUser  = "user:"
@@ -49,13 +49,13 @@ type Grant struct {
 	KeyName string
 	// On is a warehouse, a namespace or a table. Tables and views share their names, so KindTable stands for both.
 	On Resource
-	// Tenant limits a grant to a group to the members in that tenant; "" is no limit.
+	// Tenant limits a group's grant to the members in that tenant. It is "" if there is no limit.
 	Tenant string
 	// KeyRevision is the grant's record.
 	KeyRevision KeyRevision
 }
 
-// Reaches reports whether a principal has the grant, if it is the holder or a member of it.
+// Reaches reports whether the grant's tenant admits a principal. The caller must have matched the holder.
 func (g Grant) Reaches(p *Principal) bool { return g.Tenant == "" || g.Tenant == p.Tenant }
 
 // GrantName returns the key of a holder's grants on the resource.

@@ -1,6 +1,6 @@
 package authz
 
-// The built-in groups. Policies define their rights.
+// The built-in groups. Policies define their permissions.
 const (
 	GroupAdmin   = "admin"
 	GroupWriter  = "writer"

@@ -48,13 +48,14 @@ const (
 	onParent
 	// onParentUnlessOwner accepts the owner of the new name instead, unless a policy forbids the action.
 	onParentUnlessOwner
-	// onName is any holder of the new name, because a conflict would reveal it.
+	// onName is any object that already has the new name, because a conflict would reveal that object.
 	onName
 	// unrestricted refuses a principal that has a row filter or a mask on the object, unless it may drop them all (Binding). These
 	// apply by name, so the same files could have none under another name.
 	unrestricted
-	// ifNewOwner is onObject if grants would make the principal the owner by a move to another namespace. It could purge the
-	// object there. A rename within a namespace is exempt, because dbt replaces tables in this way.
+	// ifNewOwner is like onObject, but applies only if a move to another namespace would make the principal the owner
+	// through its grants. The principal could then purge the object. A rename within a namespace is exempt, because dbt
+	// replaces tables in this way.
 	ifNewOwner
 )
 
@@ -120,7 +121,7 @@ var permissions = map[Kind]map[Operation]needs{
 
 // Checker makes the decisions of one entry point about one principal.
 type Checker interface {
-	// Decide returns a ruling without recording it.
+	// Decide returns a decision without recording it.
 	Decide(action Action, on Resource) (Decision, error)
 	// Require returns an error unless the action is allowed. If hide is false, the error must not say "not found".
 	Require(action Action, on Resource, hide bool) (Decision, error)
@@ -203,7 +204,7 @@ func (ch Change) Check(c Checker) error {
 	return nil
 }
 
-// holder returns the new name as the kind that an action loads, because tables and views share their names.
+// holder returns the new name as a table or as a view, to match the load action. Tables and views share their names.
 func (ch Change) holder(load Action) Resource {
 	for _, kind := range []Kind{KindTable, KindView} {
 		if load == kind.LoadAction() {

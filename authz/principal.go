@@ -1,34 +1,32 @@
-// Package authz defines requests, rights and decisions. Everything is denied unless a policy
-// permits it. DESIGN.md explains how a decision is made.
+// Package authz defines requests, permissions and decisions. Everything is denied unless a policy permits it. DESIGN.md
+// explains how a decision is made.
 package authz
 
-// Principal is an authenticated user or program.
+// Principal is an authenticated user or service.
 type Principal struct {
 	// ID is unique in the cluster and never reused.
 	ID string
 	// Name is for display.
 	Name string
-	// VerifiedName is the name that the issuer in ID vouches for, after FoldName; "" is none. Grants can name it.
+	// VerifiedName is the name that the issuer in ID vouches for, after FoldName, or "". Grants can name it.
 	VerifiedName string
 	// Email is the address in a provider's token, after FoldName. It may be unverified, so it must never give access.
 	Email string
-	// Tenant is the tenant that it belongs to; "" is none.
+	// Tenant is the principal's tenant, or "" if it has none.
 	Tenant string
 	// Groups are the groups that it belongs to.
 	Groups []string
-	// AuthMethod is how it authenticated.
+	// AuthMethod is how the principal authenticated.
 	AuthMethod AuthMethod
-	// Type distinguishes persons from programs.
+	// Type distinguishes users from services.
 	Type PrincipalType
-	// BreakGlass gives the right to read and change policies, whatever they permit. It gives no
-	// other right.
+	// BreakGlass gives the permission to read and change policies, whatever they permit. It gives no other permission.
 	BreakGlass bool
-	// KeyID is the API key that it authenticated with; "" is none.
+	// KeyID is the id of the API key that the principal authenticated with, or "".
 	KeyID string
 	// LoginHash is the hash of the login token that it authenticated with, or nil. Policies don't see it.
 	LoginHash []byte
-	// ReadSet is the records that the authentication depends on. A transaction checks that
-	// they have not changed.
+	// ReadSet lists the records that the authentication depends on. A transaction checks that they have not changed.
 	ReadSet []KeyRevision
 }
 
@@ -51,21 +49,20 @@ const (
 	AuthOIDC AuthMethod = "oidc"
 	// AuthCertificate is a client certificate.
 	AuthCertificate AuthMethod = "certificate"
-	// AuthTrino is the word of a Trino that has authenticated its user.
+	// AuthTrino means that Trino has authenticated the user and vouches for the name.
 	AuthTrino AuthMethod = "trino"
 )
 
 // TrinoPrefix starts the ids of the users of Trino, unless they are principals of an identity provider.
 const TrinoPrefix = "trino:"
 
-// PrincipalType distinguishes persons from programs. Policies contain the names, so they never
-// change.
+// PrincipalType distinguishes users from services. Policies contain the names, so they never change.
 type PrincipalType string
 
 // The types.
 const (
 	// TypeUser is a person.
 	TypeUser PrincipalType = "user"
-	// TypeService is a program.
+	// TypeService is an application or another automated client.
 	TypeService PrincipalType = "service"
 )

@@ -2,16 +2,16 @@ package authz
 
 import "github.com/floeberg/floeberg/fsm/state"
 
-// KeyRevision is a record of the replicated state and the revision at which it was
-// looked at; revision 0 is that there was none.
+// KeyRevision is one element of a read set: the key of a record in the replicated state, and its revision when it was
+// read. Revision is 0 if the record did not exist.
 type KeyRevision struct {
 	Key      []byte
 	Revision uint64
-	// PermissionsVersion is the state's [state.View.Rights], or 0 if that does not cover the record.
+	// PermissionsVersion is the state's [state.View.PermissionsVersion], or 0 if that does not cover the record.
 	PermissionsVersion uint64
 }
 
-// Seen returns the evidence that a state has a record at a revision.
+// Seen returns the read set element for a record that was read from a state at a revision.
 func Seen(in *state.View, key []byte, revision uint64) KeyRevision {
 	e := KeyRevision{Key: key, Revision: revision}
 	if state.AffectsPermissions(key) {
@@ -20,7 +20,7 @@ func Seen(in *state.View, key []byte, revision uint64) KeyRevision {
 	return e
 }
 
-// Hold tells whether all evidence still holds in a state.
+// Hold reports whether all records of a read set still have the same revisions in a state.
 func Hold(in *state.View, readSet []KeyRevision) (bool, error) {
 	for _, e := range readSet {
 		if e.PermissionsVersion != 0 && e.PermissionsVersion == in.PermissionsVersion {

@@ -14,7 +14,7 @@ type Request struct {
 	Context   Context
 }
 
-// AppendKey appends all that a decision about the request can depend on, but for the policies, the labels and the
+// AppendKey appends all that a decision about the request can depend on, except the policies, the labels and the
 // context. Equal requests have equal keys.
 func (r *Request) AppendKey(key []byte) []byte {
 	p, to := &r.Principal, &r.Resource

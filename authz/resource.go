@@ -42,10 +42,10 @@ type Resource struct {
 	Warehouse string
 	Namespace []string
 	Name      string
-	// Labels are those of a table or view. A caller sets them for one of the past. Otherwise the judge reads them, if a
-	// policy uses labels.
+	// Labels are the labels of a table or view. The caller sets them for a past version. Otherwise the authorizer reads
+	// them if a policy uses labels.
 	Labels *state.Labels
-	// ModelLabels are those of the model, if the name is one of dbt's temporary ones. The judge reads them too.
+	// ModelLabels are those of the model, if the name is one of dbt's temporary ones. The authorizer reads them too.
 	ModelLabels *state.Labels
 }
 

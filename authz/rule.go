@@ -147,7 +147,7 @@ func (p *Principal) mayHaveName(holder string) bool {
 	return ok && p.VerifiedName == "" && strings.HasPrefix(holder, HolderUser+NameID(issuer, ""))
 }
 
-// Restriction returns the rule's effect on those that it reaches.
+// Restriction returns the rule's effect on the principals that it reaches.
 func (r Rule) Restriction() *restriction.Restriction {
 	out := restriction.OfRule(r.String(), r.Rule)
 	out.Scope = r.On.RuleScope()

@@ -16,8 +16,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/newest"
 )
 
-// The errors. Metrics show the exact reason. Clients get the same answer for every
-// ErrUnauthenticated except ErrMissing, so that it reveals nothing.
+// The errors. Metrics show the exact reason. Clients get the same response for every ErrUnauthenticated except
+// ErrMissing, so that it reveals nothing.
 var (
 	// ErrUnauthenticated is returned when the credentials are invalid. It wraps the errors
 	// below.
@@ -86,7 +86,7 @@ func Reason(err error) string {
 
 // Credentials are the credentials of a request.
 type Credentials struct {
-	// Key is an API key or a token; "" is none.
+	// Key is an API key or a token, or "" if the request has neither.
 	Key string
 	// Malformed is true if the request has credentials that can't be parsed.
 	Malformed bool
@@ -120,19 +120,19 @@ type Options struct {
 	MaxConfirmations int
 	// ConfirmTimeout limits the wait for a current state. Default 5 s, enough for an election.
 	ConfirmTimeout time.Duration
-	// CacheBytes limits the cache of proofs. Default 8 MiB.
+	// CacheBytes limits the cache of sessions. Default 8 MiB.
 	CacheBytes int64
 }
 
-// The memory of a cached proof, and of each of its groups.
+// The size in bytes of a cached session, and of each of its groups.
 const sessionSize, groupSize = 512, 64
 
 // Keys authenticates by API keys in the replicated state, by tokens issued for them, and by login tokens.
 type Keys struct {
 	opts Options
-	// sessions has the proofs of valid credentials by their hash and the state's Rights.
+	// sessions caches the sessions of valid credentials, keyed by their hash and the state's PermissionsVersion.
 	sessions *newest.Cache[Session]
-	// cutoffs has the cutoffs by person and the state's Rights.
+	// cutoffs caches the cutoffs, keyed by person and the state's PermissionsVersion.
 	cutoffs *newest.Cache[Cutoff]
 	confirm chan struct{}
 	inQueue atomic.Int64
@@ -160,12 +160,12 @@ func NewKeys(opts Options) (*Keys, error) {
 	return &Keys{opts: opts, sessions: sessions, cutoffs: cutoffs, confirm: make(chan struct{}, opts.MaxConfirmations)}, nil
 }
 
-// Session is an authenticated principal and the end of its credentials.
+// Session is an authenticated principal and the expiry time of its credentials.
 type Session struct {
 	authz.Principal
 	// EndsMs is the replicated time at which the API key expires, or 0.
 	EndsMs uint64
-	// validMs is the replicated time until which the proof needs no check besides its records.
+	// validMs is the replicated time until which the session stays valid if its read set does not change.
 	validMs uint64
 }
 
@@ -178,10 +178,9 @@ func (k *Keys) Authenticate(ctx context.Context, c Credentials) (authz.Principal
 
 // Verify authenticates and also returns when the credentials expire.
 //
-// A key in the local state is accepted at once, although it may have been revoked on another
-// node: the evidence in the principal lets later steps detect that. A key that is missing
-// locally may have been created on another node a moment ago. So it is looked up once more in
-// the current state, unless the credentials are doubtful.
+// A key in the local state is accepted at once, although it may have been revoked on another node: the principal's read
+// set lets later steps detect that. A key that is missing locally may just have been created on another node. So it is
+// looked up once more in the current state, unless the credentials are marked as Suspicious.
 func (k *Keys) Verify(ctx context.Context, c Credentials) (Session, error) {
 	if err := checkForm(c); err != nil {
 		return Session{}, err
@@ -212,7 +211,7 @@ func checkForm(c Credentials) error {
 	return nil
 }
 
-// lookUpSession looks up credentials in a view and closes it. A cached proof is valid while the records that it
+// lookUpSession looks up credentials in a view and closes the view. A cached session is valid while the records that it
 // depends on are unchanged.
 func (k *Keys) lookUpSession(v *state.View, text string, hash []byte) (p Session, err error) {
 	defer v.Close()
@@ -246,7 +245,7 @@ func (k *Keys) lookUpCurrent(ctx context.Context, text string, hash []byte) (Ses
 		defer func() { <-k.confirm }()
 	case <-ctx.Done():
 	}
-	// If both cases are ready, select may have taken the place after the deadline.
+	// If both cases are ready, select may have acquired the slot after the deadline.
 	if err := ctx.Err(); err != nil {
 		return Session{}, unavailable(err)
 	}
@@ -277,9 +276,9 @@ func (k *Keys) keySession(v *state.View, hash []byte) (Session, error) {
 	return Session{Principal: p, EndsMs: rec.ExpiresMs, validMs: cmp.Or(rec.ExpiresMs, math.MaxUint64)}, nil
 }
 
-// Recheck returns ErrChanged if a principal's evidence has changed in the newest state that
-// this node has shown. After a linearizable read, that state includes every revocation
-// acknowledged before the read began.
+// Recheck returns ErrChanged if a record in the principal's read set has changed. It uses the newest state that reads
+// on this node have returned. After a linearizable read, that state includes every revocation acknowledged before the
+// read began.
 func (k *Keys) Recheck(ctx context.Context, p authz.Principal) error {
 	v, err := k.opts.MonotonicView(ctx)
 	if err != nil {

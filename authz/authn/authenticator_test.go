@@ -19,7 +19,7 @@ import (
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
-// fakeState is a node's state: what it has, and how many views of it are open.
+// fakeState is a node's state. It counts its open views.
 type fakeState struct {
 	mu     sync.Mutex
 	values map[string]state.Value
@@ -28,8 +28,8 @@ type fakeState struct {
 	open   atomic.Int64
 	asked  atomic.Int64
 	inside atomic.Int64
-	most   atomic.Int64  // the most that waited at one time
-	hold   chan struct{} // views wait until it is closed, where it is not nil
+	most   atomic.Int64  // the largest number of concurrent waiters
+	hold   chan struct{} // if not nil, views block until it is closed
 }
 
 type reader map[string]state.Value
@@ -183,7 +183,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// Keys that cache proofs answer like ones that can't, whatever changes in between.
+// An authenticator that caches sessions returns the same results as one without a cache, after any sequence of changes.
 func TestCachedSessions(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(r *rapid.T) {
@@ -247,7 +247,7 @@ func TestUnknownKeysCanNotKeepTheLeaderBusy(t *testing.T) {
 		if n := current.most.Load(); n < 1 || n > 2 {
 			t.Errorf("%d questions to the leader at one time", n)
 		}
-		// Once the leader answers, so do we.
+		// Once the leader responds, authentication works again.
 		close(current.hold)
 		if _, err := keys.Authenticate(t.Context(), authn.Credentials{Key: "wrong"}); !errors.Is(err, authn.ErrUnknownKey) {
 			t.Errorf("got %v", err)
@@ -281,7 +281,7 @@ func TestRecheck(t *testing.T) {
 	}
 }
 
-// A read may show more than the node has applied: what was shown counts.
+// A read may return a newer state than the node has applied. Recheck must use that newer state.
 func TestRecheckGoesByWhatWasShown(t *testing.T) {
 	t.Parallel()
 	local, shown := &fakeState{}, &fakeState{}

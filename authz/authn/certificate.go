@@ -22,8 +22,7 @@ const (
 	NameURI   CertificateName = "uri"
 )
 
-// principalType returns the type of principal: an e-mail address belongs to a person, other names to
-// programs.
+// principalType returns the type of principal: an e-mail address belongs to a person, other names to services.
 func (n CertificateName) principalType() authz.PrincipalType {
 	if n == NameEmail {
 		return authz.TypeUser
@@ -38,8 +37,8 @@ const wordCertificate = "certificate"
 // credentials take precedence, because the certificate may belong to a proxy that forwards the
 // request.
 type WithCertificates struct {
-	// Authenticator handles requests with other credentials. A certificate's principal has no
-	// evidence, because it depends on no record.
+	// Authenticator handles requests with other credentials. A certificate's principal has an empty read set, because
+	// it depends on no record.
 	Authenticator
 	// Name is the field that contains the principal's name.
 	Name CertificateName

@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/authz/authn"
 )
 
-// others answers for what is no certificate.
+// others is the authenticator for credentials other than certificates.
 type others struct{}
 
 func (others) Authenticate(_ context.Context, c authn.Credentials) (authz.Principal, error) {

@@ -11,10 +11,10 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Nodes issue tokens for API keys. A token names its API key and has the rights that the key
-// has when the token is used. It expires with the key at the latest.
+// Nodes issue tokens for API keys. A token names its API key and has the permissions that the key has when the token is
+// used. It expires with the key at the latest.
 
-// maxIssuedBytes is the longest accepted token; real ones have a fifth of it.
+// maxIssuedBytes is the longest accepted token; real ones are a fifth as long.
 const maxIssuedBytes = 2048
 
 // issuerPrefix starts the issuer in tokens that nodes sign. Identity providers are URLs of

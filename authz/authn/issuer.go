@@ -127,7 +127,7 @@ func (i *Issuer) currentKey(ctx context.Context, nowMs uint64) (*signingKey, err
 		return nil, ctx.Err()
 	}
 	defer func() { i.lock <- struct{}{} }()
-	// After the time was set back, the old key must end, and with it the tokens that last too long.
+	// After the time was set back, replace the key. The old key must expire, along with its tokens that would now last too long.
 	if i.current == nil || nowMs >= i.current.until || nowMs+calendar.MaxStepMs < i.current.record.CreatedMs {
 		key, err := i.newSigningKey(nowMs)
 		if err != nil {

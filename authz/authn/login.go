@@ -20,7 +20,7 @@ func IsLoginToken(text string) bool {
 	return ok && LooksMinted(KeyPrefix+secret)
 }
 
-// LoginPrincipal returns the principal that the person's provider token gave.
+// LoginPrincipal returns the principal that was stored from the provider's token when the person logged in.
 func LoginPrincipal(p *state.LoginPerson) authz.Principal {
 	return authz.Principal{
 		ID: p.GetId(), Name: p.GetName(), VerifiedName: p.GetVerifiedName(), Tenant: p.GetTenant(), Groups: p.GetGroups(),

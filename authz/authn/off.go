@@ -9,8 +9,7 @@ import (
 // AnonymousID is the id of every principal if authentication is off.
 const AnonymousID = "anonymous"
 
-// Off accepts every request as one administrator. It is for clusters that only trusted programs
-// can reach.
+// Off accepts every request as one administrator. It is for clusters that only trusted clients can reach.
 type Off struct{}
 
 // Authenticate returns the administrator.

@@ -2,8 +2,8 @@ package authn
 
 import "github.com/floeberg/floeberg/authz"
 
-// KeyError is returned when a known API key is refused, such as a revoked one. Only the audit log may name
-// the key: the client gets the same answer as for an unknown one.
+// KeyError is returned when a known API key is refused, such as a revoked one. Only the audit log may name the key: the
+// client gets the same response as for an unknown one.
 type KeyError struct {
 	// Owner is the key's principal. It is not authenticated.
 	Owner authz.Principal

@@ -31,7 +31,7 @@ func (e *TokenError) Unwrap() []error { return []error{ErrUnauthenticated, e.Err
 type Authenticator interface {
 	// Authenticate returns the principal of the credentials.
 	Authenticate(ctx context.Context, c Credentials) (authz.Principal, error)
-	// Recheck returns ErrChanged if the principal's evidence has changed.
+	// Recheck returns ErrChanged if a record in the principal's read set has changed.
 	Recheck(ctx context.Context, p authz.Principal) error
 }
 

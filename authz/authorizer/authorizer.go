@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// Options configures a Judge.
+// Options configures an Authorizer.
 type Options struct {
 	// Local returns this node's state, which may be behind. Required.
 	Local func(context.Context) (*state.View, error)
@@ -43,7 +43,7 @@ type Authorizer struct {
 	decisions decisions
 }
 
-// New returns a judge that uses the replicated state.
+// New returns an authorizer that uses the replicated state.
 func New(opts Options) (*Authorizer, error) {
 	if opts.Local == nil || opts.MonotonicView == nil || opts.Current == nil || opts.NowMs == nil {
 		return nil, errors.New("judge: Local, Proven, Current and NowMs are required")
@@ -64,13 +64,12 @@ func New(opts Options) (*Authorizer, error) {
 	return &Authorizer{opts: opts, sets: setCache{logger: opts.Logger}, decisions: decisions}, nil
 }
 
-// Authorize decides about a request. It returns authn.ErrUnavailable if the state can't be
-// read, or authn.ErrChanged if the principal's evidence has changed.
+// Authorize decides about a request. It returns authn.ErrUnavailable if the state can't be read, or authn.ErrChanged if
+// a record in the principal's read set has changed.
 //
-// A permission from the local state is accepted at once: its evidence lets later steps detect
-// that it was withdrawn. A denial may be wrong if another node granted the right a moment ago.
-// If firm is set, a denial is repeated on the current state, because clients act on it for
-// good.
+// If the local state allows the request, that decision is returned at once: its read set lets later steps detect a
+// revocation. A denial may be wrong if another node has just granted the permission. If firm is set, a denied request
+// is decided again on the current state, because clients take irreversible steps after a denial.
 func (j *Authorizer) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error) {
 	v, err := j.opts.Local(ctx)
 	if err != nil {
@@ -97,8 +96,8 @@ func (j *Authorizer) Authorize(ctx context.Context, r authz.Request, firm bool) 
 	return j.decideAndClose(v, r)
 }
 
-// Recheck returns authn.ErrChanged if evidence has changed in the newest state that this node
-// has shown; see authn.Keys.
+// Recheck returns authn.ErrChanged if a record in the read set has changed. It uses the newest state that reads on this
+// node have returned; see authn.Keys.
 func (j *Authorizer) Recheck(ctx context.Context, readSet []authz.KeyRevision) error {
 	if len(readSet) == 0 {
 		return nil
@@ -125,7 +124,7 @@ func (j *Authorizer) LiftedPolicySets(v *state.View, from, to authz.Resource, vi
 		return nil, err
 	}
 	if f.broken {
-		return nil, authn.ErrChanged // They could be read when the rename was allowed.
+		return nil, authn.ErrChanged // The policies were still readable when the rename was allowed.
 	}
 	for _, name := range []*authz.Resource{&from, &to} {
 		if _, err := name.ReadMissingLabels(v); err != nil {
@@ -148,7 +147,7 @@ func (j *Authorizer) LabelUse(v *state.View, warehouse string) (authz.LabelUse, 
 		return authz.LabelUse{}, err
 	}
 	if f.broken {
-		return authz.LabelUse{}, authn.ErrChanged // They could be read when the change was allowed.
+		return authz.LabelUse{}, authn.ErrChanged // The policies were still readable when the change was allowed.
 	}
 	return f.sets.LabelUse(), nil
 }
@@ -172,7 +171,7 @@ type policySets struct {
 	broken bool
 }
 
-// policySets returns the policy sets that apply in a warehouse; "" is none.
+// policySets returns the policy sets that apply in a warehouse, or only the cluster's set if warehouse is "".
 func (j *Authorizer) policySets(v *state.View, warehouse string) (*policySets, error) {
 	out := &policySets{versions: make(map[string]uint64, 2)}
 	take := func(scope string) (*cedar.Set, error) {
@@ -229,7 +228,7 @@ func (j *Authorizer) decideAndClose(v *state.View, r authz.Request) (authz.Decis
 		return out, nil
 	}
 	if f.sets.UseLabels() {
-		// Also if no policy that can match uses them: callers cache decisions by the evidence.
+		// Read the labels even if no matching policy uses them, because callers cache decisions by their read set.
 		labels, err := r.Resource.ReadMissingLabels(v)
 		if err != nil {
 			return authz.Decision{}, unavailable(err)

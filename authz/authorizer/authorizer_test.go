@@ -18,10 +18,10 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// changes numbers the changes of all states, as a node does with its own.
+// changes counts the changes of all fake states, like a node's PermissionsVersion.
 var changes atomic.Uint64
 
-// fakeState is a state as one node has it.
+// fakeState is the state of one node.
 type fakeState struct {
 	rows               map[string]state.Value
 	permissionsVersion uint64
@@ -122,7 +122,7 @@ func TestAuthorizerUsesCurrentPolicies(t *testing.T) {
 	if r := ask("g", "prod"); !r.Allowed || !slices.Equal(r.Policies, []string{"cluster/g"}) || r.ReadSet[0].Revision != 7 || r.Versions[""] != 7 {
 		t.Errorf("%+v", r)
 	}
-	// The warehouse that has no name is the default one.
+	// An empty name selects the default warehouse.
 	n.policies(t, "prod", nobody, 9)
 	for _, warehouse := range []string{"prod", ""} {
 		if r := ask("g", warehouse); r.Allowed || !slices.Equal(r.Policies, []string{"warehouse/prod/no"}) || r.Versions["prod"] != 9 {
@@ -167,7 +167,7 @@ func TestPoliciesThatCantBeRead(t *testing.T) {
 	}
 }
 
-// A denial for good is not made on a state that may be behind.
+// A firm denial is never based on a state that may be stale.
 func TestADenialIsOfTheCurrentState(t *testing.T) {
 	t.Parallel()
 	local, current := &fakeState{}, &fakeState{}
@@ -180,7 +180,7 @@ func TestADenialIsOfTheCurrentState(t *testing.T) {
 	if r, err := j.Authorize(t.Context(), load("g", "prod"), false); err != nil || r.Allowed {
 		t.Errorf("by the past, as asked for: %+v %v", r, err)
 	}
-	// Still by the old one, which did not go away with it.
+	// The local state still has the older policies, but the denial is based on the current ones.
 	if r, err := j.Authorize(t.Context(), load("h", "prod"), true); err != nil || r.Allowed || r.ReadSet[0].Revision != 5 {
 		t.Errorf("%+v %v", r, err)
 	}
@@ -202,8 +202,7 @@ func TestADenialIsOfTheCurrentState(t *testing.T) {
 	}
 }
 
-// An allowance rests on the policies that it was made by, and on that there were
-// none.
+// The read set of an allowed request covers the policy sets that decided, and those that did not exist.
 func TestRecheck(t *testing.T) {
 	t.Parallel()
 	n := &fakeState{}
@@ -243,7 +242,7 @@ func TestRecheck(t *testing.T) {
 	}
 }
 
-// What a denial says is there is what the rights let see.
+// A denial reveals the existence of a resource only if the principal may see that resource.
 func TestWhatADenialSaysIsMissing(t *testing.T) {
 	t.Parallel()
 	const text = `
@@ -295,7 +294,7 @@ func TestWhatADenialSaysIsMissing(t *testing.T) {
 	}
 }
 
-// The first admin can mend policies, whatever they say, and do nothing else by that.
+// The first admin can always fix the policies, even if they forbid it. This gives no other permission.
 func TestBreakGlass(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{nobody, "permit ("} {

@@ -13,7 +13,7 @@ import (
 // it.
 type setCache struct {
 	logger *slog.Logger
-	scopes sync.Map // *slot by scope
+	scopes sync.Map // maps a scope to its *cachedSet
 }
 
 // cachedSet is the newest set of a scope.
@@ -64,7 +64,7 @@ func (s *setCache) get(v *state.View, scope string, version, revision uint64) (*
 var builtIn = sync.OnceValue(func() *cedar.Set {
 	set, err := cedar.Compile(cedar.DefaultText, "")
 	if err != nil {
-		panic("invalid built-in policies: " + err.Error()) // they are part of the program, and tested
+		panic("invalid built-in policies: " + err.Error()) // they are part of the binary, and tested
 	}
 	return set
 })

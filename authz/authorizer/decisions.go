@@ -13,12 +13,13 @@ import (
 const (
 	// maxDecisions limits the cached decisions. Each takes about a kB.
 	maxDecisions = 8192
-	// maxDeniedBytes limits the key of a cached denial, so that a principal without rights can't fill the memory with long names.
+	// maxDeniedBytes limits the key of a cached denial, so that a principal without permissions can't fill the memory
+	// with long names.
 	maxDeniedBytes = 1024
 )
 
-// decisions caches decisions that depend on nothing but the principal, the action, the resource and
-// the records that state.AffectsPermissions names. Their change ends the use of all of them.
+// decisions caches decisions that depend on nothing but the principal, the action, the resource and the records that
+// state.AffectsPermissions names. A change of any such record invalidates all entries.
 type decisions struct {
 	entries bounded.Cache[string, authz.Decision]
 }

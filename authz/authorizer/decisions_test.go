@@ -16,10 +16,10 @@ import (
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
-// A judge that caches decisions decides like one that can't, whatever changes in between.
+// An authorizer that caches decisions returns the same results as one without a cache, after any sequence of changes.
 func TestCachedDecisions(t *testing.T) {
 	t.Parallel()
-	// Requests differ in one thing from each other, and policies decide by it.
+	// The requests differ from each other in single attributes, which the policies test.
 	principals := []authz.Principal{
 		{ID: "u"}, {ID: "v"}, {ID: "u", Groups: []string{"g"}}, {ID: "u", Groups: []string{"h"}}, {ID: "u", Tenant: "g"},
 		{ID: "u", Name: "g"}, {ID: "u", Type: authz.TypeService}, {ID: "u", BreakGlass: true},

@@ -31,14 +31,14 @@ func (j *Authorizer) Filter(ctx context.Context, r authz.Request, kind authz.Kin
 	return f, found.readSet, nil
 }
 
-// filter takes grants and labels from the state that is listed, so they need no evidence.
+// filter takes grants and labels from the state that is listed, so they need not be in the read set.
 type filter struct {
 	*cedar.Filter
 	authorizer *Authorizer
 	sets       cedar.Sets
 	request    authz.Request
 	kind       authz.Kind
-	// permissionsVersion is the [state.View.Rights] of the state that the grants are from.
+	// permissionsVersion is the [state.View.PermissionsVersion] of the state that the grants are from.
 	permissionsVersion uint64
 }
 

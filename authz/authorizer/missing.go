@@ -5,9 +5,9 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// notFoundResource returns the resource to report as "not found" when a request is denied, or nil
-// for a 403. It is the warehouse if the principal may not know that, else the hidden resource.
-// A hidden resource gets the same answer as it would if it did not exist.
+// notFoundResource returns the resource to report as "not found" when a request is denied, or nil for a 403. It is the
+// warehouse if the principal may not see the warehouse, and otherwise the hidden resource. A hidden resource gets the
+// same response as it would if it did not exist.
 func notFoundResource(r authz.Request, allowed func(authz.Request) bool) *authz.Resource {
 	may := func(a authz.Action, on authz.Resource) bool {
 		asked := r

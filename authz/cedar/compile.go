@@ -24,8 +24,8 @@ import (
 //go:embed default.cedar
 var DefaultText string
 
-// Limits of a text. The library's parser and validator are recursive and compare expressions
-// with each other. Without limits, a text could crash the program or keep a processor busy.
+// Limits of a text. The library's parser and validator are recursive and compare expressions with each other. Without
+// limits, a text could crash the process or keep a CPU busy.
 const (
 	// MaxTextBytes is the longest text of a set: about ten thousand policies.
 	MaxTextBytes = 4 << 20
@@ -135,8 +135,8 @@ func (s *Set) texts(text string) iter.Seq2[*policy, string] {
 	}
 }
 
-// Load compiles policies that Compile accepted before, perhaps in another version of the
-// program. Names that this version does not know match nothing.
+// Load compiles policies that Compile accepted before, perhaps in another floeberg version. Names that this version
+// does not know match nothing.
 func Load(text, scope string) (*Set, error) {
 	text = normalize(text)
 	if err := checkText(text); err != nil {

@@ -16,8 +16,7 @@ func compile(t testing.TB, text, scope string) *Set {
 	return s
 }
 
-// What is wrong with a policy is told when it is put: which, where, and how to
-// mend it.
+// The error for an invalid policy names the policy, the position and the fix.
 func TestWhatIsMisspeltIsRefused(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, text, scope, want string }{
@@ -132,8 +131,7 @@ func TestManyErrorsAreToldInBrief(t *testing.T) {
 	}
 }
 
-// A set that another program took is loaded, though this one does not know all of
-// its words: what it knows still holds.
+// A set that another version accepted is loaded even if it has unknown names. The known parts still apply.
 func TestLoadTakesWordsThatItDoesNotKnow(t *testing.T) {
 	t.Parallel()
 	s, err := Load(`

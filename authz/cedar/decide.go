@@ -26,7 +26,7 @@ type Ref struct {
 	Forbid bool
 	// Grant is true for a grant. Policy then describes it, and Line is 0.
 	Grant bool
-	// Rule is the same for a mask or a filter.
+	// Rule is true for a mask or a filter. Policy then describes it, and Line is 0.
 	Rule bool
 }
 
@@ -105,8 +105,8 @@ func (s Sets) Decide(r authz.Request) Result {
 	return s.forbidLikeModel(s.decideWithGrants(q, q.candidates(q.request.Resource), r.Resource), &r)
 }
 
-// forbidLikeModel applies the forbids of a model to dbt's temporary names, which have the same rows. Those that forbid only changes
-// don't count, because dbt must be able to drop these names.
+// forbidLikeModel applies the forbid policies of a dbt model to its temporary names, which have the same rows. Policies
+// that forbid only changes are ignored, because dbt must be able to drop these names.
 func (s Sets) forbidLikeModel(d Result, r *authz.Request) Result {
 	model, isTemporary := r.Resource.Model()
 	if !isTemporary {
@@ -138,7 +138,7 @@ func (s Sets) forbidLike(d Result, r *authz.Request, model authz.Resource) Resul
 	return d
 }
 
-// prepareRequest prepares a question about a resource.
+// prepareRequest converts a request about a resource to the library's form.
 func (s Sets) prepareRequest(r *authz.Request, resource authz.Resource) (*preparedRequest, error) {
 	n, ok := vocab().numbers[r.Action]
 	if !ok || !hasNames(resource) {
@@ -207,8 +207,8 @@ func contextRecord(r *authz.Request) types.Record {
 		"referenced_by":  types.NewSet(referring...),
 	}
 	if addr := r.Context.Source.Unmap().WithZone(""); addr.IsValid() {
-		// If the address is unknown, the attribute is missing. A policy that uses it fails, and
-		// a failing policy gives no right.
+		// If the address is unknown, the attribute is missing. A policy that uses it fails, and a failing policy gives
+		// no permission.
 		m["source_ip"] = types.IPAddr(netip.PrefixFrom(addr, addr.BitLen()))
 	}
 	return types.NewRecord(m)

@@ -28,7 +28,7 @@ func policySet(scope string) authz.Resource {
 
 var theCluster = authz.Resource{Kind: authz.KindCluster}
 
-// about is a request of a user, who may be in groups.
+// about returns a request by a user in the given groups.
 func about(user string, action authz.Action, r authz.Resource, groups ...string) authz.Request {
 	return authz.Request{
 		Principal: authz.Principal{ID: user, Name: user, Groups: groups, AuthMethod: authz.AuthKey}, Action: action, Resource: r,
@@ -36,7 +36,7 @@ func about(user string, action authz.Action, r authz.Resource, groups ...string)
 	}
 }
 
-// The policies of a cluster that has none of its own say what the groups say.
+// The default policies give each built-in group the permissions that its name implies.
 func TestDefaultPoliciesAreTheGroupsThatExistFromTheStart(t *testing.T) {
 	t.Parallel()
 	may := map[string][]authz.Class{
@@ -90,7 +90,7 @@ func TestDecide(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		r    authz.Request
-		want string // the policies that decided, "+" first where they allow
+		want string // the policies that decided, preceded by "+" if they allow
 	}{
 		{"in the namespace", about("u", "LoadTable", table("prod", "sales", "t"), "x", "sales"), "+sales"},
 		{"deep below it", about("u", "LoadTable", table("prod", "sales/a/b/c/d", "t"), "sales"), "+sales"},
@@ -136,8 +136,7 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-// A policy that forbids and can't be evaluated forbids, though the library leaves
-// it out; one that permits gives nothing.
+// A forbid policy that fails to evaluate denies the request, although the library skips it. A failing permit allows nothing.
 func TestAPolicyThatFailsGivesNoRight(t *testing.T) {
 	t.Parallel()
 	const failing = ` when { context.source_ip.isInRange(ip("10.0.0.0/8")) };`
@@ -168,7 +167,7 @@ func TestAPolicyThatFailsGivesNoRight(t *testing.T) {
 	}
 }
 
-// A condition that fails comes before one that does not hold, for a filter too.
+// A filter also evaluates conditions in order: an error counts only if no earlier condition is false.
 func TestAFilterLooksAtConditionsInTheirOrder(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
@@ -194,8 +193,7 @@ func TestAFilterLooksAtConditionsInTheirOrder(t *testing.T) {
 	}
 }
 
-// The policies of a warehouse give rights in it, whatever they say, and take none
-// of what is not theirs.
+// A warehouse's policies can neither grant nor remove permissions outside that warehouse.
 func TestAWarehousesPoliciesReachNoFurther(t *testing.T) {
 	t.Parallel()
 	all := compile(t, `@id("all") permit(principal, action, resource);`, "prod")
@@ -207,7 +205,7 @@ func TestAWarehousesPoliciesReachNoFurther(t *testing.T) {
 		name              string
 		action            authz.Action
 		r                 authz.Resource
-		permitted, locked bool // with all for nobody's group; with none for an admin
+		permitted, locked bool // whether "all" admits a user without groups, and whether "none" locks out an admin
 	}{
 		{"a table", "DropTable", table("prod", "a", "t"), true, true},
 		{"a table's reports", "ListReports", table("prod", "a", "t"), true, true},

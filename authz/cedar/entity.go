@@ -90,9 +90,8 @@ func (e *entities) buildUser() types.Entity {
 	return types.Entity{UID: e.user, Parents: types.NewEntityUIDSet(parents...), Attributes: types.NewRecord(attrs)}
 }
 
-// buildResource makes a warehouse or something in one. The requested resource lists everything that
-// contains it as parents, so that the library answers "is it in X" at once. Other entities list
-// only their direct parent.
+// buildResource makes a warehouse or something in one. The requested resource lists everything that contains it as
+// parents, so that the library evaluates "is it in X" at once. Other entities list only their direct parent.
 func (e *entities) buildResource(uid types.EntityUID) (types.Entity, bool) {
 	names := strings.Split(string(uid.ID), "/")
 	if len(names) < minNames(uid.Type) {

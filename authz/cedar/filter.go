@@ -24,11 +24,11 @@ type Filter struct {
 	allowed bool
 	// restricts is true if a policy with a row filter or a mask can apply to all entries.
 	restricts bool
-	// granted are the names that grants on or below them permit, sorted.
+	// granted are the sorted names of the entries that are allowed by a grant on or below them.
 	granted []string
 	// byName are the policies whose conditions depend on the entry's name.
 	byName []policyNames
-	// heads are, for each set, the names of entries that the heads of policies name.
+	// heads has, for each set, the entry names that appear in the heads of its policies.
 	heads [2][]string
 	asked policyList // reused by Allows for the policies that the library evaluates
 	// Labels returns the labels of an entry. It is required if Sets.UseLabels.

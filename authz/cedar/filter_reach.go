@@ -23,7 +23,7 @@ func (f *Filter) TopNamespaces(actions ...authz.Action) (names []string, all boo
 			if !slices.Contains(q.lines[i], at.principal) || !anyPermits(policies, actions) {
 				continue
 			}
-			head, _ := headEntity(policies[0].syntaxTree().Resource) // The policies of a cell share it.
+			head, _ := headEntity(policies[0].syntaxTree().Resource) // All policies in one cell of the index have the same resource in their head.
 			switch levels := strings.Split(string(head.ID), "/"); {
 			case minNames(head.Type) > 0 && levels[0] != f.entries.parent: // another warehouse
 			case minNames(head.Type) < 2 || len(levels) < 2:

@@ -14,25 +14,25 @@ import (
 
 // Grants finds the grants of a principal. It is the counterpart of the index of policies.
 type Grants interface {
-	// Over returns those on a resource and on all that contains it.
+	// Over returns the grants on a resource and on all that contains it.
 	Over(*authz.Principal, authz.Resource) iter.Seq[authz.Grant]
-	// OnEntries returns those on the tables and views directly in a place.
+	// OnEntries returns the grants on the tables and views directly in a place.
 	OnEntries(*authz.Principal, authz.Resource) iter.Seq[authz.Grant]
-	// InChildren returns at least one for each namespace directly in a place that has one on or in it.
+	// InChildren returns at least one grant for each child namespace of a place that has a grant on or inside it.
 	InChildren(*authz.Principal, authz.Resource) iter.Seq[authz.Grant]
 }
 
 //go:embed grants.cedar
 var grantsText string
 
-// way is the id of the policy that a grant is above its name.
+// way is the id of the policy that lets a grant's holder navigate the warehouse and the namespaces above the granted name.
 const way = "way"
 
 // grantPolicies returns the policies of grantsText by id.
 var grantPolicies = sync.OnceValue(func() map[string]*policy {
 	set, err := Load(grantsText, "")
 	if err != nil {
-		panic("invalid policies of grants: " + err.Error()) // they are part of the program, and tested
+		panic("invalid policies of grants: " + err.Error()) // they are part of the binary, and tested
 	}
 	out := map[string]*policy{}
 	for _, p := range set.policies {
@@ -41,13 +41,13 @@ var grantPolicies = sync.OnceValue(func() map[string]*policy {
 	return out
 })
 
-// includes reports whether the policy of a level, or the way, has the question's action.
+// includes reports whether the grant policy with this id, a level or way, includes the request's action.
 func (q *preparedRequest) includes(id string) bool {
 	p := grantPolicies()[id]
 	return p != nil && p.actions.has(q.action)
 }
 
-// grantPolicy returns the policy that a grant is: that of its level, or the way.
+// grantPolicy returns the policy that represents a grant. The id is the grant's level, or way.
 func grantPolicy(g authz.Grant, id string) *policy {
 	holder := g.Holder
 	if g.KeyName != "" {
@@ -62,7 +62,7 @@ func grantPolicy(g authz.Grant, id string) *policy {
 	return &p
 }
 
-// granted returns the policies of the grants that give the question's action on a resource. Of the ways it returns one.
+// granted returns the policies of the grants that allow the request's action on a resource. It returns at most one way policy.
 func (s Sets) granted(q *preparedRequest, r authz.Resource) iter.Seq[*policy] {
 	return func(yield func(*policy) bool) {
 		if s.Grants == nil || !warehouseDecides(vocab().actions[q.action], r) {

@@ -21,7 +21,7 @@ func (s *Set) Holders() (holders []string) {
 	return holders
 }
 
-// PlacesBelow returns the resources below another one that permits name. It may repeat one.
+// PlacesBelow returns the resources below top that appear in permit policies. It may repeat one.
 func (s *Set) PlacesBelow(top authz.Resource) (places []authz.Resource) {
 	for _, p := range s.policies {
 		for _, uid := range entitiesIn(p.syntaxTree()) {
@@ -45,7 +45,7 @@ func (s Sets) PossiblePermits(action authz.Action, on authz.Resource) (refs []Re
 	return refs
 }
 
-// possible returns those of the wanted policies that may apply to a question.
+// possible returns those of the wanted policies that may apply to the request.
 func (q *preparedRequest) possible(g guess, wanted func(*policy) bool) iter.Seq[*policy] {
 	return func(yield func(*policy) bool) {
 		for _, set := range q.sets {

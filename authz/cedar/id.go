@@ -51,8 +51,8 @@ func appendEscaped(dst []byte, name string) []byte {
 	return dst
 }
 
-// escaped reports whether a character must be escaped. The list is fixed and does not follow
-// the Unicode tables, because an id must not change with the program's version.
+// escaped reports whether a character must be escaped. The list is fixed and does not follow the Unicode tables,
+// because an id must not change with the binary's version.
 func escaped(r rune, size int) bool {
 	switch {
 	case r == utf8.RuneError && size <= 1: // invalid UTF-8

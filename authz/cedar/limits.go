@@ -65,7 +65,7 @@ func (s Sets) limitsWhere(on authz.Resource, wanted func(*policy) bool) (found [
 	return found
 }
 
-// forAnyone returns a guess that knows only the action and the resource of a question.
+// forAnyone returns a guess that knows only the action and the resource of the request.
 func (q *preparedRequest) forAnyone() guess {
 	return guess{unknown: []types.String{"principal", "context"}, env: eval.Env{
 		Entities: &q.entities, Principal: eval.Variable("principal"), Action: q.request.Action, Resource: q.request.Resource, Context: eval.Variable("context"),

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// Probe is a principal for which warnings ask what policies can permit. The context of its requests is unknown.
+// Probe is a principal whose possible permissions are tested to find warnings. The context of its requests is unknown.
 type Probe struct {
 	authz.Principal
 	// Partial is true if only its id, groups and tenant are known, and none of its attributes.

@@ -56,8 +56,7 @@ func restrictionOf(tree *ast.Policy, ref Ref) *restriction.Restriction {
 	}
 	r, err := restriction.Parse(filter, masks)
 	if err != nil {
-		// Another version of the program accepted it. The table can't be read until this
-		// version can.
+		// Another floeberg version accepted this restriction. The table can't be read through a version that can't parse it.
 		r.Unreadable = err.Error()
 	}
 	r.Policy = ref.String()

@@ -53,7 +53,7 @@ func TestAnnotationsThatRestrictAreChecked(t *testing.T) {
 	}
 }
 
-// restricting are the policies that restrict a look at a table, in their order.
+// restricting returns the names of the policies that restrict a table load, in order.
 func restricting(d Result) []string {
 	var out []string
 	for _, r := range d.Restrictions {
@@ -113,7 +113,7 @@ func TestNoPermitTakesARestrictionAway(t *testing.T) {
 	}
 }
 
-// What a newer program understands and this one does not is not skipped.
+// A restriction that only a newer version can parse is kept, and marked as unreadable.
 func TestAnUnreadableRestrictionIsKept(t *testing.T) {
 	t.Parallel()
 	s, err := Load(`@column_mask("{\"ssn\":\"of-a-newer-program\"}") permit (principal, action, resource);`, "")
@@ -126,7 +126,7 @@ func TestAnUnreadableRestrictionIsKept(t *testing.T) {
 	}
 }
 
-// Whatever is permitted beside it, a restriction stays.
+// Adding a permit never lifts a restriction.
 func TestMorePoliciesRestrictNoLess(t *testing.T) {
 	t.Parallel()
 	annotated := func(t *rapid.T) string {

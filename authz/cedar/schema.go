@@ -57,7 +57,7 @@ func (s *actionSet) addAll(others actionSet) {
 var vocab = sync.OnceValue(func() *vocabulary {
 	v, err := readSchema(SchemaText)
 	if err != nil {
-		panic(fmt.Sprintf("invalid policy schema: %v", err)) // the schema is part of the program, and tested
+		panic(fmt.Sprintf("invalid policy schema: %v", err)) // the schema is part of the binary, and tested
 	}
 	return v
 })

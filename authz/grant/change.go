@@ -95,7 +95,7 @@ func (g *Grants) Revoke(ctx context.Context, ch ledger.Change, q Change) (*Resul
 		if err != nil {
 			return err
 		}
-		if place.Exists && place.Kind != q.On.Kind { // the caller's right was checked for another kind
+		if place.Exists && place.Kind != q.On.Kind { // the caller's permission was checked for another kind
 			return noSuchPlace(q.On)
 		}
 		missing, kept := true, []string(nil)
@@ -193,7 +193,7 @@ func (g *Grants) change(ctx context.Context, ch ledger.Change, q Change, edit fu
 	if err != nil {
 		return nil, err
 	}
-	if res.IdempotencyRecord != nil { // a repeat
+	if res.IdempotencyRecord != nil { // a retry of a completed request
 		kind, id, _ := strings.Cut(q.Holder, ":")
 		*out = Result{Holder: Holder{Kind: kind, ID: id}}
 	}
@@ -201,7 +201,7 @@ func (g *Grants) change(ctx context.Context, ch ledger.Change, q Change, edit fu
 	return out, nil
 }
 
-// readRecord returns a record that the plan then depends on.
+// readRecord reads a holder's grants on a name, and makes the plan require that they stay unchanged.
 func readRecord(p *ledger.Plan, h Holder, on authz.Resource) (*record, error) {
 	name := on.GrantName(h.Stored())
 	grants, revision, err := p.View.Grants(name)

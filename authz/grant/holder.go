@@ -93,7 +93,7 @@ func (g *Grants) FindHolder(v *state.View, by authz.Principal, text string) (Hol
 	return Holder{}, noSuchKey(name)
 }
 
-// noSuchKey suggests no other key, because an owner may have no right to list them.
+// noSuchKey suggests no other key, because an owner may have no permission to list them.
 func noSuchKey(name string) error {
 	return ledger.Refuse(ledger.KindNoSuchKey, "API key does not exist or has ended: %s; floeberg whoami with that key shows its name", ledger.Brief(name))
 }

@@ -75,7 +75,7 @@ func (g *Grants) Named(v *state.View, h Holder) Holder {
 	return h
 }
 
-// Display is Named by this node's state. Without a state the holder shows its id.
+// Display is like Named, but uses this node's state. If that is unavailable, it returns the holder unchanged.
 func (g *Grants) Display(h Holder) Holder {
 	if _, _, ok := h.atProvider(); !ok {
 		return h
@@ -101,7 +101,8 @@ func (g *Grants) findAliases(v *state.View, by authz.Principal, text string) ([]
 	}
 	var ids []string
 	if authz.IsPersonName(name, g.NameClaim) {
-		// Trino's users have their name as the subject, and releases before 0.5 stored each name so, in the case that was typed.
+		// Trino's users have their name as the subject. Releases before 0.5 stored every name as a subject, without
+		// folding its case.
 		subject := authz.SubjectPrefix + issuer + "#"
 		ids = []string{authz.NameID(issuer, name), subject + name, subject + text[len(text)-len(name):]}
 	}

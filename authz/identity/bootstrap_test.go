@@ -42,8 +42,7 @@ func TestKeysWithoutANameGetOne(t *testing.T) {
 	checkError(t, "after it", err, authn.ErrRevokedKey)
 }
 
-// Who holds the first key may always mend policies, also with the key in its place;
-// nobody else may.
+// The first key, and its successor after a rotation, can always fix the policies. No other key has this privilege.
 func TestTheFirstKeyBreaksTheGlass(t *testing.T) {
 	t.Parallel()
 	v := newHarness(t)

@@ -72,7 +72,8 @@ func (k *Keys) Create(ctx context.Context, ch ledger.Change, by authz.Principal,
 	return made, nil
 }
 
-// nameWarnings returns a warning if another principal's key has the name of a new key. Grants seem to name both, but belong to one.
+// nameWarnings returns a warning if another principal's key has the name of a new key. A grant to that name looks as if
+// it applied to both keys, but belongs to only one.
 func nameWarnings(v *state.View, by authz.Principal, rec *state.APIKey, nowMs uint64) ([]string, error) {
 	all, err := VisibleKeys(v, by)
 	others := matching(all, nowMs, func(k *state.APIKey) bool { return k.Name == rec.Name && k.PrincipalID() != rec.PrincipalID() })
@@ -92,7 +93,7 @@ func nameWarnings(v *state.View, by authz.Principal, rec *state.APIKey, nowMs ui
 	return []string{text}, err
 }
 
-// add adds a new key to a plan, and the answer that repeats of the request get.
+// add adds a new key to a plan, with the idempotency record for retries of the request.
 func add(p *ledger.Plan, secret string, rec *state.APIKey) (*stored, error) {
 	if err := checkCount(p.View); err != nil {
 		return nil, err

@@ -27,7 +27,7 @@ type ClientCredentials struct {
 
 // Verifier verifies credentials.
 type Verifier interface {
-	// Verify returns the principal and how long the proof is valid.
+	// Verify returns the principal of the credentials, and when they expire.
 	Verify(ctx context.Context, c authn.Credentials) (authn.Session, error)
 }
 

@@ -34,7 +34,7 @@ func (l *shiftedClock) SteadyMs() uint64 { return l.Log.SteadyMs() + uint64(l.by
 
 func (l *shiftedClock) NowMs() uint64 { return l.Calendar().Time(l.SteadyMs()) }
 
-// harness is the keys of a site, whose clock a test can put forward.
+// harness manages the keys of a test cluster whose clock a test can advance.
 type harness struct {
 	*identity.Keys
 	t     *testing.T
@@ -55,7 +55,7 @@ func newHarness(t *testing.T) *harness {
 	return v
 }
 
-// ledger is that of one more node.
+// ledger returns a new ledger on the same log, as another node would have.
 func (v *harness) ledger() *ledger.Ledger { return ledger.New(v.clock, ledger.Options{}) }
 
 func (v *harness) authenticator(used func(string, uint64)) *authn.Keys {
@@ -89,7 +89,7 @@ func (v *harness) create(q identity.NewKey) *identity.Minted {
 	return made
 }
 
-// authenticate is who a secret proves; the error is why it proves nobody.
+// authenticate returns the principal of a secret, or the reason why it is refused.
 func (v *harness) authenticate(secret string) (authz.Principal, error) {
 	return v.authn.Authenticate(v.t.Context(), authn.Credentials{Key: secret})
 }
@@ -114,7 +114,7 @@ func (v *harness) findKey(id string) identity.Key {
 	return identity.Key{}
 }
 
-// checkRefusal wants a refusal of a kind that says something.
+// checkRefusal fails the test unless err has the given kind and contains the given text.
 func checkRefusal(t *testing.T, err error, kind ledger.Kind, says string) {
 	t.Helper()
 	if ledger.KindOf(err) != kind || !strings.Contains(err.Error(), says) {
@@ -129,7 +129,7 @@ func checkError(t *testing.T, what string, err, want error) {
 	}
 }
 
-// stored is every byte of the state under keys of keyspaces that hold answers and keys.
+// stored returns all bytes in the keyspaces that hold idempotency records and API keys.
 func (v *harness) stored() string {
 	v.t.Helper()
 	view, err := v.site.Log.State()

@@ -52,7 +52,7 @@ func TestLifeOfAKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // again is no error
+	for range 2 { // the second call must succeed too
 		gone, err := v.Revoke(t.Context(), change(), admin, next.ID, false)
 		if err != nil || gone.Status != identity.Revoked || gone.Revoked.IsZero() {
 			t.Fatalf("%+v, %v", gone, err)
@@ -70,7 +70,7 @@ func TestLifeOfAKey(t *testing.T) {
 	}
 }
 
-// What a change rests on is the record: once the key is revoked it can't land.
+// The key's record is in the read set of a change, so the change can't commit once the key is revoked.
 func TestNoChangeLandsOnARevokedKey(t *testing.T) {
 	t.Parallel()
 	v := newHarness(t)
@@ -97,7 +97,7 @@ func TestExpiry(t *testing.T) {
 	if made.Expires.Sub(made.Created) != time.Hour {
 		t.Errorf("%+v", made)
 	}
-	// A rotated key lives as long as the first was made for, or as is said.
+	// After a rotation, the new key has the lifetime of the old one, unless the request sets another.
 	v.clock.by = 30 * time.Minute
 	next, err := v.Rotate(t.Context(), change(), admin, made.ID, identity.Rotation{Overlap: 2 * time.Hour})
 	if err != nil || next.Expires.Sub(next.Created) != time.Hour {
@@ -111,7 +111,7 @@ func TestExpiry(t *testing.T) {
 	if err != nil || third.Expires.Sub(third.Created) != week || third.Principal != made.ID {
 		t.Fatalf("%+v, %v", third, err)
 	}
-	// Without an overlap it ends with the answer.
+	// Without an overlap, the old key is invalid as soon as Rotate returns.
 	_, err = v.authenticate(next.Secret)
 	checkError(t, "no overlap", err, authn.ErrRevokedKey)
 	_, err = v.Rotate(t.Context(), change(), admin, made.ID, identity.Rotation{})
@@ -162,7 +162,7 @@ func TestExpiryIsAnnouncedAndRotationFollows(t *testing.T) {
 func TestAdminsAreNotLockedOut(t *testing.T) {
 	t.Parallel()
 	v := newHarness(t)
-	const first = "id-admin" // of the site
+	const first = "id-admin" // the admin key of the test cluster
 	refusedRevoke := func(id, says string) {
 		t.Helper()
 		_, err := v.Revoke(t.Context(), change(), admin, id, false)
@@ -187,7 +187,7 @@ func TestAdminsAreNotLockedOut(t *testing.T) {
 	}
 }
 
-// Two that take away each other's last but one: the log decides, and one is left.
+// If the last two admin keys are revoked concurrently, the log orders the changes, and one key stays valid.
 func TestTwoCantTakeAwayTheLastTwo(t *testing.T) {
 	t.Parallel()
 	v := newHarness(t)
@@ -218,7 +218,7 @@ func TestTwoCantTakeAwayTheLastTwo(t *testing.T) {
 	}
 }
 
-// A repeat names the key, and no secret is kept for it.
+// A retry is refused with the id of the key, because the secret is not stored.
 func TestRepeats(t *testing.T) {
 	t.Parallel()
 	v := newHarness(t)
@@ -257,7 +257,7 @@ func TestRepeats(t *testing.T) {
 	}
 }
 
-// Nobody gives, gets or takes away more than it has.
+// A principal can't create, take over or revoke a key that has more permissions than it has itself.
 func TestNobodyGivesMoreThanItHas(t *testing.T) {
 	t.Parallel()
 	v := newHarness(t)
@@ -279,7 +279,7 @@ func TestNobodyGivesMoreThanItHas(t *testing.T) {
 		t.Error(err)
 	}
 
-	// Who belongs to a tenant knows of no other, and gives nothing of another.
+	// A member of a tenant can neither see nor create keys outside that tenant.
 	for _, tenant := range []string{"", "other"} {
 		_, err := v.Create(t.Context(), change(), ofAcme, identity.NewKey{Name: "x", Groups: []string{"reader"}, Tenant: tenant})
 		checkRefusal(t, err, ledger.KindKeyForbidden, "acme")

@@ -44,8 +44,8 @@ func checkName(name string) error {
 	return nil
 }
 
-// checkWord checks a group or a tenant. Policies give rights to these, so two of them must
-// never look alike: only ASCII is allowed.
+// checkWord checks a group or a tenant. Policies give permissions to these, so two of them must never look alike: only
+// ASCII is allowed.
 func checkWord(field, text string) error {
 	if text == "" || len(text) > maxText {
 		return invalid("%s must have 1 to %d characters, not %d", field, maxText, len(text))

@@ -25,8 +25,8 @@ func checkPermissions(by authz.Principal, groups []string, tenant string) error 
 	return nil
 }
 
-// checkTakeover refuses to change a key that may have more rights than the caller. Its groups show that, unless
-// the key has rights of its own.
+// checkTakeover refuses to change a key that may have more permissions than the caller. Comparing the groups is enough,
+// unless the key has permissions of its own.
 func checkTakeover(p *ledger.Plan, by authz.Principal, rec *state.APIKey) error {
 	if err := checkPermissions(by, rec.Groups, rec.Tenant); err != nil {
 		return err

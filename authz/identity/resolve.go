@@ -32,7 +32,7 @@ func FindKey(v *state.View, by authz.Principal, nameOrID string, nowMs uint64) (
 	if err != nil {
 		return nil, err
 	}
-	// The key whose id the principal has is deleted some time after a rotation.
+	// A principal has the id of its first key, and that key is deleted some time after a rotation.
 	keys := matching(all, nowMs, func(rec *state.APIKey) bool { return rec.Principal == nameOrID && nameOrID != "" })
 	if len(keys) == 0 {
 		if keys, err = named(all, nameOrID, nowMs); err != nil {
@@ -57,7 +57,7 @@ func FindPrincipal(v *state.View, by authz.Principal, nameOrID string, nowMs uin
 	return PrincipalOf(rec), nil
 }
 
-// PrincipalOf returns the principal of a key, for questions about its rights.
+// PrincipalOf returns the principal of a key, for checks of its permissions.
 func PrincipalOf(rec *state.APIKey) authz.Principal {
 	return authz.Principal{ID: rec.PrincipalID(), Name: rec.Name, Tenant: rec.Tenant, Groups: rec.Groups, AuthMethod: authz.AuthKey, Type: authz.TypeService}
 }
@@ -106,7 +106,7 @@ func findEach(v *state.View, by authz.Principal, records []*state.APIKey) (keys 
 	return keys, nil
 }
 
-// idempotencyRecordFor returns the answer that leads a repeat to the same key.
+// idempotencyRecordFor returns the idempotency record that lets a retry find the same key.
 func idempotencyRecordFor(key *stored) *state.IdempotencyRecord {
 	return &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_KeyId{KeyId: key.Id}}
 }

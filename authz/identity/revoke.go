@@ -43,7 +43,7 @@ func (k *Keys) Revoke(ctx context.Context, ch ledger.Change, by authz.Principal,
 	if err != nil {
 		return nil, err
 	}
-	if res.IdempotencyRecord != nil { // a repeat
+	if res.IdempotencyRecord != nil { // a retry of a completed request
 		return k.Get(ctx, ledger.Read{}, by, cmp.Or(res.IdempotencyRecord.GetKeyId(), nameOrID))
 	}
 	return &after, nil
@@ -62,14 +62,14 @@ func keyToRevoke(p *ledger.Plan, by authz.Principal, nameOrID string, nowMs uint
 		}
 		return nil, ambiguous(records)
 	}
-	if key.Creator != nil && key.Creator.Principal == by.ID { // It has seen the secret, and may have lost it.
+	if key.Creator != nil && key.Creator.Principal == by.ID { // The key's creator has seen the secret, and may have lost it.
 		return key, checkPermissions(by, key.Groups, key.Tenant)
 	}
 	return key, checkTakeover(p, by, key.APIKey)
 }
 
-// keepAdmin refuses to take keys from the admins, or to replace them with another one, if the last admin key
-// would end earlier. The plan applies only if no key changes before.
+// keepAdmin refuses to remove or replace admin keys if the last admin key would then expire earlier. It makes the plan
+// require that no key changes in the meantime.
 func keepAdmin(p *ledger.Plan, nowMs uint64, replacement *state.APIKey, keys ...*stored) error {
 	ending := slices.MaxFunc(keys, func(a, b *stored) int { return cmp.Compare(end(a.APIKey), end(b.APIKey)) }).APIKey
 	if !slices.Contains(ending.Groups, authz.GroupAdmin) {
@@ -93,7 +93,7 @@ func keepAdmin(p *ledger.Plan, nowMs uint64, replacement *state.APIKey, keys ...
 		authz.GroupAdmin, ending.Id, state.Time(rest).Format("2006-01-02T15:04:05Z"))
 }
 
-// end returns when a key ends; a key without an end has the latest possible one.
+// end returns when a key expires, or math.MaxUint64 if it never does.
 func end(rec *state.APIKey) uint64 {
 	if end := rec.EndedMs(); end != 0 {
 		return end

@@ -21,8 +21,8 @@ type Rotation struct {
 	Force bool
 }
 
-// Rotate creates a new key for a key's principal, with the same rights, and ends the old
-// one after the overlap. The old one may have expired. Repeats are refused as by Create.
+// Rotate creates a new key for a key's principal, with the same permissions, and ends the old one after the overlap.
+// The old one may have expired. Repeats are refused as by Create.
 func (k *Keys) Rotate(ctx context.Context, ch ledger.Change, by authz.Principal, nameOrID string, q Rotation) (*Minted, error) {
 	if q.Overlap < 0 || q.Overlap > maxOverlap {
 		return nil, invalid("the overlap must be 0 to %d days", int(maxOverlap/(24*time.Hour)))

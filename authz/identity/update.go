@@ -16,21 +16,21 @@ type Update struct {
 	// Groups replaces the groups, unless it is nil. It excludes Add and Remove.
 	Groups      []string
 	Add, Remove []string
-	// Force accepts groups whose names look like a typing error, and that the last admin key ends earlier than before.
+	// Force accepts groups whose names look like a typing error. It also lets the last admin key expire earlier than before.
 	Force bool
 }
 
 // Updated is a key after an update.
 type Updated struct {
 	Key
-	// Before is nil in the answer to a repeat.
+	// Before is the key before the update. It is nil in the response to a retry.
 	Before *Key
 	// Warnings are for the caller.
 	Warnings []string
 }
 
-// Update changes the groups of all valid keys of a key's principal: there are several in the overlap of a rotation.
-// A token has the groups of its key, so after the response no node gives the rights of the old groups.
+// Update changes the groups of all valid keys of a key's principal: there are several in the overlap of a rotation. A
+// token has the groups of its key, so after the response no node gives the permissions of the old groups.
 func (k *Keys) Update(ctx context.Context, ch ledger.Change, by authz.Principal, nameOrID string, q Update) (*Updated, error) {
 	if err := q.check(); err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func (k *Keys) Update(ctx context.Context, ch ledger.Change, by authz.Principal,
 	if err != nil {
 		return nil, err
 	}
-	if res.IdempotencyRecord != nil { // a repeat
+	if res.IdempotencyRecord != nil { // a retry of a completed request
 		key, err := k.Get(ctx, ledger.Read{}, by, res.IdempotencyRecord.GetKeyId())
 		if err != nil {
 			return nil, err

@@ -79,7 +79,7 @@ func personOf(p authz.Principal) *state.LoginPerson {
 	return &state.LoginPerson{Id: p.ID, Name: p.Name, VerifiedName: p.VerifiedName, Tenant: p.Tenant, Groups: p.Groups}
 }
 
-// Create issues a token to the caller. That of a sign-in to the console can get further tokens for CodeLifetime.
+// Create issues a token to the caller. A token from a console sign-in can be used to get further tokens during CodeLifetime.
 func (l *Logins) Create(ctx context.Context, ch ledger.Change, by authz.Principal) (token *Token, err error) {
 	if err := l.requirePerson(by); err != nil {
 		return nil, err
@@ -161,7 +161,7 @@ func EndTokens(l *ledger.Ledger, p *ledger.Plan, ids ...string) (int, error) {
 	for _, e := range tokens {
 		p.Write(command.DeleteKey(e.Key))
 	}
-	// The cutoff also covers tokens that this view lacks. It has the clocks' time, as the provider's tokens do.
+	// The cutoff also covers tokens that this view lacks. It uses wall-clock time, as the provider's tokens do.
 	now := l.NowIn(p.View)
 	for _, id := range ids {
 		if err := p.PutExpiring(state.LoginCutoffKey(id), &state.LoginCutoff{TimeMs: l.ClocksMs(now)}, now+uint64(cutoffLifetime.Milliseconds())); err != nil {

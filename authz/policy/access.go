@@ -20,13 +20,14 @@ import (
 // maxAccesses is the default and the largest size of a page.
 const maxAccesses = 1000
 
-// AccessQuery asks for the holders with rights on a resource. The answer depends only on the records that the caller may see.
+// AccessQuery asks for the holders with permissions on a resource. The result depends only on the records that the
+// caller may see.
 type AccessQuery struct {
 	// Request has the caller, the resource, and the context for all decisions.
 	authz.Request
 	// Name selects the holders that contain it, in any case.
 	Name string
-	// SeesGrantsOf reports whether the grants of a holder count that are limited to a tenant, or to none.
+	// SeesGrantsOf reports whether the caller may see a holder's grants for a tenant. The tenant is "" for unlimited grants.
 	SeesGrantsOf func(holder, tenant string) bool
 	// SeesKeys adds API keys with their groups. SeesPolicies lets policies decide too.
 	SeesKeys, SeesPolicies bool
@@ -45,10 +46,10 @@ type AccessList struct {
 	Index   uint64
 }
 
-// candidate is a holder that may have rights.
+// candidate is a holder that may have permissions.
 type candidate struct {
 	grant.Holder
-	// stored is the holder as grants name it. Position orders the list.
+	// stored is the holder's name in grant records, and position is its sort key in the list.
 	stored, position string
 	// key is nil unless the caller sees a valid key of the holder.
 	key *state.APIKey
@@ -60,7 +61,7 @@ type candidate struct {
 	onlyInPolicies bool
 }
 
-// Access returns a page of the holders that have rights on a resource, or a grant that a policy beats.
+// Access returns a page of the holders that have permissions on a resource, or a grant that a policy overrides.
 func (p *Policies) Access(ctx context.Context, read ledger.Read, q AccessQuery, page ledger.Page) (*AccessList, error) {
 	after, err := base64.RawURLEncoding.DecodeString(page.Token)
 	if err != nil {

@@ -13,10 +13,10 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Access has the rights of a holder on a resource, and their origins.
+// Access has the permissions of a holder on a resource, and their origins.
 type Access struct {
 	Holder grant.Holder
-	// Level is the highest one of which an action is allowed. It is "" if none is.
+	// Level is the highest level with at least one allowed action, or "" if no action is allowed.
 	Level authz.Level
 	// Denied are the tested actions of that level and those below it that are not allowed.
 	Denied []authz.Action
@@ -28,21 +28,21 @@ type Access struct {
 	Ended bool
 	// Grants are the holder's own.
 	Grants []grant.Grant
-	// Groups are the groups of a key that have rights or grants here.
+	// Groups are the groups of a key that have permissions or grants here.
 	Groups []string
 	// Policies are those that permit, and those that forbid a part of the level or of a grant.
 	Policies []cedar.Ref
 }
 
-// test is a request that stands for a part of a level.
+// test is a sample request that checks one action of a level.
 type test struct {
 	level  authz.Level
 	action authz.Action
 	on     authz.Resource
 }
 
-// testsOn returns the tests of a resource, from the lowest level. For a warehouse or a namespace it tests a new table in it.
-// The right to load a namespace is no level, because each grant below gives it.
+// testsOn returns the tests of a resource, from the lowest level. For a warehouse or a namespace it tests a new table
+// in it. The permission to load a namespace is not tested, because every grant below the namespace gives it.
 func testsOn(r authz.Resource) []test {
 	const anyName = "*"
 	load, write := authz.ActionLoadTable, []authz.Action{authz.ActionCommitTable, authz.ActionRenameTable, authz.ActionDropTable}
@@ -66,7 +66,7 @@ func testsOn(r authz.Resource) []test {
 	return append(tests, test{authz.LevelOwn, authz.ActionManageLabels, entry}, test{authz.LevelOwn, authz.ActionManageGrants, r})
 }
 
-// accessScan decides about the rights of many holders on one resource.
+// accessScan decides about the permissions of many holders on one resource.
 type accessScan struct {
 	AccessQuery
 	sets   cedar.Sets
@@ -75,7 +75,7 @@ type accessScan struct {
 	rules  []authz.Rule
 	// people is true if the members of a group may sign in at an identity provider.
 	people bool
-	// listedGroups caches whether a group has rights or grants.
+	// listedGroups caches whether a group has permissions or grants.
 	listedGroups map[string]bool
 }
 
@@ -103,7 +103,7 @@ func (p *Policies) newAccessScan(v *state.View, q AccessQuery) (s *accessScan, e
 	return s, err
 }
 
-// accessOf returns the rights of a holder, and reports whether it belongs in the list.
+// accessOf returns the permissions of a holder, and reports whether it belongs in the list.
 func (s *accessScan) accessOf(c *candidate) (Access, bool) {
 	// A caller with a tenant does not see all keys.
 	if c.ended || c.Kind == grant.KindKey && c.key == nil && s.SeesKeys && s.Principal.Tenant == "" {
@@ -148,7 +148,7 @@ func (s *accessScan) principalOf(c *candidate) authz.Principal {
 	return p
 }
 
-// decide makes all tests for a principal, and reports whether it has a right or a grant.
+// decide runs all tests for a principal, and reports whether it has a permission or a grant.
 func (s *accessScan) decide(p authz.Principal) (a Access, listed bool) {
 	decisions := make([]cedar.Result, len(s.tests))
 	for i, t := range s.tests {
@@ -190,7 +190,7 @@ func possibleExemption(rule authz.Rule, p *authz.Principal) string {
 	return " (unless in " + strings.Join(groups, " or ") + ")"
 }
 
-// grantsOver has the grants on and above the resource of a survey, by holder. They also cover all of its tests.
+// grantsOver has the grants on and above the resource of an accessScan, by holder. They also cover all of its tests.
 type grantsOver map[string][]grant.Grant
 
 // Over implements cedar.Grants.
@@ -208,12 +208,12 @@ func (all grantsOver) Over(p *authz.Principal, _ authz.Resource) iter.Seq[authz.
 	}
 }
 
-// OnEntries implements cedar.Grants. The way to a grant is no level.
+// OnEntries implements cedar.Grants. It returns nothing, because a grant below the resource gives no level on it.
 func (grantsOver) OnEntries(*authz.Principal, authz.Resource) iter.Seq[authz.Grant] {
 	return slices.Values([]authz.Grant{})
 }
 
-// InChildren implements cedar.Grants. The way to a grant is no level.
+// InChildren implements cedar.Grants. It returns nothing, because a grant below the resource gives no level on it.
 func (grantsOver) InChildren(*authz.Principal, authz.Resource) iter.Seq[authz.Grant] {
 	return slices.Values([]authz.Grant{})
 }

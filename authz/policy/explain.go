@@ -20,7 +20,8 @@ type Explanation struct {
 	ClusterVersion, WarehouseVersion *uint64
 	// HandedOut reports whether this node sends restrictions to clients.
 	HandedOut bool
-	// Closed are the masks and filters over a table or view to load that deny definer views, also those for other principals.
+	// Closed are the masks and filters that keep definer views from reading the table or view, including those for
+	// other principals.
 	Closed restriction.Set
 	Index  uint64
 }

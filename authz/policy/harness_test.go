@@ -34,7 +34,7 @@ var (
 	breaking = policy.By{Principal: authz.Principal{ID: "key-root", Name: "bootstrap", BreakGlass: true, AuthMethod: authz.AuthKey}}
 )
 
-// harness is the policies of a site with the warehouses "default" and "other".
+// harness manages the policies of a test cluster with the warehouses "default" and "other".
 type harness struct {
 	*policy.Policies
 	t    *testing.T
@@ -97,7 +97,7 @@ func (o *harness) history(scope string) []*policy.Version {
 	return list.Versions
 }
 
-// numbers are the versions of a list.
+// numbers returns the version numbers of a list.
 func numbers(list []*policy.Version) []uint64 {
 	out := []uint64{}
 	for _, v := range list {
@@ -106,7 +106,7 @@ func numbers(list []*policy.Version) []uint64 {
 	return out
 }
 
-// checkRefusal wants a refusal of a kind that says something.
+// checkRefusal fails the test unless err has the given kind and contains the given text.
 func checkRefusal(t *testing.T, err error, kind ledger.Kind, says string) {
 	t.Helper()
 	if ledger.KindOf(err) != kind || !strings.Contains(err.Error(), says) {

@@ -1,5 +1,5 @@
-// Package policy stores the policy sets that grant rights: one for the cluster and one for
-// each warehouse. It keeps their earlier versions, compares them, and explains decisions.
+// Package policy stores the policy sets that grant permissions: one for the cluster and one for each warehouse. It
+// keeps their earlier versions, compares them, and explains decisions.
 package policy
 
 import (

@@ -15,8 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Before anything is put there is a version 0: the ready-made policies, and none of
-// a warehouse.
+// Before the first Put, version 0 is in force: the built-in policies for the cluster, and an empty set for a warehouse.
 func TestBeforeTheFirst(t *testing.T) {
 	t.Parallel()
 	o := newHarness(t)
@@ -45,14 +44,14 @@ func TestPutAndRollBack(t *testing.T) {
 	}
 	checkEqual(t, "as it was answered", first, o.inForce(""))
 
-	// What was looked at must be what is replaced.
+	// Put fails if the expected version is not the current one.
 	_, err := o.Put(t.Context(), change(ann), ann, policy.Put{Text: adminsMay, Terms: policy.Terms{Expect: number(0)}})
 	checkRefusal(t, err, ledger.KindPoliciesChanged, "at version 1 and not 0 (put by key-ann (ann)")
 	second := o.putPolicy(policy.Put{Text: adminsMay, Terms: policy.Terms{Expect: number(1)}})
 	if second.Number != 2 {
 		t.Errorf("got %+v", second)
 	}
-	// The text that is in force already makes no version.
+	// Putting the current text again creates no new version.
 	if again := o.putPolicy(policy.Put{Text: adminsMay}); again.Number != 2 {
 		t.Errorf("got %+v", again)
 	}
@@ -76,7 +75,7 @@ func TestPutAndRollBack(t *testing.T) {
 			t.Errorf("listed %+v", v)
 		}
 	}
-	// A version stays what it was.
+	// An earlier version is unchanged.
 	old, err := o.Get(t.Context(), ledger.Read{}, "", number(1))
 	first.InForce = false
 	if err != nil {
@@ -171,7 +170,7 @@ func TestWhatIsInvalidIsNotPut(t *testing.T) {
 	}
 }
 
-// Nobody takes the right to mend it from himself by accident.
+// An author can't remove their own permission to change the policies by accident.
 func TestLockout(t *testing.T) {
 	t.Parallel()
 	o := newHarness(t)
@@ -182,7 +181,7 @@ func TestLockout(t *testing.T) {
 	if v := o.inForce(""); v.Number != 0 {
 		t.Errorf("%+v is in force", v)
 	}
-	// What depends on how one asks is judged by how this one asked.
+	// Conditions on the context are evaluated with the context of the author's request.
 	fromHome := `permit (principal in Floeberg::Group::"admin", action, resource) when { context.authentication == "key" };`
 	o.putPolicy(policy.Put{Text: fromHome})
 	_, err = o.Put(t.Context(), change(ann), ann, policy.Put{Text: strings.Replace(fromHome, `"key"`, `"none"`, 1)})
@@ -192,25 +191,25 @@ func TestLockout(t *testing.T) {
 	if forced.Number != 2 || !forced.Forced {
 		t.Errorf("got %+v", forced)
 	}
-	// Force where it is not needed is no insisting.
+	// A version is not marked as forced if Force was unnecessary.
 	if back := o.putPolicy(policy.Put{Text: adminsMay, Terms: policy.Terms{Force: true}}); back.Forced {
 		t.Errorf("got %+v", back)
 	}
 	_, err = o.Rollback(t.Context(), change(ann), ann, "", 2, policy.Terms{})
 	checkRefusal(t, err, ledger.KindPolicyLockout, "forbid")
 
-	// Who may always mend them locks nobody out for good.
+	// A break-glass principal can always fix the policies, so it needs no Force.
 	v, err := o.Put(t.Context(), change(breaking), breaking, policy.Put{Text: nobodyMay})
 	if err != nil || v.Forced {
 		t.Errorf("%+v, %v", v, err)
 	}
-	// The policies of a warehouse have no say in who may change them.
+	// A warehouse's policies don't control the permission to change them.
 	if v := o.putPolicy(policy.Put{Scope: "other", Text: nobodyMay}); v.Forced {
 		t.Errorf("got %+v", v)
 	}
 }
 
-// A repeat under the same key gets the same version, whatever was put meanwhile.
+// A retry with the same Idempotency-Key returns the same version, even after later changes.
 func TestRepeats(t *testing.T) {
 	t.Parallel()
 	o := newHarness(t)
@@ -228,7 +227,7 @@ func TestRepeats(t *testing.T) {
 	if again.Number != 1 || again.Text != readersToo || again.InForce {
 		t.Errorf("got %+v", again)
 	}
-	for range 2 { // nothing to change is remembered too
+	for range 2 { // a Put that changes nothing is recorded too
 		if v := put(other, adminsMay, policy.Terms{}); v.Number != 2 {
 			t.Errorf("got %+v", v)
 		}
@@ -236,7 +235,7 @@ func TestRepeats(t *testing.T) {
 	checkEqual(t, "history", []uint64{2, 1}, numbers(o.history("")))
 }
 
-// Of those that change the version that they all know, one does.
+// If concurrent Puts expect the same version, exactly one succeeds.
 func TestOneOfManyPuts(t *testing.T) {
 	t.Parallel()
 	o := newHarness(t)
@@ -269,7 +268,7 @@ func TestOneOfManyPuts(t *testing.T) {
 	}
 }
 
-// The history is bounded by versions and by bytes, and what is not kept is not there.
+// The history is limited in versions and in bytes. Older versions are deleted from the state.
 func TestHistoryIsBounded(t *testing.T) {
 	t.Parallel()
 	o := newHarness(t)
@@ -309,7 +308,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	}
 	_, err := o.Get(t.Context(), ledger.Read{}, "", number(all-1000))
 	checkRefusal(t, err, ledger.KindNoSuchPolicyVersion, "deleted; the oldest is 6")
-	// Pages: each version once, also while more are put.
+	// Paging returns each version once, even while new versions are added.
 	var seen []uint64
 	for page := (ledger.Page{Paged: true, Size: 300}); ; {
 		list, err := o.History(t.Context(), ledger.Read{}, "", page)

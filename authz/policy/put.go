@@ -71,7 +71,7 @@ func (p *Policies) Rollback(ctx context.Context, ch ledger.Change, by By, scope 
 		if err != nil {
 			return nil, nil, err
 		}
-		// The text was valid when it was put, but maybe not for the schema of this program.
+		// The text was valid when it was put, but maybe not for the schema of this binary.
 		set, err := p.compile(rec.GetText(), scope)
 		if err != nil {
 			return nil, nil, err
@@ -117,7 +117,7 @@ func (p *Policies) accept(text, scope string) (*cedar.Set, error) {
 	return set, nil
 }
 
-// change makes the version that next returns the current one.
+// change stores the version that next returns, and makes it current.
 func (p *Policies) change(
 	ctx context.Context, ch ledger.Change, by By, scope string, terms Terms,
 	next func(*state.View, *head) (*state.PolicyVersion, *cedar.Set, error),
@@ -197,9 +197,8 @@ func (h *head) expect(v *state.View, number *uint64) error {
 
 func capital(text string) string { return string(text[0]-'a'+'A') + text[1:] }
 
-// checkLockout refuses a set that forbids its author to change it again. If force is set, it
-// reports whether that was needed. Warehouses' sets are not checked, since they give no right to
-// change policies.
+// checkLockout refuses a set that forbids its author to change it again. If force is set, it reports whether that was
+// needed. Warehouses' sets are not checked, since they give no permission to change policies.
 func checkLockout(by By, scope string, set *cedar.Set, nowMs uint64, force bool) (forced bool, err error) {
 	if scope != "" || by.Principal.BreakGlass {
 		return false, nil

@@ -20,7 +20,7 @@ type ValidationResult struct {
 	Index    uint64
 }
 
-// maxProblems bounds Verdict.Problems.
+// maxProblems bounds ValidationResult.Problems.
 const maxProblems = 100
 
 // Problem is a problem of a text.

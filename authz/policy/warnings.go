@@ -24,7 +24,7 @@ const (
 // so they reveal nothing.
 type Viewer struct {
 	Principal authz.Principal
-	// May reports whether the principal has a right.
+	// May reports whether the principal has a permission.
 	May func(authz.Action, authz.Resource) bool
 }
 

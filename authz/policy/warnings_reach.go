@@ -36,7 +36,7 @@ type reach struct {
 	keyless map[entity]*cedar.Probe
 }
 
-// step is a right on the way to a resource.
+// step is one permission that a client needs to navigate to a resource.
 type step struct {
 	action authz.Action
 	on     authz.Resource
@@ -141,8 +141,8 @@ func (r *reach) warehousesOf(permit cedar.Permit) []string {
 	return r.visible
 }
 
-// probes returns the principals that stand for a holder: its keys, which may have rights from other groups, or else
-// a principal that is nothing but the holder.
+// probes returns the principals that stand for a holder: its keys, which may have permissions from other groups, or
+// else a principal that is nothing but the holder.
 func (r *reach) probes(holder entity) []*cedar.Probe {
 	if keys := r.keyIndex().members[holder]; len(keys) > 0 {
 		return keys
@@ -165,7 +165,7 @@ func (r *reach) probes(holder entity) []*cedar.Probe {
 	return []*cedar.Probe{r.keyless[holder]}
 }
 
-// wayTo returns the rights that a client needs to find a resource in listings, from the top.
+// wayTo returns the permissions that a client needs to find a resource in listings, from the top.
 func wayTo(target authz.Resource) (steps []step) {
 	place := warehouseNamed(target.Warehouse)
 	for _, name := range target.Namespace {

@@ -35,7 +35,7 @@ func teamsHarness(t *testing.T) *harness {
 	return o
 }
 
-// wantWarning wants one warning that contains a text, or none if that is "".
+// wantWarning expects exactly one warning that contains says, or no warning if says is "".
 func (o *harness) wantWarning(scope, text, says string) {
 	o.t.Helper()
 	result, err := o.Validate(o.t.Context(), ledger.Read{}, seesAll, scope, qualified(text))
@@ -59,7 +59,7 @@ func TestWarningOfHoldersWithoutAWay(t *testing.T) {
 	const ownNamespace = `permit (principal, action, resource in Warehouse::"default") when { principal has tenant && resource has top && resource.top == principal.tenant.name };`
 	for _, c := range [][2]string{
 		{readsSales, `key "anna" in Group::"analysts" can't connect to warehouse default`},
-		{readsSales + passesEU, "floeberg grant"}, // once for both
+		{readsSales + passesEU, "floeberg grant"}, // one warning covers both policies
 		{readsSales + connects, `permit LoadNamespace on Namespace::"default/eu"`},
 		{readsSales + connects + passesEU, ""},
 		{readsSales + passesEU + strings.Replace(connects, ";", ` when { context.source_ip.isLoopback() };`, 1), ""},
@@ -85,7 +85,7 @@ func TestOtherSetAndGrantsGiveTheWay(t *testing.T) {
 	o := teamsHarness(t)
 	o.putPolicy(policy.Put{Scope: "default", Text: qualified(connects + passesEU)})
 	o.wantWarning("", readsSales, "")
-	o.wantWarning("default", readsSales, "can't connect") // it replaces that set
+	o.wantWarning("default", readsSales, "can't connect") // the validated text replaces the warehouse's current set
 	o.putPolicy(policy.Put{Text: adminsMay + qualified(connects)})
 	o.wantWarning("default", readsSales+passesEU, "")
 

@@ -62,7 +62,7 @@ func (l *lookup) resource(r authz.Resource) finding {
 	switch {
 	case meant.Kind != "" && policySet == (meant.Kind == authz.KindPolicySet):
 		f.meant = []string{cedar.ResourceEntity(meant)}
-	// Labels can hide a table, so the right to load it would reveal whether it exists.
+	// Labels can hide a table, so the permission to load it would reveal whether it exists.
 	case r.Kind == authz.KindTable:
 		f.unchecked = !l.May(authz.ActionListTables, place)
 	case r.Kind == authz.KindView:

@@ -26,7 +26,7 @@ func forbid(entity string) string {
 	return "forbid (principal, action, resource in Floeberg::" + entity + ");\n"
 }
 
-// checkWarning wants a text to end the only warning about an entity, or no warning if it is "".
+// checkWarning expects exactly one warning about an entity, ending in want, or no warning if want is "".
 func checkWarning(t *testing.T, p *policy.Policies, by policy.Viewer, entity, want string) {
 	t.Helper()
 	result, err := p.Validate(t.Context(), ledger.Read{}, by, "", forbid(entity))
@@ -117,7 +117,7 @@ func TestWarnings(t *testing.T) {
 		checkWarning(t, open, seesAll, entity, want)
 	}
 
-	// An id that is refused gets a suggestion too, but only of what the viewer may see.
+	// An id that is refused gets a suggestion too, but only among the names that the viewer may see.
 	blind := policy.Viewer{May: func(authz.Action, authz.Resource) bool { return false }}
 	for _, c := range []struct {
 		by                  policy.Viewer

@@ -9,8 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// BenchmarkBind is what a restricted load costs beside an open one: the schemas of the
-// document are read, and three policies bound.
+// BenchmarkBind measures the extra cost of a restricted load: reading the document's schemas and binding three policies.
 func BenchmarkBind(b *testing.B) {
 	for _, columns := range []int{10, 200} {
 		b.Run(fmt.Sprintf("columns=%d", columns), func(b *testing.B) {

@@ -17,9 +17,9 @@ var ErrUnfit = errors.New("the restrictions do not fit the table")
 
 var errStaging = errors.New("restricted readers can't read the table or view in which dbt stages new rows; read the model instead")
 
-// Bound is the restrictions for one table, by field ids. Nil is none.
+// Bound holds the restrictions for one table, by field ids. A nil Bound restricts nothing.
 type Bound struct {
-	filter  []byte // nil is none
+	filter  []byte // nil without a row filter
 	columns []projection
 }
 
@@ -90,7 +90,7 @@ func (s Set) Bind(l *types.SchemaHistory) (*Bound, error) {
 	return out, nil
 }
 
-// columns returns the columns that a mask is for. One with a label may have been dropped.
+// columns returns the columns that a mask is for. A column that is selected by its label may have been dropped.
 func (m *Mask) columns(l *types.SchemaHistory, ifPresent bool) ([]types.Column, error) {
 	if m.Nested {
 		return m.columnsAnywhere(l)
@@ -108,7 +108,8 @@ func (m *Mask) columns(l *types.SchemaHistory, ifPresent bool) ([]types.Column, 
 	return []types.Column{*c}, nil
 }
 
-// columnsAnywhere returns the fields of a nested mask. Readers can't mask a part of a list or map, so they get all of it.
+// columnsAnywhere returns the fields of a nested mask. Readers can't mask a part of a list or map, so the whole list or
+// map is returned.
 func (m *Mask) columnsAnywhere(l *types.SchemaHistory) (out []types.Column, _ error) {
 	for _, field := range l.IDsAnywhere(m.Column) {
 		for _, id := range l.Maskable(field) {

@@ -7,8 +7,7 @@ import (
 	"github.com/floeberg/floeberg/authz/restriction"
 )
 
-// What is read as masks says the same when it is written again, and binds or does not
-// without a panic.
+// FuzzColumnMask checks that parsed masks survive a round trip through their text form, and that binding them never panics.
 func FuzzColumnMask(f *testing.F) {
 	for _, seed := range []string{`{"card":"show-last-4"}`, `{"user.ssn":"replace-with-null","user":"mask-to-fixed-value"}`, `{"a":1}`, `[]`, `{"tags.element":"mask-alphanum"}`} {
 		f.Add(seed)

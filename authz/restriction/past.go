@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// BindPast is Bind for an earlier version of a table. A name also stands for the fields that have got it since.
+// BindPast is Bind for an earlier version of a table. A column name also matches the fields that were renamed to it later.
 func (s Set) BindPast(then, today *types.SchemaHistory) (*Bound, error) {
 	if _, err := s.Bind(then); err != nil {
 		return nil, err

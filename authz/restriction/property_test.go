@@ -12,7 +12,7 @@ import (
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
-// told is what a reader is told.
+// told is the JSON form of the restrictions that a reader receives.
 type told struct {
 	Projections []struct {
 		ID     int                `json:"field-id"`
@@ -32,7 +32,7 @@ func readTold(t interface{ Fatal(...any) }, b *restriction.Bound) told {
 	return out
 }
 
-// maskedBy are the fields that a reader masks, in order.
+// maskedBy returns the sorted ids of the fields that a reader must mask.
 func maskedBy(t interface{ Fatal(...any) }, b *restriction.Bound) []int {
 	ids := map[int]bool{}
 	for _, p := range readTold(t, b).Projections {
@@ -41,7 +41,7 @@ func maskedBy(t interface{ Fatal(...any) }, b *restriction.Bound) []int {
 	return slices.Sorted(maps.Keys(ids))
 }
 
-// conditions are the conditions that a filter puts together by "and".
+// conditions splits a filter into the conditions that it joins with "and".
 func conditions(t *rapid.T, filter json.RawMessage) []string {
 	if len(filter) == 0 {
 		return nil
@@ -65,8 +65,8 @@ func drawnRestriction(t *rapid.T) *restriction.Restriction {
 	return restrict(t, rapid.SampledFrom([]string{"p", "q", "r"}).Draw(t, "policy"), filter, masks)
 }
 
-// One more restriction takes none of the others away: each field that was masked is
-// masked no less strictly, by itself or with what it is in, and no condition is gone.
+// Adding a restriction never weakens the others. Each masked field stays masked at least as strictly, directly or
+// through its parent, and every filter condition is kept.
 func TestRestrictionsOnlyAdd(t *testing.T) {
 	t.Parallel()
 	l := schemaHistory(t, fields)
@@ -112,7 +112,7 @@ func TestRestrictionsOnlyAdd(t *testing.T) {
 	})
 }
 
-// The strictest of several is the same in whatever order they come, and as strict as each.
+// The result of Strictest does not depend on the order of its arguments, and is at least as strict as each of them.
 func TestStrictest(t *testing.T) {
 	t.Parallel()
 	all := restriction.Actions()

@@ -31,8 +31,7 @@ type Restriction struct {
 	Filter *types.Predicate
 	// Masks are the masked columns, sorted by name.
 	Masks []Mask
-	// Unreadable is the reason if this program can't parse the restriction; nothing of the
-	// table may be read then.
+	// Unreadable is the reason if this binary can't parse the restriction; nothing of the table may be read then.
 	Unreadable string
 	// IfPresent limits the restriction to tables and views that have, or had, its columns in any letter case. A mask that does
 	// not fit a column's type then becomes the next stricter one.

@@ -15,7 +15,7 @@ import (
 
 func text(s string) *string { return &s }
 
-// restrict is a policy's restriction; "" is an annotation that it does not have.
+// restrict parses a policy's restriction. An empty filter or masks argument omits that annotation.
 func restrict(t interface{ Fatal(...any) }, policy, filter, masks string) *restriction.Restriction {
 	var f, m *string
 	if filter != "" {
@@ -82,7 +82,7 @@ func TestAnnotationsThatAreNone(t *testing.T) {
 	}
 }
 
-// Golden: what readers are told, to the byte.
+// TestBoundRestrictions checks the exact JSON that readers receive.
 func TestBoundRestrictions(t *testing.T) {
 	t.Parallel()
 	l := schemaHistory(t, fields)
@@ -153,7 +153,7 @@ func TestWhatDoesNotFitATable(t *testing.T) {
 	}
 }
 
-// What a column is called now says nothing about what a policy meant.
+// A mask still applies to a column after the column is renamed.
 func TestMasksFollowRenamedColumns(t *testing.T) {
 	t.Parallel()
 	column := func(id int, name string) string {
@@ -168,7 +168,7 @@ func TestMasksFollowRenamedColumns(t *testing.T) {
 		"renamed, another added":  {[]string{column(1, "ssn"), column(1, "x") + "," + column(2, "ssn")}, `[1 2]`},
 		"swapped":                 {[]string{column(1, "ssn") + "," + column(2, "x"), column(1, "x") + "," + column(2, "ssn")}, `[1 2]`},
 		"dropped and added again": {[]string{column(1, "ssn"), column(3, "y"), column(2, "ssn")}, `[1 2]`},
-		// Readers that travel back in time find it.
+		// Time travel queries can still read a dropped column.
 		"dropped": {[]string{column(1, "ssn"), column(3, "y")}, `[1]`},
 	} {
 		bound, err := mask.Bind(schemaHistory(t, tc.schemas...))

@@ -38,7 +38,7 @@ type Change struct {
 	Values       []string
 	// For and Except have holders as people write them.
 	For, Except []string
-	// AllowDefinerViews lets views that run as their creator read what the rule covers.
+	// AllowDefinerViews lets views that run as their creator read the data that the rule covers.
 	AllowDefinerViews bool
 	// AllowMissing accepts a name that no object has yet.
 	AllowMissing bool
@@ -203,7 +203,7 @@ func (s *Rules) Drop(ctx context.Context, ch ledger.Change, q Change) (*Result, 
 	if err != nil {
 		return nil, err
 	}
-	// The repeat of a request returns this.
+	// A retry of a completed request returns this result.
 	out := &Result{Rule: Rule{Record: &state.Rule{Column: q.Column, Mask: q.Mask}, ID: q.ID, Type: q.Type, On: grant.Place{Resource: q.On, Exists: true}}}
 	out.Index, err = s.edit(ctx, ch, q.On, func(v *state.View, rec *state.Rules) error {
 		wanted, err := s.resolve(v, &q)
@@ -280,7 +280,7 @@ func (s *Rules) edit(ctx context.Context, ch ledger.Change, on authz.Resource, c
 	return res.Index, nil
 }
 
-// MarkHeld marks the meanings of a path that have rules.
+// MarkHeld sets Held on each interpretation of a path that has rules.
 func (s *Rules) MarkHeld(ctx context.Context, read ledger.Read, readings []grant.Reading) error {
 	v, err := s.Grants.Ledger.View(ctx, read)
 	if err != nil {

@@ -25,13 +25,13 @@ const (
 
 // Coverage is the effect of a rule on the tables and views that the caller may load.
 type Coverage struct {
-	// Denied have the column, but the rule does not fit it. OwnerViews are the Uncovered views that run as their owner.
+	// Denied objects have the column, but the rule does not fit it. OwnerViews are the Uncovered views that run as their owner.
 	Covered, Uncovered, Denied, OwnerViews Sample
 	// NestedFields are covered by a mask. MissedFields are not, because the mask is from an older release.
 	NestedFields, MissedFields Sample
 	// StoppedViews and BypassingViews run as their creator and read a restricted object. Only a create looks for them.
 	StoppedViews, BypassingViews Sample
-	// Revealing are partitioned, sorted or filtered by a masked column.
+	// Revealing objects are partitioned, sorted or filtered by a masked column.
 	Revealing Sample
 	// Keys are the API keys that the rule restricts on an object that they may load.
 	Keys Sample
@@ -82,7 +82,7 @@ type coverageScan struct {
 	err   error
 }
 
-// object is a table or view. Its lineage is nil if it could not be read.
+// object is a table or view. Its schemaHistory is nil if it could not be read.
 type object struct {
 	schemaHistory *types.SchemaHistory
 	layout        layout
@@ -93,7 +93,7 @@ func (s *Rules) newCoverageScan(v *state.View, named int) *coverageScan {
 	return &coverageScan{Rules: s, view: v, named: named, objects: map[string]object{}}
 }
 
-// step reports whether the survey may go on.
+// step counts one unit of work, and reports whether the scan may continue.
 func (s *coverageScan) step(ctx context.Context) bool {
 	s.steps, s.err = s.steps+1, cmp.Or(s.err, ctx.Err())
 	return s.err == nil && s.steps <= maxSteps

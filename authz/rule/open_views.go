@@ -26,8 +26,8 @@ var kindBypassed = health.Register(health.Kind{
 	Runbook: "trino.md#views",
 })
 
-// OpenViews finds the definer views that pass by a mask or filter although nobody has chosen that: one from an older release, or
-// one in a policy.
+// OpenViews finds the definer views that bypass a mask or filter without an explicit choice to allow that. This happens
+// if the restriction comes from an older release or from a policy.
 type OpenViews struct {
 	Ledger *ledger.Ledger
 	// TableSchemaHistory returns the schemas of a table.
@@ -41,7 +41,7 @@ func (o *OpenViews) Problems(ctx context.Context) ([]health.Problem, error) {
 	return kindBypassed.Problems(s.lines()...), err
 }
 
-// bypassed describes a restriction, and how to close it.
+// bypassed names a restriction that views bypass, and the fix.
 type bypassed struct{ name, fix string }
 
 type openSearch struct {

@@ -1,4 +1,4 @@
-// Package rule creates, drops and lists column masks and row filters. Package judge applies them.
+// Package rule creates, drops and lists column masks and row filters. Package authorizer applies them.
 package rule
 
 import (
@@ -22,7 +22,7 @@ const (
 	Filter = "filter"
 )
 
-// maxNamed is the number of objects, keys or values that a report names. That of a create names maxAffected.
+// maxNamed is the number of objects, keys or values that a report names. The report for a new rule names up to maxAffected.
 const maxNamed, maxAffected = 10, 100
 
 // Rules manages the masks and filters of all warehouses for one caller.

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// creationWarnings returns the likely mistakes and side effects of a new rule. It refuses a holder that can't exist.
+// creationWarnings returns warnings about the likely errors and side effects of a new rule. It refuses a holder that can't exist.
 func (s *coverageScan) creationWarnings(ctx context.Context, r *Rule) ([]string, error) {
 	v := s.view
 	warnings, err := s.othersOnColumn(v, r)

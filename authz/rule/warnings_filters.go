@@ -89,7 +89,7 @@ func (s *coverageScan) knownReaders() (map[string]authz.Principal, error) {
 	return readers, nil
 }
 
-// leavesNoRows reports whether a filter reaches a principal, and none of its values passes the others that do.
+// leavesNoRows reports whether a filter reaches a principal, and none of its values passes the other filters that reach it.
 func leavesNoRows(filter authz.Rule, others []authz.Rule, p *authz.Principal) bool {
 	return filter.Reaches(p) && !slices.ContainsFunc(filter.Values, func(value string) bool {
 		return !slices.ContainsFunc(others, func(o authz.Rule) bool {

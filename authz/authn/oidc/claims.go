@@ -22,15 +22,15 @@ var errClaimType = errors.New("wrong type")
 
 // Mapping defines how the claims of a token become a principal.
 type Mapping struct {
-	// Tenant is the claim with the tenant; "" is none. If it is set, tokens without it are
-	// refused, because a principal without a tenant has wider access.
+	// Tenant is the claim with the tenant. It is optional. If it is set, tokens without it are refused, because a
+	// principal without a tenant has wider access.
 	Tenant string
 	// Name is the claim with the verified name. The default is the verified email address.
 	Name string
-	// Groups is the claim with the groups; "" is none.
+	// Groups is the claim with the groups. It is optional.
 	Groups string
-	// Type is the claim that distinguishes persons from programs; "" is none. Without it,
-	// Kubernetes service accounts are programs and all others are persons.
+	// Type is the claim that distinguishes users from services. If it is empty, Kubernetes service accounts are
+	// services, and all other subjects are users.
 	Type string
 	// Types maps values of the claim to types, besides the names of the types themselves.
 	// Tokens with another value are refused.
@@ -131,10 +131,10 @@ func (c claims) lacking(names ...string) []string {
 	})
 }
 
-// serviceAccounts starts the subjects of programs in Kubernetes.
+// serviceAccounts is the prefix of the subjects of Kubernetes service accounts.
 const serviceAccounts = "system:serviceaccount:"
 
-// principalType returns whether a token belongs to a person or a program.
+// principalType returns the type of a token's principal: user or service.
 func (m Mapping) principalType(subject string, all claims) (authz.PrincipalType, error) {
 	raw, ok := all.find(m.Type)
 	switch {

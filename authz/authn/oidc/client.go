@@ -46,7 +46,7 @@ type Client struct {
 	transport *transport
 }
 
-// NewClient returns a client that trusts the authorities; nil stands for the operating system's.
+// NewClient returns a client that trusts the CAs in caPool, or the operating system's CAs if caPool is nil.
 func NewClient(caPool *x509.CertPool) *Client {
 	t := &transport{}
 	c := &Client{transport: t, Client: &http.Client{
@@ -67,7 +67,7 @@ func NewClient(caPool *x509.CertPool) *Client {
 	return c
 }
 
-// Trust replaces the trusted authorities; nil stands for the operating system's.
+// Trust replaces the trusted CAs. If caPool is nil, the client trusts the operating system's CAs.
 func (c *Client) Trust(caPool *x509.CertPool) {
 	c.transport.current.Store(&http.Transport{
 		Proxy:                  http.ProxyFromEnvironment,

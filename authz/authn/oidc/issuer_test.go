@@ -28,16 +28,16 @@ import (
 
 const audience = "floeberg"
 
-// provider is an issuer that does what a test wants, over TLS.
+// provider is a fake issuer that serves TLS. Tests can change its behavior.
 type provider struct {
 	*httptest.Server
-	asked atomic.Int32 // for its keys
+	asked atomic.Int32 // number of requests for its keys
 
 	mu       sync.Mutex
 	keys     []jose.JSONWebKey
-	document map[string]any                                // in place of what it says of itself
-	keysBody []byte                                        // in place of its keys
-	instead  func(http.ResponseWriter, *http.Request) bool // answers before all else
+	document map[string]any                                // overrides its discovery document
+	keysBody []byte                                        // overrides its key set
+	instead  func(http.ResponseWriter, *http.Request) bool // runs first, and returns true if it has handled the request
 }
 
 func newProvider(t *testing.T) *provider {
@@ -81,7 +81,7 @@ func (p *provider) respond(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(body)
 }
 
-// signer is a key that the provider signs with, and what it says of it.
+// signer is a signing key of the provider, with its id and algorithm.
 type signer struct {
 	id        string
 	algorithm jose.SignatureAlgorithm
@@ -119,7 +119,7 @@ func (s signer) public(use string) jose.JSONWebKey {
 	return jose.JSONWebKey{Key: s.key.Public(), KeyID: s.id, Use: use, Algorithm: string(s.algorithm)}
 }
 
-// publish makes these the provider's keys.
+// publish replaces the provider's published keys.
 func (p *provider) publish(signers ...signer) {
 	p.set(func() {
 		p.keys = nil
@@ -129,7 +129,7 @@ func (p *provider) publish(signers ...signer) {
 	})
 }
 
-// sign signs claims; header is further fields of the token's head.
+// sign returns a signed token with the claims. The fields in header are added to the token's header.
 func sign(t testing.TB, algorithm jose.SignatureAlgorithm, key any, id string, claims any, header map[string]any) string {
 	t.Helper()
 	opts := &jose.SignerOptions{}
@@ -165,7 +165,7 @@ func (s signer) sign(t testing.TB, claims any) string {
 	return sign(t, s.algorithm, s.key, s.id, claims, nil)
 }
 
-// clock is a time that stands still until it is moved.
+// clock is a fake clock that only the test advances.
 type clock struct {
 	mu  sync.Mutex
 	now time.Time
@@ -185,7 +185,7 @@ func (c *clock) pass(d time.Duration) {
 	c.now = c.now.Add(d)
 }
 
-// claims are those of a good token, with changes; nil takes one away.
+// claims returns the claims of a valid token with some changes. A nil value removes a claim.
 func (p *provider) claims(c *clock, changes map[string]any) map[string]any {
 	out := map[string]any{
 		"iss": p.URL, "aud": audience, "sub": "nansen", "iat": c.time().Unix(), "exp": c.time().Add(time.Hour).Unix(),
@@ -198,7 +198,7 @@ func (p *provider) claims(c *clock, changes map[string]any) map[string]any {
 	return out
 }
 
-// tokens takes the provider's tokens.
+// tokens returns an authenticator that accepts the provider's tokens.
 func (p *provider) tokens(t *testing.T, c *clock, adjust ...func(*oidc.Options)) *oidc.Tokens {
 	t.Helper()
 	trusted := x509.NewCertPool()
@@ -222,7 +222,7 @@ func ask(tokens *oidc.Tokens, token string) (authz.Principal, error) {
 	return tokens.Authenticate(context.Background(), authn.Credentials{Key: token})
 }
 
-// word is why a token was refused, as metrics have it; "" is that it was not.
+// word returns the metric label for the reason why a token was refused, or "" if it was accepted.
 func word(t testing.TB, err error) string {
 	t.Helper()
 	if err == nil {

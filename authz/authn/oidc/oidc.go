@@ -49,7 +49,7 @@ type Options struct {
 	Audiences []string
 	// Mapping defines how claims become a principal.
 	Mapping Mapping
-	// Verified is called after a token was verified, but not for a cached proof. Optional.
+	// Verified is called after a token was verified, but not for a cached session. Optional.
 	Verified func(authz.Principal)
 	// Skew is the tolerated difference between the clocks of issuers and nodes. Default 30 s.
 	Skew time.Duration
@@ -68,7 +68,8 @@ type Options struct {
 	Alarm func()
 	// Now returns the time. Default time.Now.
 	Now func() time.Time
-	// CacheBytes limits the cache of proofs. A proof takes up to twice its token. Default 8 MiB, for some thousand tokens.
+	// CacheBytes limits the cache of sessions. A session takes up to twice the size of its token. Default 8 MiB, for
+	// some thousand tokens.
 	CacheBytes int64
 }
 
@@ -105,7 +106,7 @@ type Tokens struct {
 	opts    Options
 	issuers map[string]*issuer
 	fetches fetches
-	// sessions has the proofs of valid tokens by their hash and fetches.done.
+	// sessions caches the sessions of valid tokens, keyed by their hash and fetches.done.
 	sessions *newest.Cache[session]
 	warned   sync.Map // the logged problems of tokens
 }
@@ -165,9 +166,9 @@ func (t *Tokens) Authenticate(ctx context.Context, c authn.Credentials) (authz.P
 	if len(c.Key) > authn.MaxTokenBytes {
 		return authz.Principal{}, refusal(wordMalformed, "%d bytes", len(c.Key))
 	}
-	// The number comes first, because the keys may change while the token is verified.
+	// Read the fetch counter first, because the keys may change while the token is verified.
 	hash, fetched := string(authn.HashKey(c.Key)), t.fetches.done.Load()
-	// A proof from UserInfo is not cached: the token alone proves less.
+	// A session with claims from UserInfo is not cached, because the token alone does not establish those claims.
 	signIn, _ := authn.SignInOf(ctx)
 	alone := signIn.UserInfo == nil || signIn.IDToken != c.Key
 	if p, ok := t.sessions.Get(hash, fetched); ok && alone && t.opts.Now().Before(p.expires) && p.keys.cached() != nil {

@@ -40,7 +40,7 @@ func TestEveryAlgorithmThatIsTaken(t *testing.T) {
 			t.Error(diff)
 		}
 	}
-	// Without the name of a key each of a kind is tried.
+	// If a token has no key id, each key of the matching type is tried.
 	for _, s := range signers {
 		s.id = ""
 		if _, err := ask(tokens, s.sign(t, p.claims(c, nil))); err != nil {
@@ -114,7 +114,7 @@ func TestClaimsThatAreRefused(t *testing.T) {
 	}
 }
 
-// TestHostileTokens holds what a token can be that nobody of those who may has signed.
+// TestHostileTokens checks that tokens without a valid signature of a trusted issuer are refused.
 func TestHostileTokens(t *testing.T) {
 	t.Parallel()
 	p, c := newProvider(t), newClock()
@@ -258,7 +258,7 @@ func TestPeopleAndPrograms(t *testing.T) {
 	for name, tc := range map[string]struct {
 		mapping oidc.Mapping
 		claims  map[string]any
-		want    authz.PrincipalType // "" is refused
+		want    authz.PrincipalType // "" if the token must be refused
 	}{
 		"nobody asks":                 {oidc.Mapping{}, says("app"), authz.TypeUser},
 		"nobody says":                 {asked, nil, authz.TypeUser},
@@ -292,7 +292,7 @@ func TestPeopleAndPrograms(t *testing.T) {
 	}
 }
 
-// Whom the client trusts can be changed while it is in use, and holds for the next question.
+// The trusted CAs can be replaced while the client is in use. The change applies to the next request.
 func TestOtherCAs(t *testing.T) {
 	t.Parallel()
 	p, c := newProvider(t), newClock()
@@ -318,7 +318,7 @@ func TestOtherCAs(t *testing.T) {
 	}
 }
 
-// A service account of Kubernetes proves itself by a token that its cluster signs.
+// A Kubernetes service account authenticates with a token that its cluster has signed.
 func TestKubernetesServiceAccounts(t *testing.T) {
 	t.Parallel()
 	p, c := newProvider(t), newClock()
@@ -448,7 +448,7 @@ func TestCachedTokensExpire(t *testing.T) {
 	}
 }
 
-// A key that the provider took out is out, without anybody presenting another one.
+// A key that the provider has withdrawn becomes invalid, even if no token with an unknown key triggers a fetch.
 func TestKeysThatAreTakenOut(t *testing.T) {
 	t.Parallel()
 	p, c := newProvider(t), newClock()
@@ -469,8 +469,7 @@ func TestKeysThatAreTakenOut(t *testing.T) {
 	})
 }
 
-// While a provider is down, those whose keys are known get in, and for others it can't
-// be told. When it is back, so are they.
+// While a provider is down, tokens with cached keys are accepted, and others can't be verified. Those work once it is back.
 func TestAProviderThatIsDown(t *testing.T) {
 	t.Parallel()
 	p, c := newProvider(t), newClock()
@@ -572,7 +571,7 @@ func TestProvidersThatLead(t *testing.T) {
 	})
 }
 
-// A redirect on the same host, as providers make them for a slash, is followed.
+// A redirect on the same host is followed. Providers use such redirects to add or remove a slash.
 func TestRedirectsOnOneHost(t *testing.T) {
 	t.Parallel()
 	p, c := newProvider(t), newClock()
@@ -593,7 +592,7 @@ func TestRedirectsOnOneHost(t *testing.T) {
 	}
 }
 
-// A key of a kind that nobody here knows does not hide the others.
+// A key of an unsupported type does not prevent the use of the other keys.
 func TestKeysOfOtherKinds(t *testing.T) {
 	t.Parallel()
 	p, c := newProvider(t), newClock()
@@ -640,8 +639,7 @@ func TestOptionsThatAreMissing(t *testing.T) {
 	}
 }
 
-// FuzzToken: whatever is presented, it is a principal or refused, and no key is
-// fetched twice for it.
+// FuzzToken checks that no input is accepted or yields a principal.
 func FuzzToken(f *testing.F) {
 	key := ecdsaKey(f, "k")
 	for _, seed := range []string{"", "..", "eyJ.e30.", key.sign(f, map[string]any{"iss": "https://id.invalid", "sub": "a", "aud": "floeberg", "exp": 1})} {

@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/oidcserver"
 )
 
-// TestARealProvider has tokens of a provider that nobody here wrote: as they are, after
-// it has changed its key, and while it is down.
+// TestARealProvider verifies the tokens of a third-party provider: in normal operation, after a key rotation, and while
+// it is down.
 func TestARealProvider(t *testing.T) {
 	t.Parallel()
 	server := oidcserver.Start(t)

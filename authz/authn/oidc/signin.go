@@ -51,8 +51,7 @@ func (s *SignIn) Begin(ctx context.Context, redirect, state, verifier string) (s
 	return config.AuthCodeURL(state, oauth2.S256ChallengeOption(verifier)), nil
 }
 
-// Finish returns the sign-in for a code. Tokens verifies it. The error is authn.ErrUnavailable if
-// the issuer does not answer.
+// Finish returns the sign-in for a code. Tokens verifies it. The error is authn.ErrUnavailable if the issuer does not respond.
 func (s *SignIn) Finish(ctx context.Context, redirect, code, verifier string) (out authn.SignIn, err error) {
 	provider, config, err := s.discover(ctx, redirect)
 	if err != nil {
