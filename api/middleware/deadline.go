@@ -121,8 +121,8 @@ func (b *boundBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	if errors.Is(err, io.EOF) {
 		b.ended = true
-		if fix := b.setDeadline(time.Time{}); fix != nil {
-			return n, fix
+		if deadlineErr := b.setDeadline(time.Time{}); deadlineErr != nil {
+			return n, deadlineErr
 		}
 	}
 	return n, err

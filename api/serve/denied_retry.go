@@ -42,11 +42,11 @@ func (c *Call) protectCommittedFiles(ctx context.Context, refusal error) error {
 		}
 	}
 	for _, principal := range principals {
-		response, found, err := v.IdempotencyRecord(principal, c.idempotencyKey)
+		record, found, err := v.IdempotencyRecord(principal, c.idempotencyKey)
 		if err != nil {
 			return ledger.Unreadable(err)
 		}
-		if found && response.GetFailure() == nil {
+		if found && record.GetFailure() == nil {
 			return unknown
 		}
 	}

@@ -83,12 +83,12 @@ var enginePermissions = map[string]authz.Action{
 
 // check returns nil if the user may do an operation, and otherwise a denial or a failure.
 func (q *request) check(operation string, r *resource) error {
-	if right, ok := enginePermissions[operation]; ok {
+	if permission, ok := enginePermissions[operation]; ok {
 		own := strings.HasSuffix(operation, "QueryOwnedBy") && r != nil && r.User != nil && r.User.User == q.identity.User
-		if right == "" || own {
+		if permission == "" || own {
 			return nil
 		}
-		return q.need(right, onCluster)
+		return q.need(permission, onCluster)
 	}
 	n, decide := r.subject(), rules[operation]
 	switch served := q.mapping.Warehouses[n.Catalog] != ""; {

@@ -70,19 +70,19 @@ func New(opts Options) (*Authorizer, error) {
 // If the local state allows the request, that decision is returned at once: its read set lets later steps detect a
 // revocation. A denial may be wrong if another node has just granted the permission. If firm is set, a denied request
 // is decided again on the current state, because clients take irreversible steps after a denial.
-func (j *Authorizer) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error) {
-	v, err := j.opts.Local(ctx)
+func (a *Authorizer) Authorize(ctx context.Context, r authz.Request, firm bool) (authz.Decision, error) {
+	v, err := a.opts.Local(ctx)
 	if err != nil {
 		return authz.Decision{}, unavailable(err)
 	}
-	j.setDefaults(&r)
-	decision, err := j.decideAndClose(v, r)
+	a.setDefaults(&r)
+	decision, err := a.decideAndClose(v, r)
 	if err != nil || decision.Allowed || !firm {
 		return decision, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, j.opts.ConfirmTimeout)
+	ctx, cancel := context.WithTimeout(ctx, a.opts.ConfirmTimeout)
 	defer cancel()
-	if v, err = j.opts.Current(ctx); err != nil {
+	if v, err = a.opts.Current(ctx); err != nil {
 		return decision, unavailable(err)
 	}
 	holds, err := authz.Hold(v, r.Principal.ReadSet)
@@ -93,16 +93,16 @@ func (j *Authorizer) Authorize(ctx context.Context, r authz.Request, firm bool) 
 		}
 		return decision, authn.ErrChanged
 	}
-	return j.decideAndClose(v, r)
+	return a.decideAndClose(v, r)
 }
 
 // Recheck returns authn.ErrChanged if a record in the read set has changed. It uses the newest state that reads on this
 // node have returned; see authn.Keys.
-func (j *Authorizer) Recheck(ctx context.Context, readSet []authz.KeyRevision) error {
+func (a *Authorizer) Recheck(ctx context.Context, readSet []authz.KeyRevision) error {
 	if len(readSet) == 0 {
 		return nil
 	}
-	v, err := j.opts.MonotonicView(ctx)
+	v, err := a.opts.MonotonicView(ctx)
 	if err != nil {
 		return unavailable(err)
 	}
@@ -118,8 +118,8 @@ func (j *Authorizer) Recheck(ctx context.Context, readSet []authz.KeyRevision) e
 }
 
 // LiftedPolicySets returns the sets with a policy that limits reading one name of a warehouse, but not the other; see [cedar.Sets.LiftedByRename].
-func (j *Authorizer) LiftedPolicySets(v *state.View, from, to authz.Resource, viewColumns *types.SchemaHistory) ([]string, error) {
-	f, err := j.policySets(v, from.Warehouse)
+func (a *Authorizer) LiftedPolicySets(v *state.View, from, to authz.Resource, viewColumns *types.SchemaHistory) ([]string, error) {
+	f, err := a.policySets(v, from.Warehouse)
 	if err != nil {
 		return nil, err
 	}
@@ -141,8 +141,8 @@ func (j *Authorizer) LiftedPolicySets(v *state.View, from, to authz.Resource, vi
 func unavailable(err error) error { return fmt.Errorf("%w: %w", authn.ErrUnavailable, err) }
 
 // LabelUse returns how the policies that apply in a warehouse depend on labels.
-func (j *Authorizer) LabelUse(v *state.View, warehouse string) (authz.LabelUse, error) {
-	f, err := j.policySets(v, warehouse)
+func (a *Authorizer) LabelUse(v *state.View, warehouse string) (authz.LabelUse, error) {
+	f, err := a.policySets(v, warehouse)
 	if err != nil {
 		return authz.LabelUse{}, err
 	}
@@ -153,12 +153,12 @@ func (j *Authorizer) LabelUse(v *state.View, warehouse string) (authz.LabelUse, 
 }
 
 // setDefaults sets the default warehouse and the time.
-func (j *Authorizer) setDefaults(r *authz.Request) {
+func (a *Authorizer) setDefaults(r *authz.Request) {
 	if r.Resource.Warehouse == "" && r.Resource.Kind != authz.KindCluster && r.Resource.Kind != authz.KindPolicySet {
-		r.Resource.Warehouse = j.opts.DefaultWarehouse()
+		r.Resource.Warehouse = a.opts.DefaultWarehouse()
 	}
 	if r.Context.Time.IsZero() {
-		r.Context.Time = time.UnixMilli(int64(j.opts.NowMs()))
+		r.Context.Time = time.UnixMilli(int64(a.opts.NowMs()))
 	}
 }
 
@@ -172,7 +172,7 @@ type policySets struct {
 }
 
 // policySets returns the policy sets that apply in a warehouse, or only the cluster's set if warehouse is "".
-func (j *Authorizer) policySets(v *state.View, warehouse string) (*policySets, error) {
+func (a *Authorizer) policySets(v *state.View, warehouse string) (*policySets, error) {
 	out := &policySets{versions: make(map[string]uint64, 2)}
 	take := func(scope string) (*cedar.Set, error) {
 		head, revision, ok, err := v.PolicySet(scope)
@@ -184,7 +184,7 @@ func (j *Authorizer) policySets(v *state.View, warehouse string) (*policySets, e
 			return nil, nil
 		}
 		out.versions[scope] = head.Version
-		set, err := j.sets.get(v, scope, head.Version, revision)
+		set, err := a.sets.get(v, scope, head.Version, revision)
 		if err != nil {
 			return nil, err
 		}
@@ -205,15 +205,15 @@ func (j *Authorizer) policySets(v *state.View, warehouse string) (*policySets, e
 	return out, err
 }
 
-func (j *Authorizer) decideAndClose(v *state.View, r authz.Request) (authz.Decision, error) {
+func (a *Authorizer) decideAndClose(v *state.View, r authz.Request) (authz.Decision, error) {
 	defer v.Close()
 	begun := time.Now()
-	cached, key, ok := j.decisions.get(v, &r)
+	cached, key, ok := a.decisions.get(v, &r)
 	if ok {
-		j.opts.Evaluated(time.Since(begun))
+		a.opts.Evaluated(time.Since(begun))
 		return cached, nil
 	}
-	f, err := j.policySets(v, r.Resource.Warehouse)
+	f, err := a.policySets(v, r.Resource.Warehouse)
 	if err != nil {
 		return authz.Decision{}, err
 	}
@@ -261,7 +261,7 @@ func (j *Authorizer) decideAndClose(v *state.View, r authz.Request) (authz.Decis
 	if grants.Err != nil {
 		return authz.Decision{}, unavailable(grants.Err)
 	}
-	j.decisions.put(key, out)
-	j.opts.Evaluated(time.Since(begun))
+	a.decisions.put(key, out)
+	a.opts.Evaluated(time.Since(begun))
 	return out, nil
 }

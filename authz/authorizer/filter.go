@@ -10,21 +10,21 @@ import (
 
 // Filter returns a filter for the resources of a kind directly in the request's resource, and
 // the records that it depends on.
-func (j *Authorizer) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.KeyRevision, error) {
-	v, err := j.opts.Local(ctx)
+func (a *Authorizer) Filter(ctx context.Context, r authz.Request, kind authz.Kind) (authz.Filter, []authz.KeyRevision, error) {
+	v, err := a.opts.Local(ctx)
 	if err != nil {
 		return nil, nil, unavailable(err)
 	}
 	defer v.Close()
-	j.setDefaults(&r)
-	found, err := j.policySets(v, r.Resource.Warehouse)
+	a.setDefaults(&r)
+	found, err := a.policySets(v, r.Resource.Warehouse)
 	if err != nil {
 		return nil, nil, err
 	}
 	if found.broken {
 		return denyAll{}, found.readSet, nil
 	}
-	f := &filter{authorizer: j, sets: found.sets, request: r, kind: kind}
+	f := &filter{authorizer: a, sets: found.sets, request: r, kind: kind}
 	if err := f.readGrants(v); err != nil {
 		return nil, nil, unavailable(err)
 	}

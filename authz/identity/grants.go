@@ -39,16 +39,16 @@ type Signer interface {
 
 // Grants issues short-lived tokens for API keys, and for tokens that are about to expire.
 type Grants struct {
-	prover Verifier
-	signer Signer
+	verifier Verifier
+	signer   Signer
 }
 
 // NewGrants makes a Grants.
-func NewGrants(prover Verifier, signer Signer) (*Grants, error) {
-	if prover == nil || signer == nil {
+func NewGrants(verifier Verifier, signer Signer) (*Grants, error) {
+	if verifier == nil || signer == nil {
 		return nil, errors.New("identity: a prover and a signer are required")
 	}
-	return &Grants{prover: prover, signer: signer}, nil
+	return &Grants{verifier: verifier, signer: signer}, nil
 }
 
 // ForCredentials issues a token for an API key.
@@ -69,7 +69,7 @@ func (g *Grants) ForToken(ctx context.Context, subject authn.Credentials, c *Cli
 	if authn.IsToken(subject.Key) && !authn.IsIssued(subject.Key) {
 		return nil, refusedAs(ErrInvalidGrant, authn.ErrForeignToken)
 	}
-	p, err := g.prover.Verify(ctx, subject)
+	p, err := g.verifier.Verify(ctx, subject)
 	if c == nil {
 		if err != nil {
 			return nil, refusedAs(ErrInvalidGrant, err)
@@ -99,7 +99,7 @@ func (g *Grants) client(ctx context.Context, c ClientCredentials) (authn.Session
 	if authn.IsToken(c.Secret) {
 		return authn.Session{}, refusedAs(ErrInvalidClient, authn.ErrMalformed)
 	}
-	p, err := g.prover.Verify(ctx, authn.Credentials{Key: c.Secret, Suspicious: c.Suspicious})
+	p, err := g.verifier.Verify(ctx, authn.Credentials{Key: c.Secret, Suspicious: c.Suspicious})
 	if err != nil {
 		return authn.Session{}, refusedAs(ErrInvalidClient, err)
 	}

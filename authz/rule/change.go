@@ -159,14 +159,14 @@ func (s *Rules) report(ctx context.Context, q *Change) (*Result, *state.Rule, er
 	if err != nil {
 		return nil, nil, ledger.Unreadable(err)
 	}
-	out, coverageScan := &Result{Rule: wanted, Index: v.Index}, s.newCoverageScan(v, maxAffected)
+	out, scan := &Result{Rule: wanted, Index: v.Index}, s.newCoverageScan(v, maxAffected)
 	if err := q.addTo(rec, wanted.Record, out); err != nil {
 		return nil, nil, err
 	}
-	out.Rule.Coverage = coverageScan.cover(ctx, &wanted, q.On)
-	coverageScan.addDefinerViews(ctx, &out.Rule)
-	if out.Warnings, err = coverageScan.creationWarnings(ctx, &out.Rule); err != nil || coverageScan.err != nil {
-		return nil, nil, cmp.Or(err, coverageScan.err)
+	out.Rule.Coverage = scan.cover(ctx, &wanted, q.On)
+	scan.addDefinerViews(ctx, &out.Rule)
+	if out.Warnings, err = scan.creationWarnings(ctx, &out.Rule); err != nil || scan.err != nil {
+		return nil, nil, cmp.Or(err, scan.err)
 	}
 	if !q.AllowDefinerViews && !wanted.Record.DeniesDefinerViews() {
 		out.Warnings = append(out.Warnings, "views that run as their creator can still read the covered tables: repeat this command when all nodes run release 0.6")

@@ -156,14 +156,14 @@ func (s *Rules) List(ctx context.Context, read ledger.Read, asked []authz.Resour
 	if err != nil {
 		return nil, err
 	}
-	coverageScan := s.newCoverageScan(v, maxNamed)
+	scan := s.newCoverageScan(v, maxNamed)
 	for i := range out.Rules {
 		r := &out.Rules[i]
-		if r.Coverage = coverageScan.cover(ctx, r, scanned[i]...); r.Coverage.MissedFields.Count > 0 {
+		if r.Coverage = scan.cover(ctx, r, scanned[i]...); r.Coverage.MissedFields.Count > 0 {
 			out.Warnings = append(out.Warnings, missedFieldsWarning(v, r))
 		}
 	}
-	return out, coverageScan.err
+	return out, scan.err
 }
 
 // rangesAround returns sorted ranges with the rules on, above and below some names.
@@ -206,9 +206,9 @@ func (s *Rules) RenameWarnings(ctx context.Context, read ledger.Read, from, to a
 	if err != nil {
 		return nil, ledger.Unreadable(err)
 	}
-	coverageScan := s.newCoverageScan(v, maxNamed)
+	scan := s.newCoverageScan(v, maxNamed)
 	for _, r := range before {
-		id, l := idOf(r.Rule), coverageScan.load(from).schemaHistory
+		id, l := idOf(r.Rule), scan.load(from).schemaHistory
 		unknown := dropped || l == nil
 		needsNested := r.Nested && (unknown || len(l.NestedPaths(r.Column)) > 0)
 		if slices.ContainsFunc(after, func(other authz.Rule) bool { return idOf(other.Rule) == id && (other.Nested || !needsNested) }) {

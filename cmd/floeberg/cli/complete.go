@@ -155,7 +155,7 @@ func askNodes(cmd *cobra.Command, ask func(context.Context, *client.Client) ([]C
 	defer cancel()
 	var asking sync.WaitGroup
 	var first sync.Once
-	var input []Choice
+	var found []Choice
 	each := all.Each()
 	for _, address := range all.Addresses() {
 		ended := make(chan struct{})
@@ -165,7 +165,7 @@ func askNodes(cmd *cobra.Command, ask func(context.Context, *client.Client) ([]C
 			choices, err := ask(ctx, each[address])
 			// The other nodes would refuse a wrong key or name too.
 			if refusal := (*client.Error)(nil); err == nil || errors.As(err, &refusal) && refusal.Status < http.StatusTooManyRequests {
-				first.Do(func() { input = choices })
+				first.Do(func() { found = choices })
 				cancel()
 			}
 		})
@@ -176,5 +176,5 @@ func askNodes(cmd *cobra.Command, ask func(context.Context, *client.Client) ([]C
 		}
 	}
 	asking.Wait()
-	return input
+	return found
 }

@@ -46,16 +46,16 @@ func announceMaintenance(ctx context.Context, r *cli.Remote, wh *management.Ware
 	if !strings.Contains(wh.Maintenance, "expire") && !strings.Contains(wh.Maintenance, "orphans") && wh.Maintenance != "all" {
 		return
 	}
-	patient, cancel := context.WithTimeout(ctx, forecastTimeout)
+	measureCtx, cancel := context.WithTimeout(ctx, forecastTimeout)
 	defer cancel()
 	quiet := &cli.Remote{Client: r.Client, Printer: &cli.Printer{Err: io.Discard}}
-	unfinished := measure(patient, quiet, usageScope{warehouse: wh.Name})
+	unfinished := measure(measureCtx, quiet, usageScope{warehouse: wh.Name})
 	f, err := getForecast(ctx, r, wh.Name, wh.Maintenance)
 	w := r.Out
 	if r.Format == cli.OutputJSON {
 		w = r.Err
 	}
-	if err == nil && unfinished != nil && patient.Err() == nil {
+	if err == nil && unfinished != nil && measureCtx.Err() == nil {
 		err = unfinished
 	}
 	if err != nil {
