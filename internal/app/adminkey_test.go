@@ -88,7 +88,7 @@ func TestBootstrapKey(t *testing.T) {
 	n.stop(t)
 
 	other := startReady(t, dir, flags{"bootstrap-key": "fb_another_0123456789abcdef"})
-	// A changed value replaces a lost key, which works until it is revoked.
+	// A new --bootstrap-key replaces a lost key. The lost key works until it is revoked.
 	await.True(t, "the new key", func() bool { code, _ := other.try(t, "GET", keysPath, ""); return code == 200 })
 	await.True(t, "its audit record", func() bool {
 		return strings.Contains(other.must(t, 200, "GET", "/management/v1/audit?action=CreateKey&event=outcome&principal=bootstrap-key", ""), authn.KeyID(other.key))
@@ -170,8 +170,7 @@ func TestSameBootstrapKeyOnAllNodes(t *testing.T) {
 		if len(list.Keys) != 1 || list.Keys[0].ID != authn.KeyID(adminKey) {
 			t.Errorf("%s knows the keys %+v", n.dir, list.Keys)
 		}
-		// Not checked: the node that created the key logs that only if it knows the outcome of its
-		// proposal.
+		// Don't check that the key's creation is logged: the node logs it only if it learns the outcome of its proposal.
 		if text := n.log.String(); strings.Contains(text, "--bootstrap-key is not used") {
 			t.Errorf("%s takes it for another one: %s", n.dir, text)
 		}

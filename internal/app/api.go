@@ -39,7 +39,7 @@ import (
 // idempotencyLifetime is how long an Idempotency-Key is remembered. No client retries for so long.
 const idempotencyLifetime = 30 * time.Minute
 
-// lockService is the name of the service by which the leader hands out turns at busy tables.
+// lockService is the name of the service through which the leader grants locks on busy tables.
 const lockService = "turn"
 
 // serveAPI gives the HTTP listener its routes.
@@ -64,7 +64,7 @@ func (a *services) serveAPI(context.Context) error {
 		return err
 	}
 	serving, stop := context.WithCancel(context.Background())
-	// This step is added last, so it comes before the wait for requests.
+	// Cleanup runs in reverse order. This step is added last, so it runs before the wait for requests.
 	defer a.cleanup.add("ending waits for events", func(context.Context) error { stop(); return nil })
 	routes, err := rest.Routes(rest.Options{Catalog: cat, History: cat.History, Access: files, Planner: plans, IdempotencyLifetime: idempotencyLifetime, Serving: serving})
 	if err != nil {
@@ -203,8 +203,8 @@ func (a *services) managementRoutes(cat *catalog.Catalog, plans *planner.Planner
 	return admin.Routes(opts)
 }
 
-// warehouseLocations returns where warehouses may be created with the nodes' credentials, and
-// where none may be.
+// warehouseLocations returns the locations that are allowed for new warehouses with the nodes' credentials, and those
+// that are forbidden for all warehouses.
 func warehouseLocations(c *config.Config) (out warehouse.Places, err error) {
 	canonical := func(setting string, locations ...string) (out []string) {
 		for _, location := range locations {

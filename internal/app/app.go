@@ -33,7 +33,7 @@ import (
 type Options struct {
 	// Config has the node's settings. Required.
 	Config *config.Config
-	// Version is the version of the program.
+	// Version is the version of the binary.
 	Version string
 	// Log receives the log. Default: discarded.
 	Log io.Writer
@@ -45,8 +45,8 @@ type Options struct {
 	Reload func() (*config.Config, error)
 	// Started is called by Run when the node accepts clients. Optional.
 	Started func()
-	// WorkerArgs make this program call RunWorkerProcess, with the limit of memory and --worker-cpus as further arguments. Without them,
-	// maintenance runs within the node's process.
+	// WorkerArgs are the arguments that make this binary call RunWorkerProcess. The node appends the memory limit and
+	// --worker-cpus. Without WorkerArgs, maintenance runs in the node's process.
 	WorkerArgs []string
 }
 
@@ -148,8 +148,7 @@ func (a *App) Start(ctx context.Context) (err error) {
 		a.openAudit,
 		// Before all parts that read TLS files.
 		a.startRenewal,
-		// Before the state: a port that is in use is found early, and probes are answered while
-		// a large state is opened.
+		// Listen before opening the state, to detect a port conflict early and to serve probes while a large state opens.
 		a.listen,
 		a.openState,
 		a.joinCluster,

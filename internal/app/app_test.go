@@ -138,7 +138,7 @@ func TestStopCompletesRequests(t *testing.T) {
 	}
 }
 
-// A request that waits for a leader is answered before the stop ends, and the stop is no error.
+// A request that waits for a leader gets a response before the shutdown ends, and the shutdown succeeds.
 func TestStopFinishesWaitingRequests(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), flags{
@@ -204,7 +204,7 @@ func TestWarehouseSettings(t *testing.T) {
 	}
 	n.stop(t)
 
-	// The warehouse in the state counts, not the setting of a restarted node.
+	// The warehouse location in the state takes precedence over the setting of a restarted node.
 	set["warehouse"] = "file://" + t.TempDir()
 	moved := startReady(t, dir, set)
 	if got := moved.must(t, 200, "GET", "/v1/north/namespaces/a/tables/floes", ""); !strings.Contains(got, extra) {
@@ -216,7 +216,7 @@ func TestWarehouseSettings(t *testing.T) {
 	}
 	moved.stop(t)
 
-	// So does its name.
+	// The warehouse name in the state takes precedence too.
 	set["warehouse-name"] = "south"
 	renamed := startReady(t, dir, set)
 	if got := renamed.must(t, 200, "GET", "/v1/config", ""); !strings.Contains(got, `"prefix":"north"`) {

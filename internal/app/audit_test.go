@@ -120,8 +120,8 @@ func TestAlteredAuditLog(t *testing.T) {
 	}
 }
 
-// After a node's data folder was emptied, the verification reports a new log. It fails if only the
-// log was deleted.
+// After a node's data directory was emptied, the verification reports a new log. The verification fails if only the log
+// was deleted.
 func TestEmptiedDataFolder(t *testing.T) {
 	t.Parallel()
 	gossip, root := port.Address(t), t.TempDir()

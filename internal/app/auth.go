@@ -37,9 +37,8 @@ func (a *services) newAuthorizer() (*authorizer.Authorizer, error) {
 	})
 }
 
-// newAuthenticator returns what identifies clients: by API keys, tokens of identity providers
-// and certificates, as configured. The grants exchange API keys for tokens; they are nil if
-// authentication is off.
+// newAuthenticator returns an authenticator that identifies clients by API keys, tokens of identity providers and
+// certificates, as configured. The grants exchange API keys for tokens; they are nil if authentication is off.
 func (a *services) newAuthenticator() (out authn.Authenticator, grants *identity.Grants, err error) {
 	if a.config.Auth {
 		out, grants, err = a.acceptKeys()
@@ -96,8 +95,8 @@ func (a *services) logins() login.Logins {
 	return login.Logins{Ledger: a.ledger, Lifetime: a.config.LoginLifetime, SingleSignOn: a.config.OIDC.ClientID != ""}
 }
 
-// acceptTokens adds the tokens of identity providers. A provider is first called when a token
-// comes, so the node also starts without it.
+// acceptTokens extends an authenticator to accept tokens of identity providers. A provider is first called when a token
+// arrives, so the node starts even if the provider is down.
 func (a *services) acceptTokens(others authn.Authenticator, keys *authn.Keys) (authn.Authenticator, error) {
 	c := a.config.OIDC
 	caPool, err := issuerCAs(c.CAFile)
@@ -140,8 +139,8 @@ func (a *services) newGrants() *grant.Grants {
 	}
 }
 
-// issuerCAs reads the authorities that sign the certificates of identity providers.
-// Without a file it returns nil, which means the authorities that this machine trusts.
+// issuerCAs reads the CAs that sign the certificates of identity providers. Without a file it returns nil, which means
+// the CAs that this machine trusts.
 func issuerCAs(file string) (*x509.CertPool, error) {
 	if file == "" {
 		return nil, nil

@@ -16,8 +16,8 @@ import (
 	"github.com/floeberg/floeberg/ops"
 )
 
-// appendService is the name of the service by which the leader combines the appends to a table. Programs that know command
-// versions up to 2 call oldAppendService.
+// appendService is the name of the service by which the leader combines the appends to a table. Binaries that support
+// command versions up to 2 call oldAppendService.
 const appendService, oldAppendService = "append/2", "append"
 
 // openCatalog opens the catalog, and the queue of its tasks.
@@ -54,7 +54,7 @@ func (a *services) openCatalog(context.Context) error {
 	return nil
 }
 
-// historyGauges returns a source of the extent of history for metrics. It has none until history begins.
+// historyGauges returns a function that reports the extent of the history as gauges. There are no gauges until the history begins.
 func (a *services) historyGauges() func() ops.Gauges {
 	var status disk.Gauge[*catalog.HistoryStatus]
 	return func() ops.Gauges {

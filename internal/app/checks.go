@@ -27,7 +27,7 @@ var (
 	})
 )
 
-// nodeChecks run on each node.
+// nodeChecks returns the health checks that run on each node.
 func (a *services) nodeChecks() collector.Checks {
 	return collector.Checks{
 		"its audit log":          health.Infallible(a.auditProblems),
@@ -41,7 +41,7 @@ func (a *services) nodeChecks() collector.Checks {
 	}
 }
 
-// clusterChecks run on the leader.
+// clusterChecks returns the health checks that run on the leader.
 func (a *services) clusterChecks(keys *identity.Keys) collector.Checks {
 	checks := collector.Checks{
 		"the API keys":            keys.ExpiryProblems,
@@ -82,7 +82,7 @@ func (a *services) startCollector(keys *identity.Keys) {
 	a.serveOlderNodes()
 }
 
-// serveOlderNodes handles services that only the status of releases before 0.7 calls.
+// serveOlderNodes registers the services that only releases before 0.7 call, to build their status.
 func (a *services) serveOlderNodes() {
 	a.node.HandleService(proxy.Service, func(ctx context.Context, _ []byte) ([]byte, error) { return json.Marshal(a.probeProxy(ctx)) })
 	a.node.HandleService("purges", func(ctx context.Context, _ []byte) ([]byte, error) {

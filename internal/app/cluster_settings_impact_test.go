@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// wantBreaking checks that a change is refused for the sake of clients, with a cause.
+// wantBreaking checks that a change is refused because it would break clients, and that the response names the cause.
 func (n *node) wantBreaking(t *testing.T, path, body, cause string) {
 	t.Helper()
 	response := n.changeConfig(t, 409, path, body)
@@ -21,7 +21,7 @@ func (n *node) wantBreaking(t *testing.T, path, body, cause string) {
 	}
 }
 
-// applyConfig makes a change on a single node, and waits until it is in effect as a version.
+// applyConfig makes a change on a single node, and waits until the given settings version is in effect.
 func (n *node) applyConfig(t *testing.T, version uint64, body string) (response string) {
 	t.Helper()
 	response = n.changeConfig(t, 200, "", body)

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// bucket serves objects as S3 does, and lists none. The access key "limited" can't write below team/.
+// bucket serves objects as S3 does, but its listings are empty. The access key "limited" can't write below team/.
 func bucket(t *testing.T, objects *sync.Map) string {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -49,7 +49,7 @@ func (n *node) changeConfig(t *testing.T, want int, path, body string) (response
 	return response
 }
 
-// awaitConfig waits until a number of nodes run with a version, and returns their values of a setting.
+// awaitConfig waits until the given number of nodes run with a settings version, and returns their values of the named setting.
 func (n *node) awaitConfig(t *testing.T, nodes int, version uint64, name string) (values []string) {
 	t.Helper()
 	await.True(t, fmt.Sprintf("%d nodes to run with version %d", nodes, version), func() bool {
@@ -164,7 +164,7 @@ func TestNodeThatWasOffGetsTheClusterSettings(t *testing.T) {
 	if nodes[0] = startReady(t, nodes[0].dir, nodes[0].set); !nodes[0].allowsOrigin(t, origin) {
 		t.Error("the node was ready before it had the settings")
 	}
-	// Without a quorum, a node has them from its copy.
+	// Without a quorum, a node reads the cluster settings from its local copy.
 	for _, n := range nodes {
 		n.stop(t)
 	}

@@ -10,13 +10,13 @@ import (
 // Halt reports a fatal error, as the parts of a node do.
 func (a *App) Halt(err error) { a.halt(err) }
 
-// SetHaltGrace limits the stop after a fatal error.
+// SetHaltGrace sets the time limit for the shutdown after a fatal error.
 func (a *App) SetHaltGrace(d time.Duration) { a.haltGrace = d }
 
 // Snapshot takes a snapshot of the state now.
 func (a *App) Snapshot() error { return a.node.Snapshot() }
 
-// SetProblems replaces the node's health checks with one that finds some problems.
+// SetProblems replaces the node's health checks with one that finds the given problems.
 func (a *App) SetProblems(problems []health.Problem) {
 	s := a.current.Load()
 	replaced := collector.New(collector.Options{

@@ -47,7 +47,7 @@ func (a *services) providerProblems() []health.Problem {
 	return out
 }
 
-// healthGauges returns a source of the numbers of tables, stores and identity providers with problems.
+// healthGauges returns a function that counts the tables, stores and identity providers with problems.
 func (a *services) healthGauges() func() ops.Gauges {
 	var tables disk.Gauge[ops.Gauges]
 	return func() ops.Gauges {
@@ -66,7 +66,7 @@ func (a *services) healthGauges() func() ops.Gauges {
 	}
 }
 
-// keyGauges returns a source of the figures about the expiry of API keys.
+// keyGauges returns a function that reports the gauges for the expiry of API keys.
 func keyGauges(keys *identity.Keys) func() ops.Gauges {
 	var expiring disk.Gauge[[]identity.Key]
 	return func() ops.Gauges {

@@ -14,10 +14,9 @@ import (
 	"github.com/floeberg/floeberg/internal/datadir"
 )
 
-// listen takes the HTTP port and answers probes while the node starts.
+// listen opens the HTTP port and serves probes while the node starts.
 func (a *App) listen(ctx context.Context) error {
-	// A node with a Raft folder returns to its cluster. A new one with addresses to join may replace
-	// a node that clients know.
+	// A node with a Raft directory is rejoining its cluster. A new node with --join may replace a node that clients know.
 	_, err := os.Stat(a.dir.Join(datadir.Raft))
 	opts := listener.Options{
 		Address:   a.config.HTTP.Listen,
@@ -58,7 +57,7 @@ func (a *App) acceptClients(ctx context.Context) error {
 	return a.http.AwaitReady(ctx, ready, a.node.LastProgress)
 }
 
-// proxies returns the proxies that are trusted to name the client of a request and the address that it uses.
+// proxies returns the proxies that are trusted to report a request's client, and the address that the client called.
 func (a *App) proxies(c *config.Config) middleware.Proxies {
 	p := middleware.Proxies{Trusted: c.Limits.TrustedProxies, Header: middleware.ForwardedFor, PublicURL: c.Limits.PublicURL}
 	if c.Limits.ForwardedHeader == config.Forwarded {
@@ -78,8 +77,7 @@ func (a *App) recordTraffic(context.Context) error {
 	return nil
 }
 
-// rates returns the rate limits. They hold for the whole cluster: each living node enforces its
-// share.
+// rates returns the rate limits. They hold for the whole cluster: each live node enforces its share.
 func (a *services) rates() *middleware.Rates {
 	return middleware.NewRates(middleware.RateOptions{
 		PerPrincipal: a.config.Limits.PrincipalRate,

@@ -25,7 +25,7 @@ type issuer struct {
 	userInfo atomic.Pointer[map[string]any]
 }
 
-// newIssuer starts an issuer with a certificate of the authority.
+// newIssuer starts an issuer with a certificate signed by the given CA.
 func newIssuer(t *testing.T, by *testCA) *issuer {
 	t.Helper()
 	public, secret, err := ed25519.GenerateKey(rand.Reader)

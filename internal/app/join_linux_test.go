@@ -169,7 +169,7 @@ func TestJoinRefusesBadTokens(t *testing.T) {
 	}
 	refusedJoin(t, pin, newMachine, "different cluster")
 	refusedJoin(t, address, newMachine, "different cluster")
-	for n, want := range map[*node]int{n: 3, other: 0} { // the other cluster would count a secret that it got
+	for n, want := range map[*node]int{n: 3, other: 0} { // the other cluster would count any secret that it received
 		if want := fmt.Sprintf("{reason=\"join_token\"} %d\n", want); !strings.Contains(n.must(t, 200, "GET", "/metrics", ""), want) {
 			t.Errorf("the metrics lack %s", want)
 		}
@@ -295,7 +295,7 @@ func TestJoinTokensEndAtARestore(t *testing.T) {
 			continue
 		}
 		refusedJoin(t, token, newMachine, badJoinToken)
-		n.must(t, 204, "DELETE", joinTokens+"/"+token.ID(), "") // so the backup had it
+		n.must(t, 204, "DELETE", joinTokens+"/"+token.ID(), "") // shows that the backup had the token
 		fetchBundle(t, n.joinToken(t, `{}`), newMachine)
 	}
 }

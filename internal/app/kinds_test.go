@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/prometheus"
 )
 
-// TestEveryKindOfProblem lets a node find one problem of each kind, and follows it to all readers.
+// TestEveryKindOfProblem lets a node find one problem of each kind, and checks every place that reports it.
 func TestEveryKindOfProblem(t *testing.T) {
 	t.Parallel()
 	n := startReady(t, t.TempDir(), flags{"auth": "off"})
@@ -64,7 +64,8 @@ func hasHeading(t *testing.T, runbook string) bool {
 	return strings.Contains(strings.ReplaceAll(text, " ", "-"), "#-"+anchor+"\n")
 }
 
-// checkAlerts checks that each kind above info has one alert: its own if that fires, and otherwise the one for its severity.
+// checkAlerts checks that each kind above info has one alert: its dedicated alert if that fires, and otherwise the
+// generic alert for its severity.
 func checkAlerts(t *testing.T, series map[string]float64, ownAlertsFire bool) {
 	t.Helper()
 	type object = map[string]any

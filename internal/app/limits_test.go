@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// secured starts a node with TLS, and returns its certificate authority.
+// secured starts a node with TLS, and returns its CA.
 func secured(t *testing.T, more flags) (n *node, ca *testCA, certFile, keyFile string) {
 	t.Helper()
 	ca, files := newTestCA(t), t.TempDir()
@@ -283,7 +283,7 @@ func TestLimitSettings(t *testing.T) {
 	if res := get(adminKey, "Origin", "https://console.example.com"); res.Header.Get("Access-Control-Allow-Origin") == "" {
 		t.Errorf("%v", res.Header)
 	}
-	// The limits fill up again while requests are sent, so a slow machine gets more through than ten seconds' worth.
+	// The rate limiters refill while requests are sent, so on a slow machine more than ten seconds' worth of requests pass.
 	passed := func(status int, request func(i int) *http.Response) int {
 		t.Helper()
 		for i := range 1000 {

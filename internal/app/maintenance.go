@@ -44,7 +44,7 @@ func (a *services) startMaintenance(context.Context) error {
 	return nil
 }
 
-// refreshDerived keeps the figures for usage and the overview current, with at most half a percent of a core.
+// refreshDerived keeps the statistics for usage and the overview current, using at most half a percent of a core.
 func (a *services) refreshDerived(ctx context.Context) {
 	for pause := time.Minute; backoff.Sleep(ctx, pause); {
 		began := time.Now()
@@ -56,7 +56,8 @@ func (a *services) refreshDerived(ctx context.Context) {
 	}
 }
 
-// afterComparison delays a leader's work that starts deletions until the backup store could show a revert.
+// afterComparison wraps a leader's work that starts deletions. The work waits until the log has been compared with the
+// backup store, which would reveal a revert.
 func (a *services) afterComparison(work func(context.Context)) func(context.Context) {
 	if a.backups == nil {
 		return work
@@ -120,7 +121,7 @@ func (a *services) auditMaintenance(ctx context.Context, task *state.Task) (func
 	}
 	return func(result *state.JobResult) {
 		r.Event, r.Decision, r.Reason = audit.Outcome, "", result.Job+"_"+result.Outcome
-		r.Context, _ = json.Marshal(result) // it has only texts and numbers
+		r.Context, _ = json.Marshal(result) // can't fail: it has only strings and numbers
 		a.audit.Add(r)
 	}, nil
 }
@@ -151,7 +152,7 @@ func (a *services) backupSpan() time.Duration {
 	return span
 }
 
-// maintenanceGauges returns a source of the backlog for metrics.
+// maintenanceGauges returns a function that reports the maintenance backlog as a gauge.
 func (a *services) maintenanceGauges() func() ops.Gauges {
 	var backlog disk.Gauge[int]
 	return func() ops.Gauges {
@@ -163,7 +164,7 @@ func (a *services) maintenanceGauges() func() ops.Gauges {
 	}
 }
 
-// RunWorkerProcess is the process that a node, or RunRemoteWorker, starts for one maintenance run.
+// RunWorkerProcess is the main function of the process that a node, or RunRemoteWorker, starts for one maintenance run.
 func RunWorkerProcess(ctx context.Context, in io.Reader, out io.Writer, memoryMB, cpus int) error {
 	return worker.Serve(ctx, in, out, memoryMB, cpus)
 }

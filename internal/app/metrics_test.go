@@ -43,7 +43,7 @@ func sum(series map[string]float64, prefix string) float64 {
 // Each operation changes its metrics.
 func TestMetrics(t *testing.T) {
 	t.Parallel()
-	// The roles must last: on a busy machine the default timeout ends in elections.
+	// The leader must not change, and on a busy machine the default timeout causes elections.
 	nodes := threeNodes(t, flags{"bootstrap-key": adminKey, "raft-heartbeat-timeout": "3s"})
 	before := make([]map[string]float64, len(nodes))
 	var leader, follower int

@@ -31,7 +31,8 @@ type node struct {
 
 type flags map[string]string
 
-// settings returns the settings of a single node on free ports, with changes. Names that begin with OTEL_ are variables.
+// settings returns the settings of a single node on free ports, overridden by more. Names that begin with OTEL_ are
+// environment variables.
 func settings(t *testing.T, dir string, more flags) *config.Config {
 	t.Helper()
 	all := map[string]string{
@@ -88,7 +89,7 @@ func startReady(t *testing.T, dir string, more flags) *node {
 	return n
 }
 
-// stop stops the node. It can be repeated.
+// stop stops the node. It is idempotent.
 func (n *node) stop(t *testing.T) {
 	t.Helper()
 	n.client.CloseIdleConnections()
@@ -154,7 +155,7 @@ func (n *node) sendHalf(t *testing.T, path, body string) net.Conn {
 			return strings.Contains(metrics, fmt.Sprintf("floeberg_active_connections %d\n", want))
 		})
 	}
-	connections(1) // the probe's own
+	connections(1) // the probe's own connection
 	conn, err := net.Dial("tcp", n.Addr())
 	if err != nil {
 		t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// SIGHUP reloads the authorities of identity providers. An invalid file changes nothing.
+// SIGHUP reloads the CAs of identity providers. An invalid file changes nothing.
 func TestReloadOfIdentityProviderCA(t *testing.T) {
 	t.Parallel()
 	first, second, dir := newTestCA(t), newTestCA(t), t.TempDir()

@@ -127,8 +127,8 @@ func (a *App) joinCluster(ctx context.Context) error {
 	})
 	node.HandleService(lockService, a.ledger.HandleLock)
 	a.cleanup.add("leaving the cluster", func(ctx context.Context) error {
-		// No error of the stop: leadership is already handed over, all acknowledged changes are
-		// on disk, and the other nodes notice that this one is gone.
+		// A failure here does not fail the shutdown: leadership is already handed over, all acknowledged changes are on
+		// disk, and the other nodes notice that this one is gone.
 		if err := node.Shutdown(ctx); err != nil {
 			a.logger.WarnContext(ctx, "leaving the cluster failed; the other nodes notice the absence by themselves", "error", err)
 		}
@@ -205,7 +205,7 @@ func (a *App) openSecrets(context.Context) error {
 			Google: identity.GoogleToken,
 			Azure:  identity.AzureToken,
 		},
-		// A rotation of keys only finds the secrets of these.
+		// A key rotation finds only the secrets of these owners.
 		Owners: []secret.Owner{warehouse.Sealed{}, settings.Sealed{}},
 		Peers:  cluster.ServicePeers{Node: a.node, Service: secretService, MembersOnly: true},
 	})
@@ -217,7 +217,7 @@ func (a *App) openSecrets(context.Context) error {
 	return nil
 }
 
-// storageConfig returns the access to object stores, with metrics.
+// storageConfig returns the configuration for object stores, with metrics.
 func (a *services) storageConfig() storage.Config {
 	c := a.config.Storage()
 	c.ReadOnly = a.isDrill
@@ -248,7 +248,7 @@ func (a *services) openStores(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if a.setup.Load() != nil { // it replaces another one, and the node must stay ready
+	if a.setup.Load() != nil { // this Setup replaces an earlier one, and the node must stay ready
 		if err := setup.OpenWarehouse(); err != nil {
 			return err
 		}

@@ -57,7 +57,7 @@ func (s *peopleSite) awaitUser(t *testing.T, name string) {
 	await.True(t, "the record of "+name, func() bool { return strings.Contains(s.must(t, 200, "GET", defaultGrants+"/users", ""), name) })
 }
 
-// viewingAs adds the header for a view as another principal.
+// viewingAs is a transport that adds the header for viewing the catalog as another principal.
 type viewingAs string
 
 func (as viewingAs) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -97,7 +97,7 @@ func TestGrantByVerifiedEmail(t *testing.T) {
 	kim.must(t, 200, "GET", namespaces+"/a", "")
 	kim.must(t, 404, "GET", namespaces+"/b", "")
 	wantTexts(t, kim.must(t, 200, "GET", "/management/v1/whoami", ""), `"holder":"user:kim@example.com"`)
-	// All else is equal, so a cached decision must not answer.
+	// The tokens are otherwise equal, so this checks that no cached decision is reused.
 	for _, verified := range []any{false, "false", nil, 1} {
 		s.user(t, 0, "s1", map[string]any{"email": "KIM@example.com", "email_verified": verified}, "crew").must(t, 404, "GET", namespaces+"/a", "")
 	}

@@ -13,7 +13,7 @@ import (
 // Responses without authentication describe problems, but contain no names, paths or addresses.
 func TestProbesRevealNoNames(t *testing.T) {
 	t.Parallel()
-	dir, endpoint := filepath.Join(t.TempDir(), "planted-folder"), port.Address(t) // nobody is there
+	dir, endpoint := filepath.Join(t.TempDir(), "planted-folder"), port.Address(t) // nothing listens there
 	n := startReady(t, dir, flags{
 		"bootstrap-key": adminKey, "warehouse-name": "planted-warehouse", "node-id": "n1",
 		"warehouse":      "file://" + filepath.Join(t.TempDir(), "planted-root"),

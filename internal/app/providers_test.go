@@ -79,7 +79,7 @@ func TestIdentityProviderTokens(t *testing.T) {
 	}
 }
 
-// A node starts without its identity provider, and accepts tokens as soon as that answers.
+// A node starts without its identity provider, and accepts tokens as soon as the provider responds.
 func TestStartWithoutIdentityProvider(t *testing.T) {
 	t.Parallel()
 	provider := oidcserver.Start(t)

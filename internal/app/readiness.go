@@ -5,7 +5,8 @@ import (
 	"github.com/floeberg/floeberg/internal/app/rotation"
 )
 
-// startRotation needs the monitor of the stores and the authenticator.
+// startRotation starts deciding whether this node stays in the load balancer's rotation. The store monitor and the
+// authenticator must exist already.
 func (a *services) startRotation() {
 	checkers := map[rotation.Kind]rotation.Checker{rotation.Store: a.monitor}
 	if a.tokens != nil {
@@ -24,7 +25,7 @@ func (a *services) startRotation() {
 	a.cleanup.background("comparing this node's problems with those of others", a.logger, a.rotation.Run)
 }
 
-// readyWithVote returns nil if every kind of load balancer would use this node. Kubernetes waits for the vote.
+// readyWithVote returns nil if every kind of load balancer would use this node. Kubernetes also waits until the node is a voter.
 func (a *App) readyWithVote() error {
 	if err := a.Ready(); err != nil {
 		return err

@@ -16,7 +16,7 @@ import (
 
 var nowhere = slog.New(slog.DiscardHandler)
 
-// recovered recovers a data folder, and returns the folder with the old data.
+// recovered recovers a data directory, and returns the directory with the old data.
 func recovered(t *testing.T, opts recovery.Options) string {
 	t.Helper()
 	opts.Logger, opts.Version = nowhere, "test"
@@ -78,8 +78,7 @@ func etagOf(t *testing.T, n *node, path string) string {
 	return res.Header.Get("ETag")
 }
 
-// Three histories continue one state: the lost one, and two recoveries from copies of a data folder. No ETag is in
-// two of them.
+// Three histories continue one state: the lost one, and two recoveries from copies of a data directory. No ETag is in two of them.
 func TestRecoveryUsesNoRevisionAgain(t *testing.T) {
 	t.Parallel()
 	const table = "/v1/default/namespaces/polar/tables/t"
@@ -174,7 +173,7 @@ func TestRefusedRecovery(t *testing.T) {
 	if _, _, err := recovery.Inspect([]string{dir, other}, "test", nowhere); !errors.Is(err, recovery.ErrOtherCluster) || !strings.Contains(err.Error(), other) {
 		t.Errorf("folders of two clusters: %v", err)
 	}
-	// Old versions did not write the owner of a folder.
+	// Old versions did not write the owner of a directory.
 	if err := os.Remove(filepath.Join(dir, "node-id")); err != nil {
 		t.Fatal(err)
 	}

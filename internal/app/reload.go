@@ -4,9 +4,8 @@ import (
 	"errors"
 )
 
-// reload applies the settings that can change while the node runs, the log level and TLS files,
-// and reopens the audit log for programs that rotate it. Invalid files leave the old ones in
-// force.
+// reload applies the settings that can change while the node runs: the log level and the TLS files. It also reopens the
+// audit log, for log rotation tools. Invalid files leave the old ones in force.
 func (a *App) reload() {
 	a.audit.Reopen()
 	if a.opts.Reload == nil {
@@ -29,7 +28,7 @@ func (a *App) reload() {
 	a.logger.Info("log level and TLS files reloaded; other settings need a restart", "log_level", next.LogLevel.String())
 }
 
-// reloadIssuers reads the authorities of identity providers again.
+// reloadIssuers reads the CAs of identity providers again.
 func (a *services) reloadIssuers(file string) error {
 	if a.issuers == nil || file == "" {
 		return nil

@@ -146,7 +146,7 @@ func TestStopWhileStarting(t *testing.T) {
 			dir := t.TempDir()
 			more := flags{"bootstrap-key": adminKey}
 			n := newNode(t, dir, more)
-			// A process would not wait so long. The test needs the folder again.
+			// A real process would exit sooner. The test waits for a full stop because it reuses the directory.
 			n.SetHaltGrace(time.Minute)
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()

@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/ops/recovery"
 )
 
-// A folder that has lost its log is enough for a recovery if it is all that is left.
+// A data directory without its log is enough for a recovery, if no other data is left.
 func TestRecoveryWithoutTheLog(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

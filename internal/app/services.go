@@ -29,13 +29,13 @@ import (
 // retirePoll is how often replaced services are checked for requests in progress.
 const retirePoll = 500 * time.Millisecond
 
-// services are the parts of a node that depend on the cluster settings. A change of those replaces them all, while the
-// listener, Raft and the state keep running. Their config and cleanup hide those of App.
+// services are the parts of a node that depend on the cluster settings. A settings change replaces all services, while
+// the listener, Raft and the state keep running. Their config and cleanup fields shadow those of App.
 type services struct {
 	*App
 	config  *config.Config
 	cleanup cleanup
-	// inProgress counts the HTTP requests.
+	// inProgress counts the HTTP requests in progress.
 	inProgress atomic.Int64
 
 	stores   *warehouse.Stores
@@ -84,7 +84,7 @@ func (a *App) startServices(ctx context.Context) error {
 // runServices starts services with a configuration, and gives them all new requests.
 func (a *App) runServices(ctx context.Context, c *config.Config) error {
 	s := &services{App: a, config: c, alarm: rotation.NewAlarm()}
-	// They stop in the reverse order. So another node continues the tasks while this one completes its requests.
+	// The services stop in reverse order, so another node takes over the tasks while this one completes its requests.
 	for _, step := range []func(context.Context) error{
 		s.openStores, s.startSnapshots, s.watchSuccessors, s.startRestorer, s.openCatalog, s.startMaintenance, s.serveAPI, s.startTasks,
 	} {
@@ -116,11 +116,11 @@ func (a *App) replaceServices(ctx context.Context, next *config.Config) error {
 	return err
 }
 
-// restartServices stops the background work of the services, and starts new ones. The old ones serve requests until then,
-// and complete them afterwards.
+// restartServices stops the background work of the services, and starts new ones. The old ones serve requests until the
+// new ones have started, and then finish those in progress.
 func (a *App) restartServices(ctx context.Context, c *config.Config) error {
 	old := a.current.Load()
-	ctx = context.WithoutCancel(ctx) // a node that stops needs complete services to stop
+	ctx = context.WithoutCancel(ctx) // finish even during a shutdown, which can only stop fully started services
 	stopCtx, cancel := context.WithTimeout(ctx, drainGrace)
 	defer cancel()
 	if err := old.cleanup.stopWork(stopCtx); err != nil {
@@ -133,7 +133,8 @@ func (a *App) restartServices(ctx context.Context, c *config.Config) error {
 	return nil
 }
 
-// awaitBackupStore returns an error if the way to the backup store has changed, and only the old one has worked.
+// awaitBackupStore returns an error if the settings for the backup store have changed, and the store was reachable only
+// with the old ones.
 func (a *services) awaitBackupStore(ctx context.Context, old *services) error {
 	if a.backups == nil || a.config.SnapshotStore == old.config.SnapshotStore && reflect.DeepEqual(a.config.Storage(), old.config.Storage()) {
 		return nil

@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// tested has the folder and the name of the test that shows the effect of each setting.
+// tested has the directory and the name of the test that shows the effect of each setting.
 var tested = map[string]string{
 	"node-id":           "internal/datadir TestDataFolderBelongsToOneNode",
 	"data-dir":          "internal/app TestRestart",
@@ -153,7 +153,7 @@ var tested = map[string]string{
 	"proxy-interface":    "internal/install/proxy TestUpdate",
 }
 
-// Every setting must have an effect: a test that sets it and checks the node's behaviour.
+// Every setting must have a test that sets it and checks its effect on the node.
 func TestEverySettingIsTested(t *testing.T) {
 	t.Parallel()
 	left := maps.Clone(tested)
@@ -183,7 +183,7 @@ func TestEverySettingIsTested(t *testing.T) {
 	}
 }
 
-// sources has the files of a folder, and the names of its tests.
+// sources has the files of a directory, and the names of its tests.
 type sources struct {
 	tests []string
 	text  []byte
@@ -208,7 +208,7 @@ func readSources(t *testing.T, folder string) sources {
 	out := sources{tests: []string{}}
 	for _, path := range files {
 		if filepath.Base(path) == "settings_test.go" {
-			continue // all of them are named here
+			continue // this file names all settings
 		}
 		text, err := os.ReadFile(path)
 		if err != nil {

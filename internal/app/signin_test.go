@@ -122,7 +122,7 @@ func TestSignInTakesClaimsFromUserInfo(t *testing.T) {
 	} {
 		wantTexts(t, s.browser(t).signIn(200, claims, info).must(t, 200, "GET", namespaces, ""), want)
 	}
-	// The ID token alone proves no more than before.
+	// A sign-in must not give the bare ID token more permissions than it had before.
 	claims := map[string]any{"exp": time.Now().Add(time.Hour).Unix()}
 	s.browser(t).signIn(200, claims, info)
 	(&node{App: s.App, client: s.client, key: s.providers[0].token(t, "console", "s1")}).must(t, 404, "GET", namespaces+"/a", "")

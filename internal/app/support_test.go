@@ -40,7 +40,7 @@ func TestSupportHasNoSecrets(t *testing.T) {
 	set["secret-key"], set["secret-key-previous"] = "file://"+clusterKey, "file://"+earlierKey
 	secrets := []string{adminKey, gossip, "0123456789abcdef0123456789abcdef", "planted-s3-secret", "planted-password", "planted-tracing-header", "planted-oidc-secret", set["azure-account-key"], "fb_planted_bearer_0123456789"}
 	for _, s := range config.Settings() {
-		if s.Secret && set[s.Name] == "" && s.Name != "azure-sas-token" { // that one excludes the other of its store
+		if s.Secret && set[s.Name] == "" && s.Name != "azure-sas-token" { // a SAS token excludes Azure's other secret
 			t.Errorf("no secret is planted in %s", s.Name)
 		}
 	}

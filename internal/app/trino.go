@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// trinoRoutes returns the addresses at which Trino asks about its users.
+// trinoRoutes returns the routes that serve Trino's authorization requests.
 func (a *services) trinoRoutes() []serve.Route {
 	c := a.config.Trino
 	users := trino.Users{Groups: c.GroupsMap}

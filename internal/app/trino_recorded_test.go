@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestRecordedTrino replays the questions of a real Trino between the changes that it saw. Trino has shown that the recorded
-// answers give the right rows. To renew them:
+// TestRecordedTrino replays the authorization requests of a real Trino, interleaved with the recorded catalog changes.
+// With the recorded responses, Trino returned the correct rows. To record them again:
 //
 //	FLOEBERG_TEST_LONG=1 go test ./test/conformance -run TestSharedTrino -record-trino
 func TestRecordedTrino(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 const trinoAllow = "/trino/v1/allow?catalogs=lake=default"
 
-// trinoRequest returns Trino's question whether a user may see the catalog.
+// trinoRequest returns Trino's authorization request that asks whether a user may see the catalog.
 func trinoRequest(user, group string) string {
 	return fmt.Sprintf(`{"input":{"context":{"identity":{"user":%q,"groups":[%q]}},"action":{"operation":"AccessCatalog","resource":{"catalog":{"name":"lake"}}}}}`, user, group)
 }
@@ -189,7 +189,7 @@ func TestOnlyTrustedEnginesWriteViewsWithOwners(t *testing.T) {
 	n.must(t, 204, "POST", warehouse+"/undrop", `{"kind":"view","path":["a","v"]}`)
 	engine.must(t, 204, "POST", "/v1/default/views/rename", rename)
 
-	// An owner restores stored views, but writes no query for another user.
+	// An owner may restore a stored view, but may not write a query that runs as another user.
 	n.must(t, 200, "POST", warehouse+"/grants", `{"level":"own","holder":"key:spark","path":["a"]}`)
 	writer.must(t, 204, "DELETE", viewsOfA+"/w", "")
 	writer.must(t, 204, "POST", warehouse+"/undrop", `{"kind":"view","path":["a","w"]}`)

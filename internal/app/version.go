@@ -6,7 +6,7 @@ import (
 	"github.com/floeberg/floeberg/internal/datadir"
 )
 
-// Formats are the versions of stored data that this program supports.
+// Formats are the versions of stored data that this binary supports.
 type Formats struct {
 	// OldestCommand and NewestCommand limit the versions of log entries.
 	OldestCommand uint32 `json:"oldest_command_version"`

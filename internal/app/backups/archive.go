@@ -19,7 +19,8 @@ type archivedLog struct {
 	writes func() bool
 }
 
-// Leads implements archive.Log. The first leader of a cluster begins only once the cluster has an id, which names the archive.
+// Leads implements archive.Log. The first leader of a cluster starts archiving only once the cluster has an id, which
+// names the archive.
 func (l archivedLog) Leads() bool { return l.writes() && l.ClusterID() != "" }
 
 // startArchiver makes this node archive the log while it leads.
@@ -72,8 +73,8 @@ func (s *Store) Bases(ctx context.Context) (oldest, newest archive.Position, ok 
 // requestTimeout limits the start of a snapshot, not its duration.
 const requestTimeout = 10 * time.Second
 
-// Request implements archive.Bases. It does nothing if a snapshot is being written, or if there
-// is none: then the first one is due anyway.
+// Request implements archive.Bases. It does nothing if a snapshot is being written, or if no snapshot exists yet, because
+// the first one is then due anyway.
 func (s *Store) Request(reason string) {
 	if status := s.Status(); status.Writing || status.Newest == nil || s.requesting.Swap(true) {
 		return

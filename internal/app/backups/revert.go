@@ -51,7 +51,8 @@ func (s *Store) planRevert(ctx context.Context, found backup.Revert) (*command.T
 	case err != nil || last.GetFinding() == found.Finding:
 		return nil, nil, err
 	case last != nil && s.recordedRevert.Load():
-		// A second revert would have ended this process. Two clusters would begin new lines without end.
+		// A second revert would have ended this process, so another cluster must be writing to the store. The two would
+		// start new backup lines forever.
 		return nil, nil, errTwin
 	}
 	settings.Paused = true
@@ -62,13 +63,13 @@ func (s *Store) planRevert(ctx context.Context, found backup.Revert) (*command.T
 	key := state.MaintenanceSettingsKey()
 	return &command.Transaction{
 		Preconditions: []*command.Precondition{command.KeyUnchanged(key, revision), command.KeyUnchanged(state.ClusterKey(), own.Revision)},
-		// Plans of deletions depend on the cluster's record, so they fail if it is written again.
+		// Planned deletions depend on the cluster's record, so rewriting that record makes them fail.
 		Writes:        []*command.Write{command.PutValue(key, value), command.PutValue(state.ClusterKey(), append([]byte(nil), own.Data...))},
 		SkipRevisions: v.CommandVersion >= command.SkipVersion,
 	}, settings.Revert, err
 }
 
-// revertIn returns this cluster's revert unless an operator has resumed maintenance since. Older programs resume without
+// revertIn returns this cluster's revert unless an operator has resumed maintenance since. Older versions resume without
 // deleting the record.
 func (s *Store) revertIn(settings *state.MaintenanceSettings) *state.Revert {
 	if revert := settings.GetRevert(); settings.GetPaused() && revert.GetClusterId() == s.opts.Node.ClusterID() {
@@ -77,7 +78,7 @@ func (s *Store) revertIn(settings *state.MaintenanceSettings) *state.Revert {
 	return nil
 }
 
-// revert is revertIn for this node's state.
+// revert calls revertIn with the maintenance settings in this node's state.
 func (s *Store) revert() (*state.Revert, error) {
 	v, err := s.opts.Machine.View()
 	if err != nil {
@@ -94,7 +95,7 @@ func (s *Store) keepsAbandoned() bool {
 	return revert != nil || err != nil
 }
 
-// knownRevert is revert for the metrics, which must not wait for the disk.
+// knownRevert is like revert, but returns the previous result if the disk is slow, because metrics must not wait for it.
 func (s *Store) knownRevert() *state.Revert {
 	revert, _ := s.lastRevert.Get(time.Second, s.revert) // RevertProblems reports a state that can't be read
 	return revert

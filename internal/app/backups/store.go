@@ -35,9 +35,9 @@ type Options struct {
 	Machine *fsm.Machine
 	// Drill reports whether the cluster is a restore drill. It must not wait for the disk.
 	Drill func() bool
-	// Storage is the access to object stores.
+	// Storage configures access to object stores.
 	Storage storage.Config
-	// Scratch is the folder in which snapshots are test-restored.
+	// Scratch is the directory in which snapshots are test-restored.
 	Scratch string
 	Metrics *ops.Metrics
 	Logger  *slog.Logger
@@ -52,13 +52,13 @@ type Store struct {
 	opts       Options
 	store      storage.Store
 	archiver   atomic.Pointer[archive.Archiver] // nil if the log is not archived
-	requesting atomic.Bool                      // a snapshot that the archive needs
+	requesting atomic.Bool                      // set while the archive requests a snapshot
 	// recordedRevert is set once this process has recorded a revert.
 	recordedRevert atomic.Bool
 	lastRevert     disk.Gauge[*state.Revert]
 }
 
-// service is the name of the service by which the nodes' keepers reach each other.
+// service is the name of the service through which the nodes' backup schedulers call each other.
 const service = "backup"
 
 // Start starts this node's work on snapshots and the archive.
@@ -138,7 +138,7 @@ func (s *Store) about() backup.About {
 		defer v.Close()
 		cluster, _, _ := v.Cluster()
 		about.Predecessors = cluster.GetPredecessors()
-		if last, _, _, _ := v.Restore(); len(last.GetChecksum()) > 0 { // it has replaced the state
+		if last, _, _, _ := v.Restore(); len(last.GetChecksum()) > 0 { // a restore has replaced the state
 			about.RestoredFrom = last.GetClusterId()
 		}
 	}
@@ -180,8 +180,7 @@ func ReadKeys(file string) (*backup.Keys, error) {
 	return keys, nil
 }
 
-// OpenExisting opens a snapshot store to read it. Unlike Start it does not create the folder of
-// a local store.
+// OpenExisting opens a snapshot store to read it. Unlike Start it does not create the directory of a local store.
 func OpenExisting(url string, keys *backup.Keys, config storage.Config) (*restore.Place, error) {
 	root, err := storepath.Canonical(usertext.Location(url))
 	if err != nil {

@@ -52,7 +52,7 @@ func (a Authenticator) Recheck(ctx context.Context, p authz.Principal) error {
 	return nil
 }
 
-// Authorizer adds the rights of the --bootstrap-key of a node that belongs to no cluster yet.
+// Authorizer adds the permissions of the --bootstrap-key of a node that belongs to no cluster yet.
 type Authorizer struct{ *authorizer.Authorizer }
 
 // Authorize implements serve.Authorizer.

@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
-// WatchService is the name of the service that responds with Watch.Answer.
+// WatchService is the name of the service that Watch.Handle serves.
 const WatchService = "setup"
 
 const (
@@ -26,7 +26,8 @@ const (
 )
 
 // Watch reports settings that don't have the intended effect, and moves an empty default warehouse to a corrected
-// --warehouse. All members must have that setting, so that nodes which differ can't move it back and forth.
+// --warehouse. All members must have that setting, so that nodes with different values can't move the warehouse back and
+// forth.
 type Watch struct {
 	Setup      *Setup
 	Warehouses *warehouse.Warehouses
@@ -63,7 +64,7 @@ func (w *Watch) Run(ctx context.Context) {
 	}
 }
 
-// follow moves the warehouse if it is misplaced. It returns the problem that remains.
+// follow moves the warehouse if it is misplaced. It returns a description of any remaining problem.
 func (w *Watch) follow(ctx context.Context) string {
 	s := w.Setup
 	v, err := s.Ledger.Local()
@@ -104,7 +105,7 @@ func (w *Watch) Misplaced() string {
 	return problem
 }
 
-// Handle responds to the Watch of a node.
+// Handle responds to a request from a node's Watch.
 func (w *Watch) Handle(context.Context, []byte) ([]byte, error) {
 	var response watchResponse
 	if w.Setup.Config.HasWarehouse() {
@@ -142,7 +143,7 @@ func (w *Watch) WarehouseProblems() []health.Problem {
 	return []health.Problem{problem.WithPublic("the default warehouse is not at --warehouse: floeberg cluster status says why")}
 }
 
-// CertificateProblems is a health.Check for the certificate that this node shows to clients.
+// CertificateProblems is a health.Check for the certificate that this node presents to clients.
 func (w *Watch) CertificateProblems(context.Context) ([]health.Problem, error) {
 	found := check.Certificate(w.Setup.Config, check.HAProxyFile)
 	if !check.Failed(found) {

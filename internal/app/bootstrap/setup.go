@@ -65,7 +65,7 @@ type Setup struct {
 
 	done   atomic.Bool            // the default warehouse exists and its store is open
 	name   atomic.Pointer[string] // of the cluster's default warehouse; nil until this node knows it
-	moving atomic.Bool            // Watch has yet to try to move it; a table created before that would pin it
+	moving atomic.Bool            // Watch has yet to try moving the warehouse; a new table would prevent the move
 	cancel context.CancelFunc
 	ended  sync.WaitGroup
 }
@@ -95,8 +95,8 @@ func New(opts Options) (*Setup, error) {
 	return s, nil
 }
 
-// Ready returns an error until tables can be served from the default warehouse. Anybody can
-// read it through /ready, so it names no path and no bucket.
+// Ready returns an error until tables can be served from the default warehouse. Anybody can read the error through
+// /ready, so it names no path and no bucket.
 func (s *Setup) Ready() error {
 	if s.done.Load() && !s.moving.Load() {
 		return nil
@@ -104,8 +104,8 @@ func (s *Setup) Ready() error {
 	return errNoWarehouse
 }
 
-// DefaultWarehouse returns the name of the cluster's default warehouse. Until this node knows it,
-// that is the one in its settings.
+// DefaultWarehouse returns the name of the cluster's default warehouse. Until this node has learned that name, it returns
+// the configured one.
 func (s *Setup) DefaultWarehouse() string {
 	if name := s.name.Load(); name != nil {
 		return *name
@@ -113,8 +113,8 @@ func (s *Setup) DefaultWarehouse() string {
 	return s.Config.WarehouseName
 }
 
-// findWarehouse returns the cluster's default warehouse, or nil if there is none yet. It is the
-// oldest one that was created from the settings of a node: those have no id.
+// findWarehouse returns the cluster's default warehouse, or nil if there is none yet. The default is the oldest warehouse
+// that was created from a node's settings. Such warehouses have no id.
 func (s *Setup) findWarehouse(v *state.View) (*state.Warehouse, error) {
 	var oldest *state.Warehouse
 	for e, err := range state.All[state.Warehouse](v, state.SpaceRange(state.SpaceWarehouse)) {
@@ -175,7 +175,7 @@ func (s *Setup) openStore(ctx context.Context, rec *state.Warehouse) error {
 		s.Logger.Warn("--warehouse-client-endpoint has no effect, because only a new cluster reads it; "+
 			"use floeberg warehouse update --client-override s3.endpoint=URL", "warehouse", name)
 	}
-	lacksRoot := !s.Config.HasWarehouse() && rec.Root != s.root // Watch reports another root
+	lacksRoot := !s.Config.HasWarehouse() && rec.Root != s.root // Watch reports a differing --warehouse
 	if name != s.Config.WarehouseName || lacksRoot || !slices.Equal(rec.AllowedRoots, s.allowed) {
 		s.Logger.Warn("this node's settings of the default warehouse differ from the cluster's and have no effect",
 			"warehouse", rec.Name, "root", rec.Root, "allowed", rec.AllowedRoots,
@@ -278,7 +278,7 @@ func (s *Setup) createWarehouse(ctx context.Context) error {
 		}
 		key := state.WarehouseKey(name)
 		revision, err := s.Ledger.Apply(ctx, &command.Transaction{
-			// Another node may be creating one with another name.
+			// Another node may be creating a default warehouse with a different name.
 			Preconditions: []*command.Precondition{command.KeyUnchanged(state.WarehousesChangedKey(), changed)},
 			Writes:        []*command.Write{command.PutValue(key, value), command.PutValue(state.WarehousesChangedKey(), nil)},
 		})
@@ -333,7 +333,7 @@ func (s *Setup) createKey(ctx context.Context) error {
 	return s.settlePendingKey(ctx)
 }
 
-// indexKeys adds missing entries to the index from ids to keys: old programs did not write it.
+// indexKeys adds missing entries to the index from ids to keys: old versions did not write it.
 func (s *Setup) indexKeys(ctx context.Context) error {
 	var missing []*command.Transaction
 	err := s.read(ctx, func(v *state.View) (err error) {

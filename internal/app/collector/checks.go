@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	// checkWait is how long a reader waits for a check. Then it gets the previous result, and the check continues.
+	// checkWait is how long a reader waits for a check. After that, the reader gets the previous result, and the check continues.
 	checkWait = 1500 * time.Millisecond
-	// checkTimeout is the time after which a check has failed.
+	// checkTimeout is the time after which a check counts as failed.
 	checkTimeout = 2 * time.Minute
 )
 

@@ -21,7 +21,7 @@ import (
 	"github.com/floeberg/floeberg/internal/install/proxy"
 )
 
-// Service is the name of the service of Answer. Releases before 0.7 don't have it.
+// Service is the name of the service that Collector.Handle serves. Releases before 0.7 don't have it.
 const Service = "health"
 
 const (
@@ -34,7 +34,7 @@ const (
 // Options configure a Collector. All are required, but checks may be empty.
 type Options struct {
 	Node string
-	// Peers reaches Answer.
+	// Peers calls Collector.Handle on the members.
 	Peers  peers.Peers
 	Logger *slog.Logger
 
@@ -88,7 +88,8 @@ func (c *Collector) Complete(ctx context.Context, status *management.ClusterStat
 	setProblems(status, slices.Concat(problems, ofProxies, c.opts.CompareSettings(settings), shared.Problems))
 }
 
-// askMembers asks this node and all reachable members at the same time. The status has already waited for the others.
+// askMembers asks this node and all reachable members at the same time. It skips unreachable members, because reading the
+// status has already waited for them.
 func (c *Collector) askMembers(ctx context.Context, status *management.ClusterStatus) []peers.Reply[report] {
 	nodes := []string{c.opts.Node}
 	for _, m := range status.Members {

@@ -25,7 +25,7 @@ var (
 	shared = health.Register(health.Kind{Code: "shared", Severity: health.Warning})
 )
 
-// group has the collectors of the nodes a, b and c. Node b leads, and a is asked.
+// group has the collectors of the nodes a, b and c. Node b leads, and the tests ask node a.
 type group struct {
 	nodes map[string]*collector.Collector
 	calls map[string]*atomic.Int32

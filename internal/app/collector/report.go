@@ -29,7 +29,7 @@ type clusterReport struct {
 	BackupAge *float64         `json:"BackupAge"`
 }
 
-// Handle responds to the Collector of a node.
+// Handle responds to a request from a node's Collector.
 func (c *Collector) Handle(ctx context.Context, body []byte) ([]byte, error) {
 	var in request
 	if err := json.Unmarshal(body, &in); err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// snippet is a complete program.
+// snippet is a complete Python script.
 const snippet = `import pyarrow as pa
 from pyiceberg.catalog import load_catalog
 

@@ -22,7 +22,7 @@ const MaxNodes = 7
 type Options struct {
 	// Nodes is the number of nodes. Default 3.
 	Nodes int
-	// Dir is the folder for all data. Default: a temporary folder, which is removed at the end.
+	// Dir is the directory for all data. Default: a temporary directory, which is removed at the end.
 	Dir string
 	// Demo fills a new cluster with sample tables. Settings must not choose the warehouse.
 	Demo bool
@@ -30,16 +30,13 @@ type Options struct {
 	Binary string
 	// Out receives messages for the user. Required.
 	Out io.Writer
-	// Environ is the environment of the nodes. Of floeberg's settings in it, only those of the log
-	// apply.
+	// Environ is the environment of the nodes. floeberg's settings in it are ignored, except those for logging.
 	Environ []string
 	// Settings are the values that the user chose for some of [Settings], by name.
 	Settings map[string]string
-	// Port is the port of the proxy. Those of the nodes follow it. Default 8180, so that 8181 is
-	// the first node's.
+	// Port is the port of the proxy. The nodes use the following ports. Default 8180, so that 8181 is the first node's.
 	Port int
-	// PortChosen is true if the user chose the port. Otherwise free ports replace those that other
-	// programs use.
+	// PortChosen is true if the user chose the port. Otherwise free ports replace those that other processes use.
 	PortChosen bool
 	// ReadyWithin limits the time until the cluster is ready. Default 60 s, for busy machines.
 	ReadyWithin time.Duration

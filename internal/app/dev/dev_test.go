@@ -73,8 +73,7 @@ func playNode() {
 	fmt.Println("drained")
 }
 
-// dieOnce ends the first node that gets the request, before it answers. The next one answers with
-// both requests.
+// dieOnce ends the first node that gets the request, before it responds. The next node responds with both requests.
 func dieOnce(w http.ResponseWriter, r *http.Request, file string) {
 	body, _ := io.ReadAll(r.Body)
 	got := fmt.Sprintf("%s %s %s %s\n", r.Method, r.RequestURI, r.Header.Get("Idempotency-Key"), body)
@@ -263,7 +262,7 @@ func TestClusterInAKeptFolder(t *testing.T) {
 	}
 }
 
-// Another program can take a port between the check that it is free and the start of the node.
+// Another process can take a port between the check that it is free and the start of the node.
 func TestPortOfAnotherProgram(t *testing.T) {
 	t.Parallel()
 	s := start(t, dev.Options{Nodes: 1, Port: port.Row(t, rowLength), ReadyWithin: time.Second, Environ: append(os.Environ(), asNode+"="+foreign)})
@@ -296,7 +295,7 @@ func TestRefusalAfterALoss(t *testing.T) {
 	s := start(t, dev.Options{Nodes: 2, Dir: filepath.Join(t.TempDir(), "cluster"), Port: port.Row(t, rowLength)})
 	shown := s.await(t, `(?m)^export FLOEBERG_ADDR=(http://\S+) `)
 	defer s.stop(t)
-	// The nodes refuse a request without a key. The second request meets no loss.
+	// The nodes refuse a request without a key. No node dies during the second request.
 	for _, want := range []int{http.StatusInternalServerError, http.StatusUnauthorized} {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, shown[1]+"/once", nil)
 		if err != nil {
@@ -313,8 +312,8 @@ func TestRefusalAfterALoss(t *testing.T) {
 	}
 }
 
-// The printed address outlives each node: a request that a node takes to its grave is repeated,
-// and a change has the same Idempotency-Key again.
+// The printed address survives the loss of any node. If a node dies during a request, the request is retried, with the
+// same Idempotency-Key if it is a change.
 func TestAddressOutlivesNodes(t *testing.T) {
 	t.Parallel()
 	for name, nodes := range map[string]int{"another node answers": 2, "the restarted node answers": 1} {
@@ -370,11 +369,11 @@ func TestTakenPort(t *testing.T) {
 	if err := <-s.ended; err == nil || !strings.Contains(err.Error(), fmt.Sprintf("uses port %d: choose others with --port", first+1)) {
 		t.Errorf("got %v", err)
 	}
-	// Nothing was left in the folder, so that it can be used at once.
+	// Nothing was left in the directory, so that it can be used at once.
 	again := start(t, dev.Options{Nodes: 1, Dir: dir, Port: port.Row(t, rowLength)})
 	again.await(t, `Ctrl-C stops the nodes\.`)
 	again.stop(t)
-	// A kept cluster takes another port for the address of all nodes.
+	// An existing cluster can restart with a different proxy port.
 	free := port.Row(t, rowLength)
 	moved := start(t, dev.Options{Nodes: 1, Dir: dir, Port: free, PortChosen: true})
 	moved.await(t, fmt.Sprintf(`(?m)^export FLOEBERG_ADDR=http://127.0.0.1:%d `, free))

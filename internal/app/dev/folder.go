@@ -219,7 +219,7 @@ func (f *folder) close(out io.Writer) {
 
 func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
 
-// taken returns an address on which a program listens already, or "".
+// taken returns an address on which a process listens already, or "".
 func (a addresses) taken() string {
 	for _, tcp := range []string{a.HTTP, a.Cluster, a.Gossip} {
 		if tcp == "" {

@@ -141,7 +141,7 @@ var probe = &http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{Di
 // probeEvery is the interval of requests to a node that is not ready.
 const probeEvery = 50 * time.Millisecond
 
-// waitReady waits until the node is ready. If it ends before, the error has the end of its log.
+// waitReady waits until the node is ready. If the node exits first, the error contains the end of its log.
 func (n *node) waitReady(ctx context.Context) error {
 	p := n.process()
 	tick := time.NewTicker(probeEvery)
@@ -165,8 +165,8 @@ func (n *node) waitReady(ctx context.Context) error {
 	}
 }
 
-// ready reports whether the node is ready. It also checks the admin key and the node's name,
-// because another program may have taken the port, even a node of another cluster.
+// ready reports whether the node is ready. It also checks the admin key and the node's name, because another process may
+// have taken the port, even a node of another cluster.
 func (n *node) ready(ctx context.Context) (ok bool, reason string) {
 	status, _, reason := n.ask(ctx, "/ready")
 	if status != http.StatusOK {

@@ -20,7 +20,7 @@ import (
 const (
 	// maxBody is one byte more than a node accepts, so that the node refuses larger bodies.
 	maxBody = 64<<20 + 1
-	// retryFor limits the time until a node answers, and retryEvery is the pause after all failed.
+	// retryFor limits the time until a node responds. retryEvery is the pause after all nodes have failed.
 	retryFor, retryEvery = 30 * time.Second, 50 * time.Millisecond
 )
 
@@ -29,8 +29,8 @@ var (
 	errLost        = errors.New("the node was lost before it responded")
 )
 
-// proxy forwards requests to the nodes. Its clients do not notice when a node is killed: like
-// deploy/haproxy, it repeats a request at the next node if a connection breaks before the answer.
+// proxy forwards requests to the nodes. Its clients do not notice when a node is killed: like deploy/haproxy, it repeats
+// a request at the next node if a connection breaks before the response.
 type proxy struct {
 	nodes     []*node
 	transport *http.Transport
@@ -57,7 +57,7 @@ func isChange(r *http.Request) bool {
 	return r.Method != http.MethodGet && r.Method != http.MethodHead && r.Method != http.MethodOptions
 }
 
-// undecided has the refusals that say nothing about an earlier attempt of a change. Clients would
+// undecided has the refusals that say nothing about an earlier attempt of a change. If clients saw them, they would
 // delete the files of a commit that the lost node has made.
 var undecided = []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusTooManyRequests, http.StatusServiceUnavailable}
 
@@ -81,7 +81,7 @@ func (p *proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 			res, err := p.transport.RoundTrip(attempt)
 			if err == nil {
 				if errors.Is(failure, errLost) && isChange(r) && slices.Contains(undecided, res.StatusCode) {
-					_ = res.Body.Close() // the answer is not used
+					_ = res.Body.Close() // the response is not used
 					return nil, errLost
 				}
 				return res, nil
@@ -103,8 +103,7 @@ func (p *proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 }
 
-// order returns the nodes in the order to try them: another one first each time, and those that
-// are not ready last.
+// order returns the nodes in the order in which to try them. The first node rotates, and unready nodes come last.
 func (p *proxy) order() []*node {
 	var ready, others []*node
 	first := int(p.requests.Add(1))
@@ -118,8 +117,8 @@ func (p *proxy) order() []*node {
 	return append(ready, others...)
 }
 
-// respondUnavailable answers like deploy/haproxy if no node did. Clients repeat a 503. They must not
-// repeat a change that may have been made.
+// respondUnavailable responds as deploy/haproxy does if no node has responded. Clients retry after a 503, but they must
+// not retry a change that may have been made.
 func respondUnavailable(w http.ResponseWriter, _ *http.Request, err error) {
 	status, kind, message := http.StatusServiceUnavailable, "ServiceUnavailableException", "No node of the cluster can be reached; try again"
 	if errors.Is(err, errLost) {

@@ -26,7 +26,7 @@ func Settings() []config.Setting {
 func (f *folder) settings(chosen map[string]string) map[string]string {
 	out := map[string]string{
 		"warehouse": f.warehouseDir(), "secret-key": f.secretKey(), "backup-store": f.backupDir(),
-		// The admin is the user who runs the nodes, so a warehouse in any folder gives the admin no new rights.
+		// The admin is the user who runs the nodes, so a warehouse in any directory gives the admin no new permissions.
 		"warehouse-locations": "/",
 	}
 	if store, ok := chosen["snapshot-store"]; ok { // the old name overrides the default too

@@ -27,7 +27,7 @@ func ClusterEvents(m *ops.Metrics) cluster.Events {
 	}
 }
 
-// StoreCall records a call to an object store. A missing object is no failure.
+// StoreCall records a call to an object store. A missing object does not count as a failure.
 func StoreCall(m *ops.Metrics) func(operation string, took time.Duration, err error) {
 	return func(operation string, took time.Duration, err error) {
 		m.ObjectStore(operation, took, err != nil && !errors.Is(err, storage.ErrNotFound))
@@ -71,7 +71,7 @@ func APIEvents(m *ops.Metrics) middleware.Events {
 	}
 }
 
-// tableReported records those figures of a client's report that have a metric.
+// tableReported records the values in a client's report that have a metric.
 func tableReported(m *ops.Metrics, r *catalog.Report) {
 	timer := func(name string) *time.Duration {
 		if t, ok := r.Timers[name]; ok {

@@ -28,24 +28,24 @@ type Node struct {
 	Secrets *secret.Encrypter
 	Planner *planner.Planner
 	Status  *ClusterStatus
-	// DataDir is the data folder.
+	// DataDir is the data directory.
 	DataDir string
 	Tracer  *trace.Tracer
 
-	// These may wait for the disk.
+	// Reading these gauges may block on the disk.
 	engine   disk.Gauge[fsm.Metrics]
 	free     disk.Gauge[int64]
 	entities disk.Gauge[ops.EntityGauges]
 }
 
 const (
-	// gaugeTimeout is how long a scrape waits for a figure that needs the disk. Then it gets the one before.
+	// gaugeTimeout is how long a scrape waits for a gauge that needs the disk. After that, it gets the previous value.
 	gaugeTimeout = time.Second
-	// countTimeout is the same for the numbers of records, which may need a scan of the state.
+	// countTimeout is like gaugeTimeout for the record counts, which may need a scan of the state.
 	countTimeout = 5 * time.Second
 )
 
-// Sources returns the values of the node's metrics, and those of more.
+// Sources returns the sources of the node's metrics, including the additional ones in more.
 func (n *Node) Sources(more ...func() ops.Gauges) ops.Sources {
 	return ops.Sources{
 		Raft:         n.raft,
@@ -75,7 +75,7 @@ func (n *Node) certificates() []ops.CertificateGauges {
 	return out
 }
 
-// raftLog returns the figures of the Raft log and of the queues before it.
+// raftLog returns the gauges of the Raft log and of the queues that feed it.
 func (n *Node) raftLog() ops.Gauges {
 	f, err := n.Cluster.Stats()
 	out := ops.Gauges{
@@ -104,7 +104,7 @@ func (n *Node) raftLog() ops.Gauges {
 	return out
 }
 
-// stateMachine returns the figures of the state machine and its database.
+// stateMachine returns the gauges of the state machine and its database.
 func (n *Node) stateMachine() ops.Gauges {
 	f, err := n.engine.Get(gaugeTimeout, n.Machine.Metrics)
 	if err != nil {
@@ -142,7 +142,7 @@ func (n *Node) stateMachine() ops.Gauges {
 	}
 }
 
-// stateAge returns the age of stale answers. An unknown age is above the threshold of any alert.
+// stateAge returns the age of the state that stale reads see. An unknown age is above the threshold of any alert.
 func (n *Node) stateAge() ops.Gauges {
 	age := math.Inf(1)
 	if at := n.Cluster.CurrentAt(); !at.IsZero() {
@@ -151,7 +151,7 @@ func (n *Node) stateAge() ops.Gauges {
 	return ops.Gauges{ops.StateAge: age}
 }
 
-// succession returns the figures about a second cluster after a recovery.
+// succession returns the gauges that report a second cluster after a recovery.
 func (n *Node) succession() ops.Gauges {
 	out := ops.Gauges{ops.ClusterSuperseded: 0, ops.ClusterPredecessorHosts: float64(len(n.Cluster.Predecessors()))}
 	if n.Cluster.Successor() != "" {

@@ -15,7 +15,7 @@ import (
 const statusPause = 2 * time.Second
 
 // ClusterStatus summarizes the status of the cluster for scrapes. To read the status, a node asks all members, which
-// takes a second if one does not answer. So a scrape gets the last summary and starts the next read.
+// takes a second if one does not respond. So a scrape gets the last summary and starts the next read.
 type ClusterStatus struct {
 	self   string
 	read   func(context.Context) (*management.ClusterStatus, error)
@@ -40,7 +40,7 @@ func (s *ClusterStatus) Run(ctx context.Context) {
 		}
 		status, err := s.read(ctx)
 		if err != nil {
-			status = &management.ClusterStatus{} // such as on a node that was removed
+			status = &management.ClusterStatus{} // for example, this node was removed
 		}
 		s.last.Store(summarize(s.self, status))
 		select {
@@ -73,7 +73,7 @@ func summarize(self string, s *management.ClusterStatus) *ops.ClusterGauges {
 	return out
 }
 
-// countProblems includes the kinds without a problem, so that their series exist.
+// countProblems counts the problems by kind. It includes kinds with a count of zero, so that their series exist.
 func countProblems(s *management.ClusterStatus) map[ops.ProblemLabels]int {
 	counts := make(map[ops.ProblemLabels]int)
 	for _, kind := range health.Kinds() {

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/ops/audit/heads"
 )
 
-// AuditService is the name of the service that answers with the Answer method of the audit log.
+// AuditService is the name of the service that the audit log's Handle method serves.
 const AuditService = "audit"
 
 // Audit implements access.Audit.

@@ -148,7 +148,7 @@ func (c *Cluster) Verify(ctx context.Context, deep bool) (*management.ClusterVer
 	return out, nil
 }
 
-// membershipError returns the API's error for an error of a membership change.
+// membershipError converts the error of a membership change to an API error.
 func membershipError(id string, err error) error {
 	var refusal *cluster.Refusal
 	switch {

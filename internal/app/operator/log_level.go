@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// LogLevelService is the name of the service that answers with Cluster.HandleLogLevel.
+// LogLevelService is the name of the service that Cluster.HandleLogLevel serves.
 const LogLevelService = "log-level"
 
 // ApplyLogLevel implements operate.LogLevels.
@@ -50,7 +50,7 @@ func (c *Cluster) ApplyLogLevel(ctx context.Context, change management.LogLevelC
 	return out, nil
 }
 
-// HandleLogLevel sets the log level of this node, unless the question is null, and returns it.
+// HandleLogLevel sets the log level of this node, unless the request is null, and returns the level.
 func (c *Cluster) HandleLogLevel(ctx context.Context, request []byte) ([]byte, error) {
 	var level *slog.Level
 	if err := json.Unmarshal(request, &level); err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// SettingsService is the name of the service that answers with Settings.Answer.
+// SettingsService is the name of the service that Settings.Handle serves.
 const SettingsService = "settings"
 
 // settingsPoll is how often a node compares its settings with those of the others.
@@ -40,7 +40,7 @@ type Settings struct {
 	last atomic.Value // the []health.Problem of the last comparison by Run
 }
 
-// Handle responds with the Values.
+// Handle responds with the result of Values.
 func (s *Settings) Handle(context.Context, []byte) ([]byte, error) { return json.Marshal(s.Values()) }
 
 // Values returns this node's settings, without those from the cluster. A replica leaves out those that only voters share.

@@ -20,7 +20,7 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// SupportService is the name of the service that answers with Support.Answer.
+// SupportService is the name of the service that Support.Handle serves.
 const SupportService = "support"
 
 // supportTimeout limits the wait for one node.
@@ -146,8 +146,7 @@ func (r *response) WriteHeader(status int) { r.status = status }
 // Write implements http.ResponseWriter.
 func (r *response) Write(data []byte) (int, error) { return r.body.Write(data) }
 
-// listFiles lists the names, sizes and times of the files in the data folder, except those
-// of a warehouse in it.
+// listFiles lists the names, sizes and times of the files in the data directory, except those of a warehouse in it.
 func listFiles(root string) ([]byte, error) {
 	var out bytes.Buffer
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
@@ -160,8 +159,7 @@ func listFiles(root string) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// fileLine describes a file. An error is no failure of the listing, because the database
-// deletes files at any time.
+// fileLine describes a file. An error does not fail the listing, because the database deletes files at any time.
 func fileLine(path string, entry fs.DirEntry, err error) string {
 	var info fs.FileInfo
 	if err == nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/peers"
 )
 
-// Service is the name of the service of Answer. Releases before 0.7 don't have it.
+// Service is the name of the service that Rotation.Handle serves. Releases before 0.7 don't have it.
 const Service = "rotation"
 
 // askTimeout limits a request to the other nodes.
@@ -30,7 +30,7 @@ type outage struct {
 
 // report is a node's response to a request.
 type report struct {
-	// Ready and Nonvoter are those of Options.
+	// Ready and Nonvoter report the node's Options.Ready and Options.Nonvoter.
 	Ready    bool `json:"Ready"`
 	Nonvoter bool `json:"Nonvoter"`
 	// Lacking has all dependencies that the node can't use.
@@ -39,8 +39,8 @@ type report struct {
 	Checked []dependency `json:"Checked"`
 }
 
-// advantages returns the dependencies of lacking that are proven to work on the reporting node.
-// It returns nil if that node has a problem that is not in lacking.
+// advantages returns the dependencies in lacking that the reporting node has checked and can use. It returns nil if that
+// node has a problem that is not in lacking.
 func (p *report) advantages(lacking []dependency) []dependency {
 	for _, d := range p.Lacking {
 		if !slices.Contains(lacking, d) {

@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/peers"
 )
 
-// A node with a problem compares itself with the others: often at first, because they need a moment for their checks.
+// A node with a problem compares itself with the others: often at first, because they need some time for their checks.
 const firstPause, longestPause = 50 * time.Millisecond, time.Second
 
 // errLeft names no dependency, because anybody can read it through /ready.
@@ -52,7 +52,7 @@ type Options struct {
 	Checkers map[Kind]Checker
 	// Alarm must be raised when a Checker finds a problem.
 	Alarm Alarm
-	// Peers reaches Answer on all members.
+	// Peers calls Rotation.Handle on all members.
 	Peers  peers.Peers
 	Logger *slog.Logger
 }
@@ -63,7 +63,7 @@ type Alarm chan struct{}
 // NewAlarm returns an Alarm that is not raised.
 func NewAlarm() Alarm { return make(Alarm, 1) }
 
-// Raise never blocks.
+// Raise wakes the Rotation. It never blocks.
 func (a Alarm) Raise() {
 	select {
 	case a <- struct{}{}:
@@ -101,14 +101,14 @@ func (r *Rotation) Ready() error {
 	return nil
 }
 
-// Left is the kind of the problems of a Rotation.
+// Left is the kind of problem that a node reports after it has left the rotation.
 var Left = health.Register(health.Kind{
 	Code: "node-left-rotation", Severity: health.Warning,
 	Summary: "A node has left the load balancer's rotation, and gets no requests",
 	Runbook: "troubleshooting.md#a-node-has-left-the-rotation",
 })
 
-// Problems returns a problem for each dependency because of which this node is out of the rotation.
+// Problems returns a problem for each dependency that keeps this node out of the rotation.
 func (r *Rotation) Problems() []health.Problem {
 	var out []health.Problem
 	for _, d := range r.reasonsToLeave() {
@@ -118,7 +118,8 @@ func (r *Rotation) Problems() []health.Problem {
 	return out
 }
 
-// reasonsToLeave uses this node's current problems, so that the node returns as soon as they end.
+// reasonsToLeave returns the dependencies that keep this node out of the rotation. It uses the node's current problems,
+// so that the node rejoins as soon as they end.
 func (r *Rotation) reasonsToLeave() []dependency {
 	substitute := r.substitute.Load()
 	if substitute == nil {
@@ -150,9 +151,9 @@ func (r *Rotation) Run(ctx context.Context) {
 	}
 }
 
-// followOutage returns when this node has no problem, or ctx ends.
+// followOutage keeps comparing this node with the others, until the node has no problem or ctx ends.
 func (r *Rotation) followOutage(ctx context.Context) {
-	outages := make(map[dependency]string) // their ids
+	outages := make(map[dependency]string) // the id of each outage
 	var pauses backoff.Pauses
 	for lacking := r.lacking(); len(lacking) > 0; lacking = r.lacking() {
 		maps.DeleteFunc(outages, func(d dependency, _ string) bool { return !slices.Contains(lacking, d) })
@@ -191,7 +192,7 @@ func (r *Rotation) leave(substitute *report) {
 	}
 	for _, d := range r.reasonsToLeave() {
 		r.opts.Logger.Warn("this node fails /ready, because it lacks a dependency that another node can use", "kind", d.Kind, "name", d.Name)
-		// The other node may only be the first to notice the end of a common outage.
+		// Check again: the outage may have affected all nodes, and the other node may just be the first to notice its end.
 		r.opts.Checkers[d.Kind].CheckedSince(d.Name, time.Now())
 	}
 }

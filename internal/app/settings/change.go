@@ -23,7 +23,8 @@ import (
 // checkTimeout limits the checks of a change, which call stores and identity providers.
 const checkTimeout = 25 * time.Second
 
-// probeTimeout ends the probes for clients earlier, so that an admin can still confirm a change if a store hangs.
+// probeTimeout limits the probes for effects on clients. It is shorter than checkTimeout, so that an admin can still
+// confirm a change if a store hangs.
 const probeTimeout = checkTimeout - 3*time.Second
 
 // Change sets and unsets values.
@@ -73,7 +74,7 @@ type draft struct {
 	// named has the settings that the admin expects to take effect.
 	named []string
 	note  string
-	// force accepts breakages.
+	// force accepts a change that breaks clients.
 	force bool
 }
 
@@ -143,7 +144,8 @@ func (s *Settings) current(ctx context.Context) (*state.SettingsVersion, map[str
 	if base.GetClusterId() != s.opts.ClusterID() { // see adopt; values that can't be decrypted are given up
 		return base, s.withOwn(values), nil
 	}
-	// After the loss of the secret key, only the copy is left. A node that merely has a wrong key can't encrypt the change.
+	// After the loss of the secret key, only the node's local copy is left. A node that merely has a wrong key can't
+	// encrypt the change.
 	hasNewestCopy := s.running.Load().ClusterSettings().Version == base.GetVersion()
 	if errors.Is(err, secret.ErrWrongKey) && hasNewestCopy {
 		return base, s.withOwn(nil), nil
@@ -154,7 +156,7 @@ func (s *Settings) current(ctx context.Context) (*state.SettingsVersion, map[str
 	return base, values, nil
 }
 
-// hasLostSecrets reports whether this node can read the secrets of a version neither in the state nor in its copy.
+// hasLostSecrets reports whether a version's secrets are unreadable for this node, both in the state and in its local copy.
 func (s *Settings) hasLostSecrets(ctx context.Context, version *state.SettingsVersion) bool {
 	if s.running.Load().ClusterSettings().ID == version.GetId() {
 		return false
@@ -175,7 +177,7 @@ func (s *Settings) responding(ctx context.Context, result *management.ConfigChan
 	return nodes
 }
 
-// check records in the response whether this node could run with a proposal, and how clients would fare.
+// check records in the response whether this node could run with a proposal, and how it would affect clients.
 func (s *Settings) check(ctx context.Context, p *proposal, a *response) error {
 	probeCtx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -243,7 +245,7 @@ func (s *Settings) checkNode(ctx context.Context, running, next *config.Config, 
 	return refusals, append(warnings, more...), err
 }
 
-// withoutFiles removes a temporary directory from a message, so that all nodes say the same.
+// withoutFiles removes a temporary directory from a message, so that all nodes return the same text.
 func withoutFiles(message, directory string) string {
 	return strings.ReplaceAll(message, directory+"/", "")
 }

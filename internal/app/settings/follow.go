@@ -17,19 +17,20 @@ import (
 )
 
 const (
-	// pollInterval is how often a node compares its version with the state, and rolloutInterval how often it asks for its turn.
+	// pollInterval is how often a node compares its version with the state, and rolloutInterval how often it checks
+	// whether it is next in the rollout.
 	pollInterval, rolloutInterval = time.Second, 100 * time.Millisecond
-	// maxRolloutWait is how long a node waits for those before it.
+	// maxRolloutWait is how long a node waits for the nodes before it in the rollout.
 	maxRolloutWait = time.Minute
-	// retryInterval is the pause before a node tries a version again with which its services did not start.
+	// retryInterval is the pause before a node retries a version with which its services failed to start.
 	retryInterval = time.Minute
 )
 
 // errBehind names no setting, because anybody can read it through /ready.
 var errBehind = errors.New("this node does not have the cluster settings yet; if that lasts, floeberg cluster status says why")
 
-// Ready returns an error until the node runs with the cluster's settings, or has tried to and has older ones.
-// The node's state must be current.
+// Ready returns an error until the node runs with the cluster's settings, or has failed to apply them and runs with older
+// ones. The node's state must be current.
 func (s *Settings) Ready() error {
 	if s.settled.Load() {
 		return nil
@@ -66,7 +67,7 @@ func (s *Settings) read(ctx context.Context, read ledger.Read) (rec *state.Setti
 	return rec, drill || restore.GetLeaseMs() > s.opts.Ledger.NowIn(v), cmp.Or(err, errDrill)
 }
 
-// runsWith reports whether nothing is left to do about the newest version.
+// runsWith reports whether this node already runs with rec, the newest version, so that it has nothing left to do.
 func (s *Settings) runsWith(rec *state.SettingsVersion) bool {
 	running := s.running.Load().ClusterSettings()
 	if rec == nil {
@@ -89,7 +90,7 @@ func (s *Settings) Run(ctx context.Context) {
 	}
 }
 
-// follower has what Run remembers about the newest version.
+// follower holds the state that Run keeps about the newest version.
 type follower struct {
 	*Settings
 	id            string
@@ -98,10 +99,11 @@ type follower struct {
 	copySaved bool
 }
 
-// step returns the pause before the next one.
+// step makes one attempt to follow the newest version, and returns the pause before the next attempt.
 func (f *follower) step(ctx context.Context) time.Duration {
 	var rec *state.SettingsVersion
-	// The local state can be older than the copy, after a start. So only a current one decides.
+	// After a start, the local state can be older than the local copy of the settings. So confirm a difference with a
+	// linearizable read.
 	for _, read := range []ledger.Read{{Consistency: cluster.Local}, {}} {
 		var paused bool
 		var err error
@@ -143,7 +145,7 @@ func (f *follower) step(ctx context.Context) time.Duration {
 	return pollInterval
 }
 
-// withOwn returns values with those of this node's copy on top. After a restore, the copy names the store, but no STS.
+// withOwn returns values overridden by this node's local copy. After a restore, the copy names the store, but no STS.
 func (s *Settings) withOwn(values map[string]string) map[string]string {
 	all := maps.Collect(maps.All(values))
 	return applyEdits(all, s.running.Load().ClusterSettings().Values)
@@ -169,7 +171,7 @@ func (f *follower) adopt(ctx context.Context, restored *state.SettingsVersion) e
 func (f *follower) isNextInRollout(ctx context.Context, rec *state.SettingsVersion) bool {
 	earlier := slices.DeleteFunc(f.opts.Peers.Nodes(), func(id string) bool { return id >= f.opts.Config.NodeID })
 	for _, r := range f.ask(ctx, earlier) {
-		// A node that has checked the version takes it back when it fails.
+		// A node that has checked the version rolls it back if it fails to apply it.
 		gaveUp := r.Response.Problem != "" && !slices.Contains(rec.GetCheckedBy(), r.Node)
 		if r.Err == nil && r.Response.ID != rec.GetId() && !gaveUp {
 			return false
@@ -178,7 +180,7 @@ func (f *follower) isNextInRollout(ctx context.Context, rec *state.SettingsVersi
 	return true
 }
 
-// apply makes this node run with a version, or takes the version back.
+// apply makes this node run with a version, or rolls the version back.
 func (f *follower) apply(ctx context.Context, rec *state.SettingsVersion) error {
 	f.retryAt = time.Time{}
 	running := f.running.Load()
@@ -208,7 +210,8 @@ func (f *follower) apply(ctx context.Context, rec *state.SettingsVersion) error 
 	return nil
 }
 
-// saveCopy only logs a failure. Without the copy, the next start applies the version later.
+// saveCopy writes the local copy of the settings. It only logs a failure: without the copy, the next start just applies
+// the version later.
 func (f *follower) saveCopy(c *config.Config) {
 	f.copySaved = true
 	if err := c.SaveCluster(); err != nil {
@@ -216,8 +219,8 @@ func (f *follower) saveCopy(c *config.Config) {
 	}
 }
 
-// takeBack returns all nodes to the values before a version. Only a node that has accepted the version may do that:
-// one that returns after a week must not change what works for the others.
+// takeBack rolls all nodes back to the values before a version. Only a node that has accepted the version may do that. A
+// node that returns after a week must not change settings that work for the others.
 func (f *follower) takeBack(ctx context.Context, rec *state.SettingsVersion, reason error) error {
 	fresh := time.Duration(f.opts.Ledger.NowMs()-rec.GetCreatedMs())*time.Millisecond < 10*maxRolloutWait
 	if !fresh || ctx.Err() != nil || !slices.Contains(rec.GetCheckedBy(), f.opts.Config.NodeID) {

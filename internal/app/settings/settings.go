@@ -38,7 +38,7 @@ type Options struct {
 	Ledger    *ledger.Ledger
 	Secrets   *secret.Encrypter
 	ClusterID func() string
-	// Peers reaches Answer on the members.
+	// Peers calls Settings.Handle on the members.
 	Peers peers.Peers
 	// Apply makes the node run with a configuration. After an error, it runs with the one before.
 	Apply func(context.Context, *config.Config) error

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Service is the name of the service that responds with Settings.Answer.
+// Service is the name of the service that Settings.Handle serves.
 const Service = "cluster-settings"
 
 const askTimeout = time.Second
@@ -29,7 +29,7 @@ type proposal struct {
 	Names []string `json:"names"`
 	// Author is the ID of the principal that makes the change.
 	Author string `json:"author"`
-	// ReadsBreakages is false if the asking node has release 0.6. It then gets them as warnings.
+	// ReadsBreakages is false if the asking node has release 0.6. It then gets the breakages as warnings.
 	ReadsBreakages bool `json:"reads_breakages"`
 }
 
@@ -42,7 +42,7 @@ type response struct {
 	Settings []management.ConfigValue `json:"settings"`
 	Refusals []string                 `json:"refusals"`
 	Warnings []string                 `json:"warnings"`
-	// CannotDecrypt classifies Problem.
+	// CannotDecrypt is true if Problem is a failure to decrypt the settings.
 	CannotDecrypt bool `json:"cannot_decrypt"`
 
 	Breakages []breakage `json:"breakages,omitempty"`

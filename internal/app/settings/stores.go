@@ -21,7 +21,8 @@ import (
 // sampleTimeout limits the search for one file. samplesAtOnce is how many warehouses are searched concurrently.
 const sampleTimeout, samplesAtOnce = 4 * time.Second, 16
 
-// relativePaths returns a refusal for each of the named locations that each node would resolve in its own working directory.
+// relativePaths returns a refusal for each named setting with a relative path, which each node would resolve in its own
+// working directory.
 func relativePaths(values map[string]string, names []string) (refusals []string) {
 	relative := func(item string) bool { return strings.HasPrefix(strings.TrimSpace(item), ".") }
 	for _, name := range []string{"backup-store", "warehouse-locations"} {
@@ -104,7 +105,7 @@ func (s *Settings) warehouses(ctx context.Context) (roots []string, samples map[
 	return roots, samples, nil
 }
 
-// openStores returns the warehouses' stores as a configuration reaches them. The caller closes them.
+// openStores opens the warehouses' stores with the given configuration. The caller closes them.
 func (s *Settings) openStores(c *config.Config) (*warehouse.Stores, error) {
 	return warehouse.NewStores(warehouse.StoresOptions{
 		Latest: s.opts.Ledger.Local, Config: c.Storage(), Secrets: s.opts.Secrets,
@@ -112,7 +113,7 @@ func (s *Settings) openStores(c *config.Config) (*warehouse.Stores, error) {
 	})
 }
 
-// unreachable returns, by warehouse, why a configuration does not find the sample.
+// unreachable returns an error for each warehouse whose sample file can't be found with the given configuration.
 func (s *Settings) unreachable(ctx context.Context, c *config.Config, samples map[string]string) (map[string]error, error) {
 	stores, err := s.openStores(c)
 	if err != nil {
