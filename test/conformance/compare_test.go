@@ -39,7 +39,7 @@ type difference struct {
 }
 
 // runJob runs a Python script with a configuration file.
-func runJob(t *testing.T, python, binary string, config map[string]any) {
+func runJob(t *testing.T, python, script string, config map[string]any) {
 	t.Helper()
 	raw, err := json.Marshal(config)
 	if err != nil {
@@ -49,13 +49,13 @@ func runJob(t *testing.T, python, binary string, config map[string]any) {
 	if err := os.WriteFile(file, raw, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), python, binary, file)
+	cmd := exec.CommandContext(t.Context(), python, script, file)
 	cmd.Env = append(os.Environ(), "PYTHONDONTWRITEBYTECODE=1", "PYTHONPATH=steps:spark:planning")
 	printed, err := cmd.CombinedOutput()
-	t.Logf("%s printed:\n%s", binary, printed)
+	t.Logf("%s printed:\n%s", script, printed)
 	if err != nil {
 		// The summary of CI shows only the first line of a message.
-		t.Fatalf("%s: %v: %s", binary, err, bytes.Join(exceptionLine.FindAll(printed, 3), []byte("; ")))
+		t.Fatalf("%s: %v: %s", script, err, bytes.Join(exceptionLine.FindAll(printed, 3), []byte("; ")))
 	}
 }
 

@@ -47,7 +47,7 @@ func newJobs(t *testing.T, c *cluster.Cluster) *jobs {
 }
 
 // run runs a Python script that works in rounds, as steps/rounds.py describes.
-func (j *jobs) run(t *testing.T, python, binary string, config map[string]any) {
+func (j *jobs) run(t *testing.T, python, script string, config map[string]any) {
 	t.Helper()
 	folder := t.TempDir()
 	begun, end := filepath.Join(folder, "begun"), filepath.Join(folder, "end")
@@ -55,7 +55,7 @@ func (j *jobs) run(t *testing.T, python, binary string, config map[string]any) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() {
-		err := await.Check(ctx, "the first round of "+binary, func(context.Context) error {
+		err := await.Check(ctx, "the first round of "+script, func(context.Context) error {
 			_, err := os.Stat(begun)
 			return err
 		})
@@ -70,7 +70,7 @@ func (j *jobs) run(t *testing.T, python, binary string, config map[string]any) {
 			t.Error(err)
 		}
 	}()
-	runJob(t, python, binary, config)
+	runJob(t, python, script, config)
 }
 
 func (j *jobs) pyiceberg(t *testing.T, python string) {

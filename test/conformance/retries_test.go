@@ -57,9 +57,9 @@ func TestPyIcebergWithoutPrivateMethod(t *testing.T) {
 	t.Parallel()
 	python := environment(t, "pyiceberg")
 	c := cluster.Start(t, cluster.Options{Nodes: 1})
-	binary := strings.ReplaceAll(snippet(t, "pyiceberg", c.Nodes[0].URL, cluster.Key), "_create_session", "_removed")
-	binary += "catalog.create_namespace('first')\nassert catalog.properties['own'] == 'kept'"
-	newShell(t, "").with("PYTHON="+python, "PROGRAM="+binary, "PYICEBERG_CATALOG__FLOEBERG__OWN=kept").run(t, `"$PYTHON" -c "$PROGRAM"`)
+	source := strings.ReplaceAll(snippet(t, "pyiceberg", c.Nodes[0].URL, cluster.Key), "_create_session", "_removed")
+	source += "catalog.create_namespace('first')\nassert catalog.properties['own'] == 'kept'"
+	newShell(t, "").with("PYTHON="+python, "PROGRAM="+source, "PYICEBERG_CATALOG__FLOEBERG__OWN=kept").run(t, `"$PYTHON" -c "$PROGRAM"`)
 }
 
 // retryingJob is an engine behind a faulty proxy.

@@ -58,10 +58,10 @@ func TestTokensOfAnIdentityProvider(t *testing.T) {
 				"FLOEBERG_TEST_TOKEN_URL=" + provider.tokenURL, "FLOEBERG_TEST_SCOPE=" + providedScope,
 				"FLOEBERG_TEST_CREDENTIAL=" + providedID + ":" + providedSecret,
 			}}.run(t, c, "test_provider.py")
-			binary := withProvider(t, "PyIceberg", snippet(t, "PyIceberg", c.Nodes[c.Follower(t)].URL, cluster.Key), provider.tokenURL) + "print(catalog.list_namespaces())"
-			printed, err := exec.CommandContext(t.Context(), python, "-c", binary).CombinedOutput()
+			source := withProvider(t, "PyIceberg", snippet(t, "PyIceberg", c.Nodes[c.Follower(t)].URL, cluster.Key), provider.tokenURL) + "print(catalog.list_namespaces())"
+			printed, err := exec.CommandContext(t.Context(), python, "-c", source).CombinedOutput()
 			if err != nil || !strings.Contains(string(printed), "given") {
-				t.Errorf("the snippet: %v\n%s\n%s", err, binary, printed)
+				t.Errorf("the snippet: %v\n%s\n%s", err, source, printed)
 			}
 		},
 		"Spark": func(t *testing.T) { spark.renewTokens(t, c, provider, long.Size(1, 3)*issuedSeconds) },

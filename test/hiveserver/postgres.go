@@ -59,7 +59,8 @@ func (p *Postgres) start(t testing.TB) string {
 	return fmt.Sprintf("jdbc:postgresql://%s:%s/postgres", host, number)
 }
 
-// dataDirectory returns an empty directory. PostgreSQL refuses to run as root, so a test of root also gets another user.
+// dataDirectory returns an empty directory. PostgreSQL refuses to run as root, so if the test runs as root, it also
+// returns the credential of another user.
 func dataDirectory(t testing.TB) (string, *syscall.Credential) {
 	t.Helper()
 	const nobody = 65534

@@ -1,4 +1,4 @@
-"""Moves money between two tables in transactions, and meanwhile sums both as they were at drawn moments. Then undoes the transfers.
+"""Moves money between two tables in transactions, and meanwhile sums both as they were at random points in time. Then undoes the transfers.
 
 usage: transfers.py CONFIG
 

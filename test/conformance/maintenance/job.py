@@ -55,7 +55,7 @@ class Lake:
         return Readers(self.spark, self.catalog, self.duckdb, name)
 
     def check(self, name: str, filters: list[str], log: list[str]) -> None:
-        """Merges and compacts a table, and judges its filters. A last run expires the snapshots that had the replaced files."""
+        """Merges and compacts a table, and checks its filters. A last run expires the snapshots that had the replaced files."""
         began, readers, keep = time.monotonic(), self.readers(name), random.Random(name).choice([1, 1, 3])
         table = self.catalog.load_table(name)
         table.transaction().set_properties(SHORT_AGE | FEW_TASKS | {"history.expire.min-snapshots-to-keep": keep}).commit_transaction()

@@ -1,4 +1,4 @@
-"""Has the catalog compact the Parquet files of five programs, and compares the new file with the drawn values.
+"""Has the catalog compact the Parquet files of five writers, and compares the new file with the drawn values.
 
 start.py runs it. In the configuration, "session" has the arguments for session.py, "uri" and "token" lead to the catalog, and "program" is
 the path of floeberg. "tables" tables are drawn from "seed" on, with up to "rows" rows in a file, and read with "filters" filters,

@@ -1,4 +1,4 @@
-"""The programs that write Parquet files, with their options."""
+"""The libraries and engines that write Parquet files, with their options."""
 
 import shutil
 from collections.abc import Callable, Sequence

@@ -123,7 +123,7 @@ def _position_deletes(files: Iterable[str]) -> list[str]:
 
 
 def by_path(answer: dict) -> dict[str, dict]:
-    """Returns the tasks of an answer by the path of the data file, with their delete files."""
+    """Returns the tasks in a response by the path of the data file, with their delete files."""
     deletes = [_file(file) for file in answer.get("delete-files", [])]
     for file in deletes:
         # The only data file of position deletes is named by a field, or by equal bounds of the path.

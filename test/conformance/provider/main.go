@@ -56,11 +56,11 @@ type provider struct {
 	keys []*key // the newest last
 }
 
-// program is a service client: it gets tokens for itself, not for a user.
-type program struct{ op.Client }
+// serviceClient is a client that gets tokens for itself, not for a user.
+type serviceClient struct{ op.Client }
 
 // AccessTokenType selects signed tokens (JWT).
-func (program) AccessTokenType() op.AccessTokenType { return op.AccessTokenTypeJWT }
+func (serviceClient) AccessTokenType() op.AccessTokenType { return op.AccessTokenTypeJWT }
 
 // ClientCredentials returns the client for an id and secret.
 func (p *provider) ClientCredentials(ctx context.Context, id, secret string) (op.Client, error) {
@@ -68,7 +68,7 @@ func (p *provider) ClientCredentials(ctx context.Context, id, secret string) (op
 	if err != nil {
 		return nil, err
 	}
-	return program{client}, nil
+	return serviceClient{client}, nil
 }
 
 // CreateAccessToken creates a token with a short lifetime.

@@ -1,4 +1,4 @@
-"""Changes tables by drawn statements, reads earlier moments, and undoes to them. Spark and PyIceberg must get the rows of then.
+"""Changes tables with random statements, then reads and restores earlier points in time. Spark and PyIceberg must get the rows of that time.
 
 usage: history.py CONFIG
 
@@ -40,7 +40,7 @@ class Lake:
         return self.made
 
     def catalog_at(self, moment: str) -> str:
-        """Returns the name of a new catalog of Spark for a moment."""
+        """Returns the name of a new Spark catalog for a point in time."""
         name = f"past{self.number()}"
         for key, value in self.config["session"]["conf"].items():
             if key.startswith(CATALOG):

@@ -1,4 +1,4 @@
-"""Reaches the cluster without an Iceberg client: by HTTP, and by the program floeberg."""
+"""Reaches the cluster without an Iceberg client: by HTTP, and with the floeberg CLI."""
 
 import json
 import os
@@ -49,7 +49,7 @@ class Catalog:
         self.http = urllib3.PoolManager(maxsize=2, retries=False, timeout=300, headers={"Authorization": "Bearer " + config["token"]})
 
     def request(self, method: str, path: str, body: dict | None = None, allowed: int | None = None) -> dict | None:
-        """Returns the answer, or None if it has the allowed status of an error."""
+        """Returns the response, or None if it has the allowed error status."""
         answer = self.http.request(method, self.config["uri"] + path, json=body)
         if answer.status == allowed:
             return None

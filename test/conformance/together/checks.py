@@ -1,4 +1,4 @@
-"""Compares each table, now and at each moment of the model, with the readings of two clients."""
+"""Compares each table, now and at each point in time of the model, with the rows that two clients read."""
 
 import json
 import os

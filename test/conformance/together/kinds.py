@@ -35,7 +35,7 @@ def by_clients(name: str, step: Callable, after: tuple[str, ...] = (), **weights
 
 
 def read_past(lake: Lake) -> str:
-    """Reads a table of a moment with all clients, also if the checks would skip it."""
+    """Reads a table at a point in time with all clients, even if the checks would skip it."""
     moment = lake.choose(lake.model.moments)
     name = lake.choose(sorted(moment.tables))
     clients = [lake.python["admin"], lake.duckdb["admin"], lake.spark]

@@ -98,7 +98,7 @@ class Lake:
         return self.rows(columns, [next(self.numbers) for _ in range(count)])
 
     def remember(self) -> None:
-        """Adds the present to the moments. A drawn one leaves, so that some moments get old."""
+        """Records the present as a point in time. A random one is evicted, so that some grow old."""
         moments, now = self.model.moments, time.monotonic()
         if moments and moments[-1].changes == len(self.model.changes):
             return

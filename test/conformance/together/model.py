@@ -1,4 +1,4 @@
-"""The tables as they must be, now and at earlier moments. The model has names and values, but no types."""
+"""The tables as they must be, now and at earlier points in time. The model has names and values, but no types."""
 
 import time
 from dataclasses import dataclass, field, replace
@@ -100,7 +100,7 @@ class Model:
         return {by for changed, by in self.changes[since.changes :] if changed == uuid}
 
     def keeps_files(self, table: Table, moment: Moment) -> bool:
-        """Reports whether the settings promise that the files of a moment's table are still there."""
+        """Reports whether the settings promise that the files of a table at a point in time are still there."""
         if table.uuid in self.dropped and self.dropped[table.uuid].doomed or self.cut.get(table.uuid, 0) > moment.time:
             return False
         return not table.brief or time.monotonic() < moment.time + DELETE_DELAY - CLOCK_LAG

@@ -1,4 +1,4 @@
-"""The steps that go back in time, by the program floeberg. Its exit code and its output must agree with the model."""
+"""The steps that go back in time, with the floeberg CLI. Its exit code and its output must agree with the model."""
 
 import json
 import time

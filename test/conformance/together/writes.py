@@ -198,7 +198,7 @@ def purge(lake: Lake, client: Client) -> str:
 
 
 def swap(lake: Lake, client: Client) -> str:
-    """Builds a table anew as dbt does. The states in between become moments too."""
+    """Builds a table anew as dbt does. The states in between become points in time too."""
     name = lake.choose([name for name in NAMES if name in lake.model.tables])
     new, old = name + "__tmp", name + "__backup"
     for leftover in (new, old):

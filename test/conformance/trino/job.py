@@ -13,7 +13,7 @@ from rounds import work
 
 
 def rows(url: str, statement: str) -> list:
-    """Returns the rows of a statement, which Trino sends in several answers."""
+    """Returns the rows of a statement, which Trino sends in several responses."""
     request = Request(url + "/v1/statement", statement.encode(), {"X-Trino-User": "test"})
     seen = []
     while True:

@@ -44,7 +44,7 @@ func (a Ask) Request() *http.Request {
 	return r
 }
 
-// Of sends the request to a handler and returns the answer.
+// Of sends the request to a handler and returns the response.
 func (a Ask) Of(h http.Handler) *httptest.ResponseRecorder {
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, a.Request())
@@ -101,7 +101,7 @@ func ErrorOf(t testing.TB, w *httptest.ResponseRecorder) ErrorBody {
 	return body
 }
 
-// Decode parses the body of an answer.
+// Decode parses the body of a response.
 func Decode[T any](t testing.TB, w *httptest.ResponseRecorder) T {
 	t.Helper()
 	var out T

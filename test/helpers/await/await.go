@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// Timeout is how long a test waits. It is no limit of speed: it only ends a test that would hang.
+	// Timeout is how long a test waits. It is not a performance limit: it only ends a test that would hang.
 	Timeout = 2 * time.Minute
 	// longestPause is the longest time between two checks.
 	longestPause = 50 * time.Millisecond
@@ -26,7 +26,7 @@ func Check(ctx context.Context, what string, holds func(context.Context) error) 
 		if err == nil {
 			return nil
 		}
-		// Short waits end soon after their condition holds, and long ones take little processor time.
+		// Short waits end soon after their condition holds, and long ones take little CPU time.
 		time.Sleep(min(max(time.Since(began)/10, time.Millisecond), longestPause))
 		if ctx.Err() != nil {
 			return fmt.Errorf("waited %s for %s: %w", time.Since(began).Round(time.Millisecond), what, err)
@@ -34,7 +34,7 @@ func Check(ctx context.Context, what string, holds func(context.Context) error) 
 	}
 }
 
-// Success calls holds until it returns nil. After Patience it fails the test with the last error.
+// Success calls holds until it returns nil. After Timeout it fails the test with the last error.
 func Success(t testing.TB, what string, holds func() error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
@@ -44,7 +44,7 @@ func Success(t testing.TB, what string, holds func() error) {
 	}
 }
 
-// True calls holds until it returns true. After Patience it fails the test.
+// True calls holds until it returns true. After Timeout it fails the test.
 func True(t testing.TB, what string, holds func() bool) {
 	t.Helper()
 	Success(t, what, func() error {

@@ -23,7 +23,7 @@ provisioner: kubernetes.io/no-provisioner
 volumeBindingMode: WaitForFirstConsumer
 `
 
-// localVolume takes the name of a machine and a number.
+// localVolume is the format of a PersistentVolume. Its arguments are a machine's name and a number.
 const localVolume = `---
 apiVersion: v1
 kind: PersistentVolume

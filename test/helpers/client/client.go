@@ -1,6 +1,6 @@
-// Package client is a small Iceberg REST client for tests that hides nothing: it returns every
-// answer as the server sent it. It retries only if a connection is refused or breaks, and then
-// sends the same request with the same Idempotency-Key to the next node.
+// Package client is a small Iceberg REST client for tests that hides nothing: it returns every response as the server
+// sent it. It retries only if a connection is refused or breaks, and then sends the same request with the same
+// Idempotency-Key to the next node.
 package client
 
 import (
@@ -84,12 +84,12 @@ func (r Request) changes() bool { return r.Method != http.MethodGet && r.Method 
 // NoKey is the Request.Key of a request without an Idempotency-Key.
 const NoKey = "none"
 
-// Response is an answer with any status.
+// Response is a response with any status.
 type Response struct {
 	Status int
 	Header http.Header
 	Body   []byte
-	// URL is the node that answered. Attempts counts the nodes that were asked.
+	// URL is the node that responded. Attempts counts the nodes that were asked.
 	URL      string
 	Attempts int
 	// Unsure is true if a connection broke after an earlier attempt was sent: that node may still
@@ -115,7 +115,7 @@ func (r *Response) Error() Error {
 	return body.Error
 }
 
-// String formats the answer for test output.
+// String formats the response for test output.
 func (r *Response) String() string {
 	body := string(r.Body)
 	if len(body) > 300 {
@@ -132,15 +132,14 @@ func (r *Response) Decode(into any) error {
 	return nil
 }
 
-// SameBody reports whether two answers have the same bytes or the same JSON value.
+// SameBody reports whether two responses have the same bytes or the same JSON value.
 func (r *Response) SameBody(other *Response) bool {
 	var a, b any
 	return bytes.Equal(r.Body, other.Body) || r.Decode(&a) == nil && other.Decode(&b) == nil && reflect.DeepEqual(a, b)
 }
 
-// Do sends a request to the next node. While connections are refused or break, it goes on to the
-// following nodes, until a node answers or ctx ends. A change without an Idempotency-Key is not
-// sent again once a node may have received it.
+// Do sends a request to the next node. While connections are refused or break, it goes on to the following nodes, until a
+// node responds or ctx ends. A change without an Idempotency-Key is not sent again once a node may have received it.
 func (c *Client) Do(ctx context.Context, r Request) (*Response, error) {
 	return c.DoAt(ctx, int(c.next.Add(1)), r)
 }
@@ -184,9 +183,9 @@ func (c *Client) DoAt(ctx context.Context, i int, r Request) (*Response, error) 
 	}
 }
 
-// once sends a request to one node. If there is no answer, sent reports whether the node may have
-// received the request. The error does not show that: when an idle connection breaks, net/http
-// itself resends a request with an Idempotency-Key, and that attempt can be refused.
+// once sends a request to one node. If there is no response, sent reports whether the node may have received the request.
+// The error does not show that: when an idle connection breaks, net/http itself resends a request with an
+// Idempotency-Key, and that attempt can be refused.
 func (c *Client) once(ctx context.Context, url string, r Request, body []byte) (res *Response, sent bool, err error) {
 	var wrote atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { wrote.Store(true) }})

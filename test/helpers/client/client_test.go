@@ -45,8 +45,7 @@ func TestUnsure(t *testing.T) {
 	}
 }
 
-// dying returns the address of a node that answers one request, reads another on the same
-// connection, and closes everything.
+// dying returns the address of a node that responds to one request, reads another on the same connection, and closes everything.
 func dying(t *testing.T) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")

@@ -45,7 +45,7 @@ type Reference struct {
 	Type       string `json:"type"`
 }
 
-// Table parses the answer to a load, create or commit.
+// Table parses the response to a load, create or commit.
 func (r *Response) Table() (*Table, error) {
 	var t Table
 	if err := r.Decode(&t); err != nil {

@@ -18,11 +18,11 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/process"
 )
 
-// BinaryEnv names the environment variable with the path of the program under test.
+// BinaryEnv names the environment variable with the path of the binary under test.
 const BinaryEnv = "FLOEBERG_BIN"
 
-// Binary returns the path of the program under test: the value of FLOEBERG_BIN, or a program
-// that is built from the checkout, like `make build` does.
+// Binary returns the path of the binary under test: the value of FLOEBERG_BIN, or a binary that is built from the
+// checkout, like `make build` does.
 var Binary = sync.OnceValues(func() (string, error) {
 	if path := os.Getenv(BinaryEnv); path != "" {
 		return filepath.Abs(path)
@@ -30,14 +30,14 @@ var Binary = sync.OnceValues(func() (string, error) {
 	return buildCheckout("floeberg")
 })
 
-// NextBinary returns the path of a program from the same source that acts as the next release:
-// once all members run it, they write log entries that the program under test does not know.
+// NextBinary returns the path of a binary from the same source that acts as the next release: once all members run it,
+// they write log entries that the binary under test does not know.
 var NextBinary = sync.OnceValues(func() (string, error) {
 	return buildCheckout("floeberg-next", "-tags", "floeberg_ahead")
 })
 
-// buildCheckout builds the program in the checkout's bin/test, so that two checkouts never run
-// each other's program. Go does not link it again if it is up to date.
+// buildCheckout builds the binary in the checkout's bin/test, so that two checkouts never run each other's binary. Go
+// does not link it again if it is up to date.
 func buildCheckout(name string, flags ...string) (string, error) {
 	root, err := ModuleRoot()
 	if err != nil {
@@ -47,7 +47,7 @@ func buildCheckout(name string, flags ...string) (string, error) {
 	return binary, locked(binary, func() error { return build(root, binary, flags...) })
 }
 
-// buildCommit builds the program of a commit in the folder of the tools, unless it is there.
+// buildCommit builds the binary of a commit in the directory of the tools, unless it is there.
 func buildCommit(commit string) (string, error) {
 	tools, err := process.ToolsDir()
 	if err != nil {
@@ -66,7 +66,7 @@ func buildCommit(commit string) (string, error) {
 		if err := export(commit, source); err != nil {
 			return err
 		}
-		// An interrupted build must not leave half a program under the final name.
+		// An interrupted build must not leave a partial binary under the final name.
 		if err := build(source, binary+".new", "-buildvcs=false"); err != nil {
 			return err
 		}
@@ -74,7 +74,7 @@ func buildCommit(commit string) (string, error) {
 	})
 }
 
-// export writes the files of a commit into a folder.
+// export writes the files of a commit into a directory.
 func export(commit, folder string) error {
 	root, err := ModuleRoot()
 	if err != nil {
@@ -91,12 +91,12 @@ func export(commit, folder string) error {
 	if err != nil {
 		return fmt.Errorf("reading the source of %s: %w", commit, err)
 	}
-	// CopyFS can't copy links from a zip file, and the program needs none.
+	// CopyFS can't copy links from a zip file, and the binary needs none.
 	files.File = slices.DeleteFunc(files.File, func(f *zip.File) bool { return f.Mode()&fs.ModeSymlink != 0 })
 	return os.CopyFS(folder, files)
 }
 
-// locked calls write while no other test process writes the same program.
+// locked calls write while no other test process writes the same binary.
 func locked(binary string, write func() error) error {
 	if err := os.MkdirAll(filepath.Dir(binary), 0o755); err != nil {
 		return fmt.Errorf("creating a folder for the program: %w", err)
@@ -123,7 +123,7 @@ func build(source, binary string, flags ...string) error {
 	return nil
 }
 
-// ModuleRoot returns the folder of this module's go.mod.
+// ModuleRoot returns the directory of this module's go.mod.
 func ModuleRoot() (string, error) {
 	out, err := exec.Command("go", "env", "GOMOD").Output()
 	if err != nil {

@@ -27,8 +27,7 @@ type Cluster struct {
 	options Options
 }
 
-// KeepEnv names the environment variable that keeps the clusters' folders after the tests, for
-// debugging.
+// KeepEnv names the environment variable that keeps the clusters' directories after the tests, for debugging.
 const KeepEnv = "FLOEBERG_TEST_KEEP"
 
 // Start starts a cluster until the test ends and waits until every node is ready. If the test
@@ -113,8 +112,8 @@ func Prepare(o Options) (*Cluster, error) {
 	return c, nil
 }
 
-// Grow starts one more node on the next host. It has an empty folder, knows the addresses of
-// the others and does not bootstrap a cluster. args are added to its command line.
+// Grow starts one more node on the next host. It has an empty directory, knows the addresses of the others and does not
+// bootstrap a cluster. args are added to its command line.
 func (c *Cluster) Grow(args ...string) (*Node, error) {
 	n, err := newNode(c.dir, len(c.Nodes), c.options.host(len(c.Nodes)))
 	if err != nil {
@@ -154,7 +153,7 @@ func (c *Cluster) Store() (storage.Store, error) {
 	return provider.Open(c.options.Warehouse, cfg)
 }
 
-// WarehouseDir returns the folder of a local warehouse, or "".
+// WarehouseDir returns the directory of a local warehouse, or "".
 func (c *Cluster) WarehouseDir() string {
 	dir, ok := strings.CutPrefix(c.options.Warehouse, "file://")
 	if !ok {
@@ -172,8 +171,8 @@ func (c *Cluster) URLs() []string {
 	return urls
 }
 
-// Client returns a client that sends each request to another node, and retries with the next
-// only if a connection is refused or breaks.
+// Client returns a client that sends each request to a different node, and retries with the next only if a connection is
+// refused or breaks.
 func (c *Cluster) Client() *client.Client {
 	return c.client(c.URLs()...)
 }
@@ -287,7 +286,7 @@ func (c *Cluster) Logs(lines int) string {
 	return b.String()
 }
 
-// Close kills all processes and removes the folder that Prepare created.
+// Close kills all processes and removes the directory that Prepare created.
 func (c *Cluster) Close() error {
 	errs := make([]error, len(c.Nodes)+1)
 	var wg sync.WaitGroup

@@ -1,6 +1,6 @@
-// Package cluster runs floeberg as its users do: as separate processes of the released program,
-// each with its own data folder and ports. Tests can kill, pause, stop and restart them.
+// Package cluster runs floeberg as its users do: as separate processes of the released binary, each with its own data
+// directory and ports. Tests can kill, pause, stop and restart them.
 //
-// The program is built from the checkout, unless FLOEBERG_BIN names one. Every wait has a
-// deadline, and its error says what was missing. Processes are ended by their own ids only.
+// The binary is built from the checkout, unless FLOEBERG_BIN names one. Every wait has a deadline, and its error says
+// what was missing. Processes are ended by their own ids only.
 package cluster

@@ -13,9 +13,9 @@ import (
 type Host interface {
 	// Address returns the address at which nodes on other hosts reach this one.
 	Address() string
-	// Start starts a program on the host.
+	// Start starts a process on the host.
 	Start(cmd *exec.Cmd) error
-	// Dial connects to an address as a program on the host would.
+	// Dial connects to an address as a process on the host would.
 	Dial(ctx context.Context, network, address string) (net.Conn, error)
 }
 

@@ -25,7 +25,7 @@ import (
 type Node struct {
 	// ID is the node's --node-id, Dir its --data-dir, URL its HTTP address.
 	ID, Dir, URL string
-	// Binary is the program for the next start; "" uses Binary.
+	// Binary is the path of the binary for the next start. If it is "", the node runs the binary under test.
 	Binary string
 	// Args are added to the command line at the next start.
 	Args []string
@@ -78,7 +78,7 @@ func newNode(dir string, i int, host Host) (*Node, error) {
 	return n, nil
 }
 
-// Move starts a stopped node with new addresses for the other nodes.
+// Move starts a stopped node with new cluster and gossip addresses.
 func (n *Node) Move() error {
 	for _, addr := range []*string{&n.cluster, &n.gossip} {
 		number, err := port.Take()
@@ -90,7 +90,7 @@ func (n *Node) Move() error {
 	return n.Start()
 }
 
-// SetArgs replaces the arguments of the next start. The id, the folder and the addresses stay.
+// SetArgs replaces the arguments of the next start. The id, the directory and the addresses stay.
 func (n *Node) SetArgs(args ...string) { n.args = args }
 
 // Start starts the node's process. It returns an error if the process was not ended before.
@@ -230,7 +230,7 @@ func (n *Node) Exit(ctx context.Context) (int, error) {
 // Hangup sends SIGHUP: the node reloads the settings that can change at run time.
 func (n *Node) Hangup() error { return n.signal(syscall.SIGHUP) }
 
-// Pause stops the process without ending it: its connections stay open and get no answers.
+// Pause stops the process without ending it: its connections stay open and get no responses.
 func (n *Node) Pause() error { return n.signal(syscall.SIGSTOP) }
 
 // Resume continues a paused process.

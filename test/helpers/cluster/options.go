@@ -14,12 +14,11 @@ const Key = "fb_test_0123456789abcdef0123456789abcdef0123456789abcdef"
 type Options struct {
 	// Nodes is the number of nodes; the default is 3.
 	Nodes int
-	// Binary is the program that the nodes are started with first; "" uses Binary.
+	// Binary is the path of the binary for the nodes' first start. If it is "", they run the binary under test.
 	Binary string
-	// Dir holds the data folders, the logs and the local warehouse. The default is a temporary
-	// folder, which Close removes.
+	// Dir holds the data directories, the logs and the local warehouse. The default is a temporary directory, which Close removes.
 	Dir string
-	// Warehouse is the root of the default warehouse. The default is a folder in Dir.
+	// Warehouse is the root of the default warehouse. The default is a directory in Dir.
 	Warehouse string
 	// S3 is the object store of an s3:// warehouse.
 	S3 *S3
@@ -34,7 +33,7 @@ type Options struct {
 	// Hosts are the machines for the nodes, including nodes that are added later. By default,
 	// all nodes run on this machine's loopback.
 	Hosts []Host
-	// ReadyWithin limits the time until every node is ready. The default is await.Patience.
+	// ReadyWithin limits the time until every node is ready. The default is await.Timeout.
 	ReadyWithin time.Duration
 }
 

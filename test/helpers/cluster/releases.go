@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Release is a released program, which is built from the checkout's history.
+// Release is a released binary, which is built from the checkout's history.
 type Release struct {
 	// Number is its name for users, and Commit the commit of its source.
 	Number, Commit string
@@ -17,7 +17,7 @@ type Release struct {
 	Binary func() (string, error)
 }
 
-// The releases. Each later program opens their data, and upgrades their clusters node by node.
+// The releases. Each later version opens their data, and upgrades their clusters node by node.
 var (
 	FirstRelease  = newRelease("0.1", "5c24079", 1)
 	SecondRelease = newRelease("0.2", "3241406", 2)
@@ -44,7 +44,7 @@ func FindRelease(number string) (Release, error) {
 	return Release{}, fmt.Errorf("%s is not a release: use one of %s", number, strings.Join(known, ", "))
 }
 
-// MustBinary is Binary for a test.
+// MustBinary is like Binary, but fails the test on an error.
 func (r Release) MustBinary(t testing.TB) string {
 	t.Helper()
 	binary, err := r.Binary()

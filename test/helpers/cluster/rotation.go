@@ -35,7 +35,7 @@ func (c *Cluster) Rotate(t testing.TB) *Rotation {
 	return r
 }
 
-// Served counts the answers of each node, by URL.
+// Served counts the responses of each node, by URL.
 func (r *Rotation) Served() map[string]int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -46,7 +46,7 @@ func (r *Rotation) Served() map[string]int {
 	return counts
 }
 
-// AllServed fails the test unless every node of the cluster has answered.
+// AllServed fails the test unless every node of the cluster has served a request.
 func (c *Cluster) AllServed(t testing.TB, r *Rotation) {
 	t.Helper()
 	served := r.Served()

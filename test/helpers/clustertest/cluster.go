@@ -268,7 +268,7 @@ func (c *Cluster) Halted(i int) error {
 	return m.halted
 }
 
-// Dir returns a node's folder. The Raft log is in "raft", the state in "state".
+// Dir returns a node's directory. The Raft log is in "raft", the state in "state".
 func (c *Cluster) Dir(i int) string { return c.nodes[i].dir }
 
 // Address returns a node's cluster address.
@@ -283,7 +283,7 @@ func (c *Cluster) Place(i int, at Place) {
 	c.nodes[i].cluster, c.nodes[i].gossip = at.Cluster, at.Gossip
 }
 
-// Place is the addresses that one node at a time can have.
+// Place is a pair of addresses that only one node can use at a time.
 type Place struct{ Cluster, Gossip string }
 
 // Places returns the places of all nodes, and after them an unused one.
@@ -359,7 +359,7 @@ func (c *Cluster) describe() string {
 	return b.String()
 }
 
-// Await calls cond until it returns "". Any other result is the reason for the message of a failure.
+// Await calls cond until it returns "". Any other result is a reason, which is printed if the wait fails.
 func (c *Cluster) Await(what string, cond func() string) {
 	c.t.Helper()
 	await.Success(c.t, what, func() error {

@@ -14,11 +14,11 @@ func (c *Cluster) KillNode(i int) {
 	c.KillNodes(i)
 }
 
-// KillNodes crashes some nodes at the same moment, like kill -9. They neither hand over leadership nor inform other
-// nodes, and their files stay as they are: the state is not flushed, and the journal keeps its entries.
-// Stopped nodes are skipped.
+// KillNodes crashes some nodes at the same time, like kill -9. They neither hand over leadership nor inform other nodes,
+// and their files stay as they are: the state is not flushed, and the journal keeps its entries. Stopped nodes are
+// skipped.
 //
-// With Options.TCP the nodes close their files in order, because real time has no moment at which they all wait.
+// With Options.TCP the nodes close their files cleanly, because in real time they are never all blocked at once.
 func (c *Cluster) KillNodes(nodes ...int) {
 	c.t.Helper()
 	if c.opts.TCP {
@@ -68,9 +68,9 @@ func (c *Cluster) CopyDir(i int, to string) {
 	}
 }
 
-// awaitStillness returns when no file changes until the caller waits. Virtual time advances only when all goroutines
-// wait, and no other timer ends at this odd moment.
+// awaitStillness waits until all other goroutines are blocked, so that no file changes until the caller blocks again.
+// Virtual time advances only when all goroutines are blocked, and no other timer fires at this odd nanosecond.
 func awaitStillness() { time.Sleep(time.Nanosecond) }
 
-// crashDir has the files from the moment of a crash, while the node closes its own.
+// crashDir returns the directory that keeps the files as they were at the crash, while the node closes the originals.
 func (m *member) crashDir() string { return m.dir + ".crash" }

@@ -11,7 +11,7 @@ import (
 // probes of its disk wait too. The state is not affected.
 func (c *Cluster) HangDisk(i int) { c.nodes[i].disk.set(forever) }
 
-// SlowDisk is HangDisk for a disk that needs a time for each write.
+// SlowDisk is like HangDisk, but delays each write by the given time.
 func (c *Cluster) SlowDisk(i int, takes time.Duration) { c.nodes[i].disk.set(takes) }
 
 // HealDisk ends HangDisk and SlowDisk.
@@ -21,7 +21,7 @@ func (c *Cluster) HealDisk(i int) { c.nodes[i].disk.set(0) }
 func (c *Cluster) HangAccess(i int, a disk.Access) (end func()) {
 	ended := make(chan struct{})
 	go func() {
-		_ = c.nodes[i].disk.Watch.Do(a, func() error { <-ended; return nil }) // the error is this function's
+		_ = c.nodes[i].disk.Watch.Do(a, func() error { <-ended; return nil }) // Do returns the callback's nil
 	}()
 	end = sync.OnceFunc(func() { close(ended) })
 	c.t.Cleanup(end)
@@ -60,7 +60,7 @@ func (d *delayedDisk) Do(a disk.Access, do func() error) error {
 	})
 }
 
-// watchState watches an access to the state, as the program does. It has no delay, because Pebble holds mutexes.
+// watchState watches an access to the state, as the binary does. It has no delay, because Pebble holds mutexes.
 func (d *delayedDisk) watchState(bytes int64, timeout time.Duration, do func() error) error {
 	return d.Watch.Do(disk.Access{Part: disk.State, Bytes: bytes, Timeout: timeout}, do)
 }

@@ -6,7 +6,7 @@
 //		clustertest.Run(t, func(t *testing.T) {
 //			c := clustertest.Start(t, clustertest.Options{})
 //			c.Isolate(c.Leader())
-//			time.Sleep(time.Minute) // takes a moment
+//			time.Sleep(time.Minute) // takes almost no real time
 //			...
 //		})
 //	}

@@ -14,8 +14,8 @@ import (
 func Run(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
 	defer func() {
-		// Raft does not answer some requests when it stops, and synctest panics about the goroutines
-		// that wait for them. VerifyTestMain tells those from leaks.
+		// Raft does not complete some requests when it stops, and synctest panics about the goroutines that wait for
+		// them. VerifyTestMain distinguishes those from leaks.
 		if p := recover(); p != nil && !strings.Contains(fmt.Sprint(p), "main bubble goroutine has exited") {
 			panic(p)
 		}
@@ -34,9 +34,9 @@ func VerifyTestMain(m *testing.M) {
 		// memberlist does not wait for its current probes, which end after a timeout.
 		goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"),
 		goleak.IgnoreTopFunction("github.com/hashicorp/memberlist.(*Memberlist).handleIndirectPing.func2"),
-		// Raft does not answer some requests when it stops.
+		// Raft does not complete some requests when it stops.
 		goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*deferError).Error"),
-		// test/helpers/process starts programs from a goroutine that never ends.
+		// test/helpers/process starts processes from a goroutine that never ends.
 		goleak.IgnoreTopFunction("github.com/floeberg/floeberg/test/helpers/process.init.func1.1"),
 	)
 }

@@ -1,4 +1,4 @@
-// Package damage makes the data folder of a stopped node lose something, as disks, file systems and operators do.
+// Package damage damages the data directory of a stopped node, in the ways that disks, file systems and operators do.
 package damage
 
 import (
@@ -10,10 +10,10 @@ import (
 	"path/filepath"
 )
 
-// Kind is a way to lose a file or a folder.
+// Kind is a way to lose a file or a directory.
 type Kind string
 
-// The kinds. Missing, Empty and Older also apply to folders.
+// The kinds. Missing, Empty and Older also apply to directories.
 const (
 	Missing Kind = "missing"
 	Empty   Kind = "empty"
@@ -23,7 +23,7 @@ const (
 	ZeroedHalf Kind = "zeroed_half"
 	// ZeroedEnd zeroes the last block of the content, or the last quarter of a smaller file.
 	ZeroedEnd Kind = "zeroed_end"
-	// Older puts back what an older copy of the data folder has under the same name.
+	// Older replaces a file with its version from an older copy of the data directory.
 	Older Kind = "older"
 )
 
@@ -33,9 +33,9 @@ var Kinds = []Kind{Missing, Empty, CutShort, ZeroedHalf, ZeroedEnd, Older}
 // blockBytes is the size of the blocks that a disk loses.
 const blockBytes = 4096
 
-// Loss is the loss of one file or folder.
+// Loss is the loss of one file or directory.
 type Loss struct {
-	// Path is relative to the data folder, which is ".".
+	// Path is relative to the data directory, which is ".".
 	Path string
 	Kind Kind
 }
@@ -43,8 +43,8 @@ type Loss struct {
 // String implements fmt.Stringer.
 func (l Loss) String() string { return l.Path + " " + string(l.Kind) }
 
-// List returns all losses that would change a data folder, sorted by path. old is an older copy of the folder, or ""
-// if there is none.
+// List returns all losses that would change a data directory, sorted by path. old is an older copy of the directory, or
+// "" if there is none.
 func List(dir, old string) (losses []Loss, err error) {
 	err = fs.WalkDir(os.DirFS(dir), ".", func(path string, _ fs.DirEntry, err error) error {
 		if err != nil {
@@ -65,7 +65,7 @@ func List(dir, old string) (losses []Loss, err error) {
 	return losses, err
 }
 
-// changes reports whether the loss would change the data folder.
+// changes reports whether the loss would change the data directory.
 func (l Loss) changes(dir, old string) (bool, error) {
 	path := filepath.Join(dir, l.Path)
 	if l.Kind == Missing {
@@ -84,7 +84,7 @@ func (l Loss) changes(dir, old string) (bool, error) {
 	return !bytes.Equal(data, l.Kind.remaining(data)), err
 }
 
-// differs reports whether an old file or folder exists and is not equal to the present one.
+// differs reports whether an old file or directory exists and is not equal to the present one.
 func differs(old, present string) (bool, error) {
 	was, err := read(old)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -110,7 +110,7 @@ func read(root string) (all []byte, err error) {
 	return all, err
 }
 
-// Apply damages a data folder. The loss must be one of those that List returns for it.
+// Apply damages a data directory. The loss must be one of those that List returns for it.
 func (l Loss) Apply(dir, old string) error {
 	path := filepath.Join(dir, l.Path)
 	info, err := os.Stat(path)
@@ -164,7 +164,7 @@ func contentBytes(data []byte) int {
 	return end
 }
 
-// Copy replaces a file or folder by a copy of another one, with the same permissions.
+// Copy replaces a file or directory by a copy of another one, with the same permissions.
 func Copy(from, to string) error {
 	from = filepath.Clean(from)
 	if err := os.RemoveAll(to); err != nil {

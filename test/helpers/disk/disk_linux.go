@@ -56,8 +56,8 @@ func mount(dir, contents string) (*Disk, error) {
 	}
 	d := &Disk{Dir: dir}
 	second := time.Second
-	// Mount opens a file of the disk for a moment, without O_CLOEXEC. A program that starts meanwhile would
-	// inherit the file and keep the disk busy.
+	// Mount briefly opens a file of the disk without O_CLOEXEC. A process that starts meanwhile would inherit the file
+	// and keep the disk busy.
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
 	d.server, err = fs.Mount(dir, &node{root.(*fs.LoopbackNode), &d.state}, &fs.Options{
@@ -85,8 +85,8 @@ func (d *Disk) Met() int {
 	return d.state.met
 }
 
-// releaseTimeout is how long a disk may be busy when its test ends. Programs that look at all
-// mounts, such as df, keep it busy for a moment.
+// releaseTimeout is how long a disk may be busy when its test ends. Tools that look at all mounts, such as df, briefly
+// keep it busy.
 const releaseTimeout = 10 * time.Second
 
 func (d *Disk) close() error {

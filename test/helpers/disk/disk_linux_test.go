@@ -79,7 +79,7 @@ func TestHangs(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(d.Dir, "a"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	// start starts a program that writes the file, and waits until it hangs.
+	// start starts a process that writes the file, and waits until it hangs.
 	start := func(file string) *exec.Cmd {
 		before := d.Met()
 		cmd := exec.Command("dd", "if=/dev/zero", "count=1", "of="+filepath.Join(d.Dir, file))
@@ -130,8 +130,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// put writes to a bolt database and prints the previous value. Bolt reads through a mapping what it
-// writes with system calls.
+// put writes to a bolt database and prints the previous value. Bolt writes with system calls, but reads through a memory mapping.
 func put(path, value string) error {
 	db, err := bbolt.Open(path, 0o600, nil)
 	if err != nil {
@@ -177,11 +176,11 @@ func TestMapped(t *testing.T) {
 	}
 }
 
-// TestMountBesideStarts mounts disks while other tests start programs. A program that inherits a file
-// of a disk keeps the disk busy.
+// TestMountBesideStarts mounts disks while other tests start processes. A process that inherits a file of a disk keeps
+// the disk busy.
 func TestMountBesideStarts(t *testing.T) {
 	dir := t.TempDir()
-	var binaries []*exec.Cmd
+	var children []*exec.Cmd
 	started := make(chan error, 1)
 	go func() {
 		for range 200 {
@@ -190,7 +189,7 @@ func TestMountBesideStarts(t *testing.T) {
 				started <- err
 				return
 			}
-			binaries = append(binaries, cmd)
+			children = append(children, cmd)
 		}
 		started <- nil
 	}()
@@ -200,7 +199,7 @@ func TestMountBesideStarts(t *testing.T) {
 	if err := <-started; err != nil {
 		t.Error(err)
 	}
-	for _, cmd := range binaries {
+	for _, cmd := range children {
 		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", cmd.Process.Pid)) // the pattern is valid
 		for _, file := range files {
 			if path, err := os.Readlink(file); err == nil && strings.HasPrefix(path, filepath.Join(dir, "disks")) {

@@ -2,5 +2,5 @@
 // on to a folder, or returns ENOSPC, EROFS or EIO, is slow, or hangs. Files can be mapped, locked,
 // truncated and synced as on any file system.
 //
-// It needs Linux, root and /dev/fuse, and no other program.
+// It needs Linux, root and /dev/fuse, and no external tool.
 package disk

@@ -10,7 +10,7 @@ import (
 type Faults struct {
 	// Full returns ENOSPC for every request that needs space.
 	Full bool
-	// FullEvery returns ENOSPC for one in so many writes and syncs, as a disk does that is almost full.
+	// FullEvery returns ENOSPC for every nth write or sync, like a disk that is almost full.
 	FullEvery int
 	// ReadOnly returns EROFS for every change, as after the kernel found a damaged file system.
 	ReadOnly bool
@@ -21,8 +21,8 @@ type Faults struct {
 	// Hangs makes every change, sync and statfs wait until the fault ends. Reads go on, as they do
 	// from the page cache. The request of a killed process fails, so that the process can end.
 	Hangs bool
-	// Only limits Hangs to a file, or to a folder with its contents. The path is relative to the
-	// mount point, and may be a pattern of path.Match.
+	// Only limits Hangs to a file, or to a directory with its contents. The path is relative to the mount point, and may
+	// be a pattern of path.Match.
 	Only string
 }
 
@@ -48,7 +48,7 @@ const (
 	grow      operation = iota // needs room
 	overwrite                  // writes and needs no room
 	change                     // changes something and needs no room
-	flush                      // gets to the disk what was written
+	flush                      // syncs written data to the disk
 )
 
 // outcome waits as long as the operation takes and returns its error.

@@ -9,7 +9,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// node is a file or folder of the underlying folder, with the faults added.
+// node is a file or directory of the underlying directory, with the faults added.
 type node struct {
 	*fs.LoopbackNode
 	state *state
@@ -35,7 +35,7 @@ func (n *node) WrapChild(_ context.Context, ops fs.InodeEmbedder) fs.InodeEmbedd
 	return &node{ops.(*fs.LoopbackNode), n.state}
 }
 
-// outcome waits as long as a request for the node, or for its child of that name, takes, and returns its error.
+// outcome applies the faults to a request for the node or its named child: it waits for any delay, and returns the error.
 func (n *node) outcome(ctx context.Context, op operation, child string) syscall.Errno {
 	if errno := n.state.hang(ctx, path.Join(n.Path(nil), child)); errno != 0 {
 		return errno
@@ -139,7 +139,7 @@ func (n *node) Statfs(ctx context.Context, out *fuse.StatfsOut) syscall.Errno {
 	return errno
 }
 
-// Fsync also handles folders, which have no handle here.
+// Fsync also handles directories, which have no handle here.
 func (n *node) Fsync(ctx context.Context, f fs.FileHandle, flags uint32) syscall.Errno {
 	if file, ok := f.(*handle); ok {
 		return file.Fsync(ctx, flags)

@@ -121,7 +121,7 @@ func (l *Log) LeapMs() uint64 {
 	return 0
 }
 
-// Leap lets replicated time leap, as a leader does that follows the clocks.
+// Leap makes replicated time jump, as a leader does when it follows a clock jump.
 func (l *Log) Leap(t testing.TB, by time.Duration) {
 	t.Helper()
 	res, err := l.Propose(t.Context(), &command.Transaction{SetTime: &command.SetTime{OffsetMs: l.Calendar().OffsetMs + by.Milliseconds()}})

@@ -9,9 +9,9 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Check returns an error unless one order of all operations explains every answer, and every
-// acknowledged append is an ancestor of the last loaded snapshot of its table. The history of each
-// table must end with a load. If the search takes longer than the limit, Check returns an error.
+// Check returns an error unless one order of all operations explains every response, and every acknowledged append is an
+// ancestor of the last loaded snapshot of its table. The history of each table must end with a load. If the search takes
+// longer than the limit, Check returns an error.
 func (h *History) Check(limit time.Duration) error {
 	operations := h.Operations()
 	return errors.Join(lost(operations), linearizable(settle(operations), limit))

@@ -1,5 +1,5 @@
-// Package history records the requests and answers of clients and checks that they are linearizable
-// (with porcupine) and that no acknowledged change is lost.
+// Package history records the requests and responses of clients and checks that they are linearizable (with porcupine)
+// and that no acknowledged change is lost.
 //
 // It tracks two kinds of objects. A table is a register with the id of its current snapshot: an
 // append moves it from the parent to a new, unique id, and a load reads it. A name exists or not:

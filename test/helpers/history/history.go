@@ -14,7 +14,7 @@ type History struct {
 	operations []Operation
 }
 
-// Record adds an operation that was answered, or that the client gave up.
+// Record adds an operation that got a response, or that the client gave up.
 func (h *History) Record(op Operation) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -48,7 +48,7 @@ func (h *History) Written(from, to time.Time) []time.Time {
 	return at
 }
 
-// Succeeded counts the successful changes and reads that began after a moment.
+// Succeeded counts the successful changes and reads that began after the given time.
 func (h *History) Succeeded(after time.Time) (writes, reads int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

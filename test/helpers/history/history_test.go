@@ -7,8 +7,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/history"
 )
 
-// TestSucceeded checks that only new and successful operations count: the fault tests take them as
-// proof that a cluster works.
+// TestSucceeded checks that only new and successful operations count: the fault tests conclude from them that a cluster works.
 func TestSucceeded(t *testing.T) {
 	t.Parallel()
 	fault := time.Unix(100, 0)

@@ -31,7 +31,7 @@ var model = porcupine.Model{
 	DescribeState:     func(state any) string { return fmt.Sprint(state) },
 }
 
-// step reports whether an operation can get its answer in a state, and returns the next state.
+// step reports whether an operation can get its response in a state, and returns the next state.
 func step(now int64, op Operation) (ok bool, after int64) {
 	switch op.Kind {
 	case Load:

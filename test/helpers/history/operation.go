@@ -15,7 +15,7 @@ const (
 	Look   Kind = "look"
 )
 
-// Operation is one request and its answer.
+// Operation is one request and its response.
 type Operation struct {
 	// Client sent the request. A client sends one request at a time.
 	Client int

@@ -1,4 +1,3 @@
-// Package load puts a cluster under load while it is in trouble: workers commit to shared
-// tables, load them, and create and drop names through all nodes. Every answer is checked,
-// counted by its code and recorded in a history.
+// Package load puts a cluster under load while it is in trouble: workers commit to shared tables, load them, and create
+// and drop names through all nodes. Every response is checked, counted by its code and recorded in a history.
 package load

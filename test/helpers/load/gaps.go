@@ -17,8 +17,8 @@ func (l *Load) LongestGap(from, to time.Time) time.Duration {
 	return longest.Round(time.Millisecond)
 }
 
-// Gaps returns the longest time without an acknowledged change between each moment and the next
-// one, and between the last one and the end.
+// Gaps returns the longest time without an acknowledged change between each of the given times and the next one, and
+// between the last one and the end.
 func (l *Load) Gaps(times []time.Time, end time.Time) Gaps {
 	gaps := make(Gaps, len(times))
 	for i, from := range times {

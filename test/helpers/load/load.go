@@ -29,12 +29,12 @@ type Options struct {
 	Pause time.Duration
 }
 
-// requestLimit bounds a request. No node lets a request wait as long.
+// requestLimit bounds a request. No node lets a request wait that long.
 const requestLimit = time.Minute
 
 // Load runs workers and records their requests.
 type Load struct {
-	// History has the requests and answers.
+	// History has the requests and responses.
 	History history.History
 
 	options   Options
@@ -95,7 +95,7 @@ func (l *Load) Go(ctx context.Context, c *client.Client, workers int) {
 	}
 }
 
-// LoadAtOnce sends n loads at the same moment, each from its own client.
+// LoadAtOnce sends n loads at the same time, each from its own client.
 func (l *Load) LoadAtOnce(ctx context.Context, c *client.Client, n int) {
 	for i := range n {
 		w := l.worker(c)

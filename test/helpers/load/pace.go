@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// enough acknowledged changes, and as many reads, show that a cluster works.
+// enough is the number of acknowledged changes, and of reads, that shows that a cluster works.
 const enough = 20
 
 // Burst makes the workers send requests without pauses until end is called. Bursts may overlap.

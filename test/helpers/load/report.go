@@ -15,12 +15,11 @@ type Report struct {
 	// Requests is the number of requests, Codes their number by status code.
 	Requests int
 	Codes    map[string]int
-	// Failed has the errors of a cluster in trouble, Wrong the answers that no cluster may ever
-	// give.
+	// Failed has the errors of a cluster in trouble, Wrong the responses that no cluster may ever give.
 	Failed, Wrong []error
 	// Repeated is the number of changes that were sent again because their connection broke.
 	Repeated int
-	// Slowest is the longest time until an answer.
+	// Slowest is the longest time until a response.
 	Slowest time.Duration
 }
 
@@ -45,7 +44,7 @@ func (r Report) String() string {
 	return strings.TrimSuffix(b.String(), ",")
 }
 
-// responses counts answers concurrently.
+// responses counts responses concurrently.
 type responses struct {
 	mu     sync.Mutex
 	report Report
@@ -72,7 +71,7 @@ func (a *responses) add(got response, said reading) {
 	}
 }
 
-// last returns the latest answer that was not good.
+// last returns the latest response that was not good.
 func (a *responses) last() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -18,11 +18,11 @@ type response struct {
 	err      error
 }
 
-// reading is the meaning of an answer.
+// reading is the meaning of a response.
 type reading struct {
-	code string // as it is counted
-	// good is true for the answers of a healthy cluster. wrong is set if no node may ever give
-	// this answer. The other answers are those of a cluster in trouble.
+	code string // the key in Report.Codes
+	// good is true for the responses of a healthy cluster. wrong is set if no node may ever give this response. The other
+	// responses are those of a cluster in trouble.
 	good  bool
 	wrong string
 
@@ -31,9 +31,9 @@ type reading struct {
 	current  int64
 }
 
-// read interprets an answer. It is strict about the codes that clients act on: 503 promises
-// that the node did nothing and says when to retry, 500 means that the outcome of a change is
-// unknown, and 409 and 404 depend on the state. All other codes are wrong.
+// read interprets a response. It is strict about the codes that clients act on: 503 promises that the node did nothing
+// and says when to retry, 500 means that the outcome of a change is unknown, and 409 and 404 depend on the state. All
+// other codes are wrong.
 func (a response) read() reading {
 	write := a.op.Writes()
 	if a.err != nil {
@@ -57,7 +57,7 @@ func (a response) read() reading {
 	case a.refused(status, kind):
 		r.good, r.recorded, r.outcome = true, true, history.Refused
 	case status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests:
-		// The answer does not show the outcome of an earlier attempt.
+		// The response does not show the outcome of an earlier attempt.
 		r.recorded, r.outcome = write && a.response.Unsure, history.Unknown
 		if a.response.Header.Get("Retry-After") == "" {
 			r.wrong = "no Retry-After"

@@ -10,8 +10,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/history"
 )
 
-// TestReading checks how answers are interpreted: a mistake would let wrong answers pass in all
-// tests that use a load.
+// TestReading checks how responses are interpreted: a bug would let wrong responses pass in all tests that use a load.
 func TestReading(t *testing.T) {
 	t.Parallel()
 	retry := http.Header{"Retry-After": {"1"}}

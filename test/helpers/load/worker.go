@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/history"
 )
 
-// afterFailure is the pause after a failed request. It is shorter than the Retry-After of the answer,
-// so that the load notices at once when the cluster has recovered.
+// afterFailure is the pause after a failed request. It is shorter than the Retry-After of the response, so that the load
+// notices at once when the cluster has recovered.
 const afterFailure = 50 * time.Millisecond
 
 // worker is one client. It sends one request at a time.
@@ -20,7 +20,7 @@ type worker struct {
 	of    *Load
 	c     *client.Client
 	id    int
-	known map[string]*client.Table // as the last answer showed them
+	known map[string]*client.Table // as the last response showed them
 }
 
 // run sends requests until ctx ends: half of them to the tables, half to the names.
@@ -63,7 +63,7 @@ func (w *worker) load(ctx context.Context, name string) *client.Table {
 	}
 	table, err := res.Table()
 	if err != nil {
-		return nil // ask has noted it
+		return nil // ask has recorded the failure
 	}
 	return table
 }
@@ -114,8 +114,8 @@ func (w *worker) dropOrLook(ctx context.Context, name string) bool {
 	return good
 }
 
-// ask sends one request and records its answer. The response is nil unless the operation was
-// done; good reports whether it was done, or refused because of the state.
+// ask sends one request and records its response. The response is nil unless the operation was done; good reports whether
+// it was done, or refused because of the state.
 func (w *worker) ask(ctx context.Context, op history.Operation, r client.Request) (res *client.Response, good bool) {
 	l := w.of
 	if l.options.Keyless {

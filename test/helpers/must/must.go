@@ -1,4 +1,4 @@
-// Package must sends requests for a test, and fails the test unless they get the expected answer.
+// Package must sends requests for a test, and fails the test unless they get the expected response.
 package must
 
 import (
@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
-// Send sends a request and returns the answer whatever its status.
+// Send sends a request and returns the response whatever its status.
 func Send(t testing.TB, c *client.Client, r client.Request) *client.Response {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), await.Timeout)
@@ -22,7 +22,7 @@ func Send(t testing.TB, c *client.Client, r client.Request) *client.Response {
 	return res
 }
 
-// Do is like Send, but the answer must have a status.
+// Do is like Send, but the response must have the wanted status.
 func Do(t testing.TB, c *client.Client, want int, r client.Request) *client.Response {
 	t.Helper()
 	res := Send(t, c, r)
@@ -32,7 +32,7 @@ func Do(t testing.TB, c *client.Client, want int, r client.Request) *client.Resp
 	return res
 }
 
-// Refuse is like Do, but the answer must be an Iceberg error of a type.
+// Refuse is like Do, but the response must be an Iceberg error of the wanted type.
 func Refuse(t testing.TB, c *client.Client, want int, wantType string, r client.Request) client.Error {
 	t.Helper()
 	res := Do(t, c, want, r)
@@ -71,7 +71,7 @@ func Append(t testing.TB, c *client.Client, ns, name string) *client.Table {
 	return TableOf(t, Do(t, c, http.StatusOK, client.CommitRequest(c, ns, name, requirements, updates)))
 }
 
-// TableOf returns the table in an answer.
+// TableOf returns the table in a response.
 func TableOf(t testing.TB, res *client.Response) *client.Table {
 	t.Helper()
 	table, err := res.Table()

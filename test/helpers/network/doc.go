@@ -3,7 +3,7 @@
 // reorder the packets between two hosts in one direction or both. The hosts notice nothing but
 // silence, as with a bad cable. An Ethernet also carries ARP, for addresses that move.
 //
-// It needs Linux and root, and no other program. Namespaces and interfaces are made by system
-// calls and have no names, so the kernel removes them with the last process that uses them. No
-// packet can leave: this process forwards only between the hosts.
+// It needs Linux and root, and no external tool. Namespaces and interfaces are made by system calls and have no names, so
+// the kernel removes them with the last process that uses them. No packet can leave: this process forwards only between
+// the hosts.
 package network

@@ -26,7 +26,7 @@ type Host struct {
 // Address returns the address at which other hosts reach this one.
 func (h *Host) Address() string { return h.address.String() }
 
-// Start starts a program on the host.
+// Start starts a process on the host.
 func (h *Host) Start(cmd *exec.Cmd) error { return process.StartIn(cmd, h.space) }
 
 // Namespace returns the path of the host's network namespace, for nsenter.

@@ -65,7 +65,7 @@ func newNetwork(hosts int, ethernet bool) (*Network, error) {
 // Host returns host i.
 func (n *Network) Host(i int) *Host { return n.hosts[i] }
 
-// Close removes the network. The caller must first end the programs on its hosts.
+// Close removes the network. The caller must first end the processes on its hosts.
 func (n *Network) Close() error {
 	n.later.close()
 	var errs []error
@@ -161,7 +161,7 @@ func put(tun *os.File, packet []byte) { _, _ = tun.Write(packet) }
 func (n *Network) destination(packet []byte) (host int, ok bool) {
 	const header, at = 20, 16
 	if len(packet) < header || packet[0]>>4 != 4 {
-		return 0, false // IPv6 looks for routers that are not there
+		return 0, false // ignore IPv6 router solicitations
 	}
 	to := netip.AddrFrom4([4]byte(packet[at : at+4]))
 	for i, h := range n.hosts {

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// OpenTerminal makes a terminal: what is written to one end is read at the other.
-func OpenTerminal(t *testing.T) (person, binary *os.File) {
+// OpenTerminal opens a pseudo-terminal and returns both ends. Data written to one end is read at the other.
+func OpenTerminal(t *testing.T) (person, tty *os.File) {
 	t.Helper()
 	person, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	if err != nil {
@@ -23,10 +23,10 @@ func OpenTerminal(t *testing.T) (person, binary *os.File) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	binary, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR, 0)
+	tty, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { binary.Close() })
-	return person, binary
+	t.Cleanup(func() { tty.Close() })
+	return person, tty
 }

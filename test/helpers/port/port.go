@@ -1,9 +1,8 @@
 // Package port reserves ports for tests.
 //
-// A port that the system chooses is free only at that moment: an outgoing connection or another
-// test process can take it next. Tests need ports that stay reserved while a program is down. So
-// each test process claims blocks of ports below the range that the system uses for outgoing
-// connections.
+// A port that the system chooses is free only at that moment: an outgoing connection or another test process can take it
+// next. Tests need ports that stay reserved while a server is down. So each test process claims blocks of ports below the
+// range that the system uses for outgoing connections.
 package port
 
 import (
@@ -113,9 +112,8 @@ func claimBlock() (claim net.Listener, base int, err error) {
 	return nil, 0, fmt.Errorf("%w: %d to %d", errNone, first, last)
 }
 
-// bindable reports whether a port is free: programs other than tests don't know about blocks. No
-// program may be started meanwhile, since the child would inherit the open socket until it
-// executes.
+// bindable reports whether a port is free: processes other than tests don't know about blocks. No process may be started
+// meanwhile, since the child would inherit the open socket until it executes.
 func bindable(port int) bool {
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()

@@ -106,8 +106,8 @@ func TestAddressesCanBeListenedOn(t *testing.T) {
 	}
 }
 
-// listen listens on an address for a moment. It holds ForkLock, because another test starts programs,
-// which inherit open sockets until they execute.
+// listen briefly listens on an address. It holds ForkLock, because another test starts processes, which inherit open
+// sockets until they execute.
 func listen(address string) error {
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()

@@ -1,2 +1,2 @@
-// Package process runs the programs that tests need beside themselves.
+// Package process runs the external processes that tests need.
 package process

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// ProcessorTime returns the processor time that this process has used, without that of the programs that it has started.
+// ProcessorTime returns the CPU time that this process has used, excluding its child processes.
 func ProcessorTime(t testing.TB) time.Duration {
 	t.Helper()
 	var usage syscall.Rusage

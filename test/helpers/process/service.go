@@ -36,8 +36,8 @@ type Service struct {
 	exited chan struct{}
 }
 
-// Serve runs a service on a loopback port until the test ends. It returns when the URL of health
-// answers with its status, which no other server may do.
+// Serve runs a service on a loopback port until the test ends. It returns when the URL from health responds with the
+// expected status. No other server must give that response.
 func Serve(t testing.TB, name string, command func(port int) *exec.Cmd, health func(port int) (url string, status int)) *Service {
 	t.Helper()
 	number, err := port.Take()
@@ -71,8 +71,8 @@ func (s *Service) Restart(t testing.TB) {
 	}
 }
 
-// Freeze stops the process without ending it: the kernel still accepts connections and nothing
-// answers them, as on a machine that hangs. Thaw lets it continue.
+// Freeze stops the process without ending it: the kernel still accepts connections and nothing serves them, as on a
+// machine that hangs. Thaw lets it continue.
 func (s *Service) Freeze(t testing.TB) {
 	t.Helper()
 	s.signal(t, syscall.SIGSTOP)
@@ -118,7 +118,7 @@ func (s *Service) signal(t testing.TB, sig syscall.Signal) {
 	}
 }
 
-// run starts the process and waits until it answers.
+// run starts the process and waits until it responds.
 func (s *Service) run(t testing.TB) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -149,7 +149,7 @@ func (s *Service) stop() {
 	}
 	// These fail only if the process has already ended.
 	_ = s.cmd.Process.Signal(syscall.SIGTERM)
-	_ = s.cmd.Process.Signal(syscall.SIGCONT) // A frozen process hears nothing.
+	_ = s.cmd.Process.Signal(syscall.SIGCONT) // A stopped process can't handle SIGTERM.
 	select {
 	case <-s.exited:
 	case <-time.After(stopTimeout):
@@ -159,7 +159,7 @@ func (s *Service) stop() {
 	s.cmd = nil
 }
 
-// awaitResponse waits until the URL answers with the status, or the process has exited.
+// awaitResponse waits until the URL responds with the status, or the process has exited.
 func awaitResponse(t testing.TB, url string, status int, exited <-chan struct{}) error {
 	client := &http.Client{Timeout: time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
 	return awaitWhileRunning(t, "an answer", exited, func() error {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// ToolsDir returns the folder of the installed tools.
+// ToolsDir returns the directory of the installed tools.
 func ToolsDir() (string, error) {
 	if tools := os.Getenv("FLOEBERG_TOOLS"); tools != "" {
 		return tools, nil
@@ -19,9 +19,9 @@ func ToolsDir() (string, error) {
 	return filepath.Join(home, ".cache", "floeberg-tools"), nil
 }
 
-// Tool returns the path of a program that a script in test/tools has installed. The test fails if the program is missing.
-// Tool does not run the script: on a new machine, a test then fails if it needs a tool that its target does not install.
-// With FLOEBERG_TEST_SERVERS=no, as in make test, it skips the test, which make integration then runs.
+// Tool returns the path of a binary that a script in test/tools has installed. The test fails if the binary is missing.
+// Tool does not run the script: this way, a new machine reveals a make target that does not install a tool which its
+// tests need. With FLOEBERG_TEST_SERVERS=no, as in make test, it skips the test, which make integration then runs.
 func Tool(t testing.TB, script string, path ...string) string {
 	t.Helper()
 	if os.Getenv("FLOEBERG_TEST_SERVERS") == "no" {

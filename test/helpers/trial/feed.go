@@ -15,9 +15,10 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
-// Follow starts a consumer of the change feed that asks the nodes in turn. It lists the load's tables at one moment, and
-// keeps a copy of their snapshots by the events alone. The result waits for the last event, and compares the copy with the
-// catalog, and the first moment on each node with what it was. Call it after Verify.
+// Follow starts a consumer of the change feed that asks the nodes in turn. The consumer lists the load's tables at one
+// point in time, and then tracks their snapshots from the events alone. The returned function waits for the last event
+// and compares the consumer's copy with the catalog. It also checks that each node still returns the same data for that
+// first point in time. Call it after Verify.
 func (tr *Trial) Follow() (verify func()) {
 	tr.t.Helper()
 	c := &consumer{client: tr.cluster.Client(), namespace: tr.Load.Namespace(), seen: map[string]bool{}}
@@ -81,7 +82,7 @@ type event struct {
 
 var errRefused = errors.New("refused")
 
-// fetch decodes the answer to a request. The error is errRefused if another attempt would not help.
+// fetch decodes the response to a request. The error is errRefused if another attempt would not help.
 func fetch(ctx context.Context, c *client.Client, r client.Request, into any) error {
 	switch res, err := c.Do(ctx, r); {
 	case err != nil:
@@ -97,7 +98,7 @@ func fetch(ctx context.Context, c *client.Client, r client.Request, into any) er
 
 func (c *consumer) follow(ctx context.Context) error {
 	for ctx.Err() == nil {
-		attempt, cancel := context.WithTimeout(ctx, 2*time.Second) // a paused node does not answer
+		attempt, cancel := context.WithTimeout(ctx, 2*time.Second) // a paused node does not respond
 		events, err := c.next(attempt, "500ms")
 		cancel()
 		if errors.Is(err, errRefused) {

@@ -1,5 +1,5 @@
-// Package trial puts a cluster of real processes under load while a test injects faults, and then
-// checks the answers, the history and the state.
+// Package trial puts a cluster of real processes under load while a test injects faults, and then checks the responses,
+// the history and the state.
 //
 // The load of a test is paced, so that several tests can share a small machine. The workers send
 // without pauses while a fault begins and while the test waits for progress.
@@ -59,7 +59,7 @@ func New(t testing.TB, c *cluster.Cluster, through *client.Client, o load.Option
 	return &Trial{Load: l, t: t, cluster: c, running: running, stop: stop}
 }
 
-// Context returns a context for one step of a test. It ends after await.Patience.
+// Context returns a context for one step of a test. It ends after await.Timeout.
 func Context(t testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), await.Timeout)
 	t.Cleanup(cancel)

@@ -14,13 +14,13 @@ type Expectation int
 const (
 	// NoFailure means that every request must succeed as if there was no fault.
 	NoFailure Expectation = iota
-	// Trouble means that requests may be refused, or have an unknown outcome, with the right error.
+	// Trouble means that requests may be refused, or have an unknown outcome, with the correct error.
 	Trouble
 )
 
-// Verify waits until all nodes are ready, and stops the load. It checks that all answers were valid,
-// that the history is linearizable, that no acknowledged change is lost, that all nodes have the
-// same state, and that all metadata files exist.
+// Verify waits until all nodes are ready, and stops the load. It checks that all responses were valid, that the history
+// is linearizable, that no acknowledged change is lost, that all nodes have the same state, and that all metadata files
+// exist.
 func (tr *Trial) Verify(expect Expectation) {
 	t, c, l := tr.t, tr.cluster, tr.Load
 	t.Helper()

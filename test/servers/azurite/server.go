@@ -1,5 +1,5 @@
-// Package azurite runs Azurite, Microsoft's emulator of Azure's Blob Service, on a free
-// loopback port with a data folder of its own.
+// Package azurite runs Azurite, Microsoft's emulator of Azure's Blob Service, on a free loopback port with a data
+// directory of its own.
 package azurite
 
 import (
@@ -44,8 +44,7 @@ func Start(t testing.TB, containers ...string) *Server {
 	folder := t.TempDir()
 	key := sha256.Sum256([]byte(rand.Text()))
 	s := &Server{
-		// A random account name shows that this server answers, and not another one that took
-		// the port first.
+		// A random account name shows that this server responds, and not another one that took the port first.
 		Account:    "a" + hex.EncodeToString(key[:8]),
 		AccountKey: base64.StdEncoding.EncodeToString(key[:]),
 	}
@@ -102,8 +101,8 @@ func (s *Server) createContainer(t testing.TB, name string) {
 	}
 }
 
-// lockSum returns the hash in the name of the installation's folder, which
-// test/tools/azurite.sh computes from package-lock.json.
+// lockSum returns the hash in the name of the installation's directory, which test/tools/azurite.sh computes from
+// package-lock.json.
 func lockSum() string {
 	sum := sha256.Sum256(lock)
 	return hex.EncodeToString(sum[:8])

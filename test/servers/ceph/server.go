@@ -67,7 +67,7 @@ func Start(t testing.TB, buckets ...string) *Server {
 	return s
 }
 
-// cluster runs Ceph's programs with one configuration.
+// cluster runs Ceph's binaries with one configuration.
 type cluster struct {
 	t                     testing.TB
 	tools, libraries, dir string
@@ -106,7 +106,7 @@ func (c *cluster) command(ctx context.Context, binary string, args ...string) *e
 	return cmd
 }
 
-// run runs a program to its end. It waits for the monitor and the OSD, if it needs them.
+// run runs a binary until it exits. It waits for the monitor and the OSD, if it needs them.
 func (c *cluster) run(binary string, args ...string) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), await.Timeout)
@@ -116,7 +116,7 @@ func (c *cluster) run(binary string, args ...string) {
 	}
 }
 
-// start runs a program until the test ends.
+// start runs a binary until the test ends.
 func (c *cluster) start(binary string, args ...string) {
 	c.t.Helper()
 	ctx, kill := context.WithCancel(context.Background())

@@ -31,7 +31,7 @@ const (
 type Proxy struct {
 	// URL is the address for clients.
 	URL string
-	// Socket switches stale reads, which the first node serves.
+	// Socket is the admin socket, for switching stale reads on and off. The first node serves those reads.
 	Socket string
 
 	printed output.Buffer
@@ -123,11 +123,11 @@ func StartOn(t testing.TB, host Host, nodes [3]string, frontend ...string) *Prox
 // Retire sends the signal that the old process gets at a reload: it finishes its connections, and accepts no more.
 func (p *Proxy) Retire() error { return p.process.Signal(syscall.SIGUSR1) }
 
-// Logged counts a text in HAProxy's log.
+// Logged counts the occurrences of text in HAProxy's log.
 func (p *Proxy) Logged(text string) int { return strings.Count(p.printed.String(), text) }
 
-// Served counts the requests that each node answered, by its name in the configuration.
-// Requests that no node answered count for "<NOSRV>".
+// Served counts the requests that each node served, by its name in the configuration. Requests that no node served count
+// for "<NOSRV>".
 func (p *Proxy) Served() map[string]int {
 	served := map[string]int{}
 	for _, line := range requestLine.FindAllStringSubmatch(p.printed.String(), -1) {

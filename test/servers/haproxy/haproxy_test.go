@@ -22,8 +22,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/haproxy"
 )
 
-// lostNodes are three nodes. The first one that gets a request dies before it answers. All stay
-// ready, so that only the broken connection shows the loss. The parameter "status" chooses the answer.
+// lostNodes are three nodes. The first one that gets a request dies before it responds. All stay ready, so that only the
+// broken connection shows the loss. The parameter "status" chooses the response.
 type lostNodes struct {
 	addresses [3]string
 	listeners [3]net.Listener
@@ -63,7 +63,7 @@ func startLostNodes(t *testing.T, lose func(*testing.T, net.Conn)) *lostNodes {
 				w.Header().Set("Retry-After", "1")
 				w.WriteHeader(status)
 			}
-			_, _ = w.Write(body) // a client that went away is not missed
+			_, _ = w.Write(body) // fails only if the client has disconnected
 		}))
 		t.Cleanup(server.Close)
 		n.addresses[i], n.listeners[i] = server.Listener.Addr().String(), server.Listener
@@ -102,9 +102,9 @@ func reset(t *testing.T, conn net.Conn) {
 	closed(t, conn)
 }
 
-// TestNodeLostInARequest loses a node after it received a request. The request goes to another
-// node, and the client notices nothing. A change that is too large for HAProxy's buffer is sent
-// once, and the answer says that its outcome is unknown.
+// TestNodeLostInARequest loses a node after it received a request. The request goes to another node, and the client
+// notices nothing. A change that is too large for HAProxy's buffer is sent once, and the response says that its outcome
+// is unknown.
 func TestNodeLostInARequest(t *testing.T) {
 	t.Parallel()
 	for how, lose := range map[string]func(*testing.T, net.Conn){"closed": closed, "reset": reset} {
@@ -155,9 +155,8 @@ func TestNodeLostInARequest(t *testing.T) {
 	}
 }
 
-// TestLossOnAKeptConnection loses a node in a request that is not the first on its connections.
-// The request is repeated. A large one is sent once; HAProxy closes the connection without an
-// answer.
+// TestLossOnAKeptConnection loses a node in a request that is not the first on its connections. The request is repeated.
+// A large one is sent once; HAProxy closes the connection without a response.
 func TestLossOnAKeptConnection(t *testing.T) {
 	t.Parallel()
 	nodes := startLostNodes(t, reset)
@@ -175,8 +174,7 @@ func TestLossOnAKeptConnection(t *testing.T) {
 	if got := nodes.got(t, "/lost/keyed"); len(got) != 2 || got[0] == got[1] {
 		t.Errorf("nodes %v got the keyed request, want one and then another", got)
 	}
-	// Go's client repeats requests with a key by itself; it must not have done so here. HAProxy
-	// writes its log after the answer.
+	// Go's client repeats requests with a key by itself; it must not have done so here. HAProxy writes its log after the response.
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
 	err := await.Check(ctx, "HAProxy to log a request that it sent to another node", func(context.Context) error {
@@ -214,7 +212,7 @@ func TestRefusalAfterALoss(t *testing.T) {
 			}
 		}
 	}
-	// The log has decided a conflict, also for the first attempt.
+	// A conflict is decided by the Raft log, so it also holds for the first attempt.
 	if status, _, _ := send(t, once, proxy, http.MethodPost, "/lost/conflict?status=409", nil, false); status != http.StatusConflict {
 		t.Errorf("a conflict: %d", status)
 	}

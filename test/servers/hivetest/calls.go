@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
 )
 
-// respond returns the answer to a call, and whether to send it.
+// respond returns the response to a call, and whether to send it.
 func (m *Metastore) respond(call thrift.Message) (thrift.Message, bool) {
 	const unknownMethod, internalError = 1, 6
 	m.mu.Lock()

@@ -60,10 +60,10 @@ type Metastore struct {
 type Settings struct {
 	// Compares makes it honor expected_parameter_key, as Hive 2.3.10 and 4 do.
 	Compares bool
-	// ComparisonError is its answer to each change with that key. Optional.
+	// ComparisonError is the error that the metastore returns for each change with that key. Optional.
 	ComparisonError string
-	// Unknown methods don't exist. Failing ones answer with an internal error. Unanswered ones take
-	// effect, and then the connection is closed.
+	// Methods in Unknown don't exist. Those in Failing return an internal error. Those in NoResponse take effect, and
+	// then the connection is closed.
 	Unknown, Failing, NoResponse []string
 }
 

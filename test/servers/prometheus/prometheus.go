@@ -25,8 +25,8 @@ import (
 // Server is a running Prometheus.
 type Server struct{ service *process.Service }
 
-// Start runs Prometheus until the test ends. It listens on loopback and scrapes only the nodes, given as host:port. If it
-// is hasty, its alerts fire after a second, and need no older data.
+// Start runs Prometheus until the test ends. It listens on loopback and scrapes only the nodes, given as host:port. If
+// hasty is set, its alerts fire after a second, and need no older data.
 func Start(t testing.TB, nodes []string, hasty bool) *Server {
 	t.Helper()
 	dir := t.TempDir()

@@ -20,8 +20,9 @@ import (
 // Version is the version of VersityGW that test/tools/s3server.sh installs.
 const Version = "v1.8.0"
 
-// PyArrowSetting belongs in the environment of each client that writes with PyArrow. Without it, PyArrow sends chunks with a
-// trailing checksum. If the last, empty chunk arrives late, the server takes it for the next request and answers 400.
+// PyArrowSetting belongs in the environment of each client that writes with PyArrow. Without it, PyArrow sends chunks
+// with a trailing checksum. If the last, empty chunk arrives late, the server takes it for the next request and responds
+// with 400.
 const PyArrowSetting = "AWS_REQUEST_CHECKSUM_CALCULATION=when_required"
 
 // Server is a running S3 server.
@@ -53,8 +54,7 @@ func Start(t testing.TB) *Server {
 			t.Fatal(err)
 		}
 	}
-	// A random path shows that this server answers, and not another one that took the port
-	// first.
+	// A random path shows that this server responds, and not another one that took the port first.
 	health := "/health-" + rand.Text()
 	s.Service = process.Serve(t, "the S3 server", func(port int) *exec.Cmd {
 		cmd := exec.Command(binary,

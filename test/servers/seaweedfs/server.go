@@ -26,7 +26,7 @@ const Version = "4.18"
 const (
 	// Role may read, write, delete and list in all buckets.
 	Role = "arn:aws:iam::role/clients"
-	// RoleWithoutParts may start an upload in parts, but neither continue nor abort it.
+	// RoleWithoutParts may start a multipart upload, but neither continue nor abort it.
 	RoleWithoutParts = "arn:aws:iam::role/without-parts"
 )
 
@@ -87,8 +87,7 @@ func Start(t testing.TB, buckets ...string) *Server {
 	return s
 }
 
-// awaitWarmUp returns when writes don't wait any more. In the server's first 15 seconds, all but
-// the first one do.
+// awaitWarmUp waits until writes no longer block. In the server's first 15 seconds, every write but the first blocks.
 func (s *Server) awaitWarmUp(t testing.TB, bucket string) {
 	t.Helper()
 	for range 2 {

@@ -1,5 +1,5 @@
-// Package storeproxy is a proxy in front of an object store that makes the store fail: unreachable,
-// slow, returning errors, or carrying out requests without answering.
+// Package storeproxy is a proxy in front of an object store that makes the store fail: unreachable, slow, returning
+// errors, or carrying out requests without responding.
 package storeproxy
 
 import (
@@ -32,10 +32,9 @@ type Fault struct {
 
 	// Reset breaks the connection. The store does not get the request.
 	Reset bool
-	// Status is the answer. The store does not get the request.
+	// Status is the status that the proxy responds with. The store does not get the request.
 	Status int
-	// Lands sends the request to the store after this time and never answers: the client gives up,
-	// but the request is carried out.
+	// Lands sends the request to the store after this time and never responds: the client gives up, but the request is carried out.
 	Lands time.Duration
 	// Delay sends the request to the store after this time.
 	Delay time.Duration
@@ -174,7 +173,7 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// land sends a request to the store without answering the client.
+// land sends a request to the store without responding to the client.
 func (p *Proxy) land(r *http.Request, body []byte, after time.Duration) {
 	if !wait(p.over, after) {
 		return
@@ -187,7 +186,7 @@ func (p *Proxy) land(r *http.Request, body []byte, after time.Duration) {
 	_ = response.Body.Close()
 }
 
-// pass sends a request to the store and returns the answer.
+// pass sends a request to the store and returns the response.
 func (p *Proxy) pass(w http.ResponseWriter, r *http.Request, body []byte) {
 	response, err := p.forward(r.Context(), r, body)
 	if err != nil {
@@ -204,7 +203,7 @@ func (p *Proxy) pass(w http.ResponseWriter, r *http.Request, body []byte) {
 	}
 	w.WriteHeader(response.StatusCode)
 	if _, err := io.Copy(w, response.Body); err != nil {
-		// The answer can't be completed.
+		// The response can't be completed.
 		panic(http.ErrAbortHandler)
 	}
 }

@@ -17,9 +17,8 @@ type tokens struct {
 	ends map[string]time.Time
 }
 
-// Expire makes new temporary credentials end after a time that is shorter than stores allow. The
-// proxy changes the end in the answer of the store's Security Token Service, and refuses requests
-// with the credentials after it.
+// Expire gives new temporary credentials a shorter lifetime than stores allow. The proxy rewrites the expiry in the
+// response of the store's Security Token Service, and refuses requests with expired credentials.
 func (p *Proxy) Expire(life time.Duration) {
 	p.tokens.mu.Lock()
 	defer p.tokens.mu.Unlock()
@@ -51,7 +50,7 @@ var (
 	issuedEnd   = regexp.MustCompile(`<Expiration>[^<]+</Expiration>`)
 )
 
-// shorten changes the end of the credentials in an answer.
+// shorten changes the expiry of the credentials in a response.
 func (t *tokens) shorten(r *http.Request, response *http.Response) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -32,15 +32,15 @@ func TestFeedPage(t *testing.T) {
 		}
 	}
 	blocks := manual.Blocks(t, "feed.md", "")
-	var binary string
+	var source string
 	for _, b := range blocks {
 		if b.Language != "sh" {
-			binary = b.Text
+			source = b.Text
 		}
 	}
 	follow(t, address, blocks)
 
-	consumer := exec.CommandContext(t.Context(), "python3", "-c", binary+`print(*changes_of_rows("sales.orders")[0])`)
+	consumer := exec.CommandContext(t.Context(), "python3", "-c", source+`print(*changes_of_rows("sales.orders")[0])`)
 	consumer.Env = append(os.Environ(), "FLOEBERG_ADDR="+address, "FLOEBERG_KEY="+cluster.Key)
 	out, err := consumer.CombinedOutput()
 	revisions := strings.Fields(string(out))

@@ -21,9 +21,9 @@ func TestHistoryPage(t *testing.T) {
 	c, address, blocks := nodes.Client(), nodes.Nodes[0].URL, manual.Blocks(t, "history.md", "")
 	must.Do(t, c, http.StatusOK, client.NamespaceRequest(c, nil, "sales"))
 	must.Do(t, c, http.StatusOK, client.CreateTableRequest(c, "sales", "orders"))
-	binaries := map[string]string{}
+	examples := map[string]string{}
 	for _, b := range blocks {
-		binaries[b.Language] = b.Text
+		examples[b.Language] = b.Text
 	}
 	// The first block needs a terminal: TestTranscriptOfHistoryPage in cmd/floeberg runs it.
 	listing := regexp.MustCompile(`^TABLE +ROWS.*\nsales\.orders .*\n$`)
@@ -31,7 +31,7 @@ func TestHistoryPage(t *testing.T) {
 		t.Errorf("no block lists the table as it was: %q", printed)
 	}
 
-	must.Do(t, c, http.StatusOK, client.Request{Method: http.MethodPut, Path: "/management/v1/policies?warehouse=default", Body: client.Object{"text": binaries["cedar"]}})
+	must.Do(t, c, http.StatusOK, client.Request{Method: http.MethodPut, Path: "/management/v1/policies?warehouse=default", Body: client.Object{"text": examples["cedar"]}})
 	if code, _, stderr := floeberg(t, address, "table", "label", "sales.orders", "protected=yes"); code != 0 {
 		t.Fatal(stderr)
 	}

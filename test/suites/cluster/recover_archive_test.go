@@ -30,15 +30,15 @@ func TestRestoreAcrossARecovery(t *testing.T) {
 	c := s.Client()
 	var first listed
 	asJSON(t, &first, strings.Join(s.URLs(), ","), "backup", "create")
-	// This function creates two namespaces, and returns their names, and a time and an index between the two creations.
-	when := func(c *client.Client) (wanted, later, at, index string) {
+	// markPoint creates two namespaces, and returns their names, and a time and an index between the two creations.
+	markPoint := func(c *client.Client) (wanted, later, at, index string) {
 		t.Helper()
 		wanted = must.Namespace(t, c)
 		index = fmt.Sprint(indexNow(t, c, wanted))
 		at = passedPointInTime(t, c, wanted).Format(time.RFC3339Nano)
 		return wanted, must.Namespace(t, c), at, index
 	}
-	before, later, beforeAt, _ := when(c)
+	before, later, beforeAt, _ := markPoint(c)
 	archived(t, s, indexNow(t, c, later))
 
 	survivor := s.Follower(t)
@@ -83,7 +83,7 @@ func TestRestoreAcrossARecovery(t *testing.T) {
 	if from := backups(t, "", "--from", store); len(from) < len(list) {
 		t.Errorf("read from the store, the list has %+v, the cluster's %+v", from, list)
 	}
-	after, last, afterAt, afterIndex := when(c)
+	after, last, afterAt, afterIndex := markPoint(c)
 	await.Success(t, "the archive of the recovered cluster", func() error {
 		m, err := left.Metrics(t.Context())
 		if at := indexNow(t, c, last); err == nil && m["floeberg_log_archive_index"] < float64(at) {

@@ -44,10 +44,10 @@ func (r *results) writeBenchmarks(w io.Writer) {
 }
 
 // median returns the median of a metric over a server's runs. The callback returns false for runs without the metric.
-func (r *results) median(server string, figure func(one run) (value float64, ok bool)) (float64, bool) {
+func (r *results) median(server string, metric func(one run) (value float64, ok bool)) (float64, bool) {
 	var all []float64
 	for _, one := range r.runs {
-		if value, ok := figure(one); ok && one.name() == server {
+		if value, ok := metric(one); ok && one.name() == server {
 			all = append(all, value)
 		}
 	}
@@ -61,15 +61,15 @@ func (r *results) median(server string, figure func(one run) (value float64, ok 
 const impossible = "not possible"
 
 // text formats the median of a metric.
-func (r *results) text(server, format string, figure func(one run) (float64, bool)) string {
-	if value, ok := r.median(server, figure); ok {
+func (r *results) text(server, format string, metric func(one run) (float64, bool)) string {
+	if value, ok := r.median(server, metric); ok {
 		return fmt.Sprintf(format, value)
 	}
 	return impossible
 }
 
-// figureOf selects a metric of one operation with a number of connections.
-func figureOf(operation string, connections int, of func(bench.Result) float64) func(run) (float64, bool) {
+// metricOf selects a metric of one operation with a number of connections.
+func metricOf(operation string, connections int, of func(bench.Result) float64) func(run) (float64, bool) {
 	return func(one run) (float64, bool) {
 		i := slices.IndexFunc(one.Results, func(res bench.Result) bool { return res.Operation == operation && res.Connections == connections })
 		if i < 0 {
@@ -117,7 +117,7 @@ func measuredAs(operation string) string {
 func (r *results) cell(server, operation string, t table) string {
 	var all []string
 	for _, n := range r.connections {
-		all = append(all, r.text(server, t.format, figureOf(operation, n, t.of)))
+		all = append(all, r.text(server, t.format, metricOf(operation, n, t.of)))
 	}
 	return strings.Join(all, " / ")
 }
@@ -126,9 +126,9 @@ func (r *results) cell(server, operation string, t table) string {
 func (r *results) relative(server string, write bool) string {
 	var ratios []float64
 	for _, res := range r.runs[0].Results {
-		figure := figureOf(res.Operation, res.Connections, processorTime)
-		own, _ := r.median(server, figure)
-		first, _ := r.median(r.servers[0], figure)
+		metric := metricOf(res.Operation, res.Connections, processorTime)
+		own, _ := r.median(server, metric)
+		first, _ := r.median(r.servers[0], metric)
 		if res.Write == write && measuredAs(res.Operation) != mixed && own > 0 && first > 0 {
 			ratios = append(ratios, own/first)
 		}

@@ -58,7 +58,7 @@ func (r *results) plot() string {
 
 // percentiles returns the response times of an operation with the fewest connections.
 func (r *results) percentiles(server, operation string) (p50, p99 float64) {
-	p50, _ = r.median(server, figureOf(operation, r.connections[0], func(res bench.Result) float64 { return res.P50Ms }))
-	p99, _ = r.median(server, figureOf(operation, r.connections[0], func(res bench.Result) float64 { return res.P99Ms }))
+	p50, _ = r.median(server, metricOf(operation, r.connections[0], func(res bench.Result) float64 { return res.P50Ms }))
+	p99, _ = r.median(server, metricOf(operation, r.connections[0], func(res bench.Result) float64 { return res.P99Ms }))
 	return p50, p99
 }

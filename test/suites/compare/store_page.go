@@ -33,7 +33,7 @@ func (r *results) storeMarkdown() string {
 				func(res bench.Result) float64 { return res.MeanMs }, func(res bench.Result) float64 { return res.P50Ms },
 				func(res bench.Result) float64 { return res.P95Ms }, func(res bench.Result) float64 { return res.P99Ms },
 			} {
-				all = append(all, r.text(server, "%.1f", figureOf(res.Operation, fewest, of)))
+				all = append(all, r.text(server, "%.1f", metricOf(res.Operation, fewest, of)))
 			}
 			return strings.Join(all, " / ")
 		})

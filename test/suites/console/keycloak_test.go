@@ -60,11 +60,11 @@ func TestKeycloak(t *testing.T) {
 	python := outputOf(t, exec.CommandContext(t.Context(), "../../tools/python.sh", "../../conformance/pyiceberg/requirements.txt"))
 	auth := strings.NewReplacer("https://id.example/token", provider.URL+"/realms/lake/protocol/openid-connect/token", "…", "change-me-too").
 		Replace(manual.Blocks(t, "clients.md", "## Identity providers")[0].Text)
-	binary := regexp.MustCompile(".*"+regexp.QuoteMeta(cluster.Key)+".*\n").ReplaceAllLiteralString(admin.run("connect", "pyiceberg", "--with-key"), auth)
-	if !strings.Contains(binary, auth) {
-		t.Fatalf("the job does not use Keycloak:\n%s", binary)
+	source := regexp.MustCompile(".*"+regexp.QuoteMeta(cluster.Key)+".*\n").ReplaceAllLiteralString(admin.run("connect", "pyiceberg", "--with-key"), auth)
+	if !strings.Contains(source, auth) {
+		t.Fatalf("the job does not use Keycloak:\n%s", source)
 	}
-	if tables := outputOf(t, exec.CommandContext(t.Context(), python, "-c", binary+"\nprint(catalog.list_tables('fleet'))")); !strings.Contains(tables, "ships") {
+	if tables := outputOf(t, exec.CommandContext(t.Context(), python, "-c", source+"\nprint(catalog.list_tables('fleet'))")); !strings.Contains(tables, "ships") {
 		t.Errorf("the job lists %s", tables)
 	}
 	await.True(t, "Keycloak's tokens to expire", func() bool { return statusOfLoad(t, c.Nodes[0], job) == http.StatusUnauthorized })

@@ -26,11 +26,11 @@ func serve(t *testing.T, cmd *exec.Cmd, ready func() error) {
 	defer cancel()
 	missing := await.Check(ctx, "the node to be ready", func(context.Context) error { return ready() })
 	// Buildah starts the binary through intermediate processes, which would kill it if they got the signal.
-	binary, err := strconv.Atoi(run(t, "", "pgrep", "--pgroup", strconv.Itoa(cmd.Process.Pid), "--exact", "floeberg"))
+	pid, err := strconv.Atoi(run(t, "", "pgrep", "--pgroup", strconv.Itoa(cmd.Process.Pid), "--exact", "floeberg"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := syscall.Kill(binary, syscall.SIGTERM); err != nil {
+	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil {
 		t.Error(err)
 	}
 	if err := cmd.Wait(); err != nil || missing != nil {

@@ -39,17 +39,17 @@ func (m *machines) recoverCluster(remaining []*cluster.Node, lost ...*cluster.No
 	s.finish()
 }
 
-// surveyRow matches the last term and the last entry in the output of a command that inspects a data directory.
-var surveyRow = regexp.MustCompile(`(?m)^\S+ +node\d +(\d+) +(\d+) `)
+// positionRow matches the last term and the last entry in the output of a command that inspects a data directory.
+var positionRow = regexp.MustCompile(`(?m)^\S+ +node\d +(\d+) +(\d+) `)
 
 // choose applies the manual's rule to each node's last term and entry. It returns the node to recover from, and the other nodes.
-func (m *machines) choose(nodes []*cluster.Node, surveys []string) (winner *cluster.Node, others []*cluster.Node) {
+func (m *machines) choose(nodes []*cluster.Node, outputs []string) (winner *cluster.Node, others []*cluster.Node) {
 	m.t.Helper()
 	best, bestTerm, bestEntry := 0, 0, 0
-	for i, survey := range surveys {
-		row := surveyRow.FindStringSubmatch(survey)
+	for i, output := range outputs {
+		row := positionRow.FindStringSubmatch(output)
 		if row == nil {
-			m.t.Fatalf("no last entry in:\n%s", survey)
+			m.t.Fatalf("no last entry in:\n%s", output)
 		}
 		term, _ := strconv.Atoi(row[1])
 		entry, _ := strconv.Atoi(row[2])

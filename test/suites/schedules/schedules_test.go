@@ -81,9 +81,9 @@ type run struct {
 
 	// founders is the number of nodes that bootstrap a cluster; 0 once all nodes must join one.
 	founders int
-	// snapshots makes the nodes cut their logs each second, and verifies makes leaders compare the states often.
+	// snapshots makes the nodes truncate their logs each second, and verifies makes leaders compare the states often.
 	snapshots, verifies bool
-	// split is set while nodes keep the folders of the cluster before a recovery.
+	// split is set while nodes keep the directories of the cluster before a recovery.
 	split bool
 	// restoring keeps clients from writing, because a restore needs an empty cluster.
 	restoring bool
@@ -138,7 +138,7 @@ func (r *run) play() {
 		r.random = rand.New(rand.NewPCG(r.seed, uint64(i+1)))
 		pause := oneOf(r.random, 0, 10*time.Millisecond, 200*time.Millisecond, 200*time.Millisecond, time.Second, 3*time.Second)
 		pause = between(r.random, pause/2, pause*3/2)
-		// The step meets requests in flight.
+		// Start requests, so that some are in flight during the step.
 		r.model.rush.wake()
 		time.Sleep(between(r.random, 0, 6*time.Millisecond))
 		before := r.journal.length()

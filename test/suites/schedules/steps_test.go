@@ -15,8 +15,8 @@ type step struct {
 	do     func(*run)
 }
 
-// families are the steps, in groups that a schedule has or lacks together. A schedule with few families gets deeper into
-// each of them. All schedules have the first.
+// families are the steps, in groups that a schedule includes or omits as a whole. A schedule with few families gets
+// deeper into each of them. All schedules include the first family.
 var families = [][]step{
 	{{3, (*run).crashSome}, {2, (*run).crashAndStart}, {1, (*run).stopOne}, {1, (*run).restartOne}, {6, (*run).startSome}, {1, (*run).restoreHealth}},
 	{{2, (*run).cutOneWay}, {2, (*run).cutAllWays}, {3, (*run).partition}, {4, (*run).heal}},
@@ -145,8 +145,8 @@ func (r *run) jumpClocks() {
 	}
 }
 
-// isCalm reports whether the operator may change members and folders: there is one cluster, and no undetected loss.
-// Otherwise a step could destroy the witness of a loss.
+// isCalm reports whether the operator may change members and directories: there is one cluster, and no undetected loss.
+// Otherwise a step could destroy the only node that can detect a loss.
 func (r *run) isCalm() bool {
 	return r.model.currentTimeline() != nil && !r.split && !r.model.mayFork()
 }

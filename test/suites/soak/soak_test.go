@@ -24,7 +24,8 @@ const (
 	memoryMB = 256
 	// periodMinutes is the time that a line of the output covers.
 	periodMinutes = 10
-	// levelPeriods is the length from which a run must level off. In a shorter one the caches still fill.
+	// levelPeriods is the minimum number of periods for a run whose resource usage must level off. In a shorter run, the
+	// caches are still filling.
 	levelPeriods = 6
 )
 

@@ -24,7 +24,7 @@ const (
 	writers = 2
 )
 
-// errUnavailable marks an answer that a busy machine can cause, such as 503 during an election.
+// errUnavailable marks a response that a busy machine can cause, such as 503 during an election.
 var errUnavailable = errors.New("unavailable")
 
 // workload sends requests at a steady pace, and counts the successful ones.
