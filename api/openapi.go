@@ -64,7 +64,10 @@ func DescriptionYAML() ([]byte, error) {
 	var out bytes.Buffer
 	encoder := yaml.NewEncoder(&out)
 	encoder.SetIndent(2)
-	err = cmp.Or(encoder.Encode(doc), encoder.Close())
+	if err := encoder.Encode(doc); err != nil {
+		return nil, err
+	}
+	err = encoder.Close()
 	return out.Bytes(), err
 }
 

@@ -270,7 +270,10 @@ func (s *Rules) edit(ctx context.Context, ch ledger.Change, on authz.Resource, c
 		case len(rec.Rules)+len(rec.Renamed) == 0:
 			p.Write(command.DeleteKey(scope.Key()))
 		default:
-			return cmp.Or(p.Put(state.RulesMarkKey(on.Warehouse), &state.Rules{}), p.Put(scope.Key(), rec))
+			if err := p.Put(state.RulesMarkKey(on.Warehouse), &state.Rules{}); err != nil {
+				return err
+			}
+			return p.Put(scope.Key(), rec)
 		}
 		return nil
 	})

@@ -60,7 +60,9 @@ func (s *openSearch) run(l *ledger.Ledger) (err error) {
 		if failed != nil {
 			return failed
 		}
-		err = cmp.Or(err, s.inWarehouse(wh.Record.Name))
+		// An error in one warehouse must not hide the open views of the others.
+		failed = s.inWarehouse(wh.Record.Name)
+		err = cmp.Or(err, failed)
 	}
 	return err
 }
@@ -85,8 +87,9 @@ func (s *openSearch) inWarehouse(warehouse string) error {
 			return true
 		})
 	}
-	failed = cmp.Or(scan(authz.KindTable, state.TablesIn(warehouse), state.TableName), scan(authz.KindView, state.ViewsIn(warehouse), state.ViewName))
-	return cmp.Or(failed, err)
+	errTables := scan(authz.KindTable, state.TablesIn(warehouse), state.TableName)
+	errViews := scan(authz.KindView, state.ViewsIn(warehouse), state.ViewName)
+	return cmp.Or(errTables, errViews, err)
 }
 
 // definerViews returns the definer views of a warehouse, by the other names in their queries.

@@ -103,7 +103,10 @@ func claimOf(v *state.View, left *state.Dropped) (*state.Claim, error) {
 	c := &state.Claim{Warehouse: left.Warehouse, Namespace: id.Namespace, Name: id.Name, Labels: left.Labels}
 	stored := &state.Claim{}
 	value, _, err := v.Get(claims.Key(left.GetTable().GetLocation(), left.Id))
-	if err = cmp.Or(err, state.Decode(value, stored)); err != nil {
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	if err := state.Decode(value, stored); err != nil {
 		return nil, ledger.Unreadable(err)
 	}
 	c.Columns = stored.Columns

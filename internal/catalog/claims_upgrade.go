@@ -45,7 +45,10 @@ func (p *plan) deleteWaitingKeys(left *state.Dropped) {
 func addedFoldersOfOlderNodes(v *state.View, uuid string) ([]string, error) {
 	added := &state.AddedFolders{}
 	value, _, err := v.Get(state.AddedFoldersKey(uuid))
-	if err = cmp.Or(err, state.Decode(value, added)); err != nil {
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	if err := state.Decode(value, added); err != nil {
 		return nil, ledger.Unreadable(err)
 	}
 	return added.Locations, nil
@@ -137,12 +140,14 @@ func (h *History) convertDrops(ctx context.Context) error {
 		if err != nil {
 			break
 		}
-		_, err = h.ledger.Transact(ctx, ledger.Change{}, func(_ context.Context, p *ledger.Plan) (err error) {
+		_, err = h.ledger.Transact(ctx, ledger.Change{}, func(_ context.Context, p *ledger.Plan) error {
 			for _, key := range keys {
-				err = cmp.Or(err, h.convertDrop(p, []byte(key), drops[key]))
+				if err := h.convertDrop(p, []byte(key), drops[key]); err != nil {
+					return err
+				}
 			}
 			p.Nothing = len(p.Writes) == 0
-			return err
+			return nil
 		})
 	}
 	if err != nil {
@@ -228,5 +233,8 @@ func (h *History) convertDrop(lp *ledger.Plan, key []byte, isNewest bool) error 
 	if err != nil {
 		return err
 	}
-	return cmp.Or(p.claim(o, allFolders(o.dropped.GetTable())), p.Put(state.TombstoneKey(p.wh.Name, o.dropped.Id), tombstone))
+	if err := p.claim(o, allFolders(o.dropped.GetTable())); err != nil {
+		return err
+	}
+	return p.Put(state.TombstoneKey(p.wh.Name, o.dropped.Id), tombstone)
 }

@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -108,7 +107,10 @@ func (x *historyIndex) update(ctx context.Context, v *state.View) error {
 	cluster.History.Oldest = 0 // The view may have the horizon of one warehouse.
 	var failed error
 	err := cluster.Timeline(x.through, func(e *state.TimelineEntry) bool {
-		if failed = cmp.Or(ctx.Err(), x.addEntry(e)); failed == nil {
+		if failed = ctx.Err(); failed != nil {
+			return false
+		}
+		if failed = x.addEntry(e); failed == nil {
 			x.through, x.bytes = e.Revision, x.bytes+e.Bytes()
 		}
 		return failed == nil

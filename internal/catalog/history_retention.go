@@ -162,7 +162,10 @@ func (h *History) endDropped(ctx context.Context, ch ledger.Change, key []byte) 
 		p := h.newPlan(lp, &WarehouseInfo{}) // the warehouse may be gone
 		p.deleteDropped(o)
 		hasTombstone, err := p.cancelPurge(o)
-		return cmp.Or(err, p.erase(o, hasTombstone))
+		if err != nil {
+			return err
+		}
+		return p.erase(o, hasTombstone)
 	})
 	return err
 }

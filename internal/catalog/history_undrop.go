@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"cmp"
 	"context"
 
 	"google.golang.org/protobuf/proto"
@@ -97,7 +96,11 @@ func (p *plan) undrop(o *object, as Identifier) (*object, error) {
 	var err error
 	if o.kind == TableObject {
 		rec := proto.CloneOf(o.asTable().record)
-		back.record, err = rec, cmp.Or(p.foldersOf(as, rec).Reclaim(), p.takeBack(rec.Id, rec))
+		back.record = rec
+		err = p.foldersOf(as, rec).Reclaim()
+		if err == nil {
+			err = p.takeBack(rec.Id, rec)
+		}
 		if t, failed := metadata.ReadOutline(p.View, rec.Id, nil); failed == nil {
 			p.requestTimeRepair(t)
 		}

@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -53,7 +52,13 @@ func (p *plan) purgeAtOnce(o *object, directories []string, force bool) error {
 	if err != nil {
 		return err
 	}
-	return cmp.Or(p.claim(o, allFolders(rec.GetTable())), p.beginPurge(p.principal, tombstone, directories, force), p.erase(o, true))
+	if err := p.claim(o, allFolders(rec.GetTable())); err != nil {
+		return err
+	}
+	if err := p.beginPurge(p.principal, tombstone, directories, force); err != nil {
+		return err
+	}
+	return p.erase(o, true)
 }
 
 // checkPurge returns the hold on the purge of a table. Only a purge that is due asks the store. force overrules the holds of the table.
@@ -158,7 +163,10 @@ func (p *plan) beginPurge(principal string, tombstone *state.Tombstone, director
 		KeepsData: left.KeepsData || tombstone.Sharing == state.Sharing_SHARING_GC_DISABLED, Implied: left.PurgeImplied, Forced: force,
 	}
 	task := &state.Task{Kind: state.TaskKindPurge, Principal: principal, Warehouse: p.wh.Name, Namespace: id.Namespace, Name: id.Name, Work: &state.Task_Purge{Purge: work}}
-	if err := cmp.Or(p.markLent(work), p.core.opts.Tasks.Add(p.Plan, task)); err != nil {
+	if err := p.markLent(work); err != nil {
+		return err
+	}
+	if err := p.core.opts.Tasks.Add(p.Plan, task); err != nil {
 		return err
 	}
 	// The end of the task removes these records: see ReleasePurge.

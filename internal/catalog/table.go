@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/google/uuid"
@@ -221,7 +220,10 @@ func (p *plan) removeTable(id Identifier, e *tableEntry, unregisters bool) error
 	if err != nil {
 		return err
 	}
-	return cmp.Or(p.leave(o, rec, unregisters), p.erase(o, p.keepsTombstone()))
+	if err := p.leave(o, rec, unregisters); err != nil {
+		return err
+	}
+	return p.erase(o, p.keepsTombstone())
 }
 
 // tableIdempotencyRecord is the stored answer that shows a generation of a table.

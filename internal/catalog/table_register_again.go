@@ -54,7 +54,10 @@ func (r *registration) succeed(p *plan, rec *state.Table, predecessors []*state.
 		if !isSameTable(earlier, rec) {
 			continue
 		}
-		if err := cmp.Or(r.requireNotPurged(p, earlier), p.takeBack(earlier.Dropped.Id, rec)); err != nil {
+		if err := r.requireNotPurged(p, earlier); err != nil {
+			return err
+		}
+		if err := p.takeBack(earlier.Dropped.Id, rec); err != nil {
 			return err
 		}
 		switch o, err := locate(p.View, p.wh.Name, TableObject, earlier.Dropped.Id, earlier.Dropped.Path); {

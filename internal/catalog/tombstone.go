@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"cmp"
 	"strconv"
 
 	"google.golang.org/protobuf/proto"
@@ -111,8 +110,11 @@ func (p *plan) cancelPurge(o *object) (hasTombstone bool, _ error) {
 		return tombstone != nil, err
 	}
 	hold, err := recordedHold(p.View, o)
+	if err != nil {
+		return false, err
+	}
 	tombstone.Dropped.PurgeFolders, tombstone.External = nil, tombstone.External || hold != nil
-	return true, cmp.Or(err, p.Put(state.TombstoneKey(o.dropped.Warehouse, o.dropped.Id), tombstone))
+	return true, p.Put(state.TombstoneKey(o.dropped.Warehouse, o.dropped.Id), tombstone)
 }
 
 // takeBack deletes the remains of a table that returns as rec, and its claims on the folders that rec owns.
@@ -142,7 +144,10 @@ func findLeft(v *state.View, key []byte) (*object, error) {
 	}
 	rec := &state.Tombstone{}
 	value, ok, err := v.Get(key)
-	if err = cmp.Or(err, state.Decode(value, rec)); err != nil {
+	if err != nil {
+		return nil, ledger.Unreadable(err)
+	}
+	if err := state.Decode(value, rec); err != nil {
 		return nil, ledger.Unreadable(err)
 	}
 	if !ok {

@@ -65,7 +65,8 @@ func (p *plan) storeAll(ctx context.Context, drafts []*draft) error {
 	// Also after an error: the plan must know each file that it has to delete.
 	for _, d := range drafts {
 		if d.doc != nil {
-			err = cmp.Or(err, p.add(d))
+			errAdd := p.add(d)
+			err = cmp.Or(err, errAdd)
 		}
 	}
 	return err

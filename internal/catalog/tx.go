@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"cmp"
 	"context"
 	"errors"
 
@@ -127,5 +126,8 @@ func (tx *Tx) MarkChanged(t *StoredTable) error {
 // ForgetMaintenance deletes the maintenance records of a table that has ended, except those that its purge needs.
 func (tx *Tx) ForgetMaintenance(tableID []byte) error {
 	tombstone, _, err := readTombstone(tx.View, tx.Warehouse.Name, tableID)
-	return cmp.Or(err, tx.plan.forgetMaintenance(tableID, tombstone != nil))
+	if err != nil {
+		return err
+	}
+	return tx.plan.forgetMaintenance(tableID, tombstone != nil)
 }

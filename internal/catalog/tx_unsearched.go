@@ -29,8 +29,11 @@ func (tx *Tx) UnsearchedTables(retry bool) (since uint64, found []*Unsearched, f
 	search, whole, prefix := &state.ClaimSearch{}, map[string]bool{}, state.ClaimSearchKey(warehouse)
 	keyRevisions, unreadable := map[string]uint64{}, map[string]bool{}
 	scan := func(r state.KeyRange, visit func(key []byte, value state.Value) error) {
+		if failed != nil {
+			return
+		}
 		err := v.Scan(r, func(key []byte, value state.Value) bool {
-			failed = cmp.Or(failed, visit(key, value))
+			failed = visit(key, value)
 			return failed == nil
 		})
 		failed = cmp.Or(failed, err)

@@ -190,7 +190,10 @@ func (u *undoing) undoEntry(s *UndoStep, undo *UndoPlan) (err error) {
 	if s.Kind == ViewObject {
 		v := revertedView{id: id, record: proto.CloneOf(o.asView().record)}
 		if v.base, v.view, err = u.revertedView(s); err == nil {
-			err = cmp.Or(u.checkRestoredOwner(v.view, o, id), u.protectViewColumns(id, v.base, v.view))
+			err = u.checkRestoredOwner(v.view, o, id)
+		}
+		if err == nil {
+			err = u.protectViewColumns(id, v.base, v.view)
 		}
 		if err == nil && v.view.Location() != v.base.Location() {
 			v.record.Location, err = u.folders.Move(o.record.GetId(), o.record.GetLocation(), v.view.Location())

@@ -81,7 +81,10 @@ func (s ClusterSettings) Save(directory string) error {
 // write replaces the copy in a directory, and deletes the files of other versions.
 func (s storedCopy) write(directory string) error {
 	data, err := json.Marshal(s)
-	if err = cmp.Or(err, s.writeFiles(directory)); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := s.writeFiles(directory); err != nil {
 		return err
 	}
 	if err := disk.Replace(filepath.Join(directory, clusterCopy), string(data)); err != nil {

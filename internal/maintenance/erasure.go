@@ -130,7 +130,10 @@ func (r *run) doErasure(ctx context.Context, c *worker.Call, reply *worker.Reply
 		case c.Op == worker.OpRounds && lists:
 			reply.Rounds, err = m.provableRounds(t)
 		}
-		return cmp.Or(err, m.save(m.tx.Plan, m.schedule.DueMs))
+		if err != nil {
+			return err
+		}
+		return m.save(m.tx.Plan, m.schedule.DueMs)
 	})
 	r.rewritten = r.rewritten || (err == nil && c.Op == worker.OpRewritten)
 	return err

@@ -191,7 +191,9 @@ func (r *reviewer) reviewDeadlines(ctx context.Context, v *state.View) (failed e
 		}
 		if rec := e.Record; isOverdue(rec.Erasure, rec.Erasure.GetWithinMs(), now) {
 			key := state.TableProblemKey(state.ProblemErasure, state.TableIDIn(e.Key))
-			failed = cmp.Or(failed, r.reviewDeadline(ctx, &ledger.Plan{View: v}, key, rec.Name))
+			// An error in one table must not hide the missed deadlines of the others.
+			err := r.reviewDeadline(ctx, &ledger.Plan{View: v}, key, rec.Name)
+			failed = cmp.Or(failed, err)
 		}
 	}
 	return failed

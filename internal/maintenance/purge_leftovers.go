@@ -76,10 +76,13 @@ func (g *purging) hasNeighbourPurge() (found bool, _ error) {
 	}
 	defer v.Close()
 	for _, directory := range g.work.AllFolders() {
-		err = cmp.Or(err, v.Scan(state.PurgesAt(directory), func(key []byte, _ state.Value) bool {
+		err = v.Scan(state.PurgesAt(directory), func(key []byte, _ state.Value) bool {
 			found = found || !bytes.HasSuffix(key, g.attempt.Task.Id)
 			return !found
-		}))
+		})
+		if err != nil {
+			break
+		}
 	}
 	return found, err
 }

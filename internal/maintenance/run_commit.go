@@ -1,7 +1,6 @@
 package maintenance
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/floeberg/floeberg/internal/catalog"
@@ -34,7 +33,10 @@ func (r *run) commit(ctx context.Context, snapshot []byte) (conflict bool, err e
 		if r.seen.mixed || t.RewriteBasis() != r.seen.basis || !r.seen.branchAhead && t.BranchAheadOfMain() != "" {
 			return ledger.Refuse(ledger.KindCommitFailed, "The schema or a branch has changed since the worker has read the table")
 		}
-		if err := cmp.Or(r.requireRule(m, t), r.requireGap(m)); err != nil {
+		if err := r.requireRule(m, t); err != nil {
+			return err
+		}
+		if err := r.requireGap(m); err != nil {
 			return err
 		}
 		requirements, updates, err := t.ReplaceCommit(ctx, snapshot)

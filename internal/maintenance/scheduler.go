@@ -227,14 +227,22 @@ func (s *scheduler) start(p *ledger.Plan, settings *clusterSettings, key []byte)
 
 func (s *scheduler) startRun(m *maintained, settings *clusterSettings) error {
 	now := m.tx.NowMs()
-	if running, err := m.running(m.tx.View); err != nil || running != nil {
-		return cmp.Or(err, m.save(m.tx.Plan, now+settings.intervalMs))
+	running, err := m.running(m.tx.View)
+	if err != nil {
+		return err
+	}
+	if running != nil {
+		return m.save(m.tx.Plan, now+settings.intervalMs)
 	}
 	// The run of a damaged table reports the damage.
 	if t, err := metadata.ReadOutline(m.tx.View, m.id, nil); err == nil {
-		if maintained, err := m.tx.IsMaintained(m.Name.Namespace, t); err != nil || !maintained {
+		maintained, err := m.tx.IsMaintained(m.Name.Namespace, t)
+		if err != nil {
+			return err
+		}
+		if !maintained {
 			m.schedule.ChangedMs = 0
-			return cmp.Or(err, m.save(m.tx.Plan, 0))
+			return m.save(m.tx.Plan, 0)
 		}
 	}
 	task := &state.Task{Principal: catalog.MaintenancePrincipal, Scheduled: true}

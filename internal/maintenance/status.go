@@ -98,7 +98,10 @@ func (s *Status) addAll(ctx context.Context, v *state.View, nowMs uint64) error 
 	// Like the metric, the cluster's backlog includes dropped tables.
 	due, err := v.Count(ctx, state.MaintenanceDueBy(nowMs))
 	s.Backlog = waiting + due
-	return cmp.Or(err, s.readResults(v))
+	if err != nil {
+		return err
+	}
+	return s.readResults(v)
 }
 
 func (s *Status) addSelected(ctx context.Context, v *state.View, only *Selection, nowMs uint64) error {

@@ -1,7 +1,6 @@
 package maintenance
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -141,11 +140,13 @@ func (m Maintain) settle(ctx context.Context, attempt *tasks.Attempt, l *claimLi
 		}
 	}
 	for batch := range slices.Chunk(changes, settleBatch) {
-		err := changeIn(ctx, attempt, m.Ledger, m.Catalog, attempt.Task.Warehouse, func(tx *catalog.Tx) (err error) {
+		err := changeIn(ctx, attempt, m.Ledger, m.Catalog, attempt.Task.Warehouse, func(tx *catalog.Tx) error {
 			for _, change := range batch {
-				err = cmp.Or(err, change(tx))
+				if err := change(tx); err != nil {
+					return err
+				}
 			}
-			return err
+			return nil
 		})
 		if err != nil {
 			return err

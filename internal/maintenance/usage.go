@@ -166,7 +166,13 @@ func (s *Schedule) Measure(ctx context.Context, ch ledger.Change, warehouse stri
 			return err
 		}
 		unfinished, err := unfinishedMeasurements(tx)
-		if err = cmp.Or(err, requireMaintenance(p.View), tx.CheckNamespace(below)); err != nil {
+		if err != nil {
+			return err
+		}
+		if err := requireMaintenance(p.View); err != nil {
+			return err
+		}
+		if err := tx.CheckNamespace(below); err != nil {
 			return err
 		}
 		task = &state.Task{Kind: state.TaskKindMeasure, Principal: ch.Principal, Warehouse: tx.Warehouse.Name, Namespace: below}

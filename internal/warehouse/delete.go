@@ -1,7 +1,6 @@
 package warehouse
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/floeberg/floeberg/fsm/command"
@@ -39,7 +38,10 @@ func (w *Warehouses) Delete(ctx context.Context, ch ledger.Change, name string, 
 		if err := checkWaitingPurges(v, name, rootsOf(rec), nil); err != nil {
 			return err
 		}
-		if err := cmp.Or(requireNoChange(p), forgetDropped(p, rec)); err != nil {
+		if err := requireNoChange(p); err != nil {
+			return err
+		}
+		if err := forgetDropped(p, rec); err != nil {
 			return err
 		}
 		deletePolicies(p, name)

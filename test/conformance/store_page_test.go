@@ -1,7 +1,6 @@
 package conformance_test
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -41,7 +40,10 @@ func newTwoStores(t *testing.T) *twoStores {
 		"s3-endpoint": old.Endpoint, "s3-sts-endpoint": old.Endpoint, "s3-region": old.Region, "s3-access-key-id": old.AccessKey, "s3-secret-access-key": old.SecretKey,
 	}}
 	for _, n := range nodes.Nodes {
-		if err := cmp.Or(installed.Save(config.ClusterDirectory(n.Dir)), n.Start()); err != nil {
+		if err := installed.Save(config.ClusterDirectory(n.Dir)); err != nil {
+			t.Fatal(err)
+		}
+		if err := n.Start(); err != nil {
 			t.Fatal(err)
 		}
 	}

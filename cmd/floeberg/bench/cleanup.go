@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,7 +29,10 @@ func (r *run) cleanUp(ctx context.Context) error {
 		if err == nil && len(names) == 0 {
 			return nil
 		}
-		if err = cmp.Or(err, parallel.All(ctx, parallel.AtOnce(setupRequests), names, r.remove)); err == nil {
+		if err == nil {
+			err = parallel.All(ctx, parallel.AtOnce(setupRequests), names, r.remove)
+		}
+		if err == nil {
 			continue
 		}
 		if code := status(err); ctx.Err() != nil || code == http.StatusUnauthorized || code == http.StatusForbidden {

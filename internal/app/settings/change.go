@@ -49,15 +49,15 @@ func (s *Settings) Change(ctx context.Context, ch ledger.Change, q management.Co
 		edits[setting.Name] = value
 		return nil
 	}
-	var err error
 	for _, name := range slices.Sorted(maps.Keys(q.Set)) {
-		err = cmp.Or(err, add(name, q.Set[name], false))
+		if err := add(name, q.Set[name], false); err != nil {
+			return nil, err
+		}
 	}
 	for _, name := range q.Unset {
-		err = cmp.Or(err, add(name, "", true))
-	}
-	if err != nil {
-		return nil, err
+		if err := add(name, "", true); err != nil {
+			return nil, err
+		}
 	}
 	base, before, err := s.current(ctx)
 	if err != nil {

@@ -1,7 +1,6 @@
 package folders
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/floeberg/floeberg/fsm/command"
@@ -61,7 +60,10 @@ func (s *Set) checkAddable(folder string) error {
 	if err != nil {
 		return err
 	}
-	return cmp.Or(x.RequireTakeable(folder, s.record.Id), x.RequireNoPurges(&state.Table{Id: s.record.Id, Location: folder}, nil))
+	if err := x.RequireTakeable(folder, s.record.Id); err != nil {
+		return err
+	}
+	return x.RequireNoPurges(&state.Table{Id: s.record.Id, Location: folder}, nil)
 }
 
 // isRefusal reports whether an error is about a folder, and not about the state.

@@ -122,7 +122,9 @@ func (u *Upgrade) upgradeAll(ctx context.Context) (found int, err error) {
 		if err != nil || len(keys) == 0 {
 			return found, errors.Join(err, failed)
 		}
-		failed = cmp.Or(failed, parallel.All(ctx, parallel.AtOnce(upgradesAtOnce), keys, u.upgradeTable))
+		// A failed batch does not stop the later ones.
+		err = parallel.All(ctx, parallel.AtOnce(upgradesAtOnce), keys, u.upgradeTable)
+		failed = cmp.Or(failed, err)
 		found += len(keys)
 		rest.Start = append(bytes.Clone(keys[len(keys)-1]), 0)
 	}

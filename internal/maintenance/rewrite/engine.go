@@ -43,7 +43,10 @@ func CheckForEngine(ctx context.Context, store Store, t *iceberg.Table) error {
 		}
 		return nil
 	})
-	return cmp.Or(err, p.checkVectors())
+	if err != nil {
+		return err
+	}
+	return p.checkVectors()
 }
 
 // keyFilesAtOnce limits the files whose keys are read together. Each takes up to 8 MiB and the buffers of a reader.

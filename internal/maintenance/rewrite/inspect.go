@@ -1,7 +1,6 @@
 package rewrite
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"hash/maphash"
@@ -19,7 +18,10 @@ func (p *planner) inspect(ctx context.Context, files []*candidate) (fit []*candi
 		if f.inspected {
 			return nil
 		}
-		err := cmp.Or(ctx.Err(), p.inspectFile(ctx, f))
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		err := p.inspectFile(ctx, f)
 		if isFailure(err) {
 			return err
 		}

@@ -138,7 +138,10 @@ func (e *Expired) Remove(ctx context.Context, folder string) (*Change, error) {
 		}
 		return nil
 	})
-	if err = cmp.Or(err, s.checkVectors()); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := s.checkVectors(); err != nil {
 		return nil, err
 	}
 	if files != e.Files {
