@@ -18,8 +18,11 @@ type Denial struct {
 }
 
 // Error implements error.
-func (d *Denial) Error() string {
-	text := fmt.Sprintf("Forbidden: missing the permission %s on %s", d.Action, d.Resource)
+func (d *Denial) Error() string { return "Forbidden: missing " + d.Permission() }
+
+// Permission describes the missing permission, as a part of a sentence.
+func (d *Denial) Permission() string {
+	text := fmt.Sprintf("the permission %s on %s", d.Action, d.Resource)
 	if d.Access != "" {
 		text += fmt.Sprintf(", with context.access %q for its files", d.Access)
 	}

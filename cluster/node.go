@@ -175,7 +175,7 @@ func (n *Node) stopForGood(reason error) {
 		// It stops anyway. If it is started again, the fault is found again.
 		n.logger.Error("writing "+raftstore.StoppedFile+" failed", "error", err)
 	}
-	n.halt(fmt.Errorf("%w: %w; %s", ErrStopped, reason, raftstore.StoppedHint(reason.Error())))
+	n.halt(fmt.Errorf("%w: %w; %s", ErrStopped, reason, raftstore.StoppedHint(reason)))
 }
 
 // stopForLoss stops this node because its leader lacks committed entries. Raft ends at once, so that no read gets an

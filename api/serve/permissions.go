@@ -192,9 +192,12 @@ func (p permissions) UndoDenial(s *catalog.UndoStep) (_ string, err error) {
 	if err == nil && s.ChangesRetention {
 		err = explainRetention(authz.OpChangeRetention.On(today).Check(may))
 	}
+	var denial *authz.Denial
 	switch {
+	case errors.As(err, &denial): // err may add advice to the denial
+		return strings.Replace(err.Error(), denial.Error(), "You lack "+denial.Permission(), 1), nil
 	case errors.Is(err, authz.ErrDenied):
-		return strings.Replace(err.Error(), "Forbidden: missing", "You lack", 1), nil
+		return err.Error(), nil
 	case ledger.KindOf(err) == ledger.KindReadRestricted:
 		return ledger.MessageOf(err), nil
 	}

@@ -129,10 +129,22 @@ func (r *Restriction) bindError(err error) error {
 		return err
 	}
 	if r.IsRule {
-		return fmt.Errorf("%w: %s: %w", ErrUnfit, r.Policy, err)
+		return &UnfitError{Source: r.Policy, Cause: err}
 	}
-	return fmt.Errorf("%w: policy %s: %w", ErrUnfit, r.Policy, err)
+	return &UnfitError{Source: "policy " + r.Policy, Cause: err}
 }
+
+// UnfitError is an ErrUnfit that names the rule or policy that does not fit the schema.
+type UnfitError struct {
+	Source string
+	Cause  error
+}
+
+// Error implements error.
+func (e *UnfitError) Error() string { return fmt.Sprintf("%v: %s: %v", ErrUnfit, e.Source, e.Cause) }
+
+// Unwrap makes the error match ErrUnfit and its cause.
+func (e *UnfitError) Unwrap() []error { return []error{ErrUnfit, e.Cause} }
 
 // isCovered reports whether a field is nested in another masked field.
 func isCovered(l *types.SchemaHistory, id int, masked []int) (bool, error) {

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/identity"
+	"github.com/floeberg/floeberg/authz/restriction"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/iceberg"
 	"github.com/floeberg/floeberg/internal/iceberg/types"
@@ -116,8 +118,10 @@ func (s *coverageScan) cover(ctx context.Context, r *Rule, within ...authz.Resou
 		covered, err := rule.Covers(o.schemaHistory, renamed...)
 		switch {
 		case err != nil:
-			_, cause, _ := strings.Cut(err.Error(), rule.String()+": ")
-			c.Denied.add(fmt.Sprintf("%s (%s)", nameOf(on), cmp.Or(cause, err.Error())), s.named)
+			if unfit, ok := errors.AsType[*restriction.UnfitError](err); ok {
+				err = unfit.Cause
+			}
+			c.Denied.add(fmt.Sprintf("%s (%v)", nameOf(on), err), s.named)
 		case covered:
 			c.Covered.add(nameOf(on), s.named)
 			if causes := s.revealingUses(r.Record, on, o); len(causes) > 0 {

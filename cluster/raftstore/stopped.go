@@ -33,12 +33,23 @@ func CheckStopped(dir string) error {
 	if err != nil {
 		return fmt.Errorf("cluster: data directory: %w", err)
 	}
-	return fmt.Errorf("%w, as %s says: %s; %s", ErrStopped, filepath.Join(dir, StoppedFile), strings.TrimSpace(string(reason)), StoppedHint(string(reason)))
+	stored := storedReason(strings.TrimSpace(string(reason)))
+	return fmt.Errorf("%w, as %s says: %w; %s", ErrStopped, filepath.Join(dir, StoppedFile), stored, StoppedHint(stored))
+}
+
+// storedReason is the content of StoppedFile.
+type storedReason string
+
+func (r storedReason) Error() string { return string(r) }
+
+// Is recognizes ErrLostChanges. The file has no code, so the text of that error is a part of the stored format.
+func (r storedReason) Is(target error) bool {
+	return target == ErrLostChanges && strings.Contains(string(r), ErrLostChanges.Error())
 }
 
 // StoppedHint returns the next step for a node that was stopped for a reason.
-func StoppedHint(reason string) string {
-	if strings.Contains(reason, ErrLostChanges.Error()) {
+func StoppedHint(reason error) string {
+	if errors.Is(reason, ErrLostChanges) {
 		return "its data directory may have the only copy of them: keep it, and " + LostChangesPage
 	}
 	return RepairHint

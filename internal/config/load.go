@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -165,7 +166,8 @@ func (l *loader) apply(cfg *Config, s Setting) {
 	}
 	format := "%v, not %q"
 	if pasted := usertext.Lookalike(given.value); pasted != nil {
-		if format = "%v, in %q"; pasted.Error() != err.Error() {
+		format = "%v, in %q"
+		if !errors.Is(err, pasted) {
 			err = fmt.Errorf("%w; the value %w", err, pasted)
 		}
 	}

@@ -2,11 +2,9 @@ package install
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -120,13 +118,4 @@ func (in *Installation) SaveRecoveryFile(clusterID string) error {
 	b := *in.Bundle
 	b.ClusterID = clusterID
 	return WriteRecoveryFile(in.request.RecoveryFile, &b)
-}
-
-// reportSecretKey warns if the node can't decrypt the restored secrets. The restore itself needs only the backup key.
-func (in *Installation) reportSecretKey(ctx context.Context) {
-	ready, _ := in.get(ctx, net.JoinHostPort(in.Node.Address, httpPort), "", "/ready") // cluster status has the warning too
-	if strings.Contains(ready, "secret key") {
-		in.machine.logf("warning: the recovery file's secret key does not decrypt the restored secrets, such as the credentials of warehouses: " +
-			"before other machines join, set secret-key to the newer key, restart the node, and renew the recovery file (docs/security.md)")
-	}
 }

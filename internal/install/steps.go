@@ -244,8 +244,5 @@ func (in *Installation) Finish(ctx context.Context) error {
 			return err
 		}
 	}
-	if in.request.Recovery != nil && !in.Finished() {
-		in.reportSecretKey(ctx)
-	}
 	return in.reach(finished)
 }

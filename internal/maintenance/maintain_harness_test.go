@@ -61,7 +61,7 @@ func (l *lake) work(ctx context.Context, node worker.Node) error {
 	return worker.RunParallel(ctx, func(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 		if before := l.before.Load(); before != nil {
 			if err := (*before)(c); err != nil {
-				return nil, fmt.Errorf("%w: %w", worker.ErrDied, err)
+				return nil, &worker.ExitError{Message: err.Error()}
 			}
 		}
 		return node(ctx, c)

@@ -3,6 +3,7 @@ package maintenance
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -80,7 +81,7 @@ func (p *Previews) read(ctx context.Context, t *catalog.Table, locations []strin
 		return nil, ctx.Err()
 	case limited.Err() != nil:
 		return nil, noPreview(fmt.Sprintf("its files were not read within %s", previewTimeout))
-	case worker.OutOfMemory(err):
+	case errors.Is(err, worker.ErrOutOfMemory):
 		return nil, noPreview("it needs more memory than a preview gets, which is half of --worker-memory-mb")
 	case preview == nil:
 		return nil, noPreview(fmt.Sprint(cmp.Or(err, worker.ErrDied)))

@@ -225,7 +225,8 @@ func (r *run) startWorker(ctx context.Context) error {
 		return nil
 	}
 	result := cmp.Or(r.forEngine, r.failure(cmp.Or(err, worker.ErrDied)))
-	if mayHandOver && (r.forEngine != nil || r.fitForEngine && worker.OutOfMemory(err)) {
+	needsEngine := r.fitForEngine && errors.Is(err, worker.ErrOutOfMemory)
+	if mayHandOver && (r.forEngine != nil || needsEngine) {
 		if err := r.handOver(ctx, result); err != nil {
 			return err
 		}

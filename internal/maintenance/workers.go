@@ -103,7 +103,7 @@ func (s *session) serve(ctx context.Context, node worker.Node) error {
 			case m.Ended != nil && *m.Ended == "":
 				return nil
 			case m.Ended != nil:
-				return fmt.Errorf("%w: %s", worker.ErrDied, *m.Ended)
+				return &worker.ExitError{Message: *m.Ended}
 			case m.Call == nil:
 				m.reply <- nil
 				continue

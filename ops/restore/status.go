@@ -70,7 +70,7 @@ func reportWithSteps(v *state.View, s *state.Restore, nowMs uint64) (r *Restore,
 			rules, settings := splitLost(s.GetLostRules())
 			r.LeftToDo = append(r.LeftToDo, ruleStep(rules), settingsStep(settings),
 				"grants, API keys and policies that were revoked after the restored time are back: revoke them again",
-				"this cluster's first admin key stays valid, even if the old cluster had revoked or ignored it: check floeberg key list")
+				todo.CheckAdminKey)
 		}
 		for _, id := range s.GetOlderRecoveries() {
 			r.LeftToDo = append(r.LeftToDo, "cluster "+id+" was restored or recovered from the same source: unless that was a rehearsal or an abandoned attempt, its changes are missing here")

@@ -6,6 +6,14 @@ import "github.com/floeberg/floeberg/fsm/state"
 // Drill describes a restore drill, for which no step is left but its removal.
 const Drill = "this cluster is a restore drill: it is read only, deletes no files and writes no backups; afterwards, stop it and delete its data directories"
 
+// CheckAdminKey is a step after each restore.
+const CheckAdminKey = "this cluster's first admin key stays valid, even if the old cluster had revoked or ignored it: check floeberg key list"
+
+// FirstBackup returns the step for a cluster that has got a new id.
+func FirstBackup(clusterID string) string {
+	return "backups have the new cluster id " + clusterID + ": write it down for --cluster-id; with a backup store, run floeberg backup create"
+}
+
 // List returns the steps that a state still needs, one line each. from is the id of the cluster whose data it has.
 func List(v *state.View, from string) ([]string, error) {
 	own, _, err := v.Cluster()
@@ -30,7 +38,7 @@ func List(v *state.View, from string) ([]string, error) {
 	if id := own.GetId(); id != from {
 		steps = append(steps,
 			"tokens of the old cluster are invalid: restart the clients that don't get a new one with their API key",
-			"backups have the new cluster id "+id+": write it down for --cluster-id; with a backup store, run floeberg backup create")
+			FirstBackup(id))
 	}
 	return steps, nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/operate"
 	"github.com/floeberg/floeberg/cmd/floeberg/warehouses"
 	"github.com/floeberg/floeberg/internal/install"
+	"github.com/floeberg/floeberg/ops/todo"
 )
 
 // completeInit sets up or restores the catalog of a node that is ready, lets clients in, and reports.
@@ -34,8 +35,12 @@ func completeInit(ctx context.Context, cmd *cobra.Command, in *install.Installat
 	} else if err := fillCatalog(ctx, r, in, cli.OrEmpty(status.ClusterID)); err != nil {
 		return err
 	}
+	justRestored := in.Kind != install.Init && !in.Finished()
 	if err := in.Finish(ctx); err != nil {
 		return err
+	}
+	if justRestored {
+		warnOfLockedSecrets(ctx, r)
 	}
 	if in.Kind == install.Drill {
 		fmt.Fprintf(r.Out, "\nThe drill is a read-only copy at %s. To check it, run:\n\n  . %s && floeberg table verify --all-warehouses\n\nTo remove it, run:\n\n  %s\n",
@@ -50,7 +55,7 @@ func completeInit(ctx context.Context, cmd *cobra.Command, in *install.Installat
 
 func fillCatalog(ctx context.Context, r *cli.Remote, in *install.Installation, clusterID string) (err error) {
 	if in.Kind != install.Init {
-		err = restoreCatalog(ctx, r, in)
+		err = restoreCatalog(ctx, r, in, clusterID)
 	} else if !in.Configured() {
 		err = setUpWarehouse(ctx, r, in.Config.WarehouseName, in.NoTrailers)
 	}
@@ -87,7 +92,7 @@ func setUpWarehouse(ctx context.Context, r *cli.Remote, name string, noTrailers 
 }
 
 // restoreCatalog continues the restore of an earlier run, or starts one.
-func restoreCatalog(ctx context.Context, r *cli.Remote, in *install.Installation) error {
+func restoreCatalog(ctx context.Context, r *cli.Remote, in *install.Installation, clusterID string) error {
 	failed := false
 	if in.RestoreID != "" {
 		earlier, err := client.Call(ctx, r.Client, management.OpShowRestore.At(in.RestoreID))
@@ -124,9 +129,22 @@ func restoreCatalog(ctx context.Context, r *cli.Remote, in *install.Installation
 	}
 	// init writes the backup itself, and its admin key is new.
 	left := slices.DeleteFunc(done.LeftToDo, func(step string) bool {
-		return strings.Contains(step, "floeberg backup create") || strings.Contains(step, "first admin key")
+		return step == todo.FirstBackup(clusterID) || step == todo.CheckAdminKey
 	})
 	return errors.Join(operate.WriteRestore(r.Out, done), operate.WriteLeftToDo(r.Out, left))
+}
+
+// warnOfLockedSecrets warns if the node can't decrypt the restored secrets. The restore itself needs only the backup key.
+func warnOfLockedSecrets(ctx context.Context, r *cli.Remote) {
+	status, err := client.Call(ctx, r.Client, management.OpShowSecrets)
+	if err != nil {
+		return // cluster status has the warning too
+	}
+	isLocked := func(node management.NodeSecretKeys) bool { return node.Closed > 0 }
+	if slices.ContainsFunc(status.Nodes, isLocked) {
+		fmt.Fprintln(r.Err, "warning: the recovery file's secret key does not decrypt the restored secrets, such as the credentials of warehouses: "+
+			"before other machines join, set secret-key to the newer key, restart the node, and renew the recovery file (docs/security.md)")
+	}
 }
 
 func reportInit(ctx context.Context, r *cli.Remote, in *install.Installation, tolerance int, recoveryFile string) error {

@@ -22,11 +22,21 @@ func Lookalike(text string) error {
 	for _, r := range text {
 		for _, l := range lookalikes {
 			if strings.ContainsRune(l.characters, r) {
-				return fmt.Errorf("has %s (%U): %s", l.name, r, l.fix)
+				return lookalikeError{character: r, name: l.name, fix: l.fix}
 			}
 		}
 	}
 	return nil
+}
+
+// lookalikeError is comparable, so errors.Is matches two errors about the same character.
+type lookalikeError struct {
+	character rune
+	name, fix string
+}
+
+func (e lookalikeError) Error() string {
+	return fmt.Sprintf("has %s (%U): %s", e.name, e.character, e.fix)
 }
 
 // LookalikeAtEnds is Lookalike for the first and the last character. It suits names and passwords, which may have such

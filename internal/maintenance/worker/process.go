@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -17,17 +16,6 @@ import (
 	"strings"
 	"time"
 )
-
-// ErrDied is returned if a worker ends before its run does.
-var ErrDied = errors.New("the worker ended early")
-
-// needsMemory begins the last words of a worker that has exceeded its limit.
-const needsMemory = "the table needs more memory than"
-
-// OutOfMemory reports whether an error of Process.Run says that the worker has exceeded its limit.
-func OutOfMemory(err error) bool {
-	return errors.Is(err, ErrDied) && strings.Contains(err.Error(), needsMemory)
-}
 
 // Process describes the process that does one run.
 type Process struct {
@@ -63,7 +51,7 @@ func (p Process) Run(ctx context.Context, node Node) error {
 		return err
 	}
 	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("%w: %w", ErrDied, err)
+		return &ExitError{Message: err.Error()}
 	}
 	demote(cmd.Process.Pid)
 	refused := serveCalls(ctx, calls, replies, node)
@@ -74,8 +62,8 @@ func (p Process) Run(ctx context.Context, node Node) error {
 	if err := cmp.Or(refused, ctx.Err()); err != nil || exit == nil {
 		return err
 	}
-	words, _, _ := strings.Cut(strings.TrimPrefix(stderr.kept.String(), "floeberg: "), "\n")
-	return fmt.Errorf("%w: %s", ErrDied, cmp.Or(words, exit.Error()))
+	message, _, _ := strings.Cut(strings.TrimPrefix(stderr.kept.String(), "floeberg: "), "\n")
+	return &ExitError{Message: cmp.Or(message, exit.Error())}
 }
 
 // serveCalls answers calls until a pipe ends or the node fails. A closed pipe is no error here: the caller checks the worker's exit status.
@@ -141,7 +129,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, memoryMB, cpus int)
 			return err
 		case <-check:
 			if usedMemory() > limit {
-				return fmt.Errorf("%s the %d MB of --worker-memory-mb%s", needsMemory, memoryMB, advice)
+				return fmt.Errorf("%w than the %d MB of --worker-memory-mb%s", ErrOutOfMemory, memoryMB, advice)
 			}
 		}
 	}

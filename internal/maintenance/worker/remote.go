@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"strings"
 	"time"
 
 	"github.com/floeberg/floeberg/internal/base/backoff"
@@ -82,8 +81,10 @@ func (r Remote) run(ctx context.Context, session string) error {
 	})
 	stop()
 	ended := ""
-	if err != nil {
-		ended = strings.TrimPrefix(err.Error(), ErrDied.Error()+": ")
+	if exit, ok := errors.AsType[*ExitError](err); ok {
+		ended = exit.Message
+	} else if err != nil {
+		ended = err.Error()
 	}
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*PollEvery)
 	defer cancel()

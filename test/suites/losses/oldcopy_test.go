@@ -39,7 +39,7 @@ func (tr *trial) runWithoutObserver() string {
 	reason := tr.c.Halted(holder)
 	tr.c.StopNode(holder)
 	for _, err := range []error{reason, tr.c.TryStartNode(holder)} {
-		if !errors.Is(err, cluster.ErrStopped) || !strings.Contains(err.Error(), cluster.ErrLostChanges.Error()) || strings.Contains(err.Error(), replaceNode) {
+		if !errors.Is(err, cluster.ErrStopped) || !errors.Is(err, cluster.ErrLostChanges) || strings.Contains(err.Error(), replaceNode) {
 			tr.t.Errorf("the node with the lost commits says: %v", err)
 		}
 	}
