@@ -47,8 +47,8 @@ func canonicalAzure(location, rest string) (string, error) {
 	if !ok {
 		return "", Invalid(location, form)
 	}
-	authority, key, _ := strings.Cut(after, "/")
-	container, host, ok := strings.Cut(authority, "@")
+	urlAuthority, key, _ := strings.Cut(after, "/")
+	container, host, ok := strings.Cut(urlAuthority, "@")
 	if !ok {
 		return "", Invalid(location, "it names no account; "+form)
 	}
@@ -71,13 +71,13 @@ func canonicalAzure(location, rest string) (string, error) {
 		return "", Invalid(location, `one of its segments ends in a ".", which Azure drops`)
 	}
 	if lower != host {
-		authority = container + "@" + lower
-		after = authority + after[len(authority):]
+		urlAuthority = container + "@" + lower
+		after = urlAuthority + after[len(urlAuthority):]
 	}
 	if key == "" {
-		return joinReusing(location, SchemeAzure+"://", authority), nil
+		return joinReusing(location, SchemeAzure+"://", urlAuthority), nil
 	}
-	return joinReusing(location, SchemeAzure+"://", after[:len(authority)+1+len(key)]), nil
+	return joinReusing(location, SchemeAzure+"://", after[:len(urlAuthority)+1+len(key)]), nil
 }
 
 // checkKey checks a key and returns it without its trailing slash.
