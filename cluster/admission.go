@@ -16,7 +16,7 @@ var (
 	errOldCopy     = errors.New("this node was started from an old copy of its data directory")
 )
 
-// oldCopyHint is the reason why an old copy is not ready.
+// oldCopyHint is the not-ready reason of a node that was started from an old copy of its data directory.
 const oldCopyHint = "this node was started from an old copy of its data directory, and takes no part until a quorum of the other voters " +
 	`has a leader: "floeberg cluster status" names the next step`
 
@@ -30,23 +30,23 @@ type admission struct {
 	others func() []string
 	// admitted is set if this node has a state, or may begin without one.
 	admitted atomic.Bool
-	// oldCopy is set while this node has forgotten entries or votes, and may still count as a voter.
+	// oldCopy is set while this node has forgotten entries or votes, and may still be counted as a voter.
 	oldCopy atomic.Bool
 	// readmitted is set once a leader has made this process a nonvoter. Forgotten entries and votes no longer matter then.
 	readmitted   atomic.Bool
-	changing     sync.Mutex // of these two
+	changing     sync.Mutex // guards changes of oldCopy and readmitted
 	minVoteIndex minVoteIndex
 }
 
-// markOldCopy takes this node out of Raft until readmit. It reports whether that is a change. A node that was
-// not admitted yet waits for a leader anyway.
+// markOldCopy takes this node out of Raft until readmit. It reports whether the state has changed. A node that was not
+// admitted yet waits for a leader anyway.
 func (a *admission) markOldCopy() bool {
 	a.changing.Lock()
 	defer a.changing.Unlock()
 	return a.admitted.Load() && !a.readmitted.Load() && !a.oldCopy.Swap(true)
 }
 
-// readmit lets this node take part after a leader has made it a nonvoter, with the leader's commit index.
+// readmit lets this node take part after a leader has made it a nonvoter. commitIndex is that leader's commit index.
 func (a *admission) readmit(commitIndex uint64, clusterID string) error {
 	if err := a.minVoteIndex.set(commitIndex, clusterID); err != nil {
 		return err
@@ -59,7 +59,7 @@ func (a *admission) readmit(commitIndex uint64, clusterID string) error {
 	return nil
 }
 
-// takesPart returns an error if this node must send no message of Raft now.
+// takesPart returns an error if this node must not send Raft messages now.
 func (a *admission) takesPart() error {
 	if a.oldCopy.Load() {
 		return errOldCopy
@@ -67,7 +67,7 @@ func (a *admission) takesPart() error {
 	return nil
 }
 
-// guard returns a listener whose streams answer only while this node takes part.
+// guard returns a listener whose streams respond only while this node takes part.
 func (a *admission) guard(streams net.Listener) net.Listener {
 	return &checkedListener{Listener: streams, check: a.takesPart}
 }

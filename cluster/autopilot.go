@@ -11,9 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
-// autopilot changes the membership without an operator while this node leads: it
-// promotes nonvoters that have been fit for a while and, if RemoveDeadAfter is set,
-// removes voters that have been down for long.
+// autopilot changes the membership without an operator while this node leads: it promotes nonvoters that have been
+// healthy for a while and, if RemoveDeadAfter is set, removes voters that have been down for long.
 type autopilot struct {
 	// These are StatusInterval, StabilizeAfter, RemoveDeadAfter and ProposeTimeout of Options.
 	interval, stabilizeAfter, removeDeadAfter, timeout time.Duration
@@ -31,16 +30,16 @@ type autopilot struct {
 	unreached     *unreached
 	logger        *slog.Logger
 
-	// term is the term in which this node, as leader, has seen the members. What it saw
-	// as an earlier leader does not count.
+	// term is the term in which this node, as leader, observed the members. Observations from earlier terms are
+	// discarded.
 	term uint64
 	seen map[string]*memberHealth
 }
 
-// memberHealth is how long a member has been as it is.
+// memberHealth records since when a member has been healthy or down.
 type memberHealth struct {
-	fitSince  time.Time // zero while it is not fit
-	downSince time.Time // zero while it answers
+	fitSince  time.Time // zero while the member is unhealthy
+	downSince time.Time // zero while the member responds
 }
 
 func (a *autopilot) run(ctx context.Context) {
@@ -83,7 +82,7 @@ func (a *autopilot) apply(ctx context.Context, req *MembershipRequest) {
 	a.change(ctx, req)
 }
 
-// observe records how long members have been as they are now.
+// observe records since when each member has been healthy or down.
 func (a *autopilot) observe(members []memberStatus) {
 	now := time.Now()
 	for _, m := range members {
@@ -108,7 +107,7 @@ func (a *autopilot) observe(members []memberStatus) {
 	}
 }
 
-// toPromote returns a nonvoter that is to get a vote now; "" if there is none.
+// toPromote returns a nonvoter that should be promoted now; "" if there is none.
 func (a *autopilot) toPromote(members []memberStatus) string {
 	for _, m := range members {
 		id := string(m.server.ID)
@@ -127,12 +126,11 @@ func (a *autopilot) toPromote(members []memberStatus) string {
 	return ""
 }
 
-// minVoters is how many voters the autopilot leaves.
+// minVoters is the number of voters below which the autopilot never shrinks the cluster.
 const minVoters = 3
 
-// toRemove returns a voter that is to be removed now; "" if there is none. At least
-// three voters must remain, and those that answer must be a majority of the present
-// voters, including those that are down.
+// toRemove returns a voter that is to be removed now; "" if there is none. At least three voters must remain, and those
+// that respond must be a majority of the present voters, including those that are down.
 func (a *autopilot) toRemove(members []memberStatus) string {
 	if a.removeDeadAfter <= 0 {
 		return ""

@@ -24,7 +24,7 @@ const (
 	callsInFlight = 2
 )
 
-// proposal is a transaction that waits for its verdict.
+// proposal is a transaction that waits for its result.
 type proposal struct {
 	tx        *command.Transaction
 	size      int
@@ -48,9 +48,8 @@ func newProposal(tx *command.Transaction, requestID string) *proposal {
 
 func resultWith(f ProposalResult_Status) *ProposalResult { return &ProposalResult{Status: f} }
 
-// batcher queues proposals and delivers them in batches. It has a limited number of slots
-// for batches under way, and no timer: if a slot is free, it delivers at once. If not, the
-// proposals that arrive meanwhile become the next batch.
+// batcher queues proposals and delivers them in batches. It has a limited number of slots for batches in progress, and
+// no timer: if a slot is free, it delivers at once. If not, the proposals that arrive meanwhile become the next batch.
 type batcher struct {
 	deliver             func([]*proposal)
 	maxLength, maxBytes int
@@ -58,8 +57,8 @@ type batcher struct {
 
 	mu     sync.Mutex
 	queue  []*proposal
-	bytes  int // in the queue
-	slots  int // that are free
+	bytes  int // size of the queued proposals
+	slots  int // number of free slots
 	closed bool
 }
 
@@ -67,8 +66,8 @@ func newBatcher(length, maxBytes, slots int, deliver func([]*proposal)) *batcher
 	return &batcher{deliver: deliver, maxLength: length, maxBytes: maxBytes, slots: slots}
 }
 
-// submit enqueues a proposal and waits for its verdict. If the context ends first, it
-// withdraws the proposal unless that was delivered.
+// submit enqueues a proposal and waits for its result. If the context ends first, it withdraws the proposal unless that
+// was delivered.
 func (b *batcher) submit(ctx context.Context, p *proposal) *ProposalResult {
 	if !b.enqueue(p) {
 		return resultWith(ProposalResult_STATUS_BUSY)
@@ -76,7 +75,7 @@ func (b *batcher) submit(ctx context.Context, p *proposal) *ProposalResult {
 	return b.await(ctx, p)
 }
 
-// await waits for the verdict on a proposal in the queue.
+// await waits for the result of a proposal in the queue.
 func (b *batcher) await(ctx context.Context, p *proposal) *ProposalResult {
 	select {
 	case v := <-p.done:
@@ -87,14 +86,14 @@ func (b *batcher) await(ctx context.Context, p *proposal) *ProposalResult {
 		return resultWith(ProposalResult_STATUS_NOT_PROPOSED)
 	}
 	select {
-	case v := <-p.done: // both happened at the same moment
+	case v := <-p.done: // the result arrived just as the context ended
 		return v
 	default:
 		return resultWith(ProposalResult_STATUS_UNKNOWN)
 	}
 }
 
-// enqueue adds a proposal to the queue; false if the queue is full.
+// enqueue adds a proposal to the queue. It returns false if the queue is full.
 func (b *batcher) enqueue(p *proposal) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -121,7 +120,7 @@ func (b *batcher) waiting() int {
 	return len(b.queue)
 }
 
-// work uses a slot until the queue is empty.
+// work delivers batches until the queue is empty. It occupies one slot meanwhile.
 func (b *batcher) work() {
 	for {
 		batch := b.next()
@@ -155,7 +154,7 @@ func (b *batcher) next() (batch []*proposal) {
 	return batch
 }
 
-// close refuses the proposals in the queue and waits for the batches under way.
+// close refuses the proposals in the queue and waits for the batches in progress.
 func (b *batcher) close() {
 	b.mu.Lock()
 	b.closed = true

@@ -50,15 +50,15 @@ type joining struct {
 	helloClient *helloClient
 	gossip      *gossip.Gossip // nil without gossip
 	clusterID   func() string
-	// adoptRecovered makes the id of a recovered cluster this node's.
+	// adoptRecovered sets this node's cluster id to the id of a recovered cluster.
 	adoptRecovered func(id string)
 	// recoveredAt returns the last entry that this node had when the cluster was recovered from its data.
 	recoveredAt func() (uint64, error)
 	logger      *slog.Logger
 
-	// waitingFor is why this node is in no cluster yet, a string.
+	// waitingFor holds a string: the reason why this node has not joined a cluster yet.
 	waitingFor atomic.Value
-	// foundNoCluster is set while this node has searched for a cluster in vain.
+	// foundNoCluster is set while this node has searched for a cluster without success.
 	foundNoCluster atomic.Bool
 }
 
@@ -185,7 +185,7 @@ func (j *joining) try(ctx context.Context) (waiting string, err error) {
 		if f.GetId() == j.self {
 			continue
 		}
-		// A node that agrees votes from then on.
+		// A node that agrees to the bootstrap may vote from then on.
 		other, err := j.helloClient.hello(ctx, f.GetId(), f.GetClusterAddress(), founders...)
 		switch {
 		case err != nil:
@@ -205,7 +205,7 @@ func (j *joining) bootstrap(founders []*Founder) error {
 		})
 	}
 	j.admission.admitted.Store(true)
-	// ErrCantBootstrap: another node did it at the same moment.
+	// ErrCantBootstrap means that another node has bootstrapped the cluster concurrently.
 	if err := j.raft.BootstrapCluster(config).Error(); err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
 		return err
 	}
@@ -240,7 +240,7 @@ func sameFounders(a, b []*Founder) bool {
 func (j *joining) handleHello(_ context.Context, req *HelloRequest) (*HelloResponse, error) {
 	agrees := false
 	if with := req.GetFounding(); len(with) > 0 && !j.consensus.inCluster() && sameFounders(with, j.founders()) {
-		// All of them are new, so it does not matter what this node may have forgotten.
+		// All founders are new nodes, so there are no votes or entries that this node could have forgotten.
 		j.admission.admitted.Store(true)
 		agrees = true
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// rawClient returns a client for the node-to-node protocol that is no node.
+// rawClient returns a plain HTTP client that speaks the node-to-node protocol.
 func rawClient(t *testing.T) *http.Client {
 	t.Helper()
 	protocols := new(http.Protocols)

@@ -5,19 +5,19 @@ import (
 	"github.com/floeberg/floeberg/internal/base/tlsfiles"
 )
 
-// TLSFiles are PEM files for mutual TLS between nodes. CA must sign the certificates of all nodes
-// and nothing else: every holder of such a certificate is accepted as a node. CA may be a bundle
-// of the old and the new authority during a change.
+// TLSFiles are PEM files for mutual TLS between nodes. CA must sign the certificates of all nodes and nothing else:
+// every holder of such a certificate is accepted as a node. CA may be a bundle of the old and the new CA during a
+// change.
 type TLSFiles = tlsfiles.Files
 
-// Certificate is one that this node needs for connections between nodes.
+// Certificate describes a certificate that this node needs for connections between nodes.
 type Certificate = port.Certificate
 
 // The uses of certificates between nodes.
 const (
 	// CertificateNode is this node's certificate.
 	CertificateNode = port.CertificateNode
-	// CertificateCA is the certificate of its authority.
+	// CertificateCA is the certificate of the cluster's CA.
 	CertificateCA = port.CertificateCA
 	// CertificateProxy is the certificate of the proxy on this node's machine.
 	CertificateProxy = port.CertificateProxy

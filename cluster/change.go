@@ -19,7 +19,8 @@ var errNoMember = errors.New("it is no member of this cluster")
 // changer changes the membership while this node leads.
 type changer struct {
 	self string
-	// enqueueTimeout bounds the wait for raft to take a change, and readyLag how far a new voter may be behind.
+	// enqueueTimeout bounds the wait for raft to accept a change. readyLag is how many entries a new voter may be
+	// behind.
 	enqueueTimeout time.Duration
 	readyLag       uint64
 
@@ -60,7 +61,7 @@ type basis struct {
 	servers []raft.Server
 }
 
-// lock waits until no other change is under way; false if the context ends before.
+// lock waits until no other change is in progress. It returns false if the context ends first.
 func (c *changer) lock(ctx context.Context) bool {
 	select {
 	case c.changing <- struct{}{}:
@@ -82,8 +83,8 @@ func (c *changer) change(ctx context.Context, req *MembershipRequest) *Membershi
 	if !c.consensus.awaitOpen(ctx) {
 		return notLeader("this node does not lead")
 	}
-	// The leader has applied an entry of its own term, and so every configuration that
-	// earlier leaders committed: this is the newest one.
+	// The leader has applied an entry of its own term, and so every configuration that earlier leaders committed. So
+	// this configuration is the newest one.
 	index, servers := c.configuration.committed()
 	b := &basis{term: c.consensus.openedTerm(), index: index, servers: servers}
 	var err error
@@ -149,12 +150,11 @@ func (c *changer) commit(ctx context.Context, b *basis, what, id string, future 
 		return fmt.Errorf("%s %s: %w", what, id, err)
 	}
 	c.logger.Info("membership changed", "change", what, "id", id, "index", future.Index())
-	b.index, b.servers = c.configuration.committed() // for the next change
+	b.index, b.servers = c.configuration.committed() // refresh the basis for the next change
 	return nil
 }
 
-// checkQuorum refuses to take a voter's vote if the voters that remain and respond
-// are no majority.
+// checkQuorum refuses to demote or remove a voter if the remaining voters that respond would not form a quorum.
 func (c *changer) checkQuorum(ctx context.Context, b *basis, doing, id string) error {
 	if reason := lossOf(doing, id, votersOf(b.servers), c.voterCheck.respondingVoters(ctx, b.servers)); reason != "" {
 		return refuse("%s", reason)
@@ -209,8 +209,8 @@ func (c *changer) add(ctx context.Context, b *basis, id, address string) error {
 	return c.commit(ctx, b, "add", id, c.raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(address), b.index, c.enqueueTimeout))
 }
 
-// vacate takes an address from the member that had it before another node, because Raft refuses
-// equal ones. The member asks for its new address itself; see memberCheck.
+// vacate frees an address that is still configured for another member, because Raft refuses duplicate addresses. That
+// member reports its new address itself; see memberCheck.
 func (c *changer) vacate(ctx context.Context, b *basis, address string) error {
 	for _, s := range b.servers {
 		if string(s.Address) == address {
@@ -220,9 +220,8 @@ func (c *changer) vacate(ctx context.Context, b *basis, address string) error {
 	return nil
 }
 
-// demoteBlank takes the vote of a voter that was restarted without its data, or with an old copy. It has
-// forgotten its votes and the entries that it acknowledged, so it must not count
-// until it has all entries again.
+// demoteBlank demotes a voter that was restarted without its data, or with an old copy. It has forgotten its votes and
+// the entries that it acknowledged, so it must not count until it has all entries again.
 func (c *changer) demoteBlank(ctx context.Context, b *basis, id string) error {
 	if err := c.checkQuorum(ctx, b, "taking the vote of "+id+", which restarted without its data or with an old copy,", id); err != nil {
 		return err
@@ -239,7 +238,7 @@ func (c *changer) remove(ctx context.Context, b *basis, id string) error {
 		case failed != nil:
 			return failed
 		case known && rec.GetRemovedMs() > 0:
-			return nil // removed before
+			return nil // the node was already removed
 		}
 		return err
 	}
@@ -308,7 +307,7 @@ func (c *changer) demote(ctx context.Context, b *basis, id string) error {
 			return c.stepDown(ctx)
 		}
 	}
-	// Recorded first, so that the autopilot does not promote it in between.
+	// Record the demotion first, so that the autopilot does not promote the node again in between.
 	if err := c.records.put(ctx, id, &state.Member{Held: true}); err != nil || !isVoter(s) {
 		return err
 	}
@@ -335,8 +334,8 @@ func (c *changer) transfer(ctx context.Context, b *basis, id string) error {
 	case err == nil:
 		return nil
 	case ctx.Err() != nil, errors.Is(err, raft.ErrLeadershipTransferInProgress), id == "" && !c.stillLeads(b):
-		// Leadership may still move, or moved otherwise. The caller sees who leads, and
-		// must not ask the next leader to hand over as well.
+		// The transfer may still complete, or another node may have been elected. The caller checks which node leads,
+		// and must not ask the next leader to hand over as well.
 		return fmt.Errorf("handing over: %w", err)
 	}
 	return refuse("leadership stays with %s: %v", c.self, err)

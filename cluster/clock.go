@@ -28,8 +28,8 @@ type clock struct {
 	last  uint64 // highest estimate that was returned since then
 	// offsetMs is the calendar's offset at the last estimate.
 	offsetMs int64
-	// A majority of the voters' clocks has reached lower, and a majority has not passed upper.
-	// They differ if not all voters answer. Only the leader knows upper.
+	// A majority of the voters' clocks has reached lower, and a majority has not passed upper. They differ if not all
+	// voters respond. Only the leader knows upper.
 	lower, upper reading
 	// leaped is the nearer of both if they were a leap away from replicated time.
 	leaped reading
@@ -129,7 +129,8 @@ func (c *clock) known() uint64 {
 	return c.last
 }
 
-// compare learns the time from the clocks of the voters. It returns the time that a majority has reached, or 0 if too few have answered.
+// compare learns the time from the clocks of the voters. It returns the time that a majority has reached, or 0 if too
+// few have responded.
 func (c *clock) compare(members []memberStatus) uint64 {
 	var clocks []uint64
 	for _, m := range members {

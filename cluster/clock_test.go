@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/output"
 )
 
-// clocks are the errors of the nodes' clocks.
+// clocks holds the offset of each node's clock from real time.
 type clocks [3]atomic.Int64
 
 func (c *clocks) set(i int, off time.Duration) { c[i].Store(int64(off)) }

@@ -41,7 +41,7 @@ func TestCompare(t *testing.T) {
 			t.Errorf("%s: most have %q (-want +got)\n%s", name, v.Checksum, diff)
 		}
 	}
-	// The same checksum in another term is another state.
+	// States with the same checksum but different terms count as different.
 	v := compare(7, []NodeVerification{{Result: VerifiedOK, term: 1}, {Result: VerifiedOK, term: 2}, {Result: VerifiedOK, term: 2}})
 	if v.Nodes[0].Result != VerifiedDifferent || v.Nodes[1].Result != VerifiedOK {
 		t.Errorf("%+v", v)

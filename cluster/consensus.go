@@ -121,9 +121,9 @@ func (c *consensus) awaitOpen(ctx context.Context) bool {
 	}
 }
 
-// await waits for the result of a raft operation. When raft stops, it never answers
-// for committed entries that the state machine has not applied, so await returns
-// when raft has ended. It also returns when this node resigns: raft may be waiting for the disk.
+// await waits for the result of a raft operation. When raft stops, it never completes the futures of committed entries
+// that the state machine has not applied, so await returns when raft has ended. It also returns when this node resigns:
+// raft may be waiting for the disk.
 func (c *consensus) await(future raft.Future) error {
 	done := make(chan error, 1)
 	go func() { done <- future.Error() }()
@@ -139,7 +139,7 @@ func (c *consensus) await(future raft.Future) error {
 	case <-c.raftEnded:
 	}
 	select {
-	case err := <-done: // both happened at the same moment
+	case err := <-done: // the result arrived at the same time
 		return err
 	default:
 		return raft.ErrRaftShutdown

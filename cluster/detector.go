@@ -15,7 +15,7 @@ import (
 // fallbackFactor stretches the timers of raft and the leader's lease. They matter only if no takeover succeeds.
 const fallbackFactor = 2
 
-// The evidence that a leader is lost.
+// The reasons for which a follower considers its leader lost.
 var (
 	errLeaderRefuses     = errors.New("its machine refuses connections")
 	errLeaderSteppedDown = errors.New("it has stepped down")
@@ -39,19 +39,19 @@ type failureDetector struct {
 	status      func(ctx context.Context, id, address string) (*StatusResponse, error)
 	// longestWait returns how long the oldest read or proposal has waited for the leader.
 	longestWait func(leader string) time.Duration
-	// votes reports whether this node is a voter. Others have no part in a takeover, and may be far away.
+	// votes reports whether this node is a voter. Nonvoters take no part in a takeover, and may be far away.
 	votes   func() bool
 	replace func(ctx context.Context, leader raft.ServerID, term uint64)
 	logger  *slog.Logger
 
-	// checked is the end of the last check.
+	// checked is the time at which the last check ended.
 	checked time.Time
 }
 
 func (d *failureDetector) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		changed := d.nextChange()
-		term := d.raft.CurrentTerm() // first, so that the leader is not one of an earlier term
+		term := d.raft.CurrentTerm() // read the term first, so that the leader is not from an earlier term
 		address, id := d.raft.LeaderWithID()
 		if id == "" || d.raft.State() != raft.Follower {
 			select {
@@ -96,7 +96,7 @@ func (d *failureDetector) awaitSuspicion(ctx context.Context, changed <-chan str
 	return true
 }
 
-// check calls the leader. It returns the evidence if the leader is lost, and nil otherwise.
+// check calls the leader. It returns the reason if the leader is lost, and nil otherwise.
 func (d *failureDetector) check(ctx context.Context, id, address string) error {
 	began := time.Now()
 	// The leader gets half of the timeout in any case, because this node may be the one that has stalled.
@@ -108,7 +108,7 @@ func (d *failureDetector) check(ctx context.Context, id, address string) error {
 		case errors.Is(err, syscall.ECONNREFUSED):
 			return errLeaderRefuses
 		case err != nil:
-			backoff.Sleep(ctx, pauses.Next()) // A broken connection proves nothing, so dial again.
+			backoff.Sleep(ctx, pauses.Next()) // A broken connection does not mean that the leader is gone, so dial again.
 		case status.GetState() != raft.Leader.String():
 			return errLeaderSteppedDown
 		default:
@@ -121,9 +121,9 @@ func (d *failureDetector) check(ctx context.Context, id, address string) error {
 	return errLeaderSilent
 }
 
-// overdue returns how long the leader has owed this node a heartbeat or a response.
+// overdue returns how long a heartbeat or a response from the leader has been overdue.
 func (d *failureDetector) overdue(leader string) time.Duration {
-	heartbeatPause := fallbackFactor * d.timeout / 5 // the longest that raft makes
+	heartbeatPause := fallbackFactor * d.timeout / 5 // raft's longest pause between heartbeats
 	heartbeat := d.silence() - heartbeatPause
 	response := min(d.silence(), d.longestWait(leader))
 	return max(heartbeat, response)

@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
-// DiskWatch knows the accesses to a node's disk that are under way; *disk.Watch implements it.
+// DiskWatch tracks the accesses to a node's disk that are in progress; *disk.Watch implements it.
 type DiskWatch interface {
 	// Do carries out an access.
 	Do(a disk.Access, do func() error) error
@@ -31,13 +31,13 @@ const (
 	diskProbeInterval = time.Second
 	// diskCheckInterval is how often a node looks for an access that hangs.
 	diskCheckInterval = 250 * time.Millisecond
-	// An access hangs after hangHeartbeats heartbeat timeouts, and not before minHang.
+	// An access counts as hung after hangHeartbeats heartbeat timeouts, but not before minHang.
 	hangHeartbeats = 6
 	minHang        = 2 * time.Second
 	// fasterBy is how much faster the disks of a majority must be before a node leaves its work to them.
 	// An election needs eight syncs, one after the other, and takes long on slow disks.
 	fasterBy = 16
-	// unknownSyncTime is assumed for a node of an older program, which does not measure its disk.
+	// unknownSyncTime is assumed for a node of an older binary, which does not measure its disk.
 	unknownSyncTime = time.Second
 	// hopelessAfter is the length of a hang at which a node refuses requests even if the others can't do its work.
 	hopelessAfter = 15 * time.Second
@@ -73,13 +73,13 @@ type diskGuard struct {
 	replaced  bool
 }
 
-// hang is the slowest access to a disk.
+// hang describes the slowest access to a disk.
 type hang struct {
 	part disk.Part
 	took time.Duration
 }
 
-// String returns a text that anybody may read.
+// String describes the hang. The text is safe to show to unauthenticated clients.
 func (h hang) String() string {
 	return fmt.Sprintf("disk hangs: an access to the %s has taken %s", h.part, h.took.Round(time.Second))
 }
@@ -96,14 +96,14 @@ func (g *diskGuard) runProbes(ctx context.Context) {
 	}
 }
 
-// measure returns how long a small write takes with its sync. It needs no probe if the log has just made one.
+// measure returns how long a small write takes with its sync. It needs no probe if the log has just been synced.
 func (g *diskGuard) measure(probe *disk.Probe) time.Duration {
 	if last := g.lastSync(); last != nil && time.Since(last.Began) < diskProbeInterval {
 		return last.Took
 	}
 	began := time.Now()
 	if err := g.watch.Do(disk.Access{Part: disk.DataFolder}, probe.Write); err != nil {
-		g.logger.Debug("probing the disk failed", "error", err) // the writes to the log show a disk that fails
+		g.logger.Debug("probing the disk failed", "error", err) // a failing disk is detected by the writes to the Raft log
 	}
 	return time.Since(began)
 }
@@ -118,7 +118,8 @@ func (g *diskGuard) waiting() (longest hang) {
 	return longest
 }
 
-// slowest is waiting, or the last probe if that took longer. So a disk does not look good between two slow accesses.
+// slowest returns the access that has been waiting longest, or the last probe if that took longer. So a disk does not
+// look good between two slow accesses.
 func (g *diskGuard) slowest() hang {
 	h := g.waiting()
 	if probed := time.Duration(g.probed.Load()); probed > h.took {
@@ -135,9 +136,9 @@ func (g *diskGuard) syncMs() uint32 {
 	return uint32(min(max(g.slowest().took.Milliseconds(), 1), math.MaxUint32))
 }
 
-// freeBytes returns the free space of the disk, or the last known one if the disk does not answer; 0 if it is unknown.
+// freeBytes returns the free space of the disk, or the last known one if the disk does not respond; 0 if it is unknown.
 func (g *diskGuard) freeBytes() uint64 {
-	// A leader waits not much longer for the status of its successor.
+	// Keep the timeout short: a leader that hands over waits only briefly for the status of its successor.
 	free, _ := g.free.Get(100*time.Millisecond, func() (int64, error) { return disk.Free(g.dir) }) // 0 after an error
 	return uint64(free)
 }
@@ -162,7 +163,7 @@ func (g *diskGuard) run(ctx context.Context) {
 	suspect := false
 	for backoff.Sleep(ctx, tick.Next(diskCheckInterval)) {
 		if g.hang.Load() == nil {
-			// Two checks in a row, because each access seems to hang after a pause of the process.
+			// Require two failed checks in a row, because each access seems to hang after a pause of the process.
 			was := suspect
 			if suspect = g.waiting().took >= g.hangAfter; !was || !suspect {
 				continue
@@ -173,7 +174,7 @@ func (g *diskGuard) run(ctx context.Context) {
 	}
 }
 
-// check begins, continues or ends the withdrawal. The disk hangs, or did at the last check.
+// check begins, continues or ends the withdrawal. It is called if the disk hangs now, or hung at the last check.
 func (g *diskGuard) check(ctx context.Context) {
 	h := g.slowest()
 	if h.took < g.hangAfter {
@@ -186,7 +187,7 @@ func (g *diskGuard) check(ctx context.Context) {
 		return
 	}
 	if g.hang.Swap(&h) == nil {
-		// Last, because the log's output may be on the same disk.
+		// Log last, because the log's output may be on the same disk.
 		defer g.logger.Warn("the disk hangs; check it", "part", string(h.part), "for", h.took)
 	}
 	voters, others := g.askVoters(ctx)
@@ -210,8 +211,8 @@ func (g *diskGuard) check(ctx context.Context) {
 	}
 }
 
-// isHopeless reports whether the hang is too long for a disk that is only as slow as the last probe. The audit log does
-// not count: all nodes may share its disk, and they serve reads without it.
+// isHopeless reports whether the hang has lasted too long to be explained by a slow disk, given the time of the last
+// probe. The audit log does not count: all nodes may share its disk, and they serve reads without it.
 func (g *diskGuard) isHopeless() bool {
 	limit := max(hopelessAfter, g.hangAfter, fasterBy*time.Duration(g.probed.Load()))
 	for part, took := range g.watch.Overdue() {
@@ -237,7 +238,7 @@ func (g *diskGuard) askVoters(ctx context.Context) (voters int, others []memberS
 	})
 }
 
-// countFaster returns how many of the members could lead, and have a much faster disk than one that needs this time.
+// countFaster returns how many of the members could lead and have a sync time that is much shorter than own.
 func countFaster(members []memberStatus, own time.Duration) (n int) {
 	for _, m := range members {
 		takes := cmp.Or(time.Duration(m.status.GetDiskSyncMs())*time.Millisecond, unknownSyncTime)
@@ -249,7 +250,8 @@ func countFaster(members []memberStatus, own time.Duration) (n int) {
 	return n
 }
 
-// leaderAmong returns the member that leads in the latest term, and not before the given one; the zero value if none does.
+// leaderAmong returns the member that leads in the highest term, ignoring terms before the given one. It returns the
+// zero value if there is no such member.
 func leaderAmong(members []memberStatus, term uint64) (leader raft.Server) {
 	for _, m := range members {
 		if m.status.GetState() == raft.Leader.String() && m.status.GetTerm() >= term {

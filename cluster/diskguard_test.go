@@ -48,7 +48,7 @@ func TestLeadersDiskHangs(t *testing.T) {
 			_, err := c.Node(old).Propose(within(t, time.Minute), put("open", "1", absent("open")))
 			open <- err
 		}()
-		time.Sleep(time.Millisecond) // until that entry is being written
+		time.Sleep(time.Millisecond) // wait until that entry is being written
 		mustPropose(t, c.Node(other), put("forwarded", "1", absent("forwarded")))
 		if err := <-open; err != nil {
 			t.Errorf("the next leader did not decide the open proposal of the old one: %v", err)
@@ -96,7 +96,7 @@ func TestIdleDiskHangs(t *testing.T) {
 		t.Run(role, func(t *testing.T) {
 			clustertest.Run(t, func(t *testing.T) {
 				c := clustertest.Start(t, clustertest.Options{})
-				time.Sleep(5 * time.Second) // until the first entries are written
+				time.Sleep(5 * time.Second) // wait until the first entries are written
 				i := pick(c)
 				c.HangDisk(i)
 				time.Sleep(5 * time.Second)
@@ -111,7 +111,7 @@ func TestIdleDiskHangs(t *testing.T) {
 	}
 }
 
-// TestDiskReturnsDuringWithdrawal ends a hang at each moment around the election. The cluster must get a leader.
+// TestDiskReturnsDuringWithdrawal ends a hang at various times around the election. The cluster must get a leader.
 func TestDiskReturnsDuringWithdrawal(t *testing.T) {
 	clustertest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{})
@@ -150,7 +150,7 @@ func TestNodeWithHangingFileIsNotElected(t *testing.T) {
 				return "there is none"
 			})
 			c.Heal(leader)
-			time.Sleep(time.Second) // until the old leader knows
+			time.Sleep(time.Second) // wait until the old leader knows
 		}
 		end()
 		c.WaitReady()
@@ -237,7 +237,7 @@ func TestHandOverWhileDiskHangs(t *testing.T) {
 			_, err := c.Node(other).Propose(within(t, time.Minute), put("a", "1"))
 			done <- err
 		}()
-		time.Sleep(100 * time.Millisecond) // until raft waits for the disk
+		time.Sleep(100 * time.Millisecond) // wait until raft waits for the disk
 		c.Node(old).HandOver(within(t, time.Minute))
 		if err := <-done; err != nil || time.Since(began) > 5*time.Second {
 			t.Errorf("the handover and a write took %s: %v", time.Since(began), err)

@@ -9,8 +9,8 @@ import (
 )
 
 var (
-	// ErrUnavailable is returned when no leader answered before the deadline. The proposal
-	// was not applied and never will be.
+	// ErrUnavailable is returned when no leader responded before the deadline. The proposal was not applied and never
+	// will be.
 	ErrUnavailable = errors.New("cluster: no leader could be reached in time")
 	// ErrUnknown is returned when a transaction was proposed and no outcome arrived before
 	// the deadline: it may have been applied or not.
@@ -22,26 +22,26 @@ var (
 	ErrInvalidTransaction = errors.New("cluster: invalid transaction")
 	// ErrClosed is returned once the node is shut down.
 	ErrClosed = port.ErrClosed
-	// ErrInUse is returned when another process holds the data folder.
+	// ErrInUse is returned when another process holds the data directory.
 	ErrInUse = raftstore.ErrInUse
 	// ErrLogLost is returned when the node's files show that the log has lost entries, its term or its vote.
 	ErrLogLost = raftstore.ErrLogLost
-	// ErrUnsettled is returned with ErrUnavailable when an answer could be older than one from before the start.
+	// ErrUnsettled is returned with ErrUnavailable when a read could return older data than this node served before its
+	// restart.
 	ErrUnsettled = errors.New("since its start this node may lack data that it has shown before; it waits for a leader")
 	// ErrLogCut is returned when a snapshot has replaced entries of the log.
 	ErrLogCut = errors.New("cluster: the entry was cut off the log")
-	// ErrTooOld is returned when the log holds commands that this program does not know.
+	// ErrTooOld is returned when the log holds commands that this binary does not know.
 	ErrTooOld = errors.New("cluster: this binary is too old for its data directory")
 	// ErrDamaged is returned when a file of this node does not match its checksum, or when further writes could damage it.
 	ErrDamaged = raftstore.ErrDamaged
-	// ErrDiverged is the reason of a node that stops because its state differs from the
-	// others'.
+	// ErrDiverged is the reason for stopping a node if its state differs from the others'.
 	ErrDiverged = errors.New("its state differs from that of the other nodes")
-	// ErrLostChanges is the reason of a node that stops because its leader lacks committed entries.
+	// ErrLostChanges is the reason for stopping a node if its leader lacks committed entries.
 	ErrLostChanges = raftstore.ErrLostChanges
-	// ErrStopped is returned when a node must not run with its data folder.
+	// ErrStopped is returned when a node must not run with its data directory.
 	ErrStopped = raftstore.ErrStopped
-	// ErrNoRaftFiles is returned when a cluster can't be recovered from a folder.
+	// ErrNoRaftFiles is returned when a cluster can't be recovered from a directory.
 	ErrNoRaftFiles = errors.New("cluster: nothing to recover from")
 	// ErrRemoved is returned when the node is no longer a member of its cluster.
 	ErrRemoved = errors.New("cluster: this node was removed from the cluster")
@@ -49,9 +49,9 @@ var (
 	ErrSuperseded = errors.New("this cluster takes no changes, because another one was restored or recovered from it")
 	// ErrRefused is returned when a change of the membership was refused; see Refusal.
 	ErrRefused = errors.New("cluster: refused")
-	// ErrDisk is returned when this node can't follow the cluster. Others may answer.
+	// ErrDisk is returned when this node can't follow the cluster. Other nodes may be able to serve the request.
 	ErrDisk = errors.New("cluster: this node's disk is full or too slow")
-	// ErrDiskHangs is the ErrDisk of a node that refuses requests until its disk answers again.
+	// ErrDiskHangs is the ErrDisk of a node that refuses requests until its disk responds again.
 	ErrDiskHangs = fmt.Errorf("%w", ErrDisk)
 	// ErrNoSuchNode is returned when a named node is neither a member nor seen.
 	ErrNoSuchNode = errors.New("cluster: no such node")
@@ -69,5 +69,5 @@ var (
 	errTermNotOpen = errors.New("the leader has not yet applied an entry of its term")
 )
 
-// foreignDataHint follows the name of a node that has the data of another cluster.
+// foreignDataHint is appended to the name of a node that has the data of another cluster.
 const foreignDataHint = `its data directory may have changes that exist nowhere else: stop it and see the last one with "floeberg cluster recover --survey"; if none is needed, move its data aside ("floeberg cluster reset")`

@@ -16,7 +16,8 @@ func (n *Node) Fingerprint() fsm.Fingerprint {
 	return f
 }
 
-// fingerprintAt returns all that this node knows of an applied entry and of a term. Term is 0 if the log lacks the entry.
+// fingerprintAt returns the fingerprint of an applied entry and of a term, as far as this node knows them. Term is 0 if
+// the log lacks the entry.
 func (n *Node) fingerprintAt(index, term uint64) fsm.Fingerprint {
 	f := fsm.Fingerprint{Index: index}
 	if entries, err := n.Committed(index, 1, 0); err == nil && len(entries) == 1 {

@@ -12,8 +12,8 @@ import (
 // gossipKeyNote is the note with the id of the configured gossip key at the last start outside a cluster.
 const gossipKeyNote = "configured-gossip-key"
 
-// followGossipKey discards the keyring if the configured key was changed before this node has joined a cluster. A key
-// that only differs from the keyring proves nothing: a node that was reset keeps its rotated keys.
+// followGossipKey discards the keyring if the configured key was changed before this node has joined a cluster. It is
+// not enough that the key differs from the keyring: a node that was reset keeps its rotated keys.
 func (n *Node) followGossipKey() error {
 	if len(n.opts.GossipKey) == 0 || n.consensus.inCluster() {
 		return nil

@@ -14,8 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// nameServer answers the DNS queries of this process: every name is 127.0.0.1, or unknown until
-// known is set.
+// nameServer serves the DNS queries of this process: every name is 127.0.0.1, or unknown until known is set.
 type nameServer struct {
 	known   atomic.Bool
 	refused atomic.Int32 // queries for unknown names
@@ -36,7 +35,7 @@ func serveNames(t *testing.T) *nameServer {
 	return s
 }
 
-// respond answers one query, as DNS over TCP does.
+// respond handles one query, as DNS over TCP does.
 func (s *nameServer) respond(conn net.Conn) {
 	defer conn.Close()
 	var size [2]byte
@@ -64,7 +63,7 @@ func (s *nameServer) respond(conn net.Conn) {
 		return
 	}
 	binary.BigEndian.PutUint16(reply, uint16(len(reply)-2))
-	_, _ = conn.Write(reply) // the resolver asks again if the answer is lost
+	_, _ = conn.Write(reply) // the resolver asks again if the response is lost
 }
 
 // The name in GossipAdvertise may get its address after the node has started.
@@ -97,13 +96,13 @@ func TestAdvertisedNameResolvesLater(t *testing.T) {
 	names.known.Store(true)
 	sameCluster(t, c)
 
-	// A member returns without it.
+	// A member can restart while its name does not resolve.
 	c.StopNode(0)
 	refuse()
 	c.StartNode(0)
 	c.WaitReady()
 	c.Await("another lookup", refusedAgain)
-	// And it can stop meanwhile.
+	// The member can also stop while it waits for the name.
 	c.StopNode(0)
 	c.StartNode(0)
 	names.known.Store(true)

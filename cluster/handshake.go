@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
-// handshakeInterval is how often a node compares itself with each member, and writes down the result.
+// handshakeInterval is how often a node compares itself with each member, and saves the result.
 const handshakeInterval = 2 * time.Second
 
 const lostChangesWarning = "ACKNOWLEDGED CHANGES WERE LOST: another node has committed an entry that this one lacks; " + raftstore.LostChangesPage
@@ -27,8 +27,8 @@ var (
 	errStarting = errors.New("this node is starting")
 )
 
-// handshakes finds what Raft assumes never to happen: a node that has forgotten entries or votes, and two nodes that
-// have committed different entries. The section "Old copies" of DESIGN.md has the reasons.
+// handshakes detects two situations that Raft assumes never happen: a node that has forgotten entries or votes, and two
+// nodes that have committed different entries. The section "Old copies" of DESIGN.md has the reasons.
 type handshakes struct {
 	self        string
 	identity    *identity
@@ -37,9 +37,9 @@ type handshakes struct {
 	divergence  *divergenceDetector
 	log         *raftstore.Log
 	caller      *calls.Caller
-	// raft is nil until it has started. It may dial before that.
+	// raft is nil until Raft has started. Raft may dial other nodes before the field is set.
 	raft atomic.Pointer[raft.Raft]
-	// stop stops this node for good.
+	// stop stops this node permanently.
 	stop     func(error)
 	saveSoon chan<- struct{}
 	// roundSoon gets a message after a new conflict.
@@ -60,8 +60,8 @@ func (h *handshakes) leadingTerm() uint64 {
 	return term
 }
 
-// introduce describes this node to another one.
-func (h *handshakes) introduce(to string) *Handshake {
+// newHandshake returns the handshake message that describes this node to another one.
+func (h *handshakes) newHandshake(to string) *Handshake {
 	r := h.raft.Load()
 	spans := h.termHistory.list()
 	applied, _ := h.termHistory.machine.Applied()
@@ -76,7 +76,8 @@ func (h *handshakes) introduce(to string) *Handshake {
 	return own
 }
 
-// exchange returns an error if this node and another one must not exchange Raft's messages. Older programs pass.
+// exchange returns an error if this node and another one must not exchange Raft's messages. Nodes with a binary that is
+// too old for handshakes are accepted.
 func (h *handshakes) exchange(ctx context.Context, id, address string) error {
 	_, err := h.call(ctx, id, address, 0)
 	return err
@@ -89,7 +90,7 @@ func (h *handshakes) call(ctx context.Context, id, address string, lacks uint64)
 	}
 	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
 	defer cancel()
-	own, peer := h.introduce(id), &Handshake{}
+	own, peer := h.newHandshake(id), &Handshake{}
 	own.Lacks = lacks
 	if err := h.caller.Call(ctx, address, pathHandshake, own, peer); errors.Is(err, calls.ErrUnknownCall) {
 		return 0, nil
@@ -103,7 +104,7 @@ func (h *handshakes) handleHandshake(_ context.Context, peer *Handshake) (*Hands
 	if peer.GetTo() != h.self {
 		return nil, fmt.Errorf("%w: %q", errOtherNode, peer.GetTo())
 	}
-	own := h.introduce(peer.GetId())
+	own := h.newHandshake(peer.GetId())
 	if err := h.admission.minVoteIndex.check(max(own.GetOwn().GetIndex(), h.raft.Load().LastIndex()), peer); err != nil {
 		return nil, err
 	}
@@ -116,7 +117,8 @@ func (h *handshakes) handleHandshake(_ context.Context, peer *Handshake) (*Hands
 	return own, nil // the caller finds a conflict by itself
 }
 
-// compare checks the other node's committed entries against this node's, and this node against its mark there.
+// compare checks the other node's committed entries against this node's. It also checks that this node is not behind
+// the position that the other node remembers for it.
 func (h *handshakes) compare(own, peer *Handshake) (lacks uint64, err error) {
 	if predates(own, peer) || predates(peer, own) {
 		return 0, port.ErrOtherCluster
@@ -143,8 +145,8 @@ func (h *handshakes) compare(own, peer *Handshake) (lacks uint64, err error) {
 	return 0, nil
 }
 
-// predates reports whether a node has the log of the cluster from which another one's was recovered. A recovered
-// cluster begins with a snapshot, so its members have no log without its id.
+// predates reports whether node still has the log of the cluster from which the cluster of other was recovered. A
+// recovered cluster begins with a snapshot, so its members have no log without its id.
 func predates(node, other *Handshake) bool {
 	return node.GetClusterId() == "" && node.GetHasLog() && other.GetRecovered()
 }
@@ -175,10 +177,10 @@ func (h *handshakes) missingInLog(known uint64, peer *Handshake) (lacks uint64) 
 	return lacks
 }
 
-// checkOwnMark takes this node out of Raft if a peer has once seen it further than it is now.
+// checkOwnMark takes this node out of Raft if a peer remembers a higher term or index for it than it has now.
 func (h *handshakes) checkOwnMark(peer *Handshake) {
 	r, was := h.raft.Load(), peer.GetRemembered()
-	applied, _ := h.termHistory.machine.Applied() // a snapshot reaches the state before raft counts it
+	applied, _ := h.termHistory.machine.Applied() // use the state machine's index: a snapshot reaches the state before raft counts it
 	term, last := r.CurrentTerm(), max(applied, r.LastIndex())
 	if (term < was.GetTerm() || last < was.GetIndex()) && h.admission.markOldCopy() {
 		h.logger.Warn(oldCopyHint, "witness", peer.GetId(), "term", term, "had_term", was.GetTerm(), "last_index", last, "had_index", was.GetIndex())
@@ -186,8 +188,8 @@ func (h *handshakes) checkOwnMark(peer *Handshake) {
 	}
 }
 
-// run makes a handshake with each member at an interval. A leader stops the members whose committed entries it
-// lacks, after it has proven its leadership with confirm.
+// run makes a handshake with each member at an interval. A leader stops the members whose committed entries it lacks,
+// after confirm has verified its leadership.
 func (h *handshakes) run(ctx context.Context, members func() ([]raft.Server, error), confirm func(context.Context) (uint64, error)) {
 	due := tick.After(handshakeInterval)
 	for {

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/cluster/calls"
 )
 
-// helloClient introduces this node to others. It works before raft runs, and before the node is a member.
+// helloClient sends hello and join requests to other nodes. It works before raft runs, and before the node is a member.
 type helloClient struct {
 	self string
 	// advertise is where others reach this node's cluster port.
@@ -18,27 +18,27 @@ type helloClient struct {
 	caller    *calls.Caller
 }
 
-// hello asks a node whether it belongs to a cluster, or to bootstrap one with this node. It fails
-// if another node answers at the address.
-func (g *helloClient) hello(ctx context.Context, id, address string, founders ...*Founder) (*HelloResponse, error) {
+// hello asks a node whether it belongs to a cluster, or to bootstrap one with this node. It fails if another node
+// responds at the address.
+func (c *helloClient) hello(ctx context.Context, id, address string, founders ...*Founder) (*HelloResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
 	defer cancel()
 	resp := &HelloResponse{}
-	err := g.caller.Call(ctx, address, pathHello, &HelloRequest{Id: g.self, ClusterId: g.clusterID(), Founding: founders}, resp)
+	err := c.caller.Call(ctx, address, pathHello, &HelloRequest{Id: c.self, ClusterId: c.clusterID(), Founding: founders}, resp)
 	if err == nil && resp.GetId() != id {
 		err = fmt.Errorf("the node at %s is %q, not %q", address, resp.GetId(), id)
 	}
 	return resp, err
 }
 
-// locate returns the first of several addresses at which a node answers. Each gets an equal share of
-// the time to the deadline, and one share is left for the caller.
-func (g *helloClient) locate(ctx context.Context, id string, addresses []string) (address string, err error) {
+// locate returns the first of several addresses at which a node responds. Each gets an equal share of the time to the
+// deadline, and one share is left for the caller.
+func (c *helloClient) locate(ctx context.Context, id string, addresses []string) (address string, err error) {
 	deadline, _ := ctx.Deadline()
 	share := time.Until(deadline) / time.Duration(len(addresses)+1)
 	for _, address = range addresses {
 		ctx, cancel := context.WithTimeout(ctx, share)
-		_, err = g.hello(ctx, id, address)
+		_, err = c.hello(ctx, id, address)
 		cancel()
 		if err == nil {
 			break
@@ -50,16 +50,15 @@ func (g *helloClient) locate(ctx context.Context, id string, addresses []string)
 // addTimeout bounds one request to be added.
 const addTimeout = 10 * time.Second
 
-// requestAdd asks the node at an address to have the leader add this node, or take over
-// its new address.
-func (g *helloClient) requestAdd(ctx context.Context, address string) (commitIndex uint64, _ error) {
+// requestAdd asks the node at an address to have the leader add this node, or record its new address.
+func (c *helloClient) requestAdd(ctx context.Context, address string) (commitIndex uint64, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, addTimeout)
 	defer cancel()
 	req := &MembershipRequest{
-		Kind: MembershipRequest_KIND_ADD, Id: g.self, ClusterAddress: g.advertise, TimeoutMs: calls.RemainingMs(ctx),
+		Kind: MembershipRequest_KIND_ADD, Id: c.self, ClusterAddress: c.advertise, TimeoutMs: calls.RemainingMs(ctx),
 	}
 	resp := &MembershipResponse{}
-	if err := g.caller.Call(ctx, address, pathMembership, req, resp); err != nil {
+	if err := c.caller.Call(ctx, address, pathMembership, req, resp); err != nil {
 		return 0, err
 	}
 	switch resp.GetOutcome() {

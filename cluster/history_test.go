@@ -50,8 +50,8 @@ func disturb(ctx context.Context, t *testing.T, c *clustertest.Cluster, random *
 // think pauses a client between two requests. It limits the load, and lets time pass while a node refuses at once.
 func think(random *rand.Rand) { time.Sleep(time.Duration(random.Int64N(int64(8 * time.Millisecond)))) }
 
-// Each transaction requires that it is the first of its kind. If a retry were applied twice, the
-// second one would be rejected.
+// Each transaction requires that it has not been applied before. If a retry were applied twice, the second one would be
+// rejected.
 func TestProposalsAreAppliedOnce(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
@@ -70,7 +70,7 @@ func TestProposalsAreAppliedOnce(t *testing.T) {
 					think(random)
 					n := c.Node((client + i) % 3)
 					if n == nil {
-						continue // killed at the moment; another one takes the next request
+						continue // this node is down; another one takes the next request
 					}
 					name := fmt.Sprintf("c%d-%d", client, i)
 					limit, done := context.WithTimeout(context.Background(), 10*time.Second)
@@ -107,8 +107,8 @@ type access struct {
 }
 
 type response struct {
-	value   string // of a read
-	applied bool   // of a write
+	value   string // the result of a read
+	applied bool   // the result of a write
 	unknown bool
 }
 
@@ -133,7 +133,7 @@ var register = porcupine.Model{
 		case !in.write:
 			return out.value == value, value
 		case out.unknown:
-			// It may happen at any time after its call, at the very end too.
+			// A write with an unknown outcome may take effect at any time after its call, even at the very end.
 			if value == in.from {
 				return true, in.to
 			}
@@ -154,7 +154,7 @@ func TestLinearizability(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{})
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 		defer cancel()
-		var order atomic.Int64 // of calls and returns; many have the same virtual time
+		var order atomic.Int64 // orders calls and returns, because many have the same virtual time
 		var mu sync.Mutex
 		var history []porcupine.Operation
 		var forever []int // operations of unknown outcome have no end
@@ -204,7 +204,7 @@ func oneRound(t *testing.T, n *cluster.Node, client, i int, name string, order *
 	call := order.Add(1)
 	value, revision, err := read(ctx, n, cluster.Linearizable, name)
 	if err != nil {
-		return // a read that gave nothing says nothing
+		return // a failed read does not constrain the history
 	}
 	record(client, call, access{key: name}, response{value: value})
 	if i%2 == 1 {
@@ -221,7 +221,7 @@ func oneRound(t *testing.T, n *cluster.Node, client, i int, name string, order *
 	case errors.Is(err, cluster.ErrUnknown):
 		record(client, call, in, response{unknown: true})
 	case errors.Is(err, cluster.ErrUnavailable):
-		// Never applied, now or later: as if it had not been.
+		// The write was not applied and never will be, so leave it out of the history.
 	case err != nil:
 		t.Errorf("propose: %v", err)
 	case r.Outcome == command.Expired:

@@ -18,17 +18,17 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
-// clusterNote is the note with the cluster's id.
+// clusterNote names the note that stores the cluster's id.
 const clusterNote = "cluster-id"
 
-// notes are small values in the file of the log; *raftstore.Store implements it.
+// notes stores small named values in the Raft log's database; *raftstore.Store implements it.
 type notes interface {
 	Note(name string) ([]byte, error)
 	SetNote(name string, value []byte) error
 }
 
-// identity knows the id of this node's cluster. The id is part of the replicated state, which a crash sets back. So
-// the node writes it beside its log before it uses it.
+// identity holds the id of this node's cluster. The id is part of the replicated state, whose latest changes a crash
+// can lose. So the node writes it beside its log before it uses it.
 type identity struct {
 	machine interface {
 		applier
@@ -50,8 +50,8 @@ func (i *identity) clusterID() string {
 	return ""
 }
 
-// recall finds the cluster's id at the start: in the note, or, in the folder of an older program, in the state or
-// the log.
+// recall loads the cluster's id from its note at startup. Older binaries wrote no note, so it falls back to the state
+// and the log.
 func (i *identity) recall(log *raftstore.Log) error {
 	noted, err := i.notes.Note(clusterNote)
 	if err != nil {
@@ -91,9 +91,9 @@ func (i *identity) inState() (string, error) {
 	return rec.GetId(), nil
 }
 
-// committedID returns the cluster's id if the log proves that its entry was committed; "" otherwise. Another leader
-// may have replaced an entry that was not. A leader has at most entriesInFlight entries with transactions that are not
-// committed, so one more in the same term is the proof.
+// committedID returns the cluster's id if the log shows that the entry with the id was committed, and "" otherwise. An
+// uncommitted entry could still be replaced by another leader. A leader has at most entriesInFlight uncommitted entries
+// with transactions, so one more entry in the same term means that the first was committed.
 func committedID(log *raftstore.Log) (string, error) {
 	first, last, err := log.Bounds()
 	if err != nil || first != firstIndex {
@@ -139,7 +139,7 @@ func (i *identity) adopt(id string) {
 		return
 	}
 	if err := i.notes.SetNote(clusterNote, []byte(id)); err != nil {
-		// A node without an id would accept other clusters, and the log or a snapshot has the id too.
+		// Use the id anyway: a node without one would accept other clusters, and the log or a snapshot also has the id.
 		i.logger.Warn("writing the cluster's id failed; the next start retries", "error", err)
 	}
 	i.use(id)
@@ -166,8 +166,8 @@ func (i *identity) watch(ctx context.Context, learned func()) {
 			return
 		}
 		if id != "" {
-			// The state shows from now on that this node has had a log. Otherwise a node that has lost Raft's folder
-			// would take itself for a new one.
+			// Flush, so that the state on disk shows that this node has had a log. Otherwise a node that has lost
+			// Raft's directory would take itself for a new one.
 			if err := i.machine.Flush(); err != nil {
 				i.logger.Warn("writing the state with the cluster's id failed", "error", err)
 			}
@@ -209,14 +209,14 @@ func proposeID(ctx context.Context, nowMs func() uint64, propose proposeFunc) er
 	return err
 }
 
-// clusterIdentity gives Node and its exported parts the same two methods.
+// clusterIdentity provides ClusterID and InCluster to Node and to its exported parts.
 type clusterIdentity struct {
 	clusterID func() string
 	inCluster func() bool
 }
 
 // ClusterID returns the cluster's id; "" if it has none yet.
-func (b clusterIdentity) ClusterID() string { return b.clusterID() }
+func (c clusterIdentity) ClusterID() string { return c.clusterID() }
 
 // InCluster reports whether this node belongs to a cluster, as far as it knows.
-func (b clusterIdentity) InCluster() bool { return b.inCluster() }
+func (c clusterIdentity) InCluster() bool { return c.inCluster() }

@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// dropNote deletes a note from the files of a stopped node. Older programs write none.
+// dropNote deletes a note from the files of a stopped node. Older binaries write none.
 func dropNote(t *testing.T, c *clustertest.Cluster, i int, name string) {
 	t.Helper()
 	db, err := bbolt.Open(filepath.Join(c.Dir(i), "raft", raftstore.LogFile), 0o600, nil)
@@ -29,8 +29,8 @@ func dropNote(t *testing.T, c *clustertest.Cluster, i int, name string) {
 	}
 }
 
-// Two nodes of a young cluster crash, and the third is recovered. The two know their cluster when they return,
-// although their states were never flushed, and keep what only they have.
+// Two nodes of a young cluster crash, and the third is recovered. The two know their cluster when they return, although
+// their states were never flushed, and keep the changes that the third node lacks.
 func TestMajorityReturnsFromACrashAfterARecovery(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
@@ -60,7 +60,7 @@ func TestMajorityReturnsFromACrashAfterARecovery(t *testing.T) {
 					if got := c.Node(i).ClusterID(); got != id {
 						t.Errorf("%s starts in cluster %q, want %q", clustertest.ID(i), got, id)
 					}
-					time.Sleep(3 * time.Second) // without a leader, it asks whether it was removed
+					time.Sleep(3 * time.Second) // give the node time to ask whether it was removed, as it does without a leader
 				}
 				c.WaitReady()
 				if got := mustRead(t, c.Node(1), "majority"); got != "4" {

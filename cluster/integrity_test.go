@@ -100,7 +100,7 @@ func TestDamagedEntryIsNotSent(t *testing.T) {
 		if c.Node(leader).Ready() == nil {
 			t.Error("it is still ready")
 		}
-		c.StopNode(leader) // as the program does
+		c.StopNode(leader) // as the server does
 		for _, i := range []int{away, third} {
 			if got := mustRead(t, c.Node(i), "a"); got != value {
 				t.Errorf("%s reads %.40q", clustertest.ID(i), got)

@@ -66,7 +66,7 @@ func TestBatcher(t *testing.T) {
 			t.Errorf("batch %d has %d transactions", i, n)
 		}
 	}
-	// One alone at first, the others as full as a batch may be.
+	// The first batch has a single proposal, and the later ones are as full as possible.
 	if sizes[0] != 1 || len(sizes) != 1+(199+maxBatch-1)/maxBatch || total != 200 {
 		t.Errorf("batches of %v", sizes)
 	}
@@ -91,7 +91,7 @@ func TestFullBatcher(t *testing.T) {
 	if b.enqueue(ps[3]) {
 		t.Error("a third one was let into a queue of two")
 	}
-	// One that still waits can be withdrawn, one that was taken can't.
+	// A queued proposal can be withdrawn, but a delivered one can't.
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
 	if v := b.await(ended, ps[1]); v.GetStatus() != ProposalResult_STATUS_NOT_PROPOSED {
@@ -215,7 +215,7 @@ func TestClock(t *testing.T) {
 			t.Error("ready without a word from a leader")
 		}
 
-		// A follower goes by the leader's stamp, however wrong its own clock is.
+		// A follower uses the leader's timestamp, however wrong its own clock is.
 		m.ms, m.at = 5_000, time.Now()
 		time.Sleep(250 * time.Millisecond)
 		if got := c.now(); got != 5_250 {
@@ -249,7 +249,7 @@ func TestClock(t *testing.T) {
 		if got := c.stamp(); got != m.ms+3 {
 			t.Errorf("stamp behind a leader that was ahead: %d, want %d", got, m.ms+3)
 		}
-		// From there it runs slower until it is right.
+		// From there, the time advances more slowly until it is correct again.
 		for range 20 {
 			before := c.stamp()
 			time.Sleep(time.Second)
@@ -264,7 +264,8 @@ func TestClock(t *testing.T) {
 	})
 }
 
-// A pause makes one comparison wrong: the leader reads old answers, or a member old requests. No clock is wrong then.
+// A process pause distorts one clock comparison, because the leader reads old responses or a member reads old requests.
+// That must not be reported as a wrong clock.
 func TestPauseIsNoWrongClock(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -291,7 +292,7 @@ func TestPauseIsNoWrongClock(t *testing.T) {
 	})
 }
 
-// clocksOf returns the answers of voters whose clocks are wrong by these times.
+// clocksOf returns the responses of voters whose clocks are wrong by these times.
 func clocksOf(off ...time.Duration) []memberStatus {
 	out := make([]memberStatus, len(off))
 	for i, o := range off {
@@ -302,7 +303,7 @@ func clocksOf(off ...time.Duration) []memberStatus {
 	return out
 }
 
-// silent is a voter that does not answer, or whose program is too old to send its time.
+// silent stands for a voter that does not respond, or whose binary is too old to send its time.
 const silent = time.Duration(math.MinInt64)
 
 func TestMajorityTime(t *testing.T) {
@@ -357,7 +358,7 @@ func TestCheckCompatible(t *testing.T) {
 		oldest, newest, inUse uint32
 		why                   string
 	}{
-		{0, 0, 1, ""}, // the first programs said nothing
+		{0, 0, 1, ""}, // the earliest binaries sent no version
 		{1, 2, 1, ""},
 		{1, 3, 2, ""},
 		{2, 3, 2, ""},

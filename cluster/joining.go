@@ -16,13 +16,14 @@ type clusterNode struct {
 	hello  *HelloResponse
 }
 
-// join asks a cluster to add this node, and returns the reason why it still has to wait.
+// join asks a cluster to add this node, and returns the reason if the node still has to wait.
 func (j *joining) join(ctx context.Context, seen []clusterNode) (waiting string) {
 	var ids []string
 	for _, s := range seen {
 		if s.hello.GetOnlyFounded() {
-			// The cluster never had a leader, so no vote or entry of it can be forgotten. If it was recovered, it has an
-			// id, which keeps nodes of the old cluster from judging this node or getting its vote.
+			// The cluster never had a leader, so no vote or entry of it can be forgotten. If it was recovered, it has
+			// an id, which keeps nodes of the old cluster from treating this node as an old copy, and from getting its
+			// vote.
 			if id := s.hello.GetClusterId(); id != "" && j.clusterID() == "" {
 				j.adoptRecovered(id)
 				j.gossip.Refresh()
@@ -45,7 +46,7 @@ func (j *joining) join(ctx context.Context, seen []clusterNode) (waiting string)
 	for _, s := range seen {
 		index, err := j.helloClient.requestAdd(ctx, s.member.GetClusterAddress())
 		if err == nil {
-			err = j.admission.readmit(index, ids[0]) // as a nonvoter, so it does not matter what it may have forgotten
+			err = j.admission.readmit(index, ids[0]) // it joins as a nonvoter, so forgotten votes and entries do no harm
 		}
 		if err == nil {
 			return fmt.Sprintf("cluster %s has added this node, which waits for the log", ids[0])

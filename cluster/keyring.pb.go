@@ -164,7 +164,7 @@ func (x *KeyringRequest) GetEverywhere() bool {
 
 type KeyringResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The node that answers, as it is now.
+	// The current keys of the responding node.
 	Keyring *NodeKeyring `protobuf:"bytes,1,opt,name=keyring,proto3" json:"keyring,omitempty"`
 	// Of a change everywhere: all nodes, as they are now.
 	Nodes []*NodeKeyring `protobuf:"bytes,2,rep,name=nodes,proto3" json:"nodes,omitempty"`
@@ -240,7 +240,7 @@ type NodeKeyring struct {
 	Node  string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	// The first one is the one that it encrypts with; empty without encryption.
 	KeyIds []string `protobuf:"bytes,2,rep,name=key_ids,json=keyIds,proto3" json:"key_ids,omitempty"`
-	// Why the node did not do it, or does not answer.
+	// Why the node did not make the change or did not respond.
 	Error         string `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -22,19 +22,18 @@ type GossipKeys struct {
 	// IDs are the ids of its keys. It encrypts with the first one. There are none if it
 	// gossips without encryption.
 	IDs []string
-	// Error is why the node did not make the change, or did not answer; "" if it did.
+	// Error is why the node did not make the change, or did not respond; "" if it did.
 	Error string
 }
 
 // KeyRotation changes the gossip keys on all nodes. Its methods can be called on any
 // node: the leader makes the change. Each call can be repeated.
 //
-// They return a *Refusal, and change nothing, if a node does not answer: it could no
-// longer gossip with the others.
+// They return a *Refusal, and change nothing, if a node does not respond: it could no longer gossip with the others.
 type KeyRotation struct {
 	clusterIdentity
 	self      string
-	timeout   time.Duration // of a change
+	timeout   time.Duration // bounds one change
 	consensus interface {
 		leads() bool
 		openedTerm() uint64
@@ -154,8 +153,8 @@ func (r *KeyRotation) changeAll(ctx context.Context, req *KeyringRequest) (*Keyr
 	term := r.consensus.openedTerm()
 	if err := checkKeyChange(req, r.Keyring(ctx)); err != nil {
 		if !r.consensus.leads() || r.consensus.openedTerm() != term {
-			// A leader that is cut off gets no answers and refuses for that reason, just
-			// before it loses leadership. So the next leader has to decide.
+			// A leader that is cut off gets no responses and refuses for that reason, just before it loses leadership.
+			// So the next leader has to decide.
 			return &KeyringResponse{NotLeader: true}, nil
 		}
 		return &KeyringResponse{Refused: err.Error()}, nil

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/cluster/raftstore"
 )
 
-// leaderlessAdvice returns the next step for a cluster without a leader; "" if no member with data answers.
+// leaderlessAdvice returns the next step for a cluster without a leader; "" if no member with data responds.
 func leaderlessAdvice(members []memberStatus) string {
 	var silent []string
 	var withData []memberStatus
@@ -51,7 +51,8 @@ func leaderlessAdvice(members []memberStatus) string {
 	return "no leader can be elected, because too few voters have all their data: " + recovery
 }
 
-// mostEntries returns the member whose log is the newest by Raft's rule. Older programs report only their applied index.
+// mostEntries returns the member whose log is the newest by Raft's rule. Older binaries report only their applied
+// index.
 func mostEntries(members []memberStatus) string {
 	byLog := !slices.ContainsFunc(members, func(m memberStatus) bool { return m.status.GetLastIndex() == 0 })
 	return string(slices.MaxFunc(members, func(a, b memberStatus) int {

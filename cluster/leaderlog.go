@@ -47,8 +47,8 @@ type leaderLog struct {
 // reopenPause is the pause before a leader retries to open its term.
 const reopenPause = 20 * time.Millisecond
 
-// openTerms opens each term that this node leads: it finds the time, writes an entry of its own, and
-// gives a new cluster its id.
+// openTerms opens each term that this node leads: it determines the cluster time, writes an entry of its own, and gives
+// a new cluster its id.
 func (l *leaderLog) openTerms(ctx context.Context, findTime func(context.Context, []raft.Server) error, createID func(context.Context)) {
 	var creating sync.WaitGroup
 	defer creating.Wait()
@@ -94,7 +94,7 @@ func (l *leaderLog) open() bool {
 	if l.consensus.term() != term {
 		return false
 	}
-	l.succession.successor() // the state is current now, and may name one
+	l.succession.successor() // the state is current now, and may name a successor
 	l.consensus.markOpen(term)
 	l.logger.Info("this node leads", "term", term)
 	return true
@@ -103,7 +103,7 @@ func (l *leaderLog) open() bool {
 // awaitApplied waits until this node has applied the entries of earlier leaders.
 func (l *leaderLog) awaitApplied() error { return l.consensus.await(l.raft.Barrier(l.enqueueTimeout)) }
 
-// write puts one command of the cluster's own into the log.
+// write puts one internal command into the log.
 func (l *leaderLog) write(c *command.Command) error {
 	c.TimeMs = l.clock.stamp()
 	entry := &command.Entry{Commands: []*command.Command{c}, OffsetMs: l.clock.calendar().OffsetMs}
@@ -149,7 +149,7 @@ func (l *leaderLog) apply(batch []*proposal) {
 	}
 }
 
-// propose writes one entry and gives each proposal its verdict.
+// propose writes one entry and gives each proposal its result.
 func (l *leaderLog) propose(batch []*proposal, stamp uint64) {
 	entry := &command.Entry{Commands: make([]*command.Command, len(batch)), OffsetMs: l.clock.calendar().OffsetMs}
 	for i, p := range batch {
@@ -186,7 +186,7 @@ func (l *leaderLog) propose(batch []*proposal, stamp uint64) {
 	for i, p := range batch {
 		r := results[i]
 		if isAboutNodes(p.tx) {
-			l.succession.successor() // another node may have recorded one
+			l.succession.successor() // another node may have recorded a successor
 		}
 		if p.requestID != "" {
 			l.logger.Debug("transaction decided", "request_id", p.requestID, "outcome", r.Outcome, "index", r.Index)
@@ -198,8 +198,8 @@ func (l *leaderLog) propose(batch []*proposal, stamp uint64) {
 	}
 }
 
-// proposalStatusOf returns the fate of an entry for which raft's Apply returned an error. Only these three
-// errors mean that it is in no log; lost leadership does not.
+// proposalStatusOf returns the status of an entry for which raft's Apply returned an error. Only these three errors
+// mean that it is in no log; lost leadership does not.
 func proposalStatusOf(err error) ProposalResult_Status {
 	for _, definite := range []error{raft.ErrNotLeader, raft.ErrLeadershipTransferInProgress, raft.ErrEnqueueTimeout} {
 		if errors.Is(err, definite) {

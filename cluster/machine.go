@@ -42,7 +42,7 @@ type Machine interface {
 	NeedsRestore(latestSnapshotIndex uint64) bool
 }
 
-// These are the parts of Machine that several parts of a node use.
+// These interfaces are the subsets of Machine that several components of a node use.
 type (
 	applier interface {
 		Applied() (index, term uint64)
@@ -73,7 +73,7 @@ func newestCommand(m versioned) uint32 {
 type watchedMachine struct {
 	Machine
 	log *raftstore.Log
-	// configuration gets a committed change before raft answers the caller that made it.
+	// configuration learns of a committed membership change before raft responds to the caller that made it.
 	configuration *configuration
 	catchUp       *catchUp
 	termHistory   *termHistory

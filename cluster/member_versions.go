@@ -9,17 +9,18 @@ import (
 	"github.com/floeberg/floeberg/fsm/command"
 )
 
-// memberVersion describes the program of a member.
+// memberVersion describes the binary of a member.
 type memberVersion struct {
 	id string
 	// newest is the newest command version that it applies; 0 if that is unknown.
 	newest uint32
-	// manual is set if it runs with Options.ManualUpgrade, down if it does not answer.
+	// manual is set if the member runs with Options.ManualUpgrade, and down if it does not respond.
 	manual, down bool
 }
 
 // advertisedVersions returns the command versions for this node's status and gossip. A node with ManualUpgrade offers
-// only the first one, because that also stops a leader of an older release. Its real version is held.
+// only the first one, because that also keeps a leader of an older release from raising the version. Its real version
+// is returned as held.
 func advertisedVersions(machine versioned, manual bool) (offered, held uint32) {
 	if manual {
 		return command.FirstVersion, newestCommand(machine)
@@ -32,8 +33,8 @@ func memberVersionFrom(id string, offered, held uint32) memberVersion {
 	return memberVersion{id: id, newest: orFirstVersion(max(offered, held)), manual: held > 0}
 }
 
-// memberVersions returns the programs of all members, voters or not. It asks the members, because one may run an older
-// program than it last gossiped. For a member that is down, its last gossip counts.
+// memberVersions returns the versions of all members, voters or not. It asks the members, because one may run an older
+// binary than it last gossiped. For a member that is down, its last gossip counts.
 func (u *upgrades) memberVersions(ctx context.Context) ([]memberVersion, error) {
 	servers, err := u.consensus.servers()
 	if err != nil {
@@ -55,7 +56,8 @@ func (u *upgrades) memberVersions(ctx context.Context) ([]memberVersion, error) 
 	return out, nil
 }
 
-// versionRule returns the command version for a cluster with these programs, or why it stays at the one in use.
+// versionRule returns the command version for a cluster whose members have these versions, or why it stays at the one
+// in use.
 type versionRule func(versions []memberVersion, inUse uint32) (uint32, error)
 
 // commonVersion is the rule for a new cluster: the newest version that every member applies.

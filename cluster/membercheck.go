@@ -17,7 +17,7 @@ import (
 const (
 	// memberCheckInterval is how often a node checks whether it may have been removed.
 	memberCheckInterval = 250 * time.Millisecond
-	// memberCheckTimeout bounds one request to another node about it.
+	// memberCheckTimeout bounds one request of that check.
 	memberCheckTimeout = 2 * time.Second
 )
 
@@ -45,7 +45,7 @@ type memberCheck struct {
 	change         func(context.Context, *MembershipRequest) *MembershipResponse
 	// confirm has a quorum confirm that this node leads, and returns a read index.
 	confirm func(context.Context) (uint64, error)
-	// spans returns the entries that this node has applied, and stop stops it for good.
+	// spans returns the entries that this node has applied, and stop stops it permanently.
 	spans  func() []*TermSpan
 	stop   func(error)
 	logger *slog.Logger
@@ -100,9 +100,8 @@ func (m *memberCheck) maybeRemoved() bool {
 	return leader == "" || !m.consensus.hearsLeader()
 }
 
-// askLeader asks other nodes whether this node is a member, until a leader answers that has proven
-// its leadership. Without such an answer it returns nil. A node that does not know its cluster's id asks
-// nobody, because the leader of any cluster would answer it.
+// askLeader asks other nodes whether this node is a member, until a confirmed leader responds. If none does, it returns
+// nil. A node that does not know its cluster's id asks nobody, because the leader of any cluster would respond to it.
 func (m *memberCheck) askLeader(ctx context.Context) *MemberCheckResponse {
 	if m.clusterID() == "" {
 		return nil
@@ -159,9 +158,9 @@ func (m *memberCheck) askMember(ctx context.Context, address string) (*MemberChe
 	return resp, err
 }
 
-// handleMember answers another node that asks whether it is a member. The leader first proves its
-// leadership and applies all committed entries, and then reads the configuration. It gives no answer
-// unless both nodes know their cluster's id, because the other node may belong to another cluster.
+// handleMember responds to another node that asks whether it is a member. The leader first confirms its leadership and
+// applies all committed entries, and then reads the configuration. The response is inconclusive unless both nodes know
+// their cluster's id, because the other node may belong to another cluster.
 func (m *memberCheck) handleMember(ctx context.Context, req *MemberCheckRequest) (*MemberCheckResponse, error) {
 	ctx, cancel := calls.Within(ctx, req.GetTimeoutMs())
 	defer cancel()
@@ -193,8 +192,7 @@ func (m *memberCheck) handleMember(ctx context.Context, req *MemberCheckRequest)
 	return &MemberCheckResponse{Certain: true, Lacks: lacks}, nil
 }
 
-// updateAddress has the leader take over this node's address if that has changed. It
-// returns why the leader did not.
+// updateAddress asks the leader to record this node's address if it has changed. It returns the reason if that fails.
 func (m *memberCheck) updateAddress(ctx context.Context) (reason string) {
 	servers, err := m.consensus.servers()
 	if err != nil {

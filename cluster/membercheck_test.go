@@ -123,7 +123,7 @@ func TestNoRemovalWithoutALeader(t *testing.T) {
 			}
 			return ""
 		})
-		time.Sleep(time.Second) // several rounds of questions
+		time.Sleep(time.Second) // several rounds of membership checks
 		if err := c.Node(alone).Ready(); err == nil || strings.Contains(err.Error(), "removed") {
 			t.Errorf("ready: %v", err)
 		}

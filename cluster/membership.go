@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/cluster/gossip"
 )
 
-// Membership changes who is a member of the cluster and who votes. Its methods can be
-// called on any node: the leader makes the change.
+// Membership changes the cluster's members and voters. Its methods can be called on any node: the leader makes the
+// change.
 //
 // They return ErrNoSuchNode if the node was never a member, a *Refusal (ErrRefused)
 // if the change would cost the quorum, ErrUnavailable if nothing was changed, and
@@ -28,7 +28,7 @@ type Membership struct {
 	caller *calls.Caller
 	// change makes a change while this node leads.
 	change func(context.Context, *MembershipRequest) *MembershipResponse
-	// commitIndex is the floor of a node that was let in.
+	// commitIndex returns the commit index, which becomes the minVoteIndex of a newly admitted node.
 	commitIndex func() uint64
 
 	// Join needs these. notJoined returns why this node is in no cluster yet.
@@ -37,8 +37,8 @@ type Membership struct {
 	notJoined     func() string
 }
 
-// Remove removes a node for good. A leader hands its leadership over first. It is no
-// error if the node was removed before.
+// Remove removes a node permanently. A leader hands its leadership over first. It is not an error if the node was
+// removed before.
 func (m *Membership) Remove(ctx context.Context, id string) error {
 	return m.request(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_REMOVE, Id: id})
 }
@@ -48,8 +48,7 @@ func (m *Membership) Promote(ctx context.Context, id string) error {
 	return m.request(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_PROMOTE, Id: id})
 }
 
-// Demote takes a voter's vote. The node keeps the log and serves reads. Only Promote
-// gives it a vote again.
+// Demote makes a voter a nonvoter. The node keeps the log and serves reads. Only Promote gives it a vote again.
 func (m *Membership) Demote(ctx context.Context, id string) error {
 	return m.request(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_DEMOTE, Id: id})
 }
@@ -60,8 +59,7 @@ func (m *Membership) Transfer(ctx context.Context, id string) error {
 	return m.request(ctx, &MembershipRequest{Kind: MembershipRequest_KIND_TRANSFER, Id: id})
 }
 
-// Leave removes this node from its cluster for good. The process keeps running, and
-// serves nothing.
+// Leave removes this node from its cluster permanently. The process keeps running, and serves nothing.
 func (m *Membership) Leave(ctx context.Context) error {
 	if m.life.isRemoved() {
 		return nil
@@ -78,7 +76,7 @@ type Refusal struct{ Reason string }
 // Error returns the reason.
 func (r *Refusal) Error() string { return r.Reason }
 
-// Unwrap makes every refusal ErrRefused.
+// Unwrap returns ErrRefused, so that errors.Is matches every refusal.
 func (r *Refusal) Unwrap() error { return ErrRefused }
 
 func refuse(format string, args ...any) error { return &Refusal{fmt.Sprintf(format, args...)} }
@@ -192,9 +190,9 @@ func outcome(err error) *MembershipResponse {
 	return unknown(err)
 }
 
-// Join has this running node join the cluster that it finds at gossip addresses, and
-// returns when the node is a member. It is no error if it is one already. A node that
-// has the state of another cluster is refused, because it would lose its data.
+// Join has this running node join the cluster that it finds at gossip addresses, and returns when the node is a member.
+// It is not an error if it is one already. A node that has the state of another cluster is refused, because it would
+// lose its data.
 func (m *Membership) Join(ctx context.Context, addresses []string) error {
 	if m.gossip == nil {
 		return refuse("this node has no gossip address, so it can't find others: set --gossip-listen")

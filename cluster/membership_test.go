@@ -89,7 +89,7 @@ func TestGrowAndShrink(t *testing.T) {
 		mustPropose(t, c.Node(4), put("a", "2"))
 		for i := range 2 {
 			for _, id := range []string{"n2", "n3"} {
-				// The second time it is so already.
+				// Removing the node a second time succeeds and changes nothing.
 				if err := c.Node(3+i).Remove(t.Context(), id); err != nil {
 					t.Fatalf("removing %s: %v", id, err)
 				}
@@ -165,7 +165,7 @@ func TestChangesKeepTheQuorum(t *testing.T) {
 	})
 }
 
-// An isolated leader sees no votes. The next leader makes the change instead of a refusal.
+// An isolated leader reaches no voters. The change must not be refused for that reason: the next leader makes it.
 func TestChangeDuringAnElection(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
@@ -270,7 +270,7 @@ func TestNonvoters(t *testing.T) {
 		if err := c.Node(3).Demote(t.Context(), demoted); err != nil {
 			t.Errorf("a second time: %v", err)
 		}
-		c.StartNode(4) // when this one has got its vote, the others have had their time
+		c.StartNode(4) // once this node is promoted, the others have had enough time too
 		want[demoted], want["n5"] = cluster.RoleNonvoter, cluster.RoleVoter
 		awaitRoles(t, c, 3, want)
 		mustPropose(t, c.Node(3), put("a", "1"))
@@ -391,7 +391,7 @@ func TestRemoveDeadAfter(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
-		// A node that lives counts as dead as well while it does not answer.
+		// A running node also counts as dead while it does not respond.
 		const limit = 3 * time.Second
 		c := clustertest.Start(t, clustertest.Options{Nodes: 5, Adjust: quick(5, func(_ int, o *cluster.Options) { o.RemoveDeadAfter = limit })})
 		leader := c.Leader()
@@ -405,9 +405,9 @@ func TestRemoveDeadAfter(t *testing.T) {
 		c.KillNode(others[1])
 		want := voters(clustertest.ID(leader), clustertest.ID(others[2]), clustertest.ID(others[3]))
 		awaitRoles(t, c, leader, want)
-		// Three are left: nobody makes them fewer, however long one is dead.
+		// Three voters are left. The autopilot removes none of them, however long one is dead.
 		c.KillNode(others[2])
-		var since time.Time // when the leader of this term was first seen to miss it
+		var since time.Time // when this term's leader first reported the node as down
 		var term uint64
 		c.Await("the dead to be missed for longer than the limit", func() string {
 			o, err := c.Node(leader).Overview(t.Context())

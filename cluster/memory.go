@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/tick"
 )
 
-// The notes of memory.
+// The names of the notes that memory stores.
 const (
 	termHistoryNote = "lineage"
 	divergenceNote  = "witness"
@@ -71,7 +71,7 @@ func (m *memory) run(ctx context.Context) {
 func (m *memory) save() {
 	spans := m.termHistory.list()
 	if n := len(spans); n > 0 {
-		// The state has the end of the last term. Without it, the note changes only with the term.
+		// Omit the end of the last term, which the state has anyway. The note then changes only when the term does.
 		last := proto.CloneOf(spans[n-1])
 		last.Last = max(last.GetFirst(), last.GetOpenedAt())
 		spans[n-1] = last

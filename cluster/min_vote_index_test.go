@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// A node that was removed while it was down still takes the others for voters. One of them has lost its disk since, and has
-// been let in again, but has no entry yet. Its vote would make a second history.
+// A node that was removed while it was down still takes the others for voters. One of them has lost its disk since, and
+// has been admitted again, but has no entry yet. Its vote would make a second history.
 func TestRemovedNodeGetsNoVoteFromAnEmptiedOne(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -36,7 +36,7 @@ type Node struct {
 	logger  *slog.Logger
 	machine Machine
 
-	// These have files, sockets or goroutines of their own, in the order of their start.
+	// These components own files, sockets or goroutines. They are listed in the order in which they start.
 	store     *raftstore.Store
 	port      *port.Port
 	caller    *calls.Caller
@@ -45,13 +45,13 @@ type Node struct {
 	gossip    *gossip.Gossip // nil without gossip
 	calls     *calls.Server
 
-	// These hold what several parts know.
+	// These hold state that several components share.
 	life          *lifetime
 	identity      *identity
 	clock         *clock
 	timekeeper    *timekeeper
 	consensus     *consensus
-	configuration *configuration // the last committed one
+	configuration *configuration // the last committed configuration
 	catchUp       *catchUp
 	unsettled     *unsettled
 	admission     *admission
@@ -82,7 +82,7 @@ type Node struct {
 	leaderChanges atomic.Uint64
 	lastLeaders   leaders
 	logFirst      disk.Gauge[uint64]
-	draining      atomic.Bool // it hands its work over
+	draining      atomic.Bool // set while the node hands its work over
 	broken        atomic.Bool // after a fatal error
 
 	lost       chan struct{} // see stopForLoss
@@ -131,10 +131,9 @@ func (n *Node) Votes() bool {
 // CommitIndex returns the last entry that this node knows to be committed.
 func (n *Node) CommitIndex() uint64 { return n.raft.CommitIndex() }
 
-// Committed returns committed entries of this node's log in order, beginning with from.
-// They are the same on every node and never change. It returns at most maxEntries and,
-// after the first, maxBytes; none if from is not committed yet. It returns ErrLogCut if
-// a snapshot has replaced the entries.
+// Committed returns committed entries of this node's log in order, beginning with from. They are the same on every node
+// and never change. maxEntries and maxBytes limit the result, but the first entry may exceed maxBytes. The result is
+// empty if from is not committed yet. It returns ErrLogCut if a snapshot has replaced the entries.
 func (n *Node) Committed(from uint64, maxEntries, maxBytes int) ([]fsm.Entry, error) {
 	log, commit := n.store.Log(), n.raft.CommitIndex()
 	var out []fsm.Entry
@@ -172,7 +171,7 @@ func (n *Node) halt(err error) {
 // starting again with that state.
 func (n *Node) stopForGood(reason error) {
 	if err := raftstore.MarkStopped(n.opts.Dir, reason); err != nil {
-		// It stops anyway. If it is started again, the fault is found again.
+		// The node stops anyway. If it is restarted, the problem is detected again.
 		n.logger.Error("writing "+raftstore.StoppedFile+" failed", "error", err)
 	}
 	n.halt(fmt.Errorf("%w: %w; %s", ErrStopped, reason, raftstore.StoppedHint(reason)))

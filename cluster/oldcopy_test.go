@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// copyFolder copies the folder of a node, which it stops meanwhile. It returns a function that puts the copy back.
+// copyFolder copies the directory of a node, which it stops meanwhile. It returns a function that puts the copy back.
 func copyFolder(t *testing.T, c *clustertest.Cluster, i int) (putBack func()) {
 	t.Helper()
 	image := filepath.Join(t.TempDir(), "image")
@@ -61,8 +61,8 @@ func warningsOf(t *testing.T, n *cluster.Node) string {
 	return strings.Join(o.Warnings, "\n")
 }
 
-// A node that lacks the last changes has seen the old copy further than it is. The two elect nobody, also after
-// restarts, and nothing is lost when the node with the changes returns.
+// One node restarts from an old copy. A second node lacks the last changes, but remembers that the first was further
+// ahead. The two elect no leader, even after restarts, so nothing is lost when the node with the changes returns.
 func TestOldCopyAbstains(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -95,7 +95,7 @@ func TestOldCopyAbstains(t *testing.T) {
 			}
 			c.KillNodes(old, observer)
 		}
-		// The old copy knows it without the witness.
+		// The node remembers that it is an old copy, even without the peer that detected it.
 		c.StartNode(old)
 		if err := c.Node(old).Ready(); err == nil || !strings.Contains(err.Error(), "old copy") {
 			t.Errorf("after a restart: %v", err)
@@ -111,7 +111,7 @@ func TestOldCopyAbstains(t *testing.T) {
 	})
 }
 
-// Crashes, and a replacement that a witness has missed, make no node an old copy.
+// A node is not mistaken for an old copy after a crash, or after a replacement that a peer has missed.
 func TestNoFalseOldCopy(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
@@ -146,8 +146,9 @@ func TestNoFalseOldCopy(t *testing.T) {
 	})
 }
 
-// An old copy and a node that knows nothing of it go on without acknowledged changes. The node that has them stops
-// when it returns, whatever Raft would have done with it, and its folder gives them back.
+// An old copy and a node that can't detect it form a quorum that lacks acknowledged changes. The node with those
+// changes stops when it returns, regardless of how Raft would treat it, and the changes can be recovered from its
+// directory.
 func TestNodeWithLostChangesStops(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
@@ -168,7 +169,7 @@ func TestNodeWithLostChangesStops(t *testing.T) {
 			clustertest.Run(t, func(t *testing.T) {
 				c := clustertest.Start(t, clustertest.Options{Adjust: func(_ int, o *cluster.Options) { o.TrailingLogs = 4 }})
 				identified(c)
-				time.Sleep(3 * time.Second) // the entries of the cluster's beginning
+				time.Sleep(3 * time.Second) // wait for the cluster's initial entries
 				whole := c.Leader()
 				old, behind := (whole+1)%3, (whole+2)%3
 				putBack := copyFolder(t, c, old)
@@ -225,13 +226,14 @@ func TestNodeWithLostChangesStops(t *testing.T) {
 	}
 }
 
-// Two histories meet, and neither has a majority. The advice must not blame the network, or choose a side by its term.
+// Nodes with two diverged logs meet, and neither has a majority. The advice must not blame the network, or choose a
+// side by its term.
 func TestAdviceForTwoHistories(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{})
 		identified(c)
-		time.Sleep(3 * time.Second) // the entries of the cluster's beginning
+		time.Sleep(3 * time.Second) // wait for the cluster's initial entries
 		whole := c.Leader()
 		old, behind := (whole+1)%3, (whole+2)%3
 		putBack := copyFolder(t, c, old)
@@ -255,7 +257,8 @@ func TestAdviceForTwoHistories(t *testing.T) {
 	})
 }
 
-// The only voter returns as a copy from before another node joined. That node was forgotten, and not removed.
+// The only voter returns as a copy from before another node joined. The other node must stop, because it was forgotten
+// rather than removed.
 func TestForgottenNodeStops(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ elections, later int }{
@@ -296,7 +299,7 @@ func TestForgottenNodeStops(t *testing.T) {
 	}
 }
 
-// checkStopsForLoss checks that a node stops for good, and serves nothing before or after that.
+// checkStopsForLoss checks that a node stops permanently, and serves nothing before or after that.
 func checkStopsForLoss(t *testing.T, c *clustertest.Cluster, i int) {
 	t.Helper()
 	n := c.Node(i)
@@ -320,7 +323,7 @@ func checkStopsForLoss(t *testing.T, c *clustertest.Cluster, i int) {
 }
 
 // A node of the old cluster still runs during a recovery, and remembers how far an emptied member had come there.
-func TestOldClusterDoesNotJudgeARecoveredOne(t *testing.T) {
+func TestOldClusterDoesNotMarkRecoveredNodesAsOldCopies(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
 		c := clustertest.Start(t, clustertest.Options{})

@@ -22,9 +22,9 @@ type Dial func(ctx context.Context, address string) (net.Conn, error)
 type Options struct {
 	// ID is the node's unique and stable name. Required.
 	ID string
-	// Dir is the folder for the Raft log and snapshots. Required.
+	// Dir is the directory for the Raft log and snapshots. Required.
 	Dir string
-	// Version is the program's, for status displays.
+	// Version is the binary's version, for status displays.
 	Version string
 
 	// Listen is the address of the cluster port: Raft and node-to-node calls. Required.
@@ -35,7 +35,8 @@ type Options struct {
 	HTTPAdvertise string
 	// TLS are the files for mutual TLS on the cluster port. Default: plain TCP.
 	TLS *TLSFiles
-	// OtherCertificates returns more certificates of whose expiry the status warns. It must not block. Optional.
+	// OtherCertificates returns further certificates, so that the status warns before they expire. It must not block.
+	// Optional.
 	OtherCertificates func() []Certificate
 
 	// GossipListen is the address for gossip. Default: no gossip, which only works for a
@@ -71,8 +72,8 @@ type Options struct {
 	// CommitTimeout is how often an idle leader looks for entries or a commit index that a follower lacks. It
 	// limits the speed of catching up. Default: 50 ms.
 	CommitTimeout time.Duration
-	// SnapshotThreshold is the number of entries after which a snapshot is taken and the log
-	// is cut. Snapshots serve only that, because the state machine is durable. Default: 32768.
+	// SnapshotThreshold is the number of entries after which a snapshot is taken and the log is cut. Snapshots are only
+	// needed for cutting the log, because the state machine is durable. Default: 32768.
 	SnapshotThreshold uint64
 	// SnapshotInterval is how often the threshold is checked. Default: 2 min.
 	SnapshotInterval time.Duration
@@ -114,7 +115,7 @@ type Options struct {
 	VerifyInterval time.Duration
 
 	// Disk watches the writes to the Raft log. The node gives up its role while one of its accesses hangs, so the
-	// program adds those to its other files. Default: a new disk.Watch.
+	// server also registers the accesses to its other files here. Default: a new disk.Watch.
 	Disk DiskWatch
 	// Logger receives the log. Default: slog.Default().
 	Logger *slog.Logger
@@ -122,8 +123,8 @@ type Options struct {
 	Tracer *trace.Tracer
 	// Events are callbacks for metrics and tests.
 	Events Events
-	// Halt is called once after a fatal error, in a goroutine of its own. The program must
-	// stop the node then. Default: the error is only logged.
+	// Halt is called once after a fatal error, in a goroutine of its own. The caller must stop the node then. Default:
+	// the error is only logged.
 	Halt func(error)
 	// Dial opens outgoing connections, below TLS. Tests set it, OpenListener and OpenGossip to run
 	// nodes on a network in memory. Default: TCP.
@@ -134,8 +135,8 @@ type Options struct {
 	OpenGossip func(address string) (memberlist.Transport, error)
 	// Wall reads this machine's clock, which may be wrong. Default: time.Now.
 	Wall func() time.Time
-	// LeapAfter is how long the clocks of most voters must be a leap ahead until replicated time follows them. Default 10 min: a time server
-	// corrects a machine that has started with a wrong clock much sooner.
+	// LeapAfter is how long the clocks of most voters must stay ahead after a jump before replicated time follows them.
+	// Default 10 min: a time server corrects a machine that has started with a wrong clock much sooner.
 	LeapAfter time.Duration
 }
 

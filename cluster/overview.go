@@ -21,11 +21,11 @@ const (
 
 // The health of members.
 const (
-	// HealthHealthy is a member that answers, hears from its leader and is not far behind.
+	// HealthHealthy is a member that responds, hears from its leader and is not far behind.
 	HealthHealthy = "healthy"
-	// HealthUnhealthy is a member that answers and is not fit, or not yet.
+	// HealthUnhealthy is a member that responds but is not healthy, or not yet.
 	HealthUnhealthy = "unhealthy"
-	// HealthUnreachable is a member that does not answer.
+	// HealthUnreachable is a member that does not respond.
 	HealthUnreachable = "unreachable"
 )
 
@@ -38,7 +38,7 @@ type Overview struct {
 	CommitIndex uint64
 	// FailureTolerance is how many more machines may fail before writes stop; 0 without a leader.
 	FailureTolerance int
-	// Successor is the cluster because of which this one takes no changes; "" if there is none.
+	// Successor is the id of the cluster that has superseded this one, which then refuses changes; "" if there is none.
 	Successor string
 	// Problems are those of the quorum and the members, and Warnings their messages.
 	Problems []health.Problem
@@ -62,8 +62,8 @@ type MemberInfo struct {
 	LastContact *time.Duration
 }
 
-// Overview gets the leader's view of the cluster. If no leader answers, this node asks
-// all members itself, since operators need the overview most then.
+// Overview gets the leader's view of the cluster. If no leader responds, this node asks all members itself, since
+// operators need the overview most then.
 func (n *Node) Overview(ctx context.Context) (Overview, error) {
 	if err := n.life.checkRemoved(); err != nil {
 		return Overview{}, err
@@ -84,7 +84,7 @@ func (n *Node) bestOverview(ctx context.Context) (Overview, error) {
 		return o, nil
 	}
 	o, members := n.overview(ctx)
-	// A leader that can't call this node is unknown here, and may answer.
+	// This node does not know a leader that can't call it, but it may still be able to call that leader.
 	for _, m := range members {
 		if o.Leader == "" && m.status.GetState() == raft.Leader.String() {
 			if o, ok := n.overviewOf(ctx, string(m.server.ID), string(m.server.Address)); ok {
@@ -95,7 +95,7 @@ func (n *Node) bestOverview(ctx context.Context) (Overview, error) {
 	return o, ctx.Err()
 }
 
-// overviewOf asks another node for its overview; ok is false unless it leads and answers.
+// overviewOf asks another node for its overview; ok is false unless it leads and responds.
 func (n *Node) overviewOf(ctx context.Context, id, address string) (_ Overview, ok bool) {
 	if n.consensus.isLeader() || id == "" || id == n.opts.ID {
 		return Overview{}, false
@@ -156,7 +156,7 @@ func fromOverviewResponse(clusterID, leader string, resp *OverviewResponse) Over
 	return o
 }
 
-// overview asks every member for its status, and also returns their answers.
+// overview asks every member for its status, and also returns their responses.
 func (n *Node) overview(ctx context.Context) (Overview, []memberStatus) {
 	servers, err := n.consensus.servers()
 	if err != nil {

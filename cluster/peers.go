@@ -51,8 +51,8 @@ func (p *peers) address(id string) (string, error) {
 	return "", fmt.Errorf("%w: %s", ErrNoSuchNode, id)
 }
 
-// otherAddresses returns the cluster addresses at which other nodes may answer. For
-// nodes that gossip sees, that is the address that they gossip.
+// otherAddresses returns the cluster addresses at which other nodes may respond. For nodes that gossip sees, that is
+// the address that they gossip.
 func (p *peers) otherAddresses() []string {
 	var out []string
 	seen := map[string]bool{p.self.Cluster: true}
@@ -69,8 +69,7 @@ func (p *peers) otherAddresses() []string {
 	return out
 }
 
-// fromEach calls ask for all nodes at the same time and returns the answers in the
-// order of the nodes.
+// fromEach calls ask for all nodes at the same time and returns the responses in the order of the nodes.
 func fromEach[N, A any](nodes []N, ask func(N) A) []A {
 	out := make([]A, len(nodes))
 	var wg sync.WaitGroup

@@ -18,7 +18,7 @@ const probeInterval = time.Second
 type probe struct {
 	self string
 	life *lifetime
-	// timeout is how long a probe may be unanswered on a node that is ready.
+	// timeout is how long a probe may wait for a response before the node stops being ready.
 	timeout   time.Duration
 	consensus interface {
 		leader() (id, address string)
@@ -29,7 +29,7 @@ type probe struct {
 	askOnce func(context.Context) (uint64, error)
 	learn   func(readIndex)
 
-	// began is the start of the probe that is under way; nil between two probes.
+	// began is the start of the probe that is in progress; nil between two probes.
 	began atomic.Pointer[time.Time]
 }
 
@@ -53,8 +53,8 @@ func (p *probe) run(ctx context.Context) {
 	}
 }
 
-// once takes the way of a write, without a transaction, and then that of a read. The two have separate connections,
-// and a firewall may drop new ones only.
+// once probes the write path, without a transaction, and then the read path. The two have separate connections, and a
+// firewall may drop new ones only.
 func (p *probe) once(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*roundTimeout)
 	defer cancel()
@@ -77,13 +77,13 @@ func (p *probe) once(ctx context.Context) error {
 	return err
 }
 
-// failing reports whether a probe has been unanswered for too long.
+// failing reports whether a probe has waited too long for a response.
 func (p *probe) failing() bool {
 	began := p.began.Load()
 	return began != nil && time.Since(*began) > p.timeout
 }
 
-// why returns the reason why a node is not ready whose probe fails.
+// why returns the not-ready reason for a failing probe.
 func (p *probe) why(leader string) string {
 	if leader == p.self {
 		return "this node is the leader, but no quorum responds to its calls; check that it may connect to the cluster ports of the others"

@@ -119,7 +119,7 @@ func encodeProblems(problems []health.Problem) (encoded []byte, warnings []strin
 	if len(problems) == 0 {
 		return nil, nil
 	}
-	encoded, _ = json.Marshal(problems) // they have only strings
+	encoded, _ = json.Marshal(problems) // can't fail: problems contain only strings
 	return encoded, health.Messages(problems)
 }
 

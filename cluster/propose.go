@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/trace"
 )
 
-// proposals takes transactions to the leader, from any node.
+// proposals sends transactions to the leader, from any node.
 type proposals struct {
 	self      string
 	life      *lifetime
@@ -27,7 +27,7 @@ type proposals struct {
 	}
 	clock  *clock
 	caller *calls.Caller
-	// readIndex gives a restarted node the time.
+	// readIndex contacts the leader, from which a restarted node learns the cluster time.
 	readIndex func(context.Context) (uint64, error)
 	// checkSuccessor returns the reason why the leader refuses a transaction, if this node knows it.
 	checkSuccessor func(*command.Transaction) error
@@ -35,8 +35,8 @@ type proposals struct {
 	tracer         *trace.Tracer
 	logger         *slog.Logger
 
-	coalescer *batcher // leader: proposals to the log
-	forwarder *batcher // others: proposals to the leader
+	coalescer *batcher // on the leader: batches proposals into log entries
+	forwarder *batcher // on followers: batches proposals into calls to the leader
 }
 
 // Propose has the replicated state machine decide a transaction. It can be called on
@@ -114,11 +114,11 @@ func (q *proposals) complete(ctx context.Context, tx *command.Transaction) error
 	return nil
 }
 
-// A transaction's deadline is a little before its context's: a tenth of the time,
-// but at most maxMargin. A retry in between gets a definite answer.
+// A transaction's deadline is a little before its context's: a tenth of the time, but at most maxMargin. A retry in
+// between gets a definite result.
 const (
 	marginShare = 10
-	maxMargin   = 500 // ms
+	maxMargin   = 500 // in milliseconds
 )
 
 func (q *proposals) deadline(ctx context.Context) uint64 {
@@ -185,8 +185,8 @@ func (t *attempts) next(ctx context.Context) (result command.Result, done bool, 
 	return command.Result{}, false, nil
 }
 
-// renewDeadline takes the deadline from the context again if the transaction is
-// certainly in no log. Steady time makes small steps with the clocks of most nodes.
+// renewDeadline takes the deadline from the context again if the transaction is certainly in no log. This is needed
+// because steady time can jump slightly to follow the clocks of most nodes.
 func (t *attempts) renewDeadline(ctx context.Context) bool {
 	if !t.ownDeadline || t.maybeLogged || ctx.Err() != nil {
 		return false
@@ -240,7 +240,7 @@ func (q *proposals) forward(batch []*proposal) {
 	q.forwarded(batch, resp, err)
 }
 
-// forwarded gives the leader's verdicts to the callers that wait for them.
+// forwarded gives the leader's results to the callers that wait for them.
 func (q *proposals) forwarded(batch []*proposal, resp *ProposeResponse, err error) {
 	switch {
 	case errors.Is(err, calls.ErrNotDialled):

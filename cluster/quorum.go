@@ -29,7 +29,7 @@ func counted(n int, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-// countResponding returns "1 answers" or "2 answer".
+// countResponding formats the number of responding nodes with the matching verb form.
 func countResponding(n int) string {
 	if n == 1 {
 		return "1 responds"
@@ -57,8 +57,7 @@ func lossOf(doing, id string, voters, responding []string) string {
 		counted(len(voters), "voter"), countResponding(len(responding)), doing, counted(left, "voter"), countResponding(there), quorum(left))
 }
 
-// gainOf returns why a node can't get a vote, with the numbers; "" if it can. The node
-// itself answers.
+// gainOf returns why a node can't get a vote, with the numbers; "" if it can. It assumes that the node itself responds.
 func gainOf(id string, voters, responding []string) string {
 	all, there := len(voters)+1, len(responding)+1
 	if there >= quorum(all) {

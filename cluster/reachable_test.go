@@ -13,9 +13,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// TestResponses: only a node counts as running, not a gateway that accepts connections for a
-// dead host.
-func TestResponses(t *testing.T) {
+// TestReachable checks that only a real node counts as reachable, and not a gateway that accepts connections for a dead
+// host.
+func TestReachable(t *testing.T) {
 	t.Parallel()
 	ca := newTestCA(t)
 	secured := clustertest.Start(t, clustertest.Options{TCP: true, Nodes: 1, Adjust: func(_ int, o *cluster.Options) { o.TLS = ca.issue(o.ID, 2) }})

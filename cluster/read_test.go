@@ -60,7 +60,7 @@ func TestBoundedReads(t *testing.T) {
 		confirmed := time.Now()
 		c.Isolate(follower)
 
-		// As long as the last proof is recent enough it needs nobody.
+		// A bounded read needs no other node as long as the last read index is recent enough.
 		view, err := n.View(within(t, time.Second), cluster.Bounded, time.Hour)
 		if err != nil {
 			t.Fatalf("a bounded read within its bound: %v", err)

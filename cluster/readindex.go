@@ -16,8 +16,8 @@ import (
 // roundTimeout bounds one request for a read index. Readers send another one then.
 const roundTimeout = 2 * time.Second
 
-// readIndexes finds the index up to which a node must have applied the log for a linearizable read. It has both
-// sides: the node that asks, and the leader that proves its leadership.
+// readIndexes finds the index up to which a node must have applied the log for a linearizable read. It has both sides:
+// the node that asks, and the leader that confirms its leadership.
 type readIndexes struct {
 	self       string
 	life       *lifetime
@@ -30,14 +30,13 @@ type readIndexes struct {
 	onRequest  func(took time.Duration, err error) // see Events.ReadIndex
 	logger     *slog.Logger
 
-	// confirming has the leader prove its leadership, asking has other nodes ask the
-	// leader for a read index.
+	// confirming batches the leader's leadership checks, and asking batches a follower's requests for a read index.
 	confirming, asking *rounds
 	voters             *voters
 	toLeader           *termStream
 }
 
-// open makes the rounds and streams. The fields above them are set.
+// open creates the rounds and streams. The other fields must already be set.
 func (r *readIndexes) open() {
 	r.toLeader = &termStream{open: r.openStream}
 	r.voters = &voters{self: r.self, termOf: r.termOf, known: make(map[raft.Server]*voter)}
@@ -111,14 +110,14 @@ func (r *readIndexes) askLeader(ctx context.Context) (uint64, error) {
 	return resp.GetIndex(), nil
 }
 
-// handleReadIndex answers a node that does not know whether all members have term streams.
+// handleReadIndex responds to a node that does not know whether all members have term streams.
 func (r *readIndexes) handleReadIndex(ctx context.Context, _ *ReadIndexRequest) (*ReadIndexResponse, error) {
 	a := r.handleTerm(ctx, "", r.consensus.term())
 	return &ReadIndexResponse{Confirmed: a.index > 0, Index: a.index, NowMs: a.nowMs}, nil
 }
 
-// leaderIndex returns a read index if this node leads. The askers had the term after the read began. If it is this
-// node's, and they are a quorum together, this node asks no others.
+// leaderIndex returns a read index if this node leads. askers are nodes that were in term after the read began. If that
+// is this node's term and they form a quorum with this node, no other voter is asked.
 func (r *readIndexes) leaderIndex(ctx context.Context, term uint64, askers ...string) (uint64, error) {
 	index, err := r.confirmedIndex(term, func(servers []raft.Server) error {
 		if missing(servers, append(askers, r.self)...) > 0 {
@@ -141,8 +140,8 @@ func (r *readIndexes) confirm(ctx context.Context) (uint64, error) {
 	return r.confirmedIndex(term, func(servers []raft.Server) error { return r.voters.confirm(ctx, term, servers) })
 }
 
-// confirmedIndex returns an index that contains everything acknowledged before the call if this node leads in the
-// term. A quorum must have the term after the call began, and confirm checks that. DESIGN.md proves each step.
+// confirmedIndex returns an index that contains everything acknowledged before the call if this node leads in the term.
+// A quorum must have the term after the call began, and confirm checks that. DESIGN.md justifies each step.
 func (r *readIndexes) confirmedIndex(term uint64, confirm func([]raft.Server) error) (uint64, error) {
 	if !r.consensus.leadsIn(term) {
 		return 0, errNotLeader

@@ -21,7 +21,8 @@ const (
 	Linearizable Consistency = iota
 	// Bounded reads show everything that was acknowledged a given time before.
 	Bounded
-	// Stale reads show the state that this node has, and are refused if that could be older than an earlier answer.
+	// Stale reads show the state that this node has, and are refused if that could be older than the state of an
+	// earlier read.
 	Stale
 	// Local is Stale without that refusal, for work whose result is checked again. Clients can't ask for it.
 	Local
@@ -29,10 +30,10 @@ const (
 
 // reads gives a node's state to readers. There are two kinds of state:
 //
-//   - What this node has applied, by Machine.View. It needs no other node and may be
+//   - The state that this node has applied (Machine.View). It needs no other node and may be
 //     old: use it if the result is checked again before it counts.
-//   - What the leader has confirmed to be current, by View, and by Proven if it need
-//     not be newer than earlier reads on this node.
+//   - The state that the leader has confirmed to be current (View, or MonotonicView if it need
+//     not be newer than earlier reads on this node).
 type reads struct {
 	life    *lifetime
 	machine interface {
@@ -48,20 +49,20 @@ type reads struct {
 	readyDelay time.Duration
 	checkDisk  func() error
 
-	// confirmed is the latest proof that this node has applied, and pending a later one that it had not.
+	// confirmed is the latest read index that this node has applied. pending is a later one that it had not yet applied
+	// on arrival.
 	confirmed, pending atomic.Pointer[readIndex]
 }
 
-// readIndex is an index that contains everything acknowledged before a moment.
+// readIndex is a log index that contains everything acknowledged before a point in time.
 type readIndex struct {
 	at    time.Time
 	index uint64
 }
 
-// View returns the state, as current as the consistency says. The caller closes it.
-// A Linearizable read asks the leader, and so does a Bounded one if the last answer
-// is older than maxStaleness. It returns ErrUnavailable if no leader answers before
-// the context ends, and soon if this node can't follow the leader.
+// View returns the state, as current as the consistency says. The caller closes it. A Linearizable read asks the
+// leader, and so does a Bounded one if the last read index is older than maxStaleness. It returns ErrUnavailable if no
+// leader responds before the context ends, and soon if this node can't follow the leader.
 func (n *Node) View(ctx context.Context, c Consistency, maxStaleness time.Duration) (*state.View, error) {
 	return n.reads.view(ctx, c, maxStaleness)
 }
@@ -98,10 +99,9 @@ func (r *reads) view(ctx context.Context, c Consistency, maxStaleness time.Durat
 	return r.machine.View()
 }
 
-// MonotonicView returns a state that has everything that any read on this node has shown. A
-// node that was restarted may have shown more than it had on disk, so a member asks
-// the leader once after each start. After that, the applied state is enough. The
-// caller closes the view.
+// MonotonicView returns a state that is at least as new as every earlier read on this node. A node that was restarted
+// may have served more than it had on disk, so a member asks the leader once after each start. After that, the applied
+// state is enough. The caller closes the view.
 func (n *Node) MonotonicView(ctx context.Context) (*state.View, error) {
 	return n.reads.monotonicView(ctx)
 }
@@ -113,8 +113,8 @@ func (r *reads) monotonicView(ctx context.Context) (*state.View, error) {
 	return r.view(ctx, Linearizable, 0)
 }
 
-// ReadyForReads returns nil if this node can answer stale reads, else ErrNotReady with the reason.
-// Anybody can read the reason, so it must not contain paths.
+// ReadyForReads returns nil if this node can serve stale reads, else ErrNotReady with the reason. Anybody can read the
+// reason, so it must not contain paths.
 func (n *Node) ReadyForReads() error {
 	if n.draining.Load() || n.broken.Load() || n.life.isRemoved() || n.admission.oldCopy.Load() || !n.InCluster() {
 		return n.Ready()
@@ -207,7 +207,7 @@ func (n *Node) CurrentAt() time.Time {
 	return time.Time{}
 }
 
-// lastReadIndex returns the latest proof that the state has; nil if there is none.
+// lastReadIndex returns the latest read index that this node has applied, or nil if there is none.
 func (r *reads) lastReadIndex() *readIndex {
 	if p := r.pending.Load(); r.holds(p) {
 		r.recordReadIndex(*p)
@@ -219,15 +219,15 @@ func (r *reads) lastReadIndex() *readIndex {
 	return nil
 }
 
-// learn remembers a proof that counts once this node has applied it. It keeps an earlier one that is
-// still pending: otherwise a node that is always behind would never reach any.
+// learn remembers a read index that counts once this node has applied it. It keeps an earlier one that is still
+// pending: otherwise a node that is always behind would never reach any.
 func (r *reads) learn(p readIndex) {
 	r.progress.learn(p.index)
 	r.lastReadIndex()
 	r.pending.CompareAndSwap(nil, &p)
 }
 
-// holds reports whether the state still has everything up to a proof; nil means no proof.
+// holds reports whether the state still has everything up to a read index. It returns false for nil.
 func (r *reads) holds(p *readIndex) bool {
 	if p == nil {
 		return false
@@ -236,7 +236,7 @@ func (r *reads) holds(p *readIndex) bool {
 	return applied >= p.index
 }
 
-// recordReadIndex remembers a proof unless there is a later one.
+// recordReadIndex remembers a read index unless there is a later one.
 func (r *reads) recordReadIndex(p readIndex) {
 	for {
 		was := r.confirmed.Load()

@@ -20,8 +20,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// RaftFiles are the Raft files of a stopped node: log, term, vote and snapshots. A cluster
-// that has lost its majority for good is recovered from them.
+// RaftFiles are the Raft files of a stopped node: log, term, vote and snapshots. A cluster that has lost its majority
+// permanently is recovered from them.
 type RaftFiles struct {
 	store *raftstore.Store
 	opts  raftstore.Options
@@ -30,7 +30,7 @@ type RaftFiles struct {
 	committedRevision uint64
 }
 
-// Facts are the end of a node's log and the members that it knows.
+// Facts describe the end of a node's log and the members that it knows.
 type Facts struct {
 	// Term is the newest term that the node knows.
 	Term uint64
@@ -52,7 +52,7 @@ type Server struct {
 	Voter       bool
 }
 
-// OpenRaftFiles opens the Raft files in a folder. No other process may have them open.
+// OpenRaftFiles opens the Raft files in a directory. No other process may have them open.
 func OpenRaftFiles(dir string, logger *slog.Logger) (_ *RaftFiles, err error) {
 	if err := raftstore.CheckStopped(dir); err != nil {
 		return nil, fmt.Errorf("%w; if no better node is left, remove that file", err)
@@ -245,9 +245,9 @@ func (r *RaftFiles) Replay(ctx context.Context, machine *fsm.Machine) error {
 
 // newIdentity gives the state a new cluster id, as one more entry, and returns the index of that entry.
 //
-// The majority may be alive, or come back: both clusters would continue the same log in
-// different ways. Nodes of clusters with different ids ignore each other, so neither can
-// overwrite the other's changes. Clients may have seen both, so the revisions must differ too.
+// The old cluster's majority may be alive, or come back: both clusters would continue the same log in different ways.
+// Nodes of clusters with different ids ignore each other, so neither can overwrite the other's changes. Clients may
+// have seen both, so the revisions must differ too.
 func (r *RaftFiles) newIdentity(machine *fsm.Machine) (index uint64, err error) {
 	view, err := machine.View()
 	if err != nil {
@@ -259,7 +259,7 @@ func (r *RaftFiles) newIdentity(machine *fsm.Machine) (index uint64, err error) 
 	if err != nil {
 		return 0, err
 	}
-	// A successor of the old cluster still writes to the same tables.
+	// Keep the record of the old cluster's successor, because that still writes to the same tables.
 	value, err := state.Encode(&state.Cluster{
 		Id: uuid.NewString(), CreatedMs: now, Predecessors: append([]string{was.GetId()}, was.GetPredecessors()...), Successor: was.GetSuccessor(),
 		Drill: was.GetDrill(),
@@ -286,9 +286,8 @@ func (r *RaftFiles) newIdentity(machine *fsm.Machine) (index uint64, err error) 
 	return index, machine.Replay([]fsm.Entry{{Index: index, Term: r.facts.LastTerm, Type: uint8(raft.LogCommand), Data: data}})
 }
 
-// Found writes the files for a recovered cluster into a new folder: a snapshot of a state
-// machine that has replayed the whole log, with the given members, and the old term and
-// vote. The cluster gets a new id.
+// Found writes the files for a recovered cluster into a new directory: a snapshot of a state machine that has replayed
+// the whole log, with the given members, and the old term and vote. The cluster gets a new id.
 func (r *RaftFiles) Found(dir string, machine *fsm.Machine, servers []Server) (err error) {
 	lastIndex, err := r.newIdentity(machine)
 	if err != nil {

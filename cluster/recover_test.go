@@ -27,7 +27,7 @@ func openRaftFiles(t *testing.T, dir string) *cluster.RaftFiles {
 	return r
 }
 
-// identityOf returns the cluster's id from a node's folders.
+// identityOf returns the cluster's id from a node's directories.
 func identityOf(t *testing.T, dir string) string {
 	t.Helper()
 	r := openRaftFiles(t, dir)
@@ -42,8 +42,7 @@ func identityOf(t *testing.T, dir string) string {
 	return id
 }
 
-// recoverNode creates a new cluster from the data of node i, with some voters. It moves the old
-// folders to "old".
+// recoverNode creates a new cluster from the data of node i, with some voters. It moves the old directories to "old".
 func recoverNode(t *testing.T, c *clustertest.Cluster, i int, others ...int) {
 	t.Helper()
 	must := func(err error) {
@@ -137,7 +136,7 @@ func leaveOneUntold(t *testing.T, c *clustertest.Cluster, name string) int {
 			c.KillNode(leader)
 			return leader
 		}
-		// It had noticed that it is alone before the write came.
+		// The leader noticed that it was alone before the write arrived.
 		if !errors.Is(err, cluster.ErrUnavailable) {
 			t.Fatalf("a proposal without a majority: %v", err)
 		}
@@ -250,7 +249,7 @@ func TestRecover(t *testing.T) {
 					t.Errorf("after another restart: %q, %v", v, err)
 				}
 
-				// What was there before is whole.
+				// The data from before the recovery is intact.
 				c.StopNode(leader)
 				old := openRaftFiles(t, filepath.Join(c.Dir(leader), "old"))
 				if again := old.Facts(); again.LastIndex != facts.LastIndex || again.LastTerm != facts.LastTerm {
@@ -295,7 +294,7 @@ func TestRecoverWhileTheMajorityLives(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		majorityStops, recoveredStops bool // until the other side has accepted changes
+		majorityStops, recoveredStops bool // which side stays down until the other has accepted changes
 		bothRecovered                 bool
 	}{
 		"the majority lives":                   {},

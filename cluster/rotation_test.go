@@ -19,7 +19,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/clustertest"
 )
 
-// dialTLS connects to a node as a client with some certificates, and accepts any of the node.
+// dialTLS connects to a node as a client with some certificates, and accepts any server certificate.
 func dialTLS(t *testing.T, c *clustertest.Cluster, i int, own ...tls.Certificate) *tls.Conn {
 	t.Helper()
 	raw, err := c.Network.Dial(t.Context(), "client", c.Address(i))
@@ -90,8 +90,7 @@ func TestCertificateReload(t *testing.T) {
 		ca.issue("n1", 101)
 		awaitSerial(c, t, 0, 101)
 
-		// Files that make no sense leave the old certificate in force; so does one that
-		// the others would not accept.
+		// Invalid files leave the old certificate in effect, as does a certificate that the other nodes would refuse.
 		cert := filepath.Join(ca.dir, "n1.pem")
 		if err := os.WriteFile(cert, []byte("no certificate"), 0o600); err != nil {
 			t.Fatal(err)
@@ -109,7 +108,7 @@ func TestCertificateReload(t *testing.T) {
 			t.Errorf("serial %d with broken files, want 101", got)
 		}
 
-		// What is asked for is done at once, from other places too.
+		// An explicit reload takes effect at once, and may name other files.
 		if err := c.Node(0).ReloadCertificates(*other); err != nil {
 			t.Error(err)
 		}
@@ -132,8 +131,8 @@ func orMissing(there bool) string {
 	return "not yet"
 }
 
-// A change of the authority takes three steps without an interruption: trust both, replace the
-// certificates, trust only the new one. Then nodes with an old certificate are disconnected.
+// A change of the CA takes three steps without an interruption: trust both, replace the certificates, trust only the
+// new one. Then nodes with an old certificate are disconnected.
 func TestCARotation(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -192,7 +191,7 @@ func TestCARotation(t *testing.T) {
 			reload(i)
 			proposeAll()
 		}
-		// The node's own answers come first, then the end.
+		// The node's pending responses arrive first, and then the connection closes.
 		if err := left.SetReadDeadline(time.Now().Add(20 * time.Second)); err != nil {
 			t.Fatal(err)
 		}
@@ -206,7 +205,7 @@ func TestCARotation(t *testing.T) {
 				break
 			}
 		}
-		// A certificate of the old one is refused as this node's own, too.
+		// A node also refuses to load a certificate of the old CA as its own.
 		late := before.issue("n1", 60)
 		late.CA = files[0].CA
 		if err := c.Node(0).ReloadCertificates(*late); err == nil || !strings.Contains(err.Error(), files[0].CA) {
@@ -263,7 +262,7 @@ func TestCertificateWarnings(t *testing.T) {
 			t.Fatalf("%+v", got)
 		}
 		identified(c)
-		// Its certificates are of an hour: every node that looks at the cluster is told.
+		// The test certificates expire within an hour, so the overview warns about them.
 		overview, err := c.Node(0).Overview(t.Context())
 		if err != nil {
 			t.Fatal(err)

@@ -6,9 +6,8 @@ import (
 	"time"
 )
 
-// rounds requests a read index once for all reads that wait for one. A read that
-// begins while a request is under way waits for the next request: the answer to the
-// first may be older than the read.
+// rounds requests a read index once for all reads that wait for one. A read that begins while a request is in progress
+// waits for the next request: the response to the first may be older than the read.
 type rounds struct {
 	ask     func(context.Context) (uint64, error)
 	timeout time.Duration
@@ -33,7 +32,7 @@ func newRounds(timeout time.Duration, ask func(context.Context) (uint64, error))
 	return &rounds{ask: ask, timeout: timeout, ctx: ctx, cancel: cancel}
 }
 
-// join waits for the answer to a request that is sent after the call.
+// join waits for the response to a request that is sent after the call.
 func (r *rounds) join(ctx context.Context) (uint64, error) {
 	r.mu.Lock()
 	if r.closed {

@@ -6,7 +6,7 @@ import (
 	"github.com/floeberg/floeberg/cluster/calls"
 )
 
-// The node-to-node calls. Old and new programs share these paths.
+// The node-to-node calls. Old and new binaries share these paths.
 const (
 	pathMemberCheck = "/cluster/v1/belonging"
 	pathHandshake   = "/cluster/v1/handshake"
@@ -22,7 +22,7 @@ const (
 	pathCondemn     = "/cluster/v1/condemn"
 )
 
-// serveCalls begins to answer the calls of other nodes.
+// serveCalls begins to serve the calls of other nodes.
 func (n *Node) serveCalls() *calls.Server {
 	s := calls.NewServer(n.ClusterID, n.opts.Logger, n.opts.Tracer)
 	s.CalledBy = n.succession.calledBy
@@ -42,7 +42,6 @@ func (n *Node) serveCalls() *calls.Server {
 	return s
 }
 
-// Reachable reports whether a node answers at a cluster address, with or without TLS. An
-// accepted connection is no proof: firewalls and gateways accept connections for dead hosts,
-// and some of them do TLS too.
+// Reachable reports whether a node responds at a cluster address, with or without TLS. An accepted connection is not
+// enough: firewalls and gateways accept connections for dead hosts, and some of them do TLS too.
 func Reachable(ctx context.Context, address string) bool { return calls.Reachable(ctx, address) }

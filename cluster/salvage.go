@@ -11,8 +11,9 @@ import (
 	"github.com/floeberg/floeberg/fsm"
 )
 
-// SalvageRaftFiles is OpenRaftFiles, also for a folder that a node refuses: its files have lost data, or it was stopped for
-// good. Then lost is the node's reason, and the remains have all entries that are left in log, journal, snapshot and state.
+// SalvageRaftFiles is like OpenRaftFiles, but also opens a directory that a node refuses because its files have lost
+// data or the node was stopped permanently. In that case, lost is the reason for the refusal, and the result has all
+// entries that are left in the log, the journal, the snapshot and the state.
 func SalvageRaftFiles(dir string, machine *fsm.Machine, logger *slog.Logger) (_ *RaftFiles, lost, err error) {
 	r, lost := OpenRaftFiles(dir, logger)
 	if lost == nil {
@@ -43,7 +44,7 @@ func SalvageRaftFiles(dir string, machine *fsm.Machine, logger *slog.Logger) (_ 
 	return nil, nil, err
 }
 
-// readWith is read for a log that may end before the state.
+// readWith is like read, but accepts a log that ends before the state machine's last entry.
 func (r *RaftFiles) readWith(machine *fsm.Machine) error {
 	err := r.read()
 	index, term := machine.Applied()

@@ -8,12 +8,11 @@ import (
 	"github.com/floeberg/floeberg/cluster/calls"
 )
 
-// Service answers requests of other nodes, and of its own node, for a part of the program
-// that this package does not know. An error means that the call failed. A refusal by the
-// part itself belongs into the answer.
+// Service handles requests from any node, including this one, for a component outside this package. An error means that
+// the call failed. If the component itself refuses a request, it must say that in the response.
 type Service func(ctx context.Context, request []byte) (response []byte, err error)
 
-// HandleService makes this node answer the requests to a service. Until then it refuses them.
+// HandleService registers the handler of a service. Until then, this node refuses the service's requests.
 func (n *Node) HandleService(name string, handle Service) { n.services.Store(name, handle) }
 
 // AskService sends a request to a service of a node, which may be this one. It does not

@@ -75,7 +75,7 @@ func TestReadyNeedsTheClusterID(t *testing.T) {
 	}
 }
 
-// Anybody can read the reason, so it must not contain paths.
+// Anybody can read the not-ready reason, so it must not contain paths.
 func TestReadyContainsNoPaths(t *testing.T) {
 	t.Parallel()
 	n := single(t, func(m Machine) Machine { return m })
@@ -106,15 +106,15 @@ func (h *heldMachine) ApplyBatch(logs []*raft.Log) []any {
 	return h.Machine.ApplyBatch(logs)
 }
 
-// When Raft stops, it may leave committed entries unapplied and unanswered. The node must stop
+// When Raft stops, it may leave committed entries unapplied and their futures incomplete. The node must stop
 // nevertheless, and report an unknown outcome.
 func TestShutdownWithUnappliedEntries(t *testing.T) {
 	t.Parallel()
-	for range 6 { // whether raft still applies the second entry is chance
+	for range 6 { // repeat, because raft may or may not apply the second entry
 		h := &heldMachine{entered: make(chan struct{}, 1)}
 		n := single(t, func(m Machine) Machine { h.Machine = m; return h })
 		select {
-		case <-h.entered: // of an entry before
+		case <-h.entered: // signal from an earlier entry
 		default:
 		}
 		h.gate.Lock()

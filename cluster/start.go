@@ -33,8 +33,8 @@ func Start(ctx context.Context, opts Options, machine Machine) (*Node, error) {
 	return n, nil
 }
 
-// start starts each part after those that it needs: the files, the port, raft, gossip, by which others find this
-// node, and last the answers to other nodes and the work in the background.
+// start starts the components in dependency order: the files, the port, raft, gossip (through which others find this
+// node), and finally the call server and the background work.
 func (n *Node) start(ctx context.Context) (err error) {
 	var found atomic.Pointer[gossip.Gossip] // some parts need gossip and start before it
 	logger := logging.NewRaft(n.opts.Logger)
@@ -42,7 +42,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	if err := n.openStore(ctx, logger); err != nil {
 		return err
 	}
-	// Before the port opens, so that nodes of another cluster are refused.
+	// Load the cluster's id before the port opens, so that nodes of another cluster are refused.
 	n.identity.notes = n.store
 	if err := n.identity.recall(n.store.Log()); err != nil {
 		return err
@@ -240,7 +240,7 @@ func (n *Node) raftConfig(logger *logging.Raft) *raft.Config {
 	conf.SnapshotInterval = n.opts.SnapshotInterval
 	conf.SnapshotThreshold = n.opts.SnapshotThreshold
 	conf.TrailingLogs = n.opts.TrailingLogs
-	conf.NoSnapshotRestoreOnStart = true // openStore has done it
+	conf.NoSnapshotRestoreOnStart = true // openStore has already restored the snapshot if needed
 	conf.NoLegacyTelemetry = true
 	// memberCheck ends raft after a removal, and logs the reason.
 	conf.ShutdownOnRemove = false

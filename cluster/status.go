@@ -160,7 +160,7 @@ func (n *Node) canLead() bool {
 func (n *Node) lastTerm() (term uint64) {
 	stats := n.raft.Stats()
 	for _, name := range []string{"last_log_term", "last_snapshot_term"} {
-		t, _ := strconv.ParseUint(stats[name], 10, 64) // raft has formatted it
+		t, _ := strconv.ParseUint(stats[name], 10, 64) // can't fail: raft has formatted the number
 		term = max(term, t)
 	}
 	return term
@@ -184,9 +184,8 @@ type Stats struct {
 	// WaitingLocal and WaitingForward are proposals in the queues.
 	WaitingLocal, WaitingForward int
 	LogFirst, LogLast            uint64
-	// Different is how many members had another state than the rest when this node, as
-	// leader, last compared them at VerifiedIndex; 0 if it never did. Members whose committed entries
-	// this node lacks count too.
+	// Different is how many members had a different state from the rest when this node, as leader, last compared them
+	// at VerifiedIndex; 0 if it never did. Members whose committed entries this node lacks count too.
 	Different     int
 	VerifiedIndex uint64
 	// ClockDifference is how far this machine's clock is ahead of those of most nodes.
@@ -219,17 +218,16 @@ func (n *Node) Stats() (Stats, error) {
 	}
 	f.Different = max(f.Different, len(n.handshakes.divergence.warnings()))
 	var err error
-	f.LogFirst, err = n.logFirst.Get(time.Second, n.store.Log().FirstIndex) // a write holds its lock
+	f.LogFirst, err = n.logFirst.Get(time.Second, n.store.Log().FirstIndex) // use a gauge, because a hung write holds the log's lock
 	return f, err
 }
 
-// FoundNoCluster reports whether this node is new, and has searched for a cluster in vain. It waits for other
+// FoundNoCluster reports whether this node is new, and has searched for a cluster without success. It waits for other
 // new nodes then, or for an operator.
 func (n *Node) FoundNoCluster() bool { return !n.InCluster() && n.joining.foundNoCluster.Load() }
 
-// LastProgress returns when this node, which catches up after its start, last came
-// closer to its leader, by log entries or by a snapshot. It is zero if the node has not
-// heard from a leader.
+// LastProgress returns when this node last made progress in catching up after its start, by log entries or by a
+// snapshot. It is zero if the node has not heard from a leader.
 func (n *Node) LastProgress() time.Time {
 	if at := n.catchUp.progress.Load(); at != nil {
 		return *at

@@ -20,7 +20,7 @@ type statusPoller struct {
 	clock   *clock
 	machine versioned
 	caller  *calls.Caller
-	// ownStatus answers the request for this node.
+	// ownStatus handles the request for this node.
 	ownStatus func(context.Context, *StatusRequest) (*StatusResponse, error)
 }
 
@@ -42,7 +42,7 @@ func (s *statusPoller) statuses(ctx context.Context, servers []raft.Server) []me
 	defer cancel()
 	majorityMs := s.clock.announce()
 	if commandVersion(s.machine) < command.SetTimeVersion && s.clock.leap() > 0 {
-		majorityMs = 0 // An older program would follow the leap for good.
+		majorityMs = 0 // An older binary would follow the clock jump permanently.
 	}
 	return fromEach(servers, func(server raft.Server) memberStatus {
 		status, err := s.statusWith(ctx, string(server.ID), string(server.Address), majorityMs)
@@ -50,12 +50,13 @@ func (s *statusPoller) statuses(ctx context.Context, servers []raft.Server) []me
 	})
 }
 
-// status asks a member for its status. It fails if another node answers at the address.
+// status asks a member for its status. It fails if another node responds at the address.
 func (s *statusPoller) status(ctx context.Context, id, address string) (*StatusResponse, error) {
 	return s.statusWith(ctx, id, address, 0)
 }
 
-// statusWith is status with majorityMs, the time of most clocks. Only a leader sends it; 0 means that there is none.
+// statusWith is like status, but also sends majorityMs, the time of most clocks. Only a leader sends it; 0 means that
+// there is none.
 func (s *statusPoller) statusWith(ctx context.Context, id, address string, majorityMs uint64) (*StatusResponse, error) {
 	req := &StatusRequest{}
 	if s.consensus.leads() {
@@ -72,8 +73,8 @@ func (s *statusPoller) statusWith(ctx context.Context, id, address string, major
 	return resp, nil
 }
 
-// unhealthy returns why a member that answers is not fit to vote; "" if it is. A fit
-// member has heard from its leader lately and is not far behind.
+// unhealthy returns why a member that responds is not fit to vote; "" if it is. A fit member has heard from its leader
+// lately and is not far behind.
 func unhealthy(s *StatusResponse, clusterID string) string {
 	switch {
 	case s.GetClusterId() != clusterID:

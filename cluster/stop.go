@@ -13,10 +13,10 @@ func (n *Node) HandOver(ctx context.Context) {
 	n.draining.Store(true)
 	resigned := n.consensus.resigned.Next()
 	if !n.consensus.isLeader() || n.handover.isOnlyVoter() || n.store.EndedRaft() {
-		// After damage, raft has ended and would never answer.
+		// After damage, raft has ended and would never respond.
 		return
 	}
-	// Raft does not answer while it waits for a disk that hangs.
+	// Raft does not respond while it waits for a disk that hangs.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() {
@@ -72,7 +72,7 @@ func (n *Node) stop() error {
 	}
 	if n.raft != nil {
 		n.store.Release()
-		// Raft answers the pending proposals, and the coalescer waits for those answers.
+		// Raft completes the pending proposals, and the coalescer waits for their results.
 		stopped := n.raft.Shutdown()
 		n.transport.Resign(n.raft.CurrentTerm()) // heartbeats would go on while raft waits for the disk
 		errs = append(errs, stopped.Error(), n.transport.Close())

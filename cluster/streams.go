@@ -22,7 +22,7 @@ type raftStreams struct {
 	dial         func(ctx context.Context, address string, header []byte) (net.Conn, error)
 	// addresses returns the possible addresses of a node: the configured one, and those that gossip names.
 	addresses func(node, configured string) []string
-	// locate returns the one at which the node answers.
+	// locate returns the address at which the node responds.
 	locate func(ctx context.Context, node string, addresses []string) (string, error)
 	// handshake and takesPart return an error if this node must send nothing to a node, or to any node.
 	handshake func(ctx context.Context, node, address string) error
@@ -48,8 +48,8 @@ func (s *raftStreams) openTerms(ctx context.Context, node, address string) (net.
 	return s.open(ctx, port.TermHeader(s.clusterID(), node, s.self), node, address)
 }
 
-// open opens a stream to a node. The address in the configuration may belong to another node by
-// now. So if gossip knows another one, open asks who answers there. The context has a deadline.
+// open opens a stream to a node. The address in the configuration may belong to another node by now. So if gossip knows
+// another address, open asks which node responds there. The context has a deadline.
 func (s *raftStreams) open(ctx context.Context, header []byte, node, address string) (_ net.Conn, err error) {
 	if addresses := s.addresses(node, address); len(addresses) > 1 {
 		if address, err = s.locate(ctx, node, addresses); err != nil {
@@ -125,7 +125,7 @@ func (l servedListener) Accept() (net.Conn, error) {
 // Keep-alive probes don't find a sender whose process or disk hangs.
 type servedConn struct {
 	net.Conn
-	// inRequest is set from the first byte of a request until its answer.
+	// inRequest is set from the first byte of a request until its response.
 	inRequest atomic.Bool
 	ended     chan<- struct{}
 }

@@ -35,7 +35,7 @@ type succession struct {
 	seen atomic.Bool
 
 	mu           sync.Mutex
-	predecessors map[string]time.Time // the last call of each
+	predecessors map[string]time.Time // time of the last call from each host
 }
 
 // record returns the cluster's record in this node's state; nil if it is missing or unreadable.
@@ -72,7 +72,8 @@ func (s *succession) callers() []string {
 	return slices.Sorted(maps.Keys(s.predecessors))
 }
 
-// meet records the answer of a node whose cluster names this one as a predecessor. A successor from the backup store has no address.
+// meet records a successor: a cluster that names this one as its predecessor. address is that of the node that
+// responded, or empty if the successor was found in the backup store.
 func (s *succession) meet(clusterID, address string) {
 	if s.met.Load().GetId() == clusterID || slices.Contains(s.record().GetDismissedSuccessors(), clusterID) {
 		return
@@ -92,7 +93,7 @@ func (s *succession) successorIn(rec *state.Cluster) *state.Successor {
 	return rec.GetSuccessor()
 }
 
-// successor is successorIn for this node's state.
+// successor calls successorIn with this node's state.
 func (s *succession) successor() *state.Successor {
 	found := s.successorIn(s.record())
 	if found != nil {
@@ -109,7 +110,8 @@ func (s *succession) check(tx *command.Transaction) error {
 	return nil
 }
 
-// isAboutNodes reports whether a transaction writes only records of the cluster and its nodes. Operators need those for the way back.
+// isAboutNodes reports whether a transaction writes only records of the cluster and its nodes. Operators need those to
+// recover from a succession.
 func isAboutNodes(tx *command.Transaction) bool {
 	return len(tx.GetWrites()) > 0 && !slices.ContainsFunc(tx.GetWrites(), func(w *command.Write) bool {
 		key := w.GetPut().GetKey()
@@ -130,14 +132,14 @@ func supersededWarning(by *state.Successor) string {
 		by.GetId(), by.GetAddress())
 }
 
-// watchSuccession calls the nodes of other clusters that gossip sees, because only their answer proves a successor. It
-// writes a successor into the state, so that all nodes know it, also after a restart.
+// watchSuccession calls the nodes of other clusters that gossip sees, because only their response identifies a
+// successor. It writes a successor into the state, so that all nodes know it, even after a restart.
 func (n *Node) watchSuccession(ctx context.Context) {
 	s := n.succession
 	for {
 		if s.successor() == nil {
 			for id, address := range n.gossip.ForeignAddresses() {
-				_, _ = n.helloClient.hello(ctx, id, address) // the refusal of a successor leads to meet
+				_, _ = n.helloClient.hello(ctx, id, address) // if a successor refuses the call, the caller invokes meet
 			}
 		} else if s.record().GetSuccessor() == nil {
 			if err := n.updateRecord(ctx, func(rec *state.Cluster) { rec.Successor = s.successorIn(rec) }); err != nil {
@@ -153,7 +155,8 @@ func (n *Node) watchSuccession(ctx context.Context) {
 	}
 }
 
-// knownSuccessor is for the status and the metrics. Those must not wait for the disk, so an ordinary cluster reads nothing.
+// knownSuccessor returns the successor for the status and the metrics. Those must not wait for the disk, so an ordinary
+// cluster reads nothing.
 func (n *Node) knownSuccessor() *state.Successor {
 	if !n.succession.seen.Load() {
 		return nil
@@ -161,7 +164,7 @@ func (n *Node) knownSuccessor() *state.Successor {
 	return n.succession.successor()
 }
 
-// Successor returns the id of the cluster because of which this one takes no changes; "" if there is none.
+// Successor returns the id of the cluster that has superseded this one; "" if there is none.
 func (n *Node) Successor() string { return n.knownSuccessor().GetId() }
 
 // SupersededBy stops this cluster's changes because of a successor that the backup store names, unless Keep has dismissed it.

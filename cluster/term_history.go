@@ -12,11 +12,11 @@ import (
 	"github.com/floeberg/floeberg/cluster/internal/wake"
 )
 
-// maxSpans is how many terms a lineage keeps: 6 KB in a handshake.
+// maxSpans is how many terms a termHistory keeps. That many take 6 KB in a handshake.
 const maxSpans = 256
 
-// termHistory knows which committed entries belong to which term, also after the log was cut. It may have gaps. Each
-// span is a fact, so two nodes whose spans contradict each other have committed different entries.
+// termHistory knows which committed entries belong to which term, even after the log was cut. It may have gaps. Spans
+// contain only committed entries, so two nodes whose spans contradict each other have committed different entries.
 type termHistory struct {
 	machine applier
 	// saveSoon gets a message when a term has begun.
@@ -26,61 +26,61 @@ type termHistory struct {
 	spans []*TermSpan // by term
 }
 
-// openingOf distinguishes the first commands of two leaders that had the same term. It is never 0.
+// openingOf hashes the first command of a term, to distinguish two leaders that had the same term. It is never 0.
 func openingOf(entry *raft.Log) uint64 { return xxh3.Hash(entry.Data) | 1 }
 
-// observe records the terms that begin in entries which the state machine has just got. Before them, it had applied
-// the entry with this index and term.
-func (l *termHistory) observe(index, term uint64, entries []*raft.Log) {
-	applied, _ := l.machine.Applied()
+// observe records the terms that begin in entries which the state machine has just got. index and term identify the
+// entry that it had applied before them.
+func (h *termHistory) observe(index, term uint64, entries []*raft.Log) {
+	applied, _ := h.machine.Applied()
 	for _, e := range entries {
 		if e.Index <= index || e.Index > applied {
 			continue
 		}
 		if e.Term != term {
-			l.add(&TermSpan{Term: term, First: index, Last: index},
+			h.add(&TermSpan{Term: term, First: index, Last: index},
 				&TermSpan{Term: e.Term, First: e.Index, Last: e.Index, OpenedAt: e.Index, Opening: openingOf(e)})
-			wake.One(l.saveSoon)
+			wake.One(h.saveSoon)
 		}
 		index, term = e.Index, e.Term
 	}
 }
 
 // add merges spans of committed entries.
-func (l *termHistory) add(spans ...*TermSpan) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (h *termHistory) add(spans ...*TermSpan) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
 	for _, s := range spans {
 		if s.GetFirst() == 0 {
 			continue
 		}
-		i, known := slices.BinarySearchFunc(l.spans, s.GetTerm(), func(s *TermSpan, term uint64) int { return cmp.Compare(s.GetTerm(), term) })
+		i, known := slices.BinarySearchFunc(h.spans, s.GetTerm(), func(s *TermSpan, term uint64) int { return cmp.Compare(s.GetTerm(), term) })
 		if !known {
-			l.spans = slices.Insert(l.spans, i, proto.CloneOf(s))
+			h.spans = slices.Insert(h.spans, i, proto.CloneOf(s))
 			continue
 		}
-		// Callers of list still read the old span.
-		was := l.spans[i]
-		l.spans[i] = &TermSpan{
+		// Replace the span instead of changing it, because callers of list may still read it.
+		was := h.spans[i]
+		h.spans[i] = &TermSpan{
 			Term: s.GetTerm(), First: min(was.GetFirst(), s.GetFirst()), Last: max(was.GetLast(), s.GetLast()),
 			OpenedAt: cmp.Or(was.GetOpenedAt(), s.GetOpenedAt()), Opening: cmp.Or(was.GetOpening(), s.GetOpening()),
 		}
 	}
-	l.spans = l.spans[max(0, len(l.spans)-maxSpans):]
+	h.spans = h.spans[max(0, len(h.spans)-maxSpans):]
 }
 
 // list returns the spans up to the last applied entry. The caller must not change them.
-func (l *termHistory) list() []*TermSpan {
-	index, term := l.machine.Applied()
-	l.add(&TermSpan{Term: term, First: index, Last: index})
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return slices.Clone(l.spans)
+func (h *termHistory) list() []*TermSpan {
+	index, term := h.machine.Applied()
+	h.add(&TermSpan{Term: term, First: index, Last: index})
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.Clone(h.spans)
 }
 
 // adopt fills gaps with the leader's spans, as far as this node has applied them. A snapshot leaves such a gap.
-func (l *termHistory) adopt(leaders []*TermSpan) {
-	applied, _ := l.machine.Applied()
+func (h *termHistory) adopt(leaders []*TermSpan) {
+	applied, _ := h.machine.Applied()
 	var spans []*TermSpan
 	for _, s := range leaders {
 		if max(s.GetFirst(), s.GetOpenedAt()) <= applied {
@@ -89,7 +89,7 @@ func (l *termHistory) adopt(leaders []*TermSpan) {
 			spans = append(spans, s)
 		}
 	}
-	l.add(spans...)
+	h.add(spans...)
 }
 
 // lastOf returns the last entry of some spans; 0 if there is none.

@@ -14,23 +14,23 @@ import (
 	"github.com/floeberg/floeberg/internal/base/background"
 )
 
-// A term stream is a connection on which one node asks another one for its term, and a leader also for a
-// read index. Every read needs such a question, so questions and answers are a few bytes of fixed size:
-// HTTP/2 needs eight times the CPU for them.
+// A term stream is a connection on which one node asks another one for its term, and a leader also for a read index.
+// Every read needs such a request, so requests and responses are a few bytes of fixed size: HTTP/2 needs eight times
+// the CPU for them.
 const (
 	requestBytes  = 8
 	responseBytes = 24
 )
 
-// termResponse is the answer to a question on a term stream.
+// termResponse is the response to a request on a term stream.
 type termResponse struct {
 	term uint64
-	// index is 0 if the question was only for the term, or if the node can't prove that it leads.
+	// index is 0 if the request was only for the term, or if the node can't confirm that it leads.
 	index uint64
 	nowMs uint64 // steady time, if there is an index
 }
 
-// termStream asks other nodes, one question at a time, and keeps the connection to the last one.
+// termStream asks other nodes, one request at a time, and keeps the connection to the last one.
 type termStream struct {
 	open func(ctx context.Context, id, address string) (net.Conn, error)
 	conn net.Conn
@@ -55,7 +55,7 @@ func (s *termStream) ask(ctx context.Context, id, address string, term uint64) (
 		_, err = io.ReadFull(conn, buf[:])
 	}
 	if !stop() || err != nil {
-		s.close() // a late answer must not become the answer to the next question
+		s.close() // a late response must not be taken for the response to the next request
 	}
 	if err != nil {
 		return a, fmt.Errorf("question to %s: %w", s.to, err)
@@ -71,12 +71,12 @@ func (s *termStream) close() {
 	}
 }
 
-// knowTermStreams reports whether all members run programs with term streams.
+// knowTermStreams reports whether all members run binaries with term streams.
 func (r *readIndexes) knowTermStreams() bool {
 	return commandVersion(r.machine) >= command.TermStreamsVersion
 }
 
-// handleTermStreams answers the questions of other nodes until the port is closed.
+// handleTermStreams serves the requests of other nodes until the port is closed.
 func (r *readIndexes) handleTermStreams(streams net.Listener) {
 	var handlers sync.WaitGroup
 	defer handlers.Wait()
@@ -107,7 +107,7 @@ func (r *readIndexes) handleTermStream(conn net.Conn) {
 	}
 }
 
-// handleTerm answers a node whose term was the given one when it asked; 0 if it needs no read index.
+// handleTerm responds to one request on a term stream. term is the asker's term, or 0 if it needs no read index.
 func (r *readIndexes) handleTerm(ctx context.Context, asker string, term uint64) termResponse {
 	a := termResponse{term: r.consensus.term()}
 	if term == 0 {

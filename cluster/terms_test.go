@@ -19,7 +19,7 @@ const streamTerm = 0x03
 
 var errCut = errors.New("term streams are cut")
 
-// termCutter is a connection that fails if it is a term stream and they are cut.
+// termCutter is a connection that lets a test break term streams only.
 type termCutter struct {
 	net.Conn
 	cut  *atomic.Bool
@@ -36,7 +36,8 @@ func (c *termCutter) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// askForIndex asks a node for a read index as another node would. The index is 0 if the node can't prove that it leads.
+// askForIndex asks a node for a read index as another node would. The index is 0 if the node can't confirm that it
+// leads.
 func askForIndex(t *testing.T, c *clustertest.Cluster, address, node, asker string, clusterHash [8]byte, term uint64) (index uint64, err error) {
 	t.Helper()
 	conn, err := c.Network.Dial(t.Context(), "client", address)
@@ -60,8 +61,8 @@ func askForIndex(t *testing.T, c *clustertest.Cluster, address, node, asker stri
 	return binary.BigEndian.Uint64(response[8:]), err
 }
 
-// While the leader can ask nobody, it gives a read index only to nodes that make up a quorum with it: the asker
-// must be a voter and have the leader's term.
+// While the leader can't ask any voter for its term, it gives a read index only to nodes that make up a quorum with it:
+// the asker must be a voter and have the leader's term.
 func TestReadIndexNeedsQuorum(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/timetext"
 )
 
-// timekeeper decides whether replicated time follows a leap of the clocks, while this node leads.
+// timekeeper decides whether replicated time follows a leap (a large jump) of the clocks, while this node leads.
 type timekeeper struct {
 	leapAfter    time.Duration // see Options
 	clock        *clock
@@ -28,16 +28,18 @@ type timekeeper struct {
 	write        func(*command.Command) error
 	logger       *slog.Logger
 
-	// seen is the first sight of a leap that all later comparisons in term have found. Only observe uses them.
+	// seen is the first reading of a leap that all later comparisons in term have confirmed. Only observe uses seen and
+	// term.
 	seen reading
 	term uint64
 }
 
-// takeBackAfter is how long the clocks must take a leap back until replicated time follows them. Some tables take no commits meanwhile.
+// takeBackAfter is how long the clocks must stay set back after a leap before replicated time follows them. Some tables
+// take no commits meanwhile.
 const takeBackAfter = 10 * time.Second
 
-// begin finds the time before the first entry of a leader that has heard from no other since its start. If no member knows the time
-// either, the cluster was off, and the clocks give the length of the stop.
+// begin determines the cluster time before a leader writes its first entry, if it has not heard from another leader
+// since its start. If no member knows the time either, the cluster was off, and the clocks give the length of the stop.
 func (k *timekeeper) begin(ctx context.Context, servers []raft.Server) error {
 	if k.clock.known() > 0 {
 		return nil
@@ -106,7 +108,7 @@ func (k *timekeeper) compare(ctx context.Context, servers []raft.Server) error {
 	return nil
 }
 
-// setNow follows a leap on an operator's word.
+// setNow makes replicated time follow a leap at once, at an operator's request.
 func (k *timekeeper) setNow(ctx context.Context, servers []raft.Server) error {
 	if err := k.compare(ctx, servers); err != nil {
 		return err

@@ -48,7 +48,8 @@ func (c *leaping) leap(nodes int, off time.Duration) {
 	}
 }
 
-// wantAfter lets time pass. Then replicated time must be ahead of real time by some amount, and have some gaps.
+// wantAfter waits for d. It then checks that replicated time is ahead of real time by want, and checks the number of
+// gaps.
 func (c *leaping) wantAfter(d, want time.Duration, gaps int) {
 	c.t.Helper()
 	<-time.After(d)

@@ -186,7 +186,7 @@ func TestMutualTLS(t *testing.T) {
 			if err != nil {
 				return
 			}
-			// In TLS 1.3 a client learns that it was refused with its first reading.
+			// In TLS 1.3 a client learns that it was refused only on its first read.
 			if responded(t, conn, hello) {
 				t.Error("it got an answer")
 			}
@@ -194,7 +194,7 @@ func TestMutualTLS(t *testing.T) {
 	}
 }
 
-// A node refuses a server whose certificate is of another authority.
+// A node refuses a server whose certificate is from another CA.
 func TestForeignServerIsRefused(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -220,7 +220,7 @@ func TestForeignServerIsRefused(t *testing.T) {
 					t.Fatalf("%s is in a cluster with a foreign node", clustertest.ID(i))
 				}
 			}
-			time.Sleep(20 * time.Millisecond) // rounds of their bootstraps
+			time.Sleep(20 * time.Millisecond) // let the nodes make several bootstrap attempts
 		}
 	})
 }

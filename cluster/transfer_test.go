@@ -19,9 +19,9 @@ type lossyDialer struct {
 
 	mu   sync.Mutex
 	from string
-	due  func() bool // nil while nothing is to be lost
+	due  func() bool // nil while no response is to be dropped
 	lost bool
-	came int // reads that got something after the loss
+	came int // number of reads that returned data after the drop
 }
 
 // loseResponse drops the next response from an address after a condition holds.
@@ -86,9 +86,9 @@ func TestTransferWithALostResponse(t *testing.T) {
 				const asker = 2
 				var way lossyDialer
 				c := clustertest.Start(t, clustertest.Options{Adjust: quick(2, func(i int, o *cluster.Options) {
-					o.HeartbeatTimeout = 2 * time.Second // no election but the one that is asked for
+					o.HeartbeatTimeout = 2 * time.Second // avoid elections other than the requested one
 					if i == asker {
-						o.Nonvoter, o.HeartbeatTimeout = true, time.Minute // it clings to the leader that it knows
+						o.Nonvoter, o.HeartbeatTimeout = true, time.Minute // the node keeps following the leader that it knows
 						way.dial, o.Dial = o.Dial, way.Dial
 					}
 				})})
@@ -106,7 +106,7 @@ func TestTransferWithALostResponse(t *testing.T) {
 				if cutOff {
 					c.Await("the answer to be lost and the question to be repeated", func() string {
 						lost, came := way.seen()
-						// Ten are more than a new connection has before its first answer.
+						// A new connection needs fewer than ten reads to get its first response.
 						if len(done) == 0 && (!lost || came < 10) {
 							return fmt.Sprintf("lost: %t, then came %d times something", lost, came)
 						}
@@ -131,14 +131,15 @@ func TestTransferWithALostResponse(t *testing.T) {
 	}
 }
 
-// A voter with an empty folder answers status requests and takes no entries. A transfer to it must not stop the writes.
+// A voter with an empty directory responds to status requests and takes no entries. A transfer to it must not stop the
+// writes.
 func TestTransferToAVoterThatTakesNoEntries(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
 		blank := -1
 		c := clustertest.Start(t, clustertest.Options{Adjust: func(i int, o *cluster.Options) {
 			if i == blank {
-				o.GossipListen, o.Join, o.BootstrapExpect = "127.0.0.1:1", nil, cluster.NeverBootstrap // it finds nobody
+				o.GossipListen, o.Join, o.BootstrapExpect = "127.0.0.1:1", nil, cluster.NeverBootstrap // the node finds no other node
 			}
 		}})
 		leader := c.Node(c.Leader())

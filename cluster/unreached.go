@@ -19,14 +19,14 @@ type unreached struct {
 	handOver func(ctx context.Context, id string) error
 	logger   *slog.Logger
 
-	// reportedIn is the term of the last survey if that had such a majority; otherwise 0.
+	// reportedIn is the term of the last status poll if that had such a majority; otherwise 0.
 	reportedIn uint64
 	pauses     backoff.Pauses
 	notBefore  time.Time
 }
 
-// observe gets the result of each survey of this node as leader. The leader hands over after two failing surveys in a row,
-// because a term's first survey may still describe the previous leader.
+// observe gets the result of each status poll of this node as leader. The leader hands over after two failing status
+// polls in a row, because a term's first status poll may still describe the previous leader.
 func (u *unreached) observe(ctx context.Context, term uint64, members []memberStatus) {
 	voters := 0
 	var failing []string

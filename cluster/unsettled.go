@@ -13,8 +13,9 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// unsettled knows the entries at the end of the log that this node may have applied before a crash. Only a leader knows
-// whether they are committed. Until then, an answer from the state could go back behind an earlier one.
+// unsettled tracks the entries at the end of the log that this node may have applied before a crash. Only a leader
+// knows whether they are committed. Until a leader has settled them, a read could return older data than a read before
+// the crash.
 type unsettled struct {
 	machine interface {
 		applier
@@ -22,7 +23,7 @@ type unsettled struct {
 	}
 	// index and term are those of the last such entry; 0 if there is none.
 	index, term uint64
-	// permissionKeys are the keys in these entries that decide rights. They may have more.
+	// permissionKeys are the keys in these entries that affect permissions. The ranges may include other keys too.
 	permissionKeys []state.KeyRange
 	// blank is set if the node has started without a log. It may have had any entry, until it has caught up.
 	blank    bool
@@ -43,7 +44,7 @@ func findUnsettled(ctx context.Context, store *raftstore.Store, machine Machine,
 	})
 }
 
-// changedPermissionKeys returns the keys that an entry may change, at least those that decide rights.
+// changedPermissionKeys returns the keys that an entry may change, at least those that affect permissions.
 func changedPermissionKeys(data []byte) (keys []state.KeyRange) {
 	entry, err := command.Decode(data, command.NewestVersion)
 	if err != nil || entry.Restores() {
@@ -87,7 +88,7 @@ func (n *Node) PermissionsView() (*state.View, error) {
 	if err != nil || refusal == nil {
 		return view, err
 	}
-	// Its Rights are unknown, so nothing is cached from it.
+	// The new view has no PermissionsVersion, so nothing is cached from it.
 	guarded := state.NewView(&guardedReader{view, n.unsettled.permissionKeys, refusal}, view.Index, view.TimeMs, view.Close)
 	guarded.Calendar = view.Calendar
 	guarded.CommandVersion = view.CommandVersion

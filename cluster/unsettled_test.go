@@ -30,7 +30,8 @@ func keyOn(t *testing.T, n *cluster.Node, name string) (string, error) {
 	return string(value.Data), err
 }
 
-// Without a majority, a node has everything after a crash that it had before, also if it has lost its state.
+// After a crash, a node serves all the data that it served before, even without a quorum and even if it has lost its
+// state.
 func TestCrashDoesNotGoBack(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -60,8 +61,8 @@ func TestCrashDoesNotGoBack(t *testing.T) {
 	})
 }
 
-// A power cut can lose the newest commit index. The node then refuses what the last entries may have changed, also
-// after further restarts, until there is a leader.
+// A power cut can lose the newest commit index. The node then refuses to read the records that the last entries may
+// have changed, even after further restarts, until there is a leader.
 func TestPowerCutDoesNotGoBack(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -101,7 +102,7 @@ func TestPowerCutDoesNotGoBack(t *testing.T) {
 	})
 }
 
-// A node that was stopped in order knows that it has not applied the end of its log. After a crash, a new leader
+// A node that was stopped gracefully knows that it has not applied the end of its log. After a crash, a new leader
 // settles entries also by dropping them.
 func TestEntriesThatWereNeverCommitted(t *testing.T) {
 	t.Parallel()
@@ -143,7 +144,8 @@ func TestNoStaleReadsWithoutData(t *testing.T) {
 	})
 }
 
-// A single node that has lost Raft's whole folder must not begin an empty cluster, also if it was young.
+// A single node that has lost Raft's whole directory must not begin an empty cluster, even if the cluster was created
+// only recently.
 func TestYoungNodeWithoutItsRaftFolder(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -35,7 +35,7 @@ type upgrades struct {
 		NextChange() <-chan struct{}
 		Last(id string) (gossip.Member, bool)
 	}
-	// changes keeps the membership as it is while it is locked.
+	// changes is the lock that blocks membership changes.
 	changes interface {
 		lock(ctx context.Context) bool
 		unlock()
@@ -43,10 +43,10 @@ type upgrades struct {
 	statuses func(context.Context, []raft.Server) []memberStatus
 	write    func(*command.Command) error
 	logger   *slog.Logger
-	// began is the start of this node.
+	// began is the time at which this node started.
 	began time.Time
 
-	// blocked is why the leader does not raise the version, a string.
+	// blocked holds a string: the reason why the leader does not raise the version.
 	blocked atomic.Value
 }
 
@@ -55,7 +55,7 @@ func (u *upgrades) why() string {
 	return why
 }
 
-// run ends with the node: members may be replaced by newer programs at any time.
+// run keeps checking until the node stops, because members may be upgraded at any time.
 func (u *upgrades) run(ctx context.Context) {
 	logged := ""
 	for {
@@ -79,7 +79,7 @@ func (u *upgrades) run(ctx context.Context) {
 	}
 }
 
-// begin gives a new cluster the newest version, also with ManualUpgrade: it has no older program to go back to. A
+// begin gives a new cluster the newest version, also with ManualUpgrade: it has no older binary to go back to. A
 // cluster is new until it has an id, so a leader calls this after it has opened its term and before it creates the id.
 func (u *upgrades) begin(ctx context.Context) {
 	view, err := u.machine.View()
@@ -93,7 +93,7 @@ func (u *upgrades) begin(ctx context.Context) {
 	}
 }
 
-// raiseIfBehind calls raise if this node leads and its program has a newer version than is in use.
+// raiseIfBehind calls raise if this node leads and its binary has a newer version than is in use.
 func (u *upgrades) raiseIfBehind(ctx context.Context, rule versionRule) error {
 	behind := func() bool { return u.consensus.leads() && commandVersion(u.machine) < newestCommand(u.machine) }
 	if !behind() || !u.changes.lock(ctx) {
@@ -121,7 +121,7 @@ func (u *upgrades) raise(ctx context.Context, rule versionRule) error {
 	return nil
 }
 
-// decide applies a rule to the members' programs.
+// decide applies a rule to the members' versions.
 func (u *upgrades) decide(ctx context.Context, rule versionRule) (inUse, to uint32, err error) {
 	versions, err := u.memberVersions(ctx)
 	if err != nil {
@@ -132,14 +132,15 @@ func (u *upgrades) decide(ctx context.Context, rule versionRule) (inUse, to uint
 	return inUse, to, err
 }
 
-// FinishUpgrade raises the command version to that of the members' programs, also if some have ManualUpgrade, and
-// returns the version in use. It is no error if there is nothing to raise. The errors are those of Membership; a
-// refusal names the members that are too old or don't answer.
+// FinishUpgrade raises the command version to that of the members' binaries, even if some have ManualUpgrade, and
+// returns the version in use. It is not an error if there is nothing to raise. The errors are those of Membership; a
+// refusal names the members that are too old or don't respond.
 func (n *Node) FinishUpgrade(ctx context.Context) (version uint32, err error) {
 	if err := n.CatchUp(ctx); err != nil {
 		return 0, err
 	}
-	// The leader decides again. But one of an older release would only say that it does not know the request.
+	// Check here first, although the leader checks again: a leader of an older release would only report an unknown
+	// request.
 	if inUse, to, err := n.upgrades.decide(ctx, finalVersion); err != nil || to == inUse {
 		return inUse, err
 	}
@@ -152,11 +153,11 @@ func (n *Node) FinishUpgrade(ctx context.Context) (version uint32, err error) {
 	return commandVersion(n.machine), nil
 }
 
-// orFirstVersion returns the version that a node sent. The first programs sent none.
+// orFirstVersion returns the version that a node sent. The first binaries sent none.
 func orFirstVersion(version uint32) uint32 { return max(version, command.FirstVersion) }
 
-// checkCompatible refuses a node whose program does not apply the command version in
-// use: it would stop at the first log entry.
+// checkCompatible refuses a node whose binary does not apply the command version in use: it would stop at the first log
+// entry.
 func checkCompatible(hello *HelloResponse, inUse uint32) error {
 	oldest, newest := orFirstVersion(hello.GetOldestCommand()), orFirstVersion(hello.GetNewestCommand())
 	switch {
@@ -170,8 +171,8 @@ func checkCompatible(hello *HelloResponse, inUse uint32) error {
 	return nil
 }
 
-// checkKnown refuses a log that ends with a command which this program does not know.
-// The state machine would stop there as well, but only after the node has joined.
+// checkKnown refuses a log that ends with a command which this binary does not know. The state machine would stop there
+// as well, but only after the node has joined.
 func checkKnown(log *raftstore.Log, newest uint32) error {
 	return log.Backwards(func(entry *raft.Log) (done bool, err error) {
 		if entry.Type != raft.LogCommand {

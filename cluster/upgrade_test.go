@@ -22,14 +22,14 @@ const (
 	newer = command.FirstVersion + 1
 )
 
-// binaries are the newest command versions of the nodes' programs.
+// binaries holds the newest command version that each node's binary supports.
 type binaries []atomic.Uint32
 
 func (p binaries) options() clustertest.Options {
 	return clustertest.Options{Nodes: len(p), NewestCommand: func(i int) uint32 { return p[i].Load() }}
 }
 
-// replace restarts a node with another program.
+// replace restarts a node with another binary.
 func (p binaries) replace(c *clustertest.Cluster, i int, version uint32) {
 	c.StopNode(i)
 	p[i].Store(version)
@@ -70,8 +70,8 @@ func awaitVersion(c *clustertest.Cluster, version uint32) {
 	})
 }
 
-// While one member runs the older program, even a stopped one, the version does not change and each
-// node can go back. After the last upgrade the version is raised.
+// While one member runs the older binary, even a stopped one, the version does not change and each node can go back.
+// After the last upgrade the version is raised.
 func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -92,11 +92,11 @@ func TestRollingUpgrade(t *testing.T) {
 		p.replace(c, 0, older)
 		p.replace(c, 0, newer)
 		p.replace(c, 1, newer)
-		p.replace(c, 2, older) // so that another leads
+		p.replace(c, 2, older) // so that another node leads
 		awaitWaits(t, c, "n3 knows command versions up to 1")
 		write("b")
 		c.StopNode(2)
-		// What it was when it was last seen counts.
+		// For a stopped node, the version that it last gossiped counts.
 		awaitWaits(t, c, "n3 knows command versions up to 1")
 		awaitVersion(c, older)
 		p[2].Store(newer)
@@ -105,7 +105,7 @@ func TestRollingUpgrade(t *testing.T) {
 		awaitVersion(c, newer)
 		write("c")
 
-		// The state says so, and the log does where the state is gone or behind.
+		// The older binary finds the newer version in the state, or in the log if the state is missing or behind.
 		for _, want := range []error{fsm.ErrNewerCommands, cluster.ErrTooOld} {
 			i := c.Follower()
 			c.StopNode(i)
@@ -179,7 +179,7 @@ func TestNewClusterWithManualUpgrade(t *testing.T) {
 }
 
 // One node with ManualUpgrade holds the version: as a follower, as the leader, while it is down, and after a crash of
-// all nodes. FinishUpgrade needs an answer from all members, and can be repeated.
+// all nodes. FinishUpgrade needs a response from all members, and can be repeated.
 func TestManualUpgrade(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -239,7 +239,7 @@ func TestManualUpgrade(t *testing.T) {
 	})
 }
 
-// A node with ManualUpgrade and an empty disk joins a cluster of any version that its program applies.
+// A node with ManualUpgrade and an empty disk joins a cluster of any version that its binary applies.
 func TestManualUpgradeWithANewDisk(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

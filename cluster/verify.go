@@ -32,7 +32,7 @@ const (
 // VerifyResult is the result of a comparison for one node.
 type VerifyResult string
 
-// The results.
+// The possible results of a comparison.
 const (
 	VerifiedOK          VerifyResult = "ok"
 	VerifiedDifferent   VerifyResult = "different"
@@ -50,13 +50,13 @@ type Verification struct {
 	At       time.Time
 }
 
-// NodeVerification is the part of one member in a comparison.
+// NodeVerification is the result of one member in a comparison.
 type NodeVerification struct {
 	ID    string
 	Voter bool
-	// Index is how far the member has applied the log; 0 if it did not answer.
+	// Index is how far the member has applied the log; 0 if it did not respond.
 	Index uint64
-	// Checksum is the member's at the index of the comparison; empty if it did not answer.
+	// Checksum is the member's checksum at the index of the comparison; empty if it did not respond.
 	Checksum []byte
 	Result   VerifyResult
 	// Why explains a result that is not ok.
@@ -65,7 +65,7 @@ type NodeVerification struct {
 	term uint64
 }
 
-// OK reports whether all members answered and have the same state.
+// OK reports whether all members responded and have the same state.
 func (v *Verification) OK() bool {
 	return !slices.ContainsFunc(v.Nodes, func(n NodeVerification) bool { return n.Result != VerifiedOK })
 }
@@ -101,7 +101,7 @@ func (v *Verification) node(id string) *NodeVerification {
 type Verifier struct {
 	clusterIdentity
 	self      string
-	interval  time.Duration // between the leader's comparisons
+	interval  time.Duration // time between the leader's comparisons
 	life      *lifetime
 	consensus interface {
 		leads() bool
@@ -115,18 +115,16 @@ type Verifier struct {
 	caller *calls.Caller
 	logger *slog.Logger
 	log    *raftstore.Log
-	// stop stops this node for good.
+	// stop stops this node permanently.
 	stop func(error)
 	last atomic.Pointer[Verification]
 }
 
-// Verified returns the last comparison that this node made as leader by itself; nil if
-// there is none.
+// Verified returns the last automatic comparison that this node made as leader, or nil if there is none.
 func (v *Verifier) Verified() *Verification { return v.last.Load() }
 
-// Verify compares the state of all members at one index. If deep is set, each member
-// also reads its whole disk; one that finds damage answers and then stops for good.
-// Verify can be called on any node.
+// Verify compares the state of all members at one index. If deep is set, each member also reads its whole disk; one
+// that finds damage responds and then stops permanently. Verify can be called on any node.
 func (v *Verifier) Verify(ctx context.Context, deep bool) (Verification, error) {
 	ctx, cancel := v.life.withDeadline(ctx)
 	defer cancel()
@@ -226,10 +224,10 @@ func compare(index uint64, responses []NodeVerification) Verification {
 	return v
 }
 
-// state is equal for members that have the same state.
+// state returns a key that is equal for members that have the same state.
 func (a *NodeVerification) state() string { return fmt.Sprintf("%d %x", a.term, a.Checksum) }
 
-// verifyDisks has all members that answered read their disks.
+// verifyDisks has all members that responded read their disks.
 func (v *Verifier) verifyDisks(ctx context.Context, result *Verification) {
 	result.Deep = true
 	servers, err := v.consensus.servers()
@@ -389,7 +387,7 @@ func (v *Verifier) handleStop(ctx context.Context, req *CondemnRequest) (*Condem
 	return &CondemnResponse{Stopping: true}, nil
 }
 
-// divergence is the reason of a node that stops because its state differs.
+// divergence returns the error with which a node stops if its state differs from the others'.
 func divergence(req *CondemnRequest) error {
 	return fmt.Errorf("%w: at entry %d it has checksum %s, and %s have %s", ErrDiverged, req.GetIndex(),
 		hex.EncodeToString(req.GetChecksum()), strings.Join(req.GetAgreed(), " and "), hex.EncodeToString(req.GetAgreedChecksum()))

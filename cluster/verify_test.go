@@ -69,7 +69,7 @@ func TestVerify(t *testing.T) {
 		if v.OK() || results(v)[clustertest.ID(away)] != cluster.VerifiedUnreachable || len(v.Different()) != 0 {
 			t.Errorf("with a node away: %+v", v)
 		}
-		// A node that was started knows what it applied since, and where it began.
+		// A restarted node knows its checksums only from the index at which it started.
 		c.StartNode(away)
 		c.WaitReady()
 		for i := range 3 {
@@ -101,7 +101,7 @@ func tampered(t *testing.T, told bool) (c *clustertest.Cluster, odd int) {
 	return c, odd
 }
 
-// A node with another state than the majority is stopped for good.
+// A node whose state differs from the majority's is stopped permanently.
 func TestNodeWithAWrongState(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
@@ -128,20 +128,20 @@ func TestNodeWithAWrongState(t *testing.T) {
 	})
 }
 
-// A leader with another state than the majority stops as well.
+// A leader whose state differs from the majority's stops as well.
 func TestLeaderWithAWrongState(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {
 		c, odd := tampered(t, true)
 		others := (odd + 1) % 3
-		c.StopNode(others) // so that nothing is known before the odd one leads
+		c.StopNode(others) // so that the difference is not found before the tampered node leads
 		c.StartNode(odd)
 		c.Leader()
 		c.Await("the odd node to lead", func() string {
 			if c.Node(odd).Status().State == "Leader" {
 				return ""
 			}
-			// It may take a few: a transfer fails where the other one is not caught up.
+			// This may take several attempts, because a transfer fails if the target has not caught up.
 			_ = c.Node(3-odd-others).Transfer(within(t, time.Second), clustertest.ID(odd))
 			return "not yet"
 		})

@@ -17,11 +17,11 @@ type voters struct {
 }
 
 type voter struct {
-	terms       *rounds // ask for its term
+	terms       *rounds // batches the requests for the voter's term
 	respondedAt time.Time
 }
 
-// nextVoterAfter is how long an answer may take before a leader asks one more voter.
+// nextVoterAfter is how long a response may take before a leader asks one more voter.
 const nextVoterAfter = 5 * time.Millisecond
 
 // confirm asks as many voters for their term as a quorum needs, and another one for each that is late or
@@ -72,7 +72,8 @@ func (v *voters) confirm(ctx context.Context, term uint64, servers []raft.Server
 	return nil
 }
 
-// others returns the other voters. The first ones have answered last, so they are likely to answer again.
+// others returns the other voters. Those that responded most recently come first, because they are likely to respond
+// again.
 func (v *voters) others(servers []raft.Server) []*voter {
 	var out []*voter
 	for _, s := range servers {

@@ -28,13 +28,14 @@ const (
 	writeTimeout = 3 * time.Second
 	// DialTimeout bounds a new connection with its handshake.
 	DialTimeout = 2 * time.Second
-	// pingAfter is how long a connection may be silent before it gets a ping, and
-	// pingTimeout how long the answer may take. The calls of each second arrive just before, and save the ping.
+	// pingAfter is how long a connection may be silent before it gets a ping, and pingTimeout how long the response may
+	// take. The calls that nodes make every second arrive just before pingAfter, so a ping is rarely needed.
 	pingAfter   = 1100 * time.Millisecond
 	pingTimeout = time.Second
 
 	headerCluster = "Floeberg-Cluster"
-	// headerSuccessor has the id of a cluster that refuses a call of its predecessor.
+	// headerSuccessor carries the id of a recovered cluster when it refuses a call from the cluster that it was
+	// recovered from.
 	headerSuccessor = "Floeberg-Successor"
 	contentType     = "application/x-protobuf"
 )
@@ -49,7 +50,7 @@ func callProtocols() *http.Protocols {
 // ErrNotDialled is returned when a request has certainly not reached the other node.
 var ErrNotDialled = errors.New("no connection")
 
-// ErrUnknownCall is returned when the other node's program is too old for a call.
+// ErrUnknownCall is returned when the other node's binary is too old for a call.
 var ErrUnknownCall = errors.New("404 Not Found")
 
 // ErrRefused is returned when the other node has responded with an error, such as for a service that it lacks.
@@ -57,7 +58,8 @@ var ErrRefused = errors.New("503 Service Unavailable")
 
 // Caller makes calls to other nodes. It keeps one connection to each.
 type Caller struct {
-	// MetSuccessor is called if a node answers that its cluster was recovered from this one. Set it before the first call.
+	// MetSuccessor is called if a node responds that its cluster was recovered from this one. Set it before the first
+	// call.
 	MetSuccessor func(clusterID, address string)
 
 	self      string
@@ -72,7 +74,7 @@ type Caller struct {
 // leaderCall is a call that makes sense only while its target leads.
 type leaderCall struct {
 	target string
-	// began is zero unless the leader responds at once.
+	// began is set only for calls to which the leader should respond at once; see WhileLeadingTimed.
 	began  time.Time
 	cancel context.CancelCauseFunc
 }
@@ -152,7 +154,7 @@ func (c *Caller) Call(ctx context.Context, address, path string, in, out proto.M
 	}
 }
 
-// Ask is Call for a node that may be this one. Then it calls answer instead, and does not use resp.
+// Ask is Call for a node that may be this one. For this node, it calls the handler directly and does not use resp.
 func Ask[Q, A proto.Message](ctx context.Context, c *Caller, id, address, path string,
 	handle func(context.Context, Q) (A, error), req Q, resp A,
 ) (_ A, err error) {

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/cluster/port"
 )
 
-// Reachable reports whether a node answers at a cluster address, with or without TLS.
+// Reachable reports whether a node responds at a cluster address, with or without TLS.
 func Reachable(ctx context.Context, address string) bool {
 	return reachableWithTLS(ctx, address) || reachableWithoutTLS(ctx, address)
 }

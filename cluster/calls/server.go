@@ -23,9 +23,10 @@ const (
 	maxCallTime = 2 * time.Minute
 )
 
-// Server answers the calls of other nodes. It refuses those of nodes that belong to another cluster.
+// Server handles the calls of other nodes. It refuses those of nodes that belong to another cluster.
 type Server struct {
-	// CalledBy is told of each call from another cluster, and reports whether this one was recovered from it. Set it before Start.
+	// CalledBy is invoked for each call from another cluster, and reports whether this one was recovered from it. Set
+	// it before Start.
 	CalledBy func(clusterID, host string) (predecessor bool)
 
 	clusterID func() string
@@ -36,7 +37,7 @@ type Server struct {
 	done      chan struct{}
 }
 
-// NewServer returns a server without calls. clusterID returns "" until the node knows its cluster.
+// NewServer returns a server without handlers. clusterID returns "" until the node knows its cluster.
 func NewServer(clusterID func() string, logger *slog.Logger, tracer *trace.Tracer) *Server {
 	mux := http.NewServeMux()
 	return &Server{
@@ -54,7 +55,7 @@ func NewServer(clusterID func() string, logger *slog.Logger, tracer *trace.Trace
 	}
 }
 
-// Start answers calls in the background until Close.
+// Start serves calls in the background until Close.
 func (s *Server) Start(streams net.Listener) {
 	go func() {
 		defer close(s.done)

@@ -15,7 +15,7 @@ type delegate struct{ gossip *Gossip }
 func (d delegate) NodeMeta(limit int) []byte {
 	data, err := d.gossip.encodeMeta(limit)
 	if err != nil {
-		// It fitted at the start. Only the short hash of the cluster's id was added since.
+		// The metadata fitted at the start. Only the short hash of the cluster's id was added since.
 		d.gossip.logger.Error("metadata is too large for gossip", "error", err)
 		return nil
 	}
@@ -79,8 +79,8 @@ func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 	return nil
 }
 
-// NotifyConflict implements memberlist.ConflictDelegate. Memberlist keeps the old address of a node
-// that has moved until it finds nobody there.
+// NotifyConflict implements memberlist.ConflictDelegate. Memberlist keeps the old address of a node that has moved
+// until that address stops responding.
 func (d delegate) NotifyConflict(existing, other *memberlist.Node) {
 	if existing.Name == d.gossip.opts.ID {
 		d.gossip.configError.Store(&configError{fmt.Sprintf("another node has the same --node-id %s: give each new node its own id, "+
@@ -88,7 +88,7 @@ func (d delegate) NotifyConflict(existing, other *memberlist.Node) {
 	}
 	meta := &NodeMeta{}
 	if existing.Name == d.gossip.opts.ID || proto.Unmarshal(other.Meta, meta) != nil {
-		return // others remember where this node was
+		return // other nodes still gossip this node's previous address
 	}
 	d.gossip.mu.Lock()
 	d.gossip.moved[existing.Name] = meta.GetClusterAddress()

@@ -17,8 +17,8 @@ type Member struct {
 	*NodeMeta
 	// Address is its gossip address.
 	Address string
-	// absentUntil is set for a node that stops in order or is new: until then, it is no fault if raft
-	// does not reach it.
+	// absentUntil is set for a node that is new or shuts down gracefully. Until that time, raft is not expected to
+	// reach it.
 	absentUntil time.Time
 }
 
@@ -37,7 +37,7 @@ func (g *Gossip) Members() []Member {
 	return out
 }
 
-// Last returns what another node gossiped when it was last seen.
+// Last returns the metadata that another node gossiped when it was last seen.
 func (g *Gossip) Last(id string) (Member, bool) {
 	if g == nil {
 		return Member{}, false
@@ -49,15 +49,14 @@ func (g *Gossip) Last(id string) (Member, bool) {
 }
 
 const (
-	// plannedStop is how long a node that was stopped in order may be away before its absence
-	// counts as a fault.
+	// plannedStop is how long a node that was stopped gracefully may be away before its absence counts as a failure.
 	plannedStop = 10 * time.Minute
 	// returnGrace is how long raft may need to reach a node that has returned, or a new one.
 	returnGrace = 5 * time.Second
 )
 
-// MayBeAbsent reports whether a node, given by its id or cluster address, was stopped in order or is new, so
-// that raft need not reach it yet.
+// MayBeAbsent reports whether a node, given by its id or cluster address, was stopped gracefully or is new, so that
+// raft need not reach it yet.
 func (g *Gossip) MayBeAbsent(node string) bool {
 	if g == nil {
 		return false
@@ -102,7 +101,7 @@ func (g *Gossip) update(node *memberlist.Node) {
 	if meta.GetStopping() {
 		m.absentUntil = time.Now().Add(plannedStop)
 	} else if before.GetStopping() || len(meta.GetClusterHash()) == 0 {
-		// A new node refuses raft until the leader's answer says that it was added.
+		// A new node refuses Raft connections until the leader's response says that it was added.
 		m.absentUntil = time.Now().Add(returnGrace)
 	}
 	g.live[node.Name] = m

@@ -1,5 +1,5 @@
-// Package gossip finds other nodes with memberlist, distributes their addresses and versions, and keeps the keys
-// that encrypt this.
+// Package gossip finds other nodes with memberlist, distributes their addresses and versions, and keeps the keys that
+// encrypt the gossip traffic.
 package gossip
 
 import (
@@ -38,7 +38,7 @@ func joinPauses() backoff.Pauses {
 	return backoff.Pauses{First: firstJoinPause, Longest: lastJoinPause}
 }
 
-// ErrOtherCluster is returned when the nodes that answer belong to another cluster.
+// ErrOtherCluster is returned when the nodes that respond belong to another cluster.
 var ErrOtherCluster = errors.New("the node belongs to another cluster")
 
 // Options configure gossip.
@@ -47,10 +47,10 @@ type Options struct {
 	ID, ClusterName string
 	// Listen is the address for gossip, and Advertise is where others reach it.
 	Listen, Advertise string
-	// Key encrypts gossip unless KeyringFile has keys. Without both there is no encryption.
+	// Key encrypts gossip unless KeyringFile has keys. If neither has a key, there is no encryption.
 	Key         []byte
 	KeyringFile string
-	// Join are addresses of other nodes. They are tried while fewer than Expect nodes, or than two, are live.
+	// Join are addresses of other nodes. They are retried while fewer than max(Expect, 2) nodes are live.
 	Join   []string
 	Expect int
 	// Meta returns this node's description of itself. Required.
@@ -80,7 +80,7 @@ type Gossip struct {
 	opened chan struct{} // closed when list is set, or never will be
 	own    string        // this node's gossip address; valid if list is set
 
-	refreshing chan struct{} // has a value during an update of this node; memberlist allows one at a time
+	refreshing chan struct{} // semaphore for updates of this node's metadata; memberlist allows one at a time
 
 	// These are copies: memberlist changes its own nodes, and allows reading them only
 	// during its callbacks.
@@ -97,7 +97,7 @@ type Gossip struct {
 	configError atomic.Pointer[configError]
 }
 
-// configError is a wrong setting that keeps new nodes apart, and when it was last noticed.
+// configError records a misconfiguration that prevents new nodes from finding each other, and when it was last noticed.
 type configError struct {
 	text string
 	at   time.Time
@@ -174,9 +174,9 @@ func Start(ctx context.Context, opts Options) (*Gossip, error) {
 	conf.DeadNodeReclaimTime = reclaimAfter
 	conf.TCPTimeout = gossipTCP
 	conf.Logger = logging.NewStandard(opts.Logger, "gossip",
-		// This node stops.
+		// Expected while this node shuts down.
 		"use of closed network connection",
-		// This node has returned, and the others still know its last life.
+		// Expected after a restart, while the other nodes still know this node's previous incarnation.
 		fmt.Sprintf("Refuting a dead message (from: %s)", opts.ID), "Refuting an alive message",
 		"Conflicting address for") // NotifyConflict logs it
 	d := delegate{g}
@@ -228,8 +228,8 @@ func isUnresolved(err error) bool {
 	return errors.As(err, &dns)
 }
 
-// awaitAddress repeats open, whose last error is err, until the advertised address resolves. The
-// name may get its address only after the node has started.
+// awaitAddress retries open until the advertised address resolves; err is the error of the last attempt. The name may
+// get its address only after the node has started.
 func (g *Gossip) awaitAddress(ctx context.Context, conf *memberlist.Config, err error) error {
 	began, pauses := time.Now(), joinPauses()
 	for isUnresolved(err) {
@@ -308,7 +308,7 @@ func (g *Gossip) join(ctx context.Context, list *memberlist.Memberlist) {
 		if len(missing) > 0 {
 			wait = pauses.Next()
 		}
-		// A random part, so that nodes that start together do not retry together.
+		// Add jitter, so that nodes that start together do not retry together.
 		if !backoff.Sleep(ctx, wait+rand.N(wait/4+1)) {
 			return
 		}
@@ -391,7 +391,8 @@ func (g *Gossip) Close() error {
 		return nil
 	}
 	if !g.abandoned.Load() {
-		// The metadata says that this node stops. Leave would replace it if it was not sent yet.
+		// Publish the metadata that says that this node is stopping. Leave would replace that message if it had not
+		// been sent yet.
 		g.Refresh()
 		// If this fails, the others notice that the node is down.
 		if err := list.Leave(leaveTimeout); err != nil {

@@ -33,12 +33,12 @@ type NodeMeta struct {
 	BootstrapExpect uint32                 `protobuf:"varint,5,opt,name=bootstrap_expect,json=bootstrapExpect,proto3" json:"bootstrap_expect,omitempty"`
 	// First bytes of a hash of the cluster's identity; empty before there is one.
 	ClusterHash []byte `protobuf:"bytes,6,opt,name=cluster_hash,json=clusterHash,proto3" json:"cluster_hash,omitempty"`
-	// Newest version of commands that its program applies; 0 is 1.
+	// The newest command version that the node's binary supports. 0 means version 1.
 	NewestCommand uint32 `protobuf:"varint,7,opt,name=newest_command,json=newestCommand,proto3" json:"newest_command,omitempty"`
 	// The node is being stopped in order: errors when others call it are no fault.
 	Stopping bool `protobuf:"varint,8,opt,name=stopping,proto3" json:"stopping,omitempty"`
-	// With --upgrade manual, the newest version of commands that its program applies;
-	// newest_command is 1 then, so that no leader raises the version by itself.
+	// With --upgrade manual, the newest version of commands that its binary applies; newest_command is 1 then, so that no
+	// leader raises the version by itself.
 	HeldCommand   uint32 `protobuf:"varint,9,opt,name=held_command,json=heldCommand,proto3" json:"held_command,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -10,7 +10,7 @@ import (
 const (
 	// CertificateNode is this node's certificate.
 	CertificateNode = "cluster_node"
-	// CertificateCA is the certificate of its authority.
+	// CertificateCA is the certificate of the cluster's CA.
 	CertificateCA = "cluster_ca"
 	// CertificateProxy is the certificate of the proxy on this node's machine.
 	CertificateProxy = "proxy"
@@ -19,13 +19,13 @@ const (
 )
 
 const (
-	// expiresSoon is how long before its expiry a certificate is warned of.
+	// expiresSoon is how long before its expiry a certificate causes a warning.
 	expiresSoon = 30 * 24 * time.Hour
 	// warnInterval is how often the warning is repeated.
 	warnInterval = 24 * time.Hour
 )
 
-// Certificate is one that this node needs for connections between nodes.
+// Certificate describes a certificate that this node needs for connections between nodes.
 type Certificate struct {
 	// Use is one of the uses above.
 	Use     string
@@ -98,8 +98,8 @@ type peerOf struct {
 	usage x509.ExtKeyUsage
 }
 
-// admit records the identity of a connection's other side, so that recheck finds it, and then
-// verifies it again: the authority may have changed before it was recorded.
+// admit records the identity of a connection's other side, so that recheck finds it, and then verifies it again: the CA
+// may have changed before it was recorded.
 func (p *Port) admit(conn *trackedConn, peer peerOf) error {
 	p.mu.Lock()
 	conn.peer = &peer
@@ -107,8 +107,8 @@ func (p *Port) admit(conn *trackedConn, peer peerOf) error {
 	return p.tls.verify(peer.chain, peer.usage)
 }
 
-// recheck closes connections whose certificate is not trusted any more. Removing an authority
-// from the bundle is how its nodes are locked out.
+// recheck closes connections whose certificate is not trusted any more. Removing a CA from the bundle is how its nodes
+// are locked out.
 func (p *Port) recheck() {
 	p.mu.Lock()
 	open := make(map[*trackedConn]peerOf, len(p.conns))

@@ -18,12 +18,11 @@ import (
 // connections and the client of others.
 var nodeUsages = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 
-// identity is the content of the TLS files: this node's certificate and the authorities that it
-// trusts. It is immutable.
+// identity is the content of the TLS files: this node's certificate and the CAs that it trusts. It is immutable.
 type identity struct {
 	cert           *tls.Certificate
 	ca             *x509.CertPool
-	chain          []*x509.Certificate // from this node's certificate to its authority
+	chain          []*x509.Certificate // from this node's certificate to its CA
 	server, client *tls.Config
 }
 
@@ -37,7 +36,7 @@ type credentials struct {
 	changed func()
 
 	mu     sync.Mutex
-	warned time.Time // of a certificate's expiry
+	warned time.Time // time of the last expiry warning
 }
 
 func newCredentials(files tlsfiles.Files, logger *slog.Logger, read func(error), changed func()) (*credentials, error) {
@@ -79,14 +78,14 @@ func readIdentity(files tlsfiles.Files) (*identity, error) {
 		Certificates: []tls.Certificate{*cert},
 		ClientAuth:   tls.RequireAndVerifyClientCert,
 		ClientCAs:    ca,
-		// A session ticket would outlive a change of the authority.
+		// A session ticket would outlive a change of the CA.
 		SessionTicketsDisabled: true,
 	}
 	id.client = &tls.Config{
 		MinVersion:   tls.VersionTLS13,
 		Certificates: []tls.Certificate{*cert},
-		// VerifyConnection verifies the chain. The name is not verified: a certificate of the
-		// cluster's own authority proves that the server is a node, whatever its address is.
+		// VerifyConnection verifies the chain. The name is not verified: a certificate of the cluster's own CA shows
+		// that the server is a node, whatever its address is.
 		InsecureSkipVerify: true,
 		VerifyConnection: func(state tls.ConnectionState) error {
 			_, err := verify(state.PeerCertificates, ca, x509.ExtKeyUsageServerAuth)
@@ -139,7 +138,7 @@ func readCAs(path string) (*x509.CertPool, error) {
 
 var errNoPeerCertificate = errors.New("the peer has sent no certificate")
 
-// verify verifies the certificates that a peer has sent and returns the chain to an authority.
+// verify verifies the certificates that a peer has sent and returns the chain to a CA.
 func verify(peer []*x509.Certificate, ca *x509.CertPool, usage x509.ExtKeyUsage) ([]*x509.Certificate, error) {
 	if len(peer) == 0 {
 		return nil, errNoPeerCertificate

@@ -8,10 +8,11 @@ import (
 	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
-// Each write to the log is an access of Options.Watch. It begins before its locks are taken, so it also counts while it
-// waits for another write.
+// Each write to the log is registered with Options.Watch as a disk access. The access begins before its locks are
+// taken, so it also counts while it waits for another write.
 
-// backgroundWrite is a move of the journal: hundreds of system calls, for which nobody waits.
+// backgroundWrite is the access that moves entries from the journal to the database. It makes hundreds of system calls,
+// but no caller waits for it.
 var backgroundWrite = disk.Access{Part: disk.RaftLog, Timeout: 5 * time.Second}
 
 // valueWrite is a write of the term, the vote or the marks.

@@ -24,7 +24,7 @@ type damage struct {
 	onFound func(error)
 	// running is set when raft runs. Before that, damage makes the start fail.
 	running atomic.Bool
-	// ended is set when endRaft has ended raft: it answers no more calls.
+	// ended is set when endRaft has ended raft, which then no longer responds to calls.
 	ended atomic.Bool
 }
 
@@ -49,9 +49,9 @@ func (d *damage) record(err error) error {
 	return d.err()
 }
 
-// endRaft ends raft's main goroutine, in which it is called, because raft would panic on
-// the damage. The goroutine's deferred functions still run: a leader stops its heartbeats
-// and answers proposals with "leadership lost", so their outcome is unknown.
+// endRaft ends raft's main goroutine, in which it is called, because raft would panic on the damage. The goroutine's
+// deferred functions still run: a leader stops its heartbeats and fails proposals with "leadership lost", so their
+// outcome is unknown.
 func (d *damage) endRaft() {
 	if d.running.Load() {
 		d.ended.Store(true)

@@ -302,7 +302,7 @@ func TestLogWithoutChecksums(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
-	// Programs from before can go on with the term.
+	// Older binaries can still read the term.
 	if bolt, err = raftboltdb.NewBoltStore(filepath.Join(dir, LogFile)); err != nil {
 		t.Fatal(err)
 	}

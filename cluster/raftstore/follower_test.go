@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// follower is Raft on a store. The test is its leader.
+// follower is a Raft instance on a store. The test acts as its leader.
 type follower struct {
 	t      *testing.T
 	store  *Store

@@ -144,7 +144,7 @@ func (s *Store) lostTerm(has, had uint64) error {
 
 // checkEnd returns an error if the log ends before an entry that it has had. files names the files that should have it.
 //
-// A leader may replace entries that are not committed, but only in a later term than theirs. This program lowers the
+// A leader may replace entries that are not committed, but only in a later term than theirs. This binary lowers the
 // marks before that. An earlier release does not know them, so they count only while the term is the same.
 func checkEnd(c contents, known marks, files string) error {
 	had := known.committed.index

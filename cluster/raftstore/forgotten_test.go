@@ -214,7 +214,7 @@ func TestEmptyLogBesideASnapshot(t *testing.T) {
 	}
 }
 
-// These are the folders that a crash at an awkward moment or an earlier release leaves. They have lost nothing.
+// These are the directories that a badly timed crash or an earlier release leaves. They have lost nothing.
 func TestNoFalseAlarm(t *testing.T) {
 	t.Parallel()
 	h := newHistory(t)

@@ -84,8 +84,7 @@ func (w *Writes) Failing() bool {
 	return w.failure != nil && time.Since(w.failedSince) > FailureGrace
 }
 
-// slowWrites is how many slow writes one after the other show that the disk is slow, and not only
-// busy for a moment.
+// slowWrites is how many slow writes one after the other show that the disk is slow, and not only briefly busy.
 const slowWrites = 3
 
 // TooSlow reports whether the disk is too slow to follow a busy leader.

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Machine is a state to which entries and snapshots can be applied. It answers with an error if it has halted.
+// Machine is a state to which entries and snapshots can be applied. It returns an error if it has halted.
 type Machine interface {
 	State
 	raft.BatchingFSM
@@ -61,7 +61,7 @@ func (s *Store) Replay(ctx context.Context, machine Machine) error {
 	return nil
 }
 
-// readAheadEntries is the number of entries from which one pass over the file is worth its time.
+// readAheadEntries is the number of entries from which it pays off to read the whole file in advance.
 const readAheadEntries = 1000
 
 // readAhead loads the log into the page cache. A start reads each entry since the last snapshot, and bbolt disables the

@@ -15,9 +15,9 @@ import (
 // salvagedFile is the copy of LogFile on which a salvaged store works.
 const salvagedFile = LogFile + ".salvaged"
 
-// Salvage opens the remains of a folder that Open or Check refuses, for a recovery. The log has the entries of
-// its file and those of the journal that continue the log, the snapshot or the state. Salvage works on a copy, so that
-// a node still refuses the folder afterwards. Raft must not start with the store.
+// Salvage opens the Raft files that are left in a directory that Open or Check refuses, for a recovery. The log has the
+// entries of its file and those of the journal that continue the log, the snapshot or the state. Salvage works on a
+// copy, so that a node still refuses the directory afterwards. Raft must not start with the store.
 func Salvage(opts Options, machine State) (_ *Store, err error) {
 	s := newStore(opts)
 	s.file = salvagedFile

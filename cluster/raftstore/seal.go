@@ -17,9 +17,8 @@ import (
 //	term, vote       value on disk      = value | seal
 //	seal             magic 4 | xxh3 of everything else 8
 //
-// Each write adds the seal and each read removes it, so raft and other nodes never see
-// it. Programs from before seals can still read everything: they ignore extensions, and
-// read a term from the first eight bytes.
+// Each write adds the seal and each read removes it, so raft and other nodes never see it. Binaries that predate seals
+// can still read everything: they ignore extensions, and read a term from the first eight bytes.
 const (
 	sealMagic = "\xf1sum"
 	sealBytes = len(sealMagic) + 8

@@ -54,7 +54,7 @@ func openSnapshots(dir string, logger hclog.Logger) (*snapshotFiles, error) {
 	return f, f.sealOld()
 }
 
-// sealOld adds the checksums that an older program or a crash has left out. It runs before raft starts, because
+// sealOld adds the checksums that an older binary or a crash has left out. It runs before raft starts, because
 // removeOld can run at any time after that.
 func (f *snapshotFiles) sealOld() error {
 	ids, err := f.ids()
@@ -120,7 +120,7 @@ func (f *snapshotFiles) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 	return nil, nil, f.quarantine(id, stateFile, err)
 }
 
-// checkMeta checks the checksum of metaFile. A snapshot that was finished at this moment has none yet.
+// checkMeta checks the checksum of metaFile. A snapshot that has only just been finished has none yet.
 func (f *snapshotFiles) checkMeta(id string) error {
 	want, err := f.sum(id)
 	if errors.Is(err, os.ErrNotExist) {

@@ -88,8 +88,7 @@ func (s *Store) getUint64(key []byte) (uint64, error) {
 	return binary.BigEndian.Uint64(value), nil
 }
 
-// keySealed has the first entry that must have a seal. Earlier entries may have been
-// written by an older program.
+// keySealed has the first entry that must have a seal. Earlier entries may have been written by an older binary.
 var keySealed = []byte("floeberg.sealed-from")
 
 // The keys of raft's vote, in the order of their writes.
@@ -101,8 +100,8 @@ var (
 // voteKeys are the keys of raft's term and vote.
 var voteKeys = [][]byte{keyTerm, keyVoteTerm, keyCandidate}
 
-// seal reads the first entry that must have a seal. In a new folder, or one of an older
-// program, that is the next entry, and term and vote get their seals now.
+// seal reads the first entry that must have a seal. In a new directory, or one of an older binary, that is the next
+// entry, and term and vote get their seals now.
 func (s *Store) seal(known marks) error {
 	from, err := s.getUint64(keySealed)
 	if err == nil {

@@ -210,7 +210,7 @@ func (s *Store) Writes() *Writes { return s.writes }
 // Stats returns the statistics of the log's database.
 func (s *Store) Stats() bbolt.Stats { return s.db.Stats() }
 
-// EndedRaft reports whether damage has ended raft, which then answers no more calls.
+// EndedRaft reports whether damage has ended raft, which then no longer responds to calls.
 func (s *Store) EndedRaft() bool { return s.damage.ended.Load() }
 
 func (s *Store) openLog() error {

@@ -24,7 +24,7 @@ type ack struct {
 
 func newAcks() *acks { return &acks{last: make(map[raft.ServerID]ack)} }
 
-// mark returns the current moment. Requests that are sent later come after it.
+// mark returns the current value of the logical clock. Requests that are sent later get higher values.
 func (a *acks) mark() uint64 { return a.count.Add(1) }
 
 func (a *acks) accepted(peer raft.ServerID, term, sent uint64) {
@@ -46,8 +46,7 @@ func (a *acks) lastContact(peer raft.ServerID, term uint64) time.Time {
 	return time.Time{}
 }
 
-// since reports whether a peer has accepted a request of the term that was sent
-// after the moment.
+// since reports whether a peer has accepted a request of the term that was sent after mark.
 func (a *acks) since(peer raft.ServerID, term, mark uint64) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -126,7 +126,7 @@ func entries(term uint64, indexes ...uint64) []*raft.Log {
 
 func (s *stage) quiet(t *testing.T, what string) {
 	t.Helper()
-	// Sending a request of raft's own next shows that nothing came before it.
+	// If raft's next request is the first to arrive, nothing else was sent before it.
 	r := s.send(t, &raft.AppendEntriesRequest{Term: 3, PrevLogEntry: 99, PrevLogTerm: 3, LeaderCommitIndex: 99})
 	if r.req.PrevLogEntry != 99 {
 		t.Errorf("%s: sent %+v", what, r.req)
@@ -196,13 +196,13 @@ func TestAnnouncedCommits(t *testing.T) {
 	}
 	s.accept(said)
 
-	// Raft's next answer is the answer to raft's next question.
+	// The next response that raft gets belongs to raft's own next request.
 	own = s.send(t, &raft.AppendEntriesRequest{Term: 3, PrevLogEntry: 6, PrevLogTerm: 3, Entries: entries(3, 7), LeaderCommitIndex: 6})
 	s.accept(own)
 	if got := s.received(t); got.Request() != own.req {
 		t.Errorf("raft got the answer to %+v", got.Request())
 	}
-	// Answers to announcements are consent to the leader like any other.
+	// A response to a commit announcement acknowledges the leader like any other response.
 	if !s.acks.since("peer", 3, before) {
 		t.Error("the consent was not noted")
 	}
@@ -212,7 +212,7 @@ func TestAnnouncementsWaitForRequests(t *testing.T) {
 	t.Parallel()
 	s := newStage(t)
 	first := s.send(t, &raft.AppendEntriesRequest{Term: 3, Entries: entries(3, 1), LeaderCommitIndex: 0})
-	s.committed(1) // by the other followers
+	s.committed(1) // committed by the other followers
 	second := s.send(t, &raft.AppendEntriesRequest{Term: 3, PrevLogEntry: 1, PrevLogTerm: 3, Entries: entries(3, 2)})
 	if len(second.req.Entries) != 1 {
 		t.Fatalf("an announcement left while a request was under way: %+v", second.req)
@@ -259,7 +259,7 @@ func TestSafeAnnouncements(t *testing.T) {
 		s := newStage(t)
 		s.accept(s.send(t, &raft.AppendEntriesRequest{Term: 3, Entries: entries(3, 1, 2), LeaderCommitIndex: 0}))
 		s.received(t)
-		s.committed(50) // by a majority without this follower
+		s.committed(50) // committed by a quorum without this follower
 		if said := s.next(t); said.req.LeaderCommitIndex != 2 {
 			t.Errorf("announced commit index %d to a follower that has 2 entries", said.req.LeaderCommitIndex)
 		}

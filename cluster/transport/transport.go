@@ -22,8 +22,8 @@ const (
 	Timeout = 3 * time.Second
 	// connPool is the number of idle connections to a peer.
 	connPool = 3
-	// maxInFlight is how many requests a pipeline has under way: one is prepared while
-	// another one is answered. More was slower.
+	// maxInFlight is how many requests a pipeline has in progress: one is prepared while another one awaits its
+	// response. More was slower.
 	maxInFlight = 2
 )
 
@@ -192,12 +192,11 @@ func isHeartbeat(args *raft.AppendEntriesRequest) bool {
 // returnPoll is how often awaitReturn checks for a heartbeat.
 const returnPoll = 20 * time.Millisecond
 
-// awaitReturn waits until a peer answers a heartbeat again. It returns false if this node
-// stops leading in the term before. Raft's replication pauses after each failure, for up to
-// ten seconds, and nothing interrupts that pause: a restarted node would get no log for so
-// long. Heartbeats pause for half a heartbeat timeout at most. So replication waits for
-// them here, before raft counts another failure. It retries once after that: if a peer
-// answers heartbeats and refuses the rest, raft's own pauses are right.
+// awaitReturn waits until a peer responds to a heartbeat again. It returns false if this node stops leading in the term
+// before. Raft's replication pauses after each failure, for up to ten seconds, and nothing interrupts that pause: a
+// restarted node would get no log for so long. Heartbeats pause for half a heartbeat timeout at most. So replication
+// waits for them here, before raft counts another failure. It retries once after that: if a peer responds to heartbeats
+// and refuses the rest, raft's own pauses are right.
 func (t *Transport) awaitReturn(id raft.ServerID, term uint64) bool {
 	since := t.acks.mark()
 	ticker := time.NewTicker(returnPoll)

@@ -24,7 +24,7 @@ var routine = map[string]bool{
 	"appendEntries rejected, sending older logs": true,
 	"previous log term mis-match":                true,
 	"clearing log suffix":                        true,
-	// Answers in an election, whose result the node logs.
+	// Raft logs these during an election. The node logs the election's result itself.
 	"new leader elected, stepping down":                          true,
 	"peer has newer term, stopping replication":                  true,
 	"duplicate requestVote from":                                 true,

@@ -3,7 +3,8 @@ package wake
 
 import "sync"
 
-// One wakes the goroutine that waits for a channel, or for its next turn. It never blocks.
+// One wakes the goroutine that waits for a channel. If the goroutine is busy, its next wait returns at once. It never
+// blocks.
 func One(soon chan<- struct{}) {
 	select {
 	case soon <- struct{}{}:
