@@ -15,12 +15,12 @@ func (m *Machine) Apply(log *raft.Log) any {
 	return m.ApplyBatch([]*raft.Log{log})[0]
 }
 
-// ApplyBatch applies committed entries in order, as one write to the store. The answer to an entry with commands is a
-// []command.Result, one for each command. The answer is nil for a configuration change and for an entry that was
+// ApplyBatch applies committed entries in order, as one write to the store. The result for an entry with commands is a
+// []command.Result, one for each command. The result is nil for a configuration change and for an entry that was
 // applied before.
 //
-// If this program does not know an entry, or if the store fails, the machine halts: it applies the entries before it,
-// but not the entry itself and the following ones. Their answers are the error.
+// If this binary does not know an entry, or if the store fails, the machine halts: it applies the entries before it,
+// but not the entry itself and the following ones. Their results are the error.
 func (m *Machine) ApplyBatch(logs []*raft.Log) []any {
 	m.applying.Lock()
 	defer m.applying.Unlock()

@@ -19,7 +19,7 @@ type batch struct {
 	before appliedState
 	// marks are the positions of the state after each entry.
 	marks []position
-	// moved is set once an entry is in the batch, heard once one of the entries had a time.
+	// moved is set once an entry is in the batch. heard is set once one of the entries had a time.
 	moved, heard bool
 	nextExpiry   uint64
 

@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// openOnDisk opens a machine with the default sizes in a folder of its own.
+// openOnDisk opens a machine with the default sizes in a directory of its own.
 func openOnDisk(b *testing.B) *fsm.Machine {
 	b.Helper()
 	m, err := fsm.Open(fsm.Options{Dir: b.TempDir(), FS: vfs.Default, Halt: func(err error) { b.Error(err) }})
@@ -31,14 +31,14 @@ func openOnDisk(b *testing.B) *fsm.Machine {
 	return m
 }
 
-// spread is an identity or table id that looks random, as real ones are.
+// spread returns a transaction or table id that looks random, like a real one.
 func spread(n uint64) []byte {
 	sum := sha256.Sum256(binary.BigEndian.AppendUint64(nil, n))
 	return sum[:16]
 }
 
-// tableCommit is what a commit to a table writes: the pointer, the head, a
-// snapshot, a log entry, an answer that expires, and an event.
+// tableCommit returns the writes of a table commit: the pointer, the head, a snapshot, a log entry, an idempotency
+// record that expires, and an event.
 func tableCommit(n, nowMs uint64) *command.Command {
 	table := spread(n % 1000)
 	write := func(key []byte, size int, expiresMs uint64) *command.Write {
@@ -96,7 +96,7 @@ func BenchmarkApply(b *testing.B) {
 	}
 }
 
-// filled is a machine with rows enough to lie in files.
+// filled returns a machine with so many rows that they are stored in files.
 func filled(b *testing.B, commits int) *fsm.Machine {
 	b.Helper()
 	m := openOnDisk(b)
@@ -173,7 +173,7 @@ func BenchmarkRead(b *testing.B) {
 }
 
 func BenchmarkSnapshot(b *testing.B) {
-	// Five rows for each commit besides those that are written over: 200,000.
+	// Each commit adds five rows, not counting overwritten ones, so there are 200,000.
 	m := filled(b, 40_000)
 	var stream bytes.Buffer
 	if _, err := m.WriteSnapshot(&stream); err != nil {

@@ -58,7 +58,7 @@ func (b *batch) setTime(s *command.SetTime) error {
 	return b.leapFrom(from, s.GetAfterStart())
 }
 
-// leapFrom records that replicated time has come from another time in no time.
+// leapFrom records in the calendar that replicated time has jumped from fromMs to its current value.
 func (b *batch) leapFrom(fromMs uint64, off bool) error {
 	c, to := &b.pos.calendar, b.pos.replicatedMs()
 	before := c.Gaps
@@ -75,7 +75,8 @@ func (b *batch) leapFrom(fromMs uint64, off bool) error {
 	return b.moveTimelineBack(to, fromMs-to, before)
 }
 
-// moveTimelineBack moves the history that is after nowMs back, as far as replicated time went back without the later gaps. Its times stay sorted.
+// moveTimelineBack moves the timeline entries after nowMs back in time, after replicated time was set back by byMs.
+// Each entry moves by byMs minus the gaps that follow it, so the times stay sorted.
 func (b *batch) moveTimelineBack(nowMs, byMs uint64, gaps calendar.Gaps) error {
 	var later []uint64
 	var lowest uint64

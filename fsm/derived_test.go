@@ -47,13 +47,13 @@ func TestCachesEndWithAChangeOfTheirKeyspace(t *testing.T) {
 	expect("restore", true, true)
 }
 
-// Old and new views ask in any order, between changes, refreshes and restores.
+// Old and new views request derived values in any order, interleaved with changes, refreshes and restores.
 func TestDerivedValuesEqualAFullScan(t *testing.T) {
 	t.Parallel()
 	m, r := open(t, vfs.NewMem()), rand.New(rand.NewPCG(1, 2))
 	name := func() string { return fmt.Sprint(r.IntN(10), r.IntN(3)) }
 	derivations := 0
-	// A group is a range, and the keys that its values name.
+	// A group consists of a key range and the keys that the values in that range refer to.
 	readGroup := func(v *state.View, group int) (text string, _ error) {
 		err := v.Scan(state.KeyRange{Start: key(fmt.Sprint(group)), End: key(fmt.Sprint(group, 9))}, func(k []byte, value state.Value) bool {
 			other, _, err := v.Get(key(string(value.Data)))
@@ -75,7 +75,7 @@ func TestDerivedValuesEqualAFullScan(t *testing.T) {
 		views = append(views[max(len(views)-3, 0):], view(t, m))
 		for i := range requests {
 			v, group := views[len(views)-1], r.IntN(10)
-			if index%8 < 3 || i%5 == 0 { // Some changes wait before a view that has them asks.
+			if index%8 < 3 || i%5 == 0 { // Let some changes accumulate before a view reads them.
 				v = views[r.IntN(max(len(views)-1, 1))]
 			}
 			if r.IntN(50) == 0 {

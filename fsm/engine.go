@@ -9,7 +9,7 @@ import (
 )
 
 // engineFormat is the file format of the storage engine. It can't be lowered again, so it is raised one release after
-// all programs that can read it.
+// all binaries that can read it.
 const engineFormat = pebble.FormatValueSeparation
 
 // bloomBitsPerKey lets 99 % of the reads of missing keys avoid the files. Every create and every new identity starts

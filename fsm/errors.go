@@ -7,10 +7,10 @@ var (
 	ErrClosed = errors.New("fsm: closed")
 	// ErrHalted is returned when the machine has stopped applying entries; it wraps the reason.
 	ErrHalted = errors.New("fsm: halted")
-	// ErrNewerFormat is returned when a data folder or a snapshot was written by a newer program.
+	// ErrNewerFormat is returned when a data directory or a snapshot was written by a newer binary.
 	ErrNewerFormat = errors.New("fsm: written by a newer version")
 	// ErrNewerCommands is returned when a state or a snapshot belongs to a cluster that uses a newer command version
-	// than this program supports.
+	// than this binary supports.
 	ErrNewerCommands = errors.New("fsm: the cluster uses newer commands than this binary supports")
 	// ErrCorrupt is returned if stored data is damaged.
 	ErrCorrupt = errors.New("fsm: corrupt state")

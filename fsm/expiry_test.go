@@ -29,8 +29,7 @@ func rowsIn(t *testing.T, m *fsm.Machine, space state.Space) int {
 	return n
 }
 
-// A value is gone from its moment on, for preconditions and for reads, and its
-// key is free again.
+// A value is gone from its expiry time on, for preconditions and for reads, and its key is free again.
 func TestExpiredValueIsAbsentAtOnce(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())

@@ -26,7 +26,7 @@ const (
 	formatMagic = "floeberg state "
 )
 
-// FolderFormat is the newest layout of the machine's folder that this program supports.
+// FolderFormat is the newest layout of the machine's directory that this binary supports.
 const FolderFormat = 1
 
 // folder is the machine's folder on disk.

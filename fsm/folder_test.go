@@ -192,8 +192,8 @@ func readAll(t *testing.T, fs vfs.FS, want map[string]string) (found error) {
 		defer mu.Unlock()
 		return errors.Join(err, halted)
 	}
-	// A damaged end of the engine's own log takes the state back to an earlier
-	// moment. That is harmless: the log, or a restore, goes on from there.
+	// A damaged end of the engine's own log takes the state back to an earlier index. That is harmless: the log, or a
+	// restore, goes on from there.
 	if !m.NeedsRestore(200) && !cmp.Equal(want, contents(t, m)) {
 		t.Errorf("silent damage: %v", contents(t, m))
 	}

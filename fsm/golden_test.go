@@ -79,8 +79,7 @@ func golden(t *testing.T, path string, now []byte) []byte {
 	return want
 }
 
-// The outcomes, the checksums and the rows are those of every other version of
-// this program: nodes of different versions run side by side.
+// The outcomes, the checksums and the rows are the same in every release: nodes of different versions run side by side.
 func TestGoldenState(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())

@@ -22,7 +22,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// strange are entries that a newer program, or a fault, could have put in the log.
+// strange returns entries that a newer binary or a bug could have put in the log.
 func strange(t *testing.T) map[string][]byte {
 	known := rawEntry(t, at(9, transaction(90, put("z", "9"))))
 	field := func(number protowire.Number) []byte {
@@ -53,8 +53,7 @@ func strange(t *testing.T) map[string][]byte {
 	}
 }
 
-// An entry that isn't known in full stops the machine before any of it is
-// applied; what came before it stays.
+// An entry with any unknown part halts the machine before it is applied. Earlier entries stay applied.
 func TestUnknownEntryHalts(t *testing.T) {
 	t.Parallel()
 	for name, data := range strange(t) {
@@ -100,7 +99,7 @@ func checkHalted(t *testing.T, m *fsm.Machine) {
 	if index, _ := m.Applied(); index != 2 {
 		t.Errorf("applied %d", index)
 	}
-	// What it holds can still be read.
+	// The halted machine can still be read.
 	if diff := cmp.Diff(map[string]string{"a": "1@1", "b": "1@2"}, contents(t, m)); diff != "" {
 		t.Errorf("contents (-want +got)\n%s", diff)
 	}
@@ -138,7 +137,7 @@ func TestHaltPanicsByDefault(t *testing.T) {
 	t.Error("went on")
 }
 
-// A machine whose disk is full can be closed: the log has what it could not write.
+// A machine whose disk is full can be closed: the log has the entries that it could not write.
 func TestCloseDoesNotWaitForADiskThatStaysFull(t *testing.T) {
 	t.Parallel()
 	var full atomic.Bool

@@ -15,9 +15,9 @@ func deadline(tx *command.Transaction, ms uint64) *command.Transaction {
 	return tx
 }
 
-// A transaction that comes again gets the first answer, to the letter, whatever
-// has changed in between and whatever the copy holds.
-func TestIdentityRespondsOnce(t *testing.T) {
+// A repeated transaction gets exactly the result of the first one, even if the state or the transaction's content has
+// changed.
+func TestRepeatedTransactionGetsFirstResult(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
 	create := deadline(transaction(1, absent("a"), put("a", "1")), 5_000)
@@ -40,7 +40,7 @@ func TestIdentityRespondsOnce(t *testing.T) {
 	}
 }
 
-// A late copy is known or too late: never applied.
+// A late duplicate is either recognized or rejected as too late. It is never applied.
 func TestLateCopy(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
@@ -52,7 +52,7 @@ func TestLateCopy(t *testing.T) {
 	if got := applyTransaction(t, m, 2, 64_000, tx); got != first {
 		t.Errorf("a minute later: %+v instead of %+v", got, first)
 	}
-	// The sweep after this entry takes the identity.
+	// The sweep after this entry deletes the transaction's id.
 	apply(t, m, 3, openTerm(100_000))
 	want := command.Result{Outcome: command.Forgotten, Index: 4}
 	if got := applyTransaction(t, m, 4, 0, tx); got != want {
@@ -63,8 +63,8 @@ func TestLateCopy(t *testing.T) {
 	}
 }
 
-// Expired says that nothing took effect, so it is only said while an earlier
-// copy would still be known.
+// Expired promises that nothing took effect, so it is returned only while an earlier duplicate would still be
+// remembered.
 func TestExpired(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
@@ -85,7 +85,7 @@ func TestExpired(t *testing.T) {
 			t.Errorf("deadline %d: %+v instead of %v", ms, got, want)
 		}
 	}
-	// It is not remembered: the same identity with a later deadline is another try.
+	// An expired transaction is not remembered: the same id with a later deadline is a new attempt.
 	late := applyTransaction(t, m, 50, 0, deadline(transaction(100, put("a", "1")), 999_999))
 	again := applyTransaction(t, m, 51, 0, deadline(transaction(100, put("a", "1")), 1_000_001))
 	if late.Outcome != command.Expired || again.Outcome != command.Applied {

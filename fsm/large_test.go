@@ -16,7 +16,7 @@ import (
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
-// A state of many frames and several tables comes back.
+// A snapshot with many frames and several sorted tables is restored completely.
 func TestLargeSnapshot(t *testing.T) {
 	t.Parallel()
 	from := open(t, vfs.NewMem())
@@ -42,8 +42,8 @@ func TestLargeSnapshot(t *testing.T) {
 	}
 }
 
-// Two machines end with the same bytes: one applies entry by entry in peace, the
-// other in batches, with restarts, power losses, snapshots and restores anywhere.
+// Two machines end with the same bytes: one applies entry by entry without interruptions, the other in batches, with
+// restarts, power losses, snapshots and restores anywhere.
 func TestSameBytes(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
@@ -99,7 +99,7 @@ func TestSameBytes(t *testing.T) {
 	})
 }
 
-// Wherever a byte is flipped: the damage is named, or it does no harm.
+// A flipped byte at any position is either reported as damage or harmless.
 func TestFlippedByte(t *testing.T) {
 	t.Parallel()
 	whole := usedFolder(t)

@@ -84,7 +84,7 @@ func parseValue(raw []byte) (storedValue, error) {
 	return v, nil
 }
 
-// live reports whether a value has not expired at a moment of steady time.
+// live reports whether a value has not expired at a point in steady time.
 func (v storedValue) live(nowMs uint64) bool {
 	return v.expiresMs == 0 || v.expiresMs > nowMs
 }

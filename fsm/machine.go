@@ -24,7 +24,7 @@ type Machine struct {
 
 	// applying is held while the state changes, or must not change.
 	applying sync.Mutex
-	// nextExpiry is not later than the first row of the expiry index. So sweeping only starts when something has
+	// nextExpiry is a lower bound for the earliest time in the expiry index. So sweeping only starts when something has
 	// expired, and does not read rows that were deleted long ago.
 	nextExpiry uint64
 
@@ -60,13 +60,13 @@ type appliedState struct {
 	past state.History
 	// calendar relates replicated time to steady time, from command.SetTimeVersion on.
 	calendar calendar.Calendar
-	// permissionsVersion rises on this node with each change of a record that rights depend on; 0 is unknown.
+	// permissionsVersion increases on this node whenever a record that affects permissions changes. 0 means unknown.
 	permissionsVersion uint64
 	caches             state.Caches
 	at                 time.Time
 }
 
-// Open opens the state in a folder, or creates a new one.
+// Open opens the state in a directory, or creates a new one.
 func Open(opts Options) (_ *Machine, err error) {
 	opts, err = opts.withDefaults()
 	if err != nil {
@@ -177,8 +177,8 @@ func (m *Machine) SteadyMs() (steady uint64, appliedAt time.Time) {
 // Calendar returns the relation of replicated time to steady time.
 func (m *Machine) Calendar() calendar.Calendar { return m.pos.Load().calendar }
 
-// NeedsRestore reports whether a start must restore the latest snapshot because the state on disk is older or lost.
-// It must be called at each start: a fixed answer would lose data in one of the two cases.
+// NeedsRestore reports whether a start must restore the latest snapshot because the state on disk is older or lost. It
+// must be called at each start: always restoring, or never restoring, would lose data.
 func (m *Machine) NeedsRestore(latestSnapshotIndex uint64) bool {
 	return m.pos.Load().index < latestSnapshotIndex
 }
@@ -204,7 +204,7 @@ func (m *Machine) acquire() (*store, error) {
 	return m.store, nil
 }
 
-// Close flushes and closes the state. Open views stay readable; the store closes and the folder is unlocked with the
+// Close flushes and closes the state. Open views stay readable; the store closes and the directory is unlocked with the
 // last of them. A second call does nothing.
 func (m *Machine) Close() error {
 	m.applying.Lock()

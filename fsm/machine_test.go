@@ -40,7 +40,7 @@ func options(fs vfs.FS, halt func(error)) fsm.Options {
 // newestTested is the newest command version that machines of tests apply.
 const newestTested = command.NewestVersion + 2
 
-// entryLog is an entry of the log at an index.
+// entryLog returns a log entry with commands at an index.
 func entryLog(t testing.TB, index uint64, commands ...*command.Command) *raft.Log {
 	t.Helper()
 	data, err := command.Encode(&command.Entry{Commands: commands}, command.FirstVersion)
@@ -50,7 +50,7 @@ func entryLog(t testing.TB, index uint64, commands ...*command.Command) *raft.Lo
 	return &raft.Log{Index: index, Term: 1, Type: raft.LogCommand, Data: data}
 }
 
-// at is a transaction that a leader stamped with a time.
+// at returns a transaction as a command with a leader's timestamp.
 func at(timeMs uint64, tx *command.Transaction) *command.Command {
 	return &command.Command{TimeMs: timeMs, Kind: &command.Command_Transaction{Transaction: tx}}
 }
@@ -63,7 +63,7 @@ func raise(timeMs uint64, version uint32) *command.Command {
 	return &command.Command{TimeMs: timeMs, Kind: &command.Command_RaiseVersion{RaiseVersion: &command.RaiseVersion{Version: version}}}
 }
 
-// identity makes a transaction's identity of a number.
+// identity derives a transaction id from a number.
 func identity(n uint64) []byte {
 	return binary.BigEndian.AppendUint64(make([]byte, 8), n)
 }
@@ -87,7 +87,7 @@ func transaction(n uint64, parts ...any) *command.Transaction {
 	return tx
 }
 
-// key is a key in an open keyspace.
+// key returns a key in a keyspace that transactions may write.
 func key(name string) []byte { return state.WarehouseKey(name) }
 
 func put(name, value string) *command.Write { return putUntil(name, value, 0) }
@@ -177,7 +177,7 @@ func viewContents(t testing.TB, v *state.View) map[string]string {
 	return out
 }
 
-// dump is the whole replicated state in bytes.
+// dump returns the whole replicated state as bytes.
 func dump(t testing.TB, m *fsm.Machine) []byte {
 	t.Helper()
 	var out bytes.Buffer
@@ -258,8 +258,8 @@ func TestLaterSeesEarlier(t *testing.T) {
 	}
 }
 
-// A change of the configuration moves the index like everything else: without
-// it a restart would restore a snapshot for nothing.
+// A configuration change advances the applied index like any other entry. Otherwise a restart would restore a snapshot
+// needlessly.
 func TestConfigurationMovesTheIndex(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
@@ -312,7 +312,7 @@ func TestReservedKeysAreRejected(t *testing.T) {
 		if _, err := command.Encode(&command.Entry{Commands: []*command.Command{at(1, tx)}}, command.FirstVersion); err == nil {
 			t.Errorf("%s: can be encoded", name)
 		}
-		// A program with a fault could have put it in the log all the same.
+		// A buggy binary could still have put the transaction in the log.
 		data := rawEntry(t, at(1, tx))
 		result := m.Apply(&raft.Log{Index: index, Term: 1, Type: raft.LogCommand, Data: data})
 		want := []command.Result{{Outcome: command.Rejected, Failed: command.Malformed, Index: index}}

@@ -2,7 +2,7 @@ package fsm
 
 import "github.com/cockroachdb/pebble/v2"
 
-// Metrics are figures of the replicated state for operators.
+// Metrics are statistics of the replicated state for operators.
 type Metrics struct {
 	// Revision is the revision of the last transaction that wrote something.
 	Revision uint64
@@ -10,11 +10,11 @@ type Metrics struct {
 	Events uint64
 	// Halted is true if the machine has stopped applying entries.
 	Halted bool
-	// Engine has the storage engine's own figures.
+	// Engine has the storage engine's own statistics.
 	Engine *pebble.Metrics
 }
 
-// Metrics returns the current figures.
+// Metrics returns the current statistics.
 func (m *Machine) Metrics() (Metrics, error) {
 	s, err := m.acquire()
 	if err != nil {

@@ -35,7 +35,7 @@ type Options struct {
 	CacheBytes int64
 	// MemTableBytes limits one table in memory; 0 means DefaultMemTableBytes.
 	MemTableBytes uint64
-	// Halt is called once when the machine can't continue, because of an entry that this program does not know, a
+	// Halt is called once when the machine can't continue, because of an entry that this binary does not know, a
 	// damaged file or a failed write. No entry is applied afterwards. It may be called from any goroutine; if
 	// ApplyBatch caused it, before that returns. If Halt is nil, the machine panics with the reason, so that the
 	// failure can't be overlooked.

@@ -14,10 +14,10 @@ type pinnedState struct {
 	store *store
 	snap  *pebble.Snapshot
 	pos   appliedState
-	// from is the machine's position if the state is exactly the one there, or nil.
+	// from is the machine's position if the snapshot matches it exactly, and nil otherwise.
 	from *appliedState
 	refs atomic.Int64
-	// unpin is release, for views.
+	// unpin is the release method as a function value, which views call when they are closed.
 	unpin func()
 }
 
@@ -45,7 +45,7 @@ func (h *pinnedState) retain() bool {
 
 // pinState returns a fixed state. It never blocks, not even on a batch that is being written or on a full disk.
 func (m *Machine) pinState() (*pinnedState, error) {
-	// Keep this order: a restore in between changes commits.
+	// Keep this order: a restore in between changes m.commits.
 	before := m.commits.Load()
 	pos := m.pos.Load()
 	s, err := m.acquire()

@@ -90,7 +90,7 @@ func (m *Machine) checkOrigin(h Header) error {
 	return nil
 }
 
-// includes reports whether the state was once that of a snapshot. Raft can deliver a snapshot late or twice, and then
+// includes reports whether the state already includes a snapshot. Raft can deliver a snapshot late or twice, and then
 // applies the entries after it only when the next one is committed. Until then, reads would see an old state.
 func (m *Machine) includes(h Header) bool {
 	sum, _, ok := m.ChecksumAt(h.Index)

@@ -58,8 +58,8 @@ func TestSnapshotHeader(t *testing.T) {
 	}
 }
 
-// A snapshot is of the moment at which it was taken, not of that at which it is
-// written, and what was applied until then is durable once it is.
+// A snapshot has the state from when it was taken, not from when it is written. Once it is written, all entries up to
+// it are durable.
 func TestSnapshotAmongWrites(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewCrashableMem()

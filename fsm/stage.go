@@ -12,8 +12,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// restore switches the batch to the store with which a transaction replaces this one. It returns false if there is no
-// such store because the stream is damaged.
+// restore switches the batch to the store that a restore transaction installs. It returns false if there is no such
+// store because the stream is damaged.
 func (b *batch) restore(t *command.Transaction) (ok bool, err error) {
 	next, pos, err := b.staging.buildReplacement(b.rows, b.pos.steadyMs, t.GetRestore())
 	if errors.Is(err, ErrBadSnapshot) || errors.Is(err, ErrNewerCommands) {
@@ -54,7 +54,7 @@ func (b *batch) restore(t *command.Transaction) (ok bool, err error) {
 }
 
 // keepIdentities copies the outcomes of earlier transactions from the previous state, so that a repeated transaction
-// gets its first answer.
+// gets its first result.
 func (b *batch) keepIdentities(from *pebble.Batch) error {
 	expiring := state.SpaceRange(state.SpaceExpiry)
 	for row, err := range scan(from, expiring.Start, expiring.End) {

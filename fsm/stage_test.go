@@ -72,7 +72,7 @@ func TestRestoreByEntry(t *testing.T) {
 		t.Errorf("the cluster is %v, %v, %v", rec, ok, err)
 	}
 
-	// Copies of what was decided before and of the restore itself get the first answer.
+	// Duplicates of earlier transactions, and of the restore itself, get their original results.
 	if again := applyTransaction(t, m, 4, 5_002, restoreTransaction(102)); again != got {
 		t.Errorf("a copy got %+v instead of %+v", again, got)
 	}
@@ -187,8 +187,7 @@ func TestRestoresOfOneBackupShareNoRevision(t *testing.T) {
 	}
 }
 
-// A snapshot that a newer program wrote stops the node, as an unknown command does:
-// newer ones take it.
+// A snapshot that a newer binary wrote stops the node, as an unknown command does, because newer nodes would apply it.
 func TestRestoreByEntryOfNewerFormat(t *testing.T) {
 	t.Parallel()
 	stream := dump(t, machineWithHistory(t, "c"))

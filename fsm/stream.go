@@ -37,7 +37,7 @@ const (
 	maxHeaderBytes = 64 << 10
 )
 
-// StreamFormat is the format of snapshot streams that this program writes and reads.
+// StreamFormat is the format of snapshot streams that this binary writes and reads.
 const StreamFormat = 1
 
 // Header describes a snapshot stream.

@@ -23,7 +23,7 @@ func (b *batch) beginHistory(id uint64) error {
 	return b.deleteRange(&command.Range{Start: events.Start, End: events.End})
 }
 
-// writePast is writeBookkeeping for the extent of the history.
+// writePast stores the extent of the history, as a part of writeBookkeeping.
 func (b *batch) writePast() error {
 	if !b.pos.keepsHistory() || b.before.keepsHistory() && b.pos.past == b.before.past {
 		return nil
@@ -72,7 +72,8 @@ func (b *batch) insertLarge(old retired) error {
 		if err != nil || next.expiresMs != 0 {
 			return err
 		}
-		// A read follows patches up to a whole value. This lot makes that cost about as much as reading the value itself.
+		// A read follows patches up to a whole value. The pseudo-random choice below stores whole values often enough
+		// that this costs about as much as reading the value itself.
 		patch := state.MakePatch(old.data, next.data)
 		if xxh3.HashSeed(old.key, b.pos.revision)%uint64(len(old.data)) >= uint64(len(patch)+patchRowBytes) {
 			old.data, old.patch = patch, true
@@ -211,8 +212,8 @@ func (b *batch) continueHistory(restored appliedState, id []byte) (err error) {
 	return err
 }
 
-// moveHistory adds skip to the revisions after one, before the machine's revision is advanced. The revisions in between
-// are marked as lost.
+// moveHistory adds skip to the revisions that are greater than after, before the machine's revision is advanced. The
+// revisions in between are marked as lost.
 func (b *batch) moveHistory(stored pebble.Reader, after, skip uint64, id []byte) error {
 	b.pos.past.Continued = b.pos.revision + skip
 	gap := &state.TimelineEntry{Revision: after + skip, TimeMs: b.pos.replicatedMs(), ID: entryID(id), LostFrom: after + 1}

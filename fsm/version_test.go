@@ -19,8 +19,8 @@ func inUse(m *fsm.Machine) uint32 {
 	return version
 }
 
-// The version in use only goes up, is part of the state that nodes have in common,
-// and outlives a restart and the way through a snapshot.
+// The command version in use only increases. It is part of the replicated state, and survives a restart and a snapshot
+// restore.
 func TestCommandVersionIsState(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
@@ -59,8 +59,7 @@ func TestCommandVersionIsState(t *testing.T) {
 	}
 }
 
-// An older program stops at the raise, with everything before it and nothing of
-// it or after it, and a newer program goes on from there.
+// An older binary applies all entries before RaiseVersion and halts there. A newer binary continues from that entry.
 func TestAnOlderBinaryStopsAtTheRaise(t *testing.T) {
 	t.Parallel()
 	for name, entry := range map[string]func(t *testing.T) *raft.Log{
@@ -103,8 +102,7 @@ func TestAnOlderBinaryStopsAtTheRaise(t *testing.T) {
 	}
 }
 
-// A state and a snapshot of a cluster that has gone on are refused by an older
-// program, which says what it takes.
+// An older binary refuses a state or a snapshot with a newer command version, and its error says what is required.
 func TestAnOlderBinaryRefusesANewerState(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
@@ -143,7 +141,7 @@ func TestAnOlderBinaryRefusesANewerState(t *testing.T) {
 
 const goldenRaised = "testdata/state.raised.v1.txt"
 
-// Raising the version leaves the same bytes behind in every version of this program.
+// Raising the version writes the same bytes in every release.
 func TestGoldenRaisedState(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())

@@ -23,7 +23,7 @@ func view(t *testing.T, m *fsm.Machine) *state.View {
 	return v
 }
 
-// The machine's own rows are no values: a view does not pretend that they are.
+// A view does not expose the machine's internal rows as values.
 func TestReservedKeysAreNotRead(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
@@ -78,7 +78,7 @@ func TestScan(t *testing.T) {
 	}
 }
 
-// What Get returned stays as it was for as long as the view is open.
+// A value from Get stays valid as long as the view is open.
 func TestValuesOutliveTheCall(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())
@@ -100,7 +100,7 @@ func TestValuesOutliveTheCall(t *testing.T) {
 	}
 }
 
-// Decisions are cached as long as the number stands still.
+// Authorization decisions are cached as long as PermissionsVersion is unchanged.
 func TestPermissionsVersion(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())

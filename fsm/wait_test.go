@@ -80,7 +80,7 @@ func TestWaitEnds(t *testing.T) {
 	}
 }
 
-// Views show one moment each and outlive restores and Close.
+// Each view shows one consistent state, and outlives restores and Close.
 func TestViewsAmongWritesAndRestores(t *testing.T) {
 	t.Parallel()
 	m := open(t, vfs.NewMem())

@@ -8,13 +8,13 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Watch carries out a call that waits for the disk. The call transfers or syncs some bytes, and patience is how long
-// it may take on a good disk besides.
+// Watch runs and monitors a call that waits for the disk. bytes is how much the call transfers or syncs, and timeout is
+// the additional time that it may take on a healthy disk.
 type Watch func(bytes int64, timeout time.Duration, do func() error) error
 
-// WatchedFS returns the operating system's file system for Options.FS, with its accesses in a watch. It watches single
-// system calls, so a flush or a restore may take any time while it makes progress. Pebble's own detection of slow disks
-// looks every two seconds, and does not report the end of a hang.
+// WatchedFS returns the operating system's file system for Options.FS, with each access passed through w. It watches
+// single system calls, so a flush or a restore may take any time while it makes progress. Pebble's own detection of
+// slow disks checks only every two seconds, and does not report the end of a hang.
 func WatchedFS(w Watch) vfs.FS { return &watchedFS{vfs.Default, w} }
 
 type watchedFS struct {

@@ -7,7 +7,8 @@ import "slices"
 
 // The numbers below are part of the replicated format.
 const (
-	// MaxStepMs is the largest step of the clocks that is no leap. Iceberg's Java client accepts metadata that is twice as far ahead.
+	// MaxStepMs is the largest step of the clocks that does not count as a leap. Iceberg's Java client accepts metadata
+	// that is twice as far ahead.
 	MaxStepMs = 30_000
 	// TrustDelayMs is how long the cluster must run after a leap or a start until it trusts the clocks.
 	TrustDelayMs = 24 * 60 * 60 * 1000
@@ -15,7 +16,7 @@ const (
 	maxGaps = 32
 )
 
-// Calendar is a value that is never changed. In the zero value both times are equal.
+// Calendar relates replicated time to steady time. It is immutable. In the zero value both times are equal.
 type Calendar struct {
 	// OffsetMs is replicated time minus steady time.
 	OffsetMs int64
@@ -38,7 +39,8 @@ func add(ms uint64, by int64) uint64 {
 	return sum(ms, uint64(by))
 }
 
-// Leap returns the gaps after replicated time has gone from one time to another. No age grows by that. off says that the cluster was not running.
+// Leap returns the gaps after replicated time has jumped from fromMs to toMs. The skipped time does not count toward
+// any age. off says that the cluster was not running.
 func (gaps Gaps) Leap(fromMs, toMs uint64, off bool) Gaps {
 	next := slices.Clone(gaps.At(fromMs))
 	if toMs > sum(fromMs, MaxStepMs) {
@@ -48,7 +50,7 @@ func (gaps Gaps) Leap(fromMs, toMs uint64, off bool) Gaps {
 		next[1].FromMs, next[1].Off = next[0].FromMs, next[0].Off && next[1].Off
 		next = next[1:]
 	}
-	// A step back takes the newest gaps back.
+	// A jump backward shortens or removes the newest gaps.
 	for back := fromMs - min(toMs, fromMs); back > 0 && len(next) > 0; {
 		last := &next[len(next)-1]
 		part := min(back, last.ToMs-last.FromMs)
@@ -60,10 +62,11 @@ func (gaps Gaps) Leap(fromMs, toMs uint64, off bool) Gaps {
 	return next
 }
 
-// startTrustDelayMs is how long after a start the clocks may take it back. Most starts follow a time that has really passed.
+// startTrustDelayMs is how long after a cluster start the clocks may undo the gap of that start. It is short, because
+// the downtime before most starts is real.
 const startTrustDelayMs = 60 * 60 * 1000
 
-// TakenBack reports whether clocks that are behind replicated time only take back recent leaps or starts.
+// TakenBack reports whether clocks that are behind replicated time merely undo the gaps of recent leaps or starts.
 func (gaps Gaps) TakenBack(nowMs, clocksMs uint64) bool {
 	var skipped uint64
 	for _, g := range gaps {

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Gap is replicated time that no node has seen pass. The clocks may have been wrong before it or after it, so it counts toward no
-// delay that protects data.
+// Gap is replicated time that was skipped by a clock jump or while the cluster was down. The clocks may have been wrong
+// before it or after it, so it counts toward no delay that protects data.
 type Gap struct {
 	FromMs uint64 `json:"FromMs"`
 	ToMs   uint64 `json:"ToMs"`
@@ -17,7 +17,7 @@ type Gap struct {
 // Gaps are sorted, and don't overlap.
 type Gaps []Gap
 
-// End returns the time at which a delay ends that began at sinceMs.
+// End returns the time at which a delay that began at sinceMs ends.
 func (gaps Gaps) End(sinceMs, delayMs uint64) uint64 {
 	end := gaps.skip(sinceMs, delayMs)
 	for _, g := range gaps {
@@ -29,7 +29,7 @@ func (gaps Gaps) End(sinceMs, delayMs uint64) uint64 {
 	return end
 }
 
-// Before returns the latest time at which a delay may have begun that is over at nowMs.
+// Before returns the latest start time for which a delay of delayMs is over at nowMs.
 func (gaps Gaps) Before(nowMs, delayMs uint64) uint64 {
 	since := nowMs - min(delayMs, nowMs)
 	for _, g := range slices.Backward(gaps.At(nowMs)) {
@@ -43,7 +43,7 @@ func (gaps Gaps) Before(nowMs, delayMs uint64) uint64 {
 // TrustedFrom returns the time at which the cluster has run for TrustDelayMs after a gap.
 func (gaps Gaps) TrustedFrom(g Gap) uint64 { return gaps.skip(g.ToMs, TrustDelayMs) }
 
-// At returns the gaps that don't count at a time.
+// At returns the gaps that still don't count toward delays at nowMs.
 func (gaps Gaps) At(nowMs uint64) (open Gaps) {
 	for _, g := range gaps {
 		if !g.Off || nowMs < gaps.TrustedFrom(g) {

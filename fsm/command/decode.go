@@ -40,8 +40,7 @@ func newerVersion(version, newest uint32) error {
 		ErrUnknownCommand, version, newest)
 }
 
-// checkKnown returns ErrUnknownCommand if an entry has kinds or fields that this program
-// does not know.
+// checkKnown returns ErrUnknownCommand if an entry has kinds or fields that this binary does not know.
 func checkKnown(entry *Entry) error {
 	if err := checkFields(entry); err != nil {
 		return err

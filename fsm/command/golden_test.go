@@ -61,7 +61,7 @@ func TestGoldenEntries(t *testing.T) {
 	}
 }
 
-// TestFieldVersions fails if there is a field that no command version has introduced. Nodes that run an older program
+// TestFieldVersions fails if there is a field that no command version has introduced. Nodes that run an older binary
 // would halt at its first use.
 func TestFieldVersions(t *testing.T) {
 	t.Parallel()

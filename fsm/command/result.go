@@ -42,7 +42,7 @@ func (o Outcome) String() string {
 // prevents this.
 const Malformed = -1
 
-// Result is the state machine's answer to a transaction.
+// Result is the state machine's result for a transaction.
 type Result struct {
 	Outcome Outcome
 	// Failed is the index of the first precondition that did not hold, or Malformed. It

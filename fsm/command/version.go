@@ -2,13 +2,12 @@ package command
 
 import "fmt"
 
-// Commands have versions, so that programs of different releases can share a log. A newer
-// version only adds kinds and fields. Every program therefore applies all versions from
-// the first to its newest.
+// Commands have versions, so that binaries of different releases can share a log. A newer version only adds kinds and
+// fields. Every binary therefore applies all versions from the first to its newest.
 //
-// The replicated state contains the version in use, and the first byte of each entry
-// repeats it. RaiseVersion increases it once all members support the new version. An
-// older program halts at that command, or at the first entry of the new version.
+// The replicated state contains the version in use, and the first byte of each entry repeats it. RaiseVersion increases
+// it once all members support the new version. An older binary halts at that command, or at the first entry of the new
+// version.
 const (
 	// FirstVersion is the version in use in a new cluster.
 	FirstVersion uint32 = 1
@@ -20,7 +19,7 @@ const (
 	LabelsVersion = SmallHeadsVersion
 	// AppendsVersion is the version from which on each member recognizes rebased appends.
 	AppendsVersion = SmallHeadsVersion
-	// TermStreamsVersion is the version from which on all members answer term streams.
+	// TermStreamsVersion is the version from which on all members serve term streams.
 	TermStreamsVersion = SmallHeadsVersion
 	// FoldersVersion is the version from which on the state has all folders of each table.
 	FoldersVersion uint32 = 3
@@ -55,8 +54,7 @@ const (
 	RetentionVersion = ClaimsVersion
 	// NameLabelsVersion is the version from which on all members keep labels with the name, and know columns by their paths.
 	NameLabelsVersion uint32 = 8
-	// NewestVersion is the newest version that this program supports. fsm/DESIGN.md lists
-	// the changes of each version.
+	// NewestVersion is the newest version that this binary supports. fsm/DESIGN.md lists the changes of each version.
 	NewestVersion = NameLabelsVersion + versionsAhead
 
 	// maxVersion is the largest version that fits in the first byte of an entry.

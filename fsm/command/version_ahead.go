@@ -2,6 +2,6 @@
 
 package command
 
-// versionsAhead makes this build support a future command version, which no released
-// program supports. Tests of rolling upgrades use such a build.
+// versionsAhead makes this build support a future command version, which no released binary supports. Tests of rolling
+// upgrades use such a build.
 const versionsAhead = 1

@@ -10,9 +10,9 @@ import (
 // belong to the state machine.
 const FirstOpenSpace byte = 0x10
 
-// WellFormed returns an error if the transaction can't be applied to any state, for
-// example because a key is in a reserved keyspace. The state machine rejects such a
-// transaction. Never change these rules: programs with different rules would diverge.
+// WellFormed returns an error if the transaction can't be applied to any state, for example because a key is in a
+// reserved keyspace. The state machine rejects such a transaction. Never change these rules: binaries with different
+// rules would diverge.
 func (t *Transaction) WellFormed() error {
 	if len(t.GetId()) != IDBytes {
 		return fmt.Errorf("%w: identity of %d bytes instead of %d", ErrInvalid, len(t.GetId()), IDBytes)

@@ -16,7 +16,7 @@ func WaitingPurgeKey(directory string, tableID []byte) []byte {
 	return inSpace(SpaceWaitingPurge, PurgeKey(directory, tableID))
 }
 
-// WaitingPurges returns the range of the WaitingPurgeKey for a range of purges or of claims.
+// WaitingPurges returns the range of WaitingPurgeKey keys that corresponds to a range of purges or of claims.
 func WaitingPurges(directories KeyRange) KeyRange {
 	return rangeInSpace(SpaceWaitingPurge, directories)
 }
@@ -27,12 +27,12 @@ func rangeInSpace(space Space, r KeyRange) KeyRange {
 	return KeyRange{Start: inSpace(space, r.Start), End: inSpace(space, r.End)}
 }
 
-// TombstoneOf returns the range of the Remains of a warehouse's tables.
+// TombstoneOf returns the range of the tombstones of a warehouse's tables.
 func TombstoneOf(warehouse string) KeyRange {
 	return prefixRange(KeyIn(SpaceRange(SpaceTombstone), warehouse))
 }
 
-// TombstoneKey returns the key of the Remains of a table.
+// TombstoneKey returns the key of the Tombstone of a table.
 func TombstoneKey(warehouse string, tableID []byte) []byte {
 	return append(TombstoneOf(warehouse).Start, tableID...)
 }
@@ -53,7 +53,8 @@ func ClaimSearchKey(warehouse string) []byte { return KeyIn(SpaceRange(SpaceClai
 // ClaimSearchOf returns the range of ClaimSearchKey and of each UnsearchedKey of a warehouse.
 func ClaimSearchOf(warehouse string) KeyRange { return prefixRange(ClaimSearchKey(warehouse)) }
 
-// UnsearchedKey returns the key that has the search read all snapshots of a table. Its value is not empty if that has failed.
+// UnsearchedKey returns the key that makes the claim search read all snapshots of a table. Its value is not empty if
+// that has failed.
 func UnsearchedKey(warehouse string, tableID []byte) []byte {
 	return append(ClaimSearchKey(warehouse), tableID...)
 }

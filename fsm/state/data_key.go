@@ -30,8 +30,8 @@ func DataKeySealsKey(id []byte) []byte {
 // DataKeysThatSeal returns the range of the mark for the active data key.
 func DataKeysThatSeal() KeyRange { return prefixRange([]byte{byte(SpaceDataKey), dataKeySeals}) }
 
-// SealedKindKey returns the key that marks a kind of secret as in use. It is never deleted: a program that does not
-// know the kind must not delete data keys.
+// SealedKindKey returns the key that marks a kind of secret as in use. It is never deleted: a binary that does not know
+// the kind must not delete data keys.
 func SealedKindKey(kind string) []byte {
 	return appendName([]byte{byte(SpaceDataKey), dataKeyKind}, kind)
 }

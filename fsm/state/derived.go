@@ -10,7 +10,7 @@ import (
 const (
 	// maxDerivedRows limits the memory of Derived: it counts the keys and rows that the kept values have read.
 	maxDerivedRows = 200_000
-	// maxChangedKeys is the number of changed keys at which all values are given up.
+	// maxChangedKeys is the number of changed keys at which all values are discarded.
 	maxChangedKeys = 50_000
 	// keepUnusedMs is how long Refresh keeps a value that nobody asks for.
 	keepUnusedMs = 7 * 24 * 3600 * 1000
@@ -40,7 +40,7 @@ type Derived struct {
 type derivedValue struct {
 	derive func(*View) (any, error)
 	usedMs uint64
-	// The value holds from the log index from up to Derived.through, unless it is stale.
+	// The value is valid for the log indexes between the fields from and Derived.through, unless it is stale.
 	value any
 	from  uint64
 	stale bool
@@ -73,18 +73,18 @@ func (d *Derived) get(v *View, name string, derive func(*View) (any, error)) any
 	if found == nil || found.stale || v.Index < found.from {
 		return nil
 	}
-	found.usedMs, found.derive = v.TimeMs, derive // An old function could keep replaced services in memory.
+	found.usedMs, found.derive = v.TimeMs, derive // Keep the newest function: an old one could keep replaced services in memory.
 	return found.value
 }
 
 func (d *Derived) compute(v *View, name string, next *derivedValue) (any, error) {
 	recorded, r := *v, &recorder{Reader: v.Reader}
-	recorded.Reader, recorded.Caches, recorded.release = r, Caches{}, nil // A cache would hide reads.
+	recorded.Reader, recorded.Caches, recorded.release = r, Caches{}, nil // Disable the caches, which would hide reads from the recorder.
 	value, err := next.derive(&recorded)
 	next.value, next.from, next.reads, next.rows = value, v.Index, r.reads, r.rows
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if v.Index == d.through { // Otherwise the changes since the view are forgotten.
+	if v.Index == d.through { // For an older view, the changes since then are no longer known.
 		if d.remove(name); err == nil && !r.untracked && d.rows+next.rows <= maxDerivedRows {
 			d.values[name], d.rows = next, d.rows+next.rows
 		}
@@ -99,7 +99,7 @@ func (d *Derived) remove(name string) {
 	}
 }
 
-// advance marks the values as stale that the changes up to a log index affect. d.mu is held.
+// advance marks a value as stale if a change up to the log index affects it. The caller holds d.mu.
 func (d *Derived) advance(index uint64) {
 	if index <= d.through {
 		return
@@ -146,7 +146,7 @@ type changedKeys struct {
 	mu sync.Mutex
 	// last has the log index of each key's last change. It is nil until the first take, and after it has grown too large.
 	last map[string]uint64
-	// missed is the last log index with a change that last lacks.
+	// missed is the highest log index of a change that is not recorded in the map.
 	missed uint64
 }
 

@@ -26,7 +26,7 @@ const (
 // Erasure says which deletes of a table have left the store.
 type Erasure struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// No file has a row or a column that was deleted before this time. 0 if nothing is proven.
+	// No file has a row or a column that was deleted before this time. 0 if that has not been verified for any time.
 	ThroughMs uint64 `protobuf:"varint,1,opt,name=through_ms,json=throughMs,proto3" json:"through_ms,omitempty"`
 	// When maintenance first saw floeberg.erase-within, or last saw that no delete waits for erasure. 0 without that property.
 	SinceMs uint64 `protobuf:"varint,2,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
@@ -34,10 +34,10 @@ type Erasure struct {
 	WithinMs uint64 `protobuf:"varint,6,opt,name=within_ms,json=withinMs,proto3" json:"within_ms,omitempty"`
 	// The rewrites whose old files may still exist, the oldest first.
 	Rounds []*ErasureRound `protobuf:"bytes,3,rep,name=rounds,proto3" json:"rounds,omitempty"`
-	// Why the last rewrite was incomplete, and why the last listing did not prove a round.
+	// Why the last rewrite was incomplete, and why the last listing did not verify a round.
 	RewriteBlocker string `protobuf:"bytes,4,opt,name=rewrite_blocker,json=rewriteBlocker,proto3" json:"rewrite_blocker,omitempty"`
 	StoreBlocker   string `protobuf:"bytes,5,opt,name=store_blocker,json=storeBlocker,proto3" json:"store_blocker,omitempty"`
-	// What the listing that has proven through_ms could not rule out.
+	// The risks that the listing which verified through_ms could not rule out.
 	Caveats []string `protobuf:"bytes,75,rep,name=caveats,proto3" json:"caveats,omitempty"`
 	// The table at the last check for deletes, and the last time at which a check could not rule one out.
 	Checked       *ErasureCheck `protobuf:"bytes,76,opt,name=checked,proto3" json:"checked,omitempty"`

@@ -15,15 +15,15 @@ func (v *View) HistorySettings() (*HistorySettings, uint64, error) {
 	return rec, revision, err
 }
 
-// HistoryCutKey returns a key that is present while history lacks changes that only its size limit has deleted. It ends in
-// two bytes with which no name begins.
+// HistoryCutKey returns a key that is present while history is shorter than configured because of its size limit. It
+// ends in two bytes with which no name begins.
 func HistoryCutKey() []byte { return append(HistorySettingsKey(), escape, escape) }
 
-// WarehouseCreatedKey returns a key whose revision is that of a warehouse's creation. Earlier history under the name is of
-// another warehouse. The default warehouse, and those of older programs, have no such key.
+// WarehouseCreatedKey returns a key whose revision is that of a warehouse's creation. Earlier history under the name is
+// of another warehouse. The default warehouse, and those of older binaries, have no such key.
 func WarehouseCreatedKey(name string) []byte { return appendName(HistorySettingsKey(), name) }
 
-// LastNameKey returns the key of the Whereabouts of a table or view.
+// LastNameKey returns the key of the LastName record of a table or view.
 func LastNameKey(id []byte) []byte { return append([]byte{byte(SpaceLastName)}, id...) }
 
 // LastName returns the last name of a table or view. ok is false if it exists and never had another one.
@@ -33,7 +33,7 @@ func (v *View) LastName(id []byte) (*LastName, bool, error) {
 	return rec, ok, err
 }
 
-// EndedKey returns the key that schedules the deletion of the Whereabouts of a table or view that has ended.
+// EndedKey returns the key that schedules the deletion of the LastName record of a table or view that has ended.
 func EndedKey(timeMs uint64, id []byte) []byte {
 	return append(binary.BigEndian.AppendUint64([]byte{byte(SpaceEnded)}, timeMs), id...)
 }
@@ -49,7 +49,7 @@ func droppedBelow(warehouse string, kind Space, path []string) []byte {
 	return key
 }
 
-// droppedAt ends in two bytes with which no name begins.
+// droppedAt returns the key prefix for the dropped objects of one name. It ends in two bytes with which no name begins.
 func droppedAt(warehouse string, kind Space, path []string) []byte {
 	return append(droppedBelow(warehouse, kind, path), escape, escape)
 }

@@ -29,7 +29,7 @@ type HistorySettings struct {
 	// The limits; 0 is the default.
 	MaxAgeMs uint64 `protobuf:"varint,1,opt,name=max_age_ms,json=maxAgeMs,proto3" json:"max_age_ms,omitempty"`
 	MaxBytes uint64 `protobuf:"varint,2,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
-	// The restore or recovery, by its revision, after which the waiting purges were released.
+	// The revision of the restore or recovery after which the waiting purges were released.
 	PurgesReleased uint64 `protobuf:"varint,3,opt,name=purges_released,json=purgesReleased,proto3" json:"purges_released,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -86,8 +86,8 @@ func (x *HistorySettings) GetPurgesReleased() uint64 {
 	return 0
 }
 
-// Dropped is a namespace, table or view that can come back. The head and the parts of a
-// table stay until this record ends.
+// Dropped is a dropped namespace, table or view that can still be restored. The head and the parts of a table stay
+// until this record ends.
 type Dropped struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The id of the table or view. A namespace gets one when it is dropped.
@@ -114,7 +114,7 @@ type Dropped struct {
 	PurgeImplied bool `protobuf:"varint,30,opt,name=purge_implied,json=purgeImplied,proto3" json:"purge_implied,omitempty"`
 	// The table had inherited gc.enabled=false when it was dropped.
 	KeepsData bool `protobuf:"varint,31,opt,name=keeps_data,json=keepsData,proto3" json:"keeps_data,omitempty"`
-	// The drop has written Tombstone. If they are gone, the table was registered again. From command version 7 on.
+	// The drop has written a Tombstone. If that is gone, the table was registered again. From command version 7 on.
 	HasTombstone  bool `protobuf:"varint,80,opt,name=has_tombstone,json=hasTombstone,proto3" json:"has_tombstone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -295,9 +295,9 @@ type LastName struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Namespace []string               `protobuf:"bytes,1,rep,name=namespace,proto3" json:"namespace,omitempty"`
 	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// The last labels of one that has ended.
+	// The last labels of a table or view that no longer exists.
 	Labels *Labels `protobuf:"bytes,3,opt,name=labels,proto3" json:"labels,omitempty"`
-	// The id of the principal that took such a one out of the catalog.
+	// The id of the principal that removed that table or view from the catalog.
 	DroppedBy     string `protobuf:"bytes,4,opt,name=dropped_by,json=droppedBy,proto3" json:"dropped_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

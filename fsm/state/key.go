@@ -167,7 +167,7 @@ func KeysIn(entries KeyRange, names NameRange) KeyRange {
 	return out
 }
 
-// TimeRepairKey returns the key of SpaceTimeRepair. Writing it has the leader repair the times of all records.
+// TimeRepairKey returns the key of SpaceTimeRepair. Writing it makes the leader repair the times of all records.
 func TimeRepairKey() []byte { return []byte{byte(SpaceTimeRepair)} }
 
 // ClusterKey returns the key of the cluster's identity.
@@ -308,7 +308,7 @@ func APIKeyKey(hash []byte) []byte {
 	return append([]byte{byte(SpaceAPIKey)}, hash...)
 }
 
-// IdempotencyKey returns the key of the answer to a principal's Idempotency-Key.
+// IdempotencyKey returns the key of the IdempotencyRecord for a principal's Idempotency-Key.
 func IdempotencyKey(principal, key string) []byte {
 	out := appendName([]byte{byte(SpaceIdempotency)}, principal)
 	return appendName(out, key)
@@ -362,7 +362,8 @@ func PurgeTaskID(key []byte) (id []byte, ok bool) {
 // It is not in the range of any location.
 func PurgesEndedKey() []byte { return []byte{byte(SpacePurge)} }
 
-// purgesAt ends in a byte that no location has. It separates the purges at a location from those below it.
+// purgesAt returns the key prefix of the purges at a location. It ends in a byte that no location has, which separates
+// the purges at a location from those below it.
 func purgesAt(location string) []byte {
 	key := append([]byte{byte(SpacePurge)}, location...)
 	return append(key, '/', escape)

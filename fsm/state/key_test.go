@@ -14,9 +14,8 @@ import (
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
-// anyNames draws names of any bytes, with those that the encoding uses often.
-// Each test makes its own: a generator remembers what it is called, unguarded,
-// while it draws, so parallel tests can't share one.
+// anyNames generates names of arbitrary bytes, favoring the bytes that are special in the encoding. Each test needs its
+// own generator: it caches its label without a lock, so parallel tests can't share one.
 func anyNames() *rapid.Generator[string] {
 	return rapid.OneOf(
 		rapid.String(),
@@ -63,7 +62,7 @@ func TestKeysComeBack(t *testing.T) {
 	})
 }
 
-// Siblings sort as their names do: a page of a listing is a range.
+// Sibling keys sort in the order of their names, so a page of a listing is one key range.
 func TestSiblingsSortByName(t *testing.T) {
 	t.Parallel()
 	names, paths := anyNames(), anyPaths()
@@ -94,7 +93,7 @@ func TestRangesOfNames(t *testing.T) {
 			}
 		case 2:
 			r = state.NamesWith(r.From)
-			// Where a prefix is of bytes that have no next one, the range goes on to the end.
+			// If the prefix consists only of 0xFF bytes, the range has no upper bound.
 			if has := r.From <= name && name < r.To; r.To != "" && has != strings.HasPrefix(name, r.From) {
 				t.Fatalf("%q begins with %q: %v", name, r.From, has)
 			}
@@ -120,7 +119,7 @@ func TestRangesOfNames(t *testing.T) {
 	}
 }
 
-// A range holds what it says and nothing of a neighbour, whatever the names are.
+// For any names, a range contains its own keys and none of a neighboring range.
 func TestRangesHoldTheirOwn(t *testing.T) {
 	t.Parallel()
 	names, paths := anyNames(), anyPaths()
@@ -257,7 +256,7 @@ func FuzzKeys(f *testing.F) {
 	})
 }
 
-// The keys as they stand in states that exist.
+// The key encodings must not change, because existing states contain them.
 func TestGoldenKeys(t *testing.T) {
 	t.Parallel()
 	id := []byte("0123456789abcdef")

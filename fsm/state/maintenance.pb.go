@@ -27,7 +27,7 @@ const (
 type MaintenanceSettings struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Paused bool                   `protobuf:"varint,1,opt,name=paused,proto3" json:"paused,omitempty"`
-	// The restore or recovery, by its revision, after which maintenance was resumed.
+	// The revision of the restore or recovery after which maintenance was resumed.
 	Resumed uint64 `protobuf:"varint,2,opt,name=resumed,proto3" json:"resumed,omitempty"`
 	// How long unused files stay. If it is unset, history and backups decide.
 	DeleteDelayMs *uint64 `protobuf:"varint,3,opt,name=delete_delay_ms,json=deleteDelayMs,proto3,oneof" json:"delete_delay_ms,omitempty"`
@@ -107,13 +107,13 @@ func (x *MaintenanceSettings) GetRevert() *Revert {
 // Revert is a leader's finding that the backup store has a history which the cluster lacks.
 type Revert struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A backup takes the record to other clusters, for which it does not count.
+	// The cluster that found the revert. Other clusters get the record through backups, and ignore it.
 	ClusterId string `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	FoundMs   uint64 `protobuf:"varint,2,opt,name=found_ms,json=foundMs,proto3" json:"found_ms,omitempty"`
 	// The name of the mark in the store, and the entry that it names.
 	Finding string `protobuf:"bytes,3,opt,name=finding,proto3" json:"finding,omitempty"`
 	Index   uint64 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"`
-	// The line of backups that has begun.
+	// The number of the new backup line that began after the revert.
 	Line          uint64 `protobuf:"varint,5,opt,name=line,proto3" json:"line,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -244,7 +244,7 @@ type TableMaintenance struct {
 	Name  *KnownName             `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The time of its entry in SpaceMaintenanceDue; 0 if it has none.
 	DueMs uint64 `protobuf:"varint,2,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
-	// The task of the latest run that is no dry run.
+	// The task of the latest run that is not a dry run.
 	TaskId []byte `protobuf:"bytes,3,opt,name=task_id,json=taskId,proto3" json:"task_id,omitempty"`
 	// The end of the last run, and the last result of each part.
 	RanMs   uint64       `protobuf:"varint,4,opt,name=ran_ms,json=ranMs,proto3" json:"ran_ms,omitempty"`
@@ -609,7 +609,7 @@ type MaintenanceInput struct {
 	Jobs   []string `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`
 	DryRun bool     `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	Force  bool     `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`
-	// The guards that the run ignores. An older program obeys them all.
+	// The guards that the run ignores. An older binary obeys them all.
 	Ignore []string `protobuf:"bytes,5,rep,name=ignore,proto3" json:"ignore,omitempty"`
 	// The run rewrites all files with deleted rows or dropped columns.
 	Rewrite       bool `protobuf:"varint,50,opt,name=rewrite,proto3" json:"rewrite,omitempty"`
@@ -689,7 +689,7 @@ func (x *MaintenanceInput) GetRewrite() bool {
 	return false
 }
 
-// ExpiredFiles leads to the files that one expiry or undo took from a table. They wait for their deletion.
+// ExpiredFiles references the files that one expiry or undo removed from a table. They wait for their deletion.
 type ExpiredFiles struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	ExpiredMs uint64                 `protobuf:"varint,1,opt,name=expired_ms,json=expiredMs,proto3" json:"expired_ms,omitempty"`

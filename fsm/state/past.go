@@ -9,7 +9,7 @@ import (
 )
 
 // HasHistory reports whether the state machine keeps the old values of a key. This is a part of the replicated format.
-// Records with secrets or rights have none.
+// Records with secrets or permissions have no history.
 func HasHistory(key []byte) bool {
 	switch Space(key[0]) {
 	case SpaceNamespace, SpaceTable, SpaceView, SpaceHead, SpacePart, SpaceLabels:
@@ -34,7 +34,8 @@ func (v *View) At(revision uint64) *View {
 	return &then
 }
 
-// ReplacedAfter returns the revisions at which the old values of a key were written that were replaced or deleted after a revision.
+// ReplacedAfter finds the old values of a key that were replaced or deleted after a revision. It returns the revisions
+// at which they were written.
 func (v *View) ReplacedAfter(key []byte, revision uint64) (written []uint64, err error) {
 	later := KeyRange{Start: AppendOldValueKey(nil, key, revision+1), End: AppendOldValueKey(nil, key, math.MaxUint64)}
 	err = v.Scan(later, func(_ []byte, old Value) bool {
@@ -119,7 +120,7 @@ func (p past) Scan(r KeyRange, fn func(key []byte, v Value) bool) error {
 	defer stop()
 	oldKey, old, hasOld := next()
 	more := true
-	// passOld passes on the old values before a key; nil is the end.
+	// passOld passes the old values whose keys sort before a key to fn. With nil, it passes all remaining ones.
 	passOld := func(before []byte) {
 		for ; more && hasOld && (before == nil || bytes.Compare(oldKey, before) < 0); oldKey, old, hasOld = next() {
 			more = fn(oldKey, old)

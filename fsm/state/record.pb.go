@@ -25,7 +25,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// TableOrigin tells how a table came into the catalog. Older programs have not recorded it.
+// TableOrigin says how a table came into the catalog. Older binaries have not recorded it.
 type TableOrigin int32
 
 const (
@@ -142,7 +142,7 @@ type Cluster struct {
 	Successor *Successor `protobuf:"bytes,10,opt,name=successor,proto3" json:"successor,omitempty"`
 	// The ids of the successors that an operator has told this cluster to ignore.
 	DismissedSuccessors []string `protobuf:"bytes,11,rep,name=dismissed_successors,json=dismissedSuccessors,proto3" json:"dismissed_successors,omitempty"`
-	// The cluster is a read-only copy of another one, for good. From command version 6 on.
+	// The cluster is a read-only copy of another one, permanently. From command version 6 on.
 	Drill         bool `protobuf:"varint,12,opt,name=drill,proto3" json:"drill,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -224,7 +224,7 @@ func (x *Cluster) GetDrill() bool {
 type Successor struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// The cluster address of the node that has answered.
+	// The cluster address of the node that has responded.
 	Address       string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -348,15 +348,15 @@ type Warehouse struct {
 	Clients   *WarehouseClients `protobuf:"bytes,8,opt,name=clients,proto3" json:"clients,omitempty"`
 	// The catalog refuses changes of namespaces, tables and views.
 	ReadOnly bool `protobuf:"varint,9,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
-	// The highest format version that tables may get; 0 is any.
+	// The highest format version that tables may get; 0 means no limit.
 	MaxFormatVersion uint32 `protobuf:"varint,10,opt,name=max_format_version,json=maxFormatVersion,proto3" json:"max_format_version,omitempty"`
 	// How long a drop with purge can be undone; 0 deletes the files at once. From command
 	// version 4 on.
 	PurgeDelayMs uint64 `protobuf:"varint,11,opt,name=purge_delay_ms,json=purgeDelayMs,proto3" json:"purge_delay_ms,omitempty"`
-	// The maintenance parts of tables that name none: all, or a list with commas. Empty is off.
+	// The maintenance parts for tables that configure none: "all", or a comma-separated list. Empty disables maintenance.
 	// From command version 4 on.
 	Maintenance string `protobuf:"bytes,12,opt,name=maintenance,proto3" json:"maintenance,omitempty"`
-	// The URL of the Spark or Trino that compacts what a worker can't.
+	// The URL of the Spark or Trino that compacts the tables that a worker can't compact.
 	MaintenanceEngine string `protobuf:"bytes,13,opt,name=maintenance_engine,json=maintenanceEngine,proto3" json:"maintenance_engine,omitempty"`
 	// The properties that its tables inherit. From command version 6 on.
 	Properties    map[string]string `protobuf:"bytes,30,rep,name=properties,proto3" json:"properties,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
@@ -492,15 +492,15 @@ func (x *Warehouse) GetProperties() map[string]string {
 	return nil
 }
 
-// WarehouseClients is what the catalog gives the clients of a warehouse.
+// WarehouseClients has the settings that the catalog gives the clients of a warehouse.
 type WarehouseClients struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// How clients that ask for nothing get access to files: vended-credentials,
-	// remote-signing or none. Empty means vended-credentials.
+	// How clients that request no access delegation get access to files: vended-credentials, remote-signing or none.
+	// Empty means vended-credentials.
 	Delegation string `protobuf:"bytes,1,opt,name=delegation,proto3" json:"delegation,omitempty"`
 	// Clients may get the store's own credentials if it can't make temporary ones.
 	ShareCredentials bool `protobuf:"varint,2,opt,name=share_credentials,json=shareCredentials,proto3" json:"share_credentials,omitempty"`
-	// Settings for clients, which replace theirs if they are overrides.
+	// Configuration for clients. Overrides replace a client's own values; defaults don't.
 	Defaults  map[string]string `protobuf:"bytes,3,rep,name=defaults,proto3" json:"defaults,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	Overrides map[string]string `protobuf:"bytes,4,rep,name=overrides,proto3" json:"overrides,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Clients are told to let the nodes plan their scans.
@@ -590,7 +590,7 @@ type WarehouseStore struct {
 	Credentials []byte `protobuf:"bytes,4,opt,name=credentials,proto3" json:"credentials,omitempty"`
 	// The part of the credentials that is not secret, such as the access key id.
 	CredentialsName string `protobuf:"bytes,5,opt,name=credentials_name,json=credentialsName,proto3" json:"credentials_name,omitempty"`
-	// Where and as which role temporary credentials for clients are made: see storage.STSConfig.
+	// The STS endpoint and role for vended credentials: see storage.STSConfig.
 	StsEndpoint   string `protobuf:"bytes,6,opt,name=sts_endpoint,json=stsEndpoint,proto3" json:"sts_endpoint,omitempty"`
 	StsRole       string `protobuf:"bytes,7,opt,name=sts_role,json=stsRole,proto3" json:"sts_role,omitempty"`
 	StsExternalId string `protobuf:"bytes,8,opt,name=sts_external_id,json=stsExternalId,proto3" json:"sts_external_id,omitempty"`
@@ -700,8 +700,8 @@ type Namespace struct {
 	Location   string            `protobuf:"bytes,2,opt,name=location,proto3" json:"location,omitempty"`
 	Properties map[string]string `protobuf:"bytes,3,rep,name=properties,proto3" json:"properties,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	CreatedMs  uint64            `protobuf:"varint,4,opt,name=created_ms,json=createdMs,proto3" json:"created_ms,omitempty"`
-	// The properties that were set since tables inherit them. Older releases have stored and
-	// ignored the others. From command version 6 on.
+	// The properties that were set after property inheritance was introduced. Tables inherit only these; older releases
+	// stored and ignored the others. From command version 6 on.
 	Inherited     []string `protobuf:"bytes,30,rep,name=inherited,proto3" json:"inherited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -789,12 +789,12 @@ type Table struct {
 	// locations, and the paths that its properties name or have named. Each is in the
 	// location index. From command version 3 on.
 	Folders []*Folder `protobuf:"bytes,6,rep,name=folders,proto3" json:"folders,omitempty"`
-	// False for a table of an older program until its folders have been searched for.
+	// False for a table created by an older binary, until its folders have been searched for.
 	FoldersComplete bool        `protobuf:"varint,7,opt,name=folders_complete,json=foldersComplete,proto3" json:"folders_complete,omitempty"`
 	Origin          TableOrigin `protobuf:"varint,8,opt,name=origin,proto3,enum=floeberg.state.v1.TableOrigin" json:"origin,omitempty"`
 	// The metadata files that were current when a register replaced them by an older one.
 	Overwritten []string `protobuf:"bytes,9,rep,name=overwritten,proto3" json:"overwritten,omitempty"`
-	// Whether an import has registered the table, or a client. Older versions leave it unset.
+	// True if an import registered the table, false if a client did. Older versions leave it unset.
 	Imported      *bool `protobuf:"varint,10,opt,name=imported,proto3,oneof" json:"imported,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -905,12 +905,11 @@ type Folder struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Canonical location.
 	Location string `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
-	// The folder contained a namespace when it was recorded. Only registered tables and those
-	// of older programs have such folders. They are in no credentials, and new tables may
-	// lie below them.
+	// The folder contained a namespace when it was recorded. Only registered tables and those of older binaries have such
+	// folders. They are not covered by vended credentials, and new tables may lie below them.
 	Common bool `protobuf:"varint,2,opt,name=common,proto3" json:"common,omitempty"`
-	// The folder was added on request. Other programs may still use its files, so none is
-	// deleted. From command version 5 on.
+	// The folder was added on request. Other tools may still use its files, so none is deleted. From command version 5
+	// on.
 	Added         bool `protobuf:"varint,3,opt,name=added,proto3" json:"added,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1012,7 +1011,7 @@ func (x *AddedFolders) GetLocations() []string {
 	return nil
 }
 
-// FolderUpgrade is the state of the search for the folders of older programs' tables.
+// FolderUpgrade is the state of the search for the folders of tables that older binaries created.
 type FolderUpgrade struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Finished      bool                   `protobuf:"varint,1,opt,name=finished,proto3" json:"finished,omitempty"`
@@ -1245,7 +1244,7 @@ type APIKey struct {
 	// The first key of a cluster. It can always read and change policies, whatever they
 	// say.
 	BreakGlass bool `protobuf:"varint,11,opt,name=break_glass,json=breakGlass,proto3" json:"break_glass,omitempty"`
-	// Missing for a key from the nodes' settings, and if an older program created the key.
+	// Missing for a key from the nodes' settings, and if an older binary created the key.
 	Creator       *KeyCreator `protobuf:"bytes,12,opt,name=creator,proto3" json:"creator,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1365,7 +1364,7 @@ func (x *APIKey) GetCreator() *KeyCreator {
 	return nil
 }
 
-// KeyCreator is the principal that created an API key, or that rotated the key before it.
+// KeyCreator is the principal that created an API key, or that rotated its predecessor.
 type KeyCreator struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Principal string                 `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
@@ -1435,7 +1434,7 @@ func (x *KeyCreator) GetKeyId() string {
 	return ""
 }
 
-// IdempotencyRecord is the stored answer to a request with an Idempotency-Key.
+// IdempotencyRecord is the stored response to a request with an Idempotency-Key.
 type IdempotencyRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Hash of method, path and body. A different request with the same key is refused.
@@ -1609,7 +1608,7 @@ type IdempotencyRecord_Failure struct {
 }
 
 type IdempotencyRecord_Done struct {
-	// A change without content in its answer, such as a drop.
+	// A change whose response has no body, such as a drop.
 	Done *Done `protobuf:"bytes,3,opt,name=done,proto3,oneof"`
 }
 
@@ -1670,7 +1669,7 @@ func (*IdempotencyRecord_TaskId) isIdempotencyRecord_Outcome() {}
 
 func (*IdempotencyRecord_KeyId) isIdempotencyRecord_Outcome() {}
 
-// Done is the answer of a change without content.
+// Done stands for a response without a body.
 type Done struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1822,7 +1821,7 @@ func (x *PropertiesChange) GetMissing() []string {
 	return nil
 }
 
-// TableResponse refers to the table and its generation in the answer.
+// TableResponse refers to the table and its generation in the response.
 type TableResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -1893,7 +1892,7 @@ func (x *TableResponse) GetLocation() string {
 	return ""
 }
 
-// ViewResponse refers to the view and its generation in the answer.
+// ViewResponse refers to the view and its generation in the response.
 type ViewResponse struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Id               []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -1954,7 +1953,7 @@ func (x *ViewResponse) GetLocation() string {
 	return ""
 }
 
-// WarehouseResponse is a warehouse and its revision in the answer.
+// WarehouseResponse is a warehouse and its revision in the response.
 type WarehouseResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Warehouse     *Warehouse             `protobuf:"bytes,1,opt,name=warehouse,proto3" json:"warehouse,omitempty"`
@@ -2037,9 +2036,9 @@ type Task struct {
 	Progress  *TaskProgress `protobuf:"bytes,14,opt,name=progress,proto3" json:"progress,omitempty"`
 	// When the task ended; 0 before.
 	FinishedMs uint64 `protobuf:"varint,15,opt,name=finished_ms,json=finishedMs,proto3" json:"finished_ms,omitempty"`
-	// What the task is to do, in a form that its kind chooses. A purge has its own field.
+	// The task's input, in a format that depends on its kind. A purge has its own field.
 	Input []byte `protobuf:"bytes,16,opt,name=input,proto3" json:"input,omitempty"`
-	// The catalog has created it by itself.
+	// The catalog created the task automatically.
 	Scheduled bool `protobuf:"varint,17,opt,name=scheduled,proto3" json:"scheduled,omitempty"`
 	// The principal's name, if the task makes changes in that name.
 	PrincipalName string `protobuf:"bytes,18,opt,name=principal_name,json=principalName,proto3" json:"principal_name,omitempty"`
@@ -2485,7 +2484,7 @@ type Purge struct {
 	KeepsData bool `protobuf:"varint,30,opt,name=keeps_data,json=keepsData,proto3" json:"keeps_data,omitempty"`
 	// No client has requested the purge, so it waits while a table's manifests are unreadable. From command version 6 on.
 	Implied bool `protobuf:"varint,70,opt,name=implied,proto3" json:"implied,omitempty"`
-	// The table has Tombstone, which name this task. From command version 7 on.
+	// The table has a Tombstone, which names this task. From command version 7 on.
 	HasTombstone bool `protobuf:"varint,80,opt,name=has_tombstone,json=hasTombstone,proto3" json:"has_tombstone,omitempty"`
 	// An operator has confirmed that no other catalog uses the table.
 	Forced        bool `protobuf:"varint,81,opt,name=forced,proto3" json:"forced,omitempty"`
@@ -2608,9 +2607,9 @@ type Event struct {
 	// The snapshot and the branch of an append that shares its revision with others.
 	SnapshotId int64  `protobuf:"varint,12,opt,name=snapshot_id,json=snapshotId,proto3" json:"snapshot_id,omitempty"`
 	Branch     string `protobuf:"bytes,13,opt,name=branch,proto3" json:"branch,omitempty"`
-	// The last of those appends.
+	// Set for the last of the appends that share a revision.
 	Last bool `protobuf:"varint,14,opt,name=last,proto3" json:"last,omitempty"`
-	// The catalog's maintenance has made the commit, whoever asked for the run.
+	// The catalog's maintenance has made the commit, even if a user requested the run.
 	Maintenance   bool `protobuf:"varint,15,opt,name=maintenance,proto3" json:"maintenance,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -130,7 +130,7 @@ const (
 	SpaceSettings Space = 0x70
 )
 
-// AffectsPermissions reports whether the rights of principals depend on the record under a key.
+// AffectsPermissions reports whether the permissions of principals depend on the record under a key.
 func AffectsPermissions(key []byte) bool {
 	switch Space(key[0]) {
 	case SpaceMember, SpaceAPIKey, SpaceKeyID, SpaceSigningKey, SpaceLoginToken, SpaceLoginCutoff, SpacePolicySet, SpacePolicyVersion, SpaceLabels, SpaceGrant, SpaceRule:

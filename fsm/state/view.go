@@ -47,8 +47,8 @@ type View struct {
 	Calendar calendar.Calendar
 	// CommandVersion is the command version in use at that entry. All members of the cluster support it.
 	CommandVersion uint32
-	// PermissionsVersion is a number of this node: all its states with the same number have the same records for which
-	// AffectsPermissions is true. 0 is unknown.
+	// PermissionsVersion is local to this node. Two of its views with the same version agree on all records for which
+	// AffectsPermissions is true. 0 means unknown.
 	PermissionsVersion uint64
 	// Caches are those of this state, if the node knows them.
 	Caches Caches
@@ -57,7 +57,7 @@ type View struct {
 	// History describes what is known of earlier states, from command.HistoryVersion on.
 	History History
 
-	present *View // of a view of the past
+	present *View // set only in a view of the past; see At
 	release func()
 }
 
@@ -165,7 +165,7 @@ func (v *View) Task(id []byte) (*Task, uint64, bool, error) {
 	return rec, rev, ok, err
 }
 
-// IdempotencyRecord returns the stored answer to a principal's Idempotency-Key.
+// IdempotencyRecord returns the stored response to a principal's Idempotency-Key.
 func (v *View) IdempotencyRecord(principal, key string) (*IdempotencyRecord, bool, error) {
 	rec := &IdempotencyRecord{}
 	_, ok, err := load(v, IdempotencyKey(principal, key), rec)

@@ -124,8 +124,8 @@ func TestUnreadableRecords(t *testing.T) {
 	}
 }
 
-// Records have one encoding, map fields included: all nodes, and a transaction
-// that is sent again, say the same bytes.
+// Records have a deterministic encoding, including map fields, so that all nodes and all retries produce the same
+// bytes.
 func TestEncodeIsDeterministic(t *testing.T) {
 	t.Parallel()
 	record := &state.Namespace{Properties: map[string]string{}}
