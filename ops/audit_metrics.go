@@ -33,7 +33,7 @@ func (m *Metrics) WatchAudit(sinks func() []AuditGauges) *AuditMetrics {
 	}
 	m.registry.MustRegister(collector(func(out chan<- prometheus.Metric) {
 		for _, f := range sinks() {
-			// They begin with 0, not with the first failure.
+			// Create the series now, so that they report 0 before the first failure.
 			a.lost.WithLabelValues(f.Sink)
 			a.failures.WithLabelValues(f.Sink)
 			out <- auditSinkUp.value(boolValue(f.Up), f.Sink)

@@ -14,8 +14,9 @@ const (
 	maxWaitingBytes = 1 << 20
 )
 
-// LogOutput keeps a log's output that hangs, such as a file on a disk that does, from stopping everything that logs. Write
-// returns when the line is written, or when the output is late. Then lines wait in memory, and too many are dropped.
+// LogOutput keeps a hung log destination, such as a file on a hung disk, from blocking every goroutine that logs. Write
+// returns when the line is written or after outputTimeout. Further lines are then buffered, and dropped if the buffer
+// is full.
 type LogOutput struct {
 	// To is the output.
 	To io.Writer
@@ -26,7 +27,7 @@ type LogOutput struct {
 	waiting [][]byte
 	size    int
 	dropped int
-	// written is closed when no line waits any more, and nil then. due is when that should be.
+	// written is closed and set to nil once all buffered lines are written. due is the deadline for that.
 	written chan struct{}
 	due     time.Time
 }

@@ -72,7 +72,7 @@ type Metrics struct {
 	open map[net.Conn]bool
 }
 
-// NewMetrics returns the metrics of a node that runs the given version of the program.
+// NewMetrics returns the metrics of a node that runs the given version of the binary.
 func NewMetrics(version string) *Metrics {
 	r := registry{prometheus.NewRegistry()}
 	m := &Metrics{
@@ -129,7 +129,7 @@ func NewMetrics(version string) *Metrics {
 	return m
 }
 
-// Handler answers scrapes.
+// Handler serves scrapes.
 func (m *Metrics) Handler() http.Handler {
 	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{
 		// One broken source must not hide the other metrics.
@@ -139,8 +139,8 @@ func (m *Metrics) Handler() http.Handler {
 	})
 }
 
-// Request records an answered HTTP request. The route is its pattern and not its path, because the number of paths
-// is unlimited.
+// Request records a completed HTTP request. The route is its pattern and not its path, because the number of paths is
+// unlimited.
 func (m *Metrics) Request(method, route string, status int, d time.Duration) {
 	m.requests.WithLabelValues(methodLabel(method), route, strconv.Itoa(status)).Observe(d.Seconds())
 }
@@ -198,7 +198,7 @@ func (m *Metrics) Forwarded(result string, changes int) {
 	m.forwarded.WithLabelValues(result).Add(float64(changes))
 }
 
-// ReadIndex records how long it took to prove the state current.
+// ReadIndex records how long it took to get a read index.
 func (m *Metrics) ReadIndex(d time.Duration) { m.readIndex.Observe(d.Seconds()) }
 
 // Proposed records the time from the leader's proposal of a log entry until it was applied.

@@ -6,8 +6,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// reportMetrics hold the figures that clients report of their work on tables. Tables are no labels, because their
-// number is unlimited.
+// reportMetrics hold the statistics that clients report of their work on tables. Table names are not used as labels,
+// because their number is unlimited.
 type reportMetrics struct {
 	reports        *prometheus.CounterVec
 	scanPlanning   prometheus.Histogram
@@ -28,14 +28,14 @@ func newReportMetrics(r registry) reportMetrics {
 	}
 }
 
-// ScanGauges are a client's figures of a scan. A field is nil if the client did not report it.
+// ScanGauges are a client's statistics of a scan. A field is nil if the client did not report it.
 type ScanGauges struct {
 	Planning  *time.Duration
 	DataFiles *int64
 	FileBytes *int64
 }
 
-// CommitGauges are a client's figures of a commit. A field is nil if the client did not report it.
+// CommitGauges are a client's statistics of a commit. A field is nil if the client did not report it.
 type CommitGauges struct {
 	Duration *time.Duration
 	Attempts *int64

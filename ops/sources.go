@@ -10,9 +10,9 @@ import (
 	"github.com/floeberg/floeberg/internal/base/health"
 )
 
-// Sources are read at each scrape, so each must answer at once from memory. A nil source is left out.
+// Sources are read at each scrape, so each must return at once from memory. A nil source is left out.
 type Sources struct {
-	// Raft is this node's place in the cluster.
+	// Raft returns this node's Raft role and log position.
 	Raft func() RaftGauges
 	// Cluster is a summary of the cluster's status.
 	Cluster func() ClusterGauges
@@ -26,7 +26,7 @@ type Sources struct {
 	Gauges []func() Gauges
 }
 
-// RaftGauges is a node's place in the cluster.
+// RaftGauges is a node's Raft role and log position.
 type RaftGauges struct {
 	// State is Follower, Candidate, Leader or Shutdown.
 	State string
@@ -71,7 +71,7 @@ type CertificateGauges struct {
 	Left time.Duration
 }
 
-// countTimeout limits what counting may add to a scrape.
+// countTimeout limits the time that counting may add to a scrape.
 const countTimeout = 5 * time.Second
 
 // Watch adds the metrics of sources. A later call replaces them.

@@ -5,7 +5,7 @@ import "errors"
 var (
 	// ErrDamaged is returned if a segment was changed or truncated after it was written.
 	ErrDamaged = errors.New("damaged log segment")
-	// ErrNewerFormat is returned when a segment was written by a newer program.
+	// ErrNewerFormat is returned when a segment was written by a newer binary.
 	ErrNewerFormat = errors.New("log segment of a newer version")
 	// ErrForeign is returned when a segment belongs to another cluster.
 	ErrForeign = errors.New("log segment of another cluster")

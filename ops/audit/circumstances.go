@@ -19,7 +19,7 @@ type Circumstances struct {
 	EngineOperation string `json:"engine_operation,omitempty"`
 	// ReferencedBy are the views through which the caller claims to read.
 	ReferencedBy []Resource `json:"referenced_by,omitempty"`
-	// ViewedAs is the principal for whom the caller had the request answered, or "".
+	// ViewedAs is the principal as whom the caller asked to view the response, or "".
 	ViewedAs string `json:"viewed_as,omitempty"`
 	// Time is the replicated time of the decision.
 	Time time.Time `json:"time,omitzero"`

@@ -16,8 +16,8 @@ import (
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
 )
 
-// Whatever stands between the lines of a file, they are read back from any moment on,
-// each once.
+// The records of a file can be read backward from any point in time, each exactly once, even with garbage between the
+// lines.
 func TestAFileIsReadBack(t *testing.T) {
 	t.Parallel()
 	begin := time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)
@@ -73,8 +73,7 @@ func (p pair) Ask(ctx context.Context, node string, request []byte) ([]byte, err
 	return p[node].Handle(ctx, request)
 }
 
-// What is in the files of nodes is listed whole and in order, however much of them is
-// looked at for one page.
+// The records in the nodes' files are listed completely and in order, for any limit on the bytes searched per page.
 func TestPagesOfFilesThatTakeLong(t *testing.T) {
 	t.Parallel()
 	var passed atomic.Int64

@@ -27,7 +27,7 @@ func (f *File) rotate() error {
 	return errors.Join(f.deleteOldest(), f.findOldest(), disk.SyncParent(f.opts.Path))
 }
 
-// olderForm is the time of the rotation. Names with it sort by time.
+// olderForm is the format of the rotation time in a file's name. Names with it sort by time.
 const olderForm = "20060102T150405.000Z"
 
 // olderName returns the name for a rotated file whose first line has the given number.
@@ -88,7 +88,7 @@ func olderFiles(path string) ([]string, error) {
 	return files, nil
 }
 
-// isOlder reports whether rest is the end of a name from olderName. No other file in the folder may be deleted.
+// isOlder reports whether rest is the end of a name from olderName. No other file in the directory may be deleted.
 func isOlder(rest, ext string) bool {
 	rest, ok := strings.CutSuffix(rest, ext)
 	at, first, found := strings.Cut(rest, "-")

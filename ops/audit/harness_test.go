@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// clock is a time that tests move.
+// clock is a fake clock that tests advance.
 type clock struct {
 	mu  sync.Mutex
 	now time.Time
@@ -35,13 +35,13 @@ func (c *clock) advance(d time.Duration) {
 	c.now = c.now.Add(d)
 }
 
-// testSink is a sink that does as a test says.
+// testSink is a sink whose behavior the test controls.
 type testSink struct {
 	mu     sync.Mutex
 	lines  []string
 	fail   bool
-	hold   chan struct{} // writes wait for it to be closed, where it is not nil
-	inside chan struct{} // is told of each write that begins
+	hold   chan struct{} // if not nil, writes block until it is closed
+	inside chan struct{} // signals the start of each write
 }
 
 var errTrial = errors.New("no room left")
@@ -97,7 +97,7 @@ func parse(t testing.TB, raw string) *audit.Line {
 	return line
 }
 
-// open opens a log that ends with the test.
+// open opens a log that is closed when the test ends.
 func open(t testing.TB, opts audit.Options) *audit.Log {
 	t.Helper()
 	if opts.Node == "" {
@@ -108,7 +108,7 @@ func open(t testing.TB, opts audit.Options) *audit.Log {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), await.Timeout) // the test's own has ended
+		ctx, cancel := context.WithTimeout(context.Background(), await.Timeout) // the test's own context has ended
 		defer cancel()
 		if err := log.Close(ctx); err != nil && !errors.Is(err, errTrial) {
 			t.Logf("closing the log: %v", err)
@@ -117,7 +117,7 @@ func open(t testing.TB, opts audit.Options) *audit.Log {
 	return log
 }
 
-// openFile opens the file sink of a folder.
+// openFile opens the file sink of a directory.
 func openFile(t testing.TB, dir string, c *clock, adjust ...func(*audit.FileOptions)) *audit.File {
 	t.Helper()
 	opts := audit.FileOptions{Path: filepath.Join(dir, "audit.jsonl"), Now: c.Now}
@@ -131,7 +131,7 @@ func openFile(t testing.TB, dir string, c *clock, adjust ...func(*audit.FileOpti
 	return f
 }
 
-// writeLog is one process's: it writes n records and stops.
+// writeLog simulates one process: it writes n records and stops.
 func writeLog(t testing.TB, dir string, c *clock, n int, adjust ...func(*audit.FileOptions)) []audit.Mark {
 	t.Helper()
 	log, err := audit.Open(audit.Options{Node: "n1", Sinks: []audit.Sink{openFile(t, dir, c, adjust...)}, Now: c.Now, OnFailure: audit.Refuse})
@@ -150,7 +150,7 @@ func writeLog(t testing.TB, dir string, c *clock, n int, adjust ...func(*audit.F
 	return log.Marks()
 }
 
-// files are the contents of a folder's files, in the order of their names.
+// files returns the contents of a directory's files, in the order of their names.
 func files(t testing.TB, dir string) []string {
 	t.Helper()
 	paths, err := audit.Files(filepath.Join(dir, "audit.jsonl"))
@@ -176,7 +176,7 @@ func lines(t testing.TB, paths ...string) []string {
 	return out
 }
 
-// heads are what the cluster remembers of marks.
+// heads converts marks to the heads that the cluster stores.
 func heads(marks ...[]audit.Mark) []audit.Head {
 	h := audit.Head{Node: "n1", Sink: "file"}
 	for _, run := range marks {

@@ -22,7 +22,7 @@ type Log struct {
 	writers     []*writer
 	failed      *failures
 	history     history // the sink that has older records, or nil
-	searchLimit int     // how many bytes of it are searched for one answer
+	searchLimit int     // how many bytes of it are searched for one response
 	end         sync.Once
 	ending      chan struct{}
 	ended       chan struct{}

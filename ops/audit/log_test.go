@@ -36,7 +36,7 @@ func TestARecordKeepsAllThatItHas(t *testing.T) {
 	raw := sink.lines[1]
 	sink.mu.Unlock()
 	got := parse(t, raw)
-	want.Time, want.Node = c.Now().Add(1), "n1" // the record before it has the moment itself
+	want.Time, want.Node = c.Now().Add(1), "n1" // the previous record already has the clock's exact time
 	if diff := cmp.Diff(want, got.Record); diff != "" {
 		t.Errorf("written (-) and read (+):\n%s", diff)
 	}

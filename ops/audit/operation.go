@@ -15,7 +15,7 @@ const (
 	Staged Mode = "staged"
 )
 
-// changeActions are the actions of the changes in records of older programs, which have no operation.
+// changeActions are the actions of the changes in records of older binaries, which have no operation.
 var changeActions = strings.Fields(`
 	CreateNamespace UpdateNamespace DropNamespace
 	CreateTable RegisterTable CommitTable RenameTable DropTable UnregisterTable RebuildTable

@@ -74,7 +74,7 @@ type Options struct {
 	Recent int
 	// Now returns the current time. Default time.Now.
 	Now func() time.Time
-	// Version is the program's version, for the first record of a process.
+	// Version is the binary's version, for the first record of a process.
 	Version string
 	// NewFolder means that the node's data folder was empty. The first record of a new log says so, and a verification
 	// distinguishes an emptied folder from a deleted log by it.

@@ -10,13 +10,13 @@ import (
 	"time"
 )
 
-// Query selects records. An empty field matches all. Older programs ignore the fields that they don't know, so a new
-// field may only narrow the selection: Trail.Find applies it to their answers.
+// Query selects records. An empty field matches all. Older binaries ignore the fields that they don't know, so a new
+// field may only narrow the selection: Trail.Find applies it to their responses.
 type Query struct {
-	// Principal is an id. Older programs ask with it.
+	// Principal is an id. Older binaries use this field.
 	Principal string `json:"principal,omitempty"`
-	// Caller is the id or the name of a principal, or the id of an API key. KeyOwner is the principal of that key,
-	// which selects among the records that name no key.
+	// Caller is the id or the name of a principal, or the id of an API key. KeyOwner is the principal of that key; it
+	// is used to match the records that name no key.
 	Caller   string `json:"caller,omitempty"`
 	KeyOwner string `json:"key_owner,omitempty"`
 	Tenant   string `json:"tenant,omitempty"`
@@ -33,7 +33,7 @@ type Query struct {
 	// everything below it matches, too.
 	Warehouse string   `json:"warehouse,omitempty"`
 	Resource  []string `json:"resource,omitempty"`
-	// Since is the first moment, Until the one after the last.
+	// Since is inclusive, and Until is exclusive.
 	Since time.Time `json:"since,omitzero"`
 	Until time.Time `json:"until,omitzero"`
 }
@@ -75,8 +75,8 @@ func (q *Query) matchesResource(r *Record) bool {
 
 func (r *Record) hasAction(name string) bool { return name == r.Action || name == r.Operation }
 
-// isChange reports whether a record is the outcome or the denial of a change. A record without an operation
-// and a key may be from an older program, so its action decides, although a few reads need the same actions.
+// isChange reports whether a record is the outcome or the denial of a change. A record without an operation and a key
+// may be from an older binary, so its action decides, although a few reads need the same actions.
 func (r *Record) isChange() bool {
 	return r.Event == Outcome || r.Decision == Deny && (r.Operation != "" || r.KeyID == "" && slices.Contains(changeActions, r.Action))
 }
@@ -126,10 +126,11 @@ func (p Position) after(other Position) bool {
 	return strings.Compare(p.Node, other.Node) > 0
 }
 
-// maxSearched limits how much of its files a node searches for one answer. The next answer continues there.
+// maxSearched limits how much of its files a node searches for one request. The next request continues there.
 const maxSearched = 16 << 20
 
-// A search parses a line after maxSkipped bytes that can't match, to learn their time. skipDiscount of those bytes count as one.
+// After skipping maxSkipped bytes that can't match, a search parses one line to learn the time that it has reached.
+// skipDiscount skipped bytes count as one byte toward the search limit.
 const maxSkipped, skipDiscount = 64 << 10, 8
 
 // Found is the result of a search on one node.
@@ -140,8 +141,8 @@ type Found struct {
 	Stopped *Position
 }
 
-// Find returns at most limit records of this node that come after a position. It searches the memory first and then
-// the files of a sink that has some.
+// Find returns this node's records that come after a position; most limits their number. It searches the memory first,
+// and then the files if a sink has any.
 func (l *Log) Find(ctx context.Context, q Query, after Position, most int) (*Found, error) {
 	l.mu.Lock()
 	recent := l.recent.all()
@@ -157,7 +158,7 @@ func (l *Log) Find(ctx context.Context, q Query, after Position, most int) (*Fou
 		}
 		return true
 	}
-	var oldest time.Time // in memory
+	var oldest time.Time // time of the oldest record in memory
 	if first := (Record{}); len(recent) > 0 && json.Unmarshal(recent[0], &first) == nil && !after.Time.IsZero() && first.Time.After(after.Time) {
 		oldest, recent = first.Time, nil // all of these were already listed
 	}

@@ -46,7 +46,7 @@ func EventNames() (names []string) {
 // Verdict is the result of a decision.
 type Verdict string
 
-// The verdicts.
+// The possible results of a decision.
 const (
 	Allow Verdict = "allow"
 	Deny  Verdict = "deny"
@@ -73,7 +73,7 @@ type Record struct {
 	KeyID         string   `json:"key_id,omitempty" doc:"The API key that was used, itself or through a token. Records of older versions have none."`
 	Source        string   `json:"source,omitempty" doc:"The client's address."`
 
-	// Operation is one of Operations. Older programs wrote neither it nor Object and To.
+	// Operation is one of Operations. Older binaries wrote neither it nor Object and To.
 	Operation string    `json:"operation,omitempty" doc:"The verb of a change, such as CreateKey. Records of older versions have none."`
 	Mode      Mode      `json:"mode,omitempty" schema:"enum: [purge, overwrite, staged, read, write, own, mask, filter]" doc:"The form of a DropTable, RegisterTable or CreateTable, unless it is the plain one. The level of a Grant or RevokeGrant. The type of a restriction."`
 	Object    *Resource `json:"object,omitempty" doc:"The object of a change. A transaction has an outcome for each table."`
@@ -116,7 +116,7 @@ func (r *Record) OtherWarehouse(defaultWarehouse string) string {
 	return of.Warehouse
 }
 
-// HasOtherRight reports whether the record is a decision about a change, and the right that it decides is not the
+// HasOtherRight reports whether the record is a decision about a change, and the permission that it decides is not the
 // same as the change's verb and object.
 func (r *Record) HasOtherRight() bool {
 	if r.Event != Decision || r.Object == nil || r.Resource == nil {

@@ -23,10 +23,10 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// header is what RFC 5424 puts before a message: facility 13 at severity 6.
+// header matches the header that RFC 5424 puts before a message: facility 13 at severity 6.
 var header = regexp.MustCompile(`^<110>1 \d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z [!-~]+ floeberg \d+ audit - (\{.*\})$`)
 
-// wantMessages insists on syslog messages that are a chain.
+// wantMessages checks that the messages are valid syslog messages whose records form a hash chain.
 func wantMessages(t *testing.T, messages []string) {
 	t.Helper()
 	for i, m := range messages {
@@ -190,7 +190,7 @@ func restartCollector(t *testing.T, scheme string, read int, start func(address 
 	}
 }
 
-// TestSyslogOverTLS is not parallel, because it sets the authorities of the process.
+// TestSyslogOverTLS is not parallel, because it sets the CAs of the process.
 func TestSyslogOverTLS(t *testing.T) {
 	server := httptest.NewTLSServer(nil)
 	defer server.Close()
@@ -307,7 +307,7 @@ func TestSyslogIdleConnection(t *testing.T) {
 	}
 }
 
-// A collector that comes late gets what was waiting.
+// A collector that starts late gets the queued records.
 func TestSyslogThatComesLate(t *testing.T) {
 	t.Parallel()
 	address := filepath.Join(t.TempDir(), "log")

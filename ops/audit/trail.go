@@ -14,7 +14,7 @@ import (
 
 // Trail searches the audit logs of all nodes.
 type Trail struct {
-	// Peers reaches the Answer method of each node's log.
+	// Peers reaches the Handle method of each node's log.
 	Peers peers.Peers
 	// Timeout is how long to wait for a node. Default 5 s.
 	Timeout time.Duration
@@ -25,18 +25,17 @@ type Page struct {
 	Records []Record
 	// Next is the start of the next page. It is nil on the last page.
 	Next *Position
-	// Missing are the nodes that did not answer. Their records are missing in the page.
+	// Missing are the nodes that did not respond. Their records are missing in the page.
 	Missing []MissingNode
 }
 
-// MissingNode is a node that did not answer.
+// MissingNode is a node that did not respond.
 type MissingNode struct {
 	Node   string `json:"node"`
 	Reason string `json:"reason"`
 }
 
-// request is a request from one node to another. Old and new programs talk to each other, so fields may only be
-// added.
+// request is a request from one node to another. Old and new binaries talk to each other, so fields may only be added.
 type request struct {
 	Find  *Query   `json:"find,omitempty"`
 	After Position `json:"after"`
@@ -56,10 +55,10 @@ type response struct {
 	Verification *Verification `json:"verification,omitempty"`
 }
 
-// maxFound limits the records in one answer.
+// maxFound limits the records in one response.
 const maxFound = 10_000
 
-// Handle answers a question of another node.
+// Handle serves a request from another node.
 func (l *Log) Handle(ctx context.Context, raw []byte) ([]byte, error) {
 	var q request
 	if err := json.Unmarshal(raw, &q); err != nil {
@@ -104,7 +103,7 @@ func (t *Trail) Find(ctx context.Context, q Query, after Position, most int) (*P
 			last := PositionOf(&records[len(records)-1])
 			stopped = &last
 		}
-		// An older program ignores parts of the query.
+		// An older binary ignores parts of the query.
 		page.Records = append(page.Records, slices.DeleteFunc(records, func(r Record) bool { return !q.matches(&r) })...)
 		if stopped != nil && (page.Next == nil || page.Next.after(*stopped)) {
 			page.Next = stopped

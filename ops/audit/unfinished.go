@@ -30,7 +30,8 @@ func unfinishedChanges(records [][]byte) (outcomes []Record, err error) {
 		case r.Event != Outcome:
 			return true
 		}
-		// A change can need several rights. One may be decided before the body is read, which has the last levels of the name.
+		// A change can need several permissions. One may be decided before the body is read, which has the last levels
+		// of the name.
 		for levels := range len(path) + 1 {
 			finished[changeOf(r, path[:levels])] = true
 		}

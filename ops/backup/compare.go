@@ -17,7 +17,7 @@ type comparisons struct {
 	end   func()
 }
 
-// compare makes a leader look for a revert: at once, and then at intervals, because an idle cluster writes nothing. It
+// compare makes a leader look for a Revert: at once, and then at intervals, because an idle cluster writes nothing. It
 // reports whether the newest known snapshot is of an earlier line.
 func (k *Scheduler) compare(ctx context.Context, v *Repository) (newLine bool) {
 	c := &k.comparisons
@@ -47,5 +47,6 @@ func (k *Scheduler) compare(ctx context.Context, v *Repository) (newLine bool) {
 }
 
 // Compared is closed once this node has looked for a revert as the leader, or has failed to for ten minutes. A leader
-// starts no deletions before, because those of an old image are overdue.
+// starts no deletions before that: if it was started from an old disk image, its deletion delays would all appear to be
+// over.
 func (k *Scheduler) Compared() <-chan struct{} { return k.comparisons.ended }

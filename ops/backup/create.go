@@ -20,7 +20,7 @@ type Source interface {
 
 // About describes the origin of a snapshot in its manifest.
 type About struct {
-	// Node writes the snapshot with this Version of the program.
+	// Node writes the snapshot with this Version of the binary.
 	Node, Version string
 	// Members are the nodes of the cluster.
 	Members []Member

@@ -7,7 +7,7 @@ var (
 	ErrNoSnapshot = errors.New("no such backup")
 	// ErrDamaged is returned if a snapshot or its manifest was changed or truncated after it was written.
 	ErrDamaged = errors.New("damaged backup")
-	// ErrNewerFormat is returned when a snapshot was written by a newer program.
+	// ErrNewerFormat is returned when a snapshot was written by a newer binary.
 	ErrNewerFormat = errors.New("backup of a newer version")
 	// ErrForeign is returned when a snapshot belongs to another cluster.
 	ErrForeign = errors.New("backup of another cluster")

@@ -17,10 +17,10 @@ func TestBackupAfterAStepBack(t *testing.T) {
 		c.elect("a")
 		await.True(t, "the first backup", func() bool { return c.uploaded.Load() == 1 })
 		c.log.Leap(t, 10*time.Minute)
-		looks()
+		awaitPolls()
 		c.log.Leap(t, -10*time.Minute)
 		await.True(t, "the second backup", func() bool { return c.uploaded.Load() == 2 })
-		looks()
+		awaitPolls()
 		if n := len(c.list()); n != 2 {
 			t.Errorf("there are %d backups", n)
 		}

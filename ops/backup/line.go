@@ -27,11 +27,11 @@ type Log interface {
 
 // Revert is the finding that the store has a history which the cluster lacks.
 type Revert struct {
-	// Finding names the finding. It stays the same until the new line has begun.
+	// Finding is the name of the mark that revealed the revert. It stays the same until the new line has begun.
 	Finding string
 	// Index is an entry that the store has and the cluster lacks.
 	Index uint64
-	// Line is the new line.
+	// Line is the number of the new backup line, which separates later backups from the lost history.
 	Line uint64
 }
 
@@ -40,7 +40,8 @@ const (
 	markName    = "%d-%d-%d-%x-%x"
 )
 
-// mark says that a line has come as far as an entry. Its object's name has all of it, so it needs no key.
+// mark records that a backup line has reached a log entry. All its data is in the object's name, so reading it needs no
+// encryption key.
 type mark struct {
 	line uint64
 	fsm.Fingerprint
@@ -58,7 +59,7 @@ func (v *Repository) marksFolder() string {
 	return storepath.Join(ClusterFolder(v.opts.Root, v.opts.ClusterID), marksFolder)
 }
 
-// marks returns the marks in the store, the newest last.
+// marks returns the marks in the store, oldest first.
 func (v *Repository) marks(ctx context.Context) (marks []mark, _ error) {
 	for object, err := range v.opts.Store.List(ctx, v.marksFolder()) {
 		if err != nil {
@@ -74,7 +75,7 @@ func (v *Repository) marks(ctx context.Context) (marks []mark, _ error) {
 	return marks, nil
 }
 
-// impliedMarks stands in for the marks that an older program does not write: the newest snapshot and the last segment.
+// impliedMarks stands in for the marks that an older binary does not write: the newest snapshot and the last segment.
 func (v *Repository) impliedMarks(ctx context.Context) (marks []mark, _ error) {
 	l, err := v.List(ctx)
 	if err != nil {
@@ -157,7 +158,7 @@ func (v *Repository) lineAfter(ctx context.Context, marks []mark) (uint64, error
 	if !lacks {
 		return line, nil
 	}
-	// The cluster learns of it first: after the first mark of the new line, nobody would find the revert again.
+	// Record the revert in the cluster first: after the first mark of the new line, nobody would find the revert again.
 	if err := v.opts.Reverted(ctx, Revert{Finding: m.name(), Index: m.Index, Line: line + 1}); err != nil {
 		return 0, fmt.Errorf("the backup store has entry %d, which the cluster lacks: %w", m.Index, err)
 	}

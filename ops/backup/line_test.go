@@ -63,7 +63,7 @@ func TestDeposedLeaderFindsNoRevert(t *testing.T) {
 	}
 }
 
-// An older program writes no marks.
+// An older binary writes no marks.
 func TestRevertInAStoreWithoutMarks(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ ahead, line uint64 }{"the cluster has the backup": {0, 0}, "the backup is ahead": {1, 1}} {
@@ -76,7 +76,7 @@ func TestRevertInAStoreWithoutMarks(t *testing.T) {
 	}
 }
 
-// An older program has led since the last mark, and has archived entries that the cluster lacks.
+// An older binary has led since the last mark, and has archived entries that the cluster lacks.
 func TestRevertBehindAnOldMark(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t)

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/ops/backup/record"
 )
 
-// manifestFormat is increased when older programs could no longer restore by a manifest.
+// manifestFormat is increased when older binaries could no longer restore from a manifest.
 const manifestFormat = 1
 
 // The types that clients share are declared in package record.

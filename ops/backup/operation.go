@@ -13,13 +13,13 @@ import (
 	"github.com/floeberg/floeberg/internal/base/background"
 )
 
-// The kinds.
+// The kinds of operations.
 const (
 	KindCreate Kind = "create"
 	KindVerify Kind = "verify"
 )
 
-// The statuses.
+// The statuses of an operation.
 const (
 	StatusWaiting OperationStatus = "waiting"
 	StatusRunning OperationStatus = "running"
@@ -34,7 +34,7 @@ const (
 	maxWaiting = 16
 )
 
-// operations runs long work one by one, so that the load is never higher than that of a single operation.
+// operations runs long operations one at a time, so that the load is never higher than that of a single operation.
 type operations struct {
 	node   string
 	now    func() time.Time
@@ -53,8 +53,8 @@ type operations struct {
 // operation is a known operation. operations.mu guards its fields.
 type operation struct {
 	Operation
-	key     string // of the request that started it; may be ""
-	subject string // the requested snapshot; "" for a new one
+	key     string // idempotency key of the request that started it; may be ""
+	subject string // the id of the requested snapshot; "" for a new one
 }
 
 func newOperations(node string, now func() time.Time, logger *slog.Logger) *operations {
@@ -149,7 +149,7 @@ func (o *operations) run(op *operation, work func(context.Context, *operation) e
 	}
 }
 
-// exclusive waits for its turn and then does work. A panic of work becomes an error.
+// exclusive runs work once no other operation is running. A panic in work becomes an error.
 func (o *operations) exclusive(ctx context.Context, work func(context.Context) error) (err error) {
 	select {
 	case o.lock <- struct{}{}:

@@ -13,10 +13,11 @@ import (
 	"github.com/floeberg/floeberg/internal/base/peers"
 )
 
-// Peers reaches the Answer method of each node's keeper. Its Ask returns ErrNoNode if the cluster does not have the node.
+// Peers reaches the Handle method of each node's Scheduler. Its Ask returns ErrNoNode if the cluster does not have the
+// node.
 type Peers = peers.Peers
 
-// request is a request from one keeper to another. Old and new programs talk to each other, so fields may only be
+// request is a request from one Scheduler to another. Old and new binaries talk to each other, so fields may only be
 // added, and unknown requests are refused.
 type request struct {
 	Do        string `json:"do"`
@@ -24,11 +25,11 @@ type request struct {
 	Key       string `json:"key,omitempty"`
 }
 
-// The kinds of questions.
+// The kinds of requests.
 const (
 	askCreate    = "create"
 	askOperation = "operation"
-	// askOperations is unknown to older programs.
+	// askOperations is unknown to older binaries.
 	askOperations = "operations"
 	askStatus     = "status"
 )
@@ -38,7 +39,7 @@ type response struct {
 	Operation  *Operation  `json:"operation,omitempty"`
 	Operations []Operation `json:"operations,omitempty"`
 	Status     *Status     `json:"status,omitempty"`
-	// The others are errors.
+	// The remaining fields carry errors.
 	NotNow      string `json:"not_now,omitempty"`
 	NoOperation string `json:"no_operation,omitempty"`
 	KeyReused   bool   `json:"key_reused,omitempty"`
@@ -77,7 +78,7 @@ func (k *Scheduler) callNode(ctx context.Context, node string, q request) (*resp
 	return &a, nil
 }
 
-// Handle answers a question of another node's keeper.
+// Handle serves a request from another node's Scheduler.
 func (k *Scheduler) Handle(_ context.Context, data []byte) ([]byte, error) {
 	var q request
 	if err := json.Unmarshal(data, &q); err != nil {
@@ -205,7 +206,7 @@ func (k *Scheduler) Operation(ctx context.Context, id string) (*Operation, error
 	return a.Operation, nil
 }
 
-// Operations returns the operations that the nodes remember, the latest first. It leaves out nodes that do not answer.
+// Operations returns the operations that the nodes remember, the latest first. It leaves out nodes that do not respond.
 func (k *Scheduler) Operations(ctx context.Context) []Operation {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()

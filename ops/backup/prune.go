@@ -26,7 +26,7 @@ type Retention struct {
 const leftoverAge = 24 * time.Hour
 
 // Prune deletes the snapshots that are not to be kept and returns their ids. It also deletes leftovers of failed or
-// interrupted uploads. It leaves damaged snapshots to the operators, as evidence.
+// interrupted uploads. It leaves damaged snapshots in place, so that operators can inspect them.
 func (v *Repository) Prune(ctx context.Context, keep Retention) ([]string, error) {
 	l, err := v.List(ctx)
 	if err != nil {

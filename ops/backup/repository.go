@@ -109,7 +109,8 @@ type Damage struct {
 
 // Listing is the content of a repository.
 type Listing struct {
-	// Snapshots are intact, judged by the objects' sizes. The newest comes first: by line, and then by the position in the log.
+	// Snapshots lists the snapshots whose objects have the expected sizes. The newest comes first: by line, and then by
+	// the position in the log.
 	Snapshots []*Manifest
 	// Line is the current line of the repository's own cluster.
 	Line uint64

@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// SchedulerOptions configure a Keeper.
+// SchedulerOptions configure a Scheduler.
 type SchedulerOptions struct {
 	// Store and Root are the destination of the snapshots. Required. Keys encrypt them unless they are nil.
 	Store Store
@@ -39,7 +39,7 @@ type SchedulerOptions struct {
 	Leading func() bool
 	// LeaderID returns the leader's id, or "" if none is known. Required.
 	LeaderID func() string
-	// Peers are the keepers of the other nodes. Required.
+	// Peers reaches the schedulers of the other nodes. Required.
 	Peers Peers
 	// Now returns replicated time. Required.
 	Now func() time.Time
@@ -56,11 +56,11 @@ type SchedulerOptions struct {
 	Room func() (int64, error)
 	// ExtraProblems returns the problems of related parts, for the status. It may be nil.
 	ExtraProblems func() []health.Problem
-	// Logger receives what operators should see. Required.
+	// Logger receives the messages for operators. Required.
 	Logger *slog.Logger
 	// Observer receives events.
 	Observer Observer
-	// PollInterval is how often the keeper checks for work. Default 2 s.
+	// PollInterval is how often the scheduler checks for work. Default 2 s.
 	PollInterval time.Duration
 	// RetryAfter is the pause after a failed upload. It doubles with each further failure, up to five minutes.
 	// Default 5 s.
@@ -81,15 +81,16 @@ const (
 	maxRetry     = 5 * time.Minute
 )
 
-// Scheduler is a node's part in keeping snapshots. The leader's keeper writes one at each interval; the others only
-// observe the store. A keeper never delays the log: it works in goroutines of its own, on a snapshot of the state.
+// Scheduler manages the backup snapshots on one node. The leader's scheduler writes one at each interval; the others
+// only observe the store. A scheduler never delays the log: it works in goroutines of its own, on a snapshot of the
+// state.
 type Scheduler struct {
 	opts SchedulerOptions
 	ops  *operations
 
 	mu         sync.Mutex
 	repository *Repository
-	started    time.Time // when the keeper started
+	started    time.Time // when the scheduler started
 	newest     *Manifest
 	// offsetMs is the highest offset of replicated time since the last backup of this node.
 	offsetMs int64
@@ -107,7 +108,7 @@ type Scheduler struct {
 	comparisons comparisons
 }
 
-// StartScheduler starts a node's keeper.
+// StartScheduler starts a node's scheduler.
 func StartScheduler(opts SchedulerOptions) (*Scheduler, error) {
 	switch {
 	case opts.Store == nil, opts.Root == "", opts.ClusterID == nil, opts.Source == nil, opts.Revision == nil, opts.About == nil,
@@ -146,7 +147,8 @@ func (k *Scheduler) poll(ctx context.Context) {
 	}
 	newLine := k.compare(ctx, v)
 	k.mu.Lock()
-	// Until a node has seen a snapshot, it could report no age if the store went away.
+	// Keep listing until a snapshot is known. Otherwise the node could not report a backup age if the store became
+	// unreachable.
 	unknown := k.listFailed != nil || k.newest == nil
 	stale := newLine || time.Since(k.listed) >= refreshEvery || unknown && time.Since(k.listed) >= k.opts.RetryAfter
 	k.mu.Unlock()
@@ -162,7 +164,7 @@ func (k *Scheduler) poll(ctx context.Context) {
 	if !k.due(time.Now()) {
 		return
 	}
-	// Another leader may have written one since the store was last listed.
+	// Another leader may have written a snapshot since the store was last listed.
 	if !stale {
 		k.refresh(ctx, v)
 	}
@@ -223,7 +225,7 @@ func (k *Scheduler) refresh(ctx context.Context, v *Repository) {
 		return
 	}
 	if before == nil || before.ID != k.newest.ID {
-		// Another node was able to write one, so reset the failures.
+		// Another node was able to write a snapshot, so reset the failures.
 		k.failures, k.failed = 0, nil
 	}
 }
@@ -235,7 +237,7 @@ func (k *Scheduler) due(now time.Time) bool {
 	if k.failures > 0 {
 		return !now.Before(k.retry)
 	}
-	// A restore to a time needs a backup after each step back.
+	// A point-in-time restore needs a new backup each time that replicated time was set back.
 	offset := k.calendar().OffsetMs
 	if k.offsetMs = max(k.offsetMs, offset); k.newest == nil || offset < k.offsetMs {
 		return true

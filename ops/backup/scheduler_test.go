@@ -21,11 +21,11 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/healthtest"
 )
 
-// crew is the keepers of some nodes over one state and one store.
+// crew runs the schedulers of several nodes, which share one state and one store.
 type crew struct {
 	*harness
 	schedulers map[string]*backup.Scheduler
-	offset     atomic.Int64 // of their clock from that of the test
+	offset     atomic.Int64 // offset of the nodes' clock from the test's
 	scratch    string
 
 	mu     sync.Mutex
@@ -124,7 +124,7 @@ func (c *crew) lose(node string) {
 
 func (c *crew) pass(d time.Duration) { c.offset.Add(int64(d)) }
 
-// list is the snapshots in the store, the newest first.
+// list returns the snapshots in the store, the newest first.
 func (c *crew) list() []*backup.Manifest {
 	c.t.Helper()
 	l, err := c.repository().List(c.t.Context())
@@ -134,24 +134,24 @@ func (c *crew) list() []*backup.Manifest {
 	return l.Snapshots
 }
 
-// looks lets keepers look at what is to be done for a while.
-func looks() { time.Sleep(30 * time.Millisecond) }
+// awaitPolls gives the schedulers time to poll for work.
+func awaitPolls() { time.Sleep(30 * time.Millisecond) }
 
 func TestLeaderWritesEachInterval(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCrew(t, "a", "b")
-		looks()
+		awaitPolls()
 		if n := len(c.list()); n != 0 {
 			t.Fatalf("%d snapshots without a leader", n)
 		}
 		c.elect("a")
 		await.True(t, "the first snapshot", func() bool { return len(c.list()) == 1 })
 		c.addRows(1)
-		looks()
-		// A successor goes by what is there, and not by when it came to office.
+		awaitPolls()
+		// A new leader schedules by the newest snapshot in the store, and not by the time of its election.
 		c.elect("b")
-		looks()
+		awaitPolls()
 		if n := len(c.list()); n != 1 {
 			t.Fatalf("%d snapshots within the interval", n)
 		}
@@ -161,13 +161,13 @@ func TestLeaderWritesEachInterval(t *testing.T) {
 		if newest.Node != "b" {
 			t.Errorf("%s wrote it, b leads", newest.Node)
 		}
-		// Where nothing has changed there is nothing to write, and nothing gets old.
+		// If nothing has changed, no snapshot is written, and the last one does not count as old.
 		c.pass(48 * time.Hour)
-		looks()
+		awaitPolls()
 		if n := len(c.list()); n != 2 {
 			t.Fatalf("%d snapshots, and nothing has changed", n)
 		}
-		// It is in the store a moment before its writer knows that all is well.
+		// The snapshot appears in the store shortly before its writer records the success.
 		var s backup.Status
 		await.True(t, "the status", func() bool {
 			s = c.schedulers["b"].Status()
@@ -193,7 +193,7 @@ func TestStoreAwayAndBack(t *testing.T) {
 		await.True(t, "the first snapshot", func() bool { return len(c.list()) == 1 })
 		first := c.list()[0]
 		await.True(t, "the status", func() bool { return c.schedulers["a"].Status().AgeSeconds != nil })
-		looks()
+		awaitPolls()
 		c.store.set(func(f *faultyStore) { f.down = true })
 		if c.schedulers["b"].Status().AgeSeconds == nil {
 			t.Error("the other node has not noticed the first snapshot, so it would know no age as the leader")
@@ -214,7 +214,7 @@ func TestStoreAwayAndBack(t *testing.T) {
 		if hints := healthtest.Public(s.Problems); hints == "" || strings.Contains(hints, c.root) || strings.Contains(hints, "the test says") {
 			t.Errorf("hints %q", hints)
 		}
-		// A job of an operator's fails with what the store says.
+		// An operation that an operator has started fails with the store's error.
 		op, err := c.schedulers["b"].Create(t.Context(), "")
 		if err != nil {
 			t.Fatal(err)
@@ -340,8 +340,7 @@ func TestUploadConflict(t *testing.T) {
 	})
 }
 
-// Requests that come while one is under way share the next one, which holds what
-// all of them have seen acknowledged.
+// Requests that arrive during a snapshot share the next one, which has all changes acknowledged before any of them.
 func TestRequestsShareTheNext(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -373,7 +372,7 @@ func TestRequestsShareTheNext(t *testing.T) {
 	})
 }
 
-// A node that is stopped in an upload ends at once and leaves no snapshot.
+// A node that is stopped during an upload ends at once and leaves no snapshot.
 func TestStopInAnUpload(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -400,7 +399,7 @@ func TestStopInAnUpload(t *testing.T) {
 	})
 }
 
-// A failure of a node that leads no more is over when another has written one.
+// A former leader stops reporting its failure once another node has written a snapshot.
 func TestFailureEndsWithAnothersSuccess(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -411,7 +410,7 @@ func TestFailureEndsWithAnothersSuccess(t *testing.T) {
 		c.elect("")
 		c.store.set(func(f *faultyStore) { f.noManifest = false })
 		m := c.create(c.repository())
-		// It looks again when it leads again, at the latest.
+		// The node lists the store again, at the latest when it becomes the leader again.
 		c.elect("a")
 		await.True(t, "an end of warnings", func() bool { return len(c.schedulers["a"].Status().Warnings) == 0 })
 		if !slices.ContainsFunc(c.list(), func(o *backup.Manifest) bool { return o.ID == m.ID }) {
@@ -448,7 +447,7 @@ func TestSchedulerOptions(t *testing.T) {
 	}
 }
 
-// Long work rests: what was made with pauses is the same.
+// Throttling a long operation with pauses does not change its result.
 func TestPaced(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

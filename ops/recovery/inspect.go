@@ -15,10 +15,10 @@ import (
 	"github.com/floeberg/floeberg/internal/datadir"
 )
 
-// FolderInfo describes the data folder of a stopped node.
+// FolderInfo describes the data directory of a stopped node.
 type FolderInfo struct {
 	DataDir string `json:"data_dir"`
-	// NodeID is empty if no node has claimed the folder.
+	// NodeID is empty if no node has claimed the directory.
 	NodeID    string `json:"node_id"`
 	ClusterID string `json:"cluster_id"`
 	// CommandVersion is the version in use, as far as this node knew.
@@ -41,7 +41,7 @@ func (f *FolderInfo) Compare(other *FolderInfo) int {
 	return cmp.Or(cmp.Compare(f.LastTerm, other.LastTerm), cmp.Compare(f.LastIndex, other.LastIndex))
 }
 
-// member returns a node's entry in the newest configuration that the folder has.
+// member returns a node's entry in the newest configuration that the directory has.
 func (f *FolderInfo) member(id string) (Peer, bool) {
 	for _, m := range f.Members {
 		if m.ID == id {
@@ -51,11 +51,11 @@ func (f *FolderInfo) member(id string) (Peer, bool) {
 	return Peer{}, false
 }
 
-// ErrOtherCluster is returned if folders belong to different clusters.
+// ErrOtherCluster is returned if directories belong to different clusters.
 var ErrOtherCluster = errors.New("the directories belong to different clusters")
 
-// Inspect describes the data folders of stopped nodes and returns the one with the most
-// entries. It returns ErrOtherCluster if they belong to different clusters. It only reads the folders.
+// Inspect describes the data directories of stopped nodes and returns the one with the most entries. It returns
+// ErrOtherCluster if they belong to different clusters. It only reads the directories.
 func Inspect(dirs []string, version string, logger *slog.Logger) (all []*FolderInfo, best *FolderInfo, err error) {
 	for _, dir := range dirs {
 		f, err := inspectDirectory(dir, version, logger)
@@ -73,7 +73,8 @@ func Inspect(dirs []string, version string, logger *slog.Logger) (all []*FolderI
 	return all, best, nil
 }
 
-// inspectDirectory describes one folder. The log and the state write when they are opened, so it opens a temporary copy.
+// inspectDirectory describes one directory. The log and the state write when they are opened, so it opens a temporary
+// copy.
 func inspectDirectory(dir, version string, logger *slog.Logger) (_ *FolderInfo, err error) {
 	if dir, err = findFolder(dir); err != nil {
 		return nil, err
@@ -93,7 +94,7 @@ func inspectDirectory(dir, version string, logger *slog.Logger) (_ *FolderInfo, 
 	if err != nil {
 		return nil, fmt.Errorf("data-dir: copying the log of %s to %s: %w; if that directory is full or read-only, name another in TMPDIR", dir, os.TempDir(), err)
 	}
-	// The log lines of the libraries would report repairs of the copy.
+	// Discard the libraries' log, which would report repairs that affect only the copy.
 	lost, err := f.openData(copied, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return nil, &originalError{err, copied, dir}
@@ -110,18 +111,18 @@ func inspectDirectory(dir, version string, logger *slog.Logger) (_ *FolderInfo, 
 	return info, nil
 }
 
-// folder is the open data folder of a stopped node.
+// folder is the open data directory of a stopped node.
 type folder struct {
 	*datadir.Dir
 	raft    *cluster.RaftFiles
 	machine *fsm.Machine
-	// stopped is the reason if the node was stopped for good.
+	// stopped is the reason if the node was stopped permanently.
 	stopped error
 }
 
 const lostWarning = "the data directory has lost data, perhaps acknowledged changes; a recovery uses what is left"
 
-// findFolder returns the absolute path of a data folder that has a log.
+// findFolder returns the absolute path of a data directory that has a log.
 func findFolder(dir string) (string, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -140,10 +141,9 @@ func findFolder(dir string) (string, error) {
 	return dir, nil
 }
 
-// openFolder locks a data folder and opens its log and its state. It changes no more than
-// the start of a node does.
+// openFolder locks a data directory and opens its log and its state. It changes no more than the start of a node does.
 func openFolder(dir, version string, logger *slog.Logger) (_ *folder, err error) {
-	// datadir.Open would create the folder if the name is misspelled.
+	// datadir.Open would create the directory if the name is misspelled.
 	if dir, err = findFolder(dir); err != nil {
 		return nil, err
 	}
@@ -162,7 +162,7 @@ func openFolder(dir, version string, logger *slog.Logger) (_ *folder, err error)
 	return f, nil
 }
 
-// openData opens the log and the state in dir, which is the folder or a copy. lost says which data is missing.
+// openData opens the log and the state in dir, which is the directory or a copy. lost says which data is missing.
 func (f *folder) openData(dir string, logger *slog.Logger) (lost, err error) {
 	f.machine, err = fsm.Open(fsm.Options{Dir: filepath.Join(dir, datadir.State), Logger: logger, Halt: func(error) {}})
 	if err != nil {
@@ -183,10 +183,10 @@ func (f *folder) openData(dir string, logger *slog.Logger) (lost, err error) {
 	return lost, nil
 }
 
-// closeAll closes the log and the state and unlocks the folder.
+// closeAll closes the log and the state and unlocks the directory.
 func (f *folder) closeAll() error { return errors.Join(f.closeData(), f.Close()) }
 
-// closeData closes the log and the state but keeps the folder locked.
+// closeData closes the log and the state but keeps the directory locked.
 func (f *folder) closeData() error {
 	var err error
 	if f.machine != nil {

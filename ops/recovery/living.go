@@ -11,11 +11,11 @@ import (
 	"github.com/floeberg/floeberg/cluster"
 )
 
-// livingTimeout is how long other members have to answer.
+// livingTimeout is how long other members have to respond.
 const livingTimeout = 4 * time.Second
 
-// CheckMajority returns ErrRefused if the other voters that answer are a majority:
-// the cluster lives without this node, and a recovery would make a second one.
+// CheckMajority returns ErrRefused if the other voters that respond are a majority: the cluster lives without this
+// node, and a recovery would make a second one.
 func (r *Recovery) CheckMajority(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, livingTimeout)
 	defer cancel()

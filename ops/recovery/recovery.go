@@ -30,7 +30,7 @@ type Options struct {
 	// Peers are the members of the new cluster. The node must be one of its voters.
 	// Default: the node alone.
 	Peers []Peer
-	// Version is the program's.
+	// Version is the binary's version.
 	Version string
 	// Logger is required.
 	Logger *slog.Logger

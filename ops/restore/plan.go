@@ -149,7 +149,7 @@ func (p *plan) choose(ctx context.Context) error {
 	case l.Newest() == nil:
 		return errors.Join(fmt.Errorf("%w: cluster %s has no complete one in %s%s", backup.ErrNoSnapshot, p.backups.ClusterID(), p.place.Root, l.AbandonedHint()), damaged)
 	}
-	// An older program knows no lines, so it continues an abandoned one.
+	// An older binary knows no lines, so it continues an abandoned one.
 	if i := slices.IndexFunc(l.Snapshots, func(m *backup.Manifest) bool {
 		return p.snapshot == nil && m.Abandoned && m.Term > l.Newest().Term && m.CreatedAt.After(l.Newest().CreatedAt)
 	}); i >= 0 {

@@ -109,7 +109,7 @@ func TestRestoreIntoAnEmptyCluster(t *testing.T) {
 			return ""
 		})
 
-		// Asking again is answered; another one is refused, since there is something to lose.
+		// Repeating the request succeeds. A different restore is refused, because the cluster now has data to lose.
 		again, err := o.restorer(c, c.Leader(), o.place()).Start(within(t, 20*time.Second), q)
 		if err != nil || again.Status != restore.Done || again.Checksum != m.StateChecksum {
 			t.Errorf("again: %+v, %v", again, err)
@@ -121,7 +121,7 @@ func TestRestoreIntoAnEmptyCluster(t *testing.T) {
 	})
 }
 
-// The state of each index and of each moment is that which the lost cluster had.
+// A restore to any index or point in time yields the state that the lost cluster had then.
 func TestEveryPoint(t *testing.T) {
 	t.Parallel()
 	clustertest.Run(t, func(t *testing.T) {

@@ -8,7 +8,7 @@ import "slices"
 // request's deadline. Nodes exchange their counts by position, so a change needs a new Service.
 var Buckets = [...]float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
 
-// Counts are numbers of answered requests.
+// Counts are numbers of completed requests.
 type Counts struct {
 	Requests uint64 `json:"requests,omitempty"`
 	// ClientErrors have a status from 400 to 499, and ServerErrors a higher one.
@@ -28,8 +28,8 @@ func (c *Counts) addDifference(now, before *Counts) {
 	}
 }
 
-// Quantile estimates the seconds within which a share of the requests were answered, as
-// Prometheus does. It returns nil if there are no requests.
+// Quantile estimates the seconds within which a share of the requests were completed, as Prometheus does. It returns
+// nil if there are no requests.
 func (c *Counts) Quantile(share float64) *float64 {
 	if c.Requests == 0 {
 		return nil

@@ -7,17 +7,17 @@ import (
 	"github.com/floeberg/floeberg/internal/base/peers"
 )
 
-// Service is the name of the service that answers with History.Answer.
+// Service is the name of the service that History.Handle implements.
 const Service = "traffic"
 
 // gatherTimeout is short, because the console's first page waits for the result.
 const gatherTimeout = time.Second
 
-// Cluster has the requests of all nodes that answered.
+// Cluster has the requests of all nodes that responded.
 type Cluster struct {
 	// Intervals are in the order of time. Those that no node has are left out.
 	Intervals []Sum
-	// Missing has the reason for each node that did not answer, such as one of an older release.
+	// Missing has the reason for each node that did not respond, such as one of an older release.
 	Missing []MissingNode
 }
 

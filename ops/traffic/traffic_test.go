@@ -36,7 +36,7 @@ func (n nodes) start(t *testing.T, id string) *atomic.Uint64 {
 }
 
 func pass(d time.Duration) {
-	<-time.After(d) // of the test's own clock
+	<-time.After(d) // waits in the test's virtual time
 	synctest.Wait()
 }
 
