@@ -1,4 +1,4 @@
-// Package datadir manages a node's data folder: its lock, its format, its owner and its reset.
+// Package datadir manages a node's data directory: its lock, its format, its owner and its reset.
 package datadir
 
 import (
@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
-// The contents of a data folder.
+// The contents of a data directory.
 const (
 	// Raft holds the Raft log and its snapshots.
 	Raft = "raft"
@@ -30,9 +30,9 @@ const (
 	PendingSuffix = ".pending"
 	// Recovering holds the new log and state while a recovery writes them.
 	Recovering = "recovering"
-	// RecoveryPrefix begins the name of a folder with the log and the state from before a recovery.
+	// RecoveryPrefix begins the name of a directory with the log and the state from before a recovery.
 	RecoveryPrefix = "before-recovery-"
-	// LostAndFound is the folder that a new ext4 volume has.
+	// LostAndFound is the directory that a new ext4 volume has.
 	LostAndFound = "lost+found"
 
 	// journalFile has the newest entries of the Raft log while a node runs, and after a crash.
@@ -46,22 +46,22 @@ const (
 )
 
 var (
-	// ErrInUse is returned if another process uses the data folder.
+	// ErrInUse is returned if another process uses the data directory.
 	ErrInUse = errors.New("the data directory is in use by another process")
-	// ErrOtherNode is returned if the data folder belongs to another node.
+	// ErrOtherNode is returned if the data directory belongs to another node.
 	ErrOtherNode = errors.New("the data directory belongs to another node")
 )
 
-// Dir is a data folder that this process has locked.
+// Dir is a data directory that this process has locked.
 type Dir struct {
 	path string
-	lock *os.File // nil if the folder is only read and has no lock file
+	lock *os.File // nil if the directory is only read and has no lock file
 	// version is the second line of the format file; "" if this process does not write that file.
 	version string
 }
 
-// Open locks a data folder until Close and checks its format. It creates the folder if it
-// is missing and removes other users' access to it. version is the program's.
+// Open locks a data directory until Close and checks its format. It creates the directory if it is missing and removes
+// other users' access to it. version is the binary's version.
 func Open(path, version string) (*Dir, error) {
 	if err := create(path); err != nil {
 		return nil, fmt.Errorf("data-dir: creating the directory: %w; create it, or choose another with --data-dir", err)
@@ -104,14 +104,14 @@ func lockFolder(path string) (*Dir, error) {
 	return &Dir{path: path, lock: file}, nil
 }
 
-// lockError explains why a folder can't be locked, and closes its lock file.
+// lockError explains why a directory can't be locked, and closes its lock file.
 func lockError(err error, file *os.File, path string) error {
 	err = fmt.Errorf("data-dir: %w%s: %s; stop that process, or choose another directory with --data-dir", err, lockHolder(file), path)
 	return errors.Join(err, file.Close())
 }
 
-// OpenToRead is Open for a caller that only reads. It changes nothing in the folder, which may be
-// read-only or another user's. No node starts in the folder until Close.
+// OpenToRead is Open for a caller that only reads. It changes nothing in the directory, which may be read-only or
+// another user's. No node starts in the directory until Close.
 func OpenToRead(path, version string) (*Dir, error) {
 	file, err := os.Open(filepath.Join(path, lockFile))
 	if err == nil {
@@ -138,9 +138,8 @@ func create(path string) error {
 	return disk.SyncParent(path)
 }
 
-// restrict removes other users' access to the folder, which holds hashes of keys and all
-// metadata. It refuses a folder with foreign files: to restrict /tmp or a home folder by
-// mistake would lock its users out.
+// restrict removes other users' access to the directory, which holds hashes of keys and all metadata. It refuses a
+// directory with foreign files: to restrict /tmp or a home directory by mistake would lock its users out.
 func restrict(path string) error {
 	info, err := os.Stat(path)
 	if err != nil || info.Mode().Perm() == 0o700 {
@@ -160,7 +159,7 @@ func restrict(path string) error {
 	return nil
 }
 
-// namesIn returns the sorted names in a folder.
+// namesIn returns the sorted names in a directory.
 func namesIn(path string) ([]string, error) {
 	entries, err := os.ReadDir(path)
 	names := make([]string, len(entries))
@@ -170,7 +169,7 @@ func namesIn(path string) ([]string, error) {
 	return names, err
 }
 
-// isForeign reports whether a folder has contents, but none of ours. A new volume counts as empty.
+// isForeign reports whether a directory has contents, but none of ours. A new volume counts as empty.
 func isForeign(names []string, ours ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return name != LostAndFound }) &&
 		!slices.ContainsFunc(names, func(name string) bool { return slices.Contains(ours, name) })
@@ -185,13 +184,13 @@ func lockHolder(file *os.File) string {
 	return fmt.Sprintf(" (pid %d)", pid)
 }
 
-// Path returns the path of the folder.
+// Path returns the path of the directory.
 func (d *Dir) Path() string { return d.path }
 
-// Join returns the path of a file in the folder.
+// Join returns the path of a file in the directory.
 func (d *Dir) Join(name string) string { return filepath.Join(d.path, name) }
 
-// NewName returns an unused path in the folder, whose name is a prefix and a time.
+// NewName returns an unused path in the directory, whose name is a prefix and a time.
 func (d *Dir) NewName(prefix string, now time.Time) string {
 	for ; ; now = now.Add(time.Second) {
 		if path := d.Join(prefix + now.UTC().Format("20060102T150405Z")); !exists(path) {
@@ -200,7 +199,7 @@ func (d *Dir) NewName(prefix string, now time.Time) string {
 	}
 }
 
-// IsNew reports whether no node has stored anything in the folder yet.
+// IsNew reports whether no node has stored anything in the directory yet.
 func (d *Dir) IsNew() (bool, error) {
 	for _, name := range []string{Raft, State} {
 		if _, err := os.Lstat(d.Join(name)); !errors.Is(err, fs.ErrNotExist) {
@@ -210,20 +209,20 @@ func (d *Dir) IsNew() (bool, error) {
 	return true, nil
 }
 
-// Close unlocks the folder.
+// Close unlocks the directory.
 func (d *Dir) Close() error {
 	if d.lock == nil {
 		return nil
 	}
 	if _, err := os.Lstat(d.Join(journalFile)); errors.Is(err, fs.ErrNotExist) && d.version != "" {
-		// If this fails, as on a full disk, only the last release refuses the folder.
+		// If this fails, as on a full disk, the only effect is that the previous release refuses the directory.
 		_ = disk.Replace(d.Join(formatFile), d.format(withoutJournal))
 	}
 	return d.lock.Close()
 }
 
-// Claim records the node that owns the folder. It returns ErrOtherNode if another node
-// does: a log and a vote belong to the id under which they were written.
+// Claim records the node that owns the directory. It returns ErrOtherNode if another node does: a log and a vote belong
+// to the id under which they were written.
 func (d *Dir) Claim(nodeID string) error {
 	owner, err := d.Owner()
 	if err != nil {
@@ -243,7 +242,7 @@ func (d *Dir) Claim(nodeID string) error {
 	return nil
 }
 
-// Owner returns the id of the node that owns the folder, or "" if no node has claimed it.
+// Owner returns the id of the node that owns the directory, or "" if no node has claimed it.
 func (d *Dir) Owner() (string, error) { return OwnerOf(d.path) }
 
 // OwnerOf is Owner for a directory that this process has not locked.

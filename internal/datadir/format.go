@@ -12,18 +12,18 @@ import (
 	"github.com/floeberg/floeberg/internal/base/disk"
 )
 
-// Format is the newest format of data folders that this program knows: the names and the
-// layout of their contents. The state, snapshots and log entries have formats of their own.
+// Format is the newest format of data directories that this binary knows: the names and the layout of their contents.
+// The state, snapshots and log entries have formats of their own.
 //
-// In format 2 the Raft log may have entries in journalFile. A folder without that file has format 1 while
-// nobody uses it, so that an operator can return to the last release.
+// In format 2 the Raft log may have entries in journalFile. A directory without that file has format 1 while nobody
+// uses it, so that an operator can return to the previous release.
 const (
 	Format         = 2
 	withoutJournal = 1
 )
 
-// The first line of the format file is formatMagic and the format's number. The second line
-// names the program that last used the folder, for the error message of an older one.
+// The first line of the format file is formatMagic and the format's number. The second line names the binary that last
+// used the directory, for the error message of an older one.
 const (
 	formatFile  = "format"
 	formatMagic = "floeberg data "
@@ -31,14 +31,14 @@ const (
 )
 
 var (
-	// ErrNewerFormat is returned if a newer program has changed the data folder's format.
+	// ErrNewerFormat is returned if a newer binary has changed the data directory's format.
 	ErrNewerFormat = errors.New("the data directory was written by a newer version")
 	// ErrNoFormat is returned if the format file is damaged.
 	ErrNoFormat = errors.New("the data directory does not say which format it has")
 )
 
-// checkFormat refuses a folder of an unknown format before anything in it is read. A folder
-// without the format file has format 1: the first programs did not write it.
+// checkFormat refuses a directory of an unknown format before anything in it is read. A directory without the format
+// file has format 1: the first binaries did not write it.
 func checkFormat(dir, version string) error {
 	raw, err := os.ReadFile(filepath.Join(dir, formatFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -50,7 +50,7 @@ func checkFormat(dir, version string) error {
 	return readFormat(dir, version, string(raw))
 }
 
-// updateFormat checks the folder's format, and records that of this program.
+// updateFormat checks the directory's format, and records that of this binary.
 func (d *Dir) updateFormat(version string) error {
 	if err := checkFormat(d.path, version); err != nil {
 		return err
@@ -71,8 +71,8 @@ func (d *Dir) format(number int) string {
 	return fmt.Sprintf("%s%d\n%s\n", formatMagic, number, d.version)
 }
 
-// readFormat returns an error if this program does not know the format in text. A newer
-// format may add lines below the first.
+// readFormat returns an error if this binary does not know the format in text. A newer format may add lines below the
+// first.
 func readFormat(dir, version, text string) error {
 	first, rest, _ := strings.Cut(text, "\n")
 	number, ok := strings.CutPrefix(first, formatMagic)

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// oneLine fails unless the error is one line that holds all of these.
+// oneLine fails unless the error is one line that contains all strings in want.
 func oneLine(t *testing.T, err error, want ...string) {
 	t.Helper()
 	if err == nil {
@@ -75,7 +75,7 @@ func TestDataFolderFormat(t *testing.T) {
 		}
 	}
 
-	// The first programs wrote no such file: what they left is of format 1.
+	// The earliest binaries wrote no format file. Their directories have format 1.
 	if err := os.Remove(filepath.Join(dir, formatFile)); err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ func TestDataFolderFormat(t *testing.T) {
 	}
 }
 
-// The last release does not read the journal. It must refuse the folder while there may be one.
+// The previous release does not read the journal. It must refuse the directory while there may be one.
 func TestFormatOfAFolderWithAJournal(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -121,7 +121,7 @@ func TestFormatOfAFolderWithAJournal(t *testing.T) {
 	}
 }
 
-// A refused folder is let go: whoever knows it can open it.
+// A refused directory is unlocked, so that a binary that knows its format can open it.
 func TestRefusedFolderIsUnlocked(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -28,7 +28,7 @@ var ErrNoDataFolder = errors.New("not the data directory of a node")
 // Reset is the reset of a data folder, which it locks until Close.
 type Reset struct{ dir *Dir }
 
-// OpenReset locks a data folder for a reset. Its contents may be damaged. version is the program's.
+// OpenReset locks a data directory for a reset. Its contents may be damaged. version is the binary's version.
 func OpenReset(path, version string) (*Reset, error) {
 	if err := CheckUser(path); err != nil {
 		return nil, fmt.Errorf("data-dir: %w", err)
@@ -40,7 +40,7 @@ func OpenReset(path, version string) (*Reset, error) {
 	if err != nil {
 		return nil, fmt.Errorf("data-dir: %w", err)
 	}
-	// Other programs also have a folder named like the state.
+	// Other software may also have a directory named "state", so that name does not identify a data directory.
 	if isForeign(names, lockFile, formatFile, nodeIDFile, Raft, resetFolder) && !exists(filepath.Join(path, settingsCopy)) {
 		return nil, fmt.Errorf("data-dir: %w: %s has only files that are not floeberg's", ErrNoDataFolder, path)
 	}
@@ -81,7 +81,7 @@ func (r *Reset) move(mayBootstrap bool, now time.Time) (kept string, _ error) {
 	if err != nil {
 		return "", err
 	}
-	// The log is first: also an older program refuses a state without its log.
+	// The log comes first, because even an older binary refuses a state without its log.
 	names := []string{Raft, State, Recovering, nodeIDFile, formatFile, SeenKeys, AdminKey + PendingSuffix}
 	if mayBootstrap {
 		names = append(names, AdminKey) // a new cluster would overwrite it
@@ -96,7 +96,7 @@ func (r *Reset) move(mayBootstrap bool, now time.Time) (kept string, _ error) {
 		return "", nil
 	}
 	collected := r.dir.Join(resetFolder)
-	// An older program may have started after an interruption. Its files must not replace the collected ones.
+	// An older binary may have started after an interruption. Its files must not replace the collected ones.
 	if slices.ContainsFunc(names, func(name string) bool { return exists(filepath.Join(collected, name)) }) {
 		if _, err := r.finish(now); err != nil {
 			return "", err

@@ -10,8 +10,8 @@ import (
 // behind is not ready, and one that has lost its leader may never get the change.
 const maxStaleWait = 2 * time.Second
 
-// acknowledged is the newest change that this node has acknowledged to a client. A follower gets
-// the result from the leader, and applies the change a moment later.
+// acknowledged is the newest change that this node has acknowledged to a client. A follower gets the result from the
+// leader, and applies the change slightly later.
 type acknowledged struct {
 	newest atomic.Pointer[acknowledgement] // nil before the first change
 }
@@ -32,8 +32,8 @@ func (a *acknowledged) record(index uint64) {
 	}
 }
 
-// AwaitAcknowledged waits until this node has applied the changes that it has acknowledged, but
-// only briefly: a stale read must also be answered without a leader.
+// AwaitAcknowledged waits until this node has applied the changes that it has acknowledged, but only briefly: a stale
+// read must also be served without a leader.
 func (l *Ledger) AwaitAcknowledged(ctx context.Context) {
 	last := l.acknowledged.newest.Load()
 	if last == nil || time.Since(last.at) > maxStaleWait {

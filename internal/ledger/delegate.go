@@ -10,19 +10,19 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Receipt is for a delegated change what id and deadline are for a transaction. The transaction that
-// carries out the change writes the receipt, and applies only if it is the first to write it.
+// Receipt ensures that a delegated change is applied at most once, as the id and the deadline do for a transaction. The
+// transaction that carries out the change writes the receipt, and applies only if it is the first to write it.
 type Receipt struct {
 	// ID is "" if the change has no receipt.
 	ID string
-	// DeadlineMs is the last moment of steady time at which the receipt can be written.
+	// DeadlineMs is the latest steady time at which the receipt can be written.
 	DeadlineMs uint64
 }
 
 // receiptLifetime is the time to the deadline of a receipt if the request has no deadline.
 const receiptLifetime = 30 * time.Second
 
-// key can't be that of an Idempotency-Key, which is a UUID.
+// key returns the receipt's key in the state. It can't collide with an Idempotency-Key, which is a UUID.
 func (r Receipt) key() []byte { return state.IdempotencyKey("", "receipt "+r.ID) }
 
 // addTo makes a transaction write the receipt. The receipt expires after the deadline, so no transaction finds it expired.
@@ -41,7 +41,7 @@ func (r Receipt) open(v *state.View) bool {
 }
 
 // Delegate has another node or goroutine carry out a change, by Plan.Join. The function send hands the change over and
-// returns its fate. If that is unknown, Delegate lets the state machine decide.
+// returns its outcome. If that is unknown, Delegate lets the state machine decide.
 //
 // The result is a log index at which the change is applied. It is 0 if the change was not applied and never will be, so
 // that the caller can try it in another way.
@@ -88,7 +88,7 @@ func (l *Ledger) withdraw(ctx context.Context, r Receipt) (index uint64, err err
 	return 0, RefuseBecause(KindCommitUnknown, err, "The change may have been proposed and its outcome is unknown")
 }
 
-// ProposalResultOf returns the fate of the changes that joined a plan, from the result of its Transact.
+// ProposalResultOf returns the outcome of the changes that joined a plan, from the result of its Transact.
 func ProposalResultOf(res Result, err error) *cluster.ProposalResult {
 	switch {
 	case err == nil:

@@ -8,8 +8,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// Kind is the class of a refusal. Kinds are stored in answers to idempotent
-// requests: never rename one.
+// Kind is the class of a refusal. Kinds are stored in idempotency records: never rename one.
 type Kind string
 
 // The kinds, and when each is returned.
@@ -64,7 +63,7 @@ const (
 	KindNoSuchKey Kind = "no-such-key"
 	// KindKeyRefused is returned when a change of an API key would lock all admins out, or does not fit the key's status.
 	KindKeyRefused Kind = "key-refused"
-	// KindKeyForbidden is returned when a new key would have more rights than the caller.
+	// KindKeyForbidden is returned when a new key would have more permissions than the caller.
 	KindKeyForbidden Kind = "key-forbidden"
 	// KindNoSuchNode is returned when the cluster has no such node.
 	KindNoSuchNode Kind = "no-such-node"
@@ -78,9 +77,9 @@ const (
 	KindSettingsBreaking Kind = "settings-breaking"
 	// KindNotFound is returned when a metadata file is missing from the object store, or a dropped object from the catalog.
 	KindNotFound Kind = "not-found"
-	// KindGone is returned when history does not have a moment, or the files of that moment may be deleted.
+	// KindGone is returned when history does not cover a point in time, or the files from that time may be deleted.
 	KindGone Kind = "gone"
-	// KindUndoRefused is returned when an undo would remove more than its caller knows, or can't bring all back.
+	// KindUndoRefused is returned when an undo would remove more than its caller expects, or can't restore everything.
 	KindUndoRefused Kind = "undo-refused"
 	// KindAlreadyExists is returned when the name or the location is taken.
 	KindAlreadyExists Kind = "already-exists"
@@ -136,7 +135,8 @@ func RefuseBecause(kind Kind, cause error, format string, args ...any) *Error {
 	return &Error{Kind: kind, Message: fmt.Sprintf(format, args...), Cause: cause}
 }
 
-// Unreadable is the refusal for an error of this node's disk or of a record on it, or for a past that is deleted.
+// Unreadable returns the refusal for a failed read: a disk error, a damaged record, or history that was already
+// deleted.
 func Unreadable(err error) error {
 	if gone, ok := errors.AsType[*state.ForgottenError](err); ok {
 		return forgotten(gone.History)

@@ -8,38 +8,38 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// findIdempotencyRecord looks for the answer to an earlier request with the same Idempotency-Key.
-// A stored refusal is returned as the error that it was, with found true.
-func findIdempotencyRecord(v *state.View, ch Change) (response *state.IdempotencyRecord, found bool, err error) {
-	response, found, err = v.IdempotencyRecord(ch.Principal, ch.Key)
+// findIdempotencyRecord looks for the record of an earlier request with the same Idempotency-Key. A stored refusal is
+// returned as the original error, with found true.
+func findIdempotencyRecord(v *state.View, ch Change) (record *state.IdempotencyRecord, found bool, err error) {
+	record, found, err = v.IdempotencyRecord(ch.Principal, ch.Key)
 	if err != nil {
 		return nil, false, Unreadable(err)
 	}
 	if !found {
 		return nil, false, nil
 	}
-	if !bytes.Equal(response.Fingerprint, ch.Fingerprint) {
+	if !bytes.Equal(record.Fingerprint, ch.Fingerprint) {
 		return nil, true, Refuse(KindKeyReused, "Idempotency-Key %s was used for another request; send a new key", ch.Key)
 	}
-	if then := response.WarehouseId; len(then) > 0 && len(ch.warehouseID) > 0 && !bytes.Equal(then, ch.warehouseID) {
-		// The answer describes an entity that was deleted with that warehouse.
+	if then := record.WarehouseId; len(then) > 0 && len(ch.warehouseID) > 0 && !bytes.Equal(then, ch.warehouseID) {
+		// The record describes an entity that was deleted with that warehouse.
 		return nil, true, Refuse(KindKeyReused, "Idempotency-Key %s was used for a deleted warehouse of the same name; send a new key", ch.Key)
 	}
-	if f := response.GetFailure(); f != nil {
+	if f := record.GetFailure(); f != nil {
 		return nil, true, &Error{Kind: Kind(f.Kind), Message: f.Message}
 	}
-	return response, true, nil
+	return record, true, nil
 }
 
-// storeIdempotencyRecord returns the write that stores an answer, and the precondition that there
-// is none yet.
-func (l *Ledger) storeIdempotencyRecord(ch Change, response *state.IdempotencyRecord) (*command.Precondition, *command.Write, error) {
-	if response == nil {
-		response = &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Done{Done: &state.Done{}}}
+// storeIdempotencyRecord returns the write that stores an idempotency record, and the precondition that there is none
+// yet.
+func (l *Ledger) storeIdempotencyRecord(ch Change, record *state.IdempotencyRecord) (*command.Precondition, *command.Write, error) {
+	if record == nil {
+		record = &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Done{Done: &state.Done{}}}
 	}
 	key := state.IdempotencyKey(ch.Principal, ch.Key)
-	response.Fingerprint, response.WarehouseId = ch.Fingerprint, ch.warehouseID
-	data, err := state.Encode(response)
+	record.Fingerprint, record.WarehouseId = ch.Fingerprint, ch.warehouseID
+	data, err := state.Encode(record)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -54,7 +54,7 @@ func (l *Ledger) storeRefusal(ctx context.Context, ch Change, refusal error) (Re
 	res, n, err := l.propose(ctx, ch, &Plan{IdempotencyRecord: &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Failure{Failure: failure}}})
 	switch {
 	case KindOf(err) == KindCommitUnknown:
-		// Only the refusal may have been stored.
+		// The proposal contained only the refusal, so the change itself was certainly not applied.
 		return Result{}, finished, RefuseBecause(KindUnavailable, err, "Nothing was changed; try again")
 	case err != nil || n != finished:
 		return res, n, err

@@ -1,6 +1,6 @@
-// Package ledger reads and changes the replicated state for all use cases. It retries
-// after conflicts, answers repeated requests with the stored answer, and turns errors of
-// the cluster into refusals for clients. DESIGN.md explains the rules.
+// Package ledger reads and changes the replicated state for all use cases. It retries after conflicts, replays the
+// stored response for repeated requests, and turns errors of the cluster into refusals for clients. DESIGN.md explains
+// the rules.
 package ledger
 
 import (
@@ -29,7 +29,7 @@ type Log interface {
 	// SteadyMs returns steady time, and Calendar its relation to replicated time in this node's state.
 	SteadyMs() uint64
 	Calendar() calendar.Calendar
-	// LeapMs returns the time of the nodes' clocks while it is a leap away from replicated time; otherwise 0.
+	// LeapMs returns the time of the nodes' clocks while they have jumped away from replicated time; otherwise 0.
 	LeapMs() uint64
 }
 
@@ -45,8 +45,8 @@ type Options struct {
 	MaxChangeBytes int
 	// Conflict is called each time another change invalidates a proposal. Optional.
 	Conflict func()
-	// RequestLock sends a question to HandleLock on the leader, and Leads reports whether this node is the leader.
-	// Without them, the changes of a busy entity take turns only on this node.
+	// RequestLock sends a request to HandleLock on the leader, and Leads reports whether this node is the leader.
+	// Without them, the changes of a busy entity are serialized only on this node.
 	RequestLock func(ctx context.Context, request []byte) (response []byte, err error)
 	Leads       func() bool
 }
@@ -59,7 +59,7 @@ type Ledger struct {
 	queues            *Queues // by entity
 	idempotencyQueues *Queues // by Idempotency-Key
 	locks             *entityLocks
-	desk              *lockQueue
+	lockQueue         *lockQueue
 
 	// proposed is the newest log entry of this node's own changes. Changes start from
 	// a state that contains it, so that a client of one node causes no conflict with
@@ -67,8 +67,8 @@ type Ledger struct {
 	proposed atomic.Uint64
 	// acknowledged lets a client of one node read its own changes.
 	acknowledged acknowledged
-	// synced is set after the first linearizable read: before that, a restarted node
-	// may take the moment at which it stopped for the current time.
+	// synced is set after the first linearizable read: before that, a restarted node may take the time at which it
+	// stopped for the current time.
 	synced atomic.Bool
 }
 
@@ -82,7 +82,7 @@ func New(log Log, opts Options) *Ledger {
 	}
 	l := &Ledger{
 		log: log, opts: opts, queues: NewQueues(opts.MaxWaiters), idempotencyQueues: NewQueues(opts.MaxWaiters),
-		desk: &lockQueue{queues: NewQueues(opts.MaxWaiters)},
+		lockQueue: &lockQueue{queues: NewQueues(opts.MaxWaiters)},
 	}
 	l.locks = &entityLocks{send: l.sendLockRequest, busy: make(map[string]*busyEntity)}
 	return l

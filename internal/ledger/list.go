@@ -22,8 +22,8 @@ const (
 // must not reveal a hidden entry, and clients take an empty page for the last one.
 const maxScanned = 1_000_000
 
-// List is a listing of one state. It is read while it is sent, so an answer may be
-// larger than a node's memory. Close it exactly once.
+// List is a listing of one state. It is read while it is sent, so a response may be larger than a node's memory. Close
+// it exactly once.
 type List[T any] struct {
 	// Index is the log index that the listing reflects.
 	Index uint64

@@ -10,64 +10,68 @@ import (
 )
 
 const (
-	// busyFor is how long after a conflict the changes of an entity take turns.
+	// busyFor is how long after a conflict the changes of an entity must take its lock.
 	busyFor = 10 * time.Second
-	// A lease ends a turn that its node does not give back. It doubles each time that a change loses in spite of its turn.
+	// A lock expires after its lease if its node does not release it. The lease doubles each time that a change has a
+	// conflict despite holding the lock.
 	firstLease, longestLease = time.Second, 4 * time.Second
-	// lockTimeout ends the wait for a change's turns.
+	// lockTimeout bounds how long a change waits for its locks.
 	lockTimeout = 5 * time.Second
-	// firstGrace is the time for refused clients to come back. It doubles with each turn that a node could not use.
+	// firstGrace is how long a node keeps a lock so that its refused clients can retry. It doubles each time that the
+	// node could not use the lock.
 	firstGrace, longestGrace = 10 * time.Millisecond, 640 * time.Millisecond
 )
 
-// entityLocks lets the nodes change a busy entity one after the other, so that a loser is refused before it writes files. A turn
-// only saves work: without one, the preconditions decide as always. DESIGN.md has the rules.
+// entityLocks lets the nodes change a busy entity one after the other, so that a loser is refused before it writes
+// files. The locks are advisory and only save work: the preconditions still ensure correctness. DESIGN.md has the
+// rules.
 type entityLocks struct {
-	// send takes a request to the leader's desk.
+	// send sends a request to the leader's lock queue.
 	send func(context.Context, lockRequest) error
 
 	mu   sync.Mutex
 	busy map[string]*busyEntity // by name
 }
 
-// busyEntity is an entity that has had a conflict. Only the change that is first in the entity's queue on this node uses
-// the fields after forget.
+// busyEntity is an entity that has had a conflict. The fields below the field forget need no mutex: only the first
+// change in the entity's queue on this node uses them.
 type busyEntity struct {
 	name   []byte
 	forget *time.Timer
 
-	lockID string // its id
+	lockID string // identifies the lock that this node holds
 	grace  time.Duration
-	// keepUntil is set by the first refusal in a turn. kept gives the turn back then, unless a change has taken it over.
+	// keepUntil is set by the first refusal while the lock is held. The timer kept releases the lock at that time,
+	// unless another change has taken it over.
 	keepUntil time.Time
 	kept      *time.Timer
 }
 
 // noteConflict makes an entity busy.
-func (t *entityLocks) noteConflict(name []byte) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if e := t.busy[string(name)]; e != nil {
+func (l *entityLocks) noteConflict(name []byte) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if e := l.busy[string(name)]; e != nil {
 		e.forget.Reset(busyFor)
 		return
 	}
-	t.busy[string(name)] = &busyEntity{name: name, grace: firstGrace, forget: time.AfterFunc(busyFor, func() {
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		delete(t.busy, string(name))
+	l.busy[string(name)] = &busyEntity{name: name, grace: firstGrace, forget: time.AfterFunc(busyFor, func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		delete(l.busy, string(name))
 	})}
 }
 
-// heldLocks are the turns of one change.
+// heldLocks are the locks that one change holds.
 type heldLocks struct {
 	locks    *entityLocks
 	names    [][]byte
-	entities []*busyEntity // whose turns the change has
+	entities []*busyEntity // the entities that the change has locked
 	lease    time.Duration
 }
 
-// take waits for the turns of the busy entities, and reports whether there are any. It gives back those of the last attempt
-// first, and asks in the order of the names, so that two changes can't wait for each other.
+// take acquires the locks of the busy entities, and reports whether there are any. It first releases the locks of the
+// previous attempt, and then locks in name order, so that two changes can't deadlock.
 func (h *heldLocks) take(ctx context.Context) bool {
 	h.end(ctx, false)
 	h.locks.mu.Lock()
@@ -89,7 +93,7 @@ func (h *heldLocks) take(ctx context.Context) bool {
 			continue
 		}
 		e.lockID, e.keepUntil = rand.Text(), time.Time{}
-		// The leader may be gone or run an older program. The change goes on without a turn then.
+		// The leader may be gone or run an older binary. The change goes on without a lock then.
 		_ = h.locks.send(ctx, lockRequest{Name: e.name, ID: e.lockID, LeaseMs: h.lease.Milliseconds()})
 	}
 	return true
@@ -102,9 +106,9 @@ func (h *heldLocks) end(ctx context.Context, conflict bool) {
 	h.entities = nil
 }
 
-// end gives a turn back. After a conflict, the node keeps it a little for its next change: otherwise the clients of the
+// end releases a lock. After a conflict, the node keeps it briefly for its next change: otherwise the clients of the
 // node that hears of a change first would always win.
-func (t *entityLocks) end(ctx context.Context, e *busyEntity, conflict bool) {
+func (l *entityLocks) end(ctx context.Context, e *busyEntity, conflict bool) {
 	switch {
 	case !conflict:
 		e.grace, e.keepUntil = firstGrace, time.Time{}
@@ -115,7 +119,7 @@ func (t *entityLocks) end(ctx context.Context, e *busyEntity, conflict bool) {
 	giveBack := func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), firstLease)
 		defer cancel()
-		_ = t.send(ctx, back) // The lease ends the turn otherwise.
+		_ = l.send(ctx, back) // If this fails, the lock expires with its lease.
 	}
 	if left := time.Until(e.keepUntil); left > 0 {
 		e.kept = time.AfterFunc(left, giveBack)

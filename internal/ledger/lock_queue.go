@@ -7,43 +7,43 @@ import (
 	"time"
 )
 
-// lockRequest asks for the turn at the entity Name. Without a name, it gives the turn ID back.
+// lockRequest acquires the lock of the entity Name. If Name is empty, it releases the lock with the given ID.
 type lockRequest struct {
 	Name    []byte `json:"name,omitempty"`
 	ID      string `json:"id"`
 	LeaseMs int64  `json:"lease_ms,omitempty"`
 }
 
-// lockQueue hands out turns in the order of the requests. All nodes use the leader's.
+// lockQueue grants locks in the order of the requests. All nodes use the leader's queue.
 type lockQueue struct {
 	queues *Queues
-	held   sync.Map // the function that ends a turn, by its id
+	held   sync.Map // maps a lock's id to the function that releases it
 }
 
-func (d *lockQueue) serve(ctx context.Context, r lockRequest) error {
+func (q *lockQueue) serve(ctx context.Context, r lockRequest) error {
 	if r.Name == nil {
-		d.end(r.ID)
+		q.end(r.ID)
 		return nil
 	}
-	leave, err := d.queues.Enter(ctx, string(r.Name))
+	leave, err := q.queues.Enter(ctx, string(r.Name))
 	if err != nil {
 		return err
 	}
-	d.held.Store(r.ID, leave)
-	time.AfterFunc(time.Duration(r.LeaseMs)*time.Millisecond, func() { d.end(r.ID) })
+	q.held.Store(r.ID, leave)
+	time.AfterFunc(time.Duration(r.LeaseMs)*time.Millisecond, func() { q.end(r.ID) })
 	return nil
 }
 
-func (d *lockQueue) end(id string) {
-	if leave, ok := d.held.LoadAndDelete(id); ok {
+func (q *lockQueue) end(id string) {
+	if leave, ok := q.held.LoadAndDelete(id); ok {
 		leave.(func())() //nolint:forcetypeassert // serve stores nothing else
 	}
 }
 
-// sendLockRequest takes a request to the leader's desk.
+// sendLockRequest sends a request to the leader's lock queue.
 func (l *Ledger) sendLockRequest(ctx context.Context, r lockRequest) error {
 	if l.opts.RequestLock == nil || l.opts.Leads() {
-		return l.desk.serve(ctx, r)
+		return l.lockQueue.serve(ctx, r)
 	}
 	request, err := json.Marshal(r)
 	if err == nil {
@@ -52,7 +52,7 @@ func (l *Ledger) sendLockRequest(ctx context.Context, r lockRequest) error {
 	return err
 }
 
-// HandleLock answers another node's Options.RequestLock.
+// HandleLock handles a request that another node has sent with Options.RequestLock.
 func (l *Ledger) HandleLock(ctx context.Context, request []byte) ([]byte, error) {
 	var r lockRequest
 	if err := json.Unmarshal(request, &r); err != nil {
@@ -61,5 +61,5 @@ func (l *Ledger) HandleLock(ctx context.Context, request []byte) ([]byte, error)
 	if r.Name != nil {
 		l.locks.noteConflict(r.Name) // so that this node's own changes queue too
 	}
-	return nil, l.desk.serve(ctx, r)
+	return nil, l.lockQueue.serve(ctx, r)
 }

@@ -27,7 +27,7 @@ type busyTable struct {
 
 var busyKey = state.KeysChangedKey()
 
-// newBusyTable makes nodes in virtual time. The followers' questions pass through link.
+// newBusyTable makes nodes in virtual time. The followers' requests pass through link.
 func newBusyTable(t *testing.T, nodes int, link func(request []byte) error) *busyTable {
 	t.Helper()
 	log := ledgertest.NewLog(t)
@@ -95,7 +95,7 @@ func (b *busyTable) write(prepare time.Duration) (commits []int, sum int) {
 		})
 	}
 	writers.Wait()
-	time.Sleep(2 * time.Second) // for the last turns to end
+	time.Sleep(2 * time.Second) // wait until the last locks are released
 	for _, n := range commits {
 		sum += n
 	}
@@ -103,7 +103,7 @@ func (b *busyTable) write(prepare time.Duration) (commits []int, sum int) {
 	return commits, sum
 }
 
-// Losers write no files, and each writer gets commits through, also if it is slower than others.
+// Losers write no files, and each writer gets commits through, even if it is slower than others.
 func TestBusyEntity(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
@@ -128,7 +128,7 @@ func TestBusyEntity(t *testing.T) {
 	}
 }
 
-// Changes go on if the leader knows no turns, and if the followers never give theirs back.
+// Changes still succeed if the leader does not support locks, or if the followers never release theirs.
 func TestBrokenLocks(t *testing.T) {
 	t.Parallel()
 	for name, lost := range map[string]func(request []byte) bool{
@@ -180,6 +180,6 @@ func TestSlowTransactionBesideQuickChanges(t *testing.T) {
 			t.Errorf("after %d attempts: %v", attempts, err)
 		}
 		quick.Wait()
-		time.Sleep(5 * time.Second) // for the last turns to end
+		time.Sleep(5 * time.Second) // wait until the last locks are released
 	})
 }

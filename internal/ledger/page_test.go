@@ -151,7 +151,7 @@ func TestAPageThatLooksAtMuchEndsEarly(t *testing.T) {
 		}
 		page.Token = next
 	}
-	// Without pages all of it is the answer.
+	// Without pagination, the response has all entries.
 	list, err := s.list(Page{Filter: page.Filter})
 	if err != nil {
 		t.Fatal(err)

@@ -20,7 +20,7 @@ func RequireRelease(v *state.View, version uint32, feature string) error {
 		"and with --upgrade manual run floeberg cluster upgrade finish", feature)
 }
 
-// Forgotten is the refusal of a moment that history does not reach.
+// Forgotten returns the refusal for a point in time that history does not reach.
 func Forgotten(v *state.View) error { return forgotten(v.History) }
 
 func forgotten(h state.History) error {

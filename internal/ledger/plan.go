@@ -12,10 +12,10 @@ import (
 // MaxTransactionBytes bounds the data of one log entry, far above any commit.
 const MaxTransactionBytes = 48 << 20
 
-// Plan is one attempt at a change: a transaction, and what follows from its outcome.
-// Its slices may be changed directly.
+// Plan is one attempt at a change: a transaction, and the callbacks for its outcome. Its slices may be changed
+// directly.
 type Plan struct {
-	// View is the state that the plan is made from. Require whatever the plan relies on.
+	// View is the state that the plan is made from. Add a precondition for each record that the plan relies on.
 	View *state.View
 
 	Preconditions []*command.Precondition
@@ -23,14 +23,14 @@ type Plan struct {
 	Events        []*state.Event
 	// ForgetThrough deletes some of the history up to this revision.
 	ForgetThrough uint64
-	// Nothing means that there is nothing to change. Then only the answer of a request
-	// with an Idempotency-Key is written.
+	// Nothing means that there is nothing to change. Then only the idempotency record of a request with an
+	// Idempotency-Key is written.
 	Nothing bool
 	// IdempotencyRecord is stored for repeats of a request with an Idempotency-Key. Default: done.
 	IdempotencyRecord *state.IdempotencyRecord
 
 	joined    []Change        // see Join
-	guarded   map[string]bool // the guards of these
+	guarded   map[string]bool // the guards of the joined changes
 	applied   []func(Result)
 	abandoned []func()
 }
@@ -57,8 +57,8 @@ func (p *Plan) RequireUnchanged(key []byte) (revision uint64, err error) {
 // Put adds the write of a record.
 func (p *Plan) Put(key []byte, record proto.Message) error { return p.put(key, record, 0) }
 
-// PutExpiring adds the write of a record that counts as absent from a moment of replicated
-// time on; 0 never expires.
+// PutExpiring adds the write of a record that counts as absent from the replicated time expiresMs on. With 0, it never
+// expires.
 func (p *Plan) PutExpiring(key []byte, record proto.Message, expiresMs uint64) error {
 	return p.put(key, record, p.View.Calendar.Steady(expiresMs))
 }
@@ -72,9 +72,9 @@ func (p *Plan) put(key []byte, record proto.Message, steadyMs uint64) error {
 	return nil
 }
 
-// Join adds another request, which the plan carries out, too: its guards become preconditions, and
-// its repeats get the plan's answer. It returns false if the request needs a plan of its own: a
-// guard does not hold, there is an answer already, or the request was withdrawn.
+// Join adds another request, which the plan carries out, too: its guards become preconditions, and its repeats get the
+// plan's response. It returns false if the request needs a plan of its own: a guard does not hold, it already has an
+// idempotency record, or the request was withdrawn.
 func (p *Plan) Join(ch Change) bool {
 	if checkGuards(p.View, ch) != nil || ch.Receipt.ID != "" && !ch.Receipt.open(p.View) {
 		return false
@@ -105,11 +105,11 @@ func (p *Plan) Join(ch Change) bool {
 // Event adds an event.
 func (p *Plan) Event(event *state.Event) { p.Events = append(p.Events, event) }
 
-// OnApplied has do called once the plan was applied.
+// OnApplied registers a function to call once the plan was applied.
 func (p *Plan) OnApplied(do func(Result)) { p.applied = append(p.applied, do) }
 
-// OnAbandoned has do called if the plan was certainly not applied and never will be,
-// for example to delete files that were written for it.
+// OnAbandoned registers a function to call if the plan was certainly not applied and never will be, for example to
+// delete files that were written for it.
 func (p *Plan) OnAbandoned(do func()) { p.abandoned = append(p.abandoned, do) }
 
 func (p *Plan) finish(res Result) Result {
@@ -125,8 +125,8 @@ func (p *Plan) abandon() {
 	}
 }
 
-// transaction returns the transaction of a plan. It includes the guards of the change and
-// the answer for repeats, so that all apply or none.
+// transaction returns the transaction of a plan. It includes the guards of the change and the idempotency record, so
+// that all apply or none.
 func (l *Ledger) transaction(ch Change, p *Plan) (*command.Transaction, error) {
 	tx := &command.Transaction{Preconditions: p.Preconditions, Writes: p.Writes, ForgetThrough: p.ForgetThrough}
 	for _, g := range ch.Guards {

@@ -19,8 +19,8 @@ type Queues struct {
 }
 
 type queue struct {
-	lock  chan struct{} // holds a token while nobody has the turn
-	users int           // having the turn or waiting for it
+	lock  chan struct{} // holds a token while the lock is free
+	users int           // callers that hold the lock or wait for it
 }
 
 // NewQueues makes queues that each hold at most maxWaiters waiting callers.
@@ -28,7 +28,7 @@ func NewQueues(maxWaiters int) *Queues {
 	return &Queues{maxWaiters: maxWaiters, byName: make(map[string]*queue)}
 }
 
-// Enter waits for the name's turn. Call leave to end the turn.
+// Enter acquires the lock for a name. Call leave to release it.
 func (q *Queues) Enter(ctx context.Context, name string) (leave func(), err error) {
 	q.mu.Lock()
 	own, ok := q.byName[name]
@@ -54,8 +54,8 @@ func (q *Queues) Enter(ctx context.Context, name string) (leave func(), err erro
 	}
 }
 
-// EnterAll waits for the turn of each name. It enters the queues in sorted order, so
-// that two callers that want the same names can't block each other.
+// EnterAll acquires the lock for each name. It enters the queues in sorted order, so that two callers that want the
+// same names can't deadlock.
 func (q *Queues) EnterAll(ctx context.Context, names [][]byte) (leave func(), err error) {
 	names = slices.CompactFunc(slices.SortedFunc(slices.Values(names), bytes.Compare), bytes.Equal)
 	leaves := make([]func(), 0, len(names))
@@ -75,7 +75,7 @@ func (q *Queues) EnterAll(ctx context.Context, names [][]byte) (leave func(), er
 	return leave, nil
 }
 
-// hasWaiters reports to the caller that has the name's turn whether others wait for it.
+// hasWaiters reports whether other callers wait for a name's lock. The caller must hold that lock.
 func (q *Queues) hasWaiters(name string) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -14,7 +14,7 @@ import (
 func (l *Ledger) NowMs() uint64 { return l.log.Calendar().Time(l.log.SteadyMs()) }
 
 // NowIn returns the replicated time by the calendar of a view. A decision that a delay is over needs this time together
-// with the gaps of the same view, because the time may be set at any moment.
+// with the gaps of the same view, because the time may be set concurrently.
 func (l *Ledger) NowIn(v *state.View) uint64 { return v.Calendar.Time(l.log.SteadyMs()) }
 
 // SteadyMs returns the steady time, in which values expire.

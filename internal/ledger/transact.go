@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
-// Change is what every mutation carries beside its own arguments.
+// Change has the request data that every mutation carries besides its own arguments.
 type Change struct {
 	// Principal is the caller. Each principal has Idempotency-Keys of its own.
 	Principal string `json:"Principal"`
@@ -24,7 +24,7 @@ type Change struct {
 	// Guards are the records that the caller's authorization depends on: the change
 	// applies only if each still has its revision.
 	Guards []Guard `json:"Guards"`
-	// LateGuards returns all guards after an attempt, whose checks of rights may add some. Optional.
+	// LateGuards returns all guards after an attempt, including those that its permission checks have added. Optional.
 	LateGuards func() []Guard `json:"-"`
 	// ExpectedUUID is the UUID that a table or view must have to be dropped, renamed or labelled. Optional.
 	ExpectedUUID string `json:"ExpectedUUID"`
@@ -34,8 +34,7 @@ type Change struct {
 	LiftsRules bool `json:"LiftsRules"`
 	// Fingerprint is the hash of method, path and body that the key is bound to.
 	Fingerprint []byte `json:"Fingerprint"`
-	// Recorded waits until the audit log has the records without which nothing may be
-	// proposed. Optional.
+	// Recorded waits until the audit log has the records that must precede the proposal. Optional.
 	Recorded func(context.Context) error `json:"-"`
 	// Permissions are those of the caller. Nil denies.
 	Permissions Permissions `json:"-"`
@@ -47,16 +46,16 @@ type Change struct {
 	warehouseID []byte   // distinguishes the warehouse from earlier ones of the name
 }
 
-// On returns the change with the names of the entities that it is about. Changes of one
-// name wait for each other on this node. A name is the entity's key, or another one for
-// a change that need not wait for the others.
+// On returns the change with the names of the entities that it is about. Changes of one name wait for each other on
+// this node. A name is usually the entity's key. A change that need not wait for the entity's other changes uses a
+// different name.
 func (ch Change) On(names ...[]byte) Change {
 	ch.names = names
 	return ch
 }
 
-// In returns the change bound to a warehouse: an answer that was stored for a deleted
-// warehouse of the same name does not count.
+// In returns the change bound to a warehouse: an idempotency record that was stored for a deleted warehouse of the same
+// name does not count.
 func (ch Change) In(warehouse string) Change {
 	ch.warehouse = warehouse
 	return ch
@@ -82,8 +81,8 @@ func (g Guard) Precondition() *command.Precondition {
 
 // Result is the outcome of a change that succeeded.
 type Result struct {
-	// IdempotencyRecord is the stored answer if an earlier request with the same Idempotency-Key
-	// made the change; nil if this one did.
+	// IdempotencyRecord is the stored response if an earlier request with the same Idempotency-Key made the change; nil
+	// if this one did.
 	IdempotencyRecord *state.IdempotencyRecord
 	// Index is the log index that the outcome reflects.
 	Index uint64
@@ -94,9 +93,9 @@ type Result struct {
 // maxAttempts bounds how often a change is retried after conflicts.
 const maxAttempts = 50
 
-// Transact carries out a change. The attempt reads the plan's view and either adds to
-// the plan or refuses with an *Error. It may be called several times: after a conflict,
-// and if it refused on a state that was not proven current. DESIGN.md has the details.
+// Transact carries out a change. The attempt reads the plan's view and either adds to the plan or refuses with an
+// *Error. It may be called several times: after a conflict, and if it refused on a state that was not known to be
+// current. DESIGN.md has the details.
 func (l *Ledger) Transact(ctx context.Context, ch Change, attempt func(context.Context, *Plan) error) (Result, error) {
 	res, contended, err := l.transactInQueue(ctx, ch, attempt)
 	if err == nil && contended {
@@ -114,8 +113,8 @@ func (l *Ledger) transactInQueue(ctx context.Context, ch Change, attempt func(co
 	}
 	defer leave()
 	if ch.Key != "" {
-		// A repeat that arrives during the first request waits here. On other nodes the
-		// precondition on the answer's key stops it.
+		// A repeat that arrives during the first request waits here. On other nodes the precondition on the idempotency
+		// record's key stops it.
 		leave, err := l.idempotencyQueues.Enter(ctx, string(state.IdempotencyKey(ch.Principal, ch.Key)))
 		if err != nil {
 			return Result{}, false, err
@@ -133,16 +132,16 @@ func (l *Ledger) transactInQueue(ctx context.Context, ch Change, attempt func(co
 	return res, contended, err
 }
 
-// attemptUntilDecided repeats attempts, with the turns of busy entities.
+// attemptUntilDecided repeats the attempt until the change is decided. It takes the locks of busy entities first.
 func (l *Ledger) attemptUntilDecided(ctx context.Context, ch Change, held *heldLocks, attempt func(context.Context, *Plan) error) (Result, error) {
-	read, current := local, false // proven: the state is newer than the request
+	read, current := local, false // current is true once the state is known to be newer than the request
 	last := conflict
 	for tries := 0; ; tries++ {
 		if tries == maxAttempts {
 			attempt = giveUp
 		}
 		if last == conflict && held.take(ctx) {
-			read, current = Read{}, true // the last turn's change may not have reached this node yet
+			read, current = Read{}, true // the previous lock holder's change may not have reached this node yet
 		}
 		v, err := l.latestOwn(ctx, read)
 		if err != nil {
@@ -155,8 +154,8 @@ func (l *Ledger) attemptUntilDecided(ctx context.Context, ch Change, held *heldL
 		case retryOnCurrent:
 			read = Read{}
 		case conflict:
-			// The conflicting entry came after the request, so this node's own state is
-			// proof enough once it has that entry.
+			// The conflicting entry came after the request, so this node's own state is current enough once it has that
+			// entry.
 			read = local
 			if tries > 2 {
 				// This happens only if many nodes change one entity at once.
@@ -187,32 +186,32 @@ func (l *Ledger) latestOwn(ctx context.Context, read Read) (*state.View, error) 
 	return l.View(ctx, read)
 }
 
-// next is what follows an attempt.
+// next is the step that follows an attempt.
 type next uint8
 
 const (
 	finished       next = iota
-	retryOnCurrent      // repeat the attempt on a state that is proven current
+	retryOnCurrent      // repeat the attempt on a state that is known to be current
 	conflict            // another change came first: repeat the attempt
 )
 
 // try makes one attempt on one state, which it closes.
 func (l *Ledger) try(ctx context.Context, ch Change, v *state.View, current bool, attempt func(context.Context, *Plan) error) (Result, next, error) {
 	defer v.Close()
-	// First the guards: nothing may be written for a caller without the right to it.
+	// Check the guards first: nothing may be written for a caller that lacks the permission.
 	ch.updateGuards()
 	err := checkGuards(v, ch)
 	if err == nil && ch.Key != "" {
 		if ch.warehouseID, err = warehouseID(v, ch.warehouse); err != nil {
 			return Result{}, finished, err
 		}
-		response, found, failed := findIdempotencyRecord(v, ch)
+		record, found, failed := findIdempotencyRecord(v, ch)
 		switch {
 		case found && !current:
-			// An old state must not answer a caller whose right was revoked since.
+			// Don't respond from a stale state: the caller's permission may have been revoked since.
 			return Result{}, retryOnCurrent, nil
 		case found || failed != nil:
-			return Result{IdempotencyRecord: response, Index: v.Index}, finished, failed
+			return Result{IdempotencyRecord: record, Index: v.Index}, finished, failed
 		}
 	}
 	p := &Plan{View: v}
@@ -235,7 +234,7 @@ func (l *Ledger) try(ctx context.Context, ch Change, v *state.View, current bool
 	case !current:
 		return Result{}, retryOnCurrent, nil
 	case ch.Key == "" || KindOf(err) == KindRevoked || KindOf(err) == KindCommitUnknown || KindOf(err) == KindReadOnly:
-		// None of these is an answer that a repeat of the request should get.
+		// Don't store these errors: a repeat of the request should not get them again.
 		return Result{}, finished, err
 	}
 	return l.storeRefusal(ctx, ch, err)

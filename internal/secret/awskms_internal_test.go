@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/test/servers/awskms"
 )
 
-// TestAWSServer speaks to what others wrote to speak like AWS: keys by id and alias, and
-// a box that does without the service once it has its data keys.
+// TestAWSServer runs against a third-party implementation of AWS KMS. It covers keys by id and by alias, and checks
+// that an Encrypter works without the service once it has its data keys.
 func TestAWSServer(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "AKIDEXAMPLE")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "the-secret")
@@ -26,7 +26,7 @@ func TestAWSServer(t *testing.T) {
 	}
 	t.Cleanup(identity.Close)
 	cloud := Cloud{AWS: identity.SignAWS}
-	// ask calls what the product never does.
+	// ask calls KMS operations that only the test needs.
 	ask := func(what string, in, out any) {
 		t.Helper()
 		err := postJSON(t.Context(), server.Endpoint+"/", in, out, func(req *http.Request, body []byte) error {
@@ -68,7 +68,7 @@ func TestAWSServer(t *testing.T) {
 	log := newTestLog(t)
 	opts := options(log, address)
 	opts.Cloud = cloud
-	b := newBox(t, opts)
+	b := newEncrypter(t, opts)
 	if err := ownNotes.keep(t.Context(), b, log, "a", "the secret"); err != nil {
 		t.Fatal(err)
 	}

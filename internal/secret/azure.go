@@ -12,7 +12,7 @@ import (
 // azureKeyWrapper is an RSA key in Azure Key Vault.
 type azureKeyWrapper struct {
 	endpoint, key string
-	audience      string // of its tokens
+	audience      string // the audience of the vault's access tokens
 	cloud         Cloud
 }
 
@@ -72,7 +72,7 @@ func (k azureKeyWrapper) decrypt(ctx context.Context, wrapped []byte) ([]byte, e
 	}
 	plain, err := base64.RawURLEncoding.DecodeString(out.Value)
 	if err != nil {
-		// Not the decoder's error: it may contain part of the key.
+		// Don't return the decoder's error: it may contain part of the key.
 		return nil, errors.New("the response is not base64")
 	}
 	return plain, nil

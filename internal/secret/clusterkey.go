@@ -16,9 +16,8 @@ const (
 	schemeEnv  = "env"
 )
 
-// services are the supported key management services by URL scheme. The schemes are
-// those of gocloud.dev/secrets. The client libraries of the clouds would double the program's size,
-// so this package makes the few HTTP calls itself.
+// services are the supported key management services by URL scheme. The schemes are those of gocloud.dev/secrets. The
+// client libraries of the clouds would double the binary's size, so this package makes the few HTTP calls itself.
 var services = map[string]service{
 	"hashivault":    {form: "hashivault://KEY", open: openVault},
 	"awskms":        {form: "awskms://alias/NAME?region=REGION", open: openAWS},

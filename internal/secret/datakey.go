@@ -16,8 +16,8 @@ import (
 // proposeTimeout bounds transactions of the background loop.
 const proposeTimeout = 5 * time.Second
 
-// newDataKey creates a data key, which is not yet in the state. It unwraps the key once as
-// a test: the node's identity may have the right to encrypt and not to decrypt.
+// newDataKey creates a data key, which is not yet in the state. It unwraps the key once as a test: the node's identity
+// may have permission to encrypt and not to decrypt.
 func (b *Encrypter) newDataKey(ctx context.Context) (*state.DataKey, error) {
 	key, id := make([]byte, keyBytes), keyID{}
 	_, _ = rand.Read(key) // never fails

@@ -37,9 +37,9 @@ type Options struct {
 	Previous []string
 	// Cloud is this node's identity at key management services.
 	Cloud Cloud
-	// Owners are the parts of the program that store encrypted secrets.
+	// Owners are the components that store encrypted secrets.
 	Owners []Owner
-	// Peers reaches the Answer method of each node's Encrypter. Default: only this node.
+	// Peers reaches the Handle method of each node's Encrypter. Default: only this node.
 	Peers peers.Peers
 
 	// Poll is how often the state is checked for new data keys. Default 1 s.
@@ -233,8 +233,7 @@ func (b *Encrypter) key(id keyID) (cipher.AEAD, error) {
 	return nil, nil
 }
 
-// creationError returns why the first data key could not be created; nil if its creation
-// is under way.
+// creationError returns why the first data key could not be created; nil if its creation is in progress.
 func (b *Encrypter) creationError() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -317,7 +316,7 @@ func (b *Encrypter) poll(ctx context.Context) {
 	b.ensureDataKey(ctx, known)
 	b.checkKeys(ctx, known)
 	if len(known.Keys) > 1 && b.opts.Leads() {
-		// In a goroutine of its own, since it waits for further polls.
+		// Use a separate goroutine, because the rotation waits for further polls.
 		b.done.Go(func() {
 			defer background.Recover(b.opts.Logger, nil)
 			b.resumeRotation(ctx)

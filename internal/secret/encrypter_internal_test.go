@@ -17,12 +17,12 @@ func TestSealAndOpen(t *testing.T) {
 	t.Parallel()
 	log := newTestLog(t)
 	key, name := newKey(t)
-	b := newBox(t, options(log, key))
+	b := newEncrypter(t, options(log, key))
 	if err := ownNotes.keep(t.Context(), b, log, "a", "the secret"); err != nil {
 		t.Fatal(err)
 	}
-	// Another node, and this one after a restart.
-	for _, other := range []*Encrypter{b, newBox(t, options(testLog{log.Log, true}, key)), newBox(t, options(log, key))} {
+	// Another node can decrypt the secret, and so can this node after a restart.
+	for _, other := range []*Encrypter{b, newEncrypter(t, options(testLog{log.Log, true}, key)), newEncrypter(t, options(log, key))} {
 		if got, err := ownNotes.read(t.Context(), other, log, "a"); err != nil || got != "the secret" {
 			t.Errorf("got %q, %v", got, err)
 		}
@@ -49,13 +49,13 @@ func TestSealAndOpen(t *testing.T) {
 	is(t, "what is not sealed", err, ErrDamaged)
 }
 
-// A node that follows makes the first data key only for who waits for it.
+// A follower creates the first data key only if a caller is waiting for it.
 func TestFirstDataKey(t *testing.T) {
 	t.Parallel()
 	log := newTestLog(t)
 	log.follows = true
 	key, _ := newKey(t)
-	b := newBox(t, options(log, key))
+	b := newEncrypter(t, options(log, key))
 	<-b.nextPoll()
 	if keys := known(t, log); len(keys.Keys) != 0 {
 		t.Errorf("a follower made one unasked: %v", keys)
@@ -72,7 +72,7 @@ func TestWithoutKey(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		log := newTestLog(t)
-		none := newBox(t, options(log, ""))
+		none := newEncrypter(t, options(log, ""))
 		_, err := none.Seal(t.Context(), "note/a", []byte("x"))
 		is(t, "to seal", err, ErrNoKey)
 		_, err = none.Rotate(t.Context(), true)
@@ -81,7 +81,7 @@ func TestWithoutKey(t *testing.T) {
 			t.Errorf("a cluster without secrets needs none: %q %q", hint, problems)
 		}
 		key, _ := newKey(t)
-		b := newBox(t, options(log, key))
+		b := newEncrypter(t, options(log, key))
 		if err := ownNotes.keep(t.Context(), b, log, "a", "the secret"); err != nil {
 			t.Fatal(err)
 		}
@@ -94,18 +94,18 @@ func TestWithoutKey(t *testing.T) {
 	})
 }
 
-// A node with another key says so, reads nothing and changes nothing.
+// A node with the wrong secret key reports the problem, decrypts nothing and changes nothing.
 func TestWrongKey(t *testing.T) {
 	t.Parallel()
 	log := newTestLog(t)
 	key, name := newKey(t)
-	b := newBox(t, options(log, key))
+	b := newEncrypter(t, options(log, key))
 	if err := ownNotes.keep(t.Context(), b, log, "a", "the secret"); err != nil {
 		t.Fatal(err)
 	}
 	before, _ := log.Machine().Checksum()
 	other, otherName := newKey(t)
-	wrong := newBox(t, options(log, other))
+	wrong := newEncrypter(t, options(log, other))
 	_, err := ownNotes.read(t.Context(), wrong, log, "a")
 	is(t, "to open", err, ErrWrongKey)
 	if !strings.Contains(err.Error(), name) || !strings.Contains(err.Error(), otherName) {
@@ -126,8 +126,8 @@ func TestWrongKey(t *testing.T) {
 	}
 }
 
-// farKeyWrapper is a key that somebody else holds.
-type farKeyWrapper struct {
+// remoteKeyWrapper simulates a key in a key management service.
+type remoteKeyWrapper struct {
 	keyWrapper
 	down  atomic.Bool
 	asked atomic.Int64
@@ -135,7 +135,7 @@ type farKeyWrapper struct {
 
 var errDown = errors.New("connection refused")
 
-func (k *farKeyWrapper) encrypt(ctx context.Context, plain []byte) ([]byte, error) {
+func (k *remoteKeyWrapper) encrypt(ctx context.Context, plain []byte) ([]byte, error) {
 	k.asked.Add(1)
 	if k.down.Load() {
 		return nil, errDown
@@ -143,7 +143,7 @@ func (k *farKeyWrapper) encrypt(ctx context.Context, plain []byte) ([]byte, erro
 	return k.keyWrapper.encrypt(ctx, plain)
 }
 
-func (k *farKeyWrapper) decrypt(ctx context.Context, wrapped []byte) ([]byte, error) {
+func (k *remoteKeyWrapper) decrypt(ctx context.Context, wrapped []byte) ([]byte, error) {
 	k.asked.Add(1)
 	if k.down.Load() {
 		return nil, errDown
@@ -155,7 +155,7 @@ func ringOf(k keyWrapper) keyring {
 	return keyring{{name: "test://key", scheme: "test", keyWrapper: k}}
 }
 
-// startWith starts a box with a key of somebody else.
+// startWith starts an Encrypter that uses the given key wrapper.
 func startWith(t *testing.T, log testLog, k keyWrapper) *Encrypter {
 	t.Helper()
 	opts := options(log, "")
@@ -165,8 +165,8 @@ func startWith(t *testing.T, log testLog, k keyWrapper) *Encrypter {
 	return b
 }
 
-// A node starts without whoever holds the key, says what is missing, and goes on when
-// they are there. Once it has the data keys it needs them no more.
+// A node starts while the key management service is down, reports the problem, and recovers when the service returns.
+// Once it has the data keys, it no longer needs the service.
 func TestServiceIsDown(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -175,7 +175,7 @@ func TestServiceIsDown(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := &farKeyWrapper{keyWrapper: local}
+		s := &remoteKeyWrapper{keyWrapper: local}
 		s.down.Store(true)
 		b := startWith(t, log, s)
 		await.True(t, "the first attempt", func() bool { return healthtest.Public(b.Problems()) != "" })
@@ -194,8 +194,8 @@ func TestServiceIsDown(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		// Another node, started while they are away again.
-		later := &farKeyWrapper{keyWrapper: local}
+		// Start another node while the service is down again.
+		later := &remoteKeyWrapper{keyWrapper: local}
 		later.down.Store(true)
 		second := startWith(t, log, later)
 		await.True(t, "the attempt to open", func() bool { return healthtest.Public(second.Problems()) != "" })
@@ -215,7 +215,7 @@ func TestServiceIsDown(t *testing.T) {
 	})
 }
 
-// writeOnly is a key that may be used in one direction.
+// writeOnly is a key that can encrypt but not decrypt.
 type writeOnly struct{}
 
 func (writeOnly) encrypt(context.Context, []byte) ([]byte, error) { return []byte("wrapped"), nil }
@@ -224,7 +224,7 @@ func (writeOnly) decrypt(context.Context, []byte) ([]byte, error) {
 	return nil, errors.New("no right to decrypt")
 }
 
-// A key that wraps and does not unwrap is found out before anything is sealed with it.
+// A key that can wrap but not unwrap is detected before any secret is encrypted with it.
 func TestMintIsTried(t *testing.T) {
 	t.Parallel()
 	log := newTestLog(t)
@@ -239,12 +239,12 @@ func TestMintIsTried(t *testing.T) {
 	}
 }
 
-// What is sealed with a key that does not seal any more does not get into the state.
+// A secret can't be stored if its data key is no longer the active one.
 func TestPrecondition(t *testing.T) {
 	t.Parallel()
 	log := newTestLog(t)
 	key, _ := newKey(t)
-	b := newBox(t, options(log, key))
+	b := newEncrypter(t, options(log, key))
 	sealed, err := b.Seal(t.Context(), "note/a", []byte("x"))
 	if err != nil {
 		t.Fatal(err)

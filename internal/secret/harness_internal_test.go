@@ -118,7 +118,7 @@ func options(log testLog, key string, previous ...string) Options {
 	}
 }
 
-func newBox(t *testing.T, opts Options) *Encrypter {
+func newEncrypter(t *testing.T, opts Options) *Encrypter {
 	t.Helper()
 	b, err := New(opts)
 	if err != nil {

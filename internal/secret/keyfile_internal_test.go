@@ -35,8 +35,7 @@ func TestKeysAreRead(t *testing.T) {
 	}
 }
 
-// What is no key is told as such, with the mend, and never repeated: it may be one in
-// the wrong place.
+// The error for an invalid key names the fix. It never quotes the input, which may be a real key in the wrong place.
 func TestBadKeys(t *testing.T) {
 	secret, _ := NewKey()
 	open := keyFile(t, secret)
@@ -101,7 +100,7 @@ func TestRemoteKeysAreNamed(t *testing.T) {
 	}
 }
 
-// FuzzKey: what a file holds is a key of the right length, or none, and is not told.
+// FuzzKey checks that a file yields either a key of the correct length or an error that does not reveal its content.
 func FuzzKey(f *testing.F) {
 	text, _ := NewKey()
 	f.Add(text)

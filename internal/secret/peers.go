@@ -29,7 +29,7 @@ type response struct {
 	Problem string `json:"problem,omitempty"`
 }
 
-// Handle answers another node's question.
+// Handle responds to another node's request.
 func (b *Encrypter) Handle(ctx context.Context, raw []byte) ([]byte, error) {
 	var q request
 	if err := json.Unmarshal(raw, &q); err != nil {

@@ -122,7 +122,7 @@ func (b *Encrypter) activate(ctx context.Context, rec *state.DataKey) error {
 			tx.Preconditions = []*command.Precondition{command.KeyPresent(key)}
 			tx.Writes = append(tx.Writes, command.DeleteKey(key))
 		}
-		// If another rotation was first, this one follows it.
+		// If another rotation came first, this one is retried after it.
 		if revision, err := b.opts.Ledger.Apply(ctx, tx); revision > 0 || err != nil {
 			b.pollSoon()
 			return err

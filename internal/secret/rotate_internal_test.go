@@ -37,7 +37,7 @@ func TestRotate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := newTestLog(t)
 		key, name := newKey(t)
-		b := newBox(t, options(log, key))
+		b := newEncrypter(t, options(log, key))
 		keepAll(t, b, log, ownNotes, 20)
 		first := known(t, log).Keys[0]
 		for range 2 {
@@ -56,46 +56,44 @@ func TestRotate(t *testing.T) {
 		if _, ok := keys.Find(first.GetId()); ok || len(keys.Keys) != 1 {
 			t.Errorf("data keys: %v", keys)
 		}
-		// What was kept of a secret before can't be opened any more.
+		// The ciphertext from before the rotation can no longer be decrypted.
 		await.True(t, "the node to forget", func() bool { open, closed := b.Counts(); return open == 1 && closed == 0 })
 	})
 }
 
-// Another secret key comes in the place of the first one without a secret being out
-// of reach for a moment.
+// All secrets stay readable while the secret key is replaced.
 func TestAnotherClusterKey(t *testing.T) {
 	t.Parallel()
 	log := newTestLog(t)
 	old, _ := newKey(t)
-	before := newBox(t, options(log, old))
+	before := newEncrypter(t, options(log, old))
 	keepAll(t, before, log, ownNotes, 3)
 
 	next, name := newKey(t)
-	both := newBox(t, options(log, next, old))
+	both := newEncrypter(t, options(log, next, old))
 	readAll(t, both, log, ownNotes, 3)
 	r, err := both.Rotate(t.Context(), false)
 	if err != nil || r.ClusterKey != name || r.Secrets != 3 || r.Left != 0 {
 		t.Fatalf("%+v, %v", r, err)
 	}
-	readAll(t, newBox(t, options(log, next)), log, ownNotes, 3)
+	readAll(t, newEncrypter(t, options(log, next)), log, ownNotes, 3)
 	_, err = ownNotes.read(t.Context(), before, log, "0")
 	is(t, "with the old one alone", err, ErrWrongKey)
 }
 
-// Secrets are made and changed while others are sealed anew, again and again: none is
-// lost, none is left behind.
+// Secrets are created and changed during repeated rotations. None is lost, and none keeps an old data key.
 func TestRotateWhileOthersSeal(t *testing.T) {
 	t.Parallel()
 	log := newTestLog(t)
 	key, _ := newKey(t)
 	const writers, each, rotations = 4, 30, 6
-	nodes := []*Encrypter{newBox(t, options(log, key)), newBox(t, options(testLog{log.Log, true}, key))}
+	nodes := []*Encrypter{newEncrypter(t, options(log, key)), newEncrypter(t, options(testLog{log.Log, true}, key))}
 	failed := make(chan error, writers)
 	for w := range writers {
 		go func() {
 			var errs []error
 			for i := range each {
-				// Each name is written several times, over what a rotation may just have sealed.
+				// Each name is written several times, possibly over a value that a rotation has just re-encrypted.
 				name := fmt.Sprintf("%d-%d", w, i%10)
 				errs = append(errs, ownNotes.keep(t.Context(), nodes[w%2], log, name, fmt.Sprintf("%s at %d", name, i)))
 			}
@@ -119,7 +117,7 @@ func TestRotateWhileOthersSeal(t *testing.T) {
 	if keys := known(t, log); len(keys.Keys) != 1 {
 		t.Errorf("data keys: %v", keys)
 	}
-	last := newBox(t, options(log, key))
+	last := newEncrypter(t, options(log, key))
 	for w := range writers {
 		for i := range 10 {
 			name := fmt.Sprintf("%d-%d", w, i)
@@ -130,15 +128,14 @@ func TestRotateWhileOthersSeal(t *testing.T) {
 	}
 }
 
-// A rotation that was cut off behind its first step is brought to its end by whoever
-// leads then.
+// The leader completes a rotation that was interrupted after its first step.
 func TestRotationIsResumed(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		log := newTestLog(t)
 		log.follows = true
 		key, _ := newKey(t)
-		b := newBox(t, options(log, key))
+		b := newEncrypter(t, options(log, key))
 		keepAll(t, b, log, ownNotes, 5)
 		rec, err := b.newDataKey(t.Context())
 		if err != nil {
@@ -151,7 +148,7 @@ func TestRotationIsResumed(t *testing.T) {
 			t.Fatalf("data keys: %v", keys)
 		}
 		readAll(t, b, log, ownNotes, 5)
-		leader := newBox(t, options(testLog{Log: log.Log}, key))
+		leader := newEncrypter(t, options(testLog{Log: log.Log}, key))
 		await.True(t, "the old data key to be forgotten", func() bool { return len(known(t, log).Keys) == 1 })
 		if string(known(t, log).Seals) != string(rec.GetId()) {
 			t.Error("another data key seals")
@@ -160,31 +157,31 @@ func TestRotationIsResumed(t *testing.T) {
 	})
 }
 
-// A program that does not know of some secrets forgets no data key: they may need it.
+// A binary that does not know some kind of secret deletes no data key, because those secrets may need it.
 func TestUnknownKind(t *testing.T) {
 	t.Parallel()
 	log := newTestLog(t)
 	key, _ := newKey(t)
 	newer := notes{"newer"}
-	opts := options(testLog{log.Log, true}, key) // so that it does nothing unasked
+	opts := options(testLog{log.Log, true}, key) // a follower, so that it starts no work by itself
 	opts.Owners = append(opts.Owners, newer)
-	b := newBox(t, opts)
+	b := newEncrypter(t, opts)
 	keepAll(t, b, log, newer, 2)
 	keepAll(t, b, log, ownNotes, 2)
 
-	older := newBox(t, options(log, key))
+	older := newEncrypter(t, options(log, key))
 	r, err := older.Rotate(t.Context(), false)
 	if err != nil || r.Secrets != 2 || len(r.Forgotten) != 0 {
 		t.Fatalf("%+v, %v", r, err)
 	}
-	readAll(t, newBox(t, opts), log, newer, 2)
+	readAll(t, newEncrypter(t, opts), log, newer, 2)
 	if r, err := b.Rotate(t.Context(), false); err != nil || r.Secrets != 4 || len(r.Forgotten) != 2 {
 		t.Errorf("%+v, %v", r, err)
 	}
 	readAll(t, b, log, newer, 2)
 }
 
-// others are further nodes, some of which do not answer.
+// others are further nodes, some of which do not respond.
 type others map[string]*Encrypter
 
 func (o others) Nodes() []string { return []string{"n1", "n2"} }
@@ -196,7 +193,7 @@ func (o others) Ask(ctx context.Context, node string, request []byte) ([]byte, e
 	return o[node].Handle(ctx, request)
 }
 
-// No node is left behind, but where that is wanted.
+// A rotation is refused if a node could not use the new key, unless it is forced.
 func TestRotationLeavesNobodyBehind(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -205,10 +202,10 @@ func TestRotationLeavesNobodyBehind(t *testing.T) {
 		next, name := newKey(t)
 		far := options(testLog{log.Log, true}, old)
 		far.Node = "n2"
-		peers := others{"n2": newBox(t, far)}
+		peers := others{"n2": newEncrypter(t, far)}
 		opts := options(log, next, old)
 		opts.Peers = peers
-		b := newBox(t, opts)
+		b := newEncrypter(t, opts)
 		peers["n1"] = b
 		keepAll(t, b, log, ownNotes, 2)
 		before := known(t, log)
@@ -241,16 +238,15 @@ func TestRotationLeavesNobodyBehind(t *testing.T) {
 	})
 }
 
-// Where the secret key is lost, what it kept is too, and stays as it is; secrets to
-// come can be kept again.
+// If the secret key is lost, its secrets are unreadable but stay unchanged. New secrets can be stored again.
 func TestLostClusterKey(t *testing.T) {
 	t.Parallel()
 	log := newTestLog(t)
 	lost, _ := newKey(t)
-	before := newBox(t, options(log, lost))
+	before := newEncrypter(t, options(log, lost))
 	keepAll(t, before, log, ownNotes, 3)
 	next, name := newKey(t)
-	b := newBox(t, options(log, next))
+	b := newEncrypter(t, options(log, next))
 	_, err := b.Rotate(t.Context(), false)
 	is(t, "unforced", err, ErrRefused)
 	r, err := b.Rotate(t.Context(), true)
@@ -265,12 +261,12 @@ func TestLostClusterKey(t *testing.T) {
 	}
 	_, err = ownNotes.read(t.Context(), b, log, "1")
 	is(t, "of the lost key", err, ErrWrongKey)
-	// It was not lost for good.
-	found := newBox(t, options(log, next, lost))
+	// The lost key is found again.
+	found := newEncrypter(t, options(log, next, lost))
 	if r, err := found.Rotate(t.Context(), false); err != nil || r.Left != 0 || r.Secrets != 3 {
 		t.Errorf("%+v, %v", r, err)
 	}
-	if keys := known(t, log); len(keys.Keys) != 1 { // which of the boxes forgot the others does not matter
+	if keys := known(t, log); len(keys.Keys) != 1 { // it does not matter which Encrypter deleted the other keys
 		t.Errorf("data keys: %v", keys)
 	}
 	for name, want := range map[string]string{"0": "told anew", "1": "the secret 1"} {
@@ -285,7 +281,7 @@ func TestRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := newTestLog(t)
 		key, _ := newKey(t)
-		b := newBox(t, options(log, key))
+		b := newEncrypter(t, options(log, key))
 		for _, raw := range []string{"", "{", "{}", `{"something_newer":true}`, `[]`} {
 			if a, err := b.Handle(t.Context(), []byte(raw)); err == nil {
 				t.Errorf("%s: %s", raw, a)

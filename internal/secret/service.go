@@ -12,7 +12,7 @@ import (
 	"net/url"
 )
 
-// maxServiceResponse bounds the bytes that are read from a service's answer.
+// maxServiceResponse bounds the bytes that are read from a service's response.
 const maxServiceResponse = 64 << 10
 
 // serviceClient sends requests to services. It follows no redirects, since requests
@@ -69,7 +69,7 @@ func postJSON(ctx context.Context, address string, in, out any, sign func(req *h
 		return fmt.Errorf("status %d%s", res.StatusCode, serviceMessage(raw))
 	}
 	if err := json.Unmarshal(raw, out); err != nil {
-		// Not the parser's error: it may quote a key.
+		// Don't return the parser's error: it may quote a key.
 		return errors.New("the response is not the expected JSON")
 	}
 	return nil

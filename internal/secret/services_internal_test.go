@@ -14,12 +14,12 @@ import (
 	"testing"
 )
 
-// fakeService is a service that wraps by turning bytes over. It tells what it was asked.
+// fakeService is a key management service that wraps keys with a trivial byte transformation. It records its requests.
 type fakeService struct {
 	*httptest.Server
 	mu    sync.Mutex
 	asked []*http.Request
-	// refuse is answered instead, where it is not "".
+	// refuse, if not empty, is sent instead of the normal response.
 	refuse string
 	status int
 }
@@ -49,7 +49,7 @@ func newFakeService(t *testing.T, response func(r *http.Request, in map[string]a
 	return f
 }
 
-// refuses makes the service answer this text from now on.
+// refuses makes the service respond with this text from now on.
 func (f *fakeService) refuses(text string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -92,7 +92,7 @@ func keyWrapperAt(t *testing.T, address string, cloud Cloud) keyWrapper {
 	return k.keyWrapper
 }
 
-// wraps tries that what is wrapped comes back, and what a refusal says.
+// wraps checks that a wrapped key can be unwrapped, and that the error for a refusal contains the text says.
 func wraps(t *testing.T, k keyWrapper, f *fakeService, refusal, says string) {
 	t.Helper()
 	key := bytes.Repeat([]byte{7}, keyBytes)
@@ -232,7 +232,7 @@ func TestAzure(t *testing.T) {
 	if r := f.asked[0]; r.URL.Path != "/keys/k/encrypt" || r.Header.Get("Authorization") != "Bearer the-token" {
 		t.Errorf("asked for %s with %v", r.URL.Path, r.Header)
 	}
-	// What was wrapped names the version that unwraps it.
+	// The wrapped key names the key version that unwraps it.
 	if r := f.asked[1]; r.URL.Path != "/keys/k/0123/decrypt" {
 		t.Errorf("asked for %s", r.URL.Path)
 	}

@@ -39,8 +39,7 @@ type NodeStatus struct {
 	// Open and Closed count the data keys that the node has and has not unwrapped.
 	Open   int `json:"open"`
 	Closed int `json:"closed"`
-	// Problem is why the node can't read the cluster's secrets or does not answer; "" if
-	// there is no problem.
+	// Problem is why the node can't read the cluster's secrets or does not respond; "" if there is no problem.
 	Problem string `json:"problem"`
 }
 

@@ -51,13 +51,13 @@ func (k vaultKeyWrapper) decrypt(ctx context.Context, wrapped []byte) ([]byte, e
 	}
 	plain, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
-		// Not the decoder's error: it may contain part of the key.
+		// Don't return the decoder's error: it may contain part of the key.
 		return nil, errors.New("the response is not base64")
 	}
 	return plain, nil
 }
 
-// ask sends a field to the transit engine and returns another one of the answer.
+// ask sends a field to the transit engine and returns the field wanted from the response.
 func (k vaultKeyWrapper) ask(ctx context.Context, what, field, value, wanted string) (string, error) {
 	client, err := newVaultClient()
 	if err != nil {
@@ -84,12 +84,12 @@ func (k vaultKeyWrapper) renew(ctx context.Context) (time.Duration, error) {
 	response, err := client.Auth().Token().RenewSelfWithContext(ctx, 0)
 	var refused *api.ResponseError
 	if errors.As(err, &refused) && refused.StatusCode == http.StatusBadRequest {
-		return checkInterval, nil // It is not renewable. Root tokens never expire, and others may be replaced.
+		return checkInterval, nil // The token is not renewable. Root tokens never expire, and others may be replaced.
 	}
 	if err != nil {
 		return checkInterval, fmt.Errorf("failed to renew Vault's token: %w", vaultError(err))
 	}
-	if response.Auth == nil || response.Auth.LeaseDuration == 0 { // It never expires.
+	if response.Auth == nil || response.Auth.LeaseDuration == 0 { // The token never expires.
 		return checkInterval, nil
 	}
 	return min(checkInterval, time.Duration(response.Auth.LeaseDuration)*time.Second/2), nil

@@ -21,7 +21,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/output"
 )
 
-// newFakeVault answers like Vault's transit engine and its token store.
+// newFakeVault responds like Vault's transit engine and its token store.
 func newFakeVault(t *testing.T) *fakeService {
 	t.Helper()
 	return newFakeService(t, func(r *http.Request, in map[string]any) map[string]any {
@@ -56,8 +56,8 @@ func TestVault(t *testing.T) {
 	}
 }
 
-// A standby node answers 307, Vault's certificate is of its own authority and it wants one of
-// the client, and an agent replaces the token.
+// The test covers a standby node that redirects with 307, a Vault with its own CA that requires a client certificate,
+// and an agent that replaces the token.
 func TestVaultEnvironment(t *testing.T) {
 	f := newFakeVault(t)
 	active := httptest.NewUnstartedServer(f.Config.Handler)
@@ -102,7 +102,7 @@ func TestVaultTokenIsRenewed(t *testing.T) {
 	f := newFakeVault(t)
 	t.Setenv("VAULT_ADDR", f.URL)
 	t.Setenv("VAULT_TOKEN", "hvs.token")
-	newBox(t, options(newTestLog(t), "hashivault://floeberg"))
+	newEncrypter(t, options(newTestLog(t), "hashivault://floeberg"))
 	await.True(t, "a second renewal", func() bool { return f.count("/v1/auth/token/renew-self") > 1 })
 }
 
@@ -154,7 +154,7 @@ func TestClusterKeysAreCheckedHourly(t *testing.T) {
 			logged := &output.Buffer{}
 			opts.Logger, opts.Poll = slog.New(slog.NewTextHandler(logged, nil)), time.Minute
 			opts.Cloud.AWS = func(*http.Request, []byte, string, string) error { return nil }
-			b := newBox(t, opts)
+			b := newEncrypter(t, opts)
 			if err := ownNotes.keep(t.Context(), b, log, "a", "the secret"); err != nil {
 				t.Fatal(err)
 			}
@@ -182,7 +182,7 @@ func TestLostKeyFileIsLogged(t *testing.T) {
 		opts := options(log, address)
 		logged := &output.Buffer{}
 		opts.Logger = slog.New(slog.NewTextHandler(logged, nil))
-		b := newBox(t, opts)
+		b := newEncrypter(t, opts)
 		if err := os.Remove(strings.TrimPrefix(address, "file://")); err != nil {
 			t.Fatal(err)
 		}

@@ -23,7 +23,7 @@ func TestSharesOfAPool(t *testing.T) {
 	if got, want := []int{fill("ann"), fill("bob"), fill("cy"), fill("di")}, []int{1536, 256, 128, 64}; !slices.Equal(got, want) {
 		t.Errorf("four busy owners got %v, want %v", got, want)
 	}
-	// What the first one releases goes to those that hold less.
+	// Memory that the first owner releases goes to the owners that hold less.
 	p.Release(ann, 400)
 	if first, second := fill("ann"), fill("bob"); first != 0 || second != 104 {
 		t.Errorf("after a release the first got %d more, the second %d", first, second)

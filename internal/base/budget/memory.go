@@ -28,7 +28,7 @@ type Limits struct {
 // metadata file fit, unless they are made to expand.
 var Unlimited = Limits{Total: 768 << 20, Request: 4 << 30}
 
-// Memory is the memory for requests: their bodies, the work on them, and their answers.
+// Memory is the memory for requests: their bodies, the work on them, and their responses.
 type Memory struct {
 	limits Limits
 	pool   *Pool

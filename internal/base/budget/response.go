@@ -2,13 +2,13 @@ package budget
 
 import "slices"
 
-// piece is a part of an answer that is being sent.
+// piece is a part of a response that is being sent.
 type piece struct {
 	held    int64
-	holders []holder // the first one is charged
+	holders []holder // only the first holder is charged for the piece
 }
 
-// holder is an owner with answers that have a piece.
+// holder is an owner whose responses contain a piece.
 type holder struct {
 	owner     Owner
 	responses int
@@ -18,9 +18,10 @@ func (p *piece) find(o Owner) int {
 	return slices.IndexFunc(p.holders, func(h holder) bool { return h.owner == o })
 }
 
-// HoldResponse counts the pieces of an answer until release is called. A piece counts once, however
-// many answers have it, because the loads of a table share its document. It counts for the owner that has had
-// it longest. If there is no room, HoldResponse returns ErrBusy, unless force is set: the answer to a change must be sent.
+// HoldResponse charges the pieces of a response to the budget until release is called. A piece counts once, however
+// many responses contain it, because the loads of a table share its document. It is charged to the owner that has held
+// it longest. If there is no room, HoldResponse returns ErrBusy, unless force is set: the response to a change must be
+// sent.
 func (m *Memory) HoldResponse(o Owner, pieces [][]byte, force bool) (release func(), err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -29,7 +30,8 @@ func (m *Memory) HoldResponse(o Owner, pieces [][]byte, force bool) (release fun
 	switch {
 	case force:
 		m.pool.add(o, added)
-	// An owner inherits the charge for the pieces that it joins, so it could grow without end.
+	// An owner that shares a piece may inherit its charge later. Without this check, its total could grow without
+	// limit.
 	case joins && m.pool.overdrawn(o), added > 0 && !m.pool.Acquire(o, added):
 		return nil, m.busy()
 	}
@@ -49,13 +51,14 @@ func (m *Memory) HoldResponse(o Owner, pieces [][]byte, force bool) (release fun
 			known.holders = append(known.holders, holder{o, 1})
 		}
 	}
-	if added > 0 { // the answer has a piece twice
+	if added > 0 { // the response has a piece twice
 		m.pool.Release(o, added)
 	}
 	return func() { m.releaseResponse(o, pieces) }, nil
 }
 
-// missing returns the size of the pieces that no answer has, and whether only other owners have some of the rest.
+// missing returns the size of the pieces that no response holds yet. joins reports whether any piece is held only by
+// other owners.
 func (m *Memory) missing(o Owner, pieces [][]byte) (size int64, joins bool) {
 	for _, p := range pieces {
 		if len(p) == 0 {

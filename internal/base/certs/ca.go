@@ -15,16 +15,16 @@ import (
 	"time"
 )
 
-// The files of an authority.
+// The files of a CA.
 const (
 	CACertificate = "ca.crt"
 	CAKey         = "ca.key"
 )
 
 const (
-	// DefaultCAName is the default name of an authority.
+	// DefaultCAName is the default name of a CA.
 	DefaultCAName = "floeberg cluster CA"
-	// DefaultCADays is long, because a new authority means new certificates for all nodes.
+	// DefaultCADays is long, because a new CA means new certificates for all nodes.
 	DefaultCADays = 3650
 	// MaxDays limits the validity, because some software misreads dates far in the future.
 	MaxDays = 36500
@@ -35,11 +35,11 @@ const (
 	skew = time.Hour
 )
 
-// CAOptions describe a new authority.
+// CAOptions describe a new CA.
 type CAOptions struct {
-	// Dir is the folder for ca.crt and ca.key, created if missing. Required.
+	// Dir is the directory for ca.crt and ca.key, created if missing. Required.
 	Dir string
-	// Name identifies the authority. Default: DefaultCAName.
+	// Name identifies the CA. Default: DefaultCAName.
 	Name string
 	// Days is the validity. Default: DefaultCADays.
 	Days int
@@ -52,7 +52,7 @@ type CAOptions struct {
 type CA struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
-	path string // of the certificate
+	path string // path of the certificate file
 }
 
 // Files are the files of a new certificate and its key.
@@ -62,7 +62,7 @@ type Files struct {
 	Info
 }
 
-// MakeCA creates an authority and writes its files. It overwrites no file.
+// MakeCA creates a CA and writes its files. It overwrites no file.
 func MakeCA(opts CAOptions) (*Files, error) {
 	opts.Name = cmp.Or(opts.Name, DefaultCAName)
 	opts.Days = cmp.Or(opts.Days, DefaultCADays)
@@ -82,7 +82,7 @@ func MakeCA(opts CAOptions) (*Files, error) {
 		NotAfter:              opts.Now.AddDate(0, 0, opts.Days),
 		IsCA:                  true,
 		BasicConstraintsValid: true,
-		MaxPathLenZero:        true, // it can't sign further authorities
+		MaxPathLenZero:        true, // it can't sign further CAs
 		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
@@ -111,7 +111,7 @@ func (m *Files) write(der []byte, key *ecdsa.PrivateKey, now time.Time, by func(
 	return by(secret, certificateFile(m.Certificate, der))
 }
 
-// OpenCA reads an authority from the folder that MakeCA created.
+// OpenCA reads a CA from the directory that MakeCA created.
 func OpenCA(dir string, now time.Time) (*CA, error) {
 	path := filepath.Join(dir, CACertificate)
 	certs, err := readCertificates(path)

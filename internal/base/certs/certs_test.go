@@ -135,7 +135,7 @@ func TestExistingFilesAreNotOverwritten(t *testing.T) {
 	if diff := cmp.Diff([]string{"ca.crt", "ca.key"}, leftovers(t, dir)); diff != "" {
 		t.Error(diff)
 	}
-	// One file of a pair is enough, and the other one is not made.
+	// If either file of the pair exists, the call fails and does not create the other one.
 	for _, there := range []string{"node.crt", "node.key"} {
 		out := t.TempDir()
 		if err := os.WriteFile(filepath.Join(out, there), []byte("mine"), 0o600); err != nil {
@@ -149,7 +149,7 @@ func TestExistingFilesAreNotOverwritten(t *testing.T) {
 			t.Error(diff)
 		}
 	}
-	// A link to nowhere is there, too.
+	// A dangling symlink also counts as an existing file.
 	out := t.TempDir()
 	if err := os.Symlink("/nonexistent/x", filepath.Join(out, "node.key")); err != nil {
 		t.Fatal(err)
@@ -226,7 +226,7 @@ func TestInvalidOptions(t *testing.T) {
 			}
 		})
 	}
-	// A default that would outlive the authority ends with it.
+	// The default validity is shortened, so that the certificate does not outlive the CA.
 	made, err := a.Issue(certs.NodeOptions{Dir: t.TempDir(), ID: "n1", Hosts: []string{"n1"}, Now: now})
 	if err != nil || !made.Info.NotAfter.Equal(now.AddDate(0, 0, 100)) {
 		t.Errorf("%v, valid until %s", err, made.Info.NotAfter)

@@ -39,7 +39,7 @@ type Info struct {
 // State is the validity of a certificate at a time.
 type State string
 
-// The states.
+// The validity states of a certificate.
 const (
 	Valid   State = "valid"
 	Expired State = "expired"

@@ -1,3 +1,2 @@
-// Package certs creates and describes the certificates of a cluster: its own authority, and a
-// certificate for each node.
+// Package certs creates and describes the certificates of a cluster: its own CA, and a certificate for each node.
 package certs

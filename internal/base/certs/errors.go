@@ -5,7 +5,7 @@ import "errors"
 var (
 	// ErrExists is returned if a file already exists.
 	ErrExists = errors.New("already exists")
-	// ErrExpired is returned if the authority has expired.
+	// ErrExpired is returned if the CA has expired.
 	ErrExpired = errors.New("has expired")
 	// ErrKeyMismatch is returned if a key does not belong to its certificate.
 	ErrKeyMismatch = errors.New("does not belong to")

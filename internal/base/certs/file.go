@@ -18,7 +18,7 @@ const (
 	blockCertificate = "CERTIFICATE"
 	blockKey         = "PRIVATE KEY"
 
-	// maxFile limits the size of files, in bytes. Bundles of authorities are smaller.
+	// maxFile limits the size of files, in bytes. Bundles of CAs are smaller.
 	maxFile = 1 << 20
 )
 

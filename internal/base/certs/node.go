@@ -27,14 +27,13 @@ const DefaultNodeDays = 365
 
 // NodeOptions describe a node's new certificate.
 type NodeOptions struct {
-	// Dir is the folder for node.crt and node.key, created if missing. Required.
+	// Dir is the directory for node.crt and node.key, created if missing. Required.
 	Dir string
 	// ID is the node's --node-id. Required.
 	ID string
 	// Hosts are the names and addresses at which others reach the node. Required.
 	Hosts []string
-	// Days is the validity. Default: DefaultNodeDays, or the rest of the authority's if that is
-	// less.
+	// Days is the validity. Default: DefaultNodeDays, or the CA's remaining validity if that is less.
 	Days int
 	// Renew replaces existing files, which must belong to this node.
 	Renew bool
@@ -87,7 +86,7 @@ func (a *CA) Issue(opts NodeOptions) (*Files, error) {
 	return made, made.write(der, key, opts.Now, put)
 }
 
-// end returns the end of the certificate's validity, which is never after the authority's.
+// end returns the end of the certificate's validity, which is never after the CA's.
 func (a *CA) end(opts NodeOptions) (time.Time, error) {
 	if opts.Days == 0 {
 		end := opts.Now.AddDate(0, 0, DefaultNodeDays)

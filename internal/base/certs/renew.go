@@ -17,7 +17,8 @@ const renewBefore = 90 * 24 * time.Hour
 var ErrOtherIssuer = errors.New("was signed by another CA")
 
 // Renew replaces the certificate at path if it expires soon, has expired, is not valid yet or lacks one of hosts, and
-// reports whether it did. The old names and the key stay, so one rename does it. caFile may hold several CAs.
+// reports whether it did. The old names and the key stay, so a single rename replaces it atomically. caFile may hold
+// several CAs.
 //
 // The validity only grows, and starts with the CA's. So a renewal by a wrong clock does no harm.
 func Renew(path, caFile, caKeyFile string, now time.Time, hosts ...string) (bool, error) {
@@ -27,7 +28,7 @@ func Renew(path, caFile, caKeyFile string, now time.Time, hosts ...string) (bool
 	}
 	old := chain[0]
 	missing := slices.DeleteFunc(slices.Clone(hosts), func(host string) bool {
-		invalid := !hostName(host) && net.ParseIP(host) == nil // it must not prevent a renewal
+		invalid := !hostName(host) && net.ParseIP(host) == nil // an invalid host must not prevent a renewal
 		return invalid || old.VerifyHostname(host) == nil
 	})
 	usable := !now.Before(old.NotBefore) && len(missing) == 0
@@ -61,7 +62,7 @@ func Renew(path, caFile, caKeyFile string, now time.Time, hosts ...string) (bool
 	if end.After(old.NotAfter) {
 		next.NotAfter = end
 	} else if usable {
-		return false, nil // it already ends with the CA
+		return false, nil // the certificate already expires together with the CA
 	}
 	der, err := x509.CreateCertificate(rand.Reader, &next, ca.cert, old.PublicKey, ca.key)
 	if err != nil {

@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// ErrNoGauge is returned if the first reading of a Figure has not ended in time.
+// ErrNoGauge is returned if the first reading of a Gauge has not ended in time.
 var ErrNoGauge = errors.New("the disk does not respond")
 
-// Gauge is a value for operators whose reading may wait for the disk, or for a lock that a write holds. Operators need
-// the other values most when the disk hangs. The zero value is ready for use.
+// Gauge caches a status value whose reading may block on the disk, or on a lock that a write holds. It keeps a hung
+// disk from blocking the rest of the status, which operators need most at that time. The zero value is ready for use.
 type Gauge[T any] struct {
 	mu      sync.Mutex
-	reading *reading // nil if none is under way
+	reading *reading // nil if none is in progress
 	known   bool
 	value   T
 	err     error
@@ -24,34 +24,34 @@ type reading struct {
 	done chan struct{}
 }
 
-// Get returns the result of read. If that takes longer than patience, it returns the result before, and so do further
-// calls at once until read has ended.
-func (f *Gauge[T]) Get(timeout time.Duration, read func() (T, error)) (T, error) {
-	f.mu.Lock()
-	if f.reading == nil {
-		f.reading = &reading{due: time.Now().Add(timeout), done: make(chan struct{})}
-		go f.read(read)
+// Get returns the result of read. If read takes longer than timeout, Get returns the previous result. Further calls
+// then return that result at once, until read has finished.
+func (g *Gauge[T]) Get(timeout time.Duration, read func() (T, error)) (T, error) {
+	g.mu.Lock()
+	if g.reading == nil {
+		g.reading = &reading{due: time.Now().Add(timeout), done: make(chan struct{})}
+		go g.read(read)
 	}
-	r := f.reading
-	f.mu.Unlock()
+	r := g.reading
+	g.mu.Unlock()
 	late := time.NewTimer(time.Until(r.due))
 	defer late.Stop()
 	select {
 	case <-r.done:
 	case <-late.C:
 	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if !f.known {
-		return f.value, ErrNoGauge
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if !g.known {
+		return g.value, ErrNoGauge
 	}
-	return f.value, f.err
+	return g.value, g.err
 }
 
-func (f *Gauge[T]) read(read func() (T, error)) {
+func (g *Gauge[T]) read(read func() (T, error)) {
 	value, err := read()
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	close(f.reading.done)
-	f.reading, f.known, f.value, f.err = nil, true, value, err
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	close(g.reading.done)
+	g.reading, g.known, g.value, g.err = nil, true, value, err
 }

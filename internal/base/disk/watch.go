@@ -22,18 +22,18 @@ type Access struct {
 	Part Part
 	// Bytes is how much it writes or syncs. It matters only if that is megabytes.
 	Bytes int64
-	// Timeout is how long it may take on a good disk, if that is more than a moment.
+	// Timeout is how long the access may take on a healthy disk. It is 0 for an access that should finish at once.
 	Timeout time.Duration
 }
 
 const (
-	// slowestRate is the bytes per second that any disk writes.
+	// slowestRate is the write rate, in bytes per second, that even the slowest disk is assumed to reach.
 	slowestRate = 10 << 20
 	// largeBytes is the size from which a write also delays others.
 	largeBytes = 4 << 20
 )
 
-// Watch knows the accesses that are under way, to find a disk that hangs. The zero value is ready for use.
+// Watch tracks the accesses that are in progress, to find a disk that hangs. The zero value is ready for use.
 type Watch struct {
 	mu       sync.Mutex
 	underWay []*access

@@ -1,6 +1,7 @@
 // Package health defines the problems that the status, the console, the probe and the metrics report.
 //
-// A package declares each kind of problem beside the check that finds it. It asks no other node, and knows no reader.
+// A package declares each kind of problem beside the check that finds it. A check calls no other node, and does not
+// know how its problems are displayed.
 package health
 
 import (
@@ -91,7 +92,7 @@ func (k *Kind) RunbookURL() string {
 	return "https://github.com/floeberg/floeberg/blob/main/docs/" + k.Runbook
 }
 
-// On returns the problem as one of a node.
+// On returns the problem with its Node set.
 func (p Problem) On(node string) Problem {
 	p.Node = node
 	return p

@@ -14,8 +14,8 @@ type Cache[T any] struct {
 	generations bounded.Cache[string, generation]
 }
 
-// generation has a value of any type: a type parameter would add the code of otter to the program
-// once more for each type, 250 kB.
+// generation has a value of any type: a type parameter would add the code of otter to the binary once more for each
+// type, 250 kB.
 type generation struct {
 	revision uint64
 	value    any

@@ -1,4 +1,4 @@
-// Package peers asks several nodes of a cluster the same question.
+// Package peers sends the same request to several nodes of a cluster.
 package peers
 
 import (
@@ -8,23 +8,22 @@ import (
 	"time"
 )
 
-// Peers reaches a part of the program on all nodes, including this one.
+// Peers reaches one component on all nodes, including this one.
 type Peers interface {
 	// Nodes returns the ids of the nodes.
 	Nodes() []string
-	// Ask sends a question to that part on a node and returns the answer.
+	// Ask sends a request to that component on a node and returns the response.
 	Ask(ctx context.Context, node string, request []byte) ([]byte, error)
 }
 
-// Reply is the answer of a node, or the error of asking it.
+// Reply is the response of a node, or the error of asking it.
 type Reply[A any] struct {
 	Node     string
 	Response A
 	Err      error
 }
 
-// Ask asks nodes concurrently and returns their replies in the given order. Question and
-// answers are JSON.
+// Ask asks nodes concurrently and returns their replies in the given order. The request and the responses are JSON.
 func Ask[A any](ctx context.Context, timeout time.Duration, p Peers, nodes []string, request any) []Reply[A] {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -95,7 +95,7 @@ func parseTime(text string) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// ParseRevision parses a moment of the catalog's history that is written as a revision, such as r1234.
+// ParseRevision parses a point in the catalog's history that is written as a revision, such as r1234.
 func ParseRevision(text string) (revision uint64, ok bool) {
 	digits, ok := strings.CutPrefix(text, "r")
 	revision, err := strconv.ParseUint(digits, 10, 63)

@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// ReadPEM returns the text of a PEM file. Files that were joined can have byte-order marks inside, too. The parser would
-// skip the block after each without an error.
+// ReadPEM returns the text of a PEM file. It removes byte-order marks, which concatenated files can also have in the
+// middle. The PEM parser would silently skip the block after each mark.
 func ReadPEM(path string) ([]byte, error) {
 	text, err := usertext.ReadFile(path)
 	return bytes.ReplaceAll(text, []byte("\ufeff"), nil), err
@@ -34,7 +34,7 @@ func (f Files) ReadPair() (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// ReadCAs reads a file of authorities.
+// ReadCAs reads a file of CA certificates.
 func ReadCAs(path string) (*x509.CertPool, error) {
 	text, err := ReadPEM(path)
 	if err != nil {

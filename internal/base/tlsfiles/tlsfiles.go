@@ -13,7 +13,7 @@ import (
 
 // Files are PEM files that belong together.
 type Files struct {
-	// CA holds the authorities whose certificates the other side must have.
+	// CA holds the CAs that may sign the other side's certificate.
 	CA string
 	// Cert and Key are the certificate chain of this side and its key.
 	Cert, Key string

@@ -22,7 +22,8 @@ type call struct {
 	body string
 }
 
-// failOnce runs a collector whose first answer comes from fail. It returns the options of a tracer, and the collector's calls.
+// failOnce runs a collector whose first response comes from fail. It returns the options of a tracer, and the
+// collector's calls.
 func failOnce(t *testing.T, fail func(http.ResponseWriter)) (trace.Options, <-chan call) {
 	t.Helper()
 	calls := make(chan call, 100)
@@ -62,12 +63,12 @@ func next(t *testing.T, calls <-chan call) call {
 
 func TestWhichFailuresAreRetried(t *testing.T) {
 	t.Parallel()
-	var cases sync.WaitGroup // they only wait, so all run at once
+	var cases sync.WaitGroup // the cases mostly wait, so they run concurrently
 	defer cases.Wait()
 	for name, test := range map[string]struct {
 		fail    func(http.ResponseWriter)
 		retried bool
-		pause   time.Duration // at least
+		pause   time.Duration // the minimum expected pause
 	}{
 		"429":                  {respond(429, ""), true, 0},
 		"502":                  {respond(502, ""), true, 0},

@@ -13,11 +13,11 @@ import (
 // Phase is something that a request waits for.
 type Phase uint8
 
-// The phases, besides authorization and writing the answer.
+// The phases, besides authorization and writing the response.
 const (
 	Body        Phase = iota // receiving the request's body
 	Queue                    // other changes of the same entity, or other large documents
-	Freshness                // the proof that the state is current
+	Freshness                // getting a read index, to confirm that the state is current
 	Consensus                // writing a change to the logs of a majority
 	NodeCall                 // other nodes, such as the leader when it combines appends
 	ObjectStore              // the sum of all calls to object stores, which can overlap
@@ -33,9 +33,9 @@ type Request struct {
 	Begun time.Time
 	// Span is nil unless the request is traced.
 	Span *Span
-	// authorization and answering are only used by the goroutine that serves the request.
+	// authorization and responseStart are only used by the goroutine that serves the request.
 	authorization time.Duration
-	responseStart time.Duration // from Begun to the start of the answer
+	responseStart time.Duration // from Begun to the start of the response
 	spent         [phases]atomic.Int64
 }
 
@@ -93,10 +93,10 @@ func (r *Request) Authorized(now time.Time) {
 	r.Span.Add("authorization", r.Begun)
 }
 
-// StartResponse is called when the node begins to write the answer.
+// StartResponse is called when the node begins to write the response.
 func (r *Request) StartResponse(now time.Time) { r.responseStart = now.Sub(r.Begun) }
 
-// EndResponse ends the request's span, which is not nil.
+// EndResponse ends the request's span. Span must not be nil.
 func (r *Request) EndResponse(name string, failed bool, attrs ...slog.Attr) {
 	if r.responseStart > 0 {
 		r.Span.Add("answer", r.Begun.Add(r.responseStart))
@@ -108,7 +108,7 @@ func (r *Request) EndResponse(name string, failed bool, attrs ...slog.Attr) {
 	r.Span.End()
 }
 
-// Attrs returns the times of a request that took so long, for the log.
+// Attrs returns the request's timings as log attributes. elapsed is its total duration.
 func (r *Request) Attrs(elapsed time.Duration) []slog.Attr {
 	out := []slog.Attr{slog.Duration("authorization", r.authorization)}
 	if r.Span != nil {

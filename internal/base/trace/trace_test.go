@@ -95,7 +95,7 @@ func TestWhoDecidesWhetherARequestIsTraced(t *testing.T) {
 	always, never := trace.NewTracer(trace.Options{Ratio: 1}), trace.NewTracer(trace.Options{})
 	for _, test := range []struct {
 		header  string
-		decided bool // by the client
+		decided bool // whether the client made the sampling decision
 		sampled bool
 	}{
 		{"00-" + traceID + "-00f067aa0ba902b7-01", true, true},

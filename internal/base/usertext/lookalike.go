@@ -17,7 +17,7 @@ var lookalikes = []struct{ characters, name, plain, fix string }{
 }
 
 // Lookalike returns an error that names the first character of a text that only looks like ASCII, or nil if there is
-// none. The error reads on from the name of the text. It does not quote the text, which may be a secret.
+// none. The message is worded to follow the name of the input. It does not quote the text, which may be a secret.
 func Lookalike(text string) error {
 	for _, r := range text {
 		for _, l := range lookalikes {
