@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Rebase says whether the catalog may put an append that came too late behind the current snapshot.
+// Rebase says whether the catalog may rebase an append onto the current snapshot if another commit came first.
 type Rebase uint8
 
 // The choices of a client.
@@ -26,15 +26,15 @@ const (
 	RebaseNever
 )
 
-// allows reports whether an append to a table may be rebased. Tables of format version 1 can't have that, because
-// they lack sequence numbers.
+// allows reports whether an append to a table may be rebased. Tables of format version 1 can't be rebased, because they
+// lack sequence numbers.
 func (r Rebase) allows(t *iceberg.Table) bool {
 	return t.FormatVersion() > 1 && (r == RebaseAlways || r == RebaseByTable && t.RebasesAppends())
 }
 
-// Appends combines the appends that wait for the same table into one change. Each gets its own
-// snapshot, but they share the metadata file and the log entry. Every node can do that. Normally the leader
-// does it for all, so that the others don't write files for changes that lose against each other.
+// Appends combines the appends that wait for the same table into one change. Each gets its own snapshot, but they share
+// the metadata file and the log entry. Any node can combine appends. Normally the leader does it for all nodes, so that
+// they don't write files for changes that conflict with each other.
 type Appends struct {
 	*core
 	lists *newest.Cache[*manifest.List] // of the last appended snapshots, by table and sequence number
@@ -93,8 +93,8 @@ func (q *Appends) findRebasable(ctx context.Context, warehouse string, id Identi
 	return rebasable{files, v.CommandVersion}, err == nil
 }
 
-// commit carries out a commit together with others if it is an append that may be rebased, and returns a log index
-// that has it. It returns 0 if the commit needs a change of its own, which decides whether it is refused.
+// commit applies a commit in a batch with others if it is an append that may be rebased, and returns a log index that
+// includes it. It returns 0 if the commit needs a separate change, which then accepts or refuses it.
 func (q *Appends) commit(ctx context.Context, ch ledger.Change, warehouse string, req CommitTable) (index uint64, err error) {
 	a, ok := iceberg.NewAppend(req.Requirements, req.Updates)
 	if !ok || req.Body == nil {
@@ -105,7 +105,7 @@ func (q *Appends) commit(ctx context.Context, ch ledger.Change, warehouse string
 	if !ok {
 		return 0, nil
 	}
-	// The leader of an older cluster may run a program that rebases what must not be rebased.
+	// During an upgrade, the leader may run an older version that rebases appends that must not be rebased.
 	if !q.opts.Leads() && t.commandVersion >= command.AppendReceiptsVersion {
 		index, err = q.ledger.Delegate(ctx, ch, func(ch ledger.Change) *cluster.ProposalResult {
 			return q.askLeader(ctx, ch, warehouse, req)
@@ -121,7 +121,7 @@ func (q *Appends) commit(ctx context.Context, ch ledger.Change, warehouse string
 	})
 }
 
-// declined is the verdict for an append that this node can't combine with others.
+// declined returns the result for an append that this node can't combine with others.
 func declined() *cluster.ProposalResult {
 	return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_DECIDED, Outcome: uint32(command.Rejected)}
 }
@@ -145,6 +145,6 @@ func (q *Appends) combine(ctx context.Context, one *pendingAppend) *cluster.Prop
 	if !q.enqueue(one) {
 		return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_BUSY}
 	}
-	// Only the batch knows whether it has proposed the append. It ends by the deadline of its oldest one.
+	// Only the batch knows whether it has proposed the append. The batch ends by the deadline of its oldest append.
 	return <-one.done
 }

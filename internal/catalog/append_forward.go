@@ -42,7 +42,7 @@ func (q *Appends) askLeader(ctx context.Context, ch ledger.Change, warehouse str
 	return result
 }
 
-// Handle carries out an append of another node's client together with others.
+// Handle serves an append that another node has forwarded, and combines it with other appends.
 func (q *Appends) Handle(ctx context.Context, request []byte) ([]byte, error) {
 	in := &AppendRequest{}
 	if err := proto.Unmarshal(request, in); err != nil {
@@ -61,7 +61,7 @@ func (q *Appends) Handle(ctx context.Context, request []byte) ([]byte, error) {
 	return proto.Marshal(q.combineBody(ctx, one, in.Body))
 }
 
-// HandleJSON is Answer for nodes that know command versions up to 2. They send JSON and no receipt.
+// HandleJSON is Handle for nodes that know command versions up to 2. They send JSON and no receipt.
 func (q *Appends) HandleJSON(ctx context.Context, request []byte) ([]byte, error) {
 	var in struct {
 		Warehouse string          `json:"Warehouse"`
@@ -73,7 +73,7 @@ func (q *Appends) HandleJSON(ctx context.Context, request []byte) ([]byte, error
 		return nil, err
 	}
 	result := q.combineBody(ctx, &pendingAppend{warehouse: in.Warehouse, table: in.Table, change: in.Change}, in.Body)
-	// Without index and refusal, the node makes a change of its own.
+	// If the response has neither an index nor a refusal, the forwarding node commits the append itself.
 	out := struct {
 		Index   uint64        `json:"Index"`
 		Refusal *ledger.Error `json:"Refusal"`

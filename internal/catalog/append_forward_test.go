@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// follower returns a node that asks its leader with a function.
+// follower returns a node that calls ask in place of sending a request to its leader.
 func (s *site) follower(ask func(ctx context.Context, request []byte) ([]byte, error)) *Catalog {
 	return s.node(func(o *Options) { o.Leads, o.AskLeader = never, ask })
 }
@@ -40,7 +40,7 @@ func TestLeaderOfAppendsIsLost(t *testing.T) {
 					}
 				}
 				var sent []byte
-				response := func() {
+				deliver := func() {
 					if _, err := leader.Appends.Handle(t.Context(), sent); err != nil {
 						t.Fatal(err)
 					}
@@ -51,9 +51,9 @@ func TestLeaderOfAppendsIsLost(t *testing.T) {
 					case "not sent":
 						return nil, cluster.ErrUnavailable
 					case "after the change":
-						response()
+						deliver()
 					case "after the change and its expiry":
-						response()
+						deliver()
 						a.append(leader, a.seen(leader), 3)
 						change(commit(t, a.id, `[]`, `[{"action":"remove-snapshots","snapshot-ids":[2]}]`))
 						want = "[1 3]"
@@ -67,7 +67,7 @@ func TestLeaderOfAppendsIsLost(t *testing.T) {
 					t.Fatalf("got %v, want the kind %q", err, wantKind)
 				}
 				change(setProperty(t, a.id, "floeberg.rebase-appends", "true"))
-				response()
+				deliver()
 				var got []int64
 				for _, snapshot := range a.seen(c).Snapshots {
 					got = append(got, snapshot.ID)
@@ -80,7 +80,8 @@ func TestLeaderOfAppendsIsLost(t *testing.T) {
 	}
 }
 
-// A late append is rebased although the leader lacks its store. A leader that knows this does not wait for the store.
+// A late append is rebased although the leader can't reach the store. A leader that knows this does not wait for the
+// store.
 func TestLeaderOfAppendsLacksItsStore(t *testing.T) {
 	t.Parallel()
 	for _, known := range []bool{false, true} {

@@ -14,11 +14,13 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// aroundMaintenance returns a commit as it is applied. Appends and stream commits don't conflict with the catalog's maintenance,
-// whatever the table's property says. It rebases those that have missed only maintenance, which removes at most expired rows. It also rebases
-// maintenance that has missed only those, which would otherwise never get past a steady writer. If that fails, the commit gets its conflict.
+// aroundMaintenance returns the requirements and updates to apply for a commit. Appends and stream commits never
+// conflict with the catalog's maintenance, regardless of the table's rebase property. They are rebased if they have
+// missed only maintenance commits, which remove no rows except expired ones. Likewise, a maintenance commit is rebased
+// if it has missed only appends and stream commits; otherwise a steady writer would starve it. If the rebase fails, the
+// commit fails with its original conflict.
 //
-// This is a part of the commit's own change, because that change would store the conflict under the Idempotency-Key.
+// The rebase happens within the commit's own change, which would otherwise store the conflict under the Idempotency-Key.
 func (p *plan) aroundMaintenance(ctx context.Context, req CommitTable, e *tableEntry, t *iceberg.Table) ([]iceberg.Requirement, []iceberg.Update) {
 	if a, late := iceberg.LateReplacement(t, req.Updates); late && req.Rebase != RebaseNever {
 		if ups, err := p.renumberReplacement(ctx, a, e, t); err == nil {
@@ -36,14 +38,14 @@ func (p *plan) aroundMaintenance(ctx context.Context, req CommitTable, e *tableE
 	if err != nil {
 		return req.Requirements, req.Updates
 	}
-	// Not all clients delete a manifest list that they wrote for nothing.
+	// The rebase leaves the client's manifest list unused, and not all clients delete it.
 	for _, a := range appends {
 		p.OnApplied(func(ledger.Result) { p.core.files.Discard(p.wh.Name, a.ManifestList) })
 	}
 	return reqs, ups
 }
 
-// rebaseInOrder returns one commit that puts some appends behind the current snapshot of their branch.
+// rebaseInOrder returns one commit that rebases the appends, in order, onto the current snapshot of their branch.
 func (p *plan) rebaseInOrder(ctx context.Context, appends []*iceberg.Append, e *tableEntry, t *iceberg.Table) (allReqs []iceberg.Requirement, allUps []iceberg.Update, err error) {
 	parent, ok := t.Snapshot(appends[0].Parent())
 	if !ok {
@@ -71,7 +73,7 @@ func (p *plan) rebaseInOrder(ctx context.Context, appends []*iceberg.Append, e *
 // errNotRebased is returned if the manifests show that two snapshots conflict.
 var errNotRebased = errors.New("the snapshot can't be rebased")
 
-// lateAppend is a snapshot that is put behind the current one of its branch.
+// lateAppend is a snapshot that is rebased onto the current snapshot of its branch.
 type lateAppend struct {
 	*iceberg.Append
 	plan     *plan
@@ -133,9 +135,9 @@ func withFiles(list []manifest.Listed) []manifest.Listed {
 	return slices.DeleteFunc(list, func(l manifest.Listed) bool { return l.Files() == 0 })
 }
 
-// replaceIn returns the current manifests after a snapshot of maintenance. They must be those of its parent and others
-// with only newer files of appends and stream commits: then the files that it replaces have no new position deletes, and no
-// delete file that it removes is needed.
+// replaceIn applies a maintenance snapshot to the current manifests and returns the result. The current manifests must
+// be those of the snapshot's parent, plus manifests with only newer files from appends and stream commits. This ensures
+// that the replaced files have no new position deletes, and that no removed delete file is still needed.
 func (a *lateAppend) replaceIn(ctx context.Context, lists lateLists, parent iceberg.Snapshot, sequence int64) ([]manifest.Listed, error) {
 	var own, missed, others []manifest.Listed
 	missing, kept := map[string]manifest.Listed{}, map[string]bool{}
@@ -235,8 +237,8 @@ func (a *lateAppend) addingManifests(ctx context.Context, list []manifest.Listed
 	return own, nil
 }
 
-// copyAdded writes a manifest with only the new files of one that the client has merged with older ones. Maintenance may
-// have replaced the older files.
+// copyAdded copies the new files of a manifest that the client has merged with older manifests into a new manifest. It
+// omits the older files, because maintenance may have replaced them.
 func (a *lateAppend) copyAdded(ctx context.Context, merged *manifest.Listed, spec *types.PartitionSpec, location string) (l manifest.Listed, err error) {
 	layout, err := manifest.NewLayout(a.table, spec)
 	if err != nil {
@@ -259,7 +261,7 @@ func (a *lateAppend) copyAdded(ctx context.Context, merged *manifest.Listed, spe
 		return l, errNotRebased
 	}
 	for i := range spec.Fields {
-		if layout.HasDisputedOrder(i) { // The client must find its rows by the summaries.
+		if layout.HasDisputedOrder(i) { // Clients order this type differently, so keep the writer's own summaries.
 			l.CopySummaries(merged)
 		}
 	}

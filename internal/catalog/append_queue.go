@@ -18,11 +18,11 @@ const (
 	// appendTimeout limits a change that combines appends. It does not end when one
 	// client leaves, because it carries out the requests of others.
 	appendTimeout = 30 * time.Second
-	// A change waits for more appends gatherFactor times as long as the last one has worked, and maxGather at most.
+	// A batch waits for more appends for gatherFactor times the working time of the previous batch, but at most maxGather.
 	gatherFactor, maxGather = 2, 50 * time.Millisecond
 )
 
-// enqueue has an append carried out. It returns false if too many others wait for the table.
+// enqueue adds an append to its table's queue. It returns false if too many others wait for the table.
 func (q *Appends) enqueue(one *pendingAppend) bool {
 	key := string(state.TableKey(one.warehouse, one.table.Namespace, one.table.Name))
 	q.mu.Lock()
@@ -58,15 +58,16 @@ func (q *Appends) retire(key string) bool {
 	return true
 }
 
-// appendBatch has the appends of one change. It waits for the clients of the last change to come back, because
-// a batch of all writers costs less than two batches of every other one.
+// appendBatch has the appends of one change. It waits for the clients of the previous batch to append again, because
+// one batch with all writers costs less than two batches with half of them each.
 type appendBatch struct {
 	queue <-chan *pendingAppend
 	taken []*pendingAppend
 	// The batch waits until it has the expected number of appends, but not beyond end.
 	expected int
 	end      time.Time
-	// waited does not count as work. Otherwise each batch of steadily arriving appends would wait longer than the last.
+	// waited is the time spent waiting for appends. It does not count as work. Otherwise each batch of steadily
+	// arriving appends would wait longer than the last.
 	waited time.Duration
 }
 
@@ -125,7 +126,7 @@ func (q *Appends) commitBatch(ctx context.Context, b *appendBatch) *appendBatch 
 	defer cancel()
 	defer func() {
 		for _, one := range b.taken {
-			close(one.done) // after a panic, the missing verdict means that the fate is unknown
+			close(one.done) // after a panic, the missing result means that the outcome is unknown
 		}
 	}()
 	b.waited = 0

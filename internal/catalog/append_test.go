@@ -47,7 +47,7 @@ func decode(t testing.TB, table *Table) (doc tableDocument) {
 	return doc
 }
 
-// appender appends as an engine does: it writes a manifest list onto what it last saw.
+// appender appends as an engine does: it writes a manifest list based on the table version that it last loaded.
 type appender struct {
 	*site
 	id      Identifier
@@ -247,7 +247,7 @@ func TestLateAppendsAreRebased(t *testing.T) {
 	}
 }
 
-// Only appends to what the client saw are rebased, and only if the table allows it.
+// An append is rebased only if it purely adds to the snapshot that the client saw, and only if the table allows rebases.
 func TestOtherLateCommitsAreRefused(t *testing.T) {
 	t.Parallel()
 	type spoil = func(a *appender, c *Catalog, req CommitTable) CommitTable
@@ -310,7 +310,7 @@ func TestOtherLateCommitsAreRefused(t *testing.T) {
 	}
 }
 
-// An append that is repeated after a lost answer is not made twice, although it was rebased.
+// An append that is repeated after a lost response is not made twice, although it was rebased.
 func TestRebasedAppendIsRepeated(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -370,7 +370,7 @@ func TestRebasedAppendRemovesSnapshots(t *testing.T) {
 	}
 }
 
-// plain makes a table without the property.
+// plain makes a table without the property that allows rebases.
 func (s *site) plain(c *Catalog, version int) *appender {
 	s.t.Helper()
 	mustNamespace(s.t, c, "ns")
@@ -401,7 +401,7 @@ func rewritten(t testing.TB, req CommitTable, old, with string) CommitTable {
 	return commitBody(t, req.Identifier, strings.Replace(string(req.Body), old, with, 1))
 }
 
-// A writer that asks for it is rebased over the appends of other writers, which still get their conflicts.
+// A writer that asks for a rebase is rebased over the appends of other writers, which still get their conflicts.
 func TestWriterAsksForRebase(t *testing.T) {
 	t.Parallel()
 	for version := 2; version <= 3; version++ {
@@ -431,7 +431,7 @@ func TestWriterAsksForRebase(t *testing.T) {
 	}
 }
 
-// An append is not rebased over a snapshot that may have removed rows, nor over more than may be read for it.
+// An append is not rebased over a snapshot that may have removed rows, nor over more snapshots than a rebase may read.
 func TestHistoriesThatStopARebase(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

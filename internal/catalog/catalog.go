@@ -41,8 +41,8 @@ type Options struct {
 	DefaultWarehouse func() string
 	// DefaultPermissions apply to changes that carry none. The default denies everything.
 	DefaultPermissions ledger.Permissions
-	// CacheBytes is half of the memory for cached tables: their documents and their decoded
-	// metadata. Manifest lists get another half of it, and paths an eighth. Default 64 MiB.
+	// CacheBytes sizes the caches. The documents and decoded metadata of tables together get twice this amount,
+	// manifest lists get half of it, and paths an eighth. Default 64 MiB.
 	CacheBytes int64
 	// MaxMetadataBytes bounds a table's document. Default 256 MiB.
 	MaxMetadataBytes int64
@@ -56,9 +56,10 @@ type Options struct {
 	OldestBackup func(context.Context) (time.Time, error)
 	// BackupSpan is how long a backup lasts while new ones are written on schedule, or 0 if it lasts forever.
 	BackupSpan time.Duration
-	// AskLeader sends a question to Appends.Answer on the leader. After cluster.ErrUnavailable it has not arrived.
+	// AskLeader sends a request to Appends.Handle on the leader. cluster.ErrUnavailable means that the request has not
+	// arrived.
 	AskLeader func(ctx context.Context, request []byte) (response []byte, err error)
-	// StoreUnusable reports whether this node is known to lack the store of a warehouse. Optional.
+	// StoreUnusable reports whether this node is known to be unable to use the store of a warehouse. Optional.
 	StoreUnusable func(warehouse string) bool
 	Observer      Observer
 }
@@ -78,8 +79,8 @@ func (o *Options) setDefaults() {
 	}
 }
 
-// Catalog reads and changes namespaces, tables and views. All that other nodes need is
-// in the replicated state. It is safe for concurrent use.
+// Catalog reads and changes namespaces, tables and views. All data that other nodes need is in the replicated state. It
+// is safe for concurrent use.
 type Catalog struct {
 	*core
 	// History and Appends belong to the catalog.
@@ -124,7 +125,7 @@ func New(opts Options) (*Catalog, error) {
 // still be running; the files that they abandon stay.
 func (c *Catalog) Close() { c.files.Close() }
 
-// FolderUpgrade returns the upgrade of the tables that older programs have created.
+// FolderUpgrade returns the upgrade of the tables that older versions have created.
 func (c *Catalog) FolderUpgrade() *folders.Upgrade {
 	return &folders.Upgrade{Ledger: c.ledger, Files: c.files, Leads: c.opts.Leads, Logger: c.opts.Logger}
 }

@@ -10,11 +10,12 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// maxClaimColumns bounds the columns in a claim. Beyond it, each mask and filter on the table's name counts as one of its own.
+// maxClaimColumns bounds the columns in a claim. The claim of a wider table lists no columns, so every mask and filter
+// on the table's name is assumed to apply.
 const maxClaimColumns = 2000
 
-// keepsTombstone reports whether all members of the cluster keep the records of the tables that have left.
-func (p *plan) keepsTombstone() bool { return p.View.CommandVersion >= command.ClaimsVersion }
+// keepsTombstones reports whether all members of the cluster keep tombstones for tables that have left the catalog.
+func (p *plan) keepsTombstones() bool { return p.View.CommandVersion >= command.ClaimsVersion }
 
 // allFolders returns the location and the other folders of a table.
 func allFolders(rec *state.Table) []*state.Folder {
@@ -33,7 +34,8 @@ func (p *plan) describe(warehouse string, o *object) *state.Claim {
 	return c
 }
 
-// claim plans the claims on folders that a table no longer owns. Whole namespaces are in a common folder, so that gets none.
+// claim plans the claims on folders that a table no longer owns. A common folder gets no claim, because it contains
+// whole namespaces.
 func (p *plan) claim(o *object, left []*state.Folder) error {
 	c := p.describe(p.wh.Name, o)
 	if len(c.Columns) > maxClaimColumns {
@@ -71,7 +73,8 @@ func (p *plan) claimant(c claims.Claim) (*state.Claim, error) {
 	return p.describe(c.Warehouse, o), nil
 }
 
-// mayTake reports whether the caller may have a table's files, also with the labels that its name got after the table had left.
+// mayTake reports whether the caller may take over a table's files. It also considers labels that were added to the
+// name after the table left the catalog.
 func (p *plan) mayTake(table *state.Claim) (bool, error) {
 	allowed, err := p.may.MayTake(table)
 	if err != nil || !allowed {
@@ -88,7 +91,8 @@ func (p *plan) mayTake(table *state.Claim) (bool, error) {
 	return p.may.MayTake(&state.Claim{Warehouse: table.Warehouse, Namespace: table.Namespace, Name: table.Name, Columns: table.Columns, Labels: labels})
 }
 
-// successor returns the registered table that has the name of a claim of use, or nil. Its own claims come with the next search.
+// successor returns the registered table that now has the name in a USES claim, or nil. That table gets its own claims
+// only with the next search.
 func successor(v *state.View, c claims.Claim) (*object, error) {
 	o, err := findObject(v, c.Warehouse, TableObject, Identifier{c.Namespace, c.Name}.Path())
 	if o == nil || c.Kind == state.ClaimKind_CLAIM_KIND_LEFT || o.asTable().record.Origin != state.TableOrigin_TABLE_ORIGIN_REGISTERED {
@@ -97,7 +101,7 @@ func successor(v *state.View, c claims.Claim) (*object, error) {
 	return o, nil
 }
 
-// claimOf returns the claim of a table that has left on its location.
+// claimOf returns the claim that a dropped table has on its location.
 func claimOf(v *state.View, left *state.Dropped) (*state.Claim, error) {
 	id := Path(left.Path).Identifier()
 	c := &state.Claim{Warehouse: left.Warehouse, Namespace: id.Namespace, Name: id.Name, Labels: left.Labels}
@@ -121,12 +125,13 @@ type Claimant struct {
 	Revision uint64
 	// Tombstone is nil for a table that is in the catalog.
 	Tombstone *state.Tombstone
-	// Uses is true if it has taken files from there.
+	// Uses is true if the table has added files from those directories.
 	Uses bool
 }
 
-// Claimants returns the tables but own whose files in some canonical directories must stay. The purge of a table keeps none.
-// alone is true if no other table or view owns, or has owned, a directory there.
+// Claimants returns the tables whose files in the given canonical directories must not be deleted. It omits the table
+// with the id own, and tables that are being purged. alone is true if no other table or view owns, or has owned, a
+// directory there.
 func (tx *Tx) Claimants(directories []string, own []byte) (found []*Claimant, alone bool, _ error) {
 	byID, alone := map[string]*Claimant{string(own): nil}, true
 	for _, directory := range directories {

@@ -18,8 +18,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// This file has all that claims need for releases before command version 7. Until the upgrade is final, a table that leaves gets
-// claims and the keys of those releases, but no remains, which they would not update. Then the leader converts the drops in history.
+// This file keeps claims compatible with releases before command version 7. Until the upgrade is final, a table that
+// leaves the catalog gets claims and the keys that those releases read. It gets no tombstone, because they would not
+// update it. After the upgrade, the leader converts the drops in history.
 
 // leaveForOlderNodes writes the keys of a waiting purge, and the added folders.
 func (p *plan) leaveForOlderNodes(left *state.Dropped) error {
@@ -54,7 +55,8 @@ func addedFoldersOfOlderNodes(v *state.View, uuid string) ([]string, error) {
 	return added.Locations, nil
 }
 
-// unsharedFolders is purgedFolders for a purge that an older node may carry out. That would delete the files of other tables.
+// unsharedFolders is purgedFolders for a purge that an older node may carry out. Such a node would delete the files of
+// other tables.
 func (p *plan) unsharedFolders(id Identifier, rec *state.Table) ([]string, error) {
 	switch shared, err := p.folders.IsShared(rec.Location, rec.Id); {
 	case err != nil:
@@ -67,7 +69,7 @@ func (p *plan) unsharedFolders(id Identifier, rec *state.Table) ([]string, error
 	return own.Locations(), err
 }
 
-// markLent has an older node keep the data files of a table from which a run of its release has seen another table take files.
+// markLent makes an older node keep a table's data files if maintenance of that release has seen another table use them.
 func (p *plan) markLent(work *state.Purge) error {
 	if work.HasTombstone {
 		return nil
@@ -85,7 +87,8 @@ func upgradeHold(v *state.View, left *state.Dropped) (*deletion.Hold, error) {
 	return &deletion.Hold{Code: deletion.Upgrading, Reason: "the upgrade to 0.6 is not final; upgrade all nodes, and with --upgrade manual run floeberg cluster upgrade finish"}, nil
 }
 
-// unconverted returns the remains that the dropped table of a claim will get, or nil if an older release has not dropped it.
+// unconverted returns the tombstone that the dropped table of a claim will get, or nil if an older release has not
+// dropped it.
 func (p *plan) unconverted(c claims.Claim) (*state.Tombstone, error) {
 	o, err := findDropped(p.View, state.DroppedKey(c.Warehouse, state.SpaceTable, Identifier{c.Namespace, c.Name}.Path(), c.TableID))
 	if o == nil || o.dropped.HasTombstone {
@@ -94,7 +97,7 @@ func (p *plan) unconverted(c claims.Claim) (*state.Tombstone, error) {
 	return p.converted(o)
 }
 
-// converted returns the remains of a table that an older release has dropped.
+// converted returns the tombstone of a table that an older release has dropped.
 func (p *plan) converted(o *object) (*state.Tombstone, error) {
 	tombstone, err := p.tombstoneOf(o, o.dropped)
 	waits, errWaits := claims.PurgeWaits(p.View, o.dropped)
@@ -103,7 +106,7 @@ func (p *plan) converted(o *object) (*state.Tombstone, error) {
 		return nil, err
 	}
 	left := tombstone.Dropped
-	byTrino := isNamedTrino(left.PrincipalName) // Its plain drop is an unregister_table.
+	byTrino := isNamedTrino(left.PrincipalName) // Trino sends unregister_table as a drop without a purge.
 	if spared := left.PurgeImplied && (byTrino || tombstone.Sharing != state.Sharing_SHARING_NONE); spared || !waits {
 		left.PurgeFolders, tombstone.Sharing = nil, cmp.Or(tombstone.Sharing, state.Sharing_SHARING_OLDER_DROP)
 		tombstone.External = tombstone.External || byTrino || hold != nil
@@ -111,7 +114,8 @@ func (p *plan) converted(o *object) (*state.Tombstone, error) {
 	return tombstone, nil
 }
 
-// convertEvery is how often the leader looks for drops to convert. One may have been on its way when the upgrade became final.
+// convertEvery is how often the leader looks for drops to convert. A drop may have been in flight when the upgrade
+// became final.
 const convertEvery = time.Minute
 
 // conversion is the leader's last search for drops to convert.
@@ -120,7 +124,8 @@ type conversion struct {
 	timeMs, restore uint64
 }
 
-// convertDrops gives claims and remains to the tables that were dropped before the upgrade was final, also after a restore.
+// convertDrops gives claims and tombstones to the tables that were dropped before the upgrade was final, also after a
+// restore.
 func (h *History) convertDrops(ctx context.Context) error {
 	last := &h.converted
 	last.mu.Lock()
@@ -157,7 +162,8 @@ func (h *History) convertDrops(ctx context.Context) error {
 	return nil
 }
 
-// olderDrops returns the keys of the tables that an older release has dropped. The value is false if one was registered again.
+// olderDrops returns the keys of the tables that an older release has dropped. The value is false if the table was
+// registered again.
 func olderDrops(v *state.View) (map[string]bool, error) {
 	type place struct{ uuid, folder string }
 	newest := map[place]uint64{}

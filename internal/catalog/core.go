@@ -14,8 +14,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// maxHelpers bounds the calls to stores that all transactions of a node make beside their own one. It leaves a quarter of
-// the calls that a store runs at a time to other requests.
+// maxHelpers bounds the extra parallel store calls of all transactions on a node, beyond one call for each transaction.
+// It leaves a quarter of a store's concurrent calls to other requests.
 const maxHelpers = 48
 
 // core is the access to the state and the stores that Catalog, History and Appends share.
@@ -51,14 +51,15 @@ type WarehouseInfo struct {
 	Defaults, Overrides map[string]string
 	// ServerPlanning is true if clients are to let the nodes plan their scans.
 	ServerPlanning bool
-	// ReadOnly refuses all changes, and MaxFormatVersion tables of a higher version; 0 allows all.
+	// ReadOnly refuses all changes. MaxFormatVersion is the highest allowed format version of tables; 0 allows all.
 	ReadOnly         bool
 	MaxFormatVersion uint32
 	// PurgeDelayMs is how long a drop with purge can be undone.
 	PurgeDelayMs uint64
 	// Properties are inherited by its tables.
 	Properties map[string]string
-	// Maintenance has the scheduled parts of tables that name none, or is "off". MaintenanceEngine is a URL for package engine, or "".
+	// Maintenance lists the maintenance parts that are scheduled for tables without their own setting, or is "off".
+	// MaintenanceEngine is a URL for package engine, or "".
 	Maintenance, MaintenanceEngine string
 	Revision                       uint64
 	Index                          uint64

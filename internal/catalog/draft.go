@@ -23,11 +23,11 @@ type draft struct {
 	base    *iceberg.Table // nil for a new table
 	table   *iceberg.Table
 	changes iceberg.Changes
-	before  int // version of the last metadata file; -1 is none
+	before  int // version of the last metadata file, or -1 if there is none
 
 	// byMaintenance is true for a commit of package maintenance that changes no row.
 	byMaintenance bool
-	// emptied is the new snapshot without files of an undo, or nil.
+	// emptied is the empty snapshot that an undo adds, or nil.
 	emptied *iceberg.Snapshot
 
 	properties inherit.Chain // set by check
@@ -92,8 +92,8 @@ func checkFormatVersion(wh *WarehouseInfo, d *draft) error {
 	return ledger.Refuse(ledger.KindInvalid, "Invalid format version %d: warehouse %s allows tables up to version %d", version, wh.Name, allowed)
 }
 
-// checkMetadataFolder keeps a table's metadata files out of the locations of others. Older programs
-// have registered tables with such a path.
+// checkMetadataFolder keeps a table's metadata files out of the locations of others. Older versions have registered
+// tables with such a path.
 func (p *plan) checkMetadataFolder(d *draft) error {
 	path, _ := d.table.Property(metadata.PropPath)
 	if path == "" {
@@ -144,7 +144,7 @@ func (p *plan) putTable(d *draft) error {
 	return p.Put(state.TableKey(p.wh.Name, d.id.Namespace, d.id.Name), rec)
 }
 
-// result makes a draft the answer of the request.
+// result records a draft as the response to the request, and returns its table.
 func (p *plan) result(d *draft) *Table {
 	p.IdempotencyRecord = tableIdempotencyRecord(d.record)
 	t := (&tableEntry{record: d.record}).generation(p.wh, 0)

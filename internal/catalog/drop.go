@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// keepsHistory reports whether all members of the cluster keep history, and what was dropped.
+// keepsHistory reports whether all members of the cluster keep history and the records of dropped objects.
 func (p *plan) keepsHistory() bool { return p.View.CommandVersion >= command.HistoryVersion }
 
 // drop plans the drop of a table or a view without a request for a purge. unregisters says that the table moves to another catalog.
@@ -43,7 +43,7 @@ func (p *plan) release(o *object) {
 }
 
 // erase deletes the records under the id of an object that has ended. Its last name and labels still determine its
-// visibility in the history. keepsUnused leaves the records of a table's unused files to its purge.
+// visibility in the history. If keepsUnused is true, the records of a table's unused files stay for its purge.
 func (p *plan) erase(o *object, keepsUnused bool) error {
 	if o.kind == NamespaceObject {
 		return nil
@@ -81,9 +81,9 @@ func (p *plan) keepForMaxAge(o *object, files purgeOptions) error {
 	return p.keepDropped(o, limits.MaxAgeMs, files)
 }
 
-// purgeOptions says what becomes of the files of a table that leaves the catalog. With the zero value they stay.
+// purgeOptions determines what happens to the files of a table that leaves the catalog. With the zero value they stay.
 type purgeOptions struct {
-	// purged are the folders of its purge, and hold is the hold on that.
+	// purged lists the folders to purge, and hold is the reason why the purge must wait, if any.
 	purged []string
 	hold   *deletion.Hold
 	// implied is true if no client has requested the purge.
@@ -92,7 +92,7 @@ type purgeOptions struct {
 	external bool
 }
 
-// droppedRecord describes an object that leaves the catalog now, and can come back for some time.
+// droppedRecord describes an object that leaves the catalog now and can be undropped for forMs.
 func (p *plan) droppedRecord(o *object, forMs uint64, files purgeOptions) (_ *state.Dropped, err error) {
 	now := max(p.nowMs(), p.View.TimeMs)
 	rec := &state.Dropped{
@@ -105,7 +105,7 @@ func (p *plan) droppedRecord(o *object, forMs uint64, files purgeOptions) (_ *st
 	switch o.kind {
 	case TableObject:
 		rec.Id, rec.Object = o.record.GetId(), &state.Dropped_Table{Table: o.asTable().record}
-		rec.HasTombstone = p.keepsTombstone()
+		rec.HasTombstone = p.keepsTombstones()
 		rec.KeepsData, err = p.inheritsKeptData(o)
 	case ViewObject:
 		rec.Id, rec.Object = o.record.GetId(), &state.Dropped_View{View: o.asView().record}
@@ -116,7 +116,7 @@ func (p *plan) droppedRecord(o *object, forMs uint64, files purgeOptions) (_ *st
 	return rec, err
 }
 
-// keepDropped writes the record with which an object can come back.
+// keepDropped writes the record that allows an undrop of the object.
 func (p *plan) keepDropped(o *object, forMs uint64, files purgeOptions) error {
 	rec, err := p.droppedRecord(o, forMs, files)
 	if err != nil {
@@ -144,12 +144,13 @@ func (p *plan) warnOfDeadline(rec *state.Dropped, forMs uint64) {
 	}
 }
 
-// keptUntil returns when the record of a dropped object ends. Gaps in the time move this end beyond UntilMs.
+// keptUntil returns when the record of a dropped object expires. Gaps in the replicated time postpone the expiry beyond
+// UntilMs.
 func keptUntil(v *state.View, rec *state.Dropped) uint64 {
 	return v.Calendar.Gaps.End(rec.DroppedMs, rec.UntilMs-min(rec.DroppedMs, rec.UntilMs))
 }
 
-// deleteDropped deletes the record of a dropped object, which comes back or ends.
+// deleteDropped deletes the record of a dropped object when the object is undropped or removed for good.
 func (p *plan) deleteDropped(o *object) {
 	p.Require(command.KeyUnchanged(o.key, o.revision))
 	p.Write(command.DeleteKey(o.key), command.DeleteKey(state.DroppedDueKey(o.dropped.UntilMs, o.key)))

@@ -66,7 +66,7 @@ func (e *entry[R]) folders() []*state.Folder {
 	return rec.GetFolders()
 }
 
-// holder is the kind of entry that has a name.
+// holder is the kind of entry, table or view, that occupies a name.
 type holder string
 
 // The holders.
@@ -133,7 +133,7 @@ func (k *kind[R]) findExpected(p *plan, ch ledger.Change, id Identifier) (*entry
 	return e, err
 }
 
-// exists returns the index of a state that has an entry, or a refusal. It decodes no record.
+// exists returns the log index of the state that it read, or a refusal if the entry does not exist. It decodes no record.
 func (k *kind[R]) exists(ctx context.Context, c *core, read ledger.Read, warehouse string, id Identifier) (uint64, error) {
 	if err := CheckIdentifier(id); err != nil {
 		return 0, err
@@ -152,7 +152,7 @@ func (k *kind[R]) exists(ctx context.Context, c *core, read ledger.Read, warehou
 	return v.Index, nil
 }
 
-// lookup finds an entry in a state that it closes again.
+// lookup opens a view of the state, finds an entry in it, and closes the view.
 func (k *kind[R]) lookup(ctx context.Context, c *core, read ledger.Read, warehouse string, id Identifier) (*WarehouseInfo, *entry[R], uint64, error) {
 	if err := CheckIdentifier(id); err != nil {
 		return nil, nil, 0, err
@@ -169,8 +169,8 @@ func (k *kind[R]) lookup(ctx context.Context, c *core, read ledger.Read, warehou
 	return wh, e, v.Index, nil
 }
 
-// change changes the entry with a name. Changes of one name and one queue wait for each other:
-// commits wait for the object store, and drops and renames need not wait for that.
+// change applies a change to the named entry. Changes with the same name and queue are serialized. Separate queues keep
+// drops and renames from waiting behind commits, which wait for the object store.
 func (k *kind[R]) change(
 	ctx context.Context, c *core, ch ledger.Change, warehouse string, id Identifier, queue string, attempt func(context.Context, *plan) error,
 ) (ledger.Result, error) {
@@ -181,15 +181,13 @@ func (k *kind[R]) change(
 	return c.transact(ctx, ch.On(append(name, queue...)), warehouse, attempt)
 }
 
-// RenameTable renames a table within its warehouse and returns the log index of that. Its
-// identity, files and location stay. A commit under the old name that is still running finds no
-// table.
+// RenameTable renames a table within its warehouse and returns the log index of the change. Its identity, files and
+// location stay. A commit under the old name that is still running finds no table.
 func (c *Catalog) RenameTable(ctx context.Context, ch ledger.Change, warehouse string, from, to Identifier) (uint64, error) {
 	return tables.rename(ctx, c.core, ch, warehouse, from, to)
 }
 
-// RenameView renames a view within its warehouse and returns the log index of that. Its location
-// stays.
+// RenameView renames a view within its warehouse and returns the log index of the change. Its location stays.
 func (c *Catalog) RenameView(ctx context.Context, ch ledger.Change, warehouse string, from, to Identifier) (uint64, error) {
 	return views.rename(ctx, c.core, ch, warehouse, from, to)
 }
@@ -233,7 +231,7 @@ func (p *plan) vacate(o *object) error {
 	return p.leaveName(o)
 }
 
-// rename gives a table or a view that has vacated its name another one.
+// rename gives a new name to a table or view. Call vacate first.
 func (p *plan) rename(o *object, to Identifier) error {
 	from := o.path.Identifier()
 	if _, err := p.requireFree(to, takenForRename(from, to)); err != nil {
@@ -279,8 +277,8 @@ func eventOf(kind string, wh *WarehouseInfo, id Identifier, rec record) *state.E
 	}
 }
 
-// requireFree refuses a name that a table or view has, or whose namespace is missing,
-// and requires that this stays so. The refusal's text is taken(holder).
+// requireFree refuses a name that a table or view has, or whose namespace is missing, and adds both checks to the
+// plan's preconditions. The refusal's text is taken(holder).
 func (p *plan) requireFree(id Identifier, taken func(holder) string) (*state.Namespace, error) {
 	ns, err := p.requireNamespace(id.Namespace)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 )
 
 // Folders returns the folders of a table, which must have its metadata or be from StagedTable. The folders of a staged
-// table, and those of an earlier moment, count as shared if the caller may not take them.
+// table, and those of an earlier point in time, count as shared if the caller may not take them.
 func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table, may Permissions) (_ folders.Folders, err error) {
 	paths := t.StagedPaths
 	if t.Metadata != nil {
@@ -46,7 +46,7 @@ func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table, may P
 	if err != nil || t.PastRevision == 0 && t.Revision != 0 {
 		return all, err
 	}
-	// The location of then may belong to another table or to a namespace now.
+	// The table's earlier location may belong to another table or to a namespace now.
 	all[0].Shared, err = index.IsShared(t.Location, t.ID)
 	for i := range all {
 		if err == nil && !all[i].Shared {
@@ -71,8 +71,8 @@ func (c *Catalog) SharedFolders(ctx context.Context) ([]health.Problem, error) {
 	return folders.Problems(ctx, v)
 }
 
-// AddFolders gives a table folders in which it has files, and returns the log index of that. It writes no metadata file, so a table
-// that another catalog still has stays the same in both.
+// AddFolders gives a table folders in which it has files, and returns the log index of the change. It writes no
+// metadata file, so a table that another catalog still has stays the same in both.
 func (c *Catalog) AddFolders(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, locations []string) (uint64, error) {
 	res, err := tables.change(ctx, c.core, ch, warehouse, id, "", func(_ context.Context, p *plan) error {
 		e, err := tables.findExpected(p, ch, id)
@@ -96,8 +96,8 @@ func (c *Catalog) AddFolders(ctx context.Context, ch ledger.Change, warehouse st
 	return res.Index, WithoutConflict(id, err)
 }
 
-// ReleaseFolder takes an earlier or added folder from a table and returns the log index of that. The files
-// there stay, and any table may claim the folder.
+// ReleaseFolder takes an earlier or added folder from a table and returns the log index of the change. The files there
+// stay, and any table may claim the folder.
 func (c *Catalog) ReleaseFolder(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, folder string) (uint64, error) {
 	location, err := storepath.CanonicalFile(folder)
 	if err != nil {
@@ -148,7 +148,8 @@ func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string
 	return err
 }
 
-// recordOutside blocks the proof of erasure, because deleted rows may stay in a directory that maintenance no longer lists.
+// recordOutside records a directory that maintenance no longer lists. This blocks the verification of erasure, because
+// deleted rows may remain there.
 func (p *plan) recordOutside(tableID []byte, directory string) error {
 	rec, revision, err := p.View.TableMaintenance(tableID)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// searchTime limits the search for the outside files of one table, so that a request gets its answer.
+// searchTime limits the search for the outside files of one table, so that a request gets its response in time.
 const searchTime = 20 * time.Second
 
 // WalkOutside visits the files of snapshots that are not in some folders, and returns the problem of the first manifest list or

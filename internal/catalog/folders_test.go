@@ -235,7 +235,7 @@ func TestStagedTableHasItsFolders(t *testing.T) {
 	f.wantOwn("a", "a", "data")
 }
 
-// The stored answer has a location that may belong to another table by now.
+// The stored response has a location that may belong to another table by now.
 func TestRepeatedCreateGetsNoAccessToItsSuccessor(t *testing.T) {
 	f := newFoldersTest(t)
 	_, err := f.c.CreateTable(t.Context(), keyed("k", "a"), "", f.request("a", "place", ""))
@@ -388,7 +388,7 @@ func TestOldMetadataIsDeletedInOwnFoldersOnly(t *testing.T) {
 	}
 }
 
-// Older programs kept only the current location of a table.
+// Older versions kept only the current location of a table.
 func TestUpgradeFolders(t *testing.T) {
 	f := newFoldersTest(t)
 	f.log.upgrading.Store(true)

@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// A right may rest on that there is no record: one that comes between the
-// judgement and the log takes it away.
+// A permission may depend on the absence of a record. If that record is created between the authorization and the log
+// entry, the permission is lost.
 func TestAGuardThatThereIsNone(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -44,9 +44,9 @@ type sharedLog struct {
 	after func(*command.Transaction, command.Result) error
 	// aheadMs is how far replicated time is ahead of this machine's.
 	aheadMs atomic.Uint64
-	// upgrading is set while some members of the cluster run the first released program.
+	// upgrading is set while some members of the cluster run the first released version.
 	upgrading atomic.Bool
-	// past, if set, is what reads that ask for no proof see.
+	// past, if set, returns the state for reads that need no read index.
 	past func() (*state.View, error)
 }
 
@@ -110,7 +110,7 @@ func (l *sharedLog) ahead(hook func(*command.Transaction)) {
 	}
 }
 
-// fallBehind has all reads that ask for no proof see the state of this moment.
+// fallBehind freezes the current state for all reads that need no read index.
 func (l *sharedLog) fallBehind() {
 	l.t.Helper()
 	old, err := l.State()

@@ -20,7 +20,7 @@ type History struct {
 	converted  conversion
 }
 
-// viewOf is view for a request that needs history. The view has the oldest moment of the warehouse.
+// viewOf is view for a request that needs history. The view has the oldest point in time of the warehouse.
 func (h *History) viewOf(ctx context.Context, read ledger.Read, warehouse string) (*state.View, *WarehouseInfo, error) {
 	v, wh, err := h.view(ctx, read, warehouse)
 	if err != nil {

@@ -28,7 +28,7 @@ type Change struct {
 	// Path is the name after the change, and From the one before a rename.
 	Path, From Path
 	Revision   uint64
-	// Transaction is a random number of the revision, and Number the position of the change in it.
+	// Transaction is a random number that identifies the revision, and Number the position of the change in it.
 	Transaction              uint64
 	Number                   int
 	Time                     time.Time
@@ -39,16 +39,18 @@ type Change struct {
 	// once the change was found visible.
 	UUID  string
 	Today Path
-	// Visibility is set with them, and limits the fields below.
+	// Visibility is set together with UUID and Today, and limits the fields below.
 	Visibility Visibility
-	// Rows are those of the main branch after a change of them, if the snapshot's summary has them. Only History.Changes sets it.
+	// Rows is the row count of the main branch after a change of its rows, if the snapshot's summary has a count. Only
+	// History.Changes sets it.
 	Rows *rowcount.Estimate
 	// The fields below are set by describe. Properties are those of a namespace after the change, and Set and Removed the
 	// names of those that it has changed.
 	iceberg.Delta
 	Properties   map[string]string
 	Set, Removed []string
-	// Maintenance is true for a commit that only rewrites files, expires snapshots or sets statistics, by the word of its writer.
+	// Maintenance is true for a commit that only rewrites files, expires snapshots or sets statistics, according to its
+	// writer.
 	Maintenance bool
 
 	event *state.Event
@@ -59,8 +61,8 @@ type Change struct {
 // maxSkippedEntries is the number of unwanted timeline entries after which a new search is faster than reading on.
 const maxSkippedEntries = 16
 
-// eachRevision calls fn for the timeline entries of ascending revisions with their changes in a warehouse, until it returns false.
-// It skips the revisions that history has forgotten.
+// eachRevision calls fn with the timeline entry of each revision and its changes in a warehouse, until fn returns
+// false. The revisions must be ascending. It skips the revisions that history has forgotten.
 func eachRevision(ctx context.Context, v *state.View, warehouse string, revisions []uint64, fn func(*state.TimelineEntry, []*Change) (bool, error)) error {
 	created, err := createdAt(v, warehouse)
 	if err != nil {
@@ -137,7 +139,7 @@ func snapshotKeys(keys [][]byte) map[string][][]byte {
 	return byTable
 }
 
-// Fingerprint tells the changes of a revision apart. Unlike Number, it does not reveal that others are hidden.
+// Fingerprint distinguishes the changes of one revision. Unlike Number, it does not reveal that other changes are hidden.
 func (c *Change) Fingerprint() string {
 	return strconv.FormatUint(xxh3.HashString(fmt.Sprint(c.Verb, c.subject(), c.event.SnapshotId)), 36)
 }
@@ -255,7 +257,7 @@ func (c *Change) describeView(before, after *state.View) error {
 		if err != nil {
 			return err
 		}
-		// A view that has got its name in the same revision is described as a whole.
+		// If the view got this name in the same revision, no earlier version is found, and the whole view is described.
 		if o != nil && bytes.Equal(o.record.GetId(), c.event.Id) {
 			if versions[i], err = iceberg.ParseView(o.asView().record.Metadata); err != nil {
 				return ledger.Unreadable(err)
@@ -275,7 +277,7 @@ func (c *Change) describeTable(before, after *state.View) error {
 	if err != nil {
 		return err
 	}
-	// The end keeps the scan from the snapshots of later commits.
+	// The end of the range excludes the snapshots of later commits.
 	added := state.KeyRange{Start: state.PartKey(id, uint8(iceberg.Snapshots), 0), End: state.PartKey(id, uint8(iceberg.Snapshots), t.NextSnapshotOrdinal())}
 	var expired []state.KeyRange
 	if c.Verb != "create" {

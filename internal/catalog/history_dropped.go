@@ -15,12 +15,12 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Dropped is a namespace, table or view that can come back.
+// Dropped is a namespace, table or view that can be undropped.
 type Dropped struct {
 	ObjectVersion
 	// Visibility is how much the caller may see of it.
 	Visibility Visibility
-	// ID tells it from other dropped objects. UUID is the one in its metadata; a namespace has none.
+	// ID distinguishes it from other dropped objects. UUID is the one in its metadata; a namespace has none.
 	ID, UUID                 string
 	Location                 string
 	At, Until                time.Time
@@ -39,7 +39,7 @@ type Dropped struct {
 	Exempt      string
 	// NeedsForce is true for an exempt table that another catalog may have.
 	NeedsForce bool
-	// Several is set by FindDropped if it has found older ones too.
+	// Several is set by FindDropped if it has found older matches too.
 	Several bool
 
 	key []byte
@@ -103,7 +103,7 @@ func (h *History) ListDropped(ctx context.Context, read ledger.Read, warehouse s
 	}
 	defer v.Close()
 	caller := newViewer(may, wh.Name)
-	var failed error // ScanPage would blame the state
+	var failed error // kept separately, because ScanPage would report it as unreadable state
 	next, err = ledger.ScanPage(v, state.DroppedBelow(wh.Name, kind.space(), below), page, func(key []byte, value state.Value) (func(), error) {
 		path, err := state.DroppedPath(key)
 		if err != nil {
@@ -134,9 +134,9 @@ func (h *History) FindDropped(ctx context.Context, warehouse string, kind Object
 	}
 	defer v.Close()
 	keys := state.DroppedAt(wh.Name, kind.space(), path)
-	if parsed, err := uuid.Parse(id); err == nil { // A job may have dropped the name thousands of times.
+	if parsed, err := uuid.Parse(id); err == nil { // Avoid a scan: a job may have dropped the name thousands of times.
 		key := state.DroppedKey(wh.Name, kind.space(), path, parsed[:])
-		_, dropped, _ := v.Get(key) // Else the scan finds it by its UUID, or meets the error.
+		_, dropped, _ := v.Get(key) // On a miss or an error, the scan below searches by UUID or reports the error.
 		if tombstone, _, _ := v.Tombstone(wh.Name, parsed[:]); dropped || tombstone != nil {
 			keys = state.KeyRange{Start: key, End: append(bytes.Clone(key), 0)}
 		}
@@ -168,7 +168,8 @@ func NoSuchDropped(kind ObjectKind, path Path) error {
 	return ledger.Refuse(ledger.KindNotFound, "No dropped %s %s can come back; floeberg %[1]s list --dropped shows those that can", kind, path)
 }
 
-// changeDropped carries out a change of a dropped object. With nil, it only answers the repeat of a request.
+// changeDropped carries out a change of a dropped object. If the object is nil, it only replays the stored response to
+// a repeated request.
 func (h *History) changeDropped(
 	ctx context.Context, ch ledger.Change, warehouse string, kind ObjectKind, path Path, d *Dropped, attempt func(context.Context, *plan, *object) error,
 ) (uint64, error) {

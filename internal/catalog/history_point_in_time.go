@@ -14,12 +14,12 @@ import (
 // PointInTime is a time, an age or a revision, as users write it: 2026-12-01T06:00Z, 10m or r1234.
 type PointInTime string
 
-// AtRevision returns the moment of a revision.
+// AtRevision returns the point in time of a revision.
 func AtRevision(revision uint64) PointInTime {
 	return PointInTime("r" + strconv.FormatUint(revision, 10))
 }
 
-// revision returns the revision of a moment in a state, which may not have that one.
+// revision returns the revision of a point in time in a state. The state's history may not include that revision.
 func (m PointInTime) revision(v *state.View, nowMs uint64) (uint64, error) {
 	if revision, ok := timetext.ParseRevision(string(m)); ok {
 		return revision, nil
@@ -38,7 +38,7 @@ func (m PointInTime) revision(v *state.View, nowMs uint64) (uint64, error) {
 	return revision, nil
 }
 
-// time returns the time of a moment that is no revision.
+// time returns the timestamp of a point in time that is given as a time or an age.
 func (m PointInTime) time(now time.Time) (time.Time, error) {
 	at, err := timetext.ParsePointInTime(string(m), now)
 	if i := strings.LastIndexByte(string(m), ' '); err != nil && i > len(time.DateOnly) {
@@ -54,7 +54,7 @@ func (m PointInTime) time(now time.Time) (time.Time, error) {
 	return at, nil
 }
 
-// Resolve returns the revision of a moment in the history of a warehouse. It is never 0.
+// Resolve returns the revision of a point in time in the history of a warehouse. It is never 0.
 func (h *History) Resolve(ctx context.Context, warehouse string, m PointInTime) (uint64, error) {
 	v, wh, err := h.viewOf(ctx, ledger.Read{}, warehouse)
 	if err != nil {
@@ -83,7 +83,8 @@ func (h *History) resolve(v *state.View, wh *WarehouseInfo, m PointInTime) (uint
 	return revision, err
 }
 
-// createdAt returns the revision before which all history under the name of a warehouse is of another one.
+// createdAt returns the revision at which a warehouse was created. Earlier history under its name belongs to another
+// warehouse.
 func createdAt(v *state.View, warehouse string) (uint64, error) {
 	mark, _, err := v.Get(state.WarehouseCreatedKey(warehouse))
 	if err != nil {

@@ -8,8 +8,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// NoteRebuild sets Rebuilt if dbt has replaced a table or view by one with its name and all its columns, and returns that, or
-// else nil. A successor that lacks a column may have been made to get rid of it, and that column's mask may be gone since.
+// NoteRebuild checks whether dbt has replaced the table or view by a successor with the same name and all its columns.
+// If so, it sets Rebuilt and returns the successor; otherwise it returns nil. A successor that lacks a column does not
+// count: it may have been built to remove that column, and the column's mask may have been dropped since.
 func (s *ObjectVersion) NoteRebuild(today *state.View, cache *newest.Cache[*types.SchemaHistory]) (*ObjectVersion, error) {
 	if !s.Dropped || s.Kind == NamespaceObject {
 		return nil, nil
@@ -17,7 +18,7 @@ func (s *ObjectVersion) NoteRebuild(today *state.View, cache *newest.Cache[*type
 	path := s.Names[0].Path
 	backup, last := slices.Clone(path), &s.Names[len(s.Names)-1]
 	backup[len(backup)-1] += state.DbtBackupSuffix
-	// People drop and create a table to get rid of its rows, so only dbt's way counts.
+	// People drop and create a table to get rid of its rows, so only a drop under dbt's backup name counts as a rebuild.
 	if !slices.Equal(last.Path, backup) {
 		return nil, nil
 	}
@@ -33,7 +34,8 @@ func (s *ObjectVersion) NoteRebuild(today *state.View, cache *newest.Cache[*type
 	return successor, nil
 }
 
-// hasColumnsOf is false if a schema can't be read, so that one damaged table fails no listing.
+// hasColumnsOf reports whether the object has all columns of other. It returns false if a schema can't be read, so that
+// one damaged table does not fail a listing.
 func (s *ObjectVersion) hasColumnsOf(other *ObjectVersion, v *state.View, cache *newest.Cache[*types.SchemaHistory]) bool {
 	own, err := s.SchemaHistories(v, cache)
 	if err != nil {

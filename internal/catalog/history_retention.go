@@ -23,7 +23,7 @@ func (h *History) KeepTrimming(ctx context.Context) {
 	background.WhileLeading(ctx, h.opts.Leads, h.opts.Logger, h.Trim, "failed to delete history beyond its limits; retrying")
 }
 
-// Trim deletes the history beyond the limits, and ends some of the dropped objects whose time is over.
+// Trim deletes the history beyond the limits, and removes a batch of expired dropped objects.
 func (h *History) Trim(ctx context.Context) error {
 	for {
 		deletions, err := h.beyondLimits(ctx)
@@ -70,8 +70,8 @@ func (h *History) forgetEnded(ctx context.Context) error {
 	}
 }
 
-// endDue ends a page of the dropped objects whose time is over. A purge asks the store, so after a failure the other purges of
-// that warehouse wait for the next call, and leave the page to the rest.
+// endDue removes one page of expired dropped objects. A purge needs the store, so after one fails, the other purges of
+// that warehouse wait for the next call and leave room in the page for other objects.
 func (h *History) endDue(ctx context.Context) (failed error) {
 	now := binary.BigEndian.AppendUint64([]byte{byte(state.SpaceDroppedDue)}, h.ledger.NowMs())
 	failing, purgeIn := map[string]bool{}, map[string]string{}
@@ -99,8 +99,8 @@ func (h *History) endDue(ctx context.Context) (failed error) {
 	}
 }
 
-// endable returns the keys of a page of the dropped objects in a range of SpaceDroppedDue that pass a test, and the start of
-// the rest, or nil.
+// endable scans a range of SpaceDroppedDue and returns the keys of one page of dropped objects that pass test. rest is
+// the key at which to continue, or nil at the end.
 func (h *History) endable(due state.KeyRange, test func(*state.View, *object) (bool, error)) (keys [][]byte, rest []byte, failed error) {
 	v, err := h.ledger.Local()
 	if err != nil {
@@ -124,7 +124,8 @@ func (h *History) endable(due state.KeyRange, test func(*state.View, *object) (b
 	return keys, rest, cmp.Or(failed, err)
 }
 
-// isOver reports whether the record of a dropped object ends now. If there is a hold then, it cancels the purge.
+// isOver reports whether the record of a dropped object expires now. If it also returns a hold, that hold cancels the
+// purge.
 func (h *History) isOver(v *state.View, o *object) (*deletion.Hold, bool, error) {
 	hold, untilMs, err := purgeHold(v, o)
 	switch {

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// The default limits of history. Each snapshot and backup reads all of it, so a small node must bear them.
+// The default limits of history. Each snapshot and backup reads the whole history, so the limits must suit a small node.
 const (
 	defaultHistoryAge   = inherit.DefaultHistoryAge
 	defaultHistoryBytes = 256 << 20
@@ -36,7 +36,8 @@ type HistoryStatus struct {
 	MaxAge          time.Duration
 	// Shortened has the warehouses whose history begins after Oldest, by name.
 	Shortened []state.History
-	// Reach is the age of the oldest moment that all warehouses have. Cut is true if the size limit keeps it below MaxAge.
+	// Reach is the age of the oldest point in time that all warehouses have. Cut is true if the size limit keeps it
+	// below MaxAge.
 	Reach time.Duration
 	Cut   bool
 	// PurgesOnHold is true from a restore, a recovery or a revert until an operator releases the purges.
@@ -99,7 +100,8 @@ type SetHistory struct {
 	ReleasePurges bool
 }
 
-// Configure changes the settings and returns the log index of that. Objects that are dropped already keep their times.
+// Configure changes the settings and returns the log index of the change. Objects that are dropped already keep their
+// times.
 func (h *History) Configure(ctx context.Context, ch ledger.Change, req SetHistory) (uint64, error) {
 	res, err := h.ledger.Transact(ctx, ch.On(state.HistorySettingsKey()), func(_ context.Context, p *ledger.Plan) error {
 		if err := ledger.RequireHistory(p.View); err != nil {
@@ -109,7 +111,7 @@ func (h *History) Configure(ctx context.Context, ch ledger.Change, req SetHistor
 		if err != nil {
 			return ledger.Unreadable(err)
 		}
-		if req.MaxBytes > cmp.Or(rec.MaxBytes, defaultHistoryBytes) { // History grows again.
+		if req.MaxBytes > cmp.Or(rec.MaxBytes, defaultHistoryBytes) { // With a higher limit, history is no longer cut short.
 			p.Write(command.DeleteKey(state.HistoryCutKey()))
 		}
 		rec.MaxAgeMs, rec.MaxBytes = cmp.Or(uint64(req.MaxAge.Milliseconds()), rec.MaxAgeMs), cmp.Or(req.MaxBytes, rec.MaxBytes)
@@ -125,8 +127,8 @@ func (h *History) Configure(ctx context.Context, ch ledger.Change, req SetHistor
 	return res.Index, err
 }
 
-// Forget erases the history before a moment, and what was dropped before it, except for tables that wait for their
-// purge. An empty moment erases all. It takes several transactions, and can be repeated.
+// Forget erases the history before a point in time, and the objects dropped before it, except for tables that wait for
+// their purge. If before is empty, it erases everything. It takes several transactions, and can be repeated.
 func (h *History) Forget(ctx context.Context, ch ledger.Change, before PointInTime) error {
 	ch.Key = ""
 	through, err := h.forgetThrough(ctx, before)
@@ -150,7 +152,7 @@ func (h *History) Forget(ctx context.Context, ch ledger.Change, before PointInTi
 			return err
 		}
 	}
-	if before == "" { // The ends of the tables have added their metadata to the history.
+	if before == "" { // Removing the dropped tables has added their metadata to the history.
 		if through, err = h.forgetThrough(ctx, before); err != nil {
 			return err
 		}
@@ -172,7 +174,7 @@ func (h *History) Forget(ctx context.Context, ch ledger.Change, before PointInTi
 	return h.forgetEnded(ctx)
 }
 
-// forgetThrough returns the revision of a moment, or 0 if nothing before it is known.
+// forgetThrough returns the revision of a point in time, or 0 if nothing before it is known.
 func (h *History) forgetThrough(ctx context.Context, before PointInTime) (uint64, error) {
 	v, err := h.ledger.View(ctx, ledger.Read{})
 	if err != nil {

@@ -10,11 +10,13 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// ObjectVersion has what decides who may see an object as it was: a principal needs the right under each of its names.
+// ObjectVersion has the facts that authorize access to a past version of an object. A principal needs the permission
+// under each of the object's names.
 type ObjectVersion struct {
 	Kind      ObjectKind
 	Warehouse string
-	// Names has the name of then first, and the last one if the name or the labels may differ.
+	// Names starts with the name that the object had in this version. Its latest name follows if the name or the labels
+	// may differ.
 	Names []LabelledName
 	// Dropped is true if the object does not exist today.
 	Dropped bool
@@ -23,19 +25,19 @@ type ObjectVersion struct {
 	// Rebuilt is true if the object is dropped, and counts as an earlier build of another one. See NoteRebuild.
 	Rebuilt bool
 
-	// versions are the object as it was and as it is; nil is none.
+	// versions has the past and the current version of the object. Either may be nil.
 	versions [2]*object
-	// columns stand for the schemas of a table that has ended.
+	// columns replaces the schemas for a table whose metadata is no longer in the state.
 	columns []string
 }
 
-// ObjectVersionOf returns the sighting of a dropped object.
+// ObjectVersionOf returns the ObjectVersion of a dropped object.
 func ObjectVersionOf(rec *state.Dropped) ObjectVersion {
 	o := droppedObject(nil, 0, rec)
 	return ObjectVersion{Kind: o.kind, Warehouse: rec.Warehouse, Names: []LabelledName{o.name()}, Dropped: true, DroppedBy: rec.Principal, versions: [2]*object{o}}
 }
 
-// ObjectVersionOfClaim returns the sighting of a claim's table, as if that were still in the catalog.
+// ObjectVersionOfClaim returns the ObjectVersion of a claim's table, as if the table were still in the catalog.
 func ObjectVersionOfClaim(c *state.Claim) ObjectVersion {
 	name := LabelledName{Identifier{c.Namespace, c.Name}.Path(), cmp.Or(c.Labels, &state.Labels{})}
 	return ObjectVersion{Kind: TableObject, Warehouse: c.Warehouse, Names: []LabelledName{name}, columns: c.Columns}
@@ -49,7 +51,7 @@ type LabelledName struct {
 
 func (o *object) name() LabelledName { return LabelledName{o.path, cmp.Or(o.labels, &state.Labels{})} }
 
-// LookupAt returns the sighting of the object that has a name in a view of the past, or nil if there is none.
+// LookupAt returns the ObjectVersion of the object that has a name in a view of the past, or nil if there is none.
 func LookupAt(then *state.View, warehouse string, kind ObjectKind, path Path) (*ObjectVersion, error) {
 	o, err := findObject(then, warehouse, kind, path)
 	if err != nil || o == nil {
@@ -74,13 +76,13 @@ func (s *ObjectVersion) addLaterLabels(today *state.View) error {
 	last := s.Names[len(s.Names)-1]
 	id := last.Path.Identifier()
 	if state.DbtModel(id.Name) != "" {
-		return nil // Each decision about a temporary name reads the labels of its model.
+		return nil // Authorization of a temporary dbt name always reads the labels of its model.
 	}
 	ofName, _, err := today.Labels(s.Warehouse, id.Namespace, id.Name)
 	if err != nil {
 		return ledger.Unreadable(err)
 	}
-	// The field ids of another table mean nothing here.
+	// Omit the labels by field id: those ids belong to another table.
 	labels := state.MergeLabels(last.Labels, &state.Labels{Object: ofName.Object, Columns: ofName.Columns})
 	if !proto.Equal(labels, last.Labels) {
 		s.Names = append(s.Names, LabelledName{last.Path, labels})
@@ -88,7 +90,7 @@ func (s *ObjectVersion) addLaterLabels(today *state.View) error {
 	return nil
 }
 
-// today returns what has become of an object of the past, or nil if it has ended.
+// today returns the current version of a past object, or nil if the object is gone for good.
 func (o *object) today(v *state.View, warehouse string) (*object, error) {
 	if o.kind != NamespaceObject {
 		return locate(v, warehouse, o.kind, o.record.GetId(), o.path)

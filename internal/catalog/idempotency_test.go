@@ -60,7 +60,7 @@ func TestKeyIsBoundToItsRequest(t *testing.T) {
 	if _, err := c.CreateNamespace(t.Context(), other, "", Namespace{"b"}, nil); err != nil {
 		t.Errorf("the key of another principal: %v", err)
 	}
-	// A principal and a key must not be able to spell another pair.
+	// Two different pairs of principal and key must not map to the same record.
 	tricky := keyed("", "three")
 	tricky.Principal, tricky.Key = "pk", "x"
 	if _, err := c.CreateNamespace(t.Context(), tricky, "", Namespace{"c"}, nil); err != nil {
@@ -82,7 +82,7 @@ func TestRefusalsAreRemembered(t *testing.T) {
 	}
 }
 
-// A refusal quotes what was sent, and goes through the log where it is remembered.
+// A refusal quotes the request and is stored through the log, so its size must be limited.
 func TestRememberedRefusalsAreBrief(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -97,11 +97,11 @@ func TestRememberedRefusalsAreBrief(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer v.Close()
-	response, found, err := v.IdempotencyRecord("p", "k")
+	record, found, err := v.IdempotencyRecord("p", "k")
 	if err != nil || !found {
 		t.Fatalf("the refusal is not remembered: %v", err)
 	}
-	text := response.GetFailure().GetMessage()
+	text := record.GetFailure().GetMessage()
 	if len(text) > 2000 || !utf8.ValidString(text) || !strings.HasPrefix(text, "Requirement failed: ") {
 		t.Errorf("%d bytes are remembered: %.100q", len(text), text)
 	}
@@ -141,7 +141,7 @@ func TestReplays(t *testing.T) {
 	if _, err := b.DropTable(t.Context(), keyed("d", "drop"), "", id, false); err != nil {
 		t.Errorf("replay of a drop: %v", err)
 	}
-	// The table is gone, and the commit's answer is still its answer.
+	// The table is gone, but a repeat of the commit still gets the original response.
 	replayed, err = b.CommitTable(t.Context(), keyed("c", "commit"), "", change)
 	if err != nil || replayed.MetadataLocation != landed.MetadataLocation {
 		t.Fatalf("replay of a commit to a dropped table: %v", err)
@@ -187,7 +187,7 @@ func TestChangedRightStopsTheChange(t *testing.T) {
 	if _, err := c.CreateNamespace(t.Context(), ch, "", Namespace{"a"}, nil); err != nil {
 		t.Fatal(err)
 	}
-	// Revoked between the judgement and the log.
+	// The permission is revoked between the authorization and the log entry.
 	s.log.mu.Lock()
 	s.log.before = func(tx *command.Transaction) error {
 		s.log.mu.Lock()
@@ -201,8 +201,8 @@ func TestChangedRightStopsTheChange(t *testing.T) {
 	wantKind(t, err, ledger.KindRevoked)
 	_, err = c.LoadNamespace(t.Context(), ledger.Read{}, "", Namespace{"b"})
 	wantKind(t, err, ledger.KindNoSuchNamespace)
-	// Under a key it is no different, whatever else is wrong with the request,
-	// and it is not what a later repeat gets.
+	// With an idempotency key, the revocation also takes precedence over other errors. It is not stored, so a later
+	// repeat gets its own response.
 	lost := keyed("k", "drop")
 	lost.Guards = ch.Guards
 	_, err = c.DropNamespace(t.Context(), lost, "", Namespace{"missing"})
@@ -211,7 +211,7 @@ func TestChangedRightStopsTheChange(t *testing.T) {
 	wantKind(t, err, ledger.KindNoSuchNamespace)
 }
 
-// An answer is not given out of the past to somebody who has lost the right.
+// A stored response is not replayed to a caller that has lost the permission.
 func TestReplayNeedsTheRight(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -235,7 +235,7 @@ func TestReplayNeedsTheRight(t *testing.T) {
 	if _, err := behind.CreateTable(t.Context(), ch, "", req); err != nil {
 		t.Errorf("replay: %v", err)
 	}
-	s.log.key("hash") // what the right rested on is another record now
+	s.log.key("hash") // changes the record on which the permission depended
 	for what, c := range map[string]ledger.Change{"answer": ch, "refusal": refused, "reuse": other} {
 		if _, err := behind.CreateTable(t.Context(), c, "", req); ledger.KindOf(err) != ledger.KindRevoked {
 			t.Errorf("%s: %v", what, err)
@@ -243,8 +243,8 @@ func TestReplayNeedsTheRight(t *testing.T) {
 	}
 }
 
-// A node that was down, in a cluster that is idle, knows only the time at which
-// it went: an answer that it stamped by that would have expired long ago.
+// In an idle cluster, a restarted node knows only the time at which it went down. A response stamped with that time
+// would already have expired.
 func TestResponseOfANodeThatWasDown(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -262,8 +262,7 @@ func TestResponseOfANodeThatWasDown(t *testing.T) {
 	}
 }
 
-// wokenLog is the log on a node that was down for an hour: it learns the time
-// with its first question to the leader.
+// wokenLog is the log on a node that was down for an hour: it learns the time with its first request to the leader.
 type wokenLog struct {
 	*sharedLog
 	heard atomic.Bool
@@ -291,7 +290,7 @@ func TestResponsesExpire(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.log.aheadMs.Add(59_000)
-	mustNamespace(t, c, "tick") // replicated time goes on with the log
+	mustNamespace(t, c, "tick") // replicated time advances only with log entries
 	if _, err := c.CreateNamespace(t.Context(), keyed("k", "create"), "", Namespace{"a"}, nil); err != nil {
 		t.Errorf("within its lifetime: %v", err)
 	}

@@ -40,7 +40,7 @@ type LabelsChange struct {
 	RemoveAbsent map[string][]string
 	// Clear removes all labels first.
 	Clear bool
-	// AllowVacant accepts a name that has labels, but no table or view. Those can only be removed.
+	// AllowVacant accepts a name that has labels, but no table or view. Such labels can only be removed.
 	AllowVacant bool
 }
 
@@ -64,7 +64,7 @@ func (c *Catalog) Labels(ctx context.Context, read ledger.Read, warehouse string
 	return tables.labels(ctx, c.core, read, warehouse, id)
 }
 
-// ChangeLabels changes the labels of a table, or of a view, and returns the log index of that.
+// ChangeLabels changes the labels of a table, or of a view, and returns the log index of the change.
 func (c *Catalog) ChangeLabels(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, view bool, change LabelsChange) (uint64, error) {
 	if view {
 		return views.changeLabels(ctx, c.core, ch, warehouse, id, change)
@@ -242,7 +242,7 @@ func outdatedLabels(labels map[string]string, change map[string]*string) map[str
 	return outdated
 }
 
-// changeColumn changes the labels of one column, and deletes it with its last one.
+// changeColumn changes the labels of one column, and deletes the column's entry when its last label is removed.
 func changeColumn[K comparable](columns map[K]*state.FieldLabels, column K, change map[string]*string) error {
 	labels, err := merge(columns[column].GetLabels(), change)
 	if err != nil {
@@ -256,7 +256,8 @@ func changeColumn[K comparable](columns map[K]*state.FieldLabels, column K, chan
 	return nil
 }
 
-// checkLabelsGrowth refuses a record that grows beyond the limit. One whose field ids become paths gets extra room.
+// checkLabelsGrowth refuses a record that grows beyond the limit. A record gets extra room when its field ids are
+// converted to paths.
 func checkLabelsGrowth(before, after *state.Labels) error {
 	converts := len(before.GetFields()) > 0 && len(after.GetFields()) == 0
 	limit := max(maxLabelsBytes, proto.Size(before))

@@ -48,7 +48,8 @@ func withColumnNames(rec *state.Labels, before, after *types.SchemaHistory) *sta
 	return out
 }
 
-// byColumnNames is withColumnNames for a stored table or view. A damaged one can be dropped unless that loses labels.
+// byColumnNames is withColumnNames for a stored table or view. It accepts damaged metadata unless labels would be lost,
+// so that the object can still be dropped.
 func (p *plan) byColumnNames(rec *state.Labels, o *object) (*state.Labels, error) {
 	if !rec.HasColumns() {
 		return rec, nil
@@ -64,7 +65,8 @@ func (p *plan) byColumnNames(rec *state.Labels, o *object) (*state.Labels, error
 	return rec, nil
 }
 
-// recordColumnNames lets the labels and masks of a table or view cover a successor, which lacks its field ids and old schemas.
+// recordColumnNames stores the labels and masks of a table or view by column name. They then also cover the next object
+// of that name, which lacks the field ids and old schemas.
 func (p *plan) recordColumnNames(o *object) error {
 	if !p.labelsStayWithNames() {
 		return nil

@@ -10,19 +10,22 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// This file keeps labels with their names while tables and views come and go. authz/DESIGN.md has the rules.
+// Labels belong to a name. This file keeps them in place when tables and views are created, renamed and dropped.
+// authz/DESIGN.md has the rules.
 
-// plannedLabels are the labels of a name after the steps of a plan so far. One undo can vacate a name and fill it again.
+// plannedLabels holds the labels of a name, including the changes that the plan has made so far. This is needed because
+// one undo can free a name and then give it to another object.
 type plannedLabels struct {
 	key []byte
-	// record is replaced, and never modified.
+	// record must not be modified; putLabels replaces it.
 	record *state.Labels
-	// revision is that of the stored record, and written is true if the plan replaces it.
+	// revision is the revision of the stored record. written is true if the plan replaces that record.
 	revision uint64
 	written  bool
 }
 
-// labelsStayWithNames reports whether all members keep the labels of a vacant name, and obey labels by column path.
+// labelsStayWithNames reports whether all cluster members keep the labels of a name that no table or view has, and
+// enforce labels that are stored by column path.
 func (p *plan) labelsStayWithNames() bool { return p.View.CommandVersion >= command.NameLabelsVersion }
 
 // labelsAt returns the labels of a name, and requires that no other transaction changes them.
@@ -57,7 +60,9 @@ func (p *plan) putLabels(labels *plannedLabels, rec *state.Labels) error {
 	return p.Put(labels.key, rec)
 }
 
-// leaveName plans the labels and masks that a name keeps when its table or view leaves.
+// leaveName updates the labels of a name whose table or view is dropped or renamed. The name keeps its labels and
+// masks, stored by column name. The labels are deleted if it is a temporary name of dbt, or if the upgrade is not
+// final.
 func (p *plan) leaveName(o *object) error {
 	id := o.path.Identifier()
 	if p.labelsStayWithNames() && state.DbtModel(id.Name) == "" {
@@ -70,7 +75,8 @@ func (p *plan) leaveName(o *object) error {
 	return p.putLabels(labels, &state.Labels{})
 }
 
-// protectTemporaryName lets the labels and masks of a model cover a table or view that gets one of its temporary names.
+// protectTemporaryName makes the labels and masks of a dbt model cover a table or view that gets one of the model's
+// temporary names. It does nothing for other names.
 func (p *plan) protectTemporaryName(id Identifier) error {
 	model := Identifier{id.Namespace, state.DbtModel(id.Name)}
 	if model.Name == "" {
@@ -92,7 +98,8 @@ func (p *plan) protectTemporaryName(id Identifier) error {
 	return nil
 }
 
-// checkBuildBeforeUpgrade refuses a build by dbt in which older members would lose labels that policies may depend on.
+// checkBuildBeforeUpgrade refuses a dbt build of a labelled model if policies use labels. Until the upgrade is final,
+// the new build would lose the labels.
 func (p *plan) checkBuildBeforeUpgrade(model *object) error {
 	if model.labels.IsEmpty() {
 		return nil
@@ -105,7 +112,7 @@ func (p *plan) checkBuildBeforeUpgrade(model *object) error {
 		"Upgrade all nodes, and with --upgrade manual run floeberg cluster upgrade finish", model.path)
 }
 
-// bringLabels adds the labels of a table or view to those of the name that it gets.
+// bringLabels merges the labels of a table or view into the labels of its new name.
 func (p *plan) bringLabels(o *object, to Identifier) error {
 	if err := p.protectTemporaryName(to); err != nil {
 		return err
@@ -132,8 +139,9 @@ func (p *plan) bringLabels(o *object, to Identifier) error {
 	return p.putLabels(present, merged)
 }
 
-// arrivingLabels returns the labels that a table or view brings to a name. They include those of its model, if it leaves that.
-// A dropped one also brings those that its name has got since the drop.
+// arrivingLabels returns the labels that a table or view takes to a new name. If it moves from a temporary name of a
+// dbt model to an unrelated name, they include the model's labels. If it is undropped under an unrelated name, they
+// include the labels added to its old name since the drop.
 func (p *plan) arrivingLabels(o *object, to Identifier) (*state.Labels, error) {
 	if !p.labelsStayWithNames() {
 		return o.labels, nil
@@ -147,7 +155,7 @@ func (p *plan) arrivingLabels(o *object, to Identifier) (*state.Labels, error) {
 		if err != nil {
 			return nil, err
 		}
-		// The model's field ids mean nothing here.
+		// Omit the labels by field id: the model's ids don't match this object's columns.
 		labels = state.MergeLabels(&state.Labels{Object: ofModel.record.Object, Columns: ofModel.record.Columns}, labels)
 	}
 	return p.byColumnNames(labels, o)

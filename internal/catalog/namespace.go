@@ -30,8 +30,8 @@ func checkNamespace(path Namespace) error {
 	if len(path) == 0 {
 		return ledger.Refuse(ledger.KindInvalid, "Invalid namespace: it must have at least one level")
 	}
-	// One more level can be asked for: clients look up TABLE.snapshots as a table of the namespace
-	// TABLE first, and expect that there is none.
+	// A lookup may have one more level: clients look up TABLE.snapshots as a table of the namespace TABLE first, and
+	// expect "not found".
 	if len(path) > maxNamespaceDepth+1 {
 		return tooDeep(path)
 	}
@@ -47,8 +47,7 @@ func tooDeep(path Namespace) error {
 	return ledger.Refuse(ledger.KindInvalid, "Invalid namespace: %d levels, at most %d are possible", len(path), maxNamespaceDepth)
 }
 
-// checkName refuses only names that are certainly mistakes: released clients send
-// slashes, dots, spaces and percent signs.
+// checkName refuses only names that are certainly wrong: released clients send slashes, dots, spaces and percent signs.
 func checkName(what, name string) error {
 	if name == "" {
 		return ledger.Refuse(ledger.KindInvalid, "Invalid %s: it is empty", what)
@@ -122,7 +121,7 @@ func (p *plan) defaultNamespaceLocation(path Namespace) (string, error) {
 	return storepath.Join(base, path[len(path)-1]), nil
 }
 
-// changeNamespace changes a namespace. Such changes wait for each other.
+// changeNamespace changes a namespace. Such changes are serialized.
 func (c *Catalog) changeNamespace(ctx context.Context, ch ledger.Change, warehouse string, path Namespace, attempt func(*plan) error) (ledger.Result, error) {
 	if err := checkNamespace(path); err != nil {
 		return ledger.Result{}, err
@@ -152,7 +151,7 @@ func (c *Catalog) CreateNamespace(ctx context.Context, ch ledger.Change, warehou
 	return namespaceInfo(rec, res.Revision, res.Index), nil
 }
 
-// requireNamespace refuses a namespace that is missing, and requires that it stays.
+// requireNamespace refuses a namespace that is missing, and makes its existence a precondition of the plan.
 func (p *plan) requireNamespace(path Namespace) (*state.Namespace, error) {
 	key := state.NamespaceKey(p.wh.Name, path)
 	if rec := p.restored[string(key)]; rec != nil {
@@ -163,7 +162,8 @@ func (p *plan) requireNamespace(path Namespace) (*state.Namespace, error) {
 	return rec, err
 }
 
-// requireFreeNamespace refuses the name of a namespace that exists, or whose parent is missing, and requires that this stays so.
+// requireFreeNamespace refuses the name of a namespace that exists, or whose parent is missing, and adds both checks to
+// the plan's preconditions.
 func (p *plan) requireFreeNamespace(path Namespace) error {
 	if parent := path[:len(path)-1]; len(parent) > 0 {
 		if _, err := p.requireNamespace(parent); err != nil {
@@ -222,7 +222,7 @@ func (c *Catalog) LoadNamespace(ctx context.Context, read ledger.Read, warehouse
 	return namespaceInfo(rec, rev, v.Index), nil
 }
 
-// DropNamespace removes an empty namespace and returns the log index of that.
+// DropNamespace removes an empty namespace and returns the log index of the change.
 func (c *Catalog) DropNamespace(ctx context.Context, ch ledger.Change, warehouse string, path Namespace) (uint64, error) {
 	res, err := c.changeNamespace(ctx, ch, warehouse, path, func(p *plan) error {
 		o, err := findObject(p.View, p.wh.Name, NamespaceObject, path)
@@ -234,7 +234,7 @@ func (c *Catalog) DropNamespace(ctx context.Context, ch ledger.Change, warehouse
 	return res.Index, err
 }
 
-// dropNamespace plans the drop of a namespace that has nothing but names that the plan frees.
+// dropNamespace plans the drop of a namespace that is empty except for objects that the same plan removes.
 func (p *plan) dropNamespace(o *object) error {
 	for _, content := range []state.KeyRange{
 		state.ChildNamespaces(p.wh.Name, o.path), state.TablesOf(p.wh.Name, o.path), state.ViewsOf(p.wh.Name, o.path),
@@ -348,7 +348,7 @@ func (p *plan) requireMayRelocate(before, after *state.Namespace) error {
 	}
 	names["(new table)"] = nil
 	for name, labels := range names {
-		// Without columns, the claim has all masks and filters of its name.
+		// The claim lists no columns, so all masks and filters on its name apply.
 		switch allowed, err := p.may.MayTake(&state.Claim{Warehouse: p.wh.Name, Namespace: after.Path, Name: name, Labels: labels}); {
 		case err != nil:
 			return err
@@ -360,7 +360,8 @@ func (p *plan) requireMayRelocate(before, after *state.Namespace) error {
 	return nil
 }
 
-// protectedNames returns the names in a namespace whose own rules or labels outlast a rebuild, which takes a new directory.
+// protectedNames returns the names in a namespace that have their own rules or labels. These also apply to a rebuilt
+// table, which gets a new directory.
 func (p *plan) protectedNames(namespace Namespace) (map[string]*state.Labels, error) {
 	names := map[string]*state.Labels{}
 	for e, err := range state.All[state.Rules](p.View, state.RuleScope{Warehouse: p.wh.Name, Namespace: namespace}.Tree()) {

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// ObjectKind tells namespaces, tables and views apart. The kinds of their events begin with it.
+// ObjectKind distinguishes namespaces, tables and views. It is also the prefix of their event kinds.
 type ObjectKind string
 
 // The kinds of objects.
@@ -18,7 +18,7 @@ const (
 	ViewObject      ObjectKind = "view"
 )
 
-// ObjectKinds are all of them.
+// ObjectKinds lists all kinds of objects.
 var ObjectKinds = []ObjectKind{NamespaceObject, TableObject, ViewObject}
 
 func (k ObjectKind) space() state.Space {
@@ -50,7 +50,7 @@ func (n Namespace) Identifier() Identifier {
 	return Identifier{Namespace: n[:last:last], Name: n[last]}
 }
 
-// Within reports whether a path is another one, or below it.
+// Within reports whether a path equals top or is below it.
 func (n Namespace) Within(top Path) bool {
 	return len(n) >= len(top) && slices.Equal(n[:len(top)], top)
 }
@@ -58,8 +58,8 @@ func (n Namespace) Within(top Path) bool {
 // Path returns the names of a table or a view from the top level to its own.
 func (i Identifier) Path() Path { return append(slices.Clip(i.Namespace), i.Name) }
 
-// object is a namespace, table or view in one state, for code that treats them alike. It may be dropped: key and revision
-// are then those of the record dropped.
+// object is a namespace, table or view in one state, for code that treats them alike. For a dropped object, key and
+// revision belong to the record of its drop.
 type object struct {
 	entry[record] // without a record for a namespace
 	kind          ObjectKind
@@ -130,7 +130,8 @@ func (k *kind[R]) findObject(v *state.View, warehouse string, id Identifier) (*o
 	}
 }
 
-// locate returns the table or view with an id, which may be dropped, or nil if it has ended. It has had the given name.
+// locate returns the table or view with an id, which may be dropped, or nil if it is gone for good. once is a name that
+// the object has had.
 func locate(v *state.View, warehouse string, kind ObjectKind, id []byte, once Path) (*object, error) {
 	last, moved, err := v.LastName(id)
 	if err != nil {

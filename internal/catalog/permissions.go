@@ -10,13 +10,14 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Permissions decides about the objects that a request does not name, and that only the catalog finds. Nil denies everything.
-// An error ends the request: nothing is left out because of one.
+// Permissions authorizes access to the objects that a request does not name, and that only the catalog finds. Nil
+// denies everything. An error fails the whole request; it never just hides an object.
 type Permissions interface {
 	ledger.Permissions
 	// Sees returns how much the caller may see of an object as it was.
 	Sees(ObjectVersion) (Visibility, error)
-	// Prefilter returns one for a single scan of a state that is already open. It does not notice later changes of permissions.
+	// Prefilter returns a Prefilter for a single scan of a state that is already open. It does not notice later changes
+	// of permissions.
 	Prefilter(warehouse string) Prefilter
 	// TopNamespaces returns, sorted, the top-level namespaces outside of which the Prefilter rules out everything. all is true
 	// if there is no such limit.
@@ -30,7 +31,7 @@ type Permissions interface {
 // Visibility is how much of an object a caller may see. Each level includes the ones before it.
 type Visibility uint8
 
-// The levels. Only a table has the two in the middle.
+// The visibility levels. WithoutCounts and WithoutFiles apply only to tables.
 const (
 	Invisible Visibility = iota
 	// WithoutCounts is the level under a row filter: the name, the columns and the times of changes.
@@ -43,14 +44,15 @@ const (
 // Outline returns the outline that a restricted table has at this level.
 func (v Visibility) Outline() iceberg.Outline { return iceberg.Outline{Counts: v >= WithoutFiles} }
 
-// Prefilter returns false if the caller can see no object under a name, whatever its labels and its other names. True permits
-// nothing. It costs one decision for each namespace. droppedBy is the principal that has dropped the object, if that is known.
+// Prefilter returns false if the caller can see no object under a name, whatever its labels and its other names. A
+// result of true does not grant access. It costs one decision for each namespace. droppedBy is the principal that has
+// dropped the object, if that is known.
 type Prefilter func(kind ObjectKind, path Path, droppedBy string) (bool, error)
 
 // Unfiltered is the Prefilter that rules out nothing.
 func Unfiltered(ObjectKind, Path, string) (bool, error) { return true, nil }
 
-// viewer decides about the objects of one scan.
+// viewer authorizes access to the objects of one scan.
 type viewer struct {
 	may      Permissions
 	mightSee Prefilter

@@ -36,7 +36,7 @@ func (p *plan) dropWithPurge(ctx context.Context, o *object, delayMs uint64, for
 		return p.purgeAtOnce(o, own, force)
 	case hold != nil && p.View.CommandVersion < command.HoldsVersion: // An older leader would ignore the hold.
 		return refuseHeld(o, hold)
-	case !p.keepsHistory(): // No purge can wait for the store yet.
+	case !p.keepsHistory(): // Without history, a purge can't be postponed until the store is back.
 		return err
 	default:
 		return p.keepDropped(o, delayMs, purgeOptions{purged: own, hold: hold})
@@ -61,10 +61,11 @@ func (p *plan) purgeAtOnce(o *object, directories []string, force bool) error {
 	return p.erase(o, true)
 }
 
-// checkPurge returns the hold on the purge of a table. Only a purge that is due asks the store. force overrules the holds of the table.
+// checkPurge returns the hold that blocks a table's purge, or nil. Only a purge that is due reads the store. force
+// overrules the holds of the table.
 func (p *plan) checkPurge(ctx context.Context, o *object, due, force bool) (*deletion.Hold, error) {
 	req, rec := deletion.Request{Warehouse: p.wh.Name}, o.asTable().record
-	// A restore and an adoption each make the plan fail.
+	// The plan must fail if the cluster is restored or the table is adopted in the meantime.
 	for _, key := range [][]byte{state.ClusterKey(), state.MaintenanceKey(rec.Id)} {
 		if _, err := p.RequireUnchanged(key); err != nil {
 			return nil, err
@@ -79,7 +80,7 @@ func (p *plan) checkPurge(ctx context.Context, o *object, due, force bool) (*del
 	return deletion.Check(p.View, req)
 }
 
-// foreignCommit returns the function of that name in a deletion.Request.
+// foreignCommit returns the callback for deletion.Request.ForeignCommit.
 func (c *core) foreignCommit(ctx context.Context, v *state.View, warehouse string, o *object) func() (string, error) {
 	load := func() (*iceberg.Table, error) {
 		if !o.hasEnded() {
@@ -93,7 +94,7 @@ func (c *core) foreignCommit(ctx context.Context, v *state.View, warehouse strin
 	}
 	return func() (string, error) {
 		file, err := c.files.ForeignCommit(ctx, v, warehouse, o.asTable().record, o.dropped, load)
-		if ledger.KindOf(err) == ledger.KindNotFound { // Another catalog's commit has deleted it, because foreign files remain.
+		if ledger.KindOf(err) == ledger.KindNotFound { // The metadata file is gone but foreign ones exist, so another catalog has deleted it.
 			return "one that has replaced " + o.record.GetMetadataLocation(), nil
 		}
 		return file, err
@@ -144,7 +145,7 @@ func (p *plan) purgedFolders(id Identifier, rec *state.Table) ([]string, error) 
 	if err := p.wh.CheckInside(id, rec.Location); err != nil {
 		return nil, err
 	}
-	if !p.keepsTombstone() {
+	if !p.keepsTombstones() {
 		return p.unsharedFolders(id, rec)
 	}
 	own := folders.Folders{{Location: rec.Location}}
@@ -159,7 +160,7 @@ func (p *plan) beginPurge(principal string, tombstone *state.Tombstone, director
 	left, rec := tombstone.Dropped, tombstone.Dropped.GetTable()
 	id := Path(left.Path).Identifier()
 	work := &state.Purge{
-		TableId: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location, Folders: directories[1:], HasTombstone: p.keepsTombstone(),
+		TableId: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location, Folders: directories[1:], HasTombstone: p.keepsTombstones(),
 		KeepsData: left.KeepsData || tombstone.Sharing == state.Sharing_SHARING_GC_DISABLED, Implied: left.PurgeImplied, Forced: force,
 	}
 	task := &state.Task{Kind: state.TaskKindPurge, Principal: principal, Warehouse: p.wh.Name, Namespace: id.Namespace, Name: id.Name, Work: &state.Task_Purge{Purge: work}}
@@ -184,7 +185,7 @@ func (p *plan) beginPurge(principal string, tombstone *state.Tombstone, director
 type PurgeResult struct {
 	// RetryMs is when a further task is to delete the files that had to stay, or 0 for never.
 	RetryMs uint64
-	// Waits says what that task waits for. Problem says why it needs an operator instead.
+	// Waits describes the condition for which the next task waits. Problem is set instead if an operator must act.
 	Waits, Problem string
 	// Emptied are the directories that have no file of the table any more.
 	Emptied []string
@@ -231,8 +232,8 @@ func (p *plan) inheritsKeptData(o *object) (bool, error) {
 	return err != nil || !c.Get(inherit.GCEnabled).IsTrue(), nil //nolint:nilerr // a damaged table can still be dropped
 }
 
-// ReleasePurge implements tasks.Kind.Release. It removes the records that keep tables from being registered in the folders of a purge.
-// Those of the table's unused files end with its Remains, or else here.
+// ReleasePurge implements tasks.Kind.Release. It removes the records that keep tables from being registered in the
+// folders of a purge. The records of the table's unused files are deleted with its tombstone, or here if it has none.
 func ReleasePurge(task *state.Task, busyUntilMs uint64) []*command.Write {
 	writes := []*command.Write{command.PutValue(state.PurgesEndedKey(), nil)}
 	if id := task.GetPurge().GetTableId(); len(id) > 0 && !task.GetPurge().GetHasTombstone() {

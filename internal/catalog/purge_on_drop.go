@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// purgeOnDrop returns the purge that follows the plain drop of an object, and its delay. The delay is 0 if the files stay, as they
-// do in any doubt: the drop itself must not fail.
+// purgeOnDrop returns the purge that follows the plain drop of an object, and its delay. The delay is 0 if the files
+// stay. They also stay if a check fails, because the drop itself must not fail.
 func (p *plan) purgeOnDrop(o *object) (_ purgeOptions, delayMs uint64) {
 	if o.kind != TableObject {
 		return purgeOptions{}, 0
@@ -67,7 +67,8 @@ type backupHorizon struct {
 	failure error
 }
 
-// waitsForBackups reports whether backups delay a purge. As for expired files, a fixed delay overrules them.
+// waitsForBackups reports whether backups delay a purge. A configured delete delay replaces this wait, as it does for
+// expired files.
 func waitsForBackups(v *state.View, rec *state.Dropped) (bool, error) {
 	if !rec.PurgeImplied {
 		return false, nil
@@ -93,7 +94,7 @@ func (h *History) backupsNeed(v *state.View, rec *state.Dropped) (bool, error) {
 	return needed, nil
 }
 
-// whyBackupsRemain returns why a due purge has waited for backups longer than these should last, or "".
+// whyBackupsRemain returns why a due purge has waited for backups longer than backups should be kept, or "".
 func (h *History) whyBackupsRemain(late time.Duration) string {
 	b, span := &h.backups, h.opts.BackupSpan
 	b.mu.Lock()
@@ -124,7 +125,8 @@ func (h *History) listBackups(ctx context.Context) error {
 	oldest, err := h.opts.OldestBackup(ctx)
 	var unchanged error
 	if err == nil && !oldest.IsZero() && h.opts.BackupSpan > 0 {
-		// Only a change causes a new backup, and only a new backup deletes an old one. Without this one, a quiet catalog would never purge.
+		// Only a change causes a new backup, and only a new backup deletes an old one. Without this write, a quiet
+		// catalog would never purge.
 		_, unchanged = h.ledger.Apply(ctx, &command.Transaction{Writes: []*command.Write{command.PutValue(state.PurgesEndedKey(), nil)}})
 	}
 	b.mu.Lock()
@@ -133,7 +135,7 @@ func (h *History) listBackups(ctx context.Context) error {
 		b.failure = fmt.Errorf("listing the backups, which may need the files of dropped tables: %w", err)
 		return b.failure
 	}
-	if b.oldest = oldest; oldest.IsZero() { // Nothing is cached, so that later purges don't wait.
+	if b.oldest = oldest; oldest.IsZero() { // There is no backup. Don't cache that, or later purges would wait.
 		b.oldest, b.listedAt = now, time.Time{}
 	}
 	return unchanged

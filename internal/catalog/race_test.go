@@ -53,8 +53,7 @@ func TestOneOfManyDropsWins(t *testing.T) {
 	}
 }
 
-// What is created in a namespace that is dropped at the same moment is not left
-// where nobody finds it.
+// An object that is created while its namespace is being dropped must not be orphaned.
 func TestNamespaceIsDroppedMeanwhile(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -115,7 +114,7 @@ func TestNameOfAView(t *testing.T) {
 	c := s.node()
 	mustNamespace(t, c, "ns")
 	view := &command.Transaction{Writes: []*command.Write{command.PutValue(state.ViewKey("default", Namespace{"ns"}, "v"), nil)}}
-	// Once it is there, and once it comes at the same moment.
+	// The view either exists already or is created concurrently.
 	s.log.ahead(func(*command.Transaction) {
 		if _, err := s.log.Propose(t.Context(), view); err != nil {
 			t.Error(err)

@@ -15,8 +15,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// ListReclaimable returns one page of the tables below a namespace that were dropped without a purge and still have files, in no useful
-// order. It has those that history has forgotten too, but none that is known to have moved to another catalog.
+// ListReclaimable returns one page of the tables below a namespace that were dropped without a purge and still have
+// files, in no useful order. It includes tables that are no longer in history, but omits those known to have moved to
+// another catalog.
 func (h *History) ListReclaimable(ctx context.Context, read ledger.Read, warehouse string, below Path, page ledger.Page, may Permissions) (list []*Dropped, next string, err error) {
 	v, wh, err := h.viewOf(ctx, read, warehouse)
 	if err != nil {
@@ -24,7 +25,7 @@ func (h *History) ListReclaimable(ctx context.Context, read ledger.Read, warehou
 	}
 	defer v.Close()
 	caller, now := newViewer(may, wh.Name), state.Time(h.ledger.NowIn(v))
-	created, failed := createdAt(v, wh.Name) // ScanPage would blame the state for failed.
+	created, failed := createdAt(v, wh.Name) // ScanPage would report failed as unreadable state.
 	next, err = ledger.ScanPage(v, state.TombstoneOf(wh.Name), page, func(key []byte, value state.Value) (func(), error) {
 		tombstone := &state.Tombstone{}
 		if err := state.Decode(value, tombstone); err != nil || value.Revision < created {
@@ -44,7 +45,7 @@ func (h *History) ListReclaimable(ctx context.Context, read ledger.Read, warehou
 	return list, next, cmp.Or(failed, err)
 }
 
-// EachTombstone visits the remains of the warehouse's tables, but not those from an earlier warehouse of its name.
+// EachTombstone visits the tombstones of the warehouse's tables, but not those from an earlier warehouse of its name.
 func (tx *Tx) EachTombstone(visit func(state.Entry[*state.Tombstone]) error) error {
 	return eachTombstone(tx.View, tx.Warehouse.Name, visit)
 }
@@ -68,8 +69,9 @@ func eachTombstone(v *state.View, warehouse string, visit func(state.Entry[*stat
 	return nil
 }
 
-// AsReclaimable returns a reclaimable table before the check of permissions, or nil. It is for sums: it does not set Age and
-// Undroppable, and does not read the columns, so each mask or filter on the name hides the table.
+// AsReclaimable describes a table if it is reclaimable, and returns nil otherwise. It checks no permissions. It is
+// meant for totals: it does not set Age and Undroppable, and does not read the columns, so each mask or filter on the
+// name hides the table.
 func (tx *Tx) AsReclaimable(tombstone *state.Tombstone) (*Dropped, error) {
 	if ok, err := IsReclaimable(tx.View, tombstone); err != nil || !ok {
 		return nil, err
@@ -102,7 +104,8 @@ func isNamedTrino(principal string) bool {
 	return strings.Contains(strings.ToLower(principal), "trino")
 }
 
-// IsReclaimable reports whether the files of a table that has left stay until somebody purges them, and no other catalog is known to have it.
+// IsReclaimable reports whether the files of a table that has left the catalog stay until somebody purges them, and no
+// other catalog is known to have it.
 func IsReclaimable(v *state.View, tombstone *state.Tombstone) (bool, error) {
 	purging, err := isPurging(v, tombstone)
 	return !purging && !tombstone.External && len(tombstone.Dropped.PurgeFolders) == 0, err
@@ -143,7 +146,8 @@ func visibleTombstone(v *state.View, key []byte, tombstone *state.Tombstone, cal
 	return d, err
 }
 
-// FindEnded is FindDropped for the tables that still have files, but can't come back. It finds an unregistered one only by its id or UUID.
+// FindEnded is FindDropped for the tables that still have files, but can't be undropped. It finds an unregistered one
+// only by its id or UUID.
 func (h *History) FindEnded(ctx context.Context, warehouse string, path Path, id string, may Permissions) (newest *Dropped, _ error) {
 	v, wh, err := h.viewOf(ctx, ledger.Read{}, warehouse)
 	if err != nil {
@@ -156,7 +160,7 @@ func (h *History) FindEnded(ctx context.Context, warehouse string, path Path, id
 	}
 	keys := state.TombstoneOf(wh.Name)
 	if parsed, err := uuid.Parse(id); err == nil {
-		if tombstone, _, _ := v.Tombstone(wh.Name, parsed[:]); tombstone != nil { // Else the scan finds it by its UUID, or meets the error.
+		if tombstone, _, _ := v.Tombstone(wh.Name, parsed[:]); tombstone != nil { // On a miss or an error, the scan searches by UUID or reports the error.
 			keys.Start = state.TombstoneKey(wh.Name, parsed[:])
 			keys.End = append(bytes.Clone(keys.Start), 0)
 		}
@@ -196,7 +200,7 @@ func (h *History) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse 
 		return cmp.Or(err, refuseHeld(o, hold))
 	})
 	if hold != nil && hold.Code == deletion.OtherCatalog {
-		// After a failure, the table is only listed again.
+		// Ignore an error: its only effect is that the table is still listed as reclaimable.
 		_, _ = h.changeDropped(ctx, ledger.Change{}, warehouse, TableObject, path, d, func(_ context.Context, p *plan, o *object) error {
 			tombstone, err := p.requireTombstone(p.wh.Name, o.dropped.Id)
 			if p.Nothing = tombstone == nil; p.Nothing {
@@ -209,8 +213,8 @@ func (h *History) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse 
 	return index, err
 }
 
-// SettleTombstone stores the size of a table's files after a listing, or forgets the table. It leaves a table that has changed since a
-// revision, can be undropped, or is being purged.
+// SettleTombstone stores the size of a table's files after a listing, or deletes its tombstone if forget is set. It
+// skips a table that has changed since the given revision, can be undropped, or is being purged.
 func (tx *Tx) SettleTombstone(tableID []byte, revision uint64, size int64, forget bool) error {
 	tombstone, current, err := readTombstone(tx.View, tx.Warehouse.Name, tableID)
 	if err != nil || current != revision {

@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/health"
 )
 
-// A warehouse is reported if tables that were dropped at least forgottenDays ago have forgottenBytes. The age leaves a weekly
-// reclaim with its default of 30 days room for one failure.
+// A warehouse is reported if tables that were dropped at least forgottenDays ago still occupy forgottenBytes. With this
+// age, a weekly reclaim with the default of 30 days can fail once without a warning.
 const forgottenDays, forgottenBytes = 45, 10_000_000_000
 
 var kindUnreclaimed = health.Register(health.Kind{

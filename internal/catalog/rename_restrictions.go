@@ -9,13 +9,13 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// liftMode says which restrictions a table or view may lose by getting another name.
+// liftMode says which restrictions a table or view may lose when it is renamed.
 type liftMode uint8
 
 const (
-	// liftNone is for engines, which show no warnings.
+	// liftNone allows no restriction to be lost. It applies to query engines, which show their users no warnings.
 	liftNone liftMode = iota
-	// liftDroppable allows the restrictions that the caller may drop.
+	// liftDroppable allows the loss of restrictions that the caller has the permission to drop.
 	liftDroppable
 )
 
@@ -26,8 +26,8 @@ func liftModeOf(ch ledger.Change) liftMode {
 	return liftNone
 }
 
-// checkRestrictionsFollow refuses a new name that lifts a mask, a filter or a forbid of reads. The status is 400, because Trino
-// would hide the message of a 403.
+// checkRestrictionsFollow refuses a rename if a mask, a row filter or a policy that forbids reads would no longer apply
+// under the new name, unless mode allows that. The status is 400, because Trino would hide the message of a 403.
 func (p *plan) checkRestrictionsFollow(o *object, to Identifier, mode liftMode) error {
 	if slices.Equal(o.path, to.Path()) {
 		return nil
@@ -87,7 +87,8 @@ func (p *plan) checkRulesFollow(o *object, to Identifier, mode liftMode) error {
 	return nil
 }
 
-// rulesThatMustFollow returns the masks and filters over an object's name, except those that the caller may lift.
+// rulesThatMustFollow returns the masks and filters on an object's current name that must also apply to its new name.
+// With liftDroppable, it omits those that the caller may drop.
 func (p *plan) rulesThatMustFollow(o *object, mode liftMode) ([]*state.Rule, error) {
 	from := o.path.Identifier()
 	if mode == liftNone {
@@ -118,7 +119,8 @@ func (p *plan) rulesThatMustFollow(o *object, mode liftMode) ([]*state.Rule, err
 	return renamed.Extend(rules...), nil
 }
 
-// commandHint tells the user of an engine which command can lift a restriction.
+// commandHint returns the end of an error message that names the command that can lift a restriction. It returns ""
+// unless the mode is liftNone.
 func (m liftMode) commandHint(kind ObjectKind) string {
 	if m == liftNone {
 		return ", with floeberg " + string(kind) + " rename"

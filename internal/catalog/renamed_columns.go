@@ -9,11 +9,12 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// maxRenamedColumns bounds the renamed columns of a name, which each decision about it reads.
+// maxRenamedColumns bounds the renamed columns stored for a table name, because each authorization of that name reads
+// them.
 const maxRenamedColumns = 500
 
-// recordRenamedColumns extends the masks and filters that cover columns only by their old names to the next table or view of
-// that name.
+// recordRenamedColumns records the columns that masks and filters cover only by an old column name, so that these rules
+// also cover the next table or view of the same name.
 func (p *plan) recordRenamedColumns(o *object) error {
 	id := o.path.Identifier()
 	if state.DbtModel(id.Name) != "" {

@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// SchemaHistories returns the schemas of a table or view, as it was and as it is. The state must be at least as new as the sighting.
+// SchemaHistories returns the schemas of a table or view, as it was and as it is. The state must be at least as new as
+// the ObjectVersion.
 func (s *ObjectVersion) SchemaHistories(v *state.View, cache *newest.Cache[*types.SchemaHistory]) (all []*types.SchemaHistory, err error) {
 	if len(s.columns) > 0 {
 		return []*types.SchemaHistory{types.SchemaHistoryOfNames(s.columns)}, nil
@@ -78,7 +79,8 @@ func (p *plan) rulesOver(id Identifier) ([]*state.Rule, error) {
 	return rules, nil
 }
 
-// requireUsable refuses new columns with which a mask or filter would keep their writer from filling and dropping a table or view.
+// requireUsable refuses a new schema if a mask or filter on its columns would keep the caller from writing to the table
+// or view and dropping it.
 func (p *plan) requireUsable(id Identifier, kind ObjectKind, next hasSchemaHistory) error {
 	return p.may.RequireUsable(id.Path(), kind == ViewObject, columnsOf(next))
 }
@@ -109,7 +111,8 @@ func (p *plan) protectViewColumns(id Identifier, base, next *iceberg.View) error
 	return p.followColumns(id, next, next)
 }
 
-// checkRulesStay refuses to forget the old name by which a mask or filter still applies, unless the new name has the same rule.
+// checkRulesStay refuses a change that removes an old column name by which a mask or filter still applies, unless the
+// new name has the same rule.
 func (p *plan) checkRulesStay(id Identifier, base, next hasSchemaHistory) error {
 	rules, err := p.rulesOver(id)
 	if len(rules) == 0 {
@@ -125,8 +128,8 @@ func (p *plan) checkRulesStay(id Identifier, base, next hasSchemaHistory) error 
 	}
 	for _, rule := range rules {
 		column := rule.GetColumn()
-		hasTombstone := after.Had(column) || slices.ContainsFunc(before.IDs(column), func(field int) bool { return after.PathOf(field) != "" })
-		if rule.GetMask() == "" && before.Had(column) && !hasTombstone {
+		isStillKnown := after.Had(column) || slices.ContainsFunc(before.IDs(column), func(field int) bool { return after.PathOf(field) != "" })
+		if rule.GetMask() == "" && before.Had(column) && !isStillKnown {
 			return ledger.Refuse(ledger.KindInvalid, "A filter on the dropped column %q hides all rows of %s, and this change would lift it by removing the last schema with that column. "+
 				"First drop the filter, or drop %[2]s and create it again", column, id)
 		}
@@ -143,7 +146,8 @@ func (p *plan) checkRulesStay(id Identifier, base, next hasSchemaHistory) error 
 	return nil
 }
 
-// liftedPolicySets returns the sets with a policy whose limit on reading an object ends if that gets another name and its labels.
+// liftedPolicySets returns the policy sets that restrict reads of an object now, but would not under the given name and
+// labels.
 func (p *plan) liftedPolicySets(o *object, to Identifier, labels *state.Labels) ([]string, error) {
 	var viewColumns func() ([]string, error)
 	if o.kind == ViewObject {

@@ -21,7 +21,7 @@ func (p *plan) newID() ([]byte, error) {
 	return id[:], nil
 }
 
-// TableExists returns the log index that the answer reflects, or a refusal.
+// TableExists returns the log index that the response reflects, or a refusal.
 func (c *Catalog) TableExists(ctx context.Context, read ledger.Read, warehouse string, id Identifier) (uint64, error) {
 	return tables.exists(ctx, c.core, read, warehouse, id)
 }
@@ -35,7 +35,7 @@ func (c *Catalog) LoadTable(ctx context.Context, warehouse string, id Identifier
 	if err != nil || !c.opts.VerifyMetadata || opts.Revision != 0 { // old metadata files may be deleted
 		return t, err
 	}
-	// The state is closed by now: a slow store must not hold it.
+	// The view of the state is already closed, so that a slow store can't keep it open.
 	if err := c.files.CheckExists(ctx, c.warehouseName(warehouse), t.MetadataLocation); err != nil {
 		return nil, err
 	}
@@ -50,8 +50,9 @@ func (c *Catalog) FindTable(ctx context.Context, warehouse string, id Identifier
 	return c.loadTable(ctx, warehouse, id, opts)
 }
 
-// StagedTable returns a table that was staged with these paths: its location, then those of its
-// properties. It is only good for Folders. Together they refuse a name or a location that the commit would refuse.
+// StagedTable returns a table that was staged with these paths: its location, then those of its properties. The result
+// is only valid as an argument of Folders. The two calls together refuse a name or a location that the commit would
+// refuse.
 func (c *Catalog) StagedTable(ctx context.Context, read ledger.Read, warehouse string, id Identifier, paths []string, may Permissions) (*Table, error) {
 	v, wh, err := c.view(ctx, read, warehouse)
 	if err != nil {
@@ -125,7 +126,7 @@ func (c *Catalog) loadTable(ctx context.Context, warehouse string, id Identifier
 	return t, err
 }
 
-// DropTable removes a table from the catalog and returns the log index of that. Its files stay, or a task deletes
+// DropTable removes a table from the catalog and returns the log index of the change. Its files stay, or a task deletes
 // them after the warehouse's delay if purge is set.
 func (c *Catalog) DropTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, purge bool) (uint64, error) {
 	return c.dropTable(ctx, ch, warehouse, id, func(p *plan, o *object) error {
@@ -185,7 +186,7 @@ func (c *Catalog) UnregisterTable(ctx context.Context, ch ledger.Change, warehou
 	return last, WithoutConflict(id, err)
 }
 
-// requireMetadata refuses a table that is missing or has another metadata file, unless the caller expects none.
+// requireMetadata refuses a table that is missing or has another metadata file, unless expected is empty.
 func requireMetadata(id Identifier, e *tableEntry, expected string) error {
 	if expected != "" && (e == nil || e.record.MetadataLocation != expected) {
 		return ledger.Refuse(ledger.KindNoSuchTable, "Table %s does not have the expected metadata file; nothing was changed, load it again", id)
@@ -211,8 +212,8 @@ func (c *Catalog) changeTable(
 	return made, nil
 }
 
-// removeTable adds what removes a table from the catalog for good, but for its labels: a table that replaces it keeps them.
-// Its files stay. unregisters says that it moves to another catalog.
+// removeTable plans the permanent removal of a table from the catalog. Its files stay, and so do its labels, which pass
+// to a table that replaces it. unregisters says that it moves to another catalog.
 func (p *plan) removeTable(id Identifier, e *tableEntry, unregisters bool) error {
 	o := e.asObject(id)
 	p.release(o)
@@ -223,18 +224,17 @@ func (p *plan) removeTable(id Identifier, e *tableEntry, unregisters bool) error
 	if err := p.leave(o, rec, unregisters); err != nil {
 		return err
 	}
-	return p.erase(o, p.keepsTombstone())
+	return p.erase(o, p.keepsTombstones())
 }
 
-// tableIdempotencyRecord is the stored answer that shows a generation of a table.
+// tableIdempotencyRecord returns the idempotency record for a response with this generation of a table.
 func tableIdempotencyRecord(rec *state.Table) *state.IdempotencyRecord {
 	return &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Table{Table: &state.TableResponse{
 		Id: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location,
 	}}}
 }
 
-// repeatTable answers a repeated request: with the generation that the first answer
-// showed, or with the table's current one.
+// repeatTable handles a repeated request. It returns the generation from the first response, or the table's current one.
 func (c *Catalog) repeatTable(ctx context.Context, warehouse string, id Identifier, response *state.TableResponse) (*Table, error) {
 	v, wh, err := c.view(ctx, ledger.Read{}, warehouse)
 	if err != nil {
@@ -264,7 +264,8 @@ func (c *Catalog) repeatTable(ctx context.Context, warehouse string, id Identifi
 	return t, err
 }
 
-// requireSnapshot refuses a past generation of a table whose files may be deleted: history keeps none alive.
+// requireSnapshot refuses a past generation of a table whose files may have been deleted. History does not protect
+// files from deletion.
 func (c *Catalog) requireSnapshot(then *state.View, id Identifier, e *tableEntry, today *object) error {
 	switch {
 	case today == nil:

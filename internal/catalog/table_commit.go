@@ -35,12 +35,12 @@ func (p *plan) commitTable(ctx context.Context, req CommitTable) (*Table, error)
 	return p.storeOne(ctx, d)
 }
 
-// errAlreadyCommitted is returned if the table already contains a commit: its client
-// lost the answer and repeats the request.
+// errAlreadyCommitted is returned if the table already contains a commit: its client lost the response and repeats the
+// request.
 var errAlreadyCommitted = errors.New("the table already contains the commit")
 
-// draft evaluates a commit. It returns no draft if there is nothing to change; the plan
-// requires the generation that it found, e, in any case.
+// draft evaluates a commit. It returns no draft if there is nothing to change. In both cases, the plan requires that
+// the current generation, e, is unchanged.
 func (p *plan) draft(ctx context.Context, req CommitTable) (d *draft, e *tableEntry, err error) {
 	if err := p.wh.ConfineAll(iceberg.Locations(req.Updates)); err != nil {
 		return nil, nil, err
@@ -127,7 +127,7 @@ func (p *plan) protectColumns(id Identifier, base, next *iceberg.Table, ups []ic
 	return p.followColumns(id, base, next)
 }
 
-// keepTable answers with the existing generation.
+// keepTable returns the existing generation as the response to a commit that changes nothing.
 func (p *plan) keepTable(e *tableEntry) (*Table, error) {
 	t, err := e.labelledGeneration(p.core, p.View, p.wh)
 	if err != nil {
@@ -138,7 +138,7 @@ func (p *plan) keepTable(e *tableEntry) (*Table, error) {
 	}
 	p.Nothing = true
 	p.IdempotencyRecord = tableIdempotencyRecord(e.record)
-	// Another change in between would make the answer an old one.
+	// A concurrent change would make the response stale.
 	p.Require(command.KeyUnchanged(e.key, e.revision))
 	p.OnApplied(func(res ledger.Result) { t.Index = max(t.Index, res.Index) })
 	return t, nil
@@ -180,7 +180,7 @@ func checkGrowth(ctx context.Context, base, t *iceberg.Table, ups []iceberg.Upda
 	return nil
 }
 
-// loadAppended returns a table with the append that a log index has.
+// loadAppended loads a table from a state that includes the append at a log index.
 func (c *Catalog) loadAppended(ctx context.Context, warehouse string, id Identifier, index uint64) (t *Table, err error) {
 	if err = c.ledger.WaitApplied(ctx, index); err == nil {
 		t, err = c.loadTable(ctx, warehouse, id, LoadOptions{Read: local})

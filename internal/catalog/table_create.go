@@ -70,9 +70,9 @@ func newLocation(wh *WarehouseInfo, ns *state.Namespace, name, suffix, requested
 	return storepath.Join(ns.Location, name+"-"+strings.ReplaceAll(suffix, "-", "")), nil
 }
 
-// stage prepares a table without taking its name or its folders, and refuses one that its commit
-// would refuse. It makes the folder for metadata if the store has folders, and stores nothing but
-// the answer of a request with an Idempotency-Key.
+// stage prepares a table without taking its name or its folders, and refuses one that its commit would refuse. It makes
+// the folder for metadata if the store has folders, and stores nothing but the response to a request with an
+// Idempotency-Key.
 func (p *plan) stage(ctx context.Context, req CreateTable, t *iceberg.Table) (*Table, error) {
 	d, err := p.core.trial(p.View, p.wh).as(p.may).draftCreate(req.Identifier, t)
 	if err == nil {
@@ -138,7 +138,7 @@ func (p *plan) draftCreate(id Identifier, t *iceberg.Table) (*draft, error) {
 
 // env returns the environment of a metadata change: time, UUIDs, file location and form.
 func (p *plan) env(metadataLocation string) iceberg.Env {
-	// While the clocks are a leap away from replicated time, either may be right.
+	// After a large clock jump, it is unknown whether the nodes' clocks or the replicated time are correct.
 	now := p.nowMs()
 	clocks := p.core.ledger.ClocksMs(now)
 	return iceberg.Env{

@@ -36,7 +36,7 @@ type registration struct {
 	// earlier are the paths that the table had before; nil until they are needed.
 	earlier []iceberg.NamedLocation
 	ended   uint64           // see RequireNoPurgeEnds; from when the file was read
-	leave   func()           // ends the turn to hold a large document
+	leave   func()           // releases the lock for large documents
 	upload  *metadata.Upload // of a large table's parts
 	// expected is the metadata file that the replaced table must have. Optional.
 	expected string
@@ -57,7 +57,7 @@ func (r *registration) end(ctx context.Context) {
 type plannedTable struct {
 	record *state.Table
 	parts  []iceberg.Part
-	// old is the table that it replaces, or nil. kept is true if that has the file already, and stays.
+	// old is the table that it replaces, or nil. kept is true if old already has the requested metadata file, and so stays.
 	old  *tableEntry
 	kept bool
 }
@@ -73,7 +73,7 @@ func (r *registration) attempt(ctx context.Context, p *plan) (*Table, error) {
 	}
 }
 
-// keep leaves a table that has the file already. An import marks it as imported.
+// keep handles a table that already has the requested metadata file. An import marks it as imported.
 func (r *registration) keep(p *plan, e *tableEntry) (*Table, error) {
 	t, err := p.keepTable(e)
 	if err != nil || !r.req.Imported || !isRegisteredByClient(e.record) {
@@ -101,7 +101,7 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 		oldRecord = old.record
 	}
 	if err := p.folders.RequireUnclaimed(file, oldRecord.GetId(), p.may.MayWrite); err != nil {
-		// A missing permission comes first, or an import would remove the other table in vain.
+		// Report a missing permission first, or an import would remove the other table in vain.
 		return nil, cmp.Or(p.folders.RequireInArea(file), err)
 	}
 	if old != nil && old.record.MetadataLocation == r.req.MetadataLocation {
@@ -127,7 +127,7 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 		return nil, err
 	}
 	if _, err := p.wh.MetadataFolder(r.table); err != nil {
-		return nil, folders.InField(metadata.PropPath, err) // the table could take no commit
+		return nil, folders.InField(metadata.PropPath, err) // every commit to the table would fail
 	}
 	parts := r.table.Parts()
 	for _, part := range parts {
@@ -194,7 +194,7 @@ func (r *registration) overwrite(p *plan, old *tableEntry, rec *state.Table) err
 // claimFolders gives the table its folders, also those that it had before its current ones.
 func (r *registration) claimFolders(ctx context.Context, p *plan, rec, old *state.Table, predecessors []*state.Tombstone) error {
 	var had []string
-	if old.GetUuid() != rec.Uuid { // Else the table inherits all folders.
+	if old.GetUuid() != rec.Uuid { // With the same UUID, the table inherits all folders.
 		var err error
 		if had, err = addedFoldersOf(p.View, rec, predecessors); err != nil {
 			return err

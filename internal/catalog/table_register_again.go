@@ -47,7 +47,8 @@ func isSameTable(tombstone *state.Tombstone, rec *state.Table) bool {
 	return earlier != nil && (strings.EqualFold(earlier.Uuid, rec.Uuid) || earlier.MetadataLocation == rec.MetadataLocation)
 }
 
-// succeed gives a registered table the files of its earlier entries, which are then neither purged nor reclaimed.
+// succeed transfers the files of a table's predecessors to the registered table, so that they are neither purged nor
+// reclaimed.
 func (r *registration) succeed(p *plan, rec *state.Table, predecessors []*state.Tombstone) error {
 	maintained := &state.TableMaintenance{}
 	for _, earlier := range predecessors {
@@ -63,12 +64,13 @@ func (r *registration) succeed(p *plan, rec *state.Table, predecessors []*state.
 		switch o, err := locate(p.View, p.wh.Name, TableObject, earlier.Dropped.Id, earlier.Dropped.Path); {
 		case err != nil:
 			return err
-		case o == nil || o.dropped == nil: // An undrop would need the records of its unused files.
+		case o == nil || o.dropped == nil: // Only if no undrop is possible, which would need the records of unused files.
 			p.tx().ForgetTombstone(earlier.Dropped.Id)
 		}
 		maintained.OutsideFile = cmp.Or(maintained.OutsideFile, earlier.OutsideFile)
 	}
-	// The parts of a large table are older than its record, so the search would take them for searched.
+	// The parts of a large table are stored before its record, so the search for claims would otherwise skip them as
+	// already read.
 	p.Write(command.PutValue(state.UnsearchedKey(p.wh.Name, rec.Id), nil))
 	if maintained.OutsideFile == "" {
 		return nil

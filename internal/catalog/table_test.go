@@ -110,7 +110,7 @@ func TestOneNameOneTable(t *testing.T) {
 	}
 }
 
-// janitorIdle waits until the node's files to be deleted are.
+// janitorIdle waits until the node has deleted all discarded files.
 func (c *Catalog) janitorIdle(t *testing.T) {
 	t.Helper()
 	await.True(t, "the janitor to delete its files", func() bool { return c.files.Discarding() == 0 })
@@ -302,7 +302,7 @@ func TestLocationsNeverOverlap(t *testing.T) {
 	wantKind(t, err, ledger.KindForbiddenLocation)
 }
 
-// Roots may lie in each other: what is around a table is looked for up to the outermost.
+// Roots may be nested. The search for locations that enclose a table goes up to the outermost root.
 func TestLocationsInNestedRoots(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -390,7 +390,7 @@ func TestRefusalsComeFromTheCurrentState(t *testing.T) {
 	defer old.Close()
 	mustNamespace(t, c, "ns")
 	mustTable(t, c, "ns", "t")
-	// A node that is behind: whoever asks it for no proof sees the empty catalog.
+	// This node lags: reads without a read index see the empty catalog.
 	behind := s.node()
 	mustLoad(t, behind, "ns", "t")
 	s.log.mu.Lock()
@@ -466,7 +466,7 @@ func TestMetadataTableBelowTheDeepestNamespace(t *testing.T) {
 	wantKind(t, err, ledger.KindInvalid)
 }
 
-// Whoever purges a table deletes all files below its location.
+// A purge deletes the files below a table's location, so other tables must not write there.
 func TestNewFilesStayOutOfOtherTables(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

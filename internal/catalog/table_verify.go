@@ -58,7 +58,7 @@ func (c *Catalog) RebuildTable(ctx context.Context, ch ledger.Change, warehouse 
 		return err
 	})
 	if before != nil && ledger.KindOf(err) == ledger.KindTooLarge {
-		// A registration of the table's current file changes nothing.
+		// Advise a copy, because registering the table's current file would change nothing.
 		return nil, ledger.RefuseBecause(ledger.KindTooLarge, err, "The table can't be rebuilt at once: copy %s within its directory, and register the copy with overwrite instead. %s",
 			before.MetadataLocation, ledger.MessageOf(err))
 	}
@@ -89,8 +89,8 @@ func (p *plan) rebuild(ctx context.Context, id Identifier) (*metadata.Verificati
 	return before, p.replaceMetadata(id, e, file)
 }
 
-// replaceMetadata replaces head and parts. It writes the record too, for a new revision:
-// caches hold the metadata of the old one.
+// replaceMetadata replaces a table's stored head and parts. It also rewrites the record to get a new revision, because
+// caches hold the metadata by revision.
 func (p *plan) replaceMetadata(id Identifier, e *tableEntry, file *iceberg.Table) error {
 	if e.record.Uuid != "" && file.UUID() != e.record.Uuid {
 		return ledger.Refuse(ledger.KindInvalid, "Metadata file %s is of another table: its table-uuid is %q and not %q", e.record.MetadataLocation, file.UUID(), e.record.Uuid)

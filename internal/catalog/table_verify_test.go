@@ -41,7 +41,7 @@ func TestLoadThatChecksTheFile(t *testing.T) {
 			t.Errorf("got %v", err)
 		}
 	}
-	// Others answer from what they have, and ask no store.
+	// Other nodes respond from their state and don't call the store.
 	w.exists = func() (bool, error) { t.Error("the store was asked"); return false, nil }
 	if _, err := s.node(under(w)).LoadTable(t.Context(), "", ident("ns", "t"), LoadOptions{}); err != nil {
 		t.Error(err)
@@ -57,7 +57,7 @@ func verify(t *testing.T, c *Catalog, id Identifier) *metadata.Verification {
 	return got
 }
 
-// damage changes what is stored of a table behind the catalog's back.
+// damage changes a table's stored records directly, bypassing the catalog.
 func (s *site) damage(t *testing.T, id Identifier, writes func(id []byte) []*command.Write) {
 	t.Helper()
 	v, err := s.log.State()
@@ -92,7 +92,7 @@ func TestVerifyAndRebuild(t *testing.T) {
 
 	s.damage(t, id, func(table []byte) []*command.Write {
 		return []*command.Write{
-			// The same in another order, another, one too few.
+			// One part is only reordered, one is changed, and one is deleted.
 			command.PutValue(state.PartKey(table, uint8(iceberg.SnapshotLog), 0), []byte(reordered(t, docOf(good), "snapshot-log"))),
 			command.PutValue(state.PartKey(table, uint8(iceberg.Snapshots), 1), []byte(`{"snapshot-id":2,"sequence-number":9}`)),
 			command.DeleteKey(state.PartKey(table, uint8(iceberg.MetadataLog), 2)),

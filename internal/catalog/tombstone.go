@@ -14,7 +14,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// This file has the life of state.Remains, the record of a table that has left the catalog and still has files.
+// This file manages the lifecycle of state.Tombstone, the record of a table that has left the catalog and still has
+// files.
 
 func readTombstone(v *state.View, warehouse string, tableID []byte) (*state.Tombstone, uint64, error) {
 	rec, revision, err := v.Tombstone(warehouse, tableID)
@@ -24,7 +25,7 @@ func readTombstone(v *state.View, warehouse string, tableID []byte) (*state.Tomb
 	return rec, revision, nil
 }
 
-// requireTombstone returns the remains of a table, or nil, and requires that they are unchanged.
+// requireTombstone returns the tombstone of a table, or nil, and requires that it is unchanged.
 func (p *plan) requireTombstone(warehouse string, tableID []byte) (*state.Tombstone, error) {
 	rec, revision, err := readTombstone(p.View, warehouse, tableID)
 	p.Require(command.KeyUnchanged(state.TombstoneKey(warehouse, tableID), revision))
@@ -43,12 +44,13 @@ func isPurging(v *state.View, tombstone *state.Tombstone) (bool, error) {
 	return ok && task.FinishedMs == 0, nil
 }
 
-// leave plans the claims and the remains of a table that leaves the catalog. external says that it moves to another one.
+// leave plans the claims and the tombstone of a table that leaves the catalog. external says that it moves to another
+// catalog.
 func (p *plan) leave(o *object, left *state.Dropped, external bool) error {
 	if err := p.claim(o, allFolders(left.GetTable())); err != nil {
 		return err
 	}
-	if !p.keepsTombstone() {
+	if !p.keepsTombstones() {
 		return p.leaveForOlderNodes(left)
 	}
 	tombstone, err := p.tombstoneOf(o, left)
@@ -102,8 +104,8 @@ var sharingReasons = map[state.Sharing]string{
 	state.Sharing_SHARING_OLDER_DROP:   "the table was dropped before the upgrade to 0.6, so it may have been unregistered",
 }
 
-// cancelPurge leaves the files of a dropped object that ends, and reports whether it has remains. If a hold of the table has kept
-// its purge from beginning, another catalog may have it.
+// cancelPurge keeps the files of a dropped object whose record expires, and reports whether it has a tombstone. If a
+// hold on the table has blocked its purge, another catalog may be using the table.
 func (p *plan) cancelPurge(o *object) (hasTombstone bool, _ error) {
 	tombstone, err := p.requireTombstone(o.dropped.Warehouse, o.dropped.Id)
 	if len(tombstone.GetDropped().GetPurgeFolders()) == 0 {
@@ -117,7 +119,7 @@ func (p *plan) cancelPurge(o *object) (hasTombstone bool, _ error) {
 	return true, p.Put(state.TombstoneKey(o.dropped.Warehouse, o.dropped.Id), tombstone)
 }
 
-// takeBack deletes the remains of a table that returns as rec, and its claims on the folders that rec owns.
+// takeBack deletes the tombstone of a table that returns as rec, and its claims on the folders that rec owns.
 func (p *plan) takeBack(tableID []byte, rec *state.Table) error {
 	for _, f := range allFolders(rec) {
 		p.Write(command.DeleteKey(claims.Key(f.Location, tableID)))
@@ -127,17 +129,19 @@ func (p *plan) takeBack(tableID []byte, rec *state.Table) error {
 	return err
 }
 
-// ForgetTombstone deletes the remains of a table that has ended, and its last maintenance records. Its claims stay.
+// ForgetTombstone deletes the tombstone of a table that can no longer be undropped, and its last maintenance records.
+// Its claims stay.
 func (tx *Tx) ForgetTombstone(tableID []byte) {
 	unused := state.UnusedFilesOf(tableID)
 	tx.Write(command.DeleteKey(state.TombstoneKey(tx.Warehouse.Name, tableID)), command.DeleteKeys(unused.Start, unused.End))
 	tx.Write(command.DeleteKey(state.MaintenanceKey(tableID)), command.DeleteKey(state.UnsearchedKey(tx.Warehouse.Name, tableID)))
 }
 
-// hasEnded reports whether an object is a table of findLeft that can't be undropped. The state lacks its metadata.
+// hasEnded reports whether an object is a table that findLeft has read from its tombstone, and that can't be undropped.
+// The state lacks its metadata.
 func (o *object) hasEnded() bool { return state.Space(o.key[0]) == state.SpaceTombstone }
 
-// findLeft is findDropped, and also accepts the key of a table's remains.
+// findLeft is findDropped, and also accepts the key of a table's tombstone.
 func findLeft(v *state.View, key []byte) (*object, error) {
 	if state.Space(key[0]) != state.SpaceTombstone {
 		return findDropped(v, key)
@@ -156,7 +160,7 @@ func findLeft(v *state.View, key []byte) (*object, error) {
 	return droppedObject(key, value.Revision, rec.Dropped), nil
 }
 
-// PurgeCommand returns the command that purges a table that has left.
+// PurgeCommand returns the command that purges a table that has left the catalog.
 func PurgeCommand(tombstone *state.Tombstone) string {
 	line := "floeberg table drop " + droppedArgs(tombstone.Dropped) + " --purge --now"
 	if tombstone.External {

@@ -46,7 +46,7 @@ const createUpdates = `[{"action":"add-schema","schema":` + testSchema + `},{"ac
 	{"action":"add-spec","spec":{"spec-id":0,"fields":[]}},{"action":"set-default-spec","spec-id":-1},
 	{"action":"add-sort-order","sort-order":{"order-id":0,"fields":[]}},{"action":"set-default-sort-order","sort-order-id":-1}%s]`
 
-// createAt is the commit of a staged create; "" leaves the place to the catalog.
+// createAt returns the commit of a staged create. If location is "", the catalog chooses it.
 func createAt(t testing.TB, id Identifier, location string) CommitTable {
 	t.Helper()
 	if location != "" {
@@ -143,7 +143,7 @@ func TestEmptyTransaction(t *testing.T) {
 	wantKind(t, err, ledger.KindNoSuchWarehouse)
 }
 
-// The state knows of none of them yet.
+// The locations of one transaction must not overlap, although none of them is in the state yet.
 func TestPlacesOfOneTransactionDoNotMeet(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -176,7 +176,7 @@ func TestOvertakenTransaction(t *testing.T) {
 	s.tables(t, a, "a", "b")
 	transaction := []CommitTable{setProperty(t, ident("ns", "a"), "k", "v"), s.appendSnapshot(ident("ns", "b"), 1, 0, 1)}
 
-	// What does not contradict it lands beside it.
+	// A concurrent commit that does not conflict succeeds, and so does the transaction.
 	s.log.ahead(func(*command.Transaction) {
 		if _, err := b.CommitTable(t.Context(), ledger.Change{}, "", setProperty(t, ident("ns", "b"), "other", "v")); err != nil {
 			t.Error(err)
@@ -190,7 +190,7 @@ func TestOvertakenTransaction(t *testing.T) {
 	}
 	s.wantFiles(t, 5, a, b)
 
-	// What does, wins, and the loser leaves no file.
+	// A concurrent commit that conflicts wins, and the failed transaction leaves no file.
 	transaction = []CommitTable{setProperty(t, ident("ns", "a"), "k", "lost"), s.appendSnapshot(ident("ns", "b"), 2, 1, 2)}
 	s.log.ahead(func(*command.Transaction) {
 		if _, err := b.CommitTable(t.Context(), ledger.Change{}, "", s.appendSnapshot(ident("ns", "b"), 3, 1, 2)); err != nil {
@@ -257,7 +257,7 @@ func TestUnknownOutcomeOfATransaction(t *testing.T) {
 			s.log.mu.Unlock()
 			s.wantFiles(t, 4, c)
 
-			// The same again finds out.
+			// A retry of the same transaction learns the outcome.
 			if _, err := s.node().CommitTransaction(t.Context(), ledger.Change{}, "", transaction); err != nil {
 				t.Fatalf("repeat: %v", err)
 			}
@@ -273,7 +273,8 @@ func TestUnknownOutcomeOfATransaction(t *testing.T) {
 	}
 }
 
-// Neither "no", which has clients delete what table a refers to, nor "yes".
+// If only some tables already contain the transaction's commits, the response must be neither a success nor a conflict.
+// After a conflict, clients would delete files that table a refers to.
 func TestHalfOfATransactionIsThere(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -293,12 +294,12 @@ func TestHalfOfATransactionIsThere(t *testing.T) {
 		}
 	}
 	s.wantFiles(t, 3, c)
-	if responded, err := s.responded("p", "kb"); err != nil || responded {
+	if stored, err := s.hasIdempotencyRecord("p", "kb"); err != nil || stored {
 		t.Errorf("what is not known was kept as an answer: %v", err)
 	}
 }
 
-func (s *site) responded(principal, key string) (bool, error) {
+func (s *site) hasIdempotencyRecord(principal, key string) (bool, error) {
 	v, err := s.log.State()
 	if err != nil {
 		return false, err
@@ -328,8 +329,8 @@ func TestReplayOfATransaction(t *testing.T) {
 	}
 }
 
-// Two nodes run transactions over the same tables in opposite orders: none waits
-// for ever, and each is in all of its tables or in none.
+// Two nodes run transactions over the same tables in opposite orders. They must not deadlock, and each transaction must
+// be atomic.
 func TestTransactionsInOppositeOrders(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -32,8 +32,8 @@ func (c *Catalog) Begin(p *ledger.Plan, warehouse string) (*Tx, error) {
 	return c.newPlan(p, wh).tx(), nil
 }
 
-// ChangeTable carries out a change of a table, as ledger.Ledger.Transact does. Changes of one name and one queue wait for each
-// other. Commits have the queue "".
+// ChangeTable carries out a change of a table, as ledger.Ledger.Transact does. Changes with the same name and queue are
+// serialized. Commits have the queue "".
 func (c *Catalog) ChangeTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, queue string, attempt func(context.Context, *Tx) error) (ledger.Result, error) {
 	return tables.change(ctx, c.core, ch, warehouse, id, queue, func(ctx context.Context, p *plan) error { return attempt(ctx, p.tx()) })
 }
@@ -48,7 +48,7 @@ type StoredTable struct {
 	Dropped  bool
 }
 
-// LocateTable returns the table with an id, or nil if it has ended. It has had the given name.
+// LocateTable returns the table with an id, or nil if it is gone for good. once is a name that the table has had.
 func LocateTable(v *state.View, warehouse string, id []byte, once Path) (*StoredTable, error) {
 	o, err := locate(v, warehouse, TableObject, id, once)
 	if err != nil || o == nil {
@@ -69,7 +69,7 @@ func (tx *Tx) Table(name Identifier) (*StoredTable, error) {
 // NowMs returns the replicated time.
 func (tx *Tx) NowMs() uint64 { return tx.plan.nowMs() }
 
-// ClocksMs is NowMs, unless the nodes' clocks are a leap away from it.
+// ClocksMs returns NowMs, or the time of the nodes' clocks if they have jumped far from it.
 func (tx *Tx) ClocksMs() uint64 { return tx.plan.core.ledger.ClocksMs(tx.NowMs()) }
 
 // Metadata returns the decoded metadata of a table.
@@ -77,7 +77,8 @@ func (tx *Tx) Metadata(t *StoredTable) (*iceberg.Table, error) {
 	return tx.plan.core.cache.Table(tx.View, t.Record.Id, t.Revision)
 }
 
-// EffectiveMetadata is Metadata with the inherited properties. Workers get its document, so those of any release obey them.
+// EffectiveMetadata is Metadata with the inherited properties. Workers get its document, so workers of any release obey
+// these properties.
 func (tx *Tx) EffectiveMetadata(t *StoredTable) (*iceberg.Table, error) {
 	own, err := tx.Metadata(t)
 	if err != nil {
@@ -118,7 +119,7 @@ func (tx *Tx) IsMaintained(namespace Namespace, t *iceberg.Table) (bool, error) 
 	return tx.plan.isMaintained(namespace, t)
 }
 
-// MarkChanged has a table scheduled if it is maintained, as a commit does.
+// MarkChanged schedules maintenance for a table that has it enabled, as a commit does.
 func (tx *Tx) MarkChanged(t *StoredTable) error {
 	return tx.plan.markStored(t.Name, t.Record.Id, t.Revision)
 }

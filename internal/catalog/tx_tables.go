@@ -48,8 +48,8 @@ func EachTableIn(v *state.View, keys state.KeyRange, visit func(*StoredTable) er
 	return nil
 }
 
-// EachDroppedTable visits the dropped tables below a namespace whose location no later table has taken. Of a Dropped it sets
-// only Sighting and Purge.
+// EachDroppedTable visits the dropped tables below a namespace whose location no later table has taken. It sets only
+// the fields ObjectVersion and Purge of each Dropped.
 func (tx *Tx) EachDroppedTable(below Namespace, visit func(*StoredTable, *Dropped) error) error {
 	created, err := createdAt(tx.View, tx.Warehouse.Name)
 	if err != nil {

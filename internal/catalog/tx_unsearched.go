@@ -8,7 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Unsearched is a table, in the catalog or not, that may have taken files since the last search for claims.
+// Unsearched is a table, in the catalog or not, that may have added files of other tables since the last search for
+// claims.
 type Unsearched struct {
 	Name   Identifier
 	Record *state.Table

@@ -30,7 +30,7 @@ func (i Identifier) String() string { return i.Namespace.String() + "." + i.Name
 type NamespaceInfo struct {
 	Path       Namespace
 	Properties map[string]string // with "location"
-	Index      uint64            // log index that the answer reflects
+	Index      uint64            // log index that the response reflects
 	Revision   uint64
 }
 
@@ -46,15 +46,15 @@ type Table struct {
 	MetadataLocation string
 	// Metadata is the document in pieces; nil if LoadOptions.Unless returned true.
 	Metadata [][]byte
-	// Decoded is the same decoded, if LoadOptions.Decode is set.
+	// Decoded is the decoded Metadata, if LoadOptions.Decode is set.
 	Decoded *iceberg.Table
 	// ID and Revision identify the generation on all nodes.
 	ID       []byte
 	Revision uint64
 	// PastRevision is the revision of an earlier state from which the generation was read, or 0.
 	PastRevision uint64
-	// Today is the document that such a table has now, and TodayRevision its revision, if LoadOptions.WithToday is set and the
-	// table has changed since.
+	// Today and TodayRevision are the current document and revision of a table that was read from an earlier state.
+	// They are set only with LoadOptions.WithToday, and only if the table has changed since.
 	Today         [][]byte
 	TodayRevision uint64
 	// Warehouse is the name of the warehouse, and WarehouseRevision changes with its settings.
@@ -103,7 +103,7 @@ type CommitTable struct {
 	Identifier
 	Requirements []iceberg.Requirement
 	Updates      []iceberg.Update
-	// Body has both as JSON. Without it, an append is not combined with others.
+	// Body has the requirements and updates as JSON. Without it, an append is not combined with others.
 	Body []byte
 	// Rebase is the client's choice for an append that comes too late.
 	Rebase Rebase

@@ -15,8 +15,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Undo makes the next steps of a plan in one transaction. It refuses if one of the plan's objects was changed after a
-// revision, and if an object can't go back unless partial is set. The result has no revision if nothing was left to do.
+// Undo applies the next steps of a plan in one transaction. It refuses if one of the plan's objects was changed after
+// the revision unchangedSince. Unless partial is set, it also refuses if an object can't be reverted. The result has no
+// revision if nothing was left to do.
 func (h *History) Undo(ctx context.Context, ch ledger.Change, undo *UndoPlan, unchangedSince uint64, partial bool) (ledger.Result, error) {
 	steps, _ := undo.NextSteps()
 	return h.transact(ctx, ch, undo.warehouse, func(ctx context.Context, p *plan) error {
@@ -167,7 +168,7 @@ func (u *undoing) undoNamespace(s *UndoStep) error {
 	return u.Put(s.today.key, rec)
 }
 
-// undoEntry plans the name and the metadata of then for a table or a view.
+// undoEntry plans the return of a table or view to its earlier name and metadata.
 func (u *undoing) undoEntry(s *UndoStep, undo *UndoPlan) (err error) {
 	o, id := s.today, s.Then.Identifier()
 	if err := u.checkRestrictionsFollow(o, id, liftDroppable); err != nil {
@@ -212,13 +213,14 @@ func (u *undoing) undoEntry(s *UndoStep, undo *UndoPlan) (err error) {
 	if err := u.foldersOf(id, d.record).Change(d.base.Paths(), d.table); err != nil {
 		return err
 	}
-	if !u.isTrial { // which may have more tables than fit into memory
+	if !u.isTrial { // a trial may have more tables than fit into memory
 		u.tables = append(u.tables, d)
 	}
 	return u.check(d)
 }
 
-// revertedTable returns the draft of a table with the content of then, without a record, or nil if it has that content.
+// revertedTable returns a draft, without a record, that restores a table's earlier content. It returns nil if the table
+// already has that content.
 func (u *undoing) revertedTable(s *UndoStep, then *state.View) (*draft, error) {
 	e := s.today.asTable()
 	if e.record.MetadataLocation == s.then.record.GetMetadataLocation() {
@@ -273,7 +275,8 @@ func (u *undoing) revertedTable(s *UndoStep, then *state.View) (*draft, error) {
 	}, nil
 }
 
-// revertedView returns a view as it is, and with the content of then. The second is nil if it has that content.
+// revertedView returns the current view as base, and a version with its earlier content. That version is nil if the
+// view already has that content.
 func (u *undoing) revertedView(s *UndoStep) (base, view *iceberg.View, err error) {
 	rec := s.today.asView().record
 	base, err = iceberg.ParseView(rec.Metadata)

@@ -13,14 +13,14 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Undo asks to bring a table, a view, or a namespace with all below it back to a moment.
+// Undo asks to bring a table, a view, or a namespace with all below it back to a point in time.
 type Undo struct {
 	Path Path
 	To   PointInTime
-	// By limits the undo to what this principal has changed, by its id or its name. Optional.
+	// By limits the undo to the changes of this principal, given by its id or its name. Optional.
 	By          string
 	Permissions Permissions
-	// MissingFiles returns, by snapshot id, a file in some folders that each incomplete snapshot lacks.
+	// MissingFiles searches the given folders and returns one missing file for each incomplete snapshot, by snapshot id.
 	MissingFiles func(ctx context.Context, store metadata.Store, folders []string, snapshots []iceberg.Snapshot) (map[int64]string, error)
 }
 
@@ -33,7 +33,7 @@ type finder struct {
 	history *History
 	v, then *state.View
 	wh      *WarehouseInfo
-	// steps are by the subjects of their objects.
+	// steps is keyed by the subject of each step's object.
 	steps map[string]*UndoStep
 	// vacated has the names outside of Path that a step would leave empty, and parents the namespaces that a step needs and
 	// that don't exist. The objects that had these names go back too.
@@ -41,11 +41,12 @@ type finder struct {
 	// unsearched has the covered names whose changes were not read yet, and known the subjects that were found under the others.
 	unsearched []Path
 	known      map[string]bool
-	// hiddenDrops is true if an object that the caller could load has left its name, and its sight.
+	// hiddenDrops is true if an object that the caller could load was dropped or renamed, and is now hidden from the
+	// caller.
 	hiddenDrops bool
 }
 
-// covers reports whether the object that had a name at the moment goes back.
+// covers reports whether the undo includes the object that had this name at the target point in time.
 func (f *finder) covers(kind ObjectKind, then Path) bool {
 	if kind == NamespaceObject {
 		return then.Within(f.Path) || f.parents[nameOf(then)]
@@ -80,7 +81,7 @@ func (f *finder) find(ctx context.Context) error {
 }
 
 func (f *finder) add(subject string, t *trail) error {
-	// Only who names a table takes back what maintenance alone has done to it.
+	// A table that only maintenance has changed is reverted only if the request names that table or a principal.
 	if !t.authored && f.By == "" && !slices.Equal(t.path, f.Path) {
 		return nil
 	}
@@ -129,7 +130,8 @@ func (f *finder) coverNamesFor(s *UndoStep) error {
 	return err
 }
 
-// stepOf returns the step for a changed object, or nil if it is wholly hidden, outside of the undo, or came and went.
+// stepOf returns the step for a changed object, or nil if it is wholly hidden, outside of the undo, or was both created
+// and dropped after the point in time.
 func (f *finder) stepOf(t *trail) (_ *UndoStep, err error) {
 	s := &UndoStep{last: t.last}
 	if s.then, err = findObject(f.then, f.wh.Name, t.kind, t.first); err != nil {
@@ -182,14 +184,14 @@ func (f *finder) hiddenStep(s *UndoStep) (_ *UndoStep, err error) {
 			}, err
 		}
 	}
-	// A drop and a move to a hidden name get the same answer.
+	// A drop and a move to a hidden name get the same response.
 	if (s.Undrops() || s.Renames()) && !f.hiddenDrops {
 		f.hiddenDrops, err = f.Permissions.Loads(ObjectVersion{Kind: s.Kind, Warehouse: s.Warehouse, Names: s.Names[:1]})
 	}
 	return nil, err
 }
 
-// compare finds out whether an object that exists then and today differs by more than its name.
+// compare determines whether an object's past and current versions differ by more than the name.
 func (f *finder) compare(s *UndoStep) (err error) {
 	u := f.history.tryUndo(f.v, f.wh)
 	switch s.Kind {
@@ -216,7 +218,7 @@ func (f *finder) compare(s *UndoStep) (err error) {
 	return err
 }
 
-// requireObject refuses a name that no visible object has now or had at the moment: it is probably a typing error.
+// requireObject refuses a name that no visible object has now or had at the point in time: it is probably a typing error.
 func (f *finder) requireObject() error {
 	for _, at := range []*state.View{f.v, f.then} {
 		for _, kind := range ObjectKinds {
@@ -235,7 +237,7 @@ func (f *finder) requireObject() error {
 		"What others have dropped is considered only with the permission LoadDropped", f.Path)
 }
 
-// isProblem reports whether an error concerns one step of an undo, and would come again.
+// isProblem reports whether an error concerns one step of an undo, and would recur on a retry.
 func isProblem(err error) bool {
 	switch ledger.KindOf(err) {
 	case ledger.KindInvalid, ledger.KindUnprocessable, ledger.KindForbiddenLocation, ledger.KindAlreadyExists, ledger.KindNoSuchNamespace,

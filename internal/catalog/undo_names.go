@@ -6,7 +6,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// This file has one rule: a name that had a table or a view at the moment, and has one now, has one after each transaction of an undo.
+// This file enforces one rule: if a name had a table or view at the target point in time and has one now, then it has
+// one after each transaction of the undo.
 
 // nameOf returns a path as the key of a map.
 func nameOf(p Path) string { return string(state.NamespaceKey("", p)) }

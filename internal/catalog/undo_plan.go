@@ -18,7 +18,7 @@ const (
 
 // UndoPlan is an undo that was checked against one state.
 type UndoPlan struct {
-	// To is the revision of the moment, and Revision that of the state.
+	// To is the revision of the target point in time, and Revision that of the current state.
 	To, Revision uint64
 	// Steps are in the order in which they are made.
 	Steps []*UndoStep

@@ -13,9 +13,10 @@ import (
 
 // UndoStep is the part of an undo that concerns one object.
 type UndoStep struct {
-	// Then and Today are its names. Then is nil if it is newer than the moment, and Today if it is not in the catalog.
+	// Then and Today are the object's past and current names. Then is nil if it was created after the target point in
+	// time, and Today is nil if it is not in the catalog.
 	Then, Today Path
-	// Sighting has its kind and its labels.
+	// ObjectVersion has the object's kind and labels.
 	ObjectVersion
 	// Reverts is true if its metadata or its properties change.
 	Reverts bool
@@ -34,12 +35,13 @@ type UndoStep struct {
 	then, today *object // today may be dropped
 	last        uint64  // the revision of the last change that bears on the step
 	bytes       int64   // of its metadata in memory
-	// returned are the snapshots that come back to the table. lacking has a missing file of each one that can't, by its id.
+	// returned are the snapshots that come back to the table. lacking maps the id of each snapshot that can't come back
+	// to one of its missing files.
 	returned []iceberg.Snapshot
 	lacking  map[int64]string
 }
 
-// Drops reports whether the object is newer than the moment.
+// Drops reports whether the step drops the object, because it was created after the target point in time.
 func (s *UndoStep) Drops() bool { return s.Then == nil }
 
 // Undrops reports whether the object comes back.
@@ -50,7 +52,7 @@ func (s *UndoStep) Renames() bool {
 	return !s.Drops() && !s.Undrops() && !slices.Equal(s.Then, s.Today)
 }
 
-// Path returns the name of then, or else that of today.
+// Path returns the object's past name, or its current name if it had none.
 func (s *UndoStep) Path() Path {
 	if s.Then != nil {
 		return s.Then

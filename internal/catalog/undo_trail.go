@@ -15,7 +15,7 @@ func (c *Change) subject() string {
 	return string(c.event.Id)
 }
 
-// trail summarizes the changes of one object since a moment.
+// trail summarizes the changes of one object since a point in time.
 type trail struct {
 	kind        ObjectKind
 	id          []byte

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// ViewExists returns the log index that the answer reflects, or a refusal.
+// ViewExists returns the log index that the response reflects, or a refusal.
 func (c *Catalog) ViewExists(ctx context.Context, read ledger.Read, warehouse string, id Identifier) (uint64, error) {
 	return views.exists(ctx, c.core, read, warehouse, id)
 }
@@ -45,8 +45,8 @@ func (c *core) viewGeneration(v *state.View, wh *WarehouseInfo, e *viewEntry) (*
 	return view, nil
 }
 
-// DropView removes a view from the catalog and returns the log index of that. Its files
-// stay, so it can be registered again.
+// DropView removes a view from the catalog and returns the log index of the change. Its files stay, so it can be
+// registered again.
 func (c *Catalog) DropView(ctx context.Context, ch ledger.Change, warehouse string, id Identifier) (uint64, error) {
 	res, err := views.change(ctx, c.core, ch, warehouse, id, "drop", func(_ context.Context, p *plan) error {
 		e, err := views.findExpected(p, ch, id)
@@ -77,8 +77,8 @@ func (c *Catalog) changeView(ctx context.Context, ch ledger.Change, warehouse st
 	return made, nil
 }
 
-// writeView writes the metadata file of a view's next generation into its record. The
-// file is numbered after the version before it; -1 is none.
+// writeView writes the metadata file of a view's next generation and updates rec. before is the version of the previous
+// file, or -1 if there is none.
 func (p *plan) writeView(ctx context.Context, rec *state.ViewEntry, base, view *iceberg.View, before int) error {
 	folder, err := p.wh.ViewFolder(base, view)
 	if err != nil {
@@ -97,8 +97,8 @@ func (p *plan) writeView(ctx context.Context, rec *state.ViewEntry, base, view *
 	return nil
 }
 
-// putView adds the record and the event of a view's new generation and makes it the
-// answer of the request. The returned view is complete once the plan is applied.
+// putView adds the record and the event of a view's new generation and makes it the response to the request. The
+// returned view is complete once the plan is applied.
 func (p *plan) putView(id Identifier, event string, rec *state.ViewEntry, version *iceberg.View) (*View, error) {
 	p.Event(eventOf(event, p.wh, id, rec))
 	p.IdempotencyRecord = viewIdempotencyRecord(rec)
@@ -111,15 +111,14 @@ func (p *plan) putView(id Identifier, event string, rec *state.ViewEntry, versio
 	return view, p.Put(state.ViewKey(p.wh.Name, id.Namespace, id.Name), rec)
 }
 
-// viewIdempotencyRecord is the stored answer that shows a generation of a view.
+// viewIdempotencyRecord returns the idempotency record for a response with this generation of a view.
 func viewIdempotencyRecord(rec *state.ViewEntry) *state.IdempotencyRecord {
 	return &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_View{View: &state.ViewResponse{
 		Id: rec.Id, MetadataLocation: rec.MetadataLocation, Location: rec.Location,
 	}}}
 }
 
-// repeatView answers a repeated request: with the generation that the first answer
-// showed, or with the view's current one.
+// repeatView handles a repeated request. It returns the generation from the first response, or the view's current one.
 func (c *Catalog) repeatView(ctx context.Context, warehouse string, id Identifier, response *state.ViewResponse) (*View, error) {
 	v, wh, err := c.view(ctx, ledger.Read{}, warehouse)
 	if err != nil {

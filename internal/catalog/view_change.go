@@ -140,8 +140,8 @@ func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse s
 		}
 		p.Require(command.KeyUnchanged(e.key, e.revision))
 		if !changed {
-			// The view already is as requested: a repeated request, or the same one of
-			// another client.
+			// The view already has the requested content: the request is a retry, or another client has made the same
+			// change.
 			return p.keepView(e)
 		}
 		if err := p.protectViewColumns(req.Identifier, base, view); err != nil {
@@ -168,7 +168,7 @@ func (c *Catalog) ReplaceView(ctx context.Context, ch ledger.Change, warehouse s
 	})
 }
 
-// keepView answers with the existing generation.
+// keepView returns the existing generation as the response to a request that changes nothing.
 func (p *plan) keepView(e *viewEntry) (*View, error) {
 	p.Nothing = true
 	p.IdempotencyRecord = viewIdempotencyRecord(e.record)

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// ViewOwnerProperty names the user with whose rights Trino reads the tables of a view.
+// ViewOwnerProperty names the user with whose permissions Trino reads the tables of a view.
 const ViewOwnerProperty = "trino.run-as-owner"
 
 // checkOwner refuses a view that would run as a user, unless the caller is trusted to name that user.

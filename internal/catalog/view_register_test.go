@@ -190,7 +190,7 @@ func TestReplaysOfViewChanges(t *testing.T) {
 		_, err := c.RenameView(t.Context(), keyed("n", "rename"), "", id, renamed)
 		return nil, err
 	})
-	// The view has another name, and the replacement's answer is still its answer.
+	// The view was renamed, but a repeat of the replace request still gets the original response.
 	if again, err := b.ReplaceView(t.Context(), keyed("r", "replace"), "", replace); err != nil || again.MetadataLocation != location {
 		t.Errorf("replay of a replacement of a renamed view: %v", err)
 	}

@@ -156,8 +156,8 @@ func TestOneOfManyRenamesOfViewsWins(t *testing.T) {
 	}
 }
 
-// To clients of a rename a conflict means a taken name: being overtaken for ever
-// is something that a repeat can mend.
+// Clients read a conflict on a rename as "name taken". So a rename that keeps losing to other changes must fail with a
+// retryable error.
 func TestViewRenameThatAlwaysLoses(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

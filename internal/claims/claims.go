@@ -21,7 +21,8 @@ type Claim struct {
 // Key returns the key of a table's claim on a canonical directory.
 func Key(directory string, tableID []byte) []byte { return state.ClaimKey(Indexed(directory), tableID) }
 
-// Indexed returns the name of a canonical directory in an index. Some stores read a doubled slash as one, so the indexes do.
+// Indexed returns the name of a canonical directory in an index. Some stores read a doubled slash as one, so the
+// indexes do too.
 func Indexed(directory string) string {
 	start := min(strings.Index(directory, "://")+len("://"), len(directory))
 	for strings.Contains(directory[start:], "//") {
@@ -40,8 +41,8 @@ func DirectoryOf(file string) string {
 	}
 }
 
-// Around returns the claims of tables that may have files in a canonical directory: those on it, below it and above it. It looks
-// above only up to, but not at, a root, which may be "".
+// Around returns the claims of tables that may have files in a canonical directory: those on it, below it and above it.
+// The upward search stops just below root, which may be "".
 func Around(v *state.View, root, directory string) (found []Claim, err error) {
 	directory = Indexed(directory)
 	ranges := []state.KeyRange{state.ClaimsBelow(directory)}
@@ -84,7 +85,8 @@ func claimAt(key []byte, revision uint64, rec *state.Claim) Claim {
 	return Claim{rec, directory, id, revision}
 }
 
-// PurgeWaits reports whether the files of a dropped table are to be deleted. A register of the table calls that off.
+// PurgeWaits reports whether the files of a dropped table are to be deleted. Registering the table again cancels the
+// purge.
 func PurgeWaits(v *state.View, rec *state.Dropped) (bool, error) {
 	if len(rec.PurgeFolders) == 0 {
 		return false, nil

@@ -76,7 +76,7 @@ func (a *Access) Sign(ctx context.Context, warehouse string, locations []string,
 	if err != nil {
 		return nil, err
 	}
-	// Some clients add these headers to their own, so the answer must not repeat those.
+	// Some clients append the returned headers to their own, so the response must not repeat the request's headers.
 	for name, values := range r.Headers {
 		if slices.Equal(values, signed.Header.Values(name)) {
 			signed.Header.Del(name)

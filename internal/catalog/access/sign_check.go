@@ -17,8 +17,8 @@ import (
 // tableFiles are the files of a table in an S3 store.
 type tableFiles struct {
 	endpoints []string
-	// hostNames is true if the store accepts the bucket in the host name. Others would take
-	// the first part of the key for the bucket.
+	// hostNames is true if the store accepts the bucket in the host name. Other stores would read the first segment of
+	// the key as the bucket.
 	hostNames bool
 	// folders are the bucket and the key of each location, with a slash at the end.
 	folders []string
@@ -54,14 +54,13 @@ var operations = []operation{
 	{method: http.MethodPost, required: []string{"delete"}},
 }
 
-// responseParams change only the headers of the answer, or select a part of the object.
+// responseParams change only the headers of the response, or select a part of the object.
 var responseParams = []string{
 	"partNumber", "response-cache-control", "response-content-disposition", "response-content-encoding", "response-content-language",
 	"response-content-type", "response-expires",
 }
 
-// signedHeaders are the headers of S3's own that a request may have. S3 demands that they
-// are signed.
+// signedHeaders are the S3-specific headers that a request may have. S3 requires them to be signed.
 var signedHeaders = strings.Fields(`
 	x-amz-checksum-algorithm x-amz-checksum-crc32 x-amz-checksum-crc32c x-amz-checksum-crc64nvme x-amz-checksum-mode
 	x-amz-checksum-sha1 x-amz-checksum-sha256 x-amz-checksum-type x-amz-content-sha256 x-amz-copy-source
@@ -72,7 +71,7 @@ var signedHeaders = strings.Fields(`
 	x-amz-server-side-encryption-customer-key x-amz-server-side-encryption-customer-key-md5 x-amz-storage-class
 	x-amz-te x-amz-trailer x-amz-user-agent`)
 
-// otherHeaders may be there, and are not signed, because clients and proxies change some.
+// otherHeaders are allowed but not signed, because clients and proxies change some of them.
 var otherHeaders = strings.Fields(`
 	accept accept-encoding amz-sdk-invocation-id amz-sdk-request baggage cache-control connection content-disposition
 	content-encoding content-language content-length content-md5 content-type expect expires host if-match
@@ -215,8 +214,8 @@ func (f *tableFiles) has(file string) bool {
 
 var decodePath = strings.NewReplacer("%25", "%", "%2e", ".", "%2E", ".", "%2f", "/", "%2F", "/", "%5c", "/", "%5C", "/")
 
-// deletedKeys returns the keys that the body of a batch delete names. It accepts no other
-// element than those, so that no store finds more in it.
+// deletedKeys returns the keys that the body of a batch delete names. It refuses all other XML elements, so that a
+// store can't find keys in the body that were not checked.
 func deletedKeys(body string) ([]string, error) {
 	if body == "" {
 		return nil, errors.New("the client has not sent it")

@@ -83,7 +83,8 @@ func (s *Set) promote(paths []iceberg.NamedLocation) {
 	}
 }
 
-// requireAddedApart refuses a location that contains an added folder: maintenance would take other programs' files there for orphans.
+// requireAddedApart refuses a location that contains an added folder: maintenance would treat other clients' files
+// there as orphans.
 func (s *Set) requireAddedApart(folders []*state.Folder) error {
 	for _, f := range folders {
 		if f.Added && Contains(s.record.Location, f.Location) {
@@ -94,8 +95,8 @@ func (s *Set) requireAddedApart(folders []*state.Folder) error {
 	return nil
 }
 
-// WithoutReleased returns a table's folders of an earlier moment, except the added ones that it has released since. Other
-// programs have files there.
+// WithoutReleased returns a table's folders at an earlier point in time, except the added ones that it has released
+// since. Other clients have files there.
 func WithoutReleased(then, today []*state.Folder) []*state.Folder {
 	return slices.DeleteFunc(slices.Clone(then), func(f *state.Folder) bool { return f.Added && !hasFolder(today, f.Location) })
 }

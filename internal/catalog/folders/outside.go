@@ -19,11 +19,12 @@ const (
 	maxCounted = 1 << 18
 	// maxTallied bounds the folders of a Tally. Some layouts have a folder for each file.
 	maxTallied = 10_000
-	// One credential reaches credentialFolders folders. In S3 their locations must also fit into its policy, which has each twice.
+	// One vended credential covers at most credentialFolders folders. In S3, their locations must also fit into the
+	// session policy, which names each location twice.
 	credentialFolders, credentialCharacters = 10, 700
 )
 
-// Outside is a folder with files of a table that is none of the table's folders.
+// Outside is a folder that contains files of a table but is not one of the table's folders.
 type Outside struct {
 	Location string
 	Files    int64
@@ -33,19 +34,19 @@ type Outside struct {
 	OutsideWarehouse bool
 }
 
-// Tally counts the files of a table that lie outside of its folders, and names few folders for them.
+// Tally counts the files of a table that lie outside of its folders, and groups them into a few folders.
 type Tally struct {
 	set *Set
 	has Folders
-	// files has the numbers by folder. overflow is the number of files for whose folders there was no room.
+	// files counts the files by folder. overflow is the number of files for whose folders there was no room.
 	files    map[string]int64
 	overflow int64
 	counted  map[uint64]struct{}
-	// blockers caches the results of obstacle.
+	// blockers caches the results of blocker.
 	blockers map[string]error
 }
 
-// Tally returns an empty tally for the table, which has some folders.
+// Tally returns an empty tally for a table with the given folders.
 func (s *Set) Tally(has Folders) *Tally {
 	return &Tally{set: s, has: has, files: map[string]int64{}, counted: map[uint64]struct{}{}, blockers: map[string]error{}}
 }
@@ -171,8 +172,8 @@ func foldersAbove(folder string) func(yield func(string) bool) {
 	}
 }
 
-// mayJoin reports whether a folder may stand for those below it. The folders above a table's location, and those of Hive's databases,
-// are likely to have other tables that this catalog does not know yet.
+// mayJoin reports whether a folder may replace the folders below it. The folders above a table's location, and those of
+// Hive's databases, are likely to have other tables that this catalog does not know yet.
 func (t *Tally) mayJoin(folder string) bool {
 	wh := t.set.index.wh
 	return !isHiveDatabase(folder) && strings.Count(folder, "/") > len("//") &&

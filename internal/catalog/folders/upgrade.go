@@ -30,7 +30,7 @@ const (
 	upgradesAtOnce = 4
 )
 
-// Upgrade records the folders of the tables that older programs have created. All fields are required.
+// Upgrade records the folders of the tables that older versions have created. All fields are required.
 type Upgrade struct {
 	Ledger *ledger.Ledger
 	Files  *metadata.Files

@@ -47,7 +47,8 @@ type Difference struct {
 	File    string `json:"file"`
 }
 
-// Compare adds to found how a table in the state differs from its file. It reads the stored parts: the cache may be better or worse than they are.
+// Compare records in found how a table in the state differs from its metadata file. It reads the stored parts and
+// bypasses the cache, because only one of the two may be damaged.
 func Compare(v *state.View, id []byte, file *iceberg.Table, found *Verification) error {
 	head, err := ReadHead(v, id)
 	var parts []iceberg.Part
@@ -106,7 +107,7 @@ func showJSON(value any) string {
 	case []byte:
 		text = value
 	default:
-		text, _ = json.Marshal(value) // of what was decoded from JSON
+		text, _ = json.Marshal(value) // can't fail: the value was decoded from JSON
 	}
 	if len(text) > maxDifferenceBytes {
 		return string(bytes.ToValidUTF8(text[:maxDifferenceBytes], nil)) + "…"

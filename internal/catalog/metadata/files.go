@@ -99,9 +99,9 @@ func (f *Files) deleteNow(ctx context.Context, warehouse, location string) error
 	return store.Delete(ctx, location)
 }
 
-// WriteTable writes the metadata file of a table's generation and returns its location
-// and its document. The file is numbered after the version before it; -1 is none. An unknown
-// codec, which a registered table can have, counts as none.
+// WriteTable writes the metadata file of a table's generation and returns its location and its document. before is the
+// version of the previous file, or -1 if there is none. An unknown codec, which a registered table can have, counts as
+// none.
 func (f *Files) WriteTable(ctx context.Context, warehouse string, t *iceberg.Table, folder, codec string, before int, mark provenance.Mark) (location string, doc [][]byte, err error) {
 	doc = t.Pieces(false)
 	if n := Size(doc); int64(n) > f.opts.MaxBytes {

@@ -13,8 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// CheckComplete refuses a dropped table whose files have changed, with KindUnprocessable. Engines may delete the files of a
-// table themselves, or go on with it in another catalog. The current snapshot is that of the version wanted.
+// CheckComplete refuses a dropped table whose files have changed, with KindUnprocessable. Engines may delete the files
+// of a table themselves, or keep using the table in another catalog. The check uses the current snapshot of wanted.
 func (f *Files) CheckComplete(ctx context.Context, v *state.View, warehouse string, rec *state.Table, t, wanted *iceberg.Table) error {
 	store, err := f.Store(ctx, warehouse)
 	if err != nil {
@@ -57,7 +57,7 @@ const comparedFiles = 16
 // files. dropped is nil for a table in the catalog.
 func (f *Files) ForeignCommit(ctx context.Context, v *state.View, warehouse string, rec *state.Table, dropped *state.Dropped, load func() (*iceberg.Table, error)) (string, error) {
 	own, listed, err := f.list(ctx, v, warehouse, rec)
-	// If the drop has come with a backup, that backup's cluster may have brought the table back, and may still run.
+	// If the drop was restored from a backup, that backup's cluster may have undropped the table, and may still run.
 	if dropped != nil && state.Time(dropped.DroppedMs).Before(own.Inherited) {
 		own.Inherited = time.Time{}
 	}

@@ -39,11 +39,12 @@ func (f *Files) read(ctx context.Context, warehouse string, location string, max
 	return body, nil
 }
 
-// Most metadata files have less than usualDocument. Those up to smallDocument are read without waiting for a turn.
+// Most metadata files are smaller than usualDocument. Files up to smallDocument are read without the lock for large
+// files.
 const usualDocument, smallDocument = 512 << 10, 8 << 20
 
 // readInSteps is read for a file that a client names. Its size is not known, so it tries rising limits, and reserves
-// the memory for each while it reads. Large files are read one at a time; leave ends the turn.
+// the memory for each while it reads. Large files are read one at a time; leave releases the lock.
 func (f *Files) readInSteps(ctx context.Context, warehouse string, location string, maxBytes int64) (doc []byte, leave func(), err error) {
 	account := budget.Of(ctx)
 	fits := min(maxBytes, account.Limit()/iceberg.FileCopies)
@@ -73,8 +74,7 @@ func (f *Files) readInSteps(ctx context.Context, warehouse string, location stri
 	return nil, nil, err
 }
 
-// ReadOld reads the metadata file that an earlier answer showed and that may have been
-// deleted since.
+// ReadOld reads the metadata file that an earlier response named and that may have been deleted since.
 func (f *Files) ReadOld(ctx context.Context, warehouse string, location string, maxBytes int64) ([]byte, error) {
 	doc, leave, err := f.readInSteps(ctx, warehouse, location, maxBytes)
 	if err == nil {
@@ -169,7 +169,8 @@ func (f *Files) ReadEarlier(ctx context.Context, warehouse string, location, uui
 	return old.WithUUID(uuid), nil
 }
 
-// readSmall reads a metadata file that needs no turn. It returns nil if the file does not fit into memory or can't be parsed.
+// readSmall reads a metadata file that is too small to need the lock. It returns nil if the file does not fit into
+// memory or can't be parsed.
 func (f *Files) readSmall(ctx context.Context, warehouse, location string) (*iceberg.Table, error) {
 	doc, err := f.read(ctx, warehouse, location, smallDocument)
 	cost := iceberg.FileCost(doc)

@@ -125,8 +125,8 @@ func read[T any](ctx context.Context, r *reader, location, variant string, encry
 // planAtClient is the remedy if the catalog can't plan scans of a table.
 const planAtClient = "let clients plan them (floeberg warehouse update --server-planning=false)"
 
-// confine returns the canonical location of a manifest. It refuses one that is not below the
-// table's locations: the caller has no right to read the files of other tables.
+// confine returns the canonical location of a manifest. It refuses one that is not below the table's locations: the
+// caller has no permission to read the files of other tables.
 func (t *Table) confine(location string) (string, error) {
 	path, err := storepath.CanonicalFile(location)
 	if err != nil || !slices.ContainsFunc(t.Locations, func(l string) bool { return storepath.Within(l, path) }) {

@@ -26,12 +26,13 @@ const (
 	maxReads, maxRunning = 8, 4
 	// maxWaiting limits the plans that wait for others of their warehouse.
 	maxWaiting = 200
-	// quick is how long a plan goes on to read manifests of data files. It leaves the others to
-	// further requests.
+	// quick limits the time that one request spends on reading data manifests. The remaining manifests are left to
+	// later requests.
 	quick = 500 * time.Millisecond
 	// stepFiles and stepManifests are about how many data files and manifests a request should have.
 	stepFiles, stepManifests = 5000, 64
-	// maxParts limits the requests to which a plan leaves manifests. Each can do the same.
+	// maxParts limits the follow-up requests among which a plan divides its remaining manifests. Each of them can
+	// divide its share again.
 	maxParts = 256
 )
 
@@ -65,7 +66,7 @@ func New(stores Stores, cacheBytes int64) (*Planner, error) {
 	return &Planner{stores: stores, cache: cache, cpu: semaphore.NewWeighted(int64(max(1, runtime.GOMAXPROCS(0)/2)))}, nil
 }
 
-// CacheStats returns how often the cache had a file, how often it did not, and its size.
+// CacheStats returns the cache's hits, misses and size in bytes.
 func (p *Planner) CacheStats() (hits, misses, bytes uint64) {
 	return p.cache.hits.Load(), p.cache.misses.Load(), p.cache.entries.WeightedSize()
 }
@@ -84,7 +85,7 @@ type Part struct{ From, To int }
 // All is the whole scan.
 var All = Part{0, 1<<31 - 1}
 
-// Result has the tasks of the first manifests of a part. Rest is what remains to be planned.
+// Result has the tasks of the first manifests of a part. Rest has the parts that are still to be planned.
 type Result struct {
 	Tasks []scan.Task
 	Rest  []Part
@@ -117,7 +118,8 @@ func (p *Planner) Plan(ctx context.Context, t Table, s *scan.Scan, part Part) (*
 		return nil, err
 	}
 	forDeletes := r.reserved.Load()
-	// Each request repeats the work up to here, so it goes on for at least as long, and for one step.
+	// Each request repeats the work up to here, so continue for at least as long as that work took, and for at least
+	// one step.
 	end := time.Now().Add(max(quick, time.Since(begun)))
 	for more := true; more; more = len(data) > 0 && len(out.Tasks) < stepFiles && time.Now().Before(end) {
 		n := step(data, maxReads, stepFiles-len(out.Tasks))
@@ -202,7 +204,7 @@ func (r *reader) choose(ctx context.Context, s *scan.Scan, part Part) (data, del
 	return data, deletes, nil
 }
 
-// step returns how many of the manifests have about so many files, at most limit.
+// step returns how many of the first manifests, at most limit, together have about the given number of files.
 func step(data []listed, limit, files int) int {
 	n := 0
 	for left := int64(files); n < min(len(data), limit) && left > 0; n++ {

@@ -57,14 +57,14 @@ const (
 	InLabel    Place = "label"
 )
 
-// Query is what to look for.
+// Query describes a search.
 type Query struct {
 	// Text has one or more words. A hit has all of them, as parts of other words too, in any case and
 	// with any accents.
 	Text string
 	// Warehouse limits the search to one; empty means all.
 	Warehouse string
-	// Token continues a result; Size is the most hits, by default 50.
+	// Token is Result.Next of the previous page. Size is the maximum number of hits, by default 50.
 	Token string
 	Size  int
 }
@@ -88,12 +88,12 @@ const (
 	keptFor = 15 * time.Minute
 )
 
-// Index answers queries from memory. It is made by the first one.
+// Index serves queries from memory. The first query builds it.
 type Index struct {
 	ledger *ledger.Ledger
 	bytes  int64
 
-	lock    chan struct{} // has one slot: who fills it may use the fields below
+	lock    chan struct{} // a mutex with capacity 1 that guards the fields below
 	content content
 	forget  *time.Timer
 }
@@ -168,10 +168,10 @@ func (x *Index) current(ctx context.Context, read ledger.Read) (content, error) 
 		return content{}, ctx.Err()
 	}
 	x.forget.Reset(keptFor)
-	if x.content.index >= v.Index { // a later search may have had its turn first
+	if x.content.index >= v.Index { // a later search may have taken the lock first
 		return x.content, nil
 	}
-	x.content, err = x.content.update(ctx, v, x.bytes) // after an error too: the next search goes on
+	x.content, err = x.content.update(ctx, v, x.bytes) // keep the progress after an error, for the next search
 	return x.content, err
 }
 

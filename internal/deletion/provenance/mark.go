@@ -14,8 +14,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// Mark identifies the table and the cluster that have written a metadata file. It is the first and the last digits of the UUID in the file's name:
-// hashes of the table's id, which a restore keeps and a register does not, and of the cluster's id.
+// Mark identifies the table and the cluster that have written a metadata file. It forms the first and last digits of
+// the UUID in the file's name, which are hashes of the table's id and the cluster's id. A restore keeps the table's id;
+// a register assigns a new one.
 type Mark struct {
 	Table   string `json:"Table"`
 	Cluster string `json:"Cluster"`
@@ -55,7 +56,7 @@ type Own struct {
 	Clusters []string `json:"Clusters"`
 	// Inherited is when this cluster took over the state of another one. The other cluster may still run, so its later files are foreign.
 	Inherited time.Time `json:"Inherited"`
-	// Overwritten is the field of that name in the table's record.
+	// Overwritten is a copy of state.Table.Overwritten.
 	Overwritten []string `json:"Overwritten"`
 }
 
@@ -92,7 +93,7 @@ func (own Own) IsMarked(location string) bool {
 // maxOverwritten bounds the files in a table's record.
 const maxOverwritten = 8
 
-// Overwritten returns the field of that name for a table whose metadata file replaces that of another record.
+// Overwritten returns the value of state.Table.Overwritten for rec, which replaces the record old.
 func Overwritten(old, rec *state.Table) []string {
 	if old.Uuid != rec.Uuid {
 		return nil

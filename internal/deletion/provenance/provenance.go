@@ -45,7 +45,7 @@ func List(ctx context.Context, store Store, current string) (files []storage.Obj
 	return files, nil
 }
 
-// History compares this catalog's line of a table's metadata files with a listing.
+// History compares this catalog's sequence of a table's metadata files with a listing of the store.
 type History struct {
 	own    Own
 	table  *iceberg.Table
@@ -53,7 +53,7 @@ type History struct {
 	// current is the canonical location of the newest file, and oldest the version of the oldest one in the metadata log.
 	current string
 	oldest  int
-	// next has the file that has replaced each one of the log.
+	// next maps each file of the metadata log to the file that replaced it.
 	next map[string]iceberg.MetadataLogEntry
 }
 
@@ -61,7 +61,7 @@ type History struct {
 func New(own Own, t *iceberg.Table, location string, listed []storage.Object) *History {
 	h := &History{own: own, table: t, oldest: t.OldestMetadataVersion(location), next: map[string]iceberg.MetadataLogEntry{}}
 	h.listed = slices.SortedFunc(slices.Values(listed), highestFirst)
-	h.current, _ = storepath.CanonicalObject(location) // a file without such a form is in no listing
+	h.current, _ = storepath.CanonicalObject(location) // a file without a canonical location is in no listing
 	next := iceberg.MetadataLogEntry{MetadataFile: location, TimestampMs: t.LastUpdatedMs()}
 	for _, e := range slices.Backward(t.MetadataLog()) {
 		file, _ := storepath.CanonicalObject(e.MetadataFile)
@@ -79,9 +79,10 @@ func version(o storage.Object) int {
 
 func highestFirst(a, b storage.Object) int { return version(b) - version(a) }
 
-// Suspects returns the listed files that are worth reading, the newest first. It has none that this catalog has written for the table,
-// and only the last one of any other table here. Files that have left the metadata log are many. Of these it has only the oldest,
-// those whose version occurs twice, and those that are about to be deleted. toDelete may be nil.
+// Suspects returns the listed files that may be foreign commits and are worth reading, the newest first. It omits the
+// files that this catalog has written for the table, and all but the last file of each other table of this catalog. Of
+// the many files that have left the metadata log, it returns only the oldest, those whose version occurs twice, and
+// those that are about to be deleted. toDelete may be nil.
 func (h *History) Suspects(toDelete func(storage.Object) bool) (suspects []storage.Object) {
 	versions, seen := map[int]int{}, map[Mark]bool{}
 	for _, o := range h.listed {
@@ -118,7 +119,7 @@ func (h *History) IsForeign(o storage.Object, other *iceberg.Table) bool {
 		return false
 	case current >= 0 && version(o) > current:
 		return true
-	case markIn(o.Location).Cluster == h.own.Mark.Cluster: // A register here has abandoned it.
+	case markIn(o.Location).Cluster == h.own.Mark.Cluster: // This cluster wrote the file, and a later register abandoned it.
 		return false
 	case other == nil || len(other.MetadataLog()) == 0:
 		return false
@@ -132,7 +133,7 @@ func (h *History) IsForeign(o storage.Object, other *iceberg.Table) bool {
 		return other.LastUpdatedMs() > h.table.LastUpdatedMs() || (h.oldest >= 0 && iceberg.MetadataVersion(parent) >= h.oldest)
 	case other.LastUpdatedMs() > sibling.TimestampMs+CommitTime.Milliseconds(): // No failed commit builds on so old a version.
 		return true
-	default: // A commit that has failed here would have a mark, like the one that has won.
+	default: // A failed commit of this catalog would have a mark, like the successful one.
 		return h.own.IsMarked(sibling.MetadataFile) && h.lacksHeadOf(other)
 	}
 }
@@ -146,7 +147,7 @@ func (h *History) lacksHeadOf(other *iceberg.Table) bool {
 	return ok && hasParent && !hasHead
 }
 
-// wasOverwritten reports whether a register has replaced a file, or a later one of the same line, by an older one.
+// wasOverwritten reports whether a register has replaced this file, or one of its successors, with an older file.
 func (h *History) wasOverwritten(o storage.Object) bool {
 	return slices.ContainsFunc(h.own.Overwritten, func(location string) bool {
 		return slices.ContainsFunc(h.listed, func(last storage.Object) bool {
