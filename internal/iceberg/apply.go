@@ -17,7 +17,7 @@ import (
 type Env struct {
 	// NowMs is the current time in milliseconds since the epoch.
 	NowMs int64
-	// LatestMs is the latest time that the present may have, if that is in doubt. Optional.
+	// LatestMs is an upper bound for the current time, if that time is uncertain. Optional.
 	LatestMs int64
 	// NewUUID generates the UUID of a new table or view, unless the request sets one.
 	NewUUID func() string

@@ -41,7 +41,7 @@ func newTable(t testing.TB, version string, properties map[string]string) *icebe
 	return table
 }
 
-// commit applies updates and checks what every commit must keep.
+// commit applies updates and checks the invariants of every commit.
 func commit(t testing.TB, env iceberg.Env, base *iceberg.Table, updates string) (*iceberg.Table, iceberg.Changes) {
 	t.Helper()
 	before := string(base.Document())
@@ -187,8 +187,7 @@ func TestMetadataLogIsTrimmed(t *testing.T) {
 	if d := cmp.Diff([][]string{{"m0", "m1", "m2"}, {"m3", "m4", "m5"}}, [][]string{dropped, kept}); d != "" {
 		t.Errorf("dropped and kept (-want +got):\n%s", d)
 	}
-	// A lower limit takes effect with the commit that sets it; one that is no
-	// number is the default.
+	// A lower limit takes effect with the commit that sets it. A limit that is not a number means the default.
 	table, _ = commit(t, testEnv(testNow+9), table, `[{"action":"set-properties","updates":{"write.metadata.previous-versions-max":"0"}}]`)
 	if n := len(table.MetadataLog()); n != 1 {
 		t.Errorf("%d entries with a limit of 0, want 1", n)
@@ -251,7 +250,7 @@ func TestSnapshotTimestamps(t *testing.T) {
 	if next.LastUpdatedMs() != testNow+60_000 {
 		t.Errorf("the version is of %d, before its snapshot", next.LastUpdatedMs())
 	}
-	// And the table goes on, even for a node whose clock is slower.
+	// The table still accepts commits, even from a node whose clock is behind.
 	commit(t, testEnv(testNow-50_000), next, `[{"action":"set-properties","updates":{"a":"b"}}]`)
 }
 
@@ -260,22 +259,22 @@ func TestStaleCommits(t *testing.T) {
 	table := withSnapshots(t, newTable(t, "2", nil), 3)
 	refuse(t, testEnv(testNow), table, list(addSnapshot(9, 3, testNow, `,"parent-snapshot-id":2`)), formaterr.ErrStale, "older than last sequence number 3")
 	refuse(t, testEnv(testNow), table, list(addSnapshot(9, 2, testNow, ``)), formaterr.ErrStale, "older than last sequence number 3")
-	// A replaced table begins a new history, maybe at the same time as another.
+	// A replaced table starts a new history, which may reuse the sequence number of a concurrent commit.
 	commit(t, testEnv(testNow+9), table, list(`{"action":"remove-snapshot-ref","ref-name":"main"}`, addSnapshot(9, 3, testNow+4, ``), setMain(9)))
 	refuse(t, testEnv(testNow), table, list(addSnapshot(3, 4, testNow, ``)), formaterr.ErrInvalid, "Snapshot already exists for id: 3")
 
-	schemas := newTable(t, "3", nil)
+	v3 := newTable(t, "3", nil)
 	rows := func(first, added int64) string {
 		return fmt.Sprintf(`,"first-row-id":%d,"added-rows":%d`, first, added)
 	}
-	schemas, _ = commit(t, testEnv(testNow), schemas, list(addSnapshot(1, 1, testNow, rows(0, 100))))
-	if n := schemas.NextRowID(); n != 100 {
+	v3, _ = commit(t, testEnv(testNow), v3, list(addSnapshot(1, 1, testNow, rows(0, 100))))
+	if n := v3.NextRowID(); n != 100 {
 		t.Errorf("next row id %d, want 100", n)
 	}
-	refuse(t, testEnv(testNow), schemas, list(addSnapshot(2, 2, testNow, rows(99, 1))), formaterr.ErrStale, "first-row-id is behind table next-row-id: 99 < 100")
-	refuse(t, testEnv(testNow), schemas, list(addSnapshot(2, 2, testNow, "")), formaterr.ErrInvalid, "first-row-id is null")
-	refuse(t, testEnv(testNow), schemas, list(addSnapshot(2, 2, testNow, rows(100, 1<<63-1))), formaterr.ErrInvalid, "exceed the range")
-	refuse(t, testEnv(testNow), schemas, list(addSnapshot(2, 2, testNow, `,"first-row-id":100`)), formaterr.ErrInvalid, "added-rows (required")
+	refuse(t, testEnv(testNow), v3, list(addSnapshot(2, 2, testNow, rows(99, 1))), formaterr.ErrStale, "first-row-id is behind table next-row-id: 99 < 100")
+	refuse(t, testEnv(testNow), v3, list(addSnapshot(2, 2, testNow, "")), formaterr.ErrInvalid, "first-row-id is null")
+	refuse(t, testEnv(testNow), v3, list(addSnapshot(2, 2, testNow, rows(100, 1<<63-1))), formaterr.ErrInvalid, "exceed the range")
+	refuse(t, testEnv(testNow), v3, list(addSnapshot(2, 2, testNow, `,"first-row-id":100`)), formaterr.ErrInvalid, "added-rows (required")
 }
 
 func TestRemoveSnapshotsTakesEverythingAlong(t *testing.T) {
@@ -434,7 +433,7 @@ func TestDocumentWithReferencedSnapshotsOnly(t *testing.T) {
 
 func TestManySnapshotsInOneCommit(t *testing.T) {
 	t.Parallel()
-	// More than are searched one by one.
+	// Use more entries than the limit for a linear search.
 	var updates []string
 	for i := int64(1); i <= 100; i++ {
 		updates = append(updates, addSnapshot(i, i, testNow, ""), fmt.Sprintf(`{"action":"set-snapshot-ref","ref-name":"r%d","type":"tag","snapshot-id":%d}`, i, i))
@@ -458,7 +457,7 @@ func TestVersionsDoNotShareWhatTheyChange(t *testing.T) {
 		return next
 	}
 	for i := range 6 {
-		// Slices with room to spare are where two versions would meet.
+		// Two versions could overwrite each other through a shared slice with spare capacity.
 		base = grow(base, fmt.Sprintf("v%d", i))
 		one := grow(base, "one")
 		before := string(one.Document())

@@ -2,7 +2,7 @@ package iceberg
 
 import "encoding/json"
 
-// OnlyMaintains reports whether a change of a table does nothing but compact, expire or analyze, by the word of its writer.
+// OnlyMaintains reports whether a change of a table does nothing but compact, expire or analyze, according to its writer.
 func (d *Delta) OnlyMaintains() bool {
 	compactions := map[int64]bool{}
 	for _, raw := range d.Updates {

@@ -40,7 +40,7 @@ type Expiry struct {
 	HeldForBranches int
 	// HeldForReaders counts the others that stay only because a streaming reader may have its position there.
 	HeldForReaders int
-	// BlocksUpserts is true if the id of a parent that has expired earlier stops Flink's upserts. Any expiry mends that.
+	// BlocksUpserts is true if the id of a parent that has expired earlier stops Flink's upserts. Any expiry fixes that.
 	BlocksUpserts bool
 	// NextMs is the earliest time at which more may expire without a commit, or math.MaxInt64.
 	NextMs int64
@@ -65,7 +65,7 @@ type expirer struct {
 
 // Expiry applies the specification's retention policy, with four additions that keep more:
 //
-//   - A snapshot ages from the moment when its branch moved on or main was removed, because queries may have begun until then.
+//   - A snapshot ages from the time when its branch moved on or main was removed, because queries may have begun until then.
 //   - The last snapshot in which a writer may have its position stays. See keepPositions.
 //   - An append does not age while only compactions follow it, unless the number of snapshots to keep or PropEraseWithin is set.
 //   - A branch that is ahead of main stays back to it, unless it has retention settings of its own. A fast-forward needs that.

@@ -71,7 +71,7 @@ func TestParseTableRefuses(t *testing.T) {
 
 func TestParseTableFixes(t *testing.T) {
 	t.Parallel()
-	// Some writers put null where Iceberg's readers want nothing or a map.
+	// Some writers write null in fields for which Iceberg's readers expect a map or no value.
 	doc := string(readFile(t, "testdata/golden/metadata/v2_statistics_full.json"))
 	doc = strings.Replace(doc, `"ndv"`, `"\u006edv"`, 1)
 	fixed := mustParse(t, []byte(strings.Replace(doc, `"type": "apache-datasketches-theta-v1"`, `"properties": null, "type": "x"`, 1)))
@@ -129,7 +129,7 @@ func TestDamagedPartsAreCorrupt(t *testing.T) {
 	if _, err := iceberg.TableFromParts(head, slices.Values(small.Parts())); !errors.Is(err, formaterr.ErrCorrupt) {
 		t.Errorf("parts of a small head with another one: error %v, want %v", err, formaterr.ErrCorrupt)
 	}
-	// Damage that is only found later is damage, too, and not the client's fault.
+	// Damage that is detected only after parsing is still reported as corruption, and not as a client error.
 	bad, err := iceberg.TableFromParts([]byte(strings.Replace(string(head), `"type":"long"`, `"type":"gone"`, 1)), slices.Values(parts))
 	if err != nil {
 		t.Fatal(err)

@@ -20,7 +20,7 @@ func mustPredicate(t testing.TB, text string) *types.Predicate {
 	return p
 }
 
-// Whichever form a predicate comes in, it has one of its own.
+// Each accepted form of a predicate is converted to one canonical form.
 func TestPredicateForms(t *testing.T) {
 	t.Parallel()
 	const (

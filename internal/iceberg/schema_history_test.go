@@ -20,7 +20,7 @@ func field(id int, name, of string, required ...bool) string {
 	return fmt.Sprintf(`{"id":%d,"name":%q,"type":%s,"required":%v}`, id, name, of, len(required) > 0)
 }
 
-// schemaHistory is that of a table with the given schemas, of which the last is in use.
+// schemaHistory returns the schema history of a table with the given schemas, of which the last is current.
 func schemaHistory(t testing.TB, schemas ...string) *types.SchemaHistory {
 	t.Helper()
 	all := make([]string, len(schemas))
@@ -101,7 +101,7 @@ func TestBoundPredicates(t *testing.T) {
 	}
 }
 
-// A name is what it ever was: renaming a column takes nothing out of a policy's reach.
+// A column is found by every name that it ever had, so a rename does not hide it from a policy.
 func TestNamesThroughTheHistoryOfATable(t *testing.T) {
 	t.Parallel()
 	ids := func(l *types.SchemaHistory, path string) string {
@@ -133,7 +133,7 @@ func TestNamesThroughTheHistoryOfATable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// It is required by the schema in use, whatever it was; of types all count.
+	// Required comes from the current schema alone, while Types has the types from all schemas.
 	if columns[0].Required || !columns[1].Required || len(columns[0].Types) != 3 || columns[0].Types[2].Kind != types.KindLong {
 		t.Errorf("got %+v", columns)
 	}

@@ -43,7 +43,7 @@ func (t *Table) SchemaHistory() (*types.SchemaHistory, error) {
 	return ReadSchemaHistory(t.Pieces(false)...)
 }
 
-// ReadViewSchemaHistory is View.Lineage for a view's document.
+// ReadViewSchemaHistory is View.SchemaHistory for a view's document.
 func ReadViewSchemaHistory(document []byte) (*types.SchemaHistory, error) {
 	v, err := ParseView(document)
 	if err != nil {

@@ -26,8 +26,8 @@ var (
 	ErrCorrupt = errors.New("corrupt")
 )
 
-// fault is an error with a text for the client and a class for the program. The text does
-// not contain the class, because clients compare the text with that of other catalogs.
+// fault is an error with a text for the client and a class for the calling code. The text does not contain the class,
+// because clients compare the text with that of other catalogs.
 type fault struct {
 	class error
 	text  string
@@ -54,8 +54,8 @@ func Unsupportedf(format string, args ...any) error {
 	return &fault{ErrUnsupported, fmt.Sprintf(format, args...)}
 }
 
-// Corrupt changes the class of an error in stored data to ErrCorrupt. ErrUnsupported
-// stays, because a newer program may have written the data.
+// Corrupt changes the class of an error in stored data to ErrCorrupt. ErrUnsupported stays, because a newer version may
+// have written the data.
 func Corrupt(err error) error {
 	if errors.Is(err, ErrCorrupt) || errors.Is(err, ErrUnsupported) {
 		return err

@@ -21,8 +21,8 @@ type Layout struct {
 	version int
 }
 
-// NewLayout returns the layout for a partition spec of a table. It returns ErrUnsupported if the type or the
-// encoding of a partition value is in doubt.
+// NewLayout returns the layout for a partition spec of a table. It returns ErrUnsupported if the type or the encoding
+// of a partition value is uncertain.
 func NewLayout(t *iceberg.Table, spec *types.PartitionSpec) (*Layout, error) {
 	return NewLayoutOf(t, spec, t.Schema(nil))
 }

@@ -45,7 +45,7 @@ func damaged(format string, args ...any) error {
 	return refuse("the file is damaged: "+format, args...)
 }
 
-// recoverDecoder turns a panic into a refusal. The file may be damaged, or the decoder may have a fault.
+// recoverDecoder turns a panic into a refusal. The file may be damaged, or the decoder may have a bug.
 func recoverDecoder(err *error) {
 	if cause := recover(); cause != nil {
 		*err = refuse("the decoder failed on the file: %v", cause)

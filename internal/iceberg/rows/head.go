@@ -152,7 +152,7 @@ func (r *reader) readFirstPages() error {
 }
 
 // readFirstPage also compares the page with the footer's bounds, because a Head seldom reaches the end of a chunk.
-// Floating-point bounds can't be judged yet: a later NaN would excuse them.
+// Floating-point bounds can't be checked yet: a later NaN would excuse them.
 func (r *chunkReader) readFirstPage() (err error) {
 	defer recoverDecoder(&err)
 	if _, err := r.advance(); err != nil {

@@ -84,9 +84,8 @@ func (m *merger) copyFile(ctx context.Context, in *Input, fetch func() (*source,
 // sinkError is an error of copyFile that the data file has not caused.
 type sinkError struct{ error }
 
-// inheritRowLineage replaces the nulls of a lineage column by the values that the rows inherit from
-// their file. Row ids stay null if the file has no first row id: the rows then get their first ids
-// from the new file.
+// inheritRowLineage replaces the nulls of a row lineage column by the values that the rows inherit from their file. Row
+// ids stay null if the file has no first row id: the rows then get their first ids from the new file.
 func (m *merger) inheritRowLineage(v *vector, c *column, in *Input, first int64) {
 	next, step := in.SequenceNumber, int64(0)
 	if c.field.ID == rowIDField {

@@ -61,8 +61,9 @@ func parseMetricsMode(text string) (metricsMode, bool) {
 	return metricsMode{counts: true, boundLength: length}, begins && ends && err == nil && length > 0
 }
 
-// hasBounds is false if a client would skip rows by the right bounds. Engines order NaN above all numbers. Java compares UUIDs as
-// signed numbers, and so finds none between 00… and ff…: their bounds must be the extremes in both orders.
+// hasBounds returns false if even correct bounds would make a client skip matching rows. Engines order NaN above all
+// numbers. Java compares UUIDs as signed numbers, and so finds none between 00… and ff…: their bounds must be the
+// extremes in both orders.
 func (c *column) hasBounds(s *summary) bool {
 	if s.bounded && c.field.Type.Kind == types.KindUUID {
 		return newJavaUUID(s.lower) == s.javaLower && newJavaUUID(s.upper) == s.javaUpper
@@ -122,7 +123,8 @@ func (c *column) parquetBounds(s *summary) (lower, upper []byte, ok bool) {
 func (c *column) footerStatistics(s *summary) format.Statistics {
 	out := format.Statistics{NullCount: s.nulls}
 	lower, upper, ok := c.parquetBounds(s)
-	// PyArrow takes equal bounds for the only value. With -0.0 and 0.0, it would skip the chunk for x IN (0, 1).
+	// PyArrow assumes that a chunk with equal bounds has only that value. With -0.0 and 0.0, it would skip the chunk
+	// for x IN (0, 1).
 	if !ok || c.field.Type.IsFloat() && readFloat(lower) == 0 && readFloat(upper) == 0 {
 		return out
 	}

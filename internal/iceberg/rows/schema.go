@@ -38,7 +38,7 @@ type column struct {
 	metrics        metricsMode
 	bloom          bloomMode
 	order
-	// pages has the memory of readers that have ended, as *page.
+	// pages holds the *page buffers of finished readers for reuse.
 	pages sync.Pool
 }
 
@@ -91,7 +91,7 @@ func (l *layout) addRoot(fields []types.Field) error {
 	return l.addGroup(format.SchemaElement{Name: "table"}, nil, fields)
 }
 
-// addGroup adds a group with the fields within the last one of parents.
+// addGroup adds a group for fields, which are nested in the last element of parents.
 func (l *layout) addGroup(group format.SchemaElement, parents []*types.Field, fields []types.Field) error {
 	at := len(l.schema)
 	l.schema = append(l.schema, group)

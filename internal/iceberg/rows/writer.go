@@ -11,7 +11,8 @@ import (
 
 const (
 	fileMagic = "PAR1"
-	// createdBy must have this form, or Java ignores the statistics of strings. The version belongs to this writer, not to the program.
+	// createdBy must have this form, or Java ignores the statistics of strings. The version belongs to this writer, not
+	// to the binary.
 	createdBy = "floeberg version 1.0.0"
 	// maxSlots limits the hash tables of all dictionaries to 64 MiB. They can be much larger than their entries.
 	maxSlots = 4 << 20

@@ -33,7 +33,7 @@ type chunkWriter struct {
 }
 
 func newChunkWriter(c *column, l *layout, e *pageEncoder) chunkWriter {
-	// Java writes no dictionaries for these types, so its readers are not proven with them.
+	// Java writes no dictionaries for these types, so its readers are untested with them.
 	plain := c.element.Type.V == format.Boolean || c.element.Type.V == format.FixedLenByteArray
 	w := chunkWriter{column: c, layout: l, encoder: e, plain: plain}
 	w.pending.reset(c.width)

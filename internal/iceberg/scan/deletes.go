@@ -17,8 +17,8 @@ type Deletes struct {
 	unverified *Unverified
 }
 
-// deleteScope has the data files to which delete files apply: those of a partition, or one
-// with a path. Equality deletes of unpartitioned specs have no partition and apply to all.
+// deleteScope identifies the data files to which delete files apply: those of a partition, or one with a path. Equality
+// deletes of unpartitioned specs have no partition and apply to all.
 type deleteScope struct {
 	content         Content
 	partition, path string
@@ -71,7 +71,7 @@ func (s *Scan) indexAll(d *Deletes, manifests []*manifest.Manifest) error {
 
 func (s *Scan) index(d *Deletes, p *plan, i int) error {
 	m := p.m
-	// The filter decides nothing within a partition: to rewrite a file, engines read all of its rows.
+	// Don't apply the filter within a partition: to rewrite a file, engines read all of its rows.
 	if possible, err := p.enterPartition(i, true); !possible {
 		return err
 	}
@@ -145,8 +145,7 @@ func (d *Deletes) addTo(t *Task, p *plan, i int) error {
 	return nil
 }
 
-// canApply reports whether equality deletes can have values of data file i. It is true for
-// other deletes.
+// canApply reports whether equality deletes can match rows of data file i. It is true for other deletes.
 func (f *deleteFile) canApply(m *manifest.Manifest, i int) bool {
 	rows := fileRows{m: m, i: i}
 	for k := range f.equality {

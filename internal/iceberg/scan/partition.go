@@ -19,12 +19,12 @@ type partitionRows struct {
 type partitionValue struct {
 	null bool
 	raw  string
-	// shown has the type for answers, and compared that of the scan's schema.
+	// shown has the type for responses, and compared that of the scan's schema.
 	shown, compared types.Value
 }
 
-// read reads the values of a partition of a manifest. Readers take columns from them, and
-// writers the partitions of their delete files, so a value that is in doubt is an error.
+// read reads the values of a partition of a manifest. Readers take columns from them, and writers the partitions of
+// their delete files, so a value that is uncertain is an error.
 func (r *partitionRows) read(m *manifest.Manifest, partition int) error {
 	r.values = r.values[:0]
 	for i := range r.spec.fields {

@@ -53,17 +53,16 @@ type Scan struct {
 	specs        map[int]*spec
 	stats        []int
 	table        *iceberg.Table
-	// schemas has the schema to which the client's names refer. It has several if that is in doubt.
+	// schemas has the schema to which the client's names refer. It has several if the schema is ambiguous.
 	schemas []*types.Schema
 	java    bool
 }
 
 // New checks a request. Errors about the request match [formaterr.ErrInvalid].
 //
-// Errors match [formaterr.ErrUnsupported] if a plan could give the client wrong rows. For example, a
-// masked column may be the source of an identity partition: readers take the column's value from
-// the partition, so the answer could neither contain nor omit it. Clients must plan such scans
-// themselves.
+// Errors match [formaterr.ErrUnsupported] if a plan could give the client wrong rows. For example, a masked column may
+// be the source of an identity partition: readers take the column's value from the partition, so the response could
+// neither contain nor omit it. Clients must plan such scans themselves.
 func New(t *iceberg.Table, r Request) (*Scan, error) {
 	s := &Scan{table: t, schemas: []*types.Schema{t.Schema(nil)}, specs: map[int]*spec{}, java: r.Java, byStatistics: always}
 	if err := s.selectSnapshots(&r); err != nil {

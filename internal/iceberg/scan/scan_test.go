@@ -220,7 +220,7 @@ func TestMaskedPartition(t *testing.T) {
 	}
 }
 
-// Two tables that differ only in a masked column have the same answers.
+// Two tables that differ only in a masked column have the same responses.
 func TestMaskedValuesDecideNothing(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

@@ -19,8 +19,8 @@ type specField struct {
 	transform *types.Transform
 	// buckets has the buckets of the filter's values, if the transform is a bucket.
 	buckets map[*types.Filter][]int64
-	// shown is the type of the value in answers. Clients bind all specs to the current schema, so the
-	// type may have been promoted since the scan's schema. It is nil if it is unknown.
+	// shown is the type of the value in responses. Clients bind all specs to the current schema, so the type may have
+	// been promoted since the scan's schema. It is nil if it is unknown.
 	shown *types.Type
 	// void is true if the value is always null.
 	void bool
@@ -28,7 +28,7 @@ type specField struct {
 	dropped, untyped bool
 	// inScan is true if the scan's schema has the column.
 	inScan bool
-	// hidden is true if the value must be null in answers.
+	// hidden is true if the value must be null in responses.
 	hidden bool
 }
 

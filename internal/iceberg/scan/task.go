@@ -10,7 +10,7 @@ type Task struct {
 	// all clients accept. It is never nil: PyIceberg reads a missing filter as true, and
 	// other clients as the filter of the request.
 	Residual []byte
-	// Scope identifies the spec and the partition for equality deletes. Only [Scan.UnverifiedDeletes] has it set.
+	// Scope identifies the spec and the partition for equality deletes. It is set only with [Scan.UnverifiedDeletes].
 	Scope string
 }
 

@@ -7,12 +7,12 @@ import (
 
 // Unverified has the delete files that a caller must read to match them with data files.
 type Unverified struct {
-	// Positions lacks the deletion vectors that name their data file.
+	// Positions has the position deletes, except for deletion vectors that name their data file.
 	Positions []PositionFile
 	Equality  []EqualityFile
 }
 
-// PositionFile is a file of position deletes with the claims of its manifest.
+// PositionFile is a file of position deletes with the unverified statistics from its manifest.
 type PositionFile struct {
 	*File
 	Sequence int64
@@ -28,8 +28,8 @@ type EqualityFile struct {
 	Scope string
 }
 
-// UnverifiedDeletes is Deletes for a caller that reads the files, because it must not rely on their manifests. Tasks lack
-// equality deletes, and position deletes in Parquet.
+// UnverifiedDeletes is Deletes for a caller that reads the files, because it must not rely on their manifests. Equality
+// deletes and Parquet position deletes are left out of the tasks and returned in Unverified.
 func (s *Scan) UnverifiedDeletes(manifests []*manifest.Manifest) (*Deletes, *Unverified, error) {
 	d := &Deletes{unverified: &Unverified{}}
 	if err := s.indexAll(d, manifests); err != nil {
@@ -59,9 +59,10 @@ func (d *Unverified) setAside(f deleteFile, p *plan, i int) bool {
 	return f.Format == "parquet" || f.Format == "puffin"
 }
 
-// Claim describes a column by the statistics of its file. Scans use it to keep equality deletes from data files.
+// Claim describes a column by the statistics of its file. Scans use it to rule out that equality deletes apply to a
+// data file.
 type Claim struct {
-	// Nulls and Values are false if the file has no null, and nothing else.
+	// Nulls is false if the file has no nulls. Values is false if it has only nulls.
 	Nulls, Values bool
 	Range         types.Range
 }

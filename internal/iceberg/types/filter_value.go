@@ -82,7 +82,7 @@ func (t *Type) countedTime(l literal) (v Value, ok bool) {
 	if !t.nanos() {
 		return v, ok
 	}
-	// Java sends nanoseconds as a number too. Those of all but a few months are out of range here.
+	// Java sends nanoseconds as a number too. Such numbers are out of range here, except for a few months around 1970.
 	v.high = multiply(v.high, 1000)
 	return v, ok && v.high != math.MaxInt64 && v.high != math.MinInt64
 }

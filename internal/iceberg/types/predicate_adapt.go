@@ -53,7 +53,7 @@ func (p *Predicate) Adapt(l *SchemaHistory) (*Predicate, error) {
 	return out, nil
 }
 
-// convertedTo removes the quotes of a text if JSON has none for values of the type.
+// convertedTo unquotes a string literal if JSON writes values of the type without quotes.
 func (v literal) convertedTo(t *Type) literal {
 	var bare json.RawMessage
 	switch t.Kind {

@@ -14,7 +14,8 @@ type SchemaHistory struct {
 	schemas []*SchemaIndex // oldest first
 	current *SchemaIndex
 	bytes   int
-	// names has the ids of the fields that ever had a path, after FoldName. A column that a view has lost has none.
+	// names maps each path, after FoldName, to the ids of all fields that ever had it. A column that was removed from a
+	// view has no ids.
 	names map[string][]int
 	// dotted has the names with a dot, in order. It is set on first use.
 	dotted     []string
@@ -56,7 +57,7 @@ func ParseSchemaHistory(schemas []byte, currentID int) (*SchemaHistory, error) {
 	return l, nil
 }
 
-// WithLater returns a lineage that also has the schemas of a later version of the table. The current schema stays.
+// WithLater returns a schema history that also has the schemas of a later version of the table. The current schema stays.
 func (l *SchemaHistory) WithLater(later *SchemaHistory) *SchemaHistory {
 	all := slices.Concat(l.schemas, later.schemas)
 	return &SchemaHistory{schemas: all, current: l.current, bytes: l.bytes + later.bytes, names: foldedIDs(all...)}
@@ -118,8 +119,8 @@ func (l *SchemaHistory) ColumnByID(id int) (*Column, error) {
 	return out, nil
 }
 
-// Within reports whether one field contains another: always if this holds in all schemas
-// that have the inner field, ever if it holds in at least one.
+// Within reports whether the field outer contains the field inner. always is true if this holds in all schemas that
+// have inner, and ever is true if it holds in at least one.
 func (l *SchemaHistory) Within(inner, outer int) (always, ever bool) {
 	always = true
 	for _, b := range l.schemas {
@@ -136,7 +137,7 @@ func (l *SchemaHistory) Within(inner, outer int) (always, ever bool) {
 	return always && ever, ever
 }
 
-// HasMovedField reports whether a field contains another one in some of that one's schemas, but not in all.
+// HasMovedField reports whether some field is nested in outer in one schema, but outside of it in another.
 func (l *SchemaHistory) HasMovedField(outer int) bool {
 	seen := map[int]bool{}
 	for _, b := range l.schemas {

@@ -7,7 +7,7 @@ import (
 	"unicode"
 )
 
-// FoldName returns the same text for names that engines take for equal if they ignore case.
+// FoldName normalizes the case of a name. Names that case-insensitive engines treat as equal give the same result.
 func FoldName(name string) string {
 	// Java's lower case of İ is an i with a combining dot.
 	return strings.ReplaceAll(strings.Map(FoldRune, name), "i\u0307", "i")
@@ -81,7 +81,7 @@ func (l *SchemaHistory) Had(path string) bool {
 // Names returns the folded paths of all columns that the table has had, in order.
 func (l *SchemaHistory) Names() []string { return slices.Sorted(maps.Keys(l.names)) }
 
-// SchemaHistoryOfNames returns a lineage without schemas. Only its methods Had and HadAnywhere are useful.
+// SchemaHistoryOfNames returns a schema history without schemas. Only its methods Had and HadAnywhere are useful.
 func SchemaHistoryOfNames(folded []string) *SchemaHistory {
 	l := &SchemaHistory{names: make(map[string][]int, len(folded))}
 	for _, name := range folded {

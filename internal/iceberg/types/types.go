@@ -1,4 +1,4 @@
-// Package types implements the parts of the format that describe data: types, schemas and their lineage, values,
+// Package types implements the parts of the format that describe data: types, schemas and their history, values,
 // transforms, partition specs, sort orders and expressions. It does not depend on tables, snapshots or commits.
 package types
 
