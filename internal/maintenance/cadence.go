@@ -7,11 +7,11 @@ import (
 )
 
 const (
-	// Updates that pause for less than this part of the interval have no gap that the scheduler could meet.
+	// A pause between updates that is shorter than interval/shortestPauseShare is too short to schedule a run in.
 	shortestPauseShare = 15
 	// After a pause of so many intervals, earlier updates predict nothing.
 	longestPauseIntervals = 48
-	// A job has stopped if it has missed so many turns.
+	// A job counts as stopped if it has missed this many of its usual intervals.
 	missedIntervals = 2
 )
 
@@ -29,7 +29,7 @@ type cadence struct {
 // stops returns the time from which no further update is expected.
 func (c cadence) stops() uint64 { return c.opens + missedIntervals*c.pause }
 
-// cadenceOf gets updates with the newest first.
+// cadenceOf computes the cadence of updates, which must be ordered newest first.
 func cadenceOf(updates []iceberg.Activity, intervalMs uint64) cadence {
 	if len(updates) == 0 {
 		return cadence{}
@@ -48,9 +48,10 @@ func cadenceOf(updates []iceberg.Activity, intervalMs uint64) cadence {
 		if isStream := span > intervalMs/4 || len(pauses) >= busyCommits; isStream {
 			return cadence{}
 		}
-		c.pause = intervalMs // Only one job is known. With this period, the run that it causes would meet the next one.
+		c.pause = intervalMs // Only one job is known. Assume the period at which the next job would collide with the run.
 	}
-	// Short pauses within a job are waited out. Waiting for longer ones would use up the gap, so they are counted for each job.
+	// Wait until short pauses within a job are over. Waiting for longer ones would use up the gap, so count those for
+	// each job instead.
 	wait, steps := c.pause/32, []int{0}
 	for _, pause := range pauses {
 		switch {
@@ -70,7 +71,7 @@ func cadenceOf(updates []iceberg.Activity, intervalMs uint64) cadence {
 	return c
 }
 
-// usualPause returns the median of pauses by their share of the time, so that many commits of one job don't count.
+// usualPause returns the median of the pauses, weighted by their length, so that many commits of one job don't count.
 func usualPause(pauses []uint64, span uint64) uint64 {
 	var sum uint64
 	for _, pause := range slices.Sorted(slices.Values(pauses)) {

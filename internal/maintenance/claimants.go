@@ -19,11 +19,11 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// manyClaimants are the builds of a job that has used one location for months. To purge them must not take quadratic time, so beyond
-// this number, only a name mapping or a register shows that one may have the files of another.
+// manyClaimants keeps purges from taking quadratic time if a job has rebuilt its table in one location for months. With
+// more claimants than this, a table is assumed to use another's files only if it has a name mapping or was registered.
 const manyClaimants = 50
 
-// claimants has the files that other tables need in the directories of a table that deletes some.
+// claimants has the files that other tables need in the directories of a table whose files are being deleted.
 type claimants struct {
 	search  *search
 	attempt *tasks.Attempt
@@ -34,7 +34,7 @@ type claimants struct {
 	files map[reach.Digest]struct{}
 	// walked has the tables that were read, by id.
 	walked map[string]*walkedTable
-	// unknown is true if a table needs files that can't be listed. alone is that of catalog.Tx.Claimants.
+	// unknown is true if a table needs files that can't be listed. alone is the result of catalog.Tx.Claimants.
 	unknown, alone bool
 }
 
@@ -50,8 +50,8 @@ func (c *claimants) reach(file string) bool {
 	return ok || c.unknown
 }
 
-// refresh reads the tables with a claim on some directories, as far as they have changed. overrule leaves out those that have owned a
-// directory before, and all doubts.
+// refresh reads the tables with a claim on the directories, if they have changed since the last call. With overrule, it
+// ignores earlier owners of a directory, and tables whose files can't be determined.
 func (c *claimants) refresh(ctx context.Context, directories []string, overrule bool) error {
 	var tables []*catalog.Claimant
 	err := readIn(ctx, c.search.ledger, c.search.catalog, ledger.Read{}, c.attempt.Task.Warehouse, func(tx *catalog.Tx) (err error) {
@@ -74,7 +74,8 @@ func (c *claimants) refresh(ctx context.Context, directories []string, overrule 
 		if err != nil {
 			return fmt.Errorf("reading another table that has files in this table's directories: %w", err)
 		}
-		// Clients delete the files of a dropped table themselves, but those of another catalog's table may have moved.
+		// Missing manifests of a dropped table are harmless, because clients delete such files themselves. Those of
+		// another catalog's table may only have moved.
 		isExternal := table.Tombstone.GetExternal()
 		mayNeedMore := table.Tombstone == nil || (isExternal && (table.Uses || table.Tombstone.Sharing == state.Sharing_SHARING_NAME_MAPPING))
 		if !overrule && ((walked.incomplete && mayNeedMore) || (isExternal && c.tookFiles)) {
@@ -131,14 +132,14 @@ func canonicalUse(location string) (string, error) {
 type otherTable struct {
 	record *state.Table
 	meta   *iceberg.Table
-	// snapshots are to be walked. The files of older are known to the caller.
+	// snapshots are the snapshots to walk. older are those whose files the caller already knows.
 	snapshots, older []iceberg.Snapshot
 	expired          []*state.ExpiredFiles
 	walker           reach.Walker
 }
 
-// openTable reads a table with the snapshots that it has got after a revision. If the state no longer has the table, it reads the
-// whole metadata file. It bypasses the cache, which is for the tables that clients use.
+// openTable reads a table with the snapshots that were added after the revision since. If the state no longer has the
+// table, it reads the whole metadata file. It bypasses the cache, which is for the tables that clients use.
 func openTable(ctx context.Context, l *ledger.Ledger, c *catalog.Catalog, warehouse string, rec *state.Table, since uint64) (*otherTable, error) {
 	t := &otherTable{record: rec, walker: reach.Walker{Folders: []string{rec.Location}}}
 	for _, f := range rec.Folders {

@@ -132,7 +132,7 @@ func TestPurgeWaitsForTheSearchOfAnotherWarehouse(t *testing.T) {
 
 type noSealer struct{ warehouse.Sealer }
 
-// The tables of default move to a new warehouse with the same root, as for a new name.
+// The tables of the default warehouse move to a new warehouse with the same root, as when a warehouse is renamed.
 func TestWarehouseDropKeepsTheClaimsOfOthers(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

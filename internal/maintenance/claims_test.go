@@ -182,7 +182,7 @@ func TestPurgeSparesATableThatIsStagedAtItsLocation(t *testing.T) {
 		l.start(l.node)
 		settle()
 		l.wantFiles([]string{staged})
-		l.trimAfter(7 * day) // Its commit has never come.
+		l.trimAfter(7 * day) // The staged table is never committed.
 		l.wantFiles(nil)
 		l.wantNoClaims()
 	})

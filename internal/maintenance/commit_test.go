@@ -107,7 +107,7 @@ const (
 	restoreColumn = `[{"action":"set-current-schema","schema-id":0}]`
 )
 
-// The new files lack a column that returns before they are committed.
+// A dropped column is added back before the compaction commits, so the new files lack it.
 func TestCompactionNeedsTheSchemaOfItsPlan(t *testing.T) {
 	t.Parallel()
 	for at, matches := range map[string]func(*worker.Call) bool{"rewriting": atStep("group 1"), "commit": atCommit} {
@@ -183,7 +183,8 @@ func (l *lake) replaceNode(change func(*worker.Reply)) {
 	l.runner = l.start(l.node)
 }
 
-// An older worker does not compare the schemas. This one is shown the table of its plan in each load.
+// An older worker does not compare the schemas. To simulate one, each load returns the table version that the worker
+// planned with.
 func TestNodeChecksTheSchemaForAnOlderWorker(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

@@ -18,7 +18,8 @@ const (
 	notDue = uint64(math.MaxUint64)
 	// orphansEveryMs is the time between two searches for orphan files of a table that changes.
 	orphansEveryMs = uint64(7 * 24 * time.Hour / time.Millisecond)
-	// overdueIntervals is how many intervals a part waits that was due but could not finish: a doubt or a backup holds it.
+	// overdueIntervals is the number of intervals before a due part is retried if it was skipped or a backup has blocked
+	// it.
 	overdueIntervals = 24
 )
 

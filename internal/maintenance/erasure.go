@@ -24,7 +24,7 @@ const maxRounds, maxForks, maxCaveats = 32, 200, 4
 
 const propMinSnapshots = "history.expire.min-snapshots-to-keep"
 
-// erasure returns the table's record of erasure for a change.
+// erasure returns the table's erasure record, for the caller to modify.
 func (s *scheduled) erasure() *state.Erasure {
 	s.schedule.Erasure = cmp.Or(s.schedule.Erasure, &state.Erasure{})
 	return s.schedule.Erasure
@@ -58,8 +58,8 @@ func isFork(round *state.ErasureRound, t *iceberg.Table, s iceberg.Snapshot) boo
 	return !replacesTable
 }
 
-// reviewRounds updates the rounds for a version of the table. It must precede each expiry, which hides the ancestors of snapshots.
-// It drops a round if main has gone back behind it.
+// reviewRounds updates the rounds for a version of the table. It must precede each expiry, which hides the ancestors of
+// snapshots. It drops a round if main was rolled back to a snapshot before the round.
 func (m *maintained) reviewRounds(t *iceberg.Table) error {
 	m.noticeDeletes(t)
 	if len(m.rounds()) == 0 {
@@ -93,7 +93,7 @@ func (m *maintained) reviewRounds(t *iceberg.Table) error {
 	return nil
 }
 
-// prepareErasure completes the order of a run.
+// prepareErasure sets the erasure fields in the worker's order for a run.
 func (r *run) prepareErasure(m *maintained, t *iceberg.Table) {
 	isDue := t.OwnsFiles() && m.rewriteDue(t) <= m.tx.NowMs()
 	r.order.Rewrite = (r.input.Rewrite || isDue) && slices.Contains(r.parts, worker.Compact)
@@ -150,14 +150,15 @@ func (m *maintained) provableRounds(t *iceberg.Table) ([]*state.ErasureRound, er
 	}), nil
 }
 
-// waitsFor reports whether files wait for their deletion that a stale snapshot of a round may have had.
+// waitsFor reports whether files that may belong to a stale snapshot of the round are still waiting to be deleted.
 func (u *unusedFiles) waitsFor(round *state.ErasureRound) bool {
 	return slices.ContainsFunc(u.expired, func(e *state.ExpiredFiles) bool {
 		return e.ExpiredMs <= round.ExpiredMs && len(e.ManifestLists)+len(e.Manifests)+len(e.Statistics) > 0
 	})
 }
 
-// recordErasure advances the date, unless the table has got a stale snapshot back during the listing. proven may be nil.
+// recordErasure advances the time through which deletes are verified as erased, unless a stale snapshot has returned to
+// the table during the listing. verified may be nil.
 func (m *maintained) recordErasure(verified *state.ErasureRound, caveats []string, blocker string) {
 	e := m.erasure()
 	e.StoreBlocker = tasks.Shorten(blocker, maxMessageBytes)
@@ -186,7 +187,8 @@ func (s *scheduled) setDeadline(withinMs, nowMs uint64) bool {
 	return true
 }
 
-// noticeDeadline is setDeadline for a marked table, whose run may never come. It leaves errors to that run and to the table's status.
+// noticeDeadline is setDeadline for a table that is marked as changed, because its run may never start. It ignores
+// errors, which the run and the table's status report.
 func (s *scheduler) noticeDeadline(p *ledger.Plan, table *scheduled, name *state.KnownName) bool {
 	tx, errBegin := s.Catalog.Begin(p, name.Warehouse)
 	t, err := metadata.ReadOutline(p.View, table.id, nil)
@@ -198,7 +200,8 @@ func (s *scheduler) noticeDeadline(p *ledger.Plan, table *scheduled, name *state
 	return err == nil && table.setDeadline(deadline.WithinMs, s.Ledger.NowMs())
 }
 
-// withoutReaderHold keeps no snapshot for streaming readers while a round waits for expiry. It sets a property, so that workers agree.
+// withoutReaderHold returns the table with a property that stops keeping snapshots for streaming readers, if an erasure
+// round waits for expiry. A property is used so that workers compute the same expiry.
 func (m *maintained) withoutReaderHold(t *iceberg.Table) *iceberg.Table {
 	waits := m.scheduled != nil && slices.ContainsFunc(m.rounds(), func(round *state.ErasureRound) bool { return round.ExpiredMs == 0 })
 	if _, isSet := t.Property(propMinSnapshots); isSet || !waits {

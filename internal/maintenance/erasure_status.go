@@ -26,7 +26,7 @@ type Erasure struct {
 	// Within is the deadline, or 0. Overdue is true if it is missed.
 	Within  time.Duration
 	Overdue bool
-	// Through is the time before which all deletes are erased. It is zero if nothing is proven.
+	// Through is the time before which all deletes are erased. It is zero if no erasure has been verified.
 	Through time.Time
 	// BlockedBy is "" if only time has to pass.
 	BlockedBy string

@@ -93,7 +93,7 @@ func TestErasureWarnsOfEarlierBuilds(t *testing.T) {
 	})
 }
 
-// traces returns those of some files that exist, and the manifests that have any entry for one.
+// traces returns the given files that still exist, and the manifests that have any entry for one of them.
 func (l *lake) traces(files []string) (found []string) {
 	_, t := l.load()
 	layout, err := manifest.NewLayout(t, t.PartitionSpecs()[len(t.PartitionSpecs())-1])
@@ -112,7 +112,8 @@ func (l *lake) traces(files []string) (found []string) {
 	return found
 }
 
-// erasedAfter runs maintenance for some days, and reports whether the date has passed their start. It must not while the files have traces.
+// erasedAfter runs maintenance for some days, and reports whether erasure is verified beyond the start of that period.
+// This must not happen while traces of the files exist.
 func (l *lake) erasedAfter(days int, run func(), files []string) bool {
 	l.t.Helper()
 	start := state.Time(l.log.NowMs())

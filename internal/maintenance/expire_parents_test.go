@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
-// Another program has expired the parent of the only snapshot, so Flink's upserts fail, and nothing more expires.
+// Another client has expired the parent of the only snapshot, so Flink's upserts fail, and nothing more expires.
 func TestExpiryFixesUpsertsWithoutExpiringMore(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

@@ -54,7 +54,7 @@ func TestExpiredFilesWaitForHistoryAndBackups(t *testing.T) {
 	})
 }
 
-// A restore to a moment between two expiries needs the files that both snapshots have.
+// A restore to a point in time between two expiries needs the files that both snapshots have.
 func TestLaterExpiryHoldsSharedFiles(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(_ *testing.T, l *lake) {
@@ -284,7 +284,8 @@ func TestPurgeDeletesWaitingFiles(t *testing.T) {
 	})
 }
 
-// The mark of the last commit must not schedule the table again: its end would take the records from a slow purge.
+// The mark of the last commit must not schedule the table again: the scheduler would then delete records that a slow
+// purge still needs.
 func TestPurgeTakesTheTableOutOfTheSchedule(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

@@ -10,7 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// A gap grows by one part in gapGrowthShare of the time that a table has waited for it. After maxMissedGaps, any time will do.
+// A gap grows by 1/gapGrowthShare of the time that a table has waited for it. After maxMissedGaps missed gaps, a run
+// may start at any time.
 const gapGrowthShare, maxMissedGaps = 20, 12
 
 // movesMain reports whether a part commits snapshots, which make a running update fail.
@@ -64,7 +65,7 @@ func (g writeGaps) activeUpdates() (sequences []int64) {
 	return sequences
 }
 
-// avoidJobs takes the parts that move main out of a scheduled run that begins outside of a gap.
+// avoidJobs takes the parts that move main out of a scheduled run that begins outside of a gap between the writers' jobs.
 func (r *run) avoidJobs(m *maintained, settings *clusterSettings) {
 	gaps := m.writeGaps(m.tx.View, settings, m.tx.NowMs())
 	r.postponed = !gaps.isOpen() && slices.ContainsFunc(r.parts, movesMain)
@@ -94,7 +95,7 @@ func (r *run) recordPostponed(m *maintained) {
 	}
 }
 
-// gapDue returns when the work is due that runs have left for the sake of jobs.
+// gapDue returns the due time of the work that earlier runs have postponed to avoid conflicts with jobs.
 func (m *maintained) gapDue(settings *clusterSettings, compacts bool, soonMs uint64) uint64 {
 	gaps := m.writeGaps(m.tx.View, settings, m.tx.NowMs())
 	switch {

@@ -29,7 +29,7 @@ func TestRunsAvoidPeriodicJobs(t *testing.T) {
 	const period, turns = 100 * time.Second, 12
 	for name, tc := range map[string]struct {
 		interval time.Duration
-		// jobs take turns. Each has the seconds for which its statements read.
+		// The jobs run alternately. Each lists how long its statements read.
 		jobs [][]time.Duration
 		// slowCommit delays the first commit of maintenance.
 		slowCommit time.Duration

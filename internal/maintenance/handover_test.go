@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
-// An engine would make damage permanent, and could copy the rows of another table with its own rights.
+// An engine would make damage permanent, and could copy the rows of another table with its own permissions.
 func TestEngineGetsNoTableInDoubt(t *testing.T) {
 	t.Parallel()
 	const offer = "lets Spark or Trino compact it"
@@ -36,7 +36,8 @@ func TestEngineGetsNoTableInDoubt(t *testing.T) {
 	}
 }
 
-// A worker can run out of memory in any table, so it must look for doubts also in a table that it does not refuse.
+// A worker can run out of memory in any table, so it must run the safety checks for a handover even on a table that it
+// does not refuse.
 func TestEngineGetsTableThatExceedsMemory(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

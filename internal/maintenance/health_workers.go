@@ -15,7 +15,7 @@ import (
 // noWorkerAfterMs is how long runs must wait, while none is worked on, before that is a problem. It covers a worker's restart.
 const noWorkerAfterMs = uint64(2 * time.Minute / time.Millisecond)
 
-// checkWorkers judges by the tasks, because a node knows only the workers that ask it for work.
+// checkWorkers infers the workers' health from the tasks, because a node knows only the workers that ask it for work.
 func (s *Schedule) checkWorkers(v *state.View) ([]health.Problem, error) {
 	settings, err := readSettings(v)
 	if err != nil || settings.paused != "" {

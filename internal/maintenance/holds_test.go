@@ -28,7 +28,7 @@ import (
 // heldLake is a lake whose table t is to lose some files.
 type heldLake struct {
 	*lake
-	// doomed are those files, and foreign is another catalog's metadata file.
+	// doomed are the files to be deleted, and foreign is another catalog's metadata file.
 	doomed  []string
 	foreign string
 	ignore  []string
@@ -137,7 +137,7 @@ var waysToDelete = map[string]struct{ prepare, attempt func(*heldLake) }{
 			updates, err := iceberg.ParseUpdates(l.t.Context(), fmt.Appendf(nil, `[{"action":"set-properties","updates":{
 				"write.metadata.delete-after-commit.enabled":"true","write.metadata.previous-versions-max":"1","n":%q}}]`, uuid.NewString()))
 			l.check(err)
-			if l.ignore != nil { // The janitor has no flags.
+			if l.ignore != nil { // The janitor has no --ignore flag, so remove the cause of the hold.
 				l.check(os.RemoveAll(path(l.foreign)))
 			}
 			l.try(l.cat.CommitTable(l.t.Context(), ledger.Change{}, "", catalog.CommitTable{Identifier: ident("t"), Updates: updates}))
@@ -195,7 +195,7 @@ var reasonsToHold = map[string]struct {
 	},
 }
 
-// left returns the number of doomed files that some attempts leave.
+// left returns the number of doomed files that still exist after several attempts to delete them.
 func (l *heldLake) left(attempt func(*heldLake)) int {
 	for range 3 {
 		attempt(l)

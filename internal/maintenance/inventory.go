@@ -14,7 +14,8 @@ import (
 type Selection struct {
 	Warehouse string
 	Below     catalog.Namespace
-	// May leaves out the tables that its TopNamespaces rule out, and Wanted those for which it returns false. Both are optional.
+	// May excludes the tables outside of its TopNamespaces. Wanted excludes the tables for which it returns false. Both
+	// are optional.
 	May    catalog.Permissions
 	Wanted catalog.Prefilter
 }
@@ -43,7 +44,7 @@ func (s *Selection) wants(path catalog.Path, dropped *catalog.Dropped) (bool, er
 	return s.Wanted(catalog.TableObject, path, dropped.DroppedBy)
 }
 
-// appendTo adds the selected ones among some tables to a list.
+// appendTo appends the tables that match the selection to list.
 func (s *Selection) appendTo(list, tables []*TableUsage, inNamespaces func(catalog.Namespace) bool) ([]*TableUsage, error) {
 	for _, t := range tables {
 		if !inNamespaces(t.Name.Namespace) {

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// measureTimeSlice is how long one worker gets further tables. Runs that wait for it come first then.
+	// measureTimeSlice limits how long a measurement keeps one worker. After that, runs that wait for the worker go first.
 	measureTimeSlice = 5 * time.Second
 )
 
@@ -26,11 +26,12 @@ func (m Maintain) MeasureKind() tasks.Kind {
 	return tasks.Kind{Name: state.TaskKindMeasure, Run: m.measure, Takes: m.Workers.takes}
 }
 
-// measurement is one attempt at such a task. It has a dry run without parts for each table, and gives many to one worker.
+// measurement is one attempt at a task of MeasureKind. Each table gets a dry run without parts, and one worker handles
+// many tables.
 type measurement struct {
 	attempt *tasks.Attempt
 	access  *Access
-	// left are the tables without a result, of total. A worker has the first one if begun is set.
+	// left has the tables without a result, and total counts all tables. begun is set while a worker measures left[0].
 	left  []measured
 	total int
 	begun time.Time
@@ -60,7 +61,7 @@ func (m Maintain) measure(ctx context.Context, attempt *tasks.Attempt) error {
 	return err
 }
 
-// findTables leaves out the tables that an earlier attempt has measured.
+// findTables collects the tables to measure, except those that an earlier attempt has measured.
 func (s *measurement) findTables(m Maintain, tx *catalog.Tx) error {
 	return tx.EachTable(s.attempt.Task.Namespace, func(t *catalog.StoredTable, _ *catalog.Dropped) error {
 		table, err := readScheduled(tx.View, t.Record.Id)
@@ -76,7 +77,7 @@ func (s *measurement) findTables(m Maintain, tx *catalog.Tx) error {
 	})
 }
 
-// startWorker returns when a worker has ended, and at least one more table has a result.
+// startWorker runs a worker until it exits. By then, at least one more table has a result.
 func (s *measurement) startWorker(ctx context.Context, workers *Workers) error {
 	remote, left := s.doRemote, len(s.left)
 	if s.access.OwnCredentials {
@@ -148,7 +149,8 @@ func (s *measurement) showProgress() {
 	})
 }
 
-// saveUsage stores a worker's measurement, also in a warehouse that is read only. A failed one leaves the earlier figures.
+// saveUsage stores a worker's measurement, also in a warehouse that is read only. A failed measurement keeps the
+// earlier statistics.
 func (r *run) saveUsage(ctx context.Context, usage *state.TableUsage) error {
 	if usage == nil || r.interrupted {
 		return nil

@@ -13,7 +13,8 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// A preview waits previewWait for its turn, and may then take previewTimeout. Together they fit into a request's 30 seconds.
+// A preview waits up to previewWait for other previews, and may then take previewTimeout. Together they fit into a
+// request's 30 seconds.
 const previewWait, previewTimeout = 5 * time.Second, 20 * time.Second
 
 // Previews reads the first rows of tables, in workers of its own. It uses no task and no setting of maintenance, and is safe for

@@ -69,7 +69,7 @@ type purging struct {
 	store   Store
 	files   *deleter
 	others  *claimants
-	// tombstone are nil for a purge from before command version 7.
+	// tombstone is nil for a purge from before command version 7.
 	tombstone *state.Tombstone
 	expired   []*state.ExpiredFiles
 	own       provenance.Own
@@ -77,9 +77,10 @@ type purging struct {
 	last             reach.File
 	updated, longAgo time.Time
 	kept             uint64
-	// paused is true for the further task of a purge that no client has requested, while maintenance is paused.
+	// paused is true for the follow-up task of a purge that no client has requested, while maintenance is paused.
 	paused bool
-	// again is true if another table reaches a file. The files above it are then held, so that a later task finds that file.
+	// again is true if another table still references a file. held then has the metadata files that lead to it, which
+	// are kept so that a later task finds the file.
 	again bool
 	held  map[string]bool
 	// sweepsAgain is true if a later task can delete files that the table does not reach.
@@ -143,7 +144,8 @@ func (g *purging) readState() error {
 	return err
 }
 
-// allow is needed because a backup can have a purge that has begun, and a warehouse can become read only during one.
+// allow checks that the files may still be deleted. A restored backup can contain a purge that has begun, and a
+// warehouse can become read-only during a purge.
 func (g *purging) allow(_ context.Context, files []string) error {
 	v, err := g.attempt.View()
 	if err != nil {
@@ -153,7 +155,8 @@ func (g *purging) allow(_ context.Context, files []string) error {
 	return requireNoHold(v, deletion.Request{Warehouse: g.attempt.Task.Warehouse, Files: files, Directories: g.work.AllFolders()})
 }
 
-// refreshClaimants searches before the first batch, and before each one of data files.
+// refreshClaimants updates the files that other tables need. It searches for new claims before the first batch, and
+// before each batch of data files.
 func (g *purging) refreshClaimants(ctx context.Context, isData bool) error {
 	if isData || g.others.walked == nil {
 		if err := g.search.beforeDeletion(ctx, g.attempt); err != nil {

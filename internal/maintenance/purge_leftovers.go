@@ -59,7 +59,7 @@ func (g *purging) finish(ctx context.Context) error {
 		result.Waits = "until no other table needs its files"
 	case g.sweepsAgain:
 		result.Waits = "until its other files are unused for three days"
-	case crowded && left > 0: // They may be the files of that purge.
+	case crowded && left > 0: // The remaining files may belong to the other purge.
 		result.Waits = "for other purges in its directory"
 		return g.end(ctx, result, func(*clusterSettings) uint64 { return uint64(time.Minute.Milliseconds()) })
 	default:
@@ -105,8 +105,8 @@ func (g *purging) end(ctx context.Context, result catalog.PurgeResult, pause fun
 	})
 }
 
-// sweep lists a directory after the purge, and returns how many files of the table may be left there, as those of failed writes.
-// In a generated location that no other table has had, it deletes them.
+// sweep lists a directory after the purge, and returns how many files of the table may be left there, such as those of
+// failed writes. In a generated location that no other table has had, it deletes them.
 func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ error) {
 	rec := g.tombstone.GetDropped().GetTable()
 	isOwn := directory == rec.GetLocation() && rec.Origin == state.TableOrigin_TABLE_ORIGIN_CREATED && generatedName.MatchString(directory)
@@ -118,10 +118,10 @@ func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ e
 		if err != nil {
 			return 0, err
 		}
-		sweeps = sweeps && (!provenance.IsMetadataFile(o.Location) || g.own.Wrote(o)) // Another table or catalog has written it.
+		sweeps = sweeps && (!provenance.IsMetadataFile(o.Location) || g.own.Wrote(o)) // Don't sweep beside a foreign metadata file.
 		switch {
 		case o.Location == g.last.Location:
-			// A staged table may have the location since the drop. Stores round times down to a second.
+			// A staged table may have been using the location since the drop. Stores round times down to a second.
 			skew = o.Modified.Sub(g.updated)
 			if dropped := g.droppedAt().Add(min(0, skew) - time.Second); dropped.After(before) {
 				before = dropped

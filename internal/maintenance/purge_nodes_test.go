@@ -24,7 +24,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m, goleak.IgnoreCurrent()) }
 
 const lease = 15 * time.Second
 
-// holds fails unless the task is this node's at this moment.
+// holds returns an error unless this node currently holds the task's lease.
 func (s *site) holds(n *node, id string) error {
 	v, err := s.log.State()
 	if err != nil {

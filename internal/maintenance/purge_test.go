@@ -170,8 +170,8 @@ func TestPurgeOfEmbeddedManifests(t *testing.T) {
 	})
 }
 
-// What can't be followed stays, with all that leads to it; the failure is seen,
-// and the task goes on once it is mended.
+// An unreadable manifest stays, with all files that lead to it. The failure is reported, and the task continues once
+// the manifest is repaired.
 func TestPurgeOfUnreadableManifest(t *testing.T) {
 	t.Parallel()
 	for name, body := range map[string][]byte{
@@ -208,7 +208,7 @@ func TestPurgeOfUnreadableManifest(t *testing.T) {
 				gone := []string{location + "/data/1.parquet", good, lists[0]}
 				s.wantFiles(slices.DeleteFunc(all, func(f string) bool { return slices.Contains(gone, f) }))
 				if body == nil {
-					return // There is no mend without the key.
+					return // This can't be fixed without the key.
 				}
 				s.write(broken.Path, manifesttest.Manifest(1, []manifesttest.Entry{{Path: file}}))
 				s.awaitDone()
@@ -334,8 +334,8 @@ func TestPurgeOfCompressedMetadata(t *testing.T) {
 	})
 }
 
-// The request is answered before any file is touched, and a table of the same
-// name at the same place can be made while the old one's files go.
+// The drop returns before any file is deleted. A table with the same name and location can be created while the old
+// files are being purged.
 func TestTableMadeAnewWhilePurging(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {

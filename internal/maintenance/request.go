@@ -17,14 +17,14 @@ import (
 // Request is a request for a run.
 type Request struct {
 	catalog.Identifier
-	// Parts are all parts if it is empty, with Retain if the table has a rule.
+	// Parts lists the parts to run. If it is empty, all parts run, including Retain if the table has a retention rule.
 	Parts []worker.Part
 	// DryRun, Force and Ignore are those of worker.Order.
 	DryRun, Force bool
 	Ignore        []string
 	// Adopt confirms that no other catalog uses a registered table.
 	Adopt bool
-	// Rewrite has all files with deleted rows or dropped columns rewritten.
+	// Rewrite requests a rewrite of all files with deleted rows or dropped columns.
 	Rewrite bool
 }
 
@@ -90,7 +90,7 @@ func (s *Schedule) planRequest(tx *catalog.Tx, req Request, task *state.Task) er
 	if req.Adopt {
 		m.adopt()
 	}
-	if err := tx.MarkChanged(m.StoredTable); err != nil { // the run may have only some of the table's parts
+	if err := tx.MarkChanged(m.StoredTable); err != nil { // this run may omit some of the table's scheduled parts
 		return err
 	}
 	return m.save(tx.Plan, m.schedule.DueMs)
@@ -106,7 +106,7 @@ func (s *Schedule) addRun(m *maintained, task *state.Task, input *state.Maintena
 	return s.Tasks.Add(m.tx.Plan, task)
 }
 
-// Task returns a task of Start. Those of other tables do not exist for the caller.
+// Task returns a task that Start has created. A task of another table is reported as not found.
 func (s *Schedule) Task(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier, task string) (*tasks.Info, error) {
 	if err := catalog.CheckIdentifier(id); err != nil {
 		return nil, err

@@ -175,7 +175,7 @@ func (r *run) openStore(ctx context.Context) (err error) {
 		return err
 	}
 	r.order.Root, r.order.Storage = r.access.Root, r.access.Config
-	if r.order.Erases && !r.order.DryRun { // Files outside of the table's directories block the proof.
+	if r.order.Erases && !r.order.DryRun { // Files outside of the table's directories block the verification of erasure.
 		if _, err := r.search.ownWarehouse(ctx, r.attempt); err != nil {
 			r.checkForOutage(ctx)
 			return err

@@ -58,7 +58,7 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 		err = r.changeRecords(ctx, func(m *maintained) error { m.forgetExpired(c.ThroughMs); return nil })
 	case worker.OpOrphans:
 		err = r.changeRecords(ctx, func(m *maintained) error { return m.recordOrphans(c.Digests, r.orphansDue, &r.order) })
-	case "borrowed": // A worker of 0.5 reports files that the search finds too.
+	case "borrowed": // Ignored: a 0.5 worker reports files that the search for claims finds too.
 	case worker.OpRewritten, worker.OpRounds, worker.OpErased:
 		err = r.doErasure(ctx, c, reply)
 	case worker.OpUsage:
@@ -129,14 +129,14 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 	if err != nil || !withUnused {
 		return out, err
 	}
-	// The state is closed by now: a slow backup store must not hold it.
+	// The view of the state is already closed, so that a slow backup store can't keep it open.
 	unused.describe(out, r.deletable(ctx, unused, uint64(out.NowMs)), r.attempt.Task.Scheduled)
 	r.orphansDue = out.OrphansDue
 	return out, r.closeToUndo(ctx, out.Expired[:out.Due])
 }
 
-// closeToUndo marks the records whose files the worker is about to delete. It loads the table again before it deletes, and so
-// sees each undo that came before the mark.
+// closeToUndo marks the records whose files the worker is about to delete. The worker loads the table again before it
+// deletes, and so sees each undo that came before the mark.
 func (r *run) closeToUndo(ctx context.Context, due []*state.ExpiredFiles) error {
 	expires := !r.input.DryRun && len(r.order.Parts) > 0 && r.order.Parts[0] == worker.Expire
 	if !expires || !slices.ContainsFunc(due, func(e *state.ExpiredFiles) bool { return !e.Deleting }) {

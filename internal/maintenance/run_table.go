@@ -48,7 +48,7 @@ func (r *run) find(tx *catalog.Tx) (*maintained, error) {
 	return &maintained{tx, stored, s}, err
 }
 
-// read calls fn with the table in a state that is proven current.
+// read calls fn with the table from a linearizable read.
 func (r *run) read(ctx context.Context, fn func(*maintained) error) error {
 	return readIn(ctx, r.Ledger, r.Catalog, ledger.Read{}, r.attempt.Task.Warehouse, func(tx *catalog.Tx) error {
 		m, err := r.find(tx)

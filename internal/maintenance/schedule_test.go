@@ -22,7 +22,7 @@ func (l *lake) setNamespace(parts string) {
 	l.check(err)
 }
 
-// live lets days pass, in which the schedule is followed.
+// live advances the time by some days, and runs the scheduled maintenance meanwhile.
 func (l *lake) live(days int) {
 	for range 2 * days {
 		settle()
@@ -197,7 +197,8 @@ func TestRunIsRepeatedAfterAShortPause(t *testing.T) {
 	})
 }
 
-// The search for orphan files is not due in the paused run, so no run would soon replace its reason.
+// Resuming must clear the skip reason of a paused run. Orphan removal is not due, so no run would replace that reason
+// soon.
 func TestPauseLeavesNoReasonBehind(t *testing.T) {
 	t.Parallel()
 	inLake(t, func(t *testing.T, l *lake) {

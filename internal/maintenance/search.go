@@ -202,7 +202,7 @@ func (w *warehouseSearch) searchChanged(ctx context.Context, logger *slog.Logger
 	if err != nil {
 		return nil, err
 	}
-	if replaced { // Its remains or its successor may need the same files.
+	if replaced { // The table's tombstone or its successor may need the same files.
 		return w.searchChanged(ctx, logger, false, needsStore)
 	}
 	// Release 0.6 does not know the hold. With the old revision, its nodes read the table themselves, and stop if the store fails.

@@ -19,13 +19,13 @@ import (
 // errDeletionHeld does not name the table, which may be hidden from the reader of the task.
 var errDeletionHeld = errors.New("the manifests of a table can't be read, and it may use these files after add_files; floeberg cluster status names the table")
 
-// holder is an unreadable table that may have taken files of other tables. It holds all deletions.
+// holder is an unreadable table that may have taken files of other tables. It blocks all deletions.
 type holder struct {
 	*catalog.Unsearched
 	warehouse string
 	// reason says why it may have such files.
 	reason string
-	// tombstone are nil for a table in the catalog.
+	// tombstone is nil for a table in the catalog.
 	tombstone *state.Tombstone
 }
 
@@ -68,7 +68,7 @@ func findHolders(tx *catalog.Tx) (holders []holder, _ error) {
 	return holders, nil
 }
 
-// usersOfOtherDirectories returns the ids of the tables with a claim of use.
+// usersOfOtherDirectories returns the ids of the tables with a USES claim.
 func usersOfOtherDirectories(v *state.View) (map[string]bool, error) {
 	return state.Derive(v, "users of other directories", func(v *state.View) (map[string]bool, error) {
 		all, err := claims.In(v, state.SpaceRange(state.SpaceClaim))
@@ -137,7 +137,7 @@ func (s *Schedule) checkHolders(v *state.View) (problems []health.Problem, _ err
 	return problems, nil
 }
 
-// retryHolders notices a repair even if no task tries to delete files.
+// retryHolders reads the unreadable tables again, so that a repair is noticed even if no task tries to delete files.
 func (r *reviewer) retryHolders(ctx context.Context) (failed error) {
 	if time.Since(r.holdersRetried) < minRetryPause {
 		return nil

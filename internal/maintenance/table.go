@@ -119,8 +119,8 @@ func (m *maintained) refusal(t *iceberg.Table, cleanup bool) error {
 	}
 }
 
-// wasRegistered reports whether a table has come from elsewhere. Of an older program's table, only snapshots from before
-// its entry show that.
+// wasRegistered reports whether a table has come from elsewhere. If an older version wrote the record, the only sign is
+// a snapshot that is older than the record.
 func wasRegistered(rec *state.Table, t *iceberg.Table) bool {
 	if rec.Origin != state.TableOrigin_TABLE_ORIGIN_UNSPECIFIED {
 		return rec.Origin == state.TableOrigin_TABLE_ORIGIN_REGISTERED

@@ -7,8 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// Java's expiry before Iceberg 1.10 takes an ancestor behind a gap for a snapshot that was rolled back, and deletes the files
-// that it has added.
+// Java's expiry before Iceberg 1.10 treats an ancestor beyond a gap in the history as a snapshot that was rolled back,
+// and deletes the files that it has added.
 func TestUndoLeavesNoAncestorBehindAGap(t *testing.T) {
 	t.Parallel()
 	for name, afterExpiry := range map[string]bool{"to a moment before the expiry": false, "to a moment after it": true} {

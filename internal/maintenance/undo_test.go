@@ -40,7 +40,7 @@ func (l *lake) pointInTime() catalog.Undo {
 	return catalog.Undo{Path: catalog.Path{"ns"}, To: catalog.AtRevision(t.Revision)}
 }
 
-// expireBehind overwrites the table, and has all earlier snapshots expired.
+// expireBehind overwrites the table, and expires all earlier snapshots.
 func (l *lake) expireBehind() snapshot {
 	wrong := l.overwrite("")
 	l.pass(6 * day)

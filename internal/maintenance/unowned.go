@@ -15,13 +15,14 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// A listing counts up to maxListedPrefixes separately, and the largest maxStoredPrefixes are stored.
+// A listing counts up to maxListedPrefixes prefixes separately. Only the maxStoredPrefixes largest ones are stored.
 const maxListedPrefixes, maxStoredPrefixes = 100_000, 100
 
 // ownedTree is true for the directories of tables and views, and false for the directories above them. Its keys end in a slash.
 type ownedTree map[string]bool
 
-// readOwnedTree includes the dropped tables that the catalog still knows.
+// readOwnedTree returns the directories of a warehouse's tables and views, including dropped tables that the catalog
+// still knows.
 func readOwnedTree(tx *catalog.Tx) (ownedTree, error) {
 	tree, err := treeOfViews(tx)
 	if err != nil {
@@ -102,7 +103,7 @@ func (m Maintain) measureUnowned(ctx context.Context, attempt *tasks.Attempt, ac
 	})
 }
 
-// listUnowned also leaves out the directories from which tables have added files.
+// listUnowned lists the prefixes that no table owns. It omits the directories from which tables have added files.
 func (m Maintain) listUnowned(ctx context.Context, attempt *tasks.Attempt, access *Access) (_ *state.UnownedFiles, left *claimListing, err error) {
 	if err := m.search.beforeDeletion(ctx, attempt); err != nil {
 		return nil, nil, err
@@ -140,7 +141,7 @@ func (m Maintain) listUnowned(ctx context.Context, attempt *tasks.Attempt, acces
 			prefixes[prefix] = &state.UnownedPrefix{Location: strings.ToValidUTF8(prefix, "\uFFFD"), Files: 1, Bytes: o.Size, Claimed: claimed}
 		}
 	}
-	if looksUnmounted { // A store without any file of its tables proves nothing about the claims.
+	if looksUnmounted { // The store may be unmounted, so the listing must not end any claims.
 		left = &claimListing{}
 	}
 	found.Prefixes = slices.SortedFunc(maps.Values(prefixes), func(a, b *state.UnownedPrefix) int {
@@ -165,7 +166,8 @@ const (
 	originUsed = "used"
 )
 
-// originOf chooses among several tables the one whose files are least safe to delete. Claim is nil if there is none.
+// originOf returns the table that has left files under a prefix. Of several tables, it chooses the one whose files are
+// least safe to delete. Claim is nil if there is none.
 func originOf(tx *catalog.Tx, prefix string) (origin Origin, _ error) {
 	order := []string{OriginLeftovers, OriginPurging, OriginDropped, OriginUnregistered, originUsed}
 	found, err := claims.Around(tx.View, claims.Indexed(tx.Warehouse.Root), strings.TrimSuffix(prefix, "/"))
@@ -204,8 +206,9 @@ func originKind(v *state.View, c claims.Claim) (string, error) {
 	}
 }
 
-// readUnowned leaves out the prefixes in which a table has appeared since the listing began, because users delete the reported
-// prefixes. It also leaves out those that a purge has emptied. u must have all tables of the warehouse.
+// readUnowned reads the stored unowned prefixes. It omits those in which a table has appeared since the listing began,
+// because users delete the reported prefixes. It also leaves out those that a purge has emptied. u must have all tables
+// of the warehouse.
 func (u *Usage) readUnowned(tx *catalog.Tx) error {
 	rec, err := tx.View.UnownedFiles(tx.Warehouse.Name)
 	if err != nil {

@@ -14,17 +14,17 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// settleBatch is the number of claims or remains in one transaction.
+// settleBatch is the number of claims or tombstones in one transaction.
 const settleBatch = 100
 
-// claimListing compares the claims and remains from before a listing of a warehouse's root with its files.
+// claimListing compares a listing of a warehouse's root with the claims and tombstones that existed before the listing.
 type claimListing struct {
 	root       string
 	claims     []claims.Claim
 	tombstones []state.Entry[*state.Tombstone]
 	// users has the ids of the tables that have taken files from other directories.
 	users map[string]bool
-	// directories has those below the root that tables have left.
+	// directories has the directories below the root that tables have left.
 	directories map[string]*leftDirectory
 }
 
@@ -33,11 +33,12 @@ type leftDirectory struct {
 	tableID string
 	// shared is true if one of its files may belong to another table.
 	hasFiles, shared bool
-	// bytes lacks the files of the left directories below it.
+	// bytes excludes the files of nested directories that are counted separately.
 	bytes int64
 }
 
-// readClaimListing also adds the claims to a tree: a directory that a table uses is owned, and one that a table has left is a prefix by itself.
+// readClaimListing reads a warehouse's claims and tombstones. It also adds the claims to tree: a directory that a table
+// uses is owned, and one that a table has left is a prefix by itself.
 func readClaimListing(tx *catalog.Tx, root string, tree ownedTree) (*claimListing, error) {
 	l := &claimListing{root: claims.Indexed(root), users: map[string]bool{}, directories: map[string]*leftDirectory{}}
 	all, err := claims.In(tx.View, state.SpaceRange(state.SpaceClaim))
@@ -74,7 +75,7 @@ func readClaimListing(tx *catalog.Tx, root string, tree ownedTree) (*claimListin
 	})
 }
 
-// isStaleUse reports whether the table of a claim has ended, and has no remains. Such a table never comes back.
+// isStaleUse reports whether the table of a claim has ended, and has no tombstone. Such a table never comes back.
 func isStaleUse(v *state.View, c claims.Claim) (bool, error) {
 	tombstone, _, err := v.Tombstone(c.Warehouse, c.TableID)
 	if err != nil {
@@ -89,7 +90,7 @@ func foldersOf(tombstone *state.Tombstone) []*state.Folder {
 	return append([]*state.Folder{{Location: rec.GetLocation()}}, rec.GetFolders()...)
 }
 
-// add reports whether the listing covers the directory.
+// add records a directory that a table has left, and reports whether the listing covers the directory.
 func (l *claimListing) add(directory string, tableID []byte) bool {
 	switch d := l.directories[directory]; {
 	case !strings.HasPrefix(directory, l.root+"/"):
@@ -102,7 +103,8 @@ func (l *claimListing) add(directory string, tableID []byte) bool {
 	return true
 }
 
-// count reports whether a file is in a directory that a table has left. owned says that another table has it too.
+// count adds a file to the directories that tables have left, and reports whether it is in one. owned is true if
+// another table owns the file's location too.
 func (l *claimListing) count(o storage.Object, owned bool) bool {
 	var above []*leftDirectory
 	location, shared := claims.Indexed(o.Location), owned
@@ -123,7 +125,8 @@ func (l *claimListing) count(o storage.Object, owned bool) bool {
 	return len(above) > 0
 }
 
-// settle ends the claims and remains that the complete listing has outdated, and updates the sizes of the other remains.
+// settle deletes the claims and tombstones that the complete listing shows to be obsolete, and updates the sizes in the
+// other tombstones.
 func (m Maintain) settle(ctx context.Context, attempt *tasks.Attempt, l *claimListing) error {
 	var changes []func(*catalog.Tx) error
 	for _, c := range l.claims {
@@ -155,7 +158,8 @@ func (m Maintain) settle(ctx context.Context, attempt *tasks.Attempt, l *claimLi
 	return nil
 }
 
-// sizeOf leaves out the added directories, which no purge touches. known is false if a directory was not listed, or is shared.
+// sizeOf returns the listed size of a tombstone's files. It omits the added directories, which no purge touches. known
+// is false if a directory was not listed, or is shared.
 func (l *claimListing) sizeOf(tombstone *state.Tombstone) (size int64, empty, known bool) {
 	counted := map[*leftDirectory]bool{}
 	empty = true
@@ -172,7 +176,7 @@ func (l *claimListing) sizeOf(tombstone *state.Tombstone) (size int64, empty, kn
 	return size, empty, true
 }
 
-// endClaim leaves a claim that was written again since it was read.
+// endClaim deletes a claim, unless it was written again since it was read.
 func endClaim(tx *catalog.Tx, c claims.Claim) error {
 	key := claims.Key(c.Directory, c.TableID)
 	value, _, err := tx.View.Get(key)

@@ -15,12 +15,13 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// Usage has the stored figures of the tables in a warehouse or below a namespace.
+// Usage has the stored statistics of the tables in a warehouse or below a namespace.
 type Usage struct {
 	Tables []*TableUsage
-	// Reclaimable has the tables of History.ListReclaimable, without figures. Tables or Unowned have their files too.
+	// Reclaimable has the tables of History.ListReclaimable, without statistics. Their files are also counted in Tables
+	// or Unowned.
 	Reclaimable []*TableUsage
-	// Unowned is nil unless Tables has all of the warehouse. Origins has the origins of its prefixes, by location.
+	// Unowned is nil unless Tables has all tables of the warehouse. Origins has the origins of its prefixes, by location.
 	Unowned *state.UnownedFiles
 	Origins map[string]Origin
 	// Measuring is true while the warehouse has an unfinished measurement.
@@ -51,7 +52,8 @@ type TableUsage struct {
 	skipped bool
 }
 
-// Usage reads only the state, and no table's metadata. If may is not nil, it leaves out the tables that its Prefilter rules out.
+// Usage returns the stored statistics of the tables below a namespace. It reads only the state, and no table's
+// metadata. If may is not nil, it leaves out the tables that its Prefilter rules out.
 func (s *Schedule) Usage(ctx context.Context, read ledger.Read, warehouse string, below catalog.Namespace, may catalog.Permissions) (*Usage, error) {
 	out := &Usage{}
 	return out, readIn(ctx, s.Ledger, s.Catalog, read, warehouse, func(tx *catalog.Tx) error {
@@ -101,7 +103,7 @@ func (s *Schedule) addTables(ctx context.Context, v *state.View, only *Selection
 	return err
 }
 
-// setStats counts the files of a dropped table as waiting, or as unreferenced if it has no purge.
+// setStats sets Stats. It counts the files of a dropped table as waiting, or as unreferenced if it has no purge.
 func (t *TableUsage) setStats(u *state.TableUsage) {
 	t.Stats = u
 	if t.Dropped == nil {
@@ -157,7 +159,8 @@ func (t *TableUsage) Removal(parts []worker.Part) (r Removal, ok bool) {
 	return r, true
 }
 
-// Measure creates the task that measures the tables of a warehouse or below a namespace. It returns an unfinished one instead.
+// Measure creates the task that measures the tables of a warehouse or below a namespace. If such a task is still
+// unfinished, it returns that task instead.
 func (s *Schedule) Measure(ctx context.Context, ch ledger.Change, warehouse string, below catalog.Namespace) (*tasks.Info, error) {
 	var task *state.Task
 	res, err := s.Ledger.Transact(ctx, ch.In(warehouse).On(state.TasksDue(state.TaskKindMeasure).Start), func(_ context.Context, p *ledger.Plan) error {
@@ -193,7 +196,7 @@ func (s *Schedule) Measure(ctx context.Context, ch ledger.Change, warehouse stri
 	return s.Measurement(ctx, ledger.Read{}, warehouse, tasks.IDOf(task))
 }
 
-// Measurement returns a task of Measure. Those of other warehouses do not exist for the caller.
+// Measurement returns a task that Measure has created. A task of another warehouse is reported as not found.
 func (s *Schedule) Measurement(ctx context.Context, read ledger.Read, warehouse, task string) (*tasks.Info, error) {
 	wh, err := s.Catalog.Warehouse(ctx, read, warehouse)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// stored returns the figures by the names of their tables.
+// stored returns the statistics by the names of their tables.
 func (l *lake) stored() map[string]*maintenance.TableUsage {
 	l.t.Helper()
 	usage, err := l.schedule.Usage(l.t.Context(), ledger.Read{}, "", nil, nil)
@@ -296,7 +296,7 @@ func TestListingEndsTheClaimsOfEmptyDirectories(t *testing.T) {
 		outside, stale := state.ClaimKey(l.root+"2/t", make([]byte, 16)), state.ClaimKey(l.location, make([]byte, 16))
 		l.log.Put(t, outside, &state.Claim{Warehouse: "default", Namespace: []string{"ns"}, Name: "old"})
 		l.log.Put(t, stale, &state.Claim{Warehouse: "default", Namespace: []string{"ns"}, Name: "old", Kind: state.ClaimKind_CLAIM_KIND_USES})
-		want := func(tombstone int, directories ...string) {
+		want := func(tombstones int, directories ...string) {
 			t.Helper()
 			l.measure()
 			v, err := l.log.State()
@@ -310,10 +310,10 @@ func TestListingEndsTheClaimsOfEmptyDirectories(t *testing.T) {
 			}
 			for _, err := range state.All[state.Tombstone](v, state.TombstoneOf("default")) {
 				l.check(err)
-				tombstone--
+				tombstones--
 			}
-			if tombstone != 0 || !slices.Equal(got, directories) {
-				t.Errorf("%d remains are missing, and the claims are on %q, want %q", tombstone, got, directories)
+			if tombstones != 0 || !slices.Equal(got, directories) {
+				t.Errorf("%d remains are missing, and the claims are on %q, want %q", tombstones, got, directories)
 			}
 		}
 		l.check(os.Rename(path(l.root+"/ns"), path(l.root+"-unmounted")))

@@ -50,8 +50,8 @@ func (w *Workers) takes(age time.Duration) bool {
 
 func (w *Workers) hasRemote() bool { return time.Since(time.Unix(0, w.asked.Load())) < offerLasts }
 
-// work has a free worker do a run, a remote one if there is one. remote is the node for remote workers, or nil if they can't
-// do the run.
+// work gives a run to a free worker, preferably a remote one. remote is the node for remote workers, or nil if they
+// can't do the run.
 func (w *Workers) work(ctx context.Context, local, remote worker.Node) error {
 	var offers chan *session
 	if remote != nil {
@@ -94,7 +94,7 @@ type message struct {
 	reply chan *worker.Reply
 }
 
-// serve answers the messages of the worker until its process ends.
+// serve handles the messages of the worker until its process ends.
 func (s *session) serve(ctx context.Context, node worker.Node) error {
 	for {
 		select {
@@ -121,7 +121,7 @@ func (s *session) serve(ctx context.Context, node worker.Node) error {
 	}
 }
 
-// Exchange answers a message of a remote worker.
+// Exchange handles a message of a remote worker.
 func (w *Workers) Exchange(ctx context.Context, m *worker.Message) (*worker.Response, error) {
 	if m.Session == "" {
 		select {

@@ -22,8 +22,8 @@ import (
 // the difference between the clocks of two nodes.
 const leaseMargin = 2 * time.Second
 
-// errLost is returned when a task is no longer leased by this worker, or may not be in a
-// moment. Nothing may be changed for it then.
+// errLost is returned when a task is no longer leased by this worker, or the lease is about to expire. Nothing may be
+// changed for it then.
 var errLost = errors.New("this node has lost the task")
 
 // IsInterruption reports whether an error comes from the lease or the cluster, as during an election, and not from the task's work.

@@ -33,7 +33,7 @@ type site struct {
 	log ledgertest.Log
 }
 
-// inSite runs a test with a new cluster of this program, in virtual time.
+// inSite runs a test with a new cluster of the current version, in virtual time.
 func inSite(t *testing.T, test func(*testing.T, *site)) {
 	t.Helper()
 	inMixedSite(t, func(t *testing.T, s *site) {
@@ -42,7 +42,7 @@ func inSite(t *testing.T, test func(*testing.T, *site)) {
 	})
 }
 
-// inMixedSite is inSite for a cluster in which some nodes run an older program.
+// inMixedSite is inSite for a cluster in which some nodes run an older version.
 func inMixedSite(t *testing.T, test func(*testing.T, *site)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) { test(t, &site{t: t, log: ledgertest.NewLog(t)}) })
@@ -209,7 +209,7 @@ func (s *site) entries() int {
 // change changes the state, but no task. Replicated time advances only with the log.
 func (s *site) change() { s.log.PutBytes(s.t, state.WarehousesChangedKey(), nil) }
 
-// settle lets so much time pass that no runner expects a write of an older program any more.
+// settle lets so much time pass that no runner expects a write of an older version any more.
 func (s *site) settle() {
 	time.Sleep(6 * time.Minute)
 	s.change()

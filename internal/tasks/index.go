@@ -46,15 +46,15 @@ func moveEntry(from, to []byte) (writes []*command.Write) {
 	return writes
 }
 
-// lateWrites is how long after the end of an older program one of its transactions may still be applied. It is
-// longer than the deadline of any request.
+// lateWrites is how long after a node of an older version has stopped one of its transactions may still be applied. It
+// is longer than the deadline of any request.
 const lateWrites = 5 * time.Minute
 
-// sweep finds the tasks that have no entry in the index, because an older program has written them last.
+// sweep finds the tasks that have no entry in the index, because an older version has written them last.
 type sweep struct {
 	restore  uint64 // revision of the record of the last restore
 	revision uint64 // tasks up to this revision have been checked
-	untilMs  uint64 // older programs write nothing after this replicated time; 0 if that is not known yet
+	untilMs  uint64 // older versions write nothing after this replicated time; 0 if that is not known yet
 	finished bool
 }
 
@@ -66,7 +66,7 @@ func (s sweep) missing(v *state.View, nowMs uint64) (entries [][]byte, next swee
 		return nil, s, err
 	}
 	if restore.Revision != s.restore {
-		s = sweep{restore: restore.Revision} // the state may now be that of an older program
+		s = sweep{restore: restore.Revision} // the state may now be that of an older version
 	}
 	if s.finished {
 		return nil, s, nil

@@ -62,7 +62,7 @@ func TestDamagedRecordBlocksNoOthers(t *testing.T) {
 	})
 }
 
-// putAsOlder writes a task as the older programs do: without a change of the index.
+// putAsOlder writes a task as the older versions do: without a change of the index.
 func (s *site) putAsOlder(task *state.Task) string {
 	if task.Id == nil {
 		id := uuid.New()
@@ -72,8 +72,8 @@ func (s *site) putAsOlder(task *state.Task) string {
 	return idOf(task)
 }
 
-// olderWrites are the changes that an older program makes to a task. Each returns how long other nodes must
-// leave the task alone then, or never.
+// olderWrites are the changes that an older version makes to a task. Each returns how long other nodes must leave the
+// task alone then, or never.
 var olderWrites = map[string]func(*state.Task) time.Duration{
 	"given back": func(task *state.Task) time.Duration {
 		task.Status, task.Lease, task.RetryMs = state.TaskStatus_TASK_STATUS_WAITING, nil, 0
@@ -97,8 +97,8 @@ var olderWrites = map[string]func(*state.Task) time.Duration{
 
 const never = -1
 
-// An older program writes a task that has an entry in the index or has none, at each moment at which it can. The
-// task is then run once, neither early nor late, and the index ends empty.
+// An older version writes a task that has an entry in the index or has none, at each possible time. The task is then
+// run once, neither early nor late, and the index ends empty.
 func TestWritesOfOlderBinaries(t *testing.T) {
 	t.Parallel()
 	for at, around := range map[string]func(s *site, n *node, write func()){

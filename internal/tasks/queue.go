@@ -23,7 +23,7 @@ const (
 	leaseDuration = 15 * time.Second
 	// keepFinished is how long a finished task is kept.
 	keepFinished = 7 * 24 * time.Hour
-	// keepScheduled is the same for tasks that nobody has requested. Each table may have one an hour.
+	// keepScheduled is like keepFinished, for tasks that nobody has requested. Each table may have one such task per hour.
 	keepScheduled = time.Hour
 )
 
@@ -38,8 +38,7 @@ type Kind struct {
 	// task's creator has protected it. If busyUntilMs is not 0, a worker may go on until
 	// that steady time, and the protection must last as long. Optional.
 	Release func(task *state.Task, busyUntilMs uint64) []*command.Write
-	// Takes reports whether this node takes a task that was created some time ago. If not, it is asked again a second later.
-	// Optional.
+	// Takes reports whether this node takes a task of the given age. If not, it is asked again a second later. Optional.
 	Takes func(age time.Duration) bool
 }
 

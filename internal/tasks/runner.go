@@ -23,7 +23,7 @@ const (
 	proposeTimeout = 4 * time.Second
 	// beginEvery is the time between two tasks. Without it, many new tasks would slow down requests.
 	beginEvery = 10 * time.Millisecond
-	// endEvery is the time between two moments at which finished tasks are recorded.
+	// endEvery is the interval at which finished tasks are recorded.
 	endEvery = 100 * time.Millisecond
 )
 
@@ -157,8 +157,8 @@ func (r *Runner) hasSlot() bool {
 	return occupied < slots
 }
 
-// awaitOthers gives back the slot of a task that has done its work, and waits a moment for the ends of others,
-// because proposals at one time share a log entry.
+// awaitOthers releases the slot of a task that has done its work, and waits briefly for other tasks to finish, because
+// concurrent proposals share a log entry.
 func (r *Runner) awaitOthers(id []byte) {
 	r.setActive(id, false)
 	backoff.Sleep(r.closing, endEvery-time.Duration(time.Now().UnixNano())%endEvery)

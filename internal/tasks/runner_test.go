@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/tasks"
 )
 
-// working returns a kind whose tasks take a time.
+// working returns a kind whose tasks take the duration d.
 func working(d time.Duration) tasks.Kind {
 	return kind(func(ctx context.Context, attempt *tasks.Attempt) error {
 		attempt.Progress(func(p *state.TaskProgress) { p.FilesDeleted++ })
@@ -40,7 +40,7 @@ func TestLeaseIsRenewed(t *testing.T) {
 	})
 }
 
-// A step of a node that has lost touch ends 2 s before the lease, and only then another node begins.
+// On a disconnected node, a step ends 2 s before the lease expires. Another node starts only after that.
 func TestGuardEndsAStepBeforeTheLease(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {
@@ -65,8 +65,8 @@ func TestGuardEndsAStepBeforeTheLease(t *testing.T) {
 	})
 }
 
-// A node begins the tasks of its own requests at once, under the lease that they come with: the only entry
-// that it writes is the end. An idle runner writes nothing.
+// A node begins the tasks of its own requests at once, under the lease that they are created with: the only log entry
+// that the runner writes records the task's end. An idle runner writes nothing.
 func TestOwnTaskNeedsOneEntry(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {
@@ -97,7 +97,7 @@ func TestRestartedNodeDoesNotWaitForItsOwnLease(t *testing.T) {
 	})
 }
 
-// More tasks than one search collects are all run, four at a time.
+// All tasks run, four at a time, even if there are more than one search collects.
 func TestSlots(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {
@@ -156,7 +156,7 @@ func TestFailuresBackOff(t *testing.T) {
 	})
 }
 
-// A panic in a task's work is a failure of the task, and not the end of the node.
+// A panic in a task fails the task and does not crash the node.
 func TestPanicIsAFailure(t *testing.T) {
 	t.Parallel()
 	inSite(t, func(t *testing.T, s *site) {

@@ -1,4 +1,5 @@
-// Package engine has a team's own Spark or Trino compact a table. The engine commits like any other client.
+// Package engine delegates the compaction of a table to an external Spark or Trino. The engine commits like any other
+// client.
 package engine
 
 import (
@@ -16,9 +17,9 @@ import (
 const (
 	// defaultName is the user, and the name of this catalog in the engine, unless the URL has others.
 	defaultName = "floeberg"
-	// connectTimeout bounds a connection attempt, and a request that only ends something.
+	// connectTimeout bounds a connection attempt, and a request that only cancels or releases work.
 	connectTimeout = 10 * time.Second
-	// maxResponseBytes bounds an answer in memory.
+	// maxResponseBytes bounds the size of a response in memory.
 	maxResponseBytes = 16 << 20
 )
 

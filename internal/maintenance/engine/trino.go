@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// pageTimeout bounds a request for the state of a query, which Trino answers within seconds.
+	// pageTimeout bounds a request for the state of a query, to which Trino responds within seconds.
 	pageTimeout = time.Minute
 	// busyRetries is how often in a row a request is repeated while a proxy or the coordinator is busy.
 	busyRetries = 30
@@ -23,7 +23,7 @@ const (
 
 var errBusy = errors.New("it is too busy to respond")
 
-// trinoPage is an answer of Trino's client protocol.
+// trinoPage is a response of Trino's client protocol.
 type trinoPage struct {
 	NextURI string `json:"nextUri"`
 	ID      string `json:"id"`
@@ -64,7 +64,7 @@ func (e *Engine) runOnTrino(ctx context.Context, client *http.Client, t Table) e
 			return err
 		case err != nil:
 			return err
-		case page.Error != nil && page.Error.Name == "NOT_SUPPORTED": // Trino 476 says so of format version 3.
+		case page.Error != nil && page.Error.Name == "NOT_SUPPORTED": // Trino 476 returns this for format version 3.
 			return fmt.Errorf("this version %w; upgrade Trino, or set --maintenance-engine to Spark; query %s: %s", ErrUnsupported, page.ID, page.Error.Message)
 		case page.Error != nil:
 			return fmt.Errorf("query %s: %s", page.ID, page.Error.Message)

@@ -19,7 +19,7 @@ const (
 	usualBytes = 1 << 20
 )
 
-// expectedBytes is the limit for reading a file beside others. A file that exceeds it is read again, alone.
+// expectedBytes is the limit for reading a file in parallel with others. A file that exceeds it is read again, alone.
 func (f *index) expectedBytes() int64 { return min(max(f.Size, usualBytes), maxFileBytes) }
 
 // together returns how many of the first files are read at a time.
@@ -75,7 +75,7 @@ func (w Walker) readEach(ctx context.Context, files []*index, use func(f *index,
 	return nil
 }
 
-// isDamage reports whether an error of a store would come with each attempt to read a file that exists.
+// isDamage reports whether a store's error means that a file exists but is permanently unreadable.
 func isDamage(err error) bool {
 	return errors.Is(err, storage.ErrTooLarge) || errors.Is(err, storepath.ErrInvalid)
 }

@@ -23,7 +23,7 @@ type Group struct {
 	// Basis is the RewriteBasis of the table that was read.
 	Basis  string
 	Inputs []Input
-	// Deletes has all position deletes that apply to any input, and after Without also others.
+	// Deletes has all position deletes that apply to any input. After Without, it may also have deletes that apply to none.
 	Deletes []scan.File
 	// Before counts the inputs.
 	Before Count
@@ -82,7 +82,7 @@ type Compacted struct {
 	Outputs []rows.Output
 	// Deletes has the new delete files of a group that keeps its files.
 	Deletes []rows.DeleteOutput
-	// Paths has the locations of both.
+	// Paths has the locations of Outputs and Deletes.
 	Paths []string
 	// RowsDeleted counts the rows of the inputs that delete files have removed.
 	RowsDeleted int64

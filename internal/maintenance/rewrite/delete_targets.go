@@ -6,8 +6,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// deleteTargets holds the paths in files of position deletes. Writers get bounds, partitions and references wrong, and
-// DuckDB applies such deletes all the same. Files don't change, so Replace takes the evidence of the plan.
+// deleteTargets caches the data file paths that position delete files contain. The manifests are not enough: writers
+// record wrong bounds, partitions and references, and DuckDB applies such deletes anyway. The files are immutable, so
+// Replace reuses the deleteTargets of the plan.
 type deleteTargets struct {
 	named map[string]namedFiles // by the path of position deletes
 	seed  maphash.Seed

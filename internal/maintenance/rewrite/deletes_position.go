@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// maxNamings limits how often the position deletes of a snapshot name a data file. Each time takes 24 bytes.
+// maxNamings limits the references from a snapshot's position delete files to data files. Each reference takes 24 bytes.
 const maxNamings = 2_000_000
 
 var errTooManyNamings = refused("the files of position deletes name data files more than %d times; merge them with Spark's rewrite_position_delete_files", maxNamings)
@@ -41,7 +41,7 @@ type naming struct {
 type positionIndex struct {
 	*deleteTargets
 	namings []naming // sorted by hash
-	// unread has the files whose content is unknown. unreadable is the newest of those that no task lists.
+	// unread has the files whose content is unknown. unreadable is the newest of those that no scan task lists.
 	unread     []deleteKey
 	unreadable *scan.PositionFile
 }

@@ -67,7 +67,7 @@ func TestPositionDeletesApplyByTheirPaths(t *testing.T) {
 	}
 }
 
-// Data files stay if nobody can say which of their rows are deleted. Newer ones are compacted.
+// Data files stay if it is unknown which of their rows are deleted. Newer ones are compacted.
 func TestPositionDeletesInDoubtKeepFiles(t *testing.T) {
 	t.Parallel()
 	for reason, spoil := range map[string]func(l *lake, old []file) (deletes file, kept int64){
@@ -103,7 +103,8 @@ func TestPositionDeletesInDoubtKeepFiles(t *testing.T) {
 	}
 }
 
-// Statistics keep no equality deletes from a data file, and an engine gets the table only if they are true.
+// Equality deletes apply to a data file regardless of statistics. The table is handed to an engine only if the
+// statistics are correct.
 func TestEqualityDeletesApplyWhateverTheBounds(t *testing.T) {
 	t.Parallel()
 	for name, mislead := range map[string]func(data, deletes file, key int64){

@@ -23,8 +23,9 @@ type Erasure struct {
 	isDropped func(id int) bool
 }
 
-// PlanErasure returns a plan also together with an error, which says why it is incomplete. If the table has ever dropped a column,
-// it reads the footer of each data file: manifests need not list all columns.
+// PlanErasure plans the erasure of a table's deleted data. It may return both a plan and an error, which then says why
+// the plan is incomplete. If the table has ever dropped a column, it reads the footer of each data file: manifests need
+// not list all columns.
 func PlanErasure(ctx context.Context, store Store, t *iceberg.Table, anyEqualityKey bool) (*Erasure, error) {
 	e := &Erasure{leaving: map[string]bool{}}
 	p, err := newPlanner(ctx, store, t)
@@ -67,7 +68,8 @@ func (c *candidate) hasDeletedData() bool {
 	return c.hasDropped || len(c.Deletes) > 0 || c.matched != nil
 }
 
-// findDropped marks the candidates with dropped columns, and returns the gravest reason for which one can't be checked.
+// findDropped marks the candidates with dropped columns, and returns the most severe reason for which one can't be
+// checked.
 func (p *planner) findDropped(ctx context.Context, isDropped func(id int) bool) error {
 	if isDropped == nil {
 		return nil
@@ -83,8 +85,8 @@ func (p *planner) findDropped(ctx context.Context, isDropped func(id int) bool) 
 	return cmp.Or(err, MostSevere(refusals...))
 }
 
-// CleanManifests follows the commits of the groups. It returns a snapshot whose manifests have no values of removed files.
-// If it returns neither a change nor an error, main has nothing that was deleted before the plan.
+// CleanManifests is called after the groups are committed. It returns a snapshot whose manifests have no values of
+// removed files. If it returns neither a change nor an error, main has nothing that was deleted before the plan.
 func (e *Erasure) CleanManifests(ctx context.Context, store Store, t *iceberg.Table, folder string) (*Change, error) {
 	s, err := openSource(ctx, store, t)
 	if s == nil || err != nil {

@@ -6,7 +6,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg"
 )
 
-// EstimateCompaction returns the size of the data files that PlanCompaction would choose, judged by the manifests alone.
+// EstimateCompaction returns the size of the data files that PlanCompaction would choose, based on the manifests alone.
 func EstimateCompaction(ctx context.Context, store Store, t *iceberg.Table) (bytes int64, _ error) {
 	p, err := newPlanner(ctx, store, t)
 	if p == nil || err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// inspect returns the files that can be rewritten, together with the gravest reason to keep another one.
+// inspect returns the files that can be rewritten, together with the most severe reason to keep another one.
 func (p *planner) inspect(ctx context.Context, files []*candidate) (fit []*candidate, err error) {
 	err = parallel.Each(ctx, parallel.AtOnce(readAtOnce), files, func(ctx context.Context, _ int, f *candidate) error {
 		if f.inspected {
@@ -39,7 +39,7 @@ func (p *planner) inspect(ctx context.Context, files []*candidate) (fit []*candi
 	return fit, err
 }
 
-// inspectFile opens a file only if its manifest leaves a question open.
+// inspectFile opens a file only if its manifest entry is not enough for the checks.
 func (p *planner) inspectFile(ctx context.Context, f *candidate) error {
 	if err := p.inspector.CheckKeys(f.keys); err != nil {
 		return err
@@ -74,7 +74,8 @@ func (p *planner) checkEntry(f *candidate) error {
 	return nil
 }
 
-// listedTwice is unsafe, because an engine removes all entries of a path, also one that it has not read.
+// listedTwice returns the ErrUnsafe for a path that a snapshot lists twice. An engine would remove all entries of the
+// path, even one that it has not read.
 func listedTwice(path string) error {
 	return unsafely("the snapshot lists %s more than once; delete its rows and insert them again", path)
 }

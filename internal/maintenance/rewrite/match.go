@@ -14,8 +14,8 @@ const maxKeyBytes = 256 << 20
 // keyBytes returns the memory for keys. The matches of a plan may take half as much.
 func keyBytes() int64 { return min(debug.SetMemoryLimit(-1)/3, maxKeyBytes) }
 
-// matchKeys finds the rows that equality deletes remove from the files of a partition. It returns the gravest reason for which
-// those of a file stay unknown. Such a file is in no group.
+// matchKeys finds the rows that equality deletes remove from the files of a partition. It returns the most severe
+// reason for which those of a file stay unknown. Such a file is in no group.
 func (p *planner) matchKeys(ctx context.Context, files []*candidate) error {
 	files = slices.DeleteFunc(slices.Clone(files), func(f *candidate) bool { return !f.hasEquality })
 	if len(files) == 0 {

@@ -12,9 +12,10 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// PlanCompaction returns the groups of data files in main that are worth rewriting, and after them those that keep their files.
-// It reads the key columns of all files to which equality deletes apply. It leaves out files that can't be rewritten, and returns
-// the gravest such error together with the groups. anyEqualityKey turns ErrEqualityKey off. observe gets each manifest, and may be nil.
+// PlanCompaction returns the groups of data files in main that are worth rewriting, and after them those that keep
+// their files. It reads the key columns of all files to which equality deletes apply. It leaves out files that can't be
+// rewritten, and returns the most severe such error together with the groups. anyEqualityKey turns ErrEqualityKey off.
+// observe gets each manifest, and may be nil.
 func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, anyEqualityKey bool, observe func(*manifest.Manifest)) ([]Group, error) {
 	if err := checkCompactable(t); err != nil {
 		return nil, err
@@ -55,7 +56,7 @@ func (p *planner) groups(ctx context.Context, uses *deleteUses) ([]Group, error)
 	return groups, kept
 }
 
-// planPartition adds the groups of one partition, and returns the gravest reason for which a file stays as it is.
+// planPartition adds the groups of one partition, and returns the most severe reason for which a file stays as it is.
 func (p *planner) planPartition(ctx context.Context, files []*candidate) error {
 	if _, err := p.layout(files[0].File.SpecID); err != nil {
 		if p.choose(slices.Clone(files)) == nil && p.chooseToKeep(files) == nil {
@@ -108,7 +109,7 @@ type candidate struct {
 	// refused is the reason to leave the file as it is, once it is inspected.
 	refused   error
 	inspected bool
-	// manyDeletes demands a rewrite. The others are as in Input.
+	// manyDeletes demands a rewrite. mergesDeletes and movesDeletes are as in Input.
 	manyDeletes, mergesDeletes, movesDeletes bool
 	grouped                                  bool
 }
@@ -127,7 +128,7 @@ type planner struct {
 	repeated map[uint64]bool
 	seed     maphash.Seed
 
-	// erases has each file with deleted data rewritten.
+	// erases is true if every file with deleted data must be rewritten.
 	erases  bool
 	puffins puffins
 	basis   string
@@ -203,7 +204,7 @@ func (p *planner) candidatesOf(v *visited) (found []*candidate) {
 	return found
 }
 
-// newGroup lists each delete file once, because many data files share it.
+// newGroup builds a group from the files. It lists each delete file once, because many data files share it.
 func (p *planner) newGroup(files []*candidate, keepsFiles bool) Group {
 	g := Group{SnapshotID: p.snapshot.ID, SequenceNumber: p.snapshot.SequenceNumber, Basis: p.basis, KeepsFiles: keepsFiles, deleteTargets: p.deleteTargets}
 	indexes := map[*scan.File]int{}

@@ -14,10 +14,10 @@ import (
 // compactWork marks the summary of a snapshot that replaces data files.
 const compactWork = "compact"
 
-// Replace returns a snapshot in which the new files of the groups replace their inputs or their deletes, and writes its manifests
-// into folder. Either all groups keep their files, or none. The table is the current one: Replace validates the groups against all
-// commits since their plan, and returns a [*ConflictError] if one is void. It also removes the delete files that no longer apply
-// to any data file. It returns nil if nothing would change.
+// Replace returns a snapshot in which the new files of the groups replace their inputs or their deletes, and writes its
+// manifests into folder. Either all groups keep their files, or none. The table is the current one: Replace validates
+// the groups against all commits since their plan, and returns a [*ConflictError] if a commit has invalidated a group.
+// It also removes the delete files that no longer apply to any data file. It returns nil if nothing would change.
 func Replace(ctx context.Context, store Store, t *iceberg.Table, done []*Compacted, folder string) (*Change, error) {
 	if len(done) == 0 {
 		return nil, errors.New("rewrite: no group to replace")
@@ -81,8 +81,9 @@ func (r *replacement) write(ctx context.Context) (*Change, error) {
 	return &r.change, nil
 }
 
-// operation is overwrite if position deletes take the place of equality deletes. An engine's compaction that began before those
-// relies on them for its new files. Java looks for new position deletes, and then fails, only behind an overwrite or a delete.
+// operation returns the snapshot's operation. It is overwrite if position deletes replace equality deletes, because an
+// engine's compaction that began earlier relies on the equality deletes for its new files and must fail. Java checks
+// for new position deletes only in overwrite and delete snapshots.
 func (r *replacement) operation() string {
 	if slices.ContainsFunc(r.done, func(c *Compacted) bool { return len(c.Deletes) > 0 && c.Group.hasMatches() }) {
 		return "overwrite"
@@ -90,7 +91,7 @@ func (r *replacement) operation() string {
 	return "replace"
 }
 
-// edit returns the entries that take the place of one.
+// edit returns the manifest entries that replace e.
 func (r *replacement) edit(e *manifest.Record) []*manifest.Record {
 	entries := []*manifest.Record{e}
 	if e.Content != contentData {

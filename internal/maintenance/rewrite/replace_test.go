@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// A compaction follows appends and equality deletes. The new file is as old as the snapshot that was read, so the deletes
-// apply to it. The summary has nothing of another program's.
+// A compaction follows appends and equality deletes. The new file is as old as the snapshot that was read, so the
+// deletes apply to it. The summary inherits no fields from another writer.
 func TestReplaceFollowsAppendsAndEqualityDeletes(t *testing.T) {
 	t.Parallel()
 	l := newLake(t, 3)

@@ -24,7 +24,7 @@ type Expired struct {
 	LastDay  int64 `json:"LastDay"`
 	// HasDeletes is true if the table has delete files.
 	HasDeletes bool `json:"HasDeletes"`
-	// Undecided counts the files that stay whatever their age is, by the reason.
+	// Undecided counts, by reason, the files that are kept regardless of their age.
 	Undecided map[string]int `json:"Unproven"`
 
 	source        *source

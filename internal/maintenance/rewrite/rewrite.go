@@ -50,7 +50,7 @@ func (c *Count) add(bytes int64) { c.Files, c.Bytes = c.Files+1, c.Bytes+bytes }
 
 // Change is a change of a table. Only that of Expired.Remove changes rows.
 type Change struct {
-	// The parent of Snapshot is the snapshot of main. It is empty in a dry run.
+	// Snapshot is the new snapshot, whose parent is the head of main. It is empty in a dry run.
 	Snapshot json.RawMessage `json:",omitempty"`
 	// Before counts the replaced files and After the new ones: manifests for MergeManifests, and data files for Replace, or
 	// delete files if the groups keep their data files.
@@ -71,11 +71,11 @@ func unsafely(format string, args ...any) error {
 	return fmt.Errorf("%w: %w", ErrUnsafe, refused(format, args...))
 }
 
-// isFailure reports whether an error is no refusal, so that a retry may succeed.
+// isFailure reports whether an error is not a refusal, so that a retry may succeed.
 func isFailure(err error) bool { return err != nil && !errors.Is(err, ErrRefused) }
 
-// MostSevere returns the first of the errors that decide how a compaction ends. A failure comes before a risk for the
-// rows, and that before a mere refusal, after which an engine would get the whole table.
+// MostSevere returns the first error of the highest severity. A failure ranks highest, then ErrUnsafe, then any other
+// refusal, after which an engine would get the whole table.
 func MostSevere(errs ...error) (mostSevere error) {
 	rank := func(err error) int {
 		switch {
@@ -98,7 +98,7 @@ func MostSevere(errs ...error) (mostSevere error) {
 
 // refusal turns an error about the content of a file into a refusal, because a retry would fail again.
 func refusal(err error, file string) error {
-	if unsupported, ok := errors.AsType[*scan.UnsupportedError](err); ok { // Its advice is for clients of scan planning.
+	if unsupported, ok := errors.AsType[*scan.UnsupportedError](err); ok { // Omit its advice, which is meant for clients of scan planning.
 		return refused("%s: %s", file, unsupported.Reason)
 	}
 	for _, class := range []error{manifest.ErrUnsupported, manifest.ErrMalformed, formaterr.ErrUnsupported, formaterr.ErrInvalid} {

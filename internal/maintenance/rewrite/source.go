@@ -25,11 +25,11 @@ type source struct {
 	store    Store
 	table    *iceberg.Table
 	snapshot iceberg.Snapshot
-	// manifests leaves out those that only record removed files, and emptied counts those.
+	// manifests omits the manifests that only record removed files. emptied is their number.
 	manifests []*manifest.Listed
 	emptied   int
 	layouts   map[int]*manifest.Layout
-	// withNaN has the specs with the partition NaN. withEquality has those with equality deletes, from the walk on.
+	// withNaN has the specs with a NaN partition value. withEquality has the specs with equality deletes; walk fills it.
 	withNaN, withEquality map[int]bool
 	headers               headers
 	deleteTargets         *deleteTargets
@@ -179,7 +179,8 @@ func (s *source) readRecords(l *manifest.Listed, body []byte, visit func(*manife
 		if len(r.KeyMetadata) > 0 {
 			return refused("%s is encrypted", r.Path)
 		}
-		// Right summaries for only some manifests would show data files to filters, but not their deletes.
+		// If a rewrite corrected the summaries of only some manifests, a filtered scan could find data files but miss
+		// their deletes.
 		if field := layout.HidingField(l, r); field != "" {
 			return unsafely("the manifest list has a wrong range of the partition field %.100s, so filters miss files; copy the rows to a new table", field)
 		}

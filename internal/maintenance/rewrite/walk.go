@@ -25,9 +25,10 @@ func keyAt(m *manifest.Manifest, i int) deleteKey {
 type liveFile struct {
 	scan.Task
 	sequence int64 // of the data
-	// kept is the reason if it is unknown which of the rows are deleted, so that nobody may rewrite the file.
+	// kept is non-nil if it is unknown which rows are deleted. Neither the worker nor an engine may rewrite the file then.
 	kept error
-	// disputed is the reason if the manifests hide a delete file that applies. An engine goes by them, and must not get the table.
+	// disputed is non-nil if the manifests hide a delete file that applies. An engine trusts the manifests, so it must
+	// not get the table.
 	disputed error
 }
 
@@ -39,7 +40,8 @@ type visited struct {
 	files    []liveFile // nil for delete files
 }
 
-// walk visits the manifests of delete files and then those of data files. Position deletes are matched by the content of the files: see evidence.
+// walk visits the manifests of delete files and then those of data files. Position deletes are matched by the content
+// of the files: see deleteTargets.
 func (s *source) walk(ctx context.Context, visit func(*visited) error) error {
 	plan, err := scan.New(s.table, scan.Request{})
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 const (
 	// A compaction commits after this many groups or bytes of input, so that a failure loses little work.
 	commitGroups, commitBytes = 100, 1 << 30
-	// engineGB is the input that would keep a worker busy for hours.
+	// engineGB is the input size, in GB, that would keep a worker busy for hours.
 	engineGB     = 200
 	planningStep = "compact: planning"
 )
@@ -31,7 +31,7 @@ func (w *worker) compact(ctx context.Context, result *state.JobResult) error {
 	if err := w.requireNoBranchAhead(t.meta); err != nil {
 		return err
 	}
-	// A compaction writes new totals, which would hide that the list was cut.
+	// A compaction writes new totals, which would hide that the manifest list is truncated.
 	lists := w.newWalk(nil)
 	lists.SkipData = true
 	if err := lists.run(ctx, reach.WithCounts(t.meta, t.meta.Heads()), ignore); err != nil {
@@ -55,7 +55,8 @@ func (w *worker) compact(ctx context.Context, result *state.JobResult) error {
 	return err
 }
 
-// requireStableFilters obeys Order.KeepFilters.
+// requireStableFilters returns a skipError if Order.KeepFilters is set and a compaction could change the results of
+// filters.
 func (w *worker) requireStableFilters(t *iceberg.Table) error {
 	if !w.KeepFilters {
 		return nil
@@ -110,8 +111,9 @@ func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, fitForEng
 	return err
 }
 
-// compactGroups goes on after a group that is refused or void, and returns the gravest such reason. The groups that keep their
-// files get the last commit together, because equality deletes can apply to all of them.
+// compactGroups rewrites and commits the groups. It continues after a group is refused or invalidated, and returns the
+// most severe such reason. The groups that keep their files are committed together at the end, because equality deletes
+// can apply to all of them.
 func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewrite.Group, made *progress) (mostSevere error) {
 	pool := w.newCompactPool(t, groups)
 	defer pool.drain(ctx)
@@ -120,7 +122,7 @@ func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []r
 	var done []*rewrite.Compacted
 	var bytes int64
 	for i, g := range groups {
-		c, err := pool.next(rewriting) // It may be of another group than g, but has the same KeepsFiles.
+		c, err := pool.next(rewriting) // The result may belong to another group than g, but has the same KeepsFiles.
 		if err != nil && !errors.Is(err, rewrite.ErrRefused) {
 			return cmp.Or(w.replace(ctx, done, made), err)
 		}

@@ -23,7 +23,7 @@ type groupAttempt struct {
 	group    rewrite.Group
 	made     *rewrite.Compacted
 	uploaded []string
-	// earlier is the gravest error of the group's earlier attempts.
+	// earlier is the most severe error of the group's earlier attempts.
 	err, earlier error
 }
 
@@ -31,8 +31,8 @@ func (w *worker) newCompactPool(t *iceberg.Table, groups []rewrite.Group) *compa
 	return &compactPool{worker: w, table: t, groups: groups, ended: make(chan groupAttempt, min(w.parallelism, len(groups)))}
 }
 
-// next returns the result of the next group that ends, or nil if nothing of it was rewritten. A group begins again without
-// each file that is refused, and the gravest reason is returned together with its result.
+// next returns the result of the next group that ends, or nil if nothing of it was rewritten. A group is retried
+// without each file that is refused, and the most severe reason is returned together with its result.
 func (p *compactPool) next(ctx context.Context) (*rewrite.Compacted, error) {
 	for ; p.canStart(); p.started++ {
 		g := p.groups[p.started]
@@ -57,7 +57,8 @@ func (p *compactPool) next(ctx context.Context) (*rewrite.Compacted, error) {
 	}
 }
 
-// canStart never lets groups that keep their files run beside others, because they must not share a commit.
+// canStart reports whether the next group may start. Groups that keep their files never run together with other groups,
+// because they must not share a commit.
 func (p *compactPool) canStart() bool {
 	if p.started == len(p.groups) || p.running == cap(p.ended) {
 		return false
@@ -79,6 +80,6 @@ func (p *compactPool) start(ctx context.Context, g rewrite.Group, earlier error)
 // drain waits for the groups that next has not returned, and deletes their new files.
 func (p *compactPool) drain(ctx context.Context) {
 	for ; p.running > 0; p.running-- {
-		_ = p.worker.discard(ctx, (<-p.ended).uploaded) // The search for orphan files finds those that stay.
+		_ = p.worker.discard(ctx, (<-p.ended).uploaded) // Orphan removal finds any files that this fails to delete.
 	}
 }

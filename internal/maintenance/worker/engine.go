@@ -23,7 +23,8 @@ func (w *worker) clearForEngine(ctx context.Context, t *iceberg.Table) (bool, er
 	return true, err
 }
 
-// offerToEngine returns a refusal as it is, and so asks for an engine, only if the table passes the checks as it is now.
+// offerToEngine checks whether the current table is safe for an engine. If so, it returns the refusal unchanged, which
+// requests the handover.
 func (w *worker) offerToEngine(ctx context.Context, refusal error) error {
 	t, err := w.load(ctx, OpLoad)
 	if err == nil {
@@ -38,8 +39,8 @@ func (w *worker) offerToEngine(ctx context.Context, refusal error) error {
 	return cmp.Or(err, refusal)
 }
 
-// requireOwnIntactFiles returns a doubt if a manifest of main is damaged, or leads out of the table's folders. An engine would make
-// the damage permanent, and could copy another table's rows with its own rights.
+// requireOwnIntactFiles returns a skipError if a manifest of main is damaged, or leads out of the table's folders. An
+// engine would make the damage permanent, and could copy another table's rows with its own permissions.
 func (w *worker) requireOwnIntactFiles(ctx context.Context, t *iceberg.Table) error {
 	id, _ := t.CurrentSnapshotID()
 	head, ok := t.Snapshot(id)

@@ -24,10 +24,11 @@ import (
 // maxCleanings bounds the checks of main while writers keep removing files.
 const maxCleanings = 4
 
-// maxSearchedBytes bounds the old metadata that one proof reads.
+// maxSearchedBytes bounds the old metadata that one verification of erasure reads.
 const maxSearchedBytes = 256 << 20
 
-// rewriteAndCompact also compacts a table in which some deleted data must stay.
+// rewriteAndCompact rewrites the files with deleted data and compacts the table. It compacts even if some deleted data
+// can't be removed.
 func (w *worker) rewriteAndCompact(ctx context.Context, t *table, fitForEngine bool, result *state.JobResult) (err error) {
 	var incomplete error
 	alreadyCounted := map[string]bool{}
@@ -106,8 +107,8 @@ func BoundOf(t *iceberg.Table) (*state.SnapshotBound, error) {
 	return bound, nil
 }
 
-// verifyErasure checks by a listing that the old files of some rounds are gone, and reports the newest such round. A failed call
-// only leaves the date as it is.
+// verifyErasure checks by a listing that the old files of some rounds are gone, and reports the newest such round. If a
+// call fails, the verified erasure time just does not advance.
 func (w *worker) verifyErasure(ctx context.Context) {
 	if !w.Erases || w.DryRun {
 		return
@@ -160,7 +161,7 @@ type leftovers struct {
 	lists  []storage.Object
 	// versions has the oldest noncurrent object of each directory.
 	versions []storage.Object
-	// versionsCaveat says why there may be others, or is "".
+	// versionsCaveat says why there may be further noncurrent versions, or is "".
 	versionsCaveat string
 	// metadata has the earlier metadata files.
 	metadata []storage.Object
@@ -226,7 +227,7 @@ func (w *worker) findLeftovers(ctx context.Context) (*leftovers, error) {
 		}
 	})
 	if err == nil && len(live.names) > 0 {
-		err = doubtf("statistics, old metadata or expired snapshots have files outside of the table's directories")
+		err = skipOtherf("statistics, old metadata or expired snapshots have files outside of the table's directories")
 	}
 	for _, o := range unused {
 		if isList[o.Location] {

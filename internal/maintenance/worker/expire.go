@@ -56,11 +56,11 @@ func (w *worker) expire(ctx context.Context, result *state.JobResult) error {
 	return nil
 }
 
-// loadOwner loads a table with its unused files, or returns a doubt if other tables may need these.
+// loadOwner loads a table with its unused files, or returns a skipError if other tables may need these.
 func (w *worker) loadOwner(ctx context.Context) (*table, error) {
 	t, err := w.load(ctx, OpLoadUnused)
 	if err == nil && !t.meta.OwnsFiles() {
-		err = doubtf("the property gc.enabled is not true, so other tables may share the files")
+		err = skipOtherf("the property gc.enabled is not true, so other tables may share the files")
 	}
 	return t, err
 }
@@ -68,7 +68,7 @@ func (w *worker) loadOwner(ctx context.Context) (*table, error) {
 func (w *worker) expireSnapshots(ctx context.Context, t *table, result *state.JobResult) error {
 	expiry, err := t.meta.Expiry(t.NowMs, t.Gaps.End)
 	if err != nil {
-		return doubtf("%v", err)
+		return skipOtherf("%v", err)
 	}
 	expired := len(expiry.Snapshots)
 	recordsMetadata := !w.Brief && t.meta.OldestMetadataVersion(t.MetadataLocation) > t.MetadataVersion
@@ -117,7 +117,7 @@ func (w *worker) expireSnapshots(ctx context.Context, t *table, result *state.Jo
 	return nil
 }
 
-// requireSound returns a doubt if the old snapshots may be needed: to repair the table, or by another catalog.
+// requireSound returns a skipError if the old snapshots may be needed: to repair the table, or by another catalog.
 func (w *worker) requireSound(ctx context.Context, t *table) error {
 	if err := w.newWalk(nil).run(ctx, reach.WithCounts(t.meta, t.meta.Heads()), ignore); err != nil {
 		return err

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Guard is the name of a doubt that only an operator can settle. The names are stored and shown.
+// Guard is the name of a safety check that only an operator can override. The names are stored and shown.
 type Guard string
 
 // The guards.
@@ -28,7 +28,8 @@ const (
 	GuardOtherCatalog Guard = "other-catalog"
 	// GuardOtherTable keeps the files that another table may need. Order.Force does not include it.
 	GuardOtherTable Guard = "other-table"
-	// GuardOutsideFiles proves no erasure for a table that has used files outside of its directories. Order.Force does not include it.
+	// GuardOutsideFiles blocks the verification of erasure for a table that has used files outside of its directories.
+	// Order.Force does not include it.
 	GuardOutsideFiles Guard = "outside-files"
 	// GuardSummaryCounts stops at a manifest list that has fewer files than its snapshot's summary.
 	GuardSummaryCounts Guard = "summary-counts"
@@ -42,7 +43,7 @@ func AllGuards() []Guard {
 	}
 }
 
-// advice returns the command that goes on in spite of a guard.
+// advice returns the command that overrides a guard.
 func (g Guard) advice() string { return "run table maintain --ignore " + string(g) }
 
 // ignores reports whether the operator has switched a guard off for this run.
@@ -50,13 +51,13 @@ func (o *Order) ignores(g Guard) bool {
 	return o.Force && g != GuardOtherTable && g != GuardExpiredRows || slices.Contains(o.Ignore, string(g))
 }
 
-// IgnoresMoreThan reports whether the order names a guard that is not among some.
+// IgnoresMoreThan reports whether the order ignores, by name, a guard that is not in guards.
 func (o *Order) IgnoresMoreThan(guards []string) bool {
 	return slices.ContainsFunc(o.Ignore, func(name string) bool { return !slices.Contains(guards, name) })
 }
 
-// guarded returns a doubt, or nil if its guard is off. The text ends with a condition, such as "if nobody needs them,",
-// and the guard's advice follows it.
+// guarded returns a skipError, or nil if its guard is off. The text ends with a condition, such as "if nobody needs
+// them,", and the guard's advice follows it.
 func (o *Order) guarded(g Guard, format string, args ...any) error {
 	if o.ignores(g) {
 		return nil

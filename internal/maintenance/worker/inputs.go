@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// inputStore refuses a file that no retry can read, so that a compaction goes on without it.
+// inputStore returns a refusal for a permanently unreadable file, so that a compaction goes on without it.
 type inputStore struct{ *ownStore }
 
 func (w *worker) inputs() inputStore { return inputStore{w.store} }

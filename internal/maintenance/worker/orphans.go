@@ -24,7 +24,7 @@ const OrphanAge = 3 * 24 * time.Hour
 const (
 	// maxOrphans bounds the files that one run records for the next.
 	maxOrphans = 50_000
-	// fewOrphans are no reason for doubt, even if the table has fewer files.
+	// Up to fewOrphans orphans are not suspicious, even if the table has fewer files in use.
 	fewOrphans = 100
 )
 
@@ -154,7 +154,7 @@ func (w *worker) listLocation(ctx context.Context, t *table, live *liveFiles) (*
 	if len(expected) == 0 {
 		return s, nil
 	}
-	// Only a second walk can name a file.
+	// Finding the name of a missing file takes a second walk.
 	var example string
 	err = w.newLiveFiles().addTable(ctx, t, func(f reach.File) {
 		if _, missing := expected[reach.DigestOf(f.Location)]; missing {
@@ -194,8 +194,8 @@ func partitionNames(t *iceberg.Table) (names []string) {
 	return names
 }
 
-// isHidden reports whether a path below a table's location belongs to other programs, such as the checkpoints of a stream.
-// The folder of a partition, such as _day=1, does not.
+// isHidden reports whether a path below a table's location belongs to other clients, such as the checkpoints of a
+// stream. The folder of a partition, such as _day=1, does not.
 func isHidden(relative string, partitions []string) bool {
 	return path.Base(relative) == "version-hint.text" || slices.ContainsFunc(strings.Split(relative, "/"), func(name string) bool {
 		field, _, hasValue := strings.Cut(name, "=")
@@ -206,7 +206,8 @@ func isHidden(relative string, partitions []string) bool {
 	})
 }
 
-// requireNoCheckpoint returns a doubt if an orphan is the manifest of a Flink checkpoint, or if Flink keeps those elsewhere.
+// requireNoCheckpoint returns a skipError if an orphan is the manifest of a Flink checkpoint, or if Flink keeps those
+// elsewhere.
 func (w *worker) requireNoCheckpoint(t *iceberg.Table, orphans []storage.Object) error {
 	if elsewhere, _ := t.Property("flink.manifests.location"); elsewhere != "" && len(orphans) > 0 {
 		return w.guarded(GuardFlinkCheckpoint, "flink.manifests.location hides which files the checkpoints of Flink still need; "+
@@ -219,7 +220,7 @@ func (w *worker) requireNoCheckpoint(t *iceberg.Table, orphans []storage.Object)
 	return w.guarded(GuardFlinkCheckpoint, "a checkpoint of Flink may still need %s and its data files; if no Flink job will be restored,", orphans[i].Location)
 }
 
-// requireFew returns a doubt if the orphans outnumber the used files.
+// requireFew returns a skipError if the orphans outnumber the used files.
 func (w *worker) requireFew(orphans []storage.Object, used int) error {
 	others := 0
 	for _, o := range orphans {

@@ -19,7 +19,7 @@ import (
 
 // Process describes the process that does one run.
 type Process struct {
-	// Args make this program call Serve. The limit of memory and --worker-cpus are added to them.
+	// Args are the arguments that make this binary call Serve. The memory limit and --worker-cpus are appended.
 	Args []string
 	// MemoryMB is the memory above which the process ends itself.
 	MemoryMB int
@@ -30,7 +30,7 @@ type Process struct {
 // groupMB is the memory that each of several parallel groups needs: for a sort, a row group, and the garbage of both.
 const groupMB = 512
 
-// maxStderrBytes is how much of a worker's last words is kept.
+// maxStderrBytes is how much of a worker's error output is kept.
 const maxStderrBytes = 4096
 
 // Run starts a worker with a low priority, and passes its calls to a node until it ends.
@@ -66,7 +66,8 @@ func (p Process) Run(ctx context.Context, node Node) error {
 	return &ExitError{Message: cmp.Or(message, exit.Error())}
 }
 
-// serveCalls answers calls until a pipe ends or the node fails. A closed pipe is no error here: the caller checks the worker's exit status.
+// serveCalls handles calls until a pipe ends or the node fails. A closed pipe is no error here: the caller checks the
+// worker's exit status.
 func serveCalls(ctx context.Context, calls io.Reader, replies io.Writer, node Node) error {
 	for in, out := json.NewDecoder(calls), json.NewEncoder(replies); ; {
 		var c Call

@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// ownBinary returns the running program. An upgrade may have replaced its file.
+// ownBinary returns the path of the running binary. An upgrade may have replaced its file.
 func ownBinary() (string, error) {
 	if runtime.GOOS == "linux" {
 		return "/proc/self/exe", nil

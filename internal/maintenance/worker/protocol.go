@@ -26,7 +26,7 @@ const (
 	// OpLoad returns Table, as a linearizable read. OpLoadUnused adds its unused files.
 	OpLoad       Op = "load"
 	OpLoadUnused Op = "load-unused"
-	// OpStep shows Step to those who watch the run. FitForEngine says that the table has passed the checks for a hand-over.
+	// OpStep reports Step as the run's progress. FitForEngine says that the table has passed the checks for a hand-over.
 	OpStep Op = "step"
 	// OpCommit makes Snapshot the head of the main branch. It returns Conflict if the branch has moved or the schema has changed.
 	OpCommit Op = "commit"
@@ -36,18 +36,19 @@ const (
 	OpDelete Op = "delete"
 	// OpForget removes the records of expired files up to ThroughMs, after their deletion.
 	OpForget Op = "forget"
-	// OpOrphans records a search for orphan files. Digests replace the recorded ones, unless these still wait.
+	// OpOrphans records a search for orphan files. Digests replace the recorded ones, unless those files still wait for
+	// their deletion.
 	OpOrphans Op = "orphans"
 	// OpClaimed returns those of Files that another table may need. OpDelete leaves them out too.
 	OpClaimed Op = "claimed"
 	// OpResult ends a part with Result. HandOver is set if the worker has refused a part that an engine could do.
 	OpResult Op = "result"
-	// OpUsage stores Usage. The reply has More if loads return another table from now on, which is to be measured too.
+	// OpUsage stores Usage. If the reply has More, the worker measures another table, which the next load returns.
 	OpUsage Op = "usage"
-	// OpRewritten records a new Round of erasure. OpRounds returns the Rounds that only a listing has still to prove.
+	// OpRewritten records a new Round of erasure. OpRounds returns the Rounds that still need to be verified by a listing.
 	OpRewritten Op = "rewritten"
 	OpRounds    Op = "rounds"
-	// OpErased records the newest Round that is proven, if any, with its Caveats, and the Blocker of the next one.
+	// OpErased records the newest Round that is verified, if any, with its Caveats, and the Blocker of the next one.
 	OpErased Op = "erased"
 	// OpPreview delivers Preview.
 	OpPreview Op = "preview"
@@ -74,9 +75,9 @@ type Call struct {
 	Preview *Preview `json:"Preview,omitempty"`
 }
 
-// Reply is the answer to a Call.
+// Reply is the response to a Call.
 type Reply struct {
-	// Refused is the reason if the node did nothing because it must not. The part is skipped.
+	// Refused is the reason why the node refused the call, or "". After a refusal, the part is skipped.
 	Refused  string `json:"Refused,omitempty"`
 	Conflict bool   `json:"Conflict,omitempty"`
 	More     bool   `json:"More,omitempty"`
@@ -109,7 +110,8 @@ type Order struct {
 	MovesBranches bool `json:"MovesBranches"`
 	// ConvertsDeletes is true if OpCommit accepts an overwrite with iceberg.DeletesWork. Older nodes refuse it.
 	ConvertsDeletes bool `json:"ConvertsDeletes,omitempty"`
-	// Measure has the table measured after the parts. Forecast adds dry runs of the deleting parts. Older workers ignore both.
+	// Measure requests a measurement of the table after the parts. Forecast adds dry runs of the deleting parts. Older
+	// workers ignore both.
 	Measure  bool `json:"Measure,omitempty"`
 	Forecast bool `json:"Forecast,omitempty"`
 	// Brief leaves all work that grows with the number of snapshots to a later run.
@@ -138,16 +140,16 @@ type Table struct {
 	Dropped bool `json:"Dropped,omitempty"`
 	// Own is empty from an older node.
 	Own provenance.Own `json:"Own"`
-	// Folders are the canonical folders that the table has alone, first its location.
+	// Folders are the canonical folders that belong only to this table, starting with its location.
 	Folders []string `json:"Folders"`
 	// AddedFolders are further ones, in which files are only read.
 	AddedFolders []string `json:"AddedFolders,omitempty"`
 	// NowMs is the replicated time, and CreatedMs the time when the table was created or registered.
 	NowMs     int64 `json:"NowMs"`
 	CreatedMs int64 `json:"CreatedMs"`
-	// ReadMs is from before the read, so the table has all commits that had ended by then.
+	// ReadMs is a time just before the read, so the table has all commits that had ended by then.
 	ReadMs int64 `json:"ReadMs"`
-	// Gaps count toward no age.
+	// Gaps are periods that don't count when an age is computed.
 	Gaps calendar.Gaps `json:"Gaps,omitempty"`
 	// RanMs is the end of the table's last run, or 0.
 	RanMs int64 `json:"RanMs"`
@@ -162,12 +164,12 @@ type Table struct {
 	OrphansDue bool   `json:"OrphansDue"`
 	// OrphansIgnored are the guards that were ignored by name in that run.
 	OrphansIgnored []string `json:"OrphansIgnored,omitempty"`
-	// ExpiredWait and OrphansWait say how long the files wait that are not due, as in "until …".
+	// ExpiredWait and OrphansWait say how long the files that are not yet due must wait, as in "until …".
 	ExpiredWait string `json:"ExpiredWait"`
 	OrphansWait string `json:"OrphansWait"`
 	// BackupsHold is true if only backups keep the next expired files.
 	BackupsHold bool `json:"BackupsHold,omitempty"`
-	// NewWait says the same of files that become unused now. It is "" if they don't wait.
+	// NewWait is like ExpiredWait, for files that become unused now. It is "" if they don't wait.
 	NewWait string `json:"NewWait"`
 }
 

@@ -21,13 +21,13 @@ type Message struct {
 	Ended *string `json:"ended,omitempty"`
 }
 
-// Response is a node's answer to a Message. It has no session if there is no work.
+// Response is a node's response to a Message. It has no session if there is no work.
 type Response struct {
 	Session string `json:"session,omitempty"`
 	Reply   *Reply `json:"reply,omitempty"`
 }
 
-// Remote does the runs of a node on another machine.
+// Remote is a worker that runs maintenance for a node on another machine.
 type Remote struct {
 	// Exchange sends a message to the node.
 	Exchange func(context.Context, *Message) (*Response, error)
@@ -88,6 +88,6 @@ func (r Remote) run(ctx context.Context, session string) error {
 	}
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*PollEvery)
 	defer cancel()
-	_, _ = r.Exchange(last, &Message{Session: session, Ended: &ended}) // otherwise the node notices the silence
+	_, _ = r.Exchange(last, &Message{Session: session, Ended: &ended}) // if this fails, the session times out on the node
 	return err
 }

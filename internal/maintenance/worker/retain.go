@@ -47,7 +47,8 @@ func (r *Retention) confirmationReason(e *rewrite.Expired) string {
 	return ""
 }
 
-// describe has no partition values, because a mask may hide them from those who see a run's result.
+// describe summarizes the expired files. It omits partition values, because a mask may hide them from those who see a
+// run's result.
 func (r *Retention) describe(verb string, e *rewrite.Expired) string {
 	if e.Files == 0 {
 		return "no partition ends before " + Date(r.CutoffDay)
@@ -102,7 +103,7 @@ func (w *worker) retain(ctx context.Context, result *state.JobResult) error {
 // RetentionPreview is the expected result of a run with a new rule.
 type RetentionPreview struct {
 	*rewrite.Expired
-	// Summary has clauses for people.
+	// Summary describes the result in human-readable clauses.
 	Summary           []string `json:"Summary"`
 	NeedsConfirmation bool     `json:"NeedsConfirmation"`
 }

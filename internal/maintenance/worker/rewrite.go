@@ -10,22 +10,22 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
-// maxCommits bounds the attempts at one commit while writers come first.
+// maxCommits bounds the attempts at one commit that keeps losing to other writers.
 const maxCommits = 30
 
 // errOvertaken is returned if each attempt at a commit came too late.
 var errOvertaken = errors.New("other commits came first too often; the next run tries again")
 
 // errPostponed is returned if a scheduled run has outlasted the gap between two jobs.
-var errPostponed = doubtf("a job may be updating the table now; the next run follows its commit")
+var errPostponed = skipOtherf("a job may be updating the table now; the next run follows its commit")
 
-// isSkipError reports whether an error is a reason to skip a part, and no failure.
+// isSkipError reports whether an error is a reason to skip a part, rather than a failure.
 func isSkipError(err error) bool {
 	var d *skipError
 	return errors.As(err, &d) || errors.Is(err, rewrite.ErrRefused)
 }
 
-// needsEngine reports whether an error is a limit of the worker, and no doubt about the table.
+// needsEngine reports whether an error comes from a limitation of the worker, rather than from a problem with the table.
 func needsEngine(err error) bool {
 	var d *skipError
 	return errors.Is(err, rewrite.ErrRefused) && !errors.Is(err, rewrite.ErrUnsafe) && !errors.As(err, &d)
@@ -47,7 +47,7 @@ func dataFolder(t *iceberg.Table) string {
 	return folderFor(t, "data", "write.data.path", "write.object-storage.path", "write.folder-storage.path")
 }
 
-// requireNoBranchAhead returns a doubt if a commit to main would keep a branch from being published.
+// requireNoBranchAhead returns a skipError if a commit to main would keep a branch from being published.
 func (w *worker) requireNoBranchAhead(t *iceberg.Table) error {
 	if name := t.BranchAheadOfMain(); name != "" {
 		return w.guarded(GuardBranchAhead, "a commit to main would prevent a fast-forward to the branch %.200q; publish or drop that branch, or", name)
@@ -58,16 +58,17 @@ func (w *worker) requireNoBranchAhead(t *iceberg.Table) error {
 	return w.RequireNoBranchAtMain(t, "an older node")
 }
 
-// RequireNoBranchAtMain returns a doubt if a branch equals main, and the commit comes from a program that moves only main.
-func (o *Order) RequireNoBranchAtMain(t *iceberg.Table, binary string) error {
+// RequireNoBranchAtMain returns a skipError if a branch equals main, and the commit comes from a committer that moves
+// only main.
+func (o *Order) RequireNoBranchAtMain(t *iceberg.Table, committer string) error {
 	if names := t.BranchesAtMain(); len(names) > 0 {
-		return o.guarded(GuardBranchAhead, "%s would move only main, and so prevent a fast-forward to the branch %.200q; drop that branch, or", binary, names[0])
+		return o.guarded(GuardBranchAhead, "%s would move only main, and so prevent a fast-forward to the branch %.200q; drop that branch, or", committer, names[0])
 	}
 	return nil
 }
 
-// commit makes a change for the current table and commits it, again if another commit was first. It returns nil if there
-// is nothing to change.
+// commit makes a change for the current table and commits it. It retries if another commit came first. It returns nil
+// if there is nothing to change.
 func (w *worker) commit(ctx context.Context, change func(*iceberg.Table) (*rewrite.Change, error)) (*rewrite.Change, error) {
 	for range maxCommits {
 		t, err := w.load(ctx, OpLoad)
@@ -92,7 +93,8 @@ func (w *worker) commit(ctx context.Context, change func(*iceberg.Table) (*rewri
 	return nil, errOvertaken
 }
 
-// discard deletes new files that certainly are in no snapshot. After an unknown outcome, only a search for orphans may.
+// discard deletes new files that certainly are in no snapshot. After an unknown outcome, only orphan removal may delete
+// them.
 func (w *worker) discard(ctx context.Context, written []string) error {
 	paths := make([]string, len(written))
 	for i, location := range written {

@@ -41,13 +41,14 @@ type skipError struct{ code, reason string }
 
 func (d *skipError) Error() string { return d.reason }
 
-func doubtf(format string, args ...any) error { return skipErrorf(CodeOther, format, args...) }
+func skipOtherf(format string, args ...any) error { return skipErrorf(CodeOther, format, args...) }
 
 func skipErrorf(code, format string, args ...any) error {
 	return &skipError{code, fmt.Sprintf(format, args...)}
 }
 
-// codeOf returns the code of a part that an error has ended. Errors other than doubts come from reading and writing files.
+// codeOf returns the code of a part that an error has ended. Errors other than a skipError come from reading and
+// writing files.
 func codeOf(err error) string {
 	if d, ok := errors.AsType[*skipError](err); ok {
 		return d.code
@@ -68,7 +69,7 @@ func RunParallel(ctx context.Context, node Node, parallelism int) error {
 		return err
 	}
 	config := begun.Order.Storage
-	config.NoLinks = true // A link would lead past ownStore, to another table's rows.
+	config.NoLinks = true // A symbolic link could bypass ownStore and expose another table's rows.
 	store, err := provider.Open(begun.Order.Root, config)
 	if err != nil {
 		return err
@@ -122,7 +123,7 @@ func (w *worker) runPart(ctx context.Context, part Part) error {
 	return err
 }
 
-// call sends a call to the node. A refusal is a doubt.
+// call sends a call to the node. It returns a refusal as a skipError.
 func (w *worker) call(ctx context.Context, c *Call) (reply *Reply, err error) {
 	if w.lost == nil {
 		reply, w.lost = w.node(ctx, c)
@@ -168,8 +169,8 @@ func (w *worker) delete(ctx context.Context, locations []string) error {
 	return nil
 }
 
-// claimed returns those of some unused files that another table may need, and reports them. It does not name that table, which may be
-// hidden from the caller.
+// claimed returns the locations that another table may need, and mentions them in result. It does not name that table,
+// which may be hidden from the caller.
 func (w *worker) claimed(ctx context.Context, locations []string, result *state.JobResult) (map[string]bool, error) {
 	claimed := map[string]bool{}
 	for batch := range slices.Chunk(locations, deleteBatch) {
@@ -187,7 +188,7 @@ func (w *worker) claimed(ctx context.Context, locations []string, result *state.
 	return claimed, nil
 }
 
-// did returns a verb in the past, or for a dry run its conditional.
+// did returns the past tense of a verb, or "would" with its infinitive in a dry run.
 func (w *worker) did(past, infinitive string) string {
 	if w.DryRun {
 		return "would " + infinitive

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
-// holder is the reason why a file is stored. A file with several has the first.
+// holder is the reason why a file is stored. If several reasons apply, the first one counts.
 type holder uint8
 
 const (
@@ -30,7 +30,8 @@ const (
 type tally struct {
 	*table
 	holders map[reach.Digest]holder
-	// oldestLogged is the lowest version in the metadata log. The versions below recorded wait for their deletion.
+	// oldestLogged is the lowest version in the metadata log. Metadata files with a version below the field recorded
+	// wait for their deletion.
 	oldestLogged, recorded int
 	expiring               int
 	files                  int64
@@ -125,7 +126,8 @@ func (w *worker) findHolders(ctx context.Context, y *tally) error {
 	return err
 }
 
-// snapshotsByHolder sorts the table's snapshots. None expires if the table's retention settings are invalid.
+// snapshotsByHolder groups the table's snapshots by the reason why they are kept. None expires if the table's retention
+// settings are invalid.
 func (y *tally) snapshotsByHolder(ctx context.Context) (sorted [byRecords][]reach.Snapshot, err error) {
 	holders := map[int64]holder{}
 	if expiry, err := y.meta.Expiry(y.NowMs, y.Gaps.End); err == nil && y.meta.OwnsFiles() {
@@ -159,7 +161,8 @@ func (y *tally) snapshotsByHolder(ctx context.Context) (sorted [byRecords][]reac
 	return sorted, nil
 }
 
-// expiryWithoutReaders returns the expiry after the change that users are told to make.
+// expiryWithoutReaders returns the expiry that would apply if no snapshots were kept for streaming readers, as users
+// are advised to configure.
 func (y *tally) expiryWithoutReaders(ctx context.Context) (*iceberg.Expiry, error) {
 	updates, err := iceberg.ParseUpdates(ctx, []byte(`[{"action":"set-properties","updates":{"history.expire.min-snapshots-to-keep":"1"}}]`))
 	if err != nil {
@@ -206,7 +209,8 @@ func (y *tally) holderOf(location string) holder {
 	return byNothing
 }
 
-// forecast makes a dry run of each deleting part that may have work, so that it has the doubts of a real run.
+// forecast makes a dry run of each deleting part that may have work, so that it finds the same reasons to skip as a
+// real run.
 func (w *worker) forecast(ctx context.Context, y *tally) *state.Forecast {
 	f := &state.Forecast{Snapshots: int64(y.expiring), ExpiredBytes: y.bytes[byExpiring], MetadataBytes: y.bytes[byOldLog]}
 	f.WrittenBytes, _ = rewrite.EstimateCompaction(ctx, w.inputs(), y.meta) // After an error, a run would write nothing either.

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/reach"
 )
 
-// walk is a walk through the table's snapshots that ends at the first doubt.
+// walk is a walk through the table's snapshots that ends at the first reason to skip the part.
 type walk struct {
 	reach.Walker
 	// uncounted ignores the counts in summaries, which writers can get wrong.
@@ -30,7 +30,8 @@ func (k walk) run(ctx context.Context, snapshots []reach.Snapshot, visit func(re
 		}
 	}
 	return k.Snapshots(ctx, snapshots, func(f reach.File) (err error) {
-		// The files below an unread one are unknown. A data file outside of the folders hides none.
+		// If a list or manifest is not read, the files that it names are unknown. A data file names no others, so it
+		// may lie outside of the folders.
 		needed := f.Height == reach.HeightList || f.Height == reach.HeightManifest && !k.SkipData
 		unread := needed && (f.Missing || f.Outside)
 		spelled := f.Location
@@ -66,7 +67,7 @@ func (k walk) skipDamaged(d *reach.Damage) error {
 
 func ignore(reach.File) {}
 
-// walkExpired visits the files that some records lead to. Other programs may have deleted some.
+// walkExpired visits the files that some records lead to. Other clients may have deleted some.
 func (w *worker) walkExpired(ctx context.Context, expired []*state.ExpiredFiles, known reach.Known, visit func(reach.File)) error {
 	for _, e := range expired {
 		if err := visitNamed(e.Statistics, visit); err != nil {
