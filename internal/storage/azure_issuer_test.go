@@ -20,12 +20,12 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/provider"
 )
 
-// fakeAzure answers as Entra ID and a storage account do.
+// fakeAzure simulates Entra ID and a storage account.
 type fakeAzure struct {
 	endpoint string       // of the Blob Service
-	empty    bool         // the answer has no delegation key
-	refuse   bool         // the delegation key
-	keys     int          // that were asked for
+	empty    bool         // the response has no delegation key
+	refuse   bool         // refuse requests for the delegation key
+	keys     int          // number of delegation keys requested
 	tried    []url.Values // signatures with which blobs were read
 }
 
@@ -120,7 +120,7 @@ func TestAzureSignaturesAreLimitedToTheGrant(t *testing.T) {
 		if len(f.tried) != 1 || f.tried[0].Get("sig") != q.Get("sig") || issued.ID == "" || strings.Contains(token, url.QueryEscape(tc.secret)) {
 			t.Errorf("%s: id %q, tried %v", name, issued.ID, f.tried)
 		}
-		// One signature can't open two folders, and never opens a container for it.
+		// One signature can't cover two folders, and must never cover a whole container.
 		for _, locations := range [][]string{{azureTable, azureTable + "2"}, {"abfss://lake@account.dfs.core.windows.net"}} {
 			if _, err := issuer.Issue(t.Context(), storage.Grant{Locations: locations}); !errors.Is(err, storage.ErrNotIssued) {
 				t.Errorf("%s: %v: %v", name, locations, err)
@@ -144,7 +144,7 @@ func TestAzureSignaturesAreLimitedToTheGrant(t *testing.T) {
 	}
 }
 
-// A store whose own credentials can't be limited makes none.
+// A store vends no credentials if its own can't be restricted.
 func TestStoresWithoutIssuer(t *testing.T) {
 	t.Parallel()
 	for root, cfg := range map[string]storage.Config{

@@ -71,7 +71,7 @@ func UnfetchedToken(err error) error {
 	return &Failure{Kind: ErrUnavailable, Cause: fmt.Errorf("no credentials: %w could be fetched: %w", ErrNoToken, err), Retry: true}
 }
 
-// RefusedToken returns the error for an issuer's answer without a token. A retry may help after the statuses in
+// RefusedToken returns the error for an issuer's response without a token. A retry may help after the statuses in
 // transient, besides the usual ones.
 func RefusedToken(status int, body []byte, transient ...int) error {
 	kind, retry := ErrDenied, false
@@ -83,7 +83,7 @@ func RefusedToken(status int, body []byte, transient ...int) error {
 		Description string `json:"error_description"`
 		Message     string `json:"message"` // of Azure's application platforms
 	}
-	// If the body can't be read, the status remains.
+	// If the body can't be read, the error has only the status.
 	_ = json.Unmarshal(body, &said)
 	return &Failure{Kind: kind, Retry: retry, Cause: fmt.Errorf("%w: the issuer responded with %s", ErrNoToken, DescribeResponse(status, said.Code, cmp.Or(said.Description, said.Message)))}
 }

@@ -69,12 +69,11 @@ func TestOpenRefusesBadWebConfiguration(t *testing.T) {
 			t.Errorf("%s: the error tells a secret: %v", name, err)
 		}
 	}
-	// Several accounts are fine where tokens are good for all.
+	// Several accounts are allowed with tokens, which are valid for all of them.
 	open(t, azureRoot, storage.Config{AllowLocations: []string{"abfss://box@other.dfs.core.windows.net"}})
 }
 
-// tokenServer is a world of one issuer of tokens and one store, which takes only the
-// newest of them.
+// tokenServer simulates a token issuer and a store that accepts only the newest token.
 type tokenServer struct {
 	t      *testing.T
 	issue  func(r *http.Request, form url.Values) (status int, body string)
@@ -114,8 +113,7 @@ func (d *tokenServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	return respond(r, http.StatusNotFound, "")
 }
 
-// token is an answer that gives the next token; expires_in comes as a number from
-// some, and in quotes from others.
+// token returns a response with the next token. Some issuers send expires_in as a number, and others in quotes.
 func (d *tokenServer) token(quote string) (int, string) {
 	return 200, fmt.Sprintf(`{"access_token":"token-%d","token_type":"Bearer","expires_in":%s3600%s}`, d.issued, quote, quote)
 }
@@ -148,7 +146,7 @@ func clearClouds(t *testing.T) {
 	t.Setenv("HOME", t.TempDir())
 }
 
-// serviceAccount writes the key file of one.
+// serviceAccount writes the key file of a service account.
 func serviceAccount(t *testing.T, path string) {
 	t.Helper()
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
@@ -242,7 +240,7 @@ func TestAzureCredentials(t *testing.T) {
 		t.Setenv("AZURE_AUTHORITY_HOST", "https://login.other/")
 		d := &tokenServer{t: t}
 		d.issue = func(r *http.Request, form url.Values) (int, string) {
-			// It is replaced now and then.
+			// The assertion is rotated, so each request must have the current one.
 			if form.Get("client_assertion") != fmt.Sprintf("assertion-%d", d.issued) || form.Get("client_id") != "app" ||
 				r.URL.String() != "https://login.other/tenant/oauth2/v2.0/token" {
 				t.Errorf("a token is asked for at %s with %v", r.URL, form)
@@ -293,7 +291,7 @@ func TestAzureCredentials(t *testing.T) {
 			if r.URL.Host != "localhost:42356" || r.Header.Get("X-Identity-Header") != "header" {
 				t.Errorf("a token is asked for at %s", r.URL)
 			}
-			// App Service, Functions and Container Apps answer so, without expires_in.
+			// App Service, Functions and Container Apps respond in this form, without expires_in.
 			return 200, fmt.Sprintf(`{"access_token":"token-%d","expires_on":"%d","resource":"https://storage.azure.com","token_type":"Bearer","client_id":"5E29463D-71DA-4FE0-8E69-999B57DB23B0"}`,
 				d.issued, time.Now().Add(time.Hour).Unix())
 		}

@@ -17,12 +17,12 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// faultInjector stands between a store and its server and makes some of it bad.
+// faultInjector sits between a store and its server and makes some requests fail.
 type faultInjector struct {
 	next http.RoundTripper
 
-	// script says what becomes of the n-th request, counted from 1: it answers by
-	// itself, or returns nothing to let it pass.
+	// script handles the n-th request, counted from 1. It returns its own response or error, or nil for both to forward
+	// the request.
 	script func(n int, r *http.Request, pass func() *http.Response) (*http.Response, error)
 
 	mu   sync.Mutex
@@ -55,7 +55,7 @@ func (w *faultInjector) requests() string {
 	return strings.Join(w.seen, " ")
 }
 
-// respond makes an answer that no server gave.
+// respond builds a fake response.
 func respond(r *http.Request, status int, body string) (*http.Response, error) {
 	return &http.Response{
 		StatusCode: status, Status: http.StatusText(status), Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,
@@ -63,7 +63,7 @@ func respond(r *http.Request, status int, body string) (*http.Response, error) {
 	}, nil
 }
 
-// Listings come in pages, each repeated where it fails; folders are left out.
+// Listings are paginated, a failed page is retried, and folders are omitted.
 func TestWebPages(t *testing.T) {
 	t.Parallel()
 	const container = "abfss://box@acme.dfs.core.windows.net"
@@ -120,7 +120,7 @@ func TestWebPages(t *testing.T) {
 	}
 }
 
-// Folders of hierarchical namespaces look like objects and are none.
+// Folders of hierarchical namespaces look like objects but must not be treated as objects.
 func TestAzureFolders(t *testing.T) {
 	t.Parallel()
 	const root = "abfss://box@acme.dfs.core.windows.net/wh"
@@ -150,7 +150,7 @@ func TestAzureFolders(t *testing.T) {
 	}
 }
 
-// A blob that can't be deleted is an error of its own, and one that can't be overwritten exists.
+// Deleting a protected blob gives a distinct error, and overwriting one reports that it exists.
 func TestAzureProtectedBlobs(t *testing.T) {
 	t.Parallel()
 	const root = "abfss://box@acme.dfs.core.windows.net/wh"
@@ -170,7 +170,7 @@ func TestAzureProtectedBlobs(t *testing.T) {
 	}
 }
 
-// What a store says of itself reaches the operator, on one line.
+// An error includes the store's own message, on one line.
 func TestWebErrorsExplain(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

@@ -38,7 +38,7 @@ func mockStores(t *testing.T, handler http.HandlerFunc) map[string]func() (root 
 	return stores
 }
 
-// A store may answer a request for a range with the whole object and without its size.
+// A store may respond to a request for a range with the whole object and without its size.
 func TestDownloadOfUnknownSize(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
@@ -54,7 +54,7 @@ func TestDownloadOfUnknownSize(t *testing.T) {
 		for kind, open := range mockStores(t, func(w http.ResponseWriter, _ *http.Request) {
 			describeObject(w)
 			w.WriteHeader(http.StatusOK)
-			_ = http.NewResponseController(w).Flush() // from here on, the answer is chunked
+			_ = http.NewResponseController(w).Flush() // from here on, the response is chunked
 			_, _ = w.Write(body)
 		}) {
 			t.Run(kind+"/"+name, func(t *testing.T) {
@@ -72,7 +72,7 @@ func TestDownloadOfUnknownSize(t *testing.T) {
 	}
 }
 
-// listingPage answers a listing with one object and the token of the next page.
+// listingPage responds to a list request with one object and the token of the next page.
 func listingPage(w http.ResponseWriter, r *http.Request, key, token string) {
 	switch query := r.URL.Query(); {
 	case query.Has("uploads"):
@@ -148,7 +148,7 @@ func TestGoogleUploadGoesBackwards(t *testing.T) {
 	}
 }
 
-// A panic while an answer is read is an error of the call, and the next call works.
+// A panic while a response is read is an error of the call, and the next call works.
 func TestPanicInAttempt(t *testing.T) {
 	t.Parallel()
 	w := &faultInjector{script: func(n int, r *http.Request, _ func() *http.Response) (*http.Response, error) {

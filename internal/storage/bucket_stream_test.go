@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// A store that takes less of a part than it was sent gets the rest.
+// If a store accepts only the start of a part, the client sends the rest.
 func TestGoogleTakesPartOfAPart(t *testing.T) {
 	t.Parallel()
 	body := noise(9 << 20)
@@ -32,13 +32,13 @@ func TestGoogleTakesPartOfAPart(t *testing.T) {
 		}
 		has := ""
 		switch n {
-		case 2: // Takes half a megabyte.
+		case 2: // The store accepts half a megabyte.
 			got = append(got, sent.Next(512<<10)...)
 			has = "bytes=0-524287"
-		case 3: // Fails, and has taken it all.
+		case 3: // The store accepts everything, but reports a failure.
 			got = append(got, sent.Bytes()...)
 			return respond(r, 503, "")
-		case 4: // Is asked.
+		case 4: // The client asks for the upload's status.
 			has = "bytes=0-8388607"
 		default:
 			got = append(got, sent.Bytes()...)

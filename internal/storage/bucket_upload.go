@@ -12,7 +12,7 @@ import (
 )
 
 // Transfer is an upload of more than one part. Each method makes one attempt; again means that an earlier attempt may
-// have succeeded without an answer. An abandoned attempt may still run beside its successor.
+// have succeeded without a response. An abandoned attempt may still run beside its successor.
 type Transfer interface {
 	// Send sends a part and returns the store's tag for it. If the last part completes the object, send returns
 	// ErrTaken if there is another one.
@@ -103,7 +103,7 @@ func (u *bucketUpload) Finish(ctx context.Context) error {
 	if err := u.send(ctx); err != nil {
 		return err
 	}
-	// Stores assemble the parts before they answer.
+	// Stores assemble the parts before they respond.
 	const perPart = 1 << 20
 	return uploadFailure(u.store.runner.Retry(ctx, func(n int) error {
 		_, err := RunAttempt(ctx, u.store, int64(len(u.tags))*perPart, func(ctx context.Context, _ *Budget) (nothing, error) {
@@ -187,7 +187,7 @@ func (s *Bucket) ReadBlock(ctx context.Context, location string, offset int64, l
 	})
 }
 
-// wholeSize returns the size of the object, from the answer to a request for a part of it, or -1 if it is unknown. A
+// wholeSize returns the size of the object, from the response to a request for a part of it, or -1 if it is unknown. A
 // store without support for ranges returns all of the object, which is only usable from offset 0.
 func wholeSize(header http.Header, offset, length int64) (int64, error) {
 	text := header.Get("Content-Range")

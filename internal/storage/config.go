@@ -28,7 +28,7 @@ type Config struct {
 	AllowLocations []string `json:"AllowLocations"`
 
 	// Private creates files and folders that only this process's user can read, even if the umask allows more. Don't
-	// set it for a warehouse, which other programs must read.
+	// set it for a warehouse, which other clients must read.
 	Private bool `json:"Private"`
 
 	// InPlace makes Put write a file under its final name at once, which is faster. Set it if nobody uses an object's
@@ -72,8 +72,8 @@ type Config struct {
 // Timeouts limit the duration of a call to Total plus one Attempt, plus the time that its bytes need at Throughput.
 // The caller's context may end it earlier.
 type Timeouts struct {
-	// Attempt limits one attempt up to the store's answer, without the transfer of the object. Default 5 s: a healthy
-	// store answers in milliseconds.
+	// Attempt limits one attempt up to the store's response, without the transfer of the object. Default 5 s: a healthy
+	// store responds in milliseconds.
 	Attempt time.Duration `json:"Attempt"`
 
 	// Total limits the time in which new attempts are started. Default 20 s.
@@ -135,7 +135,8 @@ type STSConfig struct {
 	// Endpoint is its URL. Empty means AWS's in the store's region, or the endpoint of another store.
 	Endpoint string `json:"Endpoint"`
 
-	// Role is the ARN of the role that clients get a part of. AWS requires it, MinIO ignores it.
+	// Role is the ARN of the role that is assumed, with reduced permissions, for vended credentials. AWS requires it,
+	// MinIO ignores it.
 	Role string `json:"Role"`
 
 	// ExternalID is the external id that the trust policies of some roles require.

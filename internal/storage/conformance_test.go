@@ -280,7 +280,7 @@ func testListKeepsToItsFolder(t *testing.T, store storage.Store, root string) {
 	}
 }
 
-// Some programs write files behind a doubled slash.
+// Some clients write files behind a doubled slash.
 func testDoubledSlashes(t *testing.T, store storage.Store, root string) {
 	ctx := context.Background()
 	mustPut(t, store, root+"/t//metadata/x", []byte("x"))

@@ -39,14 +39,14 @@ func TestConformanceOfEmulators(t *testing.T) {
 	})
 }
 
-// responseLost lets a request through and loses its answer.
+// responseLost forwards a request and discards its response.
 func responseLost(pass func() *http.Response) error {
 	_ = pass().Body.Close()
 	return syscall.ECONNRESET
 }
 
-// webStores starts both servers and gives a maker of roots in them and of the
-// configuration that reaches them through a script.
+// webStores starts both emulators. For each, it returns a function that creates a root and a configuration whose
+// requests pass through a faultInjector.
 func webStores(t *testing.T) map[string]func(t *testing.T, w *faultInjector) (root string, cfg storage.Config) {
 	t.Helper()
 	impatient := storage.Timeouts{Attempt: await.Timeout, BackoffBase: time.Millisecond, BackoffMax: 4 * time.Millisecond}
@@ -263,7 +263,7 @@ type failing struct{}
 
 func (failing) Read([]byte) (int, error) { return 0, io.ErrUnexpectedEOF }
 
-// A store whose answer never comes is given up on, and the object may be there.
+// A Put times out if the store never responds, although the object may have been written.
 func TestWebPutTimesOut(t *testing.T) {
 	t.Parallel()
 	for kind, make := range webStores(t) {
@@ -283,7 +283,7 @@ func TestWebPutTimesOut(t *testing.T) {
 	}
 }
 
-// A bucket that does not exist is no missing object, whatever is asked.
+// No operation reports a missing bucket as a missing object.
 func TestWebMissingBucket(t *testing.T) {
 	t.Parallel()
 	for kind, make := range webStores(t) {

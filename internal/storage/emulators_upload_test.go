@@ -19,16 +19,16 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// isFinish recognizes the request that makes an object of an upload: for Google the
-// last part, which tells the whole size, for Azure the list of blocks.
+// isFinish reports whether a request completes an upload. For Google, this is the last part, which has the total size.
+// For Azure, it is the block list.
 func isFinish(r *http.Request) bool {
 	return r.Method == http.MethodPut && (r.URL.Query().Get("comp") == "blocklist" ||
 		strings.HasPrefix(r.Header.Get("Content-Range"), "bytes ") && !strings.HasSuffix(r.Header.Get("Content-Range"), "/*"))
 }
 
-// googleSessions answers for resumable uploads as Google does, which the emulator
-// does not: a session says how much it has, takes bytes again, and remembers that
-// it became an object. The object is then the emulator's.
+// googleSessions implements Google's resumable uploads, which the emulator does not do faithfully. A session reports
+// how many bytes it has, accepts resent bytes, and remembers that it is complete. The emulator stores the finished
+// object.
 type googleSessions struct {
 	next http.RoundTripper
 
@@ -98,15 +98,15 @@ func (g *googleSessions) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, err
 }
 
-// Uploads whose requests go wrong, once each.
+// In each case, one request of an upload fails once.
 func TestWebUploadFaults(t *testing.T) {
 	t.Parallel()
 	body := noise(20 << 20)
 	stores := webStores(t)
 	for name, tc := range map[string]struct {
-		// hit picks the request that meets bad weather, the first of its kind.
+		// hit selects the request that fails. Only the first match fails.
 		hit func(r *http.Request) bool
-		// lands tells whether it gets through and only its answer is lost.
+		// lands is true if the request reaches the store and only its response is lost.
 		lands  bool
 		before bool // there is somebody else's object
 		want   error

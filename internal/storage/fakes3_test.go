@@ -18,13 +18,12 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// fakeS3 is as much of an S3 server as it takes to misbehave on purpose. That
-// the client is understood by a real one is shown elsewhere.
+// fakeS3 is a minimal S3 server for fault injection. Other tests check the client against a real server.
 type fakeS3 struct {
 	*httptest.Server
 
-	// script says what goes wrong with the n-th request, counted from 1. It may
-	// answer by itself and return true, or return false to let it pass.
+	// script injects a fault into the n-th request, counted from 1. It returns true if it has handled the request, and
+	// false to have it served normally.
 	script func(n int, w http.ResponseWriter, r *http.Request) bool
 
 	mu       sync.Mutex
@@ -57,7 +56,7 @@ func (f *fakeS3) stop() {
 	f.Close()
 }
 
-// config reaches the fake, with short pauses between attempts.
+// config returns a configuration for the fake, with short pauses between attempts.
 func (f *fakeS3) config() storage.Config {
 	return storage.Config{
 		S3: storage.S3Config{Endpoint: f.URL, AccessKeyID: "key", SecretAccessKey: "very-secret", PathStyle: true},
@@ -93,7 +92,7 @@ func (f *fakeS3) set(key, body string) {
 	f.objects[key] = []byte(body)
 }
 
-// hang answers nothing until the client or the test is through.
+// hang blocks without a response until the client disconnects or the test ends.
 func (f *fakeS3) hang(r *http.Request) bool {
 	// A server notices that its client went away only while it reads.
 	_, _ = io.Copy(io.Discard, r.Body)
@@ -104,7 +103,7 @@ func (f *fakeS3) hang(r *http.Request) bool {
 	return true
 }
 
-// land does what the request asks for and throws the answer away.
+// land executes the request and discards the response.
 func (f *fakeS3) land(r *http.Request) { f.serve(httptest.NewRecorder(), r) }
 
 // reset breaks the connection as a crashing machine does.
@@ -118,7 +117,7 @@ func reset(w http.ResponseWriter) bool {
 	return true
 }
 
-// refuse answers with an S3 error.
+// refuse responds with an S3 error.
 func refuse(w http.ResponseWriter, status int, code string) bool {
 	w.Header().Set("Content-Type", "application/xml")
 	w.WriteHeader(status)
@@ -185,7 +184,7 @@ func (f *fakeS3) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// serveUpload is what there is of multipart uploads.
+// serveUpload implements a minimal subset of multipart uploads.
 func (f *fakeS3) serveUpload(w http.ResponseWriter, r *http.Request, key string, sent []byte) {
 	query := r.URL.Query()
 	id := query.Get("uploadId")

@@ -22,10 +22,10 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// fakeGoogle answers as Google's services for tokens and objects do.
+// fakeGoogle simulates Google's token and storage services.
 type fakeGoogle struct {
 	mu        sync.Mutex
-	exchange  func() (status int, body string) // nil answers with a token
+	exchange  func() (status int, body string) // if nil, the response has a token
 	list      int                              // status of listings; 0 is success
 	failures  int                              // that were observed
 	exchanged []url.Values
@@ -150,13 +150,13 @@ func TestGoogleTokensAreLimitedToTheGrant(t *testing.T) {
 	if diff := cmp.Diff([]string{`wh/a'b"c/ Bearer ` + limitedToken}, f.listed); diff != "" {
 		t.Errorf("listings (-want +got)\n%s", diff)
 	}
-	// A bucket is no folder.
+	// A token for a whole bucket is refused.
 	if _, err := issuer.Issue(t.Context(), storage.Grant{Locations: []string{"gs://lake"}}); !errors.Is(err, storage.ErrNotIssued) || len(f.exchanged) != 2 {
 		t.Errorf("a token for a bucket: %v after %d requests", err, len(f.exchanged))
 	}
 }
 
-// Nobody has asked for credentials, so a store that can't make them must not keep clients from their tables.
+// Vended credentials were not explicitly configured, so a store that can't issue them must not block access to tables.
 func TestGoogleStoreThatMakesNoTokens(t *testing.T) {
 	t.Parallel()
 	grant := storage.Grant{Locations: []string{"gs://lake/t"}}
@@ -171,7 +171,7 @@ func TestGoogleStoreThatMakesNoTokens(t *testing.T) {
 		if storage.IssuingOf(issuer) != storage.IssuingUntried {
 			t.Error("a new issuer counts as tried")
 		}
-		for range 2 { // The second call is answered without a request.
+		for range 2 { // The second call sends no request.
 			_, err := issuer.Issue(t.Context(), grant)
 			if !errors.Is(err, storage.ErrNotIssued) || !strings.Contains(err.Error(), says) || len(f.exchanged) != 1 {
 				t.Errorf("%v after %d requests, want %q", err, len(f.exchanged), says)
@@ -187,7 +187,7 @@ func TestGoogleStoreThatMakesNoTokens(t *testing.T) {
 			}
 		}
 	}
-	// Once it has worked, clients rely on it, and failures count.
+	// Once vending has worked, clients rely on it, so failures are reported.
 	f := &fakeGoogle{}
 	issuer := gcsIssuer(t, f)
 	if _, err := issuer.Issue(t.Context(), grant); err != nil || storage.IssuingOf(issuer) != storage.IssuingWorks {

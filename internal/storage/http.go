@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// UserAgent identifies this program in the stores' logs.
+// UserAgent identifies floeberg in the stores' logs.
 const UserAgent = "floeberg"
 
 // NewHTTPClient returns the HTTP client of a store. It does not follow redirects, which could carry credentials to
@@ -42,10 +42,10 @@ func SendRequest(client *http.Client, r *http.Request) (*http.Response, error) {
 	return response, err
 }
 
-// MaxResponse limits the size of an answer other than an object. A page of a thousand keys of maximum length fits.
+// MaxResponse limits the size of a response other than an object. A page of a thousand keys of maximum length fits.
 const MaxResponse = 16 << 20
 
-// ReadResponse reads and closes an answer other than an object, unless the request failed with err.
+// ReadResponse reads and closes a response other than an object, unless the request failed with err.
 func ReadResponse(response *http.Response, err error) ([]byte, error) {
 	if err != nil {
 		return nil, err
@@ -58,7 +58,7 @@ func ReadResponse(response *http.Response, err error) ([]byte, error) {
 	return body, nil
 }
 
-// ErrorResponse is an unsuccessful answer.
+// ErrorResponse is an unsuccessful response from a store.
 type ErrorResponse struct {
 	Status        int
 	Code, Message string
@@ -125,7 +125,7 @@ func ContentType(key string) string {
 }
 
 // ProxyUnlessLocal returns the environment's proxy, except for the machine's own metadata service: a proxy would
-// answer with the credentials of its own machine.
+// respond with the credentials of its own machine.
 func ProxyUnlessLocal(r *http.Request) (*url.URL, error) {
 	if ip := net.ParseIP(r.URL.Hostname()); ip != nil && (ip.IsLinkLocalUnicast() || ip.IsLoopback()) {
 		return nil, nil
@@ -154,8 +154,8 @@ func NewTransport(cfg Config) *http.Transport {
 	}
 }
 
-// ClassifyTransport gives a call without an answer its class: there was no connection, a broken one, a truncated body
-// or no credentials.
+// ClassifyTransport classifies the error of a call that got no complete response: a failed or broken connection, a
+// truncated body, or missing credentials.
 func ClassifyTransport(err error) error {
 	var (
 		unknownCA   x509.UnknownAuthorityError
@@ -168,7 +168,7 @@ func ClassifyTransport(err error) error {
 	return &Failure{Kind: ErrUnavailable, Cause: err, Retry: !hopeless}
 }
 
-// DescribeResponse puts a store's answer on one short line.
+// DescribeResponse puts a store's response on one short line.
 func DescribeResponse(status int, code, message string) string {
 	said := strings.TrimSpace(code)
 	if status != 0 {

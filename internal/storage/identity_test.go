@@ -16,7 +16,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/provider"
 )
 
-// issuer answers whatever is asked for a token.
+// issuer is a fake transport that responds to every request with a token.
 type issuer func(r *http.Request, form url.Values)
 
 func (f issuer) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -47,7 +47,7 @@ func identityOf(t *testing.T, cfg storage.Config) *provider.Identity {
 	return i
 }
 
-// Tokens are asked for services that hold keys and not for stores, once for many uses.
+// Tokens are requested for key management services rather than for stores, and are reused.
 func TestIdentity(t *testing.T) {
 	clearClouds(t)
 	file := filepath.Join(t.TempDir(), "key.json")
@@ -86,7 +86,7 @@ func TestIdentity(t *testing.T) {
 	}
 }
 
-// Keys of the settings may be those of a store that is not AWS's.
+// Requests to AWS KMS are not signed with the configured S3 keys, which may belong to a store other than AWS.
 func TestAWSIdentity(t *testing.T) {
 	clearClouds(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", "AKIDENVIRON")

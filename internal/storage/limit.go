@@ -85,7 +85,7 @@ func (o overloadObserver) CloseIdleConnections() {
 }
 
 // Extend restarts the time, with an allowance for the transfer of bytes. An attempt calls it when the store has
-// answered and the size is known.
+// responded and the size is known.
 func (b *Budget) Extend(bytes int64) {
 	b.timer.Reset(b.base + transferTime(bytes, b.throughput))
 }

@@ -15,8 +15,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// stuck is a transport that does not listen to contexts, as a system call on a
-// dead file system does not.
+// stuck is a transport that ignores its context, like a system call on a dead file system.
 type stuck struct {
 	entered atomic.Int64
 	release chan struct{}
@@ -38,8 +37,8 @@ func stuckConfig(s *stuck) storage.Config {
 	}
 }
 
-// A store that hangs costs its callers an error in time, and the process no
-// more goroutines than there are slots, however many callers there are.
+// If a store hangs, callers get a timely error, and no more goroutines are blocked than there are slots, however many
+// callers there are.
 func TestDeadStoreIsBounded(t *testing.T) {
 	// Not parallel: it counts goroutines.
 	synctest.Test(t, func(t *testing.T) {
@@ -74,7 +73,7 @@ func TestDeadStoreIsBounded(t *testing.T) {
 	})
 }
 
-// When it answers again, it is used again.
+// A store is used again once it responds again.
 func TestStoreRecovers(t *testing.T) {
 	t.Parallel()
 	hanging := make(chan struct{})
@@ -114,7 +113,7 @@ func TestFullQueueRefusesAtOnce(t *testing.T) {
 	group.Go(func() { _, _ = store.Exists(ctx, place) })
 	await.True(t, "the slot is taken", func() bool { return s.entered.Load() == 1 })
 
-	// One of two more callers waits, the other is sent away without waiting.
+	// Of two more callers, one waits and the other is refused at once.
 	refused := make(chan error, 2)
 	for range 2 {
 		group.Go(func() {

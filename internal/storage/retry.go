@@ -11,9 +11,9 @@ import (
 )
 
 // Retry calls attempt, numbered from 1, until it succeeds, fails with an error that is not retryable, or reaches the
-// limits. It returns the last error. The pause between two attempts is random, up to a limit that doubles each time,
-// so that the callers of a store that recovers do not all return at the same moment. An overloaded store gets the pause
-// that it asks for, and retries until Total.
+// limits. It returns the last error. The pause between two attempts is random, up to a limit that doubles each time, so
+// that the callers of a store that recovers do not all return at the same time. An overloaded store gets the pause that
+// it asks for, and retries until Total.
 func (l *Runner) Retry(ctx context.Context, attempt func(n int) error) error {
 	t, begun := l.timeouts, time.Now()
 	bounds := backoff.Pauses{First: t.BackoffBase, Longest: t.BackoffMax}
@@ -41,9 +41,9 @@ func (l *Runner) Retry(ctx context.Context, attempt func(n int) error) error {
 	}
 }
 
-// resolveConflict returns the outcome of a Put whose n-th attempt found an object of that name. In the first attempt
-// it is somebody else's: ErrExists. Later it may come from an earlier attempt of ours that succeeded without an
-// answer. Then its content is the same, and the Put has succeeded. download reads the object, up to the size of body.
+// resolveConflict returns the outcome of a Put whose n-th attempt found an object of that name. In the first attempt it
+// is somebody else's: ErrExists. Later it may come from an earlier attempt of ours that succeeded without a response.
+// Then its content is the same, and the Put has succeeded. download reads the object, up to the size of body.
 func resolveConflict(n int, body []byte, download func() ([]byte, error)) error {
 	if n == 1 {
 		return ErrExists

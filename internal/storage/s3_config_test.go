@@ -100,7 +100,7 @@ func TestCredentialsFromTheEnvironment(t *testing.T) {
 	}
 }
 
-// An expired token is fetched anew and not used until the process ends.
+// An expired token is replaced by a new one.
 func TestExpiredCredentialsAreFetchedAgain(t *testing.T) {
 	clearAWS(t)
 	file := filepath.Join(t.TempDir(), "credentials")
@@ -127,7 +127,7 @@ func TestExpiredCredentialsAreFetchedAgain(t *testing.T) {
 	}
 }
 
-// A role's credentials are used until they expire, even if the service that issues them is away before.
+// A role's credentials are used until they expire, even if the service that issues them becomes unavailable earlier.
 func TestFailedRenewalKeepsRole(t *testing.T) {
 	clearAWS(t)
 	var asked atomic.Int64
@@ -175,7 +175,7 @@ func TestFailedRenewalKeepsRole(t *testing.T) {
 
 func TestNoCredentials(t *testing.T) {
 	clearAWS(t)
-	// Where a machine's role would be asked for, nobody answers.
+	// Nothing listens at the endpoint for the machine's role.
 	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://127.0.0.1:1/")
 	fake := newFakeS3(t, nil)
 	cfg := fake.config()
@@ -189,7 +189,7 @@ func TestNoCredentials(t *testing.T) {
 	}
 }
 
-// getOverTLS is a child process that reads one object and says how it went.
+// getOverTLS is a child process that reads one object and reports the result.
 func getOverTLS(endpoint string) {
 	store, err := provider.Open(bucketRoot, storage.Config{
 		S3:       storage.S3Config{Endpoint: endpoint, AccessKeyID: "a", SecretAccessKey: "b", PathStyle: true},
@@ -202,8 +202,8 @@ func getOverTLS(endpoint string) {
 	fmt.Printf("%s|%v|%v", body, err, errors.Is(err, storage.ErrUnavailable))
 }
 
-// A store behind a private certificate authority is trusted when SSL_CERT_FILE
-// names it. Go reads that once per process, so processes are what it takes.
+// A store's private CA is trusted if SSL_CERT_FILE names it. Go reads that variable once per process, so the test uses
+// child processes.
 func TestPrivateCA(t *testing.T) {
 	t.Parallel()
 	fake := newUnstartedFakeS3(nil)

@@ -15,8 +15,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// serveDelete is a server's side of a request that names many objects: each is
-// deleted unless refuse has a code for it, or hide says that the answer forgets it.
+// serveDelete handles a batch delete. It deletes each object unless refuse returns an error code for it. With hide, the
+// response omits the deleted objects.
 func (f *fakeS3) serveDelete(w http.ResponseWriter, r *http.Request, refuse func(key string) string, hide bool) bool {
 	var asked struct {
 		Object []struct{ Key string }

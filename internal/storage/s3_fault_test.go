@@ -189,8 +189,8 @@ func TestPutFaults(t *testing.T) {
 	}
 }
 
-// A Put whose answer never comes is not known to have failed: the object may
-// well be there, and the error says "unavailable" and not "no".
+// A Put without a response may still have written the object, so its error must be "unavailable" and not a definite
+// failure.
 func TestPutLandsButTimesOut(t *testing.T) {
 	t.Parallel()
 	fake := newFakeS3(t, func(f *fakeS3, n int, _ http.ResponseWriter, r *http.Request) bool {

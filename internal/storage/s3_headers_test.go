@@ -57,7 +57,7 @@ func TestS3RejectedHeaders(t *testing.T) {
 		seen   string
 	}{
 		"no conditional writes": {"If-None-Match", true, nil, "PUT x, HEAD x, PUT x, HEAD y, PUT y"},
-		// MinIO answers this until it has a key management service.
+		// MinIO returns this until it has a key management service.
 		"no encryption": {encryptionHeader, false, storage.ErrDenied, "PUT x, HEAD x, PUT x, PUT y"},
 	} {
 		t.Run(name, func(t *testing.T) {

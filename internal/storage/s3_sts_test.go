@@ -20,10 +20,10 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// fakeSTS answers requests for temporary credentials.
+// fakeSTS serves requests for temporary credentials.
 type fakeSTS struct {
 	mu       sync.Mutex
-	response func(n int) (status int, body string) // nil answers with credentials
+	response func(n int) (status int, body string) // if nil, the response has credentials
 	hosts    []string
 	paths    []string
 	asked    []url.Values
@@ -133,7 +133,7 @@ func TestCredentialsAreLimitedToTheGrant(t *testing.T) {
 	if policy := f.asked[1].Get("Policy"); strings.Contains(policy, "Put") || strings.Contains(policy, "Delete") {
 		t.Errorf("who may only read gets %s", policy)
 	}
-	// A policy that is too long is not shortened, and a bucket is not a prefix.
+	// A policy that is too long is refused rather than shortened, and so is a grant for a whole bucket.
 	for says, location := range map[string]string{"characters": "s3://lake/" + strings.Repeat("x/", 500) + "t", "a prefix": "s3://lake"} {
 		_, err = issuer.Issue(t.Context(), storage.Grant{Locations: []string{location}})
 		if err == nil || !strings.Contains(err.Error(), says) || len(f.asked) != 2 {
@@ -174,7 +174,7 @@ func TestPolicyForAWSIsLatin1(t *testing.T) {
 	}
 }
 
-// A store that refuses patterns of actions gets a policy with AWS's names only, and then gets that first.
+// A store that refuses patterns of actions gets a policy with AWS's names only. Later requests try that policy first.
 func TestStoreWithoutPatternsOfActions(t *testing.T) {
 	for code, first := range map[string]int{"MalformedPolicyDocument": 2, "InvalidRequest": 2, "InternalError": 3} {
 		f, refusesPatterns := &fakeSTS{}, true
@@ -234,7 +234,7 @@ func TestResponsesOfOtherStores(t *testing.T) {
 	}
 }
 
-// Resource names differ between the parts of AWS, and other stores know only the usual one.
+// ARNs differ between AWS partitions, and other stores know only the default partition.
 func TestWhereCredentialsAreIssued(t *testing.T) {
 	clearAWS(t)
 	for _, tc := range []struct{ endpoint, region, sts, host, partition string }{
@@ -299,7 +299,7 @@ func TestRefusalsOfTheSTSNameTheRemedy(t *testing.T) {
 	if _, err := issuer.Issue(ended, storage.Grant{Locations: []string{"s3://lake/t"}}); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
-	// Throttled once is not throttled.
+	// A request that is throttled once succeeds on the retry.
 	f := &fakeSTS{response: func(n int) (int, string) {
 		if n == 1 {
 			return http.StatusBadRequest, fault("Throttling", "Rate exceeded")

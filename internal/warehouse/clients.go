@@ -37,7 +37,7 @@ type Clients struct {
 	ServerPlanning bool
 }
 
-// Limits for the settings of a warehouse's clients, which are in each answer.
+// Limits for the settings of a warehouse's clients, which are in each response.
 const (
 	maxClientSettings     = 64
 	maxClientSettingBytes = 4096

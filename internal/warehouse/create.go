@@ -28,13 +28,13 @@ type Create struct {
 	STS storage.STSConfig
 	// Credentials are the warehouse's own. If nil, nodes use theirs.
 	Credentials *Credentials
-	// Clients is what clients get.
+	// Clients configures the settings and access that clients get.
 	Clients Clients
 	// MaxFormatVersion is the highest format version that tables may get; 0 is any.
 	MaxFormatVersion uint32
 	// PurgeDelay is how long a drop with purge can be undone.
 	PurgeDelay time.Duration
-	// Maintenance has the scheduled parts of its tables in their checked form; "" is off.
+	// Maintenance is the validated list of maintenance parts that are scheduled for its tables; "" disables maintenance.
 	Maintenance string
 	// Properties are inherited by its tables.
 	Properties map[string]string
@@ -127,7 +127,7 @@ func (w *Warehouses) newRecord(q Create) (*state.Warehouse, error) {
 	return rec, w.checkPlaces(rec, rootsOf(rec))
 }
 
-// setPathStyle changes where the requests to a store name their bucket; nil changes nothing.
+// setPathStyle selects path-style or host-style bucket addressing; nil changes nothing.
 func setPathStyle(rec *state.Warehouse, byPath *bool) {
 	if byPath != nil {
 		rec.Store.PathStyle, rec.Store.HostStyle = *byPath, !*byPath && schemeOf(rec.GetRoot()) == "s3"
@@ -207,7 +207,7 @@ func (w *Warehouses) newStoreCheck() *storeCheck {
 	return &storeCheck{stores: w.opts.Stores, newID: w.opts.NewID}
 }
 
-// put adds a record to a plan, also as the answer for a repeat of the request.
+// put adds a record to a plan, also as the response to a repeat of the request.
 func put(p *ledger.Plan, rec *state.Warehouse) error {
 	if !rec.GetReadOnly() {
 		if err := ledger.RefuseInDrill(p.View); err != nil {
@@ -218,8 +218,8 @@ func put(p *ledger.Plan, rec *state.Warehouse) error {
 	return p.Put(state.WarehouseKey(rec.GetName()), rec)
 }
 
-// setIdempotencyRecord stores a record as the answer for a repeat of the request. The revision is 0 if
-// the plan itself writes the record.
+// setIdempotencyRecord stores a record as the response to a repeat of the request. The revision is 0 if the plan itself
+// writes the record.
 func setIdempotencyRecord(p *ledger.Plan, rec *state.Warehouse, revision uint64) {
 	shown := proto.CloneOf(rec)
 	if shown.GetStore() != nil {
@@ -228,16 +228,16 @@ func setIdempotencyRecord(p *ledger.Plan, rec *state.Warehouse, revision uint64)
 	p.IdempotencyRecord = &state.IdempotencyRecord{Outcome: &state.IdempotencyRecord_Warehouse{Warehouse: &state.WarehouseResponse{Warehouse: shown, Revision: revision}}}
 }
 
-// fromIdempotencyRecord returns the stored answer to a repeated request. Its generation is the current
-// one if the warehouse has not changed since.
-func (w *Warehouses) fromIdempotencyRecord(ctx context.Context, response *state.IdempotencyRecord) (*Info, error) {
-	then := response.GetWarehouse().GetWarehouse()
+// fromIdempotencyRecord returns the stored response to a repeated request. Its generation is the current one if the
+// warehouse has not changed since.
+func (w *Warehouses) fromIdempotencyRecord(ctx context.Context, stored *state.IdempotencyRecord) (*Info, error) {
+	then := stored.GetWarehouse().GetWarehouse()
 	v, err := w.ledger.View(ctx, ledger.Read{})
 	if err != nil {
 		return nil, err
 	}
 	defer v.Close()
-	info := newInfo(then, response.GetWarehouse().GetRevision(), v.Index)
+	info := newInfo(then, stored.GetWarehouse().GetRevision(), v.Index)
 	if info.Generation != 0 {
 		return info, nil
 	}

@@ -79,7 +79,7 @@ func forgetDropped(p *ledger.Plan, rec *state.Warehouse) error {
 		switch empty, err := p.View.Empty(keys); {
 		case err != nil:
 			return ledger.Unreadable(err)
-		case !empty: // Most are empty, and would only make the transaction too large.
+		case !empty: // Skip empty ranges, which would only make the transaction too large.
 			p.Write(command.DeleteKeys(keys.Start, keys.End))
 		}
 	}

@@ -188,7 +188,7 @@ func (f *fakeS3) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// serveUpload answers a request about an upload of one part. Until its end, the part counts as an object.
+// serveUpload handles a request about an upload of one part. Until its end, the part counts as an object.
 func (f *fakeS3) serveUpload(w http.ResponseWriter, r *http.Request, body []byte) {
 	part := r.URL.Path + "?part"
 	switch r.Method {

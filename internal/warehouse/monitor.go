@@ -19,11 +19,11 @@ import (
 const (
 	// monitorPoll is how often the Monitor searches the state for warehouses to check.
 	monitorPoll = 2 * time.Second
-	// suspectPoll replaces it between a failed call and the result of the check.
+	// suspectPoll replaces monitorPoll between a failed call and the result of the check.
 	suspectPoll = 250 * time.Millisecond
 	// checksAtOnce limits the concurrent checks and pings of working stores, and separately those of failing stores.
 	checksAtOnce = 8
-	// problemsTimeout limits the question to the other nodes.
+	// problemsTimeout limits the request to the other nodes.
 	problemsTimeout = time.Second
 )
 
@@ -198,7 +198,7 @@ func (m *Monitor) ping(ctx context.Context, name string, h *storeHealth) {
 	h.pinging = false
 }
 
-// responds pings a store. A refusal is a response: some stores refuse each request for a missing object.
+// responds pings a store. A refusal counts as a response: some stores refuse each request for a missing object.
 func (m *Monitor) responds(ctx context.Context, name string) bool {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeouts.Attempt)
 	defer cancel()
@@ -267,12 +267,12 @@ func (m *Monitor) Unreachable() map[string]string {
 	return out
 }
 
-// Handle answers the Monitor of another node.
+// Handle serves a request from the Monitor of another node.
 func (m *Monitor) Handle(context.Context, []byte) ([]byte, error) {
 	return json.Marshal(m.Unreachable())
 }
 
-// ProblemsOf returns for each node that can't use the store of a warehouse the reason.
+// ProblemsOf returns the reason for each node that can't use the warehouse's store.
 func (m *Monitor) ProblemsOf(ctx context.Context, warehouse string) map[string]string {
 	out := make(map[string]string)
 	for _, reply := range peers.Ask[map[string]string](ctx, problemsTimeout, m.opts.Peers, m.opts.Peers.Nodes(), nil) {

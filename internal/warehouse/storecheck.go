@@ -20,8 +20,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/s3"
 )
 
-// checkTimeouts are short, because the client waits for the check and a working store
-// answers in milliseconds.
+// checkTimeouts are short, because the client waits for the check and a working store responds in milliseconds.
 var checkTimeouts = storage.Timeouts{Attempt: 4 * time.Second, Total: 8 * time.Second, Attempts: 3}
 
 // probeContent is the content of the test object.

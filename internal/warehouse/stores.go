@@ -73,7 +73,7 @@ type Store struct {
 	Config storage.Config
 	// OwnCredentials is true if these are the warehouse's own, and not the nodes'.
 	OwnCredentials bool
-	// Clients is what clients get, and Settings is how they find the store.
+	// Clients configures the access that clients get, and Settings has their connection settings for the store.
 	Clients  Clients
 	Settings map[string]string
 	// Issuer makes credentials for clients. It is nil if the store can't.
@@ -212,7 +212,7 @@ func (s *Stores) open(ctx context.Context, rec *state.Warehouse, timeouts storag
 		}
 		own = &Credentials{}
 		if err := json.Unmarshal(plain, own); err != nil {
-			// Not the parser's error: it may quote a credential.
+			// Omit the parser's error: it may quote a credential.
 			return nil, fmt.Errorf("%w: its credentials are not valid JSON", storage.ErrUnavailable)
 		}
 	}
@@ -277,7 +277,7 @@ func (s *Stores) observe(name string) func(operation string, took time.Duration,
 	}
 }
 
-// suspect has the Monitor check the store of a warehouse.
+// suspect asks the Monitor to check the store of a warehouse.
 func (s *Stores) suspect(name string) {
 	if m := s.monitor.Load(); m != nil {
 		m.suspect(name)

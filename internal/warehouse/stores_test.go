@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// A store is kept as long as its warehouse is the same, and not a moment longer.
+// An open store is reused only while its warehouse is unchanged.
 func TestStoresFollowTheState(t *testing.T) {
 	t.Parallel()
 	s := apitest.NewSite(t)

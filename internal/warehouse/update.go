@@ -42,9 +42,9 @@ type Update struct {
 	MaxFormatVersion *uint32
 	// PurgeDelay is how long a drop with purge can be undone.
 	PurgeDelay *time.Duration
-	// Maintenance has the scheduled parts of its tables in their checked form; "" is off.
+	// Maintenance is the validated list of maintenance parts that are scheduled for its tables; "" disables maintenance.
 	Maintenance *string
-	// MaintenanceEngine is a checked URL; "" is none.
+	// MaintenanceEngine is a validated URL; "" removes the engine.
 	MaintenanceEngine *string
 	// Properties are set and RemoveProperties removed. The others stay.
 	Properties       map[string]string
@@ -57,8 +57,8 @@ func (q *Update) changesStore() bool {
 		q.STSEndpoint != nil || q.STSRole != nil || q.STSExternalID != nil || q.Credentials != nil || q.NodeCredentials
 }
 
-// Update changes a warehouse after a test if its access to the object store changes. It takes effect at one log
-// index: changes that were checked against the previous settings fail after it.
+// Update changes a warehouse. If the access to its object store changes, it tests the store first. The update takes
+// effect at one log index: changes that were checked against the previous settings fail after it.
 func (w *Warehouses) Update(ctx context.Context, ch ledger.Change, q Update) (*Info, error) {
 	if q.Credentials != nil && q.NodeCredentials {
 		return nil, invalid("credentials and node_credentials exclude each other: send one of them")
@@ -197,7 +197,7 @@ func updateStore(q Update, next *state.Warehouse) error {
 	}
 	if q.Endpoint != nil {
 		if *q.Endpoint != store.GetEndpoint() && q.Credentials == nil {
-			// Some kinds of credentials are readable for their receiver.
+			// With some kinds of credentials, the new endpoint could read the secret.
 			return invalid("a new endpoint needs the credentials again: the stored ones are sent only to the endpoint that they were given for")
 		}
 		store.Endpoint = *q.Endpoint
@@ -217,7 +217,7 @@ func updateStore(q Update, next *state.Warehouse) error {
 	return checkStore(next)
 }
 
-// updateClients changes what clients get and may do in a record.
+// updateClients changes the clients' settings and limits in a record.
 func updateClients(q Update, next *state.Warehouse) (err error) {
 	clients := clientsOf(next.GetClients())
 	set(&clients.Delegation, q.Delegation)

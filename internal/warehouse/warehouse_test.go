@@ -19,7 +19,7 @@ import (
 	"github.com/floeberg/floeberg/internal/warehouse"
 )
 
-// The life of a warehouse in a folder: made, used, changed, deleted and made again.
+// A warehouse in a local directory is created, used, changed, deleted and created again.
 func TestWarehouse(t *testing.T) {
 	t.Parallel()
 	y := newYard(t)
@@ -44,7 +44,7 @@ func TestWarehouse(t *testing.T) {
 	_, err = y.Delete(t.Context(), by(""), "w", nil)
 	refused(t, err, ledger.KindWarehouseRefused, "not empty")
 
-	// What it may not be deleted as.
+	// These deletions must be refused.
 	_, err = y.Delete(t.Context(), by(""), "default", nil)
 	refused(t, err, ledger.KindWarehouseRefused, "nodes' settings")
 	_, err = y.Delete(t.Context(), by(""), "nowhere", nil)
@@ -73,7 +73,7 @@ func TestWarehouse(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 
-	// Another one of the name has none of its policies.
+	// A new warehouse with the same name has none of the old one's policies.
 	again := y.create(y.folder("w"))
 	if again.Generation <= made.Generation || bytes.Equal(y.record("w").GetId(), nil) {
 		t.Errorf("got %+v", again)
@@ -142,7 +142,7 @@ func TestCreateRefuses(t *testing.T) {
 	}
 }
 
-// Of warehouses that meet, and are asked for at once, one is made.
+// If overlapping warehouses are requested concurrently, only one is created.
 func TestWarehousesThatMeetAreMadeOnce(t *testing.T) {
 	t.Parallel()
 	y := newYard(t)
@@ -171,7 +171,7 @@ func TestWarehousesThatMeetAreMadeOnce(t *testing.T) {
 	}
 }
 
-// Credentials are tried before anything is made, are sealed, and are shown to nobody.
+// Credentials are tested before the warehouse is created, are stored encrypted, and are never shown.
 func TestCredentials(t *testing.T) {
 	t.Parallel()
 	y := newYard(t)
@@ -221,14 +221,14 @@ func TestCredentials(t *testing.T) {
 	if _, err := y.cat.CommitTable(t.Context(), by(""), "w", commit); err != nil {
 		t.Error(err)
 	}
-	// What is kept goes to where it was given for.
+	// Stored credentials are sent only to the endpoint for which they were given.
 	elsewhere := "http://127.0.0.1:1"
 	_, err = y.Update(t.Context(), by(""), warehouse.Update{Name: "w", Endpoint: &elsewhere})
 	refused(t, err, ledger.KindInvalid, "needs the credentials again")
 	_, err = y.Update(t.Context(), by(""), warehouse.Update{Name: "w", NodeCredentials: true})
 	refused(t, err, ledger.KindInvalid, "needs the nodes' credentials")
 
-	// A store that is not there is none of the request's faults.
+	// An unreachable store is not reported as an invalid request.
 	s3.Close()
 	_, err = y.Create(t.Context(), by(""), s3.bucket("x", "key-2"))
 	refused(t, err, ledger.KindUnavailable, "try again")
@@ -239,7 +239,7 @@ func TestCredentials(t *testing.T) {
 	}
 }
 
-// Where tables may lie is narrowed: at once, for what was there before too.
+// Removing an allowed root takes effect at once, also for existing tables.
 func TestUpdateNarrows(t *testing.T) {
 	t.Parallel()
 	y := newYard(t)
@@ -287,7 +287,7 @@ func TestUpdateNarrows(t *testing.T) {
 	_, err = y.cat.DropTable(t.Context(), by(""), "w", id, true)
 	refused(t, err, ledger.KindForbiddenLocation, "no longer include")
 
-	// Another warehouse may lie there now. It does not reach into what was there.
+	// Another warehouse may now use the removed root. The first one then can't get that root back.
 	y.create(warehouse.Create{Name: "x", Root: more + "/x"})
 	if _, err := y.Update(t.Context(), by(""), warehouse.Update{Name: "w", AllowedRoots: &[]string{more}}); err == nil {
 		t.Error("it has another's place back")
@@ -301,7 +301,7 @@ func TestUpdateNarrows(t *testing.T) {
 		t.Error(err)
 	}
 
-	// That of the settings can be given and taken further places, and nothing else.
+	// For the warehouse from the nodes' settings, allowed roots can be added and removed, but its store can't be changed.
 	if _, err := y.Update(t.Context(), by(""), warehouse.Update{Name: "default", AllowedRoots: &[]string{y.site.Made() + "/d"}}); err != nil {
 		t.Error(err)
 	}
@@ -312,7 +312,7 @@ func TestUpdateNarrows(t *testing.T) {
 	refused(t, err, ledger.KindInvalid, "--warehouse-locations")
 }
 
-// Below what files of dropped tables are being deleted stays.
+// A root can't be removed while a purge is deleting files below it.
 func TestPurgesKeepTheWarehouse(t *testing.T) {
 	t.Parallel()
 	y := newYard(t)
@@ -387,8 +387,8 @@ func TestWaitingPurgesKeepTheWarehouseAndItsRoots(t *testing.T) {
 	}
 }
 
-// A request is carried out once; what belonged to a warehouse that is gone is no answer
-// for one that has its name.
+// A repeated request is applied only once. A stored response for a deleted warehouse is not replayed for a new one with
+// the same name.
 func TestIdempotency(t *testing.T) {
 	t.Parallel()
 	y := newYard(t)

@@ -98,7 +98,7 @@ func (a *dialect) Get(ctx context.Context, location string, part storage.ByteRan
 	return response, nil
 }
 
-// closeBody closes an answer that the library has left open, if there is one.
+// closeBody closes a response that the library has left open, if there is one.
 func closeBody(response *http.Response) {
 	if response != nil {
 		_ = response.Body.Close()
@@ -117,8 +117,8 @@ func (a *dialect) Stat(ctx context.Context, location string) error {
 	return classifyAzblob(err)
 }
 
-// isAzureFolder reports whether an answer describes a folder of a hierarchical namespace, or the substitute for one
-// that older programs write elsewhere.
+// isAzureFolder reports whether a response describes a folder of a hierarchical namespace, or the substitute for one
+// that older clients write in other accounts.
 func isAzureFolder(h http.Header) bool {
 	return h.Get("X-Ms-Resource-Type") == "directory" || strings.EqualFold(h.Get("X-Ms-Meta-Hdi_isfolder"), "true")
 }
@@ -157,7 +157,7 @@ func (a *dialect) RemoveBatch(ctx context.Context, bucket string, locations []st
 	var response *http.Response
 	reply, err := c.SubmitBatch(policy.WithCaptureResponse(ctx, &response), batch, nil)
 	closeBody(response)
-	if err != nil && response == nil { // An answer that the library can't read confirms nothing.
+	if err != nil && response == nil { // A response that the library can't read confirms nothing.
 		return nil, classifyAzblob(err)
 	}
 	confirmed := make(map[int]bool, len(locations))
@@ -209,7 +209,7 @@ func (a *dialect) Page(ctx context.Context, _ *storage.Budget, location, from st
 	return objects, valueOf(listed.NextMarker), nil
 }
 
-// valueOf returns the zero value for a field that an answer lacks.
+// valueOf returns the zero value for a field that a response lacks.
 func valueOf[T any](field *T) (value T) {
 	if field != nil {
 		value = *field

@@ -48,8 +48,8 @@ func classifyAzblob(err error) error {
 	return storage.ClassifyTransport(err)
 }
 
-// classifyAzure gives an unsuccessful answer its class. The code is in a header; the body explains it, but an answer
-// to HEAD has none.
+// classifyAzure returns the classified error for an unsuccessful response. The error code is in a header. The body has
+// the message, except in a response to HEAD.
 func classifyAzure(method string, response *http.Response) error {
 	body, err := storage.ReadResponse(response, nil)
 	if err != nil {
@@ -57,7 +57,7 @@ func classifyAzure(method string, response *http.Response) error {
 	}
 	var said struct{ Code, Message string }
 	r := storage.ErrorResponse{Status: response.StatusCode, Code: response.Header.Get("X-Ms-Error-Code")}
-	// An answer of a proxy has another format; its text would not help.
+	// A proxy's response has another format; its text would not help.
 	if xml.Unmarshal(body, &said) == nil {
 		r.Message = said.Message
 		if r.Code == "" {

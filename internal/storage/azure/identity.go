@@ -89,13 +89,13 @@ func classifyAzureToken(err error) error {
 	case !errors.As(err, &failed):
 		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("%w: %w", storage.ErrNoToken, err)}
 	case failed.RawResponse == nil:
-		// The further lines may quote an answer with a token.
+		// The further lines may quote a response with a token.
 		message, _, _ := strings.Cut(err.Error(), "\n")
 		return storage.UnfetchedToken(errors.New(message))
 	}
-	// If the body can't be read, the status remains.
+	// If the body can't be read, the error has only the status.
 	body, _ := runtime.Payload(failed.RawResponse)
-	// The machine's service answers 404 and 410 while it is being updated.
+	// The machine's metadata service returns 404 and 410 while it is being updated.
 	return storage.RefusedToken(failed.RawResponse.StatusCode, body, http.StatusNotFound, http.StatusGone)
 }
 

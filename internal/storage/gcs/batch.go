@@ -31,8 +31,8 @@ func batchBody(requests []*http.Request) (contentType string, body []byte) {
 	return "multipart/mixed; boundary=" + boundary, b.Bytes()
 }
 
-// batchStatuses reads the HTTP statuses out of the answer to such a request, by the numbers of the requests. Statuses
-// that the answer lacks are missing in the result.
+// batchStatuses reads the HTTP statuses out of the response to such a request, by the numbers of the requests. Statuses
+// that the response lacks are missing in the result.
 func batchStatuses(response *http.Response) (map[int]int, error) {
 	kind, params, err := mime.ParseMediaType(response.Header.Get("Content-Type"))
 	if err != nil || !strings.HasPrefix(kind, "multipart/") {
@@ -42,7 +42,7 @@ func batchStatuses(response *http.Response) (map[int]int, error) {
 	for parts := multipart.NewReader(io.LimitReader(response.Body, storage.MaxResponse), params["boundary"]); ; {
 		part, err := parts.NextRawPart()
 		if err != nil {
-			return statuses, nil //nolint:nilerr // if the answer is damaged, the caller retries the other objects one by one
+			return statuses, nil //nolint:nilerr // if the response is damaged, the caller retries the other objects one by one
 		}
 		number, err := strconv.Atoi(strings.TrimPrefix(strings.Trim(part.Header.Get("Content-ID"), "<>"), "response-"))
 		if err != nil {
@@ -54,7 +54,7 @@ func batchStatuses(response *http.Response) (map[int]int, error) {
 	}
 }
 
-// statusLine reads the status of the answer in a part.
+// statusLine reads the status of the response in a part.
 func statusLine(part io.Reader) (int, bool) {
 	line, err := textproto.NewReader(bufio.NewReader(part)).ReadLine()
 	if err != nil {
@@ -66,7 +66,7 @@ func statusLine(part io.Reader) (int, bool) {
 	return status, err == nil
 }
 
-// unconfirmed returns the locations whose deletion the answer to a batch does not confirm.
+// unconfirmed returns the locations whose deletion the response to a batch does not confirm.
 func unconfirmed(locations []string, response *http.Response) (left []string, err error) {
 	defer response.Body.Close()
 	statuses, err := batchStatuses(response)

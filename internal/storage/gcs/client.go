@@ -53,7 +53,7 @@ func Open(cfg storage.Config) (*storage.Bucket, error) {
 	return storage.NewBucket(cfg, g, g.client), nil
 }
 
-// googleCredentials finds credentials where Google's own programs do: in the given file, in the one named by
+// googleCredentials finds credentials where Google's own tools do: in the given file, in the one named by
 // GOOGLE_APPLICATION_CREDENTIALS, in gcloud's, and from the machine.
 type googleCredentials struct {
 	file   string

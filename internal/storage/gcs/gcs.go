@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// dialect uses the JSON API of Google Cloud Storage. Google's client library would add more to the program than
+// dialect uses the JSON API of Google Cloud Storage. Google's client library would add more to the binary than
 // everything else in it.
 type dialect struct {
 	client   *http.Client
@@ -29,7 +29,7 @@ type dialect struct {
 // gcsBatch is how many objects one request may name: Google's own limit.
 const gcsBatch = 100
 
-// send sends a request and returns the answer if it is a success.
+// send sends a request and returns the response if it is a success.
 func (g *dialect) send(ctx context.Context, method, path string, query url.Values, header http.Header, body ...[]byte) (*http.Response, error) {
 	if len(query) > 0 {
 		path += "?" + query.Encode()
@@ -41,7 +41,7 @@ func (g *dialect) send(ctx context.Context, method, path string, query url.Value
 	return response, err
 }
 
-// request sends a request and returns the answer, whatever its status.
+// request sends a request and returns the response, whatever its status.
 func (g *dialect) request(ctx context.Context, method, path string, header http.Header, body ...[]byte) (*http.Response, error) {
 	r, err := newRequest(ctx, method, g.endpoint+path, body...)
 	if err != nil {
@@ -175,7 +175,7 @@ func (g *dialect) DropCredentials() {
 	}
 }
 
-// classify gives an unsuccessful answer its class.
+// classify returns the classified error for an unsuccessful response.
 func classify(response *http.Response) error {
 	body, err := storage.ReadResponse(response, nil)
 	if err != nil {
@@ -188,7 +188,7 @@ func classify(response *http.Response) error {
 		}
 	}
 	r := storage.ErrorResponse{Status: response.StatusCode}
-	// An answer of a proxy has another format; its text would not help.
+	// A proxy's response has another format; its text would not help.
 	if json.Unmarshal(body, &said) == nil {
 		r.Message = said.Error.Message
 		if len(said.Error.Errors) > 0 {

@@ -47,13 +47,13 @@ func NewIssuer(cfg storage.Config) (storage.Issuer, error) {
 	return storage.NewCloudIssuer(cfg, store, issuer, googleLifetime), nil
 }
 
-// Issue exchanges the token itself: errors of the downscope package don't say whether a retry may help.
+// Issue exchanges the token without the downscope package, whose errors don't say whether a retry may help.
 func (g gcsIssuer) Issue(ctx context.Context, grant storage.Grant) (storage.Issued, error) {
 	boundary, err := accessBoundary(grant)
 	if err != nil {
 		return storage.Issued{}, err
 	}
-	// A new token, because the exchanged one expires with it.
+	// Fetch a new token, because the exchanged one expires with it.
 	own, expires, err := g.source.fetch(ctx)
 	if err != nil {
 		return storage.Issued{}, err

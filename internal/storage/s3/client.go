@@ -177,7 +177,8 @@ func newCredentials(cfg storage.S3Config, t storage.Timeouts) (*credentials.Cred
 }
 
 // required is a chain that fails if it finds no credentials. The library's own chain would continue without signing,
-// and the store would answer "access denied". If a renewal fails, required keeps credentials that are still valid.
+// and the store would respond with "access denied". If a renewal fails, required keeps credentials that are still
+// valid.
 type required struct {
 	*credentials.Chain
 	last  credentials.Value

@@ -51,7 +51,7 @@ func classify(err error) error {
 	case "ConditionalRequestConflict":
 		return &storage.Failure{Kind: storage.ErrUnavailable, Cause: fmt.Errorf("%w: %w", storage.ErrConflict, cause), Retry: true}
 	case "AuthorizationHeaderMalformed", "InvalidRegion":
-		// With the bucket's region in the answer, the library corrects the next request.
+		// With the bucket's region in the response, the library corrects the next request.
 		return &storage.Failure{Kind: storage.ErrDenied, Cause: &storage.ConfigError{Cause: cause, Fix: "set the bucket's region (s3-region)"}, Retry: response.Region != ""}
 	case "MethodNotAllowed":
 		return &storage.Failure{Kind: storage.ErrDenied, Cause: cause}

@@ -111,7 +111,7 @@ func (d *dialect) Remove(ctx context.Context, location string) error {
 	err := d.core.RemoveObject(ctx, bucket, key, minio.RemoveObjectOptions{})
 	var response minio.ErrorResponse
 	if errors.As(err, &response) && response.StatusCode == http.StatusOK {
-		return nil // S3 answers 204, some stores 200.
+		return nil // S3 returns 204, some stores 200.
 	}
 	return classify(err)
 }
@@ -147,7 +147,7 @@ func (d *dialect) RemoveBatch(ctx context.Context, bucket string, locations []st
 	return left, nil
 }
 
-// concernsOneKey reports whether the store answered the request as a whole, and err is its answer for one key.
+// concernsOneKey reports whether the request as a whole succeeded, and err is the store's error for a single key.
 func concernsOneKey(err error) bool {
 	var response minio.ErrorResponse
 	return errors.As(err, &response) && response.StatusCode == 0

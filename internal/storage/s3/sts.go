@@ -118,7 +118,7 @@ func (s *stsIssuer) Issue(ctx context.Context, g storage.Grant) (storage.Issued,
 	if g.Write {
 		plainSince = &s.plainSince.write
 	}
-	// The plain policy remains for stores that refuse these actions, and if they make the policy too long.
+	// The plain policy is the fallback for stores that refuse these actions, and if they make the policy too long.
 	if extended, err := sessionPolicy(s.partition, s.ofAWS, g, seaweedActions(g)); err == nil && !s.ofAWS {
 		if policies = []string{extended, plain}; time.Since(time.Unix(plainSince.Load(), 0)) < plainFor {
 			slices.Reverse(policies)

@@ -62,8 +62,8 @@ func (t *transfer) Abort(ctx context.Context) error {
 }
 
 // PutMultipart writes a small object to the S3 store behind client as an upload of one part, as PyIceberg writes all
-// files. The location must be canonical. After a failure, owner aborts the upload, because client may lack that right
-// too.
+// files. The location must be canonical. After a failure, owner aborts the upload, because client may lack that
+// permission too.
 func PutMultipart(ctx context.Context, client, owner storage.Store, location string, body []byte) error {
 	writer, err := backendOf(client)
 	if err != nil {
@@ -104,8 +104,7 @@ func (s *Backend) AbortUploads(ctx context.Context, location string, before time
 			return ended, storage.MissingBucket(err)
 		}
 		for _, u := range found.Uploads {
-			// A store may ignore the prefix or not report the start. Don't abort other programs' uploads or recent
-			// ones.
+			// A store may ignore the prefix or not report the start. Don't abort other clients' uploads or recent ones.
 			if !strings.HasPrefix(u.Key, prefix) || u.Initiated.IsZero() || !u.Initiated.Before(before) {
 				continue
 			}

@@ -42,8 +42,8 @@ const (
 // Schemes and hosts are lower case; s3a:// and s3n:// become s3://, and abfs:// becomes abfss://; file:/x and
 // file://localhost/x become file:///x; one trailing slash is dropped.
 //
-// Programs interpret some locations differently. They are refused and not repaired, because checks for confinement
-// and overlap would otherwise be unreliable: empty segments (a//b is not a/b in an object store), "." and "..",
+// Clients interpret some locations differently. They are refused and not repaired, because checks for confinement and
+// overlap would otherwise be unreliable: empty segments (a//b is not a/b in an object store), "." and "..",
 // backslashes, control characters, invalid UTF-8, and "?" and "#" (clients cut the location there).
 //
 // Percent signs stand for themselves: %2F is three characters of a name, in a file system as in a bucket. Clients
@@ -70,7 +70,7 @@ func Canonical(location string) (string, error) {
 	}
 }
 
-// CanonicalFile is Canonical for a file, whose location may have doubled slashes: some programs append to a location
+// CanonicalFile is Canonical for a file, whose location may have doubled slashes: some clients append to a location
 // that ends in a slash. They belong to the key in an object store, and count as one slash in a file system.
 func CanonicalFile(location string) (string, error) {
 	start := strings.Index(location, "://") + len("://")

@@ -22,7 +22,7 @@ const (
 )
 
 // Join returns the location of names below root, one segment for each name. A name may hold any bytes. The result is
-// the same on every node and in every version of this program, because locations are stored but also recomputed.
+// the same on every node and in every version of floeberg, because locations are stored but also recomputed.
 //
 // ASCII letters, digits, "_", "-" and "." stand for themselves and every other byte for "~" and two hexadecimal
 // digits. So different names give different locations, and no name leads out of its folder. A name that would take
