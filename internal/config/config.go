@@ -43,7 +43,7 @@ type Config struct {
 	StabilizeAfter time.Duration
 	// RemoveDeadAfter is how long a voter must be dead before it is removed; 0 disables this.
 	RemoveDeadAfter time.Duration
-	// ManualUpgrade keeps the cluster at the older program's formats until an operator finishes the upgrade.
+	// ManualUpgrade keeps the cluster at the older version's formats until an operator finishes the upgrade.
 	ManualUpgrade bool
 
 	// Warehouse is the root of the default warehouse.

@@ -51,9 +51,8 @@ func MemoryLimitMB() int {
 // node under load needs 30 MB more memory and 3 % less processor time.
 const heapGrowth = 60
 
-// LimitMemory makes the garbage collector keep the heap small, above all near the limit of the process.
-// GOGC and GOMEMLIMIT override that. A quarter of the memory is for the program's file and the Raft
-// log, which are mapped.
+// LimitMemory makes the garbage collector keep the heap small, above all near the limit of the process. GOGC and
+// GOMEMLIMIT override that. A quarter of the memory is for the binary and the Raft log, which are mapped.
 func (c *Config) LimitMemory() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(heapGrowth)

@@ -13,7 +13,7 @@ import (
 type OIDC struct {
 	// Issuers is the issuers to trust. A token must name one of Audiences.
 	Issuers, Audiences []string
-	// CAFile holds the authorities for issuers' certificates; if empty, the system's apply.
+	// CAFile holds the CAs for issuers' certificates; if empty, the system's apply.
 	CAFile string
 	// ClientID and ClientSecret identify the web console at the first issuer. Without an ID it
 	// offers no sign-in there.
@@ -24,7 +24,7 @@ type OIDC struct {
 	TenantClaim, GroupsClaim string
 	// NameClaim is the claim by which grants name people, if it is not the verified email address.
 	NameClaim string
-	// TypeClaim is the claim that distinguishes people from programs, if any.
+	// TypeClaim is the claim that distinguishes people from services, if any.
 	TypeClaim string
 	// TypeMap maps its values to types.
 	TypeMap map[string]authz.PrincipalType

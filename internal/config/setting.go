@@ -18,7 +18,7 @@ import (
 //  1. Add a field to [Config], and a Setting to the list of its topic (see [Groups]).
 //     Its first word is the section in the file if sections has it.
 //  2. If it is unsafe or has no effect together with another setting, refuse that in
-//     validate. If two nodes with different values answer a request differently, it is Shared.
+//     validate. If two nodes with different values respond to a request differently, it is Shared.
 //  3. Use the field in internal/app. If only its services read it, and all machines can have
 //     the same value, it is Cluster. Otherwise a change needs a restart.
 //  4. Add it to wants in config_test.go, its default to TestDefaults, and a secret to

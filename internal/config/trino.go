@@ -2,7 +2,7 @@ package config
 
 // Trino is the settings for a Trino that asks about its users.
 type Trino struct {
-	// AccessControl answers Trino, and guards the owners of views.
+	// AccessControl serves Trino's access control requests, and protects the owners of views.
 	AccessControl bool
 	// Issuer is the identity provider whose subjects are the names of Trino's users, or "".
 	Issuer string

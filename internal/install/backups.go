@@ -16,7 +16,8 @@ import (
 
 const splitBrain = "two clusters on one warehouse destroy each other's tables: stop the old nodes first, or rehearse with --drill"
 
-// checkBackups refuses a new cluster over an old one's backups. For a restore, it selects the cluster.
+// checkBackups refuses to create a cluster if the backup store has an old cluster's backups. For a restore, it selects
+// the source cluster.
 func (in *Installation) checkBackups(ctx context.Context) error {
 	root, err := storepath.Canonical(in.Config.SnapshotStore)
 	if err != nil {
@@ -70,18 +71,19 @@ func (in *Installation) checkBackups(ctx context.Context) error {
 	return in.checkStopped(ctx, related)
 }
 
-// checkEarlierSource refuses the source that an earlier run has selected, if this run's point in time may need another.
+// checkEarlierSource refuses the source cluster that an earlier run selected, if this run's point in time may belong to
+// another cluster.
 func (in *Installation) checkEarlierSource(related []storedCluster) error {
 	continues := in.RestoreID != "" && !in.HasOtherTime()
 	if in.Source == "" || in.request.ClusterID != "" || continues {
 		return nil
 	}
-	production, warning := findProduction(related, in.request.ToTime)
-	if warning == nil && production.ClusterID == in.Source {
+	production, reason := findProduction(related, in.request.ToTime)
+	if reason == nil && production.ClusterID == in.Source {
 		return nil
 	}
-	warning = cmp.Or(warning, fmt.Errorf("cluster %s was in production", production.ClusterID))
-	return fmt.Errorf("this machine began to restore cluster %s, but %w; to keep the source, add --cluster-id %s; %s", in.Source, warning, in.Source, startOver)
+	reason = cmp.Or(reason, fmt.Errorf("cluster %s was in production", production.ClusterID))
+	return fmt.Errorf("this machine began to restore cluster %s, but %w; to keep the source, add --cluster-id %s; %s", in.Source, reason, in.Source, startOver)
 }
 
 // checkNotMember refuses a drill at an address to which production's proxies send requests.
@@ -118,8 +120,8 @@ func (in *Installation) reportUsedWarehouse(ctx context.Context) error {
 	return nil
 }
 
-// acceptSuccessors lets the restore of a replaced cluster go on, which only --cluster-id can select. The node refuses
-// the latest state of such a cluster unless the request names a backup.
+// acceptSuccessors allows the restore of a cluster that another one has replaced. Only --cluster-id can select such a
+// source. The node refuses the latest state of such a cluster unless the request names a backup.
 func (in *Installation) acceptSuccessors(source storedCluster, related []storedCluster) {
 	successors := slices.Clone(source.successors)
 	for _, c := range related {
@@ -135,7 +137,7 @@ func (in *Installation) acceptSuccessors(source storedCluster, related []storedC
 	in.machine.logf("warning: the restore will lack all changes of these successors of the source: %s", strings.Join(successors, ", "))
 }
 
-// checkStopped refuses a restore while one of the clusters answers or archives.
+// checkStopped refuses a restore while one of the clusters responds or still archives its log.
 func (in *Installation) checkStopped(ctx context.Context, clusters []storedCluster) error {
 	addresses := []string{net.JoinHostPort(in.Config.Proxy.Name, proxyPort)}
 	for _, c := range clusters {
@@ -144,7 +146,7 @@ func (in *Installation) checkStopped(ctx context.Context, clusters []storedClust
 			addresses = append(addresses, net.JoinHostPort(host, httpPort))
 		}
 	}
-	if in.Step >= written { // the new node may answer, also at the catalog's name
+	if in.Step >= written { // the new node may respond, also at the catalog's name
 		addresses = slices.DeleteFunc(addresses[1:], func(a string) bool { return "https://"+a == in.NodeURL() })
 		clusters = slices.DeleteFunc(clusters, func(c storedCluster) bool { return c.RestoredFrom == in.Source && c.Node == in.Node.ID })
 	}

@@ -130,7 +130,8 @@ func checkCompanyCertificate(name string, cert, key []byte) error {
 	return nil
 }
 
-// AddTo copies the settings and files into a bundle. If that has cluster settings, new ones become such too.
+// AddTo copies the settings and files into a bundle. If the bundle already uses cluster-wide settings, new settings
+// that support this become cluster-wide too.
 func (c Cluster) AddTo(b *bundle.Bundle) {
 	for _, s := range config.Settings() {
 		name := s.WireName()

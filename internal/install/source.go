@@ -130,7 +130,7 @@ func relatives(all []storedCluster, ids, recipients []string) []storedCluster {
 }
 
 // selectSource returns the cluster with an id. Without an id, it returns the one that was in production at toTime, or
-// last if toTime is zero. In any doubt, the error lists the clusters.
+// last if toTime is zero. If the choice is ambiguous, the error lists the clusters.
 func selectSource(related []storedCluster, id string, toTime time.Time) (storedCluster, error) {
 	if len(related) == 0 {
 		return storedCluster{}, errors.New("there is no backup of the recovery file's cluster: check that the file is the right one")
@@ -142,12 +142,12 @@ func selectSource(related []storedCluster, id string, toTime time.Time) (storedC
 		}
 		choices = append(choices, "--cluster-id "+c.describe())
 	}
-	source, warning := findProduction(related, toTime)
+	source, reason := findProduction(related, toTime)
 	if id != "" {
-		warning = fmt.Errorf("cluster %s has no backup here", id)
+		reason = fmt.Errorf("cluster %s has no backup here", id)
 	}
-	if warning != nil {
-		return storedCluster{}, fmt.Errorf("%w; name the cluster that was in production:\n  %s", warning, strings.Join(choices, "\n  "))
+	if reason != nil {
+		return storedCluster{}, fmt.Errorf("%w; name the cluster that was in production:\n  %s", reason, strings.Join(choices, "\n  "))
 	}
 	return source, nil
 }

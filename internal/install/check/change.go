@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/install/proxy"
 )
 
-// Change makes the checks that concern some changed settings. So an outage of the store prevents no change of the sign-on.
+// Change runs only the checks that concern the changed settings. For example, an outage of the store does not block a
+// change of single sign-on.
 func Change(ctx context.Context, cfg *config.Config, changed []string) (found []Finding) {
 	concerns := func(prefixes ...string) bool {
 		return slices.ContainsFunc(changed, func(name string) bool {

@@ -38,7 +38,7 @@ func Certificate(cfg *config.Config, haproxyFile string) []Finding {
 	return []Finding{found}
 }
 
-// hasOtherCA reports whether a certificate does not lead to caFile. A node's start reports invalid files.
+// hasOtherCA reports whether a certificate does not chain to caFile. A node's start reports invalid files.
 func hasOtherCA(files tlsfiles.Files, caFile string) bool {
 	pair, invalid := files.ReadPair()
 	roots, err := tlsfiles.ReadCAs(caFile)
@@ -66,7 +66,7 @@ func Readable(ctx context.Context, userName string, paths []string) []Finding {
 		return uint32(n)
 	}
 	credential := &syscall.Credential{Uid: number(account.Uid), Gid: number(account.Gid)}
-	groups, _ := account.GroupIds() // the primary group remains
+	groups, _ := account.GroupIds() // after an error, only the primary group is used
 	for _, group := range groups {
 		credential.Groups = append(credential.Groups, number(group))
 	}

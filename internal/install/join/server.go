@@ -135,7 +135,7 @@ func (s *Server) CA() (der []byte, err error) {
 	return der, nil
 }
 
-// Admit returns the encoded bundle. It returns the token if that is valid, even with an error.
+// Admit returns the encoded bundle. If the token is valid, it returns the token too, even with an error.
 func (s *Server) Admit(ctx context.Context, q management.AdmissionRequest) (*management.JoinToken, []byte, error) {
 	v, err := s.Ledger.View(ctx, ledger.Read{Consistency: cluster.Linearizable})
 	if err != nil {
@@ -203,7 +203,7 @@ func refuse(reason string) error {
 	return ledger.Refuse(ledger.KindMembershipRefused, "Refused: %s", reason)
 }
 
-// unable is a refusal that another node may not have.
+// unable returns a refusal that is specific to this node; another node may succeed.
 func (s *Server) unable(fix string) error {
 	return ledger.Refuse(ledger.KindUnsupported, "Node %s can't admit machines by token: %s", s.Config.NodeID, fix)
 }
@@ -235,7 +235,8 @@ func (s *Server) collect() (*bundle.Bundle, error) {
 	return b, nil
 }
 
-// members returns the members, those that are down last. Gossip has no ports for these, so this node's are assumed.
+// members returns the cluster's members, with those that are down at the end. Gossip does not know their ports, so this
+// node's ports are assumed.
 func (s *Server) members() []cluster.Peer {
 	var up, down []cluster.Peer
 	for _, p := range s.Peers() {

@@ -46,7 +46,7 @@ func hashSecret(secret []byte) (id string, hash []byte) {
 	return hex.EncodeToString(sum[:idBytes]), sum[:]
 }
 
-// Text returns the token for "floeberg join". It ends with a checksum, which detects mistakes in copying.
+// Text returns the token for "floeberg join". It ends with a checksum, which detects copying errors.
 func (t Token) Text() string {
 	raw := slices.Concat(t.CA[:], t.Secret[:], []byte(strings.Join(t.Addresses, ",")))
 	return tokenPrefix + encoding.EncodeToString(binary.BigEndian.AppendUint32(raw, crc32.ChecksumIEEE(raw)))

@@ -43,7 +43,7 @@ func (m Machine) AddToStatus(ctx context.Context, probes []peers.Reply[*manageme
 	serving := 0
 	for _, reply := range probes {
 		switch p := reply.Response; {
-		case reply.Err != nil: // an older version, whose proxy gets the benefit of the doubt
+		case reply.Err != nil: // an older version, whose proxy is assumed to work
 			serving++
 		case p != nil:
 			s.Proxies = append(s.Proxies, *p)
