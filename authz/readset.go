@@ -11,8 +11,8 @@ type KeyRevision struct {
 	PermissionsVersion uint64
 }
 
-// Seen returns the read set element for a record that was read from a state at a revision.
-func Seen(in *state.View, key []byte, revision uint64) KeyRevision {
+// NewKeyRevision returns the read set element for a record that was read from a state at a revision.
+func NewKeyRevision(in *state.View, key []byte, revision uint64) KeyRevision {
 	e := KeyRevision{Key: key, Revision: revision}
 	if state.AffectsPermissions(key) {
 		e.PermissionsVersion = in.PermissionsVersion
@@ -20,8 +20,8 @@ func Seen(in *state.View, key []byte, revision uint64) KeyRevision {
 	return e
 }
 
-// Hold reports whether all records of a read set still have the same revisions in a state.
-func Hold(in *state.View, readSet []KeyRevision) (bool, error) {
+// Unchanged reports whether all records of a read set still have the same revisions in a state.
+func Unchanged(in *state.View, readSet []KeyRevision) (bool, error) {
 	for _, e := range readSet {
 		if e.PermissionsVersion != 0 && e.PermissionsVersion == in.PermissionsVersion {
 			continue

@@ -85,7 +85,7 @@ func (r *Resource) ReadMissingLabels(v *state.View) (read []KeyRevision, err err
 		if err != nil {
 			return nil, err
 		}
-		read = append(read, Seen(v, state.LabelsKey(r.Warehouse, r.Namespace, name), revision))
+		read = append(read, NewKeyRevision(v, state.LabelsKey(r.Warehouse, r.Namespace, name), revision))
 		return labels, nil
 	}
 	if r.Labels == nil {

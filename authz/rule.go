@@ -33,7 +33,7 @@ func RuledOn(s state.RuleScope) Resource {
 func RulesOver(v *state.View, r Resource) (rules []Rule, read []KeyRevision, err error) {
 	mark := state.RulesMarkKey(r.Warehouse)
 	if _, marked, err := v.Get(mark); err != nil || !marked {
-		return nil, []KeyRevision{Seen(v, mark, 0)}, err
+		return nil, []KeyRevision{NewKeyRevision(v, mark, 0)}, err
 	}
 	var renamed state.RenamedColumns
 	for _, scope := range r.RuleScope().Path() {
@@ -41,7 +41,7 @@ func RulesOver(v *state.View, r Resource) (rules []Rule, read []KeyRevision, err
 		if err != nil {
 			return nil, nil, err
 		}
-		read = append(read, Seen(v, scope.Key(), revision))
+		read = append(read, NewKeyRevision(v, scope.Key(), revision))
 		for _, one := range rec.GetRules() {
 			rules = append(rules, Rule{Rule: one, On: RuledOn(scope)})
 		}

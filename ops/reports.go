@@ -28,21 +28,21 @@ func newReportMetrics(r registry) reportMetrics {
 	}
 }
 
-// ScanGauges are a client's statistics of a scan. A field is nil if the client did not report it.
-type ScanGauges struct {
+// ScanReport are a client's statistics of a scan. A field is nil if the client did not report it.
+type ScanReport struct {
 	Planning  *time.Duration
 	DataFiles *int64
 	FileBytes *int64
 }
 
-// CommitGauges are a client's statistics of a commit. A field is nil if the client did not report it.
-type CommitGauges struct {
+// CommitReport are a client's statistics of a commit. A field is nil if the client did not report it.
+type CommitReport struct {
 	Duration *time.Duration
 	Attempts *int64
 }
 
 // ScanReported records a client's report about a scan.
-func (m *Metrics) ScanReported(f ScanGauges) {
+func (m *Metrics) ScanReported(f ScanReport) {
 	m.reports.reports.WithLabelValues("scan").Inc()
 	if f.Planning != nil {
 		m.reports.scanPlanning.Observe(f.Planning.Seconds())
@@ -56,7 +56,7 @@ func (m *Metrics) ScanReported(f ScanGauges) {
 }
 
 // CommitReported records a client's report about a commit.
-func (m *Metrics) CommitReported(f CommitGauges) {
+func (m *Metrics) CommitReported(f CommitReport) {
 	m.reports.reports.WithLabelValues("commit").Inc()
 	if f.Duration != nil {
 		m.reports.commitDuration.Observe(f.Duration.Seconds())

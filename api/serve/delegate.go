@@ -48,8 +48,8 @@ func (d Delegate) Split(v *state.View, on authz.Resource, set restriction.Set) (
 	return d.call.server.splitIn(v, on, set)
 }
 
-// Decision is the result of an engine's authorization request.
-type Decision struct {
+// DelegatedCheck is the result of an engine's authorization request.
+type DelegatedCheck struct {
 	// Operation is the engine's name for the requested operation.
 	Operation string
 	Allowed   bool
@@ -63,7 +63,7 @@ type Decision struct {
 }
 
 // Record writes a decision to the audit log, with the user as its principal.
-func (d Delegate) Record(of Decision) {
+func (d Delegate) Record(of DelegatedCheck) {
 	c := d.call
 	r := recordOf(c.Request.Context(), &d.user)
 	r.Event, r.Decision, r.Reason, r.Action = audit.Decision, audit.Allow, of.Reason, string(of.Action)

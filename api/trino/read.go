@@ -61,7 +61,7 @@ func (q *request) readRows(on authz.Resource) (set, inapplicable restriction.Set
 	}
 	set, inapplicable, err = q.user.Split(q.state, on, slices.Concat(load.Restrictions, files.Restrictions))
 	if len(inapplicable) > 0 {
-		q.decision.Decision.Restrictions = set
+		q.audited.Decision.Restrictions = set
 	}
 	return set, inapplicable, err
 }
@@ -75,7 +75,7 @@ func (q *request) RequireUnrestricted(table authz.Resource) error {
 	}
 	set, _, err := q.readRows(table)
 	if err == nil && len(set) > 0 {
-		q.decision.Decision.Restrictions, err = set, deniedRestricted
+		q.audited.Decision.Restrictions, err = set, deniedRestricted
 	}
 	return err
 }

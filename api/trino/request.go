@@ -21,8 +21,8 @@ type request struct {
 	user     serve.Delegate
 	// state is current. Names and labels are read from it.
 	state *state.View
-	// decision is for the audit log: the first permission that was needed, or the one that is missing.
-	decision serve.Decision
+	// audited is for the audit log: the first permission that was needed, or the one that is missing.
+	audited serve.DelegatedCheck
 }
 
 // denial is the error for a denied request. Its text is the reason in the audit log.
@@ -81,8 +81,8 @@ func (q *request) needAccess(action authz.Action, on authz.Resource, access auth
 	if err != nil {
 		return decision, err
 	}
-	if q.decision.Action == "" || !decision.Allowed {
-		q.decision = serve.Decision{Action: action, Resource: on, Access: access, Decision: decision}
+	if q.audited.Action == "" || !decision.Allowed {
+		q.audited = serve.DelegatedCheck{Action: action, Resource: on, Access: access, Decision: decision}
 	}
 	if !decision.Allowed {
 		return decision, deniedByPolicy
@@ -102,14 +102,14 @@ func (q *request) allow() (any, error) {
 		return nil, err
 	}
 	// Trino sends AccessCatalog before every other request, so only its denials are recorded.
-	if !ok || q.decision.Action != "" && operation != "AccessCatalog" {
+	if !ok || q.audited.Action != "" && operation != "AccessCatalog" {
 		var reason denial
 		errors.As(result, &reason)
-		if q.decision.Action == "" {
-			q.decision.Resource = q.literally(q.action.Resource.subject())
+		if q.audited.Action == "" {
+			q.audited.Resource = q.literally(q.action.Resource.subject())
 		}
-		q.decision.Operation, q.decision.Allowed, q.decision.Reason = operation, ok, string(reason)
-		q.user.Record(q.decision)
+		q.audited.Operation, q.audited.Allowed, q.audited.Reason = operation, ok, string(reason)
+		q.user.Record(q.audited)
 	}
 	if operation == "SelectFromColumns" || operation == "CreateViewWithSelectFromColumns" {
 		return ok, unsettled(result, q.action.Resource.subject())

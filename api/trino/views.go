@@ -45,7 +45,7 @@ func (q *request) checkOpenToViews(on authz.Resource) error {
 	if err != nil || len(applying) == 0 {
 		return err
 	}
-	q.decision.Decision.Restrictions = applying
+	q.audited.Decision.Restrictions = applying
 	return deniedDefiner
 }
 

@@ -163,7 +163,7 @@ func (q *request) createSchema(n name) error {
 		if ok, err := allowed(q.need(authz.ActionCreateTable, o.Resource)); ok || err != nil {
 			return err
 		}
-		q.decision = serve.Decision{}
+		q.audited = serve.DelegatedCheck{}
 	}
 	return cmp.Or(authz.OpCreate.On(o.Resource).Check(q), checkNew(o.Namespace[len(o.Namespace)-1]))
 }

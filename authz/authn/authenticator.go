@@ -141,7 +141,7 @@ type Keys struct {
 // NewKeys returns an authenticator that uses the replicated state.
 func NewKeys(opts Options) (*Keys, error) {
 	if opts.Local == nil || opts.MonotonicView == nil || opts.Current == nil || opts.NowMs == nil {
-		return nil, errors.New("authn: Local, Proven, Current and NowMs are required")
+		return nil, errors.New("authn: Local, MonotonicView, Current and NowMs are required")
 	}
 	if opts.MaxConfirmations <= 0 {
 		opts.MaxConfirmations = 64
@@ -151,7 +151,7 @@ func NewKeys(opts Options) (*Keys, error) {
 	}
 	sessions, err := newest.New[Session](cmp.Or(opts.CacheBytes, 8<<20))
 	if err != nil {
-		return nil, fmt.Errorf("authn: cache of proofs: %w", err)
+		return nil, fmt.Errorf("authn: cache of sessions: %w", err)
 	}
 	cutoffs, err := newest.New[Cutoff](cmp.Or(opts.CacheBytes, 8<<20))
 	if err != nil {
@@ -272,7 +272,7 @@ func (k *Keys) keySession(v *state.View, hash []byte) (Session, error) {
 	case rec.ExpiresMs != 0 && max(k.opts.NowMs(), v.TimeMs) >= rec.ExpiresMs:
 		return Session{}, &KeyError{Owner: p, Err: ErrExpiredKey}
 	}
-	p.AuthMethod, p.BreakGlass, p.ReadSet = authz.AuthKey, rec.BreakGlass, []authz.KeyRevision{authz.Seen(v, state.APIKeyKey(hash), revision)}
+	p.AuthMethod, p.BreakGlass, p.ReadSet = authz.AuthKey, rec.BreakGlass, []authz.KeyRevision{authz.NewKeyRevision(v, state.APIKeyKey(hash), revision)}
 	return Session{Principal: p, EndsMs: rec.ExpiresMs, validMs: cmp.Or(rec.ExpiresMs, math.MaxUint64)}, nil
 }
 
@@ -285,7 +285,7 @@ func (k *Keys) Recheck(ctx context.Context, p authz.Principal) error {
 		return unavailable(err)
 	}
 	defer v.Close()
-	holds, err := authz.Hold(v, p.ReadSet)
+	holds, err := authz.Unchanged(v, p.ReadSet)
 	switch {
 	case err != nil:
 		return unavailable(err)

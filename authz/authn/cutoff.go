@@ -31,7 +31,7 @@ func ReadCutoff(v *state.View, p authz.Principal) (Cutoff, error) {
 			return Cutoff{}, err
 		}
 		out.Revision, out.TimeMs = max(out.Revision, revision), max(out.TimeMs, rec.TimeMs)
-		out.ReadSet = append(out.ReadSet, authz.Seen(v, state.LoginCutoffKey(id), revision))
+		out.ReadSet = append(out.ReadSet, authz.NewKeyRevision(v, state.LoginCutoffKey(id), revision))
 	}
 	return out, nil
 }

@@ -109,7 +109,7 @@ func (k *Keys) tokenSession(v *state.View, text string) (Session, error) {
 		return Session{}, ErrBadToken
 	}
 	p.AuthMethod, p.validMs = authz.AuthToken, min(p.validMs, uint64(c.Expires)*1000, signing.ExpiresMs)
-	p.ReadSet = append(p.ReadSet, authz.Seen(v, state.SigningKeyKey(signer), signingRevision))
+	p.ReadSet = append(p.ReadSet, authz.NewKeyRevision(v, state.SigningKeyKey(signer), signingRevision))
 	return p, nil
 }
 

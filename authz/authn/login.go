@@ -48,6 +48,6 @@ func (k *Keys) loginSession(v *state.View, hash []byte) (Session, error) {
 	case max(k.opts.NowMs(), v.TimeMs) >= rec.ExpiresMs:
 		return Session{}, &KeyError{Owner: p, Err: ErrExpiredToken}
 	}
-	p.LoginHash, p.ReadSet = hash, slices.Clip(append(cutoff.ReadSet, authz.Seen(v, state.LoginTokenKey(hash), revision)))
+	p.LoginHash, p.ReadSet = hash, slices.Clip(append(cutoff.ReadSet, authz.NewKeyRevision(v, state.LoginTokenKey(hash), revision)))
 	return Session{Principal: p, EndsMs: rec.ExpiresMs, validMs: rec.ExpiresMs}, nil
 }

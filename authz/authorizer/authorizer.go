@@ -46,7 +46,7 @@ type Authorizer struct {
 // New returns an authorizer that uses the replicated state.
 func New(opts Options) (*Authorizer, error) {
 	if opts.Local == nil || opts.MonotonicView == nil || opts.Current == nil || opts.NowMs == nil {
-		return nil, errors.New("judge: Local, Proven, Current and NowMs are required")
+		return nil, errors.New("authorizer: Local, MonotonicView, Current and NowMs are required")
 	}
 	if opts.Logger == nil {
 		opts.Logger = slog.Default()
@@ -59,7 +59,7 @@ func New(opts Options) (*Authorizer, error) {
 	}
 	decisions, err := newDecisions()
 	if err != nil {
-		return nil, fmt.Errorf("judge: cache of decisions: %w", err)
+		return nil, fmt.Errorf("authorizer: cache of decisions: %w", err)
 	}
 	return &Authorizer{opts: opts, sets: setCache{logger: opts.Logger}, decisions: decisions}, nil
 }
@@ -85,7 +85,7 @@ func (a *Authorizer) Authorize(ctx context.Context, r authz.Request, firm bool) 
 	if v, err = a.opts.Current(ctx); err != nil {
 		return decision, unavailable(err)
 	}
-	holds, err := authz.Hold(v, r.Principal.ReadSet)
+	holds, err := authz.Unchanged(v, r.Principal.ReadSet)
 	if err != nil || !holds {
 		v.Close()
 		if err != nil {
@@ -107,7 +107,7 @@ func (a *Authorizer) Recheck(ctx context.Context, readSet []authz.KeyRevision) e
 		return unavailable(err)
 	}
 	defer v.Close()
-	holds, err := authz.Hold(v, readSet)
+	holds, err := authz.Unchanged(v, readSet)
 	switch {
 	case err != nil:
 		return unavailable(err)
@@ -179,7 +179,7 @@ func (a *Authorizer) policySets(v *state.View, warehouse string) (*policySets, e
 		if err != nil {
 			return nil, unavailable(err)
 		}
-		out.readSet = append(out.readSet, authz.Seen(v, state.PolicySetKey(scope), revision))
+		out.readSet = append(out.readSet, authz.NewKeyRevision(v, state.PolicySetKey(scope), revision))
 		if !ok {
 			return nil, nil
 		}

@@ -46,7 +46,7 @@ type Grants struct {
 // NewGrants makes a Grants.
 func NewGrants(verifier Verifier, signer Signer) (*Grants, error) {
 	if verifier == nil || signer == nil {
-		return nil, errors.New("identity: a prover and a signer are required")
+		return nil, errors.New("identity: a verifier and a signer are required")
 	}
 	return &Grants{verifier: verifier, signer: signer}, nil
 }

@@ -27,14 +27,14 @@ func rangeInSpace(space Space, r KeyRange) KeyRange {
 	return KeyRange{Start: inSpace(space, r.Start), End: inSpace(space, r.End)}
 }
 
-// TombstoneOf returns the range of the tombstones of a warehouse's tables.
-func TombstoneOf(warehouse string) KeyRange {
+// TombstonesOf returns the range of the tombstones of a warehouse's tables.
+func TombstonesOf(warehouse string) KeyRange {
 	return prefixRange(KeyIn(SpaceRange(SpaceTombstone), warehouse))
 }
 
 // TombstoneKey returns the key of the Tombstone of a table.
 func TombstoneKey(warehouse string, tableID []byte) []byte {
-	return append(TombstoneOf(warehouse).Start, tableID...)
+	return append(TombstonesOf(warehouse).Start, tableID...)
 }
 
 // Tombstone returns the record of a table that has left the catalog and its revision, or nil.

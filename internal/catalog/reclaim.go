@@ -26,7 +26,7 @@ func (h *History) ListReclaimable(ctx context.Context, read ledger.Read, warehou
 	defer v.Close()
 	caller, now := newViewer(may, wh.Name), state.Time(h.ledger.NowIn(v))
 	created, failed := createdAt(v, wh.Name) // ScanPage would report failed as unreadable state.
-	next, err = ledger.ScanPage(v, state.TombstoneOf(wh.Name), page, func(key []byte, value state.Value) (func(), error) {
+	next, err = ledger.ScanPage(v, state.TombstonesOf(wh.Name), page, func(key []byte, value state.Value) (func(), error) {
 		tombstone := &state.Tombstone{}
 		if err := state.Decode(value, tombstone); err != nil || value.Revision < created {
 			return nil, err
@@ -55,7 +55,7 @@ func eachTombstone(v *state.View, warehouse string, visit func(state.Entry[*stat
 	if err != nil {
 		return err
 	}
-	for e, err := range state.All[state.Tombstone](v, state.TombstoneOf(warehouse)) {
+	for e, err := range state.All[state.Tombstone](v, state.TombstonesOf(warehouse)) {
 		if err != nil {
 			return ledger.Unreadable(err)
 		}
@@ -158,7 +158,7 @@ func (h *History) FindEnded(ctx context.Context, warehouse string, path Path, id
 	if err != nil {
 		return nil, err
 	}
-	keys := state.TombstoneOf(wh.Name)
+	keys := state.TombstonesOf(wh.Name)
 	if parsed, err := uuid.Parse(id); err == nil {
 		if tombstone, _, _ := v.Tombstone(wh.Name, parsed[:]); tombstone != nil { // On a miss or an error, the scan searches by UUID or reports the error.
 			keys.Start = state.TombstoneKey(wh.Name, parsed[:])

@@ -83,7 +83,7 @@ func (tx *Tx) UnsearchedTables(retry bool) (since uint64, found []*Unsearched, f
 		}
 		return left(rec), nil
 	})
-	each(state.TombstoneOf(warehouse), func(_ []byte, value state.Value) (*Unsearched, error) {
+	each(state.TombstonesOf(warehouse), func(_ []byte, value state.Value) (*Unsearched, error) {
 		rec := &state.Tombstone{}
 		if err := state.Decode(value, rec); err != nil || len(rec.TaskId) > 0 {
 			return nil, err

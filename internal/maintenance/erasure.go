@@ -128,7 +128,7 @@ func (r *run) doErasure(ctx context.Context, c *worker.Call, reply *worker.Reply
 		case c.Op == worker.OpErased:
 			m.recordErasure(c.Round, c.Caveats, c.Blocker)
 		case c.Op == worker.OpRounds && lists:
-			reply.Rounds, err = m.provableRounds(t)
+			reply.Rounds, err = m.verifiableRounds(t)
 		}
 		if err != nil {
 			return err
@@ -139,8 +139,8 @@ func (r *run) doErasure(ctx context.Context, c *worker.Call, reply *worker.Reply
 	return err
 }
 
-// provableRounds returns the rounds whose stale snapshots have expired, and whose expired files are deleted.
-func (m *maintained) provableRounds(t *iceberg.Table) ([]*state.ErasureRound, error) {
+// verifiableRounds returns the rounds whose stale snapshots have expired, and whose expired files are deleted.
+func (m *maintained) verifiableRounds(t *iceberg.Table) ([]*state.ErasureRound, error) {
 	unused, err := readUnused(m.tx.View, m.id)
 	if err != nil || m.beyondReach(t) != "" {
 		return nil, err

@@ -308,7 +308,7 @@ func TestListingEndsTheClaimsOfEmptyDirectories(t *testing.T) {
 				directory, _ := state.LocationIn(e.Key)
 				got = append(got, strings.TrimPrefix(directory, l.root))
 			}
-			for _, err := range state.All[state.Tombstone](v, state.TombstoneOf("default")) {
+			for _, err := range state.All[state.Tombstone](v, state.TombstonesOf("default")) {
 				l.check(err)
 				tombstones--
 			}

@@ -45,7 +45,7 @@ func checkWaitingPurges(v *state.View, name string, removed, kept []string) erro
 			"Wait for them, or find them with floeberg table list --dropped --warehouse %s, and run floeberg table drop NAME --purge --now --id ID --warehouse %[3]s for each. "+
 			"To keep a table's files, undrop and unregister it", waiting, state.Time(lastMs).UTC().Format(time.RFC3339), name)
 	}
-	for e, err := range state.All[state.Tombstone](v, state.TombstoneOf(name)) {
+	for e, err := range state.All[state.Tombstone](v, state.TombstonesOf(name)) {
 		task, _, ok, errTask := v.Task(e.Record.GetTaskId())
 		if err = cmp.Or(err, errTask); err != nil {
 			return ledger.Unreadable(err)
@@ -59,7 +59,7 @@ func checkWaitingPurges(v *state.View, name string, removed, kept []string) erro
 
 // forgetDropped deletes the records of the files that a warehouse's tables have left.
 func forgetDropped(p *ledger.Plan, rec *state.Warehouse) error {
-	ranges := []state.KeyRange{state.TombstoneOf(rec.Name), state.ClaimSearchOf(rec.Name)}
+	ranges := []state.KeyRange{state.TombstonesOf(rec.Name), state.ClaimSearchOf(rec.Name)}
 	var foreign []claims.Claim // Tables of other warehouses still use these files.
 	for _, root := range rootsOf(rec) {
 		below := state.ClaimsBelow(claims.Indexed(root))
@@ -69,7 +69,7 @@ func forgetDropped(p *ledger.Plan, rec *state.Warehouse) error {
 		}
 		ranges, foreign = append(ranges, below), append(foreign, slices.DeleteFunc(all, func(c claims.Claim) bool { return c.Warehouse == rec.Name })...)
 	}
-	for e, err := range state.All[state.Tombstone](p.View, state.TombstoneOf(rec.Name)) {
+	for e, err := range state.All[state.Tombstone](p.View, state.TombstonesOf(rec.Name)) {
 		if err != nil {
 			return ledger.Unreadable(err)
 		}

@@ -94,7 +94,7 @@ var errStopping = fmt.Errorf("%w: this node is stopping", storage.ErrUnavailable
 // NewStores creates Stores. Each store is opened when it is first used.
 func NewStores(opts StoresOptions) (*Stores, error) {
 	if opts.Latest == nil || opts.MonotonicView == nil || opts.Secrets == nil {
-		return nil, errors.New("warehouse: Latest, Proven and Secrets are required")
+		return nil, errors.New("warehouse: Latest, MonotonicView and Secrets are required")
 	}
 	return &Stores{opts: opts, kept: make(map[string]kept)}, nil
 }

@@ -380,7 +380,7 @@ func TestWaitingPurgesKeepTheWarehouseAndItsRoots(t *testing.T) {
 	v, err := y.site.Log.State()
 	must(nil, err)
 	defer v.Close()
-	for _, keys := range []state.KeyRange{state.TombstoneOf("w"), state.ClaimsBelow(roots[0])} {
+	for _, keys := range []state.KeyRange{state.TombstonesOf("w"), state.ClaimsBelow(roots[0])} {
 		if empty, err := v.Empty(keys); err != nil || !empty {
 			t.Errorf("records are left in %q: %v", keys.Start, err)
 		}

@@ -113,7 +113,7 @@ func StartScheduler(opts SchedulerOptions) (*Scheduler, error) {
 	switch {
 	case opts.Store == nil, opts.Root == "", opts.ClusterID == nil, opts.Source == nil, opts.Revision == nil, opts.About == nil,
 		opts.Leading == nil, opts.LeaderID == nil, opts.Peers == nil, opts.Now == nil, opts.Interval <= 0, opts.Scratch == "", opts.Logger == nil:
-		return nil, errors.New("backup: the keeper's options are incomplete")
+		return nil, errors.New("backup: the scheduler's options are incomplete")
 	}
 	opts.PollInterval = cmp.Or(opts.PollInterval, 2*time.Second)
 	opts.RetryAfter = cmp.Or(opts.RetryAfter, 5*time.Second)

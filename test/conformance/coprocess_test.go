@@ -22,8 +22,8 @@ type coprocess struct {
 	responses *json.Decoder
 }
 
-// startBinary runs a command until the test ends, and logs its output if the test fails.
-func startBinary(t *testing.T, name string, cmd *exec.Cmd) {
+// startCommand runs a command until the test ends, and logs its output if the test fails.
+func startCommand(t *testing.T, name string, cmd *exec.Cmd) {
 	t.Helper()
 	var printed output.Buffer
 	if cmd.Stderr = &printed; cmd.Stdout == nil {
@@ -48,7 +48,7 @@ func startCoprocess(t *testing.T, name string, cmd *exec.Cmd) *coprocess {
 	if err := errors.Join(errIn, errOut); err != nil {
 		t.Fatal(err)
 	}
-	startBinary(t, name, cmd)
+	startCommand(t, name, cmd)
 	return &coprocess{name: name, requests: json.NewEncoder(in), responses: json.NewDecoder(out)}
 }
 

@@ -119,7 +119,7 @@ func (s *installation) startTrino() trinoClient {
 			args = append(args, strings.Fields(note.Code)...)
 		}
 	}
-	startBinary(s.t, "Trino", s.command(`cd "$SITE/trino"; FLOEBERG_KEY=`+key+` exec "$@"`,
+	startCommand(s.t, "Trino", s.command(`cd "$SITE/trino"; FLOEBERG_KEY=`+key+` exec "$@"`,
 		append(append([]string{java}, args...), "--class-path", home+"/lib/*", "io.trino.server.TrinoServer")...))
 	trino := trinoClient{t: s.t, url: fmt.Sprint("http://127.0.0.1:", port), http: &http.Client{Transport: &http.Transport{DialContext: s.network.Host(workstation).Dial}}}
 	s.poll("Trino to create a table", func() error {

@@ -116,7 +116,7 @@ func startKafka(t *testing.T) *kafka {
 	if printed, err := javaCommand(t, jars, "kafka.tools.StorageTool", "format", "--cluster-id", "floebergTestsOfKafka0A", "--config", server).CombinedOutput(); err != nil {
 		t.Fatalf("formatting Kafka's folder: %v\n%s", err, printed)
 	}
-	startBinary(t, "Kafka", javaCommand(t, jars, "kafka.Kafka", server))
+	startCommand(t, "Kafka", javaCommand(t, jars, "kafka.Kafka", server))
 	await.Success(t, "Kafka to listen", func() error {
 		conn, err := (&net.Dialer{}).DialContext(t.Context(), "tcp", broker)
 		if err != nil {
@@ -124,7 +124,7 @@ func startKafka(t *testing.T) *kafka {
 		}
 		return conn.Close()
 	})
-	startBinary(t, "Kafka Connect", javaCommand(t, jars, "org.apache.kafka.connect.cli.ConnectStandalone", worker))
+	startCommand(t, "Kafka Connect", javaCommand(t, jars, "org.apache.kafka.connect.cli.ConnectStandalone", worker))
 	k := &kafka{connect: client.New(client.Options{URLs: []string{"http://" + rest}}), file: file}
 	k.call(t, http.MethodGet, "/health", nil)
 	k.call(t, http.MethodPut, "/connectors/file/config", map[string]string{"connector.class": "FileStreamSource", "file": file.Name(), "topic": "events"})

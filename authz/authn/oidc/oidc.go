@@ -131,7 +131,7 @@ func New(opts Options) (*Tokens, error) {
 	}
 	sessions, err := newest.New[session](opts.CacheBytes)
 	if err != nil {
-		return nil, fmt.Errorf("oidc: cache of proofs: %w", err)
+		return nil, fmt.Errorf("oidc: cache of sessions: %w", err)
 	}
 	t := &Tokens{opts: opts, issuers: make(map[string]*issuer, len(opts.Issuers)), sessions: sessions}
 	t.fetches.ctx, t.fetches.cancel = context.WithCancel(context.Background())

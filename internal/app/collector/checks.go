@@ -76,7 +76,7 @@ func (r *runner) problems() []health.Problem {
 		err = errors.New("the check hangs")
 	}
 	switch {
-	case errors.Is(err, disk.ErrNoGauge):
+	case errors.Is(err, disk.ErrNoReading):
 		return []health.Problem{kindMissing.Problemf("node %s is still checking %s", r.node, r.subject).On(r.node)}
 	case err != nil:
 		failure := kindFailed.Problemf("node %s can't check %s: %s", r.node, r.subject, ledger.MessageOf(err))

@@ -89,12 +89,12 @@ func tableReported(m *ops.Metrics, r *catalog.Report) {
 	}
 	switch r.Kind {
 	case catalog.ScanReport:
-		m.ScanReported(ops.ScanGauges{
+		m.ScanReported(ops.ScanReport{
 			Planning: timer("total-planning-duration"), DataFiles: counter("result-data-files"),
 			// The name that Iceberg's clients write, and the one in its specification.
 			FileBytes: counter("total-file-size-in-bytes", "total-file-size-bytes"),
 		})
 	case catalog.CommitReport:
-		m.CommitReported(ops.CommitGauges{Duration: timer("total-duration"), Attempts: counter("attempts")})
+		m.CommitReported(ops.CommitReport{Duration: timer("total-duration"), Attempts: counter("attempts")})
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// ErrNoGauge is returned if the first reading of a Gauge has not ended in time.
-var ErrNoGauge = errors.New("the disk does not respond")
+// ErrNoReading is returned if the first reading of a Gauge has not ended in time.
+var ErrNoReading = errors.New("the disk does not respond")
 
 // Gauge caches a status value whose reading may block on the disk, or on a lock that a write holds. It keeps a hung
 // disk from blocking the rest of the status, which operators need most at that time. The zero value is ready for use.
@@ -43,7 +43,7 @@ func (g *Gauge[T]) Get(timeout time.Duration, read func() (T, error)) (T, error)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if !g.known {
-		return g.value, ErrNoGauge
+		return g.value, ErrNoReading
 	}
 	return g.value, g.err
 }

@@ -19,7 +19,7 @@ func TestGaugeDoesNotWaitForTheDisk(t *testing.T) {
 				t.Errorf("got %d, %v after %s; want %d, %v after %s", got, err, took, want, wantErr, wantTook)
 			}
 		}
-		check(0, ErrNoGauge, time.Second)
+		check(0, ErrNoReading, time.Second)
 		values <- 1
 		synctest.Wait()
 		check(1, nil, time.Second)

@@ -64,9 +64,9 @@ func (r *run) setTime() {
 	}
 }
 
-// healTime confirms the time as an operator would. It returns why the cluster's time is still wrong, or "" if it is
+// repairClusterTime confirms the time as an operator would. It returns why the cluster's time is still wrong, or "" if it is
 // correct. All clocks must be correct.
-func (r *run) healTime(leader *cluster.Node) string {
+func (r *run) repairClusterTime(leader *cluster.Node) string {
 	if err := request(leader.SetTime); err != nil {
 		return "the time can't be set: " + err.Error()
 	}

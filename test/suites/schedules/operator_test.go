@@ -134,7 +134,7 @@ func (r *run) repair(leader *node) string {
 			}
 		}
 	}
-	if why := r.healTime(admin); why != "" {
+	if why := r.repairClusterTime(admin); why != "" {
 		return why
 	}
 	return r.verify(admin)
