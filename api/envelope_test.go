@@ -33,7 +33,6 @@ func brittle(t *testing.T) *httptest.Server {
 		o.Ready = func() error { return errors.New("no leader") }
 		o.Open = append(o.Open, serve.OpenRoute{Method: http.MethodGet, Path: "/panic", Handle: func(*gin.Context) { panic("at the disco") }})
 	})
-	s.Log.RaiseVersion(t)
 	server := httptest.NewServer(s)
 	t.Cleanup(server.Close)
 	return server

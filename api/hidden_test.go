@@ -12,7 +12,6 @@ import (
 func TestHiddenByLabelsLooksMissing(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
-	s.Log.RaiseVersion(t)
 	s.PutPolicies("", `
 		permit (principal in Floeberg::Group::"admin", action, resource);
 		permit (principal in Floeberg::Tenant::"acme", action in Floeberg::Action::"Read", resource);

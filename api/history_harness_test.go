@@ -37,10 +37,9 @@ func newLake(t *testing.T, adjust ...func(*serve.Options)) *lake {
 
 func newLakeAt(t *testing.T, commandVersion uint32, adjust ...func(*serve.Options)) *lake {
 	t.Helper()
-	l := &lake{tenants: newTenants(t, adjust...), t: t}
+	l := &lake{tenants: newTenantsAt(t, commandVersion, adjust...), t: t}
 	l.catalog = l.Catalog()
 	l.Log.Clock = func() uint64 { return uint64(time.Now().UnixMilli() + l.ahead.Load()) }
-	l.Log.RaiseVersionTo(t, commandVersion)
 	l.do(200, "POST", "/v1/default/namespaces", client.Object{"namespace": []string{"n"}})
 	return l
 }

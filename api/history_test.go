@@ -13,6 +13,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/rest/wire"
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 	"github.com/floeberg/floeberg/test/helpers/client"
@@ -566,7 +567,7 @@ func TestFeedFiltersWaitsAndRefusesLostPositions(t *testing.T) {
 
 func TestHistoryNeedsAllMembers(t *testing.T) {
 	t.Parallel()
-	l := &lake{tenants: newTenants(t), t: t}
+	l := &lake{tenants: newTenantsAt(t, command.HistoryVersion-1), t: t}
 	l.do(204, "DELETE", tableAt("acme.t"), nil)
 	for path, method := range map[string]string{ownPath + "/dropped": "GET", "/v1/config?warehouse=default@1m": "GET", "/v1/default/events": "POST", "/management/v1/history": "GET"} {
 		l.refused(406, "upgrade", method, path, nil)

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
@@ -21,7 +20,7 @@ func TestLaterLabelsGuardAnUndropUnderAnotherName(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			f := newLabelFixture(t, command.NewestVersion)
+			f := newLabelFixture(t)
 			f.do(204, "PATCH", labelsAt("n.t"), client.Object{"labels": client.Object{"class": "low"}})
 			f.drop("t")
 			f.build("t", "email", "id")
@@ -34,7 +33,7 @@ func TestLaterLabelsGuardAnUndropUnderAnotherName(t *testing.T) {
 
 func TestLaterLabelsGuardTheFilesOfADroppedTable(t *testing.T) {
 	t.Parallel()
-	f := newLabelFixture(t, command.NewestVersion)
+	f := newLabelFixture(t)
 	f.PutPolicies("default", `forbid (principal in Floeberg::Group::"writer", action, resource is Floeberg::Table) when { resource.labels.contains("pii") };`)
 	register := client.Object{"name": "old", "metadata-location": f.load("n.t").MetadataLocation}
 	f.drop("t")
@@ -47,7 +46,7 @@ func TestLaterLabelsGuardTheFilesOfADroppedTable(t *testing.T) {
 
 func TestLaterLabelsGuardThePastOfADroppedTable(t *testing.T) {
 	t.Parallel()
-	f := newLabelFixture(t, command.NewestVersion)
+	f := newLabelFixture(t)
 	f.PutPolicies("default", `permit (principal, action == Floeberg::Action::"LoadDropped", resource);`)
 	past := pathOf("default@"+f.now(), "table", "n.t")
 	f.drop("t")

@@ -29,7 +29,12 @@ const (
 // labelFixture has policiesByLabel, and the table n.t with the columns id and email. A plain writer makes its changes.
 type labelFixture struct{ *lake }
 
-func newLabelFixture(t *testing.T, version uint32) labelFixture {
+func newLabelFixture(t *testing.T) labelFixture {
+	t.Helper()
+	return newLabelFixtureAt(t, command.NewestVersion)
+}
+
+func newLabelFixtureAt(t *testing.T, version uint32) labelFixture {
 	t.Helper()
 	f := labelFixture{newLakeAt(t, version)}
 	f.PutPolicies("", policiesByLabel)
@@ -162,7 +167,7 @@ func TestColumnsStayMaskedAfterARebuild(t *testing.T) {
 		for way, rebuild := range rebuilds {
 			t.Run(protection+", "+way, func(t *testing.T) {
 				t.Parallel()
-				f := newLabelFixture(t, tc.version)
+				f := newLabelFixtureAt(t, tc.version)
 				tc.protect(f)
 				f.setColumns("t", "id", "mail")
 				f.Log.RaiseVersion(t)
@@ -181,7 +186,7 @@ func TestColumnsStayMaskedAfterARebuild(t *testing.T) {
 
 func TestTableStaysHiddenAfterARebuild(t *testing.T) {
 	t.Parallel()
-	f := newLabelFixture(t, command.NewestVersion)
+	f := newLabelFixture(t)
 	f.label("n.t", "pii")
 	for way, rebuild := range rebuilds {
 		t.Log(way)
@@ -201,7 +206,7 @@ func TestTableStaysHiddenAfterARebuild(t *testing.T) {
 
 func TestTemporaryNamesFollowTheLabelsOfTheirModel(t *testing.T) {
 	t.Parallel()
-	f := newLabelFixture(t, command.NewestVersion)
+	f := newLabelFixture(t)
 	f.PutPolicies("default", `permit (principal, action == Floeberg::Action::"LoadDropped", resource);`)
 	f.build("t__dbt_tmp", "email", "dbt_unique_key")
 	f.build("t__dbt_backup", "email", "id")
@@ -231,7 +236,7 @@ func TestTemporaryNamesFollowTheLabelsOfTheirModel(t *testing.T) {
 
 func TestProtectedTableIsNotSwappedOut(t *testing.T) {
 	t.Parallel()
-	f := newLabelFixture(t, command.NewestVersion)
+	f := newLabelFixture(t)
 	f.label("n.t", "protected")
 	f.build("t__dbt_tmp", "id")
 	f.refused(400, "on_table_exists: replace", "POST", "/v1/default/tables/rename", renaming("n.t", "n.t__dbt_backup"))
@@ -255,7 +260,7 @@ func TestArrivingLabelsOpenNoAccess(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			f := newLabelFixture(t, command.NewestVersion)
+			f := newLabelFixture(t)
 			f.PutPolicies("", policiesByLabel+tc.policy)
 			f.build("u", "email")
 			f.do(204, "PATCH", labelsAt("n.t"), tc.present)
@@ -280,7 +285,7 @@ func TestArrivingLabelsOpenNoAccess(t *testing.T) {
 
 func TestUndoJoinsLabels(t *testing.T) {
 	t.Parallel()
-	f := newLabelFixture(t, command.NewestVersion)
+	f := newLabelFixture(t)
 	f.do(204, "PATCH", labelsAt("n.t"), secretField(2, "yes"))
 	before := f.now()
 	rebuilds["dbt"](f, "email", "id")
@@ -294,7 +299,7 @@ func TestUndoJoinsLabels(t *testing.T) {
 
 func TestLabelsOfRenamedColumns(t *testing.T) {
 	t.Parallel()
-	f := newLabelFixture(t, command.NewestVersion)
+	f := newLabelFixture(t)
 	f.do(204, "PATCH", labelsAt("n.t"), secretField(2, "yes"))
 	f.setColumns("t", "id", "mail")
 	f.doAs("writer", 200, "POST", tableAt("n.t"), commitOf(client.Object{"action": "remove-schemas", "schema-ids": []int{0}}))
@@ -312,7 +317,7 @@ func TestLabelsOfRenamedColumns(t *testing.T) {
 func TestLabelsOfAReorderedView(t *testing.T) {
 	t.Parallel()
 	for _, version := range []uint32{command.NameLabelsVersion - 1, command.NewestVersion} {
-		f := newLabelFixture(t, version)
+		f := newLabelFixtureAt(t, version)
 		f.buildView("v", "id", "email")
 		f.do(204, "PATCH", "/management/v1/labels?namespace=n&view=v", secretField(2, "yes"))
 		f.Log.RaiseVersion(t)
@@ -334,7 +339,7 @@ func TestLabelsOfAReorderedView(t *testing.T) {
 
 func TestLabelsOfAbsentColumnsAndVacantNames(t *testing.T) {
 	t.Parallel()
-	f := newLabelFixture(t, command.NewestVersion)
+	f := newLabelFixture(t)
 	f.do(204, "PATCH", labelsAt("n.t"), secretField(2, "yes"))
 	rebuilds["drop and create"](f, "id", "region")
 	f.doAs("reader", 200, "GET", tableAt("n.t"), nil)
@@ -361,7 +366,7 @@ func TestLabelsOfAbsentColumnsAndVacantNames(t *testing.T) {
 // The next build of the table would be in a directory that the reader has chosen.
 func TestLabelsGuardTheLocationOfTheirNamespace(t *testing.T) {
 	t.Parallel()
-	f := newLabelFixture(t, command.NewestVersion)
+	f := newLabelFixture(t)
 	f.PutPolicies("default", `permit (principal, action == Floeberg::Action::"UpdateNamespace", resource);`)
 	f.doAs("reader", 200, "POST", inN+"/properties", client.Object{"updates": client.Object{"location": f.Root + "/default/first"}})
 	f.do(204, "PATCH", labelsAt("n.t"), secretField(2, "yes"))
@@ -378,7 +383,7 @@ func (f labelFixture) createInWarehouse(name string) *httptest.ResponseRecorder 
 
 func TestLabelsEndWithTheirWarehouse(t *testing.T) {
 	t.Parallel()
-	f := newLabelFixture(t, command.NewestVersion)
+	f := newLabelFixture(t)
 	f.createInWarehouse("second")
 	f.do(204, "PATCH", labelsAt("n.t")+"&warehouse=second", `{"labels":{"pii":""}}`)
 	f.do(204, "DELETE", "/v1/second/namespaces/n/tables/t", nil)
@@ -391,7 +396,7 @@ func TestLabelsEndWithTheirWarehouse(t *testing.T) {
 
 func TestUndropChecksThePoliciesOfItsWarehouse(t *testing.T) {
 	t.Parallel()
-	f := newLabelFixture(t, command.NewestVersion)
+	f := newLabelFixture(t)
 	f.createInWarehouse("second")
 	f.PutPolicies("second", `forbid (principal in Floeberg::Group::"reader", action, resource == Floeberg::Table::"second/n/t");`)
 	f.doAs("writer", 204, "DELETE", "/v1/second/namespaces/n/tables/t", nil)

@@ -3,7 +3,6 @@ package api_test
 import (
 	"testing"
 
-	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
@@ -24,7 +23,7 @@ func TestColumnStaysMaskedWhileDbtChangesItsType(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			f := newLabelFixture(t, command.NewestVersion)
+			f := newLabelFixture(t)
 			protect(f)
 			f.setColumns("t", "id", "email", "email__dbt_alter", "id__dbt_alter")
 			f.wantRead("t", "masked: 2 3")
@@ -34,7 +33,7 @@ func TestColumnStaysMaskedWhileDbtChangesItsType(t *testing.T) {
 
 func TestRenamedColumnOfAViewStaysMaskedAfterARebuild(t *testing.T) {
 	t.Parallel()
-	f := newLabelFixture(t, command.NewestVersion)
+	f := newLabelFixture(t)
 	f.maskEmail()
 	f.buildView("v", "id", "email")
 	f.doAs("writer", 200, "POST", inN+"/views/v", commitOf(

@@ -24,6 +24,7 @@ import (
 	"github.com/floeberg/floeberg/authz/grant"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/policy"
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/search"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -105,7 +106,12 @@ func openLog(t *testing.T, sinks ...audit.Sink) *audit.Log {
 
 func newTenants(t *testing.T, adjust ...func(*serve.Options)) *tenants {
 	t.Helper()
-	s := apitest.NewSite(t)
+	return newTenantsAt(t, command.NewestVersion, adjust...)
+}
+
+func newTenantsAt(t *testing.T, version uint32, adjust ...func(*serve.Options)) *tenants {
+	t.Helper()
+	s := apitest.NewSiteAt(t, version)
 	for _, warehouse := range warehouseOf {
 		s.Log.Put(t, state.WarehouseKey(warehouse), &state.Warehouse{Name: warehouse, Root: s.Root + "/" + warehouse})
 	}

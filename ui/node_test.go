@@ -40,7 +40,6 @@ type node struct {
 func newNode(t *testing.T) *node {
 	t.Helper()
 	s := apitest.NewSite(t)
-	s.Log.RaiseVersion(t)
 	c, opts := s.Catalog(), s.Options("n1")
 	protocol, err := rest.Routes(rest.Options{Catalog: c, History: c.History})
 	if err != nil {

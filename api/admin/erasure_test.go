@@ -14,7 +14,6 @@ import (
 func TestErasureHidesBlockerFromRestrictedReaders(t *testing.T) {
 	t.Parallel()
 	s := apitest.NewSite(t)
-	s.Log.RaiseVersion(t)
 	opts := s.Options("n1")
 	opts.ReadRestrictions = true
 	h := handler(s, opts, s.Catalog(), policy.Options{ReadRestrictions: true})

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
@@ -86,7 +87,7 @@ func TestRegisterPassesOverAnAddedFolderThatIsTaken(t *testing.T) {
 
 func TestFoldersAreNotAddedBesideOlderNodes(t *testing.T) {
 	t.Parallel()
-	s := apitest.NewSite(t)
+	s := apitest.NewSiteAt(t, command.AddedFoldersVersion-1)
 	h := node(s, "n1")
 	makeTable(t, h, "t")
 	add := jsonAsk(t, "", "POST", tables+"/t/folders", management.AddFolders{Locations: []string{s.Root + "/default/hive"}})

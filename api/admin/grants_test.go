@@ -14,6 +14,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 	"github.com/floeberg/floeberg/test/helpers/client"
@@ -317,7 +318,7 @@ func TestGrantsHaveALimit(t *testing.T) {
 
 func TestGrantsWaitForTheUpgrade(t *testing.T) {
 	t.Parallel()
-	h := node(apitest.NewSite(t), "n1")
+	h := node(apitest.NewSiteAt(t, command.GrantsVersion-1), "n1")
 	if got := jsonAsk(t, "", "POST", grants, grantOf("read group:g")).Want(t, h, 503).Body.String(); !strings.Contains(got, "upgrade") {
 		t.Error(got)
 	}

@@ -23,7 +23,6 @@ import (
 func newNode(t testing.TB) (*apitest.Site, http.Handler) {
 	t.Helper()
 	s := apitest.NewSite(t)
-	s.Log.RaiseVersion(t)
 	return s, node(s, "n1")
 }
 

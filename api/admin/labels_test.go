@@ -155,7 +155,6 @@ func TestLabelsStayWithTheirName(t *testing.T) {
 func TestPoliciesByLabel(t *testing.T) {
 	t.Parallel()
 	s := apitest.NewSite(t)
-	s.Log.RaiseVersion(t)
 	nodes := make([]http.Handler, 2)
 	for i := range nodes {
 		opts := s.Options("n" + string(rune('1'+i)))

@@ -29,6 +29,7 @@ import (
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/login"
 	"github.com/floeberg/floeberg/authz/policy"
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/ops/audit"
@@ -50,7 +51,6 @@ type loginSite struct {
 func newLoginSite(t *testing.T, singleSignOn bool) *loginSite {
 	t.Helper()
 	s := &loginSite{Site: apitest.NewSite(t), t: t, audit: openLog(t, "n1")}
-	s.Log.RaiseVersion(t)
 	s.nowMs.Store(s.Log.SteadyMs())
 	s.Log.Clock = s.nowMs.Load
 	c, opts := s.Catalog(), s.Options("n1")
@@ -310,7 +310,7 @@ func TestLoginNeedsSingleSignOnAndTheRelease(t *testing.T) {
 	if w := startLogin.Want(t, newLoginSite(t, false).h, 406); !strings.Contains(w.Body.String(), "floeberg login URL --key") {
 		t.Errorf("the refusal is %s", w.Body)
 	}
-	old := login.Logins{Ledger: apitest.NewSite(t).Ledger(), SingleSignOn: true}
+	old := login.Logins{Ledger: apitest.NewSiteAt(t, command.HoldsVersion-1).Ledger(), SingleSignOn: true}
 	if _, _, err := old.Start(t.Context(), "", ""); err == nil || !strings.Contains(err.Error(), "upgrade") {
 		t.Errorf("before the upgrade is final: %v", err)
 	}
@@ -328,7 +328,7 @@ func TestLoginTokenNeedsItsIssuer(t *testing.T) {
 
 func TestAnAddressIsASubjectUntilTheUpgradeIsFinal(t *testing.T) {
 	t.Parallel()
-	s := apitest.NewSite(t)
+	s := apitest.NewSiteAt(t, command.HoldsVersion-1)
 	v, err := s.Log.State()
 	if err != nil {
 		t.Fatal(err)

@@ -55,7 +55,6 @@ func inTransaction(table, commit string) string {
 
 func newOperationsTest(t *testing.T) *operationsTest {
 	o := &operationsTest{Site: apitest.NewSite(t), fill: strings.NewReplacer()}
-	o.Log.RaiseVersion(t)
 	opts := o.Options("n1")
 	opts.ReadRestrictions, opts.Timeline = true, o.Catalog().History
 	o.h = handler(o.Site, opts, o.Catalog(), policy.Options{ReadRestrictions: true})

@@ -119,8 +119,7 @@ func TestOlderMasksMissNestedFieldsUntilCreatedAgain(t *testing.T) {
 
 func TestMasksMissNestedFieldsUntilTheUpgradeIsFinal(t *testing.T) {
 	t.Parallel()
-	s := apitest.NewSite(t)
-	s.Log.RaiseVersionTo(t, command.ClaimsVersion-1)
+	s := apitest.NewSiteAt(t, command.ClaimsVersion-1)
 	m := teams{s, t, node(s, "n1")}
 	m.want(200, "", "POST", "/v1/default/namespaces", client.Object{"namespace": []string{"sales"}})
 	m.want(200, "", "POST", namespaceAt("sales")+"/tables", json.RawMessage(`{"name":"leads","schema":`+leadsSchema+`}`))

@@ -21,8 +21,7 @@ import (
 // newViewsBeforeUpgrade returns a cluster with a member of release 0.5. The definer views hr.leaks and hr.files read sales.t.
 func newViewsBeforeUpgrade(t *testing.T) teams {
 	t.Helper()
-	s := apitest.NewSite(t)
-	s.Log.RaiseVersionTo(t, command.ClaimsVersion-1)
+	s := apitest.NewSiteAt(t, command.ClaimsVersion-1)
 	m := teams{s, t, node(s, "n1")}
 	for _, namespace := range []string{"sales", "hr"} {
 		m.want(200, "", "POST", "/v1/default/namespaces", client.Object{"namespace": []string{namespace}})

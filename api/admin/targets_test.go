@@ -141,7 +141,6 @@ func renaming(from, to string) string {
 // auditedRoutes returns a node with all routes and an audit log.
 func auditedRoutes(t *testing.T, s *apitest.Site) (http.Handler, []serve.Route, *audit.Log) {
 	t.Helper()
-	s.Log.RaiseVersion(t)
 	c, log := s.Catalog(), openLog(t, "n1")
 	routes, err := rest.Routes(rest.Options{Catalog: c, History: c.History})
 	if err != nil {

@@ -52,7 +52,6 @@ func BenchmarkChange(b *testing.B) {
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			s := newSite(b)
-			s.Log.RaiseVersion(b)
 			h, _, _ := audited(b, s)
 			createNamespace(b, h, "a")
 			if c.prepare != nil {

@@ -11,7 +11,6 @@ import (
 func TestCredentialsForSeveralFolders(t *testing.T) {
 	t.Parallel()
 	s, f := newSite(t), newFakeStore()
-	s.Log.RaiseVersion(t)
 	h := s.node("n1", f.gives(t))
 	createNamespace(t, h, "a")
 	first := decode[withAccess](t, ask{method: "POST", path: tables, body: createTableBody("t")}.want(t, h, 200)).Metadata.Location
@@ -68,7 +67,6 @@ func TestDuckDBGetsEachSpellingOfS3(t *testing.T) {
 func TestSharingAFolderNeedsTheRightToBothTables(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.Log.RaiseVersion(t)
 	h := s.node("n1")
 	createNamespace(t, h, "a")
 	first := decode[withAccess](t, ask{method: "POST", path: tables, body: createTableBody("t")}.want(t, h, 200)).Metadata.Location

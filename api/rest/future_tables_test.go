@@ -12,7 +12,6 @@ import (
 func TestNoTableGetsTheLocationOfANamespace(t *testing.T) {
 	t.Parallel()
 	s, f := newSite(t), newFakeStore()
-	s.Log.RaiseVersion(t)
 	h, root := s.node("n1", f.gives(t)), s.Root+"/default/"
 	createNamespace(t, h, "a")
 	ask{method: "POST", path: "/v1/default/namespaces", body: `{"namespace":["hr"],"properties":{"location":"` + root + `teams/hr"}}`}.want(t, h, 200)

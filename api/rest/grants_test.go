@@ -74,7 +74,6 @@ func TestCredentialsFollowAGrantOnALaggingNode(t *testing.T) {
 func TestRevokedOwnerTakesNoFolderOnALaggingNode(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.Log.RaiseVersion(t)
 	s.Log.Put(s.t, state.WarehouseKey("default"), &state.Warehouse{Name: "default", Root: s.Root + "/default", PurgeDelayMs: 3_600_000})
 	h := s.node("n1")
 	s.GiveKey("member", "team")

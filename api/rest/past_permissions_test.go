@@ -36,7 +36,6 @@ func TestPastMasksFieldsThatHaveAMaskedNameToday(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s, h := restrictedSite(t)
-			s.Log.RaiseVersion(t)
 			s.PutPolicies("", `permit (principal in Floeberg::Group::"admin", action, resource);`+
 				tc.restriction+` permit (principal in Floeberg::Group::"analyst", action in Floeberg::Action::"Read", resource);`)
 			ask{method: "POST", path: tables, body: `{"name":"u","schema":` + then + `}`}.want(t, h, 200)
@@ -76,7 +75,6 @@ func TestWaitingPollEndsWithItsPermissions(t *testing.T) {
 		404: func(s *site) { s.PutPolicies("", `permit (principal in Floeberg::Group::"admin", action, resource);`) },
 	} {
 		s := newSite(t)
-		s.Log.RaiseVersion(t)
 		other := s.node("n2")
 		h := s.node("n1", func(o *nodeOptions) {
 			o.History = meanwhile{s.Catalog().History, func() { withdraw(s); createNamespace(t, other, "later") }}
@@ -89,7 +87,6 @@ func TestNoSignatureReachesAHiddenTableThatWaitsForItsPurge(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	signs, l := withLake(t, s)
-	s.Log.RaiseVersion(t)
 	s.put(state.WarehouseKey("lake"), encode(t, &state.Warehouse{Name: "lake", Root: l.store.Root, PurgeDelayMs: 3_600_000}))
 	h := s.node("n1", signs)
 	ask{method: "DELETE", path: "/v1/lake/namespaces/a/tables/t?purgeRequested=true"}.want(t, h, 204)

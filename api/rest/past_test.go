@@ -29,7 +29,6 @@ func prefixOfNow(t *testing.T, h http.Handler, warehouse string) string {
 func TestPastCredentialsReadOnlyWhatNobodyElseOwns(t *testing.T) {
 	t.Parallel()
 	s, f := newSite(t), newFakeStore()
-	s.Log.RaiseVersion(t)
 	h := s.node("n1", f.gives(t))
 	createNamespace(t, h, "a")
 	location := decode[withAccess](t, ask{method: "POST", path: tables, body: createTableBody("t")}.want(t, h, 200)).Metadata.Location
@@ -56,7 +55,6 @@ func TestPastCredentialsReadOnlyWhatNobodyElseOwns(t *testing.T) {
 func TestPastCredentialsReachNoAddedFolderAfterItsRelease(t *testing.T) {
 	t.Parallel()
 	s, f := newSite(t), newFakeStore()
-	s.Log.RaiseVersion(t)
 	h := s.node("n1", f.gives(t))
 	createNamespace(t, h, "a")
 	location := decode[withAccess](t, ask{method: "POST", path: tables, body: createTableBody("t")}.want(t, h, 200)).Metadata.Location
@@ -79,7 +77,6 @@ func TestPastSignaturesReadOnlyWhatNobodyElseOwns(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	signs, _ := withLake(t, s)
-	s.Log.RaiseVersion(t)
 	h := s.node("n1", signs)
 	past := prefixOfNow(t, h, "lake") + "/namespaces/a/tables/t/sign"
 	ask{method: "POST", path: past, body: signBody("GET", signFiles+"data/a")}.want(t, h, 200)
@@ -92,7 +89,6 @@ func TestPastSignaturesReadOnlyWhatNobodyElseOwns(t *testing.T) {
 func TestPastLoadsAndPlans(t *testing.T) {
 	t.Parallel()
 	s, h, location := peopleSite(t)
-	s.Log.RaiseVersion(t)
 	s.commitSnapshot(h, table, location, 1, s.manifestOf(location, "EU", 2))
 	past := prefixOfNow(t, h, "default") + "/namespaces/a/tables/t"
 	then := ask{method: "GET", path: table}.want(t, h, 200)
@@ -124,7 +120,6 @@ func TestPastLoadsAndPlans(t *testing.T) {
 func TestRestrictionsOfBothNamesApplyToThePast(t *testing.T) {
 	t.Parallel()
 	s, h := restrictedSite(t)
-	s.Log.RaiseVersion(t)
 	createNamespace(t, h, "hr")
 	policies := func(masked string) {
 		s.PutPolicies("", `permit (principal in Floeberg::Group::"admin", action, resource); permit (principal, action == Floeberg::Action::"GetConfig", resource);
@@ -207,7 +202,6 @@ func TestEarlierBuildsEscapeNoRestriction(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := newSite(t)
-			s.Log.RaiseVersion(t)
 			h, path := s.node("n1"), tables+"/"+tc.table
 			createNamespace(t, h, "a")
 			s.GiveKey("analyst", "analyst")
@@ -244,7 +238,6 @@ func TestEarlierBuildsEscapeNoRestriction(t *testing.T) {
 func TestFeedOfRebasedAppends(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.Log.RaiseVersion(t)
 	h := s.node("n1")
 	createNamespace(t, h, "a")
 	create := `{"name":"t","schema":` + oneColumn + `,"properties":{"floeberg.rebase-appends":"true"}}`
@@ -284,7 +277,6 @@ func TestFeedOfRebasedAppends(t *testing.T) {
 func TestWaitForEventsEndsWhenTheNodeStops(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.Log.RaiseVersion(t)
 	serving, stop := context.WithCancel(t.Context())
 	h := s.node("n1", func(o *nodeOptions) { o.Serving = serving })
 	stop()
@@ -299,7 +291,6 @@ func TestWaitForEventsEndsWhenTheNodeStops(t *testing.T) {
 func TestPastViewsFailInTrino(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.Log.RaiseVersion(t)
 	h := s.node("n1")
 	createNamespace(t, h, "a")
 	for _, dialect := range []string{"trino", "spark"} {

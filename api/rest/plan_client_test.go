@@ -15,7 +15,6 @@ var javaClient = http.Header{"X-Client-Version": {"Apache Iceberg 1.12.0"}}
 func TestNoPlansOfRowLineageForJava(t *testing.T) {
 	t.Parallel()
 	s, h, _ := peopleSite(t)
-	s.Log.RaiseVersion(t)
 	s.Log.Put(t, state.WarehouseKey("default"), &state.Warehouse{Name: "default", Root: s.root + "/default", Clients: &state.WarehouseClients{ServerPlanning: true}})
 	ask{method: "POST", path: planPath, body: `{}`, header: javaClient}.want(t, h, 200)
 	ask{method: "POST", path: table, body: `{"requirements":[],"updates":[{"action":"upgrade-format-version","format-version":3}]}`}.want(t, h, 200)

@@ -315,7 +315,6 @@ func TestPlansKeepToThePolicies(t *testing.T) {
 	ask{method: "GET", path: table, as: "browser"}.want(t, h, 200)
 
 	// Plans can't hide the values of an identity partition, so these clients must make their own.
-	s.Log.RaiseVersion(t)
 	s.Log.Put(t, state.WarehouseKey("default"), &state.Warehouse{Name: "default", Root: s.root + "/default", Clients: &state.WarehouseClients{ServerPlanning: true}})
 	for who, want := range map[string]string{"writer": "server", "analyst": "server", "support": ""} {
 		if got := decode[withAccess](t, ask{method: "GET", path: table, as: who, header: keeps}.want(t, h, 200)).Config["scan-planning-mode"]; got != want {
@@ -413,7 +412,6 @@ func TestWarehouseOffersPlans(t *testing.T) {
 	t.Parallel()
 	s, f := newSite(t), newFakeStore()
 	h := s.node("n1", f.gives(t))
-	s.Log.RaiseVersion(t)
 	s.Log.Put(t, state.WarehouseKey("default"), &state.Warehouse{Name: "default", Root: s.root + "/default", Clients: &state.WarehouseClients{ServerPlanning: true}})
 	createNamespace(t, h, "a")
 	mode := func(name string) string {

@@ -32,7 +32,6 @@ func firstAppend(t *testing.T, location string, id int64) string {
 func TestRebaseHeader(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.Log.RaiseVersion(t)
 	h := s.node("n1")
 	createNamespace(t, h, "a")
 	type table struct {

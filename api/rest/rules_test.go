@@ -34,7 +34,6 @@ func TestRulesHoldWhileTablesSwapNames(t *testing.T) {
 	t.Parallel()
 	for _, request := range []ask{{method: "GET", path: table}, {method: "GET", path: table + "/credentials"}, {method: "DELETE", path: table}} {
 		s, f := newSite(t), newFakeStore()
-		s.Log.RaiseVersion(t)
 		h := s.node("n1")
 		createNamespace(t, h, "a")
 		ask{method: "POST", path: tables, body: strings.Replace(createTableBody("t"), `"x"`, `"plain"`, 1)}.want(t, h, 200)
@@ -76,7 +75,6 @@ func TestRulesHoldWhileTablesSwapNames(t *testing.T) {
 func maskedSite(t *testing.T) (s *site, h http.Handler, file string) {
 	t.Helper()
 	s = newSite(t)
-	s.Log.RaiseVersion(t)
 	h = s.node("n1")
 	createNamespace(t, h, "a")
 	createNamespace(t, h, "b")

@@ -28,7 +28,6 @@ type staging struct {
 func newStaging(t *testing.T, fields string) *staging {
 	t.Helper()
 	s := &staging{site: newSite(t), store: newFakeStore()}
-	s.Log.RaiseVersion(t)
 	s.h, s.root = s.node("n1", s.store.gives(t)), s.Root+"/default"
 	s.GiveKey("member", "team")
 	createNamespace(t, s.h, "a")

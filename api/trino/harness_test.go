@@ -53,7 +53,6 @@ type lake struct {
 func newLake(t testing.TB, adjust ...func(*serve.Options)) *lake {
 	t.Helper()
 	l := &lake{Site: apitest.NewSite(t), t: t, query: mapping, audit: &records{}}
-	l.Log.RaiseVersion(t)
 	l.GiveKey("trino", authz.GroupWriter, authz.GroupTrustedEngine)
 	catalog := l.Catalog()
 	routes, err := rest.Routes(rest.Options{Catalog: catalog})

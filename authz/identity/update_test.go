@@ -32,7 +32,6 @@ func only(groups ...string) identity.Update {
 func TestUpdateChangesAllKeysOfThePrincipal(t *testing.T) {
 	t.Parallel()
 	v := newHarness(t)
-	v.site.Log.RaiseVersion(t)
 	first, other := v.create(readerKey("etl")), v.create(readerKey("other"))
 	next := v.rotate("etl", time.Hour)
 	for _, step := range []struct {
@@ -98,7 +97,6 @@ func TestUpdateKeepsAnAdmin(t *testing.T) {
 func TestManagerTakesOverNoKey(t *testing.T) {
 	t.Parallel()
 	v := newHarness(t)
-	v.site.Log.RaiseVersion(t)
 	v.create(readerKey("plain"))
 	v.create(identity.NewKey{Name: "etl", Groups: []string{"writer"}})
 	checkRefusal(t, v.update(manager, "plain", only("writer")), ledger.KindKeyForbidden, "writer")

@@ -53,7 +53,6 @@ type sharedLog struct {
 func newSharedLog(t testing.TB) *sharedLog {
 	t.Helper()
 	l := &sharedLog{Log: ledgertest.NewLog(t), t: t}
-	l.RaiseVersion(t)
 	l.Clock = func() uint64 { return uint64(time.Now().UnixMilli()) + l.aheadMs.Load() }
 	return l
 }

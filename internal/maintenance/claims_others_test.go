@@ -32,7 +32,7 @@ func (asTrino) DropsToUnregister() bool { return true }
 
 // inOlderLake is inLake before the upgrade to claims is final.
 func inOlderLake(t *testing.T, test func(*testing.T, *lake)) {
-	synctest.Test(t, func(t *testing.T) { test(t, newLake(newSiteOf(t, command.ClaimsVersion-1), nil)) })
+	synctest.Test(t, func(t *testing.T) { test(t, newLake(newSiteAt(t, command.ClaimsVersion-1), nil)) })
 }
 
 // hooked calls get before each read of the catalog's store.

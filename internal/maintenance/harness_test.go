@@ -115,13 +115,12 @@ type site struct {
 
 func newSite(t *testing.T) *site {
 	t.Helper()
-	return newSiteOf(t, command.NewestVersion)
+	return newSiteAt(t, command.NewestVersion)
 }
 
-func newSiteOf(t *testing.T, version uint32) *site {
+func newSiteAt(t *testing.T, version uint32) *site {
 	t.Helper()
-	s := &site{t: t, log: &sharedLog{Log: ledgertest.NewLog(t)}, dir: filepath.Join(t.TempDir(), "wh")}
-	s.log.RaiseVersionTo(t, version)
+	s := &site{t: t, log: &sharedLog{Log: ledgertest.NewLogAt(t, version)}, dir: filepath.Join(t.TempDir(), "wh")}
 	s.log.Clock = s.log.now
 	var err error
 	s.root = "file://" + s.dir

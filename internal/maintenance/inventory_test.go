@@ -16,7 +16,6 @@ func TestUsageAndStatusOfManyTablesTakeFewReads(t *testing.T) {
 	const tables = 300
 	s := apitest.NewSite(t)
 	schedule := s.Maintenance(s.Catalog())
-	s.Log.RaiseVersion(t)
 	s.Log.Put(t, state.NamespaceKey("default", []string{"n"}), &state.Namespace{Path: []string{"n"}})
 	for i := range tables {
 		id := fmt.Appendf(nil, "%016d", tables-i)

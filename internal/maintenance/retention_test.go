@@ -117,7 +117,7 @@ func TestRetentionWithoutItsColumnRaisesAnAlert(t *testing.T) {
 func TestRetentionWaitsForTheUpgrade(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		l := newLake(newSiteOf(t, command.RetentionVersion-1), nil)
+		l := newLake(newSiteAt(t, command.RetentionVersion-1), nil)
 		l.wantRefused(l.request(ruleUpdates("1d", "at")), ledger.KindUnsupported, "upgrade")
 	})
 }

@@ -36,16 +36,13 @@ type site struct {
 // inSite runs a test with a new cluster of the current version, in virtual time.
 func inSite(t *testing.T, test func(*testing.T, *site)) {
 	t.Helper()
-	inMixedSite(t, func(t *testing.T, s *site) {
-		s.log.RaiseVersion(t)
-		test(t, s)
-	})
+	inSiteAt(t, command.NewestVersion, test)
 }
 
-// inMixedSite is inSite for a cluster in which some nodes run an older version.
-func inMixedSite(t *testing.T, test func(*testing.T, *site)) {
+// inSiteAt is inSite for a cluster that uses an older command version.
+func inSiteAt(t *testing.T, version uint32, test func(*testing.T, *site)) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) { test(t, &site{t: t, log: ledgertest.NewLog(t)}) })
+	synctest.Test(t, func(t *testing.T) { test(t, &site{t: t, log: ledgertest.NewLogAt(t, version)}) })
 }
 
 // node is a node of a site.

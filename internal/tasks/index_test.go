@@ -127,7 +127,7 @@ func TestWritesOfOlderBinaries(t *testing.T) {
 			for creator, indexed := range map[string]bool{"own task": false, "task of this program": true} {
 				t.Run(at+"/"+creator+"/"+name, func(t *testing.T) {
 					t.Parallel()
-					inMixedSite(t, func(t *testing.T, s *site) {
+					inSiteAt(t, command.TaskIndexVersion-1, func(t *testing.T, s *site) {
 						n, task := s.node("a", quick), dueIn(0)
 						var wait time.Duration
 						around(s, n, func() {
@@ -177,7 +177,7 @@ func TestRestoreOfAnOlderBackup(t *testing.T) {
 				s.settle()
 				n.runs.Store(0)
 
-				older, id := &site{t: t, log: ledgertest.NewLog(t)}, uuid.New()
+				older, id := &site{t: t, log: ledgertest.NewLogAt(t, command.TaskIndexVersion-1)}, uuid.New()
 				task := &state.Task{Id: id[:], Kind: quick.Name, CreatedMs: inMs(-time.Hour)}
 				wait := change(task)
 				older.putAsOlder(task)

@@ -30,7 +30,6 @@ func TestCreateChecksTemporaryCredentials(t *testing.T) {
 func TestUpdateChecksOnlyChangesOfTheStore(t *testing.T) {
 	t.Parallel()
 	y, store := newYard(t), newFakeS3(t, "k")
-	y.site.Log.RaiseVersion(t)
 	root := y.create(store.bucket("w", "k")).Root
 	store.takes("another key", "")
 	for _, q := range []warehouse.Update{

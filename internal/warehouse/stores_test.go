@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -78,7 +79,7 @@ func TestStoresWithoutTheSecret(t *testing.T) {
 // A path style that is not given differs from one that is false, which older nodes would ignore.
 func TestPathStyle(t *testing.T) {
 	t.Parallel()
-	y, q := newYard(t), newFakeS3(t, "k").bucket("w", "k")
+	y, q := newYardAt(t, command.HostStyleVersion-1), newFakeS3(t, "k").bucket("w", "k")
 	stores := y.site.WarehouseStores()
 	want := func(info *warehouse.Info, byPath, byHost bool) {
 		t.Helper()

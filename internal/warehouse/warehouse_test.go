@@ -347,7 +347,6 @@ func (seesAll) Prefilter(string) catalog.Prefilter                     { return 
 func TestWaitingPurgesKeepTheWarehouseAndItsRoots(t *testing.T) {
 	t.Parallel()
 	y := newYard(t)
-	y.site.Log.RaiseVersion(t)
 	ctx, id := t.Context(), catalog.Identifier{Namespace: []string{"ns"}, Name: "t"}
 	must := func(_ any, err error) {
 		t.Helper()

@@ -14,7 +14,6 @@ import (
 func TestTallyWarnsOfMoreFoldersThanACredentialReaches(t *testing.T) {
 	t.Parallel()
 	log := fsmtest.NewLog(t)
-	log.RaiseVersion(t)
 	v, err := log.State()
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/authorizer"
 	"github.com/floeberg/floeberg/authz/cedar"
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
@@ -39,6 +40,12 @@ type Site struct {
 // NewSite returns a site that is closed at the end of the test.
 func NewSite(t testing.TB) *Site {
 	t.Helper()
+	return NewSiteAt(t, command.NewestVersion)
+}
+
+// NewSiteAt is NewSite for a test of an older command version; see fsmtest.NewLogAt.
+func NewSiteAt(t testing.TB, version uint32) *Site {
+	t.Helper()
 	root := "file://" + t.TempDir()
 	store, err := provider.Open(root, storage.Config{})
 	if err != nil {
@@ -49,7 +56,7 @@ func NewSite(t testing.TB) *Site {
 			t.Error(err)
 		}
 	})
-	s := &Site{T: t, Log: ledgertest.NewLog(t), Root: root, Store: store}
+	s := &Site{T: t, Log: ledgertest.NewLogAt(t, version), Root: root, Store: store}
 
 	for _, name := range []string{"default", "other"} {
 		s.Log.Put(t, state.WarehouseKey(name), &state.Warehouse{Name: name, Root: root + "/" + name})

@@ -31,8 +31,16 @@ type Log struct {
 	ClocksAhead atomic.Int64
 }
 
-// NewLog returns a log with a new state machine. The end of the test closes it.
+// NewLog returns a log with a new state machine. Like a new cluster, it uses the newest command version before its
+// first write. The end of the test closes it.
 func NewLog(t testing.TB) *Log {
+	t.Helper()
+	return NewLogAt(t, command.NewestVersion)
+}
+
+// NewLogAt returns a log that uses the given command version, like a cluster with members of an older release.
+// Use it only if that version, or the upgrade from it, is the subject of the test.
+func NewLogAt(t testing.TB, version uint32) *Log {
 	t.Helper()
 	machine, err := fsm.Open(fsm.Options{Dir: t.TempDir()})
 	if err != nil {
@@ -43,7 +51,11 @@ func NewLog(t testing.TB) *Log {
 			t.Error(err)
 		}
 	})
-	return &Log{machine: machine}
+	l := &Log{machine: machine}
+	if version > command.FirstVersion {
+		l.raiseVersion(t, version)
+	}
+	return l
 }
 
 // Machine returns the state machine.
@@ -61,12 +73,13 @@ func (l *Log) Propose(_ context.Context, tx *command.Transaction) (command.Resul
 
 func (l *Log) apply(c *command.Command) (command.Result, error) {
 	c.TimeMs = l.SteadyMs()
-	data, err := command.Encode(&command.Entry{Commands: []*command.Command{c}}, command.FirstVersion)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	inUse, _ := l.machine.CommandVersions()
+	data, err := command.Encode(&command.Entry{Commands: []*command.Command{c}}, inUse)
 	if err != nil {
 		return command.Result{}, err
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
 	l.index++
 	responses := l.machine.ApplyBatch([]*raft.Log{{Index: l.index, Term: 1, Type: raft.LogCommand, Data: data}})
 	results, ok := responses[0].([]command.Result)
@@ -76,15 +89,14 @@ func (l *Log) apply(c *command.Command) (command.Result, error) {
 	return results[0], nil
 }
 
-// RaiseVersion raises the command version in use to the newest, as a cluster does when all
-// members support it. A new log uses the first version.
+// RaiseVersion raises the command version of a log from NewLogAt to the newest, as a cluster does when all
+// members support it.
 func (l *Log) RaiseVersion(t testing.TB) {
 	t.Helper()
-	l.RaiseVersionTo(t, command.NewestVersion)
+	l.raiseVersion(t, command.NewestVersion)
 }
 
-// RaiseVersionTo is RaiseVersion for a cluster with older members.
-func (l *Log) RaiseVersionTo(t testing.TB, version uint32) {
+func (l *Log) raiseVersion(t testing.TB, version uint32) {
 	t.Helper()
 	raise := &command.RaiseVersion{Version: version}
 	if _, err := l.apply(&command.Command{Kind: &command.Command_RaiseVersion{RaiseVersion: raise}}); err != nil {

@@ -20,6 +20,12 @@ func NewLog(t testing.TB) Log {
 	return Log{fsmtest.NewLog(t)}
 }
 
+// NewLogAt is NewLog for a test of an older command version; see fsmtest.NewLogAt.
+func NewLogAt(t testing.TB, version uint32) Log {
+	t.Helper()
+	return Log{fsmtest.NewLogAt(t, version)}
+}
+
 // View returns the current state, whatever the consistency.
 func (l Log) View(context.Context, cluster.Consistency, time.Duration) (*state.View, error) {
 	return l.State()

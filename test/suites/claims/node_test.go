@@ -68,7 +68,6 @@ func (s pausingStore) DeleteMany(ctx context.Context, locations []string) error 
 func newNode(t *testing.T) *node {
 	n := &node{Site: apitest.NewSite(t)}
 	n.Log.Clock = func() uint64 { return uint64(n.now().UnixMilli()) }
-	n.Log.RaiseVersion(t)
 	n.GiveKey(etl, authz.GroupWriter)
 	n.GiveKey(eve, authz.GroupWriter)
 	n.GiveKey(trino, authz.GroupWriter, authz.GroupTrustedEngine)
