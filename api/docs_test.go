@@ -97,8 +97,7 @@ func TestDocsListTheStatuses(t *testing.T) {
 	}
 }
 
-// TestDocsListTheHeaders holds the table of headers in docs/api.md to those that
-// answers of every kind really have.
+// TestDocsListTheHeaders compares the table of headers in docs/api.md with the headers of real responses of every kind.
 func TestDocsListTheHeaders(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../docs/api.md")

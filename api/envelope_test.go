@@ -24,7 +24,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// brittle is a server that has few places, and what it is asked for to get each error.
+// brittle returns a server with low limits and a route that panics, so that a test can provoke each error.
 func brittle(t *testing.T) *httptest.Server {
 	t.Helper()
 	rates := middleware.NewRates(middleware.RateOptions{Failures: 1})
@@ -38,7 +38,7 @@ func brittle(t *testing.T) *httptest.Server {
 	return server
 }
 
-// Every error that docs/api.md lists has Iceberg's form, over the wire, wherever it comes from.
+// Every error that docs/api.md lists reaches the client in Iceberg's error format, regardless of the layer that raises it.
 func TestTrapErrorsOfAnotherForm(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../docs/api.md")
@@ -62,7 +62,7 @@ func TestTrapErrorsOfAnotherForm(t *testing.T) {
 		w := httptest.NewRecorder()
 		maps.Copy(w.Header(), res.Header)
 		w.WriteHeader(res.StatusCode)
-		_, _ = w.Write(body) // a recorder takes all
+		_, _ = w.Write(body) // a recorder never fails
 		if res.StatusCode != status {
 			t.Fatalf("%s: %d %s, want %d", what, res.StatusCode, body, status)
 		}
@@ -132,7 +132,7 @@ func TestTrapErrorsOfAnotherForm(t *testing.T) {
 	}
 }
 
-// stopping sends a request whose body stops, and gives the answer.
+// stopping sends a request whose body stalls, and returns the response.
 func stopping(t *testing.T, server *httptest.Server) *http.Response {
 	t.Helper()
 	conn, err := net.Dial("tcp", server.Listener.Addr().String())

@@ -53,7 +53,7 @@ func (l *lake) send(as, method, path string, body any) *httptest.ResponseRecorde
 	return l.ask(as, method, path, text).Of(l)
 }
 
-// doAs sends a request that must get a status.
+// doAs sends a request with the named key, and fails the test unless it gets the given status.
 func (l *lake) doAs(as string, status int, method, path string, body any) *httptest.ResponseRecorder {
 	l.t.Helper()
 	w := l.send(as, method, path, body)
@@ -68,7 +68,7 @@ func (l *lake) do(status int, method, path string, body any) *httptest.ResponseR
 	return l.doAs("admin", status, method, path, body)
 }
 
-// refused sends a request that must get a status and a message with a text.
+// refused sends a request that must get the given status, and a message that contains text.
 func (l *lake) refused(status int, text, method, path string, body any) {
 	l.t.Helper()
 	if w := l.do(status, method, path, body); !strings.Contains(w.Body.String(), text) {
@@ -156,7 +156,7 @@ func (l *lake) history() management.History {
 	return apitest.Decode[management.History](l.t, l.do(200, "GET", "/management/v1/history", nil))
 }
 
-// now returns the newest revision as a moment.
+// now returns the newest revision as a point in time.
 func (l *lake) now() string { return fmt.Sprint("r", l.history().NewestRevision) }
 
 func (l *lake) dropped(as string) []management.Dropped {
@@ -174,12 +174,12 @@ func (l *lake) preview(as, name, to, by string) management.UndoPreview {
 	return apitest.Decode[management.UndoPreview](l.t, l.doAs(as, 200, "GET", ownPath+"/undo?"+query.Encode(), nil))
 }
 
-// undoOf returns the request that confirms a preview of this moment.
+// undoOf returns an undo request that confirms a preview of the current state.
 func (l *lake) undoOf(name, to string) *management.UndoRequest {
 	return &management.UndoRequest{Path: levels(name), To: to, UnchangedSince: l.history().NewestRevision}
 }
 
-// feed returns all events from a query on, and the last token.
+// feed returns the events of all pages of a query, and the last continuation token.
 func (l *lake) feed(as, prefix string, query client.Object) (all []wire.Event, token string) {
 	l.t.Helper()
 	for {
@@ -204,7 +204,7 @@ func typesOf(events []wire.Event) (types []string) {
 	return types
 }
 
-// pass advances the clock, and lets the leader do its work.
+// pass advances the clock, and trims the history as the leader would.
 func (l *lake) pass(d time.Duration) {
 	l.t.Helper()
 	l.ahead.Add(d.Milliseconds())

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/client"
 )
 
-// allWrite gives each principal the rights of the built-in group writer.
+// allWrite gives each principal the permissions of the built-in group writer.
 const allWrite = `permit (principal in Floeberg::Group::"admin", action, resource);
 	permit (principal, action in [Floeberg::Action::"Read", Floeberg::Action::"Write"], resource);`
 

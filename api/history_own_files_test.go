@@ -38,7 +38,7 @@ func (l *lake) loseCommit(name string) string {
 	return lost
 }
 
-// commitElsewhere writes the version after a metadata file as another catalog would.
+// commitElsewhere writes the successor of a metadata file, as another catalog would.
 func (l *lake) commitElsewhere(file string) {
 	l.t.Helper()
 	doc, err := l.Store.Get(l.t.Context(), file, 1<<20)
@@ -51,7 +51,7 @@ func (l *lake) commitElsewhere(file string) {
 	}
 }
 
-// becomeRestored gives the cluster another id and a restore that began at a time.
+// becomeRestored gives the cluster a new id, and the record of a restore that began at the given time.
 func (l *lake) becomeRestored(at time.Time) {
 	l.Log.Put(l.t, state.ClusterKey(), &state.Cluster{Id: uuid.NewString()})
 	l.Log.Put(l.t, state.RestoreKey(), &state.Restore{Status: state.RestoreStatus_RESTORE_STATUS_DONE, StartedMs: uint64(at.UnixMilli())})

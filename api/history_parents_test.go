@@ -22,7 +22,7 @@ func (l *lake) update(updates string) {
 	l.do(200, "POST", tableAt("n.t"), `{"requirements":[],"updates":[`+updates+`]}`)
 }
 
-// addSnapshot commits a snapshot to n.t whose summary has some members.
+// addSnapshot commits a snapshot to n.t whose summary has the given JSON members.
 func (l *lake) addSnapshot(id int64, summary string) {
 	l.t.Helper()
 	_, updates := l.load("n.t").Append("main", id)

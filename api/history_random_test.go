@@ -20,7 +20,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// There are few names and locations, so that objects take those of others.
+// There are few names and locations, so that objects often reuse those of other objects.
 var (
 	fewNamespaces = []string{"n", "n.a", "n.a.b"}
 	fewNames      = []string{"n.x", "n.y", "n.a.x", "n.a.y", "n.a.b.x"}
@@ -80,7 +80,7 @@ func (l *lake) change(r *rand.Rand) {
 	}
 }
 
-// responses returns all that a warehouse answers about the few names.
+// responses returns a warehouse's responses for all names that the random changes use.
 func (l *lake) responses(warehouse string) map[string]string {
 	all := map[string]string{}
 	get := func(path string) {
@@ -100,7 +100,7 @@ func (l *lake) responses(warehouse string) map[string]string {
 	return all
 }
 
-// content reduces the answers for tables and views to what an undo brings back.
+// content reduces the responses for tables and views to the parts that an undo restores.
 func content(t *testing.T, responses map[string]string) map[string]string {
 	t.Helper()
 	out := maps.Clone(responses)
@@ -127,7 +127,7 @@ func content(t *testing.T, responses map[string]string) map[string]string {
 			continue
 		}
 		if id := string(loaded.Metadata["current-snapshot-id"]); regexp.MustCompile(`\{"snapshot-id":` + id + `,"manifest-list":"[^"]*/snap-empty-`).MatchString(response) {
-			// An empty snapshot stands for none.
+			// An empty snapshot counts as no snapshot.
 			var refs map[string]json.RawMessage
 			if err := json.Unmarshal(loaded.Metadata["refs"], &refs); err != nil {
 				t.Fatal(err)
@@ -154,8 +154,8 @@ func content(t *testing.T, responses map[string]string) map[string]string {
 	return out
 }
 
-// In a random history with undos, each undo leads to the content of its moment, each moment answers as it did, and the updates
-// in the feed lead to the tables of today.
+// This test builds a random history with undos. Each undo must restore the content of its point in time, and reads of
+// the past must return the original responses. Replaying the feed must produce the current tables.
 func TestRandomHistories(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(4) {

@@ -62,7 +62,7 @@ func TestHistoryDoesNotCopyWhatIsUnchanged(t *testing.T) {
 				l.do(200, "POST", "/v1/default/namespaces/n"+c.path+c.route, c.change(i))
 				then[l.now()] = i
 			}
-			if grown := l.history().Bytes - before; grown > 2*size { // A rare change keeps a whole value.
+			if grown := l.history().Bytes - before; grown > 2*size { // Occasionally a change stores the whole value.
 				t.Errorf("%d changes take %d bytes", changes, grown)
 			}
 			for at, i := range then {
@@ -87,7 +87,7 @@ func crowdedLake(t *testing.T) *lake {
 	return l
 }
 
-// flood adds 100 KB of history with each commit, and returns the moments after them.
+// flood adds 100 KB of history with each commit, and returns the point in time after each.
 func (l *lake) flood(warehouse string, commits int) (times []string) {
 	for i := range commits {
 		l.do(200, "POST", pathOf(warehouse, "table", "n.t"), commitOf(client.SetProperty("p", noise(i, 100_000))))

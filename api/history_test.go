@@ -363,7 +363,8 @@ func TestLargeUndoTakesSteps(t *testing.T) {
 	l.do(404, "GET", "/v1/default/namespaces/n%1Fmany", nil)
 }
 
-// Who may not read a table today learns nothing of it from the past, the feed, the history or the list of dropped tables.
+// A caller that may not read a table today learns nothing about it from past states, the feed, the history or the list
+// of dropped tables.
 func TestThePastHidesWhatIsHiddenToday(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)

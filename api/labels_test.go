@@ -96,7 +96,7 @@ func (f labelFixture) readerLoads(path string) *httptest.ResponseRecorder {
 	return ask.Of(f)
 }
 
-// wantRead checks what a reader gets of a table: the ids of the masked fields, or the status of a refusal.
+// wantRead checks the result of a reader's load: the ids of the masked fields, or the status of a refusal.
 func (f labelFixture) wantRead(name, want string) {
 	f.t.Helper()
 	w := f.readerLoads(inN + "/tables/" + name)

@@ -141,8 +141,8 @@ func TestWhatIsServedIsDescribed(t *testing.T) {
 	}
 }
 
-// TestOperatorsRoutesAreDescribedWhole holds parameters, bodies and statuses to
-// what the routes read and may answer.
+// TestOperatorsRoutesAreDescribedWhole checks that the description has the parameters, bodies and statuses of each
+// management route.
 func TestOperatorsRoutesAreDescribedWhole(t *testing.T) {
 	t.Parallel()
 	ops := operations(t)
@@ -163,7 +163,7 @@ func TestOperatorsRoutesAreDescribedWhole(t *testing.T) {
 		if r.Change {
 			headers = append(headers, serve.IdempotencyKeyHeader)
 			statuses = append(statuses, "409")
-			if !r.Operates { // those keep no answers: they are the same each time
+			if !r.Operates { // operations on the cluster are idempotent, and store no responses
 				statuses = append(statuses, "422")
 			}
 		} else if !r.Operates {

@@ -10,13 +10,12 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// lent gives one tenant rights on all that another has, but for what is in its tables.
+// lent gives the tenant beta all permissions in the shared warehouse, with a filter that hides all rows.
 const lent = tenantPolicies + `
 	@id("lent") @row_filter("false")
 	permit (principal in Floeberg::Tenant::"beta", action, resource in Floeberg::Warehouse::"default");`
 
-// Whichever route it is, who may not read all of a table is shown nothing of it unless
-// it keeps to that, and then with what it must keep to.
+// No route returns a table to a restricted caller unless the client enforces restrictions. The response then includes them.
 func TestNoRouteShowsARestrictedTableAsItIs(t *testing.T) {
 	t.Parallel()
 	const marker = "only-in-the-metadata"
@@ -34,7 +33,7 @@ func TestNoRouteShowsARestrictedTableAsItIs(t *testing.T) {
 		}
 		for _, body := range sent {
 			for _, announced := range []bool{false, true} {
-				s := newTenants(t) // many of them take away what they are asked about
+				s := newTenants(t) // a new node each time, because many routes delete their object
 				s.ask("acme", "POST", "/v1/default/namespaces/acme/tables/t", `{"requirements":[],"updates":[{"action":"set-properties","updates":{"`+marker+`":"1"}}]}`).Want(t, s, 200)
 				s.PutPolicies("", lent)
 				fill := s.fill(place{"default", "acme"}, "beta")

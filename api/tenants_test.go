@@ -32,9 +32,8 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// Two tenants share the warehouse "default", where each has the namespace of its
-// name, and each has a warehouse for itself, with its policies. Their managers look
-// after keys, look at the audit log and try policies on it.
+// tenantPolicies describe two tenants. Each has a namespace of its name in the shared warehouse "default", and its own
+// warehouse with its own policies. A tenant's managers manage keys, read the audit log and try policies against it.
 const tenantPolicies = `
 	@id("admin") permit (principal in Floeberg::Group::"admin", action, resource);
 	@id("way") permit (
@@ -64,14 +63,14 @@ func otherThan(tenant string) string {
 	return "acme"
 }
 
-// tenants is a node with what both of them have.
+// tenants is a node with the data of both tenants.
 type tenants struct {
 	*apitest.Site
 	routes []serve.Route
 	*gin.Engine
 }
 
-// recorded is an audit log that answers for itself.
+// recorded serves the audit log of a single node.
 type recorded struct{ *audit.Log }
 
 func (recorded) Nodes() []string { return []string{"n1"} }
@@ -80,7 +79,7 @@ func (r recorded) Ask(ctx context.Context, _ string, request []byte) ([]byte, er
 	return r.Handle(ctx, request)
 }
 
-// onRecord is what one node has on record, and no replicated state.
+// onRecord serves the audit records of one node. It has no replicated state.
 type onRecord struct{ *audit.Trail }
 
 func (onRecord) Heads(context.Context, ledger.Read) ([]audit.Head, error) { return []audit.Head{}, nil }
@@ -89,7 +88,7 @@ func (r onRecord) VerifyAll(ctx context.Context) ([]audit.NodeVerification, erro
 	return r.Trail.VerifyAll(ctx, nil)
 }
 
-// openLog opens an audit log that refuses changes which it can't write down.
+// openLog opens an audit log that refuses a change if it can't record it.
 func openLog(t *testing.T, sinks ...audit.Sink) *audit.Log {
 	t.Helper()
 	log, err := audit.Open(audit.Options{Node: "n1", Sinks: sinks, OnFailure: audit.Refuse})
@@ -176,9 +175,8 @@ const (
 	viewBody  = `{"name":"v","schema":` + column + `,"view-version":{"version-id":1,"timestamp-ms":1,"schema-id":0,"summary":{},"representations":[{"type":"sql","sql":"select 1","dialect":"spark"}],"default-namespace":["x"]}}`
 )
 
-// bodies are what is sent to the routes that take one; NS stands for the other
-// tenant's namespace, ME for the own, ROOT for the place of the warehouse. A body may
-// speak of a place that the path does not.
+// bodies has request bodies for the routes that take one. NS stands for the other tenant's namespace, ME for the
+// caller's, and ROOT for the warehouse's root. A body may name a resource that the path does not.
 var bodies = map[string][]string{
 	"PATCH /management/v1/warehouses/{warehouse}":                     {`{"allowed_roots":[]}`, `{"node_credentials":true}`},
 	"POST /management/v1/warehouses/{warehouse}/undrop":               {`{"kind":"table","path":["NS","t"]}`, `{"kind":"namespace","path":["NS"]}`},
@@ -217,7 +215,7 @@ var bodies = map[string][]string{
 	"POST /management/v1/warehouses/{warehouse}/grants/revoke": {`{"level":"own","holder":"key:NS","path":["NS","t"]}`},
 }
 
-// perTenant are routes that tell each tenant of its own, and which test tries them.
+// perTenant maps the routes that return each tenant's own data to the tests that cover them.
 var perTenant = map[string]string{
 	"GET /v1/config":                "TestTenantsListTheirOwn",
 	"GET /management/v1/warehouses": "TestTenantsListTheirOwn",
@@ -231,7 +229,7 @@ var perTenant = map[string]string{
 	"POST /management/v1/grants/revoke-all": "TestRevokeAllStaysInItsTenant",
 }
 
-// scoped are the routes that a parameter says the warehouse of, each with what is sent.
+// scoped has a query and a body for each route that takes its warehouse from a parameter.
 var scoped = map[string]struct{ query, body string }{
 
 	"GET /management/v1/policies":           {},
@@ -248,7 +246,7 @@ func rename(from, name, to, newName string) string {
 	return fmt.Sprintf(`{"source":{"namespace":[%q],"name":%q},"destination":{"namespace":[%q],"name":%q}}`, from, name, to, newName)
 }
 
-// seen is all of an answer that could tell something.
+// seen returns all parts of a response that could leak information.
 func seen(w *httptest.ResponseRecorder) string {
 	var b strings.Builder
 	fmt.Fprintln(&b, w.Code)
@@ -263,17 +261,16 @@ func seen(w *httptest.ResponseRecorder) string {
 	return b.String()
 }
 
-// place is where something is asked for.
+// place is the target of a request.
 type place struct{ warehouse, namespace string }
 
-// fill puts a place into what is sent.
+// fill returns a replacer that puts a place into paths and bodies.
 func (s *tenants) fill(p place, me string) *strings.Replacer {
 	return strings.NewReplacer("{prefix}", p.warehouse, "{warehouse}", p.warehouse, "{namespace}", p.namespace, "{table}", "t", "{view}", "v",
 		"{plan-id}", "1.0.9.e30", "{function}", "f", "NS", p.namespace, "ME", me, "WH", p.warehouse, "ROOT", s.Root+"/"+p.warehouse)
 }
 
-// alike asks the same of what is another's and of what is not there, and insists that
-// the answers can't be told apart.
+// alike sends the same request for another tenant's resource and for a missing one. The responses must be indistinguishable.
 func (s *tenants) alike(t *testing.T, as, me, method, path, body string, pair [2]place) {
 	t.Helper()
 	for _, more := range []bool{false, true} {
@@ -299,7 +296,7 @@ func (s *tenants) alike(t *testing.T, as, me, method, path, body string, pair [2
 	}
 }
 
-// pairs are the places of the other tenant, each beside one that is not there.
+// pairs returns the places of the other tenant, each paired with a place that does not exist.
 func pairs(me string) [][2]place {
 	other := otherThan(me)
 	return [][2]place{
@@ -309,8 +306,7 @@ func pairs(me string) [][2]place {
 	}
 }
 
-// One tenant is told of another's things, whatever it asks for, what it is told of
-// things that never were. Whatever is served is tried.
+// On every route, a tenant gets the same response for another tenant's resources as for resources that don't exist.
 func TestTenantsCantLearnOfEachOther(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -329,13 +325,13 @@ func TestTenantsCantLearnOfEachOther(t *testing.T) {
 			}
 			tried[name] = true
 			if !strings.Contains(r.Path, "{prefix}") && !strings.Contains(r.Path, "{warehouse}") {
-				// The cluster is there, and not a tenant's.
+				// The cluster is not hidden, so a tenant gets 403.
 				s.ask(me, r.Method, strings.NewReplacer("{", "", "}", "").Replace(r.Path), "{}").WantError(t, s, 403, "ForbiddenException")
 				continue
 			}
 			s.tryInWarehouses(t, me, r)
 			if path, ok := strings.CutPrefix(r.Path, "/v1/{prefix}"); ok {
-				// Without a prefix it is the default warehouse, where each tenant has a namespace.
+				// A path without a prefix means the default warehouse, in which each tenant has a namespace.
 				tried[r.Method+" /v1"+path] = true
 				tried[r.Method+" /v1/namespaces"+path] = true // the route with a prefix
 				other := map[string]string{"acme": "beta", "beta": "acme"}[me]
@@ -358,7 +354,7 @@ func TestTenantsCantLearnOfEachOther(t *testing.T) {
 	}
 }
 
-// tryInWarehouses tries a route that names a warehouse, with all that can be sent to it.
+// tryInWarehouses tests a route that names a warehouse, with each of its bodies and queries.
 func (s *tenants) tryInWarehouses(t *testing.T, me string, r serve.Route) {
 	t.Helper()
 	sent := bodies[r.Method+" "+r.Path]
@@ -377,7 +373,7 @@ func (s *tenants) tryInWarehouses(t *testing.T, me string, r serve.Route) {
 			}
 			for _, pair := range pairs(me) {
 				if pair[0].warehouse == "default" && !strings.Contains(r.Path+body+query, "NS") && !strings.Contains(r.Path, "{namespace}") {
-					continue // it is about what both may see
+					continue // both tenants may see the shared warehouse itself
 				}
 				s.alike(t, me, me, r.Method, r.Path+query, body, pair)
 			}
@@ -385,8 +381,7 @@ func (s *tenants) tryInWarehouses(t *testing.T, me string, r serve.Route) {
 	}
 }
 
-// tryOpen tries what is answered to everybody: it tells everybody the same, and nothing
-// of anybody.
+// tryOpen tests the routes without authentication. They must give all callers the same response, without any tenant's data.
 func (s *tenants) tryOpen(t *testing.T, tried map[string]bool) {
 	t.Helper()
 	for _, a := range []apitest.Ask{
@@ -411,19 +406,19 @@ func (s *tenants) tryOpen(t *testing.T, tried map[string]bool) {
 	}
 }
 
-// Who looks after a tenant's warehouse, keys and audit finds nothing of another's.
+// The manager of a tenant's warehouse, keys and audit records learns nothing about another tenant.
 func TestTenantsManageTheirOwn(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
 	for _, me := range []string{"acme", "beta"} {
 		other, as := otherThan(me), me+"-manager"
-		// Both have done something that is on record.
+		// Give both tenants an audit record.
 		s.ask(me, "POST", "/v1/default/namespaces/"+me+"/properties", `{"updates":{"a":"`+me+`"}}`).Want(t, s, 200)
 		for name, sent := range scoped {
 			method, path, _ := strings.Cut(name, " ")
 			pair := [2]place{{warehouseOf[other], other}, {"nowhere", "nope"}}
 			s.alike(t, as, me, method, path+"?warehouse=WH"+sent.query, sent.body, pair)
-			// The cluster's are there, and not theirs.
+			// Without a warehouse, the request is about the cluster, which is forbidden but not hidden.
 			s.ask(as, method, path+strings.Replace(sent.query, "&", "?", 1), sent.body).WantError(t, s, 403, "ForbiddenException")
 		}
 		for _, method := range []string{"GET", "PATCH", "DELETE"} {
@@ -437,7 +432,7 @@ func TestTenantsManageTheirOwn(t *testing.T) {
 			{Method: "POST", Path: "/management/v1/keys/id-NS/revoke"}, {Method: "POST", Path: "/management/v1/keys/id-NS/revoke?force=true"},
 			{Method: "POST", Path: "/management/v1/keys/id-NS/rotate", Body: `{}`}, {Method: "POST", Path: "/management/v1/keys/id-NS-manager/revoke"},
 			{Method: "POST", Path: "/management/v1/keys/NS/revoke"}, {Method: "PATCH", Path: "/management/v1/keys/NS-manager", Body: `{"groups":["managers"]}`},
-			// Whose key it is and what that may do.
+			// These routes could reveal a key's owner and permissions.
 			{Method: "GET", Path: "/management/v1/people/access?id=id-NS"},
 			{Method: "POST", Path: "/management/v1/policies/explain?warehouse=" + warehouseOf[me], Body: `{"principal":{"id":"id-NS"},"action":"LoadTable",
 				"resource":{"type":"Table","warehouse":"` + warehouseOf[me] + `","namespace":["x"],"name":"t"}}`},
@@ -473,7 +468,7 @@ func TestTenantsManageTheirOwn(t *testing.T) {
 				t.Errorf("%s finds by %q %+v", as, query, list.Records)
 			}
 		}
-		// Policies are tried on what the own tenant was allowed and denied.
+		// A trial of policies uses only the decisions about the caller's own tenant.
 		trial := apitest.Decode[management.PolicyTrial](t, s.ask(as, "POST", "/management/v1/policies/try?warehouse="+warehouseOf[me],
 			`{"text":"forbid (principal, action, resource);"}`).Want(t, s, 200))
 		if trial.Decisions == 0 {
@@ -484,10 +479,10 @@ func TestTenantsManageTheirOwn(t *testing.T) {
 				t.Errorf("%s is told what %s did", as, changed.Principal)
 			}
 		}
-		// What is theirs they may change.
+		// Managers may change their own tenant's resources.
 		s.ask(as, "PUT", "/management/v1/policies?warehouse="+warehouseOf[me], `{"text":"forbid (principal in Floeberg::Tenant::\"`+other+`\", action, resource);"}`).Want(t, s, 200)
 	}
-	// And nobody else has changed anything of it.
+	// Neither manager has changed the other tenant's resources.
 	for _, me := range []string{"acme", "beta"} {
 		for _, key := range apitest.Decode[management.KeyList](t, s.ask(me+"-manager", "GET", "/management/v1/keys", "").Want(t, s, 200)).Keys {
 			if key.Status != "active" {
@@ -501,7 +496,7 @@ func TestTenantsManageTheirOwn(t *testing.T) {
 	}
 }
 
-// What a tenant lists is its own.
+// A tenant's listings contain only its own resources.
 func TestTenantsListTheirOwn(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -564,7 +559,7 @@ func TestTenantsListTheirOwn(t *testing.T) {
 	if got := s.ask("admin", "GET", "/v1/default/namespaces", "").Want(t, s, 200).Body.String(); !strings.Contains(got, `[["acme"],["beta"]]`) {
 		t.Errorf("an admin is shown %s", got)
 	}
-	// What one may see and not do is another matter than what is not there.
+	// A forbidden action on a visible resource is not reported as "not found".
 	s.PutPolicies("floes", `permit (principal in Floeberg::Tenant::"beta", action in Floeberg::Action::"Read", resource);`)
 	s.ask("beta", "GET", "/v1/floes/namespaces/acme/tables/t", "").Want(t, s, 200)
 	s.ask("beta", "DELETE", "/v1/floes/namespaces/acme/tables/t", "").WantError(t, s, 403, "ForbiddenException")

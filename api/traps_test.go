@@ -25,10 +25,10 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// The tests of this file are mistakes that other catalogs made with who may do what.
+// The tests in this file cover authorization bugs that other catalogs have had.
 
-// Names that look like one another, or that another way to join them would make one of,
-// are kept apart by policies: a right on one gives none on another.
+// Policies distinguish names that look alike, or that would be equal if their levels were joined differently. A
+// permission on one name gives none on another.
 func TestTrapNamesThatAreTakenForEachOther(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -73,9 +73,8 @@ func TestTrapNamesThatAreTakenForEachOther(t *testing.T) {
 	}
 }
 
-// The character that separates levels in paths separates nothing in bodies: names with
-// it, with no width, or that turn text around are refused or name nothing, whatever the
-// one who sends them may do.
+// The separator of levels in paths has no such meaning in bodies. A name with that separator, or with a zero-width or
+// bidirectional control character, is refused or not found, regardless of the caller's permissions.
 func TestTrapNamesThatForge(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -108,7 +107,7 @@ func TestTrapNamesThatForge(t *testing.T) {
 	}
 }
 
-// Properties say nothing of whose a thing is, whoever sets them.
+// Properties never confer ownership, regardless of the principal that sets them.
 func TestTrapPropertiesThatGivePermissions(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -124,8 +123,8 @@ func TestTrapPropertiesThatGivePermissions(t *testing.T) {
 	}
 }
 
-// Where a request comes from is what a trusted proxy saw. Where that is not known,
-// policies that ask for it permit nothing and forbid: no address stands for it.
+// The source of a request is the address that a trusted proxy saw. If it is unknown, no other address replaces it: a
+// permit that depends on the source does not apply, and such a forbid does.
 func TestTrapSourceAddresses(t *testing.T) {
 	t.Parallel()
 	behind := newTenants(t, func(o *serve.Options) {
@@ -175,7 +174,7 @@ func TestTrapSourceAddresses(t *testing.T) {
 			}
 		}
 	}
-	// Of nobody who is trusted it is an idle word.
+	// The forwarded address is ignored unless it comes from a trusted proxy.
 	for name, text := range inOffice {
 		direct.PutPolicies("", text)
 		if got := load(direct, "10.1.2.3"); got != 404 {
@@ -184,8 +183,7 @@ func TestTrapSourceAddresses(t *testing.T) {
 	}
 }
 
-// Once other policies are in force no request is decided by those before, though others
-// load and decide all the while.
+// Once new policies are in force, no request is decided by the old ones, even while concurrent requests fill the cache.
 func TestTrapACacheLoadRacesARevocation(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -215,8 +213,7 @@ func TestTrapACacheLoadRacesARevocation(t *testing.T) {
 	}
 }
 
-// Policies that deny all can be mended by the key that the cluster was founded with,
-// which can do nothing else by that.
+// The bootstrap key can fix policies that deny everything. This exception lets it do nothing else.
 func TestTrapPoliciesThatDenyAll(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -227,7 +224,7 @@ func TestTrapPoliciesThatDenyAll(t *testing.T) {
 	s.ask("admin", "GET", "/management/v1/policies", "").Want(t, s, 403)
 	index := s.Log.Index()
 	for _, r := range s.routes {
-		if strings.Contains(r.Path, "/policies") || strings.HasSuffix(r.Path, "/whoami") { // whoami needs no right
+		if strings.Contains(r.Path, "/policies") || strings.HasSuffix(r.Path, "/whoami") { // whoami needs no permission
 			continue
 		}
 		path := s.fill(place{"default", "acme"}, "beta").Replace(strings.NewReplacer("{key}", "id-acme", "{node}", "n1").Replace(r.Path))
@@ -247,7 +244,7 @@ func TestTrapPoliciesThatDenyAll(t *testing.T) {
 	s.ask("admin", "GET", "/v1/floes/namespaces/acme/tables/t", "").Want(t, s, 200)
 }
 
-// full is a sink that may have no room.
+// full is an audit sink that a test can make full.
 type full struct {
 	isFull atomic.Bool
 }
@@ -259,8 +256,8 @@ func (f *full) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Policies are in force with what is told of them, on record and in their history, or not at
-// all; and so it is with keys.
+// A change of policies takes effect together with its audit record and its history entry, or not at all. The same holds
+// for keys.
 func TestTrapPoliciesInForceAndNotOnRecord(t *testing.T) {
 	t.Parallel()
 	disk := &full{}
@@ -310,7 +307,7 @@ func TestTrapPoliciesInForceAndNotOnRecord(t *testing.T) {
 	}
 }
 
-// What was answered to one is repeated to nobody else, and stands in nobody's way.
+// The stored response of one principal is never replayed to another, and does not block another's idempotency key.
 func TestTrapAnothersIdempotencyKey(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -333,7 +330,7 @@ func TestTrapAnothersIdempotencyKey(t *testing.T) {
 	}
 }
 
-// A tag tells nobody that something is there, and is nobody else's.
+// An ETag does not reveal that a resource exists, and matches only for the principal that got it.
 func TestTrapAnothersTag(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -345,7 +342,7 @@ func TestTrapAnothersTag(t *testing.T) {
 			return a
 		}
 		with("acme", path).Want(t, s, 304)
-		with("acme-manager", path).Want(t, s, 200) // the same bytes, and another's
+		with("acme-manager", path).Want(t, s, 200) // the same content, but another principal's ETag
 		there, not := with("beta", path).Want(t, s, 404), with("beta", strings.Replace(path, "acme", "nope", 1)).Want(t, s, 404)
 		if strings.ReplaceAll(seen(there), "acme", "nope") != seen(not) {
 			t.Errorf("%s, and of what is not there %s", seen(there), seen(not))
@@ -358,8 +355,7 @@ func TestTrapAnothersTag(t *testing.T) {
 	s.ask("acme", "GET", "/v1/default/namespaces/acme/tables/t", "").Want(t, s, 401)
 }
 
-// A place that is taken is refused in one and the same way, whosever it is and whatever
-// it is: the answer says nothing but that.
+// A location that is taken always gets the same refusal, which reveals neither the owner nor the kind of object.
 func TestTrapPlacesThatAreTaken(t *testing.T) {
 	t.Parallel()
 	s := newTenants(t)
@@ -397,7 +393,7 @@ func TestTrapPlacesThatAreTaken(t *testing.T) {
 			t.Errorf("the answer tells whose it is: %s", response)
 		}
 	}
-	// Of a namespace that is not empty it is not said what is in it.
+	// The refusal to drop a namespace that is not empty does not name its content.
 	s.PutPolicies("", tenantPolicies+`forbid (principal == Floeberg::User::"id-beta", action in Floeberg::Action::"Read", resource is Floeberg::Table);`)
 	body := s.ask("beta", "DELETE", "/v1/default/namespaces/beta", "").WantError(t, s, 409, "NamespaceNotEmptyException")
 	if body.Error.Message != "Namespace beta is not empty" {
@@ -405,8 +401,7 @@ func TestTrapPlacesThatAreTaken(t *testing.T) {
 	}
 }
 
-// Series and what else is told of requests have no names in them, and count what is
-// hidden as what is not there.
+// Metrics and other reports about requests contain no names, and count hidden resources like missing ones.
 func TestTrapNamesInSeries(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex

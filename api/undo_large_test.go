@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
-// The table still differs from that of the moment after the first transaction, which has changed it.
+// The undo's first transaction changes the table, but the table still differs from its state at the point in time.
 func TestWhatAnUndoKeepsDoesNotStopItsNextTransaction(t *testing.T) {
 	long.UnderRace(t)
 	t.Parallel()

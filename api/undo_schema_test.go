@@ -73,7 +73,7 @@ func (m layout) columns() string {
 	return ""
 }
 
-// write adds a snapshot without files to main, as a client does that names its schema.
+// write adds a snapshot without files to main, like a client that sets the snapshot's schema id.
 func (l *lake) write(name string) int64 {
 	l.t.Helper()
 	id, table := client.NewSnapshotID(), l.load(name)
@@ -87,7 +87,7 @@ func (l *lake) write(name string) int64 {
 	return id
 }
 
-// A writer may still have any schema that the table has had since the moment.
+// A writer may still use any schema that the table has had since the point in time.
 func TestUndoNarrowsNoColumn(t *testing.T) {
 	t.Parallel()
 	one := func(typ string, required bool) string { return structOf(field(1, typ, required)) }

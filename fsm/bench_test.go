@@ -17,6 +17,7 @@ import (
 )
 
 // openOnDisk opens a machine with the default sizes in a directory of its own.
+// Its first entry raises the command version to the newest, as in a new cluster.
 func openOnDisk(b *testing.B) *fsm.Machine {
 	b.Helper()
 	m, err := fsm.Open(fsm.Options{Dir: b.TempDir(), FS: vfs.Default, Halt: func(err error) { b.Error(err) }})
@@ -28,6 +29,7 @@ func openOnDisk(b *testing.B) *fsm.Machine {
 			b.Error(err)
 		}
 	})
+	apply(b, m, 1, raise(1_700_000_000_000, command.NewestVersion))
 	return m
 }
 
@@ -64,7 +66,7 @@ func BenchmarkApply(b *testing.B) {
 		b.Run(fmt.Sprintf("transactions=%d", perEntry), func(b *testing.B) {
 			m := openOnDisk(b)
 			const prepared = 512
-			n, index := uint64(0), uint64(0)
+			n, index := uint64(0), uint64(1)
 			next := func() []*raft.Log {
 				var logs []*raft.Log
 				for range prepared {
@@ -100,7 +102,7 @@ func BenchmarkApply(b *testing.B) {
 func filled(b *testing.B, commits int) *fsm.Machine {
 	b.Helper()
 	m := openOnDisk(b)
-	index := uint64(0)
+	index := uint64(1)
 	for n := 0; n < commits; {
 		var commands []*command.Command
 		for range 64 {

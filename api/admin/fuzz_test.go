@@ -7,13 +7,14 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/test/helpers/admintest"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// FuzzRequests sends any path and any body to what operators' commands use. Whatever
-// comes, nothing panics, nothing is our own failure, and an error is an error body.
+// FuzzRequests sends arbitrary paths and bodies to the management API. No request may cause a panic or an internal
+// error, and each error must have a valid error body.
 func FuzzRequests(f *testing.F) {
-	_, h := newNode(f)
+	_, h := admintest.NewNode(f)
 	apitest.Ask{Method: "POST", Path: "/v1/default/namespaces", Body: `{"namespace":["a"]}`}.Want(f, h, 200)
 	methods := []string{"GET", "POST", "DELETE", "PUT", "PATCH"}
 	for _, seed := range []struct{ path, body string }{

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/floeberg/floeberg/test/helpers/admintest"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
@@ -27,8 +28,8 @@ func TestClientInAnotherModule(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	m := newTeams(t)
-	node := httptest.NewServer(m.h)
+	m := admintest.NewTeams(t)
+	node := httptest.NewServer(m.Node)
 	defer node.Close()
 	run := exec.CommandContext(t.Context(), "go", "run", ".", node.URL)
 	run.Dir, run.Env, run.Stderr = dir, append(os.Environ(), "GOWORK=off", "FLOEBERG_KEY="+apitest.KeyOf("admin")), t.Output()
@@ -37,7 +38,7 @@ func TestClientInAnotherModule(t *testing.T) {
 		t.Fatal(err)
 	}
 	for table, want := range map[string]int{"sales.t": 200, "hr.t": 404} {
-		if got := with(m.h, string(key), "GET", tableAt(table)); got != want {
+		if got := admintest.StatusWithKey(m.Node, string(key), "GET", admintest.TableAt(table)); got != want {
 			t.Errorf("the new key loads %s: got %d, want %d", table, got, want)
 		}
 	}

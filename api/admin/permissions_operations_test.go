@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz/policy"
+	"github.com/floeberg/floeberg/test/helpers/admintest"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
@@ -22,10 +23,10 @@ type operationsTest struct {
 	fill *strings.Replacer
 }
 
-// Requests are a method, a path and a body.
+// Each request is written as "METHOD PATH BODY".
 const (
 	inA       = "POST /v1/namespaces/a"
-	manage    = "POST " + warehouses + "/default"
+	manage    = "POST " + admintest.WarehousesPath + "/default"
 	dropT     = "DELETE /v1/namespaces/a/tables/t"
 	dropV     = "DELETE /v1/namespaces/a/views/v"
 	dropN     = "DELETE /v1/namespaces/a%1Fn"
@@ -42,11 +43,11 @@ const (
 )
 
 func creatingTable(name string) string {
-	return inA + `/tables {"name":"` + name + `",` + oneColumn + `}`
+	return inA + `/tables {"name":"` + name + `",` + admintest.OneColumn + `}`
 }
 
 func creatingView(name string) string {
-	return inA + `/views {"name":"` + name + `",` + oneColumn + `,` + oneQuery + `}`
+	return inA + `/views {"name":"` + name + `",` + admintest.OneColumn + `,` + admintest.OneQuery + `}`
 }
 
 func inTransaction(table, commit string) string {
@@ -57,7 +58,7 @@ func newOperationsTest(t *testing.T) *operationsTest {
 	o := &operationsTest{Site: apitest.NewSite(t), fill: strings.NewReplacer()}
 	opts := o.Options("n1")
 	opts.ReadRestrictions, opts.Timeline = true, o.Catalog().History
-	o.h = handler(o.Site, opts, o.Catalog(), policy.Options{ReadRestrictions: true})
+	o.h = admintest.Handler(o.Site, opts, o.Catalog(), policy.Options{ReadRestrictions: true})
 	o.GiveKey("ann", "staff")
 	for _, path := range []string{`"a"`, `"b"`, `"a","n"`} {
 		o.must("admin", `POST /v1/namespaces {"namespace":[`+path+`]}`)
@@ -69,7 +70,7 @@ func newOperationsTest(t *testing.T) *operationsTest {
 		}
 	}
 	table, view := apitest.Decode[created](t, o.must("admin", creatingTable("t"))), apitest.Decode[created](t, o.must("admin", creatingView("v")))
-	start := apitest.Decode[management.UndoPreview](t, o.must("admin", "GET "+warehouses+"/default/undo?path=a&to=0s")).Revision
+	start := apitest.Decode[management.UndoPreview](t, o.must("admin", "GET "+admintest.WarehousesPath+"/default/undo?path=a&to=0s")).Revision
 	o.fill = strings.NewReplacer("$TABLE", table.File, "$VIEW", view.File, "$UUID", table.Metadata.UUID, "$START", fmt.Sprint("r", start),
 		"=$FREE", "="+url.QueryEscape(o.Root+"/default/free"), "$FREE", o.Root+"/default/free", "$MADE", o.Made())
 	return o
@@ -89,8 +90,8 @@ func (o *operationsTest) must(as, request string) *httptest.ResponseRecorder {
 	return w
 }
 
-// withholding returns policies that each take one permission from ann. It is an action, a kind and a name, or "unrestricted"
-// and the name of a table.
+// withholding returns policies that each take one permission from ann. The permission is written as "ACTION KIND NAME",
+// or as "unrestricted TABLE".
 func withholding(permission string) []string {
 	const ann = `principal in Floeberg::Group::"staff"`
 	words := strings.Fields(permission)
@@ -120,12 +121,13 @@ func TestOperationsNeedEachPermission(t *testing.T) {
 		createN        = `POST /v1/namespaces {"namespace":["a","x"]}`
 		addFolder      = manage + `/namespaces/a/tables/t/folders {"locations":["$FREE"]}`
 		removeSchemas  = `"requirements":[],"updates":[{"action":"remove-schemas","schema-ids":[7]}]`
-		create         = `"requirements":[{"type":"assert-create"}],"updates":[{"action":"add-schema",` + oneColumn + `},{"action":"set-current-schema","schema-id":-1},
+		create         = `"requirements":[{"type":"assert-create"}],"updates":[{"action":"add-schema",` +
+			admintest.OneColumn + `},{"action":"set-current-schema","schema-id":-1},
 			{"action":"add-spec","spec":{"spec-id":0,"fields":[]}},{"action":"set-default-spec","spec-id":-1},{"action":"set-location","location":"$FREE"},
 			{"action":"add-sort-order","sort-order":{"order-id":0,"fields":[]}},{"action":"set-default-sort-order","sort-order-id":-1}]`
 	)
 	for name, tc := range map[string]struct{ before, request, needs string }{
-		"create warehouse": {"", "POST " + warehouses + ` {"name":"lake","root":"$MADE/lake"}`, "CreateWarehouse, ShowWarehouse"},
+		"create warehouse": {"", "POST " + admintest.WarehousesPath + ` {"name":"lake","root":"$MADE/lake"}`, "CreateWarehouse, ShowWarehouse"},
 
 		"create namespace":      {"", createN, "CreateNamespace Namespace a, LoadNamespace Namespace a/x"},
 		"update namespace":      {"", updateA, "UpdateNamespace Namespace a"},
@@ -148,7 +150,7 @@ func TestOperationsNeedEachPermission(t *testing.T) {
 		"overwrite":                     {commitT, inA + `/register {"name":"t","metadata-location":"$TABLE","overwrite":true}`, "RegisterTable Namespace a, " + toDropT},
 		"unregister":                    {"", inA + "/tables/t/unregister", "UnregisterTable Table a/t, unrestricted a/t"},
 		"add directory":                 {"", addFolder, "CommitTable Table a/t"},
-		"release directory":             {addFolder, "DELETE " + warehouses + "/default/namespaces/a/tables/t/folders?location=$FREE", toDropT},
+		"release directory":             {addFolder, "DELETE " + admintest.WarehousesPath + "/default/namespaces/a/tables/t/folders?location=$FREE", toDropT},
 		"rename table":                  {"", moveT, toMoveT},
 		"drop table":                    {"", dropT, toDropT},
 		"purge":                         {"", manage + `/purge {"path":["a","t"]}`, toPurgeT},

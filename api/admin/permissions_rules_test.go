@@ -7,13 +7,14 @@ import (
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/fsm/state"
+	"github.com/floeberg/floeberg/test/helpers/admintest"
 )
 
-// Each request is refused under a mask that the caller may not drop, and succeeds under a mask of another column. It also succeeds
-// if she may drop the mask, unless it returns the table's metadata.
+// Each request is refused under a mask that the caller may not drop, and succeeds under a mask of another column. It
+// also succeeds if the caller may drop the mask, unless its response has the table's metadata.
 func TestRulesCannotBeLifted(t *testing.T) {
 	t.Parallel()
-	const table = "GET " + warehouses + "/default/namespaces/a/tables/t"
+	const table = "GET " + admintest.WarehousesPath + "/default/namespaces/a/tables/t"
 	for name, tc := range map[string]struct{ before, request string }{
 		"load":               {"", "GET /v1/namespaces/a/tables/t"},
 		"load the past":      {moveT, "GET /v1/default@$START/namespaces/a/tables/t"},
@@ -46,7 +47,7 @@ func TestRulesCannotBeLifted(t *testing.T) {
 			t.Run(name+" by "+allowedBy, func(t *testing.T) {
 				t.Parallel()
 				o := newOperationsTest(t)
-				// She owns all but the namespace that the mask is on.
+				// The caller owns everything except the namespace that has the mask.
 				owner := permitAll + withholding("DecideForUsers")[0]
 				o.PutPolicies("", owner+withholding("ManageGrants Namespace a")[0])
 				if tc.before != "" {
@@ -85,7 +86,8 @@ func TestRulesShowInTheAccessList(t *testing.T) {
 	o := newOperationsTest(t)
 	for column, want := range map[string]bool{"x": true, "other": false} {
 		o.PutRules("a", &state.Rule{Column: column, Mask: "replace-with-null"})
-		if got := o.must("admin", "GET "+warehouses+"/default/access?path=a%1Ft&kind=table").Body.String(); strings.Contains(got, `"restricted":true`) != want {
+		if got := o.must("admin", "GET "+admintest.WarehousesPath+"/default/access?path=a%1Ft&kind=table").Body.String(); strings.Contains(got,
+			`"restricted":true`) != want {
 			t.Errorf("with a mask of %s: %s", column, got)
 		}
 	}
@@ -97,7 +99,7 @@ func TestRulesExplained(t *testing.T) {
 	o.PutPolicies("", permitAll)
 	o.PutRules("a", &state.Rule{Column: "X", Mask: "show-last-4"}, &state.Rule{Column: "other", Mask: "show-last-4"})
 	for _, object := range []*strings.Replacer{strings.NewReplacer("NAME", "t"), strings.NewReplacer("NAME", "v", "Table", "View", "table", "view")} {
-		got := o.must("admin", "POST "+policiesPath+"/explain "+object.Replace(askAnalyst)).Body.String()
+		got := o.must("admin", "POST "+admintest.PoliciesPath+"/explain "+object.Replace(admintest.ExplainAnalyst)).Body.String()
 		if !strings.Contains(got, "mask of column X on namespace a") || !strings.Contains(got, "mask-to-fixed-value") || strings.Contains(got, "column other") {
 			t.Error(got)
 		}

@@ -11,23 +11,17 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/floeberg/floeberg/api/admin"
 	"github.com/floeberg/floeberg/api/rest"
 	"github.com/floeberg/floeberg/api/serve"
-	"github.com/floeberg/floeberg/authz/authn"
-	"github.com/floeberg/floeberg/authz/grant"
-	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/authz/policy"
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/ops/audit"
 	"github.com/floeberg/floeberg/ops/backup"
+	"github.com/floeberg/floeberg/test/helpers/admintest"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
 const (
-	oneColumn = `"schema":{"type":"struct","fields":[{"id":1,"name":"x","type":"long","required":false}]}`
-	oneQuery  = `"view-version":{"version-id":1,"timestamp-ms":1,"schema-id":0,"summary":{},"default-namespace":["a"],
-		"representations":[{"type":"sql","sql":"select 1","dialect":"spark"}]}`
 	noUpdates = `"requirements":[],"updates":[]`
 )
 
@@ -45,13 +39,14 @@ var recordedChanges = []struct {
 }{
 	{"POST /v1/{prefix}/namespaces", "", `{"namespace":["a"]}`, 200, "CreateNamespace namespace a"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/properties", "", `{"updates":{"k":"v"}}`, 200, "UpdateNamespace namespace a"},
-	{"POST /v1/{prefix}/namespaces/{namespace}/tables", "", `{"name":"t",` + oneColumn + `}`, 200, "CreateTable table a.t"},
-	{"POST /v1/{prefix}/namespaces/{namespace}/tables", "", `{"name":"decoy","Name":"s",` + oneColumn + `}`, 200, "CreateTable table a.s"},
+	{"POST /v1/{prefix}/namespaces/{namespace}/tables", "", `{"name":"t",` + admintest.OneColumn + `}`, 200, "CreateTable table a.t"},
+	{"POST /v1/{prefix}/namespaces/{namespace}/tables", "", `{"name":"decoy","Name":"s",` + admintest.OneColumn + `}`, 200, "CreateTable table a.s"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/tables", "", `{"name":"bad"}`, 400, "CreateTable table a.bad"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/tables", "", `{`, 400, "CreateTable table in a"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/register", "", `{"name":"r","metadata-location":"s3://elsewhere/x"}`, 403, "RegisterTable table a.r"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/register", "", `{"name":"r","metadata-location":"s3://elsewhere/x","overwrite":true}`, 403, "RegisterTable (overwrite) table a.r"},
-	{"POST /v1/{prefix}/namespaces/{namespace}/tables", "", `{"name":"later","stage-create":true,"overwrite":1,` + oneColumn + `}`, 200, "CreateTable (staged) table a.later"},
+	{"POST /v1/{prefix}/namespaces/{namespace}/tables", "", `{"name":"later","stage-create":true,"overwrite":1,` + admintest.OneColumn + `}`,
+		200, "CreateTable (staged) table a.later"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/tables/{table}", "", `{` + noUpdates + `}`, 200, "CommitTable table a.t"},
 	{"POST /v1/{prefix}/transactions/commit", "", `{"table-changes":[{"identifier":{"namespace":["a"],"name":"s"},` + noUpdates + `},
 		{"identifier":{"namespace":["a"],"name":"t"},` + noUpdates + `}]}`, 204, "CommitTable table a.s, CommitTable table a.t"},
@@ -78,7 +73,7 @@ var recordedChanges = []struct {
 	{"POST /management/v1/warehouses/{warehouse}/undrop", "", `{"kind":"table","path":["a","t"],"as":["a","b"]}`, 204, "Undrop table a.t to table a.b"},
 	{"POST /management/v1/warehouses/{warehouse}/purge", "", `{"path":["a","b"]}`, 204, "DropTable (purge) table a.b"},
 
-	{"POST /v1/{prefix}/namespaces/{namespace}/views", "", `{"name":"w",` + oneColumn + `,` + oneQuery + `}`, 200, "CreateView view a.w"},
+	{"POST /v1/{prefix}/namespaces/{namespace}/views", "", `{"name":"w",` + admintest.OneColumn + `,` + admintest.OneQuery + `}`, 200, "CreateView view a.w"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/register-view", "", `{"name":"r","metadata-location":"s3://elsewhere/x"}`, 403, "RegisterView view a.r"},
 	{"POST /v1/{prefix}/views/rename", "", renaming("w", "v"), 204, "RenameView view a.w to view a.v"},
 	{"POST /v1/{prefix}/namespaces/{namespace}/views/{view}", "", `{` + noUpdates + `}`, 200, "ReplaceView view a.v"},
@@ -141,23 +136,15 @@ func renaming(from, to string) string {
 // auditedRoutes returns a node with all routes and an audit log.
 func auditedRoutes(t *testing.T, s *apitest.Site) (http.Handler, []serve.Route, *audit.Log) {
 	t.Helper()
-	c, log := s.Catalog(), openLog(t, "n1")
+	c, log := s.Catalog(), admintest.OpenAuditLog(t, "n1")
 	routes, err := rest.Routes(rest.Options{Catalog: c, History: c.History})
 	if err != nil {
 		t.Fatal(err)
 	}
-	keys, err := identity.NewKeys(s.Ledger(), authn.MintKey)
-	if err != nil {
-		t.Fatal(err)
-	}
-	managed, err := admin.Routes(admin.Options{
-		Catalog: c, History: c.History, Maintenance: s.Maintenance(c), Cluster: &fakeCluster{Keyring: &fakeKeyring{}, LogLevels: &fakeLogLevels{}}, Backups: &fakeBackups{op: backup.Operation{ID: "op@n1"}},
-		Keys: keys, Grants: &grant.Grants{Ledger: s.Ledger()}, Policies: policies(s, policy.Options{}), Warehouses: s.Warehouses(), Tasks: s.Tasks(), Search: noSearch,
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	routes = append(routes, managed...)
+	parts := admintest.Options(s, c, policy.Options{})
+	parts.Cluster = &admintest.FakeCluster{Keyring: &admintest.FakeKeyring{}, LogLevels: &admintest.FakeLogLevels{}}
+	parts.Backups = &admintest.FakeBackups{Op: backup.Operation{ID: "op@n1"}}
+	routes = append(routes, admintest.Routes(t, parts)...)
 	opts := s.Options("n1")
 	opts.Audit = log
 	return s.Handler(opts, routes), routes, log
@@ -167,7 +154,7 @@ func auditedRoutes(t *testing.T, s *apitest.Site) (http.Handler, []serve.Route, 
 func changesOf(t *testing.T, log *audit.Log, requestID string) string {
 	t.Helper()
 	var out []string
-	for _, r := range slices.Backward(find(t, log, audit.Query{RequestID: requestID}, audit.Position{}, 100)) {
+	for _, r := range slices.Backward(admintest.FindRecords(t, log, audit.Query{RequestID: requestID}, audit.Position{}, 100)) {
 		if r.Operation == "" || r.Object == nil {
 			t.Fatalf("a record has no verb or no object: %+v", r)
 		}
@@ -175,7 +162,7 @@ func changesOf(t *testing.T, log *audit.Log, requestID string) string {
 			t.Errorf("%s names the warehouse %q", r.Operation, r.Object.Warehouse)
 		}
 	}
-	for _, r := range slices.Backward(find(t, log, audit.Query{RequestID: requestID, Changes: true}, audit.Position{}, 100)) {
+	for _, r := range slices.Backward(admintest.FindRecords(t, log, audit.Query{RequestID: requestID, Changes: true}, audit.Position{}, 100)) {
 		text := r.Verb() + " " + r.Object.Describe(strings.Join(r.Object.Path(), "."))
 		if r.To != nil {
 			text += " to " + r.To.Describe(strings.Join(r.To.Path(), "."))
@@ -195,7 +182,7 @@ func TestChangesRecordVerbAndObject(t *testing.T) {
 		method, path, _ := strings.Cut(fillPath.Replace(tc.route), " ")
 		for _, as := range []string{"reader", "admin"} {
 			status, want := tc.status, strings.NewReplacer("[", "", "]", "").Replace(tc.want)
-			if as == "reader" && !strings.HasSuffix(path, "/undo") { // Only the steps of an undo need rights.
+			if as == "reader" && !strings.HasSuffix(path, "/undo") { // Only the steps of an undo need permissions.
 				status, want = http.StatusForbidden, regexp.MustCompile(`\[.*?\]`).ReplaceAllString(tc.want, "")
 			}
 			w := apitest.Ask{Method: method, Path: path + tc.query, Body: tc.body, As: as}.Of(h)
@@ -222,7 +209,7 @@ func TestChangesRecordVerbAndObject(t *testing.T) {
 func TestKeyInPathIsNotRecorded(t *testing.T) {
 	t.Parallel()
 	h, _, log := auditedRoutes(t, apitest.NewSite(t))
-	w := apitest.Ask{Method: "POST", Path: keys + "/" + apitest.KeyOf("writer") + "/revoke"}.Want(t, h, 404)
+	w := apitest.Ask{Method: "POST", Path: admintest.KeysPath + "/" + apitest.KeyOf("writer") + "/revoke"}.Want(t, h, 404)
 	if got := changesOf(t, log, w.Header().Get("X-Request-Id")); got != "RevokeKey key" {
 		t.Errorf("got %q", got)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 )
 
-// protocol is a catalog with another prefix and another separator than ours.
+// protocol returns a fake catalog whose prefix and namespace separator differ from ours.
 func protocol(t *testing.T) *script {
 	t.Helper()
 	return serve(t, func(w http.ResponseWriter, r *http.Request) {
@@ -63,7 +63,7 @@ func abroad(t *testing.T) *client.Client {
 	return c
 }
 
-// Prefix and separator are the server's to say.
+// The client uses the prefix and the separator from the server's configuration.
 func TestListings(t *testing.T) {
 	t.Parallel()
 	c := abroad(t)

@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// script is a server that gives its answers in order, the last one for ever.
+// script is a server that sends its responses in order, and then repeats the last one.
 type script struct {
 	*httptest.Server
 	mu        sync.Mutex
@@ -71,7 +71,7 @@ func refuse(status int, errorType, message, retryAfter string) http.HandlerFunc 
 	}
 }
 
-// hangUp ends the connection without an answer.
+// hangUp closes the connection without a response.
 func hangUp(w http.ResponseWriter, _ *http.Request) { panic(http.ErrAbortHandler) }
 
 // dead is an address at which nobody listens.
@@ -117,7 +117,7 @@ func TestReadsGoToTheNextNode(t *testing.T) {
 	}
 }
 
-// One node in the middle of an election is asked again, as it says.
+// During an election, the client retries a single node after the delay that the node asks for.
 func TestWaitsAsTold(t *testing.T) {
 	t.Parallel()
 	s := serve(t, unavailable, refuse(429, "SlowDownException", "slow", "1"), respond(200, `{}`))
@@ -161,7 +161,7 @@ func TestAChangeIsNeverSentTwiceInDoubt(t *testing.T) {
 			}
 		})
 	}
-	// Where nothing was sent, or the node vouches that nothing was done, it is safe.
+	// A retry is safe if the request was not sent, or if the node guarantees that it had no effect.
 	one, two := serve(t, unavailable), serve(t, respond(200, `{}`))
 	if err := newClient(t, dead(t), one.URL, two.URL).Post(t.Context(), "/p", map[string]int{"a": 1}, nil); err != nil {
 		t.Fatal(err)
@@ -203,7 +203,7 @@ func TestErrorsAreOneLine(t *testing.T) {
 	}
 }
 
-// What a node said is worth more than that the time was over before the next word.
+// After a timeout, the client reports the node's last error, which is more useful than the timeout itself.
 func TestTimeout(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -214,12 +214,12 @@ func TestTimeout(t *testing.T) {
 		if err := c.Post(t.Context(), "/p", nil, nil); err == nil || !strings.Contains(err.Error(), "may have been made") {
 			t.Errorf("got %v", err)
 		}
-		// It is told to come back in a second, which is too late.
+		// The node asks for a retry in a second, which is after the timeout.
 		busy := inMemory(t, 900*time.Millisecond, unavailable)
 		if err := busy.Get(t.Context(), "/p", nil, nil); err == nil || !strings.Contains(err.Error(), "no leader") {
 			t.Errorf("got %v", err)
 		}
-		// It says that it has no leader, and nothing any more when it is asked again.
+		// The node reports that it has no leader, and then hangs on the retry.
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
 			c := inMemory(t, 1500*time.Millisecond, unavailable)
 			var err error
@@ -239,7 +239,7 @@ func TestTimeout(t *testing.T) {
 	})
 }
 
-// inMemory returns a client for virtual time. Its node gives the answers in order, and then hangs.
+// inMemory returns a client for virtual time. Its node sends the responses in order, and then hangs.
 func inMemory(t *testing.T, timeout time.Duration, responses ...http.HandlerFunc) *client.Client {
 	t.Helper()
 	c, err := client.New(client.Options{Addresses: []string{"http://127.0.0.1:1"}, Timeout: timeout, Transport: &recorded{responses}})

@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 )
 
-// handlerTransport answers requests to all addresses without a network.
+// handlerTransport serves requests to all addresses without a network.
 type handlerTransport http.HandlerFunc
 
 func (h handlerTransport) RoundTrip(r *http.Request) (*http.Response, error) {

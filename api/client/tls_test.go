@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// A change that fails in the TLS handshake was not sent, and the error says how to mend the cause.
+// A change that fails in the TLS handshake was not sent, and the error says how to fix the cause.
 func TestAdviceForTLS(t *testing.T) {
 	secure := httptest.NewUnstartedServer(http.NotFoundHandler())
 	secure.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)

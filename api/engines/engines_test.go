@@ -28,7 +28,7 @@ func testCA(path string) change {
 	return func(t *engines.Target) { t.Address, t.CA = "https://catalog.test", path }
 }
 
-// printed returns the text and the notes of an engine for a warehouse in MinIO with some changes, or the error.
+// printed returns an engine's configuration text and notes, or the error. The warehouse is in MinIO, with the given changes.
 func printed(t *testing.T, id string, changes ...change) string {
 	t.Helper()
 	target := engines.Target{Warehouse: "lake", Address: "http://catalog.test", Connection: management.Connection{
@@ -53,7 +53,7 @@ func printed(t *testing.T, id string, changes ...change) string {
 	return out
 }
 
-// want checks that a text has some parts, and lacks those that begin with "!".
+// want checks that text contains the given parts, and lacks those that begin with "!".
 func want(t *testing.T, text string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-// If a joined answer can't be sent, the client must not get the next answer in its place.
+// If a joined response can't be sent, the client must not get the next response in its place.
 func TestFailedJoinEndsTheConnection(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, port.Address(t), false)

@@ -106,7 +106,7 @@ func TestConnectionLimits(t *testing.T) {
 	_ = first.Close()
 	must("127.0.0.1", "")
 	must("127.0.0.1", limitAddress)
-	// A proxy's connections count in total, but not for its address.
+	// A proxy's connections count toward the total limit, but not toward the limit per address.
 	must("127.0.0.3", "")
 	last := must("127.0.0.3", "")
 	must("127.0.0.3", limitTotal)
@@ -134,7 +134,7 @@ func TestClosedConnectionsAreReleased(t *testing.T) {
 	}
 }
 
-// A node needs files for its state more than connections.
+// Connections must not use up the file descriptors that the node needs for its state.
 func TestConnectionsLeaveFilesForTheState(t *testing.T) {
 	t.Parallel()
 	files := maxOpenFiles()

@@ -127,7 +127,7 @@ func TestServerThatNeverAccepts(t *testing.T) {
 		t.Errorf("asked to stop before it was ready: %v", err)
 	}
 
-	// Another program has taken the port: when the node starts, or later.
+	// Another process has taken the port, either before the node starts or later.
 	taken := newServer(t, port.Address(t), true)
 	other, err := net.Listen("tcp", taken.Addr())
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/api/middleware"
 )
 
-// FuzzCredentials: what is presented is taken as it is, without space around it, or
-// called malformed; nothing is made up.
+// FuzzCredentials checks that a credential is either returned unchanged, apart from surrounding space, or rejected as
+// malformed.
 func FuzzCredentials(f *testing.F) {
 	for _, seed := range []struct{ bearer, key string }{
 		{"Bearer x", ""}, {"bearer  x ", "y"}, {"Basic x", ""}, {"", "y"}, {"Bearer", ""}, {" ", " "}, {"Bearer a b", ""},
@@ -37,8 +37,7 @@ func FuzzCredentials(f *testing.F) {
 	})
 }
 
-// FuzzBodies: a body is read whole and within its limit, or refused for a reason
-// that has a name.
+// FuzzBodies checks that a body is either read completely and within its limit, or refused with a known error.
 func FuzzBodies(f *testing.F) {
 	f.Add([]byte(`{"a":1}`), "", true)
 	f.Add([]byte{0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff}, "gzip", false)

@@ -57,7 +57,7 @@ func TestRequestIDsThatAreTaken(t *testing.T) {
 	}
 }
 
-// What was begun and can't be finished must not look finished.
+// A response that breaks off must not look complete to the client.
 func TestPanicInTheMiddleOfAResponse(t *testing.T) {
 	t.Parallel()
 	var log output.Buffer
@@ -92,7 +92,7 @@ func TestPanicInTheMiddleOfAResponse(t *testing.T) {
 			t.Errorf("%s: %d %q", path, resp.StatusCode, body)
 		}
 	}
-	server.Close() // once the last request has ended, all is in the log
+	server.Close() // waits for the last request, so the log is complete
 	if n := strings.Count(log.String(), "out of order"); n != 2 {
 		t.Errorf("%d panics in the log: %s", n, log.String())
 	}
@@ -106,7 +106,7 @@ func TestBodies(t *testing.T) {
 	for _, tc := range []struct {
 		name     string
 		body     io.Reader
-		length   int64 // -1 is not announced
+		length   int64 // -1 sends no Content-Length
 		encoding string
 		want     string
 		err      error
@@ -144,7 +144,7 @@ func TestBodies(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
 			bodies, account := middleware.Bodies{MaxBytes: limit, Copies: 1}, budget.NewMemory(budget.Limits{Total: 5 * limit}).Open(budget.Owner{})
-			// More often than all would fit at one time: what was released counts no more.
+			// Send more bodies than would fit into memory together, to check that each one is released.
 			for range 5 {
 				r := httptest.NewRequest("POST", "/", tc.body)
 				r.ContentLength = tc.length
@@ -166,7 +166,7 @@ func TestBodies(t *testing.T) {
 	}
 }
 
-// gzipped is a stream of one member for each text.
+// gzipped returns a gzip stream with one member for each text.
 func gzipped(t testing.TB, texts ...string) *strings.Reader {
 	t.Helper()
 	var out strings.Builder
@@ -183,7 +183,7 @@ func gzipped(t testing.TB, texts ...string) *strings.Reader {
 	return strings.NewReader(out.String())
 }
 
-// damaged has another checksum than its stream.
+// damaged returns the gzip stream with a wrong checksum.
 func damaged(t testing.TB, stream *strings.Reader) *strings.Reader {
 	t.Helper()
 	raw, err := io.ReadAll(stream)
@@ -200,7 +200,7 @@ func (timeout) Error() string   { return "too slow" }
 func (timeout) Timeout() bool   { return true }
 func (timeout) Temporary() bool { return true }
 
-// A refused body holds no memory, and is read to its end so that the client gets the answer.
+// A refused body holds no memory, and is read to its end so that the client gets the response.
 func TestBodiesBeyondTheMemory(t *testing.T) {
 	t.Parallel()
 	bodies, memory := middleware.Bodies{MaxBytes: 64 << 20, Copies: 2}, budget.NewMemory(budget.Limits{Total: 3 << 20})

@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/api/middleware"
 )
 
-// clock is a time that stands still until it is moved.
+// clock is a fake clock that only the test advances.
 type clock struct {
 	mu  sync.Mutex
 	now time.Time
@@ -37,7 +37,7 @@ func rates(t *testing.T, opts middleware.RateOptions) *middleware.Rates {
 	return middleware.NewRates(opts)
 }
 
-// wait is how many seconds a refusal says to wait; 0 is no refusal.
+// wait returns the retry delay of a refusal in seconds, or 0 if the request was allowed.
 func wait(t *testing.T, err error) int {
 	t.Helper()
 	if err == nil {
@@ -60,7 +60,7 @@ func TestRateOfAPrincipal(t *testing.T) {
 		}
 		refused++
 	}})
-	// Ten seconds' worth at once, then two a second.
+	// The burst is ten seconds' worth of requests. After it, two requests per second are allowed.
 	for i := range 20 {
 		h := http.Header{}
 		if n := wait(t, r.LimitPrincipal(h, "a")); n != 0 {
@@ -78,7 +78,7 @@ func TestRateOfAPrincipal(t *testing.T) {
 	if n := wait(t, r.LimitPrincipal(http.Header{}, "b")); n != 0 {
 		t.Errorf("another one waits %d s", n)
 	}
-	// What it is told to wait is enough, and refused requests cost nothing.
+	// The advised delay is long enough, and refused requests don't count toward the limit.
 	for range 100 {
 		_ = r.LimitPrincipal(http.Header{}, "a")
 	}
@@ -96,7 +96,7 @@ func TestRateOfAPrincipal(t *testing.T) {
 	}
 }
 
-// Nodes share a limit: all of them together allow what one alone would.
+// Nodes share a limit: together they allow as many requests as a single node would.
 func TestNodesShareALimit(t *testing.T) {
 	t.Parallel()
 	c, nodes := newClock(), 1
@@ -119,14 +119,14 @@ func TestNodesShareALimit(t *testing.T) {
 	if n := taken(); n != 100 {
 		t.Errorf("one of three allows %d at once", n)
 	}
-	nodes = 0 // nobody is seen: this one is there
+	nodes = 0 // a node that sees no members still counts itself
 	c.pass(time.Minute)
-	_ = taken() // what there was before: what there may be more of comes by and by
+	_ = taken() // use up the old burst; the larger one fills gradually
 	c.pass(time.Minute)
 	if n := taken(); n != 300 {
 		t.Errorf("the last one allows %d", n)
 	}
-	// More nodes than requests a second: each allows a trickle.
+	// With more nodes than requests per second, each node still allows an occasional request.
 	few := rates(t, middleware.RateOptions{PerPrincipal: 1, Now: c.time, Nodes: func() int { return 100 }})
 	if n := wait(t, few.LimitPrincipal(http.Header{}, "a")); n != 0 {
 		t.Errorf("the first one waits %d s", n)
@@ -159,7 +159,7 @@ func TestFailuresFromAnAddress(t *testing.T) {
 	if r.Suspicious(addr("1.2.3.4")) {
 		t.Error("it stays doubtful")
 	}
-	// A line's own addresses are one.
+	// The addresses of one IPv6 subscriber network share a limit.
 	for i := range 11 {
 		n := wait(t, r.Failed(addr(fmt.Sprintf("2001:db8:1:2::%x", i+1))))
 		if (n != 0) != (i == 10) {
@@ -171,7 +171,7 @@ func TestFailuresFromAnAddress(t *testing.T) {
 	}
 }
 
-// Whatever strangers send, what is remembered of them is bounded.
+// The rate limiter's memory is bounded, regardless of the requests of unauthenticated clients.
 func TestMemoryOfRatesIsBounded(t *testing.T) {
 	t.Parallel()
 	c := newClock()

@@ -24,8 +24,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// ratesOf makes limits that have a whole burst and, for as long as a test takes,
-// nothing after it.
+// ratesOf returns rate limits that start with a full burst, and don't refill during the test.
 func ratesOf(t *testing.T, opts middleware.RateOptions) *middleware.Rates {
 	t.Helper()
 	begun := time.Now()
@@ -33,7 +32,7 @@ func ratesOf(t *testing.T, opts middleware.RateOptions) *middleware.Rates {
 	return middleware.NewRates(opts)
 }
 
-// limitedBy makes a node with limits.
+// limitedBy returns an option that gives a node rate limits.
 func limitedBy(t *testing.T, opts middleware.RateOptions) func(*nodeOptions) {
 	return func(o *nodeOptions) { o.Rates = ratesOf(t, opts) }
 }
@@ -86,7 +85,7 @@ func TestMoreHeadersThanAnyClientSends(t *testing.T) {
 	if status, errorType := responseOf(t, conn); status != 431 || errorType != "BadRequestException" {
 		t.Errorf("%d %s", status, errorType)
 	}
-	// One name many times is as many.
+	// Each repetition of a header name counts as one header.
 	conn = dial(t, address, head("/v1/default/namespaces", append(strings.Split(strings.Repeat("A: b\n", 20), "\n")[:20], "Content-Length: 0")...))
 	if status, _ := responseOf(t, conn); status != 431 {
 		t.Errorf("of one name: %d", status)
@@ -97,7 +96,7 @@ func TestMoreHeadersThanAnyClientSends(t *testing.T) {
 	}
 }
 
-// A body that stops is not waited for as long as one that goes on.
+// A stalled body times out sooner than a body that keeps arriving.
 func TestBodiesThatStop(t *testing.T) {
 	t.Parallel()
 	address := listen(t, newSite(t).node("n1", func(o *nodeOptions) {
@@ -106,7 +105,7 @@ func TestBodiesThatStop(t *testing.T) {
 	const body = `{"namespace":["in drops"]}`
 	drops := dial(t, address, head("/v1/default/namespaces", fmt.Sprintf("Content-Length: %d", len(body))))
 	for _, b := range []byte(body) {
-		time.Sleep(100 * time.Millisecond) // all of it takes longer than it may stop
+		time.Sleep(100 * time.Millisecond) // the whole body takes longer than the stall timeout
 		if _, err := drops.Write([]byte{b}); err != nil {
 			t.Fatal(err)
 		}
@@ -122,7 +121,7 @@ func TestBodiesThatStop(t *testing.T) {
 	}
 }
 
-// One who asks for much and takes none of it is let go of.
+// The node disconnects a client that requests a large response and does not read it.
 func TestResponsesThatAreNotTaken(t *testing.T) {
 	t.Parallel()
 	for name, adjust := range map[string]func(*nodeOptions){
@@ -172,7 +171,7 @@ func TestTooManyRequestsOfAPrincipal(t *testing.T) {
 		_ = resp.Body.Close()
 		return resp
 	}
-	// Ten at once, one for each request, whatever becomes of it.
+	// The burst is ten requests. Each request counts, even if it fails.
 	for i := range 10 {
 		method, path := "GET", "/v1/default/namespaces?pageSize=x"
 		if i%2 == 0 {
@@ -226,7 +225,7 @@ func TestTooManyRequestsFromAnAddress(t *testing.T) {
 	if got := get("/v1/config", "[2001:db8::99]:80"); got != 429 {
 		t.Errorf("one too many: %d", got)
 	}
-	// Whoever asks whether the node lives is told.
+	// Health checks are not limited.
 	for _, path := range []string{"/health", "/ready"} {
 		if got := get(path, "2001:db8::99"); got != 200 {
 			t.Errorf("%s: %d", path, got)
@@ -237,7 +236,7 @@ func TestTooManyRequestsFromAnAddress(t *testing.T) {
 	}
 }
 
-// Wrong keys slow down where they come from, and nobody who has a right one.
+// Wrong keys slow down their source address, but no client that has a valid key.
 func TestFailedAuthenticationSlowsAnAddress(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -253,7 +252,7 @@ func TestFailedAuthenticationSlowsAnAddress(t *testing.T) {
 			t.Fatal(err)
 		}
 		o.Authenticator = keys
-		o.Proxies = middleware.Proxies{Trusted: []netip.Prefix{netip.MustParsePrefix("192.0.2.1/32")}} // who httptest comes from
+		o.Proxies = middleware.Proxies{Trusted: []netip.Prefix{netip.MustParsePrefix("192.0.2.1/32")}} // httptest's client address
 	})
 	from := func(address, key string) ask {
 		return ask{method: "GET", path: "/v1/config", as: "-", header: http.Header{
@@ -278,10 +277,10 @@ func TestFailedAuthenticationSlowsAnAddress(t *testing.T) {
 	if asked.Load() != 10 {
 		t.Errorf("the leader was asked for what is not worth it: %d times", asked.Load())
 	}
-	// Others behind the same proxy, and those with a good key at the same address.
+	// Other clients behind the same proxy are not affected, nor are valid keys from the same address.
 	from("8.8.8.8", keyOf("reader")).want(t, h, 200)
 	from("8.8.4.4", "fb_guess_0123456789").want(t, h, 401)
-	// Who shows nothing has not tried.
+	// A request without credentials does not count as a failed attempt.
 	ask{method: "GET", path: "/v1/config", as: "-", header: http.Header{"X-Forwarded-For": {"8.8.8.8"}}}.want(t, h, 401)
 }
 
@@ -299,7 +298,7 @@ func TestTheClientBehindAProxyIsLogged(t *testing.T) {
 	}
 }
 
-// newReader reads answers off a connection, and not for ever.
+// newReader returns a reader for the responses on a connection, with a deadline.
 func newReader(t *testing.T, conn net.Conn) *bufio.Reader {
 	t.Helper()
 	if err := conn.SetReadDeadline(time.Now().Add(20 * time.Second)); err != nil {

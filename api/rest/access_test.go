@@ -20,14 +20,14 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// fakeStore is a store that makes credentials, or fails to.
+// fakeStore is a store that vends credentials. A test can make it fail.
 type fakeStore struct {
 	warehouse.Store
 
 	mu       sync.Mutex
 	lifetime time.Duration
 	err      error
-	most     int // locations of a grant; 0 is any number
+	most     int // the most locations in a grant; 0 means no limit
 	granted  []storage.Grant
 	wait     chan struct{} // Issue waits until it is closed, unless it is nil
 }
@@ -76,7 +76,7 @@ func (f *fakeStore) grants() []storage.Grant {
 	return slices.Clone(f.granted)
 }
 
-// gives adds the store to a node.
+// gives returns an option that makes a node use the store.
 func (f *fakeStore) gives(t testing.TB) func(*nodeOptions) {
 	t.Helper()
 	files, err := access.New(f, func() string { return "default" })
@@ -138,12 +138,12 @@ func TestVendedCredentials(t *testing.T) {
 	if diff := cmp.Diff(want, made.Access); diff != "" {
 		t.Errorf("a create (-want +got)\n%s", diff)
 	}
-	// The path to renew them is relative to the address of the catalog.
+	// The path for renewing the credentials is relative to the address of the catalog.
 	renewed := decode[wire.Credentials](t, ask{method: "GET", path: "/" + config["client.refresh-credentials-endpoint"], as: "writer"}.want(t, h, 200))
 	if diff := cmp.Diff(want.StorageCredentials, renewed.StorageCredentials); diff != "" {
 		t.Errorf("renewed (-want +got)\n%s", diff)
 	}
-	// Who may only read gets others, and who may do nothing gets none.
+	// A reader gets different credentials, and a caller without permissions gets none.
 	if got := decode[withAccess](t, ask{method: "GET", path: table, as: "reader"}.want(t, h, 200)); got.Config["s3.access-key-id"] != "key-2" {
 		t.Errorf("a reader gets %v", got.Config)
 	}
@@ -154,7 +154,7 @@ func TestVendedCredentials(t *testing.T) {
 	if diff := cmp.Diff(grants, f.grants()); diff != "" {
 		t.Errorf("granted (-want +got)\n%s", diff)
 	}
-	// A client that wants none gets none.
+	// A client can decline credentials.
 	none := http.Header{"X-Iceberg-Access-Delegation": {"none"}}
 	if got := decode[withAccess](t, ask{method: "GET", path: table, header: none}.want(t, h, 200)); len(got.Config) != 1 || got.StorageCredentials != nil {
 		t.Errorf("got %+v", got.Access)
@@ -191,7 +191,7 @@ func TestVendedCredentials(t *testing.T) {
 	}
 }
 
-// Credentials are cached, but the rights are checked by each request.
+// Credentials are cached, but each request checks the permissions.
 func TestCachedCredentialsNeedPermissions(t *testing.T) {
 	t.Parallel()
 	s, f := newSite(t), newFakeStore()
@@ -214,7 +214,7 @@ func TestCachedCredentialsNeedPermissions(t *testing.T) {
 		t.Errorf("20 loads at once took %d calls to the store", n)
 	}
 
-	// Policies tell access to files from a look at the table.
+	// Policies can distinguish access to a table's files from loading its metadata.
 	s.PutPolicies("default", `forbid (principal in Floeberg::Group::"writer", action == Floeberg::Action::"CommitTable", resource) when { context.access == "write" };`)
 	if got := decode[withAccess](t, ask{method: "GET", path: table, as: "writer"}.want(t, h, 200)); got.Config["s3.access-key-id"] != "key-2" || f.grants()[1].Write {
 		t.Errorf("a former writer gets %v", got.Config)
@@ -241,9 +241,9 @@ func TestNotModifiedLeavesLongLivedCredentials(t *testing.T) {
 		t.Helper()
 		return ask{method: "GET", path: table, header: http.Header{"If-None-Match": {tag}}}.want(t, h, status).Header().Get("ETag")
 	}
-	tag := again(changed, 200) // the answer to a change says nothing about credentials
+	tag := again(changed, 200) // the response to a change has no credentials
 	again(tag, 304)
-	// The next period begins: it is another one if credentials last for another time.
+	// Changing the lifetime of credentials starts a new period, with new credentials.
 	f.mu.Lock()
 	f.lifetime = 20 * time.Minute
 	f.mu.Unlock()
@@ -261,7 +261,7 @@ func TestWithoutCredentials(t *testing.T) {
 	h := s.node("n1", f.gives(t))
 	createNamespace(t, h, "a")
 	f.err = fmt.Errorf("no vended credentials: %w: denied", storage.ErrDenied)
-	// What was made is made, and a load tells what is wrong.
+	// The table is created even without credentials. The next load reports the problem.
 	if got := decode[withAccess](t, ask{method: "POST", path: tables, body: createTableBody("t")}.want(t, h, 200)); len(got.Config) != 1 {
 		t.Errorf("got %v", got.Config)
 	}
@@ -270,7 +270,7 @@ func TestWithoutCredentials(t *testing.T) {
 			t.Errorf("%s: %s", a.method, got.Error.Message)
 		}
 	}
-	// A store that makes none leaves its clients what they had.
+	// If the store vends no credentials, its clients keep their own.
 	f.Store.Issuer = nil
 	if got := decode[withAccess](t, ask{method: "GET", path: table, header: vended}.want(t, h, 200)); len(got.Config) != 1 || got.StorageCredentials != nil {
 		t.Errorf("got %+v", got.Access)

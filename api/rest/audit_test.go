@@ -199,7 +199,7 @@ func TestNothingSecretAndNothingForgedOnRecord(t *testing.T) {
 	}
 }
 
-// Where an answer panics, its outcome is on record all the same.
+// The outcome of a request is audited even if its handler panics.
 func TestAPanicIsOnRecord(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

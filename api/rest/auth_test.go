@@ -50,8 +50,8 @@ func TestCredentialsOfAllForms(t *testing.T) {
 	}
 }
 
-// A request without credentials gets one answer, and one with invalid credentials another,
-// whatever is wrong with them and with the rest of the request.
+// There are only two 401 responses: one for missing credentials, and one for invalid credentials. Neither depends on
+// why the credentials are invalid, or on the rest of the request.
 func TestTwo401s(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -135,7 +135,7 @@ func TestPermissions(t *testing.T) {
 	for _, a := range writes {
 		a.as = "reader"
 		a.wantError(t, h, 403, "ForbiddenException")
-		// Who may not even see it is told that it is not there.
+		// A caller that may not even see the resource gets "not found".
 		for _, as := range []string{"auditor", "outsider"} {
 			a.as = as
 			a.wantError(t, h, 404, "NoSuchWarehouseException")
@@ -159,13 +159,13 @@ func TestPermissions(t *testing.T) {
 			t.Errorf("%s %s: %d %s", a.method, a.path, w.Code, w.Body)
 		}
 	}
-	// One action for each route, but HEAD shares its GET's.
+	// Each route has its own action, except that HEAD shares the action of GET.
 	if len(denied) != 22 {
 		t.Errorf("denied: %v", denied)
 	}
 }
 
-// Who may not read can't tell what is there from what is not.
+// A caller without read permission can't distinguish existing resources from missing ones.
 func TestNoOracle(t *testing.T) {
 	t.Parallel()
 	h := newSite(t).node("n1")
@@ -188,7 +188,7 @@ func TestNoOracle(t *testing.T) {
 	}
 }
 
-// A right that is taken away while a request is under way is not used any more.
+// A request in progress can't use a permission that has been revoked meanwhile.
 func TestRightTakenAwayMeanwhile(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -222,7 +222,7 @@ func TestRightTakenAwayMeanwhile(t *testing.T) {
 		meanwhile = once(func() { s.giveKey("w", "auditor") })
 		a.wantError(t, h, 404, "NoSuchWarehouseException")
 	}
-	// By other policies it is no different.
+	// The same holds if a change of the policies revokes the permission.
 	harmless := map[string]string{"": cedar.DefaultText, "default": ""}
 	for scope, text := range harmless {
 		for _, a := range []ask{load, commit, miss} {
@@ -232,7 +232,7 @@ func TestRightTakenAwayMeanwhile(t *testing.T) {
 			s.PutPolicies(scope, text)
 		}
 	}
-	// A change that leaves the right leads to the answer, judged anew.
+	// If the change keeps the permission, the request is authorized again and succeeds.
 	for scope, text := range harmless {
 		for _, a := range []ask{load, commit} {
 			meanwhile = once(func() { s.PutPolicies(scope, text) })
@@ -244,7 +244,7 @@ func TestRightTakenAwayMeanwhile(t *testing.T) {
 		meanwhile = once(func() { s.giveKey("w", "admin") })
 		a.want(t, h, 200)
 	}
-	// One that never ends to change is told to come again; nothing was changed.
+	// If the permissions keep changing, the client is asked to retry, and nothing is committed.
 	meanwhile = func() { s.giveKey("w", "admin") }
 	commit.header = key(uuid.NewString())
 	for _, a := range []ask{load, commit} {
@@ -252,15 +252,15 @@ func TestRightTakenAwayMeanwhile(t *testing.T) {
 			t.Errorf("%v", w.Header())
 		}
 	}
-	// And the refusal is not what its Idempotency-Key stands for.
+	// That refusal is not stored as the response for the Idempotency-Key.
 	meanwhile = func() {}
 	commit.want(t, h, 200)
-	// A read that asks for less does not pay for the proof.
+	// A read with weaker consistency does not wait for a read index.
 	s.giveKey("w", "writer")
 	meanwhile = once(func() { s.revokeKey("w") })
 	load.header = http.Header{"Floeberg-Consistency": {"stale"}}
 	load.want(t, h, 200)
-	// One that bounds how old it may be bounds that of the right, too.
+	// A read's limit on staleness also applies to its permissions.
 	s.giveKey("w", "writer")
 	meanwhile = once(func() { s.revokeKey("w") })
 	load.header = http.Header{"Floeberg-Consistency": {"bounded"}}
@@ -273,7 +273,7 @@ func (brokenAuthn) Authenticate(context.Context, authn.Credentials) (authz.Princ
 	return authz.Principal{}, errors.Join(authn.ErrUnavailable, errors.New("no leader at 10.0.0.1"))
 }
 
-// Java clients never repeat after 401: what can't be told now is a 503.
+// Java clients never retry after a 401, so the node returns 503 if it can't check the credentials now.
 func TestAuthenticationUnavailable(t *testing.T) {
 	t.Parallel()
 	h := newSite(t).node("n1", func(o *nodeOptions) { o.Authenticator = brokenAuthn{} })

@@ -89,7 +89,7 @@ func benchmark(b *testing.B, h http.Handler, path, encoding, tag string, header 
 	}
 }
 
-// load sends a GET request and discards the answer.
+// load sends a GET request and discards the response.
 func load(h http.Handler, path, encoding, tag string, header ...string) {
 	r := httptest.NewRequest("GET", path, nil)
 	r.Header.Set("Authorization", "Bearer "+keyOf("admin"))
@@ -130,7 +130,7 @@ func grow(t testing.TB, h http.Handler, snapshots int) {
 }
 
 // BenchmarkAppend adds a snapshot to tables with a long history or many columns. The metadata file is written to a
-// folder and synced, and the answer has the whole document.
+// directory and synced, and the response has the whole document.
 func BenchmarkAppend(b *testing.B) {
 	for _, size := range []struct{ snapshots, columns int }{{1000, 20}, {10_000, 20}, {100_000, 20}, {100, 2000}} {
 		b.Run(fmt.Sprintf("snapshots=%d,columns=%d", size.snapshots, size.columns), func(b *testing.B) {

@@ -15,7 +15,7 @@ func BenchmarkChange(b *testing.B) {
 	type change struct {
 		name    string
 		status  int
-		prepare func(b *testing.B, h http.Handler, n int) // makes what the n changes need
+		prepare func(b *testing.B, h http.Handler, n int) // creates the objects for n changes
 		request func(i int) ask
 	}
 	create := func(i int) ask {

@@ -14,7 +14,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// plain is an answer's body as it is without compression.
+// plain returns the decompressed body of a response.
 func plain(t testing.TB, w *httptest.ResponseRecorder) []byte {
 	t.Helper()
 	if got := w.Header().Get("Content-Length"); got != strconv.Itoa(w.Body.Len()) {
@@ -71,7 +71,7 @@ func TestEncodings(t *testing.T) {
 	if tags["identity"] != tag || tags["gzip"] == tag || tags["zstd"] == tag || tags["gzip"] == tags["zstd"] {
 		t.Errorf("tags %v", tags)
 	}
-	// What a client got in one encoding it has, in whichever it asks for now.
+	// An ETag from one encoding also matches when the client asks for another encoding.
 	for _, held := range tags {
 		for _, accept := range []string{"identity", "gzip", "zstd"} {
 			header := encoded(accept)
@@ -83,7 +83,7 @@ func TestEncodings(t *testing.T) {
 		}
 	}
 
-	// The client of a commit has the table, in each encoding. Only a long answer is compressed.
+	// A commit returns the table in each encoding. Only a long response is compressed.
 	for _, accept := range []string{"identity", "gzip", "zstd"} {
 		for _, value := range []string{accept, accept + strings.Repeat("x", 64<<10)} {
 			committed := ask{method: "POST", path: table, body: setProperty("k", value), header: encoded(accept)}.want(t, one, 200)
@@ -108,7 +108,7 @@ func TestEncodings(t *testing.T) {
 	}
 }
 
-// A table with a long history is in many pieces, of which none is long enough by itself.
+// A table with a long history is stored in many parts, each of which is too short to be compressed by itself.
 func TestCommitToLongHistoryIsCompressed(t *testing.T) {
 	t.Parallel()
 	h := newSite(t).node("n1")
@@ -123,7 +123,7 @@ func TestCommitToLongHistoryIsCompressed(t *testing.T) {
 	}
 }
 
-// What is small is not worth it, and what has no body has none in any encoding.
+// Small responses are not compressed, and a response without a body stays empty in any encoding.
 func TestResponsesThatAreNotCompressed(t *testing.T) {
 	t.Parallel()
 	h := newSite(t).node("n1")
@@ -143,7 +143,7 @@ func TestResponsesThatAreNotCompressed(t *testing.T) {
 			t.Errorf("%s %s: %v", a.method, a.path, w.Header())
 		}
 	}
-	// Unless that is all that the client reads.
+	// A small response is compressed if the client accepts nothing else.
 	w := ask{method: "GET", path: "/v1/default/namespaces/a", header: encoded("gzip, identity;q=0")}.want(t, h, 200)
 	if w.Header().Get("Content-Encoding") != "gzip" || !json.Valid(plain(t, w)) {
 		t.Errorf("%v", w.Header())
@@ -181,7 +181,7 @@ func TestCompressedRequests(t *testing.T) {
 	}
 	const body = `{"namespace":["a"],"properties":{"k":"v"}}`
 	sent("gzip", gzipped(t, body)).want(t, h, 200)
-	// The same request, compressed or not, is one request.
+	// For idempotency, the compressed and the uncompressed form are the same request.
 	sent("identity", body).want(t, h, 200)
 	sent("gzip", gzipped(t, `{"namespace":["b"]}`)).wantError(t, h, 422, "UnprocessableEntityException")
 	ask{method: "GET", path: path + "/a"}.want(t, h, 200)

@@ -15,7 +15,7 @@ import (
 )
 
 // BenchmarkGrants compares requests that a policy permits with those that one of 10,000 grants permits, among 100,000
-// tables. Both take turns, so that noise affects them alike.
+// tables. The two kinds alternate, so that noise affects them alike.
 func BenchmarkGrants(b *testing.B) {
 	const tableCount, grantCount = 100_000, 10_000
 	s := newSite(b)
@@ -64,7 +64,7 @@ func BenchmarkGrants(b *testing.B) {
 		b.Run(of.name, func(b *testing.B) {
 			var took [2][]time.Duration
 			for i := 0; b.Loop(); i++ {
-				// Each principal is the first to load a table in every second turn.
+				// The principals alternate in being the first to load a table.
 				for _, who := range []int{i % 2, 1 - i%2} {
 					took[who] = append(took[who], timedGet(b, server, of.path(i), []string{"reader", "member"}[who]))
 				}

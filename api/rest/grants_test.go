@@ -10,9 +10,10 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
+	"github.com/floeberg/floeberg/test/helpers/fsmtest"
 )
 
-// putGrant gives the group team a level on a namespace.
+// putGrant grants the group "team" the given level on a namespace, and returns the grant's key.
 func (s *site) putGrant(warehouse, namespace, level string) (key []byte) {
 	s.t.Helper()
 	key = state.GrantName{Warehouse: warehouse, Holder: "group:team", Namespace: []string{namespace}}.Key()
@@ -20,7 +21,7 @@ func (s *site) putGrant(warehouse, namespace, level string) (key []byte) {
 	return key
 }
 
-// laggingNode decides about rights by the state of the call, until it loads a table.
+// laggingNode returns a node that keeps authorizing with the state as it is now, until it loads a table.
 func (s *site) laggingNode(adjust ...func(*nodeOptions)) http.Handler {
 	s.t.Helper()
 	old, err := s.Log.State()
@@ -35,7 +36,7 @@ func (s *site) laggingNode(adjust ...func(*nodeOptions)) http.Handler {
 			if c.current.Load() {
 				return s.Log.State()
 			}
-			return state.NewView(old.Reader, old.Index, old.TimeMs, nil), nil
+			return fsmtest.Borrow(old), nil
 		})
 	})...)
 }
@@ -70,7 +71,7 @@ func TestCredentialsFollowAGrantOnALaggingNode(t *testing.T) {
 	}
 }
 
-// The right to take the folder of a waiting purge is checked during the attempt, after the other rights.
+// The permission to take the directory of a waiting purge is checked during the attempt, after the other permissions.
 func TestRevokedOwnerTakesNoFolderOnALaggingNode(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -20,8 +20,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// site is the ground of the tests: two warehouses, a key for each group, and
-// nodes in front of them.
+// site is the fixture of these tests. It has two warehouses and a key for each group; tests add the nodes.
 type site struct {
 	*apitest.Site
 	t    testing.TB
@@ -72,7 +71,7 @@ type (
 	restOptions  = rest.Options
 )
 
-// nodeOptions are all that a node is made of.
+// nodeOptions has all options of a node.
 type nodeOptions struct {
 	serveOptions
 	restOptions
@@ -90,7 +89,7 @@ func (s *site) node(id string, adjust ...func(*nodeOptions)) http.Handler {
 	for _, a := range adjust {
 		a(&opts)
 	}
-	if c, ok := opts.Catalog.(*catalog.Catalog); ok && opts.History == nil { // a spy has no past
+	if c, ok := opts.Catalog.(*catalog.Catalog); ok && opts.History == nil { // a spy has no history
 		opts.History, opts.Timeline = c.History, c.History
 	}
 	opts.Events.RequestDone = noted(opts.Events.RequestDone)
@@ -101,10 +100,10 @@ func (s *site) node(id string, adjust ...func(*nodeOptions)) http.Handler {
 	return s.Handler(opts.serveOptions, routes)
 }
 
-// ask is a request and its answer.
+// ask is a request that a test sends.
 type ask struct {
 	method, path string
-	as           string // whose key; "" is the admin's, "-" is none
+	as           string // the name of the key; "" sends the admin's, and "-" sends none
 	body         string
 	header       http.Header
 }
@@ -117,13 +116,13 @@ func (a ask) request() *http.Request { return a.full().Request() }
 
 func (a ask) of(h http.Handler) *httptest.ResponseRecorder { return a.full().Of(h) }
 
-// want asks and insists on a status.
+// want sends the request, and fails the test if the status differs.
 func (a ask) want(t testing.TB, h http.Handler, status int) *httptest.ResponseRecorder {
 	t.Helper()
 	return a.full().Want(t, h, status)
 }
 
-// wantError asks and insists on a status and the type of an error.
+// wantError sends the request, and fails the test if the status or the error type differs.
 func (a ask) wantError(t testing.TB, h http.Handler, status int, errorType string) errorBody {
 	t.Helper()
 	return a.full().WantError(t, h, status, errorType)
@@ -131,7 +130,7 @@ func (a ask) wantError(t testing.TB, h http.Handler, status int, errorType strin
 
 type errorBody = apitest.ErrorBody
 
-// errorOf reads an error body and insists that it is one.
+// errorOf parses an error body, and fails the test if it is invalid.
 func errorOf(t testing.TB, w *httptest.ResponseRecorder) errorBody {
 	t.Helper()
 	return apitest.ErrorOf(t, w)

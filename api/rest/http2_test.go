@@ -19,8 +19,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 )
 
-// http2 serves a handler under HTTP/2, and gives a client that keeps to one
-// connection.
+// http2 serves a handler over HTTP/2. It returns a client that uses a single connection, and the server's URL.
 func http2(t *testing.T, h http.Handler) (*http.Client, string) {
 	t.Helper()
 	p := &http.Protocols{}
@@ -45,8 +44,7 @@ func send(t *testing.T, c *http.Client, url string, a ask, body io.Reader) (*htt
 	return c.Do(req)
 }
 
-// A body that does not come ends its own request, and none of those that share
-// its connection.
+// A stalled body fails its own request, but no other request on the same connection.
 func TestBodiesThatDoNotComeOverHTTP2(t *testing.T) {
 	t.Parallel()
 	c, url := http2(t, newSite(t).node("n1", func(o *nodeOptions) { o.BodyTimeout = 2 * time.Second }))
@@ -84,7 +82,7 @@ func TestBodiesThatDoNotComeOverHTTP2(t *testing.T) {
 	}
 }
 
-// A body's deadline does not cut its own handler, as it does not under HTTP/1.
+// As with HTTP/1, the deadline for reading a body does not cancel the handler.
 func TestSlowHandlerAfterBodyOverHTTP2(t *testing.T) {
 	t.Parallel()
 	c, url := http2(t, newSite(t).node("n1", func(o *nodeOptions) {
@@ -93,7 +91,7 @@ func TestSlowHandlerAfterBodyOverHTTP2(t *testing.T) {
 			select {
 			case <-ctx.Done():
 				return nil, ctx.Err()
-			case <-time.After(1500 * time.Millisecond): // the body's deadline and half of it
+			case <-time.After(1500 * time.Millisecond): // 1.5 times the body's timeout
 			}
 			return &catalog.Table{Metadata: [][]byte{[]byte("{}")}}, nil
 		}}
@@ -110,7 +108,7 @@ func TestSlowHandlerAfterBodyOverHTTP2(t *testing.T) {
 	}
 }
 
-// A client that does not take its answer loses it, and keeps its connection.
+// A client that does not read a response loses that response, but keeps its connection.
 func TestResponsesThatAreNotTakenOverHTTP2(t *testing.T) {
 	t.Parallel()
 	document := []byte(`{"x":"` + strings.Repeat("x", 1<<20) + `"}`)
@@ -128,7 +126,7 @@ func TestResponsesThatAreNotTakenOverHTTP2(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = left.Body.Close() }()
-	// As long as the answer that is left waits, and once more, others are taken.
+	// Other requests succeed while the unread response is pending, and after it has timed out.
 	deadline := time.Now().Add(await.Timeout)
 	for others := int64(0); responded.Load() <= others; others++ {
 		if time.Now().After(deadline) {

@@ -71,9 +71,9 @@ func TestRepeatOnAnotherNode(t *testing.T) {
 			t.Errorf("%s: %d %s", name, got.Code, got.Body)
 		}
 	}
-	// Somebody else's key is another key, and nobody sees another's answer.
+	// Each principal has its own idempotency keys, and never gets another principal's response.
 	ask{method: "POST", path: tables, body: createTableBody("t"), header: key(id), as: "writer"}.wantError(t, two, 409, "AlreadyExistsException")
-	// Rights come before memory.
+	// Permissions are checked before a stored response is replayed.
 	s.giveKey("admin", "reader")
 	create.wantError(t, two, 403, "ForbiddenException")
 	s.revokeKey("admin")

@@ -15,7 +15,7 @@ func TestLargeBodies(t *testing.T) {
 	createNamespace(t, h, "a")
 	ask{method: "POST", path: tables, body: createTableBody("t")}.want(t, h, 200)
 
-	// 32 MB of a commit pass; that there is too much in it is the catalog's say.
+	// A commit of 32 MB passes the HTTP limit. It is the catalog that refuses its content as too large.
 	var body strings.Builder
 	body.WriteString(`{"requirements":[],"updates":[`)
 	update := `{"action":"set-properties","updates":{"k":"` + strings.Repeat("v", 1000) + `"}},`
@@ -30,7 +30,7 @@ func TestLargeBodies(t *testing.T) {
 	ask{method: "POST", path: "/v1/default/namespaces", body: fits}.want(t, small, 200)
 	ask{method: "POST", path: "/v1/default/namespaces", body: fits + " "}.wantError(t, small, 413, "ContentTooLargeException")
 
-	// Over the wire, announced or not, the client gets to read the answer.
+	// On a real connection, the client can read the response, whether or not it has sent a Content-Length.
 	address := listen(t, small)
 	conn := dial(t, address, head("/v1/default/namespaces", "Content-Length: 4000")+strings.Repeat(" ", 4000))
 	if status, _ := responseOf(t, conn); status != 413 {

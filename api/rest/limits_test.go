@@ -24,7 +24,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// responseOf reads an answer off a connection and insists on an error body.
+// responseOf reads a response from a connection, and fails the test unless it has an error body.
 func responseOf(t *testing.T, conn net.Conn) (status int, errorType string) {
 	t.Helper()
 	if err := conn.SetReadDeadline(time.Now().Add(20 * time.Second)); err != nil {
@@ -98,8 +98,7 @@ func TestBodiesThatDoNotCome(t *testing.T) {
 	}
 }
 
-// A body's deadline must not cut the request that follows on its connection, nor
-// its own handler.
+// The deadline for reading a body must cancel neither the handler nor the next request on the connection.
 func TestSlowHandlerAfterBody(t *testing.T) {
 	t.Parallel()
 	var failed error
@@ -109,7 +108,7 @@ func TestSlowHandlerAfterBody(t *testing.T) {
 			select {
 			case <-ctx.Done():
 				failed = ctx.Err()
-			case <-time.After(1500 * time.Millisecond): // the body's deadline and half of it
+			case <-time.After(1500 * time.Millisecond): // 1.5 times the body's timeout
 			}
 			return &catalog.Table{Metadata: [][]byte{[]byte("{}")}}, nil
 		}}
@@ -152,17 +151,16 @@ func TestRequestsUnderWayAreBounded(t *testing.T) {
 	if w.Header().Get("Retry-After") != "1" || errorOf(t, w).Error.Type != "SlowDownException" {
 		t.Errorf("%v %s", w.Header(), w.Body)
 	}
-	// Changes have places of their own.
+	// Changes have their own request slots.
 	createNamespace(t, h, "while reads wait")
-	// Whoever asks whether the process lives must not be told to come later.
+	// A health check is never refused because of load.
 	ask{method: "GET", path: "/health"}.want(t, h, 200)
 	close(leave)
 	wg.Wait()
 	ask{method: "GET", path: "/v1/config"}.want(t, h, 200)
 }
 
-// Changes wait for the object store. Where it is dead they fill their places, and
-// reads, which do not need it, must be answered all the same.
+// If the object store hangs, changes fill all their request slots. Reads don't need the store, and must still be served.
 func TestStuckChangesLeaveRoomForReads(t *testing.T) {
 	t.Parallel()
 	entered, leave := make(chan struct{}), make(chan struct{})
@@ -241,8 +239,8 @@ func TestPanic(t *testing.T) {
 	ask{method: "GET", path: "/v1/config"}.want(t, h, 200)
 }
 
-// What a client sent is quoted to it, and in the log, and where an answer is
-// remembered for a key: of whatever length it is.
+// A client's input is quoted in errors, in the log and in idempotency records. These quotes must be bounded, however
+// long the input is.
 func TestQuotedTextIsBounded(t *testing.T) {
 	t.Parallel()
 	var log bytes.Buffer
@@ -266,7 +264,7 @@ func TestQuotedTextIsBounded(t *testing.T) {
 		}
 	}
 	for _, line := range strings.Split(log.String(), "\n") {
-		if len(line) > 32<<10 { // a path is in it
+		if len(line) > 32<<10 { // the line includes the request's path
 			t.Errorf("a line of %d bytes: %.200s", len(line), line)
 		}
 	}

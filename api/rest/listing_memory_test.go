@@ -35,9 +35,8 @@ func alive() uint64 {
 	return m.HeapAlloc
 }
 
-// A listing of any length takes about as much memory as a short one. It runs
-// while no other test does: they would be measured too. The state itself takes
-// some megabytes more or less from moment to moment, so the listing is far larger.
+// A listing of any length takes about as much memory as a short one. The test is not parallel, because it would measure
+// other tests too. The state's own memory varies by some megabytes, so the listing is far larger than that.
 func TestMemoryOfListings(t *testing.T) {
 	s := newSite(t)
 	h := s.node("n1")

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// fill puts tables into namespace a as they are stored, many in one change.
+// fill writes table records for namespace a directly into the state, many in one transaction.
 func (s *site) fill(tables int) { s.fillNamed("table_", tables) }
 
 func (s *site) fillNamed(prefix string, tables int) {
@@ -29,7 +29,7 @@ func (s *site) fillNamed(prefix string, tables int) {
 	}
 }
 
-// spoil puts a key behind all tables of namespace a that can't be read.
+// spoil writes an unreadable key that sorts after all tables of namespace a.
 func (s *site) spoil() {
 	s.t.Helper()
 	s.put(append(state.TableKey("default", []string{"a"}, "zzz"), "junk"...), nil)
@@ -65,7 +65,7 @@ func TestLongListings(t *testing.T) {
 	}
 }
 
-// What can't be finished must not look finished, in whatever way it is sent.
+// A listing that breaks off must not look complete, with any encoding or HTTP version.
 func TestListingsThatBreakOff(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -82,7 +82,7 @@ func TestListingsThatBreakOff(t *testing.T) {
 		for url, c := range map[string]*http.Client{server.URL: server.Client(), urlOfTwo: overTwo} {
 			res, err := send(t, c, url, ask{method: "GET", path: tables, header: encoded(encoding)}, nil)
 			if err != nil {
-				continue // what was sent was not even begun to be read
+				continue // the response broke off before the client read its header
 			}
 			body, err := io.ReadAll(res.Body)
 			_ = res.Body.Close()
@@ -91,12 +91,12 @@ func TestListingsThatBreakOff(t *testing.T) {
 			}
 		}
 	}
-	// Pages that end before it are none the worse for it.
+	// Pages that end before the unreadable key are not affected.
 	ask{method: "GET", path: tables + "?pageToken=&pageSize=2999"}.want(t, h, 200)
 }
 
-// Rights are looked at again before the first byte, and what was opened for a
-// listing that nobody gets is closed: the state would not close otherwise.
+// Permissions are rechecked before the first byte is sent. A refused listing must release its view, or closing the
+// state would fail.
 func TestPermissionsThatGoDuringAListing(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -80,7 +80,7 @@ func TestListNamespaces(t *testing.T) {
 	for query, want := range map[string][]string{
 		"":                           {"a", "b", "c"},
 		"?parent=":                   {"a", "b", "c"},
-		"?pageSize=2":                {"a", "b", "c"}, // no token: all in one answer
+		"?pageSize=2":                {"a", "b", "c"}, // no token: all in one response
 		"?parent=a":                  {"a|x"},
 		"?parent=a%1Fx":              {"a|x|deep"},
 		"?parent=b":                  {},

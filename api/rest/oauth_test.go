@@ -34,7 +34,7 @@ const (
 	typeAccessToken  = "urn:ietf:params:oauth:token-type:access_token"
 )
 
-// desk is nodes that give tokens, and a clock of theirs that a test can put forward.
+// desk is a site whose nodes issue tokens, with a clock that a test can advance.
 type desk struct {
 	*site
 	ahead atomic.Int64 // milliseconds
@@ -98,7 +98,7 @@ func (d *desk) node(id string) http.Handler {
 	})
 }
 
-// form asks for a token; values are names and values.
+// form sends a token request. In values, the names and values of the form's fields alternate.
 func form(h http.Handler, adjust func(*http.Request), values ...string) *httptest.ResponseRecorder {
 	body := url.Values{}
 	for i := 0; i < len(values); i += 2 {
@@ -130,7 +130,7 @@ func tokenOf(t *testing.T, w *httptest.ResponseRecorder) wire.OAuthToken {
 	return got
 }
 
-// loads uses a key or a token on a node.
+// loads sends a read request with a key or a token, and returns the status.
 func loads(h http.Handler, token string) int {
 	r := httptest.NewRequest("GET", "/v1/default/namespaces", nil)
 	r.Header.Set("Authorization", "Bearer "+token)
@@ -139,8 +139,8 @@ func loads(h http.Handler, token string) int {
 	return w.Code
 }
 
-// What Iceberg's clients send: id and secret in the form or in the header, or the
-// secret alone; then their own token, with or without what they began with.
+// Iceberg's clients send their id and secret in the form or in the header, or the secret alone. Later they exchange
+// their token, with or without the original credentials.
 func TestTokensAsClientsAskForThem(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
@@ -166,7 +166,7 @@ func TestTokensAsClientsAskForThem(t *testing.T) {
 		"with itself":      form(there, func(r *http.Request) { r.Header.Set("Authorization", "Bearer "+token) }, append(exchange, token)...),
 		"alone":            form(there, nil, append(exchange, token)...),
 		"with credentials": form(there, basic(id, key), append(exchange, token)...),
-		// As a client does that was given a key as its token, after an hour.
+		// A client that was configured with a key as its token sends this exchange after an hour.
 		"a key": form(there, nil, append(exchange, key)...),
 	} {
 		got := tokenOf(t, w)
@@ -174,7 +174,7 @@ func TestTokensAsClientsAskForThem(t *testing.T) {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}
-	// It is whom the key is, and has what the key has at the moment.
+	// The token has the principal of its key, and that key's current permissions.
 	writes := func() int {
 		r := httptest.NewRequest("POST", "/v1/default/namespaces", strings.NewReader(`{"namespace":["of_a_token"]}`))
 		r.Header.Set("Authorization", "Bearer "+token)
@@ -189,7 +189,7 @@ func TestTokensAsClientsAskForThem(t *testing.T) {
 	if got := writes(); got != 200 {
 		t.Errorf("a writer's token: %d", got)
 	}
-	// Later it is too old, but for a client that proves itself as well.
+	// An expired token can be exchanged only by a client that also sends its credentials.
 	d.ahead.Store(int64(time.Hour/time.Millisecond) + 1000)
 	if got := loads(here, token); got != 401 {
 		t.Errorf("after its time: %d", got)
@@ -202,7 +202,7 @@ func TestTokensAsClientsAskForThem(t *testing.T) {
 	}
 }
 
-// Whom a token is given is on record, and what for; never the token.
+// The audit log records the recipient and the purpose of each token, but never the token itself.
 func TestTokensThatAreGivenAreOnRecord(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
@@ -245,7 +245,7 @@ func TestATokenEndsWithItsKey(t *testing.T) {
 	if w := form(there, nil, "grant_type", grantExchange, "subject_token_type", typeAccessToken, "subject_token", token); w.Code != 400 {
 		t.Errorf("a revoked key's token is exchanged: %d", w.Code)
 	}
-	// It lives no longer than its key would.
+	// A token expires no later than its key.
 	rec := &state.APIKey{Id: "id-short", Groups: []string{"reader"}, ExpiresMs: d.nowMs() + 90_000}
 	d.put(state.APIKeyKey(authn.HashKey(keyOf("short"))), encode(t, rec))
 	d.put(state.KeyIDKey("id-short"), encode(t, &state.KeyEntry{Hash: authn.HashKey(keyOf("short"))}))
@@ -253,7 +253,7 @@ func TestATokenEndsWithItsKey(t *testing.T) {
 	if short.ExpiresIn < 80 || short.ExpiresIn > 90 {
 		t.Errorf("got %+v", short)
 	}
-	// Nor longer than the node belongs to the cluster that signed it.
+	// A token also becomes invalid when the node that signed it leaves the cluster.
 	token = ask("writer").AccessToken
 	d.put(state.MemberKey("n1"), encode(t, &state.Member{RemovedMs: d.nowMs() + 1}))
 	if got := loads(there, token); got != 401 {
@@ -261,7 +261,7 @@ func TestATokenEndsWithItsKey(t *testing.T) {
 	}
 }
 
-// Nobody can make a token: not of parts of others, not with a key of its own.
+// A token can't be forged from parts of other tokens, or with another signing key.
 func TestForgedTokens(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
@@ -322,7 +322,7 @@ func TestForgedTokens(t *testing.T) {
 	if err != nil || !ok {
 		t.Fatal(ok, err)
 	}
-	// As a member of the state would find, with a secret that somebody knows.
+	// Put a signing key into the state whose private key the test knows.
 	d.put(state.SigningKeyKey("known"), encode(t, &state.SigningKey{PublicKey: own.Public().(ed25519.PublicKey), Node: "n9", CreatedMs: d.nowMs(), ExpiresMs: d.nowMs() + 90_000_000}))
 	with := func(key string, value any) map[string]any {
 		out := map[string]any{}
@@ -411,8 +411,8 @@ func TestRefusedTokens(t *testing.T) {
 	}
 }
 
-// Whatever is presented in vain is on record, as it is elsewhere: from where, and why,
-// and nothing of what it was. What is no attempt to prove anything is not.
+// Each rejected credential is audited, as on other routes: with its source and the reason, but without its content. A
+// request that does not try to authenticate is not audited.
 func TestRefusedTokensAreOnRecord(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
@@ -428,12 +428,12 @@ func TestRefusedTokensAreOnRecord(t *testing.T) {
 	d.revokeKey("gone")
 	const planted = "fb_PLANTED_0123456789"
 	parts := strings.Split(ofWriter, ".")
-	// As Java's client does with any token that has an end.
+	// Java's client tries to exchange any token that expires, including that of an identity provider.
 	const ofAProvider = "eyJhbGciOiJSUzI1NiIsImtpZCI6ImsifQ.eyJpc3MiOiJodHRwczovL2lkLmV4YW1wbGUiLCJzdWIiOiJhIn0.AAAA"
 	for _, tc := range []struct {
 		adjust func(*http.Request)
 		values []string
-		want   string // "" is not on record
+		want   string // "" if no audit record is expected
 	}{
 		{nil, []string{"grant_type", grantCredentials, "client_id", planted, "client_secret", planted}, "unknown"},
 		{basic("id-admin", keyOf("reader")), []string{"grant_type", grantCredentials}, "unknown"},
@@ -467,8 +467,7 @@ func TestRefusedTokensAreOnRecord(t *testing.T) {
 	}
 }
 
-// Where a backup took the state's place, what signatures were checked with is gone
-// with it: the node that signs sees that.
+// A restore replaces the state, including the public keys that verify tokens. The signing node notices that its key is missing.
 func TestWhatSignaturesAreCheckedWithComesBack(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
@@ -492,7 +491,7 @@ func TestWhatSignaturesAreCheckedWithComesBack(t *testing.T) {
 	if second := ask(); loads(h, second) != 200 || loads(h, first) != 200 {
 		t.Error("the node's signatures are not known again")
 	}
-	// In time it signs with another one, and what it signed before is good to its end.
+	// Later the node rotates its signing key. Earlier tokens stay valid until they expire.
 	d.ahead.Store(int64(24*time.Hour/time.Millisecond) - 1800_000)
 	late := ask()
 	d.ahead.Store(int64(24*time.Hour/time.Millisecond) + 1000)

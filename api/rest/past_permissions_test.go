@@ -25,7 +25,7 @@ func TestPastMasksFieldsThatHaveAMaskedNameToday(t *testing.T) {
 	then := fields(text(1, "a"), text(2, "b"), nested(3, "s", text(4, "x"), text(5, "y")))
 	for name, tc := range map[string]struct {
 		restriction, today string
-		masked             []int // nil is a refusal
+		masked             []int // nil if the request is refused
 	}{
 		"renamed":           {mask("a"), fields(text(2, "a")), []int{1, 2}},
 		"nested":            {mask("s.x"), fields(nested(3, "s", text(5, "x"))), []int{4, 5}},

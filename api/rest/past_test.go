@@ -19,7 +19,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/permit"
 )
 
-// prefixOfNow returns the prefix under which a warehouse stays as it is now.
+// prefixOfNow returns a path prefix that serves the warehouse as of the current point in time.
 func prefixOfNow(t *testing.T, h http.Handler, warehouse string) string {
 	t.Helper()
 	config := decode[struct{ Overrides map[string]string }](t, ask{method: "GET", path: "/v1/config?warehouse=" + warehouse + "@0s"}.want(t, h, 200))
@@ -234,7 +234,7 @@ func TestEarlierBuildsEscapeNoRestriction(t *testing.T) {
 	}
 }
 
-// Appends that arrive together share a revision. Each is an event of its own, with the parent that it has got.
+// Appends that arrive together share a revision. Each has its own event, with the parent that it got in the rebase.
 func TestFeedOfRebasedAppends(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

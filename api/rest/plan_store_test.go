@@ -87,7 +87,7 @@ func TestPlansShareReads(t *testing.T) {
 		others.Go(func() { responses[i] = ask{method: "POST", path: planPath, body: `{}`}.of(h) })
 	}
 	leave()
-	<-first // although the store does not answer
+	<-first // although the store does not respond
 	await.True(t, "a read for the others", func() bool { return store.reads.Load() == 2 })
 	close(store.open)
 	others.Wait()
@@ -166,15 +166,15 @@ func TestPlanThatTakesTooLong(t *testing.T) {
 	}
 }
 
-// Each request reads the manifest list and all delete files again. However long that takes, it must
-// go on to data files, or the client would ask for ever.
+// Each request reads the manifest list and all delete files again. However long that takes, the request must also
+// process some data files, or the client would never finish.
 func TestSlowPlanMakesProgress(t *testing.T) {
 	t.Parallel()
 	store, h := slowSite(t)
 	response := make(chan *httptest.ResponseRecorder)
 	go func() { response <- ask{method: "POST", path: planPath, body: `{}`}.of(h) }()
 	await.True(t, "the first read", func() bool { return store.waiting.Load() == 1 })
-	time.AfterFunc(600*time.Millisecond, func() { close(store.open) }) // more than a request has for data files
+	time.AfterFunc(600*time.Millisecond, func() { close(store.open) }) // longer than a request may spend on data files
 	if got := decode[planned](t, <-response); len(got.Tasks) != 3 {
 		t.Errorf("%d files and the tasks %v", len(got.Tasks), got.PlanTasks)
 	}

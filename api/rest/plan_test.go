@@ -23,7 +23,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 )
 
-// planned is an answer with files of a scan.
+// planned is a response with the files of a scan.
 type planned struct {
 	Status      string                   `json:"status"`
 	PlanID      string                   `json:"plan-id"`
@@ -184,7 +184,7 @@ func TestPlan(t *testing.T) {
 	}
 }
 
-// A large scan is planned by several requests, which any node can answer, also after the table has changed.
+// A large scan is planned by several requests. Any node can serve them, even after the table has changed.
 func TestPlanInParts(t *testing.T) {
 	t.Parallel()
 	s, h, location := peopleSite(t)
@@ -263,7 +263,7 @@ func TestPlanOfASnapshotThatANodeLacks(t *testing.T) {
 	}
 }
 
-// A plan shows what a load with access to the files would, and no more.
+// A plan reveals no more than a load with access to the files would.
 func TestPlansKeepToThePolicies(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -323,7 +323,7 @@ func TestPlansKeepToThePolicies(t *testing.T) {
 	}
 }
 
-// Who may change one table must not read another one through its manifests.
+// A caller that may change one table must not be able to read another table through manifests.
 func TestPlansReadOnlyTheTablesOwnManifests(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -351,7 +351,7 @@ func TestPlansReadOnlyTheTablesOwnManifests(t *testing.T) {
 	ask{method: "POST", path: planPath, body: `{}`}.wantError(t, h, 422, "UnprocessableEntityException")
 }
 
-// An answer has the filter once for each file and each plan task. A long filter must not make it endless.
+// A response repeats the filter for each file and each plan task. Its size must stay bounded even with a long filter.
 func TestPlanWithALongFilter(t *testing.T) {
 	t.Parallel()
 	s, h, location := peopleSite(t)
@@ -407,7 +407,7 @@ func TestPlanWithCredentials(t *testing.T) {
 	}
 }
 
-// Clients are offered plans if the warehouse says so.
+// Clients are offered scan planning if the warehouse enables it.
 func TestWarehouseOffersPlans(t *testing.T) {
 	t.Parallel()
 	s, f := newSite(t), newFakeStore()

@@ -14,13 +14,13 @@ import (
 	"github.com/floeberg/floeberg/api/rest"
 )
 
-// fact is what protocol.txt says of an operation.
+// fact is the entry of an operation in protocol.txt.
 type fact struct {
 	query    []string
 	statuses []string
 }
 
-// protocol reads protocol.txt: the operations, and what holds for kinds of them.
+// protocol parses protocol.txt. It returns the entries for single operations, and those for kinds of operations.
 func protocol() (operations, kinds map[string]fact, err error) {
 	raw, err := os.ReadFile("protocol.txt")
 	if err != nil {
@@ -47,7 +47,7 @@ func protocol() (operations, kinds map[string]fact, err error) {
 	return operations, kinds, nil
 }
 
-// allowed are the statuses that each operation may answer with.
+// allowed returns the statuses that each operation may respond with.
 func allowed() (map[string][]string, error) {
 	operations, kinds, err := protocol()
 	if err != nil {
@@ -72,7 +72,7 @@ func allowed() (map[string][]string, error) {
 	return out, nil
 }
 
-// TestProtocol holds protocol.txt and the routes to each other.
+// TestProtocol checks that protocol.txt and the routes agree.
 func TestProtocol(t *testing.T) {
 	t.Parallel()
 	operations, _, err := protocol()
@@ -96,13 +96,13 @@ func TestProtocol(t *testing.T) {
 	}
 }
 
-// responded is what all nodes of the package's tests answered.
+// responded collects the statuses that the nodes have returned in all tests of this package.
 var responded = struct {
 	sync.Mutex
 	seen map[string]bool
 }{seen: map[string]bool{}}
 
-// noted is a listener that notes each answer before it hands it on.
+// noted returns a listener that records each response in responded, and then calls next.
 func noted(next func(middleware.Done)) func(middleware.Done) {
 	return func(d middleware.Done) {
 		responded.Lock()
@@ -114,8 +114,7 @@ func noted(next func(middleware.Done)) func(middleware.Done) {
 	}
 }
 
-// TestMain looks, when all tests are done, whether each status that they got is
-// one that protocol.txt has for its operation.
+// TestMain runs the tests, and then checks that protocol.txt allows each status that an operation has returned.
 func TestMain(m *testing.M) {
 	code := m.Run()
 	statuses, err := allowed()

@@ -28,7 +28,8 @@ func firstAppend(t *testing.T, location string, id int64) string {
 		{"action":"set-snapshot-ref","ref-name":"main","type":"branch","snapshot-id":%[1]d}]`, id, time.Now().UnixMilli(), list)
 }
 
-// The header decides about a late append, in a commit and in a transaction. Without it, the table's property decides.
+// The header decides whether a stale append is rebased, in a commit and in a transaction. Without it, the table's
+// property decides.
 func TestRebaseHeader(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

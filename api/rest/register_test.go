@@ -31,7 +31,7 @@ func renameBody(from, to string) string {
 	return fmt.Sprintf(`{"source":{"namespace":["a"],"name":%q},"destination":{"namespace":["a"],"name":%q}}`, from, to)
 }
 
-// transaction sets a property of each table.
+// transaction returns the body of a transaction that sets a property of each table.
 func transaction(names ...string) string {
 	changes := make([]string, len(names))
 	for i, name := range names {
@@ -186,7 +186,7 @@ func TestReportedMetrics(t *testing.T) {
 		ask{method: "POST", path: table + "/metrics", body: body, header: key("not a key, and not looked at")}.want(t, h, 204)
 	}
 	ask{method: "POST", path: tables + "/x/metrics", body: scanReport}.wantError(t, h, 404, "NoSuchTableException")
-	// Clients that have one kind of number write 1.0 for 1, and mean it.
+	// Clients with only one number type write the integer 1 as 1.0.
 	ask{method: "POST", path: table + "/metrics", body: strings.Replace(scanReport, `"snapshot-id":1`, `"snapshot-id":9007199254740993.0`, 1)}.want(t, h, 204)
 	large := strings.Replace(scanReport, `"term":"x"`, `"term":"`+strings.Repeat("x", 256<<10)+`"`, 1)
 	ask{method: "POST", path: table + "/metrics", body: large}.wantError(t, h, 413, "ContentTooLargeException")
@@ -199,7 +199,7 @@ func TestReportedMetrics(t *testing.T) {
 	}
 }
 
-// What the body names is asked for as well, before anything is done.
+// Resources that only the body names are authorized too, before anything is changed.
 func TestPermissionsThatOnlyTheBodyTellsOf(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

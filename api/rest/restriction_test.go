@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// people has a column that must not be seen, and rows that must not.
+// peopleSchema has a column to mask, and a column to filter rows by.
 const peopleSchema = `{"type":"struct","schema-id":0,"fields":[{"id":1,"name":"id","type":"long","required":true},{"id":2,"name":"ssn","type":"string","required":false},` +
 	`{"id":3,"name":"region","type":"string","required":false}]}`
 
@@ -23,8 +23,8 @@ func peopleBody(name string) string {
 	return `{"name":"` + name + `","schema":` + peopleSchema + `}`
 }
 
-// restrictedPolicies let admins see everything, analysts only people of the EU, and those in
-// support no numbers; writers, who are not restricted, may be any of them too.
+// restrictedPolicies let admins see everything. Analysts see only people in the EU, and support staff don't see the
+// numbers. Writers are not restricted, unless they are also in one of those groups.
 const restrictedPolicies = `
 	@id("admin") permit (principal in Floeberg::Group::"admin", action, resource);
 	@id("writer") permit (principal in Floeberg::Group::"writer", action in [Floeberg::Action::"Read", Floeberg::Action::"Write"], resource);
@@ -40,12 +40,12 @@ const (
 	noSSN  = `[{"field-id":2,"action":"show-last-4"}]`
 )
 
-// keeps is what a client sends that keeps to restrictions.
+// keeps is the header of a client that enforces read restrictions.
 var keeps = http.Header{"X-Iceberg-Client-Capabilities": {"vended-credentials, Read-Restrictions"}}
 
 func handsOut(o *nodeOptions) { o.ReadRestrictions = true }
 
-// restrictedSite has a table of people, and keys of those who may see parts of it.
+// restrictedSite returns a site with a table of people, and keys that may see only parts of it.
 func restrictedSite(t testing.TB, adjust ...func(*nodeOptions)) (*site, http.Handler) {
 	t.Helper()
 	s := newSite(t)
@@ -60,7 +60,7 @@ func restrictedSite(t testing.TB, adjust ...func(*nodeOptions)) (*site, http.Han
 	return s, h
 }
 
-// restrictionsOf are those in an answer; "" is none.
+// restrictionsOf returns the read restrictions in a response, or "" if there are none.
 func restrictionsOf(t testing.TB, w *httptest.ResponseRecorder) string {
 	t.Helper()
 	var body struct {
@@ -80,7 +80,7 @@ func TestReadersAreToldWhatTheyMustNotRead(t *testing.T) {
 		"analyst": `{"required-row-filter":` + onlyEU + `}`,
 		"support": `{"required-column-projections":` + noSSN + `}`,
 		"both":    `{"required-column-projections":` + noSSN + `,"required-row-filter":` + onlyEU + `}`,
-		// That writers may read everything takes nothing away.
+		// The writers' permission to read everything does not lift the restriction.
 		"etl": `{"required-row-filter":` + onlyEU + `}`,
 	} {
 		if got := restrictionsOf(t, ask{method: "GET", path: table, as: who, header: keeps}.want(t, h, 200)); got != want {
@@ -89,7 +89,7 @@ func TestReadersAreToldWhatTheyMustNotRead(t *testing.T) {
 	}
 }
 
-// A reader that does not say that it keeps to them is shown nothing, and why.
+// A client that does not declare that it enforces restrictions is refused, with the reason.
 func TestWhoDoesNotKeepToRestrictionsIsShownNothing(t *testing.T) {
 	t.Parallel()
 	s, h := restrictedSite(t)
@@ -102,18 +102,18 @@ func TestWhoDoesNotKeepToRestrictionsIsShownNothing(t *testing.T) {
 		}
 	}
 	ask{method: "GET", path: table, as: "writer"}.want(t, h, 200)
-	// It is known to be there, and is in listings.
+	// The client can still see that the table exists, also in listings.
 	ask{method: "HEAD", path: table, as: "analyst"}.want(t, h, 204)
 	if w := (ask{method: "GET", path: tables, as: "analyst"}).want(t, h, 200); !strings.Contains(w.Body.String(), `"name":"t"`) {
 		t.Errorf("listed: %s", w.Body)
 	}
-	// What can't be seen at all looks like what is not there, restricted or not.
+	// A hidden table looks like a missing one, whether or not it is restricted.
 	s.giveKey("stranger", "nobody")
 	ask{method: "GET", path: table, as: "stranger", header: keeps}.wantError(t, h, 404, "NoSuchWarehouseException")
 }
 
-// A node that hands out no restrictions shows such tables to nobody whom they are for,
-// though the policies came in through another.
+// A node with read restrictions disabled refuses a table to restricted principals, even if another node has accepted
+// the policies.
 func TestANodeThatHandsOutNone(t *testing.T) {
 	t.Parallel()
 	s, _ := restrictedSite(t)
@@ -126,7 +126,7 @@ func TestANodeThatHandsOutNone(t *testing.T) {
 	ask{method: "GET", path: table, as: "writer"}.want(t, off, 200)
 }
 
-// Whatever shows a table is restricted as a load is, and what is refused has changed nothing.
+// Each response that contains a table is restricted like a load, and a refused request changes nothing.
 func TestAllResponsesThatShowATable(t *testing.T) {
 	t.Parallel()
 	s, h := restrictedSite(t)
@@ -157,7 +157,7 @@ func TestAllResponsesThatShowATable(t *testing.T) {
 			location = *decode[loaded](t, w).MetadataLocation
 		}
 	}
-	// A commit that makes the restriction not fit takes place, and its answer shows no row.
+	// A commit succeeds even if the restriction no longer fits afterwards. Its response then permits no row.
 	gone := ask{method: "POST", path: table, as: "etl", header: keeps, body: `{"requirements":[],"updates":[{"action":"add-schema","schema":` +
 		`{"type":"struct","fields":[{"id":1,"name":"id","type":"long","required":true}]}},{"action":"set-current-schema","schema-id":-1}]}`}.want(t, h, 200)
 	if got := restrictionsOf(t, gone); got != `{"required-row-filter":false}` {
@@ -170,8 +170,7 @@ func TestAllResponsesThatShowATable(t *testing.T) {
 	ask{method: "GET", path: table, as: "writer"}.want(t, h, 200)
 }
 
-// A writer who renames the column that a policy names, or puts another in its place,
-// does not get at it, nor lets others.
+// A writer can't unmask a column, for itself or for others, by renaming it or by giving its name to another column.
 func TestRenamedColumnsStayMasked(t *testing.T) {
 	t.Parallel()
 	_, h := restrictedSite(t)
@@ -192,15 +191,14 @@ func TestRenamedColumnsStayMasked(t *testing.T) {
 	if got, want := told(), `{"required-column-projections":[{"field-id":2,"action":"show-last-4"},{"field-id":4,"action":"show-last-4"}]}`; got != want {
 		t.Errorf("another in its place: %s", got)
 	}
-	// As the filter's column it could be either: nobody can tell which rows were meant.
+	// If two columns have had the name that a filter uses, the filter is ambiguous and the load is refused.
 	schema(`{"id":2,"name":"region2","type":"string","required":false}`)
 	ask{method: "POST", path: table, as: "writer", body: `{"requirements":[],"updates":[{"action":"add-schema","schema":{"type":"struct","fields":[` +
 		`{"id":1,"name":"id","type":"long","required":true},{"id":3,"name":"old","type":"string","required":false},{"id":5,"name":"region","type":"string","required":false}]}},{"action":"set-current-schema","schema-id":-1}]}`}.want(t, h, 200)
 	ask{method: "GET", path: table, as: "analyst", header: keeps}.wantError(t, h, 403, "ForbiddenException")
 }
 
-// Who is restricted otherwise has another tag, and 304 is only for who may still be
-// shown what it has.
+// Different restrictions have different ETags. A client gets 304 only if it may still see its cached response.
 func TestTagsTellRestrictionsApart(t *testing.T) {
 	t.Parallel()
 	s, h := restrictedSite(t)
@@ -233,7 +231,7 @@ func TestTagsTellRestrictionsApart(t *testing.T) {
 	}
 }
 
-// The record names policies and not what they say.
+// The audit record names the policies, but does not contain their restrictions.
 func TestRestrictionsOnRecord(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -266,8 +264,7 @@ func TestRestrictionsOnRecord(t *testing.T) {
 	}
 }
 
-// Whatever will hand out credentials for files asks first, and is told no for who can't
-// keep to what is restricted.
+// The check that precedes vending credentials refuses a client that can't enforce the table's restrictions.
 func TestNoCredentialsForFilesThatMayBeReadInPart(t *testing.T) {
 	t.Parallel()
 	s, _ := restrictedSite(t)

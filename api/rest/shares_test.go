@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-// crowd is requests that hang until the test ends. It needs virtual time.
+// crowd is a set of requests that hang until the test ends. It needs virtual time.
 type crowd struct {
 	h     http.Handler
 	leave chan struct{}
@@ -37,13 +37,13 @@ func (c *crowd) end() {
 	c.leave = make(chan struct{})
 }
 
-// Read is the rest of a body that does not come.
+// Read blocks, like a body whose rest never arrives.
 func (c *crowd) Read([]byte) (int, error) {
 	<-c.leave
 	return 0, io.ErrUnexpectedEOF
 }
 
-// send sends n requests, one after the other has come to a halt, and returns how many hang.
+// send sends n requests, each after the previous one has ended or blocked. It returns how many hang.
 func (c *crowd) send(n int, serve func()) int {
 	var hanging atomic.Int64
 	for range n {
@@ -63,7 +63,7 @@ func (c *crowd) slowBodies(n int, a ask) int {
 	})
 }
 
-// slowReaders sends requests, and takes no successful answer.
+// slowReaders sends requests whose clients never read a successful response.
 func (c *crowd) slowReaders(n int, a ask) int {
 	return c.send(n, func() { c.h.ServeHTTP(stalled{httptest.NewRecorder(), c}, a.request()) })
 }
@@ -119,7 +119,7 @@ func TestOneClientLeavesSlotsToOthers(t *testing.T) {
 	}
 }
 
-// The operator's own key may be the busy one, and other keys may have taken the rest.
+// Administration needs reserved slots: the operator's own key may have used up its share, and other keys the rest.
 func TestSlotsAreKeptForAdministration(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -141,7 +141,7 @@ func TestSlotsAreKeptForAdministration(t *testing.T) {
 	})
 }
 
-// Requests without a key count for their address, and do not keep out those with a key from the same one.
+// Requests without a key are limited by address. They don't block requests with a key from the same address.
 func TestRequestsWithoutAKeyAreBounded(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -203,7 +203,7 @@ func TestStaleReadsWaitInSlotsOfTheirPrincipal(t *testing.T) {
 	})
 }
 
-// unflushed is an HTTP/2 stream whose client takes no data: the server buffers a small answer.
+// unflushed is an HTTP/2 stream whose client reads no data, so the server buffers a small response.
 type unflushed struct {
 	*httptest.ResponseRecorder
 	crowd *crowd

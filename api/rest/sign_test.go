@@ -183,7 +183,7 @@ func TestNoSignaturesForFilesThatMayBeReadInPart(t *testing.T) {
 	get.want(t, h, 200)
 }
 
-// settingsIn are what an answer says about access to files.
+// settingsIn returns the settings for file access in a response.
 func settingsIn(t testing.TB, raw []byte) (config map[string]string, properties map[string]string) {
 	t.Helper()
 	var body struct {

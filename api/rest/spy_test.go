@@ -8,11 +8,11 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// spy sees what comes to a catalog, and can answer in its place.
+// spy observes the calls to a catalog, and can respond in its place.
 type spy struct {
 	rest.Catalog
 	warehouse func(ledger.Read)
-	load      func(context.Context) (*catalog.Table, error) // nil answers leave it to the catalog
+	load      func(context.Context) (*catalog.Table, error) // if it returns nil, the catalog responds
 	commit    func(context.Context, ledger.Change, catalog.CommitTable) (*catalog.Table, error)
 	drop      func(context.Context, ledger.Change) error
 	listed    func() // called when a listing was made

@@ -17,7 +17,7 @@ type staging struct {
 	*site
 	h     http.Handler
 	store *fakeStore
-	// root is the warehouse's, and grant the key of the team's grant on the namespace a.
+	// root is the root of the warehouse. grant is the key of the team's grant on the namespace a.
 	root  string
 	grant []byte
 	first withAccess
@@ -133,7 +133,7 @@ func TestRenewalReachesOnlyFreeDirectories(t *testing.T) {
 		store := newFakeStore()
 		h, named := s.node("n2", store.gives(t)), url.QueryEscape(s.root+path)
 		ask{method: "GET", path: table + "/credentials?location=" + named, as: "member"}.want(t, h, status)
-		// As a further directory, it is refused or left out.
+		// If the request names the location as an additional directory, it is refused or left out.
 		ask{method: "GET", path: s.renew.path + "&folders=" + named, as: "member"}.of(h)
 		for _, g := range store.grants() {
 			if diff := cmp.Diff([]string{s.first.Metadata.Location}, g.Locations); diff != "" {

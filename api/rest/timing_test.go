@@ -58,11 +58,9 @@ func probes() (all []probe) {
 	return all
 }
 
-// BenchmarkHiddenOrAbsent measures whether an answer takes longer about what is there
-// and may not be seen than about what is not there. The requests take turns, so that
-// whatever else the machine does meets all of them. It reports the medians, an interval
-// in which the difference of the medians is with 95 percent, and how often the one takes
-// longer than the other, of which 50 percent tells nothing.
+// BenchmarkHiddenOrAbsent measures whether a request for a hidden resource takes longer than one for a missing
+// resource. The requests alternate, so that noise affects them alike. It reports the medians, a 95% confidence interval
+// for their difference, and how often one request is slower than the other; 50% means no leak.
 func BenchmarkHiddenOrAbsent(b *testing.B) {
 	s := newSite(b)
 	h, _, _ := audited(b, s)
@@ -88,7 +86,7 @@ func BenchmarkHiddenOrAbsent(b *testing.B) {
 	}
 }
 
-// compare measures two requests in turns.
+// compare measures two requests alternately.
 func compare(b *testing.B, h http.Handler, hidden, absent ask) {
 	one, other := hidden.of(h), absent.of(h)
 	if one.Code != other.Code || one.Code < 400 || one.Body.Len() != other.Body.Len() {

@@ -34,7 +34,7 @@ func teamSite(t *testing.T) (http.Handler, *audit.Log) {
 	return h, log
 }
 
-// An admin gets the answers that the other principal gets.
+// An admin that views the catalog as another principal gets the same responses as that principal.
 func TestViewAs(t *testing.T) {
 	t.Parallel()
 	h, log := teamSite(t)
@@ -48,7 +48,7 @@ func TestViewAs(t *testing.T) {
 			if want.Code != got.Code || want.Code == 200 && want.Body.String() != got.Body.String() {
 				t.Errorf("%s as %s: %d %s, want %d %s", path, key, got.Code, got.Body, want.Code, want.Body)
 			}
-			// Somebody with fewer rights does not gain any.
+			// A caller with fewer permissions than the other principal does not gain any.
 			own := ask{method: "GET", path: path, as: "lead"}.of(h)
 			joint := ask{method: "GET", path: path, as: "lead", header: as("id=root&group=admin")}.of(h)
 			if own.Code != joint.Code || own.Code == 200 && own.Body.String() != joint.Body.String() {

@@ -107,7 +107,7 @@ func TestViewLifecycle(t *testing.T) {
 		t.Error(diff)
 	}
 	ask{method: "POST", path: renameView, body: away}.wantError(t, h, 404, "NoSuchViewException")
-	// A view has no files to purge: who asks for it gets what can be had.
+	// A view has no files to purge, so a request for a purge just drops it.
 	ask{method: "DELETE", path: "/v1/default/namespaces/b/views/w?purgeRequested=true"}.want(t, h, 204)
 	for _, a := range []ask{
 		{method: "GET", path: view}, {method: "DELETE", path: view}, {method: "POST", path: view, body: newQuery("select 3")},
@@ -199,7 +199,7 @@ func TestViewBodies(t *testing.T) {
 	ask{method: "POST", path: registerView, body: registerBody("x", s.root+"/default/nothing.metadata.json")}.wantError(t, h, 404, "NotFoundException")
 	ask{method: "POST", path: registerView, body: registerBody("x", "file:///etc/passwd")}.wantError(t, h, 403, "ForbiddenException")
 	ask{method: "POST", path: view, body: `{"requirements":[{"type":"assert-view-uuid","uuid":"x"}],"updates":[]}`}.wantError(t, h, 409, "CommitFailedException")
-	// Nothing to do is no error, however it is written.
+	// An empty commit succeeds, however it is written.
 	for _, body := range []string{`{}`, `{"identifier":null,"requirements":null,"updates":null}`} {
 		ask{method: "POST", path: view, body: body}.want(t, h, 200)
 	}
@@ -234,7 +234,7 @@ func TestViewTags(t *testing.T) {
 	}
 }
 
-// asking notes which rights are asked for.
+// asking records which permissions are checked.
 type asking struct {
 	serve.Authorizer
 	mu    sync.Mutex
@@ -248,14 +248,13 @@ func (a *asking) Authorize(ctx context.Context, r authz.Request, firm bool) (aut
 	return a.Authorizer.Authorize(ctx, r, firm)
 }
 
-// allBut are policies that allow everything but one thing.
+// allBut returns policies that allow everything except one action on one resource.
 func allBut(action authz.Action, on authz.Resource) string {
 	return fmt.Sprintf(`permit (principal, action, resource);
 		forbid (principal, action == Floeberg::Action::%q, resource == Floeberg::%s::%q);`, action, on.Kind, cedar.ID(on))
 }
 
-// A rename takes something away in one place and makes it in another: both
-// rights are asked for, whatever is there.
+// A rename removes one name and creates another. Both permissions are checked, whether or not the names exist.
 func TestPermissionsOfARename(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -285,7 +284,7 @@ func TestPermissionsOfARename(t *testing.T) {
 		there := ask{method: "POST", path: renameView, body: body("v", "b")}.wantError(t, h, 403, "ForbiddenException")
 		s.PutPolicies("", allBut(tc.action, tc.missing))
 		missing := ask{method: "POST", path: renameView, body: body("missing", "missing")}.wantError(t, h, 403, "ForbiddenException")
-		// The answers differ only by the names in the requests.
+		// The responses differ only by the names in the requests.
 		if a, b := strings.TrimSuffix(there.Error.Message, tc.there.String()), strings.TrimSuffix(missing.Error.Message, tc.missing.String()); a != b {
 			t.Errorf("%s: %+v is not like %+v", tc.action, there, missing)
 		}
@@ -308,7 +307,7 @@ func TestViewNames(t *testing.T) {
 		ask{method: "POST", path: views, body: createViewBody(name, "select 1")}.want(t, h, 200)
 		ask{method: "GET", path: views + "/" + path}.want(t, h, 200)
 	}
-	// What exists can be read whatever it is called.
+	// An existing view can be read regardless of its name.
 	s.put(state.ViewKey("default", []string{"a"}, "*"), encode(t, &state.ViewEntry{Id: []byte("0123456789abcdef"), Location: s.root + "/default/v", Metadata: []byte(`{}`)}))
 	ask{method: "GET", path: views + "/*"}.want(t, h, 200)
 }

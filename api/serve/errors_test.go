@@ -19,8 +19,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// kinds reads the kinds of refusals from the source, so that a new one without
-// an answer of its own is found here.
+// kinds reads the kinds of refusals from the source, so that the tests notice a new kind that has no response of its own.
 func kinds(t *testing.T) []ledger.Kind {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), "../../internal/ledger/error.go", nil, 0)
@@ -155,8 +154,7 @@ func TestOtherErrors(t *testing.T) {
 	}
 }
 
-// A change whose outcome is unknown must never look like one that can be sent
-// again, whatever lies under it.
+// A change whose outcome is unknown must never look safe to retry, regardless of the underlying error.
 func TestUnknownOutcomeIsNeverRetried(t *testing.T) {
 	t.Parallel()
 	for _, cause := range []error{context.DeadlineExceeded, context.Canceled, middleware.ErrBusy, authn.ErrUnavailable} {

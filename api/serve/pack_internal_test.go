@@ -202,7 +202,7 @@ func FuzzAccept(f *testing.F) {
 	})
 }
 
-// BenchmarkPack measures the first answer with a document, which is not cached yet.
+// BenchmarkPack measures the first response with a document, which is not cached yet.
 func BenchmarkPack(b *testing.B) {
 	p, err := newPacker(1 << 20)
 	if err != nil {

@@ -135,7 +135,7 @@ func TestAuditRecordsNameTheUser(t *testing.T) {
 		"trino:ida id-trino InsertIntoTable CommitTable items allow 0")
 }
 
-// lagging is a node that learns of a change only when it proves that its state is current.
+// lagging is a node that learns of a change only when it confirms that its state is current.
 type lagging struct {
 	serve.Ledger
 	change atomic.Pointer[func()]

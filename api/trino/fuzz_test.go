@@ -6,7 +6,7 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/apitest"
 )
 
-// FuzzRequests checks that no body makes an address fail.
+// FuzzRequests checks that no request body makes an endpoint fail.
 func FuzzRequests(f *testing.F) {
 	l := newLake(f)
 	for _, action := range []object{

@@ -174,7 +174,7 @@ func result[T any](l *lake, address, user string, action object) T {
 	return apitest.Decode[struct{ Result T }](l.t, l.request(address, user, action).Want(l.t, l.handler, 200)).Result
 }
 
-// allows reports whether a query goes on. It fails if a name means no table, or two.
+// allows reports whether Trino would continue a query. The query fails if a name matches no table, or two.
 func (l *lake) allows(user string, action object) bool {
 	l.t.Helper()
 	w := l.request("allow", user, action).Of(l.handler)
@@ -184,7 +184,7 @@ func (l *lake) allows(user string, action object) bool {
 	return apitest.Decode[struct{ Result bool }](l.t, w).Result
 }
 
-// only checks that exactly some users may do an operation. A second resource is the target of a rename.
+// only checks that exactly the given users may do an operation. A second resource is the target of a rename.
 func (l *lake) only(users, operation string, resources ...object) {
 	l.t.Helper()
 	action := object{"operation": operation}
@@ -225,7 +225,7 @@ func (l *lake) filters(user, table string) (out []string) {
 	return out
 }
 
-// masksOf returns the question about columns such as "id bigint".
+// masksOf returns the request for the masks of columns such as "id bigint".
 func masksOf(table string, columns ...string) object {
 	var batch []object
 	for _, c := range columns {

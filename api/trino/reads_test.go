@@ -156,7 +156,7 @@ func TestRestrictedTablesNeedBothAddresses(t *testing.T) {
 	}
 }
 
-// A batch takes another way than a single name, and must give the same answers.
+// A batch takes a different code path than a single name, and must get the same decisions.
 func TestListingsOfAnySize(t *testing.T) {
 	t.Parallel()
 	l := newLake(t)

@@ -9,7 +9,6 @@ import (
 
 	"github.com/floeberg/floeberg/cluster"
 	"github.com/floeberg/floeberg/fsm/command"
-	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/internal/storage"
@@ -157,23 +156,12 @@ func TestAppendAfterItsDeadline(t *testing.T) {
 	a.check(c)
 }
 
-// mixedLog is the log of a cluster that still has members with command version 2.
-type mixedLog struct{ *sharedLog }
-
-func (l mixedLog) View(ctx context.Context, c cluster.Consistency, age time.Duration) (*state.View, error) {
-	v, err := l.sharedLog.View(ctx, c, age)
-	if err == nil {
-		v.CommandVersion = command.AppendsVersion
-	}
-	return v, err
-}
-
 // During an upgrade, a node rebases its appends itself, because the leader may be old. As leader, it takes those of old nodes.
 func TestAppendsDuringUpgrade(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newSiteAt(t, command.AppendReceiptsVersion-1)
 	c := s.node(func(o *Options) {
-		o.Ledger, o.Leads = ledger.New(mixedLog{s.log}, ledger.Options{}), never
+		o.Leads = never
 		o.AskLeader = func(context.Context, []byte) ([]byte, error) {
 			t.Error("the leader was asked")
 			return nil, cluster.ErrUnavailable

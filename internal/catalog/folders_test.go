@@ -34,8 +34,12 @@ func (f *foldersTest) MayWrite(table *state.LocationOwner) bool {
 }
 
 func newFoldersTest(t *testing.T) *foldersTest {
+	return newFoldersTestAt(t, command.NewestVersion)
+}
+
+func newFoldersTestAt(t *testing.T, version uint32) *foldersTest {
 	t.Parallel()
-	s := newSite(t)
+	s := newSiteAt(t, version)
 	f := &foldersTest{site: s, c: s.node(), mayWrite: mayWriteAll}
 	mustNamespace(t, f.c, "ns")
 	return f
@@ -390,8 +394,7 @@ func TestOldMetadataIsDeletedInOwnFoldersOnly(t *testing.T) {
 
 // Older versions kept only the current location of a table.
 func TestUpgradeFolders(t *testing.T) {
-	f := newFoldersTest(t)
-	f.log.upgrading.Store(true)
+	f := newFoldersTestAt(t, command.FoldersVersion-1)
 	f.must(f.create("moved", "one", "data1"), f.move("moved", "two"), f.set("moved", "write.data.path", "data2"),
 		f.create("a", "a", "shared"), f.create("b", "b", "shared"), f.create("wide", "wide", "later"),
 		f.create("under", "old", ""), f.move("under", "new"), f.create("over", "old", ""), f.create("busy", "busy1", "busy-data"))
@@ -401,7 +404,7 @@ func TestUpgradeFolders(t *testing.T) {
 	f.wantOwn("wide", "wide")
 	f.wantWarnings()
 
-	f.log.upgrading.Store(false)
+	f.log.RaiseVersion(t)
 	f.must(f.move("busy", "busy2"))
 	before := mustLoad(t, f.c, "ns", "moved")
 	lockedOut := f.node(func(o *Options) {
@@ -431,7 +434,7 @@ func TestUpgradeFolders(t *testing.T) {
 	mustTable(t, f.c, "later", "t")
 
 	// A node that is behind must not add a table that the upgrade has missed.
-	f.log.upgrading.Store(true)
+	f.log.missesUpgrade.Store(true)
 	if err := f.create("late", "late", "shared"); err == nil {
 		t.Error("a table was created in the old form after the upgrade")
 	}

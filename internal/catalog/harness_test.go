@@ -26,6 +26,7 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/internal/tasks"
+	"github.com/floeberg/floeberg/test/helpers/fsmtest"
 	"github.com/floeberg/floeberg/test/helpers/ledgertest"
 	"github.com/floeberg/floeberg/test/helpers/permit"
 	_ "github.com/floeberg/floeberg/test/helpers/seed"
@@ -44,15 +45,15 @@ type sharedLog struct {
 	after func(*command.Transaction, command.Result) error
 	// aheadMs is how far replicated time is ahead of this machine's.
 	aheadMs atomic.Uint64
-	// upgrading is set while some members of the cluster run the first released version.
-	upgrading atomic.Bool
+	// missesUpgrade makes views report the first command version, like a node that has not applied the upgrade yet.
+	missesUpgrade atomic.Bool
 	// past, if set, returns the state for reads that need no read index.
 	past func() (*state.View, error)
 }
 
-func newSharedLog(t testing.TB) *sharedLog {
+func newSharedLog(t testing.TB, version uint32) *sharedLog {
 	t.Helper()
-	l := &sharedLog{Log: ledgertest.NewLog(t), t: t}
+	l := &sharedLog{Log: ledgertest.NewLogAt(t, version), t: t}
 	l.Clock = func() uint64 { return uint64(time.Now().UnixMilli()) + l.aheadMs.Load() }
 	return l
 }
@@ -90,7 +91,7 @@ func (l *sharedLog) View(_ context.Context, c cluster.Consistency, _ time.Durati
 		return past()
 	}
 	v, err := l.State()
-	if err == nil && l.upgrading.Load() {
+	if err == nil && l.missesUpgrade.Load() {
 		v.CommandVersion = command.FirstVersion
 	}
 	return v, err
@@ -119,7 +120,7 @@ func (l *sharedLog) fallBehind() {
 	l.t.Cleanup(old.Close)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.past = func() (*state.View, error) { return state.NewView(old.Reader, old.Index, old.TimeMs, nil), nil }
+	l.past = func() (*state.View, error) { return fsmtest.Borrow(old), nil }
 }
 
 // key makes an API key's record anew and returns the guard that rests on it.
@@ -144,6 +145,11 @@ type site struct {
 
 func newSite(t testing.TB) *site {
 	t.Helper()
+	return newSiteAt(t, command.NewestVersion)
+}
+
+func newSiteAt(t testing.TB, version uint32) *site {
+	t.Helper()
 	dir := filepath.Join(t.TempDir(), "wh")
 	root := "file://" + dir
 	st, err := provider.Open(root, storage.Config{})
@@ -155,7 +161,7 @@ func newSite(t testing.TB) *site {
 			t.Errorf("close store: %v", err)
 		}
 	})
-	s := &site{t: t, log: newSharedLog(t), root: root, dir: dir, st: st}
+	s := &site{t: t, log: newSharedLog(t, version), root: root, dir: dir, st: st}
 	data, err := state.Encode(&state.Warehouse{Name: "default", Root: root})
 	if err != nil {
 		t.Fatal(err)

@@ -15,13 +15,12 @@ func set(key, value string) LabelsChange {
 // A node of the last release would lose the labels of a table that it renames.
 func TestLabelsWaitForTheUpgrade(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newSiteAt(t, command.LabelsVersion-1)
 	c := s.node()
 	s.tables(t, c, "t")
-	s.log.upgrading.Store(true)
 	_, err := c.ChangeLabels(t.Context(), ledger.Change{}, "", ident("ns", "t"), false, set("pii", "yes"))
 	wantKind(t, err, ledger.KindUnavailable)
-	s.log.upgrading.Store(false)
+	s.log.RaiseVersion(t)
 	if _, err := c.ChangeLabels(t.Context(), ledger.Change{}, "", ident("ns", "t"), false, set("pii", "yes")); err != nil {
 		t.Error(err)
 	}

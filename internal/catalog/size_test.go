@@ -69,8 +69,7 @@ func TestAppendToAWideTable(t *testing.T) {
 	for _, version := range []string{"1", "2"} {
 		t.Run("format "+version, func(t *testing.T) {
 			t.Parallel()
-			s := newSite(t)
-			s.log.upgrading.Store(true)
+			s := newSiteAt(t, command.SmallHeadsVersion-1)
 			c, id := s.node(), ident("ns", "t")
 			mustNamespace(t, c, "ns")
 			_, err := c.CreateTable(t.Context(), ledger.Change{}, "", CreateTable{Identifier: id, Schema: json.RawMessage(wideSchema(0)), Properties: map[string]string{
@@ -94,7 +93,7 @@ func TestAppendToAWideTable(t *testing.T) {
 			}
 			change("[" + strings.Join(adds, ",") + `,{"action":"set-current-schema","schema-id":-1}]`)
 			before := size
-			s.log.upgrading.Store(false)
+			s.log.RaiseVersion(t)
 			change(`[{"action":"set-properties","updates":{"a":"b"}}]`)
 			moved := size
 			sequence := int64(0)

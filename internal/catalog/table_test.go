@@ -18,6 +18,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/fsmtest"
 )
 
 func TestTableLifecycle(t *testing.T) {
@@ -394,7 +395,7 @@ func TestRefusalsComeFromTheCurrentState(t *testing.T) {
 	behind := s.node()
 	mustLoad(t, behind, "ns", "t")
 	s.log.mu.Lock()
-	s.log.past = func() (*state.View, error) { return state.NewView(old.Reader, old.Index, old.TimeMs, nil), nil }
+	s.log.past = func() (*state.View, error) { return fsmtest.Borrow(old), nil }
 	s.log.mu.Unlock()
 	if _, err := behind.CommitTable(t.Context(), ledger.Change{}, "", setProperty(t, ident("ns", "t"), "k", "v")); err != nil {
 		t.Errorf("commit through a node that is behind: %v", err)
@@ -491,10 +492,12 @@ func TestNewFilesStayOutOfOtherTables(t *testing.T) {
 // Clients plan their own scans while some nodes of the cluster can't do it.
 func TestServerPlanningDuringAnUpgrade(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newSiteAt(t, command.ScanPlanningVersion-1)
 	s.log.Put(t, state.WarehouseKey("default"), &state.Warehouse{Name: "default", Root: s.root, Clients: &state.WarehouseClients{ServerPlanning: true}})
 	for _, upgrading := range []bool{true, false} {
-		s.log.upgrading.Store(upgrading)
+		if !upgrading {
+			s.log.RaiseVersion(t)
+		}
 		wh, err := s.node().Warehouse(t.Context(), ledger.Read{}, "default")
 		if err != nil || wh.ServerPlanning == upgrading {
 			t.Errorf("upgrading %v: %+v %v", upgrading, wh, err)

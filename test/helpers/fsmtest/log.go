@@ -114,6 +114,15 @@ func (l *Log) Index() uint64 {
 // State returns a view of the current state. The caller must close it.
 func (l *Log) State() (*state.View, error) { return l.machine.View() }
 
+// Borrow returns a view of the same state as v, with its command version and history. Closing it leaves v open,
+// so a test can return it repeatedly for a node that is behind.
+func Borrow(v *state.View) *state.View {
+	borrowed := state.NewView(v.Reader, v.Index, v.TimeMs, nil)
+	borrowed.CommandVersion, borrowed.Calendar = v.CommandVersion, v.Calendar
+	borrowed.Revision, borrowed.History = v.Revision, v.History
+	return borrowed
+}
+
 // WaitApplied returns once the log is applied up to index.
 func (l *Log) WaitApplied(ctx context.Context, index uint64) error {
 	return l.machine.WaitApplied(ctx, index)
