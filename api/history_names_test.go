@@ -61,7 +61,9 @@ func TestHistoryHasEachTableOfAName(t *testing.T) {
 			t.Errorf("%s: %q", address, got)
 		}
 	}
-	if all := l.changesAt("admin", "/changes?page_size=200"); len(all) != 311 || !slices.IsSortedFunc(all, func(a, b management.Change) int { return int(b.Revision) - int(a.Revision) }) {
+	const ofTenants = 8 // newTenants creates two namespaces, a table and a view for each tenant
+	all := l.changesAt("admin", "/changes?page_size=200")
+	if len(all) != ofTenants+311 || !slices.IsSortedFunc(all, func(a, b management.Change) int { return int(b.Revision) - int(a.Revision) }) {
 		t.Errorf("the warehouse has %d changes, or they are out of order", len(all))
 	}
 	l.do(404, "GET", ownPath+"/namespaces/n/tables/never/history", nil)

@@ -522,11 +522,13 @@ func TestFeedFiltersWaitsAndRefusesLostPositions(t *testing.T) {
 	l.create("n.other", "")
 	l.rename("n.t", "n.u")
 	l.label("n.u", "a")
+	// The feed begins with the objects of newTenants.
+	tenantNamespaces, tenantTables := strings.Repeat("create-namespace ", 4), strings.Repeat("create-table ", 2)
 	for query, want := range map[*client.Object]string{
 		{"catalog-objects-by-name": [][]string{levels("n.t")}}:       "create-table rename-table",
 		{"catalog-objects-by-uuid": []string{id}, "page-size": 1}:    "create-table rename-table x-label-table",
-		{"object-types": []string{"namespace"}}:                      "create-namespace",
-		{"operation-types": []string{"create-table"}}:                "create-table create-table",
+		{"object-types": []string{"namespace"}}:                      tenantNamespaces + "create-namespace",
+		{"operation-types": []string{"create-table"}}:                tenantTables + "create-table create-table",
 		{"operation-types": []string{"merge-table"}}:                 "",
 		{"operation-types": []string{"merge-table", "rename-table"}}: "rename-table",
 	} {

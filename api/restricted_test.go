@@ -18,7 +18,9 @@ const lent = tenantPolicies + `
 // No route returns a table to a restricted caller unless the client enforces restrictions. The response then includes them.
 func TestNoRouteShowsARestrictedTableAsItIs(t *testing.T) {
 	t.Parallel()
+	// The marker is the value of a property. Its name would not do, because restricted callers may see the list of changes.
 	const marker = "only-in-the-metadata"
+	const commit = `{"requirements":[],"updates":[{"action":"set-properties","updates":{"p":"` + marker + `"}}]}`
 	shown := 0
 	for _, r := range newTenants(t).routes {
 		name := r.Method + " " + r.Path
@@ -34,7 +36,7 @@ func TestNoRouteShowsARestrictedTableAsItIs(t *testing.T) {
 		for _, body := range sent {
 			for _, announced := range []bool{false, true} {
 				s := newTenants(t) // a new node each time, because many routes delete their object
-				s.ask("acme", "POST", "/v1/default/namespaces/acme/tables/t", `{"requirements":[],"updates":[{"action":"set-properties","updates":{"`+marker+`":"1"}}]}`).Want(t, s, 200)
+				s.ask("acme", "POST", "/v1/default/namespaces/acme/tables/t", commit).Want(t, s, 200)
 				s.PutPolicies("", lent)
 				fill := s.fill(place{"default", "acme"}, "beta")
 				a := apitest.Ask{Method: r.Method, Path: fill.Replace(r.Path), As: "beta", Body: fill.Replace(body), Header: http.Header{}}

@@ -86,8 +86,8 @@ func TestRulesShowInTheAccessList(t *testing.T) {
 	o := newOperationsTest(t)
 	for column, want := range map[string]bool{"x": true, "other": false} {
 		o.PutRules("a", &state.Rule{Column: column, Mask: "replace-with-null"})
-		if got := o.must("admin", "GET "+admintest.WarehousesPath+"/default/access?path=a%1Ft&kind=table").Body.String(); strings.Contains(got,
-			`"restricted":true`) != want {
+		got := o.must("admin", "GET "+admintest.WarehousesPath+"/default/access?path=a%1Ft&kind=table").Body.String()
+		if strings.Contains(got, `"restricted":true`) != want {
 			t.Errorf("with a mask of %s: %s", column, got)
 		}
 	}

@@ -62,7 +62,7 @@ func TestEndpointsAreTheRoutes(t *testing.T) {
 	names := strings.NewReplacer("{prefix}", "default", "{namespace}", "a", "{table}", "t", "{", "", "}", "")
 	served = slices.DeleteFunc(served, func(endpoint string) bool {
 		method, path, _ := strings.Cut(endpoint, " ")
-		return ask{method: method, path: names.Replace(path)}.of(h).Code == http.StatusNotAcceptable && !strings.HasSuffix(path, "/events") // it waits for an upgrade
+		return ask{method: method, path: names.Replace(path)}.of(h).Code == http.StatusNotAcceptable
 	})
 	slices.Sort(told)
 	slices.Sort(served)

@@ -78,6 +78,7 @@ func TestPastSignaturesReadOnlyWhatNobodyElseOwns(t *testing.T) {
 	s := newSite(t)
 	signs, _ := withLake(t, s)
 	h := s.node("n1", signs)
+	createNamespace(t, h, "b") // The records of withLake have no events, so the timeline would be empty.
 	past := prefixOfNow(t, h, "lake") + "/namespaces/a/tables/t/sign"
 	ask{method: "POST", path: past, body: signBody("GET", signFiles+"data/a")}.want(t, h, 200)
 	ask{method: "POST", path: past, body: signBody("PUT", signFiles+"data/a")}.want(t, h, 403)

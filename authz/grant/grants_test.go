@@ -93,10 +93,12 @@ func TestActionsOfLevels(t *testing.T) {
 			{Kind: authz.KindCluster}, {Kind: authz.KindPolicySet, Warehouse: "default"},
 		} {
 			for _, action := range cedar.ActionsOn(on.Kind) {
-				want := action.Class() == authz.ClassRead || rank > 0 && action.Class() == authz.ClassWrite || rank > 1 && slices.Contains(owned, action)
+				asWriter := rank > 0 && action.Class() == authz.ClassWrite
+				asOwner := rank > 1 && slices.Contains(owned, action)
+				want := action.Class() == authz.ClassRead || asWriter || asOwner
 				want = want && on.Warehouse == "default"
-				if got, err := authorizer.Authorize(t.Context(), authz.Request{Principal: ann, Action: action, Resource: on}, true); err != nil ||
-					got.Allowed != want {
+				got, err := authorizer.Authorize(t.Context(), authz.Request{Principal: ann, Action: action, Resource: on}, true)
+				if err != nil || got.Allowed != want {
 					t.Errorf("%s: %s on %s is allowed: %t, %v", level, action, on, got.Allowed, err)
 				}
 			}
@@ -117,8 +119,8 @@ func TestOwnerGrantsThereAndNowhereElse(t *testing.T) {
 	m.Has(m.Grant(403, "ann", "read group:others hr.t"), "ManageGrants on table hr.t")
 	m.revoke(403, "ann", "write group:etl sales")
 	m.Grant(403, "bob", "own key:bob sales.eu.t")
-	if hidden, missing := m.Grant(404, "ann", "read group:others sales.t"), m.Grant(404, "ann",
-		"read group:others sales.x"); hidden != strings.ReplaceAll(missing, ".x", ".t") {
+	hidden, missing := m.Grant(404, "ann", "read group:others sales.t"), m.Grant(404, "ann", "read group:others sales.x")
+	if hidden != strings.ReplaceAll(missing, ".x", ".t") {
 		t.Errorf("a hidden table gets %s, a missing one %s", hidden, missing)
 	}
 
@@ -270,8 +272,8 @@ func TestGrantsHaveALimit(t *testing.T) {
 func TestGrantsWaitForTheUpgrade(t *testing.T) {
 	t.Parallel()
 	h := admintest.Node(apitest.NewSiteAt(t, command.GrantsVersion-1), "n1")
-	if got := admintest.JSONRequest(t, "", "POST", admintest.GrantsPath, admintest.GrantOf("read group:g")).Want(t,
-		h, 503).Body.String(); !strings.Contains(got, "upgrade") {
+	got := admintest.JSONRequest(t, "", "POST", admintest.GrantsPath, admintest.GrantOf("read group:g")).Want(t, h, 503).Body.String()
+	if !strings.Contains(got, "upgrade") {
 		t.Error(got)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/identity"
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 	"github.com/floeberg/floeberg/test/helpers/apitest"
@@ -45,7 +46,12 @@ type harness struct {
 
 func newHarness(t *testing.T) *harness {
 	t.Helper()
-	site := apitest.NewSite(t)
+	return newHarnessAt(t, command.NewestVersion)
+}
+
+func newHarnessAt(t *testing.T, version uint32) *harness {
+	t.Helper()
+	site := apitest.NewSiteAt(t, version)
 	v := &harness{t: t, site: site, clock: &shiftedClock{Log: site.Log}}
 	var err error
 	if v.Keys, err = identity.NewKeys(v.ledger(), authn.MintKey); err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 	"github.com/floeberg/floeberg/authz/authn"
 	"github.com/floeberg/floeberg/authz/identity"
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/ledger"
 )
@@ -142,7 +143,7 @@ func (v *harness) wantOnlyAdmins(name string) {
 
 func TestKeysNeedAGroupBesideOlderNodes(t *testing.T) {
 	t.Parallel()
-	v := newHarness(t)
+	v := newHarnessAt(t, command.GrantsVersion-1)
 	key := v.create(readerKey("etl"))
 	if err := v.update(admin, "etl", only("writer")); err != nil {
 		t.Error(err)

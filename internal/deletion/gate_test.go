@@ -3,6 +3,7 @@ package deletion_test
 import (
 	"testing"
 
+	"github.com/floeberg/floeberg/fsm/command"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/deletion"
 	"github.com/floeberg/floeberg/test/helpers/fsmtest"
@@ -11,7 +12,7 @@ import (
 // The other holds are tested with real deletions, in package maintenance.
 func TestRevertHoldsDeletionsBeforeRevisionsCanBeSkipped(t *testing.T) {
 	t.Parallel()
-	log := fsmtest.NewLog(t)
+	log := fsmtest.NewLogAt(t, command.SkipVersion-1)
 	log.Put(t, state.MaintenanceSettingsKey(), &state.MaintenanceSettings{Paused: true, Revert: &state.Revert{}})
 	v, err := log.State()
 	if err != nil {

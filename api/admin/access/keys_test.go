@@ -33,8 +33,9 @@ func TestKeysOverHTTP(t *testing.T) {
 		t.Errorf("the new key on another node: %d", code)
 	}
 	next := apitest.Decode[management.NewKey](t, post(admintest.KeysPath+"/"+made.ID+"/rotate", `{"overlap_seconds":0e0}`).Want(t, there, 200))
-	if a, b := admintest.StatusWithKey(here, made.Key, "GET", admintest.WarehousesPath), admintest.StatusWithKey(here,
-		next.Key, "GET", admintest.WarehousesPath); a != 401 || b != 200 {
+	a := admintest.StatusWithKey(here, made.Key, "GET", admintest.WarehousesPath)
+	b := admintest.StatusWithKey(here, next.Key, "GET", admintest.WarehousesPath)
+	if a != 401 || b != 200 {
 		t.Errorf("after a rotation without overlap: %d and %d", a, b)
 	}
 	list := apitest.Ask{Method: "GET", Path: admintest.KeysPath + "?page_size=100", As: "auditor"}.Want(t, here, 200)

@@ -136,8 +136,8 @@ func (m fixture) wantOutside(got management.OutsideFiles, want ...string) {
 func (m fixture) wantAdded(table string, want ...string) {
 	m.T.Helper()
 	var got []string
-	for _, f := range apitest.Decode[management.Folders](m.T,
-		apitest.Ask{Method: "GET", Path: managed("sales", "/tables/"+table+"/folders")}.Want(m.T, m.Node, 200)).Folders {
+	w := apitest.Ask{Method: "GET", Path: managed("sales", "/tables/"+table+"/folders")}.Want(m.T, m.Node, 200)
+	for _, f := range apitest.Decode[management.Folders](m.T, w).Folders {
 		if f.Added && !f.Shared {
 			got = append(got, strings.TrimPrefix(f.Location, m.at("")))
 		}

@@ -49,8 +49,8 @@ func TestReports(t *testing.T) {
 			t.Errorf("got %+v", r)
 		}
 	}
-	if other := apitest.Decode[management.Reports](t,
-		apitest.Ask{Method: "GET", Path: admintest.TablesPath + "/u/reports"}.Want(t, h, 200)); len(other.Reports) != 0 {
+	response := apitest.Ask{Method: "GET", Path: admintest.TablesPath + "/u/reports"}.Want(t, h, 200)
+	if other := apitest.Decode[management.Reports](t, response); len(other.Reports) != 0 {
 		t.Errorf("another table has %+v", other)
 	}
 	if other := apitest.Decode[management.Reports](t, apitest.Ask{Method: "GET", Path: path}.Want(t, admintest.Node(s, "n2"), 200)); len(other.Reports) != 0 {

@@ -23,8 +23,8 @@ func createWarehouse(t testing.TB, body management.CreateWarehouse) apitest.Ask 
 func TestWarehouseChanges(t *testing.T) {
 	t.Parallel()
 	s := apitest.NewSite(t)
-	h, other := admintest.Handler(s, s.Options("n1"), s.Catalog(s.OwnStores()), policy.Options{}), admintest.Handler(s,
-		s.Options("n2"), s.Catalog(s.OwnStores()), policy.Options{})
+	h := admintest.Handler(s, s.Options("n1"), s.Catalog(s.OwnStores()), policy.Options{})
+	other := admintest.Handler(s, s.Options("n2"), s.Catalog(s.OwnStores()), policy.Options{})
 	create := createWarehouse(t, management.CreateWarehouse{Name: "w", Root: s.Made() + "/w/", AllowedRoots: []string{s.Made() + "/more"}})
 	create.Header = http.Header{"Idempotency-Key": {uuid.NewString()}}
 	made := apitest.Decode[management.Warehouse](t, create.Want(t, h, 200))
@@ -90,8 +90,8 @@ func TestWarehouseChanges(t *testing.T) {
 	apitest.Ask{Method: "GET", Path: "/v1/config?warehouse=w"}.WantError(t, other, 404, "NoSuchWarehouseException")
 	remove.WantError(t, other, 404, "NoSuchWarehouseException")
 	create.Want(t, other, 200)
-	if p := apitest.Decode[management.PolicyVersion](t,
-		apitest.Ask{Method: "GET", Path: admintest.PoliciesPath + "?warehouse=w"}.Want(t, h, 200)); p.Version != 0 || *p.Text != "" {
+	response := apitest.Ask{Method: "GET", Path: admintest.PoliciesPath + "?warehouse=w"}.Want(t, h, 200)
+	if p := apitest.Decode[management.PolicyVersion](t, response); p.Version != 0 || *p.Text != "" {
 		t.Errorf("the new one has the policies of the old one: %+v", p)
 	}
 	apitest.Ask{Method: "DELETE", Path: admintest.WarehousesPath + "/default"}.WantError(t, h, 409, "WarehouseRefusedException")

@@ -41,7 +41,8 @@ const (
 		permit (principal in Floeberg::Group::"analyst", action in Floeberg::Action::"Read", resource);
 		@id("officer") permit (principal in Floeberg::Group::"officer", action in Floeberg::Action::"Manage", resource);`
 	// ExplainAnalyst asks whether an analyst may load the table a.NAME.
-	ExplainAnalyst = `{"principal":{"id":"x","groups":["analyst"]},"action":"LoadTable","resource":{"type":"Table","warehouse":"default","namespace":["a"],"name":"NAME"}}`
+	ExplainAnalyst = `{"principal":{"id":"x","groups":["analyst"]},"action":"LoadTable",` +
+		`"resource":{"type":"Table","warehouse":"default","namespace":["a"],"name":"NAME"}}`
 )
 
 // MakeTable creates a table in the namespace ["a", "b.c"], and that namespace if it is missing.
@@ -63,9 +64,10 @@ func MakeTable(t testing.TB, h http.Handler, name string) string {
 // MakeView creates the view v in the namespace that MakeTable has created.
 func MakeView(t testing.TB, h http.Handler) {
 	t.Helper()
-	apitest.Ask{Method: "POST", Path: ClientViews,
-		Body: `{"name":"v","schema":{"type":"struct","schema-id":0,"fields":[{"id":4,"name":"x","type":"long","required":false}]},"properties":{},
-		"view-version":{"version-id":1,"timestamp-ms":1,"schema-id":0,"summary":{},"default-namespace":["a"],"representations":[{"type":"sql","sql":"SELECT 1","dialect":"spark"}]}}`}.Want(t, h, 200)
+	const body = `{"name":"v","schema":{"type":"struct","schema-id":0,"fields":[{"id":4,"name":"x","type":"long","required":false}]},"properties":{},
+		"view-version":{"version-id":1,"timestamp-ms":1,"schema-id":0,"summary":{},"default-namespace":["a"],
+		"representations":[{"type":"sql","sql":"SELECT 1","dialect":"spark"}]}}`
+	apitest.Ask{Method: "POST", Path: ClientViews, Body: body}.Want(t, h, 200)
 }
 
 // NamespaceAt returns the Iceberg REST path of a namespace such as "sales.eu".
