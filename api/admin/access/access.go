@@ -28,7 +28,7 @@ func accessResource(c *serve.Call) (authz.Resource, error) {
 	return route.OnNamed(c, kind, path), nil
 }
 
-func (a *API) listAccess(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listAccess(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.AccessList], error) {
 	p, err := route.Page(c)
 	if err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func (a *API) listAccess(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 		out.Everyone = &management.CommonAccess{Level: string(all.Level), Restricted: all.Restricted, Rules: all.Rules, Policies: policyRefsOf(all.Policies)}
 	}
 	out.Permits, out.NextPageToken = policyRefsOf(list.Permits), list.Next
-	return serve.JSON(list.Index, out)
+	return route.JSON(list.Index, out)
 }
 
 // remainingAccess returns the warnings for a revocation. The revocation has succeeded, so an error also becomes a warning.

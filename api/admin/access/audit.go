@@ -32,7 +32,7 @@ const (
 	defaultRecords, maxRecords = 100, 1000
 )
 
-func (a *API) listAudit(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listAudit(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.AuditList], error) {
 	p, err := route.Page(c)
 	if err != nil {
 		return nil, err
@@ -54,10 +54,10 @@ func (a *API) listAudit(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	q.Tenant = cmp.Or(q.Tenant, c.Principal.Tenant)
 	if !c.Principal.Knows(q.Tenant) {
 		out.Warnings = []string{"members of the tenant " + c.Principal.Tenant + " see only that tenant's records"}
-		return serve.JSON(0, out)
+		return route.JSON(0, out)
 	}
 	if a.Audit == nil {
-		return serve.JSON(0, out)
+		return route.JSON(0, out)
 	}
 	found, err := a.Audit.Find(ctx, q, after, size)
 	if err != nil {
@@ -74,7 +74,7 @@ func (a *API) listAudit(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	if found.Next != nil {
 		out.NextPageToken = found.Next.String()
 	}
-	return serve.JSON(0, out)
+	return route.JSON(0, out)
 }
 
 // defaultWarehouseIn returns the name of the default warehouse if the records have it anyway, and otherwise "": the
@@ -89,23 +89,23 @@ func defaultWarehouseIn(c *serve.Call, records []management.AuditRecord) string 
 	return ""
 }
 
-func (a *API) listAuditHeads(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+func (a *API) listAuditHeads(ctx context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[management.AuditHeads], error) {
 	out := management.AuditHeads{Heads: []audit.Head{}}
 	if a.Audit == nil {
-		return serve.JSON(0, out)
+		return route.JSON(0, out)
 	}
 	heads, err := a.Audit.Heads(ctx, ledger.Read{})
 	if err != nil {
 		return nil, err
 	}
 	out.Heads = append(out.Heads, heads...)
-	return serve.JSON(0, out)
+	return route.JSON(0, out)
 }
 
-func (a *API) verifyAudit(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+func (a *API) verifyAudit(ctx context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[management.AuditVerification], error) {
 	out := management.AuditVerification{OK: true, Nodes: []audit.NodeVerification{}}
 	if a.Audit == nil {
-		return serve.JSON(0, out)
+		return route.JSON(0, out)
 	}
 	nodes, err := a.Audit.VerifyAll(ctx)
 	if err != nil {
@@ -115,5 +115,5 @@ func (a *API) verifyAudit(ctx context.Context, _ *serve.Call) (*serve.Reply, err
 		out.OK = out.OK && n.Verification != nil && n.Verification.OK
 	}
 	out.Nodes = append(out.Nodes, nodes...)
-	return serve.JSON(0, out)
+	return route.JSON(0, out)
 }

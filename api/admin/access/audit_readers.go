@@ -21,7 +21,7 @@ const (
 	readersSearchTime, maxReaders = 5 * time.Second, 10_000
 )
 
-func (a *API) listReaders(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listReaders(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.ReaderList], error) {
 	since, err := route.TimeParam(c, "since")
 	if err != nil {
 		return nil, err
@@ -51,7 +51,7 @@ func (a *API) listReaders(ctx context.Context, c *serve.Call) (*serve.Reply, err
 			Warehouse: on.Warehouse, Resource: path, Since: cmp.Or(since, time.Now().Add(-defaultReadersAge)),
 		})
 	}
-	return route.JSONReply(out, err)
+	return route.JSONReply(&out, err)
 }
 
 // findReaders adds the last read of each principal and table that the caller owns. It returns no page token, which

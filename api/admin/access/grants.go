@@ -52,19 +52,20 @@ func auditHolder(h grant.Holder) *audit.Resource {
 	return nil
 }
 
-func (a *API) giveGrant(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	return a.changeGrant(ctx, c, false, a.Grants.Give)
+func (a *API) giveGrant(ctx context.Context, c *serve.Call, payload route.Body[management.ChangeGrant]) (*route.Reply[management.GrantChange], error) {
+	return a.changeGrant(ctx, c, payload, false, a.Grants.Give)
 }
 
-func (a *API) revokeGrant(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	return a.changeGrant(ctx, c, true, a.Grants.Revoke)
+func (a *API) revokeGrant(ctx context.Context, c *serve.Call, payload route.Body[management.ChangeGrant]) (*route.Reply[management.GrantChange], error) {
+	return a.changeGrant(ctx, c, payload, true, a.Grants.Revoke)
 }
 
 func (a *API) changeGrant(
-	ctx context.Context, c *serve.Call, revokes bool, change func(context.Context, ledger.Change, grant.Change) (*grant.Result, error),
-) (*serve.Reply, error) {
+	ctx context.Context, c *serve.Call, payload route.Body[management.ChangeGrant],
+	revokes bool, change func(context.Context, ledger.Change, grant.Change) (*grant.Result, error),
+) (*route.Reply[management.GrantChange], error) {
 	var body management.ChangeGrant
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.Decode(&body); err != nil {
 		return nil, err
 	}
 	q := grant.Change{Level: authz.Level(body.Level), Holder: body.Holder, By: c.Principal}
@@ -91,7 +92,7 @@ func (a *API) changeGrant(
 	if revokes {
 		res.Warnings = append(res.Warnings, a.remainingAccess(ctx, c, q.On, res.Holder)...)
 	}
-	return serve.JSON(res.Index, management.GrantChange{
+	return route.JSON(res.Index, management.GrantChange{
 		Level: body.Level, Holder: management.GrantHolder(res.Holder), On: grantPlace(q.On), Unchanged: res.Unchanged, Warnings: append([]string{}, res.Warnings...),
 	})
 }

@@ -31,7 +31,7 @@ func shownGrant(ctx context.Context, c *serve.Call, g grant.Grant) management.Gr
 	return one
 }
 
-func (a *API) listGrants(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listGrants(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.GrantList], error) {
 	p, err := route.Page(c)
 	if err != nil {
 		return nil, err
@@ -88,10 +88,10 @@ func (a *API) listGrants(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 		}
 	}
 	out.NextPageToken = list.Next
-	return serve.JSON(list.Index, out)
+	return route.JSON(list.Index, out)
 }
 
-func (a *API) previewRename(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) previewRename(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.RenamePreview], error) {
 	from, err := a.readings(ctx, c, c.Read, serve.SplitNamespace(c.Query.Get("path")), string(catalog.TableObject), "")
 	if err != nil {
 		return nil, err
@@ -113,7 +113,7 @@ func (a *API) previewRename(ctx context.Context, c *serve.Call) (*serve.Reply, e
 		allowed = c.May(ctx, authz.ActionLoadDropped, q.From) && c.Preview(ctx, authz.OpRestore.Move(q.From, q.To)) == nil
 	}
 	if !allowed {
-		return serve.JSON(0, out)
+		return route.JSON(0, out)
 	}
 	lifted, err := a.LiftedRestrictions(ctx, c, q.From, q.To, dropped)
 	if err != nil {
@@ -123,7 +123,7 @@ func (a *API) previewRename(ctx context.Context, c *serve.Call) (*serve.Reply, e
 	warnings, err := a.Grants.RenameWarnings(ctx, c.Read, q)
 	out.Lifted = lifted
 	out.Warnings = append(append(out.Warnings, lifted...), warnings...)
-	return route.JSONReply(out, err)
+	return route.JSONReply(&out, err)
 }
 
 // LiftedRestrictions warns about the masks and row filters, also those of policies, that end if a table or view gets another name.

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/api/admin/internal/route"
-	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
@@ -20,9 +19,9 @@ func revokedHolder(c *serve.Call) []serve.Target {
 	return []serve.Target{{Object: c.AuditResource(route.OnCluster(c)), To: writtenHolder(route.LenientBody[management.RevokeAll](c).Holder)}}
 }
 
-func (a *API) revokeAll(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) revokeAll(ctx context.Context, c *serve.Call, payload route.Body[management.RevokeAll]) (*route.Reply[management.Revocation], error) {
 	var body management.RevokeAll
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.Decode(&body); err != nil {
 		return nil, err
 	}
 	held, err := a.revocable(ctx, c, body.Holder)
@@ -47,7 +46,7 @@ func (a *API) revokeAll(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		out.Grants = []management.Grant{}
 		out.Warnings = append(out.Warnings, "an earlier attempt of this request has succeeded; floeberg audit list --action RevokeGrant shows its grants")
 	}
-	return serve.JSON(res.Index, out)
+	return route.JSON(res.Index, out)
 }
 
 // revocable returns the grants and tokens of a holder that the caller may revoke, with warnings about the rest.

@@ -13,12 +13,12 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-func (a *API) createKey(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) createKey(ctx context.Context, c *serve.Call, payload route.Body[management.CreateKey]) (*route.Reply[management.NewKey], error) {
 	var body struct {
 		management.CreateKey
 		ExpiresInSeconds *jsonbody.Integer `json:"expires_in_seconds"`
 	}
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.DecodeEmbedded(&body, &body.CreateKey); err != nil {
 		return nil, err
 	}
 	q := identity.NewKey{Name: body.Name, Groups: body.Groups, Force: body.Force}
@@ -40,7 +40,7 @@ func (a *API) createKey(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	return newKeyReply(made)
 }
 
-func (a *API) listAPIKeys(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listAPIKeys(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.KeyList], error) {
 	p, err := route.Page(c)
 	if err != nil {
 		return nil, err
@@ -65,10 +65,10 @@ func (a *API) listAPIKeys(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	for i := range list.Keys {
 		body.Keys = append(body.Keys, keyOf(&list.Keys[i]))
 	}
-	return serve.JSON(list.Index, body)
+	return route.JSON(list.Index, body)
 }
 
-func (a *API) revokeKey(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) revokeKey(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Key], error) {
 	force, err := route.BoolParam(c, "force")
 	if err != nil {
 		return nil, err
@@ -78,16 +78,16 @@ func (a *API) revokeKey(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		return nil, err
 	}
 	c.Target().Object = *auditKey(k)
-	return serve.JSON(k.Index, keyOf(k))
+	return route.JSON(k.Index, keyOf(k))
 }
 
-func (a *API) rotateKey(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) rotateKey(ctx context.Context, c *serve.Call, payload route.Body[management.RotateKey]) (*route.Reply[management.NewKey], error) {
 	var body struct {
 		management.RotateKey
 		OverlapSeconds   *jsonbody.Integer `json:"overlap_seconds"`
 		ExpiresInSeconds *jsonbody.Integer `json:"expires_in_seconds"`
 	}
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.DecodeEmbedded(&body, &body.RotateKey); err != nil {
 		return nil, err
 	}
 	overlap, err := route.ParseSeconds("overlap_seconds", body.OverlapSeconds, 0)
@@ -113,7 +113,7 @@ func auditKey(k *identity.Key) *audit.Resource {
 	return &audit.Resource{Kind: audit.KindKey, Name: k.Name, ID: k.ID}
 }
 
-func newKeyReply(m *identity.Minted) (*serve.Reply, error) {
+func newKeyReply(m *identity.Minted) (*route.Reply[management.NewKey], error) {
 	body := management.NewKey{
 		ID: m.ID, Name: m.Name, Key: m.Secret, Groups: append([]string{}, m.Groups...), Tenant: route.OptionalText(m.Tenant), ExpiresAt: route.OptionalTime(m.Expires), Warnings: m.Warnings,
 	}
@@ -124,7 +124,7 @@ func newKeyReply(m *identity.Minted) (*serve.Reply, error) {
 		old := keyOf(m.Replaced)
 		body.Replaces = &old
 	}
-	reply, err := serve.JSON(m.Index, body)
+	reply, err := route.JSON(m.Index, body)
 	if err != nil {
 		return nil, err
 	}

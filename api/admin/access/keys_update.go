@@ -3,16 +3,16 @@ package access
 import (
 	"context"
 
-	"github.com/floeberg/floeberg/api/jsonbody"
+	"github.com/floeberg/floeberg/api/admin/internal/route"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz/identity"
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-func (a *API) updateKey(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) updateKey(ctx context.Context, c *serve.Call, payload route.Body[management.UpdateKey]) (*route.Reply[management.UpdatedKey], error) {
 	var body management.UpdateKey
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.Decode(&body); err != nil {
 		return nil, err
 	}
 	q := identity.Update{Groups: body.Groups, Add: body.AddGroups, Remove: body.RemoveGroups, Force: body.Force}
@@ -25,7 +25,7 @@ func (a *API) updateKey(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		target = serve.Target{Object: *auditGroups(k.Before), To: auditGroups(&k.Key)}
 	}
 	*c.Target() = target
-	return serve.JSON(k.Index, management.UpdatedKey{Key: keyOf(&k.Key), Warnings: k.Warnings})
+	return route.JSON(k.Index, management.UpdatedKey{Key: keyOf(&k.Key), Warnings: k.Warnings})
 }
 
 // auditGroups returns a key with its groups.

@@ -25,7 +25,7 @@ func shownPerson(p authz.Principal) management.Person {
 	return management.Person{ID: p.ID, Name: cmp.Or(p.VerifiedName, p.Name, p.ID), Groups: append([]string{}, p.Groups...), Tenant: p.Tenant}
 }
 
-func (a *API) listPeople(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listPeople(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.PersonList], error) {
 	page, err := route.Page(c)
 	if err != nil {
 		return nil, err
@@ -46,10 +46,10 @@ func (a *API) listPeople(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(v.Index, out)
+	return route.JSON(v.Index, out)
 }
 
-func (a *API) showPersonAccess(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) showPersonAccess(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.PersonAccess], error) {
 	list, err := a.Warehouses.List(ctx, c.Read, ledger.Page{})
 	if err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func (a *API) showPersonAccess(ctx context.Context, c *serve.Call) (*serve.Reply
 			out.Restrictions = append(out.Restrictions, shownRestriction(&rules[i]))
 		}
 	}
-	return serve.JSON(v.Index, out)
+	return route.JSON(v.Index, out)
 }
 
 // findUserOrKey returns the principal with an id. A rotated key may have other groups than its successor, so the newest valid key decides.

@@ -16,12 +16,12 @@ import (
 func policyScope(c *serve.Call) string { return c.Query.Get(route.WarehouseQuery) }
 
 // checkScope refuses an empty warehouse, which would select the cluster's policies by mistake.
-func checkScope(handle serve.Handler) serve.Handler {
-	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func checkScope[Request, Response any](handle route.Handler[Request, Response]) route.Handler[Request, Response] {
+	return func(ctx context.Context, c *serve.Call, payload route.Body[Request]) (*route.Reply[Response], error) {
 		if c.Query.Has(route.WarehouseQuery) && policyScope(c) == "" {
 			return nil, serve.BadRequest("Invalid query: %s is empty; leave it out for the policies of the cluster", route.WarehouseQuery)
 		}
-		return handle(ctx, c)
+		return handle(ctx, c, payload)
 	}
 }
 
@@ -31,7 +31,7 @@ func onPolicies(c *serve.Call) authz.Resource {
 	return authz.Resource{Kind: authz.KindPolicySet, Warehouse: policyScope(c)}
 }
 
-func (a *API) getPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) getPolicies(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.PolicyVersion], error) {
 	scope := policyScope(c)
 	number, err := route.NumberParam(c, "version")
 	if err != nil {
@@ -41,17 +41,17 @@ func (a *API) getPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(v.Index, policyTextOf(v))
+	return route.JSON(v.Index, policyTextOf(v))
 }
 
-func (a *API) putPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) putPolicies(ctx context.Context, c *serve.Call, payload route.Body[management.PutPolicies]) (*route.Reply[management.PolicyChange], error) {
 	scope := policyScope(c)
 	var body struct {
 		management.PutPolicies
 		Text            *string           `json:"text"`
 		ExpectedVersion *jsonbody.Integer `json:"expected_version"`
 	}
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.DecodeEmbedded(&body, &body.PutPolicies); err != nil {
 		return nil, err
 	}
 	if body.Text == nil {
@@ -66,14 +66,16 @@ func (a *API) putPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	})
 }
 
-func (a *API) rollbackPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) rollbackPolicies(
+	ctx context.Context, c *serve.Call, payload route.Body[management.RollbackPolicies],
+) (*route.Reply[management.PolicyChange], error) {
 	scope := policyScope(c)
 	var body struct {
 		management.RollbackPolicies
 		Version         *jsonbody.Integer `json:"version"`
 		ExpectedVersion *jsonbody.Integer `json:"expected_version"`
 	}
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.DecodeEmbedded(&body, &body.RollbackPolicies); err != nil {
 		return nil, err
 	}
 	if body.Version == nil {
@@ -97,7 +99,9 @@ func (a *API) rollbackPolicies(ctx context.Context, c *serve.Call) (*serve.Reply
 }
 
 // changePolicies runs a change that activates a policy text, and responds with the warnings about that text.
-func (a *API) changePolicies(ctx context.Context, c *serve.Call, text string, change func() (*policy.Version, error)) (*serve.Reply, error) {
+func (a *API) changePolicies(
+	ctx context.Context, c *serve.Call, text string, change func() (*policy.Version, error),
+) (*route.Reply[management.PolicyChange], error) {
 	// The ids are looked up first, because the new policies may hide their entities from the author.
 	result, err := a.Policies.Validate(ctx, ledger.Read{}, policyViewer(ctx, c), policyScope(c), text)
 	if err != nil {
@@ -110,7 +114,7 @@ func (a *API) changePolicies(ctx context.Context, c *serve.Call, text string, ch
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(v.Index, management.PolicyChange{PolicyVersion: policyTextOf(v), PolicyWarnings: policyWarningsOf(result.Warnings)})
+	return route.JSON(v.Index, management.PolicyChange{PolicyVersion: policyTextOf(v), PolicyWarnings: policyWarningsOf(result.Warnings)})
 }
 
 func policyViewer(ctx context.Context, c *serve.Call) policy.Viewer {
@@ -132,12 +136,15 @@ func policyAuthor(c *serve.Call) policy.By {
 	return c.AuthzRequest(authz.ActionManagePolicies, onPolicies(c))
 }
 
-func (a *API) validatePolicies(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) validatePolicies(
+	ctx context.Context, c *serve.Call, payload route.Body[management.ValidatePolicies],
+) (*route.Reply[management.PolicyVerdict], error) {
 	scope := policyScope(c)
 	var body struct {
+		management.ValidatePolicies
 		Text *string `json:"text"`
 	}
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.DecodeEmbedded(&body, &body.ValidatePolicies); err != nil {
 		return nil, err
 	}
 	if body.Text == nil {
@@ -147,7 +154,7 @@ func (a *API) validatePolicies(ctx context.Context, c *serve.Call) (*serve.Reply
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(result.Index, management.PolicyVerdict{
+	return route.JSON(result.Index, management.PolicyVerdict{
 		Valid: len(result.Problems) == 0, Policies: result.Policies, Problems: policyProblemsOf(result.Problems), More: result.More,
 		PolicyWarnings: policyWarningsOf(result.Warnings),
 	})
@@ -172,7 +179,7 @@ func policyProblemsOf(problems []policy.Problem) []management.PolicyProblem {
 	return out
 }
 
-func (a *API) listPolicySets(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listPolicySets(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.PolicySets], error) {
 	p, err := route.Page(c)
 	if err != nil {
 		return nil, err
@@ -181,10 +188,10 @@ func (a *API) listPolicySets(ctx context.Context, c *serve.Call) (*serve.Reply, 
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(list.Index, management.PolicySets{Sets: policyVersionsOf(list.Sets), NextPageToken: list.Next})
+	return route.JSON(list.Index, management.PolicySets{Sets: policyVersionsOf(list.Sets), NextPageToken: list.Next})
 }
 
-func (a *API) listPolicyVersions(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listPolicyVersions(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.PolicyHistory], error) {
 	scope := policyScope(c)
 	p, err := route.Page(c)
 	if err != nil {
@@ -194,10 +201,10 @@ func (a *API) listPolicyVersions(ctx context.Context, c *serve.Call) (*serve.Rep
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(list.Index, management.PolicyHistory{Versions: policyVersionsOf(list.Versions), NextPageToken: list.Next})
+	return route.JSON(list.Index, management.PolicyHistory{Versions: policyVersionsOf(list.Versions), NextPageToken: list.Next})
 }
 
-func (a *API) diffPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) diffPolicies(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.PolicyDiff], error) {
 	scope := policyScope(c)
 	from, err := route.NumberParam(c, "from")
 	if err != nil {
@@ -214,7 +221,7 @@ func (a *API) diffPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, er
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(d.To.Index, management.PolicyDiff{From: d.From.Number, To: d.To.Number, Diff: d.Diff})
+	return route.JSON(d.To.Index, management.PolicyDiff{From: d.From.Number, To: d.To.Number, Diff: d.Diff})
 }
 
 // policyTextOf returns a version with its text.

@@ -120,14 +120,16 @@ func explainedContext(c *management.PolicyContext) (authz.Context, error) {
 	return out, jsonbody.Fault("context.access", "must be none, read or write, not %q", c.Access)
 }
 
-func (a *API) explainPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) explainPolicies(
+	ctx context.Context, c *serve.Call, payload route.Body[management.ExplainPolicies],
+) (*route.Reply[management.PolicyExplanation], error) {
 	scope := policyScope(c)
 	asOwner, err := authorizeExplanation(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	var body management.ExplainPolicies
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.Decode(&body); err != nil {
 		return nil, err
 	}
 	q, err := explainedRequest(&body, scope)
@@ -155,7 +157,7 @@ func (a *API) explainPolicies(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if err := a.explainRestrictions(ctx, c, e, &shown); err != nil {
 		return nil, err
 	}
-	return serve.JSON(e.Index, shown)
+	return route.JSON(e.Index, shown)
 }
 
 // authorizeExplanation requires the permission to see the policies, or else the grants of the resource in the body.

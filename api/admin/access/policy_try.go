@@ -25,14 +25,14 @@ const (
 	maxTrialPages = 20
 )
 
-func (a *API) tryPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) tryPolicies(ctx context.Context, c *serve.Call, payload route.Body[management.TryPolicies]) (*route.Reply[management.PolicyTrial], error) {
 	scope := policyScope(c)
 	var body struct {
 		management.TryPolicies
 		Text *string          `json:"text"`
 		Last jsonbody.Integer `json:"last"`
 	}
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.DecodeEmbedded(&body, &body.TryPolicies); err != nil {
 		return nil, err
 	}
 	switch {
@@ -66,7 +66,7 @@ func (a *API) tryPolicies(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if out.Incomplete = len(records) - len(evaluated); len(records) > 0 {
 		out.Since = &records[len(records)-1].Time
 	}
-	return serve.JSON(replay.Index, out)
+	return route.JSON(replay.Index, out)
 }
 
 // lastDecisions returns the newest records that match a query.

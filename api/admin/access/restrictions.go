@@ -51,9 +51,9 @@ func restrictionTarget(c *serve.Call) []serve.Target {
 }
 
 // restrictionRequest returns the change that the body describes. It does not check the caller's permission.
-func (a *API) restrictionRequest(ctx context.Context, c *serve.Call, drops bool) (q rule.Change, _ error) {
+func (a *API) restrictionRequest(ctx context.Context, c *serve.Call, payload route.Body[management.ChangeRestriction], drops bool) (q rule.Change, _ error) {
 	var body management.ChangeRestriction
-	switch err := jsonbody.Decode(c.Body, &body); {
+	switch err := payload.Decode(&body); {
 	case err != nil:
 		return q, err
 	case !isRestrictionType(body.Type):
@@ -77,13 +77,15 @@ func (a *API) restrictionRequest(ctx context.Context, c *serve.Call, drops bool)
 	}, err
 }
 
-func restrictionReply(res *rule.Result) (*serve.Reply, error) {
-	return serve.JSON(res.Index, management.RestrictionChange{Restriction: shownRestriction(&res.Rule), Unchanged: res.Unchanged, Updated: res.Updated, Warnings: append([]string{}, res.Warnings...)})
+func restrictionReply(res *rule.Result) (*route.Reply[management.RestrictionChange], error) {
+	return route.JSON(res.Index, management.RestrictionChange{
+		Restriction: shownRestriction(&res.Rule), Unchanged: res.Unchanged, Updated: res.Updated, Warnings: append([]string{}, res.Warnings...),
+	})
 }
 
-func (a *API) changeRestriction(drops bool) serve.Handler {
-	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-		q, err := a.restrictionRequest(ctx, c, drops)
+func (a *API) changeRestriction(drops bool) route.Handler[management.ChangeRestriction, management.RestrictionChange] {
+	return func(ctx context.Context, c *serve.Call, payload route.Body[management.ChangeRestriction]) (*route.Reply[management.RestrictionChange], error) {
+		q, err := a.restrictionRequest(ctx, c, payload, drops)
 		if err != nil {
 			return nil, err
 		}
@@ -107,8 +109,10 @@ func (a *API) changeRestriction(drops bool) serve.Handler {
 	}
 }
 
-func (a *API) previewRestriction(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	q, err := a.restrictionRequest(ctx, c, false)
+func (a *API) previewRestriction(
+	ctx context.Context, c *serve.Call, payload route.Body[management.ChangeRestriction],
+) (*route.Reply[management.RestrictionChange], error) {
+	q, err := a.restrictionRequest(ctx, c, payload, false)
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +126,7 @@ func (a *API) previewRestriction(ctx context.Context, c *serve.Call) (*serve.Rep
 	return restrictionReply(res)
 }
 
-func (a *API) listRestrictions(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listRestrictions(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.RestrictionList], error) {
 	p, err := route.Page(c)
 	if err != nil {
 		return nil, err
@@ -156,7 +160,7 @@ func (a *API) listRestrictions(ctx context.Context, c *serve.Call) (*serve.Reply
 		out.Restrictions = append(out.Restrictions, shownRestriction(&list.Rules[i]))
 	}
 	out.Warnings, out.NextPageToken = append(out.Warnings, list.Warnings...), list.Next
-	return serve.JSON(list.Index, out)
+	return route.JSON(list.Index, out)
 }
 
 func shownRestriction(r *rule.Rule) management.Restriction {

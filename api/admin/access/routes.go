@@ -29,47 +29,71 @@ type API struct {
 // Routes returns the routes of the package.
 func (a *API) Routes() []serve.Route {
 	return []serve.Route{
-		serve.Bind(management.OpListRestrictions, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionShowGrants), Handle: a.listRestrictions}),
-		serve.Bind(management.OpCreateRestriction, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Targets: restrictionTarget, Handle: a.changeRestriction(false)}),
-		serve.Bind(management.OpPreviewRestriction, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionShowGrants), Handle: a.previewRestriction}),
-		serve.Bind(management.OpDropRestriction, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Targets: restrictionTarget, Handle: a.changeRestriction(true)}),
-		serve.Bind(management.OpListGrants, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionShowGrants), Handle: a.listGrants}),
-		serve.Bind(management.OpGrant, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Targets: granted, Handle: a.giveGrant}),
-		serve.Bind(management.OpRevokeGrant, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Targets: granted, Handle: a.revokeGrant}),
-		serve.Bind(management.OpRevokeAll, serve.Route{Resource: route.OnCluster, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Targets: revokedHolder, Handle: a.revokeAll}),
-		serve.Bind(management.OpListUsers, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionManageGrants), Handle: a.listUsers}),
-		serve.Bind(management.OpListPeople, serve.Route{Resource: route.OnCluster, Handle: a.listPeople}),
-		serve.Bind(management.OpShowPersonAccess, serve.Route{Resource: route.OnCluster, Handle: a.showPersonAccess}),
-		serve.Bind(management.OpPreviewRename, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.OpRename), Handle: a.previewRename}),
-		serve.Bind(management.OpListAccess, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionShowGrants), Handle: a.listAccess}),
+		route.Bind(management.OpListRestrictions, a.listRestrictions, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionShowGrants)}),
+		route.Bind(management.OpCreateRestriction, a.changeRestriction(false), serve.Route{
+			Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Targets: restrictionTarget,
+		}),
+		route.Bind(management.OpPreviewRestriction, a.previewRestriction, serve.Route{
+			Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionShowGrants),
+		}),
+		route.Bind(management.OpDropRestriction, a.changeRestriction(true), serve.Route{
+			Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Targets: restrictionTarget,
+		}),
+		route.Bind(management.OpListGrants, a.listGrants, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionShowGrants)}),
+		route.Bind(management.OpGrant, a.giveGrant, serve.Route{
+			Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Targets: granted,
+		}),
+		route.Bind(management.OpRevokeGrant, a.revokeGrant, serve.Route{
+			Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Targets: granted,
+		}),
+		route.Bind(management.OpRevokeAll, a.revokeAll, serve.Route{
+			Resource: route.OnCluster, ByBody: true, Checks: serve.Check(authz.ActionManageGrants), Targets: revokedHolder,
+		}),
+		route.Bind(management.OpListUsers, a.listUsers, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionManageGrants)}),
+		route.Bind(management.OpListPeople, a.listPeople, serve.Route{Resource: route.OnCluster}),
+		route.Bind(management.OpShowPersonAccess, a.showPersonAccess, serve.Route{Resource: route.OnCluster}),
+		route.Bind(management.OpPreviewRename, a.previewRename, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.OpRename)}),
+		route.Bind(management.OpListAccess, a.listAccess, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionShowGrants)}),
 
-		serve.Bind(management.OpListKeys, serve.Route{Resource: route.OnCluster, Handle: a.listAPIKeys}),
-		serve.Bind(management.OpCreateKey, serve.Route{Resource: route.OnCluster, Targets: createdKey, Handle: a.createKey}),
-		serve.Bind(management.OpUpdateKey, serve.Route{Resource: route.OnCluster, Targets: keyInPath, Handle: a.updateKey}),
-		serve.Bind(management.OpRevokeKey, serve.Route{Resource: route.OnCluster, Targets: keyInPath, Handle: a.revokeKey}),
-		serve.Bind(management.OpRotateKey, serve.Route{Resource: route.OnCluster, Targets: keyInPath, Handle: a.rotateKey}),
-		serve.Bind(management.OpWhoami, serve.Route{Resource: route.OnCluster, ByBody: true, Operates: true, Checks: serve.ChecksNothing, Handle: a.showCaller}),
+		route.Bind(management.OpListKeys, a.listAPIKeys, serve.Route{Resource: route.OnCluster}),
+		route.Bind(management.OpCreateKey, a.createKey, serve.Route{Resource: route.OnCluster, Targets: createdKey}),
+		route.Bind(management.OpUpdateKey, a.updateKey, serve.Route{Resource: route.OnCluster, Targets: keyInPath}),
+		route.Bind(management.OpRevokeKey, a.revokeKey, serve.Route{Resource: route.OnCluster, Targets: keyInPath}),
+		route.Bind(management.OpRotateKey, a.rotateKey, serve.Route{Resource: route.OnCluster, Targets: keyInPath}),
+		route.Bind(management.OpWhoami, a.showCaller, serve.Route{Resource: route.OnCluster, ByBody: true, Operates: true, Checks: serve.ChecksNothing}),
 
-		serve.Bind(management.OpGetPolicies, serve.Route{Resource: onPolicies, Handle: checkScope(a.getPolicies)}),
-		serve.Bind(management.OpPutPolicies, serve.Route{Resource: onPolicies, Handle: checkScope(a.putPolicies)}),
-		serve.Bind(management.OpListPolicySets, serve.Route{Resource: onClusterPolicies, Handle: checkScope(a.listPolicySets)}),
-		serve.Bind(management.OpListPolicyVersions, serve.Route{Resource: onPolicies, Handle: checkScope(a.listPolicyVersions)}),
-		serve.Bind(management.OpDiffPolicies, serve.Route{Resource: onPolicies, Handle: checkScope(a.diffPolicies)}),
-		serve.Bind(management.OpValidatePolicies, serve.Route{Resource: onPolicies, Handle: checkScope(a.validatePolicies)}),
-		serve.Bind(management.OpRollbackPolicies, serve.Route{Resource: onPolicies, Handle: checkScope(a.rollbackPolicies)}),
-		serve.Bind(management.OpExplainPolicies, serve.Route{Resource: onPolicies, ByBody: true, Checks: serve.Check(authz.ActionShowPolicies), Handle: checkScope(a.explainPolicies)}),
-		serve.Bind(management.OpTryPolicies, serve.Route{Resource: onPolicies, Handle: checkScope(a.tryPolicies)}),
+		route.Bind(management.OpGetPolicies, checkScope(a.getPolicies), serve.Route{Resource: onPolicies}),
+		route.Bind(management.OpPutPolicies, checkScope(a.putPolicies), serve.Route{Resource: onPolicies}),
+		route.Bind(management.OpListPolicySets, checkScope(a.listPolicySets), serve.Route{Resource: onClusterPolicies}),
+		route.Bind(management.OpListPolicyVersions, checkScope(a.listPolicyVersions), serve.Route{Resource: onPolicies}),
+		route.Bind(management.OpDiffPolicies, checkScope(a.diffPolicies), serve.Route{Resource: onPolicies}),
+		route.Bind(management.OpValidatePolicies, checkScope(a.validatePolicies), serve.Route{Resource: onPolicies}),
+		route.Bind(management.OpRollbackPolicies, checkScope(a.rollbackPolicies), serve.Route{Resource: onPolicies}),
+		route.Bind(management.OpExplainPolicies, checkScope(a.explainPolicies), serve.Route{
+			Resource: onPolicies, ByBody: true, Checks: serve.Check(authz.ActionShowPolicies),
+		}),
+		route.Bind(management.OpTryPolicies, checkScope(a.tryPolicies), serve.Route{Resource: onPolicies}),
 
 		// Logins need no permission, because they concern only the caller's own tokens.
-		serve.Bind(management.OpShowLogin, serve.Route{Resource: route.OnCluster, ByBody: true, Checks: serve.ChecksNothing, Handle: a.showLogin}),
-		serve.Bind(management.OpConfirmLogin, serve.Route{Resource: route.OnCluster, ByBody: true, Checks: serve.ChecksNothing, Targets: route.Unnamed(audit.KindLogin), Handle: a.decideLogin(true)}),
-		serve.Bind(management.OpDenyLogin, serve.Route{Resource: route.OnCluster, ByBody: true, Checks: serve.ChecksNothing, Targets: route.Unnamed(audit.KindLogin), Handle: a.decideLogin(false)}),
-		serve.Bind(management.OpCreateLoginToken, serve.Route{Resource: route.OnCluster, ByBody: true, Checks: serve.ChecksNothing, Targets: route.Unnamed(audit.KindLogin), Handle: a.createLoginToken}),
-		serve.Bind(management.OpLogout, serve.Route{Resource: route.OnCluster, ByBody: true, Checks: serve.ChecksNothing, Targets: route.Unnamed(audit.KindLogin), Handle: a.logout}),
+		route.Bind(management.OpShowLogin, a.showLogin, serve.Route{Resource: route.OnCluster, ByBody: true, Checks: serve.ChecksNothing}),
+		route.Bind(management.OpConfirmLogin, a.decideLogin(true), serve.Route{
+			Resource: route.OnCluster, ByBody: true, Checks: serve.ChecksNothing, Targets: route.Unnamed(audit.KindLogin),
+		}),
+		route.Bind(management.OpDenyLogin, a.decideLogin(false), serve.Route{
+			Resource: route.OnCluster, ByBody: true, Checks: serve.ChecksNothing, Targets: route.Unnamed(audit.KindLogin),
+		}),
+		route.Bind(management.OpCreateLoginToken, a.createLoginToken, serve.Route{
+			Resource: route.OnCluster, ByBody: true, Checks: serve.ChecksNothing, Targets: route.Unnamed(audit.KindLogin),
+		}),
+		route.Bind(management.OpLogout, a.logout, serve.Route{
+			Resource: route.OnCluster, ByBody: true, Checks: serve.ChecksNothing, Targets: route.Unnamed(audit.KindLogin),
+		}),
 
-		serve.Bind(management.OpListAudit, serve.Route{Resource: route.OnCluster, Operates: true, Handle: a.listAudit}),
-		serve.Bind(management.OpListReaders, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionManageGrants), Store: true, Handle: a.listReaders}),
-		serve.Bind(management.OpListAuditHeads, serve.Route{Resource: route.OnCluster, Operates: true, Handle: a.listAuditHeads}),
-		serve.Bind(management.OpVerifyAudit, serve.Route{Resource: route.OnCluster, Operates: true, Timeout: verifyAuditTimeout, Handle: a.verifyAudit}),
+		route.Bind(management.OpListAudit, a.listAudit, serve.Route{Resource: route.OnCluster, Operates: true}),
+		route.Bind(management.OpListReaders, a.listReaders, serve.Route{
+			Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionManageGrants), Store: true,
+		}),
+		route.Bind(management.OpListAuditHeads, a.listAuditHeads, serve.Route{Resource: route.OnCluster, Operates: true}),
+		route.Bind(management.OpVerifyAudit, a.verifyAudit, serve.Route{Resource: route.OnCluster, Operates: true, Timeout: verifyAuditTimeout}),
 	}
 }

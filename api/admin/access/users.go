@@ -14,7 +14,7 @@ import (
 
 // listUsers lists users for forms and shell completion. Without the permission to grant, the list is empty, and the
 // audit log records no denial.
-func (a *API) listUsers(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listUsers(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.UserList], error) {
 	if _, err := a.Catalog.Warehouse(ctx, localState, c.Param("warehouse")); err != nil {
 		return nil, err
 	}
@@ -24,7 +24,7 @@ func (a *API) listUsers(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	}
 	out := management.UserList{Users: []management.GrantHolder{}}
 	if !slices.ContainsFunc(readings, func(r grant.Reading) bool { return c.Sees(ctx, authz.ActionManageGrants, r.Resource) }) {
-		return serve.JSON(0, out)
+		return route.JSON(0, out)
 	}
 	users, index, err := a.Grants.Users(ctx, c.Read, c.Principal)
 	if err != nil {
@@ -33,7 +33,7 @@ func (a *API) listUsers(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	for _, h := range users {
 		out.Users = append(out.Users, management.GrantHolder(h))
 	}
-	return serve.JSON(index, out)
+	return route.JSON(index, out)
 }
 
 // explainedPerson fills in a user of an identity provider from the user's last sign-in. Values in the request take

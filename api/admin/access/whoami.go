@@ -22,7 +22,7 @@ const maxLevels = 32
 // localState reads this node's state, which authorization uses too. It needs no leader.
 var localState = ledger.Read{Consistency: cluster.Stale}
 
-func (a *API) showCaller(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) showCaller(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Caller], error) {
 	name := serve.SplitNamespace(c.Query.Get("name"))
 	if len(name) > maxLevels || slices.Contains(name, "") {
 		return nil, serve.BadRequest("Invalid query: name must have at most %d levels, and no empty one", maxLevels)
@@ -45,20 +45,20 @@ func (a *API) showCaller(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 	// The caller has no permissions on a missing warehouse, so it looks the same as a hidden one.
 	wh, err := a.Catalog.Warehouse(ctx, localState, c.Query.Get(route.WarehouseQuery))
 	if ledger.KindOf(err) == ledger.KindNoSuchWarehouse {
-		return serve.JSON(0, out)
+		return route.JSON(0, out)
 	}
 	if err != nil {
 		return nil, err
 	}
 	warehouse, policies := route.OnWarehouseNamed(wh.Name), authz.Resource{Kind: authz.KindPolicySet, Warehouse: wh.Name}
 	if !c.Sees(ctx, authz.ActionGetConfig, warehouse) && !c.Sees(ctx, authz.ActionShowWarehouse, warehouse) && !c.Sees(ctx, authz.ActionShowPolicies, policies) {
-		return serve.JSON(0, out)
+		return route.JSON(0, out)
 	}
 	out.Warehouse, out.OnWarehouse = wh.Name, allowedActions(ctx, c, warehouse, policies)
 	for i := range name {
 		out.OnLevels = append(out.OnLevels, a.actionsOnName(ctx, c, wh.Name, name[:i+1]))
 	}
-	return serve.JSON(0, out)
+	return route.JSON(0, out)
 }
 
 // asHolder returns the text that names a principal in a grant, such as "key:etl".

@@ -58,15 +58,15 @@ func withoutSuffix(path catalog.Path, suffix string) catalog.Path {
 	return append(slices.Clone(path[:last]), name)
 }
 
-func (a *API) tableHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) tableHistory(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.ChangeList], error) {
 	return a.changePage(ctx, c, catalog.ListChanges{Path: c.Identifier().Path(), OnlyTables: true})
 }
 
-func (a *API) listChanges(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listChanges(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.ChangeList], error) {
 	return a.changePage(ctx, c, catalog.ListChanges{Path: serve.SplitNamespace(c.Query.Get("path"))})
 }
 
-func (a *API) changePage(ctx context.Context, c *serve.Call, q catalog.ListChanges) (*serve.Reply, error) {
+func (a *API) changePage(ctx context.Context, c *serve.Call, q catalog.ListChanges) (*route.Reply[management.ChangeList], error) {
 	p, err := route.Page(c)
 	if err != nil {
 		return nil, err
@@ -83,5 +83,5 @@ func (a *API) changePage(ctx context.Context, c *serve.Call, q catalog.ListChang
 	if next != 0 {
 		out.NextPageToken = strconv.FormatUint(next, 10)
 	}
-	return serve.JSON(0, out)
+	return route.JSON(0, out)
 }

@@ -6,7 +6,6 @@ import (
 	"maps"
 
 	"github.com/floeberg/floeberg/api/admin/internal/route"
-	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
@@ -36,7 +35,7 @@ func purged(c *serve.Call) []serve.Target {
 	return []serve.Target{{Object: c.AuditResource(route.OnNamed(c, catalog.TableObject, body.Path)), Mode: audit.Purge}}
 }
 
-func (a *API) listDropped(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listDropped(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.DroppedList], error) {
 	p, err := route.Page(c)
 	if err != nil {
 		return nil, err
@@ -64,7 +63,7 @@ func (a *API) listDropped(ctx context.Context, c *serve.Call) (*serve.Reply, err
 		}
 		out.Dropped = append(out.Dropped, one)
 	}
-	return serve.JSON(0, out)
+	return route.JSON(0, out)
 }
 
 // findDropped returns the visible dropped object that a request means, or nil, and the resource that policies see.
@@ -81,9 +80,9 @@ func (a *API) findDropped(ctx context.Context, c *serve.Call, kind catalog.Objec
 	return d, on, err
 }
 
-func (a *API) undrop(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) undrop(ctx context.Context, c *serve.Call, payload route.Body[management.Undrop]) (*route.Reply[management.None], error) {
 	var body management.Undrop
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.Decode(&body); err != nil {
 		return nil, err
 	}
 	kind, err := route.ObjectKind(body.Kind)
@@ -108,12 +107,12 @@ func (a *API) undrop(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	if err := c.RequireOfDropped(ctx, authz.OpRestore.Move(on, route.OnNamed(c, kind, req.As)), req.Dropped); err != nil {
 		return nil, err
 	}
-	return serve.NoContent(a.History.Undrop(ctx, c.Change(), c.Param("warehouse"), req))
+	return route.NoContent(a.History.Undrop(ctx, c.Change(), c.Param("warehouse"), req))
 }
 
 // undropNothing handles an undrop whose object was not found. It responds to the retry of a completed undrop, and
 // refuses any other request. The refusal does not reveal a hidden object.
-func (a *API) undropNothing(ctx context.Context, c *serve.Call, req catalog.Undrop, on authz.Resource) (*serve.Reply, error) {
+func (a *API) undropNothing(ctx context.Context, c *serve.Call, req catalog.Undrop, on authz.Resource) (*route.Reply[management.None], error) {
 	if err := c.RequireNothing(ctx); err != nil {
 		return nil, err
 	}
@@ -121,12 +120,12 @@ func (a *API) undropNothing(ctx context.Context, c *serve.Call, req catalog.Undr
 	if err != nil {
 		err = cmp.Or(c.Authorize(ctx, authz.ActionLoadDropped, on), err)
 	}
-	return serve.NoContent(index, err)
+	return route.NoContent(index, err)
 }
 
-func (a *API) purgeNow(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) purgeNow(ctx context.Context, c *serve.Call, payload route.Body[management.PurgeNow]) (*route.Reply[management.None], error) {
 	var body management.PurgeNow
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.Decode(&body); err != nil {
 		return nil, err
 	}
 	path, warehouse := catalog.Path(body.Path), c.Param("warehouse")
@@ -157,7 +156,7 @@ func (a *API) purgeNow(ctx context.Context, c *serve.Call) (*serve.Reply, error)
 		return nil, serve.BadRequest("Nothing was purged: several tables have had the name %s; choose a dropped one with --id from floeberg table list --dropped, "+
 			"and first drop the one in the catalog if you mean that", path)
 	case exists:
-		return serve.NoContent(a.Catalog.PurgeTable(ctx, c.Change(), warehouse, path.Identifier(), body.Force))
+		return route.NoContent(a.Catalog.PurgeTable(ctx, c.Change(), warehouse, path.Identifier(), body.Force))
 	}
-	return serve.NoContent(a.History.PurgeDropped(ctx, c.Change(), warehouse, path, d, body.Force))
+	return route.NoContent(a.History.PurgeDropped(ctx, c.Change(), warehouse, path, d, body.Force))
 }

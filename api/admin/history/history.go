@@ -40,12 +40,12 @@ type Histories interface {
 // leastHistoryBytes is the smallest size limit. It catches a number of megabytes that was given instead of bytes.
 const leastHistoryBytes = 1 << 20
 
-func (a *API) showHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) showHistory(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.History], error) {
 	s, err := a.History.Status(ctx, c.Read)
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(s.Index, Extent(s))
+	return route.JSON(s.Index, *Extent(s))
 }
 
 // Extent converts the status of the history to its API type.
@@ -60,9 +60,9 @@ func Extent(s *catalog.HistoryStatus) *management.History {
 	return out
 }
 
-func (a *API) setHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) setHistory(ctx context.Context, c *serve.Call, payload route.Body[management.SetHistory]) (*route.Reply[management.None], error) {
 	var body management.SetHistory
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.Decode(&body); err != nil {
 		return nil, err
 	}
 	req := catalog.SetHistory{ReleasePurges: body.ReleasePurges}
@@ -79,13 +79,13 @@ func (a *API) setHistory(ctx context.Context, c *serve.Call) (*serve.Reply, erro
 		}
 		req.MaxBytes = uint64(*body.MaxBytes)
 	}
-	return serve.NoContent(a.History.Configure(ctx, c.Change(), req))
+	return route.NoContent(a.History.Configure(ctx, c.Change(), req))
 }
 
-func (a *API) forgetHistory(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) forgetHistory(ctx context.Context, c *serve.Call, payload route.Body[management.ForgetHistory]) (*route.Reply[management.None], error) {
 	var body management.ForgetHistory
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.Decode(&body); err != nil {
 		return nil, err
 	}
-	return serve.NoContent(0, a.History.Forget(ctx, c.Change(), catalog.PointInTime(body.Before)))
+	return route.NoContent(0, a.History.Forget(ctx, c.Change(), catalog.PointInTime(body.Before)))
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog"
 )
 
-func (a *API) listReclaimable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listReclaimable(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.ReclaimableList], error) {
 	p, err := route.Page(c)
 	if err != nil {
 		return nil, err
@@ -27,5 +27,5 @@ func (a *API) listReclaimable(ctx context.Context, c *serve.Call) (*serve.Reply,
 			NeedsForce: d.NeedsForce, Filtered: d.Visibility == catalog.WithoutCounts,
 		})
 	}
-	return serve.JSON(0, out)
+	return route.JSON(0, out)
 }

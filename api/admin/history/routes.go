@@ -22,17 +22,23 @@ type API struct {
 // Routes returns the routes of the package.
 func (a *API) Routes() []serve.Route {
 	return []serve.Route{
-		serve.Bind(management.OpListDropped, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory, Handle: a.listDropped}),
-		serve.Bind(management.OpListReclaimable, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory, Handle: a.listReclaimable}),
-		serve.Bind(management.OpUndrop, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.OpRestore), Targets: undropped, Handle: a.undrop}),
-		serve.Bind(management.OpPurgeNow, serve.Route{Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.OpPurge), Targets: purged, Handle: a.purgeNow}),
-		serve.Bind(management.OpPreviewUndo, serve.Route{Resource: route.OnWarehouse, Store: true, Checks: serve.ChecksHistory, Timeout: undoTimeout, Handle: a.previewUndo}),
-		serve.Bind(management.OpUndo, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory, Targets: undone, Timeout: undoTimeout, Handle: a.undo}),
-		serve.Bind(management.OpTableHistory, serve.Route{Resource: route.OnTable, Handle: a.tableHistory}),
-		serve.Bind(management.OpListSnapshots, serve.Route{Resource: route.OnTable, Handle: a.listSnapshots}),
-		serve.Bind(management.OpListChanges, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory, Handle: a.listChanges}),
-		serve.Bind(management.OpShowHistory, serve.Route{Resource: route.OnCluster, Handle: a.showHistory}),
-		serve.Bind(management.OpSetHistory, serve.Route{Resource: route.OnCluster, Handle: a.setHistory}),
-		serve.Bind(management.OpForgetHistory, serve.Route{Resource: route.OnCluster, Timeout: undoTimeout, Handle: a.forgetHistory}),
+		route.Bind(management.OpListDropped, a.listDropped, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory}),
+		route.Bind(management.OpListReclaimable, a.listReclaimable, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory}),
+		route.Bind(management.OpUndrop, a.undrop, serve.Route{
+			Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.OpRestore), Targets: undropped,
+		}),
+		route.Bind(management.OpPurgeNow, a.purgeNow, serve.Route{
+			Resource: route.OnWarehouse, ByBody: true, Checks: serve.Check(authz.OpPurge), Targets: purged,
+		}),
+		route.Bind(management.OpPreviewUndo, a.previewUndo, serve.Route{
+			Resource: route.OnWarehouse, Store: true, Checks: serve.ChecksHistory, Timeout: undoTimeout,
+		}),
+		route.Bind(management.OpUndo, a.undo, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory, Targets: undone, Timeout: undoTimeout}),
+		route.Bind(management.OpTableHistory, a.tableHistory, serve.Route{Resource: route.OnTable}),
+		route.Bind(management.OpListSnapshots, a.listSnapshots, serve.Route{Resource: route.OnTable}),
+		route.Bind(management.OpListChanges, a.listChanges, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksHistory}),
+		route.Bind(management.OpShowHistory, a.showHistory, serve.Route{Resource: route.OnCluster}),
+		route.Bind(management.OpSetHistory, a.setHistory, serve.Route{Resource: route.OnCluster}),
+		route.Bind(management.OpForgetHistory, a.forgetHistory, serve.Route{Resource: route.OnCluster, Timeout: undoTimeout}),
 	}
 }

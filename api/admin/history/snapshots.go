@@ -15,7 +15,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-func (a *API) listSnapshots(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listSnapshots(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.SnapshotList], error) {
 	limit, err := strconv.Atoi(cmp.Or(c.Query.Get("limit"), "100"))
 	if err != nil || limit < 1 || limit > management.MaxSnapshots {
 		return nil, serve.BadRequest("Invalid query: limit must be a number from 1 to %d; load the table to get all snapshots", management.MaxSnapshots)
@@ -33,7 +33,7 @@ func (a *API) listSnapshots(ctx context.Context, c *serve.Call) (*serve.Reply, e
 	for i, s := range slices.Backward(newest) {
 		out.Snapshots[len(newest)-1-i] = route.ListedSnapshot(t.Decoded, s, visible)
 	}
-	return serve.JSON(t.Index, out)
+	return route.JSON(t.Index, out)
 }
 
 // newestSnapshots returns them oldest first. The metadata of a registered table may have any order. The clocks of writers

@@ -39,7 +39,7 @@ func (a *API) planUndo(ctx context.Context, c *serve.Call, req *management.UndoR
 	}, preview)
 }
 
-func (a *API) previewUndo(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) previewUndo(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.UndoPreview], error) {
 	plan, err := a.planUndo(ctx, c, &management.UndoRequest{Path: serve.SplitNamespace(c.Query.Get("path")), To: c.Query.Get("to"), By: c.Query.Get("by")}, true)
 	if err != nil {
 		return nil, err
@@ -56,12 +56,12 @@ func (a *API) previewUndo(ctx context.Context, c *serve.Call) (*serve.Reply, err
 		}
 		out.Steps = append(out.Steps, step)
 	}
-	return serve.JSON(plan.Index, out)
+	return route.JSON(plan.Index, out)
 }
 
-func (a *API) undo(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) undo(ctx context.Context, c *serve.Call, payload route.Body[management.UndoRequest]) (*route.Reply[management.UndoResult], error) {
 	var req management.UndoRequest
-	if err := jsonbody.Decode(c.Body, &req); err != nil {
+	if err := payload.Decode(&req); err != nil {
 		return nil, err
 	}
 	if req.UnchangedSince == 0 {
@@ -90,5 +90,5 @@ func (a *API) undo(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	if res.IdempotencyRecord != nil { // a retry changes nothing
 		out.Done, out.Left = 0, len(steps)+left
 	}
-	return serve.JSON(res.Index, out)
+	return route.JSON(res.Index, out)
 }

@@ -31,14 +31,16 @@ type Backups interface {
 const defaultBackups = 1000
 
 // requireStore returns the handler, or without a snapshot store one that says so.
-func requireStore(exists bool, handle serve.Handler) serve.Handler {
+func requireStore[Request, Response any](exists bool, handle route.Handler[Request, Response]) route.Handler[Request, Response] {
 	if exists {
 		return handle
 	}
-	return func(context.Context, *serve.Call) (*serve.Reply, error) { return nil, backup.ErrNoStore }
+	return func(context.Context, *serve.Call, route.Body[Request]) (*route.Reply[Response], error) {
+		return nil, backup.ErrNoStore
+	}
 }
 
-func (a *API) listBackups(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listBackups(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.BackupList], error) {
 	p, err := route.Page(c)
 	if err != nil {
 		return nil, err
@@ -65,7 +67,7 @@ func (a *API) listBackups(ctx context.Context, c *serve.Call) (*serve.Reply, err
 		body.NextPageToken = rest[size-1].ID
 	}
 	body.Backups = append(body.Backups, rest...)
-	return serve.JSON(0, body)
+	return route.JSON(0, body)
 }
 
 // backupsAfter returns the snapshots after one in a listing.
@@ -78,30 +80,30 @@ func backupsAfter(list []*management.Backup, id string) ([]*management.Backup, e
 	return nil, serve.BadRequest("Invalid query: the backup that page_token refers to was deleted; list from the start")
 }
 
-func (a *API) showBackup(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) showBackup(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Backup], error) {
 	return route.JSONReply(a.Backups.Find(ctx, c.Param("backup")))
 }
 
-func (a *API) createBackup(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) createBackup(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.BackupOperation], error) {
 	op, err := a.Backups.Create(ctx, c.Change().Key)
 	return operationReply(c, op, err)
 }
 
-func (a *API) verifyBackup(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) verifyBackup(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.BackupOperation], error) {
 	op, err := a.Backups.Verify(ctx, c.Param("backup"), c.Change().Key)
 	return operationReply(c, op, err)
 }
 
-func (a *API) showBackupWork(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) showBackupWork(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.BackupOperation], error) {
 	return route.JSONReply(a.Backups.Operation(ctx, c.Param("operation")))
 }
 
-func (a *API) listBackupWork(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
-	return serve.JSON(0, management.BackupOperations{Operations: a.Backups.Operations(ctx)})
+func (a *API) listBackupWork(ctx context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[management.BackupOperations], error) {
+	return route.JSON(0, management.BackupOperations{Operations: a.Backups.Operations(ctx)})
 }
 
 // operationReply returns the response to the start of a long operation. It contains the progress, which the client then polls.
-func operationReply(c *serve.Call, op *backup.Operation, err error) (*serve.Reply, error) {
+func operationReply(c *serve.Call, op *backup.Operation, err error) (*route.Reply[management.BackupOperation], error) {
 	reply, err := route.JSONReply(op, err)
 	if err == nil {
 		reply.Status = http.StatusAccepted

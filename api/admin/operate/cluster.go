@@ -50,7 +50,7 @@ type Cluster interface {
 	Support
 }
 
-func (a *API) clusterStatus(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+func (a *API) clusterStatus(ctx context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[management.ClusterStatus], error) {
 	status, err := a.Cluster.Status(ctx)
 	if err != nil {
 		return nil, err
@@ -58,22 +58,23 @@ func (a *API) clusterStatus(ctx context.Context, _ *serve.Call) (*serve.Reply, e
 	if s, err := a.History.Status(ctx, ledger.Read{Consistency: cluster.Local}); err == nil { // the status matters most if the state is unreadable
 		status.History = history.Extent(s)
 	}
-	return serve.JSON(0, status)
+	return route.JSON(0, *status)
 }
 
-func (a *API) listMembers(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+func (a *API) listMembers(ctx context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[management.MemberList], error) {
 	status, err := a.Cluster.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(0, management.MemberList{Members: status.Members})
+	return route.JSON(0, management.MemberList{Members: status.Members})
 }
 
-func (a *API) join(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) join(ctx context.Context, _ *serve.Call, payload route.Body[management.JoinRequest]) (*route.Reply[management.MembershipChange], error) {
 	var raw struct {
+		management.JoinRequest
 		Addresses []*string `json:"addresses"`
 	}
-	if err := jsonbody.Decode(c.Body, &raw); err != nil {
+	if err := payload.DecodeEmbedded(&raw, &raw.JoinRequest); err != nil {
 		return nil, err
 	}
 	addresses, err := jsonbody.Names("addresses", raw.Addresses)
@@ -91,20 +92,20 @@ func (a *API) join(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 	if err := a.Cluster.Join(ctx, addresses); err != nil {
 		return nil, err
 	}
-	return serve.JSON(0, management.MembershipChange{ID: a.Cluster.NodeID(), Result: "joined"})
+	return route.JSON(0, management.MembershipChange{ID: a.Cluster.NodeID(), Result: "joined"})
 }
 
-func (a *API) leave(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+func (a *API) leave(ctx context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[management.MembershipChange], error) {
 	if err := a.Cluster.Leave(ctx); err != nil {
 		return nil, err
 	}
-	return serve.JSON(0, management.MembershipChange{ID: a.Cluster.NodeID(), Result: "left"})
+	return route.JSON(0, management.MembershipChange{ID: a.Cluster.NodeID(), Result: "left"})
 }
 
-func (a *API) transfer(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) transfer(ctx context.Context, c *serve.Call, payload route.Body[management.TransferRequest]) (*route.Reply[management.MembershipChange], error) {
 	var to management.TransferRequest
 	if len(c.Body) > 0 {
-		if err := jsonbody.Decode(c.Body, &to); err != nil {
+		if err := payload.Decode(&to); err != nil {
 			return nil, err
 		}
 	}
@@ -126,19 +127,19 @@ func (a *API) transfer(ctx context.Context, c *serve.Call) (*serve.Reply, error)
 		}
 	}
 	c.Target().Object.Name = leader
-	return serve.JSON(0, management.MembershipChange{ID: leader, Result: "leads"})
+	return route.JSON(0, management.MembershipChange{ID: leader, Result: "leads"})
 }
 
-func (a *API) finishUpgrade(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+func (a *API) finishUpgrade(ctx context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[management.FinishedUpgrade], error) {
 	version, err := a.Cluster.FinishUpgrade(ctx)
 	return route.JSONReply(&management.FinishedUpgrade{CommandVersion: version}, err)
 }
 
-func (a *API) keepCluster(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+func (a *API) keepCluster(ctx context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[management.KeptCluster], error) {
 	return route.JSONReply(&management.KeptCluster{TakesChanges: true}, a.Cluster.Keep(ctx))
 }
 
-func (a *API) activateCluster(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) activateCluster(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.ActivatedCluster], error) {
 	index, err := a.Maintenance.Activate(ctx, c.Change())
 	if err != nil {
 		return nil, err
@@ -153,17 +154,17 @@ func (a *API) activateCluster(ctx context.Context, c *serve.Call) (*serve.Reply,
 			done.Warnings = []string{"the old cluster will not stop by itself; erase its machines, or fix its backup store and run floeberg cluster activate again: " + err.Error()}
 		}
 	}
-	return serve.JSON(index, done)
+	return route.JSON(index, done)
 }
 
 // onMember returns the handler for a change of the node in the path.
-func (a *API) onMember(result string, change func(context.Context, string) error) serve.Handler {
-	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) onMember(result string, change func(context.Context, string) error) route.Handler[management.None, management.MembershipChange] {
+	return func(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.MembershipChange], error) {
 		id := c.Param("node")
 		if err := change(ctx, id); err != nil {
 			return nil, err
 		}
-		return serve.JSON(0, management.MembershipChange{ID: id, Result: result})
+		return route.JSON(0, management.MembershipChange{ID: id, Result: result})
 	}
 }
 

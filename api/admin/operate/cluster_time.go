@@ -16,10 +16,10 @@ type Timekeeping interface {
 	SetTime(ctx context.Context) (*management.TimeChange, error)
 }
 
-func (a *API) showTime(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+func (a *API) showTime(ctx context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[management.ClusterTime], error) {
 	return route.JSONReply(a.Cluster.Time(ctx))
 }
 
-func (a *API) setTime(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+func (a *API) setTime(ctx context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[management.TimeChange], error) {
 	return route.JSONReply(a.Cluster.SetTime(ctx))
 }

@@ -4,10 +4,11 @@ import (
 	"context"
 
 	"github.com/floeberg/floeberg/api/admin/internal/route"
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 )
 
-func (a *API) verifyCluster(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) verifyCluster(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.ClusterVerification], error) {
 	deep, err := route.BoolParam(c, "deep")
 	if err != nil {
 		return nil, err

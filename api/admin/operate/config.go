@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/api/admin/internal/route"
-	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -29,38 +28,40 @@ type Config interface {
 }
 
 // guardConfig requires the group admin, because the settings decide who is an admin, and where backups go.
-func (a *API) guardConfig(handle serve.Handler) serve.Handler {
-	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func guardConfig[Request, Response any](a *API, handle route.Handler[Request, Response]) route.Handler[Request, Response] {
+	return func(ctx context.Context, c *serve.Call, payload route.Body[Request]) (*route.Reply[Response], error) {
 		switch {
 		case c.Route.Change && !isClusterAdmin(c):
 			return nil, ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: only members of the group admin without a tenant change cluster settings, because these decide who is an admin")
 		case a.Config == nil:
 			return nil, serve.Unsupported("This node has no cluster settings")
 		}
-		return handle(ctx, c)
+		return handle(ctx, c, payload)
 	}
 }
 
-func (a *API) showConfig(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) showConfig(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.ConfigState], error) {
 	return route.JSONReply(a.Config.Show(ctx, c.Read))
 }
 
-func (a *API) listConfigVersions(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listConfigVersions(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.ConfigHistory], error) {
 	return route.JSONReply(a.Config.History(ctx, c.Read))
 }
 
-func (a *API) changeConfig(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) changeConfig(ctx context.Context, c *serve.Call, payload route.Body[management.ConfigChange]) (*route.Reply[management.ConfigChanged], error) {
 	var q management.ConfigChange
-	if err := jsonbody.Decode(c.Body, &q); err != nil {
+	if err := payload.Decode(&q); err != nil {
 		return nil, err
 	}
 	changed, err := a.Config.Change(ctx, c.Change(), q)
 	return configReply(c, changed, err)
 }
 
-func (a *API) rollbackConfig(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) rollbackConfig(
+	ctx context.Context, c *serve.Call, payload route.Body[management.ConfigRollback],
+) (*route.Reply[management.ConfigChanged], error) {
 	var q management.ConfigRollback
-	if err := jsonbody.Decode(c.Body, &q); err != nil {
+	if err := payload.Decode(&q); err != nil {
 		return nil, err
 	}
 	changed, err := a.Config.Rollback(ctx, c.Change(), q)
@@ -68,7 +69,7 @@ func (a *API) rollbackConfig(ctx context.Context, c *serve.Call) (*serve.Reply, 
 }
 
 // configReply gives the audit log the version and the changed names. The request's own names may be mistyped secrets.
-func configReply(c *serve.Call, changed *management.ConfigChanged, err error) (*serve.Reply, error) {
+func configReply(c *serve.Call, changed *management.ConfigChanged, err error) (*route.Reply[management.ConfigChanged], error) {
 	if err == nil {
 		object := &c.Target().Object
 		object.ID, object.Name = strconv.FormatUint(changed.Version, 10), strings.Join(changed.Changed, ",")

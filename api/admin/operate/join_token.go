@@ -27,15 +27,15 @@ type JoinTokens interface {
 
 // guardJoinTokens requires the group admin, because a token yields all secrets. An action of its own would not be
 // enough: every existing policy that permits all actions would include it.
-func (a *API) guardJoinTokens(handle serve.Handler) serve.Handler {
-	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func guardJoinTokens[Request, Response any](a *API, handle route.Handler[Request, Response]) route.Handler[Request, Response] {
+	return func(ctx context.Context, c *serve.Call, payload route.Body[Request]) (*route.Reply[Response], error) {
 		switch {
 		case !isClusterAdmin(c):
 			return nil, ledger.Refuse(ledger.KindKeyForbidden, "Forbidden: only members of the group admin without a tenant manage join tokens, because a token yields all secrets of the cluster")
 		case a.JoinTokens == nil:
 			return nil, serve.Unsupported("This node has no join tokens")
 		}
-		return handle(ctx, c)
+		return handle(ctx, c, payload)
 	}
 }
 
@@ -48,11 +48,14 @@ func joinTokenInPath(c *serve.Call) []serve.Target {
 	return route.Target(audit.Resource{Kind: audit.KindJoinToken, ID: management.JoinTokenID.FindString(c.Param("token"))})
 }
 
-func (a *API) createJoinToken(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) createJoinToken(
+	ctx context.Context, c *serve.Call, payload route.Body[management.CreateJoinToken],
+) (*route.Reply[management.NewJoinToken], error) {
 	var body struct {
+		management.CreateJoinToken
 		TTLSeconds jsonbody.Integer `json:"ttl_seconds"`
 	}
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.DecodeEmbedded(&body, &body.CreateJoinToken); err != nil {
 		return nil, err
 	}
 	if most := jsonbody.Integer(management.MaxJoinTTL / time.Second); body.TTLSeconds < 0 || body.TTLSeconds > most {
@@ -63,21 +66,21 @@ func (a *API) createJoinToken(ctx context.Context, c *serve.Call) (*serve.Reply,
 		return nil, err
 	}
 	c.Target().Object.ID = made.ID
-	reply, err := serve.JSON(0, made)
+	reply, err := route.JSON(0, *made)
 	if err == nil {
 		reply.Secret = true
 	}
 	return reply, err
 }
 
-func (a *API) listJoinTokens(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listJoinTokens(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.JoinTokenList], error) {
 	tokens, err := a.JoinTokens.List(ctx, c.Read)
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(0, management.JoinTokenList{Tokens: tokens})
+	return route.JSON(0, management.JoinTokenList{Tokens: tokens})
 }
 
-func (a *API) revokeJoinToken(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	return serve.NoContent(a.JoinTokens.Revoke(ctx, c.Change(), management.JoinTokenID.FindString(c.Param("token"))))
+func (a *API) revokeJoinToken(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.None], error) {
+	return route.NoContent(a.JoinTokens.Revoke(ctx, c.Change(), management.JoinTokenID.FindString(c.Param("token"))))
 }

@@ -25,14 +25,14 @@ type Keyring interface {
 	RemoveKey(ctx context.Context, key string) ([]management.NodeKeys, error)
 }
 
-func (a *API) listKeys(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+func (a *API) listKeys(ctx context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[management.KeyringState], error) {
 	return keyringReply(a.Cluster.ListKeys(ctx))
 }
 
-func (a *API) onKeyring(do func(context.Context, string) ([]management.NodeKeys, error)) serve.Handler {
-	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) onKeyring(do func(context.Context, string) ([]management.NodeKeys, error)) route.Handler[management.KeyringChange, management.KeyringState] {
+	return func(ctx context.Context, _ *serve.Call, payload route.Body[management.KeyringChange]) (*route.Reply[management.KeyringState], error) {
 		var change management.KeyringChange
-		if err := jsonbody.Decode(c.Body, &change); err != nil {
+		if err := payload.Decode(&change); err != nil {
 			return nil, err
 		}
 		if change.Key == "" {
@@ -42,11 +42,11 @@ func (a *API) onKeyring(do func(context.Context, string) ([]management.NodeKeys,
 	}
 }
 
-func keyringReply(nodes []management.NodeKeys, err error) (*serve.Reply, error) {
+func keyringReply(nodes []management.NodeKeys, err error) (*route.Reply[management.KeyringState], error) {
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(0, management.KeyringState{Nodes: nodes})
+	return route.JSON(0, management.KeyringState{Nodes: nodes})
 }
 
 // gossipKey records the id of a key, never the key. Other text may be a mistyped key.

@@ -17,18 +17,23 @@ type LogLevels interface {
 	ApplyLogLevel(ctx context.Context, change management.LogLevelChange) ([]management.NodeLogLevel, error)
 }
 
-func (a *API) applyLogLevel(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) showLogLevel(ctx context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[management.LogLevelState], error) {
+	nodes, err := a.Cluster.ApplyLogLevel(ctx, management.LogLevelChange{})
+	return route.JSONReply(&management.LogLevelState{Nodes: nodes}, err)
+}
+
+func (a *API) changeLogLevel(
+	ctx context.Context, _ *serve.Call, payload route.Body[management.LogLevelChange],
+) (*route.Reply[management.LogLevelState], error) {
 	var change management.LogLevelChange
-	if c.Route.Change {
-		if err := jsonbody.Decode(c.Body, &change); err != nil {
-			return nil, err
-		}
-		if change.Level == "" {
-			return nil, jsonbody.Fault("level", "must be debug, info, warn or error")
-		}
+	if err := payload.Decode(&change); err != nil {
+		return nil, err
+	}
+	if change.Level == "" {
+		return nil, jsonbody.Fault("level", "must be debug, info, warn or error")
 	}
 	nodes, err := a.Cluster.ApplyLogLevel(ctx, change)
-	return route.JSONReply(management.LogLevelState{Nodes: nodes}, err)
+	return route.JSONReply(&management.LogLevelState{Nodes: nodes}, err)
 }
 
 func loggingNodes(c *serve.Call) (out []serve.Target) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"io"
 	"net/http"
 	"runtime/pprof"
@@ -11,6 +12,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/floeberg/floeberg/api/admin/internal/route"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/internal/ledger"
@@ -24,15 +26,15 @@ const (
 
 // listProfiles and showProfile have the paths and parameters of net/http/pprof. Its handlers are not used,
 // because they also serve the command line, which can contain secrets.
-func listProfiles(context.Context, *serve.Call) (*serve.Reply, error) {
+func listProfiles(_ context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[json.RawMessage], error) {
 	names := []string{"profile", "trace"}
 	for _, p := range pprof.Profiles() {
 		names = append(names, p.Name())
 	}
-	return serve.JSON(0, map[string][]string{"profiles": names})
+	return route.RawJSON(map[string][]string{"profiles": names})
 }
 
-func showProfile(_ context.Context, c *serve.Call) (*serve.Reply, error) {
+func showProfile(_ context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[[]byte], error) {
 	number := func(parameter, usual string) int {
 		n, _ := strconv.Atoi(cmp.Or(c.Query.Get(parameter), usual)) // 0 for other texts, as in net/http/pprof
 		return n
@@ -49,16 +51,16 @@ func showProfile(_ context.Context, c *serve.Call) (*serve.Reply, error) {
 	}
 	var out bytes.Buffer
 	err := p.WriteTo(&out, number("debug", "0"))
-	return &serve.Reply{Status: http.StatusOK, Body: [][]byte{out.Bytes()}, ContentType: profileType}, err
+	return &route.Reply[[]byte]{Status: http.StatusOK, Body: [][]byte{out.Bytes()}, ContentType: profileType}, err
 }
 
 // recordProfile returns a reply that records for some seconds, or until the client disconnects. It is a
 // stream because a handler has less time.
-func recordProfile(c *serve.Call, seconds int, start func(io.Writer) error, stop func()) (*serve.Reply, error) {
+func recordProfile(c *serve.Call, seconds int, start func(io.Writer) error, stop func()) (*route.Reply[[]byte], error) {
 	if seconds < 1 || seconds > maxProfileSeconds {
 		return nil, serve.BadRequest("Invalid query: seconds must be from 1 to %d", maxProfileSeconds)
 	}
-	return &serve.Reply{Status: http.StatusOK, ContentType: profileType, Stream: func(w io.Writer) error {
+	return &route.Reply[[]byte]{Status: http.StatusOK, ContentType: profileType, Stream: func(w io.Writer) error {
 		if err := start(w); err != nil {
 			return ledger.RefuseBecause(ledger.KindBusy, err, "Another profile of this kind is being recorded; try again")
 		}

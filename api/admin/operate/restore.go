@@ -34,12 +34,12 @@ func restoreOf(r *restore.Restore) management.Restore {
 	return out
 }
 
-func (a *API) startRestore(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) startRestore(ctx context.Context, c *serve.Call, payload route.Body[management.RestoreRequest]) (*route.Reply[management.Restore], error) {
 	var body struct {
 		management.RestoreRequest
 		ToIndex jsonbody.Integer `json:"to_index"`
 	}
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.DecodeEmbedded(&body, &body.RestoreRequest); err != nil {
 		return nil, err
 	}
 	index, err := body.ToIndex.Natural("to_index")
@@ -63,19 +63,19 @@ func (a *API) startRestore(ctx context.Context, c *serve.Call) (*serve.Reply, er
 	}
 	object := &c.Target().Object
 	object.Name, object.ID = cmp.Or(r.Snapshot, object.Name), r.ID
-	reply, err := serve.JSON(r.LogIndex, restoreOf(r))
+	reply, err := route.JSON(r.LogIndex, restoreOf(r))
 	if err == nil {
 		reply.Status = http.StatusAccepted
 	}
 	return reply, err
 }
 
-func (a *API) showRestore(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) showRestore(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Restore], error) {
 	r, err := a.Restores.Get(ctx, c.Param("restore"))
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(r.LogIndex, restoreOf(r))
+	return route.JSON(r.LogIndex, restoreOf(r))
 }
 
 func restoredBackup(c *serve.Call) []serve.Target {

@@ -17,10 +17,10 @@ type Secrets interface {
 	Rotate(ctx context.Context, force bool) (*secret.Rotation, error)
 }
 
-func (a *API) showSecrets(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+func (a *API) showSecrets(ctx context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[management.SecretStatus], error) {
 	out := management.SecretStatus{DataKeys: []management.DataKey{}, Nodes: []management.NodeSecretKeys{}}
 	if a.Secrets == nil {
-		return serve.JSON(0, out)
+		return route.JSON(0, out)
 	}
 	s, err := a.Secrets.Status(ctx)
 	if err != nil {
@@ -34,10 +34,10 @@ func (a *API) showSecrets(ctx context.Context, _ *serve.Call) (*serve.Reply, err
 			Node: n.Node, ClusterKey: route.OptionalText(n.ClusterKey), Previous: append([]string{}, n.Previous...), Open: n.Open, Closed: n.Closed, Problem: route.OptionalText(n.Problem),
 		})
 	}
-	return serve.JSON(s.Index, out)
+	return route.JSON(s.Index, out)
 }
 
-func (a *API) rotateSecrets(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) rotateSecrets(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.SecretRotation], error) {
 	force, err := route.BoolParam(c, "force")
 	if err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func (a *API) rotateSecrets(ctx context.Context, c *serve.Call) (*serve.Reply, e
 		return nil, err
 	}
 	c.Target().Object.ID = r.DataKey
-	return serve.JSON(r.Index, management.SecretRotation{
+	return route.JSON(r.Index, management.SecretRotation{
 		DataKey: r.DataKey, ClusterKey: r.ClusterKey, Secrets: r.Secrets, Left: r.Left, Forgotten: append([]string{}, r.Forgotten...),
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/floeberg/floeberg/api/admin/internal/route"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 )
@@ -14,11 +15,11 @@ type Support interface {
 	Gather(ctx context.Context) ([]management.NodeSupport, error)
 }
 
-func (a *API) gatherSupport(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+func (a *API) gatherSupport(ctx context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[management.SupportBundle], error) {
 	begun := time.Now().UTC()
 	nodes, err := a.Cluster.Gather(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(0, management.SupportBundle{GatheredAt: begun, Nodes: nodes})
+	return route.JSON(0, management.SupportBundle{GatheredAt: begun, Nodes: nodes})
 }

@@ -20,7 +20,7 @@ type Tasks interface {
 	Cancel(ctx context.Context, change ledger.Change, id string) (*tasks.Info, error)
 }
 
-func (a *API) listTasks(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listTasks(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.TaskList], error) {
 	status, err := taskStatus(c)
 	if err != nil {
 		return nil, err
@@ -37,7 +37,7 @@ func (a *API) listTasks(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	for i := range list.Tasks {
 		body.Tasks = append(body.Tasks, route.TaskOf(&list.Tasks[i]))
 	}
-	return serve.JSON(list.Index, body)
+	return route.JSON(list.Index, body)
 }
 
 // taskStatus parses the status filter; "" matches all.
@@ -54,10 +54,10 @@ func taskStatus(c *serve.Call) (tasks.Status, error) {
 	return "", serve.BadRequest("Invalid query: status must be one of %v, not %q", tasks.Statuses(), text)
 }
 
-func (a *API) showTask(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) showTask(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Task], error) {
 	return route.TaskReply(a.Tasks.Get(ctx, c.Read, c.Param("task")))
 }
 
-func (a *API) cancelTask(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) cancelTask(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Task], error) {
 	return route.TaskReply(a.Tasks.Cancel(ctx, c.Change(), c.Param("task")))
 }

@@ -3,15 +3,16 @@ package operate
 import (
 	"context"
 
+	"github.com/floeberg/floeberg/api/admin/internal/route"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/ops/traffic"
 )
 
-func (a *API) showTraffic(ctx context.Context, _ *serve.Call) (*serve.Reply, error) {
+func (a *API) showTraffic(ctx context.Context, _ *serve.Call, _ route.NoBody) (*route.Reply[management.Traffic], error) {
 	out := management.Traffic{StepSeconds: int(traffic.Step.Seconds()), Intervals: []management.TrafficInterval{}, Missing: []management.MissingNode{}}
 	if a.Traffic == nil {
-		return serve.JSON(0, out)
+		return route.JSON(0, out)
 	}
 	all := traffic.Gather(ctx, a.Traffic)
 	for _, node := range all.Missing {
@@ -24,5 +25,5 @@ func (a *API) showTraffic(ctx context.Context, _ *serve.Call) (*serve.Reply, err
 			P50Seconds: sum.Quantile(.5), P99Seconds: sum.Quantile(.99),
 		})
 	}
-	return serve.JSON(0, out)
+	return route.JSON(0, out)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/floeberg/floeberg/api/admin/internal/route"
-	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/internal/base/usertext"
@@ -13,7 +12,7 @@ import (
 )
 
 // listFolders may show the directories of partitions, whose names have values.
-func (a *API) listFolders(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listFolders(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Folders], error) {
 	if err := c.AuthorizeFileNames(ctx, route.OnTable(c)); err != nil {
 		return nil, err
 	}
@@ -25,7 +24,7 @@ func (a *API) listFolders(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(t.Index, management.Folders{Folders: foldersOf(all)})
+	return route.JSON(t.Index, management.Folders{Folders: foldersOf(all)})
 }
 
 func foldersOf(all folders.Folders) (out []management.Folder) {
@@ -35,15 +34,15 @@ func foldersOf(all folders.Folders) (out []management.Folder) {
 	return out
 }
 
-func (a *API) addFolders(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) addFolders(ctx context.Context, c *serve.Call, payload route.Body[management.AddFolders]) (*route.Reply[management.None], error) {
 	var body management.AddFolders
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.Decode(&body); err != nil {
 		return nil, err
 	}
 	if len(body.Locations) == 0 {
 		return nil, serve.BadRequest("Invalid request: locations must have a directory")
 	}
-	return serve.NoContent(a.Catalog.AddFolders(ctx, c.Change(), c.Param("warehouse"), c.Identifier(), locationsOf(body.Locations)))
+	return route.NoContent(a.Catalog.AddFolders(ctx, c.Change(), c.Param("warehouse"), c.Identifier(), locationsOf(body.Locations)))
 }
 
 func locationsOf(given []string) (locations []string) {
@@ -53,6 +52,6 @@ func locationsOf(given []string) (locations []string) {
 	return locations
 }
 
-func (a *API) releaseFolder(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
-	return serve.NoContent(a.Catalog.ReleaseFolder(ctx, c.Change(), c.Param("warehouse"), c.Identifier(), c.Query.Get("location")))
+func (a *API) releaseFolder(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.None], error) {
+	return route.NoContent(a.Catalog.ReleaseFolder(ctx, c.Change(), c.Param("warehouse"), c.Identifier(), c.Query.Get("location")))
 }

@@ -38,7 +38,7 @@ func managesName(ctx context.Context, c *serve.Call, name authz.Resource) bool {
 	return c.Sees(ctx, authz.ActionManageLabels, table) && c.Sees(ctx, authz.ActionManageLabels, view)
 }
 
-func (a *API) getLabels(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) getLabels(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Labels], error) {
 	on, err := labelled(ctx, c, onLabelled(c).Kind.LoadAction())
 	if err != nil {
 		return nil, err
@@ -59,19 +59,18 @@ func (a *API) getLabels(ctx context.Context, c *serve.Call) (*serve.Reply, error
 	for _, id := range slices.Sorted(maps.Keys(labels.Fields)) {
 		out.Fields = append(out.Fields, management.FieldLabels{FieldID: id, Labels: labels.Fields[id]})
 	}
-	return serve.JSON(labels.Index, out)
+	return route.JSON(labels.Index, out)
 }
 
-func (a *API) changeLabels(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) changeLabels(ctx context.Context, c *serve.Call, payload route.Body[management.ChangeLabels]) (*route.Reply[management.None], error) {
 	var body struct {
-		Labels map[string]*string
+		management.ChangeLabels
 		Fields []struct {
-			FieldID *jsonbody.Integer `json:"field_id"`
-			Labels  map[string]*string
-		}
-		RemoveAbsent map[string][]string `json:"remove_absent"`
+			FieldID *jsonbody.Integer  `json:"field_id"`
+			Labels  map[string]*string `json:"labels"`
+		} `json:"fields"`
 	}
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.DecodeEmbedded(&body, &body.ChangeLabels); err != nil {
 		return nil, err
 	}
 	change := catalog.LabelsChange{Object: body.Labels, Fields: map[int32]map[string]*string{}, RemoveAbsent: body.RemoveAbsent}
@@ -88,15 +87,16 @@ func (a *API) changeLabels(ctx context.Context, c *serve.Call) (*serve.Reply, er
 	return a.label(ctx, c, change)
 }
 
-func (a *API) removeLabels(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) removeLabels(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.None], error) {
 	return a.label(ctx, c, catalog.LabelsChange{Clear: true})
 }
 
-func (a *API) label(ctx context.Context, c *serve.Call, change catalog.LabelsChange) (*serve.Reply, error) {
+func (a *API) label(ctx context.Context, c *serve.Call, change catalog.LabelsChange) (*route.Reply[management.None], error) {
 	on, err := labelled(ctx, c, authz.ActionManageLabels)
 	if err != nil {
 		return nil, err
 	}
 	change.AllowVacant = managesName(ctx, c, on)
-	return serve.NoContent(a.Catalog.ChangeLabels(ctx, c.Change(), on.Warehouse, catalog.Identifier{Namespace: on.Namespace, Name: on.Name}, on.Kind == authz.KindView, change))
+	id := catalog.Identifier{Namespace: on.Namespace, Name: on.Name}
+	return route.NoContent(a.Catalog.ChangeLabels(ctx, c.Change(), on.Warehouse, id, on.Kind == authz.KindView, change))
 }

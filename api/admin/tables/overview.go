@@ -17,8 +17,8 @@ import (
 const maxOverviews = 100
 
 // listOverviews returns the handler that lists the entries of a kind that the caller may load.
-func (a *API) listOverviews(kind authz.Kind) serve.Handler {
-	return func(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listOverviews(kind authz.Kind) route.Handler[management.None, management.OverviewList] {
+	return func(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.OverviewList], error) {
 		p, err := route.Page(c)
 		if err != nil {
 			return nil, err
@@ -59,6 +59,6 @@ func (a *API) listOverviews(kind authz.Kind) serve.Handler {
 			return nil, err
 		}
 		a.Maintenance.CompleteTotals(ctx, c.Read, in.Warehouse, summaries...)
-		return serve.JSON(list.Index, out)
+		return route.JSON(list.Index, out)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/api/serve"
 )
 
-func (a *API) showEffectiveProperties(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) showEffectiveProperties(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.EffectiveProperties], error) {
 	withStatus, err := route.BoolParam(c, "status")
 	if err != nil {
 		return nil, err
@@ -37,5 +37,5 @@ func (a *API) showEffectiveProperties(ctx context.Context, c *serve.Call) (*serv
 	for _, s := range settings {
 		out.Properties = append(out.Properties, management.EffectiveProperty{Name: s.Name, Value: s.Value, Origin: string(s.Origin), Namespace: s.Namespace, Ignored: s.Ignored, Exemption: s.Exemption})
 	}
-	return serve.JSON(index, out)
+	return route.JSON(index, out)
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/api/admin/internal/route"
-	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
@@ -39,7 +38,7 @@ func authorizedRegister(ctx context.Context, c *serve.Call, name, file string, o
 	}, err
 }
 
-func (a *API) previewRegister(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) previewRegister(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.RegisterPreview], error) {
 	overwrite, err := route.BoolParam(c, "overwrite")
 	if err != nil {
 		return nil, err
@@ -58,16 +57,18 @@ func (a *API) previewRegister(ctx context.Context, c *serve.Call) (*serve.Reply,
 	if err != nil {
 		return nil, err
 	}
-	rep, err := serve.JSON(found.Index, management.RegisterPreview{Folders: foldersOf(found.Folders), LaterCommit: found.LaterCommit, OutsideFiles: outsideFilesOf(found.Outside)})
+	rep, err := route.JSON(found.Index, management.RegisterPreview{
+		Folders: foldersOf(found.Folders), LaterCommit: found.LaterCommit, OutsideFiles: outsideFilesOf(found.Outside),
+	})
 	if err == nil { // A large document is not copied.
 		rep.Body = slices.Concat([][]byte{bytes.TrimSuffix(rep.Body[0], []byte("}")), []byte(`,"metadata":`)}, found.Metadata, [][]byte{[]byte("}")})
 	}
 	return rep, err
 }
 
-func (a *API) registerTable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) registerTable(ctx context.Context, c *serve.Call, payload route.Body[management.RegisterTable]) (*route.Reply[management.None], error) {
 	var body management.RegisterTable
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.Decode(&body); err != nil {
 		return nil, err
 	}
 	req, err := authorizedRegister(ctx, c, body.Name, body.MetadataLocation, body.Overwrite)
@@ -79,5 +80,5 @@ func (a *API) registerTable(ctx context.Context, c *serve.Call) (*serve.Reply, e
 	if err != nil {
 		return nil, err
 	}
-	return serve.NoContent(t.Index, nil)
+	return route.NoContent(t.Index, nil)
 }

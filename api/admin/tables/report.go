@@ -11,7 +11,7 @@ import (
 
 // listReports returns the reports that this node received: they are not replicated. They show what others searched for,
 // so the permission to load the table is not enough.
-func (a *API) listReports(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listReports(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Reports], error) {
 	if err := c.AuthorizeFileNames(ctx, route.OnTable(c)); err != nil {
 		return nil, err
 	}
@@ -30,5 +30,5 @@ func (a *API) listReports(ctx context.Context, c *serve.Call) (*serve.Reply, err
 			Counters: r.Counters, Timers: timers, Sent: r.Body,
 		}
 	}
-	return serve.JSON(0, out)
+	return route.JSON(0, out)
 }

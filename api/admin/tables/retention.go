@@ -27,7 +27,7 @@ func retentionOf(ctx context.Context, c *serve.Call, r *maintenance.Retention) *
 	return out
 }
 
-func (a *API) previewRetention(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) previewRetention(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.RetentionPreview], error) {
 	proposed := map[string]string{}
 	for parameter, property := range map[string]string{"retain_rows": iceberg.PropRetainRows, "retain_by": iceberg.PropRetainBy} {
 		if c.Query.Has(parameter) {
@@ -43,7 +43,7 @@ func (a *API) previewRetention(ctx context.Context, c *serve.Call) (*serve.Reply
 	case err != nil:
 		return nil, err
 	case status == nil:
-		return serve.JSON(t.Index, management.RetentionPreview{})
+		return route.JSON(t.Index, management.RetentionPreview{})
 	case status.Order == nil || a.Previews == nil:
 		return nil, serve.Unsupported(cmp.Or(status.Problem, "This node makes no previews"))
 	}
@@ -58,7 +58,7 @@ func (a *API) previewRetention(ctx context.Context, c *serve.Call) (*serve.Reply
 	status.LastRun = ""
 	rule := retentionOf(ctx, c, status)
 	rule.NeedsConfirmation = found.NeedsConfirmation
-	return serve.JSON(t.Index, management.RetentionPreview{
+	return route.JSON(t.Index, management.RetentionPreview{
 		Retention: rule, Partitions: found.Partitions, Rows: found.Rows, TotalRows: found.AllRows,
 		Summary: append([]string{"row retention: " + rule.Summary()}, found.Summary...),
 	})

@@ -22,27 +22,31 @@ type API struct {
 // Routes returns the routes of the package.
 func (a *API) Routes() []serve.Route {
 	return []serve.Route{
-		serve.Bind(management.OpVerifyTable, serve.Route{Resource: route.OnTable, Store: true, Timeout: route.VerifyTimeout, Handle: a.verifyTable}),
-		serve.Bind(management.OpRebuildTable, serve.Route{Resource: route.OnTable, Handle: a.rebuildTable}),
-		serve.Bind(management.OpListFolders, serve.Route{Resource: route.OnTable, Handle: a.listFolders}),
+		route.Bind(management.OpVerifyTable, a.verifyTable, serve.Route{Resource: route.OnTable, Store: true, Timeout: route.VerifyTimeout}),
+		route.Bind(management.OpRebuildTable, a.rebuildTable, serve.Route{Resource: route.OnTable}),
+		route.Bind(management.OpListFolders, a.listFolders, serve.Route{Resource: route.OnTable}),
 		// A commit can give the table the same directories, by a property.
-		serve.Bind(management.OpAddFolders, serve.Route{Resource: route.OnTable, Needs: authz.OpUpdate, Handle: a.addFolders}),
-		serve.Bind(management.OpShowTableOrigin, serve.Route{Resource: route.OnTable, Store: true, Handle: a.showTableOrigin}),
-		serve.Bind(management.OpShowViewOrigin, serve.Route{Resource: onView, Store: true, Handle: a.showViewOrigin}),
-		serve.Bind(management.OpPreviewRegister, serve.Route{Resource: route.OnNamespace, Store: true, Sensitive: true, Checks: serve.Check(authz.OpRegister), Timeout: registerTimeout, Handle: a.previewRegister}),
-		serve.Bind(management.OpRegisterTableWithFolders, serve.Route{Resource: route.OnNamespace, Checks: serve.Check(authz.OpRegister), Targets: registeredTable, Timeout: registerTimeout, Handle: a.registerTable}),
+		route.Bind(management.OpAddFolders, a.addFolders, serve.Route{Resource: route.OnTable, Needs: authz.OpUpdate}),
+		route.Bind(management.OpShowTableOrigin, a.showTableOrigin, serve.Route{Resource: route.OnTable, Store: true}),
+		route.Bind(management.OpShowViewOrigin, a.showViewOrigin, serve.Route{Resource: onView, Store: true}),
+		route.Bind(management.OpPreviewRegister, a.previewRegister, serve.Route{
+			Resource: route.OnNamespace, Store: true, Sensitive: true, Checks: serve.Check(authz.OpRegister), Timeout: registerTimeout,
+		}),
+		route.Bind(management.OpRegisterTableWithFolders, a.registerTable, serve.Route{
+			Resource: route.OnNamespace, Checks: serve.Check(authz.OpRegister), Targets: registeredTable, Timeout: registerTimeout,
+		}),
 		// Another table can claim a released directory and read its files, as after a drop.
-		serve.Bind(management.OpReleaseFolder, serve.Route{Resource: route.OnTable, Needs: authz.OpDrop, Handle: a.releaseFolder}),
-		serve.Bind(management.OpListTables, serve.Route{Resource: route.OnNamespace, Handle: a.listOverviews(authz.KindTable)}),
-		serve.Bind(management.OpListViews, serve.Route{Resource: route.OnNamespace, Handle: a.listOverviews(authz.KindView)}),
-		serve.Bind(management.OpShowEffectiveProperties, serve.Route{Resource: route.OnTable, Handle: a.showEffectiveProperties}),
-		serve.Bind(management.OpPreviewRows, serve.Route{Resource: route.OnTable, Store: true, Handle: a.previewRows}),
-		serve.Bind(management.OpPreviewRetention, serve.Route{Resource: route.OnTable, Needs: authz.OpChangeRetention, Store: true, Handle: a.previewRetention}),
-		serve.Bind(management.OpListReports, serve.Route{Resource: route.OnTable, Handle: a.listReports}),
-		serve.Bind(management.OpGetLabels, serve.Route{Resource: onLabelled, ByBody: true, Handle: a.getLabels}),
-		serve.Bind(management.OpChangeLabels, serve.Route{Resource: onLabelled, ByBody: true, Checks: serve.Check(authz.ActionManageLabels), Handle: a.changeLabels}),
-		serve.Bind(management.OpRemoveLabels, serve.Route{Resource: onLabelled, ByBody: true, Checks: serve.Check(authz.ActionManageLabels), Handle: a.removeLabels}),
+		route.Bind(management.OpReleaseFolder, a.releaseFolder, serve.Route{Resource: route.OnTable, Needs: authz.OpDrop}),
+		route.Bind(management.OpListTables, a.listOverviews(authz.KindTable), serve.Route{Resource: route.OnNamespace}),
+		route.Bind(management.OpListViews, a.listOverviews(authz.KindView), serve.Route{Resource: route.OnNamespace}),
+		route.Bind(management.OpShowEffectiveProperties, a.showEffectiveProperties, serve.Route{Resource: route.OnTable}),
+		route.Bind(management.OpPreviewRows, a.previewRows, serve.Route{Resource: route.OnTable, Store: true}),
+		route.Bind(management.OpPreviewRetention, a.previewRetention, serve.Route{Resource: route.OnTable, Needs: authz.OpChangeRetention, Store: true}),
+		route.Bind(management.OpListReports, a.listReports, serve.Route{Resource: route.OnTable}),
+		route.Bind(management.OpGetLabels, a.getLabels, serve.Route{Resource: onLabelled, ByBody: true}),
+		route.Bind(management.OpChangeLabels, a.changeLabels, serve.Route{Resource: onLabelled, ByBody: true, Checks: serve.Check(authz.ActionManageLabels)}),
+		route.Bind(management.OpRemoveLabels, a.removeLabels, serve.Route{Resource: onLabelled, ByBody: true, Checks: serve.Check(authz.ActionManageLabels)}),
 		// Each principal may search. The result only has hits that the principal may load.
-		serve.Bind(management.OpSearch, serve.Route{Resource: route.OnCluster, ByBody: true, Handle: a.search}),
+		route.Bind(management.OpSearch, a.search, serve.Route{Resource: route.OnCluster, ByBody: true}),
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/search"
 )
 
-func (a *API) search(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) search(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.SearchResult], error) {
 	p, err := route.Page(c)
 	if err != nil {
 		return nil, err
@@ -35,5 +35,5 @@ func (a *API) search(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
 		}
 		out.Hits = append(out.Hits, hit)
 	}
-	return serve.JSON(found.Index, out)
+	return route.JSON(found.Index, out)
 }

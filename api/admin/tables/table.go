@@ -9,7 +9,7 @@ import (
 	"github.com/floeberg/floeberg/internal/catalog/metadata"
 )
 
-func (a *API) verifyTable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) verifyTable(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Verification], error) {
 	if err := c.AuthorizeFileNames(ctx, route.OnTable(c)); err != nil {
 		return nil, err
 	}
@@ -37,16 +37,16 @@ func (a *API) verifyTable(ctx context.Context, c *serve.Call) (*serve.Reply, err
 			return nil, err
 		}
 	}
-	return serve.JSON(found.Index, out)
+	return route.JSON(found.Index, out)
 }
 
 // rebuildTable rebuilds a table, and responds with the differences that existed before the rebuild.
-func (a *API) rebuildTable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) rebuildTable(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Verification], error) {
 	before, err := a.Catalog.RebuildTable(ctx, c.Change(), c.Param("warehouse"), c.Identifier())
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(before.Index, verification(before))
+	return route.JSON(before.Index, verification(before))
 }
 
 func verification(found *metadata.Verification) management.Verification {

@@ -12,7 +12,7 @@ import (
 )
 
 // previewRows reads the same locations that vended credentials would reach, and is audited like them.
-func (a *API) previewRows(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) previewRows(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.TableRows], error) {
 	limit, err := strconv.Atoi(cmp.Or(c.Query.Get("limit"), strconv.Itoa(management.DefaultPreviewRows)))
 	if err != nil || limit < 1 || limit > management.MaxPreviewRows {
 		return nil, serve.BadRequest("Invalid query: limit must be a number from 1 to %d", management.MaxPreviewRows)
@@ -46,7 +46,7 @@ func (a *API) previewRows(ctx context.Context, c *serve.Call) (*serve.Reply, err
 	for _, column := range preview.Columns {
 		out.Columns = append(out.Columns, management.RowColumn(column))
 	}
-	reply, err := serve.JSON(t.Index, out)
+	reply, err := route.JSON(t.Index, out)
 	if err == nil {
 		reply.Secret = true
 	}

@@ -16,7 +16,7 @@ import (
 // maxForecastTables bounds the lists of a Forecast.
 const maxForecastTables = 1000
 
-func (a *API) showForecast(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) showForecast(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Forecast], error) {
 	parts, err := worker.ParseParts(cmp.Or(c.Query.Get("maintenance"), "all"))
 	if err != nil {
 		return nil, serve.BadRequest("Invalid query: maintenance is invalid: %v", err)
@@ -45,7 +45,7 @@ func (a *API) showForecast(ctx context.Context, c *serve.Call) (*serve.Reply, er
 	})
 	out.Hidden, out.AffectedCount, out.SkippedCount = out.Tables-len(visible), len(out.Affected), len(out.Skipped)
 	out.Affected, out.Skipped = out.Affected[:min(out.AffectedCount, maxForecastTables)], out.Skipped[:min(out.SkippedCount, maxForecastTables)]
-	return serve.JSON(usage.Index, out)
+	return route.JSON(usage.Index, *out)
 }
 
 func addToForecast(f *management.Forecast, t *maintenance.TableUsage, parts []worker.Part, shown func(reason string) string) {

@@ -2,6 +2,7 @@ package warehouses
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"strings"
 	"time"
@@ -17,9 +18,9 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-func (a *API) maintainTable(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) maintainTable(ctx context.Context, c *serve.Call, payload route.Body[management.MaintainTable]) (*route.Reply[management.Task], error) {
 	var body management.MaintainTable
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.Decode(&body); err != nil {
 		return nil, err
 	}
 	for _, name := range body.Ignore {
@@ -41,7 +42,7 @@ func (a *API) maintainTable(ctx context.Context, c *serve.Call) (*serve.Reply, e
 	return route.TaskReply(a.Maintenance.Start(ctx, c.Change(), c.Param("warehouse"), req))
 }
 
-func (a *API) showMaintenanceTask(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) showMaintenanceTask(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Task], error) {
 	task, err := a.Maintenance.Task(ctx, c.Read, c.Param("warehouse"), c.Identifier(), c.Param("task"))
 	if err != nil {
 		return nil, err
@@ -52,7 +53,7 @@ func (a *API) showMaintenanceTask(ctx context.Context, c *serve.Call) (*serve.Re
 	if visible == catalog.WithoutCounts {
 		out.FilesDeleted, out.FilesKept, out.FilesLeft = 0, 0, 0
 	}
-	return serve.JSON(task.Index, out)
+	return route.JSON(task.Index, out)
 }
 
 // limitResults removes from a table's maintenance results the details that the caller's masks and filters hide.
@@ -109,12 +110,12 @@ func runsOf(ctx context.Context, c *serve.Call, runs []maintenance.TableRun) []m
 	return out
 }
 
-func (a *API) showMaintenance(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) showMaintenance(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Maintenance], error) {
 	return a.maintenanceReply(ctx, c, nil)
 }
 
 // showOwnMaintenance counts and lists only the tables that the caller may maintain, unless it may list all tasks.
-func (a *API) showOwnMaintenance(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) showOwnMaintenance(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Maintenance], error) {
 	warehouse, below := c.Param("warehouse"), serve.SplitNamespace(c.Query.Get("namespace"))
 	if err := authorizeBelow(ctx, c, warehouse, below); err != nil {
 		return nil, err
@@ -137,21 +138,21 @@ func (a *API) showOwnMaintenance(ctx context.Context, c *serve.Call) (*serve.Rep
 	return a.maintenanceReply(ctx, c, only)
 }
 
-func (a *API) maintenanceReply(ctx context.Context, c *serve.Call, only *maintenance.Selection) (*serve.Reply, error) {
+func (a *API) maintenanceReply(ctx context.Context, c *serve.Call, only *maintenance.Selection) (*route.Reply[management.Maintenance], error) {
 	s, err := a.Maintenance.Status(ctx, c.Read, only)
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(s.Index, management.Maintenance{
+	return route.JSON(s.Index, management.Maintenance{
 		Paused: route.OptionalText(s.Paused), IntervalSeconds: int64(s.Interval / time.Second), DeleteDelaySeconds: int64(s.DeleteDelay / time.Second),
 		DefaultDelay: !s.FixedDelay, Scheduled: s.Scheduled, Backlog: s.Backlog, Running: s.Running,
 		LastRuns: runsOf(ctx, c, s.Recent), Skipped: runsOf(ctx, c, s.Skipped), SkippedCount: s.SkippedCount,
 	})
 }
 
-func (a *API) setMaintenance(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) setMaintenance(ctx context.Context, c *serve.Call, payload route.Body[management.SetMaintenance]) (*route.Reply[management.None], error) {
 	var body management.SetMaintenance
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.Decode(&body); err != nil {
 		return nil, err
 	}
 	req := maintenance.SettingsChange{Paused: body.Paused, DefaultDelay: body.DefaultDelay}
@@ -168,20 +169,20 @@ func (a *API) setMaintenance(ctx context.Context, c *serve.Call) (*serve.Reply, 
 	if req.DeleteDelay != nil && req.DefaultDelay {
 		return nil, jsonbody.Fault("default_delay", "excludes delete_delay_seconds: send one of them")
 	}
-	return serve.NoContent(a.Maintenance.Configure(ctx, c.Change(), req))
+	return route.NoContent(a.Maintenance.Configure(ctx, c.Change(), req))
 }
 
-func (a *API) exchangeWithWorker(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) exchangeWithWorker(ctx context.Context, c *serve.Call, _ route.Body[json.RawMessage]) (*route.Reply[json.RawMessage], error) {
 	var m worker.Message
 	if err := jsonbody.Decode(c.Body, &m); err != nil {
 		return nil, err
 	}
 	if a.Workers == nil {
-		return serve.JSON(0, worker.Response{})
+		return route.RawJSON(worker.Response{})
 	}
 	response, err := a.Workers(ctx, &m)
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(0, response)
+	return route.RawJSON(response)
 }

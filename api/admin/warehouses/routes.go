@@ -24,27 +24,29 @@ type API struct {
 // Routes returns the routes of the package.
 func (a *API) Routes() []serve.Route {
 	return []serve.Route{
-		serve.Bind(management.OpListWarehouses, serve.Route{Resource: route.OnCluster, Handle: a.listWarehouses}),
-		serve.Bind(management.OpCreateWarehouse, serve.Route{Resource: route.OnCluster, Checks: serve.Check(authz.OpCreate), Targets: createdWarehouse, Handle: a.createWarehouse}),
-		serve.Bind(management.OpShowWarehouse, serve.Route{Resource: route.OnWarehouse, Handle: a.showWarehouse}),
-		serve.Bind(management.OpUpdateWarehouse, serve.Route{Resource: route.OnWarehouse, Handle: a.updateWarehouse}),
-		serve.Bind(management.OpDeleteWarehouse, serve.Route{Resource: route.OnWarehouse, Handle: a.deleteWarehouse}),
+		route.Bind(management.OpListWarehouses, a.listWarehouses, serve.Route{Resource: route.OnCluster}),
+		route.Bind(management.OpCreateWarehouse, a.createWarehouse, serve.Route{
+			Resource: route.OnCluster, Checks: serve.Check(authz.OpCreate), Targets: createdWarehouse,
+		}),
+		route.Bind(management.OpShowWarehouse, a.showWarehouse, serve.Route{Resource: route.OnWarehouse}),
+		route.Bind(management.OpUpdateWarehouse, a.updateWarehouse, serve.Route{Resource: route.OnWarehouse}),
+		route.Bind(management.OpDeleteWarehouse, a.deleteWarehouse, serve.Route{Resource: route.OnWarehouse}),
 		// The response has no location, which would need the permission ShowWarehouse.
-		serve.Bind(management.OpShowConnection, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksNothing, Handle: a.showConnection}),
-		serve.Bind(management.OpShowWarehouseStatus, serve.Route{Resource: route.OnWarehouse, Handle: a.showWarehouseStatus}),
+		route.Bind(management.OpShowConnection, a.showConnection, serve.Route{Resource: route.OnWarehouse, Checks: serve.ChecksNothing}),
+		route.Bind(management.OpShowWarehouseStatus, a.showWarehouseStatus, serve.Route{Resource: route.OnWarehouse}),
 
-		serve.Bind(management.OpMaintainTable, serve.Route{Resource: route.OnTable, Handle: a.maintainTable}),
-		serve.Bind(management.OpShowMaintenanceTask, serve.Route{Resource: route.OnTable, Handle: a.showMaintenanceTask}),
-		serve.Bind(management.OpAdoptTable, serve.Route{Resource: route.OnTable, Handle: a.adoptTable}),
+		route.Bind(management.OpMaintainTable, a.maintainTable, serve.Route{Resource: route.OnTable}),
+		route.Bind(management.OpShowMaintenanceTask, a.showMaintenanceTask, serve.Route{Resource: route.OnTable}),
+		route.Bind(management.OpAdoptTable, a.adoptTable, serve.Route{Resource: route.OnTable}),
 		// The handler checks the permission on each warehouse and on each table.
-		serve.Bind(management.OpShowUsage, serve.Route{Resource: route.OnCluster, ByBody: true, Checks: serve.ChecksHistory, Handle: a.showUsage}),
-		serve.Bind(management.OpMeasureUsage, serve.Route{Resource: route.OnWarehouse, Handle: a.measureUsage}),
-		serve.Bind(management.OpShowMeasurement, serve.Route{Resource: route.OnWarehouse, Handle: a.showMeasurement}),
-		serve.Bind(management.OpShowForecast, serve.Route{Resource: route.OnWarehouse, Handle: a.showForecast}),
-		serve.Bind(management.OpShowMaintenance, serve.Route{Resource: route.OnCluster, Handle: a.showMaintenance}),
-		serve.Bind(management.OpShowOwnMaintenance, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionListTasks), Handle: a.showOwnMaintenance}),
-		serve.Bind(management.OpSetMaintenance, serve.Route{Resource: route.OnCluster, Handle: a.setMaintenance}),
+		route.Bind(management.OpShowUsage, a.showUsage, serve.Route{Resource: route.OnCluster, ByBody: true, Checks: serve.ChecksHistory}),
+		route.Bind(management.OpMeasureUsage, a.measureUsage, serve.Route{Resource: route.OnWarehouse}),
+		route.Bind(management.OpShowMeasurement, a.showMeasurement, serve.Route{Resource: route.OnWarehouse}),
+		route.Bind(management.OpShowForecast, a.showForecast, serve.Route{Resource: route.OnWarehouse}),
+		route.Bind(management.OpShowMaintenance, a.showMaintenance, serve.Route{Resource: route.OnCluster}),
+		route.Bind(management.OpShowOwnMaintenance, a.showOwnMaintenance, serve.Route{Resource: route.OnWarehouse, Checks: serve.Check(authz.ActionListTasks)}),
+		route.Bind(management.OpSetMaintenance, a.setMaintenance, serve.Route{Resource: route.OnCluster}),
 		// A worker makes its changes on behalf of a task, which has its own author.
-		serve.Bind(management.OpExchangeWithWorker, serve.Route{Resource: route.OnCluster, Store: true, Handle: a.exchangeWithWorker}),
+		route.Bind(management.OpExchangeWithWorker, a.exchangeWithWorker, serve.Route{Resource: route.OnCluster, Store: true}),
 	}
 }

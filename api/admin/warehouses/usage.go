@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/floeberg/floeberg/api/admin/internal/route"
-	"github.com/floeberg/floeberg/api/jsonbody"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
@@ -48,9 +47,9 @@ func addSizes(f *management.UsageFigures, u *state.TableUsage) {
 // The default size of a page of Usage, and the largest.
 const usagePageSize, maxUsagePageSize = 1000, 10_000
 
-func (a *API) measureUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) measureUsage(ctx context.Context, c *serve.Call, payload route.Body[management.MeasureUsage]) (*route.Reply[management.Task], error) {
 	var body management.MeasureUsage
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.Decode(&body); err != nil {
 		return nil, err
 	}
 	if err := authorizeBelow(ctx, c, c.Param("warehouse"), body.Namespace); err != nil {
@@ -59,7 +58,7 @@ func (a *API) measureUsage(ctx context.Context, c *serve.Call) (*serve.Reply, er
 	return route.TaskReply(a.Maintenance.Measure(ctx, c.Change(), c.Param("warehouse"), body.Namespace))
 }
 
-func (a *API) showMeasurement(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) showMeasurement(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Task], error) {
 	return route.TaskReply(a.Maintenance.Measurement(ctx, c.Read, c.Param("warehouse"), c.Param("task")))
 }
 
@@ -74,7 +73,7 @@ func authorizeBelow(ctx context.Context, c *serve.Call, warehouse string, path c
 	return c.Authorize(ctx, authz.ActionListTables, authz.Resource{Kind: authz.KindNamespace, Warehouse: warehouse, Namespace: path})
 }
 
-func (a *API) showUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) showUsage(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Usage], error) {
 	p, err := route.Page(c)
 	if err != nil {
 		return nil, err
@@ -124,7 +123,7 @@ func (a *API) showUsage(ctx context.Context, c *serve.Call) (*serve.Reply, error
 		out.Measuring, index = out.Measuring || usage.Measuring, usage.Index
 	}
 	page.cut(out)
-	return serve.JSON(index, out)
+	return route.JSON(index, *out)
 }
 
 // usageWarehouses returns the warehouse of the query, or else all that the caller may use.

@@ -21,7 +21,7 @@ func createdWarehouse(c *serve.Call) []serve.Target {
 	return route.Target(audit.Resource{Kind: string(authz.KindWarehouse), Warehouse: c.NameInBody()})
 }
 
-func (a *API) listWarehouses(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) listWarehouses(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.WarehouseList], error) {
 	p, err := route.Page(c)
 	if err != nil {
 		return nil, err
@@ -35,10 +35,10 @@ func (a *API) listWarehouses(ctx context.Context, c *serve.Call) (*serve.Reply, 
 	for _, wh := range list.Warehouses {
 		out.Warehouses = append(out.Warehouses, warehouseOf(wh, c.Sees(ctx, authz.ActionManageWarehouse, route.OnWarehouseNamed(wh.Name))))
 	}
-	return serve.JSON(list.Index, out)
+	return route.JSON(list.Index, out)
 }
 
-func (a *API) showWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) showWarehouse(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.Warehouse], error) {
 	wh, err := a.Warehouses.Get(ctx, c.Read, c.Param("warehouse"))
 	if err != nil {
 		return nil, err
@@ -47,17 +47,17 @@ func (a *API) showWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply, e
 }
 
 // warehouseReply returns one warehouse, with what its clients get.
-func (a *API) warehouseReply(ctx context.Context, wh *warehouse.Info, manages bool) (*serve.Reply, error) {
+func (a *API) warehouseReply(ctx context.Context, wh *warehouse.Info, manages bool) (*route.Reply[management.Warehouse], error) {
 	out := warehouseOf(wh, manages)
 	access, note := a.Warehouses.ClientAccess(ctx, wh)
 	out.ClientAccess, out.ClientAccessNote = management.ClientAccess(access), note
 	if manages {
 		out.StoreWarning = a.Warehouses.StoreWarning(ctx, wh.Name)
 	}
-	return serve.JSON(wh.Index, out)
+	return route.JSON(wh.Index, out)
 }
 
-func (a *API) showWarehouseStatus(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) showWarehouseStatus(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.WarehouseStatus], error) {
 	name := c.Param("warehouse")
 	counts, err := a.Warehouses.Count(ctx, c.Read, name)
 	if err != nil {
@@ -67,12 +67,12 @@ func (a *API) showWarehouseStatus(ctx context.Context, c *serve.Call) (*serve.Re
 	if a.StoreProblems != nil {
 		out.Problems = a.StoreProblems(ctx, name)
 	}
-	return serve.JSON(0, out)
+	return route.JSON(0, out)
 }
 
-func (a *API) createWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) createWarehouse(ctx context.Context, c *serve.Call, payload route.Body[management.CreateWarehouse]) (*route.Reply[management.Warehouse], error) {
 	var body management.CreateWarehouse
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.Decode(&body); err != nil {
 		return nil, err
 	}
 	if body.Name == "" {
@@ -112,9 +112,9 @@ func (a *API) createWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply,
 	return a.warehouseReply(ctx, made, true)
 }
 
-func (a *API) updateWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) updateWarehouse(ctx context.Context, c *serve.Call, payload route.Body[management.UpdateWarehouse]) (*route.Reply[management.Warehouse], error) {
 	var body management.UpdateWarehouse
-	if err := jsonbody.Decode(c.Body, &body); err != nil {
+	if err := payload.Decode(&body); err != nil {
 		return nil, err
 	}
 	own, err := parseCredentials(body.Credentials)
@@ -148,12 +148,12 @@ func (a *API) updateWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply,
 	return a.warehouseReply(ctx, changed, true)
 }
 
-func (a *API) deleteWarehouse(ctx context.Context, c *serve.Call) (*serve.Reply, error) {
+func (a *API) deleteWarehouse(ctx context.Context, c *serve.Call, _ route.NoBody) (*route.Reply[management.None], error) {
 	generation, err := route.NumberParam(c, "expected_generation")
 	if err != nil {
 		return nil, err
 	}
-	return serve.NoContent(a.Warehouses.Delete(ctx, c.Change(), c.Param("warehouse"), generation))
+	return route.NoContent(a.Warehouses.Delete(ctx, c.Change(), c.Param("warehouse"), generation))
 }
 
 // parseCredentials returns the credentials, or nil if there are none.

@@ -2,7 +2,6 @@ package route
 
 import (
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/fsm/state"
 	"github.com/floeberg/floeberg/internal/tasks"
 )
@@ -30,9 +29,9 @@ func TaskOf(t *tasks.Info) management.Task {
 }
 
 // TaskReply returns a reply with a task, or the error.
-func TaskReply(t *tasks.Info, err error) (*serve.Reply, error) {
+func TaskReply(t *tasks.Info, err error) (*Reply[management.Task], error) {
 	if err != nil {
 		return nil, err
 	}
-	return serve.JSON(t.Index, TaskOf(t))
+	return JSON(t.Index, TaskOf(t))
 }
