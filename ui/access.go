@@ -50,14 +50,18 @@ func (r *request) accessQuery(at place, rows int) url.Values {
 // holdersAt returns as many holders of a place as fit on a page.
 func (r *request) holdersAt(at place) (*management.AccessList, error) {
 	for rows := shownHolders; ; rows /= 2 {
-		list, query, size := &management.AccessList{}, r.accessQuery(at, rows), 0
+		query := r.accessQuery(at, rows)
 		query.Set("name", r.FormValue("name"))
-		err := r.api.Get(r.Context(), warehouseAPI(at, "/access"), query, list)
+		list, err := client.Call(r.Context(), r.api, management.OpListAccess.In(at.warehouse).With(query))
+		if err != nil {
+			return nil, err
+		}
+		size := 0
 		for _, h := range list.Holders {
 			size += 250 + htmlSize(h.Holder.ID, h.Holder.KeyName) + 180*(min(len(h.Groups), shownOrigins)+min(len(h.Policies), shownOrigins)) + grantsSize(h.Grants)
 		}
-		if err != nil || size <= roomForRows || rows == 1 {
-			return list, err
+		if size <= roomForRows || rows == 1 {
+			return list, nil
 		}
 	}
 }
@@ -65,8 +69,7 @@ func (r *request) holdersAt(at place) (*management.AccessList, error) {
 // grantsAt returns as many grants on, above and below a place as fit on a page.
 func (r *request) grantsAt(at place) (*management.GrantList, error) {
 	for rows := shownHolders; ; rows /= 2 {
-		list := &management.GrantList{}
-		err := r.api.Get(r.Context(), warehouseAPI(at, "/grants"), r.accessQuery(at, rows), list)
+		list, err := client.Call(r.Context(), r.api, management.OpListGrants.In(at.warehouse).With(r.accessQuery(at, rows)))
 		if err != nil || 250*len(list.Grants)+grantsSize(list.Grants) <= roomForRows || rows == 1 {
 			return list, err
 		}

@@ -18,7 +18,6 @@ import (
 
 const (
 	auditPath = "/ui/audit"
-	auditAPI  = "/management/v1/audit"
 	// recordsPerPage is how many records a page has, if that many requests find them. The nodes
 	// search a part of their files for each request, so some find nothing.
 	recordsPerPage, searches = 50, 10
@@ -57,8 +56,8 @@ func (r *request) auditRecords(query url.Values) (*management.AuditList, error) 
 	}
 	list := &management.AuditList{}
 	for range searches {
-		page := &management.AuditList{}
-		if err := r.api.Get(r.Context(), auditAPI, query, page); err != nil {
+		page, err := client.Call(r.Context(), r.api, management.OpListAudit.With(query))
+		if err != nil {
 			return nil, err
 		}
 		page.Records, page.Warnings = append(list.Records, page.Records...), append(list.Warnings, page.Warnings...)

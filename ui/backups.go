@@ -2,7 +2,6 @@ package ui
 
 import (
 	"fmt"
-	"net/url"
 	"strings"
 	"time"
 
@@ -13,28 +12,28 @@ import (
 	"github.com/floeberg/floeberg/ops/backup"
 )
 
-const (
-	backupsPath = "/ui/backups"
-	backupsAPI  = "/management/v1/backups"
-)
+const backupsPath = "/ui/backups"
 
 func (c *console) backups(r *request) (templ.Component, error) {
-	list, work := &management.BackupList{}, &management.BackupOperations{}
-	err := r.api.Get(r.Context(), backupsAPI, url.Values{"page_size": {"50"}, "page_token": {r.FormValue("page")}}, list)
-	if err == nil {
-		err = r.api.Get(r.Context(), backupsAPI+"/operations", nil, work)
+	list, err := client.Call(r.Context(), r.api, management.OpListBackups.With(pageQuery(r.FormValue("page"), pageSize)))
+	if err != nil {
+		return nil, err
 	}
-	return backupsPage(r, list, work.Operations), err
+	work, err := client.Call(r.Context(), r.api, management.OpListBackupOperations)
+	if err != nil {
+		return nil, err
+	}
+	return backupsPage(r, list, work.Operations), nil
 }
 
 // startBackup creates a backup, or verifies the one with the id in the form. The list then shows
 // the progress.
 func (c *console) startBackup(r *request) (templ.Component, error) {
-	path := backupsAPI
+	op := management.OpCreateBackup
 	if id := r.PostFormValue("verify"); id != "" {
-		path += "/" + client.Segment(id) + "/verify"
+		op = management.OpVerifyBackup.At(id)
 	}
-	if err := r.api.Post(r.Context(), path, nil, nil); err != nil {
+	if _, err := client.Call(r.Context(), r.api, op); err != nil {
 		return nil, err
 	}
 	return nil, redirect(backupsPath + "?follow=yes")

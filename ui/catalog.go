@@ -107,9 +107,15 @@ func (r *request) list(at place, kind client.Kind) (l *listing, err error) {
 			}
 			return entries, next, err
 		}
-		var page management.OverviewList
-		err = r.api.Get(ctx, warehouseAPI(at, "/namespaces/"+client.NamespaceSegment(at.name)+"/"+string(kind)+"s"), pageQuery(token, size), &page)
-		return page.Entries, page.NextPageToken, err
+		op := management.OpListTables
+		if kind == client.KindView {
+			op = management.OpListViews
+		}
+		page, err := client.Call(ctx, r.api, op.In(at.warehouse).Of(at.name).With(pageQuery(token, size)))
+		if err != nil {
+			return nil, "", err
+		}
+		return page.Entries, page.NextPageToken, nil
 	}
 	l = &listing{kind: kind}
 	if token := r.FormValue(string(kind)); r.FormValue("tab") == string(kind) {

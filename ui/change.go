@@ -7,6 +7,9 @@ import (
 	"strings"
 
 	"github.com/a-h/templ"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
 )
 
 // change is a change that the user must confirm.
@@ -18,10 +21,16 @@ type change struct {
 	consequences      []string
 	// dangerous is true if the change destroys something or locks somebody out.
 	dangerous bool
-	// request returns the path and the body of the request to the API.
-	request func(id string) (path string, body any)
-	// show sends the request and returns the page with its result. It is nil if the browser returns to page.
-	show func(r *request, path string, body any) (templ.Component, error)
+	// send calls the API for the subject with an id. It returns a page with the result, or nil to redirect the browser to page.
+	send func(r *request, id string) (templ.Component, error)
+}
+
+// callWithID returns a change's send function for an operation that needs only the subject's id in its path.
+func callWithID[Response any](op management.Operation[management.None, Response]) func(*request, string) (templ.Component, error) {
+	return func(r *request, id string) (templ.Component, error) {
+		_, err := client.Call(r.Context(), r.api, op.At(id))
+		return nil, err
+	}
 }
 
 func (c *change) path() string { return c.page + "/" + c.name }
@@ -47,13 +56,9 @@ func (c *change) make(r *request) (templ.Component, error) {
 	if id == "" {
 		return nil, errNoPage
 	}
-	path, body := c.request(id)
-	var page templ.Component
-	var err error
-	if c.show != nil {
-		page, err = c.show(r, path, body)
-	} else if err = r.api.Post(r.Context(), path, body, nil); err == nil {
-		err = redirect(c.page + "?done=" + c.name)
+	page, err := c.send(r, id)
+	if err == nil && page == nil {
+		return nil, redirect(c.page + "?done=" + c.name)
 	}
 	if statusOf(err) == http.StatusConflict {
 		return confirmPage(r, c, messageOf(err)), nil

@@ -12,14 +12,11 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-const (
-	clusterPath = "/ui/cluster"
-	clusterAPI  = "/management/v1/cluster"
-)
+const clusterPath = "/ui/cluster"
 
 func (c *console) cluster(r *request) (templ.Component, error) {
-	status := &management.ClusterStatus{}
-	if err := r.api.Get(r.Context(), clusterAPI, nil, status); err != nil {
+	status, err := client.Call(r.Context(), r.api, management.OpShowCluster)
+	if err != nil {
 		return nil, err
 	}
 	// The script asks whether the other nodes answer when this one does not.
@@ -48,15 +45,16 @@ func (r *request) consoleOf(address string) string {
 var transferLeadership = &change{
 	page: clusterPath, name: "transfer", button: "Make leader", ask: "Make %s the leader?", done: "Leadership was transferred.",
 	consequences: []string{"Changes wait briefly while the leadership moves. No request fails, and reads continue."},
-	request: func(id string) (string, any) {
-		return clusterAPI + "/transfer", management.TransferRequest{To: id}
+	send: func(r *request, id string) (templ.Component, error) {
+		_, err := client.Send(r.Context(), r.api, management.OpTransferLeadership, management.TransferRequest{To: id})
+		return nil, err
 	},
 }
 
 var promoteNode = &change{
 	page: clusterPath, name: "promote", button: "Give a vote", ask: "Give %s a vote?", done: "The node has a vote.",
 	consequences: []string{"Each change then waits until a quorum that includes this node's vote has it on disk. Use an odd number of voters."},
-	request:      func(id string) (string, any) { return clusterAPI + "/members/" + client.Segment(id) + "/promote", nil },
+	send:         callWithID(management.OpPromoteMember),
 }
 
 var removeNode = &change{
@@ -67,7 +65,7 @@ var removeNode = &change{
 		"To bring the node back, move its data aside with floeberg cluster reset, and start it with --join.",
 		"If its machine is lost, don't remove it. Start a new machine with the same node-id instead.",
 	},
-	request: func(id string) (string, any) { return clusterAPI + "/members/" + client.Segment(id) + "/remove", nil },
+	send: callWithID(management.OpRemoveMember),
 }
 
 func lagText(entries *uint64) string {

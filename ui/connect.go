@@ -8,6 +8,7 @@ import (
 
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/engines"
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/trino"
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
@@ -69,8 +70,7 @@ func loginCommand(target engines.Target) string {
 }
 
 func (c *console) createToken(r *request) (templ.Component, error) {
-	token := &client.LoginToken{}
-	err := r.api.Post(r.Context(), client.LoginTokenPath, nil, token)
+	token, err := client.Call(r.Context(), r.api, management.OpCreateLoginToken)
 	if statusOf(err) == http.StatusForbidden {
 		return needsProviderPage(r, "Create a token", connectPath), nil
 	}

@@ -12,8 +12,8 @@ import templruntime "github.com/a-h/templ/runtime"
 import (
 	"strconv"
 
-	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/engines"
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/trino"
 	"github.com/floeberg/floeberg/authz"
 )
@@ -349,7 +349,7 @@ func engineSettings(e example) templ.Component {
 }
 
 // tokenPage shows a new login token once.
-func tokenPage(r *request, token *client.LoginToken) templ.Component {
+func tokenPage(r *request, token *management.LoginToken) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -390,7 +390,7 @@ func tokenPage(r *request, token *client.LoginToken) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			templ_7745c5c3_Err = facts("User", token.User, "Expires", timeOf(token.Expires)).Render(ctx, templ_7745c5c3_Buffer)
+			templ_7745c5c3_Err = facts("User", token.User, "Expires", timeOf(token.ExpiresAt)).Render(ctx, templ_7745c5c3_Buffer)
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}

@@ -11,11 +11,11 @@ func erasureOf(r *request, at place) *management.Erasure {
 	return found.Erasure
 }
 
-func effectiveProperties(r *request, at place) (found management.EffectiveProperties, _ error) {
-	namespace, table := at.name.Split()
-	path, err := r.api.WarehousePath(r.Context(), "/namespaces/"+client.NamespaceSegment(namespace)+"/tables/"+client.Segment(table)+"/properties")
-	if err == nil {
-		err = r.api.Get(r.Context(), path, nil, &found)
+// effectiveProperties returns a table's own and inherited properties. After an error, the result is empty.
+func effectiveProperties(r *request, at place) (management.EffectiveProperties, error) {
+	found, err := client.Call(r.Context(), r.api, management.OpShowEffectiveProperties.Of(at.name))
+	if err != nil {
+		return management.EffectiveProperties{}, err
 	}
-	return found, err
+	return *found, nil
 }

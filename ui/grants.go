@@ -48,8 +48,8 @@ func (c *console) grant(r *request) (templ.Component, error) {
 	if r.Method != http.MethodPost {
 		return nil, redirect(back)
 	}
-	var made management.GrantChange
-	switch err := r.api.Post(r.Context(), warehouseAPI(at, "/grants"), r.grantRequest(at), &made); {
+	made, err := client.Send(r.Context(), r.api, management.OpGrant.In(at.warehouse), r.grantRequest(at))
+	switch {
 	case statusOf(err) == http.StatusUnauthorized:
 		return nil, err
 	case err != nil:
@@ -105,8 +105,8 @@ func (c *console) revoke(r *request) (templ.Component, error) {
 	if r.Method != http.MethodPost {
 		return revokePage(r, prompt, back, r.api.LastOwnerWarning(r.Context(), on.warehouse, req), ""), nil
 	}
-	var made management.GrantChange
-	switch err := r.api.Post(r.Context(), warehouseAPI(on, "/grants/revoke"), req, &made); {
+	made, err := client.Send(r.Context(), r.api, management.OpRevokeGrant.In(on.warehouse), req)
+	switch {
 	case statusOf(err) == http.StatusUnauthorized:
 		return nil, err
 	case err != nil:
@@ -119,10 +119,13 @@ func (c *console) revoke(r *request) (templ.Component, error) {
 
 // renameWarnings returns the changes of access by grants that a rename would cause.
 func (r *request) renameWarnings(from, to place) ([]string, error) {
-	query, preview := pathQuery(from), &management.RenamePreview{}
+	query := pathQuery(from)
 	query.Set("to", strings.Join(to.name, serve.Separator))
-	err := r.api.Get(r.Context(), warehouseAPI(from, "/grants/rename"), query, preview)
-	return preview.Warnings, err
+	preview, err := client.Call(r.Context(), r.api, management.OpPreviewRename.In(from.warehouse).With(query))
+	if err != nil {
+		return nil, err
+	}
+	return preview.Warnings, nil
 }
 
 // These limits keep the page with the form small.
@@ -137,14 +140,18 @@ func (r *request) suggestedHolders(at place) map[string][]string {
 			names[kind] = append(names[kind], name)
 		}
 	}
-	var users management.UserList
-	_ = r.api.Get(r.Context(), warehouseAPI(at, "/grants/users"), pathQuery(at), &users)
-	for _, user := range users.Users {
-		add("user", strings.TrimPrefix(user.String(), "user:"), maxSuggestedUsers)
+	users, err := client.Call(r.Context(), r.api, management.OpListUsers.In(at.warehouse).With(pathQuery(at)))
+	if err == nil {
+		for _, user := range users.Users {
+			add("user", strings.TrimPrefix(user.String(), "user:"), maxSuggestedUsers)
+		}
 	}
-	var keys management.KeyList
-	if r.may(authz.ActionListKeys) {
-		_ = r.api.Get(r.Context(), keysAPI, pageQuery("", maxSuggestedKeys), &keys)
+	if !r.may(authz.ActionListKeys) {
+		return names
+	}
+	keys, err := client.Call(r.Context(), r.api, management.OpListKeys.With(pageQuery("", maxSuggestedKeys)))
+	if err != nil {
+		return names
 	}
 	for _, key := range keys.Keys {
 		if key.Status == "active" {

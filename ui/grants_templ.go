@@ -251,7 +251,7 @@ func grantPage(r *request, s *subject) templ.Component {
 	})
 }
 
-func revokePage(r *request, question, back, warning, refusal string) templ.Component {
+func revokePage(r *request, prompt, back, warning, refusal string) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -333,7 +333,7 @@ func revokePage(r *request, question, back, warning, refusal string) templ.Compo
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = layout(r, question).Render(templ.WithChildren(ctx, templ_7745c5c3_Var13), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = layout(r, prompt).Render(templ.WithChildren(ctx, templ_7745c5c3_Var13), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

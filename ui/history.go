@@ -26,17 +26,6 @@ const (
 	shownChanges = 25
 )
 
-// warehouseAPI returns a path below the warehouse of a place in the management API.
-func warehouseAPI(at place, rest string) string {
-	return "/management/v1/warehouses/" + client.Segment(at.warehouse) + rest
-}
-
-// tableAPI returns a path below the table at a place in the management API.
-func tableAPI(at place, rest string) string {
-	namespace, name := at.name.Split()
-	return warehouseAPI(at, "/namespaces/"+client.NamespaceSegment(namespace)+"/tables/"+client.Segment(name)+rest)
-}
-
 var droppedColumns = sortable[management.Dropped]{
 	texts: map[string]func(*management.Dropped) string{
 		"Name": func(d *management.Dropped) string { return client.Name(d.Path).String() },
@@ -64,7 +53,8 @@ func (c *console) dropped(r *request) (templ.Component, error) {
 	}
 	if r.Method == http.MethodPost {
 		back := r.PostForm["path"]
-		err := r.api.Post(r.Context(), warehouseAPI(at, "/undrop"), management.Undrop{Kind: string(kind), Path: back, ID: r.PostFormValue("id")}, nil)
+		undrop := management.Undrop{Kind: string(kind), Path: back, ID: r.PostFormValue("id")}
+		_, err := client.Send(r.Context(), r.api, management.OpUndrop.In(at.warehouse), undrop)
 		if err == nil {
 			return nil, redirect(at.link(kinds[kind].path, back) + "&done=undrop")
 		}
@@ -74,12 +64,14 @@ func (c *console) dropped(r *request) (templ.Component, error) {
 	}
 	list := &management.DroppedList{}
 	list.Dropped, list.NextPageToken, err = droppedColumns.page(r, r.FormValue("page"), shownChanges, func(ctx context.Context, token string, size int) ([]management.Dropped, string, error) {
-		var page management.DroppedList
 		query := pageQuery(token, size)
 		query.Set("kind", string(kind))
 		query.Set("path", strings.Join(at.name, serve.Separator))
-		err := r.api.Get(ctx, warehouseAPI(at, "/dropped"), query, &page)
-		return page.Dropped, page.NextPageToken, err
+		page, err := client.Call(ctx, r.api, management.OpListDropped.In(at.warehouse).With(query))
+		if err != nil {
+			return nil, "", err
+		}
+		return page.Dropped, page.NextPageToken, nil
 	})
 	var links []tab
 	for _, k := range []client.Kind{client.KindTable, client.KindView, client.KindNamespace} {
@@ -105,14 +97,17 @@ type changePage struct {
 // The API ends a page early among many hidden changes. These limit the requests that fill a page, and that search for its first change.
 const maxShortPages, maxEmptyPages = 5, 25
 
-// readChanges joins short pages of the API.
-func (r *request) readChanges(route string, query url.Values, token string, size int) (list management.ChangeList, _ error) {
+// changesOperation is an operation that lists changes.
+type changesOperation = management.Operation[management.None, management.ChangeList]
+
+// readChanges returns a page of changes. If the API returns short pages, it joins several of them.
+func (r *request) readChanges(op changesOperation, query url.Values, token string, size int) (list management.ChangeList, _ error) {
 	list.NextPageToken = token
 	for requests := 1; requests <= maxEmptyPages; requests++ {
-		var page management.ChangeList
 		query.Set("page_size", strconv.Itoa(size-len(list.Changes)))
 		query.Set("page_token", list.NextPageToken)
-		if err := r.api.Get(r.Context(), route, query, &page); err != nil {
+		page, err := client.Call(r.Context(), r.api, op.With(query))
+		if err != nil {
 			return list, err
 		}
 		list.Changes, list.NextPageToken = append(list.Changes, page.Changes...), page.NextPageToken
@@ -124,12 +119,12 @@ func (r *request) readChanges(route string, query url.Values, token string, size
 	return list, nil
 }
 
-// changesOf returns a page of changes from a route of the API.
-func (r *request) changesOf(at place, route string, query url.Values, mayUndo bool) (*changePage, error) {
+// changesOf returns a page of changes from an operation of the API.
+func (r *request) changesOf(at place, op changesOperation, query url.Values, mayUndo bool) (*changePage, error) {
 	var older management.ChangeList
-	list, err := r.readWholeBuilds(route, query, r.FormValue("page"), shownChanges)
+	list, err := r.readWholeBuilds(op, query, r.FormValue("page"), shownChanges)
 	if err == nil && mayUndo && list.NextPageToken != "" { // A swap may begin on the next page.
-		older, err = r.readChanges(route, query, list.NextPageToken, shownChanges)
+		older, err = r.readChanges(op, query, list.NextPageToken, shownChanges)
 	}
 	if err != nil {
 		return nil, err
@@ -154,7 +149,7 @@ func (r *request) changesOf(at place, route string, query url.Values, mayUndo bo
 
 // historyAt returns a page of the changes of each table that has had the name of this page's table.
 func (r *request) historyAt(at place) (*changePage, error) {
-	return r.changesOf(at, tableAPI(at, "/history"), url.Values{}, r.mayChange(authz.ActionCommitTable, at))
+	return r.changesOf(at, management.OpTableHistory.In(at.warehouse).Of(at.name), url.Values{}, r.mayChange(authz.ActionCommitTable, at))
 }
 
 // mayUndoAt reports whether to offer an undo of a name, which may be that of a namespace, or of nothing today.
@@ -172,7 +167,7 @@ func (c *console) events(r *request) (templ.Component, error) {
 	if err != nil {
 		return nil, err
 	}
-	page, err := r.changesOf(at, warehouseAPI(at, "/changes"), pathQuery(at), r.mayUndoAt(at))
+	page, err := r.changesOf(at, management.OpListChanges.In(at.warehouse), pathQuery(at), r.mayUndoAt(at))
 	return eventsPage(r, &subject{place: at}, page), err
 }
 
@@ -189,25 +184,40 @@ func (r *request) wayBackAfter(err error) *wayBack {
 	if err != nil {
 		return nil
 	}
-	var last management.ChangeList
-	query := pathQuery(at)
-	query.Set("page_size", "1")
-	if kind != client.KindNamespace && r.api.Get(r.Context(), warehouseAPI(at, "/changes"), query, &last) == nil {
-		for _, c := range last.Changes {
-			if c.Kind == string(kind) && slices.Equal(c.From, at.name) {
-				return &wayBack{fmt.Sprintf("%s renamed it to %s at %s.", c.By, client.Name(c.Path), timeOf(c.Time)), "Show its changes", at.link(eventsPath, at.name)}
-			}
+	if kind != client.KindNamespace {
+		if back := r.wayBackAfterRename(at, kind); back != nil {
+			return back
 		}
 	}
-	// The name itself comes before those below it.
-	var list management.DroppedList
+	// The first page is enough, because the API lists the name itself before the names below it.
+	query := pathQuery(at)
 	query.Set("kind", string(kind))
 	query.Set("page_size", strconv.Itoa(shownChanges))
-	_ = r.api.Get(r.Context(), warehouseAPI(at, "/dropped"), query, &list) // the page shows the first error
+	list, err := client.Call(r.Context(), r.api, management.OpListDropped.In(at.warehouse).With(query))
+	if err != nil {
+		return nil // the page shows the original error
+	}
 	d := management.NewestDropped(list.Dropped, at.name)
 	if d == nil {
 		return nil
 	}
 	text := fmt.Sprintf("%s dropped it at %s. It can come back until %s.", d.By, timeOf(d.DroppedAt), timeOf(d.Until))
 	return &wayBack{text, "Show what was dropped", at.link(droppedPath, at.name) + "&kind=" + string(kind)}
+}
+
+// wayBackAfterRename describes the last change of a name if that change was a rename. Otherwise it returns nil.
+func (r *request) wayBackAfterRename(at place, kind client.Kind) *wayBack {
+	query := pathQuery(at)
+	query.Set("page_size", "1")
+	last, err := client.Call(r.Context(), r.api, management.OpListChanges.In(at.warehouse).With(query))
+	if err != nil {
+		return nil // the page shows the original error
+	}
+	for _, c := range last.Changes {
+		if c.Kind == string(kind) && slices.Equal(c.From, at.name) {
+			text := fmt.Sprintf("%s renamed it to %s at %s.", c.By, client.Name(c.Path), timeOf(c.Time))
+			return &wayBack{text, "Show its changes", at.link(eventsPath, at.name)}
+		}
+	}
+	return nil
 }

@@ -10,8 +10,8 @@ import (
 const stepsOfABuild = 4
 
 // readWholeBuilds is readChanges, but reads up to twice as many changes so that the page does not end within a dbt build.
-func (r *request) readWholeBuilds(route string, query url.Values, token string, size int) (management.ChangeList, error) {
-	list, err := r.readChanges(route, query, token, size)
+func (r *request) readWholeBuilds(op changesOperation, query url.Values, token string, size int) (management.ChangeList, error) {
+	list, err := r.readChanges(op, query, token, size)
 	if err != nil {
 		return list, err
 	}
@@ -20,7 +20,7 @@ func (r *request) readWholeBuilds(route string, query url.Values, token string, 
 		if wanted <= 0 || list.NextPageToken == "" {
 			break
 		}
-		older, err := r.readChanges(route, query, list.NextPageToken, wanted)
+		older, err := r.readChanges(op, query, list.NextPageToken, wanted)
 		if err != nil {
 			return list, err
 		}
@@ -32,7 +32,7 @@ func (r *request) readWholeBuilds(route string, query url.Values, token string, 
 
 // newestChanges returns the changes of a warehouse for the overview.
 func (r *request) newestChanges(at place) ([]management.ChangeGroup, error) {
-	list, err := r.readWholeBuilds(warehouseAPI(at, "/changes"), url.Values{}, "", overviewChanges*stepsOfABuild)
+	list, err := r.readWholeBuilds(management.OpListChanges.In(at.warehouse), url.Values{}, "", overviewChanges*stepsOfABuild)
 	groups := management.GroupChanges(list.Changes)
 	return groups[:min(len(groups), overviewChanges)], err
 }

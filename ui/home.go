@@ -25,7 +25,7 @@ type homeRow struct {
 
 // activeTables returns the tables of a warehouse that changed most often lately.
 func (r *request) activeTables(at place) ([]homeRow, error) {
-	list, err := r.readChanges(warehouseAPI(at, "/changes"), url.Values{}, "", homeChanges)
+	list, err := r.readChanges(management.OpListChanges.In(at.warehouse), url.Values{}, "", homeChanges)
 	if err != nil && statusOf(err) != http.StatusNotAcceptable { // a cluster without history has tables too
 		return nil, err
 	}

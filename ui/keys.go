@@ -21,7 +21,6 @@ import (
 const (
 	keysPath   = "/ui/keys"
 	newKeyPath = "/ui/keys/new"
-	keysAPI    = "/management/v1/keys"
 	// keyFormLifetime is how long the form for a key can be sent. It must be shorter than the time for
 	// which the API remembers an Idempotency-Key.
 	keyFormLifetime = 25 * time.Minute
@@ -42,14 +41,16 @@ var keyColumns = sortable[management.Key]{
 func (c *console) keys(r *request) (_ templ.Component, err error) {
 	list := &management.KeyList{}
 	list.Keys, list.NextPageToken, err = keyColumns.pageBy(r, "Name", 40, func(ctx context.Context, token string, size int) ([]management.Key, string, error) {
-		var page management.KeyList
 		query := pageQuery(token, size)
 		if creator := r.FormValue("created_by"); creator != "" {
 			query.Set("created_by", creator)
 		}
-		err := r.api.Get(ctx, keysAPI, query, &page)
+		page, err := client.Call(ctx, r.api, management.OpListKeys.With(query))
+		if err != nil {
+			return nil, "", err
+		}
 		list.Warnings = page.Warnings
-		return page.Keys, page.NextPageToken, err
+		return page.Keys, page.NextPageToken, nil
 	})
 	return keysPage(r, list), err
 }
@@ -74,14 +75,15 @@ func newFormID() string { return uuid.Must(uuid.NewV7()).String() }
 // newKey shows the form for a key, and after it the key.
 func (c *console) newKey(r *request) (templ.Component, error) {
 	if r.Method == http.MethodGet {
-		return newKeyForm(r, ""), nil
+		return newKeyForm(r, "", false), nil
 	}
 	form, err := uuid.Parse(r.PostFormValue("form"))
 	if !r.PostForm.Has("form") { // from a node of an older version
 		form, err = uuid.NewV7()
 	}
 	if usable := err == nil && time.Since(time.Unix(form.Time().UnixTime())) <= keyFormLifetime; !usable {
-		return newKeyForm(r, "This form has expired. If you have sent it before, the key may be in the list already. Otherwise send it again."), nil
+		const expired = "This form has expired. If you have sent it before, the key may be in the list already. Otherwise send it again."
+		return newKeyForm(r, expired, false), nil
 	}
 	body := management.CreateKey{Name: r.PostFormValue("name"), Groups: r.groups(), Force: r.PostFormValue("force") != ""}
 	if tenant := r.PostFormValue("tenant"); tenant != "" {
@@ -92,13 +94,14 @@ func (c *console) newKey(r *request) (templ.Component, error) {
 		seconds := days * 24 * 60 * 60
 		body.ExpiresInSeconds = &seconds
 	}
-	page, err := r.makeKey(form, keysAPI, body)
+	page, err := makeKey(r, form, management.OpCreateKey, body)
 	if refusal := (*client.Error)(nil); errors.As(err, &refusal) && refusal.Type == "AlreadyExistsException" {
 		return keyExistsPage(r, body.Name), nil
 	}
 	if err != nil {
+		offerForce := needsForce(err, body.Groups, nil)
 		text, err := refused(err)
-		return newKeyForm(r, text), err
+		return newKeyForm(r, text, offerForce), err
 	}
 	return page, nil
 }
@@ -119,9 +122,8 @@ func (r *request) groups() (names []string) {
 
 // makeKey requests a key and returns the page that shows it. Only this answer has the secret: it is
 // in no address, and browsers don't store the page.
-func (r *request) makeKey(form uuid.UUID, path string, body any) (templ.Component, error) {
-	made := &management.NewKey{}
-	err := r.api.PostOnce(r.Context(), form, path, body, made)
+func makeKey[Request any](r *request, form uuid.UUID, op management.Operation[Request, management.NewKey], body Request) (templ.Component, error) {
+	made, err := client.SendOnce(r.Context(), r.api, form, op, body)
 	if err != nil && statusOf(err) >= http.StatusInternalServerError {
 		err = errors.New(messageOf(err) + " A key may have been created that nobody has: look for it in the list, and revoke it.")
 	}
@@ -135,12 +137,9 @@ var rotateKey = &change{
 		"The old key stays valid for a day at most. Clients that still use it then fail.",
 		"If somebody else may know the old key, revoke it instead.",
 	},
-	request: func(id string) (string, any) {
-		return keysAPI + "/" + client.Segment(id) + "/rotate", management.RotateKey{}
-	},
-	// The API rotates a key only once, so a reload needs no Idempotency-Key of the form.
-	show: func(r *request, path string, body any) (templ.Component, error) {
-		return r.makeKey(uuid.New(), path, body)
+	send: func(r *request, id string) (templ.Component, error) {
+		// The API rotates a key only once, so a reload is safe even with a new Idempotency-Key.
+		return makeKey(r, uuid.New(), management.OpRotateKey.At(id), management.RotateKey{})
 	},
 }
 
@@ -150,5 +149,5 @@ var revokeKey = &change{
 		"This is permanent. All nodes refuse the key from now on, so clients that use it fail.",
 		"Vended credentials that its clients already have work until they expire, at most an hour later.",
 	},
-	request: func(id string) (string, any) { return keysAPI + "/" + client.Segment(id) + "/revoke", nil },
+	send: callWithID(management.OpRevokeKey),
 }

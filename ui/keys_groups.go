@@ -11,6 +11,7 @@ import (
 	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz"
+	"github.com/floeberg/floeberg/authz/identity"
 )
 
 const (
@@ -30,25 +31,38 @@ func (c *console) keyGroups(r *request) (templ.Component, error) {
 		return nil, errNoPage
 	}
 	if r.Method != http.MethodPost {
-		return keyGroupsForm(r, id, strings.Join(had, ", "), ""), nil
+		return keyGroupsForm(r, id, strings.Join(had, ", "), "", false), nil
 	}
 	wanted := r.groups()
 	body := management.UpdateKey{AddGroups: without(wanted, had), RemoveGroups: without(had, wanted), Force: r.PostFormValue("force") != ""}
 	if len(body.AddGroups)+len(body.RemoveGroups) == 0 {
 		return nil, redirect(keysPath)
 	}
-	var updated management.UpdatedKey
-	if err := r.api.Patch(r.Context(), keysAPI+"/"+client.Segment(id), body, &updated); err != nil {
+	updated, err := client.Send(r.Context(), r.api, management.OpUpdateKey.At(id), body)
+	if err != nil {
 		if statusOf(err) == http.StatusUnauthorized {
 			return nil, err
 		}
-		return keyGroupsForm(r, id, r.PostFormValue("groups"), messageOf(err)), nil
+		return keyGroupsForm(r, id, r.PostFormValue("groups"), messageOf(err), needsForce(err, body.AddGroups, body.RemoveGroups)), nil
 	}
 	next := keysPath
 	if !r.may(authz.ActionListKeys) { // it was the user's own key
 		next = homePath
 	}
 	return warningsPage(r, keyGroupsDone, updated.Warnings, next), nil
+}
+
+// needsForce reports whether the form should offer to force a change of groups that the API has refused. Force accepts
+// a group that looks like a misspelled built-in one, and the removal of the last key from the group admin.
+func needsForce(err error, added, removed []string) bool {
+	switch statusOf(err) {
+	case http.StatusBadRequest:
+		custom := without(added, authz.BuiltInGroups)
+		return slices.ContainsFunc(custom, func(group string) bool { return identity.SimilarGroup(group) != "" })
+	case http.StatusConflict:
+		return slices.Contains(removed, authz.GroupAdmin)
+	}
+	return false
 }
 
 func without(names, others []string) []string {

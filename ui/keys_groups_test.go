@@ -25,3 +25,15 @@ func TestGroupsOfKeyChange(t *testing.T) {
 	wantWords(t, n.open("admin", n.linkTo(done, "Continue")), "id-ann | crew, meanwhile, reader |")
 	wantText(t, n.open("ann", ordersPage), http.StatusOK)
 }
+
+func TestKeyFormOffersForceOnlyForSimilarGroups(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	const checkbox = "The groups are correct"
+	wantWords(t, n.submit("admin", "/ui/keys/new", url.Values{"name": {"etl"}, "groups": {"raeder"}}), checkbox)
+
+	// The error quotes the group, so its text contains the word "force".
+	refused := n.submit("admin", "/ui/keys/new", url.Values{"name": {"etl"}, "groups": {"sales\x01force"}})
+	wantWords(t, refused, "Invalid key")
+	wantNoText(t, refused, checkbox)
+}

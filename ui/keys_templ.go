@@ -468,7 +468,7 @@ func keyBadge(k *management.Key) templ.Component {
 const groupsHint = "admin may do everything, writer reads and writes all data, reader reads it, auditor reads the audit log. " +
 	"Other groups, and a key without a group, get their permissions from grants and policies. Separate several by commas."
 
-func keyGroupsForm(r *request, id, groups, refusal string) templ.Component {
+func keyGroupsForm(r *request, id, groups, refusal string, offerForce bool) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -513,7 +513,7 @@ func keyGroupsForm(r *request, id, groups, refusal string) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			if strings.Contains(refusal, "force") {
+			if offerForce {
 				templ_7745c5c3_Err = check("force", "The groups are correct", "", false).Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err
@@ -546,7 +546,7 @@ func keyGroupsForm(r *request, id, groups, refusal string) templ.Component {
 	})
 }
 
-func newKeyForm(r *request, refusal string) templ.Component {
+func newKeyForm(r *request, refusal string, offerForce bool) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -612,7 +612,7 @@ func newKeyForm(r *request, refusal string) templ.Component {
 			if templ_7745c5c3_Err != nil {
 				return templ_7745c5c3_Err
 			}
-			if strings.Contains(refusal, "force") {
+			if offerForce {
 				templ_7745c5c3_Err = check("force", "The groups are correct", "", false).Render(ctx, templ_7745c5c3_Buffer)
 				if templ_7745c5c3_Err != nil {
 					return templ_7745c5c3_Err

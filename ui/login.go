@@ -21,17 +21,19 @@ func (r *request) fromProvider() bool {
 // login lets the user confirm or deny the code of "floeberg login".
 func (c *console) login(r *request) (page templ.Component, err error) {
 	code := strings.TrimSpace(r.FormValue("code"))
-	path := client.LoginCodesPath + "/" + client.Segment(code)
 	switch {
 	case code == "":
 		return loginCodeForm(r, ""), nil
 	case r.Method != http.MethodPost:
-		pending := &management.PendingLogin{}
-		page, err = confirmLoginPage(r, pending), r.api.Get(r.Context(), path, nil, pending)
+		var pending *management.PendingLogin
+		pending, err = client.Call(r.Context(), r.api, management.OpShowLogin.At(code))
+		page = confirmLoginPage(r, pending)
 	case r.PostFormValue("decision") == "confirm":
-		page, err = loginDonePage(r, "Login confirmed", "Return to your terminal."), r.api.Post(r.Context(), path+"/confirm", nil, nil)
+		_, err = client.Call(r.Context(), r.api, management.OpConfirmLogin.At(code))
+		page = loginDonePage(r, "Login confirmed", "Return to your terminal.")
 	default:
-		page, err = loginDonePage(r, "Login denied", "The terminal gets no token."), r.api.Post(r.Context(), path+"/deny", nil, nil)
+		_, err = client.Call(r.Context(), r.api, management.OpDenyLogin.At(code))
+		page = loginDonePage(r, "Login denied", "The terminal gets no token.")
 	}
 	switch statusOf(err) {
 	case http.StatusNotFound:

@@ -15,7 +15,6 @@ import (
 
 const (
 	maintenancePath = tasksPath + "/maintenance"
-	maintenanceAPI  = "/management/v1/maintenance"
 	maintainPath    = tablePath + "/maintain"
 	// shownRuns is the number of skipped tables on a page.
 	shownRuns = 20
@@ -34,8 +33,7 @@ var maintenanceParts = []maintenancePart{
 var outcomeTones = map[string]string{"done": "good", "partial": "warn", "skipped": "warn", "failed": "bad"}
 
 func (c *console) maintenance(r *request) (templ.Component, error) {
-	status := &management.Maintenance{}
-	err := r.api.Get(r.Context(), maintenanceAPI, nil, status)
+	status, err := client.Call(r.Context(), r.api, management.OpShowMaintenance)
 	return maintenancePage(r, status), err
 }
 
@@ -50,9 +48,9 @@ func (c *console) maintain(r *request) (templ.Component, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, task := &subject{place: at}, &management.Task{}
+	s := &subject{place: at}
 	if id := r.FormValue("task"); id != "" {
-		err := r.api.Get(r.Context(), tableAPI(at, "/maintain/"+client.Segment(id)), nil, task)
+		task, err := client.Call(r.Context(), r.api, management.OpShowMaintenanceTask.In(at.warehouse).Of(at.name).At(id))
 		return runPage(r, s, task), err
 	}
 	only := r.Form["only"]
@@ -71,7 +69,7 @@ func (c *console) maintain(r *request) (templ.Component, error) {
 		if confirmed != "" {
 			run.Only, run.Ignore = []string{"retain"}, []string{"expired-rows"}
 		}
-		err := r.api.Post(r.Context(), tableAPI(at, "/maintain"), run, task)
+		task, err := client.Send(r.Context(), r.api, management.OpMaintainTable.In(at.warehouse).Of(at.name), run)
 		if err == nil {
 			return nil, redirect(at.link(maintainPath, at.name) + "&task=" + task.ID)
 		}

@@ -36,8 +36,7 @@ func (c *console) switchMaintenance(r *request) (templ.Component, error) {
 			return nil, err
 		}
 	}
-	w := &management.Warehouse{}
-	err := r.api.Get(r.Context(), warehousesAPI+"/"+client.Segment(name), nil, w)
+	w, err := client.Call(r.Context(), r.api, management.OpShowWarehouse.In(name))
 	return switchPage(r, w, r.URL.Query().Get("dry"), refusal), err
 }
 
@@ -57,12 +56,12 @@ func (r *request) submitMaintenance(warehouse string) (next string, err error) {
 	if generation, err := strconv.ParseUint(r.PostFormValue("generation"), 10, 64); err == nil {
 		body.ExpectedGeneration = &generation
 	}
-	return warehouseLink(warehouse) + "&done=yes", r.api.Patch(r.Context(), warehousesAPI+"/"+client.Segment(warehouse), body, nil)
+	_, err = client.Send(r.Context(), r.api, management.OpUpdateWarehouse.In(warehouse), body)
+	return warehouseLink(warehouse) + "&done=yes", err
 }
 
 func (r *request) forecast(warehouse, setting string) (*management.Forecast, error) {
-	f := &management.Forecast{}
-	return f, r.slowAPI.Get(r.Context(), warehousesAPI+"/"+client.Segment(warehouse)+"/forecast", url.Values{"maintenance": {setting}}, f)
+	return client.Call(r.Context(), r.slowAPI, management.OpShowForecast.In(warehouse).With(url.Values{"maintenance": {setting}}))
 }
 
 // isIn reports whether a setting of maintenance has the part.

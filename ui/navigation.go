@@ -8,7 +8,6 @@ import (
 	"github.com/a-h/templ"
 
 	"github.com/floeberg/floeberg/api/client"
-	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz"
 )
@@ -97,8 +96,7 @@ const treeTables = 15
 // usableWarehouses returns the warehouses that the user may connect to. It returns none after an error.
 func (r *request) usableWarehouses() []string {
 	if r.warehouses == nil {
-		var me management.Caller
-		_ = r.getLocal(whoamiAPI, url.Values{"warehouses": {"true"}}, &me) // the page itself reports the errors that matter
+		me, _ := r.whoami(url.Values{"warehouses": {"true"}}) // the page itself reports the errors that matter
 		r.warehouses = append([]string{}, me.Warehouses...)
 	}
 	return r.warehouses
@@ -224,12 +222,8 @@ func (r *request) children(at place, limit int) (names []string, more bool) {
 	if limit < 1 || !r.mayAt(authz.ActionListNamespaces, at) {
 		return nil, false
 	}
-	var page struct {
-		Namespaces [][]string
-		Next       string `json:"next-page-token"`
-	}
-	query := url.Values{"pageToken": {""}, "pageSize": {strconv.Itoa(limit)}, "parent": {strings.Join(at.name, serve.Separator)}}
-	if r.getLocal("/v1/"+client.Segment(at.warehouse)+"/namespaces", query, &page) != nil {
+	page, err := r.listLocally(at.warehouse, "/namespaces", url.Values{"parent": {strings.Join(at.name, serve.Separator)}}, limit)
+	if err != nil {
 		return nil, false
 	}
 	for _, name := range page.Namespaces {
@@ -240,18 +234,36 @@ func (r *request) children(at place, limit int) (names []string, more bool) {
 
 // firstTables is children for the tables in a namespace.
 func (r *request) firstTables(at place, limit int) (names []string, more bool) {
-	var page struct {
-		Identifiers []struct{ Name string }
-		Next        string `json:"next-page-token"`
+	if len(at.name) == 0 || !r.mayAt(authz.ActionListTables, at) {
+		return nil, false
 	}
-	path := "/v1/" + client.Segment(at.warehouse) + "/namespaces/" + client.NamespaceSegment(at.name) + "/tables"
-	if len(at.name) == 0 || !r.mayAt(authz.ActionListTables, at) || r.getLocal(path, url.Values{"pageToken": {""}, "pageSize": {strconv.Itoa(limit)}}, &page) != nil {
+	page, err := r.listLocally(at.warehouse, "/namespaces/"+client.NamespaceSegment(at.name)+"/tables", url.Values{}, limit)
+	if err != nil {
 		return nil, false
 	}
 	for _, table := range page.Identifiers {
 		names = append(names, table.Name)
 	}
 	return names, page.Next != ""
+}
+
+// namePage is a page of namespaces or tables in the Iceberg protocol.
+type namePage struct {
+	Namespaces  [][]string
+	Identifiers []struct{ Name string }
+	Next        string `json:"next-page-token"`
+}
+
+// listLocally reads the first page of an Iceberg listing from this node's own state. It doesn't use Client.Page, which
+// would need another request for the warehouse's configuration.
+func (r *request) listLocally(warehouse, path string, query url.Values, limit int) (namePage, error) {
+	ctx, cancel := r.localContext()
+	defer cancel()
+	query.Set("pageToken", "")
+	query.Set("pageSize", strconv.Itoa(limit))
+	var page namePage
+	err := r.api.Get(ctx, "/v1/"+client.Segment(warehouse)+path, query, &page)
+	return page, err
 }
 
 // breakable is userText for a name that may wrap after its underscores.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/a-h/templ"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 )
@@ -18,8 +19,7 @@ const (
 
 // overview is the first page of administrators.
 func (c *console) overview(r *request) (templ.Component, error) {
-	status := &management.ClusterStatus{}
-	err := r.api.Get(r.Context(), clusterAPI, nil, status)
+	status, err := client.Call(r.Context(), r.api, management.OpShowCluster)
 	// The other parts come from this node's own state, so that the page opens without a quorum.
 	r.Header.Set(serve.ConsistencyHeader, "stale")
 	return overviewPage(r, status), err
@@ -38,6 +38,9 @@ func healthyNodes(s *management.ClusterStatus) string {
 
 // totalUsage returns the storage of all warehouses.
 func (r *request) totalUsage() (*management.UsageFigures, error) {
-	usage := &management.Usage{}
-	return &usage.Total, r.api.Get(r.Context(), "/management/v1/usage", pageQuery("", 1), usage)
+	usage, err := client.Call(r.Context(), r.api, management.OpShowUsage.With(pageQuery("", 1)))
+	if err != nil {
+		return nil, err
+	}
+	return &usage.Total, nil
 }

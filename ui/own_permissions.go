@@ -14,10 +14,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-const (
-	accountPath = "/ui/account"
-	whoamiAPI   = "/management/v1/whoami"
-)
+const accountPath = "/ui/account"
 
 // permissions is the API's response about the user's permissions at a place and above it.
 type permissions struct {
@@ -41,7 +38,7 @@ func (r *request) permissionsAt(at place) *permissions {
 	}
 	asked := &permissions{at: at}
 	query := url.Values{"warehouse": {at.warehouse}, "name": {strings.Join(at.name, serve.Separator)}}
-	asked.err = r.getLocal(whoamiAPI, query, &asked.caller)
+	asked.caller, asked.err = r.whoami(query)
 	r.permissions = append(r.permissions, asked)
 	return asked
 }
@@ -51,11 +48,20 @@ func within(name, above client.Name) bool {
 	return len(above) <= len(name) && slices.Equal(name[:len(above)], above)
 }
 
-// getLocal reads from this node's own state, so that the frame of a page needs no leader.
-func (r *request) getLocal(path string, query url.Values, into any) error {
-	ctx, cancel := context.WithTimeout(context.WithValue(r.Context(), localReadKey{}, true), readTimeout)
+// localContext returns a context for reads from this node's own state, so that the frame of a page needs no leader.
+func (r *request) localContext() (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.WithValue(r.Context(), localReadKey{}, true), readTimeout)
+}
+
+// whoami reads the user's identity and permissions from this node's own state. After an error, the result is empty.
+func (r *request) whoami(query url.Values) (management.Caller, error) {
+	ctx, cancel := r.localContext()
 	defer cancel()
-	return r.api.Get(ctx, path, query, into)
+	caller, err := client.Call(ctx, r.api, management.OpWhoami.With(query))
+	if err != nil {
+		return management.Caller{}, err
+	}
+	return *caller, nil
 }
 
 // may reports whether to offer the user an action on the cluster or its policies. If the permissions are

@@ -8,6 +8,7 @@ import (
 
 	"github.com/a-h/templ"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz"
 )
@@ -17,18 +18,23 @@ const (
 	policySetPath  = policiesPath + "/set"
 	policyDiffPath = policiesPath + "/diff"
 	policyEditPath = policiesPath + "/edit"
-	policiesAPI    = "/management/v1/policies"
 )
 
-// policyLink returns the address of a page or an operation about the policies of a warehouse; ""
-// is the cluster. The parameters are names and values. Empty ones are left out.
-func policyLink(path, warehouse string, parameters ...string) string {
+// policyQuery returns a query about the policies of a warehouse, or of the cluster if warehouse is "".
+// The parameters are pairs of a name and a value. Empty values are left out.
+func policyQuery(warehouse string, parameters ...string) url.Values {
 	query := url.Values{}
 	for i, parameters := 0, append(parameters, "warehouse", warehouse); i < len(parameters); i += 2 {
 		if parameters[i+1] != "" {
 			query.Set(parameters[i], parameters[i+1])
 		}
 	}
+	return query
+}
+
+// policyLink returns the address of a page with the query that policyQuery builds.
+func policyLink(path, warehouse string, parameters ...string) string {
+	query := policyQuery(warehouse, parameters...)
 	if len(query) == 0 {
 		return path
 	}
@@ -71,19 +77,14 @@ func versionNotes(v *management.PolicyVersion) string {
 }
 
 func (c *console) policies(r *request) (templ.Component, error) {
-	list := &management.PolicySets{}
-	err := r.api.Get(r.Context(), policiesAPI+"/sets", url.Values{"page_size": {"50"}, "page_token": {r.FormValue("page")}}, list)
+	list, err := client.Call(r.Context(), r.api, management.OpListPolicySets.With(pageQuery(r.FormValue("page"), pageSize)))
 	return policiesPage(r, list), err
 }
 
 // policyVersion returns a version of the policies of the page's warehouse; "" is the current one.
 func (r *request) policyVersion(version string) (*management.PolicyVersion, error) {
-	v := &management.PolicyVersion{}
-	return v, r.getPolicies("", v, "version", version)
-}
-
-func (r *request) getPolicies(operation string, into any, parameters ...string) error {
-	return r.api.Get(r.Context(), policyLink(policiesAPI+operation, r.FormValue("warehouse"), parameters...), nil, into)
+	query := policyQuery(r.FormValue("warehouse"), "version", version)
+	return client.Call(r.Context(), r.api, management.OpGetPolicies.With(query))
 }
 
 func (c *console) policySet(r *request) (templ.Component, error) {
@@ -91,18 +92,21 @@ func (c *console) policySet(r *request) (templ.Component, error) {
 	if err != nil {
 		return nil, err
 	}
-	history := &management.PolicyHistory{}
-	err = r.getPolicies("/history", history, "page_size", "20", "page_token", r.FormValue("page"))
+	query := policyQuery(r.FormValue("warehouse"), "page_size", "20", "page_token", r.FormValue("page"))
+	history, err := client.Call(r.Context(), r.api, management.OpListPolicyVersions.With(query))
+	if err != nil {
+		return nil, err
+	}
 	versions := history.Versions
 	if history.NextPageToken == "" {
 		versions = append(versions, management.PolicyVersion{}) // version 0 is not in the history
 	}
-	return policySetPage(r, v, versions, history.NextPageToken), err
+	return policySetPage(r, v, versions, history.NextPageToken), nil
 }
 
 func (c *console) policyDiff(r *request) (templ.Component, error) {
-	d := &management.PolicyDiff{}
-	err := r.getPolicies("/diff", d, "from", r.FormValue("from"), "to", r.FormValue("to"))
+	query := policyQuery(r.FormValue("warehouse"), "from", r.FormValue("from"), "to", r.FormValue("to"))
+	d, err := client.Call(r.Context(), r.api, management.OpDiffPolicies.With(query))
 	return policyDiffPage(r, d), err
 }
 

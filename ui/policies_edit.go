@@ -9,6 +9,7 @@ import (
 	"github.com/a-h/templ"
 	"github.com/rogpeppe/go-internal/diff"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz"
 )
@@ -45,7 +46,13 @@ func (c *console) editPolicies(r *request) (templ.Component, error) {
 
 // validate sets the verdict of a draft.
 func (r *request) validate(d *draft) error {
-	return r.api.Post(r.Context(), policyLink(policiesAPI+"/validate", d.warehouse), management.ValidatePolicies{Text: d.text}, &d.result)
+	op := management.OpValidatePolicies.With(policyQuery(d.warehouse))
+	result, err := client.Send(r.Context(), r.api, op, management.ValidatePolicies{Text: d.text})
+	if err != nil {
+		return err
+	}
+	d.result = *result
+	return nil
 }
 
 // putPolicies takes the form of the editor, and then that of the review, which shows the effect of
@@ -65,7 +72,7 @@ func (c *console) putPolicies(r *request) (templ.Component, error) {
 	}
 	if step == "put" {
 		body := management.PutPolicies{Text: d.text, PolicyTerms: management.PolicyTerms{ExpectedVersion: &d.replaces, Comment: d.comment}}
-		err := r.api.Put(r.Context(), policyLink(policiesAPI, d.warehouse), body, nil)
+		_, err := client.Send(r.Context(), r.api, management.OpPutPolicies.With(policyQuery(d.warehouse)), body)
 		if err == nil {
 			err = redirect(policyLink(policySetPath, d.warehouse, "done", "put"))
 		}
@@ -124,11 +131,15 @@ func (r *request) effectOf(d *draft) (*effect, error) {
 		e.untested = "the test needs the permission ReadAudit"
 		return e, nil
 	}
-	err := r.api.Post(r.Context(), policyLink(policiesAPI+"/try", d.warehouse), management.TryPolicies{Text: d.text}, &e.PolicyTrial)
+	trial, err := client.Send(r.Context(), r.api, management.OpTryPolicies.With(policyQuery(d.warehouse)), management.TryPolicies{Text: d.text})
 	if statusOf(err) == http.StatusForbidden {
 		e.untested = messageOf(err)
 		return e, nil
 	}
+	if err != nil {
+		return nil, err
+	}
+	e.PolicyTrial = *trial
 	for _, c := range e.Changed {
 		resource, link := subjectOfRecord(c.Resource)
 		if link != "" && !r.mayOpenSubject(c.Resource) {
@@ -146,7 +157,7 @@ func (r *request) effectOf(d *draft) (*effect, error) {
 		}
 	}
 	slices.SortStableFunc(e.changes, func(a, b accessChange) int { return strings.Compare(b.change, a.change) }) // losses first
-	return e, err
+	return e, nil
 }
 
 func policyNames(refs []management.PolicyRef) string {

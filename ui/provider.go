@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz/authn"
 )
 
@@ -109,10 +110,12 @@ func (c *console) logIn(w http.ResponseWriter, r *http.Request, signIn authn.Sig
 	}
 	ctx, cancel := context.WithTimeout(authn.WithSignIn(r.Context(), signIn), loginTimeout)
 	defer cancel()
-	var token client.LoginToken
-	err = api.Post(ctx, client.LoginTokenPath, nil, &token)
-	if err == nil || statusOf(err) == http.StatusUnauthorized || signIn.UserInfo != nil {
-		return token.Token, err
+	token, err := client.Call(ctx, api, management.OpCreateLoginToken)
+	if err == nil {
+		return token.Token, nil
+	}
+	if statusOf(err) == http.StatusUnauthorized || signIn.UserInfo != nil {
+		return "", err
 	}
 	c.Logger.WarnContext(r.Context(), "console got no login token, so this sign-in ends with its ID token", "error", err)
 	_, err = c.check(w, r, signIn.IDToken)

@@ -3,6 +3,7 @@ package ui
 import (
 	"github.com/a-h/templ"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 )
 
@@ -15,8 +16,8 @@ func (c *console) readers(r *request) (templ.Component, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := &management.ReaderList{}
-	if err := r.api.Get(r.Context(), warehouseAPI(at, "/readers"), pathQuery(at), list); err != nil {
+	list, err := client.Call(r.Context(), r.api, management.OpListReaders.In(at.warehouse).With(pathQuery(at)))
+	if err != nil {
 		return nil, err
 	}
 	if len(list.Readers) > shownReaders {

@@ -2,6 +2,7 @@ package ui
 
 import (
 	"errors"
+	"net/url"
 	"strings"
 
 	"github.com/a-h/templ"
@@ -19,11 +20,13 @@ func (c *console) register(r *request) (templ.Component, error) {
 			return "", errors.New("Enter a table name and the location of its metadata file: a .metadata.json file, not the table's directory.") //nolint:staticcheck // shown as a sentence
 		}
 		if r.PostFormValue("confirmed") != r.PostFormValue("location") {
-			var preview management.RegisterPreview
-			if err := r.api.PreviewRegister(r.Context(), table.name, file, client.PreviewOptions{FindLater: true}, &preview); err != nil {
+			query := url.Values{"name": {titleOf(table)}, "metadata_location": {file}, "find_later": {"true"}}
+			preview, err := client.Call(r.Context(), r.api, management.OpPreviewRegister.Of(s.name).With(query))
+			if err != nil {
 				return "", err
 			}
-			if s.warnings = registerWarnings(&preview); len(s.warnings) > 0 {
+			s.warnings = registerWarnings(preview)
+			if len(s.warnings) > 0 {
 				return "", errUnconfirmed
 			}
 		}

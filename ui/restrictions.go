@@ -9,6 +9,7 @@ import (
 
 	"github.com/a-h/templ"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/authz/restriction"
 )
@@ -27,8 +28,8 @@ func (c *console) restrictions(r *request) (templ.Component, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := &management.RestrictionList{}
-	if err := r.api.Get(r.Context(), warehouseAPI(at, "/restrictions"), r.accessQuery(at, shownScopes), list); err != nil {
+	list, err := client.Call(r.Context(), r.api, management.OpListRestrictions.In(at.warehouse).With(r.accessQuery(at, shownScopes)))
+	if err != nil {
 		return nil, err
 	}
 	old, err := r.editedRestriction(at, list)
@@ -66,13 +67,15 @@ func (r *request) createRestriction(at place, old *management.Restriction, dryRu
 	if old != nil {
 		req.For, req.Except = withKeyIDs(req.For, old.For), withKeyIDs(req.Except, old.Except)
 	}
-	made, path := &management.RestrictionChange{}, "/restrictions"
+	op := management.OpCreateRestriction
 	if dryRun {
-		path += "/preview"
+		op = management.OpPreviewRestriction
 	}
-	if err := r.api.Post(r.Context(), warehouseAPI(at, path), req, made); err != nil || old == nil || releases(old, &made.Restriction) {
+	made, err := client.Send(r.Context(), r.api, op.In(at.warehouse), req)
+	if err != nil || old == nil || releases(old, &made.Restriction) {
 		return made, err
 	}
+	// The edit drops the old rule, so warnings that name it don't apply.
 	made.Warnings = slices.DeleteFunc(made.Warnings, func(text string) bool { return strings.Contains(text, old.ID) })
 	if dryRun {
 		return made, nil
@@ -132,8 +135,8 @@ func (c *console) dropRestriction(r *request) (templ.Component, error) {
 	if r.Method != http.MethodPost {
 		return dropRestrictionPage(r, prompt, back, ""), nil
 	}
-	var made management.RestrictionChange
-	switch err := r.api.Post(r.Context(), warehouseAPI(on, "/restrictions/drop"), req, &made); {
+	made, err := client.Send(r.Context(), r.api, management.OpDropRestriction.In(on.warehouse), req)
+	switch {
 	case statusOf(err) == http.StatusUnauthorized:
 		return nil, err
 	case err != nil:

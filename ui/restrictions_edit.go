@@ -82,7 +82,7 @@ func (r *request) dropReplaced(at place, old *management.Restriction, made *mana
 	}
 	made.Unchanged = false
 	req := management.ChangeRestriction{Type: old.Type, Path: at.name, Kind: string(r.kind()), ID: old.ID}
-	err := r.api.Post(r.Context(), warehouseAPI(at, "/restrictions/drop"), req, nil)
+	_, err := client.Send(r.Context(), r.api, management.OpDropRestriction.In(at.warehouse), req)
 	if err == nil || statusOf(err) == http.StatusUnauthorized {
 		return err
 	}

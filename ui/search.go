@@ -7,6 +7,7 @@ import (
 
 	"github.com/a-h/templ"
 
+	"github.com/floeberg/floeberg/api/client"
 	"github.com/floeberg/floeberg/api/management"
 )
 
@@ -15,17 +16,15 @@ const searchPath = "/ui/catalog/search"
 // search shows the hits for the words in the parameter "q". The form is in the header of each page.
 func (c *console) search(r *request) (templ.Component, error) {
 	// The status is sent before the search begins, so an expired key or a missing leader must fail here.
-	err := r.api.Get(r.Context(), whoamiAPI, nil, nil)
+	_, err := client.Call(r.Context(), r.api, management.OpWhoami)
 	return searchPage(r, strings.TrimSpace(r.FormValue("q"))), err
 }
 
 // searchHits returns the page of hits that the address selects. The first search on a node is slow,
 // because it builds the index.
 func (r *request) searchHits(text string) (*management.SearchResult, error) {
-	found := &management.SearchResult{}
 	query := url.Values{"q": {text}, "page_token": {r.FormValue("page")}, "page_size": {strconv.Itoa(pageSize)}}
-	err := r.slowAPI.Get(r.Context(), "/management/v1/search", query, found)
-	return found, err
+	return client.Call(r.Context(), r.slowAPI, management.OpSearch.With(query))
 }
 
 // resourcePages has the paths of the pages about kinds of resources.

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/serve"
 	"github.com/floeberg/floeberg/authz/authn"
 )
@@ -130,7 +132,7 @@ func (c *console) check(w http.ResponseWriter, r *http.Request, key string) (sta
 	if err == nil {
 		ctx, cancel := context.WithTimeout(r.Context(), readTimeout)
 		defer cancel()
-		err = api.Get(ctx, whoamiAPI, nil, nil)
+		_, err = client.Call(ctx, api, management.OpWhoami)
 	}
 	return statusOf(err), err
 }

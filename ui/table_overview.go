@@ -26,8 +26,10 @@ func (r *request) dataUpdate(at place, current *client.Snapshot) (updated time.T
 	if !isMaintenance(summary) && !mayBeEmptyAppend(summary) {
 		return current.CreatedAt, true
 	}
-	var newest management.SnapshotList
-	_ = r.api.Get(r.Context(), tableAPI(at, "/snapshots"), nil, &newest) // without the list, the result is not exact
+	newest, err := client.Call(r.Context(), r.api, management.OpListSnapshots.In(at.warehouse).Of(at.name))
+	if err != nil {
+		return current.CreatedAt, false
+	}
 	updated, wanted := current.CreatedAt, current.ID
 	for _, s := range newest.Snapshots { // children come before their parents
 		if s.ID != wanted {
@@ -71,8 +73,8 @@ func (r *request) ownersOf(at place, t *client.Table) (owners []owner, _ error) 
 	}
 	query := r.accessQuery(at, grantsPerRequest)
 	for more := r.mayAt(authz.ActionShowGrants, at); more; {
-		var list management.GrantList
-		if err := r.api.Get(r.Context(), warehouseAPI(at, "/grants"), query, &list); err != nil {
+		list, err := client.Call(r.Context(), r.api, management.OpListGrants.In(at.warehouse).With(query))
+		if err != nil {
 			return owners, err
 		}
 		for _, g := range list.Grants {

@@ -11,9 +11,12 @@ import (
 
 // tableStatus returns an empty status after an error, so that the page can show the rest.
 func (r *request) tableStatus(at place) (*management.TableStatus, error) {
-	found := management.EffectiveProperties{Status: &management.TableStatus{}}
-	err := r.api.Get(r.Context(), tableAPI(at, "/properties"), url.Values{"status": {"true"}}, &found)
-	return found.Status, err
+	op := management.OpShowEffectiveProperties.In(at.warehouse).Of(at.name).With(url.Values{"status": {"true"}})
+	found, err := client.Call(r.Context(), r.api, op)
+	if err != nil || found.Status == nil {
+		return &management.TableStatus{}, err
+	}
+	return found.Status, nil
 }
 
 // completeTotals gives a table's current snapshot the totals that its writer has left out.

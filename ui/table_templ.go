@@ -248,7 +248,7 @@ func tableDetails(r *request, at place, t *client.Table) templ.Component {
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		templ_7745c5c3_Err = identity(t.Location, t.MetadataLocation, t.UUID, t.FormatVersion).Render(ctx, templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = identityFacts(t.Location, t.MetadataLocation, t.UUID, t.FormatVersion).Render(ctx, templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
@@ -409,8 +409,8 @@ func labelEntry(labels map[string]string) templ.Component {
 	})
 }
 
-// identity has the entries of a <dl> that tables and views share.
-func identity(location, metadataLocation, uuid string, formatVersion int) templ.Component {
+// identityFacts has the entries of a <dl> that tables and views share.
+func identityFacts(location, metadataLocation, uuid string, formatVersion int) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {

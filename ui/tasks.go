@@ -10,15 +10,12 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-const (
-	tasksPath = "/ui/tasks"
-	tasksAPI  = "/management/v1/tasks"
-)
+const tasksPath = "/ui/tasks"
 
 var cancelTask = &change{
 	page: tasksPath, name: "cancel", button: "Cancel task", ask: "Cancel the task %s?", done: "The task was cancelled.", dangerous: true,
 	consequences: []string{"This is permanent and undoes nothing. A cancelled purge leaves the remaining files, and no later task deletes them."},
-	request:      func(id string) (string, any) { return tasksAPI + "/" + client.Segment(id) + "/cancel", nil },
+	send:         callWithID(management.OpCancelTask),
 }
 
 func (c *console) tasks(r *request) (templ.Component, error) {
@@ -26,8 +23,7 @@ func (c *console) tasks(r *request) (templ.Component, error) {
 	if status := r.FormValue("status"); status != "" {
 		query.Set("status", status)
 	}
-	list := &management.TaskList{}
-	err := r.api.Get(r.Context(), tasksAPI, query, list)
+	list, err := client.Call(r.Context(), r.api, management.OpListTasks.With(query))
 	return tasksPage(r, list), err
 }
 

@@ -26,8 +26,8 @@ func (c *console) undo(r *request) (templ.Component, error) {
 	}
 	req := management.UndoRequest{Path: at.name, To: fmt.Sprint("r", preview.To), Partial: r.PostFormValue("partial") != ""}
 	req.UnchangedSince, _ = strconv.ParseUint(r.PostFormValue("revision"), 10, 64) // the API refuses 0
-	var result management.UndoResult
-	switch err := r.api.Post(r.Context(), warehouseAPI(at, "/undo"), req, &result); {
+	result, err := client.Send(r.Context(), r.api, management.OpUndo.In(at.warehouse), req)
+	switch {
 	case statusOf(err) == http.StatusUnauthorized:
 		return nil, err
 	case err != nil:
@@ -35,7 +35,7 @@ func (c *console) undo(r *request) (templ.Component, error) {
 	case result.Left > 0:
 		s.refusal = "The undo takes several steps, and one was made. This is the rest."
 	default:
-		preview.Settle(&result)
+		preview.Settle(result)
 		return undonePage(r, s, preview, result.Revision != 0), nil
 	}
 	preview, err = r.undoPreview(at)
@@ -43,9 +43,9 @@ func (c *console) undo(r *request) (templ.Component, error) {
 }
 
 func (r *request) undoPreview(at place) (*management.UndoPreview, error) {
-	query, preview := pathQuery(at), &management.UndoPreview{}
+	query := pathQuery(at)
 	query.Set("to", r.FormValue("to"))
-	return preview, r.api.Get(r.Context(), warehouseAPI(at, "/undo"), query, preview)
+	return client.Call(r.Context(), r.api, management.OpPreviewUndo.In(at.warehouse).With(query))
 }
 
 // undoPrompt returns the title of the preview.

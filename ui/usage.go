@@ -42,7 +42,8 @@ func (c *console) usage(r *request) (templ.Component, error) {
 }
 
 func (r *request) measure(at place) error {
-	return r.api.Post(r.Context(), warehousesAPI+"/"+client.Segment(at.warehouse)+"/measure", management.MeasureUsage{Namespace: at.name}, nil)
+	_, err := client.Send(r.Context(), r.api, management.OpMeasureUsage.In(at.warehouse), management.MeasureUsage{Namespace: at.name})
+	return err
 }
 
 func (r *request) usageAt(at place) (*management.Usage, error) {
@@ -50,8 +51,7 @@ func (r *request) usageAt(at place) (*management.Usage, error) {
 		"warehouse": {at.warehouse}, "namespace": {strings.Join(at.name, serve.Separator)},
 		"sort": {r.FormValue("sort")}, "page_size": {shownUsage}, "page_token": {r.FormValue("page")},
 	}
-	usage := &management.Usage{}
-	return usage, r.slowAPI.Get(r.Context(), "/management/v1/usage", query, usage)
+	return client.Call(r.Context(), r.slowAPI, management.OpShowUsage.With(query))
 }
 
 func (r *request) usageOrder() string { return cmp.Or(r.FormValue("sort"), management.UsageOrders[0]) }

@@ -51,11 +51,13 @@ func (c *console) reclaim(r *request) (templ.Component, error) {
 		return reclaimedPage(r, s, purged, problems), err
 	}
 	tables, next, err := reclaimColumns.pageBy(r, "Size", 40, func(ctx context.Context, token string, size int) ([]management.Reclaimable, string, error) {
-		var page management.ReclaimableList
 		query := pageQuery(token, size)
 		query.Set("namespace", namespace)
-		err := r.api.Get(ctx, warehouseAPI(at, "/reclaimable"), query, &page)
-		return page.Tables, page.NextPageToken, err
+		page, err := client.Call(ctx, r.api, management.OpListReclaimable.In(at.warehouse).With(query))
+		if err != nil {
+			return nil, "", err
+		}
+		return page.Tables, page.NextPageToken, nil
 	})
 	return reclaimPage(r, s, tables, next), err
 }

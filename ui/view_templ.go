@@ -73,7 +73,7 @@ func viewOverview(r *request, v *client.View) templ.Component {
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
-		templ_7745c5c3_Err = identity(v.Location, v.MetadataLocation, v.UUID, v.FormatVersion).Render(ctx, templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = identityFacts(v.Location, v.MetadataLocation, v.UUID, v.FormatVersion).Render(ctx, templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

@@ -33,11 +33,12 @@ func (c *console) principals(r *request) (templ.Component, error) {
 	if table := r.here(); len(table.name) > 0 { // older links ask who may read a table
 		return nil, redirect(accessLink(table, client.KindTable))
 	}
-	list := &management.KeyList{}
-	if r.may(authz.ActionListKeys) {
-		if err := r.api.Get(r.Context(), keysAPI, url.Values{"page_size": {"50"}, "page_token": {r.FormValue("page")}}, list); err != nil {
-			return nil, err
-		}
+	if !r.may(authz.ActionListKeys) {
+		return principalsPage(r, nil, ""), nil
+	}
+	list, err := client.Call(r.Context(), r.api, management.OpListKeys.With(pageQuery(r.FormValue("page"), pageSize)))
+	if err != nil {
+		return nil, err
 	}
 	working := slices.DeleteFunc(list.Keys, func(k management.Key) bool { return !works(&k) })
 	return principalsPage(r, working, list.NextPageToken), nil

@@ -25,7 +25,6 @@ const (
 	warehousesPath   = "/ui/warehouses"
 	warehousePath    = "/ui/warehouses/settings"
 	newWarehousePath = "/ui/warehouses/new"
-	warehousesAPI    = "/management/v1/warehouses"
 )
 
 func warehouseLink(name string) string {
@@ -40,9 +39,11 @@ var warehouseColumns = sortable[management.Warehouse]{texts: map[string]func(*ma
 func (c *console) warehouses(r *request) (_ templ.Component, err error) {
 	list := &management.WarehouseList{}
 	list.Warehouses, list.NextPageToken, err = warehouseColumns.page(r, r.FormValue("page"), pageSize, func(ctx context.Context, token string, size int) ([]management.Warehouse, string, error) {
-		var page management.WarehouseList
-		err := r.api.Get(ctx, warehousesAPI, pageQuery(token, size), &page)
-		return page.Warehouses, page.NextPageToken, err
+		page, err := client.Call(ctx, r.api, management.OpListWarehouses.With(pageQuery(token, size)))
+		if err != nil {
+			return nil, "", err
+		}
+		return page.Warehouses, page.NextPageToken, nil
 	})
 	return warehousesPage(r, list), err
 }
@@ -50,12 +51,11 @@ func (c *console) warehouses(r *request) (_ templ.Component, err error) {
 // warehouse shows a warehouse, and changes it by the form below.
 func (c *console) warehouse(r *request) (templ.Component, error) {
 	name, refusal := r.FormValue("name"), ""
-	path := warehousesAPI + "/" + client.Segment(name)
 	if name == "" {
 		return nil, errNoPage
 	}
 	if r.Method == http.MethodPost {
-		err := r.changeWarehouse(path)
+		err := r.changeWarehouse(name)
 		if err == nil {
 			return nil, redirect(warehouseLink(name) + "&done=yes")
 		}
@@ -63,21 +63,21 @@ func (c *console) warehouse(r *request) (templ.Component, error) {
 			return nil, err
 		}
 	}
-	w, status := &management.Warehouse{}, &management.WarehouseStatus{}
-	if err := r.api.Get(r.Context(), path, nil, w); err != nil {
+	w, err := client.Call(r.Context(), r.api, management.OpShowWarehouse.In(name))
+	if err != nil {
 		return nil, err
 	}
 	if !r.mayAt(authz.ActionManageWarehouse, place{warehouse: name}) {
 		return warehousePage(r, w, nil, refusal), nil
 	}
-	err := r.api.Get(r.Context(), path+"/status", nil, status)
+	status, err := client.Call(r.Context(), r.api, management.OpShowWarehouseStatus.In(name))
 	return warehousePage(r, w, status, refusal), err
 }
 
 func isLineEnd(c rune) bool { return c == '\n' || c == '\r' }
 
 // changeWarehouse carries out the form of a warehouse's page.
-func (r *request) changeWarehouse(path string) error {
+func (r *request) changeWarehouse(name string) error {
 	allowed, readOnly, planning := strings.FieldsFunc(r.PostFormValue("allowed"), isLineEnd), r.PostFormValue("read_only") != "", r.PostFormValue("planning") != ""
 	delegation := management.Delegation(r.PostFormValue("delegation"))
 	body := management.UpdateWarehouse{AllowedRoots: &allowed, ReadOnly: &readOnly, ServerPlanning: &planning, Delegation: &delegation}
@@ -92,7 +92,8 @@ func (r *request) changeWarehouse(path string) error {
 		}
 		body.PurgeDelaySeconds = &delay
 	}
-	return r.api.Patch(r.Context(), path, body, nil)
+	_, err := client.Send(r.Context(), r.api, management.OpUpdateWarehouse.In(name), body)
+	return err
 }
 
 // purgeDelayValue returns the value of the field for the purge delay.
@@ -164,7 +165,7 @@ func (c *console) newWarehouse(r *request) (templ.Component, error) {
 	}
 	var err error
 	if body.PurgeDelaySeconds, err = r.purgeDelay(); err == nil {
-		err = r.api.Post(r.Context(), warehousesAPI, body, nil)
+		_, err = client.Send(r.Context(), r.api, management.OpCreateWarehouse, body)
 	}
 	if err != nil {
 		text, err := refused(err)

@@ -164,7 +164,7 @@ func checkGroups(given, old []string, force bool) (groups, warnings []string, er
 		if slices.Contains(authz.BuiltInGroups, group) || slices.Contains(old, group) {
 			continue
 		}
-		if similar := similarGroup(group); similar != "" && !force {
+		if similar := SimilarGroup(group); similar != "" && !force {
 			return nil, nil, invalid("group %q is not built in; did you mean %q? If not, repeat the request with force", group, similar)
 		}
 		warnings = append(warnings, fmt.Sprintf("group %s is not built in: it has only the permissions that grants and policies give it", group))

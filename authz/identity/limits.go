@@ -68,9 +68,9 @@ func checkLifetime(d time.Duration) error {
 	return nil
 }
 
-// similarGroup returns the built-in group that differs from a name by one typing error, or
+// SimilarGroup returns the built-in group that differs from a name by one typing error, or
 // "".
-func similarGroup(group string) string {
+func SimilarGroup(group string) string {
 	for _, name := range authz.BuiltInGroups {
 		if oneError(strings.ToLower(group), name) {
 			return name
