@@ -638,7 +638,7 @@ func origins(r *request, at place, h *management.HolderAccess) templ.Component {
 	})
 }
 
-// accessLimits says which permissions the list can't know.
+// accessLimits explains which permissions the list can't take into account.
 func accessLimits(r *request, list *management.AccessList) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
@@ -988,7 +988,7 @@ func grantPlace(r *request, at place, g *management.Grant) templ.Component {
 	})
 }
 
-// revokeButton is empty for a grant from above: it is revoked on the page of its place.
+// revokeButton renders nothing for an inherited grant, which must be revoked on the page of its own namespace or warehouse.
 func revokeButton(r *request, at place, g *management.Grant) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context

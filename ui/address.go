@@ -12,8 +12,7 @@ import (
 
 type addressKey struct{}
 
-// located gives each request the address at which its browser reaches the catalog, and refuses
-// changes from pages of other origins.
+// located is middleware that stores the catalog's public address in each request's context, and refuses cross-origin changes.
 func (c *console) located(next http.Handler) http.Handler {
 	var warn sync.Once
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

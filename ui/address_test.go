@@ -22,7 +22,7 @@ var (
 	addresses  = regexp.MustCompile(`(?:href|src|action)="([^"]*)"`)
 )
 
-// checkBehindProxy checks that an answer leads the browser nowhere outside of the proxy's path.
+// checkBehindProxy checks that a response never leads the browser outside of the proxy's path.
 func (v visit) checkBehindProxy(t *testing.T, a *api, opts ui.Options) {
 	t.Helper()
 	header := maps.Clone(belowAPath)

@@ -18,7 +18,7 @@ import (
 const (
 	// maxResponse limits the size of a response of the API, which a page keeps in memory.
 	maxResponse = 32 << 20
-	// readTimeout limits a page that changes nothing: the browser asks again.
+	// readTimeout limits the API calls of a GET page. It can be short, because the user can safely reload such a page.
 	readTimeout = 10 * time.Second
 	// slowReadTimeout limits a read whose time grows with the data. The page shows "Loading" meanwhile.
 	slowReadTimeout = 5 * time.Minute
@@ -42,15 +42,15 @@ func (c *console) client(w http.ResponseWriter, page *http.Request, key string, 
 	return client.New(opts)
 }
 
-// inProcess sends requests to the API's handler in this process. They come from the address and
-// connection of the page's request, so that limits, audit log and client certificates apply.
+// inProcess sends requests to the API's handler in this process. Each request carries the remote address and TLS state
+// of the browser's request, so that rate limits, the audit log and client certificates work as usual.
 type inProcess struct {
 	api       http.Handler
 	page      *http.Request
 	requestID string
 }
 
-// localReadKey marks the context of a request that this node answers from its own state.
+// localReadKey marks the context of a request that this node serves from its own state.
 type localReadKey struct{}
 
 // RoundTrip implements http.RoundTripper.

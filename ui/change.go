@@ -14,9 +14,9 @@ import (
 
 // change is a change that the user must confirm.
 type change struct {
-	// page is the page that shows the result. The question is on a page below it.
+	// page is the path of the page that shows the result. The confirmation page is at page/name.
 	page, name string
-	// ask is the question, with the subject's id. Done is shown afterwards.
+	// ask is the format of the confirmation prompt, with %s for the subject's id. done is the message after the change.
 	button, ask, done string
 	consequences      []string
 	// dangerous is true if the change destroys something or locks somebody out.
@@ -35,7 +35,7 @@ func callWithID[Response any](op management.Operation[management.None, Response]
 
 func (c *change) path() string { return c.page + "/" + c.name }
 
-// link returns the address of the question about a subject.
+// link returns the address of the confirmation page for the subject with an id.
 func (c *change) link(id string) string { return c.path() + "?" + url.Values{"id": {id}}.Encode() }
 
 func (c *change) prompt(id string) string { return fmt.Sprintf(c.ask, id) }
@@ -43,7 +43,7 @@ func (c *change) prompt(id string) string { return fmt.Sprintf(c.ask, id) }
 // changes are all changes of the console.
 var changes = []*change{transferLeadership, promoteNode, removeNode, cancelTask, rotateKey, revokeKey}
 
-// confirm shows the question and the consequences. Its form sends the same address by POST.
+// confirm shows the prompt and the consequences of the change. Its form posts to the same address.
 func (c *change) confirm(r *request) (templ.Component, error) {
 	if r.FormValue("id") == "" {
 		return nil, errNoPage
@@ -66,8 +66,8 @@ func (c *change) make(r *request) (templ.Component, error) {
 	return page, err
 }
 
-// refused returns what to show above a form that the user can correct. It returns the error if the
-// form is of no use to the user.
+// refused returns the message to show above a form, so that the user can correct the input. For a 401, 403 or 404,
+// other input would not help, so it returns the error instead.
 func refused(err error) (string, error) {
 	switch statusOf(err) {
 	case http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound:
@@ -76,7 +76,7 @@ func refused(err error) (string, error) {
 	return messageOf(err), nil
 }
 
-// done returns what to say after a change that led to this page, or "".
+// done returns the success message of the change that redirected to this page, or "".
 func (r *request) done() string {
 	for _, c := range changes {
 		if c.page == r.URL.Path && c.name == r.FormValue("done") {

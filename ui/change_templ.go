@@ -175,7 +175,7 @@ func consequenceList(texts ...string) templ.Component {
 	})
 }
 
-// changeButton links to the question about a change.
+// changeButton links to the confirmation page of a change.
 func changeButton(c *change, id string) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context

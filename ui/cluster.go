@@ -19,7 +19,7 @@ func (c *console) cluster(r *request) (templ.Component, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The script asks whether the other nodes answer when this one does not.
+	// Allow connections to the other nodes, because the script probes them when this node stops responding.
 	var nodes strings.Builder
 	for _, m := range status.Members {
 		if at := r.consoleOf(m.HTTP); at != "" {
@@ -30,11 +30,11 @@ func (c *console) cluster(r *request) (templ.Component, error) {
 	return clusterPage(r, status), nil
 }
 
-// browsable are the addresses that a page's policy can name. IPv6 addresses are none.
+// browsable matches the addresses that a Content-Security-Policy can name. This excludes IPv6 addresses.
 var browsable = regexp.MustCompile(`^[A-Za-z0-9.-]+:[0-9]+$`)
 
-// consoleOf returns the cluster page of the node with an HTTP address, or "" if a browser can't
-// open it. A browser behind a proxy stays there: the proxy finds a node that answers.
+// consoleOf returns the URL of the cluster page on the node with an HTTP address, or "" if a browser can't open it. It
+// also returns "" behind a proxy, because the proxy itself finds a working node.
 func (r *request) consoleOf(address string) string {
 	if r.proxied() || !browsable.MatchString(address) {
 		return ""

@@ -17,7 +17,7 @@ func TestTrafficOnClusterPage(t *testing.T) {
 	w := get(t, a, "/ui/cluster")
 	wantWords(t, w, "1,801 requests to the Iceberg API since 03:00 UTC, with 30 client errors (4xx) and 6 server errors (5xx).",
 		"The requests of n3 are missing", "A node started at 03:05 UTC")
-	// The curve of the requests has two gaps, and its axis ends at 20.
+	// The curve of the request rate has two gaps, and its vertical axis ends at 20.
 	wantText(t, w, http.StatusOK, `d="M0 50H100M500 100H600V0H700"`, `y="0.0%" dy="4" text-anchor="end">20<`, `x="50.0%" y="100%" dy="19" text-anchor="middle">03:05<`,
 		"5xx: last –, highest 0.1.", "p99: last –, highest 1.5 s.")
 

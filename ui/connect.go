@@ -33,7 +33,7 @@ func (c *console) connect(r *request) (templ.Component, error) {
 	if err := r.findWarehouse(); err != nil {
 		return nil, err
 	}
-	// The address by which this browser reached the catalog works from its machine.
+	// The examples use the address at which this browser reached the catalog, because it works from the user's machine.
 	address := *addressOf(r.Context())
 	target, err := engines.Load(r.Context(), r.api, address.String())
 	if err != nil {

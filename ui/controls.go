@@ -7,9 +7,9 @@ import (
 	"unicode/utf8"
 )
 
-// showControls returns HTML in whose text each character that is invisible or turns the text around
-// is written as its code, such as \u202E. Attributes and text areas stay as they are, because forms
-// send them back. Each "<" begins a tag: templ has escaped the others.
+// showControls replaces each invisible or bidirectional control character in the text of an HTML page by its code, such
+// as \u202E. Attributes and text areas stay unchanged, because forms send them back. Each "<" begins a tag, because
+// templ has escaped all others.
 func showControls(html []byte) []byte {
 	out := make([]byte, 0, len(html))
 	for len(html) > 0 {

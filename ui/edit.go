@@ -41,13 +41,14 @@ func (r *request) edits(at place) (allowed []edit) {
 	return allowed
 }
 
-// mayUse is mayAt, but knows that a rename also needs the permission to create in the namespace.
+// mayUse is like mayAt, but for a rename it also checks the permission to create in the namespace.
 func (r *request) mayUse(action authz.Action, at place) bool {
 	kind := kinds[r.kind()]
 	return r.mayAt(action, at) && (action != kind.rename || r.mayAt(kind.create, at.parent()))
 }
 
-// mayChange is mayUse for a change. The API refuses all changes in a view as somebody else.
+// mayChange is like mayUse, but returns false while the user views the catalog as another principal. The API then
+// refuses all changes.
 func (r *request) mayChange(action authz.Action, at place) bool {
 	return viewedAs(r.Request) == nil && r.mayUse(action, at)
 }

@@ -149,7 +149,7 @@ func sameSubject(s *subject) templ.Component {
 	})
 }
 
-// replacedPage answers a form whose table or view has lost its name to another one.
+// replacedPage is shown when a form is submitted after another table or view has taken the name of its subject.
 func replacedPage(r *request, s *subject) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context

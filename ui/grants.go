@@ -38,7 +38,7 @@ func (r *request) grantRequest(at place) management.ChangeGrant {
 	return req
 }
 
-// grant takes the form of the tab Access. It shows the form again if the API refuses.
+// grant handles the form of the Access tab. It shows the form again if the API refuses the grant.
 func (c *console) grant(r *request) (templ.Component, error) {
 	at, err := r.place(0)
 	if err != nil {
@@ -60,7 +60,7 @@ func (c *console) grant(r *request) (templ.Component, error) {
 	return afterChange(r, "grant", back, made.Warnings)
 }
 
-// afterChange leads back to a page, or first shows the API's warnings about a change.
+// afterChange redirects to the page back. If the API has warned about the change, it shows the warnings first.
 func afterChange(r *request, done, back string, warnings []string) (templ.Component, error) {
 	if len(warnings) == 0 {
 		return nil, redirect(back + "&done=" + done)
@@ -68,7 +68,7 @@ func afterChange(r *request, done, back string, warnings []string) (templ.Compon
 	return warningsPage(r, editsDone[done], warnings, back), nil
 }
 
-// revokeLink returns the address of the question whether to revoke a grant that the page of a place lists.
+// revokeLink returns the address of the confirmation page for revoking a grant. The link is shown on the page of at.
 func revokeLink(at place, g *management.Grant) string {
 	on, kind := placeOf(g.On)
 	// Several keys can have one name, so the link has the id.
@@ -82,7 +82,7 @@ func revokeLink(at place, g *management.Grant) string {
 	return on.link(kinds[kind].path+"/revoke", on.name) + "&" + query.Encode()
 }
 
-// revoke asks whether to revoke a grant, and revokes it. Its object may be gone.
+// revoke shows a confirmation page, and revokes the grant on POST. The grant's object need not exist any more.
 func (c *console) revoke(r *request) (templ.Component, error) {
 	on, err := r.place(0)
 	if err != nil {
@@ -117,7 +117,7 @@ func (c *console) revoke(r *request) (templ.Component, error) {
 	return afterChange(r, "revoke", back, made.Warnings)
 }
 
-// renameWarnings returns the changes of access by grants that a rename would cause.
+// renameWarnings returns the API's warnings about how a rename would change access to the object.
 func (r *request) renameWarnings(from, to place) ([]string, error) {
 	query := pathQuery(from)
 	query.Set("to", strings.Join(to.name, serve.Separator))

@@ -41,7 +41,7 @@ func snapshotProblems(count int) []string {
 	return []string{fmt.Sprintf("Many snapshots: %s. Each commit writes the list of them, and their files stay in the store.", grouped(uint64(count)))}
 }
 
-// tableHealth sums up a table's files and maintenance. The class is "" if there is nothing to judge.
+// tableHealth sums up a table's files and maintenance. The CSS class is "" if there is no data to assess.
 func tableHealth(t *client.Table, status *management.TableStatus) (class, text string) {
 	switch problems := fileProblems(t); {
 	case status.CheckFailed:

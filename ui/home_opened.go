@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// openedCookie has a digest of the user's id, and the tables that the user opened last. So nodes keep nothing.
+	// openedCookie stores a digest of the user's id and the tables that the user opened last, so that nodes keep no such state.
 	openedCookie              = "floeberg_opened"
 	maxOpened, maxOpenedBytes = 4, 1000
 	openedSeconds             = 30 * 24 * 60 * 60
@@ -50,7 +50,7 @@ func (r *request) rememberOpened(at place) {
 	r.header.Add("Set-Cookie", cookie.String())
 }
 
-// forgetOpened keeps the names from the next user of the browser.
+// forgetOpened deletes the cookie, so that the next user of the browser can't see the table names.
 func forgetOpened(w http.ResponseWriter, r *http.Request) {
 	if _, err := r.Cookie(openedCookie); err == nil {
 		cookie := newCookie(r, openedCookie, "", homePath)

@@ -55,8 +55,8 @@ func (c *console) keys(r *request) (_ templ.Component, err error) {
 	return keysPage(r, list), err
 }
 
-// mayChangeKey reports whether the user may update, rotate and revoke a key. Only admins may do that to keys
-// without a group, or with groups that they are not in.
+// mayChangeKey reports whether the user may update, rotate and revoke a key. Only admins may change another principal's
+// key that has no group, or a key with a group that the user is not in.
 func (r *request) mayChangeKey(k *management.Key) bool {
 	me := r.permissionsAt(r.here()).caller
 	foreign := len(without(k.Groups, me.Groups)) > 0 || len(k.Groups) == 0 && k.Principal != me.ID
@@ -68,11 +68,11 @@ func works(k *management.Key) bool { return k.Status == "active" || k.Status == 
 
 var keyTones = map[string]string{"active": "good", "rotated": "warn", "revoked": "bad"}
 
-// newFormID returns the Idempotency-Key of a form, which holds its time. A browser that reloads the
-// answer sends the same one again.
+// newFormID returns the Idempotency-Key for a new form: a UUIDv7, which contains its creation time. A browser that
+// reloads the result page sends the same key again.
 func newFormID() string { return uuid.Must(uuid.NewV7()).String() }
 
-// newKey shows the form for a key, and after it the key.
+// newKey shows the form for a new key. On POST, it creates the key and shows it.
 func (c *console) newKey(r *request) (templ.Component, error) {
 	if r.Method == http.MethodGet {
 		return newKeyForm(r, "", false), nil
@@ -120,8 +120,8 @@ func (r *request) groups() (names []string) {
 	return names
 }
 
-// makeKey requests a key and returns the page that shows it. Only this answer has the secret: it is
-// in no address, and browsers don't store the page.
+// makeKey creates or rotates a key and returns the page that shows it. Only this response contains the secret. The
+// secret is in no URL, and browsers don't cache the page.
 func makeKey[Request any](r *request, form uuid.UUID, op management.Operation[Request, management.NewKey], body Request) (templ.Component, error) {
 	made, err := client.SendOnce(r.Context(), r.api, form, op, body)
 	if err != nil && statusOf(err) >= http.StatusInternalServerError {

@@ -728,7 +728,7 @@ func newKeyPage(r *request, k *management.NewKey) templ.Component {
 	})
 }
 
-// keyExistsPage answers a form that was sent twice.
+// keyExistsPage is shown when the form for a new key was submitted twice.
 func keyExistsPage(r *request, name string) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context

@@ -37,7 +37,7 @@ func (c *console) maintenance(r *request) (templ.Component, error) {
 	return maintenancePage(r, status), err
 }
 
-// maintainLink returns the address of the question whether to run some parts on a table.
+// maintainLink returns the address of the confirmation page for running some parts of maintenance on a table.
 func maintainLink(at place, only []string) string {
 	return at.link(maintainPath, at.name) + "&" + url.Values{"only": only}.Encode()
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/floeberg/floeberg/authz"
 )
 
-// healthHints shows what makes a table slow, and offers the parts against it.
+// healthHints shows the reasons why a table is slow, and offers the parts of maintenance that fix them.
 func healthHints(r *request, at place, problems []string, parts ...string) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context

@@ -15,7 +15,7 @@ import (
 // destination is a page in the navigation.
 type destination struct {
 	name, path string
-	// action is the permission that the page needs: on the cluster, or for GetConfig on a warehouse.
+	// action is the permission that the page needs. GetConfig is checked on a warehouse, and all others on the cluster.
 	action authz.Action
 }
 
@@ -36,7 +36,7 @@ var destinations = []destination{
 	{"Tasks", tasksPath, authz.ActionListTasks},
 }
 
-// currentDestination returns the longest path in the navigation that this page is at or below.
+// currentDestination returns the path of the navigation entry that this page belongs to. The longest match wins.
 func (r *request) currentDestination() (path string) {
 	for _, d := range destinations {
 		if r.URL.Path == d.path || strings.HasPrefix(r.URL.Path, d.path+"/") {
@@ -90,7 +90,7 @@ func (c *console) home(r *request) (templ.Component, error) {
 // treeWidth limits the warehouses in the tree, and the namespaces of each level. treeSize limits all levels together.
 const treeWidth, treeSize = 25, 75
 
-// treeTables limits the tables in the tree. Only the namespace of the page lists them.
+// treeTables limits the tables in the tree. The tree lists tables only for the namespace of the current page.
 const treeTables = 15
 
 // usableWarehouses returns the warehouses that the user may connect to. It returns none after an error.
@@ -135,7 +135,7 @@ type branch struct {
 	icon, name, link string
 	current          bool
 	children         []branch
-	// more and moreTables are the address of the page with all children, if namespaces or tables are left out.
+	// more and moreTables link to the full listing if the tree omits some namespaces or tables, respectively.
 	more, moreTables string
 }
 
@@ -154,7 +154,7 @@ func (r *request) tree() (roots []branch) {
 	})
 }
 
-// branches returns closed branches for sorted names, and the open one among them or after them.
+// branches returns a closed branch for each name. The open branch replaces the one with its name, or else is appended.
 func branches(names []string, open branch, closed func(name string) branch) (all []branch) {
 	for _, name := range names {
 		if name == open.name {
@@ -169,7 +169,8 @@ func branches(names []string, open branch, closed func(name string) branch) (all
 	return all
 }
 
-// openBranch returns the branch for the first levels of a place, with at most room namespaces below it.
+// openBranch returns the expanded branch for the ancestor of a place at the depth levels, where 0 is the warehouse. It
+// lists at most room namespaces below that ancestor.
 func (r *request) openBranch(to place, levels, room int) branch {
 	at := place{warehouse: to.warehouse, name: to.name[:levels]}
 	b := branch{icon: "namespace", name: titleOf(at), current: levels == len(to.name) && strings.HasPrefix(r.URL.Path, catalogPath) && r.URL.Path != searchPath}
@@ -232,7 +233,7 @@ func (r *request) children(at place, limit int) (names []string, more bool) {
 	return names, page.Next != ""
 }
 
-// firstTables is children for the tables in a namespace.
+// firstTables returns the first tables in a namespace, and whether there are more. It returns none after an error.
 func (r *request) firstTables(at place, limit int) (names []string, more bool) {
 	if len(at.name) == 0 || !r.mayAt(authz.ActionListTables, at) {
 		return nil, false
@@ -266,7 +267,7 @@ func (r *request) listLocally(warehouse, path string, query url.Values, limit in
 	return page, err
 }
 
-// breakable is userText for a name that may wrap after its underscores.
+// breakable renders a name like userText, but allows line breaks after its underscores.
 func breakable(name string) templ.Component {
 	return templ.Raw("<bdi>" + strings.Replace(templ.EscapeString(name), "_", "_<wbr>", 8) + "</bdi>")
 }

@@ -102,7 +102,7 @@ func (n *node) open(as, path string) *httptest.ResponseRecorder {
 	return n.submit(as, path, nil)
 }
 
-// submit is open for a form. It sends none for nil.
+// submit posts a form and follows the redirects, as open does. With a nil form, it only opens the page.
 func (n *node) submit(as, path string, form url.Values) *httptest.ResponseRecorder {
 	n.t.Helper()
 	ask := apitest.Ask{Method: http.MethodGet, Path: path, As: apitest.NoKey, Header: http.Header{"Cookie": {"floeberg_key=" + apitest.KeyOf(as)}, "Accept": {"text/html"}}}

@@ -30,7 +30,7 @@ func post(t *testing.T, a *api, path string, form url.Values) *httptest.Response
 	return visit{method: http.MethodPost, path: path, form: form, key: key}.of(t, a, withKeys)
 }
 
-// wantSent compares the last request with a change that the API got.
+// wantSent checks the body of the last request with the given method that the API received.
 func wantSent(t *testing.T, a *api, method, body string) {
 	t.Helper()
 	for i := len(a.asked) - 1; i >= 0; i-- {

@@ -43,7 +43,7 @@ func (r *request) permissionsAt(at place) *permissions {
 	return asked
 }
 
-// within reports whether a name is another one or lies below it.
+// within reports whether name is equal to above, or is one of its descendants.
 func within(name, above client.Name) bool {
 	return len(above) <= len(name) && slices.Equal(name[:len(above)], above)
 }
@@ -71,8 +71,8 @@ func (r *request) may(action authz.Action) bool {
 	return known.err != nil || slices.Contains(known.caller.OnCluster, string(action))
 }
 
-// mayAt is may for an action on a warehouse or its policies, a namespace, a table or a view. Each
-// place that is not the page's own or above it costs a request to the API.
+// mayAt is like may, for an action on a warehouse or its policies, a namespace, a table or a view. It makes an extra
+// API request for each place other than the page's own place and its ancestors.
 func (r *request) mayAt(action authz.Action, at place) bool {
 	r.permissionsAt(r.here())
 	known := r.permissionsAt(at)

@@ -629,7 +629,7 @@ func copyButton(label string) templ.Component {
 	})
 }
 
-// stat is a figure in a <dl class="stats">.
+// stat is a labelled value in a <dl class="stats">.
 func stat(label, value string) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context

@@ -20,7 +20,7 @@ const (
 	offboardPath = peoplePath + "/offboard"
 	// shownOfPerson is the number of entries in each list about a person.
 	shownOfPerson = 15
-	// keysToken marks a page token that continues among the keys, which follow the users.
+	// keysToken is the prefix of a page token that points into the keys. The list has all users first, and then the keys.
 	keysToken = "keys:"
 )
 
@@ -50,7 +50,7 @@ func (c *console) people(r *request) (templ.Component, error) {
 	return peoplePage(r, rows, next), err
 }
 
-// readPeople is the readPage of the users and the active keys.
+// readPeople returns one page of a list that has all users, followed by the active keys.
 func (r *request) readPeople(ctx context.Context, token string, size int) (rows []listedPerson, next string, _ error) {
 	token, amongKeys := strings.CutPrefix(token, keysToken)
 	if !amongKeys {
@@ -92,7 +92,8 @@ func (c *console) person(r *request) (templ.Component, error) {
 	return personPage(r, p), err
 }
 
-// mayOffboard is false for the user's own principal, whose revoked key could not finish the work.
+// mayOffboard reports whether to offer the offboarding of a person. Users can't offboard themselves, because the
+// remaining steps would fail once their key is revoked.
 func (r *request) mayOffboard(p *management.PersonAccess) bool {
 	return !p.Partial && r.may(authz.ActionManageKeys) && p.Person.ID != r.permissionsAt(r.here()).caller.ID
 }
@@ -138,7 +139,8 @@ func (c *console) offboard(r *request) (templ.Component, error) {
 	return warningsPage(r, text+" of "+p.Person.Name+".", warnings, peoplePath), nil
 }
 
-// revokeEverything begins with the keys, because the API may refuse that, such as for the last admin key.
+// revokeEverything revokes a person's keys, grants and logins. The keys come first, because the API may refuse to
+// revoke one, such as the last admin key.
 func (r *request) revokeEverything(p *management.PersonAccess) (*management.Revocation, error) {
 	kind := "user:"
 	for _, k := range p.Keys {

@@ -46,7 +46,7 @@ func plots(all []plot) templ.Component {
 	})
 }
 
-// plotChart stretches only the curves, so that its texts have the same size at each width.
+// plotChart draws a plot. Only the curves stretch with the page's width, so the labels keep their size.
 func plotChart(p *plot) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context

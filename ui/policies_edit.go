@@ -22,7 +22,7 @@ type draft struct {
 	result   management.PolicyVerdict
 	// refusal is why the text was not applied, or "".
 	refusal string
-	// newer is the version that somebody put after the one that the author had seen, or nil.
+	// newer is the current version if somebody else changed the policies while the author was editing. Otherwise it is nil.
 	newer *management.PolicyVersion
 }
 
@@ -44,7 +44,7 @@ func (c *console) editPolicies(r *request) (templ.Component, error) {
 	return policyEditor(r, d), r.validate(d)
 }
 
-// validate sets the verdict of a draft.
+// validate has the API check the text of a draft, and stores the result in the draft.
 func (r *request) validate(d *draft) error {
 	op := management.OpValidatePolicies.With(policyQuery(d.warehouse))
 	result, err := client.Send(r.Context(), r.api, op, management.ValidatePolicies{Text: d.text})
@@ -55,8 +55,8 @@ func (r *request) validate(d *draft) error {
 	return nil
 }
 
-// putPolicies takes the form of the editor, and then that of the review, which shows the effect of
-// the text.
+// putPolicies handles both steps of an edit. The editor's form leads to a review of the new text's effect, and the
+// review's form applies the text.
 func (c *console) putPolicies(r *request) (templ.Component, error) {
 	d := &draft{
 		warehouse: r.FormValue("warehouse"), comment: r.PostFormValue("comment"),
@@ -94,7 +94,7 @@ func (c *console) putPolicies(r *request) (templ.Component, error) {
 	return policyReview(r, d, e, changes), err
 }
 
-// quoted returns the line of a problem in three parts. The second one is wrong.
+// quoted splits the line that a problem refers to into the faulty word and the text before and after it.
 func quoted(text string, p *management.PolicyProblem) (before, wrong, after string) {
 	lines := strings.Split(text, "\n")
 	if p.Line == nil || p.Column == nil || *p.Line > len(lines) {
@@ -109,7 +109,7 @@ func quoted(text string, p *management.PolicyProblem) (before, wrong, after stri
 	return string(line[:start]), wrong, after
 }
 
-// effect has the recent requests that a text would decide in another way.
+// effect has the recent requests for which a draft would change the authorization decision.
 type effect struct {
 	management.PolicyTrial
 	// untested is why the text was not tested, or "".
@@ -117,7 +117,7 @@ type effect struct {
 	changes  []accessChange
 }
 
-// takesAccess reports whether somebody would lose a right.
+// takesAccess reports whether a principal would lose a permission.
 func (e *effect) takesAccess() bool {
 	return slices.ContainsFunc(e.changes, func(a accessChange) bool { return a.change == "loses" })
 }

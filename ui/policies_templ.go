@@ -934,7 +934,7 @@ func policyEditor(r *request, d *draft) templ.Component {
 	})
 }
 
-// problemList shows problems with their lines of the text. In the editor, links lead to their places.
+// problemList shows each problem with its line of the policy text. In the editor, it also links to that line.
 func problemList(text string, problems []management.PolicyProblem, inEditor bool) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context

@@ -103,7 +103,7 @@ func TestPolicyChangeIsReviewed(t *testing.T) {
 	wantText(t, postPolicies(t, a, "new", ""), http.StatusOK, "This is unknown")
 }
 
-// An author who saw an older version is told, and keeps the text.
+// If the policies have changed since the editor was opened, the author gets a notice and keeps the edited text.
 func TestPolicyChangesMeanwhile(t *testing.T) {
 	t.Parallel()
 	a := newPolicyAPI()

@@ -10,7 +10,7 @@ import (
 // shownReaders keeps the page small.
 const shownReaders = 100
 
-// readers lists who has read the tables of a place.
+// readers lists the principals that have read the tables of a place.
 func (c *console) readers(r *request) (templ.Component, error) {
 	at, err := r.place(0)
 	if err != nil {

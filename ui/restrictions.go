@@ -83,7 +83,8 @@ func (r *request) createRestriction(at place, old *management.Restriction, dryRu
 	return made, r.dropReplaced(at, old, made)
 }
 
-// splitCoverage separates the ways around a restriction from its other effects. It leaves out the objects without the column.
+// splitCoverage divides the coverage of a restriction into ways to bypass it and its other effects. It omits the
+// objects that don't have the column.
 func splitCoverage(c *management.Coverage) (leaks, effects []management.CoverageLine) {
 	if c == nil {
 		return nil, nil
@@ -115,13 +116,13 @@ func commaSeparated(line string) []string {
 	return fields
 }
 
-// dropRestrictionLink returns the address of the question whether to drop a mask or filter.
+// dropRestrictionLink returns the address of the confirmation page for dropping a mask or filter.
 func dropRestrictionLink(one *management.Restriction) string {
 	on, kind := placeOf(one.On)
 	return on.link(kinds[kind].path+"/restrictions/drop", on.name) + "&" + url.Values{"type": {one.Type}, "id": {one.ID}, "column": {one.Column}}.Encode()
 }
 
-// dropRestriction asks whether to drop a mask or filter, and drops it. Its object may be gone.
+// dropRestriction shows a confirmation page, and drops the mask or filter on POST. Its object need not exist any more.
 func (c *console) dropRestriction(r *request) (templ.Component, error) {
 	on, err := r.place(1)
 	if err != nil {

@@ -56,7 +56,8 @@ func commaJoined[T any](values []T) string {
 	return strings.Join(fields, ", ")
 }
 
-// withKeyIDs keeps the keys of an edited rule, whose names other keys may have by now.
+// withKeyIDs replaces the names of keys that the old rule already had by their ids, because another key may have taken
+// such a name since.
 func withKeyIDs(entered []string, old []management.GrantHolder) []string {
 	for _, h := range old {
 		if i := slices.Index(entered, h.String()); i >= 0 && h.Kind == "key" {
@@ -66,7 +67,8 @@ func withKeyIDs(entered []string, old []management.GrantHolder) []string {
 	return entered
 }
 
-// releases reports whether an edit would free a column or a holder from a rule. Such an edit may be a typo, so it keeps the old rule.
+// releases reports whether an edit would exempt a column or a holder from a rule. Such an edit may be a typo, so the
+// console then keeps the old rule too.
 func releases(old, next *management.Restriction) bool {
 	exceeds := func(some, all []management.GrantHolder) bool {
 		return slices.ContainsFunc(some, func(h management.GrantHolder) bool { return !slices.Contains(all, h) })

@@ -45,7 +45,7 @@ func TestMaskForEveryoneLeavesAnOwnersPagesAlone(t *testing.T) {
 	n.grant("own", "key:olga", "sales")
 	n.grant("read", "key:ann", "sales")
 	pages := strings.Fields(n.crawl("olga"))
-	// The rest of a page may differ in time, and by what a mask hides or explains.
+	// The comparison ignores times, and the parts of a page that a mask hides or adds.
 	varying := regexp.MustCompile(`(?s)<time.*?</time>|<dt>Metadata file</dt>.*?</dd>|<p class="hint">Restricted:.*?</p>|<span[^>]*>(only some rows or columns|mask: [\w-]+)</span>|<span id="(duckdb|spark|clickhouse|pyiceberg)">.*?</section>|name="revision" value="\d+"|\s+`)
 	show := func(path string) string {
 		w := n.open("olga", path)

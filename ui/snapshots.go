@@ -94,7 +94,7 @@ func graphOf(t *client.Table, all []client.HistoryEntry) *graph {
 			lanes[i] = lane{}
 		}
 		ancestor, left := n.ParentID, 0
-		for left <= len(parents) { // the metadata of other programs can have circles
+		for left <= len(parents) { // metadata from other writers can have cycles
 			_, shown := rows[ancestor]
 			before, known := parents[ancestor]
 			if shown || !known {
@@ -214,7 +214,7 @@ func historyOf(t *client.Table, all []client.HistoryEntry) (out []*client.Histor
 	index := indexOf(all)
 	for s := index[t.CurrentSnapshot.ID]; s != nil; s = index[s.ParentID] {
 		out = append(out, s)
-		delete(index, s.ID) // the metadata of other programs can have circles
+		delete(index, s.ID) // metadata from other writers can have cycles
 	}
 	return out
 }

@@ -15,7 +15,7 @@ import (
 
 type object = map[string]any
 
-// tableResponse is the answer for a table with snapshots and refs.
+// tableResponse returns the API's response for a table with snapshots and refs.
 func tableResponse(t *testing.T, snapshots []object, current int, refs object, fields ...object) string {
 	t.Helper()
 	raw, err := json.Marshal(object{"metadata-location": "m", "metadata": object{
@@ -64,7 +64,7 @@ func TestLongHistory(t *testing.T) {
 	wantWords(t, w, "Many snapshots: 10,000", "Maintain now", "10,000 snapshots", "10000 current")
 	wantText(t, w, http.StatusOK, "Size: last 10 GB, highest 10 GB.")
 	wantText(t, get(t, a, nextPage(w)), http.StatusOK, "<code>9975</code>")
-	wantText(t, get(t, a, page+"&snapshots=25"), http.StatusOK, "<code>9975</code>") // of an older release
+	wantText(t, get(t, a, page+"&snapshots=25"), http.StatusOK, "<code>9975</code>") // a link from an older release
 	wantWords(t, get(t, a, page+"&tab=snapshots&snapshot=10"), "Snapshot 10", "tag tag-with-a-long-name-10", "Parent: 9", "total-data-files: 10", "FROM floeberg.a.`it's` VERSION AS OF 10")
 	wantWords(t, get(t, a, page+"&tab=snapshots&snapshot=x"), "no such snapshot")
 	for _, odd := range []string{"&snapshots=10000", "&columns=-1", "&refs=x"} {
@@ -82,7 +82,7 @@ func summaryOf(text string) object {
 	return summary
 }
 
-// Each count is right, or says that it is an estimate or a limit. The parent has a million rows.
+// Each row count is exact, or is marked as an estimate or an upper bound. The parent snapshot has a million rows.
 func TestRowsOfSnapshots(t *testing.T) {
 	t.Parallel()
 	const (
@@ -150,8 +150,8 @@ func TestClocksOfWritersDiffer(t *testing.T) {
 	wantWords(t, w, "−170 | 30 | unknown | 2 |", "−700 | 200 | unknown | 1 |")
 }
 
-// tableWithHistory requests the page of a table. The API answers the load of all snapshots by a
-// function, which gets the page as far as the browser has it.
+// tableWithHistory requests the page of a table. The function history serves the load of all snapshots, and receives
+// the part of the page that was sent so far.
 func tableWithHistory(t *testing.T, history func(w http.ResponseWriter, page *httptest.ResponseRecorder)) *httptest.ResponseRecorder {
 	t.Helper()
 	const table = "/v1/default/namespaces/a/tables/b"
@@ -181,7 +181,7 @@ func TestTableIsSentBeforeItsHistory(t *testing.T) {
 	wantText(t, page, http.StatusOK, ">overwrite</td>", ">current<", "</html>")
 }
 
-// The page shows the table whatever becomes of its history, and never a part of the history.
+// The page shows the table even if loading its history fails, and never shows a partial history.
 func TestHistoryResponses(t *testing.T) {
 	t.Parallel()
 	const begin = `{"metadata":{"snapshots":[{"snapshot-id":1}`
@@ -209,7 +209,7 @@ func TestHistoryResponses(t *testing.T) {
 	}
 }
 
-// Only the history may have more than 32 MiB, because the console does not keep its text.
+// Only the response with the history may exceed 32 MiB, because the console decodes it as a stream.
 func TestLargeResponses(t *testing.T) {
 	t.Parallel()
 	padding := strings.Repeat("x", 1<<20)
@@ -227,7 +227,7 @@ func TestLargeResponses(t *testing.T) {
 	wantText(t, visit{path: "/ui/catalog/view?in=a&in=v", key: key}.of(t, a, withKeys), http.StatusBadGateway, "too large for the console")
 }
 
-// The client skips the snapshot log. That must not damage what comes after it.
+// The client skips the snapshot log, and must still decode the fields that follow it.
 func TestSnapshotLogIsSkipped(t *testing.T) {
 	t.Parallel()
 	table := tableResponse(t, []object{snapshot(1, 0, object{"total-records": "1234"})}, 1, nil)
@@ -240,8 +240,7 @@ func TestSnapshotLogIsSkipped(t *testing.T) {
 	}
 }
 
-// Branches have lanes of their own. The metadata of other programs can have circles and missing
-// parents.
+// Each branch has its own lane. Metadata from other writers can have cycles and missing parents.
 func TestSnapshotGraph(t *testing.T) {
 	t.Parallel()
 	a := newAPI()

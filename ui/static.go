@@ -41,8 +41,8 @@ var styleSheets = sync.OnceValue(func() []string {
 	return names
 })
 
-// static answers with one of the console's own files. They hold no data, so the page of another
-// node may request one to see whether this node answers.
+// static serves one of the console's embedded files. They hold no data, so a page from another node may request one to
+// check whether this node responds.
 func static(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("file")
 	version, known := fileVersions()[name]

@@ -13,7 +13,7 @@ import (
 const (
 	tablePath = "/ui/catalog/table"
 	viewPath  = "/ui/catalog/view"
-	// hidden stands for what a mask or filter hides.
+	// hidden is shown in place of a value that a mask or filter hides.
 	hidden = "hidden"
 )
 

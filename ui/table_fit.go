@@ -13,7 +13,7 @@ const (
 	longestText = 1000
 )
 
-// fitting is part for rows of different sizes: it returns as many as fit into room, and at least one.
+// fitting is like part, for rows of different sizes. It returns as many rows as fit into room bytes, and at least one.
 func fitting[T any](r *request, parameter string, rows []T, room int, size func(*T) int) (shown []T, next string) {
 	rest, _ := part(r, parameter, rows, len(rows))
 	count := 0

@@ -654,7 +654,7 @@ func loading() templ.Component {
 	})
 }
 
-// failed shows an error after loading, when the status of the page is sent.
+// failed shows an error in a part that follows @loading. The HTTP status has already been sent by then.
 func failed(r *request, subject string, err error) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context

@@ -39,7 +39,7 @@ func nextPage(w *httptest.ResponseRecorder) string {
 	return html.UnescapeString(found[1])
 }
 
-// tableWithSchemas has schemas with the ids from 0. The last one is current.
+// tableWithSchemas returns a fake API with a table whose schemas have ids from 0 upwards. The last schema is the current one.
 func tableWithSchemas(labels string, fields ...string) *api {
 	schemas := make([]string, len(fields))
 	for id, list := range fields {
@@ -88,7 +88,7 @@ func TestSchemaHistory(t *testing.T) {
 	wantWords(t, get(t, a, tablePage+"&tab=schemas"), "Back to schema 0 current", "from the newest schema, 2.", "to | renamed | shipping | to |", "Schema 2 3 columns")
 }
 
-// The button More leads through all rows, and visit.send checks the size of each page.
+// The More button reaches all rows of a list. visit.send checks the size of each page on the way.
 func TestLongListsAreComplete(t *testing.T) {
 	t.Parallel()
 	var columns, schemas []string

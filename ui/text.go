@@ -119,8 +119,8 @@ func problem(r *request, err error) templ.Component {
 	case http.StatusNotFound:
 		title = "Not found"
 	}
-	lacksRight := refusal != nil && viewedAs(r.Request) == nil && (refusal.Status == http.StatusForbidden || refusal.Status == http.StatusNotFound)
-	return problemPage(r, title, messageOf(err), id, lacksRight, r.wayBackAfter(err))
+	lacksPermission := refusal != nil && viewedAs(r.Request) == nil && (refusal.Status == http.StatusForbidden || refusal.Status == http.StatusNotFound)
+	return problemPage(r, title, messageOf(err), id, lacksPermission, r.wayBackAfter(err))
 }
 
 // titleOf returns the name of a place, or of its warehouse.

@@ -118,7 +118,7 @@ func New(opts Options) func(api http.Handler) http.Handler {
 	}
 }
 
-// policy allows only the console's own files.
+// policy is the Content-Security-Policy. It allows only the console's own files.
 const policy = "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'; connect-src 'self'"
 
 func secured(next http.Handler) http.Handler {
@@ -143,10 +143,10 @@ type request struct {
 	api *client.Client
 	// slowAPI is api with slowReadTimeout. Use it only after @loading.
 	slowAPI *client.Client
-	header  http.Header // of the answer
-	// signedIn is true if there is a key to forget.
+	header  http.Header // the headers of the response
+	// signedIn is true if the browser has a key in its cookie, so that the user can sign out.
 	signedIn bool
-	// permissions and warehouses are responses of the API that the page has got so far.
+	// permissions and warehouses cache responses of the API for the duration of this request.
 	permissions []*permissions
 	warehouses  []string
 }
@@ -196,7 +196,8 @@ func (c *console) page(handle func(*request) (templ.Component, error)) http.Hand
 	}
 }
 
-// noPage answers an unknown path. Clients of the API whose address ends in /ui get the API's error.
+// noPage handles an unknown path. A browser gets an error page. An API client whose base URL ends in /ui by mistake
+// gets the API's error.
 func (c *console) noPage(w http.ResponseWriter, r *http.Request) {
 	if strings.Contains(r.Header.Get("Accept"), "text/html") {
 		c.page(func(*request) (templ.Component, error) { return nil, errNoPage })(w, r)
@@ -219,7 +220,7 @@ func statusOf(err error) int {
 	return http.StatusBadGateway
 }
 
-// render writes a page as a whole, or else an error without half of a page. Only sendNow sends a
+// render buffers a page and then writes it, so that a rendering error doesn't leave half a page. Only sendNow sends a
 // part of the page earlier.
 func (c *console) render(w http.ResponseWriter, r *http.Request, status int, body templ.Component) {
 	page := &pageWriter{w: w, status: status}

@@ -21,18 +21,19 @@ import (
 
 const key = "fb_right"
 
-// api answers paths with fixed bodies, and records the requests.
+// api is a fake API that serves a fixed body for each path, and records the requests.
 type api struct {
 	mu        sync.Mutex // for the concurrent requests of a page
 	responses map[string]string
-	// refusals are the types of errors with status 409.
+	// refusals maps a method and path to the error type of a 409 response.
 	refusals map[string]string
 	asked    []*http.Request
 	key      string
 }
 
 func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	// The frame of each page reads from the node's own state, as does the sign-in, which has no query.
+	// Don't record the stale reads that the frame of each page makes. The sign-in also makes a stale read, but without a
+	// query, and is recorded.
 	if r.Header.Get("Floeberg-Consistency") != "stale" || r.URL.RawQuery == "" {
 		a.mu.Lock()
 		a.asked = append(a.asked, r)
@@ -73,7 +74,7 @@ func newAPI() *api {
 
 const whoami = "GET /management/v1/whoami"
 
-// caller returns the API's answer about a user who may do some actions everywhere.
+// caller returns the whoami response for a user who may perform the given actions everywhere.
 func caller(actions ...authz.Action) string {
 	var names []string
 	for _, action := range actions {
@@ -93,8 +94,8 @@ type visit struct {
 	cookies      []*http.Cookie
 }
 
-// of makes the visit. It makes it behind a proxy first, so that each test checks the addresses in
-// its pages.
+// of sends the visit's request to a console. It first sends it as if through a proxy, so that every test also checks
+// the links in its pages.
 func (v visit) of(t *testing.T, a *api, opts ui.Options) *httptest.ResponseRecorder {
 	t.Helper()
 	unseen := api{responses: a.responses, refusals: a.refusals, key: a.key}
@@ -132,7 +133,7 @@ func (v visit) send(t *testing.T, a *api, opts ui.Options) *httptest.ResponseRec
 	return w
 }
 
-// columnName is in each cell of a list, for phones. Tests compare cells without it.
+// columnName matches the attribute that each cell of a list has for the phone layout. Tests compare cells without it.
 var columnName = regexp.MustCompile(` data-column="[^"]*"`)
 
 var withKeys = ui.Options{SignIn: true}

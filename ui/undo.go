@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 )
 
-// undo shows the preview of an undo. A POST makes it, if nothing has changed since the preview.
+// undo shows the preview of an undo. A POST performs the undo, if nothing has changed since the preview.
 func (c *console) undo(r *request) (templ.Component, error) {
 	at, err := r.place(1)
 	if err != nil {
@@ -72,7 +72,7 @@ func undoOutcome(p *management.UndoPreview, changed bool) string {
 	return "Undone"
 }
 
-// leftOutFirst returns the steps in the order of the page, which may not have room for all.
+// leftOutFirst moves the steps that the undo leaves out to the front, because the page may not have room for all steps.
 func leftOutFirst(steps []management.UndoStep) []management.UndoStep {
 	leftOut := slices.DeleteFunc(slices.Clone(steps), func(s management.UndoStep) bool { return !s.LeftOut() })
 	return append(leftOut, slices.DeleteFunc(slices.Clone(steps), func(s management.UndoStep) bool { return s.LeftOut() })...)

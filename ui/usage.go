@@ -23,7 +23,7 @@ const (
 	shownStacks = 6
 )
 
-// usage shows the storage at a place. A POST measures it, and the page then follows the figures.
+// usage shows the storage usage of a place. A POST starts a measurement, and the page then refreshes itself.
 func (c *console) usage(r *request) (templ.Component, error) {
 	at, refusal := r.here(), ""
 	if r.Method == http.MethodPost && at.warehouse != "" {

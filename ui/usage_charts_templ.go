@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// usageCharts needs lists that begin with their largest entries.
+// usageCharts draws the largest entries. The lists in u must be sorted by size, the largest first.
 func usageCharts(r *request, at place, u *management.Usage) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context

@@ -261,7 +261,7 @@ func usagePanel(r *request, at place) templ.Component {
 	})
 }
 
-// usageTotal is also the legend of the bars.
+// usageTotal shows the total storage and its parts. It also serves as the legend of the bars.
 func usageTotal(u *management.Usage) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context

@@ -89,7 +89,7 @@ func viewOverview(r *request, v *client.View) templ.Component {
 	})
 }
 
-// sqlList offers no copy of a part of a long text.
+// sqlList shows the SQL of a view's version. A text that had to be truncated gets no copy button.
 func sqlList(all []client.SQL, version int) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context

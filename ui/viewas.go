@@ -44,8 +44,8 @@ func (c *console) principals(r *request) (templ.Component, error) {
 	return principalsPage(r, working, list.NextPageToken), nil
 }
 
-// viewAs begins or ends the view. The cookie gives no rights: the API also checks those of the
-// user's own key.
+// viewAs starts or stops showing the catalog as another principal. The cookie grants no permissions, because the API
+// also checks those of the user's own key.
 func (c *console) viewAs(r *request) (templ.Component, error) {
 	principal := url.Values{}
 	for _, name := range []string{"id", "name", "tenant", "type"} {
