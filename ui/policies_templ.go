@@ -1182,9 +1182,9 @@ func policyReview(r *request, d *draft, e *effect, changes string) templ.Compone
 		}
 		ctx = templ.InitializeContext(ctx)
 		ctx = templ.ClearChildren(ctx)
-		question, button := "Change the policies of ", "Apply"
+		prompt, button := "Change the policies of ", "Apply"
 		if d.text == "" {
-			question, button = "Delete the policies of ", "Delete"
+			prompt, button = "Delete the policies of ", "Delete"
 		}
 		templ_7745c5c3_Var61 := templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 			templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
@@ -1460,7 +1460,7 @@ func policyReview(r *request, d *draft, e *effect, changes string) templ.Compone
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = setLayout(r, d.warehouse, question+setName(d.warehouse)+"?").Render(templ.WithChildren(ctx, templ_7745c5c3_Var61), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = setLayout(r, d.warehouse, prompt+setName(d.warehouse)+"?").Render(templ.WithChildren(ctx, templ_7745c5c3_Var61), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}

@@ -872,7 +872,7 @@ func restrictionCreatedPage(r *request, made *management.RestrictionChange, old 
 	})
 }
 
-func dropRestrictionPage(r *request, question, back, refusal string) templ.Component {
+func dropRestrictionPage(r *request, prompt, back, refusal string) templ.Component {
 	return templruntime.GeneratedTemplate(func(templ_7745c5c3_Input templruntime.GeneratedComponentInput) (templ_7745c5c3_Err error) {
 		templ_7745c5c3_W, ctx := templ_7745c5c3_Input.Writer, templ_7745c5c3_Input.Context
 		if templ_7745c5c3_CtxErr := ctx.Err(); templ_7745c5c3_CtxErr != nil {
@@ -941,7 +941,7 @@ func dropRestrictionPage(r *request, question, back, refusal string) templ.Compo
 			}
 			return nil
 		})
-		templ_7745c5c3_Err = layout(r, question).Render(templ.WithChildren(ctx, templ_7745c5c3_Var43), templ_7745c5c3_Buffer)
+		templ_7745c5c3_Err = layout(r, prompt).Render(templ.WithChildren(ctx, templ_7745c5c3_Var43), templ_7745c5c3_Buffer)
 		if templ_7745c5c3_Err != nil {
 			return templ_7745c5c3_Err
 		}
