@@ -19,6 +19,9 @@ VERSION ?= $(lastword $(SOURCE))
 LDFLAGS := -s -w -X "main.version=$(wordlist 1,2,$(SOURCE)) $(VERSION)"
 BIN     := bin/floeberg
 
+# SOURCE_URL is the web address of the published source, such as https://HOST/OWNER/REPO/blob/TAG. Without it, runbook links name the installed manual.
+LDFLAGS += $(if $(SOURCE_URL),-X github.com/floeberg/floeberg/internal/base/health.manualURL=$(SOURCE_URL))
+
 # Only the race detector needs a C compiler.
 export CGO_ENABLED := 0
 

@@ -23,7 +23,7 @@ jobs:
         with:
           go-version-file: go.mod
       - run: make test
-      - run: make dist
+      - run: make dist SOURCE_URL="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME"
       - env:
           GH_TOKEN: ${{ github.token }}
         run: find dist -maxdepth 1 -type f -print0 | xargs -0 gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes 'See CHANGELOG.md.'

@@ -109,7 +109,7 @@ func TestInstallPage(t *testing.T) {
 // TestLinks checks that links between Markdown files lead to a file, and to a heading in it.
 func TestLinks(t *testing.T) {
 	t.Parallel()
-	// The alerts link to the manual on the web.
+	// The alerts link to the installed manual.
 	checkLinks(t, "../..", "deploy/prometheus/floeberg.rules.yml")
 }
 
@@ -123,7 +123,7 @@ func TestLinksOfPackages(t *testing.T) {
 	checkLinks(t, dir)
 }
 
-// checkLinks checks the Markdown files below a folder, and other files that name them by their address on the web.
+// checkLinks checks the Markdown files below a folder, and other files that name them by their installed path.
 func checkLinks(t *testing.T, root string, others ...string) {
 	t.Helper()
 	var pages []string
@@ -155,7 +155,7 @@ func checkLinks(t *testing.T, root string, others ...string) {
 	}
 	links := map[string]*regexp.Regexp{}
 	for _, file := range others {
-		links[filepath.Join(root, file)] = regexp.MustCompile(`https://github\.com/floeberg/floeberg/blob/main/(\S+)#(\S+)`)
+		links[filepath.Join(root, file)] = regexp.MustCompile(`file:///usr/share/doc/floeberg/(\S+)#(\S+)`)
 	}
 	for _, page := range pages {
 		links[page] = regexp.MustCompile(`\]\(([^):#]*)(?:#([^)]*))?\)`)

@@ -22,6 +22,8 @@ docker buildx imagetools create --tag "$image" "${parts[@]}"
 # Helm finds only versions with three numbers in a registry.
 chart_version=$(sed -E 's/^([0-9]+\.[0-9]+)(-|$)/\1.0\2/' <<<"$version")
 cp -rL deploy/helm/floeberg "$work/chart"
+# The alerts in the archive link to the published manual.
+cp "$work/$1/floeberg.rules.yml" "$work/chart"
 sed -i "s|^image: .*|image: $image|" "$work/chart/values.yaml"
 helm package "$work/chart" --version "$chart_version" --app-version "$version" --destination "$work"
 helm push "$work/floeberg-$chart_version.tgz" "oci://$repository/charts"

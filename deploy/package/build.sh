@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the archives and packages of a release in dist/: build.sh OS/ARCH...
 # The same source gives the same bytes, in any directory. The Makefile sets VERSION, LDFLAGS and
-# SOURCE_DATE_EPOCH, the time of the commit.
+# SOURCE_DATE_EPOCH, the time of the commit. If SOURCE_URL is set, the alerts link to the manual at that address.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 umask 022
@@ -42,6 +42,9 @@ for platform; do
 	deploy/package/manual.sh "dist/$name"
 	cp deploy/systemd/floeberg{,-worker,-proxy}.service deploy/systemd/floeberg-proxy.path deploy/systemd/*-drop-in.conf deploy/package/{floeberg.toml,environment} "dist/$name"
 	cp deploy/haproxy/haproxy.cfg deploy/keepalived/keepalived.conf deploy/prometheus/floeberg.rules.yml deploy/grafana/floeberg.json "dist/$name"
+	if [ -n "${SOURCE_URL:-}" ]; then
+		sed -i "s#file:///usr/share/doc/floeberg#$SOURCE_URL#" "dist/$name/floeberg.rules.yml"
+	fi
 	cp -r "$work"/{man,completion} "dist/$name"
 	[ ! -e LICENSE ] || cp LICENSE "dist/$name"
 	GOOS=$os GOARCH=$ARCH go build -tags "$tags" -overlay "$work/overlay.json" -ldflags "$LDFLAGS -buildid=" -o "dist/$name/floeberg" ./cmd/floeberg

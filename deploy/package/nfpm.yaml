@@ -4,8 +4,7 @@ arch: ${ARCH}
 version: ${PACKAGE_VERSION}
 version_schema: none
 section: database
-maintainer: The floeberg project <https://github.com/floeberg/floeberg>
-homepage: https://github.com/floeberg/floeberg
+maintainer: The floeberg project
 description: Highly available Apache Iceberg REST catalog
 recommends: [haproxy, keepalived, curl]
 contents:

@@ -5,4 +5,3 @@ type: application
 version: 0.3.0
 # The preStop sleep needs this version.
 kubeVersion: ">=1.30.0-0"
-home: https://github.com/floeberg/floeberg

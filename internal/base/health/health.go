@@ -87,9 +87,13 @@ func (k *Kind) Problems(messages ...string) []Problem {
 	return problems
 }
 
-// RunbookURL returns the address of the runbook in the published manual.
+// manualURL is the directory in which the packages install the manual. The Makefile replaces it with SOURCE_URL if that
+// variable is set.
+var manualURL = "file:///usr/share/doc/floeberg"
+
+// RunbookURL returns the address of the runbook in the manual.
 func (k *Kind) RunbookURL() string {
-	return "https://github.com/floeberg/floeberg/blob/main/docs/" + k.Runbook
+	return manualURL + "/docs/" + k.Runbook
 }
 
 // On returns the problem with its Node set.

@@ -15,7 +15,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg}
             exp_annotations:
               summary: "floeberg has no leader: all writes fail."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#quorum-is-lost
+              runbook_url: file:///usr/share/doc/floeberg/docs/operations.md#quorum-is-lost
   # All pods of one cluster become pending. The other cluster has only one target left, which is down.
   - interval: 1m
     input_series:
@@ -31,7 +31,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg/a/lake}
             exp_annotations:
               summary: "Prometheus finds no node of floeberg/a/lake: all pods may be pending."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#no-kubernetes-pod-is-ready
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#no-kubernetes-pod-is-ready
   # The pods are pending since the installation. Later they start, and are pending again.
   - interval: 1m
     input_series:
@@ -45,7 +45,7 @@ tests:
           - exp_labels: {severity: critical}
             exp_annotations: &no-nodes
               summary: "Prometheus finds no node of floeberg: all pods may be pending."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#no-kubernetes-pod-is-ready
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#no-kubernetes-pod-is-ready
       - {alertname: FloebergNoNodes, eval_time: 12m}
       - alertname: FloebergNoNodes
         eval_time: 25m
@@ -61,7 +61,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg, instance: n1}
             exp_annotations:
               summary: "The proxy of n1 is stopped, has a wrong certificate, or is not updated."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#a-proxy-fails
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#a-proxy-fails
   - interval: 1m
     input_series:
       - {series: 'floeberg_virtual_ip_holders{job="floeberg",instance="n1"}', values: '1x10 0x20'}
@@ -73,7 +73,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg}
             exp_annotations:
               summary: "No machine of floeberg holds the virtual IP: clients can't connect."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#a-proxy-fails
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#a-proxy-fails
   - interval: 1m
     input_series:
       - {series: 'floeberg_virtual_ip_holders{job="floeberg",instance="n1"}', values: '1x10 2x20'}
@@ -85,7 +85,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "Several machines of floeberg hold the virtual IP."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#a-proxy-fails
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#a-proxy-fails
   - interval: 1m
     input_series:
       - {series: 'floeberg_cluster_failure_tolerance{job="floeberg",instance="n1"}', values: '1x10 0x20'}
@@ -99,7 +99,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "floeberg stops all writes if one more node fails."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#one-node-is-down
+              runbook_url: file:///usr/share/doc/floeberg/docs/operations.md#one-node-is-down
   - interval: 1m
     input_series:
       - {series: 'up{job="floeberg",instance="n1"}', values: '1x20'}
@@ -112,7 +112,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg, instance: n3}
             exp_annotations:
               summary: "n3 is down, or Prometheus can't reach it."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#one-node-is-down
+              runbook_url: file:///usr/share/doc/floeberg/docs/operations.md#one-node-is-down
   - interval: 1m
     input_series:
       - {series: 'floeberg_raft_commit_index{job="floeberg",instance="n1"}', values: '0+100x30'}
@@ -126,7 +126,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg, instance: n2}
             exp_annotations:
               summary: "n2 is more than a minute behind the leader and gets no requests."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#a-disk-is-slow-or-full
+              runbook_url: file:///usr/share/doc/floeberg/docs/operations.md#a-disk-is-slow-or-full
   - interval: 1m
     input_series:
       - {series: 'floeberg_raft_apply_duration_seconds_bucket{job="floeberg",instance="n1",le="0.25"}', values: '0+100x10 1000x20'}
@@ -140,7 +140,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg, instance: n1}
             exp_annotations:
               summary: "n1 is the leader, and 1 % of its writes take longer than 992.5ms."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#a-disk-is-slow-or-full
+              runbook_url: file:///usr/share/doc/floeberg/docs/operations.md#a-disk-is-slow-or-full
   - interval: 1m
     input_series:
       - {series: 'floeberg_commit_conflicts_total{job="floeberg",instance="n1"}', values: '0x10 0+120x40'}
@@ -153,7 +153,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "More than half of the changes in floeberg conflict with others: retries slow the clients down."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/clients.md#many-writers-of-one-table
+              runbook_url: file:///usr/share/doc/floeberg/docs/clients.md#many-writers-of-one-table
   - interval: 1m
     input_series:
       - {series: 'floeberg_snapshot_age_seconds{job="floeberg",instance="n1"}', values: '3600x10 9000x20'}
@@ -165,7 +165,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "The newest backup of floeberg is 2h 30m 0s old."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#backups-fail
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#backups-fail
   - interval: 1m
     input_series:
       - {series: 'floeberg_snapshot_upload_failures_total{job="floeberg",instance="n1"}', values: '0x10 5x20'}
@@ -177,7 +177,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "floeberg can't write to its backup store."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#backups-fail
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#backups-fail
   - interval: 1m
     input_series:
       - {series: 'floeberg_cluster_reverted{job="floeberg",instance="n1"}', values: '0x10 1x10 0x10'}
@@ -190,7 +190,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg}
             exp_annotations:
               summary: "floeberg was reverted to an earlier state: its backup store has changes that it lacks."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#all-machines-were-reverted
+              runbook_url: file:///usr/share/doc/floeberg/docs/operations.md#all-machines-were-reverted
       - {alertname: FloebergReverted, eval_time: 24m}
   - interval: 1m
     input_series:
@@ -204,7 +204,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg}
             exp_annotations:
               summary: "Split brain: in floeberg, nodes from before and after a recovery are running: the old ones refuse changes."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#two-clusters-after-a-recovery
+              runbook_url: file:///usr/share/doc/floeberg/docs/operations.md#two-clusters-after-a-recovery
       - {alertname: FloebergTwoClusters, eval_time: 18m}
       - {alertname: FloebergTwoClusters, eval_time: 22m, exp_alerts: *two-clusters}
   - interval: 1m
@@ -218,7 +218,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg, instance: n1}
             exp_annotations:
               summary: "n1 is the leader and does not archive its log: the latest changes are in no backup."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#backups-fail
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#backups-fail
   - interval: 1m
     input_series:
       - {series: 'floeberg_log_archive_index{job="floeberg",instance="n1"}', values: '0+100x10 1000x30'}
@@ -231,7 +231,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg, instance: n1}
             exp_annotations:
               summary: "n1 is the leader and does not archive its log: the latest changes are in no backup."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#backups-fail
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#backups-fail
   - interval: 1m
     input_series:
       - {series: 'floeberg_data_dir_free_bytes{job="floeberg",instance="n2"}', values: '5000000000x10 3000000000x20'}
@@ -244,7 +244,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg, instance: n2}
             exp_annotations:
               summary: "n2 has only 2.794GiB left for its data directory."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#a-disk-is-slow-or-full
+              runbook_url: file:///usr/share/doc/floeberg/docs/operations.md#a-disk-is-slow-or-full
   - interval: 1m
     input_series:
       - {series: 'floeberg_disk_hang_seconds{job="floeberg",instance="n2"}', values: '0x3 4 0x4 30+60x10'}
@@ -256,7 +256,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg, instance: n2}
             exp_annotations:
               summary: "The disk of n2 hangs: an access has taken 1m 30s."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#a-disk-hangs
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#a-disk-hangs
   - interval: 1m
     input_series:
       - {series: 'floeberg_certificate_expiry_seconds{job="floeberg",instance="n2",use="http"}', values: '2678400x10 864000x20'}
@@ -268,7 +268,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg, instance: n2, use: http}
             exp_annotations:
               summary: "The certificate http of n2 has less than 30 days left."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/security.md#renew-certificates
+              runbook_url: file:///usr/share/doc/floeberg/docs/security.md#renew-certificates
   - interval: 1m
     input_series:
       - {series: 'floeberg_keys_expiring{job="floeberg",instance="n2"}', values: '0x10 1x20'}
@@ -280,7 +280,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "API keys of floeberg expire soon; floeberg cluster status names them."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/authentication.md#keys-that-expire
+              runbook_url: file:///usr/share/doc/floeberg/docs/authentication.md#keys-that-expire
   - interval: 1m
     input_series:
       - {series: 'floeberg_audit_sink_up{job="floeberg",instance="n2",sink="file"}', values: '1x10 0x10'}
@@ -292,7 +292,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg, instance: n2, sink: file}
             exp_annotations:
               summary: "n2 can't write its audit log to file."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#the-audit-log-fails
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#the-audit-log-fails
   - interval: 1m
     input_series:
       - {series: 'floeberg_time_ahead_seconds{job="floeberg",instance="n2"}', values: '-7200x10 7200x10'}
@@ -304,7 +304,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg}
             exp_annotations:
               summary: "The cluster's time is 2h 0m 0s ahead of the clocks."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#a-clock-is-wrong
+              runbook_url: file:///usr/share/doc/floeberg/docs/operations.md#a-clock-is-wrong
   - interval: 1m
     input_series:
       - {series: 'floeberg_clock_difference_seconds{job="floeberg",instance="n2"}', values: '0x10 -2x10'}
@@ -316,7 +316,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg, instance: n2}
             exp_annotations:
               summary: "The clock of n2 differs from the others' by 2s."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/operations.md#a-clock-is-wrong
+              runbook_url: file:///usr/share/doc/floeberg/docs/operations.md#a-clock-is-wrong
   - interval: 1m
     input_series:
       - {series: 'floeberg_state_divergence{job="floeberg",instance="n1"}', values: '0x10 1x10'}
@@ -328,7 +328,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg, instance: n1}
             exp_annotations:
               summary: "n1 found members whose data differs: 1."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#verify
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#verify
   - interval: 1m
     input_series:
       - {series: 'floeberg_secret_data_keys_closed{job="floeberg",instance="n2"}', values: '0x10 2x20'}
@@ -340,7 +340,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg, instance: n2}
             exp_annotations:
               summary: "n2 can't decrypt the secrets of warehouses: requests for these fail."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#the-secret-key-is-missing
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#the-secret-key-is-missing
   - interval: 1m
     input_series:
       - {series: 'floeberg_request_duration_seconds_count{job="floeberg",instance="n1",route="/v1/config",status="200"}', values: '0+1000x120'}
@@ -354,11 +354,11 @@ tests:
           - exp_labels: {severity: critical, job: floeberg}
             exp_annotations:
               summary: "4.762% of the requests to floeberg fail."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#requests-fail
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#requests-fail
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "4.762% of the requests to floeberg fail."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#requests-fail
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#requests-fail
   # A cluster of one node has no redundancy to lose.
   - interval: 1m
     input_series:
@@ -381,7 +381,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "The size limit has cut the history of floeberg to 20h 0m 0s: older changes can't be undone."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#history-is-too-short
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#history-is-too-short
   # A backlog that falls is being worked off.
   - interval: 1m
     input_series:
@@ -394,7 +394,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "999 tables of floeberg wait for maintenance, and their number does not fall."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/maintenance.md#the-backlog-grows
+              runbook_url: file:///usr/share/doc/floeberg/docs/maintenance.md#the-backlog-grows
   # These four alerts end with the first scrape after the repair.
   - interval: 1m
     input_series:
@@ -408,7 +408,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg, instance: n1}
             exp_annotations:
               summary: "n1 can't use the object store of a warehouse: commits fail."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#the-object-store-fails
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#the-object-store-fails
       - {alertname: FloebergStoreFails, eval_time: 25m}
   - interval: 1m
     input_series:
@@ -422,7 +422,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg, instance: n1}
             exp_annotations:
               summary: "n1 can't reach an identity provider: logins may fail."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#an-identity-provider-is-down
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#an-identity-provider-is-down
       - {alertname: FloebergIdentityProviderDown, eval_time: 25m}
   - interval: 1m
     input_series:
@@ -436,7 +436,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg}
             exp_annotations:
               summary: "Tables of floeberg have lost files: 2. Queries on them fail."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/second-site.md#repair-a-damaged-table
+              runbook_url: file:///usr/share/doc/floeberg/docs/second-site.md#repair-a-damaged-table
       - {alertname: FloebergTablesDamaged, eval_time: 25m}
   - interval: 1m
     input_series:
@@ -450,7 +450,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "Tables of floeberg whose maintenance keeps failing or is stopped by a safety check: 2."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/troubleshooting.md#maintenance-is-stuck
+              runbook_url: file:///usr/share/doc/floeberg/docs/troubleshooting.md#maintenance-is-stuck
       - {alertname: FloebergMaintenanceStuck, eval_time: 25m}
   - interval: 1m
     input_series:
@@ -463,7 +463,7 @@ tests:
           - exp_labels: {severity: warning, job: floeberg}
             exp_annotations:
               summary: "Tables of floeberg that may store deleted data beyond their deadline: 2."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/maintenance.md#blockers
+              runbook_url: file:///usr/share/doc/floeberg/docs/maintenance.md#blockers
       - {alertname: FloebergErasureOverdue, eval_time: 25m}
   - interval: 1m
     input_series:
@@ -476,7 +476,7 @@ tests:
           - exp_labels: {severity: critical, job: floeberg, code: changes-lost}
             exp_annotations:
               summary: "floeberg has the problem changes-lost: floeberg cluster status shows the details and the fix."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/problems.md#codes
+              runbook_url: file:///usr/share/doc/floeberg/docs/problems.md#codes
   - interval: 1m
     input_series:
       - {series: 'floeberg_health_problems{job="floeberg",instance="n1",code="no-backups",severity="warning"}', values: '0x4 1x30'}
@@ -488,4 +488,4 @@ tests:
           - exp_labels: {severity: warning, job: floeberg, code: no-backups}
             exp_annotations:
               summary: "floeberg has the problem no-backups: floeberg cluster status shows the details and the fix."
-              runbook_url: https://github.com/floeberg/floeberg/blob/main/docs/problems.md#codes
+              runbook_url: file:///usr/share/doc/floeberg/docs/problems.md#codes
