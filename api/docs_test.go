@@ -40,11 +40,15 @@ func TestDocsListWhatIsServed(t *testing.T) {
 	braces := regexp.MustCompile(`:([a-z-]+)`)
 	refused := regexp.MustCompile(`/functions`)
 	withoutPrefix := regexp.MustCompile(`^/v1/(namespaces|tables|views|transactions|events)\b`)
+	inOpenAPI := regexp.MustCompile(`^/(management|trino|debug)/`)
 	var served []string
 	for _, r := range node(t).Routes() {
 		path := braces.ReplaceAllString(r.Path, "{$1}")
 		if withoutPrefix.MatchString(path) {
 			continue // the page says that these are the same as those with a prefix
+		}
+		if inOpenAPI.MatchString(path) {
+			continue // the page refers to the OpenAPI document for these
 		}
 		if last := path[strings.LastIndex(path, "/"):]; refused.MatchString(path) {
 			if !strings.Contains(page, last+"`") {

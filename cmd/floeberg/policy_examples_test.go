@@ -16,7 +16,7 @@ import (
 // exampleKeys has the flags of the keys that the examples of the manual are about.
 var exampleKeys = map[string]string{
 	"reader": "--group reader", "writer": "--group writer", "auditor": "--group auditor", "privacy": "--group reader,privacy",
-	"sales": "--group sales", "sales-etl": "--group sales-etl", "owner": "", "prod-admin": "--group prod-admin",
+	"sales": "--group sales", "prod-admin": "--group prod-admin",
 	"acme": "--tenant acme", "analyst": "--group analyst", "trino": "--group writer,trusted-engine", "ops": "--group admin",
 }
 
@@ -24,12 +24,6 @@ var exampleKeys = map[string]string{
 // listing is its names, that of another request its status.
 var examplePermissions = map[string][]string{
 	"admin": {"reader list prod hr,sales", "reader write prod/sales 403", "writer write prod/sales 200", "auditor connect prod 404", "sales connect prod 404"},
-	"sales-connect": {
-		"sales connect prod 200", "sales list prod sales", "sales list prod/sales orders", "sales load prod/sales 200", "sales write prod/sales 403", "sales load prod/hr 404",
-		"sales-etl connect prod 200", "sales-etl list prod sales", "sales-etl write prod/sales 200", "sales-etl label prod/sales 403", "sales-etl write prod/hr 404",
-		"owner connect prod 200", "owner list prod sales", "owner write prod/sales 200", "owner label prod/sales 204", "owner load prod/hr 404",
-		"sales connect shared 404", "acme connect prod 404",
-	},
 	"prod-admin": {
 		"prod-admin connect prod 200", "prod-admin list prod hr,sales", "prod-admin write prod/hr 200", "prod-admin label prod/hr 204", "prod-admin connect shared 404",
 		"auditor get cluster 200", "auditor get policies 200", "auditor load prod/sales 404",
@@ -125,7 +119,7 @@ func TestPolicyExamplesOfTheManual(t *testing.T) {
 		if examplePermissions[id] == nil {
 			t.Fatalf("examplePermissions lacks the example %q", id)
 		}
-		text := strings.ReplaceAll(block.Text, "key-0123456789abcdef", s.keys["owner"].ID)
+		text := block.Text
 		if id != "admin" {
 			text = cedar.DefaultText + text
 		}

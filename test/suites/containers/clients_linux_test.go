@@ -56,7 +56,7 @@ func readmePython(t *testing.T) string {
 		}
 	}
 	return installExtensions + script.String() + `
-ids = [row[0] for row in duckdb.sql("SELECT id FROM lake.tour.floes ORDER BY id").fetchall()]
+ids = [row[0] for row in duckdb.sql("SELECT id FROM floeberg.tour.floes ORDER BY id").fetchall()]
 assert ids == [1, 1, 2, 2, 3, 3], ids
 catalog.drop_table("tour.floes")
 catalog.drop_namespace("tour")
