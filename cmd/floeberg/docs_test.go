@@ -13,10 +13,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/floeberg/floeberg/test/helpers/clitest"
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
-// foreign is flags of other programs that the documentation names.
+// foreign lists the flags of other tools that the documentation names, each with its tool.
 var foreign = map[string]string{
 	"detach": "docker compose", "wait": "docker compose",
 	"clusterrole": "kubectl", "from-env-file": "kubectl", "from-file": "kubectl", "service-account-issuer": "the API server of Kubernetes",
@@ -71,8 +72,8 @@ func TestDocsNameFlagsThatAreThere(t *testing.T) {
 	}
 }
 
-// TestInstallPage checks that a node accepts the settings in docs/install-manual.md, with certificates
-// and keys made by the same commands, and all examples in the packaged settings file.
+// TestInstallPage checks that a node accepts the settings in docs/install-manual.md, with certificates and keys made by
+// the same commands, and all examples in the packaged configuration file.
 func TestInstallPage(t *testing.T) {
 	page := manual.Page(t, "install-manual.md")
 	packaged, err := os.ReadFile("../../deploy/package/floeberg.toml")
@@ -91,7 +92,7 @@ func TestInstallPage(t *testing.T) {
 		{"backup", "keygen", "--out", filepath.Join(dir, "snapshot.key")},
 		{"secret", "keygen", "--out", filepath.Join(dir, "secret.key")},
 	} {
-		if code, _, stderr := command(t, args...); code != exitDone {
+		if code, _, stderr := clitest.Command(t, args...); code != clitest.ExitDone {
 			t.Errorf("%v: exit code %d: %s", args, code, stderr)
 		}
 	}
@@ -100,7 +101,7 @@ func TestInstallPage(t *testing.T) {
 		if err := os.WriteFile(path, []byte(strings.ReplaceAll(text, "/etc/floeberg", dir)), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if code, _, stderr := command(t, "config", "check", "--config", path); code != exitDone || !strings.Contains(text, "warehouse = ") {
+		if code, _, stderr := clitest.Command(t, "config", "check", "--config", path); code != clitest.ExitDone || !strings.Contains(text, "warehouse = ") {
 			t.Errorf("exit code %d: %s\n%s", code, stderr, text)
 		}
 	}
@@ -123,7 +124,7 @@ func TestLinksOfPackages(t *testing.T) {
 	checkLinks(t, dir)
 }
 
-// checkLinks checks the Markdown files below a folder, and other files that name them by their installed path.
+// checkLinks checks the Markdown files below a directory, and other files that name them by their installed path.
 func checkLinks(t *testing.T, root string, others ...string) {
 	t.Helper()
 	var pages []string

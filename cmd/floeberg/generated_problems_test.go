@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/internal/base/health"
 )
 
-// problemsIntro has ´ for a backtick.
+// problemsIntro uses ´ in place of the backtick, which a raw string can't contain.
 const problemsIntro = `# Health problems
 
 ´floeberg cluster status´, the console and the metric ´floeberg_health_problems{code,severity}´ show the same problems, the worst first.

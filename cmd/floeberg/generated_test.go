@@ -239,7 +239,7 @@ func writeContents(b *strings.Builder, titles []string) {
 	}
 }
 
-// tableText protects text in a cell of a Markdown table.
+// tableText escapes text for a cell of a Markdown table.
 func tableText(text string) string {
 	return strings.NewReplacer("|", `\|`, "<", "&lt;", "*", `\*`).Replace(text)
 }

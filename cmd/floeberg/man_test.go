@@ -14,8 +14,7 @@ import (
 
 var manDir = flag.String("man", "", "write the man pages into this folder")
 
-// TestManPages writes a man page for each command; "make man" keeps them. The program itself does
-// not contain the generator.
+// TestManPages writes a man page for each command; "make man" keeps them. The binary does not contain the generator.
 func TestManPages(t *testing.T) {
 	t.Parallel()
 	dir := *manDir

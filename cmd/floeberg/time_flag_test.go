@@ -4,18 +4,15 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/cmd/floeberg/cli"
-	"github.com/floeberg/floeberg/internal/config"
+	"github.com/floeberg/floeberg/test/helpers/clitest"
 )
 
-// A flag counts as a time by its name or its usage, so that the test also finds a new one that
-// parses its value in another way.
+// The test also recognizes time flags by their name and help text, so it finds a new flag that parses its value in another way.
 func TestAllFlagsTakeDaysAndDates(t *testing.T) {
 	t.Parallel()
 	aboutTime := regexp.MustCompile(`^(since|until|expires|(.*-)?(time|age|after|before|duration|interval|timeout|delay)) |\d{4}-\d\d-\d\d|such as \d+[dhms]\b`)
@@ -43,10 +40,10 @@ func TestAllFlagsTakeDaysAndDates(t *testing.T) {
 			}
 		}
 		if forms != nil {
-			code, _, stderr := command(t, append(strings.Fields(cmd.CommandPath())[1:], "--"+f.Name, "soon")...)
-			want := exitUsage
-			if cmd.Name() == "apply" { // its 2 means a difference
-				want = exitFailed
+			code, _, stderr := clitest.Command(t, append(strings.Fields(cmd.CommandPath())[1:], "--"+f.Name, "soon")...)
+			want := clitest.ExitUsage
+			if cmd.Name() == "apply" { // for apply, exit code 2 means that there are differences
+				want = clitest.ExitFailed
 			}
 			if code != want || !strings.HasPrefix(stderr, "floeberg: --"+f.Name+": expected a") {
 				t.Errorf("%s --%s soon: exit code %d, %s", cmd.CommandPath(), f.Name, code, stderr)
@@ -55,37 +52,5 @@ func TestAllFlagsTakeDaysAndDates(t *testing.T) {
 	})
 	if durations < 5 || times < 4 {
 		t.Errorf("found only %d durations and %d times", durations, times)
-	}
-}
-
-func TestKeyExpiresOnADate(t *testing.T) {
-	t.Parallel()
-	n := serveInProcess(t)
-	end := time.Now().UTC().AddDate(0, 0, 90).Truncate(24 * time.Hour)
-	var key management.NewKey
-	n.asJSON(t, &key, "key", "create", "etl", "--group", "writer", "--expires", end.Format(time.DateOnly))
-	if key.ExpiresAt == nil || key.ExpiresAt.Sub(end).Abs() > time.Minute {
-		t.Errorf("the key ends at %v, want %v", key.ExpiresAt, end)
-	}
-	if code, _, stderr := n.command(t, "key", "rotate", key.ID, "--expires", "2020-01-31"); code != exitUsage || !strings.Contains(stderr, "in the future") {
-		t.Errorf("exit code %d: %s", code, stderr)
-	}
-}
-
-func TestAllSettingsTakeDays(t *testing.T) {
-	t.Parallel()
-	found := 0
-	for _, s := range config.Settings() {
-		if _, err := time.ParseDuration(s.Default); err != nil || s.Default == "0" {
-			continue
-		}
-		found++
-		// Many settings must be shorter than a day.
-		if code, _, stderr := command(t, "config", "check", "--"+s.Name, "0d"+s.Default); code != exitDone {
-			t.Errorf("--%s: %s", s.Name, stderr)
-		}
-	}
-	if found < 10 {
-		t.Errorf("found only %d durations", found)
 	}
 }

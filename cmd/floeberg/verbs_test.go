@@ -6,13 +6,16 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/cmd/floeberg/rootcmd"
+	"github.com/floeberg/floeberg/test/helpers/clitest"
 )
 
 // ownVerbs has the synonyms that have a meaning of their own, with the groups that use them.
 var ownVerbs = map[string][]string{
 	"status": {"cluster", "maintenance", "secret"}, // the health of something that runs
 	"remove": {"cluster", "keyring"},               // takes a member out
-	"revoke": {"floeberg", "key", "token"},         // ends a right
+	"revoke": {"floeberg", "key", "token"},         // ends a permission
 	"set":    {"config"},                           // as in git config and kubectl config
 	"unset":  {"config"},
 	"move":   {"config"},   // from the file into the cluster
@@ -25,7 +28,7 @@ func TestOneVerbForEachMeaning(t *testing.T) {
 	var check func(group *cobra.Command)
 	check = func(group *cobra.Command) {
 		for _, cmd := range group.Commands() {
-			if verb := verbOf(cmd.Name()); verb != cmd.Name() && !slices.Contains(ownVerbs[cmd.Name()], group.Name()) {
+			if verb := rootcmd.VerbOf(cmd.Name()); verb != cmd.Name() && !slices.Contains(ownVerbs[cmd.Name()], group.Name()) {
 				t.Errorf("%s: name it %s", cmd.CommandPath(), verb)
 			}
 			if yes := cmd.Flag("yes"); yes != nil && yes.Shorthand != "y" {
@@ -76,14 +79,27 @@ func TestNearMissNamesTheRightCommand(t *testing.T) {
 		"revoke":                     {"grant delete read"},
 	} {
 		for _, line := range lines {
-			code, stdout, stderr := command(t, strings.Fields(line)...)
-			if code != exitUsage || stdout != "" || !strings.Contains(stderr, "use: floeberg "+want) || strings.Contains(stderr, "fb_secret") {
+			code, stdout, stderr := clitest.Command(t, strings.Fields(line)...)
+			if code != clitest.ExitUsage || stdout != "" || !strings.Contains(stderr, "use: floeberg "+want) || strings.Contains(stderr, "fb_secret") {
 				t.Errorf("%s: exit code %d: %s%s", line, code, stdout, stderr)
 			}
 		}
 	}
 	for _, line := range []string{"backup delete 1", "namespace rename a b", "tabel list", "-", "grant read"} {
-		if code, _, stderr := command(t, strings.Fields(line)...); code != exitUsage || strings.Contains(stderr, "use: ") {
+		if code, _, stderr := clitest.Command(t, strings.Fields(line)...); code != clitest.ExitUsage || strings.Contains(stderr, "use: ") {
+			t.Errorf("%s: exit code %d: %s", line, code, stderr)
+		}
+	}
+}
+
+func TestMisplacedCommandsNameTheRightOne(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"undrop a.t": "floeberg table undrop a.t", "undrop table a.t": "floeberg table undrop a.t", "undrop": "floeberg table undrop NAME",
+		"table undo a.t": "floeberg undo a.t", "table undo a.t --to 10m": "floeberg undo a.t", "history a.t": "floeberg table history a.t",
+		"namespace history a": "floeberg events a", "history shwo": "did you mean show",
+	} {
+		if code, _, stderr := clitest.Command(t, strings.Fields(line)...); code != clitest.ExitUsage || !strings.Contains(stderr, want) {
 			t.Errorf("%s: exit code %d: %s", line, code, stderr)
 		}
 	}

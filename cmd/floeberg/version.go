@@ -1,17 +1,10 @@
 package main
 
 import (
-	"fmt"
-	"io"
-	"runtime"
 	"runtime/debug"
-	"strconv"
 	"strings"
 
-	"github.com/spf13/cobra"
-
-	"github.com/floeberg/floeberg/cmd/floeberg/cli"
-	"github.com/floeberg/floeberg/internal/app"
+	"github.com/floeberg/floeberg/cmd/floeberg/rootcmd"
 )
 
 // release is the number of the release that this source becomes. The first section of CHANGELOG.md has it too.
@@ -59,34 +52,8 @@ func sourceVersion() (name, revision string) {
 	return name, revision
 }
 
-type versionInfo struct {
-	Version string `json:"version"`
-	Commit  string `json:"commit,omitempty"`
-	Go      string `json:"go"`
-	OS      string `json:"os"`
-	Arch    string `json:"arch"`
-	app.Formats
-}
-
-func versionCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "version", Short: "Print the version of the binary and of the formats that it supports", Args: cli.NoArgs}
-	cli.RunLocally(cmd, func(_ *cobra.Command, p *cli.Printer, _ []string) error {
-		_, revision := sourceVersion()
-		info := versionInfo{
-			Version: binaryVersion(), Commit: revision, Go: runtime.Version(), OS: runtime.GOOS, Arch: runtime.GOARCH, Formats: app.KnownFormats(),
-		}
-		return p.Print(info, func(w io.Writer) error {
-			return cli.WriteFields(w, []cli.Field{
-				{"floeberg", info.Version},
-				{"commit", info.Commit},
-				{"go", info.Go},
-				{"platform", info.OS + "/" + info.Arch},
-				{"command versions", fmt.Sprintf("%d to %d", info.OldestCommand, info.NewestCommand)},
-				{"data directory format", strconv.Itoa(info.Folder)},
-				{"state format", strconv.Itoa(info.State)},
-				{"backup format", strconv.Itoa(info.Snapshot)},
-			})
-		})
-	})
-	return cmd
+// currentBuild returns the version and the commit of this binary.
+func currentBuild() rootcmd.Build {
+	_, commit := sourceVersion()
+	return rootcmd.Build{Version: binaryVersion(), Commit: commit}
 }

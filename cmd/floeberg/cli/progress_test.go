@@ -1,18 +1,19 @@
-package cli
+package cli_test
 
 import (
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
 )
 
-// What is not a terminal gets a line for each phase and each tenth, however often
-// is asked.
+// If the output is not a terminal, it gets one line for each phase and each tenth of the work, however often progress is reported.
 func TestProgressInLines(t *testing.T) {
 	t.Parallel()
 	var out strings.Builder
-	p := NewProgress(&out)
+	p := cli.NewProgress(&out)
 	for range 3 {
 		p.Bytes("", 0, 0)
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/floeberg/floeberg/internal/app/dev"
 )
 
-// Each node of a cluster takes its ports from another hundred.
+// Each node of a cluster takes its ports from a different block of one hundred.
 func TestSecondDevClusterOfTheHelpHasItsOwnPorts(t *testing.T) {
 	t.Parallel()
 	cmd := DevCommand()

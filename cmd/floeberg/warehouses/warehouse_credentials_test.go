@@ -40,7 +40,7 @@ func TestKeyFilesOfAWSAndMinIO(t *testing.T) {
 	}
 }
 
-// A file of credentials is what clouds give, or what the help says.
+// A credentials file can have the format of a cloud provider, or the format that the help describes.
 func TestParseCredentials(t *testing.T) {
 	t.Parallel()
 	for given, want := range map[string]string{

@@ -25,7 +25,7 @@ func TestHistoryPage(t *testing.T) {
 	for _, b := range blocks {
 		examples[b.Language] = b.Text
 	}
-	// The first block needs a terminal: TestTranscriptOfHistoryPage in cmd/floeberg runs it.
+	// The first block needs a terminal: TestTranscriptOfHistoryPage in cmd/floeberg/tables runs it.
 	listing := regexp.MustCompile(`^TABLE +ROWS.*\nsales\.orders .*\n$`)
 	if printed := follow(t, address, blocks[1:]); !slices.ContainsFunc(printed, listing.MatchString) {
 		t.Errorf("no block lists the table as it was: %q", printed)

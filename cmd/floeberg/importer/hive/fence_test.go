@@ -42,7 +42,7 @@ func at(m *hivetest.Metastore, method string, nth int32, f func()) {
 	})
 }
 
-// wantFence fences sales.orders, which must end with that metadata file and without locks.
+// wantFence fences sales.orders, and checks that the fence has the given metadata file and that no lock is left.
 func wantFence(t *testing.T, m *hivetest.Metastore, c *hive.Client, pointer string) {
 	t.Helper()
 	table, err := c.Fence(t.Context(), "sales", "orders", here)

@@ -18,7 +18,7 @@ import (
 	"github.com/floeberg/floeberg/test/servers/hivetest"
 )
 
-// peer serves each connection's first call with a function, and returns its URL.
+// peer starts a server that handles the first call of each connection with the given function, and returns its URL.
 func peer(t *testing.T, serve func(conn net.Conn, reply thrift.Message)) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", port.Address(t))
@@ -41,7 +41,7 @@ func says(text string) func(net.Conn, thrift.Message) {
 	return func(conn net.Conn, _ thrift.Message) { _, _ = io.WriteString(conn, text) }
 }
 
-// repeats begins a reply, and then sends a text until the client leaves.
+// repeats returns a handler that begins a reply, and then repeats a text until the client disconnects.
 func repeats(text string) func(net.Conn, thrift.Message) {
 	return func(conn net.Conn, reply thrift.Message) {
 		begin := reply.Encode()

@@ -12,7 +12,7 @@ import (
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
 )
 
-// head is the begin of a reply to the seventh call, of the method "m".
+// head is the beginning of a reply to the method "m", with the sequence number 7.
 const head = "\x80\x01\x00\x02" + "\x00\x00\x00\x01m" + "\x00\x00\x00\x07"
 
 // everyType is a reply with a field of each type.
@@ -79,7 +79,7 @@ func TestInvalidMessages(t *testing.T) {
 	}
 }
 
-// FuzzRead checks that each decoder takes each value of a valid message, and that encoding keeps the message.
+// FuzzRead checks that every decoder can be called on every value of a valid message, and that encoding preserves the message.
 func FuzzRead(f *testing.F) {
 	f.Add([]byte(everyType))
 	for _, message := range slices.Sorted(maps.Keys(invalid)) {

@@ -1,0 +1,82 @@
+package importer_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/clitest"
+	"github.com/floeberg/floeberg/test/servers/hivetest"
+)
+
+// Repeating the command can't fix a wrong argument, so the error must not advise it.
+func TestImportNamesTheFixOfAWrongArgument(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	list := strings.TrimPrefix(f.list(f.table("orders"))[1], "file://")
+	for says, tc := range map[string]struct {
+		code int
+		args []string
+	}{
+		"no database sale":   {clitest.ExitFailed, []string{f.metastore.URL, "--namespace", "sale"}},
+		"no table or view":   {clitest.ExitFailed, []string{f.metastore.URL, "--exclude", "sales.order"}},
+		"thrift://127.0.0.1": {clitest.ExitUsage, []string{"127.0.0.1:9083"}},
+		"--list " + list:     {clitest.ExitUsage, []string{list}},
+	} {
+		_, stderr := f.Run(t, tc.code, append([]string{"import"}, tc.args...)...)
+		if !strings.Contains(stderr, says) || strings.Contains(stderr, "repeat the command") {
+			t.Errorf("%v: want %q: %s", tc.args, says, stderr)
+		}
+	}
+}
+
+// If an excluded table shares its directory with an imported one, a later run without --exclude names the imported table.
+func TestImportNamesTheTableThatHasTheFolder(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.tableIn("orders_old", f.table("orders").folder)
+	f.want(importResults{"orders": "registered", "orders_old": "omitted"}, "--exclude", "sales.orders_old")
+	want := importResults{"orders": "present", "orders_old": "skipped: with sales.orders, which is here already: leave it out with --exclude sales.orders_old"}
+	f.want(want, "--dry-run")
+	f.want(want)
+}
+
+func TestImportFromAnObjectStoreIntoAFolder(t *testing.T) {
+	t.Parallel()
+	const warning = "warning: warehouse default is a directory"
+	f := newFixture(t)
+	f.table("orders")
+	if _, stderr := f.want(importResults{"orders": "importable"}, "--dry-run"); strings.Contains(stderr, warning) {
+		t.Errorf("with tables in folders: %s", stderr)
+	}
+	f.metastore.PutTable(hivetest.Iceberg("sales", "far", "s3a://lake/hive/sales.db/far/metadata/1.metadata.json"))
+	if _, stderr := f.want(importResults{"orders": "importable", "far": "skipped"}, "--dry-run"); !strings.Contains(stderr, warning) {
+		t.Errorf("with a table in S3: %s", stderr)
+	}
+}
+
+func TestImportWarnsOnceOfOmittedRetention(t *testing.T) {
+	t.Parallel()
+	old, target := clitest.StartNode(t), clitest.StartNode(t)
+	old.Expect(t, clitest.ExitDone, "namespace create a --property history.expire.max-snapshot-age-ms=9000000000")
+	old.Expect(t, clitest.ExitDone, "namespace create a.b")
+	for _, flag := range []string{"--dry-run", "--dry-run=false"} {
+		target.Expect(t, clitest.ExitFailed, "namespace show a")
+		if _, stderr := target.Run(t, clitest.ExitDone, "import", old.URL, "--source-token", clitest.AdminKey, flag); strings.Count(stderr, "is not imported") != 1 {
+			t.Errorf("%s: %s", flag, stderr)
+		}
+	}
+}
+
+func TestImportOmitsInheritedProperties(t *testing.T) {
+	t.Parallel()
+	const age = "history.expire.max-snapshot-age-ms"
+	old := clitest.StartNode(t)
+	old.Expect(t, clitest.ExitDone, "namespace create a --property gc.enabled=false --property "+age+"=1")
+	target := clitest.StartNode(t, "allow-locations", "file://"+old.Root)
+	old.CreateTable(t, "a", "t")
+	_, warnings := target.Run(t, clitest.ExitDone, "import", old.URL, "--source-token", clitest.AdminKey)
+	shown, _ := target.Run(t, clitest.ExitDone, "namespace", "show", "a")
+	if !strings.Contains(warnings, age) || strings.Contains(shown, age) || !strings.Contains(shown, "gc.enabled") {
+		t.Errorf("the warnings are %q, and the namespace is %s", warnings, shown)
+	}
+}

@@ -1,0 +1,117 @@
+package operate_test
+
+import (
+	"encoding/json"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/test/helpers/clitest"
+	"github.com/floeberg/floeberg/test/helpers/port"
+)
+
+// The exit code shows scripts and probes whether the cluster is healthy. The output is complete in either case.
+func TestClusterExitCodes(t *testing.T) {
+	t.Parallel()
+	leader := management.Member{ID: "n1", Role: "leader", Health: "healthy"}
+	for name, tc := range map[string]struct {
+		members []management.Member
+		says    string // "" if all is well
+	}{
+		"healthy":              {[]management.Member{leader, {ID: "n2", Role: "voter", Health: "healthy"}}, ""},
+		"degraded voter":       {[]management.Member{leader, {ID: "n2", Role: "voter", Health: "healthy", DegradedBy: "full"}}, ""},
+		"unhealthy nonvoter":   {[]management.Member{leader, {ID: "n2", Role: "nonvoter", Health: "unhealthy"}}, ""},
+		"unhealthy voter":      {[]management.Member{leader, {ID: "n2", Role: "voter", Health: "unhealthy"}}, "n2 is unhealthy"},
+		"unreachable voter":    {[]management.Member{leader, {ID: "n2", Role: "voter", Health: "unreachable"}}, "n2 is unreachable"},
+		"no leader":            {[]management.Member{{ID: "n2", Role: "voter", Health: "unhealthy"}}, "no leader"},
+		"not yet in a cluster": {[]management.Member{}, "no leader"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			url := responding(t, map[string]any{
+				"/management/v1/cluster": management.ClusterStatus{Warnings: []string{}, Members: tc.members},
+				"/management/v1/members": management.MemberList{Members: tc.members},
+			})
+			want := clitest.ExitDone
+			if tc.says != "" {
+				want = clitest.ExitFailed
+			}
+			for _, what := range []string{"status", "members"} {
+				code, stdout, stderr := clitest.Command(t, "cluster", what, "--addr", url, "--key", "k", "--output", "json")
+				if code != want || !strings.Contains(stderr, tc.says) || !json.Valid([]byte(stdout)) {
+					t.Errorf("%s: exit code %d, %q, %s", what, code, stderr, stdout)
+				}
+			}
+		})
+	}
+}
+
+func TestStatusBeginsWithTheWorstProblem(t *testing.T) {
+	t.Parallel()
+	critical := management.HealthProblem{Code: "full", Severity: "critical", Node: "n1", Summary: "A bucket is full", Message: "b is full", Runbook: "URL"}
+	info := management.HealthProblem{Code: "drill", Severity: "info", Message: "a drill"}
+	for want, status := range map[string]management.ClusterStatus{
+		`^critical: A bucket is full \(n1\)\nwhat to do: URL\n.*leader +degraded.*critical +full +b is full\ninfo `: {
+			Problems: []management.HealthProblem{critical, info},
+		},
+
+		`^cluster .*info +drill +a drill`:       {Problems: []management.HealthProblem{info}},
+		`^cluster .*WARNINGS\nof an older node`: {Warnings: []string{"of an older node"}},
+	} {
+		status.Members = []management.Member{{ID: "n1", Role: "leader", Health: "healthy", DegradedBy: "full"}}
+		address := responding(t, map[string]any{"/management/v1/cluster": status})
+		_, stdout, _ := clitest.Command(t, "cluster", "status", "--addr", address, "--key", "k")
+		if !regexp.MustCompile("(?s)" + want).MatchString(stdout) {
+			t.Errorf("want %s in:\n%s", want, stdout)
+		}
+	}
+}
+
+func TestClusterReady(t *testing.T) {
+	t.Parallel()
+	node := clitest.StartNode(t)
+	if stdout, _ := node.Run(t, clitest.ExitDone, "cluster", "ready"); stdout != "ready\n" {
+		t.Errorf("a ready node: %q", stdout)
+	}
+	code, _, stderr := clitest.Command(t, "cluster", "ready", "--addr", "http://"+port.Address(t))
+	if code != clitest.ExitFailed || !strings.Contains(stderr, "refused") {
+		t.Errorf("an address without a node: exit code %d, %q", code, stderr)
+	}
+}
+
+// responding starts a server that returns the given value for each path as JSON, and returns its URL.
+func responding(t *testing.T, responses map[string]any) string {
+	t.Helper()
+	listener, err := net.Listen("tcp", port.Address(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		if err := json.NewEncoder(w).Encode(responses[r.URL.Path]); err != nil {
+			t.Error(err)
+		}
+	}))
+	if err := server.Listener.Close(); err != nil {
+		t.Error(err)
+	}
+	server.Listener = listener
+	server.Start()
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
+func TestReadyFindsTheScheme(t *testing.T) {
+	t.Parallel()
+	ready := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(`{"status":"ready"}`)) })
+	for server, want := range map[*httptest.Server]string{httptest.NewServer(ready): "ready\n", httptest.NewTLSServer(ready): "unknown authority"} {
+		t.Cleanup(server.Close)
+		if _, stdout, stderr := clitest.Command(t, "cluster", "ready", "--addr", server.Listener.Addr().String()); !strings.Contains(stdout+stderr, want) {
+			t.Errorf("%s: got %q, want %q", server.URL, stdout+stderr, want)
+		}
+	}
+}

@@ -1,0 +1,122 @@
+// Package rootcmd assembles the command tree of the floeberg binary, and maps errors to exit codes. It is separate
+// from package main so that the tests of each group of commands can run whole command lines.
+package rootcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/cmd/floeberg/access"
+	"github.com/floeberg/floeberg/cmd/floeberg/apply"
+	"github.com/floeberg/floeberg/cmd/floeberg/bench"
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+	"github.com/floeberg/floeberg/cmd/floeberg/importer"
+	"github.com/floeberg/floeberg/cmd/floeberg/node"
+	"github.com/floeberg/floeberg/cmd/floeberg/operate"
+	"github.com/floeberg/floeberg/cmd/floeberg/tables"
+	"github.com/floeberg/floeberg/cmd/floeberg/warehouses"
+	"github.com/floeberg/floeberg/internal/base/usertext"
+	"github.com/floeberg/floeberg/internal/config"
+)
+
+// Exit codes.
+const (
+	exitDone   = 0
+	exitFailed = 1
+	exitUsage  = 2
+	// exitConfig is exitUsage for serve; the name is from sysexits.h. A supervisor must restart a
+	// node after a panic, for which the Go runtime exits with 2, but not if the settings are invalid.
+	exitConfig = 78
+)
+
+// Run executes a command line and returns its exit code. Errors are printed as one line.
+func Run(ctx context.Context, build Build, args []string, stdout, stderr io.Writer) int {
+	root := New(build)
+	root.SetArgs(args)
+	root.SetOut(stdout)
+	root.SetErr(stderr)
+	cmd, err := root.ExecuteContextC(ctx)
+	if err == nil {
+		return exitDone
+	}
+	err = withRightCommand(cmd, err)
+	fmt.Fprintln(stderr, "floeberg: "+strings.ReplaceAll(withLookalike(err.Error(), args), "\n", "; "))
+	var usage *cli.UsageError
+	var problem *config.Problem
+	switch {
+	case cmd.Name() == apply.Name:
+		return apply.ExitCode(err)
+	case !errors.As(err, &usage) && !errors.As(err, &problem):
+		return exitFailed
+	case cmd.Name() == node.ServeName:
+		return exitConfig
+	}
+	return exitUsage
+}
+
+// withLookalike adds a likely cause to an error: a pasted character that only looks like ASCII.
+func withLookalike(message string, args []string) string {
+	for i, arg := range args {
+		if err := usertext.Lookalike(arg); err != nil && !strings.Contains(message, err.Error()) {
+			return fmt.Sprintf("%s; argument %d %v", message, i+1, err) // the argument may be a secret
+		}
+	}
+	return message
+}
+
+const rootHelp = `floeberg is a highly available Apache Iceberg REST catalog.
+
+To try it, start a temporary cluster on this machine. It prints its addresses and a key:
+
+  floeberg dev
+
+To work with a running cluster, log in, or set ` + cli.AddrEnv + ` and ` + cli.KeyEnv + `:
+
+  floeberg login https://catalog.example.com
+  floeberg cluster status
+  floeberg table list`
+
+// New returns the root command with all commands below it.
+func New(build Build) *cobra.Command {
+	root := &cobra.Command{
+		Use:               "floeberg",
+		Short:             "A highly available Apache Iceberg REST catalog",
+		Long:              rootHelp,
+		Version:           build.Version,
+		SilenceErrors:     true,
+		SilenceUsage:      true,
+		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
+		Args:              cli.NoArgs,
+		RunE:              func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	root.SetFlagErrorFunc(cli.FlagError)
+	addGroup(root, "Run nodes", node.DevCommand(), node.InitCommand(), node.JoinCommand(), node.ServeCommand(),
+		warehouses.WorkerCommand(), node.ConfigCommand(), node.CertCommand(), node.ProxyCommand())
+	addGroup(root, "Log in", access.LoginCommand(), access.LogoutCommand(), access.TokenCommand(), access.ContextCommand())
+	addGroup(root, "Work with the catalog", tables.ConnectCommand(), tables.SearchCommand(), tables.NamespaceCommand(),
+		tables.TableCommand(), tables.ViewCommand(), tables.UndoCommand(), tables.EventsCommand(),
+		warehouses.WarehouseCommand(), warehouses.UsageCommand(), warehouses.ReclaimCommand(), importer.ImportCommand(), importer.ExportCommand())
+	addGroup(root, "Control access", access.WhoamiCommand(), access.KeyCommand(), access.GrantCommand(),
+		access.RevokeCommand(), access.GrantsCommand(), access.MaskCommand(), access.FilterCommand(),
+		access.PolicyCommand(), apply.Command(), access.TrinoCommand(), access.AuditCommand(), operate.SecretCommand())
+	addGroup(root, "Operate a cluster", operate.ClusterCommand(), operate.BackupCommand(), tables.HistoryCommand(),
+		warehouses.MaintenanceCommand(), operate.TaskCommand(), operate.LogLevelCommand(), operate.DebugCommand(), bench.Command())
+	root.SetHelpCommandGroupID(addGroup(root, "Other commands", openapiCommand(), completionCommand(), versionCommand(build)))
+	cli.AddCompletions(root)
+	return root
+}
+
+// addGroup adds commands that the help lists below a title, and returns the id of the group.
+func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) string {
+	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+	for _, cmd := range commands {
+		cmd.GroupID = title
+	}
+	root.AddCommand(commands...)
+	return title
+}

@@ -1,0 +1,142 @@
+package rootcmd
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/floeberg/floeberg/cmd/floeberg/cli"
+)
+
+// synonyms has the words that people try for each verb of the commands. Only status, remove,
+// revoke, apply and cancel also name commands, with meanings of their own.
+var synonyms = map[string][]string{
+	"list":   {"ls", "ll"},
+	"show":   {"get", "describe", "desc", "info", "inspect", "cat", "status"},
+	"create": {"add", "new", "make", "mk"},
+	"update": {"set", "put", "edit", "alter", "change", "modify", "apply", "unset"},
+	"rename": {"mv", "move"},
+	"drop":   {"delete", "del", "rm", "destroy", "remove", "revoke", "cancel"},
+}
+
+// otherNouns has the words for a group that are not its name or its regular plural.
+var otherNouns = map[string]string{
+	"policies": "policy", "node": "cluster", "member": "cluster", "ns": "namespace", "schema": "namespace", "database": "namespace", "catalog": "warehouse",
+}
+
+// irregularCommands has the suggestions that don't follow from the synonyms, by noun and verb.
+var irregularCommands = map[string]string{
+	"cluster list": "floeberg cluster members", "cluster create": "floeberg serve", "key show": "floeberg key list",
+	"grant list": "floeberg grants", "grant show": "floeberg grants", "grant create": "floeberg grant", "grant drop": "floeberg revoke",
+	"event list": "floeberg events", "snapshot list": "floeberg table snapshots NAMESPACE.TABLE, or floeberg backup list",
+	"table create":         "an engine such as Spark, or floeberg table register NAMESPACE.TABLE METADATA-LOCATION",
+	"table properties":     "floeberg table show NAMESPACE.TABLE, or floeberg table update NAMESPACE.TABLE --property KEY=VALUE",
+	"namespace properties": "floeberg namespace show NAMESPACE, or floeberg namespace update NAMESPACE --property KEY=VALUE",
+}
+
+// misplacedCommands has the commands for words that are in another group, with NAME for their argument.
+var misplacedCommands = map[string]string{
+	"undrop": "floeberg table undrop NAME; views and namespaces have the same command", "table undo": "floeberg undo NAME",
+	"view undo": "floeberg undo NAME", "namespace undo": "floeberg undo NAME", "history undo": "floeberg undo NAME",
+	"view history": "floeberg events NAME, or floeberg undo NAME", "namespace history": "floeberg events NAME, or floeberg undo NAME",
+	"table rollback": "floeberg undo NAME", "table restore": "floeberg undo NAME, or floeberg table undrop NAME",
+	"table compact": "floeberg table maintain NAME", "table optimize": "floeberg table maintain NAME", "maintenance run": "floeberg table maintain NAME",
+	"status": "floeberg cluster status",
+}
+
+// withRightCommand replaces the usage error of a near miss by one that names the right command. It never runs that command.
+func withRightCommand(cmd *cobra.Command, err error) error {
+	var usage *cli.UsageError
+	if !errors.As(err, &usage) || cmd.Flags().NArg() == 0 {
+		return err
+	}
+	path := strings.Fields(cmd.CommandPath())[1:]
+	words := append(slices.Clone(path), cmd.Flags().Args()...)
+	right := ""
+	switch {
+	case cmd.HasSubCommands():
+		right = rightCommand(cmd, words, len(path)+1)
+	case cmd.Name() == "grant":
+		right = irregularCommands["grant "+VerbOf(words[1])]
+	}
+	if right == "" {
+		return err
+	}
+	return cli.Usagef("there is no such command; use: %s", right)
+}
+
+// rightCommand returns the command for words of which the first ones were tried as a command, or "".
+func rightCommand(group *cobra.Command, words []string, tried int) string {
+	right, known := misplacedCommands[strings.Join(words[:tried], " ")]
+	if !known {
+		right = meantCommand(group.Root(), words)
+		if right != "" || words[0] != "history" {
+			return right
+		}
+		if !strings.Contains(words[1], ".") && cli.DidYouMean(group, words[1], "") != "" {
+			return ""
+		}
+		right, tried = "floeberg table history NAME, or floeberg undo NAME", 1
+	}
+	if len(words) > tried {
+		right = strings.ReplaceAll(right, "NAME", cli.Printable(cli.ShellWord(words[len(words)-1])))
+	}
+	return right
+}
+
+// meantCommand returns the usage of the command that a noun and a verb stand for, in either order, or "". It leaves
+// out the arguments: they may be secret, and without their flags they may name an object of another warehouse.
+func meantCommand(root *cobra.Command, words []string) string {
+	words = append(strings.FieldsFunc(strings.ToLower(strings.Join(words, " ")), func(r rune) bool { return strings.ContainsRune(" -_", r) }), "list")
+	if len(words) < 2 {
+		return ""
+	}
+	if len(words) > 3 && words[0] == "cluster" && subcommand(subcommand(root, words[0]), words[1]) != nil {
+		root, words = subcommand(root, words[0]), words[1:]
+	}
+	for _, pair := range [][2]string{{words[0], words[1]}, {words[1], words[0]}} {
+		noun, word := strings.TrimSuffix(pair[0], "s"), pair[1]
+		for _, form := range []string{noun, pair[0]} {
+			if other, ok := otherNouns[form]; ok {
+				noun = other
+			}
+		}
+		if strings.HasSuffix(pair[0], "s") && pair[0] != "ns" && VerbOf(word) == "show" && len(words) == 3 { // as in SQL's SHOW TABLES
+			word = "list"
+		}
+		if right, ok := irregularCommands[noun+" "+VerbOf(word)]; ok {
+			return right
+		}
+		group := subcommand(root, noun)
+		for _, name := range slices.Concat([]string{word, VerbOf(word)}, synonyms[VerbOf(word)]) {
+			if cmd := subcommand(group, name); cmd != nil {
+				return cmd.Parent().CommandPath() + " " + cmd.Use
+			}
+		}
+	}
+	return ""
+}
+
+// VerbOf returns the verb that a word is a synonym of, or else the word.
+func VerbOf(word string) string {
+	for verb, others := range synonyms {
+		if slices.Contains(others, word) {
+			return verb
+		}
+	}
+	return word
+}
+
+// subcommand returns nil if the group is nil or has no command with the name.
+func subcommand(group *cobra.Command, name string) *cobra.Command {
+	if group != nil {
+		for _, cmd := range group.Commands() {
+			if cmd.Name() == name {
+				return cmd
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,74 @@
+package tables_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/api/management"
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/clitest"
+)
+
+func TestErasureBecomesOverdueDuringAPause(t *testing.T) {
+	t.Parallel()
+	n := clitest.StartNode(t)
+	n.Expect(t, clitest.ExitDone, "maintenance update --delete-delay 0s --interval 1s")
+	n.Expect(t, clitest.ExitDone, "maintenance pause")
+	n.CreateAgedTable(t)
+	if !n.HasMetric(t, "floeberg_erasure_overdue_tables 0") {
+		t.Error("no table is overdue without a deadline")
+	}
+	n.Post(t, "/v1/default/namespaces/a/properties", `{"updates":{"floeberg.erase-within":"4s","history.expire.max-snapshot-age-ms":"0"}}`)
+	await.True(t, "the alert", func() bool { return n.HasMetric(t, "floeberg_erasure_overdue_tables 1") })
+	n.Expect(t, clitest.ExitDone, "cluster status", "missed its erasure deadline", "paused")
+}
+
+func TestRewriteNamesTheBlockerOfErasure(t *testing.T) {
+	t.Parallel()
+	n := clitest.StartNode(t)
+	n.CreateAgedTable(t)
+	n.Post(t, "/v1/default/namespaces/a/tables/t", `{"requirements":[],"updates":[{"action":"set-snapshot-ref","ref-name":"audit","type":"tag","snapshot-id":1}]}`)
+	n.Expect(t, clitest.ExitDone, "table maintain a.t --rewrite", `erasure: not proven yet; blocked: the tag "audit"`)
+}
+
+func TestDropSaysThatErasureEnds(t *testing.T) {
+	t.Parallel()
+	n := clitest.StartNode(t)
+	n.CreateAgedTable(t)
+	n.Post(t, "/v1/default/namespaces/a/properties", `{"updates":{"floeberg.erase-within":"30d"}}`)
+	n.Expect(t, clitest.ExitDone, "warehouse update default --purge-delay 40d")
+	n.Expect(t, clitest.ExitDone, "table show a.t", "purge delay of 40d")
+	n.Expect(t, clitest.ExitDone, "table drop a.t --yes", "only a purge can meet the erasure deadline", "--purge --now --id")
+}
+
+func TestRestoreBringsBackTheDateOfErasure(t *testing.T) {
+	t.Parallel()
+	store := "file://" + t.TempDir()
+	n := clitest.StartNode(t, "snapshot-store", store)
+	n.Expect(t, clitest.ExitDone, "maintenance update --delete-delay 0s")
+	n.CreateAgedTable(t)
+	date := func() time.Time {
+		var shown struct{ Erasure management.Erasure }
+		n.RunJSON(t, &shown, "table", "show", "a.t")
+		if shown.Erasure.ErasedThrough == nil {
+			return time.Time{}
+		}
+		return *shown.Erasure.ErasedThrough
+	}
+	eraseBeyond := func(last time.Time) {
+		await.True(t, "a later date", func() bool {
+			n.Expect(t, clitest.ExitDone, "table maintain a.t --rewrite")
+			return date().After(last)
+		})
+	}
+	eraseBeyond(time.Time{})
+	want := date()
+	var made management.Backup
+	n.RunJSON(t, &made, "backup", "create")
+	eraseBeyond(want)
+	n = clitest.StartNode(t, "snapshot-store", store, "warehouse", "file://"+n.Root)
+	n.Run(t, clitest.ExitDone, "backup", "restore", made.ID, "--cluster-id", made.ClusterID, "--yes")
+	if got := date(); !got.Equal(want) {
+		t.Errorf("erased through %v, want %v", got, want)
+	}
+}

@@ -1,0 +1,63 @@
+package tables_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/clitest"
+)
+
+func TestPropertiesAreSetAndRemoved(t *testing.T) {
+	t.Parallel()
+	n := clitest.StartNode(t)
+	n.Expect(t, clitest.ExitDone, "namespace create a")
+	n.CreateTable(t, "a", "t")
+	for kind, name := range map[string]string{"namespace": "a", "table": "a.t"} {
+		update := kind + " update " + name
+		n.Expect(t, clitest.ExitDone, update+" --property stays=1 --property goes=2", "stays", "goes")
+		n.Expect(t, clitest.ExitDone, update+" --property goes- --property list=x=1,y-")
+		var shown struct{ Properties map[string]string }
+		n.RunJSON(t, &shown, kind, "show", name)
+		if p := shown.Properties; p["stays"] != "1" || p["goes"] != "" || p["list"] != "x=1,y-" {
+			t.Errorf("the %s has %v", kind, p)
+		}
+		n.Expect(t, clitest.ExitUsage, update, "floeberg "+kind+" show "+name)
+		n.Expect(t, clitest.ExitUsage, update+" --property stays", "KEY-")
+		n.Expect(t, clitest.ExitFailed, update+"x --property k=v", "does not exist")
+	}
+	n.Expect(t, clitest.ExitFailed, "table update a.t --property format-version=3", "nothing was changed")
+	n.Expect(t, clitest.ExitFailed, "table update a.t --property write.target-file-size-bytes=128MB", "nothing was changed", "number of bytes")
+	n.Expect(t, clitest.ExitFailed, "table update a.t --property history.expire.max-snapshot-age-ms=7d", "number of milliseconds")
+	n.Expect(t, clitest.ExitDone, "table update a.t --property write.target-file-size-bytes=134217728 --property our-delay-ms=short")
+}
+
+func TestViewIsRenamed(t *testing.T) {
+	t.Parallel()
+	n := clitest.StartNode(t)
+	n.Expect(t, clitest.ExitDone, "namespace create a")
+	n.Post(t, "/v1/default/namespaces/a/views", `{"name":"v","schema":`+clitest.OrdersSchema+`,"view-version":{"version-id":1,"timestamp-ms":1,"schema-id":0,
+		"summary":{},"default-namespace":["a"],"representations":[{"type":"sql","dialect":"spark","sql":"SELECT 1"}]}}`)
+	n.Expect(t, clitest.ExitDone, "view rename a.v a.w", "renamed view a.v to a.w")
+	n.Expect(t, clitest.ExitDone, "view show a.w", "SELECT 1")
+	n.Expect(t, clitest.ExitFailed, "view show a.v", "renamed it to a.w")
+}
+
+func TestTableShowExplainsProperties(t *testing.T) {
+	t.Parallel()
+	n := clitest.StartNode(t)
+	const hint = `did you mean "floeberg.erase-within"?`
+	n.Expect(t, clitest.ExitDone, "namespace create a --property floeberg.purge-on-drop=true --property floeberg.erase_within=30d", hint)
+	n.CreateTable(t, "a", "t")
+	n.Expect(t, clitest.ExitDone, "table update a.t --property floeberg.erase_within=30d --property gc.enabled=false", hint)
+	n.Expect(t, clitest.ExitDone, "table show a.t", hint, "namespace a sets true, but gc.enabled is not true")
+	n.Expect(t, clitest.ExitDone, "table update a.t --property floeberg.erase_within- --property gc.enabled- --property floeberg.maintenance=off")
+	n.Expect(t, clitest.ExitDone, "namespace update a --property floeberg.erase-within=30d")
+	n.Expect(t, clitest.ExitDone, "table show a.t", "but floeberg.maintenance is off", "erasure")
+	n.Expect(t, clitest.ExitDone, "table update a.t --property floeberg.maintenance- --property floeberg.erase-within=off")
+	stdout, stderr := n.Run(t, clitest.ExitDone, "table", "show", "a.t")
+	for _, text := range []string{"erasure", "compact,expire", "sets true", "unknown and"} {
+		if strings.Contains(stdout+stderr, text) {
+			t.Errorf("%q in\n%s%s", text, stdout, stderr)
+		}
+	}
+}

@@ -1,0 +1,73 @@
+package tables_test
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/floeberg/floeberg/api/client"
+	"github.com/floeberg/floeberg/test/helpers/clitest"
+)
+
+func TestFirstOfferedUndoBringsTheTableBack(t *testing.T) {
+	t.Parallel()
+	admin := clitest.StartNode(t)
+	var writer struct{ Key string }
+	admin.RunJSON(t, &writer, "key", "create", "etl", "--group", "writer")
+	n := admin.WithKey(writer.Key)
+	n.Expect(t, clitest.ExitDone, "namespace create a")
+	const converts = `"operation":"overwrite","floeberg.maintenance":"deletes"`
+	for _, c := range []struct {
+		table, undone string
+		accident      func(table string)
+	}{
+		{"deleted", "a.deleted", func(table string) {
+			n.CommitSnapshot(t, table, 2, `"operation":"delete","total-records":"0"`)
+			n.CommitSnapshot(t, table, 3, converts)
+			n.Expect(t, clitest.ExitDone, "table history a.deleted", "maintenance", "files rewritten (deletes)")
+		}},
+		{"replaced", "a.replaced", func(table string) {
+			n.Post(t, "/v1/default/namespaces/a/tables/"+table, `{"requirements":[],"updates":[{"action":"remove-snapshot-ref","ref-name":"main"},
+				{"action":"add-schema","schema":{"type":"struct","fields":[{"id":90,"name":"other","type":"int","required":false}]}},
+				{"action":"set-current-schema","schema-id":-1}]}`)
+		}},
+		{"swapped", "a.swapped", func(table string) {
+			n.SwapTable(t, table)
+			n.Expect(t, clitest.ExitDone, "table history a.swapped", "TABLE", "current", "dropped ", " 50 ")
+		}},
+		{"model", "a", func(table string) { n.SwapTable(t, table) }},
+		{"dropped", "a.dropped", func(string) { n.Expect(t, clitest.ExitDone, "table drop a.dropped --yes") }},
+		{"recreated", "a.recreated", func(table string) {
+			n.Expect(t, clitest.ExitDone, "table drop a.recreated --yes")
+			n.CreateTable(t, "a", table)
+		}},
+		{"last", "a", func(string) {
+			stdout, _ := n.Run(t, clitest.ExitDone, "table", "list", "a")
+			for _, name := range strings.Fields(firstColumn(stdout))[1:] {
+				n.Expect(t, clitest.ExitDone, "table drop --yes "+name)
+			}
+			n.Expect(t, clitest.ExitDone, "namespace drop a --yes")
+		}},
+	} {
+		n.CreateTable(t, "a", c.table)
+		n.CommitSnapshot(t, c.table, 1, `"operation":"append","total-records":"50"`)
+		var good, back client.Table
+		n.RunJSON(t, &good, "table", "show", "a."+c.table)
+		c.accident(c.table)
+		list, _ := n.Run(t, clitest.ExitDone, "undo", c.undone)
+		first := regexp.MustCompile(`(?m)^  floeberg (undo .*)$`).FindStringSubmatch(list)
+		if first == nil {
+			t.Fatalf("%s: no command in\n%s", c.table, list)
+		}
+		n.Expect(t, clitest.ExitDone, first[1]+" --yes")
+		n.RunJSON(t, &back, "table", "show", "a."+c.table)
+		if back.UUID != good.UUID || len(back.Columns) != len(good.Columns) || back.CurrentSnapshot == nil || back.CurrentSnapshot.ID != 1 {
+			t.Errorf("%s: %+v after the first command of\n%s", c.table, back, list)
+		}
+	}
+	n.Expect(t, clitest.ExitDone, "undo a.last --warehouse default", "floeberg undo a.last --warehouse default --before r")
+	n.Expect(t, clitest.ExitUsage, "undo a.last --yes", "--yes needs --to or --before")
+	n.Expect(t, clitest.ExitFailed, "undo a.never", "has the name a.never")
+	admin.Expect(t, clitest.ExitDone, "history forget --yes")
+	n.Expect(t, clitest.ExitDone, "undo a.last", "no change of a.last")
+}
