@@ -140,7 +140,11 @@ func checkLinks(t *testing.T, root string, others ...string) {
 	code := regexp.MustCompile("(?ms)^```.*?^```$")
 	heading := regexp.MustCompile(`(?m)^#+ (.*)$`)
 	movedHeading := regexp.MustCompile(`<a id="([^"]+)">`)
+	anchorsByPage := map[string]map[string]bool{}
 	anchors := func(page string) map[string]bool {
+		if found, ok := anchorsByPage[page]; ok {
+			return found
+		}
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Error(err)
@@ -152,6 +156,7 @@ func checkLinks(t *testing.T, root string, others ...string) {
 		for _, m := range movedHeading.FindAllSubmatch(text, -1) {
 			found[string(m[1])] = true
 		}
+		anchorsByPage[page] = found
 		return found
 	}
 	links := map[string]*regexp.Regexp{}

@@ -52,6 +52,12 @@ func TestCompletionWithoutANode(t *testing.T) {
 	}
 }
 
+// The scripts of the shells ask for descriptions too, with another hidden command than the other tests use.
+func TestCompletionWithDescriptions(t *testing.T) {
+	t.Parallel()
+	clitest.Expect(t, clitest.ExitDone, "warn\n", cobra.ShellCompRequestCmd, "log-level", "w")
+}
+
 func TestCompletionOfNames(t *testing.T) {
 	t.Parallel()
 	n := clitest.StartNode(t)

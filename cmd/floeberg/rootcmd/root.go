@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -37,6 +38,10 @@ const (
 // Run executes a command line and returns its exit code. Errors are printed as one line.
 func Run(ctx context.Context, build Build, args []string, stdout, stderr io.Writer) int {
 	root := New(build)
+	// Only a shell needs the completions. They are slow to add, and cobra keeps them in a global map forever.
+	if slices.Contains(args, cobra.ShellCompRequestCmd) || slices.Contains(args, cobra.ShellCompNoDescRequestCmd) {
+		cli.AddCompletions(root)
+	}
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
@@ -107,7 +112,6 @@ func New(build Build) *cobra.Command {
 	addGroup(root, "Operate a cluster", operate.ClusterCommand(), operate.BackupCommand(), tables.HistoryCommand(),
 		warehouses.MaintenanceCommand(), operate.TaskCommand(), operate.LogLevelCommand(), operate.DebugCommand(), bench.Command())
 	root.SetHelpCommandGroupID(addGroup(root, "Other commands", openapiCommand(), completionCommand(), versionCommand(build)))
-	cli.AddCompletions(root)
 	return root
 }
 
