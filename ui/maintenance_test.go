@@ -26,6 +26,7 @@ func TestMaintenancePages(t *testing.T) {
 	}
 
 	const page = "/ui/catalog/table/maintain?warehouse=default&in=a&in=t&only=compact"
+	wantText(t, get(t, a, "/ui/catalog/table/maintain?warehouse=default&in=a&in=&task=t1"), http.StatusNotFound)
 	w := get(t, a, page)
 	if wantText(t, w, http.StatusOK, "The rows stay the same."); strings.Contains(w.Body.String(), "removed permanently") {
 		t.Error("the page describes a part that it does not start")

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"os"
 	"strings"
 
 	"github.com/a-h/templ"
@@ -215,6 +216,8 @@ func statusOf(err error) int {
 	case errors.As(err, &refusal):
 		return refusal.Status
 	case errors.Is(err, errNoPage):
+		return http.StatusNotFound
+	case errors.Is(err, os.ErrInvalid): // the URL has an empty name or id
 		return http.StatusNotFound
 	}
 	return http.StatusBadGateway

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"iter"
 	"net/http"
+	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -96,7 +97,7 @@ func (c *Client) operationPath(ctx context.Context, d *management.Declaration, a
 			value, unused.ID = args.ID, ""
 		}
 		if value == "" {
-			return "", fmt.Errorf("%s: the %s is missing", d.ID, strings.Trim(segment, "{}"))
+			return "", &missingArgumentError{operation: d.ID, parameter: strings.Trim(segment, "{}")}
 		}
 		segments[i] = Segment(value)
 	}
@@ -113,3 +114,12 @@ func checkParameter(d *management.Declaration, name string) error {
 	}
 	return nil
 }
+
+// missingArgumentError reports an empty path parameter. It matches os.ErrInvalid.
+type missingArgumentError struct{ operation, parameter string }
+
+func (e *missingArgumentError) Error() string {
+	return fmt.Sprintf("%s: the %s is missing", e.operation, e.parameter)
+}
+
+func (e *missingArgumentError) Unwrap() error { return os.ErrInvalid }
