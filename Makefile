@@ -5,6 +5,8 @@ SHELL := /usr/bin/env bash
 .DEFAULT_GOAL := build
 .DELETE_ON_ERROR:
 MAKEFLAGS += --no-print-directory
+# Targets would compete for the processors, and installers for the lock of apt.
+.NOTPARALLEL:
 
 # Tools are installed at fixed versions, outside of the checkout. Packages of the system are only installed with INSTALL_PACKAGES=yes.
 export FLOEBERG_TOOLS ?= $(HOME)/.cache/floeberg-tools
@@ -25,23 +27,26 @@ LDFLAGS += $(if $(SOURCE_URL),-X github.com/floeberg/floeberg/internal/base/heal
 # Only the race detector needs a C compiler.
 export CGO_ENABLED := 0
 
-# The target that runs a test (test/README.md). A test file with the build tag "faults" or "engines" belongs to that target, like
-# these directories.
-FAULTS  := ./test/suites/faults
-ENGINES := ./test/conformance ./test/suites/console
-CONTAINERS := ./test/suites/containers
-# Tests of the built binary. Those that need a released one have a name that matches UPGRADES.
-PROCESSES := ./test/suites/cluster ./test/suites/failover ./test/suites/icebergo ./test/suites/scale ./test/suites/release
-UPGRADES  := Release|Upgrade|OlderNodes|MixedCluster
-KILLED    := ^TestLeaderKilled$$
-OTHERS     = go list ./... | grep -vxFf <(go list $(FAULTS) $(ENGINES) $(CONTAINERS) $(PROCESSES))
-# `make test` has the product's packages and the rules for its source. `make integration` has the other suites, the tests of the
-# helpers, and the packages with a test that needs a server.
-UNIT        = $$(go list ./... | grep -v /floeberg/test/) ./test/suites/rules
-INTEGRATION = $$({ $(OTHERS) | grep /floeberg/test/ | grep -v /rules$$; test/tools/servers.sh; } | sort -u)
+# An untagged test runs in `make test`. Any other test file has the build tag of its target (test/README.md).
+# .golangci.yml repeats the tags.
+CI_TAGS     := integration upgrades faults engines
+LONG_PARTS  := clients cluster console dbt faults grants hive install maintenance months outages protocol random settings stores streams together trino upgrades
+TARGET_TAGS := $(CI_TAGS) containers release aged $(LONG_PARTS:%=long_%)
+commas       = $(shell echo $(1) | tr ' ' ,)
+ALL_TAGS     = $(call commas,$(TARGET_TAGS) long)
+# TAGGED prints the arguments for go test that run only the tests of one tag.
+TAGGED := go run ./test/tools/findtests tagged
+
+# These suites start many processes, so they run after the other packages of their target.
+TEST_SUITE         := ./test/suites/failover
+INTEGRATION_SUITES := ./test/suites/cluster ./test/suites/icebergo ./test/suites/scale ./test/suites/release
+FAULTS_SUITE       := ./test/suites/faults
+ENGINES_SUITES     := ./test/conformance ./test/suites/console
+# UNIT has all other packages with untagged tests.
+UNIT = $$(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./... | grep -vxF "$$(go list $(TEST_SUITE))")
 # Packages in which goroutines share data. The packages that take longest come first.
 RACE := ./internal/app/... ./cluster/... ./internal/catalog/... ./internal/maintenance/... ./api/... ./internal/storage/... ./fsm/... ./internal/tasks/... \
-	./authz/identity/... ./internal/secret/... ./ops/...
+	./authz/grant/... ./authz/identity/... ./authz/login/... ./authz/rule/... ./internal/secret/... ./ops/...
 
 # Most tests wait more than they compute, so more of them run at a time than two processors would allow.
 # Tests that need all processors don't call t.Parallel.
@@ -77,15 +82,13 @@ endif
 	BUILDAH_FORMAT=docker $(ENGINE) build $(IMAGE_FLAGS) --file deploy/container/Containerfile --tag '$(IMAGE)' bin/image
 
 .PHONY: check
-check: format ## Vet and test the packages that differ from BASE (HEAD); for the edit loop
-	@changed=$$(test/tools/changed.sh $(or $(BASE),HEAD)); [ -n "$$changed" ] || { echo 'no package has changed'; exit; }; \
-	go vet -tags faults,engines $$changed; FLOEBERG_TEST_SERVERS=no $(UNIT_TEST) -short $$changed | test/tools/quiet.sh
+check: format ## Test the packages that differ from BASE (HEAD), then their users, until one fails; for the edit loop
+	@test/tools/check.sh $(or $(BASE),HEAD) $(ALL_TAGS) $(UNIT_TEST)
 
 .PHONY: test
-test: format build ## Run go vet, the unit tests, and three real nodes with a killed leader; needs only Go and make
-	go vet $(UNIT)
-	FLOEBERG_TEST_SERVERS=no $(UNIT_TEST) $(UNIT) | test/tools/quiet.sh
-	$(PROCESS_TEST) ./test/suites/failover -run '$(KILLED)'
+test: format build ## Run the unit tests, and three real nodes with a killed leader; needs only Go and make
+	packages=$(UNIT); $(UNIT_TEST) $$packages | test/tools/quiet.sh
+	$(PROCESS_TEST) $(TEST_SUITE)
 	@echo 'make test passed. make test-all runs all that CI runs (see test/README.md).'
 
 # The linter's cache names files by their absolute paths, so checkouts that shared it would report each other's findings.
@@ -93,41 +96,44 @@ test: format build ## Run go vet, the unit tests, and three real nodes with a ki
 lint: export GOLANGCI_LINT_CACHE := $(FLOEBERG_TOOLS)/lint-cache/$(firstword $(shell pwd | cksum))
 lint: generated assigned ## Run the linters, and check the generated code and the workflows; needs git and micromamba
 	@linter=$$(test/tools/golangci-lint.sh); "$$linter" run --allow-parallel-runners ./...
+	@test/tools/habits/check.sh $(ALL_TAGS)
 	@linter=$$(test/tools/actionlint.sh); "$$linter" .github/workflows/*.yml
 
 .PHONY: integration
 integration: test-tools build ## Test whole clusters, and with an S3 server and an identity provider
-	$(UNIT_TEST) $(INTEGRATION) | test/tools/quiet.sh
-	$(PROCESS_TEST) -p 2 $(PROCESSES) -skip '$(UPGRADES)|$(KILLED)'
+	tests=$$($(TAGGED) -except '$(INTEGRATION_SUITES)' integration); $(UNIT_TEST) $$tests | test/tools/quiet.sh
+	tests=$$($(TAGGED) integration $(INTEGRATION_SUITES)); $(PROCESS_TEST) -p 2 $$tests
 
 .PHONY: upgrades
 upgrades: test-tools build ## Test with the data and the nodes of each release; needs a clone with its whole history
-	$(PROCESS_TEST) -p 2 $(PROCESSES) -run '$(UPGRADES)'
+	tests=$$($(TAGGED) upgrades); $(PROCESS_TEST) -p 2 $$tests
 
 # Without the threshold, the race detector maps its memory anew for each large allocation. The page
 # faults then take as long as the tests, and leaders lose their leases.
-.PHONY: race
-race: test-tools ## Run the race detector; needs a C compiler
+.PHONY: race long-race
+race: ## Run the race detector; needs a C compiler
+race: RACE_FLAGS := -tags integration
+long-race: RACE_FLAGS := -tags integration,long -timeout 1h
+race long-race: test-tools
 	@test/tools/compiler.sh
 	GORACE='suppressions=$(CURDIR)/test/tools/race-suppressions.txt clear_shadow_mmap_threshold=1073741824 atexit_sleep_ms=0' \
-		CGO_ENABLED=1 $(UNIT_TEST) -race -skip '^Fuzz' $(RACE) | test/tools/quiet.sh
+		CGO_ENABLED=1 $(UNIT_TEST) -race $(RACE_FLAGS) -skip '^Fuzz' $(RACE) | test/tools/quiet.sh
 
 .PHONY: faults
 faults: faults-tools build ## Test with partitions, failing disks and wrong clocks; needs Linux and root
-	tests=$$(test/tools/tagged.sh faults $(FAULTS)); $(PROCESS_TEST) -p 3 -tags faults $$tests
-	$(PROCESS_TEST) -parallel 5 -tags faults $(FAULTS)
+	tests=$$($(TAGGED) -except '$(FAULTS_SUITE)' faults); $(PROCESS_TEST) -p 3 $$tests
+	tests=$$($(TAGGED) faults $(FAULTS_SUITE)); $(PROCESS_TEST) -parallel 5 $$tests
 
 # The console's tests use the processor that the first test of test/conformance leaves idle.
 .PHONY: engines
 engines: scripts engines-tools build ## Test with query engines, cloud emulators and a browser; needs root, Java, Python, Node.js, Chromium
-	tests=$$(test/tools/tagged.sh engines $(ENGINES)); $(PROCESS_TEST) -p 4 -tags engines $$tests
-	$(PROCESS_TEST) -p 2 -parallel 4 -tags engines $(ENGINES)
+	tests=$$($(TAGGED) -except '$(ENGINES_SUITES)' engines); $(PROCESS_TEST) -p 4 $$tests
+	tests=$$($(TAGGED) engines $(ENGINES_SUITES)); $(PROCESS_TEST) -p 2 -parallel 4 $$tests
 
 .PHONY: containers
 containers: containers-tools build ## Test the image, Compose and the chart on Docker, Podman and Kubernetes; needs root and cgroups v1
-	$(PROCESS_TEST) -timeout 2h $(CONTAINERS)
+	tests=$$($(TAGGED) containers); $(PROCESS_TEST) -timeout 2h $$tests
 
-# One after the other, also with make -j: they would compete for the processors.
 .PHONY: test-all
 test-all: ## Run test, lint, integration, upgrades, race, faults and engines, as CI does
 	$(MAKE) test
@@ -138,13 +144,48 @@ test-all: ## Run test, lint, integration, upgrades, race, faults and engines, as
 	$(MAKE) faults
 	$(MAKE) engines
 
-# The tests that use test/helpers/long, and the race detector with the tests that it leaves out in CI.
+LONG_TARGETS := $(LONG_PARTS:%=long-%) long-race long-containers
+
+.PHONY: long list-long $(LONG_TARGETS)
+long: ## Run the slow tests that CI leaves out or shortens: all parts, also after a failure
+	@status=0; results=; \
+	for target in $(LONG_TARGETS); do \
+		echo "== make $$target =="; began=$$SECONDS; result=passed; \
+		$(MAKE) $$target || result=FAILED status=1; \
+		results+="make $$target $$result in $$(((SECONDS - began + 30) / 60)) min\n"; \
+	done; \
+	printf '\n%b' "$$results"; exit $$status
+
+list-long: ## List the parts of long, each of which is a target
+	@echo $(LONG_TARGETS)
+
+# Long tests use the code of CI's tests, so those files are compiled too. The tag "long" selects the full sizes.
 # The packages run one after the other: beside another one, Trino needs minutes to start on two processors.
-.PHONY: long
-long: faults-tools long-tools build ## Run the slow tests that CI leaves out or shortens; needs all that race, faults, engines and containers need
-	tests=$$(test/tools/long.sh); FLOEBERG_TEST_LONG=1 $(PROCESS_TEST) -timeout 3h -tags faults,engines $$tests
-	FLOEBERG_TEST_LONG=1 $(MAKE) race
-	$(MAKE) containers
+$(LONG_PARTS:%=long-%): long-%: build
+	tests=$$($(TAGGED) -with $(call commas,$(CI_TAGS) long) long_$*); $(PROCESS_TEST) -timeout 90m $$tests
+
+long-containers: containers
+
+# The tools of each part. The rule for tool-NAME runs test/tools/NAME.sh; python-NAME and jars-NAME install the
+# dependencies of test/conformance/NAME.
+long-clients: shell-tools spark-tools trino-tools tool-minio tool-haproxy python-pyiceberg python-duckdb old-pyiceberg-tools spark3-tools
+long-console: shell-tools tool-chromium tool-axe tool-dex tool-keycloak python-pyiceberg
+long-dbt: shell-tools tool-s3server tool-java25 tool-trino python-dbt
+long-faults: faults-tools tool-haproxy
+long-grants: tool-minio
+long-hive: spark-tools trino-tools tool-minio python-hive metastore-tools
+long-install: machine-tools
+long-maintenance: spark-tools trino-tools reader-tools tool-minio python-pyiceberg python-duckdb python-clickhouse python-parquet
+long-months: reader-tools tool-minio
+long-outages: machine-tools spark-tools tool-java25 tool-trino python-duckdb
+long-protocol: tool-s3server tool-haproxy jars-rck python-pyiceberg old-pyiceberg-tools python-schemathesis
+long-random: tool-minio
+long-settings: machine-tools tool-dex
+long-stores: machine-tools spark-tools tool-java25 tool-trino tool-haproxy tool-ceph tool-garage tool-seaweedfs tool-rclone python-duckdb
+long-streams: spark-tools trino-tools tool-minio tool-haproxy python-duckdb flink-tools kafka-tools
+long-together: spark-tools python-duckdb
+long-trino: shell-tools spark-tools trino-tools tool-s3server tool-trino
+long-upgrades: tool-s3server tool-minio
 
 .PHONY: format
 format:
@@ -157,7 +198,7 @@ scripts: ## Check the Python and shell files; a part of engines
 
 .PHONY: assigned
 assigned:
-	test/tools/assigned.sh $(RACE)
+	go run ./test/tools/findtests check $(TARGET_TAGS)
 
 .PHONY: tools
 tools: test-tools engines-tools ## Install the tools of all tests, and the released programs
@@ -179,65 +220,50 @@ faults-tools:
 	@test/tools/prometheus.sh
 
 .PHONY: engines-tools
-engines-tools: test-tools
-	@test/tools/dex.sh
-	@test/tools/otelcol.sh
-	@test/tools/minio.sh
-	@test/tools/seaweedfs.sh
-	@test/tools/gcsserver.sh
-	@test/tools/azurite.sh
-	@for tool in curl jq openssl; do command -v $$tool || test/tools/apt.sh $$tool; done
-	@test/tools/haproxy.sh
-	@test/tools/debian.sh
-	@test/tools/nfpm.sh
-	@test/tools/prometheus.sh
-	@test/tools/chromium.sh
-	@test/tools/axe.sh
-	@test/tools/java25.sh
-	@test/tools/maven.sh test/conformance/rck/pom.xml
-	@test/tools/maven.sh test/conformance/spark/pom.xml
-	@test/tools/maven.sh test/conformance/trino/pom.xml
-	@test/tools/maven.sh test/conformance/flink/pom.xml
-	@test/tools/maven.sh test/conformance/flink/iceberg.xml
+engines-tools: test-tools machine-tools spark-tools trino-tools flink-tools reader-tools old-pyiceberg-tools jars-rck
+engines-tools: $(addprefix tool-,dex otelcol seaweedfs gcsserver azurite haproxy prometheus chromium axe)
+engines-tools: $(addprefix python-,schemathesis duckdb clickhouse parquet hive)
+engines-tools:
 	@test/tools/python.sh test/servers/awskms/requirements.txt
-	@test/tools/python.sh test/conformance/pyiceberg/requirements.txt
-	@test/tools/python.sh test/conformance/pyiceberg/requirements-old.txt
-	@test/tools/python.sh test/conformance/schemathesis/requirements.txt
-	@test/tools/python.sh test/conformance/spark/requirements.txt test/conformance/pyiceberg/requirements.txt
-	@test/tools/python.sh test/conformance/duckdb/requirements.txt
-	@test/tools/python.sh test/conformance/pyiceberg/requirements.txt test/conformance/duckdb/requirements.txt
-	@test/tools/python.sh test/conformance/clickhouse/requirements.txt
-	@test/tools/python.sh test/conformance/parquet/requirements.txt
-	@test/tools/python.sh test/conformance/hive/requirements.txt
 
 .PHONY: containers-tools
-containers-tools:
-	@test/tools/runtimes.sh
-	@for tool in curl jq openssl; do command -v $$tool || test/tools/apt.sh $$tool; done
+containers-tools: tool-runtimes shell-tools $(addprefix tool-,compose kubernetes helm seaweedfs prometheus minio) reader-tools
 	@command -v ip || test/tools/apt.sh iproute2
-	@test/tools/compose.sh
-	@test/tools/kubernetes.sh
-	@test/tools/helm.sh
-	@test/tools/seaweedfs.sh
-	@test/tools/prometheus.sh
-	@test/tools/minio.sh
+
+tool-%:
+	@test/tools/$*.sh
+
+python-%:
+	@test/tools/python.sh test/conformance/$*/requirements.txt
+
+jars-%:
+	@test/tools/maven.sh test/conformance/$*/pom.xml
+
+.PHONY: shell-tools machine-tools trino-tools spark-tools spark3-tools reader-tools old-pyiceberg-tools flink-tools kafka-tools metastore-tools
+shell-tools:
+	@for tool in curl jq openssl; do command -v $$tool || test/tools/apt.sh $$tool; done
+
+machine-tools: shell-tools tool-debian tool-nfpm tool-minio python-pyiceberg
+
+trino-tools: tool-java25 jars-trino
+
+spark-tools: jars-spark
+	@test/tools/python.sh test/conformance/spark/requirements.txt test/conformance/pyiceberg/requirements.txt
+
+spark3-tools:
+	@test/tools/python.sh test/conformance/spark/spark3.txt
+
+reader-tools:
 	@test/tools/python.sh test/conformance/pyiceberg/requirements.txt test/conformance/duckdb/requirements.txt
 
-.PHONY: long-tools
-long-tools: engines-tools
-	@test/tools/trino.sh
-	@test/tools/keycloak.sh
-	@test/tools/python.sh test/conformance/dbt/requirements.txt
-	@test/tools/rclone.sh
-	@test/tools/ceph.sh
-	@test/tools/garage.sh
-	@test/tools/python.sh test/conformance/spark/spark3.txt
-	@test/tools/maven.sh test/conformance/kafka/pom.xml
-	@test/tools/maven.sh test/conformance/kafka/iceberg.xml
-	@test/tools/maven.sh test/hiveserver/hive3.xml
-	@test/tools/maven.sh test/hiveserver/hive4.xml
-	@test/tools/maven.sh test/hiveserver/postgres.xml
-	@test/tools/postgres.sh
+old-pyiceberg-tools:
+	@test/tools/python.sh test/conformance/pyiceberg/requirements-old.txt
+
+flink-tools kafka-tools: %-tools: jars-%
+	@test/tools/maven.sh test/conformance/$*/iceberg.xml
+
+metastore-tools: tool-postgres
+	@for name in hive3 hive4 postgres; do test/tools/maven.sh test/hiveserver/$$name.xml; done
 
 .PHONY: chaos
 chaos: faults-tools build ## Inject random faults for CHAOS_FOR (10m); CHAOS_SEED repeats a printed seed
@@ -245,21 +271,21 @@ chaos: faults-tools build ## Inject random faults for CHAOS_FOR (10m); CHAOS_SEE
 
 .PHONY: schedules
 schedules: ## Search SCHEDULES (10000) schedules of faults in virtual time, from seed SCHEDULES_SEED (1001) on
-	cd test/suites/schedules && go test -timeout 0 -schedules $(or $(SCHEDULES),10000) -seed $(or $(SCHEDULES_SEED),1001) -failures 20
+	cd test/suites/schedules && go test -tags integration -timeout 0 -schedules $(or $(SCHEDULES),10000) -seed $(or $(SCHEDULES_SEED),1001) -failures 20
 
 .PHONY: losses
-losses: faults-tools build ## Run the whole table of losses, of which test and faults run a part; needs Linux and root
-	FLOEBERG_TEST_LONG=1 $(PROCESS_TEST) -timeout 1h ./test/suites/losses ./test/suites/cluster ./test/suites/faults -run '^TestLosses$$' -all-losses
+losses: faults-tools build ## Run the whole table of losses, of which integration and faults run a part; needs Linux and root
+	$(PROCESS_TEST) -tags integration,faults,long -timeout 1h ./test/suites/losses ./test/suites/cluster ./test/suites/faults -run '^TestLosses$$' -all-losses
 
 .PHONY: scale
 scale: build ## Test snapshots, restores and new nodes with SCALE_TABLES (1000000) tables
-	FLOEBERG_TEST_LONG=1 SCALE_TABLES=$(or $(SCALE_TABLES),1000000) $(PROCESS_TEST) -timeout 6h ./test/suites/scale
+	SCALE_TABLES=$(or $(SCALE_TABLES),1000000) $(PROCESS_TEST) -tags integration,long_cluster -timeout 6h ./test/suites/scale
 
 # AGED has more arguments, such as "-dir /var/tmp/aged" to keep the catalogs for the next run, or "-tables 2000 -only /ui/".
 .PHONY: aged
 aged: build ## Measure requests, starts and maintenance on aged catalogs of 2,000 and 20,000 tables; needs Linux
 	@test/tools/minio.sh
-	$(PROCESS_TEST) -timeout 2h ./test/suites/aged -bench Aged -benchtime 1x $(AGED)
+	$(PROCESS_TEST) -tags aged -timeout 2h ./test/suites/aged -bench Aged -benchtime 1x $(AGED)
 
 # COMPARE has more arguments, such as "-operations append,table-load -rounds 6", or "-release 0.2" for an earlier release.
 BENCHSTAT := v0.0.0-20260929162123-406019bb8b68
@@ -273,8 +299,7 @@ bench: limits ## Check the limits of time, and compare the speed of this program
 # A benchmark named BenchmarkLimit… fails if something takes too long. It needs a calm machine.
 .PHONY: limits
 limits: test-tools build
-	$(PROCESS_TEST) -tags faults,engines -run '^$$' -bench '^BenchmarkLimit' -benchtime 1x \
-		$$(git grep -l '^func BenchmarkLimit' -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u)
+	$(PROCESS_TEST) -tags $(call commas,$(CI_TAGS)) -run '^$$' -bench '^BenchmarkLimit' -benchtime 1x ./test/servers/... ./test/suites/...
 
 # append-shared is left out: floeberg bench can't write manifests into a store, and test/suites/compare measures a busy table itself.
 ON_STORE := -duration 1500ms -connections 1,10,50,100,200 -operations namespace-create,table-list,table-load,commit-properties,append,transaction,mixed,table-rename,table-create
@@ -288,13 +313,13 @@ rival: build ## Measure beside rustberg and write the tables into docs/benchmark
 .PHONY: failover
 failover: build ## Measure failovers and idle CPU time beside etcd, and draw docs/failover.svg; needs Linux and micromamba
 	@test/tools/etcd.sh
-	$(PROCESS_TEST) ./test/suites/failover -run '^$$' -bench BesideEtcd -benchtime 1x -chart $(CURDIR)/docs/failover.svg
+	$(PROCESS_TEST) -tags upgrades ./test/suites/failover -run '^$$' -bench BesideEtcd -benchtime 1x -chart $(CURDIR)/docs/failover.svg
 
 PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 
 .PHONY: release
 release: dist ## Build a release and test it; needs Debian, root and micromamba
-	go test -v -count=1 -timeout 30m ./test/suites/release -run 'Reproducible|GoInstall|Packages|Runbook|Container|Chart' -dist $(CURDIR)/dist
+	tests=$$($(TAGGED) release); go test -v -count=1 -timeout 30m $$tests -dist $(CURDIR)/dist
 
 .PHONY: dist
 dist: ## Build the archives and packages of a release in dist/

@@ -10,7 +10,7 @@ import (
 // TestRecordedTrino replays the authorization requests of a real Trino, interleaved with the recorded catalog changes.
 // With the recorded responses, Trino returned the correct rows. To record them again:
 //
-//	FLOEBERG_TEST_LONG=1 go test ./test/conformance -run TestSharedTrino -record-trino
+//	go test -tags engines,long_trino ./test/conformance -run TestSharedTrino -record-trino
 func TestRecordedTrino(t *testing.T) {
 	t.Parallel()
 	recorded, err := os.ReadFile("testdata/trino.jsonl")

@@ -17,7 +17,6 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/internal/storage/storepath"
-	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
 func TestMain(m *testing.M) {
@@ -46,7 +45,7 @@ var conformance = map[string]func(t *testing.T, store storage.Store, root string
 	"download of what changes": testDownloadOfWhatChanges,
 }
 
-// TestConformance runs the same tests over a local folder and an S3 server.
+// TestConformance runs the same tests over both kinds of local directory.
 func TestConformance(t *testing.T) {
 	t.Parallel()
 	checkConformance(t, storeMakers{
@@ -55,17 +54,6 @@ func TestConformance(t *testing.T) {
 		},
 		"file in place": func(t *testing.T) (string, storage.Config) {
 			return "file://" + filepath.Join(t.TempDir(), "warehouse"), storage.Config{InPlace: true}
-		},
-		"s3": func(t *testing.T) (string, storage.Config) {
-			server := s3server.Start(t)
-			server.CreateBucket(t, "my.bucket")
-			return "s3://my.bucket/ware house", storage.Config{S3: storage.S3Config{
-				Endpoint:        server.Endpoint,
-				Region:          server.Region,
-				AccessKeyID:     server.AccessKey,
-				SecretAccessKey: server.SecretKey,
-				PathStyle:       true,
-			}}
 		},
 	})
 }
@@ -341,29 +329,6 @@ func testEndedContext(t *testing.T, store storage.Store, root string) {
 	for _, err := range store.List(ctx, root) {
 		if !errors.Is(err, context.Canceled) {
 			t.Errorf("List = %v, want context.Canceled", err)
-		}
-	}
-}
-
-func TestFurtherRoots(t *testing.T) {
-	t.Parallel()
-	folder := t.TempDir()
-	server := s3server.Start(t)
-	server.CreateBucket(t, "first")
-	server.CreateBucket(t, "second")
-	store := open(t, "s3a://first/", storage.Config{
-		S3: storage.S3Config{
-			Endpoint: server.Endpoint, Region: server.Region,
-			AccessKeyID: server.AccessKey, SecretAccessKey: server.SecretKey,
-		},
-		AllowLocations: []string{"s3://second/shared", "file:" + folder + "/local"},
-	})
-	for _, location := range []string{"s3://first/x", "s3n://second/shared/x", "file://" + folder + "/local/x"} {
-		mustPut(t, store, location, []byte("x"))
-	}
-	for _, location := range []string{"s3://second/x", "s3://second/shared2/x", "file://" + folder + "/x"} {
-		if err := store.Put(context.Background(), location, nil); !errors.Is(err, storage.ErrOutside) {
-			t.Errorf("Put(%q): %v, want ErrOutside", location, err)
 		}
 	}
 }

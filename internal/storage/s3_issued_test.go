@@ -11,8 +11,6 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 	"github.com/floeberg/floeberg/internal/storage/provider"
 	"github.com/floeberg/floeberg/internal/storage/s3"
-	"github.com/floeberg/floeberg/test/helpers/long"
-	"github.com/floeberg/floeberg/test/servers/ceph"
 	"github.com/floeberg/floeberg/test/servers/minioserver"
 	"github.com/floeberg/floeberg/test/servers/seaweedfs"
 )
@@ -35,15 +33,6 @@ func TestIssuedCredentialsReachOnlyTheirTable(t *testing.T) {
 			Endpoint: server.Endpoint, AccessKeyID: server.AccessKey, SecretAccessKey: server.SecretKey, STS: storage.STSConfig{Role: seaweedfs.Role},
 		}) // Its policies ignore case.
 	})
-}
-
-func TestIssuedCredentialsOfCeph(t *testing.T) {
-	long.Only(t)
-	t.Parallel()
-	server := ceph.Start(t, "lake", "other")
-	checkIssued(t, storage.S3Config{
-		Endpoint: server.Endpoint, AccessKeyID: server.AccessKey, SecretAccessKey: server.SecretKey, STS: storage.STSConfig{Role: ceph.Role},
-	}, "s3://lake/wh/注文/Orders")
 }
 
 // checkIssued checks credentials for a table against the usual neighbours of its folder, and more.

@@ -1,7 +1,8 @@
+//go:build engines || long_clients
+
 package conformance_test
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -58,16 +59,6 @@ func TestClientsPage(t *testing.T) {
 		admin.run(t, "floeberg warehouse update default --delegation remote-signing")
 		user.paste(t, "## PyIceberg", pyiceberg)
 	})
-}
-
-// TestTrinoOnAFolder runs Trino with the settings for a warehouse that is a directory.
-func TestTrinoOnAFolder(t *testing.T) {
-	long.Only(t)
-	t.Parallel()
-	c := cluster.Start(t, cluster.Options{Nodes: 1})
-	url := newTrinoTools(t).start(t, map[string]string{"floeberg": snippet(t, "Trino", c.Nodes[0].URL, cluster.Key)})
-	j := &jobs{meanwhile: func(context.Context) error { return nil }}
-	j.run(t, environment(t, "pyiceberg"), "trino/job.py", map[string]any{"url": url})
 }
 
 // startWithTLS starts a node with a certificate of its own CA, and returns the shell of its admin.

@@ -1,3 +1,5 @@
+//go:build long_trino
+
 package conformance_test
 
 import (
@@ -15,7 +17,6 @@ import (
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // dropSite is a node with a purge delay of one second. Only its namespace "purging" has purge on drop.
@@ -110,7 +111,6 @@ func (s dropSite) wantDataFiles(t *testing.T, ns, table string, want bool) {
 
 // TestTrinoUnregisters moves tables to another catalog with unregister_table, which Trino sends as a drop without a purge.
 func TestTrinoUnregisters(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	s := newDropSite(t)
 	other := cluster.Start(t, cluster.Options{Nodes: 1, Args: []string{"--allow-locations", "file://" + s.root}})
@@ -149,7 +149,6 @@ func TestTrinoUnregisters(t *testing.T) {
 
 // TestSparkTakesFiles drops tables that share files after Spark's migrate, snapshot and add_files.
 func TestSparkTakesFiles(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	s := newDropSite(t)
 	// The procedure migrate works only in the session catalog.

@@ -1,3 +1,5 @@
+//go:build long_streams
+
 package conformance_test
 
 import (
@@ -8,7 +10,6 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 const (
@@ -24,7 +25,6 @@ const (
 // are killed. Halfway, the catalog is restored from a backup and the job from its checkpoint. The job must never fail, files
 // and snapshots must level off, and Spark and DuckDB must read the rows of the model. FLINK_MINUTES=30 runs longer.
 func TestFlinkUpserts(t *testing.T) {
-	long.Only(t)
 	checkpoints := checkpointsPerMinute * numberOf(t, "FLINK_MINUTES", 3)
 	options := onMinIO(t, 3, "--snapshot-store", "file://"+t.TempDir())
 	c := cluster.Start(t, options)

@@ -1,3 +1,5 @@
+//go:build engines || long_grants
+
 package conformance_test
 
 import (

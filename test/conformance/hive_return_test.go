@@ -1,3 +1,5 @@
+//go:build long_hive
+
 package conformance_test
 
 import (
@@ -6,13 +8,11 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/hiveserver"
 )
 
 // TestHiveOnPostgres migrates a database out of a metastore and back. The metastore uses its official schema.
 func TestHiveOnPostgres(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	for version, schema := range map[string]string{"3": "3.1.0", "4": "4.0.0"} {
 		t.Run(version, func(t *testing.T) {
@@ -23,14 +23,6 @@ func TestHiveOnPostgres(t *testing.T) {
 			t.Run("return", func(t *testing.T) { s.checkReturn(t, version) })
 			t.Run("released", s.checkReleasedFence)
 		})
-	}
-}
-
-// run runs a command that must succeed.
-func (s *hiveSite) run(t *testing.T, args ...string) {
-	t.Helper()
-	if out, err := s.command(t, args...).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %v\n%s", args, err, out)
 	}
 }
 

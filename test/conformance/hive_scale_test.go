@@ -1,3 +1,5 @@
+//go:build long_hive
+
 package conformance_test
 
 import (
@@ -18,14 +20,12 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/floeberg/floeberg/cmd/floeberg/importer/hive/thrift"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/manifesttest"
 	"github.com/floeberg/floeberg/test/hiveserver"
 )
 
 // TestHiveWithManyTables imports 1,000 and 10,000 tables of a real metastore, each with a snapshot. It logs time and memory.
 func TestHiveWithManyTables(t *testing.T) {
-	long.Only(t)
 	s := newHiveSite(t, hiveserver.Options{Jars: hiveJars(t, "3")}, 3)
 	peaks := map[int]int{}
 	for _, tables := range []int{1000, 10000} {

@@ -1,3 +1,5 @@
+//go:build long_hive
+
 package conformance_test
 
 import (
@@ -8,14 +10,12 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/hiveserver"
 )
 
 // TestHiveSessionCatalog tries the fence with Spark's session catalog, which treats a fenced table as a plain Hive table.
 // That catalog needs a JVM of its own.
 func TestHiveSessionCatalog(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	s := newHiveSite(t, hiveserver.Options{Jars: hiveJars(t, "3"), JavaFlags: javaFlags()}, 1)
 	spark, folder := newSparkTools(t), t.TempDir()

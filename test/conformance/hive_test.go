@@ -1,3 +1,5 @@
+//go:build engines || long_hive
+
 package conformance_test
 
 import (
@@ -20,21 +22,6 @@ func TestHive(t *testing.T) {
 			long.Subtests(t, "3", "4")
 			s := newHiveSite(t, hiveserver.Options{Jars: hiveJars(t, version), JavaFlags: javaFlags()}, long.Size(1, 3))
 			s.startClients(t, version)
-			t.Run("entries", func(t *testing.T) { s.checkEntries(t, version) })
-			t.Run("move", func(t *testing.T) { s.checkMove(t, version) })
-		})
-	}
-}
-
-// TestHiveWithListeners moves the tables of metastores with a plugin that checks requests.
-func TestHiveWithListeners(t *testing.T) {
-	long.Only(t)
-	t.Parallel()
-	for _, version := range []string{"2", "3", "4"} {
-		t.Run(version, func(t *testing.T) {
-			s := newHiveSite(t, hiveserver.Options{Jars: hiveJars(t, version), JavaFlags: javaFlags(), WithListener: true}, 1)
-			s.startClients(t, version)
-			t.Run("released", s.checkReleasedFence)
 			t.Run("entries", func(t *testing.T) { s.checkEntries(t, version) })
 			t.Run("move", func(t *testing.T) { s.checkMove(t, version) })
 		})

@@ -1,3 +1,5 @@
+//go:build long_hive
+
 package conformance_test
 
 import (
@@ -6,13 +8,11 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/hiveserver"
 )
 
 // TestHiveWithTrino moves a table and a view of Trino, and leaves out its materialized view.
 func TestHiveWithTrino(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	s := newHiveSite(t, hiveserver.Options{Jars: hiveJars(t, "4"), JavaFlags: javaFlags()}, 1)
 	old := fmt.Sprintf("connector.name=iceberg\nhive.metastore.uri=%s\nfs.native-s3.enabled=true\ns3.endpoint=%s\ns3.region=%s\ns3.path-style-access=true\n"+

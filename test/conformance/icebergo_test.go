@@ -1,17 +1,16 @@
+//go:build long_protocol
+
 package conformance_test
 
 import (
 	"os"
 	"os/exec"
 	"testing"
-
-	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // TestIcebergGoOnReference runs the suite of test/suites/icebergo on the reference server. It shows that the
 // suite expects what Iceberg itself does.
 func TestIcebergGoOnReference(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	ref := startReference(t)
 	cmd := exec.CommandContext(t.Context(), "go", "test", "-v", "-count=1", "-vet=off", ".")

@@ -1,15 +1,22 @@
+//go:build engines
+
 package conformance_test
 
 import (
 	"context"
 	"fmt"
 	"maps"
+	"net/http"
+	"regexp"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
 // appendInterval leaves CPU time to the nodes.
@@ -125,4 +132,26 @@ func (j *appendJob) checkRows(t *testing.T) {
 		}
 	}
 	expectRows(t, j.engine, got, want)
+}
+
+// checkAuditedAddress checks that the audit log has the clients' address, even if a client claims another address.
+func (s *installation) checkAuditedAddress() {
+	s.t.Helper()
+	c := s.client()
+	request := client.NamespaceRequest(c, nil, "second")
+	request.Header = http.Header{"X-Forwarded-For": {"192.0.2.1"}}
+	must.Do(s.t, c, http.StatusOK, request)
+	records := s.paste("floeberg audit list --action CreateNamespace --output json")
+	sources := regexp.MustCompile(`"source": ?"[\d.]+`).FindAllString(records, -1)
+	if len(sources) < 2 || len(slices.Compact(sources)) != 1 || !strings.HasSuffix(sources[0], `"`+s.network.Host(workstation).Address()) {
+		s.t.Errorf("the audit log has other addresses than the client's:\n%s", records)
+	}
+
+	// On Trino's port, HAProxy can't replace the header.
+	s.paste(`curl -sS --fail --cacert ~/ca.crt -H "Authorization: Bearer $FLOEBERG_KEY" -H 'X-Forwarded-For: 192.0.2.1' \
+	-H 'Content-Type: application/json' -d '{"namespace": ["third"]}' "$FLOEBERG_ADDR:8184/v1/default/namespaces"`)
+	records = s.paste("floeberg audit list --action CreateNamespace --output json")
+	if strings.Contains(records, "192.0.2.1") || !strings.Contains(records, virtualIP) {
+		s.t.Errorf("the audit log must have the virtual IP for a request on port 8184:\n%s", records)
+	}
 }

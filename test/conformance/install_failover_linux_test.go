@@ -1,12 +1,11 @@
+//go:build long_outages
+
 package conformance_test
 
 import (
 	"context"
 	"fmt"
 	"net/http"
-	"regexp"
-	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -14,7 +13,6 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/load"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/must"
 	"github.com/floeberg/floeberg/test/helpers/network"
 )
@@ -22,7 +20,6 @@ import (
 // TestInstallFailover connects four engines to an installation, and lets each machine fail. The engines start their
 // statements before the failover. Trino asks the catalog about each user.
 func TestInstallFailover(t *testing.T) {
-	long.Only(t)
 	s := newInstallation(t)
 	s.install()
 	s.checkKeptConnections()
@@ -97,28 +94,6 @@ func (s *installation) restartNodesDuringQueries(trino trinoClient) {
 	})
 	for _, m := range s.machines {
 		s.restartNode(m)
-	}
-}
-
-// checkAuditedAddress checks that the audit log has the clients' address, even if a client claims another address.
-func (s *installation) checkAuditedAddress() {
-	s.t.Helper()
-	c := s.client()
-	request := client.NamespaceRequest(c, nil, "second")
-	request.Header = http.Header{"X-Forwarded-For": {"192.0.2.1"}}
-	must.Do(s.t, c, http.StatusOK, request)
-	records := s.paste("floeberg audit list --action CreateNamespace --output json")
-	sources := regexp.MustCompile(`"source": ?"[\d.]+`).FindAllString(records, -1)
-	if len(sources) < 2 || len(slices.Compact(sources)) != 1 || !strings.HasSuffix(sources[0], `"`+s.network.Host(workstation).Address()) {
-		s.t.Errorf("the audit log has other addresses than the client's:\n%s", records)
-	}
-
-	// On Trino's port, HAProxy can't replace the header.
-	s.paste(`curl -sS --fail --cacert ~/ca.crt -H "Authorization: Bearer $FLOEBERG_KEY" -H 'X-Forwarded-For: 192.0.2.1' \
-	-H 'Content-Type: application/json' -d '{"namespace": ["third"]}' "$FLOEBERG_ADDR:8184/v1/default/namespaces"`)
-	records = s.paste("floeberg audit list --action CreateNamespace --output json")
-	if strings.Contains(records, "192.0.2.1") || !strings.Contains(records, virtualIP) {
-		s.t.Errorf("the audit log must have the virtual IP for a request on port 8184:\n%s", records)
 	}
 }
 

@@ -1,3 +1,5 @@
+//go:build long_outages
+
 package conformance_test
 
 import (
@@ -9,14 +11,12 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/api/management"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/network"
 )
 
 // TestInstallJobsDuringFaults lets PyIceberg, DuckDB and Spark append through the virtual IP while machines fail.
 // They have only the settings of floeberg connect, and repeat no statement. The test logs what each of them saw.
 func TestInstallJobsDuringFaults(t *testing.T) {
-	long.Only(t)
 	s := newInstallation(t)
 	s.install()
 	s.writers["duckdb"] = s.startWriter("duckdb", environment(t, "duckdb"), s.connect("duckdb").Text)

@@ -1,21 +1,17 @@
+//go:build engines
+
 package conformance_test
 
 import (
-	"crypto/rand"
-	"crypto/tls"
-	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"regexp"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/machine"
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
@@ -69,46 +65,6 @@ func TestInstall(t *testing.T) {
 
 	s.restoreOn(4, 5, 1)
 	s.writeRow("all machines were lost")
-}
-
-// TestInstallOverYears takes a cluster with a company's certificate through a drill, a power cut that outlasts the nodes'
-// certificates, and two losses of all machines.
-func TestInstallOverYears(t *testing.T) {
-	long.Only(t)
-	t.Parallel()
-	s := newInstallation(t)
-	s.install(certificateFlags)
-	s.writeRow("all machines run")
-	s.checkCompanyCertificate()
-
-	s.awaitArchive()
-	drill := s.startMachine(3)
-	drill.Upload(s.at(recoveryFile))
-	s.follow(drill.Run, s.step("backup.md", recoveryFile+" --drill"))
-	s.expectRefusal(drill, ". /etc/floeberg/admin.env; floeberg table drop first.pyiceberg --yes", "drill")
-	s.awaitHolder(3)
-	s.awaitNodes()
-	s.writeRow("a drill runs")
-	s.lose(3)
-
-	for _, m := range s.machines {
-		s.expireCertificate(m)
-		m.PowerOff()
-	}
-	for _, m := range s.machines {
-		m.PowerOn()
-	}
-	s.awaitNodes()
-	s.awaitHolder(nobody)
-	s.writeRow("the certificates had expired")
-
-	s.follow(s.machines[0].Run, s.step("backup.md", "cluster recovery-file"))
-	s.write(recoveryFile, s.read(s.machines[0].Path("/root/new-recovery.json")))
-	for _, row := range []string{"all machines were lost", "all machines were lost again"} {
-		s.restoreOn(0, 1, 2)
-		s.writeRow(row)
-		s.checkCompanyCertificate()
-	}
 }
 
 // initCommand returns the command of docs/install.md, with more flags from that page.
@@ -290,17 +246,4 @@ func (s *installation) checkCompanyCertificate() {
 	for host := range s.machines {
 		s.paste(fmt.Sprintf(`curl -sS --fail --cacert "$SITE/company-ca.crt" --resolve %[1]s:443:%s https://%[1]s/ready`, catalogName, s.network.Host(host).Address()))
 	}
-}
-
-// expireCertificate stops a node, and gives it a certificate that has expired. Containers can't have their own date.
-func (s *installation) expireCertificate(m *machine.Machine) {
-	s.t.Helper()
-	m.Run("systemctl stop floeberg-proxy.path floeberg")
-	ca, errCA := tls.LoadX509KeyPair(m.Path("/etc/floeberg/ca.crt"), m.Path("/etc/floeberg/ca.key"))
-	node, errNode := tls.LoadX509KeyPair(m.Path("/etc/floeberg/node/node.crt"), m.Path("/etc/floeberg/node/node.key"))
-	s.check(errCA, errNode)
-	node.Leaf.NotBefore, node.Leaf.NotAfter = time.Now().AddDate(-1, -1, 0), time.Now().AddDate(0, -1, 0)
-	der, err := x509.CreateCertificate(rand.Reader, node.Leaf, ca.Leaf, node.Leaf.PublicKey, ca.PrivateKey)
-	s.check(err)
-	m.Write("/etc/floeberg/node/node.crt", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})))
 }

@@ -1,3 +1,5 @@
+//go:build long_install
+
 package conformance_test
 
 import (
@@ -10,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/machine"
 	"github.com/floeberg/floeberg/test/helpers/manual"
 	"github.com/floeberg/floeberg/test/servers/minioserver"
@@ -18,7 +19,6 @@ import (
 
 // TestInstallAfterMishaps interrupts init, loses and removes nodes, and runs the fixes that the refusals name.
 func TestInstallAfterMishaps(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	s := newInstallation(t)
 	first, second, third := s.machines[0], s.machines[1], s.machines[2]
@@ -84,7 +84,6 @@ kill -9 $!`)
 
 // TestInstallByDialog responds to the prompts of init on a terminal, with no virtual IP and a store without STS.
 func TestInstallByDialog(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	s := newInstallation(t)
 	store := minioserver.Start(t, "lake", "lake-backups")

@@ -1,3 +1,5 @@
+//go:build long_outages
+
 package conformance_test
 
 import (
@@ -5,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
@@ -24,7 +25,6 @@ EOF`
 // TestInstallOutage stops the services of the machine with the virtual IP during a request, and then serves stale reads
 // from one machine of three.
 func TestInstallOutage(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	s := newInstallation(t)
 	s.install()

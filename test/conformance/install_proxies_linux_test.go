@@ -1,3 +1,5 @@
+//go:build long_settings
+
 package conformance_test
 
 import (
@@ -8,14 +10,12 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/machine"
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
 // TestInstallSecondDay changes and breaks the machines of a running cluster, and checks what the status says.
 func TestInstallSecondDay(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	s := newInstallation(t)
 	first, second, third := s.machines[0], s.machines[1], s.machines[2]

@@ -1,3 +1,5 @@
+//go:build engines || long_install
+
 package conformance_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build long_settings
+
 package conformance_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build long_settings
+
 package conformance_test
 
 import (
@@ -18,7 +20,6 @@ import (
 
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/load"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/manual"
 	"github.com/floeberg/floeberg/test/servers/dexserver"
 )
@@ -33,7 +34,6 @@ const (
 // TestInstallChangesSettings changes the settings of a cluster while clients write, also during failures. Then it loses all
 // machines, and restores with the recovery file from before the changes.
 func TestInstallChangesSettings(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	s := newInstallation(t)
 	s.paste(chainedCertificates)
@@ -121,7 +121,6 @@ func TestInstallChangesSettings(t *testing.T) {
 // TestInstallMovesSettings restores a point in time with a recovery file as 0.5 wrote it, which puts the settings into the
 // files. It moves them into the cluster, and adds a replica.
 func TestInstallMovesSettings(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	s := newInstallation(t)
 	s.install(certificateFlags)

@@ -1,3 +1,5 @@
+//go:build long_stores
+
 package conformance_test
 
 import (
@@ -9,7 +11,6 @@ import (
 
 	"github.com/floeberg/floeberg/internal/storage"
 	stores "github.com/floeberg/floeberg/internal/storage/provider"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/manual"
 	"github.com/floeberg/floeberg/test/servers/ceph"
 	"github.com/floeberg/floeberg/test/servers/garage"
@@ -18,7 +19,6 @@ import (
 
 // TestStores checks the table of stores in docs/storage.md, each with init on one machine and the settings of connect.
 func TestStores(t *testing.T) {
-	long.Only(t)
 	onCeph := func(t *testing.T) storage.S3Config {
 		t.Helper()
 		server := ceph.Start(t, "lake", "lake-backups")

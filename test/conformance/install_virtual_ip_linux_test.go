@@ -1,16 +1,15 @@
+//go:build long_settings
+
 package conformance_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // TestInstallChangesTheVirtualIP follows docs/nodes.md. Both addresses must work while DNS changes.
 func TestInstallChangesTheVirtualIP(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	const newIP = "10.0.0.20"
 	s := newInstallation(t)

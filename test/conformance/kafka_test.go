@@ -1,3 +1,5 @@
+//go:build long_streams
+
 package conformance_test
 
 import (
@@ -15,14 +17,12 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
 // TestKafkaConnect runs sinks of one topic while the leader is killed and their tables are maintained. A sink behind HAProxy
 // must go on. A sink that knows only the leader must fail, and go on after a restart. Each table must get each event once.
 func TestKafkaConnect(t *testing.T) {
-	long.Only(t)
 	c := cluster.Start(t, onMinIO(t, 3))
 	url := balance(t, c).URL
 	proxy := observe(t, url)

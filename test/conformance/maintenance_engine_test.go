@@ -1,3 +1,5 @@
+//go:build long_maintenance
+
 package conformance_test
 
 import (
@@ -11,7 +13,6 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/output"
 	"github.com/floeberg/floeberg/test/helpers/port"
 	"github.com/floeberg/floeberg/test/helpers/process"
@@ -21,7 +22,6 @@ import (
 // TestHandOver has the catalog start compactions in Spark and in Trino. The compactions must keep the sort order and
 // apply deletes, and the task must report their errors.
 func TestHandOver(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	spark, trino, store := newSparkTools(t), newTrinoTools(t), minioserver.Start(t, "lake")
 	c := cluster.Start(t, cluster.Options{

@@ -1,3 +1,5 @@
+//go:build engines || long_maintenance
+
 package conformance_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build engines
+
 package conformance_test
 
 import (
@@ -10,7 +12,6 @@ import (
 
 	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // wantRowsInPlace checks that table verify compares all partition values of a table, and reports nothing.
@@ -101,21 +102,6 @@ var sparkPartitions = []string{
 	"ALTER TABLE floeberg.edges.spark ALTER COLUMN n TYPE BIGINT",
 	"ALTER TABLE floeberg.edges.spark ADD PARTITION FIELD bucket(4, n)",
 	"INSERT INTO floeberg.edges.spark SELECT * FROM floeberg.edges.spark",
-}
-
-// TestMisplacedRowsWithSpark repairs DuckDB's table with Spark.
-func TestMisplacedRowsWithSpark(t *testing.T) {
-	long.Only(t)
-	t.Parallel()
-	c := cluster.Start(t, cluster.Options{Nodes: 1})
-	duckdb, spark := startDuckDB(t, c.Nodes[0].URL), startSpark(t, c.Nodes[0].URL)
-	run := func(statement string) { spark.ask(t, statement) }
-	run("SET TIME ZONE 'Pacific/Auckland'")
-	eventTable{"logs.days", "day", 2}.misplaceAndRepair(t, c, duckdb, "America/New_York", "spark", run)
-	for _, statement := range sparkPartitions {
-		run(statement)
-	}
-	wantRowsInPlace(t, c, "edges.spark")
 }
 
 // checkTrinoPartitions checks that Trino's Parquet and ORC files are not reported, and that Trino repairs DuckDB's table.

@@ -1,3 +1,5 @@
+//go:build engines || long_months
+
 package conformance_test
 
 import (

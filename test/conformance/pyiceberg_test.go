@@ -1,3 +1,5 @@
+//go:build engines || long_protocol
+
 package conformance_test
 
 import (
@@ -47,26 +49,6 @@ func TestPyIceberg(t *testing.T) {
 			"FLOEBERG_TEST_S3_SECRET_KEY=" + server.SecretKey,
 			s3server.PyArrowSetting,
 		}}.run(t, c, "test_data.py", "test_purge.py") // the other suites don't depend on the store
-	})
-}
-
-// TestPyIcebergOfAYearAgo runs the suite with an old release that is still in use.
-func TestPyIcebergOfAYearAgo(t *testing.T) {
-	long.Only(t)
-	t.Parallel()
-	python := tool(t, "python.sh", "pyiceberg/requirements-old.txt")
-	suite{python: python}.run(t, cluster.Start(t, cluster.Options{}), suites...)
-}
-
-// TestPyIcebergWhileLeadersDie appends with PyIceberg through HAProxy while the leader is killed
-// again and again. Every append must succeed and be there exactly once.
-func TestPyIcebergWhileLeadersDie(t *testing.T) {
-	t.Parallel()
-	python := environment(t, "pyiceberg")
-	c := cluster.Start(t, cluster.Options{})
-	proxy := balance(t, c)
-	whileLeadersDie(t, c, time.Second, func() {
-		suite{python: python, env: []string{"FLOEBERG_TEST_SECONDS=15"}}.pytest(t, proxy.URL, nil, []string{"test_failover.py"})
 	})
 }
 

@@ -1,3 +1,5 @@
+//go:build engines
+
 package conformance_test
 
 import (
@@ -7,7 +9,6 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/servers/minioserver"
 	"github.com/floeberg/floeberg/test/servers/storeproxy"
 )
@@ -25,20 +26,6 @@ func startWithShortCredentials(t *testing.T, nodes int, life time.Duration) (*cl
 		S3:   &cluster.S3{Endpoint: store.Endpoint, Region: server.Region, AccessKey: server.AccessKey, SecretKey: server.SecretKey},
 		Args: []string{"--s3-sts-endpoint", store.Endpoint},
 	}), store
-}
-
-// TestCreateTableAsOutlastsItsCredentials lets Spark stage tables, and commit them after their first credentials have expired.
-func TestCreateTableAsOutlastsItsCredentials(t *testing.T) {
-	long.Only(t)
-	t.Parallel()
-	const life = 30 * time.Second
-	spark := newSparkTools(t)
-	c, store := startWithShortCredentials(t, 1, life)
-	conf := properties(t, snippet(t, "Spark", c.Nodes[0].URL, cluster.Key))
-	runJob(t, spark.python, "spark/long_create.py", map[string]any{"session": spark.session(t, conf), "millis": (life + 5*time.Second).Milliseconds()})
-	if store.Expired() == 0 {
-		t.Error("no credentials have expired")
-	}
 }
 
 // TestCredentialsOfAMinute runs engines for much longer than their temporary credentials are valid.

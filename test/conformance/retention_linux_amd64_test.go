@@ -1,3 +1,5 @@
+//go:build long_streams
+
 package conformance_test
 
 import (
@@ -7,13 +9,11 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/clock"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // TestRetentionWithWrongClocks sets the leader's clock a year ahead, and then each follower's. Each run must remove the
 // expired row, and keep the younger ones. A worker is a new process for each run, so it has the machine's clock.
 func TestRetentionWithWrongClocks(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	const leap = 365 * 24 * time.Hour
 	c := cluster.Start(t, cluster.Options{})

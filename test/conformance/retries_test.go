@@ -1,3 +1,5 @@
+//go:build engines || long_clients
+
 package conformance_test
 
 import (
@@ -49,17 +51,6 @@ func TestRetriesOfSpark(t *testing.T) {
 		j.failWith("SocketTimeoutException", "silence", staySilent)
 		j.failWith("CommitStateUnknownException", "a revoked key", resetAfter(t, j.revokeKey))
 	}
-}
-
-// TestPyIcebergWithoutPrivateMethod imitates a version that does not have the method which the printed code overrides.
-// That code must also keep the user's own configuration.
-func TestPyIcebergWithoutPrivateMethod(t *testing.T) {
-	t.Parallel()
-	python := environment(t, "pyiceberg")
-	c := cluster.Start(t, cluster.Options{Nodes: 1})
-	source := strings.ReplaceAll(snippet(t, "pyiceberg", c.Nodes[0].URL, cluster.Key), "_create_session", "_removed")
-	source += "catalog.create_namespace('first')\nassert catalog.properties['own'] == 'kept'"
-	newShell(t, "").with("PYTHON="+python, "PROGRAM="+source, "PYICEBERG_CATALOG__FLOEBERG__OWN=kept").run(t, `"$PYTHON" -c "$PROGRAM"`)
 }
 
 // retryingJob is an engine behind a faulty proxy.

@@ -1,3 +1,5 @@
+//go:build engines || long_protocol
+
 package conformance_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build long_trino
+
 package conformance_test
 
 import (
@@ -9,13 +11,11 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/test/helpers/client"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
 // TestApplyThroughTrino cuts each apply off after one change, and queries as a masked analyst before the next.
 func TestApplyThroughTrino(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	s := newTrinoSiteOnS3(t, nil)
 	c := s.startTrino(javaFlags()...)

@@ -1,3 +1,5 @@
+//go:build long_dbt
+
 package conformance_test
 
 import (
@@ -17,14 +19,12 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
 // TestDbt follows docs/clients.md, and builds the project in dbt three times. The analyst ann queries all the time, and
 // also while dbt is paused before each change, so that she meets each temporary object.
 func TestDbt(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	dbt := dbtCommand(t)
 	s := newTrinoSiteOnS3(t, nil)

@@ -1,3 +1,5 @@
+//go:build long_dbt
+
 package conformance_test
 
 import (
@@ -8,9 +10,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-
-	"github.com/floeberg/floeberg/test/helpers/long"
-	"github.com/floeberg/floeberg/test/helpers/manual"
 )
 
 // fromPeople selects the source's columns in another order in each second build.
@@ -43,7 +42,6 @@ var labelledModels = []labelledModel{
 // TestDbtLabels labels each kind of model after its first build, and rebuilds it three times under the manual's policies.
 // The label pii on a column masks it for ann, and the same label on the table hides that from bob.
 func TestDbtLabels(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	dbt, page := dbtCommand(t), dbtManual(t)
 	s := newTrinoSiteOnS3(t, nil)
@@ -97,25 +95,6 @@ func protectByLabels(s *trinoSite) {
 	}
 	s.putPolicies(labelPolicies(s.t, "sales"))
 	s.shell("floeberg grant read sales --to group:analysts")
-}
-
-// labelPolicies returns the manual's three policies by label. The mask applies to the group analysts in some namespaces.
-func labelPolicies(t testing.TB, maskedNamespaces ...string) string {
-	t.Helper()
-	find := func(page, pattern string) string {
-		match := regexp.MustCompile(pattern).FindStringSubmatch(manual.Page(t, page))
-		if match == nil {
-			t.Fatalf("docs/%s lacks %s", page, pattern)
-		}
-		return match[1]
-	}
-	text := find("policies.md", `(@id\("no-pii"\)[^;]+;)`) + find("history.md", `(forbid \([^;]+"protected"[^;]+;)`)
-	mask := find("policies.md", `(\{"labels":\{"pii".*?\}\})`)
-	for _, namespace := range maskedNamespaces {
-		text += fmt.Sprintf(`@column_mask(%q) permit (principal in Floeberg::Group::"analysts", action in Floeberg::Action::"Read",
-			resource in Floeberg::Namespace::"default/%s");`, mask, namespace)
-	}
-	return text
 }
 
 // checkBuilt checks that all three policies apply to the model, and that no other column is masked.

@@ -1,3 +1,5 @@
+//go:build long_trino
+
 package conformance_test
 
 import (

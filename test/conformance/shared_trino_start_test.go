@@ -1,3 +1,5 @@
+//go:build engines
+
 package conformance_test
 
 import (
@@ -19,7 +21,9 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/manual"
 	"github.com/floeberg/floeberg/test/helpers/process"
+	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
 // trinoGroups is the file of Trino's group provider. The group ops is mapped to the admins; Trino's group admin must get
@@ -260,4 +264,36 @@ func restricting(principal, table, filter, masks string) (text string) {
 	}
 	return text + fmt.Sprintf("permit (principal in Floeberg::%s, action == Floeberg::Action::\"LoadTable\", resource == Floeberg::Table::\"default/%s\");\n",
 		principal, strings.ReplaceAll(table, ".", "/"))
+}
+
+// labelPolicies returns the manual's three policies by label. The mask applies to the group analysts in some namespaces.
+func labelPolicies(t testing.TB, maskedNamespaces ...string) string {
+	t.Helper()
+	find := func(page, pattern string) string {
+		match := regexp.MustCompile(pattern).FindStringSubmatch(manual.Page(t, page))
+		if match == nil {
+			t.Fatalf("docs/%s lacks %s", page, pattern)
+		}
+		return match[1]
+	}
+	text := find("policies.md", `(@id\("no-pii"\)[^;]+;)`) + find("history.md", `(forbid \([^;]+"protected"[^;]+;)`)
+	mask := find("policies.md", `(\{"labels":\{"pii".*?\}\})`)
+	for _, namespace := range maskedNamespaces {
+		text += fmt.Sprintf(`@column_mask(%q) permit (principal in Floeberg::Group::"analysts", action in Floeberg::Action::"Read",
+			resource in Floeberg::Namespace::"default/%s");`, mask, namespace)
+	}
+	return text
+}
+
+// newTrinoSiteOnS3 also gives Trino the catalog crm, which floeberg takes for another system's.
+func newTrinoSiteOnS3(t *testing.T, recorder *trinoRecorder) *trinoSite {
+	t.Helper()
+	store := s3server.Start(t)
+	store.CreateBucket(t, "lake")
+	s := newTrinoSite(t, cluster.Options{
+		Warehouse: "s3://lake/warehouse", S3: &cluster.S3{Endpoint: store.Endpoint, Region: store.Region, AccessKey: store.AccessKey, SecretKey: store.SecretKey},
+	}, fmt.Sprintf("fs.native-s3.enabled=true\ns3.endpoint=%s\ns3.region=%s\ns3.path-style-access=true\ns3.aws-access-key=%s\ns3.aws-secret-key=%s\n",
+		store.Endpoint, store.Region, store.AccessKey, store.SecretKey), recorder)
+	s.shell("cp etc/catalog/lake.properties etc/catalog/crm.properties")
+	return s
 }

@@ -1,3 +1,5 @@
+//go:build long_trino
+
 package conformance_test
 
 import (
@@ -8,10 +10,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-
-	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
-	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
 var recordTrino = flag.Bool("record-trino", false, "TestSharedTrino renews the requests that CI replays")
@@ -19,7 +17,6 @@ var recordTrino = flag.Bool("record-trino", false, "TestSharedTrino renews the r
 // TestSharedTrino runs Trino with its plugin for Open Policy Agent and the files of floeberg trino config. First come
 // fixed statements, then drawn ones. TRINO_SEED and TRINO_ROUNDS select these.
 func TestSharedTrino(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	var recorder *trinoRecorder
 	if *recordTrino {
@@ -38,19 +35,6 @@ func TestSharedTrino(t *testing.T) {
 	}
 	trinoNestedFields(s, c)
 	newTrinoModel(s, c, uint64(numberOf(t, "TRINO_SEED", 1))).run(numberOf(t, "TRINO_ROUNDS", 12))
-}
-
-// newTrinoSiteOnS3 also gives Trino the catalog crm, which floeberg takes for another system's.
-func newTrinoSiteOnS3(t *testing.T, recorder *trinoRecorder) *trinoSite {
-	t.Helper()
-	store := s3server.Start(t)
-	store.CreateBucket(t, "lake")
-	s := newTrinoSite(t, cluster.Options{
-		Warehouse: "s3://lake/warehouse", S3: &cluster.S3{Endpoint: store.Endpoint, Region: store.Region, AccessKey: store.AccessKey, SecretKey: store.SecretKey},
-	}, fmt.Sprintf("fs.native-s3.enabled=true\ns3.endpoint=%s\ns3.region=%s\ns3.path-style-access=true\ns3.aws-access-key=%s\ns3.aws-secret-key=%s\n",
-		store.Endpoint, store.Region, store.AccessKey, store.SecretKey), recorder)
-	s.shell("cp etc/catalog/lake.properties etc/catalog/crm.properties")
-	return s
 }
 
 // trinoOtherCatalogs checks that the file rules decide about crm, and take nothing away that floeberg allows.

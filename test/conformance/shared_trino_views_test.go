@@ -1,3 +1,5 @@
+//go:build long_dbt
+
 package conformance_test
 
 import (
@@ -5,8 +7,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-
-	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // dbtViews are dbt's models in the schema sales. The table customers has a mask and a filter, and raw.people has none.
@@ -27,7 +27,6 @@ var dbtViews = map[string]string{
 
 // TestDbtViews builds views with dbt's defaults and then as docs/clients.md says, and reads each as the analyst ann.
 func TestDbtViews(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	dbt := dbtCommand(t)
 	s := newTrinoSiteOnS3(t, nil)

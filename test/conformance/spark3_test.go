@@ -1,3 +1,5 @@
+//go:build long_clients
+
 package conformance_test
 
 import (
@@ -11,7 +13,6 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // spark3Job uses the printed settings, with the jars of $ICEBERG if that is set. A second catalog has those for remote signing.
@@ -32,7 +33,6 @@ DROP TABLE floeberg.fleet.wrecks PURGE"`
 
 // TestSpark3 runs Spark 3.5 with its key in the environment, on a warehouse with --s3-encryption.
 func TestSpark3(t *testing.T) {
-	long.Only(t)
 	t.Setenv("MINIO_KMS_SECRET_KEY", "lake:"+base64.StdEncoding.EncodeToString(make([]byte, 32)))
 	python := tool(t, "python.sh", "spark/spark3.txt")
 	for _, c := range []struct {

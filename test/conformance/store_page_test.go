@@ -1,3 +1,5 @@
+//go:build long_stores
+
 package conformance_test
 
 import (
@@ -10,7 +12,6 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/manual"
 	"github.com/floeberg/floeberg/test/servers/minioserver"
 	"github.com/floeberg/floeberg/test/servers/seaweedfs"
@@ -126,7 +127,6 @@ func (s *twoStores) awaitReport(metric string, value int, text string) {
 }
 
 func TestMoveToAnotherStore(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	s := newTwoStores(t)
 	steps := s.blocks("## Move to another store", 5)
@@ -152,7 +152,6 @@ func TestMoveToAnotherStore(t *testing.T) {
 }
 
 func TestFallBackToACopyOfTheBucket(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	s := newTwoStores(t)
 	s.python(`append("compacted", 1); append("compacted", 2); append("compacted", 3); append("compacted", 4); append("compacted", 5)`)

@@ -1,3 +1,5 @@
+//go:build engines || long_together
+
 package conformance_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build engines || long_clients
+
 package conformance_test
 
 import (
@@ -17,17 +19,6 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 	"github.com/floeberg/floeberg/test/helpers/long"
 )
-
-// TestPyIcebergWithACredential runs PyIceberg with the id and secret of a key against three
-// nodes, another one for each request, until its token has been renewed several times.
-func TestPyIcebergWithACredential(t *testing.T) {
-	t.Parallel()
-	python := environment(t, "pyiceberg")
-	c := cluster.Start(t, cluster.Options{Args: []string{"--token-lifetime", "3s"}})
-	suite{python: python, env: []string{
-		"FLOEBERG_TEST_SECONDS=10", "FLOEBERG_TEST_CREDENTIAL=" + credential,
-	}}.run(t, c, "test_tokens.py")
-}
 
 // credential is the id and secret of every cluster's admin key.
 var credential = authn.KeyID(cluster.Key) + ":" + cluster.Key

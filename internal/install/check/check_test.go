@@ -1,3 +1,5 @@
+//go:build integration
+
 package check_test
 
 import (
@@ -96,16 +98,5 @@ func TestOnlineTriesWhatClientsDo(t *testing.T) {
 	defer store.Close()
 	for object, err := range store.List(t.Context(), "s3://lake") {
 		t.Errorf("left behind: %v, %v", object, err)
-	}
-}
-
-func TestPorts(t *testing.T) {
-	t.Parallel()
-	other := httptest.NewServer(nil)
-	defer other.Close()
-	free := func() config.Endpoint { return config.Endpoint{Listen: port.Address(t)} }
-	taken := other.Listener.Addr().String()
-	if found := check.Ports(&config.Config{HTTP: free(), Cluster: config.Endpoint{Listen: taken}, Gossip: free()}); len(found) != 1 || !found[0].InUse || found[0].Subject != taken {
-		t.Error(found)
 	}
 }

@@ -124,7 +124,7 @@ def main() -> None:
         except Exception:
             failed.append(seed)
             print(*current.lake.log, traceback.format_exc(), sep="\n")
-            print(f"Repeat the round: TOGETHER_SEED={seed} TOGETHER_STEPS={size} go test -v -count=1 ./test/conformance -run TestTogether")
+            print(f"Repeat the round: TOGETHER_SEED={seed} TOGETHER_STEPS={size} go test -tags engines -v -count=1 ./test/conformance -run TestTogether")
         stale.give_up(current.lake, all_writers=True)
         steps += current.steps
         tally.readings += current.checks.counts

@@ -1,23 +1,19 @@
-// Package long marks the work that `make long` does and CI leaves out, because it is slow and seldom breaks.
+// Package long gives a test a small size for CI and a full size for `make long`. The build tag "long" selects the full size.
 //
-// Use the package only in the body of a Test function: test/tools/long.sh finds the long tests by that.
+// A file that calls Only, Subtests or Size names both of its targets, as in "//go:build engines || long_hive".
 package long
 
 import (
-	"os"
 	"path"
 	"slices"
 	"testing"
 )
 
-// enabled reports whether the long forms of the tests run.
-func enabled() bool { return os.Getenv("FLOEBERG_TEST_LONG") != "" }
-
-// Only skips a test or a subtest, except in `make long`.
+// Only skips a subtest, except in `make long`. A whole test that CI leaves out needs only the build tag of its part.
 func Only(t *testing.T) {
 	t.Helper()
-	if !enabled() {
-		t.Skip("runs in make long, or with FLOEBERG_TEST_LONG=1")
+	if !enabled {
+		t.Skip("runs in make long, or with the build tag long")
 	}
 }
 
@@ -39,7 +35,7 @@ func UnderRace(t *testing.T) {
 
 // Size returns the size of a test: full in `make long`, otherwise small.
 func Size[T any](small, full T) T {
-	if enabled() {
+	if enabled {
 		return full
 	}
 	return small

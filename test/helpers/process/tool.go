@@ -21,12 +21,9 @@ func ToolsDir() (string, error) {
 
 // Tool returns the path of a binary that a script in test/tools has installed. The test fails if the binary is missing.
 // Tool does not run the script: this way, a new machine reveals a make target that does not install a tool which its
-// tests need. With FLOEBERG_TEST_SERVERS=no, as in make test, it skips the test, which make integration then runs.
+// tests need.
 func Tool(t testing.TB, script string, path ...string) string {
 	t.Helper()
-	if os.Getenv("FLOEBERG_TEST_SERVERS") == "no" {
-		t.Skip("needs a server; runs in make integration")
-	}
 	tools, err := ToolsDir()
 	if err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-//go:build engines
+//go:build long_faults
 
 package haproxy_test
 
@@ -10,13 +10,11 @@ import (
 	"time"
 
 	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/servers/haproxy"
 )
 
 // TestHungNode stops a node's process, whose kernel still accepts requests. Other nodes must carry them out.
 func TestHungNode(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	c := cluster.Start(t, cluster.Options{Nodes: 3})
 	nodes := addressesOf(c)

@@ -1,3 +1,5 @@
+//go:build integration
+
 package s3server_test
 
 import (

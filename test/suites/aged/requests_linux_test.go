@@ -1,3 +1,5 @@
+//go:build aged
+
 package aged
 
 import (

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package budgets_test compares the work that each main operation causes with budgets.txt.
 package budgets_test
 
@@ -18,7 +20,7 @@ var update = flag.Bool("update", false, "write the measured counts into "+budget
 const budgetFile = "budgets.txt"
 
 const preface = `# What one request may cost on one node. A commit that raises a count must give the reason.
-# To write the current counts: go test ./test/suites/budgets -update
+# To write the current counts: go test -tags integration ./test/suites/budgets -update
 #
 # gets, iterators   Pebble reads of one key, and of a range
 # scanned, written  Pebble rows
@@ -81,7 +83,8 @@ func TestBudgets(t *testing.T) {
 	}
 	switch {
 	case t.Failed():
-		t.Logf("If this is intended, run `go test ./test/suites/budgets -update` and give the reason in the commit. The counts are now:\n%s", &current)
+		t.Logf("If this is intended, run `go test -tags integration ./test/suites/budgets -update` and give the reason in the commit. "+
+			"The counts are now:\n%s", &current)
 	case *update:
 		if err := os.WriteFile(budgetFile, []byte(preface+current.String()), 0o644); err != nil {
 			t.Fatal(err)

@@ -1,3 +1,5 @@
+//go:build integration
+
 package budgets_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build integration || long_random
+
 // Package claims draws random steps on tables that share directories and files, and checks against a model that no table loses
 // a file, that purges leave no file behind, and that no restricted principal gets a table's files.
 package claims
@@ -113,7 +115,8 @@ func round(t *testing.T, seed uint64, succeeded map[string]int) {
 	}
 	defer func() {
 		if t.Failed() {
-			t.Logf("steps:\n%s\nrepeat with: CLAIMS_SEED=%d go test ./test/suites/claims -run 'TestRandomClaims/^%[2]d$'", strings.Join(w.steps, "\n"), seed)
+			t.Logf("steps:\n%s\nrepeat with: CLAIMS_SEED=%d go test -tags integration ./test/suites/claims -run 'TestRandomClaims/^%[2]d$'",
+				strings.Join(w.steps, "\n"), seed)
 		}
 	}()
 	settings := object{"purge_delay_seconds": w.purgeDelay.Seconds(), "maintenance": []string{"off", "expire,orphans"}[seed%2]}

@@ -1,7 +1,8 @@
+//go:build integration
+
 package cluster_test
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -24,19 +25,6 @@ import (
 	"github.com/floeberg/floeberg/test/servers/s3server"
 )
 
-// listed has the fields of a listed snapshot that tests need.
-type listed struct {
-	ID            string  `json:"id"`
-	ClusterID     string  `json:"cluster_id"`
-	Index         uint64  `json:"index"`
-	Node          string  `json:"node"`
-	StateChecksum string  `json:"state_checksum"`
-	Object        string  `json:"object"`
-	Problem       *string `json:"problem"`
-
-	Predecessors []string `json:"predecessors"`
-}
-
 // backupWarnings are parts of all warnings about backups, Raft snapshots, the archive and restores, and of a node that fails.
 var backupWarnings = []string{"backup", "snapshot", "archiv", "log segments", "restore", "fatal error", "panic"}
 
@@ -46,18 +34,6 @@ func backups(t *testing.T, addr string, args ...string) []listed {
 	var list []listed
 	asJSON(t, &list, addr, append([]string{"backup", "list"}, args...)...)
 	return list
-}
-
-// asJSON runs a command that must succeed and parses its JSON output.
-func asJSON(t *testing.T, into any, addr string, args ...string) {
-	t.Helper()
-	code, stdout, stderr := floeberg(t, addr, append(args, "--output", "json")...)
-	if code != 0 {
-		t.Fatalf("%v: exit code %d, %s", args, code, stderr)
-	}
-	if err := json.Unmarshal([]byte(stdout), into); err != nil {
-		t.Fatalf("%v: %v: %q", args, err, stdout)
-	}
 }
 
 // TestSnapshotsToAFolder writes encrypted snapshots to a folder: the first on schedule, another

@@ -1,47 +1,18 @@
+//go:build integration
+
 package cluster_test
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
 	"net/http"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 	"github.com/floeberg/floeberg/test/helpers/must"
-	"github.com/floeberg/floeberg/test/helpers/port"
 )
-
-// floeberg runs the binary with the address and key in the environment. If addr is "", it uses an address at which no
-// node listens, not even the developer's own.
-func floeberg(t testing.TB, addr string, args ...string) (code int, stdout, stderr string) {
-	t.Helper()
-	binary, err := cluster.Binary()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if addr == "" {
-		addr = "http://" + port.Address(t)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), await.Timeout)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, binary, args...)
-	cmd.Env = append(os.Environ(), "FLOEBERG_ADDR="+addr, "FLOEBERG_KEY="+cluster.Key)
-	var out, errs strings.Builder
-	cmd.Stdout, cmd.Stderr = &out, &errs
-	err = cmd.Run()
-	var exit *exec.ExitError
-	if err != nil && !errors.As(err, &exit) {
-		t.Fatal(err)
-	}
-	return cmd.ProcessState.ExitCode(), out.String(), errs.String()
-}
 
 // TestCommandsWithOneNodeGone runs commands against three nodes after the leader was killed. The others must respond, and
 // carry out each change once.

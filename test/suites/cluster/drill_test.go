@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster_test
 
 import (
@@ -5,7 +7,6 @@ import (
 	"io/fs"
 	"net/http"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -32,23 +33,6 @@ func modifications(t *testing.T, dir string) map[string]string {
 		t.Fatalf("%s has %v: %v", dir, found, err)
 	}
 	return found
-}
-
-// outputOf runs a command line that must succeed.
-func outputOf(t *testing.T, n *cluster.Node, line string) string {
-	t.Helper()
-	code, stdout, stderr := floeberg(t, n.URL, strings.Fields(line)...)
-	if code != 0 {
-		t.Fatalf("%s: exit code %d, %s%s", line, code, stdout, stderr)
-	}
-	return stdout
-}
-
-// backUpForDrill writes a backup, and returns the command line that restores it as a drill.
-func backUpForDrill(t *testing.T, production *cluster.Node) string {
-	t.Helper()
-	outputOf(t, production, "backup create")
-	return "backup restore --drill --yes --cluster-id " + clusterIDLine.FindStringSubmatch(outputOf(t, production, "cluster status"))[1]
 }
 
 // TestDrillChangesNothing uses a drill that has production's backup store: after the restore, a restart and a recovery.
@@ -115,28 +99,3 @@ func TestDrillChangesNothing(t *testing.T) {
 		}
 	}
 }
-
-// A node of release 0.4 would ignore that its cluster is a drill.
-func TestDrillNeedsFinalUpgrade(t *testing.T) {
-	t.Parallel()
-	needProcesses(t)
-	release, err := cluster.FindRelease("0.4")
-	if err != nil {
-		t.Fatal(err)
-	}
-	node := start(t, cluster.Options{Nodes: 1, Binary: release.MustBinary(t), Args: []string{"--upgrade", "manual"}}).Nodes[0]
-	refusedRun(t, node, `would ignore "drill"`, "backup", "restore", "--drill", "--yes")
-	if err := node.Term(await.Timeout); err != nil {
-		t.Fatal(err)
-	}
-	if node.Binary, err = cluster.Binary(); err != nil {
-		t.Fatal(err)
-	}
-	if err := node.Start(); err != nil {
-		t.Fatal(err)
-	}
-	awaitNode(t, node)
-	refusedRun(t, node, "needs this release on all nodes", "backup", "restore", "--drill", "--yes")
-}
-
-var clusterIDLine = regexp.MustCompile(`(?m)^cluster +(\S+)`)

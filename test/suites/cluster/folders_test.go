@@ -1,4 +1,4 @@
-//go:build engines
+//go:build engines || long_random
 
 package cluster_test
 
@@ -211,73 +211,5 @@ func TestRandomFolders(t *testing.T) {
 				l.check()
 			}
 		})
-	}
-}
-
-// TestFoldersOfTheSecondRelease upgrades a cluster node by node. Its tables move before and during the upgrade, and share
-// a folder. The second release knows only their current locations.
-func TestFoldersOfTheSecondRelease(t *testing.T) {
-	long.Only(t)
-	t.Parallel()
-	needProcesses(t)
-	s, store := startLake(t, cluster.Options{Binary: cluster.SecondRelease.MustBinary(t)})
-	l := newLake(t, s.Client(), store)
-	shared := client.Object{"write.data.path": l.location("shared")}
-	done := l.create("salaries", "salaries", shared) && l.create("clicks", "clicks", shared) &&
-		l.create("moved", "first", client.Object{"write.data.path": l.location("data1")}) && l.move("moved", "second") &&
-		l.commit("moved", client.SetProperty("write.data.path", l.location("data2"))) &&
-		l.commit("clicks", client.SetProperty("write.data.path", l.location("clicks-data")))
-	for i, n := range s.Nodes {
-		if err := n.Term(await.Timeout); err != nil {
-			t.Fatal(err)
-		}
-		n.Binary = ""
-		if err := n.Start(); err != nil {
-			t.Fatal(err)
-		}
-		awaitCluster(t, s)
-		l.c = s.At(i)
-		done = done && l.move("moved", "during-"+n.ID)
-	}
-	if !done {
-		t.Fatal("a change was refused")
-	}
-	awaitFolders(t, l.c, l.ns, "moved", 7)
-	awaitFolders(t, l.c, l.ns, "clicks", 3)
-	addr := s.Nodes[len(s.Nodes)-1].URL
-	warns := func() bool {
-		_, status, _ := floeberg(t, addr, "cluster", "status")
-		return strings.Contains(status, l.ns+".salaries") && strings.Contains(status, l.ns+".clicks")
-	}
-	await.Success(t, "a warning", func() error {
-		if !warns() {
-			return errors.New("the status does not name both tables")
-		}
-		return nil
-	})
-	for i := range s.Nodes {
-		l.c = s.At(i)
-		l.check()
-	}
-	if l.create("on_top", "first", client.Object{}) {
-		t.Error("a table was created on top of another one's files")
-	}
-
-	// MinIO treats an asterisk as a wildcard, so no credential can cover that folder. The other folders are not affected.
-	if !l.commit("moved", client.SetProperty("write.data.path", l.location("st*r"))) || !l.commit("moved", client.SetProperty("write.data.path", l.location("data2"))) {
-		t.Fatal("a change was refused")
-	}
-	delete(l.files["moved"], l.location("st*r"))
-
-	if _, out, _ := floeberg(t, addr, "table", "folders", l.ns+".clicks"); !strings.Contains(out, "none: shared") {
-		t.Errorf("the folders of clicks:\n%s", out)
-	}
-	if code, out, stderr := floeberg(t, addr, "table", "folders", l.ns+".clicks", "--release", l.location("shared"), "--yes"); code != 0 || strings.Contains(out, "shared") || warns() {
-		t.Errorf("after the release: exit code %d\n%s%s", code, out, stderr)
-	}
-	delete(l.files["clicks"], l.location("shared"))
-	l.check()
-	if err := s.Verify(patient(t)); err != nil {
-		t.Error(err)
 	}
 }

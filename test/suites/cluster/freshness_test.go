@@ -1,3 +1,5 @@
+//go:build integration || long_cluster
+
 package cluster_test
 
 import (

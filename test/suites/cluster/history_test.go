@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster_test
 
 import (
@@ -12,7 +14,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/floeberg/floeberg/api/management"
 	"github.com/floeberg/floeberg/api/rest/wire"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
@@ -23,14 +24,6 @@ import (
 )
 
 var historyCommits = flag.Int("history-commits", 1_000_000, "commits of BenchmarkHistorySize")
-
-func historyOf(t testing.TB, c *client.Client) (h management.History) {
-	t.Helper()
-	if err := must.Do(t, c, http.StatusOK, client.Get("/management/v1/history")).Decode(&h); err != nil {
-		t.Fatal(err)
-	}
-	return h
-}
 
 // TestUndoUnderLoad undoes a script's damage to many tables with one command, while other tables are written.
 func TestUndoUnderLoad(t *testing.T) {

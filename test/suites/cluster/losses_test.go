@@ -1,8 +1,9 @@
+//go:build integration
+
 package cluster_test
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -300,12 +301,4 @@ func auditRecords(t *testing.T, n *cluster.Node) (records []string) {
 		records = slices.AppendSeq(records, strings.Lines(string(data)))
 	}
 	return records
-}
-
-// noErrors stops the test if there is an error.
-func noErrors(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
 }

@@ -1,3 +1,5 @@
+//go:build integration || upgrades || engines
+
 package cluster_test
 
 import (

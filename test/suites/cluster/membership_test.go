@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster_test
 
 import (
@@ -73,15 +75,6 @@ func mustRun(t *testing.T, n *cluster.Node, args ...string) string {
 		t.Fatalf("%v at %s: exit code %d: %s", args, n.ID, code, stderr)
 	}
 	return stdout
-}
-
-// refusedRun runs a command that must fail with one line that contains the reason.
-func refusedRun(t *testing.T, n *cluster.Node, says string, args ...string) {
-	t.Helper()
-	code, stdout, stderr := floeberg(t, n.URL, args...)
-	if code != 1 || stdout != "" || strings.Count(stderr, "\n") != 1 || !strings.Contains(stderr, says) {
-		t.Errorf("%v at %s: exit code %d, %q %q, want %q in the error", args, n.ID, code, stdout, stderr, says)
-	}
 }
 
 // TestMembership grows a cluster from one node to five while a client writes, and shrinks it to

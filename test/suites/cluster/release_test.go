@@ -1,3 +1,5 @@
+//go:build upgrades
+
 package cluster_test
 
 import (

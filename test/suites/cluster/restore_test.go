@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster_test
 
 import (
@@ -5,7 +7,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -16,43 +17,11 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
-// restored has the fields that a restore prints.
-type restored struct {
-	Status        string  `json:"status"`
-	ClusterID     string  `json:"cluster_id"`
-	Backup        string  `json:"backup"`
-	Index         uint64  `json:"index"`
-	StateChecksum *string `json:"state_checksum"`
-	Entries       uint64  `json:"entries"`
-	Tables        uint64  `json:"tables"`
-	Checked       uint64  `json:"checked"`
-	MissingCount  uint64  `json:"missing_count"`
-	Missing       []struct {
-		Namespace []string `json:"namespace"`
-		Name      string   `json:"name"`
-	} `json:"missing"`
-}
-
 func (r *restored) checksum() string {
 	if r.StateChecksum == nil {
 		return "none"
 	}
 	return *r.StateChecksum
-}
-
-// archived waits until the log is archived up to an index.
-func archived(t *testing.T, s *cluster.Cluster, index uint64) {
-	t.Helper()
-	await.Success(t, fmt.Sprintf("entry %d in the archive", index), func() error {
-		m, err := s.Nodes[s.MustLeader(t)].Metrics(t.Context())
-		if err != nil {
-			return err
-		}
-		if at, ok := m["floeberg_log_archive_index"]; !ok || at < float64(index) {
-			return fmt.Errorf("archived up to %v", at)
-		}
-		return nil
-	})
 }
 
 // passedPointInTime returns the present time once replicated time has passed it, so that the next change is later.
@@ -70,16 +39,6 @@ func passedPointInTime(t *testing.T, c *client.Client, ns string) time.Time {
 		return nil
 	})
 	return at
-}
-
-// indexNow returns the log index that a read reflects.
-func indexNow(t *testing.T, c *client.Client, ns string) uint64 {
-	t.Helper()
-	index, err := strconv.ParseUint(must.Do(t, c, http.StatusOK, client.Get(c.NamespacePath(ns))).Header.Get("Floeberg-Index"), 10, 64)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return index
 }
 
 // TestLoseAllMachines backs up a cluster, loses all its machines and restores it into new ones. It restores a point in

@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster_test
 
 import (
@@ -16,7 +18,6 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/must"
 )
 
@@ -155,40 +156,5 @@ func TestLargeCommitBody(t *testing.T) {
 	}
 	if got := must.Load(t, at, ns, name).Metadata.Properties["size"]; got != "32000000" {
 		t.Errorf("the refused commit changed the property to %q", got)
-	}
-}
-
-// TestLogStaysBelowItsLimit commits several times the limit of the Raft log in large entries. The
-// other limit, the number of entries, is never reached.
-func TestLogStaysBelowItsLimit(t *testing.T) {
-	long.Only(t)
-	t.Parallel()
-	const limit = 64
-	c := start(t, cluster.Options{Nodes: 1, Args: []string{"--raft-log-mb", strconv.Itoa(limit)}})
-	at := c.At(0)
-	ns := must.Namespace(t, at)
-	name, _ := must.Table(t, at, ns)
-	large := strings.Repeat("x", 4<<20)
-	for i := range 4 * limit >> 2 {
-		updates := []client.Object{client.SetProperty("large", strconv.Itoa(i)+large)}
-		must.Do(t, at, http.StatusOK, client.CommitRequest(at, ns, name, nil, updates))
-	}
-	info, err := os.Stat(logFile(t, c.Nodes[0].Dir))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Logf("the log has %d MB", info.Size()>>20)
-	if info.Size() > 2*limit<<20 {
-		t.Errorf("the log has %d MB, the limit is %d", info.Size()>>20, limit)
-	}
-	if err := c.Nodes[0].Term(await.Timeout); err != nil {
-		t.Fatal(err)
-	}
-	if err := c.Nodes[0].Start(); err != nil {
-		t.Fatal(err)
-	}
-	awaitCluster(t, c)
-	if got := must.Load(t, at, ns, name).Metadata.Properties["large"]; len(got) < len(large) {
-		t.Errorf("after a restart the property has %d bytes", len(got))
 	}
 }

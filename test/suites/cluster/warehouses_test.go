@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster_test
 
 import (
@@ -9,7 +11,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/floeberg/floeberg/internal/secret"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/client"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
@@ -63,17 +64,6 @@ func newYard(t *testing.T, own bool) *yard {
 	}
 	y.nodes = start(t, o)
 	return y
-}
-
-// secretKey creates a file with a cluster key.
-func secretKey(t *testing.T) string {
-	t.Helper()
-	key, _ := secret.NewKey()
-	path := filepath.Join(t.TempDir(), "secret.key")
-	if err := os.WriteFile(path, []byte(key), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
 }
 
 // in returns a client of a node that uses the warehouse.

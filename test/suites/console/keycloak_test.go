@@ -1,3 +1,5 @@
+//go:build long_console
+
 package console_test
 
 import (
@@ -13,14 +15,12 @@ import (
 	"github.com/floeberg/floeberg/internal/secret"
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/manual"
 	"github.com/floeberg/floeberg/test/servers/keycloak"
 )
 
 // TestKeycloak follows the manual with Keycloak's defaults, except that its tokens last 20 seconds instead of five minutes.
 func TestKeycloak(t *testing.T) {
-	long.Only(t)
 	provider := keycloak.Start(t)
 	blocks := manual.Blocks(t, "authentication.md", "### Keycloak")
 	consoleClient, jobClient, settings := blocks[0].Text, blocks[1].Text, blocks[2].Text

@@ -1,3 +1,5 @@
+//go:build engines
+
 package console_test
 
 import (
@@ -15,7 +17,7 @@ import (
 
 var (
 	screens = flag.String("screens", "", "directory for pictures of all pages")
-	// FLOEBERG_TEST_LONG=1 go test ./test/suites/console -run TestConsoleForEachRole -picture "$PWD/docs/console.png"
+	// go test -tags engines,long ./test/suites/console -run TestConsoleForEachRole -picture "$PWD/docs/console.png"
 	readmePicture = flag.String("picture", "", "file for the README's picture")
 )
 

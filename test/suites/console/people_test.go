@@ -1,3 +1,5 @@
+//go:build engines || long_console
+
 package console_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build long_upgrades
+
 package failover
 
 import (

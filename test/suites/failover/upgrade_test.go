@@ -1,3 +1,5 @@
+//go:build upgrades || long_upgrades
+
 package failover
 
 import (

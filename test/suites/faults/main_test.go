@@ -1,3 +1,5 @@
+//go:build faults
+
 // Package faults tests what a cluster guarantees while processes, networks, disks and clocks
 // fail. Each test runs a cluster of real processes, puts load on all nodes, injects a fault,
 // and finally checks the history and the state.

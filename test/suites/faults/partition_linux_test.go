@@ -1,3 +1,5 @@
+//go:build faults || long_faults
+
 package faults
 
 import (
@@ -30,29 +32,6 @@ func mesh(t testing.TB, hosts int, co cluster.Options) meshed {
 		co.Hosts = append(co.Hosts, n.Host(i))
 	}
 	return meshed{cluster.Start(t, co), n}
-}
-
-// TestSlowNetwork runs a cluster whose round trips take longer than the default heartbeat timeout.
-func TestSlowNetwork(t *testing.T) {
-	long.Only(t)
-	parallel(t)
-	m := mesh(t, 3, cluster.Options{Args: []string{"--raft-heartbeat-timeout", "2s", "--raft-election-timeout", "3s"}})
-	tr := trial.New(t, m.Cluster, m.Client(), load.Options{})
-	tr.Go(m.Client(), trial.Workers)
-	leader := m.MustLeader(t)
-	tr.Inject(func() error {
-		m.network.Everywhere(network.Link{Delay: 200 * time.Millisecond})
-		return nil
-	})
-	tr.AwaitProgress()
-	if now := m.MustLeader(t); now != leader {
-		t.Errorf("leadership moved from %s to %s", m.Nodes[leader].ID, m.Nodes[now].ID)
-	}
-	must(t, m.Nodes[leader].Kill9())
-	tr.AwaitProgress()
-	m.network.Heal()
-	restart(t, m.Cluster, leader)
-	tr.Verify(trial.NoFailure)
 }
 
 // TestPartitions breaks the network between the nodes in different ways, under load through all

@@ -1,3 +1,5 @@
+//go:build faults
+
 package faults
 
 import (
@@ -7,7 +9,6 @@ import (
 
 	"github.com/floeberg/floeberg/test/helpers/cluster"
 	"github.com/floeberg/floeberg/test/helpers/load"
-	"github.com/floeberg/floeberg/test/helpers/long"
 	"github.com/floeberg/floeberg/test/helpers/trial"
 )
 
@@ -44,20 +45,5 @@ func TestPaused(t *testing.T) {
 	endBurst()
 	// The old leader's timeouts pass, and its old requests reach the others.
 	hold(pauseFor)
-	tr.Verify(trial.NoFailure)
-}
-
-// TestPausedAgain pauses the leader repeatedly, also for about as long as an election timeout.
-func TestPausedAgain(t *testing.T) {
-	long.Only(t)
-	parallel(t)
-	c, tr := trial.Start(t, cluster.Options{})
-	for _, pause := range []time.Duration{250, 500, 750, 1000, 1500, 3000} {
-		tr.AwaitProgress() // the last pause may have changed the leader
-		leader := c.Nodes[c.MustLeader(t)]
-		tr.Inject(leader.Pause)
-		hold(pause * time.Millisecond)
-		must(t, leader.Resume())
-	}
 	tr.Verify(trial.NoFailure)
 }

@@ -1,3 +1,5 @@
+//go:build faults || long_faults
+
 package faults
 
 import (
@@ -6,7 +8,6 @@ import (
 	"flag"
 	"fmt"
 	"net/http"
-	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -148,20 +149,6 @@ func (s standing) applied(id string) uint64 {
 	return 0
 }
 
-// TestReplacedNodeRefusesConnections starts a node with an empty directory at the address of an existing member.
-func TestReplacedNodeRefusesConnections(t *testing.T) {
-	parallel(t)
-	c := cluster.Start(t, cluster.Options{})
-	n := c.Nodes[c.Follower(t)]
-	must(t, errors.Join(n.Kill9(), os.RemoveAll(n.Dir)))
-	began := time.Now()
-	must(t, n.Start())
-	// A node that makes no progress opens its port after three seconds.
-	if status, body := letIn(t, n); status != http.StatusOK && time.Since(began) < 3*time.Second {
-		t.Errorf("%s accepted clients before it had joined: %s", n.ID, body)
-	}
-}
-
 // shutUntilReady waits until a restarted node accepts clients, and checks that it is ready
 // then.
 func shutUntilReady(t testing.TB, n *cluster.Node) (opened time.Time) {
@@ -185,15 +172,6 @@ func letIn(t testing.TB, n *cluster.Node) (status int, body string) {
 		return err
 	}))
 	return status, body
-}
-
-// TestSlowReturn restarts a node over a bad network, so that catching up takes longer than it would wait for a leader.
-// While it makes progress, it refuses connections and the others report its index. It can be stopped meanwhile, and if
-// the others are lost, it serves its own state.
-func TestSlowReturn(t *testing.T) {
-	long.Only(t)
-	parallel(t)
-	slowReturn(t, await.Timeout)
 }
 
 func BenchmarkLimitSlowReturn(b *testing.B) {

@@ -1,3 +1,5 @@
+//go:build faults || long_faults
+
 package faults
 
 import (

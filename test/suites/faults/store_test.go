@@ -1,8 +1,8 @@
+//go:build faults || long_faults
+
 package faults
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -118,110 +118,4 @@ func goesOn(t *testing.T, c *cluster.Cluster, prefix string) {
 		}
 		hold(storeBadFor*time.Duration(i+1)/changes - time.Since(began))
 	}
-}
-
-// snapshots is the list of snapshots, newest first.
-type snapshots struct {
-	Backups []struct {
-		ID    string
-		Index uint64
-	}
-	Damaged []struct{ ID, Problem string }
-}
-
-func listSnapshots(ctx context.Context, c *client.Client) (snapshots, error) {
-	var list snapshots
-	res, err := c.Do(ctx, client.Request{Method: http.MethodGet, Path: "/management/v1/backups"})
-	if err == nil && res.Status != http.StatusOK {
-		err = errors.New(res.String())
-	}
-	if err != nil {
-		return list, err
-	}
-	return list, res.Decode(&list)
-}
-
-// awaitSnapshot waits for a valid snapshot that is newer than an index.
-func awaitSnapshot(t *testing.T, c *client.Client, after uint64) uint64 {
-	t.Helper()
-	var newest uint64
-	must(t, await.Check(trial.Context(t), fmt.Sprintf("a snapshot after index %d", after), func(ctx context.Context) error {
-		list, err := listSnapshots(ctx, c)
-		switch {
-		case err != nil:
-			return err
-		case len(list.Damaged) > 0:
-			t.Errorf("damaged: %+v", list.Damaged)
-		case len(list.Backups) == 0 || list.Backups[0].Index <= after:
-			return fmt.Errorf("got %+v", list)
-		}
-		newest = list.Backups[0].Index
-		return nil
-	}))
-	return newest
-}
-
-// TestSnapshotStore makes the store for snapshots fail while one is written every second. Only
-// snapshots are delayed. Failures are counted and reported, and snapshots continue when the
-// store works again.
-func TestSnapshotStore(t *testing.T) {
-	parallel(t)
-	p, s3 := behindProxy(t, "vault")
-	c, tr := trial.Start(t, cluster.Options{S3: s3, Args: []string{
-		"--snapshot-store", "s3://vault/floeberg", "--snapshot-upload-interval", "1s", "--snapshot-keep", "3",
-	}})
-	index := awaitSnapshot(t, c.Client(), 0)
-	for _, bad := range []struct {
-		name   string
-		faults []storeproxy.Fault
-		told   bool // there must be failures
-	}{
-		{"slow", []storeproxy.Fault{{Delay: 500 * time.Millisecond}}, false},
-		{"fails", []storeproxy.Fault{{Status: http.StatusInternalServerError}}, true},
-		{"writes without an answer", []storeproxy.Fault{{Methods: puts, Lands: time.Second}}, false},
-	} {
-		t.Log(bad.name)
-		leader := c.Nodes[c.MustLeader(t)]
-		before, err := leader.Metrics(t.Context())
-		must(t, err)
-		metBefore := p.Met()
-		tr.Inject(func() error { p.Set(bad.faults...); return nil })
-		awaitAffected(t, p, metBefore)
-		if bad.told {
-			must(t, await.Check(trial.Context(t), "failures to be reported", func(ctx context.Context) error {
-				now, err := leader.Metrics(ctx)
-				if err != nil {
-					return err
-				}
-				status, body, err := leader.Get(ctx, "/ready")
-				const failures = "floeberg_snapshot_upload_failures_total"
-				if err == nil && status == http.StatusOK && strings.Contains(body, "backups can't be written") && now[failures] > before[failures] {
-					return nil
-				}
-				return unexpected(status, body, err)
-			}))
-		} else {
-			hold(storeBadFor)
-		}
-		tr.AwaitProgress()
-		p.Set()
-		healed := time.Now()
-		index = awaitSnapshot(t, c.Client(), index)
-		t.Logf("next snapshot after %s", time.Since(healed).Round(time.Millisecond))
-		must(t, await.Check(trial.Context(t), "the warning to disappear", func(ctx context.Context) error {
-			status, body, err := leader.Get(ctx, "/ready")
-			if err == nil && status == http.StatusOK && !strings.Contains(body, "can't be written") {
-				return nil
-			}
-			return unexpected(status, body, err)
-		}))
-	}
-	tr.Stop()
-	p.Settle()
-	list, err := listSnapshots(trial.Context(t), c.Client())
-	must(t, err)
-	if len(list.Damaged) > 0 || len(list.Backups) == 0 {
-		t.Errorf("final snapshots: %+v", list)
-	}
-	tr.Verify(trial.NoFailure)
 }

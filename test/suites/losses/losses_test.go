@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package losses tests that a node which has lost a file of its log or state never silently loses a commit. It runs whole
 // clusters in virtual time. The other files of a node are in test/suites/cluster, and files that hang in
 // test/suites/faults.

@@ -1,3 +1,5 @@
+//go:build release
+
 package release
 
 import (
@@ -16,23 +18,12 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-const (
-	// These names differ from those in the manual, so that the chart can't depend on the manual's names.
-	chartRelease   = "lake"
-	chartNamespace = "data"
-
-	chartFolder = "deploy/helm/floeberg"
-)
-
 // needed holds the chart values that have no default.
 var needed = []string{"image=registry.example.com/floeberg:1", "settings.warehouse=file:///var/lib/floeberg/warehouse"}
 
 // helmBinary returns the path of helm. The chart is tested with the release, because building helm takes minutes.
 func helmBinary(t *testing.T) string {
 	t.Helper()
-	if *dist == "" {
-		t.Skip("make release tests the chart")
-	}
 	return run(t, moduleRoot(t), "test/tools/helm.sh")
 }
 

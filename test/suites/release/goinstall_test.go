@@ -1,3 +1,5 @@
+//go:build release
+
 package release
 
 import (
@@ -12,7 +14,6 @@ import (
 // TestGoInstall installs a tagged version by its module path, from a git repository on this machine. The binary must know
 // its version, and serve a catalog.
 func TestGoInstall(t *testing.T) {
-	built(t, *dist, ".deb") // without the release it is skipped: compiling everything again takes minutes
 	const module = "github.com/floeberg/floeberg"
 	source, bin := clone(t), t.TempDir()
 	// Go caches downloaded modules, so each commit needs its own version.

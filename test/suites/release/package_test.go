@@ -1,3 +1,5 @@
+//go:build release
+
 package release
 
 import (
@@ -13,13 +15,13 @@ import (
 	"github.com/floeberg/floeberg/test/helpers/port"
 )
 
-var dist = flag.String("dist", "", "also test the release in this folder, which make release built")
+var dist = flag.String("dist", "", "the directory of the release, which make dist built")
 
 // built returns the path of a file of the release.
 func built(t *testing.T, dir, suffix string) string {
 	t.Helper()
 	if dir == "" {
-		t.Skip("make release tests what it built")
+		t.Fatal("-dist must name the directory of a release: run make release")
 	}
 	found, err := filepath.Glob(filepath.Join(dir, "floeberg_*_linux_amd64"+suffix))
 	if err != nil || len(found) != 1 {

@@ -1,8 +1,9 @@
+//go:build engines || release
+
 package release
 
 import (
 	"context"
-	"fmt"
 	"os/exec"
 	"strconv"
 	"strings"
@@ -36,12 +37,4 @@ func serve(t *testing.T, cmd *exec.Cmd, ready func() error) {
 	if err := cmd.Wait(); err != nil || missing != nil {
 		t.Fatalf("%v, %v\n%s", missing, err, log.String())
 	}
-}
-
-// says adds what a command printed to its error.
-func says(out []byte, err error) error {
-	if err != nil {
-		return fmt.Errorf("%w: %s", err, out)
-	}
-	return nil
 }

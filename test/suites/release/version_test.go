@@ -1,54 +1,16 @@
+//go:build long_upgrades
+
 package release
 
 import (
 	"encoding/json"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
 )
-
-// run executes a command in a folder and returns its output without the last line break.
-func run(t *testing.T, dir string, args ...string) string {
-	t.Helper()
-	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Dir = dir
-	// Without the build information of git, as in a container that has only the checkout.
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath -buildvcs=false")
-	var stderr strings.Builder
-	cmd.Stderr = &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		t.Fatalf("%s: %v\n%s%s", strings.Join(args, " "), err, out, stderr.String())
-	}
-	return strings.TrimSpace(string(out))
-}
-
-// moduleRoot returns the folder of the checkout.
-func moduleRoot(t *testing.T) string {
-	t.Helper()
-	root, err := cluster.ModuleRoot()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return root
-}
-
-// clone returns a clone of the checkout.
-func clone(t *testing.T) string {
-	t.Helper()
-	dir := filepath.Join(t.TempDir(), "clone")
-	run(t, "", "git", "clone", "--quiet", moduleRoot(t), dir)
-	return dir
-}
 
 // TestVersion builds the binary in a clone with a tag, and in an archive of a commit after it.
 func TestVersion(t *testing.T) {
-	long.Only(t)
 	source := clone(t)
 	git := func(args ...string) string {
 		return run(t, source, append([]string{"git", "-c", "user.name=test", "-c", "user.email=test@localhost"}, args...)...)

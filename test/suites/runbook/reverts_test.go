@@ -1,4 +1,4 @@
-//go:build faults
+//go:build long_faults
 
 package runbook_test
 
@@ -9,12 +9,10 @@ import (
 	"testing"
 
 	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 // TestRunbookOldCopy reverts one node while another one is down.
 func TestRunbookOldCopy(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	m := prepare(t, 3).boot()
 	m.twice(func() {
@@ -49,7 +47,6 @@ func (m *machines) showProgress(of, to *cluster.Node) {
 
 // TestRunbookLostChanges lets an old copy form a quorum with a node that has been down since before the copy.
 func TestRunbookLostChanges(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	m := prepare(t, 3).boot()
 	m.twice(func() {
@@ -77,7 +74,6 @@ func TestRunbookLostChanges(t *testing.T) {
 
 // TestRunbookAllMachinesWereReverted reverts all machines to images that were taken at the same time, before a backup.
 func TestRunbookAllMachinesWereReverted(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	m := prepare(t, 3).withBackups().boot()
 	m.twice(func() {
@@ -106,7 +102,6 @@ func TestRunbookAllMachinesWereReverted(t *testing.T) {
 // TestRunbookImagesSecondsApart reverts all machines to images taken at different times. The node with the newest image
 // remembers that the others had progressed further.
 func TestRunbookImagesSecondsApart(t *testing.T) {
-	long.Only(t)
 	t.Parallel()
 	m := prepare(t, 3).boot()
 	m.twice(func() {

@@ -1,3 +1,5 @@
+//go:build integration || long_random
+
 package schedules
 
 import (
@@ -195,7 +197,8 @@ func (r *run) report() {
 	if err != nil {
 		path = err.Error()
 	}
-	r.t.Errorf("the schedule:\n%s\nthe nodes at its end:\n%s\ntheir log: %s\nto repeat it: go test ./test/suites/schedules -seed %d -schedules 1 -repeat 100 -failures 1",
+	r.t.Errorf("the schedule:\n%s\nthe nodes at its end:\n%s\ntheir log: %s\n"+
+		"to repeat it: go test -tags integration ./test/suites/schedules -seed %d -schedules 1 -repeat 100 -failures 1",
 		r.journal.schedule(), state, path, r.seed)
 }
 

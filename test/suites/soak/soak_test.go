@@ -1,4 +1,4 @@
-//go:build linux
+//go:build long_cluster && linux
 
 package soak_test
 
@@ -17,7 +17,6 @@ import (
 
 	"github.com/floeberg/floeberg/test/helpers/await"
 	"github.com/floeberg/floeberg/test/helpers/cluster"
-	"github.com/floeberg/floeberg/test/helpers/long"
 )
 
 const (
@@ -31,7 +30,6 @@ const (
 
 // TestSoak runs three nodes with appends, drops, plans, feeds, backups and maintenance.
 func TestSoak(t *testing.T) {
-	long.Only(t)
 	minutes, err := strconv.Atoi(cmp.Or(os.Getenv("SOAK_MINUTES"), "5"))
 	if err != nil {
 		t.Fatal("SOAK_MINUTES:", err)

@@ -1,4 +1,4 @@
-//go:build linux
+//go:build long_cluster && linux
 
 package soak_test
 

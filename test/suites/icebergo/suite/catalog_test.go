@@ -22,7 +22,7 @@ func open(t *testing.T) *rest.Catalog {
 	t.Helper()
 	uri := os.Getenv("FLOEBERG_TEST_URI")
 	if uri == "" {
-		t.Fatal("FLOEBERG_TEST_URI is not set; run these tests with go test ./test/suites/icebergo")
+		t.Fatal("FLOEBERG_TEST_URI is not set; run these tests with go test -tags integration ./test/suites/icebergo")
 	}
 	cat, err := rest.NewCatalog(t.Context(), "test", uri,
 		rest.WithOAuthToken(os.Getenv("FLOEBERG_TEST_TOKEN")), rest.WithWarehouseLocation("default"))

@@ -1,0 +1,23 @@
+//go:build long_maintenance
+
+package conformance_test
+
+import (
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+)
+
+// TestMisplacedRowsWithSpark repairs DuckDB's table with Spark.
+func TestMisplacedRowsWithSpark(t *testing.T) {
+	t.Parallel()
+	c := cluster.Start(t, cluster.Options{Nodes: 1})
+	duckdb, spark := startDuckDB(t, c.Nodes[0].URL), startSpark(t, c.Nodes[0].URL)
+	run := func(statement string) { spark.ask(t, statement) }
+	run("SET TIME ZONE 'Pacific/Auckland'")
+	eventTable{"logs.days", "day", 2}.misplaceAndRepair(t, c, duckdb, "America/New_York", "spark", run)
+	for _, statement := range sparkPartitions {
+		run(statement)
+	}
+	wantRowsInPlace(t, c, "edges.spark")
+}

@@ -1,0 +1,23 @@
+//go:build long_clients
+
+package conformance_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+)
+
+// TestCreateTableAsOutlastsItsCredentials lets Spark stage tables, and commit them after their first credentials have expired.
+func TestCreateTableAsOutlastsItsCredentials(t *testing.T) {
+	t.Parallel()
+	const life = 30 * time.Second
+	spark := newSparkTools(t)
+	c, store := startWithShortCredentials(t, 1, life)
+	conf := properties(t, snippet(t, "Spark", c.Nodes[0].URL, cluster.Key))
+	runJob(t, spark.python, "spark/long_create.py", map[string]any{"session": spark.session(t, conf), "millis": (life + 5*time.Second).Milliseconds()})
+	if store.Expired() == 0 {
+		t.Error("no credentials have expired")
+	}
+}

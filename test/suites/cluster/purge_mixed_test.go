@@ -1,0 +1,71 @@
+//go:build upgrades || long_upgrades
+
+package cluster_test
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/floeberg/floeberg/test/helpers/await"
+	"github.com/floeberg/floeberg/test/helpers/client"
+	"github.com/floeberg/floeberg/test/helpers/cluster"
+	"github.com/floeberg/floeberg/test/helpers/long"
+	"github.com/floeberg/floeberg/test/helpers/must"
+)
+
+// dropHeld begins a purge, and waits until it reads its manifest list.
+func (l *purgeLake) dropHeld(c *client.Client, name string) {
+	l.t.Helper()
+	l.create(c, name)
+	l.hold()
+	before := l.proxy.Met()
+	must.Do(l.t, c, http.StatusNoContent, purgeRequest(c, l.ns, name))
+	await.True(l.t, "the purge of "+name+" to begin", func() bool { return l.proxy.Met() > before })
+}
+
+// In a mixed cluster, each version finishes the purges that the other one began.
+func TestPurgesInAMixedCluster(t *testing.T) {
+	t.Parallel()
+	for _, release := range cluster.Releases[1:] {
+		t.Run(release.Number, func(t *testing.T) {
+			if release.Number != cluster.LastRelease.Number {
+				long.Only(t)
+			}
+			t.Parallel()
+			purgeInAMixedCluster(t, release)
+		})
+	}
+}
+
+func purgeInAMixedCluster(t *testing.T, release cluster.Release) {
+	l := newPurgeLake(t)
+	s := start(t, cluster.Options{Binary: release.MustBinary(t), Warehouse: purgeLakeRoot, S3: l.s3})
+	upgrade := func(n *cluster.Node) {
+		if n.Running() {
+			l.must(n.Term(await.Timeout))
+		}
+		n.Binary = ""
+		l.must(n.Start())
+		l.must(s.AwaitReady(within(t, await.Timeout)))
+	}
+	// stop stops a node, and lets only the others' purges go on.
+	stop := func(n *cluster.Node) {
+		l.must(n.Term(await.Timeout))
+		l.proxy.Down() // ends the reads that wait
+		l.proxy.Set()
+		l.proxy.Up(t)
+	}
+	l.create(s.Client(), "stays")
+
+	upgrade(s.Nodes[0])
+	l.dropHeld(s.At(0), "of_this_program")
+	stop(s.Nodes[0])
+	l.wantPurged(s.But(0))
+
+	upgrade(s.Nodes[0])
+	upgrade(s.Nodes[1])
+	l.dropFailing(s.At(2), "failed")
+	l.dropHeld(s.At(2), "of_the_release")
+	stop(s.Nodes[2])
+	l.wantPurged(s.But(2))
+}
