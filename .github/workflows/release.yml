@@ -1,4 +1,4 @@
-# Builds the packages of a tag, and attaches them to a draft release. Publishing the draft pushes the image and the chart.
+# Runs the long tests on a tag, builds its packages, and attaches them to a draft release. Publishing the draft pushes the image and the chart.
 name: Release
 
 on:
@@ -11,8 +11,14 @@ permissions:
   contents: write
 
 jobs:
-  release:
+  long:
     if: github.event_name == 'push'
+    permissions:
+      contents: read
+    uses: ./.github/workflows/long.yml
+
+  release:
+    needs: long
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
