@@ -39,7 +39,7 @@ type Options struct {
 	Log io.Writer
 	// Out receives messages for the user. Default: discarded.
 	Out io.Writer
-	// Terminal is true if Out is a terminal. Only then does it get the first admin key.
+	// Terminal is true if Out is a terminal. Only then is the first admin key printed to Out.
 	Terminal bool
 	// Reload reads the settings again, for SIGHUP. Optional.
 	Reload func() (*config.Config, error)
@@ -70,8 +70,8 @@ type App struct {
 	members   atomic.Pointer[[]netip.Addr]
 	trinoCert trino.CertificateWatch
 
-	// The parts of the node, set by the steps of Start in this order. Those that may be needed
-	// before their step are atomic.
+	// The parts of the node, set by the steps of Start in this order. A field is atomic if it may be read before its
+	// step has run.
 	dir     *datadir.Dir
 	audit   *audit.Log
 	http    *listener.Server
@@ -83,7 +83,8 @@ type App struct {
 	setup   atomic.Pointer[bootstrap.Setup]
 	current atomic.Pointer[services]
 
-	// closing is set when the node stops its services for good. retiring has those that were replaced.
+	// closing is set when the node stops its services for good. retiring tracks the replaced services that are still
+	// finishing their requests.
 	closing  atomic.Bool
 	retiring sync.WaitGroup
 }
@@ -128,9 +129,9 @@ func New(opts Options) (*App, error) {
 	return a, nil
 }
 
-// Start starts the node. It returns when the node accepts clients, or when the context ends and
-// only that is missing. The node is not ready before there is a leader. If a step fails, Start
-// stops the parts that it has started.
+// Start starts the node. It returns when the node accepts clients, or when the context ends during the last step, the
+// wait to accept clients. The node is not ready before there is a leader. If a step fails, Start stops the parts that
+// it has started.
 func (a *App) Start(ctx context.Context) (err error) {
 	defer func() {
 		if err != nil {
@@ -142,7 +143,7 @@ func (a *App) Start(ctx context.Context) (err error) {
 	// Parts stop in the reverse order.
 	steps := []func(context.Context) error{
 		a.startTracing,
-		// First, because a second process in the folder would destroy it.
+		// Lock the data directory first, because a second process would corrupt it.
 		a.openDataDir,
 		// Before all parts that write audit records.
 		a.openAudit,

@@ -46,7 +46,8 @@ func (a *App) listen(ctx context.Context) error {
 }
 
 // acceptClients accepts connections once the node is ready, or if it makes no progress. A new node that finds no
-// cluster accepts them at once, so that operators can ask it why it waits. So does a node of a superseded cluster.
+// cluster accepts them at once, so that operators can ask it why it waits. A node of a superseded cluster also accepts
+// them at once.
 func (a *App) acceptClients(ctx context.Context) error {
 	ready := func() error {
 		if a.node.FoundNoCluster() || a.node.Successor() != "" {

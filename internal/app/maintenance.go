@@ -88,7 +88,8 @@ func (a *services) maintain() maintenance.Maintain {
 	}
 }
 
-// previews gives the previews of a node as much memory as its worker has. A node without a worker gets the minimum for one preview.
+// previews returns the runner of maintenance previews. Together, the previews may use as much memory as the node's
+// worker. A node without a worker runs one preview at a time, with the minimum memory.
 func (a *services) previews() *maintenance.Previews {
 	memoryMB := max(a.config.WorkerMemoryMB/2, config.LeastWorkerMB)
 	return maintenance.NewPreviews(a.storeAccess, a.localWorker(memoryMB, 1), max(a.config.WorkerMemoryMB/memoryMB, 1))
@@ -110,7 +111,8 @@ func (a *services) storeAccess(ctx context.Context, warehouse string) (*maintena
 	return &maintenance.Access{Store: store, Root: store.Root, Config: store.Config, OwnCredentials: store.OwnCredentials}, nil
 }
 
-// auditMaintenance implements maintenance.Maintain.Announce. No policy decides here, so the records have no action.
+// auditMaintenance implements maintenance.Maintain.Announce. Maintenance is not authorized by a policy, so the records
+// have no action.
 func (a *services) auditMaintenance(ctx context.Context, task *state.Task) (func(*state.JobResult), error) {
 	r := audit.Record{
 		Event: audit.Decision, Decision: audit.Allow, RequestID: tasks.IDOf(task), Principal: task.Principal, PrincipalName: task.PrincipalName,
@@ -169,8 +171,8 @@ func RunWorkerProcess(ctx context.Context, in io.Reader, out io.Writer, memoryMB
 	return worker.Serve(ctx, in, out, memoryMB, cpus)
 }
 
-// RunRemoteWorker does the maintenance runs of a node until the context ends. post sends a body to the node's route for
-// workers, and args are those of Options.WorkerArgs.
+// RunRemoteWorker fetches maintenance runs from a node and executes them, until the context ends. post sends a body to
+// the node's route for workers, and args are those of Options.WorkerArgs.
 func RunRemoteWorker(ctx context.Context, post func(ctx context.Context, body, response any) error, args []string, memoryMB, cpus int, logger *slog.Logger) {
 	worker.Remote{
 		Exchange: func(ctx context.Context, m *worker.Message) (*worker.Response, error) {

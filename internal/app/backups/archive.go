@@ -23,7 +23,7 @@ type archivedLog struct {
 // names the archive.
 func (l archivedLog) Leads() bool { return l.writes() && l.ClusterID() != "" }
 
-// startArchiver makes this node archive the log while it leads.
+// startArchiver starts the archiver, which copies the Raft log to the backup store while this node is the leader.
 func (s *Store) startArchiver() error {
 	if s.opts.Config.LogArchiveInterval == 0 {
 		return nil
@@ -43,7 +43,8 @@ func (s *Store) startArchiver() error {
 	return nil
 }
 
-// openArchive compares the store with the log, and opens the archive of the current line.
+// openArchive compares the backup store with the Raft log to detect a revert, and opens the log archive of the current
+// backup line.
 func (s *Store) openArchive(ctx context.Context) (*archive.Archive, error) {
 	repository, err := s.Repository()
 	if err != nil {

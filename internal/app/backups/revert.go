@@ -15,7 +15,8 @@ import (
 
 var errTwin = errors.New("a copy of this cluster writes to the same backup store; stop the copy, then run floeberg cluster activate")
 
-// recordRevert makes the cluster continue as after a restore: deletions pause, and revisions are skipped.
+// recordRevert records that the cluster was reverted to an earlier state. As after a restore, deletions are paused and
+// the revision counter skips ahead.
 func (s *Store) recordRevert(ctx context.Context, found backup.Revert) error {
 	node := s.opts.Node
 	for {
@@ -51,8 +52,8 @@ func (s *Store) planRevert(ctx context.Context, found backup.Revert) (*command.T
 	case err != nil || last.GetFinding() == found.Finding:
 		return nil, nil, err
 	case last != nil && s.recordedRevert.Load():
-		// A second revert would have ended this process, so another cluster must be writing to the store. The two would
-		// start new backup lines forever.
+		// This process has already recorded a revert, and would not have survived a second one. So another cluster must
+		// be writing to the store. Without this error, the two clusters would start new backup lines forever.
 		return nil, nil, errTwin
 	}
 	settings.Paused = true
@@ -89,7 +90,7 @@ func (s *Store) revert() (*state.Revert, error) {
 	return s.revertIn(settings), err
 }
 
-// keepsAbandoned reports whether the backups of earlier lines must stay.
+// keepsAbandoned reports whether the backups that a revert has abandoned must not be deleted yet.
 func (s *Store) keepsAbandoned() bool {
 	revert, err := s.revert()
 	return revert != nil || err != nil

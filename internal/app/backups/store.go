@@ -46,7 +46,7 @@ type Options struct {
 // Store is a node's connection to the snapshot store.
 type Store struct {
 	*backup.Scheduler
-	// Place is the store as a restore reads it.
+	// Place gives a restore read access to the store.
 	Place *restore.Place
 
 	opts       Options

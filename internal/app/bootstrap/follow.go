@@ -26,8 +26,8 @@ const (
 )
 
 // Watch reports settings that don't have the intended effect, and moves an empty default warehouse to a corrected
-// --warehouse. All members must have that setting, so that nodes with different values can't move the warehouse back and
-// forth.
+// --warehouse. The move requires the same --warehouse on all members, so that nodes with different values can't move
+// the warehouse back and forth.
 type Watch struct {
 	Setup      *Setup
 	Warehouses *warehouse.Warehouses

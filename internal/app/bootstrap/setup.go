@@ -29,8 +29,7 @@ import (
 	"github.com/floeberg/floeberg/ops/audit"
 )
 
-// Each attempt may take attemptTimeout. The pause between attempts doubles from minPause to
-// maxPause.
+// Each attempt times out after attemptTimeout. The pause between attempts doubles from minPause to maxPause.
 const (
 	attemptTimeout = 10 * time.Second
 	minPause       = 200 * time.Millisecond
@@ -44,7 +43,7 @@ type Options struct {
 	Config *config.Config
 	Ledger *ledger.Ledger
 	Stores *warehouse.Stores
-	// KeyFile gets the first admin key, if this node generates it.
+	// KeyFile is the file to which this node writes the first admin key, if it generates that key.
 	KeyFile string
 	// SeenKeysFile lists the ids of the bootstrap keys with which this node has run.
 	SeenKeysFile string
@@ -135,7 +134,7 @@ func (s *Setup) findWarehouse(v *state.View) (*state.Warehouse, error) {
 	return rec, err
 }
 
-// OpenWarehouse opens the store of the default warehouse if this node's own state has it.
+// OpenWarehouse opens the store of the default warehouse if this node's local state has the warehouse's record.
 func (s *Setup) OpenWarehouse() error {
 	v, err := s.Ledger.Local()
 	if errors.Is(err, cluster.ErrRemoved) {

@@ -58,7 +58,7 @@ func (o *Options) runners(checks Checks) []*runner {
 	return out
 }
 
-// run calls the check. Several readers may share the result, so no reader's context ends it.
+// run calls the check. Several readers may share the result, so the check does not use a reader's context.
 func (r *runner) run() (_ []health.Problem, err error) {
 	defer background.Recover(r.logger, &err)
 	now := time.Now()

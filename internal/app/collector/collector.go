@@ -25,7 +25,7 @@ import (
 const Service = "health"
 
 const (
-	// askTimeout limits the requests to all nodes. It exceeds checkWait and the test of a proxy.
+	// askTimeout limits the requests to all nodes. It exceeds checkWait and the timeout for probing a proxy.
 	askTimeout = 3 * time.Second
 	// probeWait is how long a probe waits for a lock that a write to the disk may hold.
 	probeWait = 200 * time.Millisecond
@@ -67,8 +67,8 @@ func New(opts Options) *Collector {
 	return &Collector{opts: opts, ofNode: opts.runners(opts.NodeChecks), ofCluster: opts.runners(opts.ClusterChecks)}
 }
 
-// Complete adds the problems, the proxies and the age of the newest backup to a status that has the leader and the members.
-// known has the problems of the membership.
+// Complete adds the problems, the proxies and the age of the newest backup to status, whose leader and members must
+// already be set. known lists the membership problems that the caller has found.
 func (c *Collector) Complete(ctx context.Context, status *management.ClusterStatus, known []health.Problem) {
 	problems := slices.Clone(known)
 	var shared *clusterReport

@@ -36,7 +36,7 @@ type Options struct {
 	Settings map[string]string
 	// Port is the port of the proxy. The nodes use the following ports. Default 8180, so that 8181 is the first node's.
 	Port int
-	// PortChosen is true if the user chose the port. Otherwise free ports replace those that other processes use.
+	// PortChosen is true if the user chose the port. Otherwise a port that is in use is replaced by a free one.
 	PortChosen bool
 	// ReadyWithin limits the time until the cluster is ready. Default 60 s, for busy machines.
 	ReadyWithin time.Duration

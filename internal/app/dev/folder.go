@@ -20,8 +20,8 @@ import (
 	"github.com/floeberg/floeberg/internal/secret"
 )
 
-// folder is the folder of a cluster. Its addresses are kept for the next run, because the nodes
-// know each other by them.
+// folder is the directory of a dev cluster. The listen addresses are saved there for the next run, because each node
+// remembers the addresses of its peers.
 type folder struct {
 	// HTTP is the address of the proxy.
 	HTTP  string      `json:"http"`
@@ -70,7 +70,8 @@ func (f *folder) fill(opts Options) error {
 		return fmt.Errorf("making --dir absolute: %w", err)
 	}
 	f.dir = dir
-	// The folder's permissions limit all users except root. Each node checks its own data folder.
+	// File permissions don't stop root from using another user's directory, so check the owner. Each node checks its
+	// own data directory.
 	if os.Geteuid() == 0 {
 		if err := datadir.CheckUser(dir); err != nil {
 			return err
@@ -242,8 +243,8 @@ func (a addresses) taken() string {
 	return ""
 }
 
-// freeAddresses returns three free addresses. All are in use until the last is chosen, so that
-// they differ.
+// freeAddresses returns three free addresses. It holds all three listeners open until it returns, so that the ports
+// differ.
 func freeAddresses() (addresses, error) {
 	var chosen []string
 	for range 3 {

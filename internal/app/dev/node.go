@@ -184,8 +184,8 @@ func (n *node) ready(ctx context.Context) (ok bool, reason string) {
 	}
 }
 
-// ask sends a request and returns the status, the node's name and the body of the response. The
-// status is 0 if there is none.
+// ask sends a request and returns the status, the node's name and the body of the response. The status is 0 if no
+// response arrives.
 func (n *node) ask(ctx context.Context, path string) (status int, name, body string) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, n.url+path, nil)
 	if err != nil {

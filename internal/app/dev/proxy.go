@@ -44,8 +44,8 @@ func newProxy(nodes []*node) *http.Server {
 	}}
 }
 
-// rewrite gives a change an Idempotency-Key if the client sent none. With it, a change happens
-// once, however often it is sent.
+// rewrite adds an Idempotency-Key to a mutating request that has none, so that the change is applied only once even if
+// the proxy retries it.
 func rewrite(r *httputil.ProxyRequest) {
 	r.Out.URL.Scheme, r.Out.URL.RawQuery = "http", r.In.URL.RawQuery
 	if isChange(r.In) && r.In.Header.Get("Idempotency-Key") == "" {
@@ -57,8 +57,8 @@ func isChange(r *http.Request) bool {
 	return r.Method != http.MethodGet && r.Method != http.MethodHead && r.Method != http.MethodOptions
 }
 
-// undecided has the refusals that say nothing about an earlier attempt of a change. If clients saw them, they would
-// delete the files of a commit that the lost node has made.
+// undecided lists the statuses of a retry that don't reveal whether the first attempt was applied. A client would treat
+// them as a failure, and delete the files of a commit that the lost node may have applied.
 var undecided = []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusTooManyRequests, http.StatusServiceUnavailable}
 
 // RoundTrip implements http.RoundTripper.

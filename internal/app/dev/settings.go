@@ -8,8 +8,8 @@ import (
 	"github.com/floeberg/floeberg/internal/config"
 )
 
-// Settings returns the settings of nodes that users may choose, so that they can follow an error that names one. The
-// others are those that differ between the nodes, or that the proxy and the printed commands rely on.
+// Settings returns the node settings that a user may override, for example when an error message suggests one. It omits
+// the settings that differ between the nodes, and those that the proxy and the printed commands rely on.
 func Settings() []config.Setting {
 	return slices.DeleteFunc(config.Settings(), func(s config.Setting) bool {
 		switch s.Name {
@@ -22,7 +22,8 @@ func Settings() []config.Setting {
 	})
 }
 
-// settings returns the settings that all nodes share: the user's, and the folder's for the rest.
+// settings returns the settings that all nodes share: the values that the user chose, and defaults that point into the
+// cluster's directory.
 func (f *folder) settings(chosen map[string]string) map[string]string {
 	out := map[string]string{
 		"warehouse": f.warehouseDir(), "secret-key": f.secretKey(), "backup-store": f.backupDir(),

@@ -142,7 +142,8 @@ func (n *Node) stateMachine() ops.Gauges {
 	}
 }
 
-// stateAge returns the age of the state that stale reads see. An unknown age is above the threshold of any alert.
+// stateAge returns the age of the state that stale reads see. An unknown age is reported as +Inf, so that it triggers
+// any alert on the age.
 func (n *Node) stateAge() ops.Gauges {
 	age := math.Inf(1)
 	if at := n.Cluster.CurrentAt(); !at.IsZero() {

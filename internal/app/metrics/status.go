@@ -23,7 +23,7 @@ type ClusterStatus struct {
 	last   atomic.Pointer[ops.ClusterGauges]
 }
 
-// NewClusterStatus returns a summary of what read returns, for the node with the id self.
+// NewClusterStatus returns a ClusterStatus that calls read to fetch the status. self is the id of this node.
 func NewClusterStatus(self string, read func(context.Context) (*management.ClusterStatus, error)) *ClusterStatus {
 	s := &ClusterStatus{self: self, read: read, wanted: make(chan struct{}, 1)}
 	s.last.Store(summarize(self, &management.ClusterStatus{}))

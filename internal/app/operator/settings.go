@@ -43,7 +43,8 @@ type Settings struct {
 // Handle responds with the result of Values.
 func (s *Settings) Handle(context.Context, []byte) ([]byte, error) { return json.Marshal(s.Values()) }
 
-// Values returns this node's settings, without those from the cluster. A replica leaves out those that only voters share.
+// Values returns the local settings that must match on all nodes. It omits values that come from the cluster settings.
+// A non-voter also omits the settings that must match only among voters.
 func (s *Settings) Values() map[string]string {
 	shared := s.Config.Shared()
 	for _, setting := range config.Settings() {

@@ -35,7 +35,8 @@ type report struct {
 	Nonvoter bool `json:"Nonvoter"`
 	// Lacking has all dependencies that the node can't use.
 	Lacking []dependency `json:"Lacking"`
-	// Checked has the requested dependencies that the node has checked since it first heard of their outage.
+	// Checked lists the dependencies in the request that the responding node has checked since it first heard of their
+	// outage.
 	Checked []dependency `json:"Checked"`
 }
 
@@ -69,7 +70,7 @@ func (r *Rotation) Handle(_ context.Context, body []byte) ([]byte, error) {
 			out.Checked = append(out.Checked, o.Dependency)
 		}
 	}
-	out.Lacking = r.lacking() // last, so that it has the results of those checks
+	out.Lacking = r.lacking() // read last, so that it includes the results of the checks in Checked
 	return json.Marshal(out)
 }
 

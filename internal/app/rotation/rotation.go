@@ -1,5 +1,5 @@
-// Package rotation takes a node out of the load balancer's rotation while it lacks an object store or an identity
-// provider that another node has. DESIGN.md shows why the rotation never becomes empty.
+// Package rotation takes a node out of the load balancer's rotation while it can't use an object store or an identity
+// provider that another node can use. DESIGN.md shows why the rotation never becomes empty.
 package rotation
 
 import (
@@ -18,7 +18,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/peers"
 )
 
-// A node with a problem compares itself with the others: often at first, because they need some time for their checks.
+// A node with a problem polls the other nodes, with pauses that grow from firstPause to longestPause. It polls often at
+// first, because their checks finish only after a short delay.
 const firstPause, longestPause = 50 * time.Millisecond, time.Second
 
 // errLeft names no dependency, because anybody can read it through /ready.

@@ -34,7 +34,7 @@ func (s *Settings) Change(ctx context.Context, ch ledger.Change, q management.Co
 		setting, err := config.ClusterSetting(name)
 		_, twice := edits[setting.Name]
 		switch {
-		case strings.ContainsAny(name, "=: "): // The refusal is logged, and the rest may be a secret.
+		case strings.ContainsAny(name, "=: "): // The refusal is logged, so don't echo a name that may include a secret value.
 			return ledger.Refuse(ledger.KindInvalid, "Nothing was changed: write the name of a setting without a value")
 		case err != nil:
 			return ledger.Refuse(ledger.KindInvalid, "Nothing was changed: %v", err)
@@ -78,7 +78,7 @@ type draft struct {
 	force bool
 }
 
-// propose lets all nodes check a draft, and stores it.
+// propose asks all nodes to validate a draft, and stores it as a new version unless a node refuses it.
 func (s *Settings) propose(ctx context.Context, ch ledger.Change, d draft) (*management.ConfigChanged, error) {
 	next := &state.SettingsVersion{Changed: differing(d.before, d.values), Author: cmp.Or(ch.PrincipalName, ch.Principal), Note: d.note}
 	result := &management.ConfigChanged{Version: d.base.GetVersion(), Changed: append([]string{}, next.Changed...), Warnings: []string{}}
@@ -144,8 +144,8 @@ func (s *Settings) current(ctx context.Context) (*state.SettingsVersion, map[str
 	if base.GetClusterId() != s.opts.ClusterID() { // see adopt; values that can't be decrypted are given up
 		return base, s.withOwn(values), nil
 	}
-	// After the loss of the secret key, only the node's local copy is left. A node that merely has a wrong key can't
-	// encrypt the change.
+	// If the secret key was lost, the stored values can't be decrypted, so start from this node's local copy. This is
+	// safe if only this node has a wrong key, because it then fails to encrypt the change.
 	hasNewestCopy := s.running.Load().ClusterSettings().Version == base.GetVersion()
 	if errors.Is(err, secret.ErrWrongKey) && hasNewestCopy {
 		return base, s.withOwn(nil), nil

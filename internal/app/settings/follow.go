@@ -51,8 +51,8 @@ func (s *Settings) kick() {
 	}
 }
 
-// read returns the newest version. paused is true if this node must not follow it: a drill would get production's
-// backup store, and new services would interrupt a restore.
+// read returns the newest version. paused is true if this node must not apply that version now: a restore drill would
+// start using production's backup store, and restarting the services would interrupt a running restore.
 func (s *Settings) read(ctx context.Context, read ledger.Read) (rec *state.SettingsVersion, paused bool, err error) {
 	v, err := s.opts.Ledger.View(ctx, read)
 	if err != nil {
@@ -95,7 +95,8 @@ type follower struct {
 	*Settings
 	id            string
 	seen, retryAt time.Time
-	// copySaved is false after a start: the copy may be unencrypted, or encrypted with the previous secret key.
+	// copySaved is false after a start, so that the local copy of the settings is rewritten once. The old copy may be
+	// unencrypted, or encrypted with the previous secret key.
 	copySaved bool
 }
 
@@ -145,7 +146,8 @@ func (f *follower) step(ctx context.Context) time.Duration {
 	return pollInterval
 }
 
-// withOwn returns values overridden by this node's local copy. After a restore, the copy names the store, but no STS.
+// withOwn returns values overridden by this node's local copy. The copy alone may be incomplete: after a restore, it
+// has the settings for the store, but not those for STS.
 func (s *Settings) withOwn(values map[string]string) map[string]string {
 	all := maps.Collect(maps.All(values))
 	return applyEdits(all, s.running.Load().ClusterSettings().Values)
@@ -219,8 +221,8 @@ func (f *follower) saveCopy(c *config.Config) {
 	}
 }
 
-// takeBack rolls all nodes back to the values before a version. Only a node that has accepted the version may do that. A
-// node that returns after a week must not change settings that work for the others.
+// takeBack rolls all nodes back to the values before a version. Only a node that has validated the version before it
+// was stored may do that. A node that returns after a week must not change settings that work for the others.
 func (f *follower) takeBack(ctx context.Context, rec *state.SettingsVersion, reason error) error {
 	fresh := time.Duration(f.opts.Ledger.NowMs()-rec.GetCreatedMs())*time.Millisecond < 10*maxRolloutWait
 	if !fresh || ctx.Err() != nil || !slices.Contains(rec.GetCheckedBy(), f.opts.Config.NodeID) {

@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	// keptVersions is how many versions the state has.
+	// keptVersions is the number of settings versions that the state retains.
 	keptVersions = 50
 	// maxBytes limits the values of a version. A bundle of all public CAs has 220 kB.
 	maxBytes = 512 << 10
@@ -40,16 +40,17 @@ type Options struct {
 	ClusterID func() string
 	// Peers calls Settings.Handle on the members.
 	Peers peers.Peers
-	// Apply makes the node run with a configuration. After an error, it runs with the one before.
+	// Apply makes the node run with a configuration. After an error, it runs with the previous configuration.
 	Apply func(context.Context, *config.Config) error
-	// WasReset is true if the node was reset to join a running cluster, which may be another one than that of its copy.
+	// WasReset is true if the node was reset to join a running cluster. Its local copy of the settings may then come
+	// from a different cluster.
 	WasReset bool
 	// Scratch is a directory for temporary files.
 	Scratch string
 	Logger  *slog.Logger
 }
 
-// Settings is a node's part in the cluster settings.
+// Settings reads and changes the cluster settings, and applies them on this node.
 type Settings struct {
 	opts Options
 
@@ -101,7 +102,7 @@ func (s *Settings) seal(ctx context.Context, values map[string]string) ([]byte, 
 	return s.opts.Secrets.Seal(ctx, purpose, plain)
 }
 
-// open decrypts the values of a version. Without a version there are none.
+// open decrypts the values of a version. It returns an empty map if sealed is nil.
 func (s *Settings) open(ctx context.Context, sealed []byte) (map[string]string, error) {
 	values := make(map[string]string)
 	if sealed == nil {
@@ -118,7 +119,7 @@ func (s *Settings) open(ctx context.Context, sealed []byte) (map[string]string, 
 func (s *Settings) write(ctx context.Context, ch ledger.Change, base, next *state.SettingsVersion, values map[string]string) error {
 	next.Version, next.Id, next.ClusterId = base.GetVersion()+1, uuid.NewString(), s.opts.ClusterID()
 	key := state.SettingsKey(next.Version)
-	ch.Key = "" // a repeat finds that nothing changes
+	ch.Key = "" // no idempotency key is needed, because a retry finds nothing left to change
 	_, err := s.opts.Ledger.Transact(ctx, ch.On(key), func(ctx context.Context, p *ledger.Plan) error {
 		if err := requireWritable(p.View); err != nil {
 			return err

@@ -70,7 +70,7 @@ func (s *Settings) checkStores(ctx context.Context, running, next *config.Config
 	lostBefore, err := s.unreachable(ctx, running, samples)
 	for _, name := range slices.Sorted(maps.Keys(lost)) {
 		problem := fmt.Sprintf("the new settings don't reach the tables of warehouse %s: %v", name, lost[name])
-		if lostBefore[name] != nil { // A broken warehouse must not prevent a new key for the others.
+		if lostBefore[name] != nil { // An already broken warehouse must not block new credentials for the others.
 			warnings = append(warnings, problem+"; neither do the present ones")
 		} else {
 			refusals = append(refusals, problem+"; check the endpoint and the permissions, or stop the writers and copy the files first")
@@ -79,7 +79,7 @@ func (s *Settings) checkStores(ctx context.Context, running, next *config.Config
 	return refusals, warnings, err
 }
 
-// warehouses returns the roots of all warehouses, and the metadata file of one table by warehouse.
+// warehouses returns the roots of all warehouses, and for each warehouse the metadata location of one sample table.
 func (s *Settings) warehouses(ctx context.Context) (roots []string, samples map[string]string, _ error) {
 	v, err := s.opts.Ledger.View(ctx, ledger.Read{})
 	if err != nil {
