@@ -37,10 +37,10 @@ func (r Rebase) allows(t *iceberg.Table) bool {
 // they don't write files for changes that conflict with each other.
 type Appends struct {
 	*core
-	lists *newest.Cache[*manifest.List] // of the last appended snapshots, by table and sequence number
+	lists *newest.Cache[*manifest.List] // manifest lists of the last appended snapshots, by table and sequence number
 
 	mu      sync.Mutex
-	waiting map[string]chan *pendingAppend // by the table's key, while a goroutine carries them out
+	waiting map[string]chan *pendingAppend // queues by table key; each exists while a goroutine drains it
 }
 
 func newAppends(c *core) (*Appends, error) {
@@ -51,7 +51,7 @@ func newAppends(c *core) (*Appends, error) {
 	return &Appends{core: c, lists: lists, waiting: make(map[string]chan *pendingAppend)}, nil
 }
 
-// pendingAppend is an append that waits for its change.
+// pendingAppend is an append that is queued for a batch commit.
 type pendingAppend struct {
 	*iceberg.Append
 	warehouse string
@@ -69,7 +69,8 @@ type pendingAppend struct {
 // local reads this node's own state.
 var local = ledger.Read{Consistency: cluster.Local}
 
-// rebasable is a table that allowed a rebase when this node last heard of it. The change itself checks that again.
+// rebasable describes a table that allows a rebase according to this node's local state, which may be stale. The batch
+// checks again when it commits.
 type rebasable struct {
 	files          snapshotFiles
 	commandVersion uint32 // of the cluster
@@ -113,8 +114,8 @@ func (q *Appends) commit(ctx context.Context, ch ledger.Change, warehouse string
 		if index != 0 || err != nil {
 			return index, err
 		}
-		// The leader may have declined only because it can't read the store.
-		// This node does not wait for the next leader here: its own proposal does that.
+		// The leader did not apply the append, perhaps only because it can't read the store, so try on this node. There
+		// is no need to wait for a new leader here, because this node's own proposal waits for one.
 	}
 	return q.ledger.Delegate(ctx, ch, func(ch ledger.Change) *cluster.ProposalResult {
 		return q.combine(ctx, &pendingAppend{Append: a, warehouse: warehouse, table: req.Identifier, rebase: req.Rebase, change: ch})
@@ -126,8 +127,8 @@ func declined() *cluster.ProposalResult {
 	return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_DECIDED, Outcome: uint32(command.Rejected)}
 }
 
-// combine carries out an append together with others that wait on this node. It reads the append's manifests before it
-// waits for them.
+// combine queues an append for a batch commit on this node, and waits for the result. It reads the append's manifests
+// before it enters the queue.
 func (q *Appends) combine(ctx context.Context, one *pendingAppend) *cluster.ProposalResult {
 	t, ok := q.findRebasable(ctx, one.warehouse, one.table, one.rebase)
 	if !ok {
@@ -145,6 +146,7 @@ func (q *Appends) combine(ctx context.Context, one *pendingAppend) *cluster.Prop
 	if !q.enqueue(one) {
 		return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_BUSY}
 	}
-	// Only the batch knows whether it has proposed the append. The batch ends by the deadline of its oldest append.
+	// Wait even if ctx ends, because only the batch knows whether it has proposed the append. The batch ends by the
+	// deadline of its oldest append.
 	return <-one.done
 }

@@ -90,7 +90,7 @@ func (q *Appends) HandleJSON(ctx context.Context, request []byte) ([]byte, error
 // combineBody is combine for an append whose commit is still JSON.
 func (q *Appends) combineBody(ctx context.Context, one *pendingAppend, body []byte) *cluster.ProposalResult {
 	if q.opts.StoreUnusable != nil && q.opts.StoreUnusable(one.warehouse) {
-		return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_NOT_PROPOSED} // the other node makes the change
+		return &cluster.ProposalResult{Status: cluster.ProposalResult_STATUS_NOT_PROPOSED} // the forwarding node commits it
 	}
 	var commit struct{ Requirements, Updates json.RawMessage }
 	if json.Unmarshal(body, &commit) != nil {

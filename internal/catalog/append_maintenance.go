@@ -20,7 +20,8 @@ import (
 // if it has missed only appends and stream commits; otherwise a steady writer would starve it. If the rebase fails, the
 // commit fails with its original conflict.
 //
-// The rebase happens within the commit's own change, which would otherwise store the conflict under the Idempotency-Key.
+// The rebase is part of the commit's own change, and not a retry. A failed first attempt would store the conflict as
+// the response for the Idempotency-Key.
 func (p *plan) aroundMaintenance(ctx context.Context, req CommitTable, e *tableEntry, t *iceberg.Table) ([]iceberg.Requirement, []iceberg.Update) {
 	if a, late := iceberg.LateReplacement(t, req.Updates); late && req.Rebase != RebaseNever {
 		if ups, err := p.renumberReplacement(ctx, a, e, t); err == nil {
@@ -82,10 +83,11 @@ type lateAppend struct {
 	location string // of its new manifest list
 }
 
-// lateLists has the manifests of the branch's current snapshot, of the snapshot that the writer has built on, and of the late one.
+// lateLists holds the manifests of three snapshots: the branch's current one, the parent that the writer has built on,
+// and the snapshot that is being rebased (own).
 type lateLists struct{ current, parent, own []manifest.Listed }
 
-// writeList writes a manifest list that makes the snapshot's change to the branch's current manifests. parent is the
+// writeList writes a manifest list that applies the snapshot's change to the branch's current manifests. parent is the
 // snapshot that the writer has built on.
 func (a *lateAppend) writeList(ctx context.Context, e *tableEntry, parent iceberg.Snapshot) error {
 	if err := a.openFiles(ctx, e); err != nil {
@@ -216,7 +218,7 @@ func (a *lateAppend) specOf(l *manifest.Listed) *types.PartitionSpec {
 	return nil
 }
 
-// addingManifests returns manifests that have the new files of the snapshot's list and no others.
+// addingManifests returns manifests that list only the files that the snapshot has added.
 func (a *lateAppend) addingManifests(ctx context.Context, list []manifest.Listed, sequence int64) (own []manifest.Listed, err error) {
 	for _, l := range list {
 		spec := a.specOf(&l)

@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// maxWaitingAppends limits the appends that wait for one table, and those of one change.
+	// maxWaitingAppends limits both the length of a table's append queue and the size of a batch.
 	maxWaitingAppends = 256
-	// appendTimeout limits a change that combines appends. It does not end when one
-	// client leaves, because it carries out the requests of others.
+	// appendTimeout limits the commit of a batch. The commit is not canceled when one client disconnects, because the
+	// batch also contains the appends of other clients.
 	appendTimeout = 30 * time.Second
 	// A batch waits for more appends for gatherFactor times the working time of the previous batch, but at most maxGather.
 	gatherFactor, maxGather = 2, 50 * time.Millisecond
@@ -105,8 +105,8 @@ func (b *appendBatch) receive() *pendingAppend {
 	}
 }
 
-// all yields the appends that the batch has, and then more as they arrive. So the manifest lists of the first ones are
-// written while it waits for the last ones.
+// all yields the appends that the batch has, and then more as they arrive. The caller can thus write the manifest lists
+// of the first appends while the batch waits for more.
 func (b *appendBatch) all(yield func(*pendingAppend) bool) {
 	for i := 0; i < len(b.taken) || b.take(); i++ {
 		if !yield(b.taken[i]) {
@@ -115,7 +115,7 @@ func (b *appendBatch) all(yield func(*pendingAppend) bool) {
 	}
 }
 
-// commitBatch carries out a batch that has its first append, and returns the next batch.
+// commitBatch commits a batch, which must contain at least one append, and returns the next batch.
 func (q *Appends) commitBatch(ctx context.Context, b *appendBatch) *appendBatch {
 	began, first := time.Now(), b.taken[0]
 	end := began.Add(appendTimeout)

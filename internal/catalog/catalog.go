@@ -30,7 +30,7 @@ type Observer struct {
 type Options struct {
 	// Ledger is required.
 	Ledger *ledger.Ledger
-	// Tasks gets the purges of dropped tables. Required.
+	// Tasks is the queue for the purges of dropped tables. Required.
 	Tasks *tasks.Queue
 	// Stores is required.
 	Stores metadata.StoreOf
@@ -50,7 +50,7 @@ type Options struct {
 	VerifyMetadata bool
 	// InContainer makes commits check local manifest lists, because clients rarely share a container's files.
 	InContainer bool
-	// Leads reports whether this node is the leader. Default: it is.
+	// Leads reports whether this node is the leader. By default it always returns true.
 	Leads func() bool
 	// OldestBackup returns the time of the oldest backup, or zero if there is none. Optional.
 	OldestBackup func(context.Context) (time.Time, error)
@@ -121,11 +121,11 @@ func New(opts Options) (*Catalog, error) {
 	return &Catalog{core: c, History: &History{core: c, index: newHistoryIndex()}, Appends: appends}, nil
 }
 
-// Close waits briefly for files that are being deleted. Call it once. Requests may
-// still be running; the files that they abandon stay.
+// Close waits briefly for files that are being deleted. Call it once. Requests may still be running; the files that
+// they abandon afterwards are not deleted.
 func (c *Catalog) Close() { c.files.Close() }
 
-// FolderUpgrade returns the upgrade of the tables that older versions have created.
+// FolderUpgrade returns the migration that records the folders of the tables that older versions have created.
 func (c *Catalog) FolderUpgrade() *folders.Upgrade {
 	return &folders.Upgrade{Ledger: c.ledger, Files: c.files, Leads: c.opts.Leads, Logger: c.opts.Logger}
 }

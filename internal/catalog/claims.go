@@ -52,7 +52,8 @@ func (p *plan) claim(o *object, left []*state.Folder) error {
 	return nil
 }
 
-// claimant describes the table of a claim as it is today, or as it was when it ended. It returns nil if the claim no longer counts.
+// claimant returns the name, labels and columns of the table that holds a claim. If the table no longer exists, they
+// are its last ones. It returns nil if the claim no longer applies.
 func (p *plan) claimant(c claims.Claim) (*state.Claim, error) {
 	switch o, err := locate(p.View, c.Warehouse, TableObject, c.TableID, Identifier{c.Namespace, c.Name}.Path()); {
 	case err != nil:
@@ -92,7 +93,7 @@ func (p *plan) mayTake(table *state.Claim) (bool, error) {
 }
 
 // successor returns the registered table that now has the name in a USES claim, or nil. That table gets its own claims
-// only with the next search.
+// only with the next background search of its manifests.
 func successor(v *state.View, c claims.Claim) (*object, error) {
 	o, err := findObject(v, c.Warehouse, TableObject, Identifier{c.Namespace, c.Name}.Path())
 	if o == nil || c.Kind == state.ClaimKind_CLAIM_KIND_LEFT || o.asTable().record.Origin != state.TableOrigin_TABLE_ORIGIN_REGISTERED {
@@ -165,7 +166,8 @@ func (tx *Tx) Claimants(directories []string, own []byte) (found []*Claimant, al
 	return found, alone, nil
 }
 
-// findClaimant returns nil for a view, and for a table that is being purged, was purged, or was registered again.
+// findClaimant returns the table that holds a claim. It returns nil for a view, and for a table that is being purged,
+// was purged, or was registered again.
 func findClaimant(v *state.View, c claims.Claim) (*Claimant, error) {
 	switch tombstone, revision, err := readTombstone(v, c.Warehouse, c.TableID); {
 	case err != nil:
@@ -188,8 +190,8 @@ func findClaimant(v *state.View, c claims.Claim) (*Claimant, error) {
 	return &Claimant{Warehouse: c.Warehouse, Record: o.asTable().record, Revision: o.revision}, nil
 }
 
-// findOwner scans the tables of a warehouse for an id, because the index has no name for a location. Only a deletion in the directory
-// of another table gets here.
+// findOwner scans the tables of a warehouse for an id, because the location index does not store the name of a
+// location's owner. Only a deletion in the directory of another table gets here.
 func findOwner(v *state.View, warehouse string, id []byte) (found *Claimant, failed error) {
 	err := v.Scan(state.TablesIn(warehouse), func(_ []byte, value state.Value) bool {
 		if !bytes.Contains(value.Data, id) {

@@ -19,10 +19,12 @@ import (
 )
 
 // This file keeps claims compatible with releases before command version 7. Until the upgrade is final, a table that
-// leaves the catalog gets claims and the keys that those releases read. It gets no tombstone, because they would not
-// update it. After the upgrade, the leader converts the drops in history.
+// leaves the catalog gets claims and the keys that those releases read. It gets no tombstone, because older nodes would
+// not update a tombstone. After the upgrade, the leader creates the missing tombstones for the dropped tables in
+// history.
 
-// leaveForOlderNodes writes the keys of a waiting purge, and the added folders.
+// leaveForOlderNodes records a dropped table's pending purge and its added folders under the keys that older releases
+// read.
 func (p *plan) leaveForOlderNodes(left *state.Dropped) error {
 	var handedOver []byte // The value that lets others use the location.
 	if left.PurgeImplied {
@@ -55,8 +57,8 @@ func addedFoldersOfOlderNodes(v *state.View, uuid string) ([]string, error) {
 	return added.Locations, nil
 }
 
-// unsharedFolders is purgedFolders for a purge that an older node may carry out. Such a node would delete the files of
-// other tables.
+// unsharedFolders is purgedFolders for a purge that an older node may carry out. It excludes shared folders and refuses
+// a shared location, because an older node would delete the files of other tables there.
 func (p *plan) unsharedFolders(id Identifier, rec *state.Table) ([]string, error) {
 	switch shared, err := p.folders.IsShared(rec.Location, rec.Id); {
 	case err != nil:
@@ -69,7 +71,8 @@ func (p *plan) unsharedFolders(id Identifier, rec *state.Table) ([]string, error
 	return own.Locations(), err
 }
 
-// markLent makes an older node keep a table's data files if maintenance of that release has seen another table use them.
+// markLent sets Purge.Lent if the maintenance of an older release has found that another table uses this table's data
+// files. An older node that runs the purge then does not delete those files.
 func (p *plan) markLent(work *state.Purge) error {
 	if work.HasTombstone {
 		return nil
@@ -79,7 +82,8 @@ func (p *plan) markLent(work *state.Purge) error {
 	return err
 }
 
-// upgradeHold returns the hold on the waiting purge of a table that is not converted yet, or nil.
+// upgradeHold returns a hold that blocks the purge of a dropped table until the table has a tombstone. It returns nil
+// if the tombstone exists.
 func upgradeHold(v *state.View, left *state.Dropped) (*deletion.Hold, error) {
 	if tombstone, _, err := readTombstone(v, left.Warehouse, left.Id); err != nil || tombstone != nil {
 		return nil, err
@@ -87,8 +91,8 @@ func upgradeHold(v *state.View, left *state.Dropped) (*deletion.Hold, error) {
 	return &deletion.Hold{Code: deletion.Upgrading, Reason: "the upgrade to 0.6 is not final; upgrade all nodes, and with --upgrade manual run floeberg cluster upgrade finish"}, nil
 }
 
-// unconverted returns the tombstone that the dropped table of a claim will get, or nil if an older release has not
-// dropped it.
+// unconverted returns the tombstone that convertDrops will create for a claim's table. It returns nil unless an older
+// release has dropped that table.
 func (p *plan) unconverted(c claims.Claim) (*state.Tombstone, error) {
 	o, err := findDropped(p.View, state.DroppedKey(c.Warehouse, state.SpaceTable, Identifier{c.Namespace, c.Name}.Path(), c.TableID))
 	if o == nil || o.dropped.HasTombstone {
@@ -124,8 +128,8 @@ type conversion struct {
 	timeMs, restore uint64
 }
 
-// convertDrops gives claims and tombstones to the tables that were dropped before the upgrade was final, also after a
-// restore.
+// convertDrops creates claims and tombstones for the tables that were dropped before the upgrade was final. It also
+// runs after a restore, which may bring back such tables.
 func (h *History) convertDrops(ctx context.Context) error {
 	last := &h.converted
 	last.mu.Lock()
@@ -210,7 +214,8 @@ func olderDrops(v *state.View) (map[string]bool, error) {
 	return drops, nil
 }
 
-// convertDrop leaves the record of the drop as it is, because its revision orders the drops of a name.
+// convertDrop creates the claims and the tombstone of one dropped table. It does not rewrite the record of the drop,
+// because that record's revision orders the drops of the same name.
 func (h *History) convertDrop(lp *ledger.Plan, key []byte, isNewest bool) error {
 	o, err := findDropped(lp.View, key)
 	if o == nil {

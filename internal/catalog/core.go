@@ -26,11 +26,12 @@ type core struct {
 	cache  *metadata.Cache
 	// schemas caches the schemas of the tables and views that have labelled columns.
 	schemas *newest.Cache[*types.SchemaHistory]
-	// calls limits the requests that work on the files of many tables.
+	// calls limits the concurrent store calls of requests that access the files of many tables.
 	calls parallel.Limit
 }
 
-// view returns a read's state and a warehouse in it. The caller closes the state.
+// view opens a view of the state with the requested consistency, and looks up a warehouse in it. The caller closes the
+// view.
 func (c *core) view(ctx context.Context, read ledger.Read, warehouse string) (*state.View, *WarehouseInfo, error) {
 	v, err := c.ledger.View(ctx, read)
 	if err != nil {
@@ -56,7 +57,7 @@ type WarehouseInfo struct {
 	MaxFormatVersion uint32
 	// PurgeDelayMs is how long a drop with purge can be undone.
 	PurgeDelayMs uint64
-	// Properties are inherited by its tables.
+	// Properties are inherited by the warehouse's tables.
 	Properties map[string]string
 	// Maintenance lists the maintenance parts that are scheduled for tables without their own setting, or is "off".
 	// MaintenanceEngine is a URL for package engine, or "".

@@ -92,8 +92,8 @@ func checkFormatVersion(wh *WarehouseInfo, d *draft) error {
 	return ledger.Refuse(ledger.KindInvalid, "Invalid format version %d: warehouse %s allows tables up to version %d", version, wh.Name, allowed)
 }
 
-// checkMetadataFolder keeps a table's metadata files out of the locations of others. Older versions have registered
-// tables with such a path.
+// checkMetadataFolder refuses a draft whose metadata path lies in the location of another table or view. Older versions
+// allowed the registration of such tables.
 func (p *plan) checkMetadataFolder(d *draft) error {
 	path, _ := d.table.Property(metadata.PropPath)
 	if path == "" {
@@ -131,7 +131,7 @@ func (p *plan) storeOne(ctx context.Context, d *draft) (*Table, error) {
 // putTable adds the record and the event of a table's new generation.
 func (p *plan) putTable(d *draft) error {
 	rec := d.record
-	if now := p.nowMs(); ledger.InFuture(rec.CreatedMs, now) { // Maintenance compares it with the times of files.
+	if now := p.nowMs(); ledger.InFuture(rec.CreatedMs, now) { // Maintenance compares CreatedMs with file times.
 		rec.CreatedMs = now
 	}
 	event := eventOf(d.event, p.wh, d.id, rec)

@@ -33,7 +33,7 @@ func (p *plan) dropName(o *object, purge bool) error {
 	return p.leaveName(o)
 }
 
-// release frees the name and the folders of a table or a view. Its labels stay.
+// release frees the name and the folders of a table or a view. It does not delete the labels.
 func (p *plan) release(o *object) {
 	id := o.record.GetId()
 	p.Require(command.KeyUnchanged(o.key, o.revision))
@@ -42,8 +42,9 @@ func (p *plan) release(o *object) {
 	p.OnApplied(func(ledger.Result) { p.core.cache.Remove(id) })
 }
 
-// erase deletes the records under the id of an object that has ended. Its last name and labels still determine its
-// visibility in the history. If keepsUnused is true, the records of a table's unused files stay for its purge.
+// erase deletes the records that are keyed by the id of a permanently removed object. It stores the object's last name
+// and labels, which still determine its visibility in the history. If keepsUnused is true, it leaves the records of a
+// table's unused files, which the purge needs.
 func (p *plan) erase(o *object, keepsUnused bool) error {
 	if o.kind == NamespaceObject {
 		return nil
@@ -69,7 +70,7 @@ func (p *plan) erase(o *object, keepsUnused bool) error {
 	return p.Put(state.LastNameKey(id), &state.LastName{Namespace: name.Namespace, Name: name.Name, Labels: o.labels, DroppedBy: by})
 }
 
-// keepForMaxAge keeps a dropped object for as long as history is kept.
+// keepForMaxAge records a dropped object, so that it can be undropped for the retention period of history.
 func (p *plan) keepForMaxAge(o *object, files purgeOptions) error {
 	if !p.keepsHistory() {
 		return p.erase(o, false)
@@ -81,7 +82,8 @@ func (p *plan) keepForMaxAge(o *object, files purgeOptions) error {
 	return p.keepDropped(o, limits.MaxAgeMs, files)
 }
 
-// purgeOptions determines what happens to the files of a table that leaves the catalog. With the zero value they stay.
+// purgeOptions determines what happens to the files of a table that leaves the catalog. With the zero value the files
+// are not deleted.
 type purgeOptions struct {
 	// purged lists the folders to purge, and hold is the reason why the purge must wait, if any.
 	purged []string
@@ -133,7 +135,8 @@ func (p *plan) keepDropped(o *object, forMs uint64, files purgeOptions) error {
 	return p.Put(key, rec)
 }
 
-// warnOfDeadline logs that the files of a dropped table outlast its erasure deadline. An engine's drop has no response that could say so.
+// warnOfDeadline logs that the files of a dropped table outlast its erasure deadline. The response to an engine's drop
+// request can't carry a warning.
 func (p *plan) warnOfDeadline(rec *state.Dropped, forMs uint64) {
 	schedule, _, _ := p.View.TableMaintenance(rec.Id) // The drop must not fail.
 	if withinMs := schedule.GetErasure().GetWithinMs(); withinMs != 0 && (len(rec.PurgeFolders) == 0 || forMs > withinMs) {

@@ -51,7 +51,7 @@ func (e *entry[R]) generation(wh *WarehouseInfo, index uint64) *Table {
 	}
 }
 
-// labelledGeneration is generation with the labels, for an entry of this state.
+// labelledGeneration is like generation, but includes the labels. The entry must have been read from v.
 func (e *entry[R]) labelledGeneration(c *core, v *state.View, wh *WarehouseInfo) (_ *Table, err error) {
 	t := e.generation(wh, v.Index)
 	if e.labelsRevision != 0 {
@@ -182,12 +182,12 @@ func (k *kind[R]) change(
 }
 
 // RenameTable renames a table within its warehouse and returns the log index of the change. Its identity, files and
-// location stay. A commit under the old name that is still running finds no table.
+// location don't change. A commit under the old name that is still running finds no table.
 func (c *Catalog) RenameTable(ctx context.Context, ch ledger.Change, warehouse string, from, to Identifier) (uint64, error) {
 	return tables.rename(ctx, c.core, ch, warehouse, from, to)
 }
 
-// RenameView renames a view within its warehouse and returns the log index of the change. Its location stays.
+// RenameView renames a view within its warehouse and returns the log index of the change. Its location does not change.
 func (c *Catalog) RenameView(ctx context.Context, ch ledger.Change, warehouse string, from, to Identifier) (uint64, error) {
 	return views.rename(ctx, c.core, ch, warehouse, from, to)
 }
@@ -224,7 +224,7 @@ func (k *kind[R]) rename(ctx context.Context, c *core, ch ledger.Change, warehou
 	return res.Index, WithoutConflict(from, err)
 }
 
-// vacate frees the name of a table or a view that gets another one.
+// vacate frees the name of a table or a view that is being renamed.
 func (p *plan) vacate(o *object) error {
 	p.Require(command.KeyUnchanged(o.key, o.revision))
 	p.Write(command.DeleteKey(o.key))

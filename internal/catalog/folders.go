@@ -17,8 +17,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// Folders returns the folders of a table, which must have its metadata or be from StagedTable. The folders of a staged
-// table, and those of an earlier point in time, count as shared if the caller may not take them.
+// Folders returns the folders of a table. t must include its metadata, or come from StagedTable. For a staged table or
+// a past version, a folder is marked as shared if the caller lacks permission to take over its files.
 func (c *Catalog) Folders(ctx context.Context, read ledger.Read, t *Table, may Permissions) (_ folders.Folders, err error) {
 	paths := t.StagedPaths
 	if t.Metadata != nil {
@@ -71,8 +71,8 @@ func (c *Catalog) SharedFolders(ctx context.Context) ([]health.Problem, error) {
 	return folders.Problems(ctx, v)
 }
 
-// AddFolders gives a table folders in which it has files, and returns the log index of the change. It writes no
-// metadata file, so a table that another catalog still has stays the same in both.
+// AddFolders records additional folders that contain files of a table, and returns the log index of the change. It
+// writes no metadata file, so a table that is also registered in another catalog remains identical in both catalogs.
 func (c *Catalog) AddFolders(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, locations []string) (uint64, error) {
 	res, err := tables.change(ctx, c.core, ch, warehouse, id, "", func(_ context.Context, p *plan) error {
 		e, err := tables.findExpected(p, ch, id)
@@ -96,8 +96,8 @@ func (c *Catalog) AddFolders(ctx context.Context, ch ledger.Change, warehouse st
 	return res.Index, WithoutConflict(id, err)
 }
 
-// ReleaseFolder takes an earlier or added folder from a table and returns the log index of the change. The files there
-// stay, and any table may claim the folder.
+// ReleaseFolder removes an earlier or added folder from a table and returns the log index of the change. The files
+// there are not deleted, and any table may claim the folder.
 func (c *Catalog) ReleaseFolder(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, folder string) (uint64, error) {
 	location, err := storepath.CanonicalFile(folder)
 	if err != nil {
@@ -120,7 +120,7 @@ func (p *plan) releaseFolder(ctx context.Context, id Identifier, location string
 		return err
 	}
 	removed := false
-	if d != nil { // else it was released in this millisecond
+	if d != nil { // d is nil if the folder was already released in this millisecond
 		for _, n := range d.table.Paths() {
 			if current, _ := storepath.CanonicalFile(n.Location); current == location {
 				return ledger.Refuse(ledger.KindInvalid, "Invalid directory %q: table %s writes new files there; change its %s first", usertext.Excerpt(location), id, n.Field)

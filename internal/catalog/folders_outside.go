@@ -16,8 +16,8 @@ import (
 // searchTime limits the search for the outside files of one table, so that a request gets its response in time.
 const searchTime = 20 * time.Second
 
-// WalkOutside visits the files of snapshots that are not in some folders, and returns the problem of the first manifest list or
-// manifest that can't be read. It reads those of other folders only if follow allows that.
+// WalkOutside calls visit for each file of the snapshots that lies outside the given folders. It reads a manifest list
+// or manifest outside those folders only if follow returns true. unreadable describes the first one that can't be read.
 type WalkOutside func(
 	ctx context.Context, store metadata.Store, folders []string, snapshots []iceberg.Snapshot, follow func(file string) bool, visit func(file string),
 ) (unreadable string, err error)
@@ -25,14 +25,14 @@ type WalkOutside func(
 // OutsideFiles describes the files of a table that lie outside of its folders.
 type OutsideFiles struct {
 	Folders []folders.Outside
-	// Unreadable is the problem of a manifest list or a manifest, or "".
+	// Unreadable describes why a manifest list or a manifest could not be read, or is "".
 	Unreadable string
 	// Warning is set if the search is incomplete, or if one credential may not reach all folders.
 	Warning string
 }
 
-// FindOutsideFiles searches the snapshots of a table for files outside of its folders. The caller may only read the table, so
-// the search reads no manifest elsewhere.
+// FindOutsideFiles searches the snapshots of a table for files outside of its folders. The caller is authorized only to
+// read the table, so the search opens no manifest outside of those folders.
 func (c *Catalog) FindOutsideFiles(ctx context.Context, read ledger.Read, warehouse string, id Identifier, may Permissions, walk WalkOutside) (*OutsideFiles, error) {
 	if err := CheckIdentifier(id); err != nil {
 		return nil, err

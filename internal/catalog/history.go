@@ -15,12 +15,13 @@ type History struct {
 	*core
 	index   *historyIndex
 	backups backupHorizon
-	// endFailure is the error of this node's last attempt at the due purges.
+	// endFailure is the error of this node's last attempt to start the purges that are due.
 	endFailure atomic.Pointer[error]
 	converted  conversion
 }
 
-// viewOf is view for a request that needs history. The view has the oldest point in time of the warehouse.
+// viewOf is like view, for a request that needs history. The returned view's history begins at the oldest point in time
+// that is retained for this warehouse.
 func (h *History) viewOf(ctx context.Context, read ledger.Read, warehouse string) (*state.View, *WarehouseInfo, error) {
 	v, wh, err := h.view(ctx, read, warehouse)
 	if err != nil {

@@ -35,17 +35,17 @@ type Change struct {
 	Principal, PrincipalName string
 	Purge                    bool
 
-	// UUID identifies a table or a view. Today is the object's current name, or nil if it is not in the catalog. Both are set
-	// once the change was found visible.
+	// UUID identifies a table or a view. Today is the object's current name, or nil if it is not in the catalog. Both
+	// are set once the method visible has found that the caller may see the change.
 	UUID  string
 	Today Path
-	// Visibility is set together with UUID and Today, and limits the fields below.
+	// Visibility is set together with UUID and Today, and determines how much detail the fields below reveal.
 	Visibility Visibility
 	// Rows is the row count of the main branch after a change of its rows, if the snapshot's summary has a count. Only
 	// History.Changes sets it.
 	Rows *rowcount.Estimate
-	// The fields below are set by describe. Properties are those of a namespace after the change, and Set and Removed the
-	// names of those that it has changed.
+	// The fields below are set by describe. Properties are a namespace's properties after the change. Set names the
+	// properties that the change has set, and Removed those that it has removed.
 	iceberg.Delta
 	Properties   map[string]string
 	Set, Removed []string
@@ -58,11 +58,12 @@ type Change struct {
 	expired [][]byte
 }
 
-// maxSkippedEntries is the number of unwanted timeline entries after which a new search is faster than reading on.
+// maxSkippedEntries is the number of unwanted timeline entries after which a new seek is faster than continuing the
+// scan.
 const maxSkippedEntries = 16
 
 // eachRevision calls fn with the timeline entry of each revision and its changes in a warehouse, until fn returns
-// false. The revisions must be ascending. It skips the revisions that history has forgotten.
+// false. The revisions must be ascending. It skips the revisions that were trimmed from history.
 func eachRevision(ctx context.Context, v *state.View, warehouse string, revisions []uint64, fn func(*state.TimelineEntry, []*Change) (bool, error)) error {
 	created, err := createdAt(v, warehouse)
 	if err != nil {
@@ -113,7 +114,8 @@ func changesIn(e *state.TimelineEntry, warehouse string) (changes []*Change, err
 	return changes, nil
 }
 
-// setEvent sets the fields that an event has. It returns false if the event is about no object of the warehouse.
+// setEvent copies the fields of an event into the change. It returns false unless the event concerns a namespace, table
+// or view of the warehouse.
 func (c *Change) setEvent(event *state.Event, warehouse string) bool {
 	kind, verb, _ := strings.Cut(event.Kind, ".")
 	c.Kind, c.Verb, c.Path, c.event = ObjectKind(kind), verb, event.Namespace, event

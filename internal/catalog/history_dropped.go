@@ -25,19 +25,19 @@ type Dropped struct {
 	Location                 string
 	At, Until                time.Time
 	Principal, PrincipalName string
-	// Purge is true if its files are deleted at Until. They stay if Hold has a reason.
+	// Purge is true if its files are deleted at Until. Hold, if not empty, is the reason why the purge is blocked.
 	Purge bool
 	Hold  string
 	// HoldCode is the code of that hold.
 	HoldCode deletion.Code
-	// WaitsForBackups is true if the purge also waits for the end of all backups from before the drop.
+	// WaitsForBackups is true if the purge also waits until all backups from before the drop have expired.
 	WaitsForBackups bool
 	// Bytes, Age, Undroppable and Exempt are set only by ListReclaimable. Exempt is why a purge of many tables leaves this one out, or "".
 	Bytes       int64
 	Age         time.Duration
 	Undroppable bool
 	Exempt      string
-	// NeedsForce is true for an exempt table that another catalog may have.
+	// NeedsForce is true for an exempt table that may still be registered in another catalog.
 	NeedsForce bool
 	// Several is set by FindDropped if it has found older matches too.
 	Several bool
@@ -70,12 +70,12 @@ func describeDropped(v *state.View, o *object) (*Dropped, error) {
 }
 
 func idText(id []byte) string {
-	parsed, _ := uuid.FromBytes(id) // all ids have its length
+	parsed, _ := uuid.FromBytes(id) // can't fail: every id has the length of a UUID
 	return parsed.String()
 }
 
-// visibleDropped decodes a record of SpaceDropped. It returns nil if the caller may not see it, or if it is of an earlier
-// warehouse of the name.
+// visibleDropped decodes a record of SpaceDropped. It returns nil if the caller may not see it, or if it belongs to an
+// earlier warehouse with the same name.
 func visibleDropped(v *state.View, key []byte, value state.Value, caller viewer) (*Dropped, error) {
 	rec := &state.Dropped{}
 	if err := state.Decode(value, rec); err != nil {
@@ -95,7 +95,8 @@ func visibleDropped(v *state.View, key []byte, value state.Value, caller viewer)
 	return d, err
 }
 
-// ListDropped returns one page of the dropped objects of a kind whose paths begin with a path, in the order of their names.
+// ListDropped returns one page of the dropped objects of a kind whose paths begin with the prefix below, in the order
+// of their names.
 func (h *History) ListDropped(ctx context.Context, read ledger.Read, warehouse string, kind ObjectKind, below Path, page ledger.Page, may Permissions) (list []*Dropped, next string, err error) {
 	v, wh, err := h.viewOf(ctx, read, warehouse)
 	if err != nil {
@@ -125,8 +126,8 @@ func (h *History) ListDropped(ctx context.Context, read ledger.Read, warehouse s
 	return list, next, err
 }
 
-// FindDropped returns the newest dropped object of a name that the caller may see, or nil. If id is not empty, the object
-// has that as its ID or its UUID.
+// FindDropped returns the newest dropped object of a name that the caller may see, or nil. If id is not empty, it must
+// match the object's ID or UUID.
 func (h *History) FindDropped(ctx context.Context, warehouse string, kind ObjectKind, path Path, id string, may Permissions) (*Dropped, error) {
 	v, wh, err := h.viewOf(ctx, ledger.Read{}, warehouse)
 	if err != nil {
@@ -181,7 +182,7 @@ func (h *History) changeDropped(
 		switch {
 		case err != nil:
 			return err
-		case o == nil || !state.Time(o.dropped.DroppedMs).Equal(d.At): // it may have other labels now
+		case o == nil || !state.Time(o.dropped.DroppedMs).Equal(d.At): // it was dropped again, and may have other labels now
 			return NoSuchDropped(kind, path)
 		}
 		return attempt(ctx, p, o)

@@ -28,7 +28,8 @@ func changesBelow(warehouse string, path Path) indexKey {
 	return everyRevision.with("changes", warehouse).with(path...)
 }
 
-// arrivalsBelow selects those of these changes that bring an object with an earlier history.
+// arrivalsBelow is like changesBelow, but selects only the changes that bring an object with an earlier history to such
+// a name.
 func arrivalsBelow(warehouse string, path Path) indexKey {
 	return everyRevision.with("arrivals", warehouse).with(path...)
 }
@@ -36,7 +37,8 @@ func arrivalsBelow(warehouse string, path Path) indexKey {
 // changesOf selects the changes of one object under all its names.
 func changesOf(subject string) indexKey { return everyRevision.with("object", subject) }
 
-// minIndexEntries is the size below which the index keeps the revisions that history has forgotten.
+// minIndexEntries is the size below which the index is not rebuilt to remove the revisions that were trimmed from
+// history.
 const minIndexEntries = 10_000
 
 // historyIndex finds the revisions of the timeline by name and by object. It is in the memory of one node: the first request
@@ -44,7 +46,7 @@ const minIndexEntries = 10_000
 type historyIndex struct {
 	// lock has one slot, so that a request can give up waiting. It guards the other fields.
 	lock chan struct{}
-	// revisions are ascending. Lists only grow, so readers may keep them.
+	// revisions are ascending. The lists are append-only, so readers may use them after releasing the lock.
 	revisions map[indexKey][]uint64
 	// through is the last revision that was read, and continued is state.History.Continued of that state.
 	through, continued uint64
@@ -56,7 +58,8 @@ type historyIndex struct {
 
 func newHistoryIndex() *historyIndex { return &historyIndex{lock: make(chan struct{}, 1)} }
 
-// lists returns the revisions of each key after one revision and up to another. It omits empty lists. Callers must not change them.
+// lists returns for each key its revisions in the range (after, end]. It omits empty lists. Callers must not change
+// them.
 func (x *historyIndex) lists(ctx context.Context, v *state.View, after, end uint64, keys ...indexKey) (lists [][]uint64, _ error) {
 	select {
 	case x.lock <- struct{}{}:
@@ -88,9 +91,11 @@ func (x *historyIndex) since(ctx context.Context, v *state.View, after uint64, k
 	return slices.Compact(all), err
 }
 
-// update makes the index cover a state. After an error, the next call continues.
+// update indexes the timeline entries of v that are not indexed yet. After an error, the next call resumes at the
+// failed entry.
 func (x *historyIndex) update(ctx context.Context, v *state.View) error {
-	// An older state may have entries that the newer one had forgotten. A restore replaces the timeline.
+	// Rebuild the index for an older view, which may have entries that were already trimmed when the index was built.
+	// Also rebuild it after a restore, which replaces the timeline.
 	if x.revisions == nil || v.Index < x.builtAt || v.History.Continued != x.continued || x.isMostlyForgotten(v) {
 		x.revisions, x.through, x.bytes = map[indexKey][]uint64{}, 0, 0
 		x.continued, x.builtAt = v.History.Continued, v.Index
@@ -104,7 +109,7 @@ func (x *historyIndex) update(ctx context.Context, v *state.View) error {
 		x.builtAt = v.Index
 	}
 	cluster := *v
-	cluster.History.Oldest = 0 // The view may have the horizon of one warehouse.
+	cluster.History.Oldest = 0 // The view may be limited to the history of one warehouse.
 	var failed error
 	err := cluster.Timeline(x.through, func(e *state.TimelineEntry) bool {
 		if failed = ctx.Err(); failed != nil {

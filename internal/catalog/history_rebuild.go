@@ -29,7 +29,8 @@ func (s *ObjectVersion) NoteRebuild(today *state.View, cache *newest.Cache[*type
 	if s.Rebuilt = successor != nil && successor.hasColumnsOf(s, today, cache); !s.Rebuilt {
 		return nil, err
 	}
-	// A grant on the name alone does not cover the name that dbt gives a table just before the drop.
+	// Authorize under the original name, because a grant on that name does not cover the backup name that dbt uses just
+	// before the drop.
 	last.Path = path
 	return successor, nil
 }

@@ -43,7 +43,7 @@ func (h *History) Trim(ctx context.Context) error {
 	}
 }
 
-// forgetEnded deletes the last names of the tables and views that history no longer has.
+// forgetEnded deletes the LastName records of the tables and views that no longer appear in history.
 func (h *History) forgetEnded(ctx context.Context) error {
 	for {
 		v, err := h.ledger.Local()
@@ -138,7 +138,7 @@ func (h *History) isOver(v *state.View, o *object) (*deletion.Hold, bool, error)
 	return nil, err == nil && !needed, err
 }
 
-// endDropped ends a dropped object, unless its purge has yet to come.
+// endDropped permanently removes a dropped object, unless it has a pending purge that can't start yet.
 func (h *History) endDropped(ctx context.Context, ch ledger.Change, key []byte) error {
 	_, err := h.ledger.Transact(ctx, ch, func(ctx context.Context, lp *ledger.Plan) error {
 		o, err := findDropped(lp.View, key)
@@ -171,7 +171,7 @@ func (h *History) endDropped(ctx context.Context, ch ledger.Change, key []byte) 
 	return err
 }
 
-// purgeIfDue begins a waiting purge, or records the hold on it. It returns a refusal if the files stay for good.
+// purgeIfDue begins a waiting purge, or records the hold on it. It returns a refusal if the files will never be purged.
 func (h *History) purgeIfDue(ctx context.Context, lp *ledger.Plan, o *object) error {
 	rec := o.dropped
 	switch hold, over, err := h.isOver(lp.View, o); {

@@ -36,8 +36,8 @@ type HistoryStatus struct {
 	MaxAge          time.Duration
 	// Shortened has the warehouses whose history begins after Oldest, by name.
 	Shortened []state.History
-	// Reach is the age of the oldest point in time that all warehouses have. Cut is true if the size limit keeps it
-	// below MaxAge.
+	// Reach is the age of the oldest point in time that can be read in all warehouses. Cut is true if the size limit
+	// keeps Reach below MaxAge.
 	Reach time.Duration
 	Cut   bool
 	// PurgesOnHold is true from a restore, a recovery or a revert until an operator releases the purges.
@@ -100,8 +100,8 @@ type SetHistory struct {
 	ReleasePurges bool
 }
 
-// Configure changes the settings and returns the log index of the change. Objects that are dropped already keep their
-// times.
+// Configure changes the settings and returns the log index of the change. The expiry times of objects that are already
+// dropped don't change.
 func (h *History) Configure(ctx context.Context, ch ledger.Change, req SetHistory) (uint64, error) {
 	res, err := h.ledger.Transact(ctx, ch.On(state.HistorySettingsKey()), func(_ context.Context, p *ledger.Plan) error {
 		if err := ledger.RequireHistory(p.View); err != nil {
@@ -135,7 +135,8 @@ func (h *History) Forget(ctx context.Context, ch ledger.Change, before PointInTi
 	if err != nil {
 		return err
 	}
-	// A dropped object may be older than the history. A revision has no time.
+	// Also compare by time, because a dropped object may be older than the history. If before is a revision, until is
+	// zero.
 	until, _ := before.time(state.Time(h.ledger.NowMs()))
 	older := func(_ *state.View, o *object) (bool, error) {
 		return o.revision <= through || state.Time(o.dropped.DroppedMs).Before(until), nil
@@ -174,7 +175,7 @@ func (h *History) Forget(ctx context.Context, ch ledger.Change, before PointInTi
 	return h.forgetEnded(ctx)
 }
 
-// forgetThrough returns the revision of a point in time, or 0 if nothing before it is known.
+// forgetThrough returns the revision of a point in time, or 0 if the retained history begins after that time.
 func (h *History) forgetThrough(ctx context.Context, before PointInTime) (uint64, error) {
 	v, err := h.ledger.View(ctx, ledger.Read{})
 	if err != nil {

@@ -22,7 +22,7 @@ type Undrop struct {
 	Force bool
 }
 
-// Undrop brings a dropped namespace, table or view back with its labels, and returns the log index of that.
+// Undrop brings a dropped namespace, table or view back with its labels, and returns the log index of the change.
 func (h *History) Undrop(ctx context.Context, ch ledger.Change, warehouse string, req Undrop) (uint64, error) {
 	if err := CheckPath(req.Kind, req.As); err != nil {
 		return 0, err
@@ -81,7 +81,8 @@ func (p *plan) restoreNamespace(path Path, earlier *state.Namespace) error {
 	return p.Put(key, rec)
 }
 
-// undrop plans the return of a table or a view, and returns it as it will be. Its revision is still that of the drop.
+// undrop plans the restoration of a dropped table or view, and returns the restored object. The object's revision is
+// still the revision of the drop.
 func (p *plan) undrop(o *object, as Identifier) (*object, error) {
 	if _, err := p.requireFree(as, func(by holder) string {
 		return string(by) + " already exists: " + as.String() + "; choose another name with --as"

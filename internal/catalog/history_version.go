@@ -68,7 +68,8 @@ func LookupAt(then *state.View, warehouse string, kind ObjectKind, path Path) (*
 	return s, s.addLaterLabels(then.Present())
 }
 
-// addLaterLabels guards a dropped table or view with the labels that its last name has got since the drop.
+// addLaterLabels adds the labels that were set on the last name of a dropped table or view after the drop, so that they
+// also restrict access to it.
 func (s *ObjectVersion) addLaterLabels(today *state.View) error {
 	if !s.Dropped || s.Kind == NamespaceObject {
 		return nil

@@ -23,7 +23,8 @@ type Labels struct {
 	Object map[string]string
 	// Fields has the labels of columns by field id.
 	Fields map[int32]map[string]string
-	// Absent has the labels of the columns that the table or view lacks, by folded path.
+	// Absent holds the labels that are stored for column names that the table or view does not have, by case-folded
+	// path.
 	Absent map[string]map[string]string
 	// Vacant is true if no table or view has the name.
 	Vacant bool
@@ -52,11 +53,12 @@ const (
 	maxLabelsBytes     = 256 << 10 // of a table or view with its columns
 )
 
-// Keys have no "=", because policies name a label as KEY or KEY=VALUE, and don't end with "-", which removes a label
-// in commands.
+// labelKey matches a valid label key. A key can't contain "=", because policies write a label as KEY or KEY=VALUE. It
+// can't end with "-", because KEY- removes a label on the command line.
 var labelKey = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._/-]*[A-Za-z0-9])?$`)
 
-// Labels returns the labels of a table or of a view, or those that a vacant name has kept.
+// Labels returns the labels of a table or of a view. If no table or view has the name, it returns the labels that are
+// still stored under that name.
 func (c *Catalog) Labels(ctx context.Context, read ledger.Read, warehouse string, id Identifier, view bool) (*Labels, error) {
 	if view {
 		return views.labels(ctx, c.core, read, warehouse, id)
@@ -102,7 +104,7 @@ func (k *kind[R]) labels(ctx context.Context, c *core, read ledger.Read, warehou
 // noSchemas stands for the schemas of a vacant name.
 func noSchemas() (*types.SchemaHistory, error) { return types.SchemaHistoryOfNames(nil), nil }
 
-// vacantLabels returns the labels of a name, or nil if a table or view has it.
+// vacantLabels returns the labels of a name, or nil if a table or view has that name.
 func vacantLabels(v *state.View, warehouse string, id Identifier) (*state.Labels, error) {
 	for _, kind := range []ObjectKind{TableObject, ViewObject} {
 		o, err := findObject(v, warehouse, kind, id.Path())
@@ -180,7 +182,8 @@ func (p *plan) changeLabels(id Identifier, change LabelsChange, readSchemas func
 	return p.putLabels(labels, rec)
 }
 
-// changeColumnLabels modifies a record. Each column that gets a label must be in the current schema.
+// changeColumnLabels applies the column labels of a change to rec. Each column that gets a label must be in the current
+// schema.
 func (p *plan) changeColumnLabels(rec *state.Labels, change LabelsChange, schemas *types.SchemaHistory) error {
 	for _, id := range slices.Sorted(maps.Keys(change.Fields)) {
 		var err error
@@ -256,8 +259,8 @@ func changeColumn[K comparable](columns map[K]*state.FieldLabels, column K, chan
 	return nil
 }
 
-// checkLabelsGrowth refuses a record that grows beyond the limit. A record gets extra room when its field ids are
-// converted to paths.
+// checkLabelsGrowth refuses a record that grows beyond the limit. The limit is higher for the change in which the
+// record's field ids are converted to paths.
 func checkLabelsGrowth(before, after *state.Labels) error {
 	converts := len(before.GetFields()) > 0 && len(after.GetFields()) == 0
 	limit := max(maxLabelsBytes, proto.Size(before))

@@ -13,12 +13,13 @@ import (
 
 // This file translates between the column paths of stored labels, and the field ids of the API and of older records.
 
-// columnName returns the folded path that a field has now, or had last. It is "" if no schema has the field.
+// columnName returns the case-folded path that a field has now, or had last. It is "" if no schema has the field.
 func columnName(schemas *types.SchemaHistory, id int) string {
 	return types.FoldName(cmp.Or(schemas.CurrentPathOf(id), schemas.PathOf(id)))
 }
 
-// labelsByField returns the labels of all names that each field has had. The values of its current name win.
+// labelsByField returns the labels by field id. For each field, it merges the labels of all names that the field has
+// had. On a conflict, the value under the current name wins.
 func labelsByField(rec *state.Labels, schemas *types.SchemaHistory) map[int32]*state.FieldLabels {
 	fields := map[int32]*state.FieldLabels{}
 	maps.Copy(fields, rec.GetFields())
@@ -31,8 +32,9 @@ func labelsByField(rec *state.Labels, schemas *types.SchemaHistory) map[int32]*s
 	return fields
 }
 
-// withColumnNames returns a record without field ids, in which each labelled field also has its labels under its latest name.
-// before and after are versions of one table, or the same one.
+// withColumnNames returns a copy of rec that stores column labels by name instead of by field id. Each field's labels
+// are also stored under its latest name. before and after are the schemas of two versions of one table, and may be
+// identical.
 func withColumnNames(rec *state.Labels, before, after *types.SchemaHistory) *state.Labels {
 	out := state.MergeLabels(rec)
 	clear(out.Fields)
@@ -85,8 +87,8 @@ func (p *plan) recordColumnNames(o *object) error {
 	return p.recordRenamedColumns(o)
 }
 
-// followColumns labels the new names of renamed columns, so that the old schemas can be removed. Both versions must have the
-// same field ids.
+// followColumns copies the labels of renamed columns to their new names, so that the old schemas can be removed. Both
+// versions must have the same field ids.
 func (p *plan) followColumns(id Identifier, base, next hasSchemaHistory) error {
 	if !p.labelsStayWithNames() {
 		return nil
@@ -151,7 +153,7 @@ func resolveLabels(rec *state.Labels, revision uint64, readSchemas func() (*type
 	return out, nil
 }
 
-// addLabels gives the result of a plan the labels of its name.
+// addLabels sets result.Labels to the labels of the name id, including the plan's changes.
 func (p *plan) addLabels(result *Table, id Identifier, version hasSchemaHistory) error {
 	labels, err := p.labelsAt(id)
 	if err != nil {

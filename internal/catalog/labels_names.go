@@ -24,8 +24,8 @@ type plannedLabels struct {
 	written  bool
 }
 
-// labelsStayWithNames reports whether all cluster members keep the labels of a name that no table or view has, and
-// enforce labels that are stored by column path.
+// labelsStayWithNames reports whether all cluster members retain the labels of a name after its table or view is gone,
+// and enforce labels that are stored by column path.
 func (p *plan) labelsStayWithNames() bool { return p.View.CommandVersion >= command.NameLabelsVersion }
 
 // labelsAt returns the labels of a name, and requires that no other transaction changes them.

@@ -107,8 +107,8 @@ func namespaceInfo(rec *state.Namespace, rev, index uint64) *NamespaceInfo {
 	return &NamespaceInfo{Path: rec.Path, Properties: props, Revision: rev, Index: index}
 }
 
-// defaultNamespaceLocation returns the location of a namespace's new tables if its
-// creator named none: below the parent's, under the name.
+// defaultNamespaceLocation returns the location of a namespace that has no explicit one: a subdirectory of the parent's
+// location, named after the namespace.
 func (p *plan) defaultNamespaceLocation(path Namespace) (string, error) {
 	base := p.wh.Root
 	if parent := path[:len(path)-1]; len(parent) > 0 {
@@ -261,8 +261,8 @@ func (p *plan) dropNamespace(o *object) error {
 	return p.keepForMaxAge(o, purgeOptions{})
 }
 
-// UpdateNamespaceProperties removes and sets properties. Other properties stay, and so
-// do concurrent changes of them.
+// UpdateNamespaceProperties removes and sets properties. It leaves all other properties unchanged, and does not
+// overwrite concurrent changes to them.
 func (c *Catalog) UpdateNamespaceProperties(ctx context.Context, ch ledger.Change, warehouse string, path Namespace, removals []string, updates map[string]string) (*PropertiesChange, error) {
 	for _, key := range removals {
 		if _, both := updates[key]; both {

@@ -41,10 +41,10 @@ func (k ObjectKind) key(warehouse string, path Path) []byte {
 	return state.NamespaceKey(warehouse, path)
 }
 
-// Path has the names of an object from the top level to its own.
+// Path is the full name of an object: the levels of its parent namespace, followed by the object's own name.
 type Path = Namespace
 
-// Identifier splits a path, which must not be empty, before its last name.
+// Identifier splits a path into the parent namespace and the last name. The path must not be empty.
 func (n Namespace) Identifier() Identifier {
 	last := len(n) - 1
 	return Identifier{Namespace: n[:last:last], Name: n[last]}
@@ -55,13 +55,13 @@ func (n Namespace) Within(top Path) bool {
 	return len(n) >= len(top) && slices.Equal(n[:len(top)], top)
 }
 
-// Path returns the names of a table or a view from the top level to its own.
+// Path returns the levels of the namespace, followed by the name of the table or view.
 func (i Identifier) Path() Path { return append(slices.Clip(i.Namespace), i.Name) }
 
 // object is a namespace, table or view in one state, for code that treats them alike. For a dropped object, key and
 // revision belong to the record of its drop.
 type object struct {
-	entry[record] // without a record for a namespace
+	entry[record] // its record is nil for a namespace
 	kind          ObjectKind
 	path          Path
 	namespace     *state.Namespace

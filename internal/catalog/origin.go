@@ -82,7 +82,8 @@ func viewOrigin(v *state.View, wh *WarehouseInfo, id Identifier) (Origin, error)
 	if err != nil {
 		return Origin{}, ledger.Unreadable(err)
 	}
-	// Older releases have not marked the files of views, so the current version must also be older than the record.
+	// Older releases put no provenance mark into the names of view files, so also require that the current version is
+	// older than the view's record.
 	unchanged := !own.IsMarked(e.record.MetadataLocation) && view.CurrentTimestampMs() <= int64(e.record.CreatedMs)
 	return Origin{MetadataLocation: e.record.MetadataLocation, Unchanged: unchanged}, nil
 }

@@ -14,17 +14,18 @@ import (
 // denies everything. An error fails the whole request; it never just hides an object.
 type Permissions interface {
 	ledger.Permissions
-	// Sees returns how much the caller may see of an object as it was.
+	// Sees returns how much the caller may see of a past version of an object.
 	Sees(ObjectVersion) (Visibility, error)
 	// Prefilter returns a Prefilter for a single scan of a state that is already open. It does not notice later changes
 	// of permissions.
 	Prefilter(warehouse string) Prefilter
-	// TopNamespaces returns, sorted, the top-level namespaces outside of which the Prefilter rules out everything. all is true
-	// if there is no such limit.
+	// TopNamespaces returns the sorted top-level namespaces in which the caller might see objects. all is true if the
+	// caller is not limited to certain namespaces.
 	TopNamespaces(warehouse string) (names []string, all bool, err error)
-	// Loads reports whether the caller may load an object under its first name today, perhaps with row filters or masks.
+	// Loads reports whether the caller's current permissions allow loading the object under Names[0], possibly with row
+	// filters or masks.
 	Loads(ObjectVersion) (bool, error)
-	// UndoDenial returns why the caller may not make a step of an undo, or "" if it may.
+	// UndoDenial returns why the caller may not perform a step of an undo, or "" if it may.
 	UndoDenial(*UndoStep) (string, error)
 }
 
@@ -45,8 +46,8 @@ const (
 func (v Visibility) Outline() iceberg.Outline { return iceberg.Outline{Counts: v >= WithoutFiles} }
 
 // Prefilter returns false if the caller can see no object under a name, whatever its labels and its other names. A
-// result of true does not grant access. It costs one decision for each namespace. droppedBy is the principal that has
-// dropped the object, if that is known.
+// result of true does not grant access. It costs one authorization decision for each namespace. droppedBy is the
+// principal that has dropped the object, if that is known.
 type Prefilter func(kind ObjectKind, path Path, droppedBy string) (bool, error)
 
 // Unfiltered is the Prefilter that rules out nothing.
@@ -70,7 +71,8 @@ func (v viewer) sees(s ObjectVersion) (Visibility, error) {
 	return v.may.Sees(s)
 }
 
-// keysBelow selects the changes at or below some paths that the caller might see. No path means the whole warehouse.
+// keysBelow returns the history index keys for the changes at or below the given paths, omitting paths in which the
+// caller can see nothing. Without paths, it covers the whole warehouse.
 func (v viewer) keysBelow(warehouse string, paths ...Path) (keys []indexKey, _ error) {
 	tops, all, err := v.may.TopNamespaces(warehouse)
 	if len(paths) == 0 || slices.ContainsFunc(paths, func(p Path) bool { return len(p) == 0 }) {

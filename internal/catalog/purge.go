@@ -16,8 +16,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// The search for another catalog's commit lists the store. If a drop's search takes too long, the leader repeats it. The leader's
-// limit keeps a store that hangs from stopping the trimming of history.
+// These timeouts limit the search for another catalog's commit, which lists the store. dropSearchTimeout applies during
+// a drop request; if it expires, the leader repeats the search later. searchTimeout applies to that later search, so
+// that a hanging store does not block the trimming of history.
 const dropSearchTimeout, searchTimeout = 5 * time.Second, 2 * time.Minute
 
 // dropWithPurge plans the drop of a table whose files are deleted after a delay. A purge that can begin at once needs no record of the drop.
@@ -62,7 +63,7 @@ func (p *plan) purgeAtOnce(o *object, directories []string, force bool) error {
 }
 
 // checkPurge returns the hold that blocks a table's purge, or nil. Only a purge that is due reads the store. force
-// overrules the holds of the table.
+// skips the holds that are specific to the table.
 func (p *plan) checkPurge(ctx context.Context, o *object, due, force bool) (*deletion.Hold, error) {
 	req, rec := deletion.Request{Warehouse: p.wh.Name}, o.asTable().record
 	// The plan must fail if the cluster is restored or the table is adopted in the meantime.
@@ -101,7 +102,8 @@ func (c *core) foreignCommit(ctx context.Context, v *state.View, warehouse strin
 	}
 }
 
-// purgeDropped begins the purge of a table that is dropped or has ended, or returns the hold on it.
+// purgeDropped begins the purge of a dropped table, even if only its tombstone remains. If a hold blocks the purge, it
+// returns that hold instead.
 func (p *plan) purgeDropped(ctx context.Context, principal string, o *object, force bool) (*deletion.Hold, error) {
 	if err := ledger.RequireRelease(p.View, command.ClaimsVersion, "The purge of a dropped table"); err != nil {
 		return nil, err
@@ -131,7 +133,7 @@ func (p *plan) purgeDropped(ctx context.Context, principal string, o *object, fo
 	if tombstone.External && !force {
 		return &deletion.Hold{Code: deletion.Unregistered, Reason: "it was unregistered, so another catalog may need its files"}, nil
 	}
-	tombstone.Dropped.PurgeImplied = tombstone.Dropped.PurgeImplied && p.principal == "" // The leader has no principal.
+	tombstone.Dropped.PurgeImplied = tombstone.Dropped.PurgeImplied && p.principal == "" // An empty principal means the leader.
 	if err := p.beginPurge(principal, tombstone, directories, force); err != nil || o.hasEnded() {
 		return nil, err
 	}
@@ -139,9 +141,10 @@ func (p *plan) purgeDropped(ctx context.Context, principal string, o *object, fo
 	return nil, p.erase(o, true)
 }
 
-// purgedFolders returns the folders in which the purge of a table deletes files, first its location, or a refusal.
+// purgedFolders returns the folders in which the purge of a table deletes files, starting with the table's location. It
+// returns an error if the table can't be purged.
 func (p *plan) purgedFolders(id Identifier, rec *state.Table) ([]string, error) {
-	// The task could delete nothing outside of the warehouse's roots.
+	// The purge task can't delete files outside of the warehouse's roots.
 	if err := p.wh.CheckInside(id, rec.Location); err != nil {
 		return nil, err
 	}
@@ -155,7 +158,7 @@ func (p *plan) purgedFolders(id Identifier, rec *state.Table) ([]string, error) 
 	return own.Own().Locations(), nil
 }
 
-// beginPurge adds the task that deletes the files of a table that has left.
+// beginPurge adds the task that deletes the files of a table that has left the catalog.
 func (p *plan) beginPurge(principal string, tombstone *state.Tombstone, directories []string, force bool) error {
 	left, rec := tombstone.Dropped, tombstone.Dropped.GetTable()
 	id := Path(left.Path).Identifier()
@@ -170,7 +173,7 @@ func (p *plan) beginPurge(principal string, tombstone *state.Tombstone, director
 	if err := p.core.opts.Tasks.Add(p.Plan, task); err != nil {
 		return err
 	}
-	// The end of the task removes these records: see ReleasePurge.
+	// ReleasePurge removes these records when the task ends.
 	for _, directory := range directories {
 		p.Write(command.PutValue(state.PurgeKey(directory, task.Id), nil))
 	}
@@ -183,7 +186,7 @@ func (p *plan) beginPurge(principal string, tombstone *state.Tombstone, director
 
 // PurgeResult is the outcome of a purge.
 type PurgeResult struct {
-	// RetryMs is when a further task is to delete the files that had to stay, or 0 for never.
+	// RetryMs is the time at which a new task retries the files that could not be deleted yet. 0 means no retry.
 	RetryMs uint64
 	// Waits describes the condition for which the next task waits. Problem is set instead if an operator must act.
 	Waits, Problem string
@@ -191,7 +194,8 @@ type PurgeResult struct {
 	Emptied []string
 }
 
-// EndPurge ends the claims and the record of a purged table, or else adds the task that tries again.
+// EndPurge records the result of a purge. If no retry is needed, it deletes the table's tombstone and its claims on the
+// emptied directories. Otherwise it schedules a new purge task, provided that the table has a tombstone.
 func (tx *Tx) EndPurge(task *state.Task, result PurgeResult) error {
 	p, work := tx.plan, task.GetPurge()
 	tombstone, err := p.requireTombstone(task.Warehouse, work.TableId)
@@ -232,7 +236,7 @@ func (p *plan) inheritsKeptData(o *object) (bool, error) {
 	return err != nil || !c.Get(inherit.GCEnabled).IsTrue(), nil //nolint:nilerr // a damaged table can still be dropped
 }
 
-// ReleasePurge implements tasks.Kind.Release. It removes the records that keep tables from being registered in the
+// ReleasePurge implements tasks.Kind.Release. It removes the records that block the registration of tables in the
 // folders of a purge. The records of the table's unused files are deleted with its tombstone, or here if it has none.
 func ReleasePurge(task *state.Task, busyUntilMs uint64) []*command.Write {
 	writes := []*command.Write{command.PutValue(state.PurgesEndedKey(), nil)}

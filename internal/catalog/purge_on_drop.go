@@ -15,8 +15,9 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// purgeOnDrop returns the purge that follows the plain drop of an object, and its delay. The delay is 0 if the files
-// stay. They also stay if a check fails, because the drop itself must not fail.
+// purgeOnDrop returns the implied purge for an object that is dropped without a purge request, and its delay. The delay
+// is 0 if the files are not to be purged. An error in a check also means no purge, because the drop itself must not
+// fail.
 func (p *plan) purgeOnDrop(o *object) (_ purgeOptions, delayMs uint64) {
 	if o.kind != TableObject {
 		return purgeOptions{}, 0
@@ -31,7 +32,7 @@ func (p *plan) purgeOnDrop(o *object) (_ purgeOptions, delayMs uint64) {
 	if cmp.Or(err, errHistory, errSettings) != nil {
 		return purgeOptions{}, 0
 	}
-	// The files wait at least as long as those of expired snapshots.
+	// Delay the purge at least as long as the deletion of the files of expired snapshots.
 	expiredMs := *cmp.Or(settings.DeleteDelayMs, &history.MaxAgeMs)
 	return purgeOptions{purged: own, implied: true}, max(expiredMs, cmp.Or(p.wh.PurgeDelayMs, history.MaxAgeMs))
 }
@@ -58,7 +59,7 @@ func purgeExemption(rec *state.Table, c inherit.Chain) string {
 // backupListingLasts is how long the time of the oldest backup is cached.
 const backupListingLasts = time.Minute
 
-// backupHorizon has the time before which no backup was made. The backups are listed only while a purge waits for them.
+// backupHorizon caches the time of the oldest backup. The backups are listed only while a purge waits for them.
 type backupHorizon struct {
 	mu               sync.Mutex
 	wanted           bool
@@ -81,7 +82,8 @@ func waitsForBackups(v *state.View, rec *state.Dropped) (bool, error) {
 	return waits && settings.DeleteDelayMs == nil, err
 }
 
-// backupsNeed reports whether a backup may have a table whose purge no client has requested.
+// backupsNeed reports whether an implied purge must wait, because a backup from before the drop may still refer to the
+// table's files.
 func (h *History) backupsNeed(v *state.View, rec *state.Dropped) (bool, error) {
 	if waits, err := waitsForBackups(v, rec); err != nil || !waits || h.opts.OldestBackup == nil {
 		return false, err
@@ -108,7 +110,7 @@ func (h *History) whyBackupsRemain(late time.Duration) string {
 	return ""
 }
 
-// listBackups advances the horizon if a purge waits for that.
+// listBackups refreshes the cached time of the oldest backup, if a purge is waiting for backups to expire.
 func (h *History) listBackups(ctx context.Context) error {
 	b, now := &h.backups, state.Time(h.ledger.NowMs())
 	b.mu.Lock()

@@ -25,7 +25,7 @@ func (h *History) ListReclaimable(ctx context.Context, read ledger.Read, warehou
 	}
 	defer v.Close()
 	caller, now := newViewer(may, wh.Name), state.Time(h.ledger.NowIn(v))
-	created, failed := createdAt(v, wh.Name) // ScanPage would report failed as unreadable state.
+	created, failed := createdAt(v, wh.Name) // failed is separate, because ScanPage would report it as unreadable state.
 	next, err = ledger.ScanPage(v, state.TombstonesOf(wh.Name), page, func(key []byte, value state.Value) (func(), error) {
 		tombstone := &state.Tombstone{}
 		if err := state.Decode(value, tombstone); err != nil || value.Revision < created {
@@ -45,7 +45,8 @@ func (h *History) ListReclaimable(ctx context.Context, read ledger.Read, warehou
 	return list, next, cmp.Or(failed, err)
 }
 
-// EachTombstone visits the tombstones of the warehouse's tables, but not those from an earlier warehouse of its name.
+// EachTombstone visits the tombstones of the warehouse's tables, but not those from an earlier warehouse with the same
+// name.
 func (tx *Tx) EachTombstone(visit func(state.Entry[*state.Tombstone]) error) error {
 	return eachTombstone(tx.View, tx.Warehouse.Name, visit)
 }
@@ -104,8 +105,8 @@ func isNamedTrino(principal string) bool {
 	return strings.Contains(strings.ToLower(principal), "trino")
 }
 
-// IsReclaimable reports whether the files of a table that has left the catalog stay until somebody purges them, and no
-// other catalog is known to have it.
+// IsReclaimable reports whether the files of a table that has left the catalog can be reclaimed: no purge is scheduled
+// or running, and no other catalog is known to use the table.
 func IsReclaimable(v *state.View, tombstone *state.Tombstone) (bool, error) {
 	purging, err := isPurging(v, tombstone)
 	return !purging && !tombstone.External && len(tombstone.Dropped.PurgeFolders) == 0, err
@@ -125,7 +126,7 @@ func describeTombstone(tombstone *state.Tombstone) *Dropped {
 	return d
 }
 
-// visibleTombstone returns nil if the caller may not see the table.
+// visibleTombstone describes the table of a tombstone. It returns nil if the caller may not see the table.
 func visibleTombstone(v *state.View, key []byte, tombstone *state.Tombstone, caller viewer) (*Dropped, error) {
 	left, d := tombstone.Dropped, describeTombstone(tombstone)
 	claim, err := claimOf(v, left)
@@ -191,8 +192,8 @@ func (h *History) FindEnded(ctx context.Context, warehouse string, path Path, id
 	return newest, nil
 }
 
-// PurgeDropped is PurgeTable for a table of FindDropped or FindEnded. It refuses a purge that is on hold. If another catalog has
-// committed to the table, it is no longer reclaimable.
+// PurgeDropped is PurgeTable for a table that FindDropped or FindEnded has returned. It refuses a purge that is on
+// hold. If another catalog has committed to the table, PurgeDropped also marks the table as not reclaimable.
 func (h *History) PurgeDropped(ctx context.Context, ch ledger.Change, warehouse string, path Path, d *Dropped, force bool) (uint64, error) {
 	var hold *deletion.Hold
 	index, err := h.changeDropped(ctx, ch, warehouse, TableObject, path, d, func(ctx context.Context, p *plan, o *object) (err error) {

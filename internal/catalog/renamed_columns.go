@@ -45,7 +45,7 @@ func (p *plan) recordRenamedColumns(o *object) error {
 	return p.Put(scope.Key(), rec)
 }
 
-// renamedColumns returns the current columns that would lose a rule without the old schemas.
+// renamedColumns returns the current columns that a rule covers only by a former name from an old schema.
 func renamedColumns(rules []*state.Rule, schemas *types.SchemaHistory) (renamed []*state.RenamedColumn) {
 	for _, rule := range rules {
 		for _, field := range fieldsOf(rule, schemas) {

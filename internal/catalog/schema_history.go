@@ -11,8 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// SchemaHistories returns the schemas of a table or view, as it was and as it is. The state must be at least as new as
-// the ObjectVersion.
+// SchemaHistories returns the schema histories of the past and the current version of a table or view. The state must
+// be at least as new as the ObjectVersion.
 func (s *ObjectVersion) SchemaHistories(v *state.View, cache *newest.Cache[*types.SchemaHistory]) (all []*types.SchemaHistory, err error) {
 	if len(s.columns) > 0 {
 		return []*types.SchemaHistory{types.SchemaHistoryOfNames(s.columns)}, nil
@@ -79,8 +79,8 @@ func (p *plan) rulesOver(id Identifier) ([]*state.Rule, error) {
 	return rules, nil
 }
 
-// requireUsable refuses a new schema if a mask or filter on its columns would keep the caller from writing to the table
-// or view and dropping it.
+// requireUsable refuses a new schema if a mask or filter on its columns would lock the caller out, so that it could
+// neither write to nor drop the table or view.
 func (p *plan) requireUsable(id Identifier, kind ObjectKind, next hasSchemaHistory) error {
 	return p.may.RequireUsable(id.Path(), kind == ViewObject, columnsOf(next))
 }
@@ -96,7 +96,8 @@ func columnsOf(o hasSchemaHistory) func() ([]string, error) {
 	}
 }
 
-// protectViewColumns keeps masks, filters and labels on their columns when a view gets a new version, and old ones expire.
+// protectViewColumns ensures that masks, filters and labels still apply to the same columns when a view gets a new
+// version and its old versions expire.
 func (p *plan) protectViewColumns(id Identifier, base, next *iceberg.View) error {
 	if unexpired := next.WithSchemasOf(base); unexpired != nil {
 		if err := p.checkRulesStay(id, unexpired, next); err != nil {
@@ -104,7 +105,8 @@ func (p *plan) protectViewColumns(id Identifier, base, next *iceberg.View) error
 		}
 		next = unexpired
 	}
-	// The field ids of a view are only positions in one version.
+	// A view's field ids are only column positions and are not stable across versions, so handle each version
+	// separately.
 	if err := p.followColumns(id, base, base); err != nil {
 		return err
 	}
@@ -157,7 +159,7 @@ func (p *plan) liftedPolicySets(o *object, to Identifier, labels *state.Labels) 
 	if err != nil || o.dropped == nil {
 		return sets, err
 	}
-	// A label of the name may have got another value since the drop.
+	// Also check with the current labels of the old name, whose values may have changed since the drop.
 	ofName, err := p.labelsAt(o.path.Identifier())
 	if err != nil {
 		return nil, err

@@ -21,7 +21,8 @@ func (p *plan) newID() ([]byte, error) {
 	return id[:], nil
 }
 
-// TableExists returns the log index that the response reflects, or a refusal.
+// TableExists returns an error if the table does not exist. Otherwise it returns the log index of the state that it has
+// read.
 func (c *Catalog) TableExists(ctx context.Context, read ledger.Read, warehouse string, id Identifier) (uint64, error) {
 	return tables.exists(ctx, c.core, read, warehouse, id)
 }
@@ -50,9 +51,9 @@ func (c *Catalog) FindTable(ctx context.Context, warehouse string, id Identifier
 	return c.loadTable(ctx, warehouse, id, opts)
 }
 
-// StagedTable returns a table that was staged with these paths: its location, then those of its properties. The result
-// is only valid as an argument of Folders. The two calls together refuse a name or a location that the commit would
-// refuse.
+// StagedTable returns a table that was staged with these paths: its location, then the paths from its properties. The
+// result is only valid as an argument of Folders. Together, StagedTable and Folders refuse a name or a location that
+// the commit would refuse.
 func (c *Catalog) StagedTable(ctx context.Context, read ledger.Read, warehouse string, id Identifier, paths []string, may Permissions) (*Table, error) {
 	v, wh, err := c.view(ctx, read, warehouse)
 	if err != nil {
@@ -126,8 +127,9 @@ func (c *Catalog) loadTable(ctx context.Context, warehouse string, id Identifier
 	return t, err
 }
 
-// DropTable removes a table from the catalog and returns the log index of the change. Its files stay, or a task deletes
-// them after the warehouse's delay if purge is set.
+// DropTable removes a table from the catalog and returns the log index of the change. If purge is set, a task deletes
+// the table's files after the warehouse's purge delay. Otherwise they are deleted only if purge on drop applies to the
+// table.
 func (c *Catalog) DropTable(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, purge bool) (uint64, error) {
 	return c.dropTable(ctx, ch, warehouse, id, func(p *plan, o *object) error {
 		if purge {
@@ -194,7 +196,8 @@ func requireMetadata(id Identifier, e *tableEntry, expected string) error {
 	return nil
 }
 
-// changeTable carries out a change that results in a table.
+// changeTable applies a change whose response is a table. For a repeated request, it builds the response from the
+// idempotency record.
 func (c *Catalog) changeTable(
 	ctx context.Context, ch ledger.Change, warehouse string, id Identifier, queue string, attempt func(context.Context, *plan) (*Table, error),
 ) (*Table, error) {
@@ -212,8 +215,8 @@ func (c *Catalog) changeTable(
 	return made, nil
 }
 
-// removeTable plans the permanent removal of a table from the catalog. Its files stay, and so do its labels, which pass
-// to a table that replaces it. unregisters says that it moves to another catalog.
+// removeTable plans the permanent removal of a table from the catalog. It deletes neither the files nor the labels,
+// which pass to a table that replaces this one. unregisters is true if the table moves to another catalog.
 func (p *plan) removeTable(id Identifier, e *tableEntry, unregisters bool) error {
 	o := e.asObject(id)
 	p.release(o)

@@ -106,7 +106,8 @@ func (p *plan) draftCommit(ctx context.Context, req CommitTable, e *tableEntry) 
 	}, nil
 }
 
-// protectColumns keeps masks, filters and labels on their columns if a commit changes the schemas.
+// protectColumns ensures that masks, filters and labels still apply to the same columns after a commit changes the
+// schemas.
 func (p *plan) protectColumns(id Identifier, base, next *iceberg.Table, ups []iceberg.Update) error {
 	has := func(actions ...string) bool {
 		return slices.ContainsFunc(ups, func(u iceberg.Update) bool { return slices.Contains(actions, u.Action()) })
@@ -170,8 +171,10 @@ func (p *plan) draftStaged(ctx context.Context, req CommitTable) (*draft, error)
 	return p.draftCreate(req.Identifier, t)
 }
 
-// checkGrowth keeps many commits from making a table that is too large to be changed. Snapshots do not count,
-// so a table of any size takes appends. Old schemas count in full only for changes of the schema.
+// checkGrowth refuses a commit that grows a table's metadata so much that the next such change would exceed the memory
+// limit of a request. Otherwise a series of small commits could make the table unchangeable. The estimate ignores
+// snapshots, so an append to an existing branch is not refused for its snapshot. It includes the full cost of old
+// schemas only if the commit changes the schema.
 func checkGrowth(ctx context.Context, base, t *iceberg.Table, ups []iceberg.Update) error {
 	if cost := t.ChangeCost(ups); budget.Of(ctx).Check(cost) != nil && cost > base.ChangeCost(ups) {
 		return ledger.Refuse(ledger.KindTooLarge, "The table would have too many schemas, properties or references: a change of it would need %d MB, and --memory-mb leaves %d MB "+

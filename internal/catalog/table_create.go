@@ -63,16 +63,16 @@ func newLocation(wh *WarehouseInfo, ns *state.Namespace, name, suffix, requested
 		if _, err := wh.Confine(requested); err != nil {
 			return "", err
 		}
-		// Clients compare the location with the requested one, so its spelling stays.
-		// Only the index of locations has the canonical form.
+		// Clients compare the location with the requested one, so don't canonicalize it. Only the index of locations
+		// has the canonical form.
 		return strings.TrimSuffix(requested, "/"), nil
 	}
 	return storepath.Join(ns.Location, name+"-"+strings.ReplaceAll(suffix, "-", "")), nil
 }
 
-// stage prepares a table without taking its name or its folders, and refuses one that its commit would refuse. It makes
-// the folder for metadata if the store has folders, and stores nothing but the response to a request with an
-// Idempotency-Key.
+// stage prepares a table without reserving its name or its folders. It refuses a table that the later commit would
+// refuse. It creates the metadata folder if the store has folders. It writes nothing to the state, except the response
+// to a request with an Idempotency-Key.
 func (p *plan) stage(ctx context.Context, req CreateTable, t *iceberg.Table) (*Table, error) {
 	d, err := p.core.trial(p.View, p.wh).as(p.may).draftCreate(req.Identifier, t)
 	if err == nil {
@@ -98,8 +98,9 @@ func (p *plan) stage(ctx context.Context, req CreateTable, t *iceberg.Table) (*T
 	}, nil
 }
 
-// makeStagedFolder makes the folder for the metadata of a staged table. The state does not know such a table, so a marker
-// keeps the purge of an earlier table from removing the folder while it is empty. The marker must come first.
+// makeStagedFolder makes the folder for the metadata of a staged table. The state has no record of a staged table, so
+// the purge of an earlier table could remove the folder while it is empty. A marker in the store prevents that, and
+// must be created before the folder.
 func (p *plan) makeStagedFolder(ctx context.Context, folder string) error {
 	canonical, err := storepath.Canonical(folder)
 	if err != nil {
@@ -136,7 +137,7 @@ func (p *plan) draftCreate(id Identifier, t *iceberg.Table) (*draft, error) {
 	return &draft{id: id, event: "table.create", table: t, changes: iceberg.Changes{Put: t.Parts()}, before: -1, record: rec}, nil
 }
 
-// env returns the environment of a metadata change: time, UUIDs, file location and form.
+// env returns the environment of a metadata change: time, UUIDs, file location and the format of the head.
 func (p *plan) env(metadataLocation string) iceberg.Env {
 	// After a large clock jump, it is unknown whether the nodes' clocks or the replicated time are correct.
 	now := p.nowMs()

@@ -14,9 +14,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// RegisterTable creates a table from an existing metadata file. The file is not copied,
-// not rewritten, and not deleted if the request fails. If the table replaces another
-// one, all files of that one stay too.
+// RegisterTable creates a table from an existing metadata file. The file is not copied, not rewritten, and not deleted
+// if the request fails. If the table replaces another one, the files of the replaced table are not deleted either.
 func (c *Catalog) RegisterTable(ctx context.Context, ch ledger.Change, warehouse string, req RegisterTable) (*Table, error) {
 	r := c.newRegistration(req, ch.Guards)
 	defer r.end(ctx)
@@ -35,7 +34,7 @@ type registration struct {
 	doc   [][]byte
 	// earlier are the paths that the table had before; nil until they are needed.
 	earlier []iceberg.NamedLocation
-	ended   uint64           // see RequireNoPurgeEnds; from when the file was read
+	ended   uint64           // result of RequireNoPurgeEnds when the file was last read or checked
 	leave   func()           // releases the lock for large documents
 	upload  *metadata.Upload // of a large table's parts
 	// expected is the metadata file that the replaced table must have. Optional.
@@ -57,7 +56,8 @@ func (r *registration) end(ctx context.Context) {
 type plannedTable struct {
 	record *state.Table
 	parts  []iceberg.Part
-	// old is the table that it replaces, or nil. kept is true if old already has the requested metadata file, and so stays.
+	// old is the table that it replaces, or nil. kept is true if old already has the requested metadata file, and so is
+	// not replaced.
 	old  *tableEntry
 	kept bool
 }
@@ -83,7 +83,8 @@ func (r *registration) keep(p *plan, e *tableEntry) (*Table, error) {
 	return t, p.Put(e.key, e.record)
 }
 
-// check plans all but the table's record and metadata. It has no effect beyond the plan.
+// check validates the registration, and adds all its changes to the plan except the table's record and metadata. It has
+// no side effects outside the plan.
 func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error) {
 	file, err := p.wh.ConfineFile(r.req.MetadataLocation)
 	if err != nil {
@@ -169,13 +170,13 @@ func (r *registration) check(ctx context.Context, p *plan) (*plannedTable, error
 	return &plannedTable{record: rec, parts: parts, old: old}, nil
 }
 
-// overwrite plans the end of the table that rec replaces.
+// overwrite plans the removal of the table that rec replaces.
 func (r *registration) overwrite(p *plan, old *tableEntry, rec *state.Table) error {
 	id, o := r.req.Identifier, old.asObject(r.req.Identifier)
 	if err := p.recordColumnNames(o); err != nil {
 		return err
 	}
-	if old.record.Uuid == rec.Uuid { // The field ids of another table mean other columns.
+	if old.record.Uuid == rec.Uuid { // Field ids are comparable only within the same table.
 		if err := p.checkRulesStay(id, storedSchemaHistory{o, p.View}, r.table); err != nil {
 			return err
 		}
@@ -191,7 +192,7 @@ func (r *registration) overwrite(p *plan, old *tableEntry, rec *state.Table) err
 	return nil
 }
 
-// claimFolders gives the table its folders, also those that it had before its current ones.
+// claimFolders assigns the registered table its current folders, and the folders that it has used in the past.
 func (r *registration) claimFolders(ctx context.Context, p *plan, rec, old *state.Table, predecessors []*state.Tombstone) error {
 	var had []string
 	if old.GetUuid() != rec.Uuid { // With the same UUID, the table inherits all folders.
@@ -208,8 +209,8 @@ func (r *registration) claimFolders(ctx context.Context, p *plan, rec, old *stat
 	}, had, r.req.AddFolders)
 }
 
-// replaced returns the table that the request replaces, or nil after requiring that the
-// name is free.
+// replaced returns the table that the request replaces. If there is none, it returns nil and requires that the name is
+// free.
 func (r *registration) replaced(p *plan) (*tableEntry, error) {
 	if r.req.Overwrite {
 		e, err := tables.find(p.View, p.wh.Name, r.req.Identifier)
@@ -224,8 +225,8 @@ func (r *registration) replaced(p *plan) (*tableEntry, error) {
 	return nil, err
 }
 
-// read reads the metadata file once for all attempts. If a purge has ended since, it may
-// have deleted the file.
+// read reads the metadata file once for all attempts. If a purge has ended since, read checks that the purge has not
+// deleted the file.
 func (r *registration) read(ctx context.Context, p *plan) error {
 	ended, err := p.folders.RequireNoPurgeEnds()
 	if err != nil {

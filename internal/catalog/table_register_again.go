@@ -10,7 +10,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// predecessors returns the table that a register overwrites, and those that have left its location with the same UUID or metadata file.
+// predecessors returns tombstones for the table that the registration overwrites, and for the dropped or unregistered
+// tables at the same location that have the same UUID or metadata file.
 func (r *registration) predecessors(p *plan, rec *state.Table, old *tableEntry) (found []*state.Tombstone, _ error) {
 	if old != nil {
 		tombstone, err := p.tombstoneOf(old.asObject(r.req.Identifier), &state.Dropped{Id: old.record.Id, Path: r.req.Path(), Object: &state.Dropped_Table{Table: old.record}})
@@ -64,13 +65,13 @@ func (r *registration) succeed(p *plan, rec *state.Table, predecessors []*state.
 		switch o, err := locate(p.View, p.wh.Name, TableObject, earlier.Dropped.Id, earlier.Dropped.Path); {
 		case err != nil:
 			return err
-		case o == nil || o.dropped == nil: // Only if no undrop is possible, which would need the records of unused files.
+		case o == nil || o.dropped == nil: // No undrop is possible, so the records of unused files are not needed.
 			p.tx().ForgetTombstone(earlier.Dropped.Id)
 		}
 		maintained.OutsideFile = cmp.Or(maintained.OutsideFile, earlier.OutsideFile)
 	}
-	// The parts of a large table are stored before its record, so the search for claims would otherwise skip them as
-	// already read.
+	// Request a search of the whole table for claims. The parts of a large table are stored before its record, so the
+	// search would otherwise skip them as already read.
 	p.Write(command.PutValue(state.UnsearchedKey(p.wh.Name, rec.Id), nil))
 	if maintained.OutsideFile == "" {
 		return nil

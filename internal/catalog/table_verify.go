@@ -31,7 +31,7 @@ func (c *Catalog) VerifyTable(ctx context.Context, read ledger.Read, warehouse s
 	if err == nil {
 		defer leave()
 	} else if errors.Is(err, budget.ErrTooLarge) {
-		// This says nothing about the table or its file.
+		// The node lacks memory, which does not mean that the table or its file is damaged.
 		return nil, ledger.RefuseBecause(ledger.KindTooLarge, err, "The table was not checked. %s", ledger.MessageOf(err))
 	}
 	found := &metadata.Verification{MetadataLocation: e.record.MetadataLocation, Revision: e.revision, Index: v.Index}

@@ -32,7 +32,7 @@ func (p *plan) requireTombstone(warehouse string, tableID []byte) (*state.Tombst
 	return rec, err
 }
 
-// isPurging reports whether a task deletes the files of a table, or waits to try that again.
+// isPurging reports whether a table's purge task is running or waiting to run.
 func isPurging(v *state.View, tombstone *state.Tombstone) (bool, error) {
 	if len(tombstone.GetTaskId()) == 0 {
 		return false, nil
@@ -61,7 +61,8 @@ func (p *plan) leave(o *object, left *state.Dropped, external bool) error {
 	return p.Put(state.TombstoneKey(p.wh.Name, left.Id), tombstone)
 }
 
-// tombstoneOf describes a table whose metadata is still in the state. An imported table counts as external until it is adopted.
+// tombstoneOf builds the tombstone of a table whose metadata is still in the state. An imported table counts as
+// external until it is adopted.
 func (p *plan) tombstoneOf(o *object, left *state.Dropped) (*state.Tombstone, error) {
 	tombstone := &state.Tombstone{Dropped: proto.CloneOf(left)}
 	rec := tombstone.Dropped.GetTable()
@@ -85,7 +86,7 @@ func (p *plan) tombstoneOf(o *object, left *state.Dropped) (*state.Tombstone, er
 	}
 	current, u := Overview{}, maintained.GetUsage()
 	_ = describeTable(p.View, rec, &current)                                // The size of a damaged table is unknown.
-	size, _ := strconv.ParseInt(current.Counts["total-files-size"], 10, 64) // Not all writers count it.
+	size, _ := strconv.ParseInt(current.Counts["total-files-size"], 10, 64) // Not all writers report the size.
 	tombstone.Bytes = max(size, u.GetLiveBytes()+u.GetHeldBytes()+u.GetWaitingBytes())
 	return tombstone, nil
 }
@@ -95,7 +96,8 @@ func hasNameMapping(t *iceberg.Table) bool {
 	return has
 }
 
-// sharingReasons explain why the catalog purges a table only on a request for that table.
+// sharingReasons explain why a table is exempt from automatic and bulk purges, and is purged only by a request that
+// names it.
 var sharingReasons = map[state.Sharing]string{
 	state.Sharing_SHARING_GC_DISABLED:  inherit.GCEnabled + " is not true",
 	state.Sharing_SHARING_REGISTERED:   "the table was registered, or is from a release without maintenance",
@@ -104,8 +106,9 @@ var sharingReasons = map[state.Sharing]string{
 	state.Sharing_SHARING_OLDER_DROP:   "the table was dropped before the upgrade to 0.6, so it may have been unregistered",
 }
 
-// cancelPurge keeps the files of a dropped object whose record expires, and reports whether it has a tombstone. If a
-// hold on the table has blocked its purge, another catalog may be using the table.
+// cancelPurge cancels the pending purge of a dropped object whose record expires, and reports whether the object has a
+// tombstone. If a hold on the table has blocked the purge, it marks the table as external, because another catalog may
+// be using it.
 func (p *plan) cancelPurge(o *object) (hasTombstone bool, _ error) {
 	tombstone, err := p.requireTombstone(o.dropped.Warehouse, o.dropped.Id)
 	if len(tombstone.GetDropped().GetPurgeFolders()) == 0 {
@@ -119,7 +122,8 @@ func (p *plan) cancelPurge(o *object) (hasTombstone bool, _ error) {
 	return true, p.Put(state.TombstoneKey(o.dropped.Warehouse, o.dropped.Id), tombstone)
 }
 
-// takeBack deletes the tombstone of a table that returns as rec, and its claims on the folders that rec owns.
+// takeBack deletes the tombstone of a table that is undropped or registered again as rec. It also deletes the table's
+// claims on the folders that rec owns.
 func (p *plan) takeBack(tableID []byte, rec *state.Table) error {
 	for _, f := range allFolders(rec) {
 		p.Write(command.DeleteKey(claims.Key(f.Location, tableID)))

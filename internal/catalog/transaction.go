@@ -16,8 +16,8 @@ import (
 // low enough that one request does not block a node.
 const maxTransactionTables = 1000
 
-// CommitTransaction changes several tables atomically and returns the log index of that.
-// It creates staged tables if their requirements say so.
+// CommitTransaction changes several tables atomically and returns the log index of the change. It creates staged tables
+// if their requirements say so.
 func (c *Catalog) CommitTransaction(ctx context.Context, ch ledger.Change, warehouse string, reqs []CommitTable) (uint64, error) {
 	if len(reqs) > maxTransactionTables {
 		return 0, ledger.Refuse(ledger.KindTooLarge, "Too many tables in one transaction: %d, at most %d are possible", len(reqs), maxTransactionTables)
@@ -53,16 +53,17 @@ func (c *Catalog) CommitTransaction(ctx context.Context, ch ledger.Change, wareh
 	return res.Index, err
 }
 
-// storeAll is storeOne for the tables of a transaction. It writes their files side by side.
+// storeAll is storeOne for the tables of a transaction. It writes their files concurrently.
 func (p *plan) storeAll(ctx context.Context, drafts []*draft) error {
 	for _, d := range drafts {
 		if err := p.check(d); err != nil {
 			return inTable(d.id, err)
 		}
 	}
-	// An error cancels no other write, because that could land after its file was deleted.
+	// An error does not cancel the other writes, because a canceled write could still complete after the cleanup has
+	// deleted its file.
 	err := parallel.Each(ctx, p.core.calls, drafts, func(_ context.Context, _ int, d *draft) error { return inTable(d.id, p.write(ctx, d)) })
-	// Also after an error: the plan must know each file that it has to delete.
+	// Add the written drafts even after an error, so that the plan deletes their files when it is abandoned.
 	for _, d := range drafts {
 		if d.doc != nil {
 			errAdd := p.add(d)
@@ -85,7 +86,7 @@ func (p *plan) draftAll(ctx context.Context, reqs []CommitTable) ([]*draft, erro
 			committed = &reqs[i].Identifier
 		case err != nil && refusal == nil:
 			refusal = inTable(reqs[i].Identifier, err)
-		case refusal == nil && d != nil: // after a refusal, the loop only looks for a table that has its commit
+		case refusal == nil && d != nil: // after a refusal, the loop only looks for errAlreadyCommitted
 			if drafts = append(drafts, d); d.base != nil {
 				held += d.base.TextBytes() + d.base.ChangeCost(reqs[i].Updates)
 			}
@@ -95,16 +96,16 @@ func (p *plan) draftAll(ctx context.Context, reqs []CommitTable) ([]*draft, erro
 		}
 	}
 	if committed != nil {
-		// Setting a property to the value that it has makes a new generation only if the
-		// transaction was not committed before.
+		// This looks like a retry of a committed transaction, so discard the drafts that change no content, such as
+		// those that set a property to its current value.
 		drafts = slices.DeleteFunc(drafts, func(d *draft) bool { return d.base != nil && d.table.SameContent(d.base) })
 	}
 	switch {
 	case committed != nil && (refusal != nil || len(drafts) > 0):
-		// Snapshots have unique numbers, so the table got them from this transaction, and
-		// other changes came since, or it got them another way. "Failed" would make the
-		// client delete files that the table refers to, and "done" would lose the changes
-		// of the other tables.
+		// One table already contains the transaction's snapshots, whose ids are unique, but other tables lack its
+		// changes. Either the transaction was committed and those tables have changed since, or the snapshots were
+		// committed separately. So the outcome is unknown. Reporting a failure would make the client delete files that
+		// the table refers to, and reporting success could lose the changes to the other tables.
 		return nil, ledger.RefuseBecause(ledger.KindCommitUnknown, refusal,
 			"Table %s has the changes of this transaction already and other tables do not have them, or no longer: load the tables to check", committed)
 	case refusal != nil:

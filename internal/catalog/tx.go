@@ -22,8 +22,8 @@ type Tx struct {
 
 func (p *plan) tx() *Tx { return &Tx{Plan: p.Plan, Warehouse: p.wh, Folders: p.folders, plan: p} }
 
-// Begin continues a plan in a warehouse; "" is the default one. Unlike ChangeTable, it accepts a warehouse that is read only,
-// and does not require that the warehouse is unchanged.
+// Begin wraps an existing plan in a Tx for a warehouse; "" selects the default warehouse. Unlike ChangeTable, it
+// accepts a warehouse that is read only, and does not require that the warehouse is unchanged.
 func (c *Catalog) Begin(p *ledger.Plan, warehouse string) (*Tx, error) {
 	wh, err := c.warehouse(p.View, warehouse)
 	if err != nil {
@@ -42,7 +42,7 @@ func (c *Catalog) ChangeTable(ctx context.Context, ch ledger.Change, warehouse s
 type StoredTable struct {
 	Name   Identifier
 	Record *state.Table
-	// Key and Revision are those of the record, or of the record of its drop if the table is Dropped.
+	// Key and Revision identify the table's record. For a dropped table, they identify the record of the drop.
 	Key      []byte
 	Revision uint64
 	Dropped  bool
@@ -77,8 +77,8 @@ func (tx *Tx) Metadata(t *StoredTable) (*iceberg.Table, error) {
 	return tx.plan.core.cache.Table(tx.View, t.Record.Id, t.Revision)
 }
 
-// EffectiveMetadata is Metadata with the inherited properties. Workers get its document, so workers of any release obey
-// these properties.
+// EffectiveMetadata is Metadata with the inherited properties. This merged metadata is sent to workers, so that workers
+// of any release obey inherited properties.
 func (tx *Tx) EffectiveMetadata(t *StoredTable) (*iceberg.Table, error) {
 	own, err := tx.Metadata(t)
 	if err != nil {
@@ -124,7 +124,8 @@ func (tx *Tx) MarkChanged(t *StoredTable) error {
 	return tx.plan.markStored(t.Name, t.Record.Id, t.Revision)
 }
 
-// ForgetMaintenance deletes the maintenance records of a table that has ended, except those that its purge needs.
+// ForgetMaintenance deletes the maintenance records of a table that was permanently removed, except those that its
+// purge needs.
 func (tx *Tx) ForgetMaintenance(tableID []byte) error {
 	tombstone, _, err := readTombstone(tx.View, tx.Warehouse.Name, tableID)
 	if err != nil {

@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// CheckNamespace returns a refusal if a namespace does not exist. The top level exists.
+// CheckNamespace returns a refusal if a namespace does not exist. The empty path, which is the top level, always
+// exists.
 func (tx *Tx) CheckNamespace(path Namespace) error {
 	if len(path) == 0 {
 		return nil
@@ -21,7 +22,8 @@ func (tx *Tx) CheckNamespace(path Namespace) error {
 	return err
 }
 
-// EachTable visits the tables in a namespace and in all below it, and then those of EachDroppedTable.
+// EachTable visits the tables in a namespace and its descendants, and then the dropped tables that EachDroppedTable
+// visits.
 func (tx *Tx) EachTable(below Namespace, visit func(t *StoredTable, dropped *Dropped) error) error {
 	for _, keys := range state.TablesBelow(tx.Warehouse.Name, below, maxNamespaceDepth) {
 		if err := EachTableIn(tx.View, keys, func(t *StoredTable) error { return visit(t, nil) }); err != nil {

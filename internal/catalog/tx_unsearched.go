@@ -23,8 +23,9 @@ type Unsearched struct {
 	Unreadable  bool
 }
 
-// UnsearchedTables returns the revision of the warehouse's last search, and the tables that have changed since. With retry, it adds
-// those that could not be read. It decodes no other record.
+// UnsearchedTables returns the revision of the warehouse's last search for claims, and the tables that have changed
+// since. With retry, it adds those that could not be read. It skips unchanged records without decoding them, unless a
+// table needs a full search.
 func (tx *Tx) UnsearchedTables(retry bool) (since uint64, found []*Unsearched, failed error) {
 	v, warehouse := tx.View, tx.Warehouse.Name
 	search, whole, prefix := &state.ClaimSearch{}, map[string]bool{}, state.ClaimSearchKey(warehouse)

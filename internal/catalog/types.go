@@ -67,8 +67,8 @@ type Table struct {
 	Labels   Labels
 	Index    uint64
 
-	// RecordedFolders and StagedPaths are for Catalog.Folders: the folders in the table's record,
-	// and the paths of a staged table that has no metadata.
+	// RecordedFolders and StagedPaths are inputs of Catalog.Folders. RecordedFolders are the folders in the table's
+	// record. StagedPaths are the paths of a staged table that has no metadata.
 	RecordedFolders []*state.Folder
 	StagedPaths     []iceberg.NamedLocation
 }
@@ -80,8 +80,8 @@ type LoadOptions struct {
 	RefsOnly bool
 	// Decode also returns the decoded metadata.
 	Decode bool
-	// Unless may return true if the caller has the document of this generation already. Then
-	// the document is not made.
+	// Unless is an optional callback that returns true if the caller already has this generation's document. The load
+	// then skips building the document.
 	Unless func(*Table) bool
 	// WithToday asks for Table.Today.
 	WithToday bool
@@ -105,7 +105,7 @@ type CommitTable struct {
 	Updates      []iceberg.Update
 	// Body has the requirements and updates as JSON. Without it, an append is not combined with others.
 	Body []byte
-	// Rebase is the client's choice for an append that comes too late.
+	// Rebase is the client's choice of whether its append may be rebased if another commit came first.
 	Rebase Rebase
 }
 

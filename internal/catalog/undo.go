@@ -61,9 +61,9 @@ func (p *UndoPlan) checkWhole() error {
 	return ledger.Refuse(ledger.KindUndoRefused, "Nothing was undone: %s %s: %s. %s", s.Kind, s.Path(), cmp.Or(s.Problem, s.Skipped), fix)
 }
 
-// checkAgreed refuses a step that the caller has not seen.
+// checkAgreed refuses a step whose object has changed since the caller's preview at the revision unchangedSince.
 func (s *UndoStep) checkAgreed(v *state.View, unchangedSince uint64) error {
-	if !s.Differs() { // An earlier transaction of this undo may have made it.
+	if !s.Differs() { // An earlier transaction of this undo may have applied the step.
 		return nil
 	}
 	unchanged := s.last <= unchangedSince

@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// Undo asks to bring a table, a view, or a namespace with all below it back to a point in time.
+// Undo is a request to revert a table, a view, or a namespace with all its contents to a point in time.
 type Undo struct {
 	Path Path
 	To   PointInTime
@@ -24,7 +24,7 @@ type Undo struct {
 	MissingFiles func(ctx context.Context, store metadata.Store, folders []string, snapshots []iceberg.Snapshot) (map[int64]string, error)
 }
 
-// onlyKept is why a step changes nothing.
+// onlyKept is the reason for skipping an object that differs only in settings that an undo never reverts.
 const onlyKept = "It differs only by what an undo keeps"
 
 // finder is the search for the steps of an undo in one state.
@@ -35,10 +35,11 @@ type finder struct {
 	wh      *WarehouseInfo
 	// steps is keyed by the subject of each step's object.
 	steps map[string]*UndoStep
-	// vacated has the names outside of Path that a step would leave empty, and parents the namespaces that a step needs and
-	// that don't exist. The objects that had these names go back too.
+	// vacated holds the names outside of Path that a step would leave without an object. parents holds the missing
+	// namespaces that a step needs. The undo also restores the objects that had these names.
 	vacated, parents map[string]bool
-	// unsearched has the covered names whose changes were not read yet, and known the subjects that were found under the others.
+	// unsearched lists the names in the undo's scope whose changes were not read yet. known holds the subjects that
+	// were found under the names that were already searched.
 	unsearched []Path
 	known      map[string]bool
 	// hiddenDrops is true if an object that the caller could load was dropped or renamed, and is now hidden from the
@@ -114,7 +115,8 @@ func (f *finder) add(subject string, t *trail) error {
 	return f.coverNamesFor(s)
 }
 
-// coverNamesFor extends the undo to the name that a step vacates, and to the namespace that it lacks.
+// coverNamesFor extends the undo to the name that a step vacates, and to the parent namespace of the restored name if
+// that namespace is missing.
 func (f *finder) coverNamesFor(s *UndoStep) error {
 	if s.vacates() && !s.Today.Within(f.Path) {
 		f.vacated[nameOf(s.Today)], f.unsearched = true, append(f.unsearched, s.Today)
@@ -173,7 +175,8 @@ func (f *finder) stepOf(t *trail) (_ *UndoStep, err error) {
 	return f.hiddenStep(s)
 }
 
-// hiddenStep replaces a step with a hidden past by an impossible one. It returns nil if the object is hidden today too.
+// hiddenStep handles an object whose past version the caller may not see. It returns a step that only reports this
+// problem, or nil if the object's current version is hidden too.
 func (f *finder) hiddenStep(s *UndoStep) (_ *UndoStep, err error) {
 	if s.Today.Within(f.Path) {
 		today := ObjectVersion{Kind: s.Kind, Warehouse: s.Warehouse, Names: []LabelledName{s.today.name()}}

@@ -12,10 +12,10 @@ import (
 // nameOf returns a path as the key of a map.
 func nameOf(p Path) string { return string(state.NamespaceKey("", p)) }
 
-// fills reports whether a table or a view gets a name that it does not have today.
+// fills reports whether the step puts a table or view under a name, by an undrop or a rename.
 func (s *UndoStep) fills() bool { return s.Kind != NamespaceObject && (s.Undrops() || s.Renames()) }
 
-// vacatedBy returns the names that tables and views leave in some steps.
+// vacatedBy returns the table and view names that the steps free by a drop or a rename.
 func vacatedBy(steps []*UndoStep) map[string]bool {
 	vacated := map[string]bool{}
 	for _, s := range steps {
@@ -26,7 +26,8 @@ func vacatedBy(steps []*UndoStep) map[string]bool {
 	return vacated
 }
 
-// keepNamesFilled skips each step that would leave such a name empty. It reports whether there was one.
+// keepNamesFilled skips each step that would free a name without restoring the table or view that had this name at the
+// target point in time. It reports whether it has skipped a step.
 func (f *finder) keepNamesFilled(possible []*UndoStep) (found bool, err error) {
 	filled := map[string]bool{}
 	for _, s := range possible {
@@ -51,11 +52,12 @@ func (f *finder) keepNamesFilled(possible []*UndoStep) (found bool, err error) {
 	return found, nil
 }
 
-// withUndrops moves the undrops of later transactions forward, if they take a name that a step of the next one vacates.
+// withUndrops returns the steps in next, plus each undrop in later that restores a name that next frees. Both then
+// happen in the same transaction.
 func withUndrops(next, later []*UndoStep) []*UndoStep {
 	vacated := vacatedBy(next)
 	for _, s := range later {
-		// Renames stay together.
+		// All renames must be in the same transaction.
 		if s.Renames() && vacated[nameOf(s.Then)] {
 			renames := slices.DeleteFunc(slices.Clone(later), func(s *UndoStep) bool { return s.phase() > renaming })
 			return withUndrops(slices.Concat(next, renames), later[len(renames):])

@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	// One transaction of an undo has up to maxTransactionTables tables and views, with this much metadata.
+	// maxUndoBytes limits the total metadata in one transaction of an undo. maxTransactionTables limits the number of
+	// its tables and views.
 	maxUndoBytes = 32 << 20
 	// maxUndoChanges bounds the changes that a preview lists.
 	maxUndoChanges = 10_000
@@ -20,12 +21,14 @@ const (
 type UndoPlan struct {
 	// To is the revision of the target point in time, and Revision that of the current state.
 	To, Revision uint64
-	// Steps are in the order in which they are made.
+	// Steps are in the order in which they are applied.
 	Steps []*UndoStep
-	// Changes are those that the steps remove, or would remove, the oldest first. MoreChanges is true if some are left out.
+	// Changes lists the changes in history that the steps revert or would revert, the oldest first. MoreChanges is true
+	// if some are left out.
 	Changes     []*Change
 	MoreChanges bool
-	// HiddenDrops is true if objects stay away because others have dropped them, or moved them out of the caller's sight.
+	// HiddenDrops is true if some objects are not restored, because other principals have dropped them or renamed them
+	// so that the caller can't see them.
 	HiddenDrops bool
 	Index       uint64
 
@@ -62,7 +65,7 @@ func (h *History) PlanUndo(ctx context.Context, warehouse string, u Undo, previe
 	if err := f.checkFiles(ctx, plan.possible()); err != nil {
 		return nil, err
 	}
-	// A step that fails leaves its object where it is, which may stop others.
+	// An impossible step leaves its object in place, which may block other steps. Repeat until no more steps fail.
 	for failed := true; failed; {
 		if failed, err = f.keepNamesFilled(plan.possible()); err == nil && !failed {
 			trial := h.tryUndo(v, wh)
@@ -108,7 +111,8 @@ func (s *UndoStep) phase() int {
 	return reverting
 }
 
-// compareSteps puts a namespace before those in it, unless they are dropped.
+// compareSteps orders steps by phase and then by name. A namespace is restored before its children, but dropped after
+// them.
 func compareSteps(a, b *UndoStep) int {
 	byName := cmp.Or(slices.Compare(a.Path(), b.Path()), cmp.Compare(a.Kind, b.Kind))
 	if a.phase() == droppingNamespaces {
@@ -121,8 +125,8 @@ func (p *UndoPlan) possible() []*UndoStep {
 	return slices.DeleteFunc(slices.Clone(p.Steps), func(s *UndoStep) bool { return !s.Possible() })
 }
 
-// NextSteps returns the steps of the next transaction, and how many are left for later ones. Renames may depend on each other,
-// so they stay together.
+// NextSteps returns the steps of the next transaction, and how many are left for later ones. Renames may depend on each
+// other, so they are never split between transactions.
 func (p *UndoPlan) NextSteps() (steps []*UndoStep, left int) {
 	steps = p.possible()
 	entries, bytes := 0, int64(0)

@@ -20,23 +20,26 @@ type UndoStep struct {
 	ObjectVersion
 	// Reverts is true if its metadata or its properties change.
 	Reverts bool
-	// ChangesInherited is true if a namespace gets another value of a property for which inherit.IsNew holds.
+	// ChangesInherited is true if the step changes a namespace property for which inherit.IsNew returns true.
 	ChangesInherited bool
-	// ChangesRetention is true if a table gets another row retention.
+	// ChangesRetention is true if the step changes a table's row retention.
 	ChangesRetention bool
-	// Kept lists the settings that stay, such as "format version 3". Warnings are consequences that users may not expect.
+	// Kept lists the settings that the undo does not revert, such as "format version 3". Warnings are consequences that
+	// users may not expect.
 	Kept, Warnings []string
-	// RowsThen and RowsToday are nil unless the object is a table at that time, with a count. Only a preview has them.
+	// RowsThen is the table's row count at the target point in time, and RowsToday is its current row count. Each is
+	// nil if there is no table or no count at that time. They are set only in a preview.
 	RowsThen, RowsToday *rowcount.Estimate
-	// Problem is why the step is impossible, and Skipped why it is not asked for. Both may be "".
+	// Problem is the reason why the step is impossible, or "". Skipped is the reason why the undo deliberately omits
+	// it, or "".
 	Problem, Skipped string
 
 	visibility  Visibility
 	then, today *object // today may be dropped
 	last        uint64  // the revision of the last change that bears on the step
 	bytes       int64   // of its metadata in memory
-	// returned are the snapshots that come back to the table. lacking maps the id of each snapshot that can't come back
-	// to one of its missing files.
+	// returned lists the expired snapshots that the step restores. lacking maps the id of each snapshot that can't be
+	// restored to one of its missing files.
 	returned []iceberg.Snapshot
 	lacking  map[int64]string
 }
@@ -44,7 +47,7 @@ type UndoStep struct {
 // Drops reports whether the step drops the object, because it was created after the target point in time.
 func (s *UndoStep) Drops() bool { return s.Then == nil }
 
-// Undrops reports whether the object comes back.
+// Undrops reports whether the step restores a dropped object.
 func (s *UndoStep) Undrops() bool { return s.Today == nil }
 
 // Renames reports whether an object in the catalog gets its old name.
@@ -60,19 +63,19 @@ func (s *UndoStep) Path() Path {
 	return s.Today
 }
 
-// Possible reports whether the step is to be made.
+// Possible reports whether the step will be applied: it has no problem and is not skipped.
 func (s *UndoStep) Possible() bool { return s.Problem == "" && s.Skipped == "" }
 
 // Differs reports whether the step has an action: a drop, an undrop, a rename or a revert.
 func (s *UndoStep) Differs() bool { return s.Drops() || s.Undrops() || s.Renames() || s.Reverts }
 
-// LeftOut reports whether the step has an action that is not made.
+// LeftOut reports whether the step has an action that will not be applied.
 func (s *UndoStep) LeftOut() bool { return s.Differs() && !s.Possible() }
 
 // vacates reports whether a table or a view leaves the name that it has today.
 func (s *UndoStep) vacates() bool { return s.Kind != NamespaceObject && (s.Drops() || s.Renames()) }
 
-// revertedNamespace returns the record of a namespace after the undo, and the settings that stay.
+// revertedNamespace returns the record of a namespace after the undo, and the settings that the undo does not revert.
 func (s *UndoStep) revertedNamespace() (rec *state.Namespace, kept []string) {
 	then, today := s.then.namespace, s.today.namespace
 	rec = proto.CloneOf(today)

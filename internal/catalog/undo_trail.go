@@ -7,7 +7,7 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// subject identifies the object of a change through its renames.
+// subject returns a key for the changed object that is stable across renames.
 func (c *Change) subject() string {
 	if c.Kind == NamespaceObject {
 		return string(c.Kind.key("", c.Path))
@@ -21,15 +21,16 @@ type trail struct {
 	id          []byte
 	first, path Path // its names before the first change and after the last one
 	last        uint64
-	// asked is true if Undo.By has changed it. Others is the first revision in which somebody else has, or 0.
+	// asked is true if the principal Undo.By has changed the object, or if By is empty. others is the first revision in
+	// which another principal has changed it, or 0.
 	asked  bool
 	others uint64
-	// authored is false if only the catalog's maintenance has changed it, and has removed no row.
+	// authored is false if all changes came from the catalog's maintenance, and none of them removed rows.
 	authored bool
 }
 
-// eachChange calls fn for the changes in the revisions of some keys since the undo's point in time, until it returns false.
-// Labels are never undone.
+// eachChange calls fn with the changes of each revision that the index keys select after the undo's point in time,
+// until fn returns false. It omits label changes, which are never undone.
 func (f *finder) eachChange(ctx context.Context, keys []indexKey, fn func([]*Change) (bool, error)) error {
 	revisions, err := f.history.index.since(ctx, f.v, f.then.Revision, keys...)
 	if err != nil {
@@ -86,12 +87,13 @@ func (f *finder) addTrails(ctx context.Context, all map[string]*trail, subjects 
 	})
 }
 
-// addAuthor counts maintenance only if it has removed expired rows. It is never one of the others: an undo takes no row from it.
+// addAuthor records the author of a change in the trail. It ignores the catalog's maintenance unless that has removed
+// expired rows. Maintenance never sets t.others, because reverting its commits loses no rows.
 func (t *trail) addAuthor(v *state.View, c *Change, asked bool) error {
 	if c.event.Maintenance {
 		return nil
 	}
-	if c.Principal == MaintenancePrincipal { // Events of older releases lack the mark.
+	if c.Principal == MaintenancePrincipal { // Older releases don't set event.Maintenance.
 		maintains, err := c.onlyMaintains(v)
 		if !maintains {
 			t.last, t.authored = c.Revision, true
@@ -108,8 +110,8 @@ func (t *trail) addAuthor(v *state.View, c *Change, asked bool) error {
 	return err
 }
 
-// onlyMaintains reports whether a change is an engine's compaction or expiry. A writer can fake one, so this may decide only
-// that a change is removed along with others, and never that it stays.
+// onlyMaintains reports whether a change is an engine's compaction or expiry. A writer can fake such a commit. So use
+// the result only to revert a change along with others, and never to exempt a change from an undo.
 func (c *Change) onlyMaintains(v *state.View) (bool, error) {
 	if c.Kind != TableObject || c.Verb != "commit" {
 		return false, nil

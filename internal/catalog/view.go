@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// ViewExists returns the log index that the response reflects, or a refusal.
+// ViewExists returns an error if the view does not exist. Otherwise it returns the log index of the state that it has
+// read.
 func (c *Catalog) ViewExists(ctx context.Context, read ledger.Read, warehouse string, id Identifier) (uint64, error) {
 	return views.exists(ctx, c.core, read, warehouse, id)
 }
@@ -61,7 +62,8 @@ func (c *Catalog) DropView(ctx context.Context, ch ledger.Change, warehouse stri
 	return res.Index, WithoutConflict(id, err)
 }
 
-// changeView carries out a change that results in a view.
+// changeView applies a change whose response is a view. For a repeated request, it builds the response from the
+// idempotency record.
 func (c *Catalog) changeView(ctx context.Context, ch ledger.Change, warehouse string, id Identifier, attempt func(context.Context, *plan) (*View, error)) (*View, error) {
 	var made *View
 	res, err := views.change(ctx, c.core, ch, warehouse, id, "", func(ctx context.Context, p *plan) (err error) {

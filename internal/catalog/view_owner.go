@@ -26,7 +26,7 @@ func (p *plan) checkOwner(view *iceberg.View) error {
 		"Make the change in Trino, or remove the property %s. Trino's own key needs the group trusted-engine", owner, ViewOwnerProperty)
 }
 
-// checkStoredOwner is checkRestoredOwner for a table or a view that gets a name.
+// checkStoredOwner calls checkRestoredOwner for a view that is renamed or undropped. It does nothing for a table.
 func (p *plan) checkStoredOwner(o *object, name Identifier) error {
 	if o.kind != ViewObject {
 		return nil
@@ -38,8 +38,8 @@ func (p *plan) checkStoredOwner(o *object, name Identifier) error {
 	return p.checkRestoredOwner(view, o, name)
 }
 
-// checkRestoredOwner is checkOwner for a query and a user that the catalog has stored together. The caller chooses neither,
-// so it is enough to own the view under its old and its new name.
+// checkRestoredOwner is like checkOwner, for a view version that the catalog has already stored. The caller chooses
+// neither the query nor the run-as user, so owning the view under its old and its new name is also sufficient.
 func (p *plan) checkRestoredOwner(view *iceberg.View, o *object, name Identifier) error {
 	if err := p.checkOwner(view); ledger.KindOf(err) != ledger.KindViewOwner {
 		return err
@@ -82,7 +82,8 @@ func (p *plan) applyToView(ctx context.Context, env iceberg.Env, base *iceberg.V
 	if mayInherit, err := p.may.MayOwnViews(true); mayInherit || err != nil {
 		return view, changed, err
 	}
-	// Later versions send no updates for the same query with SECURITY INVOKER, and also none for an unchanged column comment.
+	// Newer Trino versions send no updates when they replace a view by the same query with SECURITY INVOKER. They also
+	// send none for an unchanged column comment, so the intent of an empty request is unknown.
 	if version, _ := strconv.Atoi(base.EngineVersion()); len(req.Updates) == 0 && version > lastTrinoThatMovesViews {
 		return nil, false, ledger.Refuse(ledger.KindViewOwner, "Forbidden: the request changes nothing, so the view would still run as %q. "+
 			"For SECURITY INVOKER, drop the view and create it again", user)

@@ -1,5 +1,5 @@
-// Package claims is the index of the directories in which tables have files without owning them: those that a table has left, and
-// those from which it has taken files. DESIGN.md has the rules.
+// Package claims is the index of the directories in which tables have files without owning them: directories that a
+// table used to own, and directories from which it has added existing files. DESIGN.md has the rules.
 package claims
 
 import (
@@ -14,7 +14,7 @@ type Claim struct {
 	*state.Claim
 	Directory string
 	TableID   []byte
-	// Revision is that of its key.
+	// Revision is the revision of the claim's key.
 	Revision uint64
 }
 
@@ -31,7 +31,7 @@ func Indexed(directory string) string {
 	return directory
 }
 
-// DirectoryOf returns the directory of a file without those of its partition, such as day=1.
+// DirectoryOf returns the directory of a file without trailing partition directories, such as day=1.
 func DirectoryOf(file string) string {
 	for {
 		file = file[:max(0, strings.LastIndexByte(file, '/'))]

@@ -18,8 +18,8 @@ type SignRequest struct {
 	Region  string      `json:"region"`
 	URI     string      `json:"uri"`
 	Method  string      `json:"method"`
-	Headers http.Header `json:"headers"` // in any spelling
-	// Body is only that of a batch delete.
+	Headers http.Header `json:"headers"` // names may be in any case
+	// Body is set only for a batch delete.
 	Body string `json:"body"`
 	// Properties are those that the client was told to send.
 	Properties map[string]string `json:"properties"`
@@ -37,8 +37,7 @@ type Signed struct {
 // Sign signs a request with the credentials of the warehouse's store if the request concerns
 // only files below the locations of a table, which are canonical. It refuses every other one.
 //
-// It signs and returns a canonical form, so that the store can't understand the request in
-// another way than this check.
+// It signs and returns a canonical form, so that the store can't interpret the request differently from this check.
 func (a *Access) Sign(ctx context.Context, warehouse string, locations []string, r *SignRequest) (*Signed, error) {
 	store, err := a.stores.Of(ctx, warehouse)
 	if err != nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// Add gives the table folders in which its metadata names no path. It passes over those that the table has already.
+// Add adds folders to the table that are not among the paths in its metadata. It skips locations that the table's
+// folders already cover.
 func (s *Set) Add(locations []string) error {
 	for _, location := range locations {
 		folder, err := s.index.wh.ConfineFile(location)
@@ -35,7 +36,8 @@ func (s *Set) Add(locations []string) error {
 	return nil
 }
 
-// checkAddable refuses a canonical folder that the table would not have alone: sharing it would give access to no table.
+// checkAddable refuses a canonical folder that the table would not own exclusively. A shared folder would be useless,
+// because clients get access to it through none of its tables.
 func (s *Set) checkAddable(folder string) error {
 	x := s.index
 	if _, err := x.wh.ConfineFile(folder); err != nil {
@@ -66,12 +68,12 @@ func (s *Set) checkAddable(folder string) error {
 	return x.RequireNoPurges(&state.Table{Id: s.record.Id, Location: folder}, nil)
 }
 
-// isRefusal reports whether an error is about a folder, and not about the state.
+// isRefusal reports whether an error rejects a folder, as opposed to a failure to read the state.
 func isRefusal(err error) bool {
 	return slices.Contains([]ledger.Kind{ledger.KindInvalid, ledger.KindForbiddenLocation, ledger.KindAlreadyExists, ledger.KindUnsupported}, ledger.KindOf(err))
 }
 
-// promote makes ordinary folders of the added ones that lie in some paths for the table's new files.
+// promote clears the Added flag of each folder that lies within one of the paths to which the table writes new files.
 func (s *Set) promote(paths []iceberg.NamedLocation) {
 	for _, n := range paths {
 		path, err := storepath.CanonicalFile(n.Location)
@@ -96,7 +98,7 @@ func (s *Set) requireAddedApart(folders []*state.Folder) error {
 }
 
 // WithoutReleased returns a table's folders at an earlier point in time, except the added ones that it has released
-// since. Other clients have files there.
+// since. Those folders contain files of other clients.
 func WithoutReleased(then, today []*state.Folder) []*state.Folder {
 	return slices.DeleteFunc(slices.Clone(then), func(f *state.Folder) bool { return f.Added && !hasFolder(today, f.Location) })
 }

@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	// maxCounted bounds the files that a Tally remembers. Further ones count once for each manifest that names them.
+	// maxCounted bounds the files that a Tally remembers to detect duplicates. Any further file is counted once for
+	// each manifest that lists it.
 	maxCounted = 1 << 18
 	// maxTallied bounds the folders of a Tally. Some layouts have a folder for each file.
 	maxTallied = 10_000
@@ -30,7 +31,7 @@ type Outside struct {
 	Files    int64
 	// Obstacle is the reason why the folder can't be added, or "".
 	Obstacle string
-	// OutsideWarehouse is true if the warehouse could include the folder, but does not.
+	// OutsideWarehouse is true if the folder is a valid location, but lies outside the warehouse's allowed roots.
 	OutsideWarehouse bool
 }
 
@@ -38,7 +39,7 @@ type Outside struct {
 type Tally struct {
 	set *Set
 	has Folders
-	// files counts the files by folder. overflow is the number of files for whose folders there was no room.
+	// files counts the files by folder. overflow is the number of files in folders beyond the limit.
 	files    map[string]int64
 	overflow int64
 	counted  map[uint64]struct{}
@@ -51,7 +52,7 @@ func (s *Set) Tally(has Folders) *Tally {
 	return &Tally{set: s, has: has, files: map[string]int64{}, counted: map[uint64]struct{}{}, blockers: map[string]error{}}
 }
 
-// Count counts a file, as the metadata spells it, unless it is in the table's folders.
+// Count adds a file to the tally, unless it is in the table's folders. The location need not be canonical.
 func (t *Tally) Count(file string) {
 	if canonical, err := storepath.CanonicalObject(file); err == nil {
 		file = canonical
@@ -73,7 +74,8 @@ func (t *Tally) Count(file string) {
 	}
 }
 
-// MayRead reports whether the table could get the folder of a canonical file.
+// MayRead reports whether the directory of a file could be added to the table's folders. The location must be
+// canonical.
 func (t *Tally) MayRead(file string) bool { return t.blocker(claims.DirectoryOf(file)) == nil }
 
 // Folders returns the folders of the counted files, and warnings about them.
@@ -113,7 +115,8 @@ func (t *Tally) Folders() (found []Outside, warnings []string, err error) {
 	return found, warnings, nil
 }
 
-// fitCredential reports whether one credential reaches some folders, of which the first is a table's location.
+// fitCredential reports whether a single vended credential can cover all the folders. The first folder is the table's
+// location.
 func fitCredential(folders []string) bool {
 	switch scheme, _, _ := strings.Cut(folders[0], ":"); {
 	case scheme == "abfss":
@@ -124,8 +127,8 @@ func fitCredential(folders []string) bool {
 	return len(folders) <= credentialFolders
 }
 
-// merge replaces folders by a common one above them, the deepest first, until they are few enough. A folder that lies in another
-// is always merged into that one.
+// merge replaces folders by a common ancestor, the deepest first, until fewEnough returns true. A folder that lies in
+// another is always merged into that one.
 func (t *Tally) merge(allowed func(folder string) bool, fewEnough func() bool) {
 	deepest := 0
 	for _, folder := range slices.Sorted(maps.Keys(t.files)) {
@@ -187,7 +190,7 @@ func (t *Tally) isOutsideWarehouse(folder string) bool {
 	return ledger.KindOf(err) == ledger.KindForbiddenLocation
 }
 
-// blocker returns the reason why a folder is not offered to the table, or nil.
+// blocker returns the reason why a folder can't be proposed as an addition to the table, or nil.
 func (t *Tally) blocker(folder string) error {
 	err, known := t.blockers[folder]
 	if known {

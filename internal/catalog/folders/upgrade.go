@@ -57,7 +57,8 @@ func (u *Upgrade) KeepRunning(ctx context.Context) {
 	}
 }
 
-// Run upgrades the tables once all members of the cluster keep folders. It can be interrupted and repeated, also on another node.
+// Run upgrades the tables once all members of the cluster support folder records. It can be interrupted and repeated,
+// also on another node.
 func (u *Upgrade) Run(ctx context.Context) error {
 	upgrade, err := u.upgradeState()
 	if err != nil || !upgrade.possible || upgrade.finished {
@@ -67,7 +68,8 @@ func (u *Upgrade) Run(ctx context.Context) error {
 	if err != nil || begun == 0 {
 		return err
 	}
-	// A rename can move a table behind the scan, so only a scan that finds none ends the upgrade.
+	// A rename can move a table to a key that the scan has already passed. So repeat the scan until it finds no table
+	// to upgrade.
 	for {
 		found, err := u.upgradeAll(ctx)
 		if err != nil {
@@ -113,8 +115,8 @@ func (u *Upgrade) recordUpgrade(ctx context.Context, revision uint64, finished b
 	})
 }
 
-// upgradeAll goes through the tables once and returns how many lacked their folders. It goes on
-// after an error, because only the store of one warehouse may be down.
+// upgradeAll upgrades the tables in one pass, and returns how many had no recorded folders. It continues after an
+// error, because the error may affect only the store of one warehouse.
 func (u *Upgrade) upgradeAll(ctx context.Context) (found int, err error) {
 	var failed error
 	for rest := state.SpaceRange(state.SpaceTable); ; {
@@ -130,7 +132,7 @@ func (u *Upgrade) upgradeAll(ctx context.Context) (found int, err error) {
 	}
 }
 
-// incompleteTables returns the keys of the first tables in a range that lack their folders.
+// incompleteTables returns the keys of up to upgradePage tables in a range whose folders are not recorded yet.
 func (u *Upgrade) incompleteTables(ctx context.Context, r state.KeyRange) (keys [][]byte, err error) {
 	v, err := u.Ledger.View(ctx, ledger.Read{})
 	if err != nil {
@@ -175,11 +177,12 @@ func (u *Upgrade) upgradeTable(ctx context.Context, key []byte) (err error) {
 
 // pathsEver returns the id of a table and all paths that it is known to have had. The id is nil if the table is gone.
 func (u *Upgrade) pathsEver(ctx context.Context, t *olderTable) ([]byte, []iceberg.NamedLocation, error) {
-	wh, rec, table, err := u.read(t) // a slow store must not hold the state
+	wh, rec, table, err := u.read(t) // closes its view, so that a slow store does not pin the state
 	if err != nil || table == nil {
 		return nil, nil, err
 	}
-	// The search skips files that the store refuses. With wrong credentials it would find nothing, for good.
+	// Check first that the store is accessible. EarlierPaths skips files that the store refuses, so with wrong
+	// credentials its empty result would be recorded permanently.
 	if _, inside := wh.rootOf(rec.Location); inside && len(table.MetadataLog()) > 0 {
 		if err := u.Files.CheckExists(ctx, wh.Name, rec.MetadataLocation); ledger.KindOf(err) == ledger.KindUnavailable {
 			return nil, nil, err
@@ -189,7 +192,7 @@ func (u *Upgrade) pathsEver(ctx context.Context, t *olderTable) ([]byte, []icebe
 	return rec.Id, paths, err
 }
 
-// read returns a table of this node's state, or nil. It reads past the cache, which is for the tables in use.
+// read returns a table of this node's state, or nil. It bypasses the cache, which is for the tables in use.
 func (u *Upgrade) read(t *olderTable) (wh *Warehouse, rec *state.Table, table *iceberg.Table, err error) {
 	v, err := u.Ledger.Local()
 	if err != nil {
@@ -206,7 +209,8 @@ func (u *Upgrade) read(t *olderTable) (wh *Warehouse, rec *state.Table, table *i
 	return wh, rec, table, err
 }
 
-// complete plans the folders of the table if it still has the id and lacks them.
+// complete adds the folders to the table's record. It does nothing if the name no longer belongs to the table with this
+// id, or if the folders are already recorded.
 func (t *olderTable) complete(p *ledger.Plan, id []byte, paths []iceberg.NamedLocation) error {
 	rec, revision, ok, err := p.View.Table(t.warehouse, t.namespace, t.name)
 	if err != nil {

@@ -48,7 +48,7 @@ type Difference struct {
 }
 
 // Compare records in found how a table in the state differs from its metadata file. It reads the stored parts and
-// bypasses the cache, because only one of the two may be damaged.
+// bypasses the cache, because the stored parts may be damaged while the cached copy is intact.
 func Compare(v *state.View, id []byte, file *iceberg.Table, found *Verification) error {
 	head, err := ReadHead(v, id)
 	var parts []iceberg.Part
@@ -69,7 +69,7 @@ func Compare(v *state.View, id []byte, file *iceberg.Table, found *Verification)
 	stored, err := iceberg.JoinParts(head, slices.Values[[]iceberg.Part](nil))
 	if err != nil {
 		found.Problem = "The table's metadata in the catalog is damaged: " + err.Error()
-		return nil //nolint:nilerr // the same
+		return nil //nolint:nilerr // the damage is the finding
 	}
 	expected, err := iceberg.JoinParts(file.Head(), slices.Values[[]iceberg.Part](nil))
 	if err != nil {

@@ -59,7 +59,7 @@ type Options struct {
 	// MaxBytes bounds a table's document.
 	MaxBytes int64
 	Logger   *slog.Logger
-	// OrphanKept is called for each file of Discard that could not be deleted.
+	// OrphanKept is called for each file passed to Discard that could not be deleted.
 	OrphanKept func(location string)
 }
 
@@ -72,7 +72,7 @@ type Files struct {
 	large *ledger.Queues
 }
 
-// NewFiles starts the deletion of discarded files. Close it.
+// NewFiles returns a Files and starts the background deletion of discarded files. The caller must close it.
 func NewFiles(opts Options) *Files {
 	f := &Files{opts: opts, superseded: backlogs{tables: map[string]*backlog{}}, large: ledger.NewQueues(maxLargeDocuments)}
 	f.janitor = &janitor{deleteFile: f.deleteNow, logger: opts.Logger, kept: opts.OrphanKept}
@@ -83,7 +83,7 @@ func NewFiles(opts Options) *Files {
 // Close waits briefly for files that are being deleted.
 func (f *Files) Close() { f.janitor.close() }
 
-// Discard deletes files in the background that were never committed. A failure costs only space.
+// Discard deletes, in the background, files that were never committed. A failed deletion only wastes space.
 func (f *Files) Discard(warehouse string, locations ...string) {
 	f.janitor.delete(warehouse, locations...)
 }
@@ -100,8 +100,8 @@ func (f *Files) deleteNow(ctx context.Context, warehouse, location string) error
 }
 
 // WriteTable writes the metadata file of a table's generation and returns its location and its document. before is the
-// version of the previous file, or -1 if there is none. An unknown codec, which a registered table can have, counts as
-// none.
+// version of the previous file, or -1 if there is none. With an unknown codec, which a registered table can have, the
+// file is not compressed.
 func (f *Files) WriteTable(ctx context.Context, warehouse string, t *iceberg.Table, folder, codec string, before int, mark provenance.Mark) (location string, doc [][]byte, err error) {
 	doc = t.Pieces(false)
 	if n := Size(doc); int64(n) > f.opts.MaxBytes {
@@ -142,7 +142,7 @@ func (f *Files) write(ctx context.Context, warehouse, folder string, body [][]by
 	}
 	if err := store.Put(ctx, location, body...); err != nil {
 		if errors.Is(err, storage.ErrUnavailable) && !errors.Is(err, storage.ErrNotWritten) {
-			// The file may exist all the same.
+			// The store may have written the file despite the error.
 			f.janitor.delete(warehouse, location)
 		}
 		return "", StoreFailed(err, "The metadata file can't be written")

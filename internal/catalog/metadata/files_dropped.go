@@ -13,8 +13,9 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// CheckComplete refuses a dropped table whose files have changed, with KindUnprocessable. Engines may delete the files
-// of a table themselves, or keep using the table in another catalog. The check uses the current snapshot of wanted.
+// CheckComplete refuses a dropped table with KindUnprocessable if files of it are missing, or if it has a newer
+// metadata file. Engines may delete the files of a table themselves, or keep using the table in another catalog. The
+// check uses the current snapshot of wanted.
 func (f *Files) CheckComplete(ctx context.Context, v *state.View, warehouse string, rec *state.Table, t, wanted *iceberg.Table) error {
 	store, err := f.Store(ctx, warehouse)
 	if err != nil {
@@ -53,8 +54,8 @@ func (f *Files) CheckComplete(ctx context.Context, v *state.View, warehouse stri
 // comparedFiles bounds the metadata files that are read to find another version of a table.
 const comparedFiles = 16
 
-// ForeignCommit returns the metadata file of another catalog's commit to a table, or "". It calls load only if this catalog has not written all
-// files. dropped is nil for a table in the catalog.
+// ForeignCommit returns the metadata file of another catalog's commit to a table, or "". It calls load only if it finds
+// a metadata file that this catalog has not written. dropped is nil for a table in the catalog.
 func (f *Files) ForeignCommit(ctx context.Context, v *state.View, warehouse string, rec *state.Table, dropped *state.Dropped, load func() (*iceberg.Table, error)) (string, error) {
 	own, listed, err := f.list(ctx, v, warehouse, rec)
 	// If the drop was restored from a backup, that backup's cluster may have undropped the table, and may still run.
@@ -72,7 +73,7 @@ func (f *Files) ForeignCommit(ctx context.Context, v *state.View, warehouse stri
 }
 
 func (f *Files) firstForeign(ctx context.Context, warehouse string, history *provenance.History) (string, error) {
-	// Higher versions come first, so that other files can't push them beyond the limit.
+	// Check the higher versions first, because firstMatch reads only a limited number of files.
 	var higher, others []storage.Object
 	for _, o := range history.Suspects(nil) {
 		if history.IsForeign(o, nil) {
@@ -84,8 +85,9 @@ func (f *Files) firstForeign(ctx context.Context, warehouse string, history *pro
 	return f.firstMatch(ctx, warehouse, append(higher, others...), history.IsForeign)
 }
 
-// LaterCommit returns the last metadata file that this cluster has written for a table after the one in a record, or "".
-// The clusters from which it was recovered or restored count too. It needs no trace of the table in the state.
+// LaterCommit returns the newest metadata file of a table that is newer than the file in rec, or "". It considers only
+// files written by this cluster, or by a cluster from which this one was recovered or restored. It works even if the
+// state has no record of the table.
 func (f *Files) LaterCommit(ctx context.Context, v *state.View, warehouse string, rec *state.Table) (string, error) {
 	own, listed, err := f.listNewer(ctx, v, warehouse, rec)
 	if err != nil {
@@ -95,8 +97,9 @@ func (f *Files) LaterCommit(ctx context.Context, v *state.View, warehouse string
 	return f.firstMatch(ctx, warehouse, listed, func(_ storage.Object, t *iceberg.Table) bool { return t == nil || t.UUID() == rec.Uuid })
 }
 
-// IsAsRegistered reports whether a table has certainly had no commit in this catalog. Older releases have not marked their files,
-// so the file of a table that they have registered must also be older than the record.
+// IsAsRegistered reports whether a table has certainly had no commit in this catalog. Older releases put no provenance
+// mark into file names. So if such a release has registered the table, the metadata file must also be older than the
+// table's record.
 func IsAsRegistered(v *state.View, rec *state.Table, file *iceberg.Table) (bool, error) {
 	own, err := provenance.OwnOf(v, rec)
 	if err != nil {
@@ -147,8 +150,8 @@ func (f *Files) listNewer(ctx context.Context, v *state.View, warehouse string, 
 	return own, slices.DeleteFunc(listed, func(o storage.Object) bool { return current < 0 || iceberg.MetadataVersion(o.Location) <= current }), err
 }
 
-// firstMatch returns the first of some metadata files that matches, or "". The content of a large or damaged file is nil.
-// Of a long list, it reads only the first files and the last one.
+// firstMatch returns the first of some metadata files that matches, or "". For a large or damaged file, matches is
+// called with a nil table. Of a long list, it reads only the first files and the last one.
 func (f *Files) firstMatch(ctx context.Context, warehouse string, files []storage.Object, matches func(storage.Object, *iceberg.Table) bool) (string, error) {
 	if len(files) > comparedFiles {
 		files = append(files[:comparedFiles-1], files[len(files)-1])

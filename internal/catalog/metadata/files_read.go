@@ -43,8 +43,9 @@ func (f *Files) read(ctx context.Context, warehouse string, location string, max
 // files.
 const usualDocument, smallDocument = 512 << 10, 8 << 20
 
-// readInSteps is read for a file that a client names. Its size is not known, so it tries rising limits, and reserves
-// the memory for each while it reads. Large files are read one at a time; leave releases the lock.
+// readInSteps is like read, for a file that a client names. The file's size is unknown, so it retries with increasing
+// size limits, and reserves that much memory during each attempt. Large files are read one at a time, under a lock that
+// leave releases.
 func (f *Files) readInSteps(ctx context.Context, warehouse string, location string, maxBytes int64) (doc []byte, leave func(), err error) {
 	account := budget.Of(ctx)
 	fits := min(maxBytes, account.Limit()/iceberg.FileCopies)
@@ -81,7 +82,7 @@ func (f *Files) ReadOld(ctx context.Context, warehouse string, location string, 
 		err = reserveStored(ctx, int64(len(doc)))
 		leave()
 	}
-	// With these kinds, the client would conclude that the change was not made.
+	// Replace the error kinds from which the client would wrongly conclude that the change was not applied.
 	switch ledger.KindOf(err) {
 	case ledger.KindNotFound, ledger.KindInvalid:
 		return nil, ledger.RefuseBecause(ledger.KindCommitUnknown, err, "The change was made before; its result has been deleted since")
@@ -108,8 +109,8 @@ func (f *Files) CheckExists(ctx context.Context, warehouse, location string) err
 	return nil
 }
 
-// ReadTable reads and parses a metadata file; see readInSteps for leave. Old files of version 1 have no UUID:
-// their tables get the given one, because clients name it in each commit.
+// ReadTable reads and parses a metadata file; see readInSteps for leave. Old files of version 1 have no UUID: such a
+// table is assigned uuid, because clients assert the table's UUID in each commit.
 func (f *Files) ReadTable(ctx context.Context, warehouse string, location, uuid string) (t *iceberg.Table, leave func(), err error) {
 	doc, leave, err := f.readInSteps(ctx, warehouse, location, f.opts.MaxBytes)
 	if err != nil {
@@ -156,8 +157,8 @@ func (f *Files) ReadView(ctx context.Context, warehouse string, location string)
 	return view, nil
 }
 
-// ReadEarlier reads an older metadata file of a table. It returns nil if the file is gone, large,
-// out of reach, damaged or of another table, and an error if another attempt may read it.
+// ReadEarlier reads an older metadata file of a table. It returns nil if the file is missing, too large, inaccessible
+// or damaged, or if it belongs to another table. It returns an error only if a retry may succeed.
 func (f *Files) ReadEarlier(ctx context.Context, warehouse string, location, uuid string) (*iceberg.Table, error) {
 	old, err := f.readSmall(ctx, warehouse, location)
 	if kind := ledger.KindOf(err); kind == ledger.KindBusy || (kind == ledger.KindUnavailable && !errors.Is(err, storage.ErrDenied)) {

@@ -70,7 +70,7 @@ const listEntryBytes = 300
 func (r *reader) manifests(ctx context.Context, files []listed) ([]*manifest.Manifest, error) {
 	return parallel.Map(ctx, parallel.AtOnce(maxReads), files, func(ctx context.Context, f listed) (*manifest.Manifest, error) {
 		return read(ctx, r, f.Path, inherited(f.File), f.Encrypted, func(in io.Reader) (*manifest.Manifest, int, error) {
-			var refusal error // the reader may wrap it as a fault of the file
+			var refusal error // saved, because ReadWithin may report it as a malformed file
 			m, err := manifest.ReadWithin(in, f.File, func(bytes int) error {
 				refusal = r.reserve(ctx, bytes)
 				return refusal
@@ -83,8 +83,8 @@ func (r *reader) manifests(ctx context.Context, files []listed) ([]*manifest.Man
 	})
 }
 
-// inherited identifies the values that the files of a manifest get from its entry in the manifest
-// list. Another snapshot, or another table, may have an entry with other values.
+// inherited returns a cache key for the values that a manifest's files inherit from its entry in the manifest list.
+// Another snapshot or table may list the same manifest with different values.
 func inherited(f *manifest.File) string {
 	first := int64(-1)
 	if f.FirstRowID != nil {

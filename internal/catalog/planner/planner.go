@@ -21,15 +21,16 @@ import (
 )
 
 const (
-	// maxReads limits the files that a plan reads at a time, and maxRunning the plans of a warehouse
-	// that run at a time. Together they leave half of the calls that a store accepts to commits.
+	// maxReads limits the concurrent file reads of one plan. maxRunning limits the concurrent plans of one warehouse.
+	// Together they use at most half of a store's concurrent calls, and leave the rest for commits.
 	maxReads, maxRunning = 8, 4
 	// maxWaiting limits the plans that wait for others of their warehouse.
 	maxWaiting = 200
 	// quick limits the time that one request spends on reading data manifests. The remaining manifests are left to
 	// later requests.
 	quick = 500 * time.Millisecond
-	// stepFiles and stepManifests are about how many data files and manifests a request should have.
+	// stepFiles is the approximate number of data files that one request plans. stepManifests limits the manifests in
+	// the part for one follow-up request.
 	stepFiles, stepManifests = 5000, 64
 	// maxParts limits the follow-up requests among which a plan divides its remaining manifests. Each of them can
 	// divide its share again.
@@ -46,7 +47,8 @@ type Stores interface {
 type Planner struct {
 	stores Stores
 	cache  *cache
-	// gates limit the plans of each warehouse, so that a slow store delays only its own.
+	// gates limit the concurrent plans of each warehouse, so that a slow store does not delay the plans of other
+	// warehouses.
 	gates sync.Map // of *gate, by the name of the warehouse
 	// cpu leaves half of the processors to other work.
 	cpu *semaphore.Weighted
@@ -78,8 +80,7 @@ type Table struct {
 	Locations []string
 }
 
-// Part is a part of a scan: the manifests from From to before To, counted over the manifest lists
-// of the scan.
+// Part is a part of a scan: the manifests at the positions [From, To) in the scan's concatenated manifest lists.
 type Part struct{ From, To int }
 
 // All is the whole scan.
@@ -150,10 +151,10 @@ func (r *Result) add(s *scan.Scan, manifests []*manifest.Manifest, deletes *scan
 	return nil
 }
 
-// enter waits until another plan of a warehouse may run. Call leave at its end.
+// enter acquires one of a warehouse's slots for running plans, and waits if none is free. leave releases the slot.
 func (p *Planner) enter(ctx context.Context, warehouse string) (leave func(), err error) {
 	found, _ := p.gates.LoadOrStore(warehouse, &gate{running: semaphore.NewWeighted(maxRunning)})
-	g := found.(*gate) //nolint:forcetypeassert // the map has no others
+	g := found.(*gate) //nolint:forcetypeassert // the map holds only gates
 	defer g.waiting.Add(-1)
 	if g.waiting.Add(1) > maxWaiting {
 		return nil, ledger.Refuse(ledger.KindBusy, "Too many scans are being planned; try again")
@@ -179,8 +180,8 @@ type listed struct {
 	position int
 }
 
-// choose returns the manifests that a scan must read: those with data files in a part, and all
-// with delete files.
+// choose returns the manifests that a scan must read: the data manifests within part, and the delete manifests of the
+// whole scan.
 func (r *reader) choose(ctx context.Context, s *scan.Scan, part Part) (data, deletes []listed, err error) {
 	snapshots := s.Snapshots()
 	lists, err := parallel.Map(ctx, parallel.AtOnce(maxReads), snapshots, r.list)

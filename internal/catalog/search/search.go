@@ -18,7 +18,7 @@ import (
 // Kind is the type of a hit.
 type Kind string
 
-// The kinds, in the order in which a result has them.
+// The kinds, in the order in which results are sorted.
 const (
 	Namespace Kind = "namespace"
 	Table     Kind = "table"
@@ -32,11 +32,11 @@ type Hit struct {
 	// Namespace has the levels above the name.
 	Namespace []string
 	Name      string
-	// Matches are the first texts besides the name that have a word of the query.
+	// Matches lists the first few texts, other than the name, that contain a word of the query.
 	Matches []Match
 }
 
-// Match is a place with a word.
+// Match is a text, such as a column name or a comment, that contains a word of the query.
 type Match struct {
 	Place Place
 	// Column is the column that a comment or a label belongs to, or empty.
@@ -59,8 +59,7 @@ const (
 
 // Query describes a search.
 type Query struct {
-	// Text has one or more words. A hit has all of them, as parts of other words too, in any case and
-	// with any accents.
+	// Text has one or more words. A hit contains all of them as substrings, ignoring case and accents.
 	Text string
 	// Warehouse limits the search to one; empty means all.
 	Warehouse string
@@ -69,13 +68,13 @@ type Query struct {
 	Size  int
 }
 
-// Result is one page. Names that have the words come first.
+// Result is one page. Hits whose names contain the words come first.
 type Result struct {
 	Index uint64
 	Hits  []Hit
 	// Next is the token of the next page, or empty.
 	Next string
-	// OnlyNames is true if an index of the other texts would need too much memory.
+	// OnlyNames is true if only names were searched, because indexing the other texts would need too much memory.
 	OnlyNames bool
 }
 
@@ -98,7 +97,8 @@ type Index struct {
 	forget  *time.Timer
 }
 
-// New returns an index that needs no more than about this many bytes. With more content, it has only names.
+// New returns an index that needs no more than about this many bytes. If the catalog's texts don't fit, only names are
+// indexed.
 func New(l *ledger.Ledger, bytes int64) *Index {
 	x := &Index{ledger: l, bytes: bytes, lock: make(chan struct{}, 1)}
 	x.forget = time.AfterFunc(keptFor, func() {
@@ -142,7 +142,7 @@ func (x *Index) Find(ctx context.Context, read ledger.Read, q Query, visible fun
 		if elsewhere := q.Warehouse != "" && hit.Warehouse != q.Warehouse; elsewhere || !visible(hit) {
 			continue
 		}
-		// Only a visible hit may show that there is another page.
+		// Set Next only after finding another visible hit, so that the token does not reveal hidden objects.
 		if len(out.Hits) == size {
 			out.Next = after.token()
 			break
@@ -225,5 +225,5 @@ func parseKey(key string) (hit *Hit, err error) {
 	return hit, err
 }
 
-// Path returns the names from the top level to the hit's own.
+// Path returns the levels of the hit's namespace, followed by its name.
 func (h *Hit) Path() []string { return append(slices.Clip(h.Namespace), h.Name) }

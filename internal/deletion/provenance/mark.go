@@ -40,7 +40,8 @@ func (m Mark) Apply(uuid string) string {
 	return m.Table + uuid[markDigits:uuidLength-markDigits] + m.Cluster
 }
 
-// markIn returns the digits of a metadata file's name that would be its mark. They match no mark if another catalog has written it.
+// markIn extracts the mark from the name of a metadata file. For a file that another catalog has written, the result
+// matches no real mark.
 func markIn(location string) Mark {
 	_, uuid, _ := strings.Cut(path.Base(location), "-")
 	if len(uuid) < uuidLength {
@@ -52,7 +53,8 @@ func markIn(location string) Mark {
 // Own recognizes this catalog's metadata files of a table by their names. A node sends it to its workers.
 type Own struct {
 	Mark Mark `json:"Mark"`
-	// Clusters has the digits of this cluster, and of those from which it was recovered or restored.
+	// Clusters lists the Mark.Cluster values of this cluster, and of the clusters from which it was recovered or
+	// restored.
 	Clusters []string `json:"Clusters"`
 	// Inherited is when this cluster took over the state of another one. The other cluster may still run, so its later files are foreign.
 	Inherited time.Time `json:"Inherited"`

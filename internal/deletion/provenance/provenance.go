@@ -111,8 +111,9 @@ func (h *History) IsOfTable(other *iceberg.Table) bool {
 	return other.UUID() == "" || strings.EqualFold(other.UUID(), h.table.UUID())
 }
 
-// IsForeign reports whether a suspect seems to be another catalog's commit to the table. other is its content; if that is nil,
-// the name decides. An earlier version is not foreign, nor is a commit that failed before the table came here.
+// IsForeign reports whether a suspect seems to be another catalog's commit to the table. other is its content; if that
+// is nil, the name decides. An earlier version is not foreign, nor is a commit that failed before the table was
+// registered in this catalog.
 func (h *History) IsForeign(o storage.Object, other *iceberg.Table) bool {
 	switch current := iceberg.MetadataVersion(h.current); {
 	case other != nil && !h.IsOfTable(other), h.wasOverwritten(o):
