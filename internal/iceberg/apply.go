@@ -24,7 +24,8 @@ type Env struct {
 	// MetadataLocation is the location of the base document, to be added to the metadata
 	// log. It is empty for a new table.
 	MetadataLocation string
-	// MetadataLogSize stands for write.metadata.previous-versions-max if the table lacks that property. Optional.
+	// MetadataLogSize is the default for write.metadata.previous-versions-max if the table lacks that property.
+	// Optional.
 	MetadataLogSize string
 	// SmallHead makes the head of the new version small; see Table.WithSmallHead.
 	SmallHead bool
@@ -86,7 +87,7 @@ type builder struct {
 
 	lastSchemaID, lastSpecID, lastOrderID *int // resolve the id -1
 	added                                 map[int64]int64
-	addedMs                               int64   // latest timestamp of these
+	addedMs                               int64   // latest timestamp of the added snapshots
 	addedToMain                           []int64 // snapshots of this commit that main referred to
 	snapshotsRemoved                      bool
 	expires                               bool // the commit has remove-snapshots, perhaps without an effect
@@ -125,8 +126,8 @@ func newBuilder(env Env, base *Table, ups []Update) (*builder, error) {
 	return b, nil
 }
 
-// hasSnapshot reports whether there is a snapshot. It builds an index only after many
-// lookups, since a few linear searches are faster.
+// hasSnapshot reports whether the table has a snapshot with this id. It builds an index only after many lookups, since
+// a few linear searches are faster.
 func (b *builder) hasSnapshot(id int64) bool {
 	const worthAnIndex = 32
 	if b.lookups++; b.known == nil && b.lookups < worthAnIndex {
@@ -152,9 +153,9 @@ func (b *builder) index() map[int64]struct{} {
 	return b.known
 }
 
-// now returns the timestamp of the new version. It is never before that of the base, so
-// that a slow clock does not block commits, nor before that of a new snapshot: readers that
-// search the metadata log by time would miss the snapshot.
+// now returns the timestamp of the new version. It is never before the base's timestamp, so that a slow clock does not
+// block commits. It is also never before the timestamp of a new snapshot, or readers that search the metadata log by
+// time would miss that snapshot.
 func (b *builder) now() int64 {
 	return max(b.env.NowMs, b.addedMs, b.baseMs)
 }

@@ -30,17 +30,22 @@ type Expiry struct {
 	// Snapshots are in the order of the document. Refs are names of branches and tags.
 	Snapshots []Snapshot
 	Refs      []string
-	// Held counts the snapshots that stay only because a writer may have its position in them or before them.
-	// HeldBy has keys of the summaries that hold them. PropIgnoreSummaryKeys frees them.
+	// Held counts the snapshots that are retained only because a writer may have stored its position in their
+	// summaries, or in an earlier snapshot. HeldBy lists the summary keys that cause this. Naming a key in
+	// PropIgnoreSummaryKeys lets its snapshots expire.
 	Held   int
 	HeldBy []string
-	// Stalled is true if such a position also holds later snapshots of other writers. Their number grows until that writer commits again.
+	// Stalled is true if a writer's position also blocks the expiry of later snapshots of other writers. Their number
+	// grows until that writer commits again.
 	Stalled bool
-	// HeldForBranches counts the others that stay only because they connect main with a branch that is ahead of it.
+	// HeldForBranches counts the additional snapshots that are retained only because they connect main with a branch
+	// that is ahead of main.
 	HeldForBranches int
-	// HeldForReaders counts the others that stay only because a streaming reader may have its position there.
+	// HeldForReaders counts the additional snapshots that are retained only because a streaming reader may resume from
+	// them.
 	HeldForReaders int
-	// BlocksUpserts is true if the id of a parent that has expired earlier stops Flink's upserts. Any expiry fixes that.
+	// BlocksUpserts is true if a snapshot still names an expired parent, and this blocks Flink's upserts. Any expiry
+	// commit removes the parent id.
 	BlocksUpserts bool
 	// NextMs is the earliest time at which more may expire without a commit, or math.MaxInt64.
 	NextMs int64
@@ -49,7 +54,8 @@ type Expiry struct {
 // HasWork reports whether an expiry would change the table.
 func (e *Expiry) HasWork() bool { return len(e.Snapshots)+len(e.Refs) > 0 || e.BlocksUpserts }
 
-// DelayEnd returns when a delay ends that began at some time, if not all time counts. nil counts all.
+// DelayEnd returns the time at which a delay that began at sinceMs ends. It lets the caller exclude periods from the
+// delay. With a nil DelayEnd, the delay ends at sinceMs+delayMs.
 type DelayEnd func(sinceMs, delayMs uint64) uint64
 
 // expirer is the state of one call of Expiry.
@@ -59,16 +65,19 @@ type expirer struct {
 	nowMs     int64
 	delayEnd  DelayEnd
 	snapshots map[int64]Snapshot
-	// kept has the snapshots that stay. onBranch has all ancestors of the branches that stay.
+	// kept is the set of retained snapshots. onBranch is the set of all ancestors of the retained branches.
 	kept, onBranch map[int64]bool
 }
 
-// Expiry applies the specification's retention policy, with four additions that keep more:
+// Expiry applies the specification's retention policy, with four additions that retain more snapshots:
 //
-//   - A snapshot ages from the time when its branch moved on or main was removed, because queries may have begun until then.
-//   - The last snapshot in which a writer may have its position stays. See keepPositions.
-//   - An append does not age while only compactions follow it, unless the number of snapshots to keep or PropEraseWithin is set.
-//   - A branch that is ahead of main stays back to it, unless it has retention settings of its own. A fast-forward needs that.
+//   - A snapshot's age is measured from the time when it stopped being the head of its branch, or when main was
+//     removed. Queries may have started to read it until then.
+//   - The last snapshot in which a writer may have stored its position is retained. See keepPositions.
+//   - An append does not age while only compactions follow it, unless a minimum number of snapshots or PropEraseWithin
+//     is set.
+//   - A branch that is ahead of main retains all its snapshots back to the head of main, because a fast-forward needs
+//     them. This does not apply if the branch has its own retention settings.
 func (t *Table) Expiry(nowMs int64, delayEnd DelayEnd) (*Expiry, error) {
 	maxAge, minKept, maxRefAge, err := t.retention()
 	if err != nil {
@@ -160,7 +169,8 @@ func valueOr[T any](value *T, otherwise T) T {
 	return *value
 }
 
-// young reports whether a time is at most some milliseconds ago, and notes when that ends.
+// young reports whether timeMs is at most maxAgeMs in the past. If so, it lowers NextMs to the time at which that age
+// is exceeded.
 func (e *expirer) young(timeMs, maxAgeMs int64) bool {
 	if timeMs >= math.MaxInt64-maxAgeMs {
 		return true
@@ -185,7 +195,8 @@ func (e *expirer) ancestors(s Snapshot) (line []Snapshot) {
 	return line
 }
 
-// keepBranch keeps a branch without gaps up to its oldest young snapshot: the clocks of writers differ.
+// keepBranch retains all snapshots of a branch from its head back to the oldest one within the maximum age. It leaves
+// no gaps, although timestamps may be out of order because the clocks of writers differ.
 func (e *expirer) keepBranch(line []Snapshot, maxAgeMs int64, minKept int) {
 	last := len(line) - 1
 	for last >= minKept && !e.young(max(line[last].TimestampMs, line[last-1].TimestampMs), maxAgeMs) {
@@ -194,8 +205,9 @@ func (e *expirer) keepBranch(line []Snapshot, maxAgeMs int64, minKept int) {
 	e.keep(line[:last+1])
 }
 
-// keepFormerHeads keeps and returns the snapshots that main had until recently, the newest first. After a rollback or a replacement,
-// only the snapshot log has that time. The removal of main leaves no entry there, so the table's last update stands for it.
+// keepFormerHeads retains and returns the snapshots that were the head of main within the last maxAgeMs, the newest
+// first. After a rollback or a replacement, only the snapshot log shows when a snapshot stopped being the head.
+// Removing main adds no log entry, so the table's last update time is used instead.
 func (e *expirer) keepFormerHeads(maxAgeMs int64) (heads []Snapshot) {
 	untilMs := e.t.lastUpdatedMs
 	for _, entry := range slices.Backward(e.t.SnapshotLog()) {
@@ -207,7 +219,7 @@ func (e *expirer) keepFormerHeads(maxAgeMs int64) (heads []Snapshot) {
 	return heads
 }
 
-// keep keeps some snapshots, and returns how many of them were not kept yet.
+// keep marks snapshots as retained, and returns how many of them were not marked before.
 func (e *expirer) keep(snapshots []Snapshot) (added int) {
 	for _, s := range snapshots {
 		if !e.kept[s.ID] {
@@ -218,8 +230,9 @@ func (e *expirer) keep(snapshots []Snapshot) (added int) {
 	return added
 }
 
-// backToReaders returns a branch back to the oldest append at which a streaming reader may wait. Spark's reader does not move on
-// to a compaction, and fails for good if its append expires. So that append ages from the next change of rows.
+// backToReaders returns the snapshots of a branch from its head back to the oldest append at which a streaming reader
+// may be waiting. Spark's reader does not advance to a compaction, and fails permanently if its last append expires. So
+// the age of that append is measured from the next snapshot that changes rows.
 func (e *expirer) backToReaders(line []Snapshot, maxAgeMs int64) []Snapshot {
 	last, changedMs := 0, int64(math.MaxInt64)
 	for i, s := range line {
@@ -233,6 +246,6 @@ func (e *expirer) backToReaders(line []Snapshot, maxAgeMs int64) []Snapshot {
 	return line[:last+1]
 }
 
-// PropKeepForReaders is set only among effective properties. With it, a minimum number of snapshots adds to those that streams and
-// incremental readers need, instead of replacing them.
+// PropKeepForReaders appears only in a table's effective properties. If it is set, the snapshots that streaming and
+// incremental readers need are retained even if a minimum number of snapshots is configured.
 const PropKeepForReaders = "floeberg.keep-for-readers"

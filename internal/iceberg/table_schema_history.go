@@ -28,8 +28,9 @@ func ReadSchemaHistory(pieces ...[]byte) (*types.SchemaHistory, error) {
 	return types.ParseSchemaHistory(schemas, int(id))
 }
 
-// SchemaHistory returns the view's current schema, with the earlier names of its columns. Engines number the columns of each version
-// anew. So a column counts as renamed only if its name is gone, and a new name has its id.
+// SchemaHistory returns the view's current schema, with the earlier names of its columns. Engines assign new column ids
+// in each version of a view. So a column counts as renamed only if its name has disappeared and a new name now has its
+// id.
 func (v *View) SchemaHistory() (*types.SchemaHistory, error) {
 	schema := v.Schema()
 	if schema == nil {
@@ -52,7 +53,8 @@ func ReadViewSchemaHistory(document []byte) (*types.SchemaHistory, error) {
 	return v.SchemaHistory()
 }
 
-// WithSchemasOf returns the view as if the schemas of an earlier version had not expired, or nil if none has.
+// WithSchemasOf returns a copy of the view that also contains the schemas of base that have since expired. It returns
+// nil if no schema has expired.
 func (v *View) WithSchemasOf(base *View) *View {
 	expired := slices.DeleteFunc(slices.Clone(base.schemas), func(s *types.Schema) bool { return slices.Contains(v.schemas, s) })
 	if len(expired) == 0 {

@@ -54,8 +54,8 @@ func Unsupportedf(format string, args ...any) error {
 	return &fault{ErrUnsupported, fmt.Sprintf(format, args...)}
 }
 
-// Corrupt changes the class of an error in stored data to ErrCorrupt. ErrUnsupported stays, because a newer version may
-// have written the data.
+// Corrupt changes the class of an error in stored data to ErrCorrupt. It leaves ErrUnsupported unchanged, because a
+// newer version may have written the data.
 func Corrupt(err error) error {
 	if errors.Is(err, ErrCorrupt) || errors.Is(err, ErrUnsupported) {
 		return err

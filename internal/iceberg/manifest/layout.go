@@ -15,7 +15,7 @@ import (
 type Layout struct {
 	spec   *types.PartitionSpec
 	types  []*types.Type // of the partition values
-	header []string      // names and values in turn
+	header []string      // alternating names and values
 	schema *schema
 	// version is the format version.
 	version int
@@ -27,7 +27,7 @@ func NewLayout(t *iceberg.Table, spec *types.PartitionSpec) (*Layout, error) {
 	return NewLayoutOf(t, spec, t.Schema(nil))
 }
 
-// NewLayoutOf is NewLayout for another schema than the current one.
+// NewLayoutOf is like NewLayout, but uses the given schema instead of the table's current one.
 func NewLayoutOf(t *iceberg.Table, spec *types.PartitionSpec, schema *types.Schema) (*Layout, error) {
 	l := &Layout{spec: spec, version: t.FormatVersion()}
 	if l.version >= len(listSchemas) {
@@ -57,13 +57,14 @@ func NewLayoutOf(t *iceberg.Table, spec *types.PartitionSpec, schema *types.Sche
 	return l, err
 }
 
-// HasDisputedOrder reports whether clients order the values of the partition field at a position differently.
+// HasDisputedOrder reports whether clients disagree on the sort order of a partition field's type. position is the
+// field's index in the spec.
 func (l *Layout) HasDisputedOrder(position int) bool {
 	return l.types[position].IsFloat() || l.types[position].Kind == types.KindUUID
 }
 
-// HidingField returns the name of a partition field whose summary in a manifest list rules out a file of that manifest, or "".
-// Clients take missing bounds to mean that all values are null.
+// HidingField returns the name of a partition field whose summary in a manifest list wrongly excludes the partition
+// value of the manifest's file r, or "". Clients take missing bounds to mean that all values are null.
 func (l *Layout) HidingField(listed *Listed, r *Record) string {
 	for i, s := range listed.summaries[:min(len(listed.summaries), len(r.Partition))] {
 		hides := !listed.MayHaveNull(i)
@@ -78,7 +79,8 @@ func (l *Layout) HidingField(listed *Listed, r *Record) string {
 	return ""
 }
 
-// partitionType returns the type of a field's values. For a dropped column, it follows the last schema that has it.
+// partitionType returns the type of a field's values. For a dropped column, it uses the type in the last schema that
+// contains the column.
 func partitionType(t *iceberg.Table, schema *types.Schema, f *types.PartitionField) (*types.Type, error) {
 	source, _, err := t.FieldType(schema, f.SourceIDs[0])
 	if err != nil {
@@ -123,7 +125,8 @@ func optionalField(name string, id int, avro string) string {
 	return fmt.Sprintf(`{"name":"%s","type":["null",%s],"default":null,"field-id":%d}`, name, avro, id)
 }
 
-// mapField returns a map from column ids. The id of its values follows that of its keys.
+// mapField returns the Avro field for a map that is keyed by column id. The keys have the field id key, and the values
+// key+1.
 func mapField(name string, id, key int, value string) string {
 	return optionalField(name, id, fmt.Sprintf(`{"type":"array","logicalType":"map","items":{"type":"record","name":"k%d_v%d","fields":[%s,%s]}}`,
 		key, key+1, requiredField("key", key, `"int"`), requiredField("value", key+1, value)))
@@ -159,7 +162,8 @@ func entrySchema(version int, partition string) string {
 	return entryRecord(file, status, optionalField("snapshot_id", 1, long), optionalField("sequence_number", 3, long), optionalField("file_sequence_number", 4, long))
 }
 
-// entryRecord returns the record of an entry, whose last field has the fields of its file.
+// entryRecord returns the Avro schema of a manifest entry: the fields in entry, followed by a data_file record with the
+// fields in file.
 func entryRecord(file []string, entry ...string) string {
 	entry = append(entry, requiredField("data_file", 2, `{"type":"record","name":"r2","fields":[`+strings.Join(file, ",")+`]}`))
 	return `{"type":"record","name":"manifest_entry","fields":[` + strings.Join(entry, ",") + `]}`

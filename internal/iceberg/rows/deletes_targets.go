@@ -35,8 +35,8 @@ func DeletedPaths(ctx context.Context, store Store, deletes *scan.File, visit fu
 	})
 }
 
-// HasTrueStatistics reads some key columns of file i of a manifest, which has data or equality deletes. It reports whether
-// the values agree with the statistics there.
+// HasTrueStatistics reports whether the values of the key columns ids agree with the manifest's statistics for file i.
+// It reads the file, which is a data file or an equality delete file.
 func (in *Inspector) HasTrueStatistics(ctx context.Context, of *scan.File, ids []int64, m *manifest.Manifest, i int) (bool, error) {
 	columns, err := keyColumns(in.table, ids)
 	if err != nil {

@@ -151,8 +151,9 @@ func (r *reader) readFirstPages() error {
 	return nil
 }
 
-// readFirstPage also compares the page with the footer's bounds, because a Head seldom reaches the end of a chunk.
-// Floating-point bounds can't be checked yet: a later NaN would excuse them.
+// readFirstPage reads the first page of a chunk. It checks the values against the footer's bounds at once, because a
+// Head seldom reaches the check at the end of the chunk. It skips floating-point columns, whose bounds need not hold if
+// a later page contains a NaN.
 func (r *chunkReader) readFirstPage() (err error) {
 	defer recoverDecoder(&err)
 	if _, err := r.advance(); err != nil {

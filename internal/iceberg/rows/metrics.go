@@ -62,8 +62,8 @@ func parseMetricsMode(text string) (metricsMode, bool) {
 }
 
 // hasBounds returns false if even correct bounds would make a client skip matching rows. Engines order NaN above all
-// numbers. Java compares UUIDs as signed numbers, and so finds none between 00… and ff…: their bounds must be the
-// extremes in both orders.
+// numbers. Java compares UUIDs as signed numbers, so the range from 00… to ff… is empty for it. UUID bounds are
+// therefore written only if they are the minimum and maximum in both signed and unsigned order.
 func (c *column) hasBounds(s *summary) bool {
 	if s.bounded && c.field.Type.Kind == types.KindUUID {
 		return newJavaUUID(s.lower) == s.javaLower && newJavaUUID(s.upper) == s.javaUpper
@@ -71,8 +71,8 @@ func (c *column) hasBounds(s *summary) bool {
 	return s.bounded && s.nans == 0
 }
 
-// stats returns the statistics for the manifest, or false if the column has none. A column in a
-// list or map has only its size, because its counts are not those of rows.
+// stats returns the statistics for the manifest, or false if the column has none. For a column in a list or map, only
+// the size is set, because its counts refer to elements and not to rows.
 func (c *column) stats(s *summary, size int64) (scan.Stats, bool) {
 	out := scan.Stats{FieldID: c.field.ID, Size: size, Values: -1, Nulls: -1, NaNs: -1}
 	if c.maxRep > 0 {

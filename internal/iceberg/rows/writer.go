@@ -27,7 +27,7 @@ type fileWriter struct {
 	encoder pageEncoder
 	rows    int64 // of the current row group
 	footer  format.FileMetaData
-	// summaries and sizes are those of each column in the complete row groups.
+	// summaries and sizes have one element per column, accumulated over the finished row groups.
 	summaries []summary
 	sizes     []int64
 	indexes   []pageIndex // of each chunk of the complete row groups
@@ -53,7 +53,7 @@ func (w *fileWriter) write(pieces ...[]byte) error {
 	return nil
 }
 
-// endBatch is called when all columns have some more rows. It reports whether the file is full.
+// endBatch is called after a batch of rows was added to all columns. It reports whether the file is full.
 func (w *fileWriter) endBatch(rows int) (full bool, err error) {
 	w.rows += int64(rows)
 	var buffered, decoded, slots int64
@@ -97,7 +97,7 @@ func (w *fileWriter) writeRowGroup() error {
 		w.sizes[i] += meta.TotalCompressedSize
 		w.indexes = append(w.indexes, chunk.pageIndex)
 	}
-	// The filters follow their row group, so that only those of one are held in memory.
+	// Write the Bloom filters right after their row group, so that only one group's filters are in memory at a time.
 	for i := range w.chunks {
 		chunk := &w.chunks[i]
 		if chunk.bloom != nil {

@@ -11,8 +11,8 @@ import (
 
 const dictionaryEncoding = format.PlainDictionary //nolint:staticcheck // Java writes it for pages of version 1
 
-// chunkWriter collects the pages of a column in a row group. Like Java's writer, it begins with a
-// dictionary, and changes to plain pages if the dictionary does not pay or gets too large.
+// chunkWriter collects the pages of a column in a row group. Like Java's writer, it begins with a dictionary, and
+// changes to plain pages if the dictionary saves no space or gets too large.
 type chunkWriter struct {
 	column  *column
 	layout  *layout
@@ -41,7 +41,7 @@ func newChunkWriter(c *column, l *layout, e *pageEncoder) chunkWriter {
 	return w
 }
 
-// size returns the size of the chunk, if its last page and its dictionary were not compressed.
+// size estimates the size of the chunk. It counts the pending page and the dictionary at their uncompressed sizes.
 func (w *chunkWriter) size() int64 {
 	return w.compressed + int64(w.pending.size()+w.dictionary.entries.plainSize())
 }
@@ -130,8 +130,8 @@ func (w *chunkWriter) endPage(header *format.PageHeader) ([]byte, error) {
 	return page, err
 }
 
-// addOtherZero adds the other zero to a dictionary that has only 0.0 or -0.0. Java would otherwise skip the row group in a
-// search for that one, though Spark's = selects both.
+// addOtherZero adds the other zero to a dictionary that has only 0.0 or -0.0. Java would otherwise skip the row group
+// in a search for the missing zero, though Spark's = selects both.
 func addOtherZero(entries *values) {
 	var zeros []int
 	for i := range entries.count() {

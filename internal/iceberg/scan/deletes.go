@@ -77,7 +77,8 @@ func (s *Scan) index(d *Deletes, p *plan, i int) error {
 	}
 	f := deleteFile{File: p.describe(i, nil), sequence: m.Number(manifest.SequenceNumber, i)}
 	if c := m.Column(manifest.PathField); c != nil && f.ReferencedFile == "" && f.Content == PositionDeletes {
-		// Clients can't see the bounds, but engines need the path when they replace the file.
+		// Derive the referenced data file from the path bounds. Responses omit the bounds, but engines need the path
+		// when they replace the delete file.
 		if lower, upper, ok, _ := m.Bounds(c, i); ok && lower == upper {
 			f.ReferencedFile = lower
 		}

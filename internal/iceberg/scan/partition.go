@@ -19,12 +19,12 @@ type partitionRows struct {
 type partitionValue struct {
 	null bool
 	raw  string
-	// shown has the type for responses, and compared that of the scan's schema.
+	// shown is the value in the type that responses use. compared is the same value in the type of the scan's schema.
 	shown, compared types.Value
 }
 
-// read reads the values of a partition of a manifest. Readers take columns from them, and writers the partitions of
-// their delete files, so a value that is uncertain is an error.
+// read reads the values of a partition of a manifest. A value that can't be decoded with certainty is an error, because
+// readers fill columns from these values, and writers use them to partition their delete files.
 func (r *partitionRows) read(m *manifest.Manifest, partition int) error {
 	r.values = r.values[:0]
 	for i := range r.spec.fields {

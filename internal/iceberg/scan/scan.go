@@ -32,8 +32,8 @@ type Request struct {
 	Select []string
 	// SchemaIDs is the result of [Scan.SchemaIDs] if the request continues a scan, and otherwise nil.
 	SchemaIDs []int
-	// Java is true if the client uses Iceberg's Java library. It reads other things into a plan
-	// than the specification says; see java.go.
+	// Java is true if the client uses Iceberg's Java library. That library interprets a plan differently from the
+	// specification; see java.go.
 	Java bool
 	// RowFilter is the filter of a policy with field ids instead of names, or nil. See
 	// [types.Predicate.Bind].
@@ -152,7 +152,7 @@ func (s *Scan) selectSchemas(r *Request) (err error) {
 	return nil
 }
 
-// SchemaIDs identifies the schema of the scan. With it, later parts of the scan mean the same
+// SchemaIDs identifies the schema of the scan. Follow-up requests pass these ids, so that names resolve to the same
 // columns even if the table has changed.
 func (s *Scan) SchemaIDs() []int {
 	ids := make([]int, len(s.schemas))

@@ -24,7 +24,8 @@ type specField struct {
 	shown *types.Type
 	// void is true if the value is always null.
 	void bool
-	// dropped is true if the current schema lacks the column, and untyped if it also lacks the type of the value.
+	// dropped is true if the current schema lacks the source column. untyped is true if, in addition, the value's type
+	// can't be derived without that column.
 	dropped, untyped bool
 	// inScan is true if the scan's schema has the column.
 	inScan bool
@@ -39,7 +40,7 @@ func (s *Scan) newSpec(p *types.PartitionSpec, masked map[int]bool) (*spec, erro
 		if masked[f.source] && f.transform != nil && f.transform.Identity() {
 			return nil, unsupported("partition field %s has the values of a masked column", f.name)
 		}
-		// Java has only null for a value without a type. See checkDropped.
+		// Java can represent a value of unknown type only as null. See checkDropped.
 		f.hidden = masked[f.source] || f.untyped && s.java
 		out.fields[i], out.partitioned = f, out.partitioned || !f.void
 	}
@@ -81,8 +82,8 @@ func (s *Scan) partitionsBy(column int) bool {
 	return false
 }
 
-// test evaluates a comparison with each field whose source is the column. Values returns the facts
-// about the values of field i. See [types.Transform.Sources] for roundedUp.
+// test evaluates the comparison f against each partition field that is derived from f's column. values(i) describes the
+// values of partition field i. See [types.Transform.Sources] for roundedUp.
 func (s *spec) test(f *types.Filter, roundedUp bool, values func(i int) column) (some, all bool) {
 	some = true
 	for i := range s.fields {
@@ -94,7 +95,8 @@ func (s *spec) test(f *types.Filter, roundedUp bool, values func(i int) column) 
 	return some, all
 }
 
-// compared turns the facts about the field's values into those about the values that a filter compares.
+// compared converts c, which describes the partition field's values, into a description of the values that the filter
+// compares.
 func (f *specField) compared(filter *types.Filter, c column, roundedUp bool) column {
 	if filter.Transform != nil && filter.Transform.Equal(*f.transform) {
 		return c

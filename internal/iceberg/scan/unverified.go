@@ -38,7 +38,8 @@ func (s *Scan) UnverifiedDeletes(manifests []*manifest.Manifest) (*Deletes, *Unv
 	return d, d.unverified, nil
 }
 
-// setAside records file i of a manifest. It reports whether the file stays out of the index.
+// setAside records delete file i of a manifest in d, if it needs verification. It reports whether the file must be
+// omitted from the Deletes index.
 func (d *Unverified) setAside(f deleteFile, p *plan, i int) bool {
 	switch {
 	case f.Content == EqualityDeletes:

@@ -73,7 +73,8 @@ func (t *Type) parseFloatText(text string) (Value, bool) {
 	return t.parseFloat([]byte(text)), true
 }
 
-// countedTime converts a number of days, for a date, or of microseconds.
+// countedTime converts a numeric literal to a time value. The number counts days for a date, and microseconds for the
+// other types.
 func (t *Type) countedTime(l literal) (v Value, ok bool) {
 	if l.dataType != nil && l.dataType.perDay() != 0 && (l.dataType.perDay() != t.perDay() || t.nanos()) {
 		return v, false // The number has another unit.

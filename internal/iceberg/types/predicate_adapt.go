@@ -7,7 +7,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// InTexts returns the predicate that a column has one of the values. [Predicate.Adapt] converts them to its type.
+// InTexts returns the predicate "column IN values", with string literals. [Predicate.Adapt] converts them to the
+// column's type.
 func InTexts(column string, values []string) *Predicate {
 	p := &Predicate{op: "in", column: column}
 	for _, value := range values {
@@ -24,8 +25,9 @@ func (p *Predicate) Columns() (names []string) {
 	return names
 }
 
-// Adapt returns the predicate with the current names of the columns that had its names in any letter case. Texts become numbers
-// or booleans where a column needs that.
+// Adapt returns a copy of the predicate in which each column name is replaced by that column's current name. It matches
+// former names too, ignoring case. It converts string literals to numbers or booleans if the column's type requires
+// that.
 func (p *Predicate) Adapt(l *SchemaHistory) (*Predicate, error) {
 	out := &Predicate{op: p.op}
 	for _, operand := range p.operands {

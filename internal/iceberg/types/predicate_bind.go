@@ -74,8 +74,8 @@ func (v literal) isValueOf(t *Type) bool {
 	return checkDefault(t, v.raw) == nil
 }
 
-// promotable reports whether type promotion allows reading from as to and both have the
-// same JSON form.
+// promotable reports whether the type from can be promoted to the type to, and values of both types have the same JSON
+// form.
 func promotable(from, to *Type) bool {
 	return from.Kind == KindInt && to.Kind == KindLong || from.Kind == KindFloat && to.Kind == KindDouble ||
 		from.Kind == KindDecimal && to.Kind == KindDecimal && from.scale == to.scale

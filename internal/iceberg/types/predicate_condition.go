@@ -8,18 +8,20 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/internal/jsonread"
 )
 
-// Condition is a predicate that is resolved for one table, for a translation into another language.
+// Condition is a predicate whose column names are resolved to the fields of one table, so that it can be translated
+// into another language.
 type Condition struct {
 	// Op is the type of the predicate in the REST protocol, such as "and" or "lt-eq".
 	Op       string
 	Operands []Condition
-	// Path has the fields from the top-level column to the compared one, in the current schema.
+	// Path is the chain of nested fields in the current schema, from the top-level column down to the compared field.
 	Path []Field
 	// Values are the canonical JSON single values of the compared field's type, without the quotes and escapes of JSON.
 	Values []string
 }
 
-// Resolve returns the predicate with the fields of a table. It returns the errors of [Predicate.Bind].
+// Resolve resolves the predicate's column names to fields of the table's current schema. It returns the errors of
+// [Predicate.Bind].
 func (p *Predicate) Resolve(l *SchemaHistory) (Condition, error) {
 	out := Condition{Op: p.op}
 	for _, operand := range p.operands {

@@ -57,7 +57,8 @@ func ParseSchemaHistory(schemas []byte, currentID int) (*SchemaHistory, error) {
 	return l, nil
 }
 
-// WithLater returns a schema history that also has the schemas of a later version of the table. The current schema stays.
+// WithLater returns a schema history that also has the schemas of a later version of the table. The current schema is
+// unchanged.
 func (l *SchemaHistory) WithLater(later *SchemaHistory) *SchemaHistory {
 	all := slices.Concat(l.schemas, later.schemas)
 	return &SchemaHistory{schemas: all, current: l.current, bytes: l.bytes + later.bytes, names: foldedIDs(all...)}

@@ -16,7 +16,7 @@ func FoldName(name string) string {
 // FoldRune is FoldName for one character.
 func FoldRune(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }
 
-// dbtCopySuffix ends the name of the column into which dbt copies another one to change its type.
+// dbtCopySuffix is the name suffix of the temporary copy that dbt makes of a column to change the column's type.
 const dbtCopySuffix = "__dbt_alter"
 
 // pathsOf returns the paths by which masks and labels find a field. dbt's copy of a column also has the path of the original.
@@ -90,7 +90,7 @@ func SchemaHistoryOfNames(folded []string) *SchemaHistory {
 	return l
 }
 
-// ColumnsLike is ColumnsNamed in any letter case. An unknown name is no error.
+// ColumnsLike is like ColumnsNamed, but ignores case. For an unknown name it returns no columns and no error.
 func (l *SchemaHistory) ColumnsLike(path string) (out []Column, _ error) {
 	for _, id := range l.names[FoldName(path)] {
 		c, err := l.ColumnByID(id)

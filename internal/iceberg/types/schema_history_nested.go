@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// NestedPaths returns the folded paths, in order, of the nested fields whose path ever ended in this one. The element of
-// a list and the key and value of a map have no names of their own, so "value" does not match each map.
+// NestedPaths returns the sorted, case-folded paths of all nested fields, in any schema, that end in the given path.
+// List elements, map keys and map values count as unnamed, so "value" does not match every map.
 func (l *SchemaHistory) NestedPaths(path string) (out []string) {
 	l.findDotted.Do(func() {
 		for name := range l.names {
@@ -38,12 +38,12 @@ func (l *SchemaHistory) hasOwnName(id int) bool {
 	})
 }
 
-// HadAnywhere is Had, also for nested fields.
+// HadAnywhere is like Had, but also matches nested fields whose path ends in the given path.
 func (l *SchemaHistory) HadAnywhere(path string) bool {
 	return l.Had(path) || len(l.NestedPaths(path)) > 0
 }
 
-// IDsAnywhere is IDs, also for nested fields.
+// IDsAnywhere is like IDs, but also matches nested fields whose path ends in the given path.
 func (l *SchemaHistory) IDsAnywhere(path string) []int {
 	ids := slices.Clone(l.IDs(path))
 	for _, nested := range l.NestedPaths(path) {

@@ -50,7 +50,7 @@ type Type struct {
 
 	Text   string // canonical name of a primitive type
 	scale  int    // of a decimal
-	length int    // of a fixed; digits of a decimal
+	length int    // length of a fixed, or precision of a decimal
 }
 
 // Field is a field of a struct, the element of a list, or the key or value of a map. For
@@ -160,7 +160,7 @@ func (t *Type) IsPrimitive() bool {
 	return t.Kind < KindStruct && t.Kind != KindVariant
 }
 
-// IsFloat reports whether the type has values that are not a number.
+// IsFloat reports whether the type is float or double, the types that can be NaN.
 func (t *Type) IsFloat() bool { return t.Kind == KindFloat || t.Kind == KindDouble }
 
 // String returns the name of the type. For nested types it returns only the kind.
