@@ -41,7 +41,8 @@ func readClusterSettings(directory string, secretKeys []string) ClusterSettings 
 	return s
 }
 
-// clusterFile has the content in its name, so that a new certificate and its key replace the old ones together.
+// clusterFile returns the path of the local file for a File setting. The name contains a hash of the content, so that a
+// new certificate and its key replace the old ones together.
 func clusterFile(directory string, s Setting, text string) string {
 	sum := sha256.Sum256([]byte(text))
 	file, _ := filepath.Abs(filepath.Join(directory, fmt.Sprintf("%s-%x", s.Name, sum[:8]))) // Load reports that error for data-dir
@@ -73,7 +74,8 @@ func (s ClusterSettings) writeFiles(directory string) error {
 	return nil
 }
 
-// Save makes the settings the copy in a directory, unencrypted. The node encrypts it with SaveCluster.
+// Save writes the settings to a directory as the node's local copy, unencrypted. The node later encrypts the copy with
+// SaveCluster.
 func (s ClusterSettings) Save(directory string) error {
 	return storedCopy{ClusterSettings: s}.write(directory)
 }
@@ -113,7 +115,8 @@ func (c *Config) WithCluster(s ClusterSettings, directory string) (*Config, erro
 	return l.build(c.from, s, directory, true)
 }
 
-// ClusterSetting returns the cluster setting with a name, in any of its spellings. The error has the fix.
+// ClusterSetting returns the cluster setting with a name, in any of its spellings. If there is none, the error suggests
+// a fix.
 func ClusterSetting(name string) (Setting, error) {
 	l := &loader{settings: Settings()}
 	i := slices.IndexFunc(l.settings, func(s Setting) bool { return slices.Contains(s.names(), settingName(name)) })

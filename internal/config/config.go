@@ -35,11 +35,11 @@ type Config struct {
 	// BootstrapExpect is the number of voters that a new cluster's first election
 	// waits for. At 0 the node never bootstraps a cluster.
 	BootstrapExpect int
-	// Nonvoter keeps the node without a vote until it is promoted.
+	// Nonvoter makes the node join as a non-voter, until an operator promotes it.
 	Nonvoter bool
 	// KubernetesNode is the machine that runs this pod; empty outside Kubernetes.
 	KubernetesNode string
-	// StabilizeAfter is how long a new node must be healthy before it gets a vote.
+	// StabilizeAfter is how long a new node must be healthy before it is promoted to voter.
 	StabilizeAfter time.Duration
 	// RemoveDeadAfter is how long a voter must be dead before it is removed; 0 disables this.
 	RemoveDeadAfter time.Duration
@@ -52,9 +52,11 @@ type Config struct {
 	WarehouseName string
 	// WarehousePurgeDelay is the purge delay with which the default warehouse is created.
 	WarehousePurgeDelay time.Duration
-	// WarehouseMaintenance is the maintenance with which it is created, in its checked form; "" is off.
+	// WarehouseMaintenance is the validated maintenance setting with which the default warehouse is created; ""
+	// disables maintenance.
 	WarehouseMaintenance string
-	// WarehouseClientEndpoint is the clients' address of the S3 store, with which it is created; "" is the nodes' address.
+	// WarehouseClientEndpoint is the S3 endpoint for clients with which the default warehouse is created. If it is
+	// empty, clients use the same endpoint as the nodes.
 	WarehouseClientEndpoint string
 	// AllowLocations is further storage prefixes for tables of the default warehouse.
 	AllowLocations []string
@@ -115,11 +117,11 @@ type Config struct {
 	// ClientName is the part of a client certificate that identifies the principal. If
 	// it is empty, certificates don't authenticate anybody.
 	ClientName ClientName
-	// ClientGroups maps those names to groups.
+	// ClientGroups maps the names in client certificates to groups.
 	ClientGroups map[string][]string
 	// ClientOptional also accepts clients without a certificate.
 	ClientOptional bool
-	// Trino is the settings for a Trino that asks about its users.
+	// Trino configures the authorization of a shared Trino's users.
 	Trino Trino
 	// ClusterTLS is the certificate of the cluster listener.
 	ClusterTLS tlsfiles.Files
@@ -134,8 +136,8 @@ type Config struct {
 	// machines can reach.
 	InsecureCluster bool
 
-	// RaftHeartbeatTimeout is how long a follower waits for its leader, and RaftElectionTimeout how long a
-	// candidate waits for votes; 0 means as long as the first.
+	// RaftHeartbeatTimeout is how long a follower waits for its leader. RaftElectionTimeout is how long a candidate
+	// waits for votes; if it is 0, it is derived from RaftHeartbeatTimeout.
 	RaftHeartbeatTimeout, RaftElectionTimeout time.Duration
 	// RaftSnapshotThreshold is the number of new log entries after which a node takes a
 	// Raft snapshot and truncates its log. It checks every RaftSnapshotInterval, and
@@ -165,7 +167,7 @@ type Config struct {
 
 	// LogLevel is the lowest level that is logged.
 	LogLevel slog.Level
-	// SlowRequest is the time from which on a request is logged as slow; 0 disables that.
+	// SlowRequest is the duration above which a request is logged as slow; 0 disables that.
 	SlowRequest time.Duration
 	// LogFormat is the format of log lines.
 	LogFormat LogFormat

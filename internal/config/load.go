@@ -15,7 +15,8 @@ import (
 	"github.com/floeberg/floeberg/internal/base/usertext"
 )
 
-// EnvPrefix is the prefix of all environment variables for settings.
+// EnvPrefix is the prefix of floeberg's own environment variables. Some standard variables, such as OTEL_*, are read
+// too.
 const EnvPrefix = "FLOEBERG_"
 
 // FileFlag is the name of the flag for the settings file. FLOEBERG_CONFIG is the variable.
@@ -133,7 +134,8 @@ func (l *loader) readFlags(flags map[string]string) {
 	l.override(given)
 }
 
-// override takes the values of one source, which are keyed by the names that the user wrote.
+// override applies the values of one source on top of the earlier sources. The keys of given are the names that the
+// user wrote, which may be old names.
 func (l *loader) override(given map[string]sourced) {
 	for _, s := range l.settings {
 		current, hasCurrent := given[s.Name]
@@ -201,7 +203,8 @@ func pastedAround(s Setting, value string) error {
 	return nil
 }
 
-// follows reports whether a problem may be only the result of a lost value.
+// follows reports whether a problem names a setting whose value could not be read, and so may be only a consequence of
+// that error.
 func (l *loader) follows(p *Problem) bool {
 	named := flagName.FindAllString("--"+p.Source+" "+p.Reason, -1)
 	return slices.ContainsFunc(l.lost, func(name string) bool { return slices.Contains(named, "--"+name) })

@@ -15,7 +15,8 @@ import (
 // unlimitedMB is the memory for which caches are sized if the process has no limit.
 const unlimitedMB = 1024
 
-// The memory of a worker on a machine that has enough, and the least with which one can work.
+// DefaultWorkerMB is a worker's memory limit on a machine with enough memory. LeastWorkerMB is the minimum that a
+// worker needs.
 const (
 	DefaultWorkerMB = 1024
 	LeastWorkerMB   = 128
@@ -52,7 +53,7 @@ func MemoryLimitMB() int {
 const heapGrowth = 60
 
 // LimitMemory makes the garbage collector keep the heap small, above all near the limit of the process. GOGC and
-// GOMEMLIMIT override that. A quarter of the memory is for the binary and the Raft log, which are mapped.
+// GOMEMLIMIT override that. A quarter of the memory is left for the binary and the Raft log, which are memory-mapped.
 func (c *Config) LimitMemory() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(heapGrowth)
@@ -62,7 +63,7 @@ func (c *Config) LimitMemory() {
 	}
 }
 
-// MemoryShare returns a part of the node's memory in bytes, for a cache.
+// MemoryShare returns the node's memory in bytes divided by part, to size a cache.
 func (c *Config) MemoryShare(part int) int64 {
 	return int64(cmp.Or(c.MemoryMB, unlimitedMB)) << 20 / int64(part)
 }
@@ -76,7 +77,7 @@ func (c *Config) RequestMemory() budget.Limits {
 }
 
 // MaxChangeBytes returns the size of the largest change in the log, or 0 if the memory has no limit. Every node holds
-// several copies of it. It is at least 5 MB, because a table is registered in parts of 4 MB.
+// several copies of a change in memory. The size is at least 5 MB, because a table is registered in parts of 4 MB.
 func (c *Config) MaxChangeBytes() int {
 	if c.MemoryMB == 0 {
 		return 0
@@ -89,7 +90,8 @@ func (c *Config) fitMemory(limitMB int) {
 	if c.values["memory-mb"] == "" {
 		c.MemoryMB = limitMB
 	}
-	// If a container runs out of memory, the kernel may end all its processes.
+	// Limit the worker to a quarter of the container's memory: if a container runs out of memory, the kernel may kill
+	// all its processes.
 	if fits := min(DefaultWorkerMB, cmp.Or(limitMB, math.MaxInt)/4); c.values["worker-memory-mb"] == "" && fits >= LeastWorkerMB {
 		c.WorkerMemoryMB = fits
 	}

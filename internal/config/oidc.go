@@ -26,7 +26,7 @@ type OIDC struct {
 	NameClaim string
 	// TypeClaim is the claim that distinguishes people from services, if any.
 	TypeClaim string
-	// TypeMap maps its values to types.
+	// TypeMap maps the values of TypeClaim to principal types.
 	TypeMap map[string]authz.PrincipalType
 	// GroupsMap maps the provider's groups, or ids of principals, to groups of the catalog.
 	GroupsMap map[string][]string

@@ -1,6 +1,6 @@
 package config
 
-// Trino is the settings for a Trino that asks about its users.
+// Trino configures the authorization of a shared Trino's users.
 type Trino struct {
 	// AccessControl serves Trino's access control requests, and protects the owners of views.
 	AccessControl bool

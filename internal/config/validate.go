@@ -9,7 +9,8 @@ import (
 )
 
 // validate refuses combinations of settings that are unsafe or have no effect. A problem must name each setting that
-// could fix it, as its source or as a flag: Load leaves it out if the value of one of them is lost.
+// could fix it, as its source or as a flag. Load omits the problem if the value of one of those settings could not be
+// read.
 func (c *Config) validate() Problems {
 	return slices.Concat(checkAdvertised(c), checkAuth(c), checkCombinations(c), checkClusterTLS(c), checkFiles(c))
 }

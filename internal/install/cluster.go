@@ -22,7 +22,7 @@ import (
 	"github.com/floeberg/floeberg/ops/backup"
 )
 
-// Cluster describes a new cluster. Both maps are by the name of the setting.
+// Cluster describes a new cluster. Both maps are keyed by the name of the setting.
 type Cluster struct {
 	Settings map[string]string
 	// Files has the contents for the settings in givenFiles.
@@ -37,12 +37,12 @@ var givenFiles = map[string]string{
 	"gcs-credentials-file": configDir + "/gcs.json",
 }
 
-// flagOf has the flag of init that determines a setting.
+// flagOf maps each setting to the flag of "floeberg init" that sets it.
 var flagOf = map[string]string{
 	"proxy-name": "--name", "proxy-virtual-ip": "--virtual-ip", "proxy-interface": "--interface", "proxy-cert": "--tls-cert", "proxy-key": "--tls-key",
 	"warehouse": "--warehouse", "s3-endpoint": "--endpoint", "s3-sts-endpoint": "--endpoint", "s3-region": "--region", "s3-sts-allow-any-case": "--sts-allow-any-case",
 	"s3-sts-role": "--sts-role", "s3-ca": "--store-ca", "s3-access-key-id": "--credentials", "s3-secret-access-key": "--credentials",
-	"snapshot-store": "--backups", "backup-store": "--backups", // bundles have the first name, messages the second
+	"snapshot-store": "--backups", "backup-store": "--backups", // bundles say snapshot-store, messages backup-store
 	"gcs-credentials-file": "--credentials", "azure-account-key": "--credentials", "azure-sas-token": "--credentials",
 	"remote-signing": "--remote-signing", // no setting, but messages name it
 }
@@ -65,7 +65,7 @@ func (in *Installation) withFlags(message string) string {
 	return message + " (floeberg init: " + strings.Join(slices.Compact(flags), ", ") + ")"
 }
 
-// checksums identify the options without keeping their secrets.
+// checksums returns a checksum of each option, so that options can be compared later without storing their secrets.
 func (c Cluster) checksums() map[string]string {
 	sums := map[string]string{}
 	for name, value := range c.Settings {

@@ -79,7 +79,8 @@ func (in *Installation) render() (err error) {
 			in.files[membersFile] = fmt.Appendln(in.files[membersFile], ip)
 		}
 	}
-	// The node's own address works before DNS does, and presents the cluster's CA also with a company certificate.
+	// Use the node's own address. It works before DNS is set up, and its certificate is signed by the cluster's CA even
+	// if the proxy has a company certificate.
 	admin := fmt.Appendf(nil, "export FLOEBERG_ADDR=%s\nexport SSL_CERT_FILE=%s\n", in.NodeURL(), CAFile)
 	if in.Kind != Join {
 		in.files[AdminFile] = fmt.Appendf(admin, "export FLOEBERG_KEY=%s\n", in.Bundle.AdminKey)
@@ -103,7 +104,7 @@ func (in *Installation) render() (err error) {
 	return nil
 }
 
-// below returns settings whose files are below another root directory.
+// below returns a copy of the settings in which the paths in configDir are prefixed with root.
 func below(root string, settings map[string]string) map[string]string {
 	moved := map[string]string{}
 	for name, value := range settings {
@@ -173,7 +174,7 @@ func renderSettings(values map[string]string) (toml, environment []byte) {
 		"# Settings of all nodes are changed with \"floeberg config set\". A line here overrides them.\n" +
 		"# \"floeberg config example\" prints all settings. Secrets are in " + environmentFile + ".\n")
 	toml = append(toml, config.FormatFile(public, func(s config.Setting, key string) string {
-		quoted, _ := json.Marshal(values[s.WireName()]) // a string of JSON is also one of TOML
+		quoted, _ := json.Marshal(values[s.WireName()]) // a JSON string is also a valid TOML string
 		return fmt.Sprintf("%s = %s\n", key, quoted)
 	})...)
 	return toml, environment

@@ -39,7 +39,7 @@ func (m *Machine) Bundle() (*bundle.Bundle, error) {
 	if err != nil {
 		return nil, err
 	}
-	admin, _ := os.ReadFile(m.Root + AdminFile) // only the first machine's has a key
+	admin, _ := os.ReadFile(m.Root + AdminFile) // the file has a key only on the first machine
 	if match := adminKeyLine.FindSubmatch(admin); match != nil {
 		b.AdminKey = string(match[1])
 	}
@@ -60,7 +60,8 @@ func sameCA(a, b *bundle.Bundle) bool {
 	return bytes.Equal(a.Files[a.Settings["cluster-ca"]], b.Files[b.Settings["cluster-ca"]])
 }
 
-// checkRecoveryFile checks that a file can be written, and is missing or the same cluster's.
+// checkRecoveryFile checks that path is writable, and that any existing file there is a recovery file of the same
+// cluster.
 func checkRecoveryFile(path string, b *bundle.Bundle) error {
 	if err := unix.Access(filepath.Dir(path), unix.W_OK); err != nil {
 		return fmt.Errorf("can't write to %s (%w): name a file in another directory", filepath.Dir(path), err)
@@ -75,8 +76,8 @@ func checkRecoveryFile(path string, b *bundle.Bundle) error {
 	return nil
 }
 
-// WriteRecoveryFile writes a recovery file durably. It replaces only one of the same cluster. It omits the cluster
-// settings that a restore can take from the backup, where they are current.
+// WriteRecoveryFile writes a recovery file durably. It overwrites an existing file only if that file belongs to the
+// same cluster. It omits the cluster settings that a restore can read from the backup, which has their current values.
 func WriteRecoveryFile(path string, b *bundle.Bundle) error {
 	if err := checkRecoveryFile(path, b); err != nil {
 		return err
@@ -91,7 +92,8 @@ func WriteRecoveryFile(path string, b *bundle.Bundle) error {
 	return replaceFile(path, data, nil)
 }
 
-// checkNotSplit refuses settings that depend on each other, of which a recovery file would have only those of the machine's files.
+// checkNotSplit refuses OIDC and Trino settings that are split between the machine's files and the cluster settings.
+// They depend on each other, and a recovery file would contain only the machine's part.
 func checkNotSplit(b *bundle.Bundle) error {
 	var own, shared string
 	for _, s := range config.Settings() {

@@ -15,9 +15,11 @@ import (
 type storedCluster struct {
 	*backup.Manifest
 	repository *backup.Repository
-	// firstBackup is when its oldest backup was created. Those of the empty cluster before a restore don't count.
+	// firstBackup is the creation time of the cluster's oldest backup. For a restored cluster, it ignores backups of
+	// the still empty cluster before the restore.
 	firstBackup time.Time
-	// lastWrite is by the store's clock. In a copy of the bucket, it is the time of the copy.
+	// lastWrite is the time of the cluster's last write to the store, by the store's clock. In a copy of the bucket, it
+	// is the time of the copy.
 	lastWrite time.Time
 	// successors are the clusters that were activated as its replacement.
 	successors []string
@@ -114,8 +116,9 @@ func (c *storedCluster) readActivations(ctx context.Context, store backup.Store,
 	return nil
 }
 
-// relatives returns the clusters with one of the ids, with their ancestors and descendants. The backup key identifies
-// those whose ancestors' backups were deleted. The empty cluster of a failed restore is no relative.
+// relatives returns the clusters with one of the ids, with their ancestors and descendants. If the backups of a
+// cluster's ancestors were deleted, the cluster is recognized by its backup key. The empty cluster of a failed restore
+// is no relative.
 func relatives(all []storedCluster, ids, recipients []string) []storedCluster {
 	known := func(id string) bool { return id != "" && slices.Contains(ids, id) }
 	for i, c := range all {
@@ -129,8 +132,8 @@ func relatives(all []storedCluster, ids, recipients []string) []storedCluster {
 	return nil
 }
 
-// selectSource returns the cluster with an id. Without an id, it returns the one that was in production at toTime, or
-// last if toTime is zero. If the choice is ambiguous, the error lists the clusters.
+// selectSource returns the cluster with the given id. Without an id, it returns the one that was in production at
+// toTime, or the latest production cluster if toTime is zero. If the choice is ambiguous, the error lists the clusters.
 func selectSource(related []storedCluster, id string, toTime time.Time) (storedCluster, error) {
 	if len(related) == 0 {
 		return storedCluster{}, errors.New("there is no backup of the recovery file's cluster: check that the file is the right one")
@@ -152,7 +155,8 @@ func selectSource(related []storedCluster, id string, toTime time.Time) (storedC
 	return source, nil
 }
 
-// findProduction follows the activations to the last cluster. It returns an error if another cluster may have the wanted commits.
+// findProduction returns the production cluster, by following the chain of activated successors to its end. It returns
+// an error if another cluster may have the wanted commits.
 func findProduction(related []storedCluster, toTime time.Time) (storedCluster, error) {
 	tooYoung := func(c storedCluster) bool { return !toTime.IsZero() && c.firstBackup.After(toTime) }
 	candidates := slices.DeleteFunc(slices.Clone(related), func(c storedCluster) bool { return c.unactivated && tooYoung(c) })

@@ -88,7 +88,8 @@ func (in *Installation) report(found []check.Finding) (err error) {
 	return err
 }
 
-// Write writes the files, unless an earlier run has. The recovery file exists before the node can encrypt anything.
+// Write writes the files, unless an earlier run has written them. It writes the recovery file first, so that the keys
+// are saved before the node can encrypt anything.
 func (in *Installation) Write() error {
 	m := in.machine
 	switch {
@@ -224,7 +225,8 @@ func (in *Installation) CheckRestorePoint() error {
 // Configured reports whether an earlier run has called Finish, so that clients may have used the catalog.
 func (in *Installation) Configured() bool { return in.Step >= configured }
 
-// Finish starts the proxies, which lets clients in. A rerun does so too, because the package may have been removed since.
+// Finish starts the proxies, which lets clients in. A rerun starts them again, because the package may have been
+// removed since.
 func (in *Installation) Finish(ctx context.Context) error {
 	if err := in.reach(configured); err != nil {
 		return err

@@ -101,7 +101,8 @@ func (s *Server) Revoke(ctx context.Context, ch ledger.Change, id string) (uint6
 	return res.Index, err
 }
 
-// valid returns the usable tokens by id. A restore or recovery ends all tokens, because it may have lost a revocation.
+// valid returns the usable tokens by id. A restore or recovery invalidates all tokens, because it may have lost a
+// revocation.
 func (s *Server) valid(v *state.View) (map[string]*state.JoinToken, error) {
 	out := make(map[string]*state.JoinToken)
 	nowMs := s.Ledger.NowIn(v)
@@ -235,8 +236,8 @@ func (s *Server) collect() (*bundle.Bundle, error) {
 	return b, nil
 }
 
-// members returns the cluster's members, with those that are down at the end. Gossip does not know their ports, so this
-// node's ports are assumed.
+// members returns the cluster's members, with those that are down at the end. Gossip does not know the ports of members
+// that are down, so this node's ports are assumed.
 func (s *Server) members() []cluster.Peer {
 	var up, down []cluster.Peer
 	for _, p := range s.Peers() {
@@ -252,7 +253,8 @@ func (s *Server) members() []cluster.Peer {
 	return append(up, down...)
 }
 
-// addresses returns the addresses for a token. The virtual IP also leads to machines that join later.
+// addresses returns the node addresses to embed in a token. It includes the virtual IP, which also reaches members that
+// join after the token was created.
 func (s *Server) addresses() (out []string) {
 	for _, p := range s.members() {
 		out = append(out, p.HTTP)
