@@ -9,7 +9,7 @@ import (
 const (
 	// A pause between updates that is shorter than interval/shortestPauseShare is too short to schedule a run in.
 	shortestPauseShare = 15
-	// After a pause of so many intervals, earlier updates predict nothing.
+	// Updates before a pause of more than this many maintenance intervals are ignored for the prediction.
 	longestPauseIntervals = 48
 	// A job counts as stopped if it has missed this many of its usual intervals.
 	missedIntervals = 2
@@ -19,8 +19,8 @@ const (
 type cadence struct {
 	// pause is the usual time between two jobs. It is 0 if there is no gap to wait for.
 	pause uint64
-	// The gap after the last update is from opens to closes. It is early in the pause, because the next job reads for an unknown
-	// time before it commits.
+	// opens and closes are the start and the end of the gap, the window after the last update in which maintenance may
+	// commit. The gap is early in the pause, because the next job reads for an unknown time before it commits.
 	opens, closes uint64
 	// midJob is true if the last job has made fewer updates than usual, so that no gap follows yet.
 	midJob bool
@@ -50,8 +50,8 @@ func cadenceOf(updates []iceberg.Activity, intervalMs uint64) cadence {
 		}
 		c.pause = intervalMs // Only one job is known. Assume the period at which the next job would collide with the run.
 	}
-	// Wait until short pauses within a job are over. Waiting for longer ones would use up the gap, so count those for
-	// each job instead.
+	// Open the gap only after the short pauses between a job's commits have passed. Waiting out longer pauses within a
+	// job would use up the gap. Count those per job instead, to detect a job that is not finished.
 	wait, steps := c.pause/32, []int{0}
 	for _, pause := range pauses {
 		switch {

@@ -44,7 +44,7 @@ type walkedTable struct {
 	incomplete, logged bool
 }
 
-// reach reports whether a file must stay.
+// reach reports whether another table may need a file, so that it must not be deleted.
 func (c *claimants) reach(file string) bool {
 	_, ok := c.files[reach.DigestOf(file)]
 	return ok || c.unknown
@@ -74,8 +74,8 @@ func (c *claimants) refresh(ctx context.Context, directories []string, overrule 
 		if err != nil {
 			return fmt.Errorf("reading another table that has files in this table's directories: %w", err)
 		}
-		// Missing manifests of a dropped table are harmless, because clients delete such files themselves. Those of
-		// another catalog's table may only have moved.
+		// Missing manifests of a dropped table are harmless, because clients delete such files themselves. But if the
+		// table is in another catalog now, its missing manifests may just have been moved.
 		isExternal := table.Tombstone.GetExternal()
 		mayNeedMore := table.Tombstone == nil || (isExternal && (table.Uses || table.Tombstone.Sharing == state.Sharing_SHARING_NAME_MAPPING))
 		if !overrule && ((walked.incomplete && mayNeedMore) || (isExternal && c.tookFiles)) {
@@ -193,7 +193,8 @@ func (t *otherTable) walk(ctx context.Context, known reach.Known, visit func(rea
 	return all.Snapshots(ctx, reach.Uncounted(t.snapshots), func(f reach.File) error { visit(f); return nil })
 }
 
-// walkOthers visits the current metadata file, the statistics, and the files of expired snapshots, which an undo can bring back.
+// walkOthers visits the current metadata file, the statistics, and the files of expired snapshots, which an undo can
+// restore.
 func (t *otherTable) walkOthers(ctx context.Context, known reach.Known, visit func(reach.File)) error {
 	named, _ := t.meta.StatisticsFiles() // Damaged entries name no file.
 	for _, location := range append(named, t.record.MetadataLocation) {

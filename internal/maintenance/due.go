@@ -68,7 +68,8 @@ func (u *unusedFiles) deletionDue() uint64 {
 	return u.dueMs(u.expired[0].ExpiredMs) + u.gatherMs()
 }
 
-// orphansDue repeats the search until one has come after the files of the last commit were old enough.
+// orphansDue returns when orphan removal is due next. The search is repeated periodically, until one search has run
+// after the files of the last commit reached OrphanAge.
 func orphansDue(t *iceberg.Table, unused *unusedFiles, searchedMs uint64) uint64 {
 	switch {
 	case unused.orphans.FoundMs != 0:
@@ -79,7 +80,8 @@ func orphansDue(t *iceberg.Table, unused *unusedFiles, searchedMs uint64) uint64
 	return notDue
 }
 
-// nextRun returns the time of a table's next run after one with some results, or 0 if only a change can make it due.
+// nextRun returns the time of a table's next run, given the results of the run that has just ended. It returns 0 if no
+// run is due until the table changes.
 func (m *maintained) nextRun(results []*state.JobResult, interrupted, brief bool) (uint64, error) {
 	settings, err := readSettings(m.tx.View)
 	if err != nil {
@@ -104,7 +106,7 @@ func (m *maintained) nextRun(results []*state.JobResult, interrupted, brief bool
 	if m.schedule.ChangedMs != 0 && m.schedule.DueMs != 0 {
 		soon = min(soon, m.schedule.DueMs)
 	}
-	// Snapshots must expire on schedule while another table holds the deletion of their files.
+	// Snapshots must expire on schedule while another table blocks the deletion of their files.
 	waitsForOther := func(r *state.JobResult) bool {
 		return r.Job == string(worker.Expire) && r.Code == worker.CodeUnreadableTable
 	}

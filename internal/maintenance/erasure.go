@@ -39,12 +39,13 @@ func covers(b *state.SnapshotBound, s iceberg.Snapshot) bool {
 	return s.TimestampMs <= b.GetTimestampMs()
 }
 
-// isStale reports whether a snapshot may have data that was deleted before a round.
+// isStale reports whether a snapshot may have data that was deleted before an erasure round.
 func isStale(round *state.ErasureRound, s iceberg.Snapshot) bool {
 	return s.ID != round.SnapshotId && (covers(round.Stale, s) || slices.Contains(round.Forks, s.ID))
 }
 
-// isFork reports whether a snapshot that came after a round may have files of a stale one.
+// isFork reports whether a snapshot that was created after an erasure round may still refer to files of a stale
+// snapshot.
 func isFork(round *state.ErasureRound, t *iceberg.Table, s iceberg.Snapshot) bool {
 	if parent, ok := t.Snapshot(s.Parent()); ok {
 		return isStale(round, parent)
@@ -122,7 +123,8 @@ func (r *run) doErasure(ctx context.Context, c *worker.Call, reply *worker.Reply
 		if err := m.reviewRounds(t); err != nil {
 			return err
 		}
-		// A listing that has found a blocker is repeated only once for each round, or after orphan removal.
+		// Once a listing has found a blocker, scheduled runs list the store again only for a new round, or after orphan
+		// removal.
 		lists := e.StoreBlocker == "" || r.order.Rewrite || !r.attempt.Task.Scheduled || slices.Contains(r.parts, worker.Orphans)
 		switch {
 		case c.Op == worker.OpErased:
@@ -187,8 +189,8 @@ func (s *scheduled) setDeadline(withinMs, nowMs uint64) bool {
 	return true
 }
 
-// noticeDeadline is setDeadline for a table that is marked as changed, because its run may never start. It ignores
-// errors, which the run and the table's status report.
+// noticeDeadline calls setDeadline as soon as a table is marked as changed, because the table's run may never start. It
+// ignores errors, which the run and the table's status report.
 func (s *scheduler) noticeDeadline(p *ledger.Plan, table *scheduled, name *state.KnownName) bool {
 	tx, errBegin := s.Catalog.Begin(p, name.Warehouse)
 	t, err := metadata.ReadOutline(p.View, table.id, nil)
@@ -210,7 +212,8 @@ func (m *maintained) withoutReaderHold(t *iceberg.Table) *iceberg.Table {
 	return t.WithProperties(map[string]string{propMinSnapshots: "1"})
 }
 
-// finishErasure records when a deadline began to count, and why the run's rewrite has led to no round.
+// finishErasure records the table's erasure deadline and when it took effect. If the run's rewrite did not start an
+// erasure round, it also records the reason.
 func (r *run) finishErasure(m *maintained) {
 	if t, err := m.metadata(); err == nil {
 		deadline, _ := m.erasureDeadline(t) // The table's status has the error.

@@ -19,7 +19,7 @@ import (
 type droppedFiles struct {
 	// namespaces has the keys of their namespaces.
 	namespaces map[string]bool
-	// deadlines has those with an erasure deadline, the earliest first.
+	// deadlines lists the dropped tables with an erasure deadline, the earliest first.
 	deadlines []droppedDeadline
 }
 

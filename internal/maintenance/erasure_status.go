@@ -21,20 +21,21 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// Erasure says which deletes of a table have left the store.
+// Erasure reports up to which time a table's deleted rows have been physically removed from the store.
 type Erasure struct {
 	// Within is the deadline, or 0. Overdue is true if it is missed.
 	Within  time.Duration
 	Overdue bool
 	// Through is the time before which all deletes are erased. It is zero if no erasure has been verified.
 	Through time.Time
-	// BlockedBy is "" if only time has to pass.
+	// BlockedBy is the reason why erasure can't proceed, or "" if it only needs time.
 	BlockedBy string
 	// Caveats say what Through or Within does not cover. They name no file.
 	Caveats []string
 }
 
-// Erasure reads no file. It returns nil for a table that has neither a deadline nor had a rewrite.
+// Erasure returns the erasure status of a table, without reading any file. It returns nil if the table has no deadline
+// and has never had a rewrite.
 func (s *Schedule) Erasure(ctx context.Context, read ledger.Read, warehouse string, id catalog.Identifier) (status *Erasure, err error) {
 	err = readIn(ctx, s.Ledger, s.Catalog, read, warehouse, func(tx *catalog.Tx) (err error) {
 		m := &maintained{tx: tx}
@@ -101,7 +102,8 @@ func isOverdue(e *state.Erasure, withinMs, nowMs uint64) bool {
 	return withinMs != 0 && e.GetSinceMs() != 0 && max(e.SinceMs, e.ThroughMs)+withinMs < nowMs
 }
 
-// erasureDeadline returns a deadline that can't be met together with an error.
+// erasureDeadline returns the table's erasure deadline. If the deadline can't be met, it returns both the deadline and
+// an error.
 func (m *maintained) erasureDeadline(t *iceberg.Table) (inherit.Deadline, error) {
 	return inherit.Chain{Table: t}.Deadline(m.tx.View)
 }
@@ -155,7 +157,7 @@ func (m *maintained) erasureBlocker(t *iceberg.Table, status *Erasure) (string, 
 	return cmp.Or(m.roundBlocker(t, unused, status.Overdue), off), nil
 }
 
-// roundBlocker returns what keeps the old files of the rounds beyond their usual time, or "".
+// roundBlocker returns the reason why the deletion of the erasure rounds' old files is blocked, or "".
 func (m *maintained) roundBlocker(t *iceberg.Table, unused *unusedFiles, overdue bool) string {
 	round, refs := m.rounds()[0], t.Refs()
 	for _, name := range slices.Sorted(maps.Keys(refs)) {

@@ -10,14 +10,14 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// A gap grows by 1/gapGrowthShare of the time that a table has waited for it. After maxMissedGaps missed gaps, a run
-// may start at any time.
+// A gap is the window between writers' jobs in which maintenance may commit. It is extended by 1/gapGrowthShare of the
+// time that the table has waited. After maxMissedGaps missed gaps, a run may start at any time.
 const gapGrowthShare, maxMissedGaps = 20, 12
 
-// movesMain reports whether a part commits snapshots, which make a running update fail.
+// movesMain reports whether a part commits snapshots, which would conflict with a writer's update in progress.
 func movesMain(part worker.Part) bool { return !isCleanup(part) }
 
-// writeGaps decides when a scheduled run may move main.
+// writeGaps decides when a scheduled run may commit to the main branch.
 type writeGaps struct {
 	cadence
 	updates []iceberg.Activity
@@ -42,7 +42,8 @@ func (s *scheduled) writeGaps(v *state.View, settings *clusterSettings, nowMs ui
 	return g
 }
 
-// next returns the first time from now on at which main may move, unless another update comes.
+// next returns the earliest time, now or later, at which maintenance may commit to main, assuming that no further
+// update arrives.
 func (g writeGaps) next() uint64 {
 	switch overdue := g.waitedMs >= maxMissedGaps*g.pause || g.commits >= busyCommits; {
 	case overdue:
@@ -65,7 +66,8 @@ func (g writeGaps) activeUpdates() (sequences []int64) {
 	return sequences
 }
 
-// avoidJobs takes the parts that move main out of a scheduled run that begins outside of a gap between the writers' jobs.
+// avoidJobs postpones the parts that commit to main if a scheduled run begins outside of a gap between the writers'
+// jobs.
 func (r *run) avoidJobs(m *maintained, settings *clusterSettings) {
 	gaps := m.writeGaps(m.tx.View, settings, m.tx.NowMs())
 	r.postponed = !gaps.isOpen() && slices.ContainsFunc(r.parts, movesMain)
@@ -75,7 +77,8 @@ func (r *run) avoidJobs(m *maintained, settings *clusterSettings) {
 	r.order.ActiveUpdates = gaps.activeUpdates()
 }
 
-// requireGap refuses a commit of a scheduled run that might now make a job fail.
+// requireGap refuses a commit of a scheduled run that falls outside of a gap, because it could conflict with a writer's
+// job.
 func (r *run) requireGap(m *maintained) error {
 	settings, err := readSettings(m.tx.View)
 	if err != nil || !r.attempt.Task.Scheduled || m.writeGaps(m.tx.View, settings, m.tx.NowMs()).isOpen() {
@@ -101,7 +104,7 @@ func (m *maintained) gapDue(settings *clusterSettings, compacts bool, soonMs uin
 	switch {
 	case m.schedule.PostponedMs != 0:
 		return gaps.next()
-	case compacts && gaps.stops() > m.schedule.StartedMs: // The run may have left partitions that were being updated.
+	case compacts && gaps.stops() > m.schedule.StartedMs: // The run may have skipped partitions that were being updated.
 		return max(gaps.stops(), soonMs)
 	}
 	return notDue

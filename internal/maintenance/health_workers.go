@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/ledger"
 )
 
-// noWorkerAfterMs is how long runs must wait, while none is worked on, before that is a problem. It covers a worker's restart.
+// noWorkerAfterMs is how long runs may wait without any worker activity before a problem is reported. It is long enough
+// for a worker to restart.
 const noWorkerAfterMs = uint64(2 * time.Minute / time.Millisecond)
 
 // checkWorkers infers the workers' health from the tasks, because a node knows only the workers that ask it for work.
@@ -48,7 +49,8 @@ func hadWorker(task *state.Task, sinceMs uint64) bool {
 	return needsWorker && (finished || task.GetLease().GetUntilMs() > sinceMs)
 }
 
-// anyTaskHadWorker decodes only the tasks that have changed after a waiting one.
+// anyTaskHadWorker reports whether any task has had a worker since sinceMs. It decodes only the tasks that were
+// modified after the waiting task.
 func anyTaskHadWorker(v *state.View, waiting *state.Task, sinceMs uint64) (found bool, failed error) {
 	_, revision, _, err := v.Task(waiting.Id)
 	if err != nil {
@@ -66,7 +68,8 @@ func anyTaskHadWorker(v *state.View, waiting *state.Task, sinceMs uint64) (found
 	return found, cmp.Or(err, failed)
 }
 
-// isStillWanted reports whether the table of a run exists and is maintained. Only a worker can end the other runs, but they don't matter.
+// isStillWanted reports whether the table of a run exists and is maintained. Obsolete runs also remain queued until a
+// worker ends them, but they need no warning.
 func (s *Schedule) isStillWanted(v *state.View, task *state.Task) bool {
 	input := &state.MaintenanceInput{}
 	tx, err := s.Catalog.Begin(&ledger.Plan{View: v}, task.Warehouse)

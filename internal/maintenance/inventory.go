@@ -60,7 +60,8 @@ func (s *Selection) appendTo(list, tables []*TableUsage, inNamespaces func(catal
 	return list, nil
 }
 
-// liveTables returns the selected tables that are in the catalog. It reads only the namespaces that have changed.
+// liveTables returns the selected tables that are in the catalog. Results are cached per namespace, so it reads only
+// the namespaces that have changed.
 func (s *Selection) liveTables(ctx context.Context, v *state.View, included func(catalog.Namespace) bool) (selected []*TableUsage, _ error) {
 	namespaces, err := allNamespaces(v, s.Warehouse)
 	for _, n := range namespaces {

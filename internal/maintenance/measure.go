@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// measureTimeSlice limits how long a measurement keeps one worker. After that, runs that wait for the worker go first.
+	// measureTimeSlice limits how long a measurement occupies one worker. After that, runs that wait for the worker go
+	// first.
 	measureTimeSlice = 5 * time.Second
 )
 
@@ -170,7 +171,7 @@ func (r *run) saveUsage(ctx context.Context, usage *state.TableUsage) error {
 		})
 		return err
 	})
-	_, err = refusalOf(err) // the table has ended meanwhile
+	_, err = refusalOf(err) // ignore a table that was removed meanwhile
 	return err
 }
 
@@ -194,7 +195,8 @@ func (m *maintained) setUsage(usage *state.TableUsage) error {
 	return m.save(m.tx.Plan, m.schedule.DueMs)
 }
 
-// setRemainingBytes corrects the size of a dropped table. Its snapshot's summary may have had none.
+// setRemainingBytes corrects the size of a dropped table. The size in the tombstone may be missing, because not every
+// snapshot summary reports one.
 func (m *maintained) setRemainingBytes(size int64) error {
 	tombstone, revision, err := m.tx.View.Tombstone(m.tx.Warehouse.Name, m.id)
 	if tombstone == nil || size == 0 || tombstone.Bytes == size {

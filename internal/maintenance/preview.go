@@ -69,7 +69,7 @@ func (p *Previews) read(ctx context.Context, t *catalog.Table, locations []strin
 		case worker.OpBegin:
 			order.Root, order.Storage = access.Root, access.Config
 			return &worker.Reply{Order: &order}, nil
-		case worker.OpLoad: // A worker writes nothing in added folders.
+		case worker.OpLoad: // Pass the locations as AddedFolders, in which a worker only reads.
 			return &worker.Reply{Table: &worker.Table{Metadata: slices.Concat(t.Metadata...), AddedFolders: locations}}, nil
 		case worker.OpPreview:
 			preview = c.Preview

@@ -37,7 +37,8 @@ type Store interface {
 	RemoveEmptyFolders(ctx context.Context, location string, unused func() bool) error
 }
 
-// Purge deletes the files that a dropped table reaches, if they are in the table's own folders and no other table reaches them.
+// Purge deletes the files that are reachable from a dropped table's metadata, if they are in the table's own folders
+// and no other table refers to them.
 //
 // A file is deleted after all files that it refers to, and the metadata file last. So an
 // interrupted purge finds the remaining files, and a missing file needs no more work.
@@ -73,7 +74,8 @@ type purging struct {
 	tombstone *state.Tombstone
 	expired   []*state.ExpiredFiles
 	own       provenance.Own
-	// last is the table's metadata file, and updated its time. No commit will name a file from before longAgo.
+	// last is the table's current metadata file, which is deleted last. updated is the table's last update time. A file
+	// written before longAgo is too old to belong to a pending commit.
 	last             reach.File
 	updated, longAgo time.Time
 	kept             uint64
@@ -83,7 +85,7 @@ type purging struct {
 	// are kept so that a later task finds the file.
 	again bool
 	held  map[string]bool
-	// sweepsAgain is true if a later task can delete files that the table does not reach.
+	// sweepsAgain is true if a later task can delete unreferenced files that this task must leave.
 	sweepsAgain bool
 }
 
@@ -117,7 +119,7 @@ func (p Purge) run(ctx context.Context, attempt *tasks.Attempt) (err error) {
 	if err == nil {
 		err = g.finish(ctx)
 	}
-	if errors.Is(err, errDeletionHeld) && g.work.HasTombstone { // A task that fails would keep other tables from returning to its directories.
+	if errors.Is(err, errDeletionHeld) && g.work.HasTombstone { // End the task, because a failing task would block registers and undrops in its directories.
 		return g.end(ctx, catalog.PurgeResult{Problem: errDeletionHeld.Error()}, (*clusterSettings).soonMs)
 	}
 	return err
@@ -193,7 +195,7 @@ func (g *purging) keep(file, message string) {
 	g.attempt.Progress(func(p *state.TaskProgress) { p.FilesKept = max(p.FilesKept, g.kept) }) // earlier attempts counted the same files
 }
 
-// deleteReached deletes the files that the table reaches, except its metadata file.
+// deleteReached deletes the files that are reachable from the table's metadata, except its metadata file.
 func (g *purging) deleteReached(ctx context.Context, t *iceberg.Table) error {
 	// Like the reference implementation, keep data files that other tables may share.
 	walker := reach.Walker{Store: g.store, Folders: g.work.AllFolders(), SkipData: g.work.KeepsData || !t.OwnsFiles()}

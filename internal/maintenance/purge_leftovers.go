@@ -15,13 +15,14 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// maxSwept bounds the files without a reference that one task deletes.
+// maxSwept bounds the unreferenced files that one task deletes.
 const maxSwept = 100_000
 
 // generatedName matches the locations that the catalog and Trino choose for a new table.
 var generatedName = regexp.MustCompile(`-[0-9a-f]{32}$`)
 
-// finish deals with the files that the table does not reach, deletes its metadata file, and ends its claims.
+// finish sweeps the unreferenced files in the table's directories, deletes its metadata file, and records the result of
+// the purge.
 func (g *purging) finish(ctx context.Context) error {
 	if err := g.refreshClaimants(ctx, false); err != nil {
 		return err
@@ -87,11 +88,12 @@ func (g *purging) hasNeighbourPurge() (found bool, _ error) {
 	return found, err
 }
 
-// soonMs and laterMs are the pauses before a further task.
+// soonMs is the short delay before a follow-up purge task. laterMs is the long delay.
 func (s *clusterSettings) soonMs() uint64  { return s.intervalMs }
 func (s *clusterSettings) laterMs() uint64 { return max(s.delayMs, s.intervalMs) }
 
-// end records the result. Unless pause is nil, a further task follows.
+// end records the result of the purge. If pause is not nil, it requests a follow-up task after that delay. EndPurge
+// schedules the task only if the table's tombstone still names this purge.
 func (g *purging) end(ctx context.Context, result catalog.PurgeResult, pause func(*clusterSettings) uint64) error {
 	return changeIn(ctx, g.attempt, g.Ledger, g.Catalog, g.attempt.Task.Warehouse, func(tx *catalog.Tx) error {
 		settings, err := readSettings(tx.View)
@@ -106,7 +108,7 @@ func (g *purging) end(ctx context.Context, result catalog.PurgeResult, pause fun
 }
 
 // sweep lists a directory after the purge, and returns how many files of the table may be left there, such as those of
-// failed writes. In a generated location that no other table has had, it deletes them.
+// failed writes. It deletes those files if the directory is a generated location that no other table has ever used.
 func (g *purging) sweep(ctx context.Context, directory string) (left uint64, _ error) {
 	rec := g.tombstone.GetDropped().GetTable()
 	isOwn := directory == rec.GetLocation() && rec.Origin == state.TableOrigin_TABLE_ORIGIN_CREATED && generatedName.MatchString(directory)

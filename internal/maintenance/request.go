@@ -19,7 +19,7 @@ type Request struct {
 	catalog.Identifier
 	// Parts lists the parts to run. If it is empty, all parts run, including Retain if the table has a retention rule.
 	Parts []worker.Part
-	// DryRun, Force and Ignore are those of worker.Order.
+	// DryRun, Force and Ignore have the same meaning as in worker.Order.
 	DryRun, Force bool
 	Ignore        []string
 	// Adopt confirms that no other catalog uses a registered table.
@@ -46,7 +46,7 @@ func (s *Schedule) Start(ctx context.Context, ch ledger.Change, warehouse string
 	return s.Tasks.Get(ctx, ledger.Read{}, tasks.IDOf(task))
 }
 
-// planRequest plans a run on request, and completes its task.
+// planRequest plans a run that a user has requested, and fills in task.
 func (s *Schedule) planRequest(tx *catalog.Tx, req Request, task *state.Task) error {
 	m, err := requestedTable(tx, req.Identifier)
 	if err != nil {
@@ -54,7 +54,7 @@ func (s *Schedule) planRequest(tx *catalog.Tx, req Request, task *state.Task) er
 	}
 	if len(req.Parts) == 0 {
 		req.Parts = worker.AllParts()
-		if on, _ := m.scheduledParts(); slices.Contains(on, worker.Retain) { // The run reports an error.
+		if on, _ := m.scheduledParts(); slices.Contains(on, worker.Retain) { // If this fails, the run reports the error.
 			req.Parts = slices.Insert(req.Parts, 0, worker.Retain)
 		}
 	}
@@ -96,7 +96,7 @@ func (s *Schedule) planRequest(tx *catalog.Tx, req Request, task *state.Task) er
 	return m.save(tx.Plan, m.schedule.DueMs)
 }
 
-// addRun completes the task of a run on a table and adds it to the plan.
+// addRun fills in the task for a table's run, and adds it to the plan.
 func (s *Schedule) addRun(m *maintained, task *state.Task, input *state.MaintenanceInput) (err error) {
 	task.Kind, task.Warehouse, task.Namespace, task.Name = state.TaskKindMaintain, m.tx.Warehouse.Name, m.Name.Namespace, m.Name.Name
 	input.TableId = m.id

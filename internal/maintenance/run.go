@@ -23,8 +23,8 @@ type Access struct {
 	Store  Store
 	Root   string
 	Config storage.Config
-	// OwnCredentials is true if the warehouse does not use the nodes' credentials. Its owner has chosen the endpoint then, so a
-	// remote worker must not send its own there.
+	// OwnCredentials is true if the warehouse does not use the nodes' credentials. The warehouse's owner has then
+	// chosen the endpoint, so a remote worker must not send its own credentials there.
 	OwnCredentials bool
 }
 
@@ -41,8 +41,8 @@ type Maintain struct {
 	OldestBackup func(context.Context) (time.Time, error)
 	// EngineSecret is the token or password for the warehouses' engines. Optional.
 	EngineSecret string
-	// Announce records that a part is about to change a table or delete files. It must not if that fails. ended gets the
-	// part's result. Optional.
+	// Announce records that a part is about to change a table or delete files. If Announce fails, the part must not
+	// proceed. ended is later called with the part's result. Optional.
 	Announce func(context.Context, *state.Task) (ended func(*state.JobResult), err error)
 	// Ended is called with each result, and Deleted with the number of files after each deletion. Optional.
 	Ended   func(*state.JobResult)
@@ -66,7 +66,7 @@ type run struct {
 	input   *state.MaintenanceInput
 	name    catalog.Identifier // as last seen
 	access  *Access
-	// parts are those of the request, or those that the schedule demands. order has the ones without a result.
+	// parts lists the requested or scheduled parts. order.Parts lists those that have no result yet.
 	parts   []worker.Part
 	order   worker.Order
 	results []*state.JobResult
@@ -74,23 +74,24 @@ type run struct {
 	interrupted bool
 	// postponed is true if a part must wait for a gap between the table's updates.
 	postponed bool
-	// measuresOnly is true for a table of a measurement, which may be dropped.
+	// measuresOnly is true if the run only measures the table. Such a run also accepts a dropped table.
 	measuresOnly bool
 	// orphansDue is true if the recorded orphan files were due for deletion at the last load.
 	orphansDue bool
-	// seen is the table that the worker's next commit must fit.
+	// seen describes the table as the worker last loaded it. The worker's next commit is validated against it.
 	seen seenTable
-	// unadopted is true in the dry run of a table whose real run would be skipped for that.
+	// unadopted is true in a dry run if a real run would be skipped because the table is not adopted.
 	unadopted bool
 	// others are the tables that use this one's files; nil until a part has found unused ones.
 	others *claimants
 	// forEngine is the result of a compaction that the engine is to complete.
 	forEngine *state.JobResult
-	// fitForEngine is true if the engine may get the table of a worker that runs out of memory.
+	// fitForEngine is true if the table may be passed to the external engine in case the worker runs out of memory.
 	fitForEngine bool
 	// rewritten is true if the run has begun a round of erasure.
 	rewritten bool
-	// announced gets the result of the next part. It is nil until that part is announced.
+	// announced is the callback from Announce for the result of the current part. It is nil until that part is
+	// announced.
 	announced func(*state.JobResult)
 }
 
@@ -134,8 +135,8 @@ func (r *run) withoutResult(parts []worker.Part) []worker.Part {
 	})
 }
 
-// work has workers do the parts of the order. A failure ends only its part, and the schedule retries it. work returns an error only if
-// the attempt was interrupted, so that this node or another one continues the task.
+// work starts workers to execute the parts of the order. A failure ends only its part, and the schedule retries it.
+// work returns an error only if the attempt was interrupted, so that this node or another one continues the task.
 func (r *run) work(ctx context.Context) error {
 	if len(r.order.Parts) == 0 {
 		return nil
@@ -166,7 +167,7 @@ func (r *run) work(ctx context.Context) error {
 	return nil
 }
 
-// openStore completes the order with the warehouse's store.
+// openStore opens the warehouse's store, and adds its settings to the worker's order.
 func (r *run) openStore(ctx context.Context) (err error) {
 	if err := r.outages.recent(r.attempt.Task.Warehouse); err != nil && r.attempt.Task.Scheduled {
 		return err
@@ -194,19 +195,19 @@ func isInterruption(ctx context.Context, err error) bool {
 	return ctx.Err() != nil || tasks.IsInterruption(err) || errors.Is(err, errNoFreeWorker)
 }
 
-// failure returns the result of the next part after an error.
+// failure returns a failed result for the current part.
 func (r *run) failure(err error) *state.JobResult {
 	return &state.JobResult{Job: string(r.order.Parts[0]), Outcome: worker.Failed, Code: worker.CodeOther, Message: tasks.Shorten(err.Error(), maxMessageBytes)}
 }
 
 func hasFailed(result *state.JobResult) bool { return result.Outcome == worker.Failed }
 
-// mayHandOver reports whether the next part may go to an engine.
+// mayHandOver reports whether the current part may be delegated to an external engine.
 func (r *run) mayHandOver() bool {
 	return r.order.Engine != "" && r.order.Parts[0] == worker.Compact
 }
 
-// takesOnePart reports whether the next worker gets only one part, so that none runs while an engine compacts.
+// takesOnePart reports whether the next worker gets only one part, so that no worker runs while an engine compacts.
 func (r *run) takesOnePart() bool {
 	return r.order.Engine != "" && slices.Contains(r.order.Parts, worker.Compact)
 }
@@ -235,7 +236,7 @@ func (r *run) startWorker(ctx context.Context) error {
 	return nil
 }
 
-// announce precedes each change of the next part.
+// announce calls Announce once for the current part. Call it before each commit or deletion.
 func (r *run) announce(ctx context.Context) (err error) {
 	if len(r.order.Parts) == 0 {
 		return errors.New("the worker has gone on after its last part")
@@ -246,7 +247,7 @@ func (r *run) announce(ctx context.Context) (err error) {
 	return err
 }
 
-// end records the result of the next part.
+// end records the result of the current part.
 func (r *run) end(result *state.JobResult) {
 	result.Message = tasks.Shorten(result.Message, maxMessageBytes)
 	r.results = append(r.results, result)

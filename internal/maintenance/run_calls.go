@@ -74,7 +74,7 @@ func (r *run) do(ctx context.Context, c *worker.Call) (*worker.Reply, error) {
 	return reply, err
 }
 
-// accept takes a worker's result of the next part.
+// accept records the result that a worker reports for the current part.
 func (r *run) accept(c *worker.Call) error {
 	switch {
 	case len(r.order.Parts) == 0 || c.Result.GetJob() != string(r.order.Parts[0]):
@@ -135,8 +135,8 @@ func (r *run) load(ctx context.Context, withUnused bool) (out *worker.Table, err
 	return out, r.closeToUndo(ctx, out.Expired[:out.Due])
 }
 
-// closeToUndo marks the records whose files the worker is about to delete. The worker loads the table again before it
-// deletes, and so sees each undo that came before the mark.
+// closeToUndo marks the records whose files the worker is about to delete, so that no undo can restore their snapshots.
+// The worker loads the table again before it deletes, and so sees each undo that came before the mark.
 func (r *run) closeToUndo(ctx context.Context, due []*state.ExpiredFiles) error {
 	expires := !r.input.DryRun && len(r.order.Parts) > 0 && r.order.Parts[0] == worker.Expire
 	if !expires || !slices.ContainsFunc(due, func(e *state.ExpiredFiles) bool { return !e.Deleting }) {
@@ -217,7 +217,7 @@ func (r *run) delete(ctx context.Context, files []string) error {
 	return err
 }
 
-// checkDeletion refuses files that must stay, whatever a worker has concluded.
+// checkDeletion refuses the deletion of protected files, regardless of the worker's decision.
 func (r *run) checkDeletion(m *maintained, files []string) error {
 	t, err := r.admit(m, true)
 	if err != nil {

@@ -27,7 +27,8 @@ func (r *run) see(t *iceberg.Table) {
 	r.seen.basis, r.seen.branchAhead = basis, t.BranchAheadOfMain() != ""
 }
 
-// commit makes a worker's snapshot the head of the main branch. conflict is true if it certainly was not applied.
+// commit makes a worker's snapshot the head of the main branch. conflict is true if the commit certainly was not
+// applied.
 func (r *run) commit(ctx context.Context, snapshot []byte) (conflict bool, err error) {
 	err = r.changeTable(ctx, func(ctx context.Context, m *maintained, t *iceberg.Table) error {
 		if r.seen.mixed || t.RewriteBasis() != r.seen.basis || !r.seen.branchAhead && t.BranchAheadOfMain() != "" {
@@ -56,7 +57,8 @@ func (r *run) commit(ctx context.Context, snapshot []byte) (conflict bool, err e
 	return false, err
 }
 
-// requireNoBranchAtMain keeps a table from an engine, whose commit would leave such a branch behind.
+// requireNoBranchAtMain refuses to pass a table to an engine if another branch points at the head of main. The engine's
+// commit would advance main but not that branch.
 func (r *run) requireNoBranchAtMain(m *maintained) error {
 	t, err := m.metadata()
 	if err != nil {

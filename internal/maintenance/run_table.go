@@ -17,7 +17,7 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/worker"
 )
 
-// refusalOf returns the reason why a table is skipped, or else the error.
+// refusalOf converts an error that only skips the table into a reason text. It returns any other error unchanged.
 func refusalOf(err error) (string, error) {
 	if errors.Is(err, formaterr.ErrCorrupt) {
 		return "the table's metadata is damaged; run floeberg table verify", nil
@@ -59,7 +59,8 @@ func (r *run) read(ctx context.Context, fn func(*maintained) error) error {
 	})
 }
 
-// A commit of maintenance waits in the same queue as those of clients. A change of the records alone need not.
+// Maintenance commits use commitQueue, the same queue as clients' commits. Changes of only the maintenance records use
+// recordsQueue, so that they don't wait behind commits.
 const commitQueue, recordsQueue = "", "maintain"
 
 // changeTable announces a commit to the table, and makes it under the lease.
@@ -77,7 +78,7 @@ func (r *run) changeRecords(ctx context.Context, plan func(*maintained) error) e
 	})
 }
 
-// change changes the table or its records, if maintenance still may.
+// change applies a change to the table or its maintenance records, after checking that maintenance is still allowed.
 func (r *run) change(ctx context.Context, queue string, plan func(context.Context, *maintained, *iceberg.Table) error) error {
 	ch := ledger.Change{Principal: r.attempt.Task.Principal, PrincipalName: r.attempt.Task.PrincipalName}
 	_, err := r.Catalog.ChangeTable(ctx, ch, r.attempt.Task.Warehouse, r.name, queue, func(ctx context.Context, tx *catalog.Tx) error {
@@ -89,7 +90,7 @@ func (r *run) change(ctx context.Context, queue string, plan func(context.Contex
 		if err != nil {
 			return err
 		}
-		// A pause, a restore, damage and the end of the table each make the plan fail.
+		// A pause, a restore, damage and the removal of the table each make the plan fail.
 		for _, key := range [][]byte{state.MaintenanceSettingsKey(), state.ClusterKey(), state.TableProblemKey(state.ProblemDamaged, m.id), state.MaintenanceKey(m.id)} {
 			if _, err := m.tx.RequireUnchanged(key); err != nil {
 				return err
@@ -100,7 +101,8 @@ func (r *run) change(ctx context.Context, queue string, plan func(context.Contex
 	return err
 }
 
-// admit returns the table's metadata, or the reason why the run must not go on. A dry run may read what others may not change.
+// admit returns the table's metadata, or the reason why the run must not go on. A dry run may also read a table that a
+// real run would have to skip.
 func (r *run) admit(m *maintained, changes bool) (*iceberg.Table, error) {
 	if err := m.tx.Warehouse.CheckInside(m.Name, m.Record.Location); err != nil {
 		return nil, err
@@ -187,7 +189,7 @@ func (r *run) prepare(m *maintained) error {
 		r.order.Brief = r.isBrief(m, unused, due[worker.Expire])
 	}
 	r.prepareErasure(m, t)
-	if rule, err := m.retention(t); err == nil && slices.Contains(r.withoutResult(r.parts), worker.Retain) { // The part reports an error.
+	if rule, err := m.retention(t); err == nil && slices.Contains(r.withoutResult(r.parts), worker.Retain) { // If this fails, the part reports the error.
 		r.order.Retention, rule.order.Scheduled = rule.order, r.attempt.Task.Scheduled
 	}
 	r.order.Measure = !r.input.DryRun && !r.order.Brief
@@ -212,7 +214,7 @@ func (r *run) finish(ctx context.Context) error {
 		p.Require(command.KeyUnchanged(state.WarehouseKey(tx.Warehouse.Name), tx.Warehouse.Revision), command.KeyPresent(m.Key))
 		m.schedule.Name = &state.KnownName{Warehouse: m.tx.Warehouse.Name, Path: m.Name.Path()}
 		m.schedule.RanMs, m.schedule.Results = m.tx.NowMs(), mergeResults(m.schedule.Results, r.results)
-		// The reasons of parts that are off no longer matter. nextRun deals with the error.
+		// Drop the old results of parts that are now switched off. If scheduledParts fails, nextRun handles the error.
 		if on, err := m.scheduledParts(); err == nil && r.attempt.Task.Scheduled {
 			m.schedule.Results = slices.DeleteFunc(m.schedule.Results, func(old *state.JobResult) bool { return !slices.Contains(on, worker.Part(old.Job)) })
 		}

@@ -20,7 +20,8 @@ const (
 	schedulePage = 500
 	// maxRuns bounds the unfinished tasks. The other due tables are the backlog.
 	maxRuns = 16
-	// markedShare is the part of the interval for which marks gather, so that a busy table costs few transactions.
+	// The marks of changed tables are processed once per interval/markedShare, so that a busy table causes few
+	// transactions.
 	markedShare = 60
 )
 
@@ -29,7 +30,8 @@ func (s *Schedule) KeepScheduling(ctx context.Context, leads func() bool, logger
 	background.WhileLeading(ctx, leads, logger, (&scheduler{Schedule: s}).poll, "failed to schedule the maintenance of tables; retrying")
 }
 
-// scheduler moves tables from sweeps to marks, from marks to the schedule, and from there to tasks.
+// scheduler works in three stages. A sweep marks a warehouse's tables as changed. Marked tables are assigned a due time
+// in the schedule. For each due table, a task is created.
 type scheduler struct {
 	*Schedule
 	// marksMs is when the marks are read next.
@@ -56,7 +58,8 @@ func (s *scheduler) poll(ctx context.Context) error {
 	return errors.Join(s.repeat(ctx, s.sweep), s.repeat(ctx, s.takeMarks), s.repeat(ctx, s.startDue))
 }
 
-// repeat proposes the plans of a step, which it makes from this node's state. The next poll repeats one that is rejected.
+// repeat runs a step on this node's local state and proposes its plan, until the step has no more work. If a proposal
+// is rejected, the next poll retries.
 func (s *scheduler) repeat(ctx context.Context, plan step) error {
 	for {
 		v, err := s.Ledger.Local()
@@ -102,7 +105,8 @@ func (s *scheduler) sweep(p *ledger.Plan, _ *clusterSettings) (bool, error) {
 	return false, nil
 }
 
-// sweepPage marks tables from a key on, and returns the key of the next one, or nil.
+// sweepPage marks one page of tables as changed, starting at the key from. It returns the first key of the next page,
+// or nil at the end.
 func (s *scheduler) sweepPage(p *ledger.Plan, warehouse string, from []byte) ([]byte, error) {
 	tx, err := s.Catalog.Begin(p, warehouse)
 	if ledger.KindOf(err) == ledger.KindNoSuchWarehouse {
@@ -130,8 +134,8 @@ func (s *scheduler) sweepPage(p *ledger.Plan, warehouse string, from []byte) ([]
 	return nil, nil
 }
 
-// takeMarks makes the marked tables due within the interval, and busy ones sooner. A mark that is written meanwhile may be deleted unread: the run
-// comes after its commit in any case.
+// takeMarks makes the marked tables due within the interval, and busy ones sooner. It may delete a concurrently
+// rewritten mark without reading it. This is harmless, because the run starts after the commit that wrote the mark.
 func (s *scheduler) takeMarks(p *ledger.Plan, settings *clusterSettings) (bool, error) {
 	now, n := s.Ledger.NowMs(), 0
 	if now < s.marksMs && s.marksMs <= now+settings.intervalMs/markedShare {
@@ -189,7 +193,7 @@ func (s *scheduler) startDue(p *ledger.Plan, settings *clusterSettings) (more bo
 	return true, nil
 }
 
-// start plans the run of the table in an entry of the schedule, or takes it out of the schedule.
+// start creates the run for the table of a schedule entry, or removes the entry if it is obsolete.
 func (s *scheduler) start(p *ledger.Plan, settings *clusterSettings, key []byte) error {
 	dueMs, id, err := state.MaintenanceDue(key)
 	if err != nil {
@@ -207,7 +211,7 @@ func (s *scheduler) start(p *ledger.Plan, settings *clusterSettings, key []byte)
 	name := table.schedule.Name
 	tx, err := s.Catalog.Begin(p, name.Warehouse)
 	if ledger.KindOf(err) == ledger.KindNoSuchWarehouse {
-		return table.save(p, 0) // the table is dropped, and its end deletes the record
+		return table.save(p, 0) // the table is dropped, and its final removal deletes the record
 	}
 	if err != nil {
 		return err
@@ -220,7 +224,7 @@ func (s *scheduler) start(p *ledger.Plan, settings *clusterSettings, key []byte)
 		return tx.ForgetMaintenance(id)
 	case stored.Dropped:
 		p.Require(command.KeyUnchanged(stored.Key, stored.Revision))
-		return table.save(p, 0) // an undrop marks it
+		return table.save(p, 0) // an undrop schedules the table again
 	}
 	return s.startRun(&maintained{tx, stored, table}, settings)
 }
@@ -250,6 +254,6 @@ func (s *scheduler) startRun(m *maintained, settings *clusterSettings) error {
 		return err
 	}
 	m.schedule.TaskId, m.schedule.StartedMs, m.schedule.ChangedMs = task.Id, now, 0
-	// The end of the run sets the next time. This one is for a task that is cancelled.
+	// The run sets the next due time when it ends. This due time is a fallback in case the task is cancelled.
 	return m.save(m.tx.Plan, now+overdueIntervals*settings.intervalMs)
 }

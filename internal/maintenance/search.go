@@ -18,16 +18,18 @@ import (
 )
 
 const (
-	// maxSearchLag is the number of revisions after which a search without changes stores its own. Later ones then decode fewer records.
+	// maxSearchLag is how far the stored revision of the last search may lag. Beyond that, a search stores the current
+	// revision even if it has found no changes, so that later searches decode fewer records.
 	maxSearchLag = 200
-	// Unreadable tables are read again after retryPauseFactor times the duration of the last attempt, within two limits.
+	// Unreadable tables are read again after retryPauseFactor times the duration of the last attempt, clamped between
+	// minRetryPause and maxRetryPause.
 	retryPauseFactor, minRetryPause, maxRetryPause = 50, time.Minute, time.Hour
 	// searchWriteTimeout limits each transaction of a search.
 	searchWriteTimeout = 15 * time.Second
 )
 
-// search stores a claim for each directory in which a table uses files without owning it, as after add_files. A commit must not read
-// manifests, so each deletion runs it first. It is safe for concurrent use.
+// search stores a claim for each directory in which a table uses files without owning it, as after add_files. A commit
+// must not read manifests, so the search runs before each deletion instead. It is safe for concurrent use.
 type search struct {
 	catalog *catalog.Catalog
 	ledger  *ledger.Ledger
@@ -40,7 +42,8 @@ func newSearch(c *catalog.Catalog, l *ledger.Ledger) *search {
 	return &search{catalog: c, ledger: l, warehouses: map[string]*warehouseSearch{}}
 }
 
-// beforeDeletion covers all commits so far, in all warehouses. It returns errDeletionHeld if an unreadable table may need any file.
+// beforeDeletion searches all commits so far, in all warehouses. It returns errDeletionHeld if an unreadable table may
+// need any file.
 func (s *search) beforeDeletion(ctx context.Context, attempt *tasks.Attempt) error {
 	v, err := attempt.View()
 	if err != nil {
@@ -76,8 +79,8 @@ func (s *search) beforeDeletion(ctx context.Context, attempt *tasks.Attempt) err
 	return nil
 }
 
-// beforeExpiry searches a table's snapshots before its expiry hides them, because an undo can bring them back. Lost or damaged
-// snapshots may expire: that is their repair.
+// beforeExpiry searches a table's snapshots for claims before expiry removes them, because an undo can restore them.
+// Missing or damaged snapshots don't block the expiry, because expiring them repairs the table.
 func (s *search) beforeExpiry(ctx context.Context, attempt *tasks.Attempt, tableID []byte) error {
 	holders, err := s.ownWarehouse(ctx, attempt)
 	if err != nil {
@@ -97,7 +100,8 @@ func (s *search) beforeExpiry(ctx context.Context, attempt *tasks.Attempt, table
 	return s.in(found.warehouse).change(ctx, found.store)
 }
 
-// ownWarehouse covers all commits so far in the warehouse of a task, and returns its tables that hold deletions.
+// ownWarehouse searches all commits so far in a task's warehouse, and returns the unreadable tables there that block
+// deletions.
 func (s *search) ownWarehouse(ctx context.Context, attempt *tasks.Attempt) ([]holder, error) {
 	holders, err := s.in(attempt.Task.Warehouse).run(ctx, attempt.Logger, true)
 	if err != nil {
@@ -125,7 +129,8 @@ func warehouseNames(v *state.View) (names []string, _ error) {
 	return names, nil
 }
 
-// warehouseSearch has its own lock, so that a store that hangs delays no expiry in other warehouses.
+// warehouseSearch is the search state of one warehouse. It has its own lock, so that a store that hangs delays no
+// expiry in other warehouses.
 type warehouseSearch struct {
 	*search
 	name string
@@ -136,12 +141,14 @@ type warehouseSearch struct {
 	restore uint64
 	// nextRetry is the time from which unreadable tables are read again.
 	nextRetry time.Time
-	// covered is the start of the last complete search, and holders its result. The tasks that were waiting by then need no other.
+	// covered is the start of the last complete search, and holders its result. Tasks that were already waiting when
+	// that search began reuse its result.
 	covered time.Time
 	holders []holder
 }
 
-// run returns the tables that hold deletions. With needsStore it fails if the store is down, because the caller could not work anyway.
+// run searches the warehouse's changed tables, and returns the tables that block deletions. With needsStore it fails if
+// the store is down, because the caller could not work anyway.
 func (w *warehouseSearch) run(ctx context.Context, logger *slog.Logger, needsStore bool) ([]holder, error) {
 	asked := time.Now()
 	select {
@@ -205,7 +212,8 @@ func (w *warehouseSearch) searchChanged(ctx context.Context, logger *slog.Logger
 	if replaced { // The table's tombstone or its successor may need the same files.
 		return w.searchChanged(ctx, logger, false, needsStore)
 	}
-	// Release 0.6 does not know the hold. With the old revision, its nodes read the table themselves, and stop if the store fails.
+	// Don't advance the stored revision while a table blocks deletions. Nodes of release 0.6 don't know this hold. With
+	// the old revision, they read the table themselves, and stop if the store fails.
 	if len(holders) > 0 {
 		return holders, nil
 	}
@@ -214,7 +222,8 @@ func (w *warehouseSearch) searchChanged(ctx context.Context, logger *slog.Logger
 	}
 	clear(w.done)
 	return nil, w.change(ctx, func(tx *catalog.Tx) error {
-		// Another node's search may have ended meanwhile. An older revision only has some snapshots read again.
+		// Another node's search may have stored a newer revision meanwhile. Overwriting it is harmless: some snapshots
+		// are just read again.
 		return tx.Put(state.ClaimSearchKey(w.name), &state.ClaimSearch{Revision: now})
 	})
 }
@@ -233,7 +242,8 @@ func anyHasEnded(tx *catalog.Tx, tables []*catalog.Unsearched) (bool, error) {
 	return false, nil
 }
 
-// searchTables returns the unreadable tables. Once the store is down, all further ones count as that: each would wait for all retries.
+// searchTables searches the tables, and returns those that it can't read. Once the store is found to be down, it marks
+// the remaining tables as unreadable without trying, because each read would wait through all retries.
 func (w *warehouseSearch) searchTables(ctx context.Context, logger *slog.Logger, tables []*catalog.Unsearched, since uint64, needsStore bool) (failed []*catalog.Unsearched, _ error) {
 	var outage error
 	for _, t := range tables {
@@ -265,14 +275,14 @@ func (w *warehouseSearch) searchTables(ctx context.Context, logger *slog.Logger,
 		if found.failure != nil {
 			failed = append(failed, t)
 		}
-		if found.failure == nil || t.Left == nil { // The end of a dropped table deletes the record of the failure.
+		if found.failure == nil || t.Left == nil { // The final removal of a dropped table deletes the record of the failure.
 			w.done[id] = t.Revision
 		}
 	}
 	return failed, nil
 }
 
-// change needs no lease, because searches may overlap.
+// change applies a transaction in the warehouse. It needs no task lease, because concurrent searches are safe.
 func (w *warehouseSearch) change(ctx context.Context, plan func(*catalog.Tx) error) error {
 	ctx, cancel := context.WithTimeout(ctx, searchWriteTimeout)
 	defer cancel()

@@ -19,7 +19,7 @@ import (
 // errDeletionHeld does not name the table, which may be hidden from the reader of the task.
 var errDeletionHeld = errors.New("the manifests of a table can't be read, and it may use these files after add_files; floeberg cluster status names the table")
 
-// holder is an unreadable table that may have taken files of other tables. It blocks all deletions.
+// holder is an unreadable table that may refer to files of other tables. It blocks all deletions.
 type holder struct {
 	*catalog.Unsearched
 	warehouse string
@@ -155,7 +155,8 @@ func (r *reviewer) retryHolders(ctx context.Context) (failed error) {
 	ctx, cancel := context.WithTimeout(ctx, backgroundCheckTime)
 	defer cancel()
 	for _, h := range slices.CompactFunc(holders, func(a, b holder) bool { return a.warehouse == b.warehouse }) {
-		// The timeouts of a dead store would count as work, and the long pause after them would outlast the outage.
+		// Skip a store that is down. Its timeouts would lengthen the search, and the retry pause, which grows with that
+		// duration, would outlast the outage.
 		if isDown := probeStore(ctx, r.Ledger, r.Catalog, h.warehouse) != nil; isDown {
 			continue
 		}

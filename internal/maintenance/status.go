@@ -20,9 +20,11 @@ type Status struct {
 	// Paused is the reason why nothing runs, or "".
 	Paused                string
 	Interval, DeleteDelay time.Duration
-	// FixedDelay is false if the age of history is the delay, and backups hold files too.
+	// FixedDelay is true if DeleteDelay is configured explicitly. Otherwise the delay is the retention period of
+	// history, and backups also block the deletion of files.
 	FixedDelay bool
-	// Scheduled counts the tables with a next run, Backlog those that wait although their time has come, and Running the others with a task.
+	// Scheduled counts the tables that have a next run. Backlog counts the tables that are due but whose run has not
+	// started. Running counts the runs in progress.
 	Scheduled, Backlog, Running int
 	// Recent has the last runs. Skipped has some of the SkippedCount tables with a part that is not done. The newest come first.
 	Recent, Skipped []TableRun
@@ -52,7 +54,7 @@ func (s *Selection) includes(task *state.Task) (bool, error) {
 	return s.wants(catalog.Identifier{Namespace: task.GetNamespace(), Name: task.GetName()}.Path(), nil)
 }
 
-// Status describes the selected tables, or for nil those of all warehouses.
+// Status describes the selected tables, or all tables of all warehouses if only is nil.
 func (s *Schedule) Status(ctx context.Context, read ledger.Read, only *Selection) (*Status, error) {
 	v, err := s.Ledger.View(ctx, read)
 	if err != nil {
@@ -127,7 +129,7 @@ func (s *Status) addSelected(ctx context.Context, v *state.View, only *Selection
 	return err
 }
 
-// readResults reads the records of only the listed tables.
+// readResults loads the results of the tables in Recent and Skipped.
 func (s *Status) readResults(v *state.View) error {
 	for _, runs := range [][]TableRun{s.Recent, s.Skipped} {
 		for i := range runs {
@@ -155,7 +157,8 @@ func insertRun(runs []TableRun, run TableRun, most int) []TableRun {
 	return runs[:min(len(runs), most)]
 }
 
-// countRuns counts the unfinished tasks that a node has taken, and the others.
+// countRuns counts the unfinished maintenance tasks. A task is running if a node holds its lease, and waiting
+// otherwise.
 func countRuns(v *state.View, only *Selection) (running, waiting int, _ error) {
 	runs, err := unfinishedTasks(v, state.TaskKindMaintain)
 	for _, task := range runs {

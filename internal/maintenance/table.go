@@ -87,13 +87,14 @@ func partsOf(tx *catalog.Tx, namespace catalog.Namespace, t *iceberg.Table) ([]w
 	if err != nil {
 		return nil, skip("the property %s is invalid: %v", catalog.PropMaintenance, err)
 	}
-	if t.HasRetention() { // No inherited value and no writer decides about rows.
+	if t.HasRetention() { // Row retention does not depend on the parts setting, which can be inherited or set by a writer.
 		parts = slices.Insert(parts, 0, worker.Retain)
 	}
 	return parts, nil
 }
 
-// deletion returns the request for a deletion by maintenance. The worker looks for commits of other catalogs.
+// deletion builds the deletion.Request for maintenance. It omits the check for commits of other catalogs, which the
+// worker performs.
 func (m *maintained) deletion(t *iceberg.Table) deletion.Request {
 	return deletion.Request{Warehouse: m.tx.Warehouse.Name, Table: m.Record, Maintenance: true, Registered: wasRegistered(m.Record, t)}
 }
@@ -101,7 +102,7 @@ func (m *maintained) deletion(t *iceberg.Table) deletion.Request {
 // exemption returns a refusal if no part may change a table. A pause is no exemption, because the table stays in the schedule.
 func (m *maintained) exemption(t *iceberg.Table) error { return m.refusal(t, false) }
 
-// refusal is exemption, but cleanup adds the holds on expiry and orphan removal alone.
+// refusal is like exemption. If cleanup is true, it also checks the holds that block only expiry and orphan removal.
 func (m *maintained) refusal(t *iceberg.Table, cleanup bool) error {
 	req := m.deletion(t)
 	req.Cleanup = cleanup
@@ -119,8 +120,8 @@ func (m *maintained) refusal(t *iceberg.Table, cleanup bool) error {
 	}
 }
 
-// wasRegistered reports whether a table has come from elsewhere. If an older version wrote the record, the only sign is
-// a snapshot that is older than the record.
+// wasRegistered reports whether a table was registered rather than created in this catalog. If an older version wrote
+// the record, the only sign is a snapshot that is older than the record.
 func wasRegistered(rec *state.Table, t *iceberg.Table) bool {
 	if rec.Origin != state.TableOrigin_TABLE_ORIGIN_UNSPECIFIED {
 		return rec.Origin == state.TableOrigin_TABLE_ORIGIN_REGISTERED

@@ -68,8 +68,9 @@ func (tree ownedTree) addAbove(directory string) {
 	}
 }
 
-// unownedPrefix returns the highest directory of a location that contains no owned one, or else the location itself. It passes
-// over the first level below the root, which has the namespaces. It returns "" for an owned location.
+// unownedPrefix returns the topmost ancestor directory of a location that contains no owned directory. If there is
+// none, it returns the location itself. It never returns a directory directly below the root, because those belong to
+// namespaces. It returns "" for an owned location.
 func (tree ownedTree) unownedPrefix(root, location string) string {
 	for i, depth := len(root), 0; i < len(location); i++ {
 		if location[i] != '/' {
@@ -141,7 +142,7 @@ func (m Maintain) listUnowned(ctx context.Context, attempt *tasks.Attempt, acces
 			prefixes[prefix] = &state.UnownedPrefix{Location: strings.ToValidUTF8(prefix, "\uFFFD"), Files: 1, Bytes: o.Size, Claimed: claimed}
 		}
 	}
-	if looksUnmounted { // The store may be unmounted, so the listing must not end any claims.
+	if looksUnmounted { // The store may be unmounted, so don't delete claims based on this listing.
 		left = &claimListing{}
 	}
 	found.Prefixes = slices.SortedFunc(maps.Values(prefixes), func(a, b *state.UnownedPrefix) int {
@@ -183,7 +184,7 @@ func originOf(tx *catalog.Tx, prefix string) (origin Origin, _ error) {
 	return origin, err
 }
 
-// originKind returns "" for a claim that no longer counts.
+// originKind returns the Origin.Kind for a claim, or "" if the claim is obsolete.
 func originKind(v *state.View, c claims.Claim) (string, error) {
 	if c.Kind != state.ClaimKind_CLAIM_KIND_LEFT {
 		if stale, err := isStaleUse(v, c); err != nil || stale {

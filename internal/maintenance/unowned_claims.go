@@ -22,14 +22,14 @@ type claimListing struct {
 	root       string
 	claims     []claims.Claim
 	tombstones []state.Entry[*state.Tombstone]
-	// users has the ids of the tables that have taken files from other directories.
+	// users has the ids of the tables that use files from other directories.
 	users map[string]bool
-	// directories has the directories below the root that tables have left.
+	// directories has the directories below the root that tables used to own.
 	directories map[string]*leftDirectory
 }
 
 type leftDirectory struct {
-	// tableID is "" if several tables have left it.
+	// tableID is the id of the directory's former owner, or "" if it had several.
 	tableID string
 	// shared is true if one of its files may belong to another table.
 	hasFiles, shared bool
@@ -38,7 +38,7 @@ type leftDirectory struct {
 }
 
 // readClaimListing reads a warehouse's claims and tombstones. It also adds the claims to tree: a directory that a table
-// uses is owned, and one that a table has left is a prefix by itself.
+// uses counts as owned, and a table's former directory is reported as a separate prefix.
 func readClaimListing(tx *catalog.Tx, root string, tree ownedTree) (*claimListing, error) {
 	l := &claimListing{root: claims.Indexed(root), users: map[string]bool{}, directories: map[string]*leftDirectory{}}
 	all, err := claims.In(tx.View, state.SpaceRange(state.SpaceClaim))
@@ -75,7 +75,8 @@ func readClaimListing(tx *catalog.Tx, root string, tree ownedTree) (*claimListin
 	})
 }
 
-// isStaleUse reports whether the table of a claim has ended, and has no tombstone. Such a table never comes back.
+// isStaleUse reports whether the table of a claim no longer exists and has no tombstone. Such a table can never be
+// restored.
 func isStaleUse(v *state.View, c claims.Claim) (bool, error) {
 	tombstone, _, err := v.Tombstone(c.Warehouse, c.TableID)
 	if err != nil {
@@ -136,7 +137,8 @@ func (m Maintain) settle(ctx context.Context, attempt *tasks.Attempt, l *claimLi
 	}
 	for _, e := range l.tombstones {
 		size, empty, known := l.sizeOf(e.Record)
-		// Another catalog may have moved the table, which then still needs the files that it took.
+		// An external table's directories may be empty because another catalog has moved the table. It then still needs
+		// the files that it uses in other directories, so its tombstone must remain.
 		forget := empty && (!e.Record.External || !l.users[string(e.Record.Dropped.Id)])
 		if known && (forget || size != e.Record.Bytes) {
 			changes = append(changes, func(tx *catalog.Tx) error { return tx.SettleTombstone(e.Record.Dropped.Id, e.Revision, size, forget) })

@@ -26,9 +26,10 @@ type Usage struct {
 	Origins map[string]Origin
 	// Measuring is true while the warehouse has an unfinished measurement.
 	Measuring bool
-	// FirstRun is when runs would begin if maintenance were switched on now, and FirstDeletion when their delay would end.
+	// FirstRun is when runs would begin if maintenance were switched on now, and FirstDeletion when the delete delay of
+	// those runs would end.
 	FirstRun, FirstDeletion time.Time
-	// Paused and FixedDelay are those of Status.
+	// Paused and FixedDelay have the same meaning as in Status.
 	Paused     string
 	FixedDelay bool
 	Index      uint64
@@ -53,7 +54,7 @@ type TableUsage struct {
 }
 
 // Usage returns the stored statistics of the tables below a namespace. It reads only the state, and no table's
-// metadata. If may is not nil, it leaves out the tables that its Prefilter rules out.
+// metadata. If may is not nil, it leaves out the tables that may.Prefilter rules out.
 func (s *Schedule) Usage(ctx context.Context, read ledger.Read, warehouse string, below catalog.Namespace, may catalog.Permissions) (*Usage, error) {
 	out := &Usage{}
 	return out, readIn(ctx, s.Ledger, s.Catalog, read, warehouse, func(tx *catalog.Tx) error {
@@ -103,7 +104,8 @@ func (s *Schedule) addTables(ctx context.Context, v *state.View, only *Selection
 	return err
 }
 
-// setStats sets Stats. It counts the files of a dropped table as waiting, or as unreferenced if it has no purge.
+// setStats sets Stats. It counts the files of a dropped table as waiting for deletion, or as unreferenced if it has no
+// purge.
 func (t *TableUsage) setStats(u *state.TableUsage) {
 	t.Stats = u
 	if t.Dropped == nil {
@@ -121,7 +123,8 @@ func (t *TableUsage) HasMessages() bool {
 	return t.Stats.GetProblem() != "" || f.GetExpireSkipped() != "" || f.GetOrphansSkipped() != ""
 }
 
-// Removal counts the snapshots and bytes that a table's next run would remove, beside the files that already wait.
+// Removal counts the snapshots and bytes that a table's next run would remove, in addition to the files that already
+// await deletion.
 type Removal struct {
 	Snapshots, ExpiredBytes, OrphanBytes int64
 	// WrittenBytes estimates the files that its compaction would add.
@@ -130,7 +133,8 @@ type Removal struct {
 	Skipped string
 }
 
-// Removal returns the forecast for a setting of the warehouse. ok is false if the table has none.
+// Removal forecasts the table's next run if the warehouse had the given parts enabled. ok is false if the table has no
+// stored forecast.
 func (t *TableUsage) Removal(parts []worker.Part) (r Removal, ok bool) {
 	f := t.Stats.Forecast
 	if f == nil {

@@ -14,7 +14,8 @@ import (
 )
 
 const (
-	// leaderWaits is how long a leader leaves a new task to the followers' workers.
+	// leaderWaits is how long the leader waits before it runs a new task itself, so that a follower's worker can
+	// acquire the task first.
 	leaderWaits = 1500 * time.Millisecond
 	// workerWait is how long a task waits for the worker that was free when the task was taken.
 	workerWait = 30 * time.Second
@@ -50,8 +51,8 @@ func (w *Workers) takes(age time.Duration) bool {
 
 func (w *Workers) hasRemote() bool { return time.Since(time.Unix(0, w.asked.Load())) < offerLasts }
 
-// work gives a run to a free worker, preferably a remote one. remote is the node for remote workers, or nil if they
-// can't do the run.
+// work gives a run to a free worker, preferably a remote one. local handles the calls of this node's own worker. remote
+// handles the calls of a remote worker, and is nil if remote workers can't do the run.
 func (w *Workers) work(ctx context.Context, local, remote worker.Node) error {
 	var offers chan *session
 	if remote != nil {

@@ -23,7 +23,7 @@ import (
 const leaseMargin = 2 * time.Second
 
 // errLost is returned when a task is no longer leased by this worker, or the lease is about to expire. Nothing may be
-// changed for it then.
+// changed for that task afterwards.
 var errLost = errors.New("this node has lost the task")
 
 // IsInterruption reports whether an error comes from the lease or the cluster, as during an election, and not from the task's work.
@@ -79,7 +79,7 @@ func (a *Attempt) Progress(change func(*state.TaskProgress)) {
 	change(a.progress)
 }
 
-// View returns this node's state, which has at least the task. The caller closes it.
+// View returns this node's state, which is recent enough to contain the task. The caller closes it.
 func (a *Attempt) View() (*state.View, error) { return a.queue.ledger.Local() }
 
 func (a *Attempt) currentProgress() (now *state.TaskProgress) {
@@ -87,13 +87,13 @@ func (a *Attempt) currentProgress() (now *state.TaskProgress) {
 	return now
 }
 
-// take leases a task. It returns nil if another node was first, or after an error.
+// take acquires the lease of a task. It returns nil if another node was first, or after an error.
 func (q *Queue) take(ctx context.Context, task *state.Task, revision uint64, logger *slog.Logger) (*Attempt, error) {
 	lease := uuid.New()
 	a := &Attempt{Task: task, Logger: logger, queue: q, lease: lease[:], progress: &state.TaskProgress{}, record: task, revision: revision}
 	proto.Merge(a.progress, task.Progress)
 	if l := task.Lease; l.GetNode() == q.node && l.GetUntilMs() > q.ledger.NowMs()+milliseconds(leaseDuration)/2 {
-		a.lease = l.Id // from the request that made the task, or from before a restart
+		a.lease = l.Id // reuse the lease from the task's creation, or from before a restart
 		return a, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
@@ -104,7 +104,8 @@ func (q *Queue) take(ctx context.Context, task *state.Task, revision uint64, log
 	return a, nil
 }
 
-// extend extends the lease, counted from now: before the proposal.
+// extend sets the lease to expire leaseDuration from now. The duration thus starts before the proposal, and not when it
+// is applied.
 func (a *Attempt) extend(task *state.Task) {
 	task.Status, task.RetryMs = state.TaskStatus_TASK_STATUS_RUNNING, 0
 	task.Lease = &state.TaskLease{Node: a.queue.node, Id: a.lease, UntilMs: a.queue.ledger.NowMs() + milliseconds(leaseDuration)}

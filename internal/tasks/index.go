@@ -10,8 +10,8 @@ import (
 	"github.com/floeberg/floeberg/fsm/state"
 )
 
-// dueKey returns the key of a task's entry in the index, or nil for a finished task. A task with a lease is
-// in the past: its entry stays at the front, where other nodes see the lease end.
+// dueKey returns the key of a task's entry in the index, or nil for a finished task. A leased task's due time is in the
+// past, so its entry remains at the front of the index, and other nodes notice when the lease expires.
 func dueKey(task *state.Task) []byte {
 	if task.FinishedMs != 0 {
 		return nil
@@ -46,8 +46,8 @@ func moveEntry(from, to []byte) (writes []*command.Write) {
 	return writes
 }
 
-// lateWrites is how long after a node of an older version has stopped one of its transactions may still be applied. It
-// is longer than the deadline of any request.
+// lateWrites is how long a transaction from an older version may still be applied after its node has stopped. It
+// exceeds the deadline of any request.
 const lateWrites = 5 * time.Minute
 
 // sweep finds the tasks that have no entry in the index, because an older version has written them last.
@@ -58,7 +58,7 @@ type sweep struct {
 	finished bool
 }
 
-// missing returns the entries that the index lacks, and the sweep that follows once they are written. It goes
+// missing returns the entries that the index lacks, and the sweep state to use after those entries are written. It goes
 // on after a record that it can't read.
 func (s sweep) missing(v *state.View, nowMs uint64) (entries [][]byte, next sweep, err error) {
 	restore, _, err := v.Get(state.RestoreKey())

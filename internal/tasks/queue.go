@@ -34,11 +34,12 @@ type Kind struct {
 	// Run makes one attempt. After an error the task is retried, without limit. Any node may
 	// repeat an attempt that was interrupted, so each step must be idempotent.
 	Run func(ctx context.Context, attempt *Attempt) error
-	// Release returns writes for the transaction that finishes or cancels a task. They remove the records with which the
-	// task's creator has protected it. If busyUntilMs is not 0, a worker may go on until
-	// that steady time, and the protection must last as long. Optional.
+	// Release returns writes for the transaction that finishes or cancels a task. The writes remove the records that
+	// the task's creator has added to protect the task's work. If busyUntilMs is not 0, a worker may still be running
+	// until that time (see Calendar.Steady), so the records must not expire earlier. Optional.
 	Release func(task *state.Task, busyUntilMs uint64) []*command.Write
-	// Takes reports whether this node takes a task of the given age. If not, it is asked again a second later. Optional.
+	// Takes reports whether this node should acquire a task of the given age. If not, Takes is called again a second
+	// later. Optional.
 	Takes func(age time.Duration) bool
 }
 
@@ -76,7 +77,7 @@ func (q *Queue) Add(p *ledger.Plan, task *state.Task) error {
 	now := q.ledger.NowMs()
 	task.Id, task.CreatedMs, task.Status = newID(now), now, state.TaskStatus_TASK_STATUS_WAITING
 	if q.node != "" && task.RetryMs <= now && kind.Takes == nil {
-		// This node begins at once, and needs no transaction of its own for the lease.
+		// Lease the task to this node now, so that it starts at once without a separate transaction.
 		lease := uuid.New()
 		task.Lease = &state.TaskLease{Node: q.node, Id: lease[:], UntilMs: now + milliseconds(leaseDuration)}
 		p.OnApplied(func(ledger.Result) {

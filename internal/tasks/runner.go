@@ -21,7 +21,8 @@ const (
 	searchEvery = time.Second
 	// proposeTimeout bounds one proposal. It is much shorter than a lease.
 	proposeTimeout = 4 * time.Second
-	// beginEvery is the time between two tasks. Without it, many new tasks would slow down requests.
+	// beginEvery is the minimum time between the starts of two tasks. Without it, many new tasks would slow down
+	// requests.
 	beginEvery = 10 * time.Millisecond
 	// endEvery is the interval at which finished tasks are recorded.
 	endEvery = 100 * time.Millisecond
@@ -66,8 +67,7 @@ func (q *Queue) Start(opts Options) (*Runner, error) {
 	return r, nil
 }
 
-// Stop interrupts the running tasks and gives them back, so that other nodes continue them at
-// once.
+// Stop interrupts the running tasks and releases their leases, so that other nodes continue them at once.
 func (r *Runner) Stop(ctx context.Context) error {
 	r.close()
 	stopped := make(chan struct{})
@@ -105,20 +105,20 @@ func (r *Runner) loop(ctx context.Context) {
 		case <-r.ended:
 			// The last search may have found the task while it was still active.
 			r.finder.reset()
-			if r.finder.declined { // Tasks may have waited for this one's worker.
+			if r.finder.declined { // Declined tasks may have waited for the worker that is now free.
 				err = r.finder.search(ctx)
 			}
 		case <-ctx.Done():
 			return
 		}
-		// Also after an error: one damaged task must not block the others.
+		// Start due tasks even after an error, because one damaged task must not block the others.
 		if err = errors.Join(err, r.takeDue()); err != nil && ctx.Err() == nil && !errors.Is(err, cluster.ErrRemoved) {
 			r.opts.Logger.Warn("failed to search the state for tasks; retrying", "error", err)
 		}
 	}
 }
 
-// takeDue takes and starts due tasks while there are free slots.
+// takeDue leases and starts due tasks while there are free slots.
 func (r *Runner) takeDue() error {
 	for r.closing.Err() == nil && r.hasSlot() {
 		task, revision, err := r.finder.due()
@@ -180,7 +180,7 @@ func (r *Runner) release(id []byte) {
 	r.signalEnded()
 }
 
-// signalEnded makes the loop use a slot that may be free.
+// signalEnded wakes the loop, because a slot may have become free.
 func (r *Runner) signalEnded() {
 	select {
 	case r.ended <- struct{}{}:

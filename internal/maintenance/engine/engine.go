@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	// defaultName is the user, and the name of this catalog in the engine, unless the URL has others.
+	// defaultName is the default for both the user name and the name of this catalog in the engine. The URL can
+	// override each.
 	defaultName = "floeberg"
 	// connectTimeout bounds a connection attempt, and a request that only cancels or releases work.
 	connectTimeout = 10 * time.Second

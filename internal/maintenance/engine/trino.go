@@ -33,7 +33,8 @@ type trinoPage struct {
 	} `json:"error"`
 }
 
-// misreadByTrino returns how Trino would misread the name of a table, also in quotes, or "".
+// misreadByTrino describes how Trino would misinterpret a table's name even if it is quoted. It returns "" if the name
+// is safe.
 func misreadByTrino(t Table) string {
 	switch full := strings.Join(t.Namespace, ".") + "." + t.Name; {
 	case full != strings.ToLower(full):
@@ -46,7 +47,8 @@ func misreadByTrino(t Table) string {
 	return ""
 }
 
-// runOnTrino follows the pages of the statement to its end. Trino keeps a table's order by itself.
+// runOnTrino submits the optimize statement, and polls its result pages until it ends. Trino applies the table's sort
+// order without being asked.
 func (e *Engine) runOnTrino(ctx context.Context, client *http.Client, t Table) error {
 	statement := fmt.Sprintf("ALTER TABLE %s.%s.%s EXECUTE optimize", quote(e.catalog, `"`), quote(strings.Join(t.Namespace, "."), `"`), quote(t.Name, `"`))
 	method, path := http.MethodPost, "/v1/statement"
@@ -60,7 +62,7 @@ func (e *Engine) runOnTrino(ctx context.Context, client *http.Client, t Table) e
 		case err != nil && method == http.MethodGet:
 			cancelling, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout)
 			defer cancel()
-			_, _ = e.askTrino(cancelling, client, http.MethodDelete, path, "") // otherwise Trino abandons the query by itself
+			_, _ = e.askTrino(cancelling, client, http.MethodDelete, path, "") // if this fails, Trino abandons the query by itself
 			return err
 		case err != nil:
 			return err

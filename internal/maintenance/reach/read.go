@@ -13,7 +13,8 @@ import (
 const (
 	// maxFileBytes bounds a metadata file, manifest list or manifest in memory.
 	maxFileBytes = 256 << 20
-	// readsAtOnce keeps a distant store busy, and bytesAtOnce bounds the memory for that.
+	// readsAtOnce is the number of concurrent reads, which hide the latency of a distant store. bytesAtOnce bounds
+	// their total size.
 	readsAtOnce, bytesAtOnce = 16, 32 << 20
 	// usualBytes is enough for most files whose size is not known.
 	usualBytes = 1 << 20
@@ -33,8 +34,8 @@ func together(files []*index) int {
 	return n
 }
 
-// readEach reads files, several at a time, and calls use for each in their order. It records in a file that it is missing or
-// damaged.
+// readEach reads files, several at a time, and calls use for each in their order. It sets the Missing or Damage field
+// of a file that can't be read.
 func (w Walker) readEach(ctx context.Context, files []*index, use func(f *index, body []byte) error) error {
 	type result struct {
 		body []byte

@@ -16,7 +16,8 @@ import (
 
 // Group has whole data files of one partition of one spec, which are rewritten together.
 type Group struct {
-	// KeepsFiles is true if the data files stay, and only their deletes are rewritten. Such a group may have no inputs.
+	// KeepsFiles is true if the data files are not rewritten, and only their deletes are rewritten. Such a group may
+	// have no inputs.
 	KeepsFiles bool
 	// SnapshotID and SequenceNumber belong to the snapshot that was read.
 	SnapshotID, SequenceNumber int64
@@ -28,7 +29,7 @@ type Group struct {
 	// Before counts the inputs.
 	Before Count
 
-	// deleteTargets comes from the plan. Without it, Replace reads the files again.
+	// deleteTargets is the plan's cache of the position delete files. If it is nil, Replace reads those files again.
 	deleteTargets *deleteTargets
 }
 
@@ -46,7 +47,8 @@ type Input struct {
 
 	// equality is the digest of those deletes.
 	equality uint64
-	// mergesDeletes is true if a file that stays is to have one delete file, and movesDeletes if that must be a new one.
+	// mergesDeletes is true if the data file is not rewritten, and its deletes are merged into one delete file.
+	// movesDeletes is true if that delete file must be newly written.
 	mergesDeletes, movesDeletes bool
 }
 
@@ -75,7 +77,7 @@ func (g Group) Without(refusal error) (Group, bool) {
 	return g, len(g.Inputs) > 0
 }
 
-// Compacted is a group whose rows or deletes are in new files, which no snapshot has yet.
+// Compacted is a group whose rows or deletes were written to new files that are not committed yet.
 type Compacted struct {
 	Group Group
 	// Outputs has the new data files. There are none if all rows were deleted.
@@ -88,8 +90,8 @@ type Compacted struct {
 	RowsDeleted int64
 }
 
-// Compact writes the rows or the deletes of a group into new files in folder. The table must be that of the plan.
-// parallelism is the number of calls that share the memory and the disk space for sorting.
+// Compact writes the rows or the deletes of a group into new files in folder. t must be the table version from which
+// the group was planned. parallelism is the number of calls that share the memory and the disk space for sorting.
 func Compact(ctx context.Context, store Store, t *iceberg.Table, g Group, folder string, parallelism int) (c *Compacted, err error) {
 	if err := checkCompactable(t); err != nil {
 		return nil, err

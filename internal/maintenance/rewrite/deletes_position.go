@@ -21,7 +21,7 @@ const maxNamings = 2_000_000
 
 var errTooManyNamings = refused("the files of position deletes name data files more than %d times; merge them with Spark's rewrite_position_delete_files", maxNamings)
 
-// namedFiles is the content of a file of position deletes.
+// namedFiles describes the data files that one position delete file refers to.
 type namedFiles struct {
 	// hashes are those of the paths. A collision is harmless, because a rewrite compares the paths themselves.
 	hashes []uint64
@@ -31,7 +31,7 @@ type namedFiles struct {
 	refused error
 }
 
-// naming says that a file of position deletes has rows of a data file.
+// naming records that a position delete file deletes rows of the data file whose path has this hash.
 type naming struct {
 	hash    uint64
 	deletes *scan.PositionFile
@@ -46,7 +46,7 @@ type positionIndex struct {
 	unreadable *scan.PositionFile
 }
 
-// indexPositions reads the files that are not known yet.
+// indexPositions builds an index of position delete files. It reads only the files that are not cached yet.
 func (e *deleteTargets) indexPositions(ctx context.Context, store Store, files []scan.PositionFile) (*positionIndex, error) {
 	var count atomic.Int64
 	contents, err := parallel.Map(ctx, parallel.AtOnce(readAtOnce), files, func(ctx context.Context, f scan.PositionFile) (namedFiles, error) {
@@ -101,7 +101,8 @@ func (e *deleteTargets) readNames(ctx context.Context, store Store, f *scan.Posi
 	return named, fmt.Errorf("delete file %s: %w", f.Path, err)
 }
 
-// apply adds the position deletes that name a data file. It also adds them beside a deletion vector, which should have their rows.
+// apply adds to f the position delete files that name its path. It adds them even if f has a deletion vector, although
+// the vector should already include their rows.
 func (x *positionIndex) apply(s *source, f *liveFile) {
 	if d := x.unreadable; d != nil && d.Sequence >= f.sequence {
 		f.kept = unsafely("the delete file %s can't be read, and may have rows of any older data file: %v", d.Path, x.named[d.Path].refused)

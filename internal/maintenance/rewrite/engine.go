@@ -52,8 +52,9 @@ func CheckForEngine(ctx context.Context, store Store, t *iceberg.Table) error {
 // keyFilesAtOnce limits the files whose keys are read together. Each takes up to 8 MiB and the buffers of a reader.
 const keyFilesAtOnce = 4
 
-// checkKeyStatistics reads the keys in the equality deletes of a manifest, or in the data files to which those apply. An engine
-// keeps deletes from a data file by the statistics of both.
+// checkKeyStatistics verifies a manifest's statistics for the equality key columns. It reads the keys in the manifest's
+// equality delete files, or in the data files to which such deletes apply. An engine compares these statistics to skip
+// deletes, so wrong ones could resurrect deleted rows.
 func (p *planner) checkKeyStatistics(ctx context.Context, v *visited) error {
 	type keyed struct {
 		at   int
@@ -81,7 +82,8 @@ func (p *planner) checkKeyStatistics(ctx context.Context, v *visited) error {
 	})
 }
 
-// isRisk is false for a refusal that is only a limit of this package.
+// isRisk reports whether an error forbids passing the table to an engine. It returns false for a refusal that is only a
+// limitation of this package.
 func isRisk(err error) bool {
 	return errors.Is(err, ErrUnsafe) || isFailure(err)
 }

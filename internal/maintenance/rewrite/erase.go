@@ -13,7 +13,7 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/manifest"
 )
 
-// Erasure is a plan that takes all deleted rows and dropped columns out of the files of main.
+// Erasure is a plan that physically removes all deleted rows and dropped columns from the files of main.
 type Erasure struct {
 	// Groups are committed like those of PlanCompaction.
 	Groups []Group
@@ -68,7 +68,7 @@ func (c *candidate) hasDeletedData() bool {
 	return c.hasDropped || len(c.Deletes) > 0 || c.matched != nil
 }
 
-// findDropped marks the candidates with dropped columns, and returns the most severe reason for which one can't be
+// findDropped marks the candidates with dropped columns, and returns the most severe reason why a candidate can't be
 // checked.
 func (p *planner) findDropped(ctx context.Context, isDropped func(id int) bool) error {
 	if isDropped == nil {
@@ -86,7 +86,7 @@ func (p *planner) findDropped(ctx context.Context, isDropped func(id int) bool) 
 }
 
 // CleanManifests is called after the groups are committed. It returns a snapshot whose manifests have no values of
-// removed files. If it returns neither a change nor an error, main has nothing that was deleted before the plan.
+// removed files. If it returns neither a change nor an error, main contains no data that was deleted before the plan.
 func (e *Erasure) CleanManifests(ctx context.Context, store Store, t *iceberg.Table, folder string) (*Change, error) {
 	s, err := openSource(ctx, store, t)
 	if s == nil || err != nil {
@@ -116,7 +116,8 @@ func (e *Erasure) CleanManifests(ctx context.Context, store Store, t *iceberg.Ta
 	return c, d.finish(ctx, c, "replace", "manifests", totalsOf(t, s.snapshot.ID))
 }
 
-// isClean reports whether a manifest has no deleted values. It returns a refusal if a copy would still have some.
+// isClean reports whether a manifest has no deleted values. It returns a refusal if rewriting the manifest would not
+// remove them.
 func (e *Erasure) isClean(s *source, l *manifest.Listed, body []byte) (bool, error) {
 	layout, err := s.layout(l.SpecID)
 	if err != nil {

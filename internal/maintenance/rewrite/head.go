@@ -10,8 +10,9 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/scan"
 )
 
-// ReadHead returns the first rows of main, in the order of the manifests. It writes nothing. Like an engine's scan, and unlike
-// a compaction, it finds the deletes of a data file by the manifests. Of the other delete files, it opens only those of other partition specs.
+// ReadHead returns the first rows of main, in the order of the manifests. It writes nothing. Like an engine's scan, and
+// unlike a compaction, it trusts the manifests to say which deletes apply to a data file. Beyond those, it opens only
+// the delete files of other partition specs.
 func ReadHead(ctx context.Context, store Store, t *iceberg.Table, maxRows, maxBytes int) (*rows.Head, error) {
 	if err := checkTable(t); err != nil {
 		return nil, err
@@ -109,7 +110,8 @@ type deleteID struct {
 
 func deleteIDOf(f *scan.File) deleteID { return deleteID{f.Path, string(f.Partition), f.SpecID} }
 
-// sequenceDeletes returns the sequence numbers and scopes, which the tasks of a scan lack. A file that is listed twice gets the higher number.
+// sequenceDeletes returns the sequence number and the scope of each equality delete file, which the tasks of a scan
+// lack. A file that is listed twice gets the higher number.
 func sequenceDeletes(files []scan.EqualityFile) map[deleteID]rows.Sequenced {
 	all := make(map[deleteID]rows.Sequenced, len(files))
 	for _, f := range files {

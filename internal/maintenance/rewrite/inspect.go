@@ -12,7 +12,8 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// inspect returns the files that can be rewritten, together with the most severe reason to keep another one.
+// inspect returns the files that can be rewritten, together with the most severe reason why one of the other files
+// can't be.
 func (p *planner) inspect(ctx context.Context, files []*candidate) (fit []*candidate, err error) {
 	err = parallel.Each(ctx, parallel.AtOnce(readAtOnce), files, func(ctx context.Context, _ int, f *candidate) error {
 		if f.inspected {

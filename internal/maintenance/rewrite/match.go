@@ -11,11 +11,12 @@ import (
 // maxKeyBytes limits the keys of equality deletes in memory.
 const maxKeyBytes = 256 << 20
 
-// keyBytes returns the memory for keys. The matches of a plan may take half as much.
+// keyBytes returns the memory limit for the keys of equality deletes. The matched row positions of a plan may use half
+// as much.
 func keyBytes() int64 { return min(debug.SetMemoryLimit(-1)/3, maxKeyBytes) }
 
-// matchKeys finds the rows that equality deletes remove from the files of a partition. It returns the most severe
-// reason for which those of a file stay unknown. Such a file is in no group.
+// matchKeys finds the rows that equality deletes remove from the files of a partition. A file whose deleted rows can't
+// be determined is excluded from all groups, and matchKeys returns the most severe such reason.
 func (p *planner) matchKeys(ctx context.Context, files []*candidate) error {
 	files = slices.DeleteFunc(slices.Clone(files), func(f *candidate) bool { return !f.hasEquality })
 	if len(files) == 0 {

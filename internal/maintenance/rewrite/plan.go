@@ -12,10 +12,10 @@ import (
 	"github.com/floeberg/floeberg/internal/iceberg/types"
 )
 
-// PlanCompaction returns the groups of data files in main that are worth rewriting, and after them those that keep
-// their files. It reads the key columns of all files to which equality deletes apply. It leaves out files that can't be
-// rewritten, and returns the most severe such error together with the groups. anyEqualityKey turns ErrEqualityKey off.
-// observe gets each manifest, and may be nil.
+// PlanCompaction returns the groups of data files in main that are worth rewriting, followed by the groups in which
+// only the deletes are rewritten. It reads the key columns of all files to which equality deletes apply. It leaves out
+// files that can't be rewritten, and returns the most severe such error together with the groups. anyEqualityKey turns
+// ErrEqualityKey off. observe gets each manifest, and may be nil.
 func PlanCompaction(ctx context.Context, store Store, t *iceberg.Table, anyEqualityKey bool, observe func(*manifest.Manifest)) ([]Group, error) {
 	if err := checkCompactable(t); err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func (p *planner) groups(ctx context.Context, uses *deleteUses) ([]Group, error)
 	return groups, kept
 }
 
-// planPartition adds the groups of one partition, and returns the most severe reason for which a file stays as it is.
+// planPartition adds the groups of one partition, and returns the most severe reason why a file can't be rewritten.
 func (p *planner) planPartition(ctx context.Context, files []*candidate) error {
 	if _, err := p.layout(files[0].File.SpecID); err != nil {
 		if p.choose(slices.Clone(files)) == nil && p.chooseToKeep(files) == nil {
@@ -98,7 +98,8 @@ type candidate struct {
 	liveFile
 	// needsFooter is false if the manifest entry is enough for the inspector.
 	needsFooter bool
-	// stats is nil unless the inspector needs the statistics. They take less memory in their manifest.
+	// stats returns the file's statistics, and is nil unless the inspector needs them. It extracts them on demand,
+	// because they use less memory inside their manifest.
 	stats func() []scan.Stats
 	// hasEquality is true if equality deletes apply. keys has their fields, and matched the rows that they remove, or nil.
 	hasEquality bool
@@ -122,7 +123,7 @@ type planner struct {
 	inspector  *rows.Inspector
 	candidates [][]*candidate
 	partitions map[partitionKey]int // index in candidates
-	// covered has the rows of all data files to which a delete file applies.
+	// covered maps each delete file to the total row count of the data files to which it applies.
 	covered map[*scan.File]int64
 	// repeated has the hashes of all paths, and is true for those that the snapshot lists twice.
 	repeated map[uint64]bool
@@ -132,7 +133,8 @@ type planner struct {
 	erases  bool
 	puffins puffins
 	basis   string
-	// rewriting and keeping have the groups so far, and matchedBytes the memory of their matches.
+	// rewriting collects the groups whose data files are rewritten, and keeping the groups with KeepsFiles.
+	// matchedBytes is the memory used by the row positions that equality deletes have matched.
 	rewriting, keeping []Group
 	matchedBytes       int64
 }
@@ -175,7 +177,7 @@ func (p *planner) visit(v *visited) error {
 	if layout, _ := p.layout(v.listed.SpecID); layout == nil || found == nil && !v.listed.Deletes {
 		return nil
 	}
-	// If Replace would refuse this manifest, no rows should be written first.
+	// Detect now whether Replace would refuse this manifest, before any rows are rewritten in vain.
 	return p.readRecords(v.listed, v.body, func(*manifest.Record) error { return nil })
 }
 

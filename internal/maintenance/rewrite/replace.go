@@ -15,7 +15,7 @@ import (
 const compactWork = "compact"
 
 // Replace returns a snapshot in which the new files of the groups replace their inputs or their deletes, and writes its
-// manifests into folder. Either all groups keep their files, or none. The table is the current one: Replace validates
+// manifests into folder. All groups must have the same KeepsFiles. t is the table's current version: Replace validates
 // the groups against all commits since their plan, and returns a [*ConflictError] if a commit has invalidated a group.
 // It also removes the delete files that no longer apply to any data file. It returns nil if nothing would change.
 func Replace(ctx context.Context, store Store, t *iceberg.Table, done []*Compacted, folder string) (*Change, error) {
@@ -116,7 +116,8 @@ func (r *replacement) edit(e *manifest.Record) []*manifest.Record {
 
 // add completes and counts the entry of a new file.
 func (r *replacement) add(e *manifest.Record, group int, partition []manifest.PartitionValue) *manifest.Record {
-	// Deletes that came after the snapshot that was read must apply to a new data file.
+	// Use the sequence number of the snapshot that was read, so that deletes committed since then still apply to the
+	// new data file.
 	e.SnapshotID, e.SequenceNumber, e.Partition = r.draft.header.SnapshotID, r.done[group].Group.SequenceNumber, partition
 	r.totals.added(e)
 	r.change.After.add(storedBytes(e.Size, e.ContentSize))

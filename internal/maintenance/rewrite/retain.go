@@ -35,7 +35,8 @@ type Expired struct {
 	rowsByLastDay map[int64]int64
 }
 
-// FindExpired reads only the manifests of data files.
+// FindExpired finds the data files of main whose rows are all before the cutoff day. It reads only the manifests of
+// data files.
 func FindExpired(ctx context.Context, store Store, t *iceberg.Table, fieldID int, cutoffDay int64) (*Expired, error) {
 	typ, _, err := t.FieldType(t.Schema(nil), fieldID)
 	if err = cmp.Or(err, checkTable(t)); err != nil {
@@ -96,8 +97,9 @@ func (e *Expired) daysOf(r *manifest.Record, transforms map[int]types.Transform)
 	return first, last, true
 }
 
-// mayBeMisplaced reports whether a file's statistics show a null or a younger row. After a change of partitioning, PyIceberg can
-// record the number of a month as a day. New rows then land in the 1970s, so a file from those years needs statistics.
+// mayBeMisplaced reports whether a file's statistics show a null or a value at or after the cutoff. After a change of
+// partitioning, PyIceberg can record the number of a month as a day. New rows then land in the 1970s, so a file from
+// those years counts as misplaced unless it has statistics.
 func (e *Expired) mayBeMisplaced(r *manifest.Record, lastDay int64) bool {
 	const firstDayOf1980 = 3652
 	id := int64(e.column.ID)
@@ -122,7 +124,8 @@ func (e *Expired) RowsBefore(cutoffDay int64) (rows int64) {
 	return rows
 }
 
-// Remove returns a snapshot without the files, and without the delete files that apply to no others. It writes its manifests into folder.
+// Remove returns a snapshot without the expired data files, and without the delete files that apply to no remaining
+// data file. It writes its manifests into folder.
 func (e *Expired) Remove(ctx context.Context, folder string) (*Change, error) {
 	s, uses, touched, totals, files := e.source, newDeleteUses(), map[*manifest.Listed]bool{}, zeroTotals(), int64(0)
 	err := s.walk(ctx, func(m *visited) error {

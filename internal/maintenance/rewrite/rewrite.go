@@ -33,7 +33,8 @@ var (
 	ErrUnsafe = rows.ErrUnsafe
 	// ErrEqualityKey is wrapped by the refusal of equality deletes that a client applies wrongly.
 	ErrEqualityKey = rows.ErrEqualityKey
-	// ErrConflict is returned if the table has changed so that a compaction is void. No snapshot has its new files.
+	// ErrConflict is returned if the table has changed so that a compaction is no longer valid. The compaction's new
+	// files were not committed.
 	ErrConflict = errors.New("the table has changed during the compaction")
 	// ErrCommitted is returned if a snapshot already has new files of a compaction, because an earlier commit with an unknown
 	// outcome has succeeded. The files must not be deleted.
@@ -48,12 +49,12 @@ type Count struct {
 
 func (c *Count) add(bytes int64) { c.Files, c.Bytes = c.Files+1, c.Bytes+bytes }
 
-// Change is a change of a table. Only that of Expired.Remove changes rows.
+// Change is a prepared commit to a table. Only a Change from Expired.Remove alters the table's rows.
 type Change struct {
 	// Snapshot is the new snapshot, whose parent is the head of main. It is empty in a dry run.
 	Snapshot json.RawMessage `json:",omitempty"`
-	// Before counts the replaced files and After the new ones: manifests for MergeManifests, and data files for Replace, or
-	// delete files if the groups keep their data files.
+	// Before counts the replaced files, and After counts the new files. For MergeManifests, these are manifests. For
+	// Replace, they are data files, or delete files if the groups have KeepsFiles.
 	Before, After Count
 	// Written has the new manifests and the new manifest list.
 	Written []string
@@ -75,7 +76,7 @@ func unsafely(format string, args ...any) error {
 func isFailure(err error) bool { return err != nil && !errors.Is(err, ErrRefused) }
 
 // MostSevere returns the first error of the highest severity. A failure ranks highest, then ErrUnsafe, then any other
-// refusal, after which an engine would get the whole table.
+// refusal. Only that last kind allows passing the whole table to an engine.
 func MostSevere(errs ...error) (mostSevere error) {
 	rank := func(err error) int {
 		switch {
@@ -122,7 +123,7 @@ func manifestTarget(t *iceberg.Table) int64 {
 	return sizeProperty(t, "commit.manifest.target-size-bytes", 8<<20)
 }
 
-// checkTable returns the refusals that hold for manifests and for data files.
+// checkTable refuses a table in which neither manifests nor data files can be rewritten.
 func checkTable(t *iceberg.Table) error {
 	if t.UsesEncryption() {
 		return refused("the table is encrypted")

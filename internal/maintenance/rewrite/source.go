@@ -75,7 +75,8 @@ func openSnapshot(ctx context.Context, store Store, t *iceberg.Table, id int64) 
 		}
 	}
 	s.emptied = len(emptied)
-	// Wrong counts in the list must not remove files from the table.
+	// Verify that these manifests really list no live files. Otherwise wrong counts in the manifest list would remove
+	// files from the table.
 	return s, s.fetch(ctx, emptied, func(l *manifest.Listed, body []byte) error {
 		_, err := readManifest(l, body)
 		return err
@@ -110,8 +111,9 @@ func (s *source) hasLayout(specID int) bool {
 	return err == nil
 }
 
-// checkVectors refuses a compaction of any spec if a refused one may have deletion vectors. PyIceberg can't match those with their
-// partitions. It applies them only while another vector leads it to their Puffin file, and a compaction would remove that one.
+// checkVectors refuses the compaction of the whole table if a partition spec that can't be rewritten may have deletion
+// vectors. PyIceberg can't match those vectors with their partitions. It applies them only because another vector makes
+// it read the same Puffin file, and a compaction could remove that other vector.
 func (s *source) checkVectors() error {
 	for _, l := range s.manifests {
 		if l.Deletes && s.table.FormatVersion() > 2 {
@@ -192,7 +194,8 @@ func (s *source) readRecords(l *manifest.Listed, body []byte, visit func(*manife
 	return checkFiles(l, files)
 }
 
-// checkFiles finds a manifest that was cut between two blocks, which Avro does not notice.
+// checkFiles compares a manifest's file count with the manifest list. This detects a manifest that was truncated
+// between two blocks, which Avro does not notice.
 func checkFiles(l *manifest.Listed, files int64) error {
 	if files != l.Files() {
 		return refused("manifest %s has %d files, but the manifest list counts %d", l.Path, files, l.Files())

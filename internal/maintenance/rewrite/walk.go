@@ -24,11 +24,11 @@ func keyAt(m *manifest.Manifest, i int) deleteKey {
 // liveFile is a data file of the snapshot, with the position deletes that apply to it.
 type liveFile struct {
 	scan.Task
-	sequence int64 // of the data
+	sequence int64 // data sequence number
 	// kept is non-nil if it is unknown which rows are deleted. Neither the worker nor an engine may rewrite the file then.
 	kept error
-	// disputed is non-nil if the manifests hide a delete file that applies. An engine trusts the manifests, so it must
-	// not get the table.
+	// disputed is non-nil if the manifests hide a delete file that applies. An engine trusts the manifests, so the
+	// table must not be passed to one.
 	disputed error
 }
 

@@ -31,7 +31,8 @@ func (w *worker) compact(ctx context.Context, result *state.JobResult) error {
 	if err := w.requireNoBranchAhead(t.meta); err != nil {
 		return err
 	}
-	// A compaction writes new totals, which would hide that the manifest list is truncated.
+	// Check the manifest lists against the snapshots' totals first. A compaction writes new totals, which would hide a
+	// truncated list.
 	lists := w.newWalk(nil)
 	lists.SkipData = true
 	if err := lists.run(ctx, reach.WithCounts(t.meta, t.meta.Heads()), ignore); err != nil {
@@ -112,8 +113,8 @@ func (w *worker) planAndCompact(ctx context.Context, t *iceberg.Table, fitForEng
 }
 
 // compactGroups rewrites and commits the groups. It continues after a group is refused or invalidated, and returns the
-// most severe such reason. The groups that keep their files are committed together at the end, because equality deletes
-// can apply to all of them.
+// most severe such reason. The groups with KeepsFiles are committed together at the end, because equality deletes can
+// apply to all of them.
 func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []rewrite.Group, made *progress) (mostSevere error) {
 	pool := w.newCompactPool(t, groups)
 	defer pool.drain(ctx)
@@ -144,7 +145,7 @@ func (w *worker) compactGroups(ctx context.Context, t *iceberg.Table, groups []r
 // replace commits the groups that are still valid, and deletes the new files of the others.
 func (w *worker) replace(ctx context.Context, done []*rewrite.Compacted, total *progress) (void error) {
 	for len(done) > 0 {
-		var refused error // by the validation, so that no commit was tried
+		var refused error // set if the validation fails, in which case no commit was tried
 		made, err := w.commit(ctx, func(t *iceberg.Table) (made *rewrite.Change, err error) {
 			if refused = w.requireNoBranchAhead(t); refused == nil {
 				made, refused = rewrite.Replace(ctx, w.store, t, done, metadataFolder(t))

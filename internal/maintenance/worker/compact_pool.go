@@ -31,8 +31,8 @@ func (w *worker) newCompactPool(t *iceberg.Table, groups []rewrite.Group) *compa
 	return &compactPool{worker: w, table: t, groups: groups, ended: make(chan groupAttempt, min(w.parallelism, len(groups)))}
 }
 
-// next returns the result of the next group that ends, or nil if nothing of it was rewritten. A group is retried
-// without each file that is refused, and the most severe reason is returned together with its result.
+// next returns the result of the next group that ends, or nil if nothing of it was rewritten. If a file is refused, the
+// group is retried without that file. The most severe such refusal is returned together with the result.
 func (p *compactPool) next(ctx context.Context) (*rewrite.Compacted, error) {
 	for ; p.canStart(); p.started++ {
 		g := p.groups[p.started]
@@ -57,7 +57,7 @@ func (p *compactPool) next(ctx context.Context) (*rewrite.Compacted, error) {
 	}
 }
 
-// canStart reports whether the next group may start. Groups that keep their files never run together with other groups,
+// canStart reports whether the next group may start. Groups with KeepsFiles never run together with other groups,
 // because they must not share a commit.
 func (p *compactPool) canStart() bool {
 	if p.started == len(p.groups) || p.running == cap(p.ended) {
@@ -67,7 +67,8 @@ func (p *compactPool) canStart() bool {
 }
 
 func (p *compactPool) start(ctx context.Context, g rewrite.Group, earlier error) {
-	// The copy records only this attempt's uploads, and a load of the table does not change it.
+	// Copy the store, so that it records only this attempt's uploads and is not affected when the worker reloads the
+	// table.
 	store := *p.worker.store
 	store.uploaded = nil
 	p.running++

@@ -9,7 +9,8 @@ import (
 	"github.com/floeberg/floeberg/internal/maintenance/rewrite"
 )
 
-// clearForEngine lets the node hand the table over if this worker runs out of memory. It reports whether the table has passed the checks.
+// clearForEngine reports whether an external engine can safely compact the table. If so, it notifies the node, which
+// then passes the table to the engine if this worker runs out of memory.
 func (w *worker) clearForEngine(ctx context.Context, t *iceberg.Table) (bool, error) {
 	if err := w.requireOwnIntactFiles(ctx, t); err != nil {
 		return false, err
@@ -39,8 +40,9 @@ func (w *worker) offerToEngine(ctx context.Context, refusal error) error {
 	return cmp.Or(err, refusal)
 }
 
-// requireOwnIntactFiles returns a skipError if a manifest of main is damaged, or leads out of the table's folders. An
-// engine would make the damage permanent, and could copy another table's rows with its own permissions.
+// requireOwnIntactFiles returns a skipError if a manifest of main is damaged, or refers to a file outside of the
+// table's folders. An engine would make the damage permanent, and could copy another table's rows with its own
+// permissions.
 func (w *worker) requireOwnIntactFiles(ctx context.Context, t *iceberg.Table) error {
 	id, _ := t.CurrentSnapshotID()
 	head, ok := t.Snapshot(id)

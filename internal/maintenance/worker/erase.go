@@ -21,7 +21,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// maxCleanings bounds the checks of main while writers keep removing files.
+// maxCleanings bounds the attempts to clean the manifests of main, which must be repeated if writers remove more files
+// meanwhile.
 const maxCleanings = 4
 
 // maxSearchedBytes bounds the old metadata that one verification of erasure reads.
@@ -43,8 +44,8 @@ func (w *worker) rewriteAndCompact(ctx context.Context, t *table, fitForEngine b
 	return rewrite.MostSevere(incomplete, w.planAndCompact(ctx, t.meta, fitForEngine, alreadyCounted, result))
 }
 
-// rewriteDeleted takes the deleted rows and dropped columns out of main, and has the node record a round of erasure.
-// A dry run adds the files that it would replace to replaced.
+// rewriteDeleted rewrites the files of main without their deleted rows and dropped columns, and asks the node to record
+// a round of erasure. A dry run adds the files that it would replace to replaced.
 func (w *worker) rewriteDeleted(ctx context.Context, t *table, replaced map[string]bool, result *state.JobResult) error {
 	plan, err := rewrite.PlanErasure(ctx, w.inputs(), t.meta, w.ignores(GuardEqualityDeletes))
 	var made progress
@@ -133,7 +134,8 @@ func (w *worker) verifyErasure(ctx context.Context) {
 	_, _ = w.call(ctx, report)
 }
 
-// metadataCaveat returns "" if no metadata file with a stale snapshot has partition values in its summaries.
+// metadataCaveat returns a caveat if an old metadata file may contain partition values in its snapshot summaries, and
+// "" otherwise.
 func (w *worker) metadataCaveat(ctx context.Context, left *leftovers, round *state.ErasureRound) string {
 	budget := int64(maxSearchedBytes)
 	for _, o := range left.metadata {
@@ -154,9 +156,10 @@ func (w *worker) metadataCaveat(ctx context.Context, left *leftovers, round *sta
 	return ""
 }
 
-// leftovers are files in a table's directories that none of its snapshots has.
+// leftovers are files in a table's directories that none of its snapshots refers to.
 type leftovers struct {
-	// orphan is the oldest file that no expired snapshot has either, or nil. lists are the manifest lists of those snapshots.
+	// orphan is the oldest file that not even an expired snapshot refers to, or nil. lists are the manifest lists of
+	// the expired snapshots.
 	orphan *storage.Object
 	lists  []storage.Object
 	// versions has the oldest noncurrent object of each directory.
@@ -213,7 +216,7 @@ func (w *worker) findLeftovers(ctx context.Context) (*leftovers, error) {
 	if !listsCurrent {
 		return nil, fmt.Errorf("the listing of the table's directories lacks %s", current)
 	}
-	// The listing may have files of later commits.
+	// Reload the table, because the listing may include files of later commits.
 	if t, err = w.loadOwner(ctx); err != nil {
 		return nil, err
 	}
@@ -258,7 +261,8 @@ func (l *leftovers) requireNoneOf(round *state.ErasureRound) error {
 	if l.orphan != nil && isOld(*l.orphan) {
 		return fmt.Errorf("the orphan file %s may have deleted values; wait for orphan removal, or delete it if no job needs it", l.orphan.Location)
 	}
-	// Two undos between two runs can move a stale snapshot to a later record. Stores round times down to seconds.
+	// Also check the manifest lists by age, because two undos between two runs can move a stale snapshot to a later
+	// record of expired files. Stores round times down to seconds.
 	own, _ := storepath.CanonicalObject(round.ManifestList)
 	before := time.UnixMilli(round.Stale.GetTimestampMs()).Add(l.ahead).Truncate(time.Second)
 	for _, o := range l.lists {

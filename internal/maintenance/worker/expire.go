@@ -36,7 +36,8 @@ func (w *worker) expire(ctx context.Context, result *state.JobResult) error {
 	if t, err = w.loadOwner(ctx); err != nil {
 		return err
 	}
-	// Without a delay, the new files are due at once. The expiry may also have removed a snapshot that has stopped the deletion.
+	// Delete again: without a delete delay, the newly expired files are due at once. The expiry may also have removed a
+	// snapshot that blocked the first deletion.
 	if t.Due > 0 && len(t.Expired) > recordsBefore {
 		deleted.Message = ""
 		errDelete = w.deleteExpired(ctx, t, deleted)
@@ -101,7 +102,7 @@ func (w *worker) expireSnapshots(ctx context.Context, t *table, result *state.Jo
 	if expiry.BlocksUpserts {
 		report(result, "%s the ids of expired parents, which stop Flink's upserts", w.did("removed", "remove"))
 	}
-	if expiry.Held > 0 { // The next result names further keys. A cut one would free more than was meant.
+	if expiry.Held > 0 { // Name only a few keys, because a truncated key would match too much. The next result names more.
 		report(result, "kept %s because a writer may look for its last commit there (if none does, add %s to the table property %s)",
 			counted(expiry.Held, "older snapshot"), strings.Join(expiry.HeldBy[:min(len(expiry.HeldBy), 4)], ","), iceberg.PropIgnoreSummaryKeys)
 	}
@@ -133,7 +134,8 @@ func (w *worker) requireSound(ctx context.Context, t *table) error {
 	return err
 }
 
-// commitExpiry has the node expire snapshots until about the expected number is gone.
+// commitExpiry asks the node to expire snapshots, repeatedly, until at least the expected number has expired or none is
+// left to expire.
 func (w *worker) commitExpiry(ctx context.Context, expected int) (expired int, err error) {
 	for {
 		reply, err := w.call(ctx, &Call{Op: OpExpire})
@@ -146,7 +148,7 @@ func (w *worker) commitExpiry(ctx context.Context, expected int) (expired int, e
 	}
 }
 
-// deleteExpired deletes the files that only the due records lead to.
+// deleteExpired deletes the files that are reachable only from the expiry records whose delete delay is over.
 func (w *worker) deleteExpired(ctx context.Context, t *table, result *state.JobResult) error {
 	w.step(ctx, "expire: searching for unused files")
 	due := t.Expired[:t.Due]
@@ -165,7 +167,7 @@ func (w *worker) deleteExpired(ctx context.Context, t *table, result *state.JobR
 	if err != nil {
 		return err
 	}
-	// A commit may have brought files back meanwhile.
+	// Reload the table, because a commit may have made some of the files live again.
 	if t, err = w.loadOwner(ctx); err != nil {
 		return err
 	}
@@ -198,7 +200,8 @@ func (w *worker) deleteExpired(ctx context.Context, t *table, result *state.JobR
 	return err
 }
 
-// spare takes the files that a predecessor may need out of the unused ones. The table may have taken them by add_files.
+// spare removes from unused the files that an earlier table in the same folder may need. This table may have imported
+// them with add_files.
 func (w *worker) spare(ctx context.Context, t *table, earlier predecessors, unused map[string]reach.File) error {
 	if earlier.last == nil || len(unused) == 0 {
 		return nil
@@ -216,7 +219,8 @@ func (w *worker) spare(ctx context.Context, t *table, earlier predecessors, unus
 	return nil
 }
 
-// unusedIn returns the files in the table's folders that some records lead to and that are not live, by location.
+// unusedIn returns the files in the table's folders that are reachable from the given expiry records but are not live,
+// by location.
 func (w *worker) unusedIn(ctx context.Context, expired []*state.ExpiredFiles, live *liveFiles) (map[string]reach.File, error) {
 	unused := map[string]reach.File{}
 	return unused, w.walkExpired(ctx, expired, maps.Clone(live.known), func(f reach.File) {
@@ -226,7 +230,8 @@ func (w *worker) unusedIn(ctx context.Context, expired []*state.ExpiredFiles, li
 	})
 }
 
-// deleteUnused deletes files from the lowest to the highest. Before each batch it reads the table again, and keeps files that are in use again.
+// deleteUnused deletes files bottom-up: first data files, then manifests, then manifest lists. Before each batch it
+// reads the table again, and skips files that are in use again.
 func (w *worker) deleteUnused(ctx context.Context, live *liveFiles, files []reach.File, result *state.JobResult) error {
 	slices.SortFunc(files, func(a, b reach.File) int {
 		return cmp.Or(cmp.Compare(a.Height, b.Height), cmp.Compare(a.Location, b.Location))

@@ -32,7 +32,7 @@ func (p predecessors) mayNeed(o storage.Object) bool {
 }
 
 // requireAlone returns a skipError if listed metadata files show that another table uses the folder, or that another
-// catalog continues this table. t must have been loaded after the listing.
+// catalog still commits to this table. t must have been loaded after the listing.
 func (w *worker) requireAlone(ctx context.Context, t *table, listed []storage.Object, toDelete func(storage.Object) bool) (p predecessors, _ error) {
 	history := provenance.New(t.Own, t.meta, t.MetadataLocation, listed)
 	for _, o := range history.Suspects(toDelete) {
@@ -64,7 +64,8 @@ func isRecent(t *table, o storage.Object) bool {
 	return o.Modified.After(time.UnixMilli(t.NowMs).Add(-provenance.CommitTime))
 }
 
-// readUnlogged returns nil for a metadata file that is gone, or is being written.
+// readUnlogged reads a metadata file that is not in the table's metadata log. It returns nil if the file is gone or is
+// still being written.
 func (w *worker) readUnlogged(ctx context.Context, t *table, o storage.Object) (*iceberg.Table, error) {
 	other, err := reach.ReadMetadata(ctx, w.store, o.Location)
 	damage, damaged := errors.AsType[*reach.Damage](err)

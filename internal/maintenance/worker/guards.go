@@ -10,28 +10,29 @@ type Guard string
 
 // The guards.
 const (
-	// GuardBranchAhead keeps main as it is while a branch waits to be published.
+	// GuardBranchAhead blocks commits to main while a branch waits to be published.
 	GuardBranchAhead Guard = "branch-ahead"
-	// GuardEqualityDeletes keeps data files whose equality deletes some clients apply wrongly.
+	// GuardEqualityDeletes blocks the rewrite of data files whose equality deletes some clients apply wrongly.
 	GuardEqualityDeletes Guard = "equality-deletes"
-	// GuardExpiredRows keeps expired rows until an owner confirms an unusual removal. Order.Force does not include it.
+	// GuardExpiredRows blocks an unusual removal of expired rows until an owner confirms it. Order.Force does not
+	// include it.
 	GuardExpiredRows Guard = "expired-rows"
-	// GuardFilterChanges obeys Order.KeepFilters.
+	// GuardFilterChanges blocks a compaction that could change the results of filters, if Order.KeepFilters is set.
 	GuardFilterChanges Guard = "filter-changes"
-	// GuardFlinkCheckpoint keeps orphan files while a checkpoint of Flink may need some.
+	// GuardFlinkCheckpoint blocks orphan removal while a Flink checkpoint may need some of the files.
 	GuardFlinkCheckpoint Guard = "flink-checkpoint"
-	// GuardMostFilesUnused keeps orphan files if they are most of the table's folder.
+	// GuardMostFilesUnused blocks orphan removal if most files in the table's folder are orphans.
 	GuardMostFilesUnused Guard = "most-files-unused"
-	// GuardOlderThanTable keeps the orphan files that were there before the table.
+	// GuardOlderThanTable blocks the deletion of orphan files that are older than the table.
 	GuardOlderThanTable Guard = "older-than-table"
-	// GuardOtherCatalog keeps all files if another catalog seems to continue the table.
+	// GuardOtherCatalog blocks all deletions if another catalog seems to commit to the table.
 	GuardOtherCatalog Guard = "other-catalog"
-	// GuardOtherTable keeps the files that another table may need. Order.Force does not include it.
+	// GuardOtherTable blocks the deletion of files that another table may need. Order.Force does not include it.
 	GuardOtherTable Guard = "other-table"
 	// GuardOutsideFiles blocks the verification of erasure for a table that has used files outside of its directories.
 	// Order.Force does not include it.
 	GuardOutsideFiles Guard = "outside-files"
-	// GuardSummaryCounts stops at a manifest list that has fewer files than its snapshot's summary.
+	// GuardSummaryCounts stops a part if a manifest list counts fewer files than its snapshot's summary.
 	GuardSummaryCounts Guard = "summary-counts"
 )
 

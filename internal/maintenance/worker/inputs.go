@@ -25,7 +25,7 @@ func (s inputStore) ReadRange(ctx context.Context, location string, offset int64
 	return body, refuseUnreadable(err)
 }
 
-// unreadableError is a refusal that also holds for an engine.
+// unreadableError is a refusal that also forbids passing the table to an engine.
 type unreadableError string
 
 func (e unreadableError) Error() string { return string(e) }

@@ -18,7 +18,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// OrphanAge is how old an unused file must be. Younger ones may belong to a commit that is still to come.
+// OrphanAge is how old an unused file must be to count as an orphan. Younger ones may belong to a commit that is still
+// to come.
 const OrphanAge = 3 * 24 * time.Hour
 
 const (
@@ -52,7 +53,7 @@ func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) err
 	if err != nil {
 		return err
 	}
-	// The listing may have files of later commits.
+	// Reload the table, because the listing may include files of later commits.
 	if t, err = w.loadOwner(ctx); err != nil {
 		return err
 	}
@@ -103,7 +104,8 @@ func (w *worker) removeOrphans(ctx context.Context, result *state.JobResult) err
 	return nil
 }
 
-// keep takes the files that a guard protects out of the orphans, unless the guard is off.
+// keep splits the orphans into those that a guard protects from deletion (kept) and the others. If the guard is
+// ignored, it protects none.
 func (w *worker) keep(g Guard, orphans []storage.Object, protects func(storage.Object) bool) (others, kept []storage.Object) {
 	others = slices.DeleteFunc(orphans, func(o storage.Object) bool {
 		if w.ignores(g) || !protects(o) {
@@ -115,8 +117,8 @@ func (w *worker) keep(g Guard, orphans []storage.Object, protects func(storage.O
 	return others, kept
 }
 
-// listLocation adds the table's files to live, and lists its location. All files of its snapshots there must be in the listing:
-// otherwise the listing may name them differently.
+// listLocation adds the table's files to live, and lists its location. It returns a skipError if the listing lacks a
+// live file in that location, because the store may spell paths differently from the manifests.
 func (w *worker) listLocation(ctx context.Context, t *table, live *liveFiles) (*listing, error) {
 	w.step(ctx, "orphans: reading the manifests")
 	location, expected := t.Folders[:1], map[reach.Digest]struct{}{}
@@ -235,7 +237,8 @@ func (w *worker) requireFew(orphans []storage.Object, used int) error {
 		len(orphans), len(orphans)+used, orphans[0].Location)
 }
 
-// settleOrphans deletes the orphans that are recorded and due, and has the others recorded.
+// settleOrphans deletes the orphans that an earlier run has recorded and whose delay is over. It asks the node to
+// record the other orphans.
 func (w *worker) settleOrphans(ctx context.Context, t *table, live *liveFiles, known orphanRecord, orphans []storage.Object, result *state.JobResult) error {
 	var due, waiting []reach.File
 	for _, o := range orphans {

@@ -23,12 +23,12 @@ type Preview struct {
 	// SnapshotID is nil if main has no snapshot.
 	SnapshotID *int64          `json:"SnapshotID"`
 	Columns    []PreviewColumn `json:"Columns"`
-	// Rows and Truncated are those of rows.Head.
+	// Rows and Truncated are copied from rows.Head.
 	Rows      [][]*string `json:"Rows"`
 	Truncated bool        `json:"Truncated"`
-	// Retention replaces the rows in the preview of a rule.
+	// Retention is set instead of Rows in the preview of a retention rule.
 	Retention *RetentionPreview `json:"Retention"`
-	// Problem is the reason. StoreFailed is true if a retry may succeed.
+	// Problem is the reason why the preview failed, or "". StoreFailed is true if a retry may succeed.
 	Problem     string `json:"Problem"`
 	StoreFailed bool   `json:"StoreFailed"`
 }

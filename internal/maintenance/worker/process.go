@@ -93,8 +93,8 @@ func (f *firstBytes) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Serve is the worker's side of Process.Run. It limits the process to some CPUs, and returns at once if its input ends or
-// its memory exceeds the limit. The process must exit then.
+// Serve is the worker's side of Process.Run. It limits the process to the given number of CPUs, and returns at once if
+// its input ends or its memory exceeds the limit. The process must exit then.
 func Serve(ctx context.Context, in io.Reader, out io.Writer, memoryMB, cpus int) error {
 	runtime.GOMAXPROCS(cpus)
 	parallelism, advice := max(min(cpus, memoryMB/groupMB), 1), ""

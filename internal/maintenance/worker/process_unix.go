@@ -21,7 +21,7 @@ func ownBinary() (string, error) {
 func ownGroup() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 
 // demote gives a worker a low priority, and makes it the kernel's first choice if memory runs out. A sandbox may forbid
-// both. With the lowest priority, a worker would get almost no time on a busy machine.
+// both. It does not use the lowest priority, with which a worker would get almost no time on a busy machine.
 func demote(pid int) {
 	const nice = 10
 	_ = syscall.Setpriority(syscall.PRIO_PGRP, pid, nice)

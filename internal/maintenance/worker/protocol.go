@@ -36,10 +36,10 @@ const (
 	OpDelete Op = "delete"
 	// OpForget removes the records of expired files up to ThroughMs, after their deletion.
 	OpForget Op = "forget"
-	// OpOrphans records a search for orphan files. Digests replace the recorded ones, unless those files still wait for
-	// their deletion.
+	// OpOrphans records the result of a search for orphan files. Digests replaces the recorded orphans, unless those
+	// are still waiting for their deletion.
 	OpOrphans Op = "orphans"
-	// OpClaimed returns those of Files that another table may need. OpDelete leaves them out too.
+	// OpClaimed returns those of Files that another table may need. OpDelete also skips such files.
 	OpClaimed Op = "claimed"
 	// OpResult ends a part with Result. HandOver is set if the worker has refused a part that an engine could do.
 	OpResult Op = "result"
@@ -99,7 +99,8 @@ const PropAllowFilterChanges = "floeberg.maintenance.allow-filter-changes"
 // Order describes a run.
 type Order struct {
 	Parts []Part `json:"Jobs"` // the name that released workers know
-	// DryRun changes nothing. Force ignores all guards but GuardOtherTable and GuardExpiredRows, and Ignore the named ones.
+	// DryRun changes nothing. Force overrides all guards except GuardOtherTable and GuardExpiredRows. Ignore names
+	// individual guards to override.
 	DryRun bool     `json:"DryRun"`
 	Force  bool     `json:"Force"`
 	Ignore []string `json:"Ignore,omitempty"`
@@ -138,11 +139,11 @@ type Table struct {
 	MetadataLocation string          `json:"MetadataLocation"`
 	// Dropped is set only in a measurement.
 	Dropped bool `json:"Dropped,omitempty"`
-	// Own is empty from an older node.
+	// Own identifies the metadata files that this catalog has written. An older node leaves it empty.
 	Own provenance.Own `json:"Own"`
 	// Folders are the canonical folders that belong only to this table, starting with its location.
 	Folders []string `json:"Folders"`
-	// AddedFolders are further ones, in which files are only read.
+	// AddedFolders are additional folders in which the worker may only read files.
 	AddedFolders []string `json:"AddedFolders,omitempty"`
 	// NowMs is the replicated time, and CreatedMs the time when the table was created or registered.
 	NowMs     int64 `json:"NowMs"`
@@ -156,7 +157,7 @@ type Table struct {
 	// MetadataVersion is the version below which metadata files are recorded as unused already.
 	MetadataVersion int `json:"MetadataVersion"`
 
-	// Expired are the table's expired files, the oldest first. The first Due of them may be deleted.
+	// Expired lists the table's records of expired files, the oldest first. The files of Expired[:Due] may be deleted.
 	Expired []*state.ExpiredFiles `json:"Expired"`
 	Due     int                   `json:"Due"`
 	// Orphans are the digests of the files that an earlier run has found. They may be deleted if OrphansDue is set.
@@ -167,13 +168,13 @@ type Table struct {
 	// ExpiredWait and OrphansWait say how long the files that are not yet due must wait, as in "until …".
 	ExpiredWait string `json:"ExpiredWait"`
 	OrphansWait string `json:"OrphansWait"`
-	// BackupsHold is true if only backups keep the next expired files.
+	// BackupsHold is true if only backups block the deletion of the next expired files.
 	BackupsHold bool `json:"BackupsHold,omitempty"`
 	// NewWait is like ExpiredWait, for files that become unused now. It is "" if they don't wait.
 	NewWait string `json:"NewWait"`
 }
 
-// before returns the latest time that is at least an age ago.
+// before returns the time that lies age before NowMs, not counting the periods in Gaps.
 func (t *Table) before(age time.Duration) time.Time {
 	return time.UnixMilli(int64(t.Gaps.Before(uint64(t.NowMs), uint64(age.Milliseconds()))))
 }

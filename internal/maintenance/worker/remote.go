@@ -9,11 +9,11 @@ import (
 	"github.com/floeberg/floeberg/internal/base/backoff"
 )
 
-// PollEvery is how often a remote worker asks for work, and how often it shows that it is alive during a run.
+// PollEvery is how often a remote worker asks for work, and how often it sends a heartbeat during a run.
 const PollEvery = time.Second
 
-// Message is a request of a remote worker to its node. Without a session it asks for work. With nothing but a session it shows
-// that the worker is alive.
+// Message is a request of a remote worker to its node. Without a session it asks for work. A message with only a
+// session is a heartbeat.
 type Message struct {
 	Session string `json:"session,omitempty"`
 	Call    *Call  `json:"call,omitempty"`

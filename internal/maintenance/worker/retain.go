@@ -17,15 +17,16 @@ import (
 // maxCutoffStep is the number of days by which the cutoff may advance between two runs without a confirmation.
 const maxCutoffStep = 7
 
-// Retention is the order for the part Retain. Days count from 1970.
+// Retention holds the parameters of the part Retain. Days count from 1970.
 type Retention struct {
-	// CutoffDay is the first day whose rows stay.
+	// CutoffDay is the first day whose rows are retained.
 	CutoffDay int64 `json:"CutoffDay"`
 	// Last has the rule, and the record of its earlier runs.
 	Last *state.RowRetention `json:"Last"`
 	// Registered is true if the rule may have come with a metadata file, and not from an owner.
 	Registered bool `json:"Registered"`
-	// Scheduled runs also wait for a branch that equals main, because a job may be about to write to it.
+	// Scheduled is true for a scheduled run. Such a run is also skipped while another branch points at the head of
+	// main, because a job may be about to write to that branch.
 	Scheduled bool `json:"Scheduled"`
 }
 

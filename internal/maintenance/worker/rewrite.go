@@ -13,7 +13,7 @@ import (
 // maxCommits bounds the attempts at one commit that keeps losing to other writers.
 const maxCommits = 30
 
-// errOvertaken is returned if each attempt at a commit came too late.
+// errOvertaken is returned if every attempt to commit conflicted with another writer's commit.
 var errOvertaken = errors.New("other commits came first too often; the next run tries again")
 
 // errPostponed is returned if a scheduled run has outlasted the gap between two jobs.
@@ -58,8 +58,8 @@ func (w *worker) requireNoBranchAhead(t *iceberg.Table) error {
 	return w.RequireNoBranchAtMain(t, "an older node")
 }
 
-// RequireNoBranchAtMain returns a skipError if a branch equals main, and the commit comes from a committer that moves
-// only main.
+// RequireNoBranchAtMain returns a skipError if another branch points at the head of main. Call it before a commit that
+// would advance only main. committer names the source of that commit in the message.
 func (o *Order) RequireNoBranchAtMain(t *iceberg.Table, committer string) error {
 	if names := t.BranchesAtMain(); len(names) > 0 {
 		return o.guarded(GuardBranchAhead, "%s would move only main, and so prevent a fast-forward to the branch %.200q; drop that branch, or", committer, names[0])
@@ -67,8 +67,8 @@ func (o *Order) RequireNoBranchAtMain(t *iceberg.Table, committer string) error 
 	return nil
 }
 
-// commit makes a change for the current table and commits it. It retries if another commit came first. It returns nil
-// if there is nothing to change.
+// commit loads the current table, calls change to build a snapshot, and commits that snapshot. It retries after a
+// conflict. It returns nil if there is nothing to change.
 func (w *worker) commit(ctx context.Context, change func(*iceberg.Table) (*rewrite.Change, error)) (*rewrite.Change, error) {
 	for range maxCommits {
 		t, err := w.load(ctx, OpLoad)
@@ -93,8 +93,8 @@ func (w *worker) commit(ctx context.Context, change func(*iceberg.Table) (*rewri
 	return nil, errOvertaken
 }
 
-// discard deletes new files that certainly are in no snapshot. After an unknown outcome, only orphan removal may delete
-// them.
+// discard deletes new files that certainly are in no snapshot. After a commit with an unknown outcome, only orphan
+// removal may delete them.
 func (w *worker) discard(ctx context.Context, written []string) error {
 	paths := make([]string, len(written))
 	for i, location := range written {

@@ -47,8 +47,8 @@ func skipErrorf(code, format string, args ...any) error {
 	return &skipError{code, fmt.Sprintf(format, args...)}
 }
 
-// codeOf returns the code of a part that an error has ended. Errors other than a skipError come from reading and
-// writing files.
+// codeOf returns the result code for a part that has ended with err. Errors other than a skipError come from reading
+// and writing files.
 func codeOf(err error) string {
 	if d, ok := errors.AsType[*skipError](err); ok {
 		return d.code
@@ -59,7 +59,8 @@ func codeOf(err error) string {
 	return CodeFile
 }
 
-// Run asks a node for its order and carries it out. A part that fails is a result, not an error.
+// Run asks a node for its order and carries it out. The failure of a part is reported to the node as that part's
+// result, and is not returned.
 func Run(ctx context.Context, node Node) error { return RunParallel(ctx, node, 1) }
 
 // RunParallel is Run with compactions that rewrite several groups of files at once. parallelism must be positive.
@@ -156,7 +157,7 @@ func (w *worker) load(ctx context.Context, op Op) (*table, error) {
 	return &table{reply.Table, meta}, nil
 }
 
-// delete has the node delete files. It deletes nothing in a dry run.
+// delete asks the node to delete files. It deletes nothing in a dry run.
 func (w *worker) delete(ctx context.Context, locations []string) error {
 	if w.DryRun {
 		return nil

@@ -9,13 +9,14 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// ownStore reaches only the table's own folders. Writers choose the paths in a table's metadata, so a compaction could
-// otherwise copy another table's rows into it.
+// ownStore restricts access to the table's own folders. Writers choose the paths in a table's metadata, so a compaction
+// could otherwise copy another table's rows into it.
 type ownStore struct {
 	store storage.Store
 	// folders are those in which files are written and deleted. readable has the added ones too.
 	folders, readable []string
-	// uploaded has the locations of Upload, which is not called concurrently.
+	// uploaded lists the locations that Upload has written. It needs no lock, because Upload is not called
+	// concurrently.
 	uploaded []string
 }
 

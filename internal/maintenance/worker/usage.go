@@ -16,10 +16,11 @@ type holder uint8
 const (
 	byCurrent holder = iota
 	byKept
-	// byReaders are the snapshots that stay only for streaming readers, and byExpiring those that a run would expire.
+	// byReaders is for snapshots that are retained only for streaming readers. byExpiring is for snapshots that a run
+	// would expire.
 	byReaders
 	byExpiring
-	// byRecords are the records of expired and orphan files.
+	// byRecords is for files that are recorded as expired or orphaned, and await deletion.
 	byRecords
 	// byOldLog is for metadata files that have left the metadata log, and are not recorded yet.
 	byOldLog
@@ -30,15 +31,15 @@ const (
 type tally struct {
 	*table
 	holders map[reach.Digest]holder
-	// oldestLogged is the lowest version in the metadata log. Metadata files with a version below the field recorded
-	// wait for their deletion.
+	// oldestLogged is the lowest version in the metadata log. recorded is the version below which metadata files are
+	// already recorded for deletion.
 	oldestLogged, recorded int
 	expiring               int
 	files                  int64
 	bytes                  [byNothing + 1]int64
 }
 
-// measureTables measures the run's table, and then each further one that the node has.
+// measureTables measures the run's table, and then each further table that the node assigns.
 func (w *worker) measureTables(ctx context.Context) error {
 	for more := w.Measure; more; {
 		usage, err := w.measure(ctx)
@@ -87,7 +88,8 @@ func (w *worker) measure(ctx context.Context) (*state.TableUsage, error) {
 	return usage, nil
 }
 
-// findHolders walks through the table once. It counts the files outside of the table's folders, which no listing has.
+// findHolders walks the table once, and records the holder of each file. It also counts the files outside of the
+// table's folders, because the later listing does not include them.
 func (w *worker) findHolders(ctx context.Context, y *tally) error {
 	snapshots, err := y.snapshotsByHolder(ctx)
 	if err != nil {
@@ -175,7 +177,7 @@ func (y *tally) expiryWithoutReaders(ctx context.Context) (*iceberg.Expiry, erro
 	return changed.Expiry(y.NowMs, y.Gaps.End)
 }
 
-// hold returns a visitor that gives a holder to the files that have none.
+// hold returns a visitor that assigns h to each file that has no holder yet.
 func (y *tally) hold(h holder) func(reach.File) {
 	return func(f reach.File) {
 		id := reach.DigestOf(f.Location)

@@ -22,7 +22,7 @@ func (w *worker) newWalk(known reach.Known) walk {
 	return walk{Walker: reach.Walker{Store: w.store, Folders: w.store.readable, Known: known}, uncounted: w.ignores(GuardSummaryCounts)}
 }
 
-// run visits files with their canonical locations. It may visit one several times.
+// run visits files with their canonical locations. It may visit a file several times.
 func (k walk) run(ctx context.Context, snapshots []reach.Snapshot, visit func(reach.File)) error {
 	if k.uncounted {
 		for i := range snapshots {
@@ -67,7 +67,8 @@ func (k walk) skipDamaged(d *reach.Damage) error {
 
 func ignore(reach.File) {}
 
-// walkExpired visits the files that some records lead to. Other clients may have deleted some.
+// walkExpired visits the files that are reachable from the given expiry records. It tolerates missing files, which
+// other clients may have deleted.
 func (w *worker) walkExpired(ctx context.Context, expired []*state.ExpiredFiles, known reach.Known, visit func(reach.File)) error {
 	for _, e := range expired {
 		if err := visitNamed(e.Statistics, visit); err != nil {
@@ -79,7 +80,7 @@ func (w *worker) walkExpired(ctx context.Context, expired []*state.ExpiredFiles,
 	return k.run(ctx, reach.ExpiredSnapshots(expired), visit)
 }
 
-// visitNamed visits files that the metadata names itself.
+// visitNamed visits files that the table metadata refers to directly, such as statistics files.
 func visitNamed(locations []string, visit func(reach.File)) error {
 	for _, location := range locations {
 		path, err := canonical(location)
