@@ -22,7 +22,7 @@ const (
 	RenewPause = 30 * time.Second
 )
 
-// Bearer keeps the token that requests carry, and replaces it before it expires.
+// Bearer caches the token that requests carry, and replaces it before it expires.
 type Bearer struct {
 	Fetch func(ctx context.Context) (token string, expires time.Time, err error)
 

@@ -14,11 +14,12 @@ import (
 // Transfer is an upload of more than one part. Each method makes one attempt; again means that an earlier attempt may
 // have succeeded without a response. An abandoned attempt may still run beside its successor.
 type Transfer interface {
-	// Send sends a part and returns the store's tag for it. If the last part completes the object, send returns
-	// ErrTaken if there is another one.
+	// Send sends a part and returns the store's tag for it. If the last part completes the object, Send returns
+	// ErrTaken if an object with that name already exists.
 	Send(ctx context.Context, part UploadPart, again bool) (tag string, err error)
 
-	// Complete makes the object visible, after the last part; ErrTaken if there is another one.
+	// Complete makes the object visible after the last part. It returns ErrTaken if an object with that name already
+	// exists.
 	Complete(ctx context.Context, tags []string, again bool) error
 
 	// Abort removes the parts sent so far.
@@ -34,7 +35,7 @@ type UploadPart struct {
 }
 
 // bucketUpload holds each part back until the next one comes, because some stores must know which is the last. An
-// object of one part is a Put.
+// object of one part is written with Put.
 type bucketUpload struct {
 	store    *Bucket
 	location string
@@ -48,8 +49,8 @@ func (s *Bucket) Begin(_ context.Context, location string) (Upload, error) {
 	return &bucketUpload{store: s, location: location}, nil
 }
 
-// PutMultipart writes a small object as a transfer of one part. If the transfer starts but fails, putMultipart
-// returns it, and the caller must abort it.
+// PutMultipart writes a small object as a transfer of one part. If the transfer starts but fails, PutMultipart returns
+// it, and the caller must abort it.
 func (s *Bucket) PutMultipart(ctx context.Context, location string, body []byte) (Transfer, error) {
 	u := &bucketUpload{store: s, location: location, held: &UploadPart{Body: body}}
 	if err := u.start(ctx); err != nil {

@@ -32,7 +32,7 @@ type Config struct {
 	Private bool `json:"Private"`
 
 	// InPlace makes Put write a file under its final name at once, which is faster. Set it if nobody uses an object's
-	// name before its Put has returned: a crash can leave a part of the file.
+	// name before its Put has returned: a crash can leave a partially written file.
 	InPlace bool `json:"InPlace"`
 
 	// NoLinks makes reads of a directory store fail with ErrDenied at a symbolic link beneath the root. Set it if the
@@ -122,7 +122,7 @@ type S3Config struct {
 	// STS makes temporary credentials for the clients of the catalog.
 	STS STSConfig `json:"STS"`
 
-	// AllowAnyCase accepts an STS whose credentials for a prefix also reach that prefix in another case.
+	// AllowAnyCase accepts an STS whose credentials for a prefix also reach that prefix in a different letter case.
 	AllowAnyCase bool `json:"AllowAnyCase"`
 
 	// Transport replaces the HTTP transport. For tests.
@@ -132,7 +132,8 @@ type S3Config struct {
 // STSConfig configures the Security Token Service of an S3 store. The store has none if both Endpoint and Role are
 // empty.
 type STSConfig struct {
-	// Endpoint is its URL. Empty means AWS's in the store's region, or the endpoint of another store.
+	// Endpoint is the URL of the STS. If it is empty, AWS's regional STS is used for a store on AWS, and the S3
+	// endpoint for any other store.
 	Endpoint string `json:"Endpoint"`
 
 	// Role is the ARN of the role that is assumed, with reduced permissions, for vended credentials. AWS requires it,

@@ -149,7 +149,7 @@ func NewTransport(cfg Config) *http.Transport {
 		TLSHandshakeTimeout:   cfg.Timeouts.Attempt,
 		ExpectContinueTimeout: cfg.Timeouts.Attempt,
 		TLSClientConfig:       &tls.Config{MinVersion: tls.VersionTLS12},
-		// Return an object that is gzip as it is stored.
+		// Don't decompress objects that are stored with gzip encoding.
 		DisableCompression: true,
 	}
 }

@@ -64,8 +64,8 @@ type Budget struct {
 
 type budgetKey struct{} // of the budget in an attempt's context
 
-// overloadObserver notes in an attempt's budget that the store is overloaded. It serves all dialects, since the client
-// library for S3 hides the header.
+// overloadObserver notes in an attempt's budget that the store is overloaded. It works at the transport level for all
+// dialects, because the S3 client library hides the Retry-After header.
 type overloadObserver struct{ http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
@@ -84,8 +84,8 @@ func (o overloadObserver) CloseIdleConnections() {
 	(&http.Client{Transport: o.RoundTripper}).CloseIdleConnections()
 }
 
-// Extend restarts the time, with an allowance for the transfer of bytes. An attempt calls it when the store has
-// responded and the size is known.
+// Extend restarts the attempt's timeout, with an allowance for the transfer of bytes. An attempt calls it when the
+// store has responded and the size is known.
 func (b *Budget) Extend(bytes int64) {
 	b.timer.Reset(b.base + transferTime(bytes, b.throughput))
 }
@@ -110,9 +110,9 @@ func NewRunner(cfg Config) *Runner {
 	return &Runner{limiter: newLimiter(cfg.MaxConcurrent, cfg.MaxQueued), timeouts: cfg.Timeouts, logger: cfg.Logger, attemptFailed: cfg.AttemptFailed}
 }
 
-// Run makes one attempt. When its time is over, run returns even if the attempt hangs in a system call that can't be
-// interrupted. A panic becomes an error. The slot stays occupied until that call returns, so that a dead store blocks only itself. Therefore
-// attempt must not write to variables of its caller.
+// Run makes one attempt, and converts a panic to an error. After the timeout, Run returns even if the attempt hangs in
+// an uninterruptible system call. So attempt must not write to its caller's variables. A hanging attempt occupies its
+// slot until it returns, so that a dead store blocks only its own calls.
 func Run[T any](ctx context.Context, l *Runner, size int64, attempt func(context.Context, *Budget) (T, error)) (T, error) {
 	var zero T
 	if err := l.limiter.acquire(ctx, l.timeouts.Attempt); err != nil {
@@ -145,7 +145,7 @@ func Run[T any](ctx context.Context, l *Runner, size int64, attempt func(context
 		}()
 		b.timer.Stop()
 		if err != nil && ctx.Err() != nil {
-			// Replace the error that a library made of the ended context.
+			// Libraries report a canceled context in their own ways, so replace their error.
 			err = timeoutError(ctx, late)
 		}
 		if pause := b.overload.Load(); pause > 0 && Retryable(err) {

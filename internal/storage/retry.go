@@ -12,8 +12,8 @@ import (
 
 // Retry calls attempt, numbered from 1, until it succeeds, fails with an error that is not retryable, or reaches the
 // limits. It returns the last error. The pause between two attempts is random, up to a limit that doubles each time, so
-// that the callers of a store that recovers do not all return at the same time. An overloaded store gets the pause that
-// it asks for, and retries until Total.
+// that the callers of a store that recovers do not all return at the same time. If the store is overloaded, Retry waits
+// as long as the store requests, and retries until Timeouts.Total regardless of the number of attempts.
 func (l *Runner) Retry(ctx context.Context, attempt func(n int) error) error {
 	t, begun := l.timeouts, time.Now()
 	bounds := backoff.Pauses{First: t.BackoffBase, Longest: t.BackoffMax}

@@ -8,15 +8,15 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// Choose returns the way in which a client gets access to the files in the store. The client asks for any of some
-// ways, or for none of them with DelegateNothing. If asked is empty, the warehouse decides.
+// Choose selects the delegation mode for a client. asked lists the modes that the client accepts, or DelegateNothing to
+// decline all. If asked is empty, the warehouse's default applies.
 func (s *Store) Choose(asked ...Delegation) Delegation {
 	usual := cmp.Or(s.Clients.Delegation, DelegateCredentials)
 	if len(asked) == 0 {
 		asked = []Delegation{usual}
 	}
 	signs := slices.Contains(asked, DelegateSigning) ||
-		// Clients ask for credentials by themselves. If there are none, the warehouse decides.
+		// Clients request vended credentials by default. If the store can't vend any, use the warehouse's default mode.
 		usual == DelegateSigning && !slices.Contains(asked, DelegateNothing)
 	switch {
 	case s.Issuer != nil && slices.Contains(asked, DelegateCredentials):
@@ -27,7 +27,8 @@ func (s *Store) Choose(asked ...Delegation) Delegation {
 	return DelegateNothing
 }
 
-// ClientAccess is the access to a table's files for a client with only an address and a key.
+// ClientAccess describes how a client can access a table's files if it is configured with only the catalog's address
+// and an API key.
 type ClientAccess string
 
 // The kinds of access.

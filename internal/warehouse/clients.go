@@ -12,22 +12,22 @@ import (
 // Delegation is a way in which clients get access to the files of tables.
 type Delegation string
 
-// The ways.
+// The delegation modes.
 const (
 	// DelegateCredentials gives clients temporary credentials for a table's files.
 	DelegateCredentials Delegation = "vended-credentials"
 	// DelegateSigning signs each request of a client.
 	DelegateSigning Delegation = "remote-signing"
-	// DelegateNothing leaves it to the clients.
+	// DelegateNothing gives clients no access, so they need their own credentials.
 	DelegateNothing Delegation = "none"
 )
 
 // Clients has the settings for the clients of a warehouse.
 type Clients struct {
-	// Delegation is for clients that ask for none. Default: DelegateCredentials.
+	// Delegation is the mode for clients that don't request a particular one. Default: DelegateCredentials.
 	Delegation Delegation
-	// ShareCredentials lets clients have the store's own credentials if it can't make
-	// temporary ones. They reach all that the nodes reach.
+	// ShareCredentials lets clients have the store's own credentials if it can't make temporary ones. Clients can then
+	// access everything in the store that the nodes can.
 	ShareCredentials bool
 	// Defaults and Overrides are settings for clients. Overrides replace the clients' own
 	// ones and those that the catalog derives from the store. An empty override removes
@@ -82,10 +82,11 @@ func clientsOf(rec *state.WarehouseClients) Clients {
 	}
 }
 
-// override replaces the settings of a store that have an override, or removes them if that
-// is empty. Clients get the other overrides with the warehouse's configuration.
+// override applies Overrides to the client settings that are derived from the store. An empty override deletes the
+// setting. Overrides for other keys are sent to clients with the warehouse's configuration.
 func (c *Clients) override(ofStore map[string]string) {
-	// A table's settings beat the warehouse's in a client, which would then encrypt with the nodes' key.
+	// If the warehouse has its own encryption settings for clients, drop the derived ones. Those are sent with each
+	// table and take precedence in a client, which would then encrypt with the nodes' key.
 	if own := slices.AppendSeq(slices.Collect(maps.Keys(c.Defaults)), maps.Keys(c.Overrides)); slices.ContainsFunc(own, isEncryption) {
 		maps.DeleteFunc(ofStore, func(key, _ string) bool { return isEncryption(key) })
 	}

@@ -30,7 +30,7 @@ type Create struct {
 	Credentials *Credentials
 	// Clients configures the settings and access that clients get.
 	Clients Clients
-	// MaxFormatVersion is the highest format version that tables may get; 0 is any.
+	// MaxFormatVersion is the highest format version that tables may get; 0 allows all.
 	MaxFormatVersion uint32
 	// PurgeDelay is how long a drop with purge can be undone.
 	PurgeDelay time.Duration
@@ -40,7 +40,7 @@ type Create struct {
 	Properties map[string]string
 }
 
-// Create creates a warehouse after a test in its object store.
+// Create creates a warehouse after checking that its object store works.
 func (w *Warehouses) Create(ctx context.Context, ch ledger.Change, q Create) (*Info, error) {
 	rec, err := w.newRecord(q)
 	if err != nil {
@@ -134,7 +134,7 @@ func setPathStyle(rec *state.Warehouse, byPath *bool) {
 	}
 }
 
-// checkHostStyle refuses a host style while older nodes would ignore it.
+// checkHostStyle refuses host-style bucket addressing while older nodes would ignore it.
 func checkHostStyle(v *state.View, rec *state.Warehouse) error {
 	if rec.GetStore().GetHostStyle() && v.CommandVersion < command.HostStyleVersion {
 		return ledger.Refuse(ledger.KindUnavailable, "A path_style of false needs this release on all nodes: "+
@@ -207,7 +207,7 @@ func (w *Warehouses) newStoreCheck() *storeCheck {
 	return &storeCheck{stores: w.opts.Stores, newID: w.opts.NewID}
 }
 
-// put adds a record to a plan, also as the response to a repeat of the request.
+// put adds the write of a warehouse record to a plan, and stores the record as the response for a repeated request.
 func put(p *ledger.Plan, rec *state.Warehouse) error {
 	if !rec.GetReadOnly() {
 		if err := ledger.RefuseInDrill(p.View); err != nil {

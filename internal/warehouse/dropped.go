@@ -14,7 +14,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage/storepath"
 )
 
-// checkWaitingPurges refuses a change that would cancel the purges in some roots. It names no table, which may be hidden from the caller.
+// checkWaitingPurges refuses a change that would cancel pending purges below the removed roots. It names no table,
+// which may be hidden from the caller.
 func checkWaitingPurges(v *state.View, name string, removed, kept []string) error {
 	if len(removed) == 0 {
 		return nil
@@ -57,7 +58,8 @@ func checkWaitingPurges(v *state.View, name string, removed, kept []string) erro
 	return nil
 }
 
-// forgetDropped deletes the records of the files that a warehouse's tables have left.
+// forgetDropped deletes the tombstones, claims and records of unused files that remain from a warehouse's dropped
+// tables.
 func forgetDropped(p *ledger.Plan, rec *state.Warehouse) error {
 	ranges := []state.KeyRange{state.TombstonesOf(rec.Name), state.ClaimSearchOf(rec.Name)}
 	var foreign []claims.Claim // Tables of other warehouses still use these files.

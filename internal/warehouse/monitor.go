@@ -39,9 +39,9 @@ type MonitorOptions struct {
 	Alarm func()
 }
 
-// Monitor checks that this node can write, read and delete in the store of each warehouse: once
-// after the start or a change of the warehouse, and again while the check or calls fail. In between it pings
-// the store: clients write their files first, so during an outage no commit may reach the catalog.
+// Monitor checks that this node can write, read and delete in the store of each warehouse: once after the start or a
+// change of the warehouse, and again while the check or calls fail. Between checks, it pings the store. Failed commits
+// alone would not reveal an outage: clients fail when they write their files, before they send a commit.
 type Monitor struct {
 	opts MonitorOptions
 

@@ -157,8 +157,8 @@ func requireNoChange(p *ledger.Plan) error {
 	return nil
 }
 
-// checkPurges refuses to give up roots while files of dropped tables are deleted below them.
-// The plan fails if such a deletion starts before it applies.
+// checkPurges refuses to remove roots while a purge is deleting files below them. The plan fails if such a deletion
+// starts before the plan is applied.
 func checkPurges(v *state.View, p *ledger.Plan, roots []string) error {
 	for _, root := range roots {
 		purges := state.PurgesBelow(root)

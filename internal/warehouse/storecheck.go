@@ -26,7 +26,7 @@ var checkTimeouts = storage.Timeouts{Attempt: 4 * time.Second, Total: 8 * time.S
 // probeContent is the content of the test object.
 var probeContent = []byte("floeberg tried whether it can work here. This file can be deleted.\n")
 
-// ErrIgnoresCase is the error for a store that matches session policies without case, as SeaweedFS 4.18 does.
+// ErrIgnoresCase is the error for a store that matches session policies case-insensitively, as SeaweedFS 4.18 does.
 var ErrIgnoresCase = errors.New("the store's policies ignore case: vended credentials for hr/ also reach HR/, so anybody who may create a table " +
 	"can read and write other tables' files. Remove the STS settings and use remote-signing, or accept that with the setting s3-sts-allow-any-case")
 
@@ -42,8 +42,8 @@ type storeCheck struct {
 
 func randomID() [16]byte { return uuid.New() }
 
-// CheckStore checks without a cluster that objects below a canonical root can be listed and, unless cfg is read-only,
-// written, read and deleted.
+// CheckStore needs no cluster. It checks that objects below a canonical root can be listed and, unless cfg is
+// read-only, written, read and deleted.
 func CheckStore(ctx context.Context, root string, cfg storage.Config) error {
 	store, err := provider.Open(root, cfg)
 	if err != nil {
@@ -62,7 +62,7 @@ func CheckStore(ctx context.Context, root string, cfg storage.Config) error {
 	return t.probe(ctx, store, root, false)
 }
 
-// CheckVending checks without a cluster the vended credentials for a canonical root in S3, if cfg has an STS.
+// CheckVending checks the vended credentials for a canonical root in S3, if cfg has an STS. It needs no cluster.
 func CheckVending(ctx context.Context, root string, cfg storage.Config) error {
 	stores := &Stores{opts: StoresOptions{Config: cfg}}
 	store, err := stores.openWith(&state.Warehouse{Root: root}, nil, cfg.Timeouts)
@@ -108,7 +108,8 @@ func (t *storeCheck) try(ctx context.Context, rec *state.Warehouse, own *Credent
 		_, err := store.Exists(ctx, t.probeName(store.Root))
 		return err
 	}
-	// Google and Azure always limit credentials, and may make none.
+	// Check vending only for S3. Google and Azure always enforce the scope of vended credentials, and a store there
+	// need not vend any.
 	vends := store.Issuer != nil && schemeOf(rec.GetRoot()) == "s3"
 	for _, root := range rootsOf(rec) {
 		temporary := vends && schemeOf(root) == "s3" && store.Issuer.Lifetime() > 0
@@ -127,7 +128,7 @@ func (t *storeCheck) try(ctx context.Context, rec *state.Warehouse, own *Credent
 	return nil
 }
 
-// probeIssued checks that temporary credentials for a folder work there and are refused beside it.
+// probeIssued checks that temporary credentials for a folder work there and are refused outside of it.
 func (t *storeCheck) probeIssued(ctx context.Context, store *Store, root string) error {
 	folder := t.probeName(root)
 	issued, err := store.Issuer.Issue(ctx, storage.Grant{Locations: []string{folder}, Write: true, Session: "check"})

@@ -25,8 +25,7 @@ type Opener interface {
 
 // StoresOptions configure Stores.
 type StoresOptions struct {
-	// Latest returns the newest state that is there without waiting. The caller closes it.
-	// Required.
+	// Latest returns the newest state that is available locally without waiting. The caller closes it. Required.
 	Latest func() (*state.View, error)
 	// MonotonicView returns a state at least as new as any that a read on this node has returned.
 	// It is used if Latest lacks the warehouse. The caller closes it. Required.
@@ -48,7 +47,7 @@ type Stores struct {
 
 	mu      sync.Mutex
 	kept    map[string]kept // by name
-	changed uint64          // revision of the last change of warehouses that kept reflects
+	changed uint64          // revision of WarehousesChangedKey when the kept stores were last validated
 	closed  bool
 
 	// monitor learns of failed calls. It is nil without a Monitor.
@@ -65,13 +64,13 @@ type kept struct {
 // Store is the open store of a warehouse.
 type Store struct {
 	storage.Store
-	// ID is unique: a store that is opened again has another one.
+	// ID is unique: a store that is opened again gets a new ID.
 	ID string
 	// Root is the canonical location of the warehouse.
 	Root string
 	// Config is how the nodes access the store, with their credentials.
 	Config storage.Config
-	// OwnCredentials is true if these are the warehouse's own, and not the nodes'.
+	// OwnCredentials is true if the credentials in Config are the warehouse's own, and not the nodes'.
 	OwnCredentials bool
 	// Clients configures the access that clients get, and Settings has their connection settings for the store.
 	Clients  Clients
@@ -266,7 +265,7 @@ func (s *Stores) observe(name string) func(operation string, took time.Duration,
 		if !errors.Is(err, storage.ErrUnavailable) && !errors.Is(err, storage.ErrDenied) || errors.Is(err, context.Canceled) {
 			return
 		}
-		// Some stores refuse each read of a missing object.
+		// A denied read is no sign of an outage, because some stores deny every read of a missing object.
 		isWrite := operation == "put" || operation == "upload"
 		if isWrite || errors.Is(err, storage.ErrUnavailable) {
 			s.suspect(name)

@@ -46,7 +46,7 @@ type Update struct {
 	Maintenance *string
 	// MaintenanceEngine is a validated URL; "" removes the engine.
 	MaintenanceEngine *string
-	// Properties are set and RemoveProperties removed. The others stay.
+	// Properties lists the properties to set, and RemoveProperties those to remove. All others are unchanged.
 	Properties       map[string]string
 	RemoveProperties []string
 }
@@ -159,7 +159,8 @@ func updateMaintenance(p *ledger.Plan, q Update, next *state.Warehouse) error {
 			return err
 		}
 	}
-	// The tables of a read-only warehouse have left the schedule.
+	// The tables of a read-only warehouse are removed from the maintenance schedule, so reschedule them when it becomes
+	// writable.
 	reopens := next.ReadOnly && q.ReadOnly != nil && !*q.ReadOnly && p.View.CommandVersion >= command.HistoryVersion
 	parts, engine := next.Maintenance, next.MaintenanceEngine
 	set(&next.Maintenance, q.Maintenance)

@@ -28,7 +28,7 @@ const azureBatch = 256
 // supports conditional writes on both.
 type dialect struct {
 	client   *http.Client
-	endpoint string // "" means the account's own
+	endpoint string // "" selects the account's default endpoint
 
 	// One of these authorizes requests.
 	accountKey string
@@ -54,7 +54,7 @@ func (a *dialect) blob(ctx context.Context, location string) (*blockblob.Client,
 	return c.NewBlockBlobClient(key), nil
 }
 
-// onlyIfAbsent returns the condition for writing blobs.
+// onlyIfAbsent returns the condition that makes a write fail if the blob already exists.
 func onlyIfAbsent() *blob.AccessConditions {
 	return &blob.AccessConditions{ModifiedAccessConditions: &blob.ModifiedAccessConditions{IfNoneMatch: new(azcore.ETagAny)}}
 }

@@ -33,7 +33,7 @@ func (t azureTransport) Do(r *http.Request) (*http.Response, error) {
 	return response, nil
 }
 
-// classifyAzblob gives an error of the library its class.
+// classifyAzblob converts an azblob error to an error class of package storage.
 func classifyAzblob(err error) error {
 	var classified classifiedError
 	var unexpected *azcore.ResponseError

@@ -18,8 +18,8 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// azureIdentity fetches tokens for the application in the environment, with its secret or with the token file that
-// Kubernetes mounts; otherwise for the machine's managed identity.
+// azureIdentity fetches Entra ID tokens. If environment variables name an application, it authenticates with that
+// application's secret or with the token file that Kubernetes mounts. Otherwise it uses the machine's managed identity.
 type azureIdentity struct {
 	client   *http.Client // reaches Entra ID
 	machine  *http.Client // reaches the machine's own service for tokens
@@ -27,7 +27,7 @@ type azureIdentity struct {
 }
 
 func newAzureIdentity(cfg storage.Config, transport http.RoundTripper, audience string) azureIdentity {
-	// A client of its own with a short timeout, for machines without a metadata service.
+	// Use a separate client with a short timeout, because the machine may have no metadata service.
 	machine := &http.Client{Timeout: cfg.Timeouts.Attempt, Transport: cfg.Azure.Transport}
 	if cfg.Azure.Transport == nil {
 		machine.Transport = &http.Transport{DisableKeepAlives: true, Proxy: storage.ProxyUnlessLocal}
@@ -42,7 +42,7 @@ func (i azureIdentity) fetch(ctx context.Context) (string, time.Time, error) {
 	}
 	request := policy.TokenRequestOptions{Scopes: []string{i.audience + "/.default"}}
 	if _, ok := credential.(*azidentity.ManagedIdentityCredential); ok {
-		request.Claims = "{}" // The library skips its cache, which may hold the token that the store has rejected.
+		request.Claims = "{}" // Claims make the library skip its cache, which may hold the token that the store has rejected.
 	}
 	token, err := credential.GetToken(ctx, request)
 	if err != nil {
@@ -51,9 +51,10 @@ func (i azureIdentity) fetch(ctx context.Context) (string, time.Time, error) {
 	return token.Token, token.ExpiresOn, nil
 }
 
-// find reads the environment and the token file each time, because Kubernetes replaces the file every hour.
+// find returns the credential to use. It reads the environment and the token file each time, because Kubernetes
+// replaces the file every hour.
 func (i azureIdentity) find() (azcore.TokenCredential, error) {
-	// Bucket makes the retries.
+	// Disable the library's retries, because storage.Bucket retries.
 	options := azcore.ClientOptions{Transport: i.client, Retry: policy.RetryOptions{MaxRetries: -1}}
 	client, secret, file := os.Getenv("AZURE_CLIENT_ID"), os.Getenv("AZURE_CLIENT_SECRET"), os.Getenv("AZURE_FEDERATED_TOKEN_FILE")
 	if secret == "" && file == "" {
@@ -68,7 +69,7 @@ func (i azureIdentity) find() (azcore.TokenCredential, error) {
 	if client == "" || tenant == "" {
 		return nil, errors.New("AZURE_CLIENT_ID and AZURE_TENANT_ID are needed")
 	}
-	// Instance discovery would ask login.microsoft.com, which a firewall may block, about AZURE_AUTHORITY_HOST.
+	// Disable instance discovery. It validates AZURE_AUTHORITY_HOST at login.microsoft.com, which a firewall may block.
 	if secret != "" {
 		return azidentity.NewClientSecretCredential(tenant, client, secret,
 			&azidentity.ClientSecretCredentialOptions{ClientOptions: options, DisableInstanceDiscovery: true})
@@ -82,14 +83,14 @@ func (i azureIdentity) find() (azcore.TokenCredential, error) {
 		&azidentity.ClientAssertionCredentialOptions{ClientOptions: options, DisableInstanceDiscovery: true})
 }
 
-// classifyAzureToken gives the failure to get a token its class.
+// classifyAzureToken converts the error of a token request to an error class of package storage.
 func classifyAzureToken(err error) error {
 	var failed *azidentity.AuthenticationFailedError
 	switch {
 	case !errors.As(err, &failed):
 		return &storage.Failure{Kind: storage.ErrDenied, Cause: fmt.Errorf("%w: %w", storage.ErrNoToken, err)}
 	case failed.RawResponse == nil:
-		// The further lines may quote a response with a token.
+		// Use only the first line, because later lines may quote a response that contains a token.
 		message, _, _ := strings.Cut(err.Error(), "\n")
 		return storage.UnfetchedToken(errors.New(message))
 	}
@@ -99,7 +100,7 @@ func classifyAzureToken(err error) error {
 	return storage.RefusedToken(failed.RawResponse.StatusCode, body, http.StatusNotFound, http.StatusGone)
 }
 
-// Tokens keeps this node's tokens for services other than storage accounts.
+// Tokens caches this node's tokens for services other than storage accounts.
 type Tokens struct {
 	identity azureIdentity
 	bearers  sync.Map // by audience

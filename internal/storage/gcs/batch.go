@@ -31,8 +31,8 @@ func batchBody(requests []*http.Request) (contentType string, body []byte) {
 	return "multipart/mixed; boundary=" + boundary, b.Bytes()
 }
 
-// batchStatuses reads the HTTP statuses out of the response to such a request, by the numbers of the requests. Statuses
-// that the response lacks are missing in the result.
+// batchStatuses returns the HTTP statuses in a batch response, by request number. It omits requests for which the
+// response has no status.
 func batchStatuses(response *http.Response) (map[int]int, error) {
 	kind, params, err := mime.ParseMediaType(response.Header.Get("Content-Type"))
 	if err != nil || !strings.HasPrefix(kind, "multipart/") {

@@ -25,7 +25,7 @@ const (
 	gcsScope = "https://www.googleapis.com/auth/devstorage.read_write"
 )
 
-// Open opens all buckets.
+// Open returns a backend that can access any GCS bucket.
 func Open(cfg storage.Config) (*storage.Bucket, error) {
 	endpoint, err := storage.CheckEndpoint("gcs", cfg.GCS.Endpoint)
 	if err != nil {
@@ -129,7 +129,7 @@ func (c googleCredentials) fromFile(ctx context.Context, path string) (oauth2.To
 	return found.TokenSource, nil
 }
 
-// classifyToken gives the failure to get a token its class.
+// classifyToken converts the error of a token request to an error class of package storage.
 func classifyToken(err error) error {
 	var refused *oauth2.RetrieveError
 	if errors.As(err, &refused) && refused.Response != nil {

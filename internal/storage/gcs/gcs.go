@@ -75,7 +75,7 @@ func gcsObject(location string) string {
 
 func gcsBucket(bucket string) string { return "/storage/v1/b/" + url.PathEscape(bucket) + "/o" }
 
-// onlyIfNew is the condition for writing objects.
+// onlyIfAbsent returns the query for an upload that fails if the object already exists.
 func onlyIfAbsent(uploadType string) url.Values {
 	return url.Values{"uploadType": {uploadType}, "ifGenerationMatch": {"0"}, "fields": {"name"}}
 }

@@ -23,8 +23,8 @@ const (
 	// googleCloudScope is the scope of tokens that can be exchanged.
 	googleCloudScope = "https://www.googleapis.com/auth/cloud-platform"
 
-	// googleLifetime is short because the machine's own token, with which the exchanged one expires, may have only
-	// five minutes left. Most have an hour.
+	// googleLifetime is the assumed lifetime of a downscoped token. Most last an hour. But a downscoped token expires
+	// with the machine's own token, which may have only five minutes left.
 	googleLifetime = 10 * time.Minute
 
 	accessTokenType = "urn:ietf:params:oauth:token-type:access_token"
@@ -96,7 +96,8 @@ func (g gcsIssuer) Issue(ctx context.Context, grant storage.Grant) (storage.Issu
 	}}, nil
 }
 
-// Try lists objects: Google refuses limited tokens for buckets without uniform access.
+// Try tests a downscoped token by listing objects, because Google refuses such tokens for buckets without uniform
+// access.
 func (g gcsIssuer) Try(ctx context.Context, issued storage.Issued, location string) error {
 	client := &dialect{client: g.client, endpoint: g.endpoint, tokens: &storage.Bearer{Fetch: func(context.Context) (string, time.Time, error) {
 		return issued.Settings["gcs.oauth2.token"], issued.Expires, nil

@@ -41,15 +41,16 @@ func Open(cfg storage.Config) (*Backend, error) {
 		Region:       s3Region(cfg.S3, endpoint),
 		BucketLookup: bucketLookup(cfg.S3, endpointURL(endpoint, secure)),
 		Transport:    anyRegion{client.Transport, creds},
-		// Bucket makes the retries: classified, and limited in time. After a failure the library still adds a
-		// short pause to its single attempt.
+		// Disable the library's retries, because storage.Bucket retries by error class and within a time limit. After a
+		// failure the library still adds a short pause to its single attempt.
 		MaxRetries: 1,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%w: s3 endpoint: %w", storage.ErrConfig, err)
 	}
 	core.SetAppInfo("floeberg", "1")
-	// The library would replace a given endpoint of AWS, which may be the only one that a private network reaches.
+	// With dual-stack enabled, the library would replace a configured AWS endpoint, which may be the only one that a
+	// private network can reach.
 	core.SetS3EnableDualstack(cfg.S3.Endpoint == "" || strings.Contains(endpoint, ".dualstack."))
 	d := &dialect{core: core, creds: creds, encryption: encryption{cfg.S3.Encryption, cfg.S3.KMSKeyID}}
 	return &Backend{Bucket: storage.NewBucket(cfg, d, client), dialect: d, client: client}, nil
@@ -70,7 +71,7 @@ func newClient(cfg storage.Config) *http.Client {
 	return storage.NewHTTPClient(cfg, transport)
 }
 
-// bucketLookup returns where requests to an endpoint name their bucket.
+// bucketLookup selects path-style or virtual-host-style addressing for an endpoint.
 func bucketLookup(cfg storage.S3Config, endpoint url.URL) minio.BucketLookupType {
 	switch {
 	case cfg.PathStyle:
@@ -147,7 +148,7 @@ func parseEndpoint(endpoint string) (host string, secure bool, err error) {
 	return u.Host, u.Scheme == "https", nil
 }
 
-// endpointURL returns the URL of what parseEndpoint returned.
+// endpointURL returns the URL for the results of parseEndpoint.
 func endpointURL(host string, secure bool) url.URL {
 	if secure {
 		return url.URL{Scheme: "https", Host: host}
@@ -167,7 +168,7 @@ func newCredentials(cfg storage.S3Config, t storage.Timeouts) (*credentials.Cred
 	chain := &credentials.Chain{Providers: []credentials.Provider{
 		&credentials.EnvAWS{},
 		&credentials.FileAWSCredentials{},
-		// A client of its own with a short timeout, for machines without a metadata service.
+		// Use a separate client with a short timeout, because the machine may have no metadata service.
 		&credentials.IAM{Client: &http.Client{
 			Timeout:   t.Attempt,
 			Transport: &http.Transport{DisableKeepAlives: true, Proxy: storage.ProxyUnlessLocal},
@@ -182,7 +183,7 @@ func newCredentials(cfg storage.S3Config, t storage.Timeouts) (*credentials.Cred
 type required struct {
 	*credentials.Chain
 	last  credentials.Value
-	renew time.Time // no earlier, after a failed renewal
+	renew time.Time // earliest time to retry after a failed renewal
 }
 
 // IsExpired implements credentials.Provider.

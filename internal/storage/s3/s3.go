@@ -26,7 +26,7 @@ type dialect struct {
 	creds      *credentials.Credentials
 	encryption encryption
 
-	// unconditional is set when the store has rejected a write only because of its condition.
+	// unconditional is set once the store is known not to support conditional writes.
 	unconditional atomic.Bool
 }
 
@@ -82,7 +82,7 @@ func (d *dialect) writeIfAbsent(ctx context.Context, location string, write func
 	}
 	err := classify(write(minio.PutObjectOptions{}))
 	if err == nil {
-		d.unconditional.Store(true) // The store had rejected the condition, and not encryption, for example.
+		d.unconditional.Store(true) // So the unsupported feature was the condition, and not another option such as encryption.
 	}
 	return err
 }
@@ -172,11 +172,12 @@ func (d *dialect) Page(ctx context.Context, b *storage.Budget, location, from st
 		}
 		seen[info.Key] = true
 		b.Extend(0)
-		if info.Key == from { // The store ignores StartAfter, so the keys up to here are known.
+		if info.Key == from { // The store ignores StartAfter, so earlier pages have returned the keys up to here.
 			objects, last = nil, from
 			continue
 		}
-		// SeaweedFS lists folder by folder, so a later key can be lower. Pages end at a higher one, or they could repeat forever.
+		// SeaweedFS lists folder by folder, so keys may be out of order. A page must end at a key above from, or pages
+		// could repeat forever.
 		last = info.Key
 		if strings.HasSuffix(info.Key, "/") {
 			continue // a folder's marker

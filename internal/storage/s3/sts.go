@@ -20,12 +20,12 @@ import (
 	"github.com/floeberg/floeberg/internal/storage"
 )
 
-// stsIssuer gets temporary credentials from a Security Token Service. They have a part of the permissions of a role,
-// or of the node itself in stores without roles.
+// stsIssuer gets temporary credentials from a Security Token Service. The credentials have a subset of the permissions
+// of a role, or of the node itself in stores without roles.
 type stsIssuer struct {
 	endpoint url.URL
 	region   string
-	// partition is the part of AWS that resource names start with.
+	// partition is the AWS partition in ARNs, such as "aws".
 	partition string
 	ofAWS     bool
 	cfg       storage.STSConfig
@@ -34,12 +34,13 @@ type stsIssuer struct {
 	runner    *storage.Runner
 	observe   func(string, time.Duration, error)
 	lifetime  atomic.Int64 // of the last credentials
-	// plainSince has the time at which the store took only the plain policy, for readers and for writers.
+	// plainSince holds the Unix time at which the store refused the extended session policy but accepted the plain one.
+	// Read grants and write grants are tracked separately.
 	plainSince struct{ read, write atomic.Int64 }
 }
 
-// plainFor is how long the plain policy comes first after that. It ends, because SeaweedFS takes that policy too, but
-// can't upload in parts with it.
+// plainFor is how long the plain session policy is tried first after the store has refused the extended one. This
+// preference must expire, because SeaweedFS also accepts the plain policy, but then denies multipart uploads.
 const plainFor = 10 * time.Minute
 
 func newSTSIssuer(cfg storage.Config) (*stsIssuer, error) {
@@ -48,7 +49,7 @@ func newSTSIssuer(cfg storage.Config) (*stsIssuer, error) {
 		return nil, err
 	}
 	region := cmp.Or(s3Region(cfg.S3, host), fallbackRegion)
-	partition := "aws" // other stores have names like those of AWS
+	partition := "aws" // other stores use AWS-style ARNs
 	_, ofAWS := awsEndpoint(host)
 	if ofAWS {
 		partition = aws.PartitionOf(region).Name
@@ -59,7 +60,7 @@ func newSTSIssuer(cfg storage.Config) (*stsIssuer, error) {
 		if endpoint, err = parseSTSEndpoint(cfg.S3.STS.Endpoint); err != nil {
 			return nil, err
 		}
-	case ofAWS: // other stores have their service at the endpoint for objects
+	case ofAWS: // other stores serve STS at their S3 endpoint
 		endpoint = endpointURL(aws.Host("sts", region), true)
 	}
 	endpoint.Path = cmp.Or(endpoint.Path, "/")
@@ -77,7 +78,8 @@ func newSTSIssuer(cfg storage.Config) (*stsIssuer, error) {
 	return s, nil
 }
 
-// parseSTSEndpoint accepts a path, which the STS of Dell ECS has. Its error does not quote the endpoint, which may contain a password.
+// parseSTSEndpoint parses the URL of an STS. It accepts a path, which Dell ECS needs. Its error does not quote the
+// endpoint, which may contain a password.
 func parseSTSEndpoint(endpoint string) (url.URL, error) {
 	if !strings.Contains(endpoint, "://") {
 		endpoint = "https://" + endpoint
@@ -118,7 +120,8 @@ func (s *stsIssuer) Issue(ctx context.Context, g storage.Grant) (storage.Issued,
 	if g.Write {
 		plainSince = &s.plainSince.write
 	}
-	// The plain policy is the fallback for stores that refuse these actions, and if they make the policy too long.
+	// The extended policy adds the actions that SeaweedFS needs. Fall back to the plain policy if the store refuses
+	// those actions, or if they make the policy too long.
 	if extended, err := sessionPolicy(s.partition, s.ofAWS, g, seaweedActions(g)); err == nil && !s.ofAWS {
 		if policies = []string{extended, plain}; time.Since(time.Unix(plainSince.Load(), 0)) < plainFor {
 			slices.Reverse(policies)
@@ -143,7 +146,7 @@ func (s *stsIssuer) Issue(ctx context.Context, g storage.Grant) (storage.Issued,
 			}
 		}
 		if errors.Is(err, storage.ErrExpired) {
-			s.own.Expire() // The next attempt fetches new ones.
+			s.own.Expire() // The next attempt fetches new credentials.
 		}
 		return err
 	})

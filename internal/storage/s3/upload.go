@@ -33,7 +33,7 @@ func (d *dialect) StartUpload(ctx context.Context, location string) (storage.Tra
 
 func (t *transfer) Send(ctx context.Context, part storage.UploadPart, _ bool) (string, error) {
 	sent, err := t.dialect.core.PutObjectPart(ctx, t.bucket, t.key, t.id, part.Number+1, bytes.NewReader(part.Body), int64(len(part.Body)),
-		// The option means: no signature for each chunk.
+		// DisableContentSha256 only turns off the signing of each chunk.
 		minio.PutObjectPartOptions{Sha256Hex: sha256Of(part.Body), Md5Base64: storage.MD5(part.Body), DisableContentSha256: true})
 	return sent.ETag, classify(err)
 }
@@ -104,7 +104,8 @@ func (s *Backend) AbortUploads(ctx context.Context, location string, before time
 			return ended, storage.MissingBucket(err)
 		}
 		for _, u := range found.Uploads {
-			// A store may ignore the prefix or not report the start. Don't abort other clients' uploads or recent ones.
+			// A store may ignore the prefix or omit an upload's start time. Don't abort other clients' uploads or
+			// recent ones.
 			if !strings.HasPrefix(u.Key, prefix) || u.Initiated.IsZero() || !u.Initiated.Before(before) {
 				continue
 			}

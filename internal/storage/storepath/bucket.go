@@ -40,7 +40,7 @@ func canonicalBucket(location, scheme, rest string, valid func(string) bool) (st
 }
 
 // canonicalAzure is Canonical for container@account.dfs.core.windows.net/key, the spelling of all engines. The older
-// schemes wasb and wasbs, with the account's blob host, are refused, so that a place has one name.
+// schemes wasb and wasbs, with the account's blob host, are refused, so that each location has only one spelling.
 func canonicalAzure(location, rest string) (string, error) {
 	const form = "write abfss://CONTAINER@ACCOUNT.dfs.core.windows.net/PATH"
 	after, ok := strings.CutPrefix(rest, "//")
@@ -66,7 +66,7 @@ func canonicalAzure(location, rest string) (string, error) {
 	if strings.Count(key, "/") >= maxAzureSegments {
 		return "", Invalid(location, fmt.Sprintf("its path has more than %d segments", maxAzureSegments))
 	}
-	// Azure drops these dots, so two names would be one place.
+	// Azure drops a trailing dot from each segment, so two different names would address the same object.
 	if strings.HasSuffix(key, ".") || strings.Contains(key, "./") {
 		return "", Invalid(location, `one of its segments ends in a ".", which Azure drops`)
 	}

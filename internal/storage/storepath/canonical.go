@@ -71,7 +71,7 @@ func Canonical(location string) (string, error) {
 }
 
 // CanonicalFile is Canonical for a file, whose location may have doubled slashes: some clients append to a location
-// that ends in a slash. They belong to the key in an object store, and count as one slash in a file system.
+// that ends in a slash. Doubled slashes belong to the key in an object store, and count as one slash in a file system.
 func CanonicalFile(location string) (string, error) {
 	start := strings.Index(location, "://") + len("://")
 	doubled := strings.Index(location[min(start, len(location)):], "//")
@@ -91,8 +91,9 @@ func CanonicalFile(location string) (string, error) {
 }
 
 // CanonicalObject is CanonicalFile for a file that is to be deleted, whose path may also have "#", "?" and backslashes:
-// writers put the names and values of partitions into paths as they are. Some stores read a backslash as a slash, so it
-// can't stand beside a "." or ".." either. Within knows no such locations; compare their prefixes.
+// writers put the names and values of partitions into paths as they are. Some stores read a backslash as a slash, so
+// "." and ".." are also refused between backslashes. Within returns false for locations with these characters, so
+// compare them by prefix instead.
 func CanonicalObject(location string) (string, error) {
 	first := strings.IndexAny(location, `#?\`)
 	if first < 0 {
@@ -130,9 +131,9 @@ func Within(root, location string) bool {
 	return isCanonical(root) && isCanonical(location) && Below(root, location)
 }
 
-// Ancestors returns the places strictly between root and location, outermost first. With one read for each, a caller
-// can check whether location lies inside something. It returns nil if there are none or if location is not within
-// root.
+// Ancestors returns the directories strictly between root and location, outermost first. A caller can look each of them
+// up in an index to find the entries that contain location. It returns nil if there are none or if location is not
+// within root.
 func Ancestors(root, location string) []string {
 	if !Within(root, location) || root == location {
 		return nil

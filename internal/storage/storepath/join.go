@@ -11,8 +11,8 @@ const (
 	// because no client, proxy or signer decodes or re-encodes it: it is an unreserved character of URLs.
 	escape = '~'
 
-	// marker can't occur in an escaped name, which never has two escapes in a row. Alone it is the empty name;
-	// followed by a digest it ends a shortened name.
+	// marker can't occur in an escaped name, which never has two escapes in a row. On its own, it encodes the empty
+	// name. In a shortened name, it precedes the final digest.
 	marker = "~~"
 
 	// longestName limits a segment to the 255 bytes that file systems allow.
@@ -24,9 +24,9 @@ const (
 // Join returns the location of names below root, one segment for each name. A name may hold any bytes. The result is
 // the same on every node and in every version of floeberg, because locations are stored but also recomputed.
 //
-// ASCII letters, digits, "_", "-" and "." stand for themselves and every other byte for "~" and two hexadecimal
-// digits. So different names give different locations, and no name leads out of its folder. A name that would take
-// more than 255 bytes is cut and ends in its SHA-256.
+// ASCII letters, digits, "_", "-" and "." are copied unchanged. Every other byte is encoded as "~" and two hexadecimal
+// digits. So different names give different locations, and no name leads out of its folder. A name that would take more
+// than 255 bytes is cut and ends in its SHA-256.
 //
 // Join(root, "a", "b") is the same place for table b of namespace a and for namespace a.b; a caller with both must
 // keep them apart. With many levels the result can be too long for a store, which Canonical reports.
